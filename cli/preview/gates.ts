@@ -55,7 +55,13 @@ async function measureHttp(kube: Kube, policy: ReloadPolicy, spec: HttpSpec, pod
   if (spec.auth !== undefined || spec.ca !== undefined) return describeOperatorOnly(policy, spec.name, 'the pods have its login or its CA');
   const ask = createPodProxy(kube, policy.metadata.namespace);
   // `inTurn` limits concurrent requests. `askPod` would go through a sidecar, which the CLI cannot reach.
-  const gate = httpGate(spec, { kube, ask, podOf: podOf(pods), inTurn: slots(1), askPod: () => Promise.resolve(null) });
+  const gate = httpGate(spec, {
+    kube,
+    ask,
+    podOf: podOf(pods),
+    inTurn: slots(1),
+    askPod: () => Promise.resolve('it does not answer through the API server'),
+  });
   return await measureAndJudge(gate, policy, pods, `holds now, of ${pods.length} ${pods.length === 1 ? 'pod' : 'pods'} asked`);
 }
 

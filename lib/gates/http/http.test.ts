@@ -7,7 +7,7 @@ import { slots } from '../../limits/limiters.ts';
 import { createAsk } from '../../http/ask.ts';
 import type { GateContext } from '../gate.ts';
 import { type Expression, expressionOf, httpGate } from './http.ts';
-import { aBake, aServer, podsAt } from '../testing/a-bake.ts';
+import { aBake as withControl, aServer, podsAt } from '../testing/a-bake.ts';
 
 const answers: readonly [string, object, string, string | null][] = [
   ['2xx is enough where nothing must match', {}, '204 ', null],
@@ -193,6 +193,33 @@ function aKube(objects: Readonly<Record<string, Readonly<Record<string, string>>
   return { get, list: other, create: other, remove: other, watch: other };
 }
 
+const [RESET, WRONG] = ['reset', 'wrong'];
+for (const [title, { canary, stable, inside = 'answered 500', handle }, expected] of [
+  ['only the canary fails', { canary: WRONG, stable: 'ok' }, /^web-1:8080\/health answered 500/],
+  ['only the canary resets', { canary: RESET, stable: 'ok', handle: { restart: {} } }, /^web-1:8080\/health does not answer/],
+  ['stable fails, too', { canary: WRONG, stable: WRONG }, /^hold: the gate proves nothing: pods on stable fail it, too: web-3/],
+  ['no pod is reached', { canary: RESET, stable: RESET, handle: { restart: {} } }, /^hold: the pods cannot be reached/],
+  ['the only pod is not reached', { canary: RESET, handle: { restart: {} } }, /^hold: the pods cannot be reached/],
+  ['the sidecar gets the right answer', { canary: RESET, stable: RESET, inside: null }, /^$/],
+  ['the sidecar gets a wrong answer', { canary: RESET }, /^web-1: answered 500$/],
+] as readonly [string, { canary: string; stable?: string; inside?: string | null; handle?: object }, RegExp][])
+  test(`a failure of the canary is compared with stable: ${title}`, async (t) => {
+    const answers = [canary, stable];
+    const server = await aServer(t, (request, response) => {
+      const answer = answers.shift();
+      if (answer === RESET) request.socket.resetAndDestroy();
+      else response.writeHead(answer === WRONG ? 500 : 200).end();
+    });
+    const bake = aBake({ measure: { canary: ['uid-1'], control: stable ? ['uid-3'] : [] }, ...(handle && { handle }) });
+    const outcome = await gateOn(server.port, {}, undefined, undefined, { askPod: async () => inside }).measure(bake, never);
+    assert.match(outcome.kind === 'unknown' && outcome.mistake ? `hold: ${outcome.message}` : wrongOf(outcome).join(), expected);
+  });
+
+/** No pod is on stable, unless the test names one. */
+function aBake(given: Parameters<typeof withControl>[0] = {}) {
+  return withControl({ ...given, measure: { control: [], ...given.measure } });
+}
+
 async function measured(t: TestContext, spec: object, answer: http.RequestListener, given: Parameters<typeof aBake>[0] = {}) {
   const server = await aServer(t, answer);
   const outcome = await gateOn(server.port, spec).measure(aBake({ measure: { canary: ['uid-1'] }, ...given }), never);
@@ -209,7 +236,7 @@ function gateOn(
   const { policy } = aBake({ gates: { http: [{ name: 'health', port, path: '/health', ...spec }] } });
   const [parsed] = policy.spec.gates.http ?? [];
   assert.ok(parsed);
-  const askPod = () => Promise.reject(new Error('no sidecar is asked'));
+  const askPod = async () => 'answered 500';
   return httpGate(parsed, { kube: aKube({}), ask, podOf, inTurn: slots(1), askPod, ...more });
 }
 

@@ -29,9 +29,15 @@ export const http: GateRunner<HttpSpec> = {
 type HttpGateContext = Pick<GateContext, 'kube' | 'ask' | 'podOf' | 'inTurn' | 'askPod'>;
 type ReachablePod = ReturnType<typeof reachable>[number];
 /** Sends the request to one pod. Resolves to what is wrong with the answer, or null. */
-type Probe = (pod: ReachablePod, signal: AbortSignal) => Promise<string | null>;
+type Probe = (pod: ReachablePod, signal: AbortSignal) => Promise<Fault | null>;
+/** `isBlocked`: the request timed out or was reset, as behind a NetworkPolicy or a strict mesh. */
+type Fault = { readonly message: string; readonly isBlocked?: boolean };
 
-/** Sends a request to each canary pod. A pod that does not answer counts as a failure, so the gate cannot pass without answers. */
+const BLOCKED_CODES = /TOO_SLOW|TIMEOUT|TIMEDOUT|RESET|SOCKET|UNREACH|EPIPE/;
+/** So many pods on stable are asked when the canary fails. */
+const MAX_CONTROL_PODS = 3;
+
+/** Sends a request to each canary pod. A failure counts only if a pod on stable passes the gate. The gate cannot pass without answers. */
 export function httpGate(spec: HttpSpec, context: HttpGateContext): Gate {
   const expect = expectToWire(spec.expect);
   const expression = expect.matches === null ? null : expressionOf(expect.matches, context.inTurn);
@@ -44,17 +50,36 @@ export function httpGate(spec: HttpSpec, context: HttpGateContext): Gate {
       if (typeof expression === 'string') return mistake(expression);
       if (measure.canary.length === 0) return unknown('there is no pod to ask');
       const hasSidecars = policy.spec.handle.restart === undefined;
-      const sidecarHasCredentials = hasSidecars && keysOf(spec).length > 0;
-      const probe = sidecarHasCredentials
-        ? probeThroughSidecar(spec, expect, context)
-        : await probeDirectly(spec, { policy, expect, expression }, context);
-      if (typeof probe === 'string') return mistake(probe);
+      const throughSidecar = probeThroughSidecar(spec, expect, context);
+      const first =
+        hasSidecars && keysOf(spec).length > 0 ? throughSidecar : await probeDirectly(spec, { policy, expect, expression }, context);
+      if (typeof first === 'string') return mistake(first);
+      const askAll = async (pods: readonly ReachablePod[]) => {
+        const faults = await pLimit(MAX_CONCURRENT_REQUESTS).map(pods, async (pod) => {
+          let fault = await first(pod, signal);
+          // A mesh may keep the operator out, or answer in the app's place. The sidecar asks from inside the pod.
+          if (fault !== null && hasSidecars && first !== throughSidecar) {
+            const inside = await throughSidecar(pod, signal);
+            if (inside === null || fault.isBlocked) fault = inside;
+          }
+          return fault === null ? [] : [{ ...fault, pod: pod.name, message: cut(`${pod.name}${fault.message}`, MAX_MESSAGE_LENGTH) }];
+        });
+        return faults.flat();
+      };
       const pods = reachable(measure, context.podOf);
-      const wrong = await pLimit(MAX_CONCURRENT_REQUESTS).map(pods, async (pod) => {
-        const message = await probe(pod, signal);
-        return message === null ? [] : [{ pod: pod.name, message: cut(`${pod.name}${message}`, MAX_MESSAGE_LENGTH) }];
-      });
-      return { kind: 'answers', asked: pods.map(({ uid }) => uid), wrong: wrong.flat() };
+      const wrong = await askAll(pods);
+      const control =
+        wrong.length === 0 ? [] : reachable({ ...measure, canary: measure.control }, context.podOf).slice(0, MAX_CONTROL_PODS);
+      const isBlocked = wrong.length === pods.length && wrong.every((it) => it.isBlocked);
+      const [example] = await askAll(control).then((faults) => (faults.length === control.length ? faults : []));
+      if (example !== undefined)
+        return mistake(
+          `${isBlocked ? 'the pods cannot be reached' : 'the gate proves nothing'}: pods on stable fail it, too: ${example.message}`,
+        );
+      // No pod is on stable to compare with, and no earlier wave has shown that the operator can reach a pod.
+      if (isBlocked && control.length === 0 && measure.wave === 0 && wrong[0])
+        return mistake(`the pods cannot be reached: ${wrong[0].message}`);
+      return { kind: 'answers', asked: pods.map(({ uid }) => uid), wrong: wrong.map(({ pod, message }) => ({ pod, message })) };
     },
   };
 }
@@ -64,7 +89,7 @@ function probeThroughSidecar(spec: HttpSpec, expect: Expect, { askPod }: HttpGat
   const question = { port: spec.port, path: spec.path, access: { ...accessToWire(spec), expect }, timeoutMs: TIMEOUT_MS };
   return async ({ uid }) => {
     const message = await askPod(uid, question);
-    return message === null ? null : `: ${message}`;
+    return message === null ? null : { message: `: ${message}` };
   };
 }
 
@@ -91,7 +116,9 @@ async function probeDirectly(
   return async ({ uid, ip }, signal) => {
     const answer = await ask({ ...requestTarget(spec, ip), ...credentials, timeoutMs: TIMEOUT_MS, maxBytes: MAX_BODY_BYTES }, signal);
     const message = answer.kind === 'answer' ? await checkAnswer(answer, expect, judgeOptionsFor(uid)) : answer.message;
-    return message === null ? null : `${endpoint} ${message}`;
+    return message === null
+      ? null
+      : { message: `${endpoint} ${message}`, isBlocked: answer.kind === 'no answer' && BLOCKED_CODES.test(answer.code ?? '') };
   };
 }
 

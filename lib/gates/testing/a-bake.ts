@@ -15,12 +15,13 @@ type Given = {
   readonly sources?: readonly object[];
   readonly measure?: Partial<Bake['measure']>;
   readonly metadata?: object;
+  readonly handle?: object;
 };
 
 export const SINCE = Date.parse('2026-11-24T12:00:00Z');
 
 /** Rollout 3 of shop/web bakes its first wave: web-1 and web-2 have c2, web-3 has stable. */
-export function aBake({ gates = {}, sources = [{ configMap: { name: 'app' } }], measure = {}, metadata = {} }: Given = {}): ABake {
+export function aBake({ gates = {}, sources = [{ configMap: { name: 'app' } }], measure = {}, metadata = {}, handle }: Given = {}): ABake {
   return {
     policy: ReloadPolicy.parse({
       apiVersion: 'fleetreload.dev/v1alpha1',
@@ -29,7 +30,7 @@ export function aBake({ gates = {}, sources = [{ configMap: { name: 'app' } }], 
       spec: {
         sources,
         targets: { selector: { matchLabels: { app: 'web' } } },
-        handle: { signal: { signal: 'SIGHUP', process: 'nginx' } },
+        handle: handle ?? { signal: { signal: 'SIGHUP', process: 'nginx' } },
         gates,
       },
     }),
