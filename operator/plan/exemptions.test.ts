@@ -109,7 +109,7 @@ for (const [given, expected, why] of [
   [{ refused: 'forbidden', progress: { candidate: 'r2' }, live: 'r2' }, ['Trying', []], 'no content makes the API server refuse a pod'],
   [
     { pods: [aPod(ready())], refused: 'forbidden', progress: { quarantined: [{ revision: 'r2' } as never] }, live: 'r2' },
-    [null, []],
+    ['Cleared', []],
     'a pod without a pin would start on an edit that was refused, and others serve',
   ],
   [{ pods: [aPod()] }, ['Trying', []], 'three starts in vain on stable are a reason to try without the pin'],
@@ -125,4 +125,14 @@ test('a workload does without the sidecar while its image is not there, though o
   const before = [{ ...exemption, verdict: 'Proved', cause: 'NoImage' } as const];
   assert.deepEqual(decide({ pods, before, now: AT + 1_000 }), ['Proved', []], 'the webhook may not know yet');
   assert.deepEqual(decide({ pods, before, now: AT + 2_000 }), ['Proved', ['web-1']]);
+});
+
+test('a template whose pinned pod was ever Ready keeps its pin, also when that pod is gone', () => {
+  const crashing = aPod({ unreadySince: AT - 59_000 });
+  assert.deepEqual(decide({ isPinning: true, pods: [aPod()] }), ['Trying', []]);
+  assert.deepEqual(decide({ isPinning: true, pods: [crashing] }), ['Cleared', []]);
+  assert.deepEqual(decide({ isPinning: true, pods: [crashing, without(ready())], before: [exemption] }), ['Cleared', []]);
+  const before = [{ ...exemption, verdict: 'Cleared' } as const];
+  assert.deepEqual(decide({ isPinning: true, pods: [aPod()], before }), ['Cleared', []]);
+  assert.deepEqual(decide({ isPinning: true, refused: 'forbidden', before }), ['Trying', []], 'unless the cluster refuses the pin');
 });

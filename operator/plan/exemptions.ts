@@ -100,17 +100,27 @@ export function decideExemptions({ before, handle, workloads, now, ...input }: E
       const message = `the pod did not start: ${podWithoutImage.noImage}`;
       return planWith({ template: workload.template, handle, at: now, verdict: 'Proved', cause: 'NoImage', message }, now + WEBHOOK_LAG_MS);
     }
-    if (exemption !== undefined) return judgeExemption(exemption, workload, now);
+    // A pinned pod that was Ready proves that the pin lets pods start. The proof is recorded, because that pod may go.
+    const isPinProved = input.isPinning && (exemption?.verdict === 'Cleared' || workload.pods.some(wasReadyWithPin));
+    if (exemption !== undefined && !(isPinProved && exemption.cause === 'NotStarted')) return judgeExemption(exemption, workload, now);
     const symptom = findSymptom(workload, input, now);
     const graceEndsAt = earliest([
       workload.refused === null ? null : workload.refused.since + REFUSAL_GRACE_MS,
       ...workload.pods.map(({ noImage, bornAt }) => (noImage === null ? null : bornAt + IMAGE_TIMEOUT_MS)),
     ]);
-    if (symptom === null) return { ...EMPTY_PLAN, wakeAt: graceEndsAt !== null && graceEndsAt > now ? graceEndsAt : null };
+    const wakeAt = graceEndsAt !== null && graceEndsAt > now ? graceEndsAt : null;
+    if (isPinProved && symptom?.cause !== 'Refused') {
+      const proof = { template: workload.template, handle, at: now, cause: 'NotStarted', message: 'a pinned pod was Ready' } as const;
+      return planWith({ ...proof, ...exemption, verdict: 'Cleared' }, wakeAt);
+    }
+    if (symptom === null) return { ...EMPTY_PLAN, wakeAt };
     return planWith({ template: workload.template, handle, at: now, verdict: 'Trying', ...symptom }, now + WEBHOOK_LAG_MS);
   });
   return {
-    exemptions: plans.flatMap(({ exemptions }) => exemptions),
+    // The status has room for a limited number, so those that change new pods come first.
+    exemptions: plans
+      .flatMap(({ exemptions }) => exemptions)
+      .toSorted((a, b) => Number(a.verdict === 'Cleared') - Number(b.verdict === 'Cleared')),
     remove: plans.flatMap(({ remove }) => remove),
     wakeAt: earliest(plans.map(({ wakeAt }) => wakeAt)),
   };
@@ -185,6 +195,11 @@ function judgeExemption(exemption: Exemption, { pods }: StartingWorkload, now: M
     earliest([pods.length === 0 ? at + TRIAL_TIMEOUT_MS : null, ...settleTimes]),
     unmanaged.length === 0 ? failed.slice(0, 1) : [],
   );
+}
+
+/** A pod that was never Ready has been unready since before its first container started. */
+function wasReadyWithPin({ isManaged, readySince, unreadySince, begunAt }: StartingPod): boolean {
+  return isManaged && (readySince !== null || (unreadySince !== null && begunAt !== null && unreadySince > begunAt));
 }
 
 /** The pod is not Ready, and its container started three times soon after the pod began. */
