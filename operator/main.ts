@@ -64,7 +64,7 @@ async function run(options: Options): Promise<void> {
     messages: options.messages,
     traces,
     podName: options.podName,
-    publishCa: (policyNamespace) => ca.publish(policyNamespace),
+    publishCa: (policyNamespace, labels) => ca.publish(policyNamespace, labels),
   });
   const watches = createWatches({
     kube,
@@ -141,7 +141,7 @@ async function run(options: Options): Promise<void> {
   ];
 
   await watchesSynced;
-  const sources = sourceReader(kube, watches.versionOf, digestKey);
+  const sources = sourceReader(kube, watches.versionOf, digestKey, options.copyLabels);
   const revisions = {
     ...createRevisions(kube, digestKey, watches.isMarked),
     ...createStables(kube, digestKey, watches.versionOf),

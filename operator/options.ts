@@ -51,6 +51,12 @@ const FLAGS = {
     (text) => (text === '*' ? null : namespaceList(text)),
     'the namespaces of which policies may name Secrets: some of them, nothing for none, or * for all',
   ),
+  copyLabels: flag(
+    '--copy-labels',
+    '',
+    (text) => text.split(',').filter(Boolean),
+    'labels for the copies of sources: team is always copied, team=shop is added, team- is never copied',
+  ),
   podName: flag('--pod-name', '', textOrNull, 'the own pod, which is labelled while it leads; default: $POD_NAME, or none'),
   service: flag('--service', 'fleet-reload', String, 'the Service that sidecars dial; its names go into the certificate'),
   lease: flag('--lease', 'fleet-reload', String, 'the Lease that elects the leader'),

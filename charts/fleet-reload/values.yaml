@@ -47,6 +47,9 @@ secrets:
   # Only the Secrets of these namespaces. Empty: of all that have policies.
   namespaces: []
 
+# The operator's copies of a ConfigMap or Secret have its labels, except those by which a known tool would prune or load them. This list changes that: `team` is always copied, `team=shop` is added, and `team-` is never copied.
+copyLabels: []
+
 # Lets the operator make Jobs for gates.job and preflight.command. Whoever may write a ReloadPolicy may then run any pod in that policy's namespace, but none with access to its node.
 jobGate: false
 # Lets the operator read the logs of pods where it has policies. The gate `errors` counts their lines, and the reason for a refused edit quotes the app's error.

@@ -106,7 +106,7 @@ function injectFor({ policy, contested, startsOn, isAlone, options }: Claim, pod
   const refused = (message: string): Injection => ({ kind: 'refused', policy: name, message });
   const refusal =
     checkContested(pod, sources, contested) ??
-    (found.kind === 'injected' ? null : (tooLargeFor(policy) ?? exemptedBy(policy, pod, 'sidecar')));
+    (found.kind === 'injected' ? null : (whyNoRevision(policy) ?? exemptedBy(policy, pod, 'sidecar')));
   if (refusal !== null) return refused(refusal);
   const { pod: uncontestedPod, restore } = withoutVolumes(pod, contested);
   const own = {
@@ -142,10 +142,10 @@ function maxFileCount({ status }: ReloadPolicy): number {
   return status.stableRevision === undefined ? MAX_REVISION_FILES : (status.memory?.files ?? 0);
 }
 
-/** Why the sources are too large for a revision. Without a stable revision, the sidecar would keep the pod from its start. */
-function tooLargeFor({ status }: ReloadPolicy): string | null {
+/** Why no revision can be made of the sources. Without a stable revision, the sidecar would keep the pod from its start. */
+function whyNoRevision({ status }: ReloadPolicy): string | null {
   if (status?.stableRevision !== undefined) return null;
-  const why = status?.reasons?.find(({ reason }) => reason === 'SourceTooLarge' || reason === 'RevisionsTooLarge');
+  const why = status?.reasons?.find(({ reason }) => ['SourceTooLarge', 'RevisionsTooLarge', 'RevisionNotKept'].includes(reason));
   return why === undefined ? null : `it starts on the live objects, since no revision can be made of them: ${why.text}`;
 }
 

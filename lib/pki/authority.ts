@@ -100,9 +100,9 @@ function trustedOf(state: CaState, namespace: string, now: number): Trusted {
 }
 
 /** Writes the bundle to the ConfigMap that a namespace's pods mount, where it differs. The answer is null, or why the API server refuses the write. */
-export async function publishCa(kube: CaClient, namespace: string, bundle: string): Promise<string | null> {
+export async function publishCa(kube: CaClient, namespace: string, bundle: string, labels: object = {}): Promise<string | null> {
   try {
-    await writeCa(kube, namespace, bundle);
+    await writeCa(kube, namespace, bundle, labels);
     return null;
   } catch (error) {
     if (isRefused(error)) return `ConfigMap ${CA_CONFIG_MAP} could not be written: ${error.message}`;
@@ -110,14 +110,14 @@ export async function publishCa(kube: CaClient, namespace: string, bundle: strin
   }
 }
 
-async function writeCa(kube: CaClient, namespace: string, bundle: string): Promise<void> {
+async function writeCa(kube: CaClient, namespace: string, bundle: string, labels: object): Promise<void> {
   const path = `/api/v1/namespaces/${namespace}/configmaps`;
   const found = await kube.get<ConfigMap>(`${path}/${CA_CONFIG_MAP}`);
   if (found?.data?.[CA_KEY] === bundle) return;
   const body = {
     apiVersion: 'v1',
     kind: 'ConfigMap',
-    metadata: { name: CA_CONFIG_MAP, namespace, labels: LABELS },
+    metadata: { name: CA_CONFIG_MAP, namespace, labels: { ...labels, ...LABELS } },
     data: { [CA_KEY]: bundle },
   };
   try {
@@ -130,7 +130,7 @@ async function writeCa(kube: CaClient, namespace: string, bundle: string): Promi
       });
   } catch (error) {
     if (!isKube(error, 'AlreadyExists')) throw error;
-    await writeCa(kube, namespace, bundle);
+    await writeCa(kube, namespace, bundle, labels);
   }
 }
 

@@ -153,7 +153,7 @@ export function createCheck(
       const object = {
         ...bodyOf(source.files),
         immutable: true,
-        metadata: { name: copyName(copySuffix, i), labels: copyLabels, ownerReferences },
+        metadata: { name: copyName(copySuffix, i), labels: { ...sources[i]?.labels, ...copyLabels }, ownerReferences },
       };
       try {
         await kube.create(pathOf({ apiVersion: 'v1', plural }, { namespace }), object);

@@ -67,8 +67,9 @@ export function sourceReader(
   kube: Pick<Kube, 'get'>,
   versionOf: (kind: Source['kind'], namespace: string, name: string) => string | null,
   digestKey: Buffer,
+  labelRules: readonly string[] = [],
 ): SourceReader {
-  const objects = createSourceCache(kube, versionOf);
+  const objects = createSourceCache(kube, versionOf, labelRules);
   /** This cache keeps no revision alive. A revision stays in it while the leader keeps it for a policy, and there it counts against the namespace's limit. */
   const revisions = createWeakCache<RevisionContent>();
 
@@ -161,7 +162,8 @@ function buildRevision(sources: readonly Source[], objects: SourceObjects, diges
   return revisionOf(
     sources.map(({ kind, name }, i): SourceContent => {
       const [object = null, files = []] = [objects[i], selected[i]];
-      return { kind, name, digest: object && digestOf(files, digestKey), files, ...(object?.isRenewed && { isRenewed: true }) };
+      if (object === null) return { kind, name, digest: null, files };
+      return { kind, name, digest: digestOf(files, digestKey), files, labels: object.labels, ...(object.isRenewed && { isRenewed: true }) };
     }),
   );
 }

@@ -7,6 +7,7 @@ import { createHash } from 'node:crypto';
 import type { Kube } from '../kube/client.ts';
 import { isKube, KubeError } from '../kube/errors.ts';
 import { createRecentlyCreated } from '../kube/cache.ts';
+import { createExpiring } from '../limits/limiters.ts';
 import { pathOf } from '../kube/paths.ts';
 import { createWeakCache, digestOf, keyPrint, type RevisionContent, revisionOf, type SourceContent, type SourceKind } from './content.ts';
 import { kinds, type SourceData } from './source-kinds.ts';
@@ -26,9 +27,13 @@ export type SourceRef = { readonly kind: SourceKind; readonly name: string; read
 /** Revisions, content-addressed: an immutable object of the source's own kind for each source and digest. */
 export type Revisions = {
   /** Stores the copies, and recreates deleted ones. Returns null, or a message if a copy is refused or exists with other content. */
-  readonly store: (namespace: string, revision: RevisionContent) => Promise<string | null>;
+  readonly store: (namespace: string, revision: Pick<RevisionContent, 'sources'>) => Promise<string | null>;
   /** Loads the copies and checks their digests. Returns a message if a copy is gone or has other content. */
   readonly load: (namespace: string, sources: readonly SourceRef[]) => Promise<RevisionContent | string>;
+  /** Loads the copy that pods are pinned to, whichever digest key named it. The result has our own digest. Null if there is no such copy. */
+  readonly loadPin: (namespace: string, source: SourceRef) => Promise<SourceContent | null>;
+  /** Returns a reference such as `ConfigMap/web-0123456789abcdef` with our own digest of the copy's content. */
+  readonly withOwnDigest: (namespace: string, pin: string) => Promise<string>;
   /**
    * Whether the operator created the object. The label alone can be forged, so the object must also be immutable and have the right digest.
    */
@@ -84,6 +89,8 @@ export function createRevisions(
   const keyFingerprint = keyPrint(digestKey);
   /** Policies with the same sources share one loaded revision. */
   const loadShared = createWeakCache<RevisionContent>();
+  /** Copies are immutable, so each is read once. */
+  const ownDigests = createExpiring<string>(10_000, now);
 
   return {
     store: async (namespace, { sources }) => {
@@ -99,6 +106,19 @@ export function createRevisions(
         const failures = loaded.filter((it) => typeof it === 'string');
         return failures.length > 0 ? failures.join('; ') : revisionOf(loaded.filter((it) => typeof it !== 'string'));
       }),
+    loadPin: async (namespace, { kind, name, digest }) => {
+      if (digest == null) return { kind, name, digest: null, files: [] };
+      const copy = await readPin(namespace, kind, keptName(name, digest));
+      return copy && { kind, name, ...copy };
+    },
+    withOwnDigest: async (namespace, pin) => {
+      const [kind, name] = pin.split('/') as [SourceKind, string];
+      if (!hasOurLabel(kind, namespace, name)) return pin;
+      const digest =
+        ownDigests.get(`${namespace}/${pin}`) ?? (await readPin(namespace, kind, name))?.digest ?? digestIn(pin) ?? ABSENT_DIGEST;
+      ownDigests.set(`${namespace}/${pin}`, digest, Number.POSITIVE_INFINITY);
+      return `${withoutDigest(pin)}${digest}`;
+    },
     isKept: (kind, object) => {
       const { name, labels } = object.metadata;
       return (
@@ -110,7 +130,15 @@ export function createRevisions(
     digestKey: keyFingerprint,
   };
 
-  async function storeSource(namespace: string, { kind, name, digest, files }: SourceContent): Promise<string | null> {
+  /** Only accounts that may write a policy's status can set KEPT_LABEL, so the label is trusted as the status is. */
+  async function readPin(namespace: string, kind: SourceKind, name: string) {
+    const object = await kube.get<SourceData>(pathOf({ apiVersion: 'v1', plural: kinds[kind].plural }, { namespace, name }));
+    if (object?.metadata.labels?.[KEPT_LABEL] !== 'revision') return null;
+    const files = kinds[kind].filesOf(object);
+    return { digest: digestOf(files, digestKey), files, labels: object.metadata.labels };
+  }
+
+  async function storeSource(namespace: string, { kind, name, digest, files, labels }: SourceContent): Promise<string | null> {
     if (digest === null) return null;
     const copyName = keptName(name, digest);
     const { plural, bodyOf } = kinds[kind];
@@ -124,7 +152,10 @@ export function createRevisions(
       await kube.create(pathOf({ apiVersion: 'v1', plural }, { namespace }), {
         ...bodyOf(files),
         immutable: true,
-        metadata: { ...metadataOf(copyName, 'revision'), annotations: { [SOURCE_ANNOTATION]: name, [KEY_ANNOTATION]: keyFingerprint } },
+        metadata: {
+          ...metadataOf(copyName, 'revision', labels),
+          annotations: { [SOURCE_ANNOTATION]: name, [KEY_ANNOTATION]: keyFingerprint },
+        },
       });
       recentlyCreated.add(cacheKey, now());
       return null;
@@ -159,7 +190,7 @@ export function createRevisions(
     // The user who created the object could replace it later, while pods run on it.
     if (object.metadata.labels?.[KEPT_LABEL] === undefined) return `${kind} ${copyName} is not ours, and has the name of a revision`;
     const files = filesOf(object);
-    if (digestOf(files, digestKey) === digest) return { kind, name, digest, files };
+    if (digestOf(files, digestKey) === digest) return { kind, name, digest, files, labels: object.metadata.labels };
     const copyKeyFingerprint = object.metadata.annotations?.[KEY_ANNOTATION];
     return copyKeyFingerprint === undefined || copyKeyFingerprint === keyFingerprint
       ? `${kind} ${copyName} has other content than its name says`
@@ -167,8 +198,8 @@ export function createRevisions(
   }
 }
 
-export function metadataOf(name: string, role: 'revision' | 'stable') {
-  return { name, labels: { [KEPT_LABEL]: role, 'app.kubernetes.io/managed-by': 'fleet-reload' } };
+export function metadataOf(name: string, role: 'revision' | 'stable', labels: SourceContent['labels'] = {}) {
+  return { name, labels: { ...labels, [KEPT_LABEL]: role, 'app.kubernetes.io/managed-by': 'fleet-reload' } };
 }
 
 /** The digest of an optional source that is absent. No object with this digest is ever created. */

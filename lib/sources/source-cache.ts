@@ -2,7 +2,7 @@ import { CHANGE, CHANGE_MAX } from '../../crds/names.ts';
 import type { Source } from '../../crds/source.ts';
 import type { Kube } from '../kube/client.ts';
 import type { SourceFile } from './content.ts';
-import { editorOf, isRenewed, kinds, type SourceData } from './source-kinds.ts';
+import { editorOf, isRenewed, kinds, type Labels, labelsForCopy, type SourceData } from './source-kinds.ts';
 import { pathOf } from '../kube/paths.ts';
 import { cut } from '../text/cut.ts';
 
@@ -17,6 +17,8 @@ export type ReadObject = {
   readonly isLeftOut: boolean;
   /** A controller, such as cert-manager, renews the object. */
   readonly isRenewed: boolean;
+  /** The labels for the object's copies. */
+  readonly labels: Labels;
 };
 type Edit = { readonly manager?: string; readonly time?: string };
 
@@ -46,6 +48,7 @@ type NamespaceCache = {
 export function createSourceCache(
   kube: Pick<Kube, 'get'>,
   versionOf: (kind: Source['kind'], namespace: string, name: string) => string | null,
+  labelRules: readonly string[],
 ): SourceCache {
   const caches = new Map<string, NamespaceCache>();
   const inFlight = new Map<string, Promise<ReadObject | null>>();
@@ -109,6 +112,7 @@ export function createSourceCache(
       change: cut(annotations[CHANGE] ?? '', CHANGE_MAX),
       isLeftOut,
       isRenewed: isRenewed(raw.metadata),
+      labels: labelsForCopy(raw.metadata.labels ?? {}, labelRules),
     };
     objects.set(sourceKey, object);
     return object;

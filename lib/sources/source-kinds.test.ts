@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ownBytes } from './source-kinds.ts';
+import { ownBytes, labelsForCopy } from './source-kinds.ts';
 
 for (const [text, encoding, bytes] of [
   ['', 'utf8', ''],
@@ -13,3 +13,20 @@ for (const [text, encoding, bytes] of [
     assert.equal(own.buffer.byteLength, own.length);
   });
 }
+
+test('a copy has the labels of people, and not those of tools, unless a rule says otherwise', () => {
+  const ofPeople = { team: 'shop', owner: 'alice', 'app.kubernetes.io/name': 'web', 'example.com/cost-center': '42' };
+  const ofTools = {
+    'app.kubernetes.io/instance': 'shop',
+    'app.kubernetes.io/part-of': 'argocd',
+    'argocd.argoproj.io/secret-type': 'cluster',
+    'kustomize.toolkit.fluxcd.io/name': 'apps',
+    'applyset.kubernetes.io/part-of': 'applyset-1',
+    'helm.sh/chart': 'web-1.0',
+    grafana_dashboard: 'shop',
+    load_me: 'true',
+  };
+  assert.deepEqual(labelsForCopy({ ...ofPeople, ...ofTools }, []), ofPeople);
+  const rules = ['load_me', 'owner-', 'team=none', 'tier=config'];
+  assert.deepEqual(labelsForCopy({ team: 'shop', owner: 'alice', load_me: '1' }, rules), { team: 'shop', load_me: '1', tier: 'config' });
+});

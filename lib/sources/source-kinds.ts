@@ -125,3 +125,31 @@ export function editorOf(manager: string, { annotations = {} }: Marked): string 
 }
 
 const MAX_EDITOR_LENGTH = 253;
+
+export type Labels = Readonly<Record<string, string>>;
+
+/** With these labels a tool would take the copy for an object of its own, and prune it or load it a second time. */
+const TOOL_KEYS = [
+  // Tools that apply and prune.
+  /argo|helm|flux|kapp|k14s|applyset|kustomize|skaffold|spinnaker|cattle|objectset|werf|pulumi|tanka|timoni|jsonnet/,
+  /^(app\.kubernetes\.io\/(instance|managed-by)|heritage|release|chart)$/,
+  // Sidecars and controllers that find their objects by a label.
+  /grafana|dashboard|datasource|prometheus|thanos|loki|alert|rule|jenkins|spring|openpolicyagent|istio|kyverno|konghq|tekton|strimzi/,
+  /cert-manager|external-secrets|hashicorp|bitnami|replicat|reflect|fleetreload\.dev|\.(x-)?k8s\.io\/|(?<!app)\.kubernetes\.io\//,
+];
+/** A label with such a value is a switch that some tool selects by, or it names a tool as the owner. */
+const TOOL_VALUES = /^(|1|true|yes|on|enabled|helm|argocd)$/i;
+const MAX_LABELS = 32;
+
+/**
+ * Returns the labels for a copy of an object with the labels `source`. Many clusters refuse objects that lack certain labels.
+ * `rules` overrides the choice, in the syntax of `kubectl label`: `team` is always copied, `team=shop` is added where it is missing, and `team-` is never copied.
+ */
+export function labelsForCopy(source: Labels, rules: readonly string[]): Labels {
+  const isOfTool = (key: string, value: string) => TOOL_VALUES.test(value) || TOOL_KEYS.some((pattern) => pattern.test(key));
+  const copied = Object.entries(source).filter(
+    ([key, value]) => rules.includes(key) || !(rules.includes(`${key}-`) || isOfTool(key, value)),
+  );
+  const added = rules.filter((rule) => rule.includes('=')).map((rule) => rule.split('=') as [string, string]);
+  return Object.fromEntries([...added, ...copied.slice(0, MAX_LABELS)]);
+}

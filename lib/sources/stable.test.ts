@@ -25,7 +25,7 @@ test('of two policies with one source each has what its pods start on; when the 
   assert.equal(await writeStable(second, contentOf('other')), null);
   assert.deepEqual([dataOf('web-stable'), dataOf('web-for-b-stable')], [{ 'app.conf': 'good' }, { 'app.conf': 'other' }]);
   assert.ok(isStableWritten(second, contentOf('other')));
-  assert.equal((await loadStable(second, [web]))?.name, contentOf('other').name);
+  assert.equal((await loadStable(second, [web]))?.content.name, contentOf('other').name);
 
   assert.ok(!isStableWritten(owner('b'), contentOf('other')));
   assert.equal(await writeStable(owner('b'), contentOf('next')), null);
@@ -81,11 +81,11 @@ test('what pods start on is read for a policy that knows no stable, once for eac
   await writeStable(owner('a'), contentOf('good'));
   reads = 0;
   const loaded = await loadStable(owner('a'), [web]);
-  assert.deepEqual([loaded?.name, loaded?.content], [contentOf('good').name, contentOf('good').content]);
+  assert.deepEqual([loaded?.content.name, loaded?.content.content], [contentOf('good').name, contentOf('good').content]);
   await loadStable(owner('a'), [web]);
   assert.equal(reads, 1);
   await writeStable(owner('a'), contentOf('next'));
-  assert.equal((await loadStable(owner('a'), [web]))?.name, contentOf('next').name);
+  assert.equal((await loadStable(owner('a'), [web]))?.content.name, contentOf('next').name);
 });
 
 test('a policy that has another name now takes up what pods started on, if no policy has the old name', async () => {
@@ -93,7 +93,7 @@ test('a policy that has another name now takes up what pods started on, if no po
   const { writeStable, loadStable } = createStables(store, key, versionsOf(store));
   await writeStable(owner('a'), contentOf('good'));
   assert.equal(await loadStable(owner('b'), [web]), null);
-  assert.equal((await loadStable({ ...owner('b'), isGone: (policy) => policy === 'a' }, [web]))?.name, contentOf('good').name);
+  assert.equal((await loadStable({ ...owner('b'), isGone: (policy) => policy === 'a' }, [web]))?.content.name, contentOf('good').name);
 });
 
 test('a required source that has none makes it none, an optional one is empty', async () => {
@@ -102,7 +102,7 @@ test('a required source that has none makes it none, an optional one is empty', 
   await writeStable(owner('a'), contentOf('good'));
   assert.equal(await loadStable(owner('a'), [web, tls]), null);
   const loaded = await loadStable(owner('a'), [web, { ...tls, optional: true }]);
-  assert.equal(loaded?.content, contentOf('good').content);
+  assert.equal(loaded?.content.content, contentOf('good').content);
   assert.equal(await loadStable(owner('a'), [{ ...tls, optional: true }]), null, 'nothing at all is no stable');
 });
 
@@ -130,7 +130,7 @@ test('objects of two revisions, half written or edited by hand, are no stable', 
   const store = aStore();
   const { writeStable, loadStable } = createStables(store, key, versionsOf(store));
   await writeStable(owner('a'), bothOf('one'));
-  assert.equal((await loadStable(owner('a'), [web, tls]))?.name, bothOf('one').name);
+  assert.equal((await loadStable(owner('a'), [web, tls]))?.content.name, bothOf('one').name);
   const before = store.objects.get(at('web-stable')) ?? {};
   await writeStable(owner('a'), bothOf('two'));
   const after = store.objects.get(at('web-stable'));
@@ -145,14 +145,21 @@ test('where one source alone became another, both say that they are together', a
   const { writeStable, loadStable } = createStables(store, key, versionsOf(store));
   await writeStable(owner('a'), bothOf('one'));
   await writeStable(owner('a'), bothOf('one', 'two'));
-  assert.equal((await loadStable(owner('a'), [web, tls]))?.name, bothOf('one', 'two').name);
+  assert.equal((await loadStable(owner('a'), [web, tls]))?.content.name, bothOf('one', 'two').name);
 });
 
-test('what another key marked is no stable, nor is what was written for another policy', async () => {
+test('a restore with another digest key finds stable, and that the live content was refused', async () => {
+  const store = aStore();
+  const { sources } = contentOf('bad');
+  await createStables(store, key, versionsOf(store)).writeStable(owner('a'), contentOf('good'), { sources, isRefused: true });
+  const found = await createStables(store, Buffer.alloc(32, 8), versionsOf(store)).loadStable(owner('a'), [web]);
+  assert.deepEqual([found?.content.content, found?.hasOtherKey, found?.isLiveRefused], [contentOf('good').content, true, true]);
+  assert.equal(found?.live.get('ConfigMap/web'), sources[0]?.digest);
+});
+
+test('what was written for another policy is no stable', async () => {
   const store = aStore();
   const { loadStable, writeStable } = createStables(store, key, versionsOf(store));
-  await createStables(store, Buffer.alloc(32, 8), versionsOf(store)).writeStable(owner('a'), bothOf('evil'));
-  assert.equal(await loadStable(owner('a'), [web, tls]), null);
   await writeStable(owner('b'), contentOf('evil'));
   const { metadata, ...evil } = store.objects.get(at('web-stable')) as { metadata: { labels: object } };
   store.put(at('web-stable'), { ...evil, metadata: { ...metadata, labels: { ...metadata.labels, 'fleetreload.dev/policy': 'a' } } });
@@ -188,12 +195,12 @@ test('in place of a source that is not there an empty object is kept, so that no
   assert.equal(await writeStable(owner('a'), revision), null);
   assert.ok(store.objects.has(at('tls-stable', 'secrets')));
   assert.ok(isStableWritten(owner('a'), revision));
-  assert.equal((await loadStable(owner('a'), [web, { ...tls, optional: true }]))?.name, revision.name);
+  assert.equal((await loadStable(owner('a'), [web, { ...tls, optional: true }]))?.content.name, revision.name);
   assert.equal(await loadStable(owner('a'), [web, tls]), null, 'it is required by now');
 
   const empty = revisionOf([...contentOf('good').sources, { ...absent, digest: digestOf([], key) }]);
   await writeStable(owner('a'), empty);
-  assert.equal((await loadStable(owner('a'), [web, tls]))?.name, empty.name);
+  assert.equal((await loadStable(owner('a'), [web, tls]))?.content.name, empty.name);
 });
 
 function throws(status: number | null, reason: string): () => Promise<never> {

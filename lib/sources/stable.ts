@@ -3,8 +3,8 @@ import type { Kube } from '../kube/client.ts';
 import { isRefused } from '../kube/errors.ts';
 import { pathOf } from '../kube/paths.ts';
 import { digestOf, type RevisionContent, revisionOf, type SourceContent, type SourceFile, type SourceKind } from './content.ts';
-import { kinds, type SourceData } from './source-kinds.ts';
-import { KEPT_LABEL, metadataOf, stableName, stableNameFor } from './revisions.ts';
+import { kinds, type Labels, type SourceData } from './source-kinds.ts';
+import { KEPT_LABEL, metadataOf, SOURCE_ANNOTATION, stableName, stableNameFor } from './revisions.ts';
 
 /** This label names the policy that wrote a stable object. */
 export const POLICY_LABEL = 'fleetreload.dev/policy';
@@ -12,6 +12,8 @@ export const POLICY_LABEL = 'fleetreload.dev/policy';
 const SIGNATURE_ANNOTATION = 'fleetreload.dev/together';
 /** The source does not exist. An empty object takes the name, so that nobody else can make it. */
 const ABSENT_ANNOTATION = 'fleetreload.dev/absent';
+/** `<digest of this content> <digest of the live content>`, and `refused` if the live content is in quarantine. A backup has it, unlike the status. */
+const RECORD_ANNOTATION = 'fleetreload.dev/record';
 
 /**
  * Writes and reads the objects `<source>-stable`, on which pods start while the operator does not answer. They change when a revision
@@ -21,15 +23,25 @@ export type Stables = {
   /** Whether all stable objects exist and are unchanged since we wrote them, as far as the watch knows. */
   readonly isStableWritten: (owner: StableOwner, revision: RevisionContent) => boolean;
   /** Returns null, or a message if an object belongs to a user or the API server refuses the write. */
-  readonly writeStable: (owner: StableOwner, revision: RevisionContent) => Promise<string | null>;
+  readonly writeStable: (owner: StableOwner, revision: RevisionContent, live?: LiveContent) => Promise<string | null>;
   /** Returns null if a required source has no stable object, or if the objects belong to another policy or to different revisions. */
-  readonly loadStable: (owner: StableOwner, sources: readonly Source[]) => Promise<RevisionContent | null>;
+  readonly loadStable: (owner: StableOwner, sources: readonly Source[]) => Promise<StoredStable | null>;
   /** Forgets a deleted policy. `policy` is `NAMESPACE/NAME`. */
   readonly forgetStable: (policy: string) => void;
 };
 
 /** One revision that the operator wrote for pods to start on, and the policy for which it wrote it. */
-type StoredStable = { readonly policy: string; readonly content: RevisionContent };
+export type StoredStable = {
+  readonly policy: string;
+  readonly content: RevisionContent;
+  /** By `ConfigMap/web`: the digest that the live source had. */
+  readonly live: ReadonlyMap<string, string | null>;
+  readonly isLiveRefused: boolean;
+  /** Another installation wrote the objects, and they were restored here. */
+  readonly hasOtherKey: boolean;
+};
+
+type LiveContent = { readonly sources: readonly SourceContent[]; readonly isRefused: boolean };
 
 export type StableOwner = {
   readonly namespace: string;
@@ -47,7 +59,7 @@ export function createStables(
   versionOf: (kind: SourceKind, namespace: string, name: string) => string | null,
 ): Stables {
   /** By the policy's key: the revision that was found, and the objects and versions that were read. This cache keeps no content alive. */
-  const loaded = new Map<string, { readonly asked: string; readonly policy: string | null; readonly content?: WeakRef<RevisionContent> }>();
+  const loaded = new Map<string, { readonly asked: string; readonly policy: string | null; readonly found?: WeakRef<StoredStable> }>();
   /** By the policy's key, then by kind and name: the resourceVersion of each object that we wrote, or found as we would write it. */
   const writtenVersions = new Map<string, Map<string, string>>();
 
@@ -61,15 +73,20 @@ export function createStables(
           return version !== null && last !== undefined && BigInt(version) <= BigInt(last);
         }),
       ),
-    writeStable: async (owner, { sources }) => {
+    writeStable: async (owner, { sources }, live = { sources, isRefused: false }) => {
       const signature = signSources(owner, sources, digestKey);
       // A policy that writes its stable knows it, and does not read it again.
       loaded.delete(keyOf(owner));
       writtenVersions.set(keyOf(owner), new Map());
       let refused: string | null = null;
       // A refusal for one source does not stop the others.
-      for (const source of sources)
-        for (const stable of namesFor(owner, source)) refused = (await tryToWrite(owner, source, stable, signature)) ?? refused;
+      for (const source of sources) {
+        const { digest, labels = source.labels ?? {} } =
+          live.sources.find((it) => it.kind === source.kind && it.name === source.name) ?? {};
+        const record = `${source.digest ?? '-'} ${digest ?? '-'}${live.isRefused ? ' refused' : ''}`;
+        const marks = { [SIGNATURE_ANNOTATION]: signature, [RECORD_ANNOTATION]: record, [SOURCE_ANNOTATION]: source.name };
+        for (const stable of namesFor(owner, source)) refused = (await tryToWrite(owner, { ...source, labels }, stable, marks)) ?? refused;
+      }
       return refused;
     },
     loadStable: async (owner, sources) => {
@@ -85,12 +102,12 @@ export function createStables(
       const isOwn = (policy: string | null) => policy !== null && (policy === owner.policy || owner.isGone?.(policy) === true);
       if (last?.asked === requestKey) {
         // Null: the objects are not this policy's. Undefined: the content was garbage-collected, and is read again.
-        const known = isOwn(last.policy) ? last.content?.deref() : null;
+        const known = isOwn(last.policy) ? last.found?.deref() : null;
         if (known !== undefined) return known;
       }
       const found = await readStables(owner.namespace, stables);
-      loaded.set(keyOf(owner), { asked: requestKey, policy: found?.policy ?? null, ...(found && { content: new WeakRef(found.content) }) });
-      return found !== null && isOwn(found.policy) ? found.content : null;
+      loaded.set(keyOf(owner), { asked: requestKey, policy: found?.policy ?? null, ...(found && { found: new WeakRef(found) }) });
+      return found !== null && isOwn(found.policy) ? found : null;
     },
     forgetStable: (policy) => {
       loaded.delete(policy);
@@ -105,9 +122,9 @@ export function createStables(
     return versionOf(source.kind, owner.namespace, own) === null ? [stableName(source.name)] : [stableName(source.name), own];
   }
 
-  async function tryToWrite(owner: StableOwner, source: SourceContent, stable: string, signature: string): Promise<string | null> {
+  async function tryToWrite(owner: StableOwner, source: SourceContent, stable: string, marks: Labels): Promise<string | null> {
     try {
-      return await write(owner, source, stable, signature);
+      return await write(owner, source, stable, marks);
     } catch (error) {
       if (isRefused(error)) return `${source.kind} ${stable} could not be written: ${error.message}`;
       throw error;
@@ -116,17 +133,17 @@ export function createStables(
 
   async function write(
     { namespace, policy }: StableOwner,
-    { kind, digest, files }: SourceContent,
+    { kind, digest, files, labels: copied }: SourceContent,
     stable: string,
-    signature: string,
+    marks: Labels,
   ): Promise<string | null> {
     const { plural, bodyOf, filesOf } = kinds[kind];
     const rememberVersion = ({ metadata }: SourceData) =>
       writtenVersions.get(keyOf({ namespace, policy }))?.set(`${kind}/${stable}`, metadata.resourceVersion);
     const path = pathOf({ apiVersion: 'v1', plural }, { namespace, name: stable });
     const existing = await kube.get<SourceData>(path);
-    const { labels } = metadataOf(stable, 'stable');
-    const annotations = { [SIGNATURE_ANNOTATION]: signature, ...(digest === null && { [ABSENT_ANNOTATION]: 'true' }) };
+    const { labels } = metadataOf(stable, 'stable', copied);
+    const annotations = { ...marks, ...(digest === null && { [ABSENT_ANNOTATION]: 'true' }) };
     const body = { ...bodyOf(files), metadata: { name: stable, labels: { ...labels, [POLICY_LABEL]: policy }, annotations } };
     if (existing === null) {
       rememberVersion(await kube.create<SourceData>(pathOf({ apiVersion: 'v1', plural }, { namespace }), body));
@@ -136,7 +153,7 @@ export function createStables(
     const writtenFor = existing.metadata.labels?.[POLICY_LABEL];
     const isUpToDate =
       writtenFor === policy &&
-      existing.metadata.annotations?.[SIGNATURE_ANNOTATION] === signature &&
+      Object.entries(marks).every(([key, value]) => existing.metadata.annotations?.[key] === value) &&
       isAbsent(existing) === (digest === null) &&
       digestOf(filesOf(existing), digestKey) === digestOf(files, digestKey);
     const { resourceVersion } = existing.metadata;
@@ -152,6 +169,8 @@ export function createStables(
     stables: readonly { readonly source: Source; readonly stable: string; readonly version: string | null }[],
   ): Promise<StoredStable | null> {
     const contents: SourceContent[] = [];
+    const live = new Map<string, string | null>();
+    let [hasOtherKey, isLiveRefused] = [true, false];
     let first: { readonly policy: string; readonly together: string | undefined } | undefined;
     for (const { source, stable, version } of stables) {
       const path = pathOf({ apiVersion: 'v1', plural: kinds[source.kind].plural }, { namespace, name: stable });
@@ -165,24 +184,25 @@ export function createStables(
       const content = contentOf(source.kind, source.name, object);
       if (content.digest === null && !source.optional) return null;
       contents.push(content);
+      const [written, liveDigest = '-', refused] = object?.metadata.annotations?.[RECORD_ANNOTATION]?.split(' ') ?? [];
+      live.set(`${source.kind}/${source.name}`, liveDigest === '-' ? null : liveDigest);
+      hasOtherKey &&= written !== content.digest;
+      isLiveRefused ||= refused !== undefined;
     }
-    if (first === undefined || first.together !== signSources({ namespace, policy: first.policy }, contents, digestKey)) return null;
-    return { policy: first.policy, content: revisionOf(contents) };
+    if (first === undefined || (!hasOtherKey && first.together !== signSources(first, contents, digestKey))) return null;
+    return { policy: first.policy, content: revisionOf(contents), live, isLiveRefused, hasOtherKey };
   }
 
   function contentOf(kind: SourceKind, name: string, object: SourceData | null): SourceContent {
     if (object === null || isAbsent(object)) return { kind, name, digest: null, files: [] };
     const files = kinds[kind].filesOf(object);
-    return { kind, name, digest: digestOf(files, digestKey), files };
+    const { [POLICY_LABEL]: _, ...labels } = object.metadata.labels ?? {};
+    return { kind, name, digest: digestOf(files, digestKey), files, labels };
   }
 }
 
-function signSources(
-  { namespace, policy }: Pick<StableOwner, 'namespace' | 'policy'>,
-  sources: readonly SourceContent[],
-  digestKey: Buffer,
-): string {
-  const owner = { key: 'policy', bytes: Buffer.from(`${namespace}/${policy}`) };
+function signSources({ policy }: Pick<StableOwner, 'policy'>, sources: readonly SourceContent[], digestKey: Buffer): string {
+  const owner = { key: 'policy', bytes: Buffer.from(policy) };
   const files = sources.flatMap(({ kind, name, files: sourceFiles }): readonly SourceFile[] =>
     sourceFiles.map(({ key, bytes }) => ({ key: `${kind}/${name}/${key}`, bytes })),
   );

@@ -27,19 +27,21 @@ const stableIs = (revision: RevisionContent, name = revision.name) =>
   aPolicy({ stableRevision: name, revisions: [{ name, sources: refs(revision) }] });
 const saying = (revision: RevisionContent): Reading => ({ kind: 'present', revision, observed: [], changedBy: null, editedAt: new Map() });
 
-type Kept = { kept?: readonly RevisionContent[]; boots?: RevisionContent | null; pods?: readonly object[] };
+type Kept = { kept?: readonly RevisionContent[]; boots?: RevisionContent | null; live?: RevisionContent; pods?: readonly object[] };
 
 /** What is kept is found by its digest. */
-function start({ kept = [], boots = null, pods = [] }: Kept = {}) {
+function start({ kept = [], boots = null, live = r2, pods = [] }: Kept = {}) {
   const asked: string[] = [];
-  const revisions: Pick<Context['revisions'], 'load' | 'loadStable'> = {
+  const revisions: Pick<Context['revisions'], 'load' | 'loadPin' | 'loadStable'> = {
+    loadPin: async (_, { digest }) => kept.flatMap(({ sources }) => sources).find((it) => it.digest === digest) ?? null,
     load: async (_, [ref]) => {
       asked.push(ref?.digest ?? '');
       return kept.find(({ sources }) => sources[0]?.digest === ref?.digest) ?? 'it is gone';
     },
     loadStable: async () => {
       asked.push('stable');
-      return boots;
+      const digests = new Map([['ConfigMap/web', live.sources[0]?.digest ?? null]]);
+      return boots && { policy: 'web', content: boots, live: digests, isLiveRefused: true, hasOtherKey: false };
     },
   };
   const context = { cache: createLeaderCache(), revisions, policies: { list: () => [] }, pods: { list: () => pods } } as unknown as Context;
@@ -77,8 +79,17 @@ test('what pods start on is looked for only where no stable is known', async () 
 });
 
 test('what pods start on is the revision of the sources where its bytes are the same', async () => {
-  const { bootable, names } = await start({ boots: { ...r1, name: 'e'.repeat(16) } }).look(aPolicy({}), saying(r1));
+  const { bootable, names } = await start({ boots: { ...r1, name: 'e'.repeat(16) }, live: r1 }).look(aPolicy({}), saying(r1));
   assert.deepEqual([bootable, names], [r1.name, [r1.name]]);
+});
+
+test('without pods, what they started on counts only while the sources have not changed since', async () => {
+  const restored = await start({ boots: r1, live: r2 }).look(aPolicy({}), saying(r2));
+  assert.deepEqual([restored.bootable, restored.earlier?.isLiveRefused], [r1.name, true]);
+  assert.equal((await start({ boots: r1, live: r2 }).look(aPolicy({}), saying(r3))).earlier, null);
+  const pods = [{ labels: { app: 'web' }, phase: 'Running', managed: true }];
+  const inUse = await start({ boots: r1, live: r2, pods }).look(aPolicy({}), saying(r3));
+  assert.deepEqual([inUse.bootable, inUse.earlier?.isLiveRefused], [r1.name, false]);
 });
 
 test('a kept revision that is wanted comes along, and one that is gone is missing without holding anything', async () => {
@@ -115,4 +126,9 @@ test('a policy that knows no stable takes what an earlier policy pinned most of 
   ] as const)
     assert.equal((await start({ kept: [r1, r3], pods }).look(policy, saying(r2))).bootable, r1.name, why);
   assert.equal((await start({ kept: [r1, r3] }).look(policy, saying(r2))).bootable, null, 'no pod is there');
+  assert.match(
+    (await start({ pods: [pinned(r1)] }).look(policy, saying(r2))).gone ?? '',
+    /^pods are pinned to ConfigMap web-\w+, which is gone/,
+  );
+  assert.equal((await start({ pods: [unhealthy] }).look(policy, saying(r2))).gone, null, 'a pod that cannot start holds nothing');
 });

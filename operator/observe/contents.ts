@@ -2,18 +2,15 @@
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Reload } from '../../crds/reload.ts';
-import { type Source, sourcesOf } from '../../crds/source.ts';
-import { sourcesOfOlder } from '../../lib/inject/claim.ts';
 import { keptRevisions, knownStatus } from '../../lib/policy/policy-reloads.ts';
-import { type RevisionContent, revisionOf } from '../../lib/sources/content.ts';
+import type { RevisionContent } from '../../lib/sources/content.ts';
 import type { Reading } from '../../lib/sources/read.ts';
-import { digestIn, indexReferences, type SourceRef } from '../../lib/sources/revisions.ts';
+import type { SourceRef } from '../../lib/sources/revisions.ts';
 import { KEY_BYTES, MAX_NAMESPACE_BYTES } from '../../lib/sources/source-cache.ts';
-import type { StableOwner } from '../../lib/sources/stable.ts';
 import { openRequests } from './actions-and-requests.ts';
-import { withKnownContent } from './derived-revisions.ts';
+import { type EarlierStable, findEarlierStable, ownerOf } from './earlier-stable.ts';
 import type { Workloads } from './observe-workloads.ts';
-import { addressesIn, isThere, selectedPods } from './selected-pods.ts';
+import { addressesIn } from './selected-pods.ts';
 import type { RevisionRequest, Revision } from '../plan/situation.ts';
 import type { Context } from '../runtime/context.ts';
 
@@ -25,6 +22,7 @@ type Contents = {
   readonly gone: string | null;
   /** The revision that pods start on, for a policy without a stable revision. */
   readonly bootable: Revision | null;
+  readonly earlier: EarlierStable | null;
   /** For each revision that cannot be loaded: the reason. */
   readonly missing: ReadonlyMap<Revision, string>;
   /** Whether the namespace lacks memory for a revision that the policy needs. `next`: the content that would roll out next. */
@@ -56,7 +54,14 @@ export async function loadContents(policy: ReloadPolicy, read: Reading, wanted: 
     }
   }
 
-  const bootable = status?.stableRevision === undefined ? await loadBootable(policy, read, context) : null;
+  const found = await findEarlierStable(
+    policy,
+    read,
+    loaded.find(({ name }) => name === status?.stableRevision),
+    context,
+  );
+  const [earlier, unreadable] = typeof found === 'string' ? [null, [found]] : [found, []];
+  const bootable = status?.stableRevision === undefined ? (earlier?.content ?? null) : null;
   const liveAndBootable = [...(liveRevision ? [liveRevision] : []), ...(bootable ? [bootable] : [])];
   const contents = liveAndBootable.reduce((all, it) => (findEqual(it, all) ? all : [...all, it]), loaded);
   const fitsAsEdit = (revision: RevisionContent) => fitsBudget(policy, { kind: 'edit', revision, beside: loaded }, context);
@@ -66,7 +71,8 @@ export async function loadContents(policy: ReloadPolicy, read: Reading, wanted: 
   return {
     reading: read.kind === 'present' ? { ...read, revision: findEqual(read.revision, contents) ?? read.revision } : read,
     contents,
-    gone: activeNames.flatMap((name) => missing.get(name) ?? []).join('; ') || null,
+    gone: [...activeNames.flatMap((name) => missing.get(name) ?? []), ...unreadable].join('; ') || null,
+    earlier,
     bootable: bootable === null ? null : (findEqual(bootable, contents)?.name ?? bootable.name),
     missing,
     isOverBudget: (next) =>
@@ -77,70 +83,27 @@ export async function loadContents(policy: ReloadPolicy, read: Reading, wanted: 
 }
 
 /** Loads a revision from the objects that keep it. Returns a message if that is not possible. */
-async function loadRevision(
-  { metadata, status }: ReloadPolicy,
-  name: Revision,
-  wanted: Wanted,
-  context: Context,
-): Promise<RevisionContent | string> {
+async function loadRevision(policy: ReloadPolicy, name: Revision, wanted: Wanted, context: Context): Promise<RevisionContent | string> {
+  const { metadata, status } = policy;
   const recorded = status?.revisions?.find((revision) => revision.name === name)?.sources;
   const sources = recorded ?? wanted.get(name);
   if (sources === undefined) return `status.revisions does not say what ${name} is made of`;
   if (sources.some(({ kind }) => kind === 'Secret') && !context.sees.secrets(metadata.namespace))
     return `revision ${name} has Secrets, which the operator may not read in ${metadata.namespace}`;
   const content = await context.revisions.load(metadata.namespace, sources);
-  if (typeof content === 'string') return content;
+  if (typeof content === 'string') {
+    // Somebody deleted a copy. If `<source>-stable` has the same content, the reconcile stores the copy again.
+    const spare = await context.revisions.loadStable(
+      ownerOf(policy, context),
+      sources.map((it) => ({ ...it, keys: null, optional: true })),
+    );
+    return spare?.content.name === name ? spare.content : content;
+  }
   // The operator wrote the names in the status. A name from a Reload may be forged, so it is verified.
   if (recorded === undefined && content.name !== name)
     return `revision ${name} is not what it says: its content is that of ${content.name}`;
   // The object is reused if possible, because several policies share it.
   return content.name === name ? content : { ...content, name };
-}
-
-/**
- * For a policy without a stable revision: loads the one that an earlier policy left in the `<source>-stable` objects, or in the pods' references. Null
- * if there is none.
- */
-async function loadBootable(policy: ReloadPolicy, read: Reading, context: Context): Promise<RevisionContent | null> {
-  const isNotRenewed = ({ kind, name }: Source) => !read.renewed?.some(({ source }) => source === `${kind}/${name}`);
-  const fromStableObjects = await context.revisions.loadStable(
-    ownerOf(policy, context),
-    sourcesOf(policy.spec.sources).filter(isNotRenewed),
-  );
-  return fromStableObjects ?? (await loadPinnedEarlier(policy, read, context));
-}
-
-/**
- * Loads the revision that an earlier policy pinned most serving pods to. In a tie the older pod wins, because the newer one may be the canary of a bad edit. Null
- * if no pod is pinned.
- */
-async function loadPinnedEarlier(policy: ReloadPolicy, read: Reading, context: Context): Promise<RevisionContent | null> {
-  const { namespace } = policy.metadata;
-  if (policy.spec.handle.restart === undefined || read.kind !== 'present') return null;
-  const pods = selectedPods(policy, context.pods.list(namespace)).filter(isThere);
-  const serving = pods.filter(({ readySince }) => readySince !== undefined);
-  const refs = (serving.length > 0 ? serving : pods).toSorted((a, b) => a.bornAt - b.bornAt).flatMap(({ refersTo = [] }) => refersTo);
-  const { pinsOf } = indexReferences(refs);
-  const pins = read.revision.sources.flatMap(({ kind, name }): readonly SourceRef[] => {
-    const [mostUsed] = [...Map.groupBy(pinsOf({ kind, name }), (ref) => ref).values()].toSorted((a, b) => b.length - a.length);
-    return mostUsed?.[0] === undefined ? [] : [{ kind, name, digest: digestIn(mostUsed[0]) }];
-  });
-  if (pins.length === 0) return null;
-  const kept = await context.revisions.load(namespace, pins);
-  if (typeof kept === 'string') return null;
-  // The pods read the other sources live.
-  return revisionOf(withKnownContent(read.revision.sources, kept.sources));
-}
-
-/** Describes the policy as the owner of its `<source>-stable` objects. */
-export function ownerOf(policy: ReloadPolicy, { policies }: Pick<Context, 'policies'>): StableOwner {
-  const { namespace, name } = policy.metadata;
-  const others = policies.list(namespace).flatMap((entry) => (entry.kind === 'policy' ? entry.policy : []));
-  const isGone = (policyName: string) => !others.some(({ metadata }) => metadata.name === policyName);
-  let olderPoliciesSources: ReadonlySet<string> | undefined;
-  const isSecondOn: StableOwner['isSecondOn'] = (source) =>
-    (olderPoliciesSources ??= sourcesOfOlder(policy, others)).has(`${source.kind}/${source.name}`);
-  return { namespace, policy: name, isSecondOn, isGone };
 }
 
 /** Finds a revision with equal bytes. The names may differ: an optional source may be empty in one revision and absent in the other. */

@@ -22,9 +22,14 @@ type Regrouped = {
 
 /**
  * Rebuilds stable and the candidate after the list of sources changed, for a policy that replaces pods. Such a change is no edit and replaces no pod, but the
- * revisions get new names. An added source is taken with its live content, because pods read it live. Null if the list is unchanged.
+ * revisions get new names. An added source is taken with its `earlier` content, or else with its live content, because pods read it live. Null if the list is unchanged.
  */
-export function regroup(policy: ReloadPolicy, reading: Reading, contents: readonly RevisionContent[]): Regrouped | null {
+export function regroup(
+  policy: ReloadPolicy,
+  reading: Reading,
+  contents: readonly RevisionContent[],
+  earlier: readonly SourceContent[] = [],
+): Regrouped | null {
   const { status, spec } = policy;
   const active = contents.filter(({ name }) => name === status?.stableRevision || name === status?.candidateRevision);
   const stable = active.find(({ name }) => name === status?.stableRevision);
@@ -32,7 +37,7 @@ export function regroup(policy: ReloadPolicy, reading: Reading, contents: readon
   const { sources } = reading.revision;
   if (sources.length === stable.sources.length && sources.every((source) => findSource(stable.sources, source))) return null;
 
-  const regrouped = new Map(active.map((it) => [it.name, revisionOf(withKnownContent(sources, it.sources))]));
+  const regrouped = new Map(active.map((it) => [it.name, revisionOf(withKnownContent(sources, [...it.sources, ...earlier]))]));
   const revisions = [...new Map([...regrouped.values()].map((it) => [it.content, it])).values()];
   const liveRevision = revisions.find(({ content }) => content === reading.revision.content) ?? reading.revision;
   const newNames = new Map<unknown, string>([

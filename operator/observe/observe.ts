@@ -20,6 +20,7 @@ import type { Observed as ObservedSource, Reading } from '../../lib/sources/read
 import { missingRight } from './rights.ts';
 import { findConflict, waitForTurn } from './other-policies.ts';
 import { loadContents, wantedByWorkloads, observeRequests, OVER_BUDGET } from './contents.ts';
+import { withEarlierRefusal, withOwnDigests } from './earlier-stable.ts';
 import { editedSince, restlessSources } from './edits.ts';
 import { observePods } from './observe-pods.ts';
 import { observeWorkloads } from './observe-workloads.ts';
@@ -81,7 +82,8 @@ export async function observe(key: string, context: Context): Promise<Observed |
     heldBy('SourceTooLarge', tooManySources) ??
     heldBy('RightMissing', missingRight(policy, context.sees));
   const recordedProgress = progressOf(policy.status);
-  const workloads = await observeWorkloads(policy, recordedProgress, context);
+  const seenWorkloads = await observeWorkloads(policy, recordedProgress, context);
+  const workloads = { ...seenWorkloads, selected: await withOwnDigests(namespace, seenWorkloads.selected, context) };
   // Config is applied before a new template or a new spec.change, but the watch of the sources may lag. So the sources are read fresh.
   const needsFreshRead =
     isNewChange(policy) ||
@@ -96,11 +98,11 @@ export async function observe(key: string, context: Context): Promise<Observed |
   const { requests, wanted } = observeRequests(policy, reloads, context);
   const neededByWorkloads = wantedByWorkloads(policy, workloads, reloads, context);
   const loaded = await loadContents(policy, read, new Map([...wanted, ...neededByWorkloads]), context);
-  const regrouped = regroup(policy, read, loaded.contents);
+  const regrouped = loaded.gone === null ? regroup(policy, read, loaded.contents, loaded.earlier?.content.sources) : null;
   const { reading, contents, isRenewal } = renewalFirst(policy, reloads, read, regrouped ?? loaded);
   const { gone, bootable, missing } = loaded;
   const regroupedPolicy = regrouped?.policy ?? policy;
-  const progress = progressOf(regroupedPolicy.status);
+  const progress = withEarlierRefusal(progressOf(regroupedPolicy.status), loaded.earlier, reading, context.now());
   // The search for conflicts yields to the event loop. The code after it is synchronous, so it sees one consistent state.
   const isObserving = policy.spec.mode === 'Observe';
   const conflict = isObserving

@@ -67,7 +67,7 @@ export type Context = {
   readonly cache: LeaderCache;
   /** The names of the receivers of rollout messages, such as a Slack channel. */
   readonly receivers: readonly string[];
-  readonly publishCa: (namespace: string) => Promise<void>;
+  readonly publishCa: (namespace: string, labels?: object) => Promise<void>;
   readonly metrics: Metrics;
   /** Null if tracing is off. */
   readonly traces: Pick<Traces, 'add'> | null;

@@ -26,7 +26,7 @@ export type LeaderCache = {
   /** Remembers the policy as this leader has just written it, and the time of the write. */
   readonly wrote: (policy: ReloadPolicy, at: Millis) => void;
   readonly wroteAt: (policyUid: string) => Millis | null;
-  /** The revision that this leader has written to the `<source>-stable` objects. Pods start on those objects while no operator answers. */
+  /** What this leader has written to the `<source>-stable` objects. Pods start on those objects while no operator answers. */
   readonly bootable: (policyUid: string) => string | undefined;
   readonly madeBootable: (policyUid: string, revision: string) => void;
   /** Writes to Reloads that the watch may not show yet. */

@@ -7,7 +7,7 @@ import { standingOf } from '../report/metrics/policy-metrics.ts';
 import { forgetKept } from '../report/history/collect.ts';
 import { keepHistory } from '../report/history/history.ts';
 import { emitEvent } from '../../lib/kube/kube-events.ts';
-import { ownerOf } from '../observe/contents.ts';
+import { ownerOf } from '../observe/earlier-stable.ts';
 import { type Observed, observe } from '../observe/observe.ts';
 import { withAppLogs } from './app-log.ts';
 import { plan } from '../plan/plan.ts';
@@ -41,7 +41,8 @@ export async function reconcile(key: string, context: Context): Promise<Millis |
   const observedWithoutLogs = await observe(key, context);
   if (observedWithoutLogs === null) return null;
   const observed = await withAppLogs(observedWithoutLogs, context);
-  const planned = await planAndStoreRevisions(observed, context);
+  const { planned, unstored } = await planAndStoreRevisions(observed, context);
+  const pinnable = withPinnableSources(observed, planned.progress, unstored);
   const hasLeft = hasPolicyLeft(planned);
   // An exemption lets a workload create pods without the sidecar or the pinned revision, if its pods fail to start with them.
   const exemptionPlan = planExemptions(observed, planned, context);
@@ -52,11 +53,11 @@ export async function reconcile(key: string, context: Context): Promise<Millis |
   if (hasLeft && wasActiveBefore && !(await forgetKept(observed.policy, context))) return observed.situation.now + CLEANUP_RETRY_MS;
   // The CA comes before the status: once the status is written, new pods get their sidecar, and the sidecar needs the CA.
   const isObserving = observed.situation.isObserving === true;
-  if (!hasLeft && !isObserving) await context.publishCa(observed.policy.metadata.namespace);
+  if (!hasLeft && !isObserving) await context.publishCa(observed.policy.metadata.namespace, labelsOf(observed.reading));
   // The status is written before pods get anything: a crash between them repeats an assignment, and never forgets a wave.
-  const { policy, requeueAt } = await record(observed, planned, exemptionPlan.exemptions, context);
+  const { policy, requeueAt } = await record(pinnable, planned, exemptionPlan.exemptions, context);
   if (!context.lead.isLeading()) return null;
-  const tryAgainAt = isObserving ? null : await assign(observed, planned, context);
+  const tryAgainAt = isObserving ? null : await assign(pinnable, planned, context);
   if (!context.lead.isLeading()) return null;
   context.gates.keep(policy, planned.measure);
   // If the policy was deleted meanwhile, nothing would remove its metrics again.
@@ -119,16 +120,45 @@ function hasPolicyLeft({ progress }: { readonly progress: Progress | null }): bo
  * Plans, and stores stable and the candidate as objects before any pod runs them. An edit that cannot be stored is held.
  * In a burst of edits, only the edit that starts a rollout is stored.
  */
-async function planAndStoreRevisions({ policy, contents, situation }: Observed, { revisions }: Context): Promise<Plan> {
+async function planAndStoreRevisions({ policy, contents, situation }: Observed, { revisions }: Context) {
   const planned = plan(situation);
-  if (hasPolicyLeft(planned)) return planned;
-  const { stable, candidate } = planned.progress;
-  for (const content of contents) {
-    if (content.name !== stable && content.name !== candidate) continue;
-    const message = await revisions.store(policy.metadata.namespace, content);
-    if (message !== null) return plan({ ...situation, source: { kind: 'held', reason: 'RevisionNotKept', message } });
+  const unstored = new Map<SourceContent, string>();
+  const inUse = hasPolicyLeft(planned) ? [] : [planned.progress.stable, planned.progress.candidate];
+  for (const source of contents.flatMap(({ name, sources }) => (inUse.includes(name) ? sources : []))) {
+    const message = await revisions.store(policy.metadata.namespace, { sources: [source] });
+    if (message !== null) unstored.set(source, message);
   }
-  return planned;
+  const [[source, refusal] = []] = unstored;
+  if (source === undefined) return { planned, unstored };
+  const isOfStable = contents.find(({ name }) => name === planned.progress.stable)?.sources.includes(source);
+  const isUnprotected = isOfStable && (policy.spec.handle.restart !== undefined || situation.progress?.stable == null);
+  const message = `${isUnprotected ? `new pods read ${source.kind} ${source.name} itself, and are not protected: ` : ''}${refusal}`;
+  return { planned: plan({ ...situation, source: { kind: 'held', reason: 'RevisionNotKept', message } }), unstored };
+}
+
+/**
+ * Drops the sources that new pods must read live, so that neither the webhook nor the status offers their copies.
+ * A pod that is pinned to a missing copy never starts. Neither does an app that fills its own empty Secret, and waits to see the result.
+ */
+function withPinnableSources(
+  observed: Observed,
+  { stable, quarantined }: Progress,
+  unstored: ReadonlyMap<SourceContent, string>,
+): Observed {
+  if (observed.policy.spec.handle.restart === undefined) return observed;
+  const isFirstStart = quarantined.length === 0 && observed.selected.every(({ firstReadyAt }) => firstReadyAt === undefined);
+  const isEmptySecret = ({ kind, digest, files }: SourceContent) =>
+    kind === 'Secret' && digest !== null && files.every(({ bytes }) => bytes.length === 0);
+  const contents = observed.contents.map((content) => ({
+    ...content,
+    sources: content.sources.filter((it) => !unstored.has(it) && !(isFirstStart && content.name === stable && isEmptySecret(it))),
+  }));
+  return { ...observed, contents };
+}
+
+/** The labels of all sources. A cluster that demands labels on ConfigMaps also demands them on the ConfigMap with our CA. */
+function labelsOf(reading: Reading): object {
+  return reading.kind === 'present' ? Object.assign({}, ...reading.revision.sources.map(({ labels }) => labels)) : {};
 }
 
 /** Called right after the record: the next reconcile does not see this change any more, and so would not count it. */
@@ -162,17 +192,24 @@ async function reportChange(
   }
 }
 
-/** Writes `<source>-stable`, on which pods start while no operator answers. */
-async function writeStableCopies({ policy, contents, reading }: Observed, { stable }: Progress, context: Context): Promise<void> {
+/** Writes `<source>-stable`, on which pods start while no operator answers. It also records the live content, for a restore without the status. */
+async function writeStableCopies(
+  { policy, contents, reading }: Observed,
+  { stable, quarantined }: Progress,
+  context: Context,
+): Promise<void> {
   const { revisions, cache, log } = context;
   const { uid, namespace, name } = policy.metadata;
   const revision = contents.find((it) => it.name === stable);
   const content = revision && { ...revision, sources: [...revision.sources, ...sourcesAddedSince(revision, policy, reading)] };
   const owner = ownerOf(policy, context);
-  if (content === undefined || (cache.bootable(uid) === content.name && revisions.isStableWritten(owner, content))) return;
-  const message = await revisions.writeStable(owner, content);
+  const live = reading.kind === 'present' ? reading.revision : revision;
+  const isRefused = live !== revision && quarantined.some((it) => it.revision === live?.name && it.reason !== 'Undecided');
+  const version = `${stable} ${live?.name} ${isRefused}`;
+  if (content === undefined || (cache.bootable(uid) === version && revisions.isStableWritten(owner, content))) return;
+  const message = await revisions.writeStable(owner, content, { sources: live?.sources ?? [], isRefused });
   // The next reconcile tries a refused write again. The log has each reason once.
-  if (message === null) cache.madeBootable(uid, content.name);
+  if (message === null) cache.madeBootable(uid, version);
   else if (cache.unbootable.get(uid) !== message) log.error({ namespace, policy: name, stable, message }, 'pods cannot boot on stable');
   if (message === null) cache.unbootable.delete(uid);
   else cache.unbootable.set(uid, message);

@@ -73,8 +73,9 @@ function questionFor({ metadata, spec }: ReloadPolicy, pod: PodManifest, isDryRu
   };
 }
 
-/** The stable revision in the policy's status. Null if there is none yet. */
+/** The stable revision in the policy's status. Null if there is none yet, or if its copies may be gone. */
 function stableOf({ status }: ReloadPolicy, newSlot: () => string): PinOptions | null {
+  if (status?.reasons?.some(({ reason }) => reason === 'RevisionGone')) return null;
   const stable = status?.revisions?.find(({ name }) => name === status.stableRevision);
   return stable === undefined
     ? null

@@ -63,6 +63,19 @@ test('after ten minutes goes what nothing refers to: no history, no pod, and not
   assert.ok(await kube.get(at('configmaps/mine-0123456789abcdef')), 'somebody put our label on it');
 });
 
+test('what pods start on goes when its policy and its source are both gone', async () => {
+  await make('configmaps', 'stays', { data: {} }, {});
+  for (const source of ['stays', 'gone']) {
+    const labels = { 'fleetreload.dev/kept': 'stable', 'fleetreload.dev/policy': 'deleted' };
+    await kube.create(at('configmaps'), {
+      metadata: { name: `${source}-stable`, labels, annotations: { 'fleetreload.dev/source': source } },
+    });
+  }
+  await collect([], Date.now() + TEN_MINUTES + 60_000);
+  assert.ok(await kube.get(at('configmaps/stays-stable')));
+  assert.equal(await kube.get(at('configmaps/gone-stable')), null);
+});
+
 /** As the operator would that late; of this namespace only. */
 async function collect(reloads: readonly object[], now: number): Promise<void> {
   const context = {
@@ -73,7 +86,7 @@ async function collect(reloads: readonly object[], now: number): Promise<void> {
     },
     rights: ALL_RIGHTS,
     sees: SEES_ALL,
-    policies: { list: () => [] },
+    policies: { list: () => [], get: () => undefined },
     reloads: { list: () => reloads },
     cache: createLeaderCache(),
     revisions: createRevisions(kube, KEY, () => false),

@@ -47,6 +47,9 @@ spec:
             - --namespaces={{ join "," . }}
             {{- end }}
             - --secrets-in={{ include "fleet-reload.secretsIn" . }}
+            {{- with .Values.copyLabels }}
+            - --copy-labels={{ join "," . }}
+            {{- end }}
             - --link-groups={{ .Values.link.groups }}
             - --log-level={{ .Values.logLevel }}
             {{- if .Values.messages.receivers }}

@@ -10,7 +10,15 @@ import { pathIn, pathOf, reloadsAt } from '../../../lib/kube/paths.ts';
 import { watchedNamespaces } from '../../observe/rights.ts';
 import type { SourceFile, SourceKind } from '../../../lib/sources/content.ts';
 import { kinds, type SourceData } from '../../../lib/sources/source-kinds.ts';
-import { KEPT_LABEL, keptName, type SourceRef, stableName, stableNameFor } from '../../../lib/sources/revisions.ts';
+import {
+  isStableOf,
+  KEPT_LABEL,
+  keptName,
+  SOURCE_ANNOTATION,
+  type SourceRef,
+  stableName,
+  stableNameFor,
+} from '../../../lib/sources/revisions.ts';
 import type { Context } from '../../runtime/context.ts';
 import { referencesIn, type Referring } from '../../../lib/kube/references.ts';
 import type { Reload } from '../../../crds/reload.ts';
@@ -53,9 +61,7 @@ export type Collecting = Pick<Context, 'kube' | 'rights' | 'sees' | 'policies' |
   readonly revisions: Pick<Context['revisions'], 'isKept'>;
 };
 
-type StoredCopy = {
-  readonly metadata: { readonly name: string; readonly namespace: string; readonly uid: string; readonly creationTimestamp: string };
-};
+type StoredCopy = { readonly metadata: SourceData['metadata'] & { readonly creationTimestamp: string } };
 
 const PAGE_SIZE = 500;
 /** A younger revision is never deleted, because a status may be about to name it. Endless edits can pile up revisions for this long. */
@@ -82,7 +88,7 @@ export async function collectRevisions(context: Collecting): Promise<void> {
 
 /** `path` lists one namespace, or all namespaces. */
 async function collectFrom(path: string, kind: SourceKind, context: Collecting): Promise<void> {
-  const options = { query: { labelSelector: `${KEPT_LABEL}=revision` }, metadataOnly: true };
+  const options = { query: { labelSelector: `${KEPT_LABEL} in (revision,stable)` }, metadataOnly: true };
   for await (const page of listInPages<StoredCopy>(context.kube, path, PAGE_SIZE, options)) {
     const old = page.items.filter(({ metadata }) => Date.parse(metadata.creationTimestamp) + MIN_AGE_MS <= context.now());
     for (const [namespace, copies] of Map.groupBy(old, ({ metadata }) => metadata.namespace))
@@ -102,12 +108,17 @@ async function collectIn(namespace: string, kind: SourceKind, copies: readonly S
   // If the references are unknown, every object counts as referenced.
   const isReferencedNow = (name: string) => referencedIn(namespace, context)?.has(`${kind}/${name}`) ?? true;
   const referenced = referencedIn(namespace, context);
-  const unreferenced = copies.filter(({ metadata }) => referenced !== null && !referenced.has(`${kind}/${metadata.name}`));
+  const unreferenced = copies.filter(
+    ({ metadata }) => referenced !== null && !referenced.has(`${kind}/${metadata.name}`) && !hasPolicy(metadata, context),
+  );
   const orphans: SourceData['metadata'][] = [];
   for (const { metadata } of unreferenced) {
     const object = await context.kube.get<SourceData>(pathOf(resourceOf(kind), { namespace, name: metadata.name }));
-    if (object !== null && context.revisions.isKept(kind, object) && !(await matchesStableCopy(kind, namespace, object, context)))
-      orphans.push(object.metadata);
+    if (object === null) continue;
+    const isOrphan = context.revisions.isKept(kind, object)
+      ? !(await matchesStableCopy(kind, namespace, object, context))
+      : await isLeftover(kind, object, context);
+    if (isOrphan) orphans.push(object.metadata);
   }
   // A list of pods is expensive, and often there is nothing to delete.
   if (orphans.length === 0) return;
@@ -149,6 +160,20 @@ async function matchesStableCopy(kind: SourceKind, namespace: string, copy: Sour
   const { plural, filesOf } = kinds[kind];
   const stable = await kube.get<SourceData>(pathOf({ apiVersion: 'v1', plural }, { namespace, name: stableName(source) }));
   return stable !== null && isSame(filesOf(stable), filesOf(copy));
+}
+
+/** Whether the object is the `<source>-stable` of a policy that exists. */
+function hasPolicy({ namespace, labels = {} }: SourceData['metadata'], { policies }: Collecting): boolean {
+  return POLICY_LABEL in labels && policies.get(`${namespace}/${labels[POLICY_LABEL]}`) !== undefined;
+}
+
+/** Whether the object is the `<source>-stable` of a deleted app: both its policy and its source are gone. */
+async function isLeftover(kind: SourceKind, { metadata }: SourceData, context: Collecting): Promise<boolean> {
+  const { namespace, labels, annotations } = metadata;
+  const name = annotations?.[SOURCE_ANNOTATION];
+  if (labels?.[KEPT_LABEL] !== 'stable' || name === undefined || !isStableOf(name, metadata.name) || hasPolicy(metadata, context))
+    return false;
+  return (await context.kube.get(pathOf(resourceOf(kind), { namespace, name }))) === null;
 }
 
 function isSame(a: readonly SourceFile[], b: readonly SourceFile[]): boolean {

@@ -26,7 +26,7 @@ type Ca = Pick<Renewal, 'serving' | 'stop'> & {
   /** The signing CA and the bundle. The first call of a leadership reads them from the API server again. */
   readonly trusted: () => Promise<Trusted>;
   /** Writes the bundle to the namespace's ConfigMap. Returns null, or an error message. Throws if the API server does not answer. */
-  readonly publish: (namespace: string) => Promise<string | null>;
+  readonly publish: (namespace: string, labels?: object) => Promise<string | null>;
 };
 
 type CaOptions = Omit<RenewOptions, 'authority'> & {
@@ -81,14 +81,14 @@ export async function createCa({ kube, namespace, caLifeMs, ...options }: CaOpti
       leaderSince = null;
     },
     trusted,
-    publish: async (policyNamespace) => {
+    publish: async (policyNamespace, labels) => {
       try {
         await trusted();
       } catch (error) {
         if (error instanceof KubeError && error.kind === 'outage') throw error;
         return error instanceof Error ? error.message : String(error);
       }
-      return publishCa(kube, policyNamespace, renewal.trusted.bundle);
+      return publishCa(kube, policyNamespace, renewal.trusted.bundle, labels);
     },
   };
 }
@@ -99,14 +99,14 @@ type CaPublisher = {
    * Writes the ConfigMap if it is missing, or has changed since the last successful call.
    * A refused write is only logged. Throws if the API server does not answer.
    */
-  readonly publish: (namespace: string) => Promise<void>;
+  readonly publish: (namespace: string, labels?: object) => Promise<void>;
   /** Call this when the CA has changed. Every namespace is then written again. */
   readonly forget: () => void;
 };
 
 type CaPublisherOptions = {
   /** Returns null, or the reason why the write was refused. */
-  readonly write: (namespace: string) => Promise<string | null>;
+  readonly write: (namespace: string, labels?: object) => Promise<string | null>;
   /** The resourceVersion of the CA's ConfigMap in the watch. Null if there is none. */
   readonly versionOf: (namespace: string) => string | null;
   readonly log: Pick<Log, 'warn'>;
@@ -119,10 +119,10 @@ export function createCaPublisher({ write, versionOf, log }: CaPublisherOptions)
   const lastRefusals = new Map<string, string>();
 
   return {
-    publish: async (namespace) => {
+    publish: async (namespace, labels) => {
       const version = versionOf(namespace);
       if (version !== null && versionsBeforeWrite.get(namespace) === version) return;
-      const message = await write(namespace);
+      const message = await write(namespace, labels);
       if (message === null) {
         versionsBeforeWrite.set(namespace, version);
         lastRefusals.delete(namespace);

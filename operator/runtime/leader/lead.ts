@@ -19,7 +19,7 @@ type LeadOptions = Pick<LeadershipOptions, 'kube' | 'namespace' | 'rights' | 'me
   /** The operator's own pod, which gets the leader label. With null, no pod is labelled. */
   readonly podName: string | null;
   /** Returns null, or the reason why the write was refused. */
-  readonly publishCa: (namespace: string) => Promise<string | null>;
+  readonly publishCa: (namespace: string, labels?: object) => Promise<string | null>;
 };
 
 type BeginOptions = Pick<LeadershipOptions, 'transitions' | 'watches' | 'link' | 'sources' | 'revisions' | 'election'>;

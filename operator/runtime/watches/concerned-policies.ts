@@ -5,7 +5,7 @@ import type { Pod } from '../../../lib/kube/pods.ts';
 import type { Copy } from '../../../lib/kube/reflector.ts';
 import { selects } from '../../../lib/kube/selector.ts';
 import { CA_CONFIG_MAP } from '../../../lib/pki/authority.ts';
-import { isStableOf } from '../../../lib/sources/revisions.ts';
+import { isPinOf, isStableOf } from '../../../lib/sources/revisions.ts';
 import type { PolicyEntry } from '../../../lib/policy/read-policy.ts';
 
 type PolicyKeys = readonly string[];
@@ -18,7 +18,7 @@ export type ConcernedPolicies = {
   readonly selecting: (pod: Pod) => PolicyKeys;
   /** Policies that select at least one of these pods of the namespace. */
   readonly selectingAny: (namespace: string, pods: readonly Pod[]) => Iterable<string>;
-  /** Policies that have the object as a source, or as the `<source>-stable` copy of a source. `key` is the object's `namespace/name`. */
+  /** Policies that have the object as a source, or as a copy of a source. `key` is the object's `namespace/name`. */
   readonly reading: (kind: Source['kind'], key: string) => PolicyKeys;
 };
 
@@ -51,7 +51,7 @@ export function createConcernedPolicies(policies: () => Pick<Copy<PolicyEntry>, 
       // A namespace has one CA ConfigMap, so a reconcile of any one policy repairs it.
       if (kind === 'ConfigMap' && objectName === CA_CONFIG_MAP) return matching(namespace, () => true).slice(0, 1);
       const isObjectOrItsOriginal = (source: string | undefined) =>
-        source !== undefined && (source === objectName || isStableOf(source, objectName));
+        source !== undefined && (source === objectName || isStableOf(source, objectName) || isPinOf(source, objectName));
       // This runs for all policies of the namespace on each edit. So sources in the spec are compared in place, without a new list.
       const matchesSpecSource = ({ configMap, secret }: ReloadPolicy['spec']['sources'][number]) =>
         isObjectOrItsOriginal((kind === 'Secret' ? secret : configMap)?.name);
