@@ -16,7 +16,7 @@ import { createAssumeRole } from './client/aws-roles.ts';
 import { MAX_CONCURRENT_POLLS, type Copying, createCopying } from './copy/copying.ts';
 import { createListening } from './events/listening.ts';
 import { type Locate, createLocate } from './client/locate.ts';
-import { EXTERNAL_CONFIGS } from './copy/target.ts';
+import { EXTERNAL_CONFIGS } from './copy/poll.ts';
 
 type Options = {
   readonly kube: Kube;
@@ -41,14 +41,7 @@ export type External = {
 };
 
 /** Starts the watch, and returns before it has synced. */
-export function createExternal({
-  kube,
-  log,
-  signal,
-  namespaces,
-  allow: allowedAddresses,
-  locate = createLocate(kube, allowedAddresses),
-}: Options): External {
+export function createExternal({ kube, log, signal, namespaces, allow, locate = createLocate(kube, allow) }: Options): External {
   const httpClient = createAsk(machineClock, undefined, MAX_CONCURRENT_POLLS);
   const assumeRole = createAssumeRole({ kube, ask: httpClient, locate });
   const copying: Copying = createCopying({ kube, log, ask: httpClient, locate, assumeRole, configs: (key) => store.get(key) });

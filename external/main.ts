@@ -1,48 +1,61 @@
 /** The entry point of `fleet-reload external`. It copies config from servers outside Kubernetes into ConfigMaps and Secrets. */
 
+import type { Registry } from 'prom-client';
+import { once } from 'node:events';
+import { flag, list, port, namespacesOrAll, COMMON_FLAGS, parseFlags, type FlagValues, readEnvironment } from '../lib/process/flags.ts';
+import { parseBrokers, serveRelay } from './endpoints/relay.ts';
+import { runProgram, VERSION, createLog, machineClock } from '../lib/process/process.ts';
 import { connect, MAX_LIST_SIZE } from '../lib/kube/client.ts';
-import { isUsage } from '../lib/process/flags.ts';
-import { METRICS_LIMITS, metricsEndpoints, PROBE_LIMITS, probeEndpoints, serveHttp } from '../lib/http/endpoints.ts';
-import { keepHeapSmall, machineClock, createLog, VERSION } from '../lib/process/process.ts';
-import { createExternalMetrics } from './metrics.ts';
-import { type ExternalOptions, parseExternalOptions } from './options.ts';
 import { createExternal } from './external.ts';
 import { serveHints } from './endpoints/hints.ts';
-import { serveRelay } from './endpoints/relay.ts';
+import { serveMonitoring } from '../lib/http/endpoints.ts';
+import type { Copy } from '../lib/kube/reflector.ts';
+import type { ExternalConfig } from '../crds/external-config.ts';
+import { createRegistry, watchMetrics } from '../lib/http/prometheus-registry.ts';
 
-keepHeapSmall();
-const parsed = parseExternalOptions(process.argv.slice(2), process.env);
-if (isUsage(parsed)) {
-  (parsed.exitCode === 0 ? process.stdout : process.stderr).write(`${parsed.text}\n`);
-  process.exitCode = parsed.exitCode;
-} else {
-  run(parsed).catch((error: unknown) => {
-    process.stderr.write(`fleet-reload external: ${error instanceof Error ? error.message : String(error)}\n`);
-    process.exit(1);
-  });
-}
+const FLAGS = {
+  namespaces: flag('--namespaces', '', namespacesOrAll, 'the namespaces with ExternalConfigs, such as shop,web; default: all'),
+  allow: flag('--allow', '', list, 'private hosts and networks that ExternalConfigs may use, such as consul.infra.svc,10.20.0.0/16'),
+  hintPort: flag('--hint-port', '8080', port, 'the port for signed webhooks, which start a poll'),
+  brokers: flag('--brokers', '{}', parseBrokers, 'the brokers that get messages about rollouts, as JSON, by the name of the receiver'),
+  relayPort: flag('--relay-port', '8081', port, "the port for the operator's messages to brokers; closed if there are no brokers"),
+  ...COMMON_FLAGS,
+};
+
+const NAME = 'fleet-reload external';
+runProgram(NAME, parseFlags(NAME, 'Copies config from where it lives into ConfigMaps and Secrets', FLAGS, process.argv.slice(2)), run);
 
 /** Copies config until SIGTERM or SIGINT. Two replicas do no harm, because both write the same content. */
-async function run(options: ExternalOptions): Promise<void> {
-  const shutdown = new AbortController();
-  for (const name of ['SIGTERM', 'SIGINT'] as const) process.once(name, () => shutdown.abort());
+async function run(flags: FlagValues<typeof FLAGS>, signal: AbortSignal): Promise<void> {
+  const options = { ...flags, ...readEnvironment(process.env) };
   const kube = await connect({ version: VERSION, kubeconfig: options.kubeconfig ?? undefined, maxListSize: MAX_LIST_SIZE });
   const log = createLog(options.logLevel, options.podName);
   log.info({ version: VERSION }, 'the program for ExternalConfigs starts');
 
-  const { store, missing, pollNow, stop } = createExternal({ kube, log, signal: shutdown.signal, ...options });
-  const metrics = createExternalMetrics(store);
+  const { store, missing, pollNow, stop } = createExternal({ kube, log, signal, ...options });
   const whyNotReady = () => (missing().length === 0 ? null : `waiting for ${missing().join(', ')}`);
-  const now = () => performance.now();
   const servers = [
     await serveHints({ port: options.hintPort, kube, configs: (key) => store.get(key), onHint: pollNow, clock: machineClock }),
     ...(options.brokers.size === 0 ? [] : [await serveRelay({ port: options.relayPort, brokers: options.brokers, clock: machineClock })]),
-    await serveHttp(options.httpPort, metricsEndpoints(metrics, now, options.metricsToken), METRICS_LIMITS, machineClock),
-    await serveHttp(options.probePort, probeEndpoints(whyNotReady), PROBE_LIMITS, machineClock),
+    ...(await serveMonitoring(options, createMetrics(store), whyNotReady)),
   ];
-  await new Promise((resolve) => shutdown.signal.addEventListener('abort', resolve, { once: true }));
+  if (!signal.aborted) await once(signal, 'abort');
   await stop();
-  for (const server of servers) server.close();
+  for (const server of servers) void server.close();
   await kube.close();
   log.info({}, 'the program for ExternalConfigs ended');
+}
+
+function createMetrics(store: Copy<ExternalConfig>): Registry {
+  const metered = createRegistry();
+  watchMetrics(metered)({ externalconfigs: store });
+  const help = 'Whether the ConfigMap or Secret has what the server has: 0 while the last content stays.';
+  metered.gauge('external_config_ready', ['namespace', 'name'], help, (ready) => {
+    for (const {
+      metadata: { namespace, name },
+      status,
+    } of store.list())
+      ready.set({ namespace, name }, status?.conditions?.some((condition) => condition.status === 'True') ? 1 : 0);
+  });
+  return metered.registry;
 }

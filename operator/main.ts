@@ -1,15 +1,13 @@
 import { createCa } from './runtime/leader/ca.ts';
-import { METRICS_LIMITS, metricsEndpoints, PROBE_LIMITS, probeEndpoints, serveHttp } from '../lib/http/endpoints.ts';
 import { type CaBundle, keepCaBundle, keepWebhookKeys, type WebhookKeys } from './runtime/leader/webhook-keys.ts';
 import { connect, MAX_LIST_SIZE } from '../lib/kube/client.ts';
 import { elect } from '../lib/kube/lease.ts';
 import { writeTerminationMessage, watchEndedProcesses } from './runtime/leader/own-pods.ts';
 import { createLead } from './runtime/leader/lead.ts';
-import { keepHeapSmall, machineClock, createLog, VERSION } from '../lib/process/process.ts';
+import { machineClock, createLog, VERSION, runProgram } from '../lib/process/process.ts';
 import { createLink } from './link/link.ts';
 import { tokenReview } from './link/authenticate.ts';
 import { createMetrics } from './report/metrics/registry.ts';
-import { isUsage } from '../lib/process/flags.ts';
 import { type Options, parseOptions } from './options.ts';
 import { digestKeyOf } from '../lib/sources/content.ts';
 import { sourceReader } from '../lib/sources/read.ts';
@@ -21,25 +19,12 @@ import { webhookToken } from './webhook/keys.ts';
 import { endpointIn, createTraces } from './report/traces/traces.ts';
 import { policyWithUid } from '../lib/policy/read-policy.ts';
 import { createWatches } from './runtime/watches/watches.ts';
+import { serveMonitoring } from '../lib/http/endpoints.ts';
 
-keepHeapSmall();
-const parsed = parseOptions(process.argv.slice(2), process.env);
-if (isUsage(parsed)) {
-  (parsed.exitCode === 0 ? process.stdout : process.stderr).write(`${parsed.text}\n`);
-  process.exitCode = parsed.exitCode;
-} else {
-  run(parsed).catch((error: unknown) => {
-    process.stderr.write(`fleet-reload: ${error instanceof Error ? error.message : String(error)}\n`);
-    process.exit(1);
-  });
-}
+runProgram('fleet-reload', parseOptions(process.argv.slice(2), process.env), run);
 
 /** Runs the operator until SIGTERM or SIGINT. Every replica watches the cluster, so that it can take over at once. Only the leader acts. */
-async function run(options: Options): Promise<void> {
-  const shutdown = new AbortController();
-  const { signal } = shutdown;
-  for (const name of ['SIGTERM', 'SIGINT'] as const) process.once(name, () => shutdown.abort());
-
+async function run(options: Options, signal: AbortSignal): Promise<void> {
   const clientOptions = { version: VERSION, kubeconfig: options.kubeconfig ?? undefined, maxListSize: MAX_LIST_SIZE };
   const kube = await connect(clientOptions);
   // The Lease has its own connections, so that busy reconciles cannot delay its renewal.
@@ -134,11 +119,7 @@ async function run(options: Options): Promise<void> {
     namespaceOf: (uid) => policyWithUid(watches.policies.list(), uid)?.metadata.namespace,
     clock: machineClock,
   });
-  const metricsHandler = metricsEndpoints(metrics, () => performance.now(), options.metricsToken);
-  const httpServers = [
-    await serveHttp(options.httpPort, metricsHandler, METRICS_LIMITS, machineClock),
-    await serveHttp(options.probePort, probeEndpoints(whyUnready), PROBE_LIMITS, machineClock),
-  ];
+  const httpServers = await serveMonitoring(options, metrics.registry, whyUnready);
 
   await watchesSynced;
   const sources = sourceReader(kube, watches.versionOf, digestKey, options.copyLabels);
@@ -187,7 +168,7 @@ async function run(options: Options): Promise<void> {
   await election.ended;
   ca.stop();
   await Promise.all([lead.resign(), link.close(), slotPort.close()]);
-  for (const http of httpServers) http.close();
+  for (const http of httpServers) void http.close();
   await traces?.stop();
   await Promise.all([kube.close(), leaseKube.close()]);
   log.info({}, 'fleet-reload ended');

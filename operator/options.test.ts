@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { isUsage } from '../lib/process/flags.ts';
-import { parseOptions } from './options.ts';
-import { parseWebhookOptions } from './webhook-options.ts';
+import { parseOptions, parseWebhookOptions } from './options.ts';
 
 const wrong: [args: string[], says: RegExp][] = [
   [['--lease-duraton', '4s'], /unknown option '--lease-duraton'\n\(Did you mean --lease-duration\?/],

@@ -1,3 +1,5 @@
+/** The command lines of the operator and of the webhook. */
+
 import { millis } from '../crds/duration.ts';
 import {
   COMMON_FLAGS,
@@ -8,29 +10,24 @@ import {
   namespacesOrAll,
   parseFlags,
   port,
-  readMetricsToken,
   textOrNull,
   type Usage,
+  readEnvironment,
 } from '../lib/process/flags.ts';
-import { GROUPS } from './link/accept.ts';
-import { type Messages, parseMessages } from './report/messages/receivers.ts';
+import { parseMessages } from './report/messages/receivers.ts';
 import type { Rights } from './observe/rights.ts';
+import { GROUPS } from '../lib/protocol/protocol.ts';
 
 const FLAGS = {
-  linkPort: flag('--link-port', '8443', port, 'where sidecars connect (TLS)'),
-  linkGroups: flag('--link-groups', GROUPS, tlsGroups, 'how sidecars may agree on a key with it, the preferred first, as OpenSSL names it'),
-  slotPort: flag('--place-port', '9443', port, 'where the webhook asks what a new pod starts with (TLS)'),
-  webhookService: flag(
-    '--webhook-service',
-    'fleet-reload-webhook',
-    String,
-    'the Service of the webhook; its names go into the certificate that the leader signs for it',
-  ),
+  linkPort: flag('--link-port', '8443', port, 'the port for sidecars (TLS)'),
+  linkGroups: flag('--link-groups', GROUPS, tlsGroups, "that port's TLS groups, by OpenSSL's names; the preferred one first"),
+  slotPort: flag('--place-port', '9443', port, 'the port on which the webhook requests the revision of a new pod (TLS)'),
+  webhookService: flag('--webhook-service', 'fleet-reload-webhook', String, "the webhook's Service; its names go into its certificate"),
   webhookKeys: flag(
     '--webhook-keys',
     'fleet-reload-webhook-keys',
     String,
-    'the Secret that the leader keeps for the webhook: a certificate, our CA, and a token',
+    "the Secret with the webhook's certificate, our CA, and a token",
   ),
   webhookConfiguration: flag(
     '--webhook-configuration',
@@ -64,8 +61,8 @@ const FLAGS = {
   renewDeadlineMs: flag('--renew-deadline', '10s', millis, 'a leader that could not renew for so long stops leading'),
   retryPeriodMs: flag('--retry-period', '2s', millis, 'between two tries to take or renew the Lease'),
   servingLifeMs: flag('--serving-life', '720h', millis, 'how long a serving certificate is good for; renewed when a third is left'),
-  caLifeMs: flag('--ca-life', '87600h', millis, 'the same of the CA that signs it, where we made it; pods are told of the next one first'),
-  messages: flag('--messages', '', messages, "the receivers of rollout messages, as JSON: the chart's value messages"),
+  caLifeMs: flag('--ca-life', '87600h', millis, 'the same for the CA, if the operator made it; pods get the next CA before it signs'),
+  messages: flag('--messages', '', parseMessages, "the receivers of rollout messages, as JSON: the chart's value messages"),
   ...COMMON_FLAGS,
 };
 
@@ -82,7 +79,7 @@ export function parseOptions(args: readonly string[], env: NodeJS.ProcessEnv): O
     namespace: flags.namespace ?? (env['POD_NAMESPACE'] || null),
     podName: flags.podName ?? (env['POD_NAME'] || null),
     rights: Object.freeze({ namespaces, secretsIn }),
-    metricsToken: readMetricsToken(env),
+    metricsToken: readEnvironment(env).metricsToken,
   });
   const errors = validate(options);
   return errors.length === 0 ? options : { text: errors.join('\n'), exitCode: 2 };
@@ -103,12 +100,6 @@ function validate(options: Options): readonly string[] {
   return errors;
 }
 
-function messages(text: string): Messages {
-  const parsed = parseMessages(text);
-  if (typeof parsed === 'string') throw new Error(parsed);
-  return parsed;
-}
-
 /** The TLS groups that Node offers by default when a sidecar connects. */
 const SIDECAR_GROUPS = ['X25519MLKEM768', 'X25519', 'P-256', 'P-384', 'P-521'];
 
@@ -117,4 +108,25 @@ function tlsGroups(text: string): string {
   if (unknown !== undefined)
     throw new Error(`Sidecars do not offer "${unknown}". They offer ${SIDECAR_GROUPS.join(', ')}. Join several groups with colons.`);
   return text;
+}
+
+const WEBHOOK_FLAGS = {
+  port: flag('--port', '9443', port, 'the port for admission reviews (TLS)'),
+  keys: flag('--keys', 'fleet-reload-webhook-keys', String, "the Secret with the webhook's certificate, our CA, and a token"),
+  certificate: flag('--certificate', '', textOrNull, 'a Secret with tls.crt and tls.key of another CA; default: the leader signs one'),
+  clientCa: flag('--client-ca', '', textOrNull, "a file with the CA of the API server's client certificate; default: any client may call"),
+  service: flag('--service', 'fleet-reload', String, "the leader's Service, which the webhook and the sidecars call"),
+  sidecarImage: flag('--sidecar-image', 'localhost/fleet-reload-sidecar:dev', String, "the sidecar's image"),
+  namespaces: flag('--namespaces', '', namespacesOrAll, 'the namespaces with policies, such as shop,web; default: all'),
+  ...COMMON_FLAGS,
+};
+
+/** The webhook's settings, parsed once. */
+export type WebhookOptions = FlagValues<typeof WEBHOOK_FLAGS> & ReturnType<typeof readEnvironment>;
+
+/** Returns the options, or the text to print in place of a start. */
+export function parseWebhookOptions(args: readonly string[], env: NodeJS.ProcessEnv): WebhookOptions | Usage {
+  const flags = parseFlags('fleet-reload webhook', 'Gives new pods their sidecar, or their pin', WEBHOOK_FLAGS, args);
+  if (isUsage(flags)) return flags;
+  return { ...flags, ...readEnvironment(env) };
 }

@@ -1,6 +1,5 @@
 import { randomUUID } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
-import { isUsage } from '../lib/process/flags.ts';
 import { injectEach } from '../lib/inject/inject.ts';
 import { createLeaderClient } from './webhook/slots/ask-slot.ts';
 import { createPolicyFinder } from './webhook/find-policies.ts';
@@ -12,26 +11,16 @@ import { connect } from '../lib/kube/client.ts';
 import { pathIn, POLICIES } from '../lib/kube/paths.ts';
 import type { KubeObject } from '../lib/kube/watch-events.ts';
 import type { Serving } from '../lib/pki/certificates.ts';
-import { keepHeapSmall, machineClock, createLog, VERSION } from '../lib/process/process.ts';
+import { machineClock, createLog, VERSION, runProgram } from '../lib/process/process.ts';
 import { createWebhookMetrics } from './report/metrics/registry.ts';
-import { METRICS_LIMITS, metricsEndpoints, PROBE_LIMITS, probeEndpoints, serveHttp } from '../lib/http/endpoints.ts';
 import { CLASS_WATCH, type ClassEntry } from '../lib/policy/classes.ts';
 import type { Copy } from '../lib/kube/reflector.ts';
 import { inheritAgain, listPolicies, type PolicyEntry, readPolicy } from '../lib/policy/read-policy.ts';
 import { createReflectors } from '../lib/kube/reflectors.ts';
-import { parseWebhookOptions, type WebhookOptions } from './webhook-options.ts';
+import { serveMonitoring } from '../lib/http/endpoints.ts';
+import { parseWebhookOptions, type WebhookOptions } from './options.ts';
 
-keepHeapSmall();
-const parsed = parseWebhookOptions(process.argv.slice(2), process.env);
-if (isUsage(parsed)) {
-  (parsed.exitCode === 0 ? process.stdout : process.stderr).write(`${parsed.text}\n`);
-  process.exitCode = parsed.exitCode;
-} else {
-  run(parsed).catch((error: unknown) => {
-    process.stderr.write(`fleet-reload webhook: ${error instanceof Error ? error.message : String(error)}\n`);
-    process.exit(1);
-  });
-}
+runProgram('fleet-reload webhook', parseWebhookOptions(process.argv.slice(2), process.env), run);
 
 /** The timeout for a list of policies. The API server waits only 5 s for the whole review. */
 const LIST_TIMEOUT_MS = 2_000;
@@ -45,11 +34,7 @@ const LEADER_TIMEOUT_MS = 1_000;
  * Runs the admission webhook until SIGTERM or SIGINT. It watches policies, and asks the leader which revision a new pod gets.
  * The webhook stores nothing and never leads, so a flood or a crash here stops no rollout.
  */
-async function run(options: WebhookOptions): Promise<void> {
-  const shutdown = new AbortController();
-  const { signal } = shutdown;
-  for (const name of ['SIGTERM', 'SIGINT'] as const) process.once(name, () => shutdown.abort());
-
+async function run(options: WebhookOptions, signal: AbortSignal): Promise<void> {
   const kube = await connect({ version: VERSION, kubeconfig: options.kubeconfig ?? undefined });
   const namespace = options.namespace ?? kube.namespace;
   const log = createLog(options.logLevel, options.podName);
@@ -94,15 +79,7 @@ async function run(options: WebhookOptions): Promise<void> {
     ];
     return missing.length === 0 ? null : `waiting for ${missing.join(', ')}`;
   };
-  const servers = [
-    await serveHttp(
-      options.httpPort,
-      metricsEndpoints(metrics, () => performance.now(), options.metricsToken),
-      METRICS_LIMITS,
-      clock,
-    ),
-    await serveHttp(options.probePort, probeEndpoints(whyUnready), PROBE_LIMITS, clock),
-  ];
+  const servers = await serveMonitoring(options, metrics.registry, whyUnready);
 
   const leaderHost = `${options.service}.${namespace}.svc`;
   const sidecarOptions = { image: options.sidecarImage, operator: `${leaderHost}:${LINK_PORT}` };
@@ -134,7 +111,7 @@ async function run(options: WebhookOptions): Promise<void> {
     await shutdownRequested;
     await webhook.close();
   }
-  for (const server of servers) server.close();
+  for (const server of servers) void server.close();
   await kube.close();
   log.info({}, 'the webhook ended');
 

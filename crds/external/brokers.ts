@@ -57,5 +57,5 @@ const sqs = {
   }),
 };
 
-/** `spec.refreshOn[].<kind>`: the brokers whose messages start a refresh. external/events/ has a file for each. */
+/** `spec.refreshOn[].<kind>`: the brokers whose messages start a refresh. external/events/ has the code for each. */
 export const BROKERS = { kafka, rabbitmq, sqs } as const;

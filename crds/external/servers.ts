@@ -132,5 +132,5 @@ const mlflow = {
   }),
 };
 
-/** `spec.from.<kind>`: the servers that config is copied from. external/presets/ has a file for each. */
+/** `spec.from.<kind>`: the servers that config is copied from. external/presets/ has the code for each. */
 export const SERVERS = { http, consul, etcd, zookeeper, springCloudConfig, s3, gcs, appConfig, mlflow } as const;

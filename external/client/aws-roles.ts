@@ -39,20 +39,19 @@ type Session = { readonly until: number; readonly login: Promise<readonly string
  */
 export function createAssumeRole({ kube, ask, locate, now = Date.now }: Options): AssumeRole {
   const sessions = new Map<string, Session>();
+  const noLogin = (message: string) => refused('LoginMissing', message);
   return async ({ serviceAccount: name, region }, origin, namespace) => {
-    if (!AWS_REGION.test(region)) return refused('LoginMissing', `${region} is no region of AWS, so it has no roles`);
+    if (!AWS_REGION.test(region)) return noLogin(`${region} is no region of AWS, so it has no roles`);
     try {
       const account = await kube.get<ServiceAccount>(pathOf(SERVICE_ACCOUNTS, { namespace, name }));
-      if (account === null) return refused('LoginMissing', `ServiceAccount ${name} is not there: make it`);
+      if (account === null) return noLogin(`ServiceAccount ${name} is not there: make it`);
       const { uid, annotations: { [SEND_TO]: origins = '', [ROLE_ARN]: roleArn = '' } = {} } = account.metadata;
       // The ServiceAccount must list the server that gets its credentials.
-      if (!origins.split(',').some((allowed) => allowed.trim().replace(/\/$/, '') === origin))
-        return refused(
-          'LoginMissing',
-          `ServiceAccount ${name} does not let its role be used at ${origin}: annotate it with ${SEND_TO}=${origin}`,
-        );
+      const isAllowed = origins.split(',').some((allowed) => allowed.trim().replace(/\/$/, '') === origin);
+      if (!isAllowed)
+        return noLogin(`ServiceAccount ${name} does not let its role be used at ${origin}: annotate it with ${SEND_TO}=${origin}`);
       if (!/^arn:[-a-z]+:iam::[0-9]{12}:role\/[!-~]{1,600}$/.test(roleArn))
-        return refused('LoginMissing', `ServiceAccount ${name} names no role: annotate it with ${ROLE_ARN}`);
+        return noLogin(`ServiceAccount ${name} names no role: annotate it with ${ROLE_ARN}`);
 
       for (const [id, { until }] of sessions) if (until <= now()) sessions.delete(id);
       const id = JSON.stringify([namespace, name, uid, roleArn, region]);
@@ -64,22 +63,16 @@ export function createAssumeRole({ kube, ask, locate, now = Date.now }: Options)
       return await session.login;
     } catch (error) {
       if (!isKube(error, 'Forbidden')) throw error;
-      return refused(
-        'LoginMissing',
-        `there is no right to ServiceAccount ${name}: list it in the chart's value externalConfig.awsServiceAccounts`,
-      );
+      return noLogin(`there is no right to ServiceAccount ${name}: list it in the chart's value externalConfig.awsServiceAccounts`);
     }
   };
 
   async function startSession(namespace: string, name: string, roleArn: string, region: string): Session['login'] {
     const { fromWebToken } = await import('@aws-sdk/credential-provider-web-identity');
+    const spec = { audiences: [AUDIENCE], expirationSeconds: TOKEN_LIFETIME_S };
     const { status } = await kube.create<{ readonly status: { readonly token: string } }>(
       pathOf(SERVICE_ACCOUNTS, { namespace, name, subresource: 'token' }),
-      {
-        apiVersion: 'authentication.k8s.io/v1',
-        kind: 'TokenRequest',
-        spec: { audiences: [AUDIENCE], expirationSeconds: TOKEN_LIFETIME_S },
-      },
+      { apiVersion: 'authentication.k8s.io/v1', kind: 'TokenRequest', spec },
     );
     const requestHandler = { handle: (request: StsRequest) => askSts(request, namespace) };
     const provider = fromWebToken({

@@ -9,8 +9,7 @@ import type { Kube } from '../../lib/kube/client.ts';
 import { keysOf } from '../../crds/access.ts';
 import type { AssumeRole } from './aws-roles.ts';
 import { type Locate, talk } from './locate.ts';
-import { type KeyIn, originOf, type Reached, type Read, type Refused, refused, SEND_TO, type Server } from '../presets/preset.ts';
-import { TooManyValues } from '../presets/parse-answer.ts';
+import { originOf, type Reached, type Read, type Refused, refused, SEND_TO, type Server, TooManyValues } from '../presets/preset.ts';
 import { createLimiter, type Reservation } from '../../lib/limits/limiters.ts';
 
 export type ReadDependencies = {
@@ -78,14 +77,8 @@ export async function readServer(
     });
   }
 
-  const {
-    path,
-    headers,
-    body,
-    method = body === undefined ? 'GET' : 'POST',
-    waitMs = 0,
-    isEnough,
-  } = await server.request(since, credentials.login);
+  const wanted = await server.request(since, credentials.login);
+  const { path, headers, body, method = body === undefined ? 'GET' : 'POST', waitMs = 0, isEnough } = wanted;
   const { servername, ...destination } = located;
   let responseHeaders: IncomingHttpHeaders = {};
   let isText = true;
@@ -137,7 +130,7 @@ async function readCredentials(
     const read = await readSecretFor(origin, kube, namespace, key, SEND_TO);
     if (read === null || typeof read === 'string') return refused('LoginMissing', read ?? '');
     if (!certificateKeys.includes(key) && !/^[\x20-\x7e]+$/.test(read.value))
-      return refused('LoginMissing', `${describeKey(key)} is no login`);
+      return refused('LoginMissing', `the key ${key.secret.key} of Secret ${key.secret.name} is no login`);
     values.push(read.value);
   }
   const read = await readKeys(kube, namespace, keysOf({ scheme: 'HTTPS', ca: server.ca }));
@@ -152,21 +145,14 @@ async function readCredentials(
   };
 }
 
-function describeKey({ secret: { name, key } }: KeyIn): string {
-  return `the key ${key} of Secret ${name}`;
-}
-
 /** Returns null if the answer has content, or reports no change. */
 function refuseAnswer(answer: HttpAnswer, url: URL, headers: IncomingHttpHeaders): Refused | null {
   if (answer.kind !== 'answer') return refuseUnanswered(answer, url);
   const { status } = answer;
   const summary = `${url.host} answered ${status}`;
   if (status === 200 || status === 201 || status === 304) return null;
-  if (status === 401 || status === 403)
-    return refused(
-      'LoginRefused',
-      `${summary}: ${describeClockSkew(headers) ?? 'correct the login, or give its user the right to read this'}`,
-    );
+  const advice = describeClockSkew(headers) ?? 'correct the login, or give its user the right to read this';
+  if (status === 401 || status === 403) return refused('LoginRefused', `${summary}: ${advice}`);
   if (status === 404) return refused('NotFound', `${summary}: there is nothing at this address`);
   if (status >= 300 && status < 400)
     return refused('Redirected', `${summary}: redirects are not followed, so write the new address into spec.from`);

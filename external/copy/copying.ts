@@ -13,12 +13,11 @@ import { backoffMs } from '../../lib/kube/errors.ts';
 import { createQueue } from '../../lib/kube/queue.ts';
 import { createLimiter } from '../../lib/limits/limiters.ts';
 import type { Log } from '../../lib/process/process.ts';
-import { type Copied, type PollDependencies, poll, type LastPoll } from './poll.ts';
+import { type Copied, type PollDependencies, poll, type LastPoll, configAt, targetOf } from './poll.ts';
 import { createCircuitBreaker } from './circuit-breaker.ts';
 import { originOf, type Refused, refused } from '../presets/preset.ts';
 import { isWatched, openServer } from '../presets/table.ts';
 import { createBudget } from '../client/read-server.ts';
-import { configAt, targetOf } from './target.ts';
 import { MESSAGE_MAX, timeOf } from '../../crds/status-fields.ts';
 import { cut } from '../../lib/text/cut.ts';
 
@@ -53,10 +52,10 @@ const MAX_WRITES_PER_NAMESPACE = 4;
 /** Polls the server of each ExternalConfig repeatedly, and writes the status. */
 export function createCopying({ configs, log, ...dependencies }: Options): Copying {
   /**
-   * `seen`: the last successful poll. `failures`: failed polls in a row.
+   * `lastPoll`: the last successful poll. `failures`: failed polls in a row.
    * `quietUntil`: the server asked for no request before this time.
    */
-  const states = new Map<string, { readonly seen: LastPoll | null; readonly failures: number; readonly quietUntil: number }>();
+  const states = new Map<string, { readonly lastPoll: LastPoll | null; readonly failures: number; readonly quietUntil: number }>();
   const runningPolls = new Map<string, AbortController>();
   const breaker = createCircuitBreaker();
   const budget = createBudget();
@@ -95,7 +94,7 @@ export function createCopying({ configs, log, ...dependencies }: Options): Copyi
     const config = configs(key);
     // A poll during the deletion would create the ConfigMap again.
     if (config === undefined || config.metadata.deletionTimestamp !== undefined) return;
-    const { seen: lastPoll, failures, quietUntil } = states.get(key) ?? { seen: null, failures: 0, quietUntil: 0 };
+    const { lastPoll, failures, quietUntil } = states.get(key) ?? { lastPoll: null, failures: 0, quietUntil: 0 };
     if (quietUntil > performance.now()) return queue.addAfter(key, quietUntil - performance.now());
     const abortController = new AbortController();
     const reservation = budget(config.metadata.namespace);
@@ -108,28 +107,23 @@ export function createCopying({ configs, log, ...dependencies }: Options): Copyi
     try {
       const server = breakerKey(config);
       const lastFailure = server === null ? NO_ADDRESS : breaker.lastFailure(server, key);
-      const result =
-        lastFailure ??
-        (await poll(
-          config,
-          pollFrom,
-          { ...dependencies, fits: reservation.fits, inWriteSlot: (write) => writes.run(config.metadata.namespace, write) },
-          abortController.signal,
-        ));
+      const inWriteSlot: PollDependencies['inWriteSlot'] = (write) => writes.run(config.metadata.namespace, write);
+      const pollDependencies = { ...dependencies, fits: reservation.fits, inWriteSlot };
+      const result = lastFailure ?? (await poll(config, pollFrom, pollDependencies, abortController.signal));
       if (abortController.signal.aborted) return;
       if (server !== null && lastFailure === null)
         for (const other of breaker.record(server, key, result)) queue.addAfter(other, Math.random() * RECOVERY_SPREAD_MS);
       if (result.kind === 'again') {
-        states.set(key, { seen: result.seen, failures, quietUntil: 0 });
+        states.set(key, { lastPoll: result.lastPoll, failures, quietUntil: 0 });
         return queue.addAfter(key, 0);
       }
       const nextPollNotBefore = performance.now() + (result.restMs ?? 0);
       if (result.kind === 'copied') {
-        states.set(key, { seen: result.seen, failures: 0, quietUntil: nextPollNotBefore });
+        states.set(key, { lastPoll: result.lastPoll, failures: 0, quietUntil: nextPollNotBefore });
         queue.addAfter(key, mayLongPoll ? 0 : refreshMs(config));
       } else {
         // After a failure, `since` may be invalid. The next poll reads the whole content.
-        states.set(key, { seen: null, failures: failures + 1, quietUntil: nextPollNotBefore });
+        states.set(key, { lastPoll: null, failures: failures + 1, quietUntil: nextPollNotBefore });
         queue.addAfter(key, backoffMs(failures + 1, BACKOFF));
       }
       logResult(config, result, failures);
@@ -145,7 +139,7 @@ export function createCopying({ configs, log, ...dependencies }: Options): Copyi
 
   function logResult(config: ExternalConfig, result: Copied | Refused, failures: number): void {
     const { namespace, name } = config.metadata;
-    const fields = { namespace, externalConfig: name, target: targetOf(config).what };
+    const fields = { namespace, externalConfig: name, target: targetOf(config).label };
     if (result.kind === 'refused') {
       const { reason, message } = result;
       if (failures === 0) log.warn({ ...fields, reason, message }, 'config was not copied: the last content stays');
@@ -190,7 +184,7 @@ export function statusAfter(config: ExternalConfig, result: Copied | Refused, no
     observedGeneration: config.metadata.generation,
     lastTransitionTime: last?.status === status ? last.lastTransitionTime : timeOf(now),
     reason: result.kind === 'copied' ? 'Copied' : result.reason,
-    message: cut(result.kind === 'copied' ? `${targetOf(config).what} has what the server has` : result.message, MESSAGE_MAX),
+    message: cut(result.kind === 'copied' ? `${targetOf(config).label} has what the server has` : result.message, MESSAGE_MAX),
   };
   const patch = { conditions: [ready], ...(result.kind === 'copied' && contentStatus(result, now)) };
   const hasChanged = Object.entries(patch).some(([field, value]) => !isDeepStrictEqual(value, before[field] ?? null));

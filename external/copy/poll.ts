@@ -1,5 +1,6 @@
 /** One poll of an ExternalConfig. The target is the ConfigMap or Secret that gets the server's content. */
 
+import { isDeepStrictEqual } from 'node:util';
 import type { ExternalConfig } from '../../crds/external-config.ts';
 import { dataKey } from '../../crds/names.ts';
 import type { Kube } from '../../lib/kube/client.ts';
@@ -9,7 +10,8 @@ import { firstLine } from '../../lib/text/one-line.ts';
 import { type ReadDependencies, NOT_ASKED, readServer } from '../client/read-server.ts';
 import { type Content, type Refused, refused, refuseIfTooLarge } from '../presets/preset.ts';
 import { openServer } from '../presets/table.ts';
-import { isOwned, type Target, targetOf, writeTarget } from './target.ts';
+import { API_VERSION, COPIED_VERSION, CHANGED_BY, COPIER } from '../../crds/kind.ts';
+import { pathOf } from '../../lib/kube/paths.ts';
 
 export type PollDependencies = ReadDependencies & {
   readonly kube: Pick<Kube, 'get' | 'list' | 'create' | 'replace'>;
@@ -29,7 +31,7 @@ export type LastPoll = {
 /** `content` is null if the server has no change. */
 export type Copied = {
   readonly kind: 'copied';
-  readonly seen: LastPoll;
+  readonly lastPoll: LastPoll;
   readonly content: Content | null;
   readonly isWritten: boolean;
   /** The server asks for this pause before the next request. */
@@ -37,7 +39,7 @@ export type Copied = {
 };
 
 /** The next poll must follow at once: the content is not read yet, or another writer changed the target first. */
-export type Again = { readonly kind: 'again'; readonly seen: LastPoll };
+export type Again = { readonly kind: 'again'; readonly lastPoll: LastPoll };
 
 /** Asks the server once, and writes the ConfigMap or Secret if the content has changed. */
 export async function poll(
@@ -46,7 +48,7 @@ export async function poll(
   dependencies: PollDependencies,
   signal: AbortSignal,
 ): Promise<Copied | Again | Refused> {
-  const { what: targetName, path } = targetOf(config);
+  const { label: targetName, path } = targetOf(config);
   const { name, namespace, generation } = config.metadata;
   try {
     const target = await readTargetVersion(path, config, dependencies.kube);
@@ -60,12 +62,12 @@ export async function poll(
     if (response.kind === 'refused') return response;
     const versions = { resourceVersion: target?.resourceVersion, generation };
     // `news`: the server has sent no content yet, and the next request reads it.
-    if (response.kind === 'news') return { kind: 'again', seen: { ...versions, since: response.since } };
+    if (response.kind === 'news') return { kind: 'again', lastPoll: { ...versions, since: response.since } };
     const { restMs = 0 } = response;
     if (response.kind === 'same') {
       const since = response.since ?? validLastPoll?.since ?? null;
       if (since === null || target === null) return NOT_ASKED;
-      return { kind: 'copied', seen: { ...versions, since }, content: null, isWritten: false, restMs };
+      return { kind: 'copied', lastPoll: { ...versions, since }, content: null, isWritten: false, restMs };
     }
     const fault = refuseInvalidData(response.content.data);
     if (fault !== null) return fault;
@@ -83,7 +85,7 @@ export async function poll(
     });
     if (written === null) return pollAgain(config);
     const { resourceVersion, isWritten } = written;
-    return { kind: 'copied', seen: { resourceVersion, generation, since: response.since }, content, isWritten, restMs };
+    return { kind: 'copied', lastPoll: { resourceVersion, generation, since: response.since }, content, isWritten, restMs };
   } catch (error) {
     if (!(error instanceof KubeError)) throw error;
     // Another client has just written or deleted the target.
@@ -103,7 +105,7 @@ async function readTargetVersion(path: string, config: ExternalConfig, kube: Pol
 
 /** Without `since`, the next poll reads the whole content. */
 function pollAgain({ metadata: { generation } }: ExternalConfig): Again {
-  return { kind: 'again', seen: { resourceVersion: undefined, generation, since: null } };
+  return { kind: 'again', lastPoll: { resourceVersion: undefined, generation, since: null } };
 }
 
 const MAX_LABEL_LENGTH = 120;
@@ -126,4 +128,70 @@ function refuseInvalidData(data: Content['data']): Refused | null {
       `${JSON.stringify(invalidKey.slice(0, 60))} cannot be a key of a ConfigMap or Secret: letters, digits, -, _ and . can`,
     );
   return refuseIfTooLarge(bytes);
+}
+
+export const EXTERNAL_CONFIGS = { apiVersion: API_VERSION, plural: 'externalconfigs' };
+
+export function configAt(namespace: string, name: string, subresource?: 'status'): string {
+  return pathOf(EXTERNAL_CONFIGS, { namespace, name, ...(subresource !== undefined && { subresource }) });
+}
+
+/** The ConfigMap or Secret that an ExternalConfig writes, as the API server has it. */
+export type Target = {
+  readonly metadata: {
+    readonly resourceVersion: string;
+    readonly annotations?: Readonly<Record<string, string>>;
+    readonly ownerReferences?: readonly { readonly uid: string; readonly controller?: boolean }[];
+  };
+  readonly data?: Readonly<Record<string, string>>;
+  readonly binaryData?: object;
+};
+
+/** Describes the target. `label` is for messages, such as `ConfigMap shop-config`. */
+export function targetOf({ metadata: { namespace }, spec: { to } }: ExternalConfig) {
+  const isSecret = to.secret !== undefined;
+  const name = (to.secret ?? to.configMap)?.name ?? '';
+  const resource = { apiVersion: 'v1', plural: isSecret ? 'secrets' : 'configmaps' };
+  const kind = isSecret ? 'Secret' : 'ConfigMap';
+  const [collectionPath, path] = [pathOf(resource, { namespace }), pathOf(resource, { namespace, name })];
+  return { isSecret, kind, name, label: `${kind} ${name}`, collectionPath, path };
+}
+
+function isOwned({ metadata }: Pick<Target, 'metadata'>, { metadata: { uid } }: ExternalConfig): boolean {
+  return (metadata.ownerReferences ?? []).some((owner) => owner.uid === uid && owner.controller === true);
+}
+
+/** Creates the object, or replaces all its content. Returns its resourceVersion, and whether anything was written. */
+async function writeTarget(
+  kube: Pick<Kube, 'create' | 'replace'>,
+  config: ExternalConfig,
+  existing: Target | null,
+  { data, version, changedBy }: Content,
+): Promise<{ readonly resourceVersion: string; readonly isWritten: boolean }> {
+  const { isSecret, kind, name, collectionPath, path } = targetOf(config);
+  const stored = isSecret
+    ? Object.fromEntries(Object.entries(data).map(([key, text]) => [key, Buffer.from(text).toString('base64')]))
+    : data;
+  if (existing !== null && existing.binaryData === undefined && isDeepStrictEqual(existing.data ?? {}, { ...stored }))
+    return { resourceVersion: existing.metadata.resourceVersion, isWritten: false };
+
+  const { [COPIED_VERSION]: _version, [CHANGED_BY]: _changedBy, ...annotations } = existing?.metadata.annotations ?? {};
+  const metadata = {
+    ...(existing?.metadata ?? { name, ownerReferences: [ownerReference(config)] }),
+    annotations: {
+      ...annotations,
+      ...(version !== null && { [COPIED_VERSION]: version }),
+      ...(changedBy !== null && { [CHANGED_BY]: changedBy }),
+    },
+  };
+  const { binaryData: _binaryData, ...rest } = existing ?? {};
+  const object = { ...rest, apiVersion: 'v1', kind, metadata, data: stored };
+  const options = { query: { fieldManager: COPIER } };
+  const written =
+    existing === null ? await kube.create<Target>(collectionPath, object, options) : await kube.replace<Target>(path, object, options);
+  return { resourceVersion: written.metadata.resourceVersion, isWritten: true };
+}
+
+function ownerReference({ metadata: { name, uid } }: ExternalConfig) {
+  return { apiVersion: API_VERSION, kind: 'ExternalConfig', name, uid, controller: true };
 }

@@ -85,7 +85,7 @@ for (const length of [64, 65, 100_000])
   });
 
 /** The ExternalConfig app of the namespace shop takes webhooks. */
-async function aHinted(t: { readonly after: (end: () => void) => void }, filter = {}, secret = 's3cret') {
+async function aHinted(t: { readonly after: (end: () => unknown) => void }, filter = {}, secret = 's3cret') {
   const shop = aShop();
   shop.put('secrets', 'hook', { data: { webhookSecret: Buffer.from(secret).toString('base64') } });
   const http = { address: 'http://config.example.com', file: 'a' };

@@ -11,7 +11,7 @@ import { readSecret } from '../../lib/kube/secret-keys.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import { createExpiring } from '../../lib/limits/limiters.ts';
 import type { Clock } from '../../lib/process/process.ts';
-import { type Reply, serve, type Served } from './serve.ts';
+import { serveRequests, type Reply, type OpenPort } from '../../lib/http/endpoints.ts';
 
 type Options = {
   readonly port: number;
@@ -35,9 +35,9 @@ const UNSIGNED: Reply = [401, 'there is no such ExternalConfig with refreshOn.we
  * `POST /look/NAMESPACE/NAME` starts a poll. The request needs a signature in the format of GitHub, Gitea or MLflow.
  * The body is only searched for `contains`. So a lost, repeated or forged request changes only the time of a poll.
  */
-export async function serveHints({ port, kube, configs, onHint, clock }: Options): Promise<Served> {
+export async function serveHints({ port, kube, configs, onHint, clock }: Options): Promise<OpenPort> {
   const secrets = createExpiring<Promise<Buffer | null>>(MAX_SECRETS, clock.now);
-  return await serve(port, clock, async (request) => {
+  return await serveRequests(port, clock, async (request) => {
     const [, key = ''] = /^\/look\/([^/?]+\/[^/?]+)$/.exec(request.url ?? '') ?? [];
     const signature = signatureIn(request.headers);
     const config = configs(key);

@@ -47,7 +47,7 @@ for (const [bus, says] of [
     'bus.kafka.address: address must be tcp:// or tls:// with a host and a port, such as tcp://kafka:9092',
   ],
 ] as const)
-  test(`the broker ${JSON.stringify(bus)} is refused`, () => assert.equal(parseBrokers(JSON.stringify({ bus })), says));
+  test(`the broker ${JSON.stringify(bus)} is refused`, () => assert.throws(() => parseBrokers(JSON.stringify({ bus })), { message: says }));
 
 async function aQueue(t: TestContext, secret = {}) {
   const queue = await aSource(t);

@@ -12,10 +12,11 @@ import { createBrokerWorker } from '../events/broker-worker.ts';
 import { MessageRefused, type Outgoing, type Publisher } from '../events/event.ts';
 import { EVENTS } from '../events/table.ts';
 import { located, toSocketAddress } from '../client/locate.ts';
-import { type Reply, serve, type Served } from './serve.ts';
+import { serveRequests, type Reply, type OpenPort } from '../../lib/http/endpoints.ts';
+import { parseJsonFlag } from '../../lib/text/json.ts';
 
 /** The publishers, by the name of the receiver. */
-export type Brokers = ReadonlyMap<string, Publisher>;
+type Brokers = ReadonlyMap<string, Publisher>;
 
 type Options = {
   readonly port: number;
@@ -36,11 +37,11 @@ const MAX_SIGNATURE_AGE_MS = 5 * 60_000;
  * `POST /RECEIVER` passes a signed message of the operator on to that receiver's broker. The answer is 202 only when the broker has confirmed the message.
  * Nothing is kept here: after any other answer the operator sends the message again. Later messages wait after 502, and do not wait after 422.
  */
-export function serveRelay({ port, brokers, clock, readKeys = readReceiverKeys, mayAsk = isAllowedAddress }: Options): Promise<Served> {
+export function serveRelay({ port, brokers, clock, readKeys = readReceiverKeys, mayAsk = isAllowedAddress }: Options): Promise<OpenPort> {
   const ask = createAsk(clock, mayAsk);
   // The relay has its own thread, because a tenant's broker can stop the thread of the listeners.
   const runJob = createBrokerWorker();
-  return serve(port, clock, async (request) => {
+  return serveRequests(port, clock, async (request) => {
     const receiver = request.url?.slice(1) ?? '';
     const publisher = brokers.get(receiver);
     const [key] = publisher === undefined ? [] : await readKeys(receiver, ['key']);
@@ -67,10 +68,8 @@ export function serveRelay({ port, brokers, clock, readKeys = readReceiverKeys, 
       return [202, 'the broker has the message'];
     } catch (error) {
       if (error instanceof MessageRefused) return [422, `the broker refused this message: ${reasonOf(error)}`];
-      return [
-        502,
-        `the broker did not confirm the message${signal.aborted ? ` within ${PUBLISH_TIMEOUT_MS / 1000}s` : `: ${reasonOf(error)}`}`,
-      ];
+      const cause = signal.aborted ? ` within ${PUBLISH_TIMEOUT_MS / 1000}s` : `: ${reasonOf(error)}`;
+      return [502, `the broker did not confirm the message${cause}`];
     } finally {
       cancelTimeout();
       abortController.abort();
@@ -98,17 +97,8 @@ const Broker = z
   .transform((kinds) => Object.values(kinds).filter((publisher) => publisher !== undefined))
   .refine(({ length }) => length === 1, `needs exactly one of ${Object.keys(EVENTS).join(', ')}`);
 
-/** Parses `{"bus": {"kafka": {"address": …, "topic": …}}}`. Returns an error message if the text is invalid. */
-export function parseBrokers(json: string): Brokers | string {
-  let value: unknown;
-  try {
-    value = JSON.parse(json);
-  } catch {
-    return 'is no JSON';
-  }
-  const parsed = z.record(z.string(), Broker).safeParse(value);
-  if (!parsed.success) return parsed.error.issues.map(({ path, message }) => `${path.join('.')}: ${message}`).join('; ');
-  return new Map(
-    Object.entries(parsed.data).flatMap(([receiver, publishers]) => publishers.map((publisher) => [receiver, publisher] as const)),
-  );
+/** Parses `{"bus": {"kafka": {"address": …, "topic": …}}}`. Throws an error that says what is wrong. */
+export function parseBrokers(json: string): Brokers {
+  const receivers = Object.entries(parseJsonFlag(z.record(z.string(), Broker), json));
+  return new Map(receivers.flatMap(([receiver, publishers]) => publishers.map((publisher) => [receiver, publisher] as const)));
 }

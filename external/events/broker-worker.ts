@@ -23,8 +23,9 @@ export function createBrokerWorker(checkMs = CHECK_MS): RunJob {
   let thread: Thread | null = null;
   return async (job, { login, findAddress, onMessage = () => {}, fits = () => true, signal }) => {
     signal.throwIfAborted();
-    if (thread === null || thread.isOver) thread = startThread(checkMs);
+    if (thread === null || thread.hasEnded) thread = startThread(checkMs);
     const { worker, jobs } = thread;
+    // Each job has its own channel. The thread sends reports on it, and gets the answers to `locate`.
     const { port1: port, port2 } = new MessageChannel();
     const { promise, resolve, reject } = Promise.withResolvers<void>();
     // Both threads share this counter. The worker drops messages while too many are unread.
@@ -63,21 +64,24 @@ export function createBrokerWorker(checkMs = CHECK_MS): RunJob {
   };
 }
 
-type Thread = { readonly worker: Worker; readonly jobs: Set<(error: Error) => void>; isOver: boolean; isIdle: boolean };
+/** `jobs` has a function for each running job, which makes the job throw. `isIdle`: no job has run since the last check. */
+type Thread = { readonly worker: Worker; readonly jobs: Set<(error: Error) => void>; hasEnded: boolean; isIdle: boolean };
 
+/** Starts the worker, and a watchdog that stops it if it hangs or is idle. */
 function startThread(checkMs: number): Thread {
   const worker = new Worker(THREAD, { resourceLimits: { maxOldGenerationSizeMb: MAX_HEAP_MB, maxYoungGenerationSizeMb: 8 } });
-  const thread: Thread = { worker, jobs: new Set(), isOver: false, isIdle: false };
+  const thread: Thread = { worker, jobs: new Set(), hasEnded: false, isIdle: false };
   let hasAnswered = true;
   const stop = (reason: string) => {
-    thread.isOver = true;
+    thread.hasEnded = true;
     clearInterval(watchdog);
     void worker.terminate();
     for (const fail of thread.jobs) fail(new Error(`the thread for brokers was stopped: ${reason}`));
   };
   const watchdog = setInterval(() => {
     if (!hasAnswered || thread.isIdle) return stop('it does not answer');
-    [hasAnswered, thread.isIdle] = [false, thread.jobs.size === 0];
+    hasAnswered = false;
+    thread.isIdle = thread.jobs.size === 0;
     worker.postMessage('ping');
   }, checkMs).unref();
   worker.on('message', () => (hasAnswered = true));

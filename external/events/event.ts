@@ -12,7 +12,7 @@ import type { HttpServer, Read, Reached } from '../presets/preset.ts';
 import type { SocketAddress } from '../client/locate.ts';
 import type { MECHANISMS } from '../../crds/external/brokers.ts';
 
-/** A kind of broker whose messages start a poll, such as Kafka. Each kind has a file in this folder, and an entry in table.ts. */
+/** A kind of broker whose messages start a poll, such as Kafka. Each kind has an entry in table.ts. */
 export type EventKind<Schema extends z.ZodType = z.ZodType> = {
   readonly open: (spec: z.output<Schema>) => Reached & {
     /** Listens until the signal aborts. Throws if the connection fails. */

@@ -12,7 +12,7 @@ import { aContext } from '../testing/a-context.ts';
 import { createBrokerWorker } from './broker-worker.ts';
 import type { ListenContext } from './event.ts';
 import { findEnds, openBroker } from './kafka-client.ts';
-import { kafka } from './kafka.ts';
+import { kafka } from './table.ts';
 
 test('what is written from now on is heard, and the server is asked once before that', async (t) => {
   const { address, offsets } = await aKafka(t, [aBatch(7, '{"changed":"shop/app.yaml"}'), aBatch(8, 'next')]);

@@ -1,3 +1,4 @@
+import { addAbortListener } from 'node:events';
 import type { ExternalConfig } from '../../crds/external-config.ts';
 import type { Change } from '../../lib/kube/cache.ts';
 import { backoffMs } from '../../lib/kube/errors.ts';
@@ -19,7 +20,7 @@ const BACKOFF = { baseMs: 2_000, maxMs: 60_000, random: Math.random };
 
 type Listener = {
   readonly namespace: string;
-  readonly ending: AbortController;
+  readonly abortController: AbortController;
   /** The `contains` texts of each ExternalConfig. A message must contain one of them. Undefined matches every message. */
   readonly subscribers: Map<string, readonly (string | undefined)[]>;
 };
@@ -36,7 +37,7 @@ export function createListening({ log, clock, pollNow, ...dependencies }: Option
   return {
     onChange: ({ kind, key, object }) => {
       const wanted = kind === 'removed' ? new Map<string, WantedListener>() : wantedBy(object);
-      for (const [id, { subscribers, ending: abortController }] of listeners) {
+      for (const [id, { subscribers, abortController }] of listeners) {
         if (!wanted.has(id)) subscribers.delete(key);
         if (subscribers.size > 0) continue;
         abortController.abort();
@@ -48,28 +49,36 @@ export function createListening({ log, clock, pollNow, ...dependencies }: Option
       }
     },
     stop: () => {
-      for (const { ending: abortController } of listeners.values()) abortController.abort();
+      for (const { abortController } of listeners.values()) abortController.abort();
       listeners.clear();
     },
   };
 
   function startListener(id: string, namespace: string, broker: Pick<WantedListener, 'kind' | 'spec'>): Listener | null {
     if ([...listeners.values()].filter((each) => each.namespace === namespace).length >= MAX_LISTENERS) {
-      log.warn(
-        { namespace, most: MAX_LISTENERS },
-        'there are too many different entries of refreshOn in this namespace: this one is ignored',
-      );
+      const message = 'there are too many different entries of refreshOn in this namespace: this one is ignored';
+      log.warn({ namespace, most: MAX_LISTENERS }, message);
       return null;
     }
-    const listener = { namespace, ending: new AbortController(), subscribers: new Map() } satisfies Listener;
+    const listener = { namespace, abortController: new AbortController(), subscribers: new Map() } satisfies Listener;
     listeners.set(id, listener);
     void listen(listener, broker);
     return listener;
   }
 
+  /** Ends early if the signal aborts. */
+  async function pause(ms: number, signal: AbortSignal): Promise<void> {
+    const { promise, resolve: wake } = Promise.withResolvers<unknown>();
+    const cancel = clock.after(ms, () => wake(null));
+    const listener = addAbortListener(signal, wake);
+    await promise;
+    cancel();
+    listener[Symbol.dispose]();
+  }
+
   /** Connects to the broker, and reconnects with backoff until the listener is stopped. */
   async function listen(
-    { namespace, ending: { signal }, subscribers }: Listener,
+    { namespace, abortController: { signal }, subscribers }: Listener,
     { kind, spec }: Pick<WantedListener, 'kind' | 'spec'>,
   ): Promise<void> {
     const onMessage = createMessageFilter(subscribers, pollNow);
@@ -112,15 +121,7 @@ export function createListening({ log, clock, pollNow, ...dependencies }: Option
       } finally {
         bufferReservation.release();
       }
-      await new Promise<void>((resolve) => {
-        const wake = () => {
-          cancel();
-          signal.removeEventListener('abort', wake);
-          resolve();
-        };
-        const cancel = clock.after(backoffMs(failures + 1, BACKOFF), wake);
-        signal.addEventListener('abort', wake, { once: true });
-      });
+      await pause(backoffMs(failures + 1, BACKOFF), signal);
     }
   }
 }

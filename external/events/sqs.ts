@@ -3,8 +3,7 @@ import { type BROKERS, queue } from '../../crds/external/brokers.ts';
 import { SIGNING_KEYS } from '../../crds/access.ts';
 import { region } from '../../crds/external/fields.ts';
 import { awsLogin, sign } from '../presets/aws.ts';
-import { type HttpServer, refused } from '../presets/preset.ts';
-import { parseJson } from '../presets/parse-answer.ts';
+import { type HttpServer, refused, parseAnswer } from '../presets/preset.ts';
 import { eventKind, MessageRefused, pause, type Publisher } from './event.ts';
 
 /** The longest wait that AWS allows. */
@@ -33,7 +32,7 @@ export const sqs = eventKind<typeof BROKERS.sqs.schema>({
       },
       read: ({ body }, toDelete) => {
         if (toDelete !== null) return { kind: 'same' };
-        const answer = parseJson(Answer, body);
+        const answer = parseAnswer(Answer, body);
         if (answer === null) return refused('Unreadable', 'the answer has no messages: is this SQS?');
         const messages = answer.Messages ?? [];
         if (messages.length === 0) return { kind: 'same' };
@@ -72,8 +71,8 @@ export const sqs = eventKind<typeof BROKERS.sqs.schema>({
         };
         const answer = await post({ origin: new URL(spec.queue).origin, ...(await signRequest(spec, login, 'SendMessage', fields)) });
         if (answer.kind !== 'answer') throw new Error(`SQS ${answer.message}`);
-        if (parseJson(Sent, answer.body) !== null) return;
-        const failure = parseJson(Failure, answer.body)?.__type ?? 'no MessageId';
+        if (parseAnswer(Sent, answer.body) !== null) return;
+        const failure = parseAnswer(Failure, answer.body)?.__type ?? 'no MessageId';
         const message = `SQS answered ${answer.status}: ${failure}`;
         throw MESSAGE_ERRORS.test(failure) ? new MessageRefused(message) : new Error(message);
       },

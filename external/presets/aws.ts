@@ -1,6 +1,11 @@
+/** The servers that take requests with a signature of AWS: S3, Google Cloud Storage, and AppConfig. */
+
+import { z } from 'zod';
 import { SIGNING_KEYS } from '../../crds/access.ts';
-import type { AwsCredentials } from '../../crds/external/fields.ts';
-import type { Reached } from './preset.ts';
+import type { AwsCredentials, Model } from '../../crds/external/fields.ts';
+import { type Reached, preset, type Server, refused, type Answered, type Refused, parseAnswer } from './preset.ts';
+import type { SERVERS } from '../../crds/external/servers.ts';
+import { escapeForAws } from '../../lib/http/auth-headers.ts';
 
 /** Names the source of the AWS credentials: the keys of a Secret, in the order that `sign` expects, or the role of a ServiceAccount. */
 export function awsLogin(spec: { readonly credentials: AwsCredentials; readonly region: string }): Pick<Reached, 'login' | 'role'> {
@@ -22,17 +27,129 @@ type Signing = {
 };
 
 /** The headers of a request, with its signature (AWS Signature Version 4). The path of `url` must be escaped as AWS escapes it. */
-export async function sign(url: URL, { service, region: awsRegion, login, method, headers, body }: Signing, signingDate = new Date()) {
+export async function sign(url: URL, { service, region, login, method, headers, body }: Signing, signingDate = new Date()) {
   const [{ SignatureV4 }, { Sha256 }] = await Promise.all([import('@smithy/signature-v4'), import('@smithy/core/checksum')]);
   const [accessKeyId = '', secretAccessKey = '', sessionToken] = login;
-  const signer = new SignatureV4({
-    service,
-    region: awsRegion,
-    credentials: { accessKeyId, secretAccessKey, ...(sessionToken !== undefined && { sessionToken }) },
-    sha256: Sha256,
-    uriEscapePath: service !== 's3',
-  });
+  const credentials = { accessKeyId, secretAccessKey, ...(sessionToken !== undefined && { sessionToken }) };
+  const signer = new SignatureV4({ service, region, credentials, sha256: Sha256, uriEscapePath: service !== 's3' });
   const { protocol, hostname, host, pathname: path, searchParams } = url;
   const request = { method, protocol, hostname, path, query: Object.fromEntries(searchParams), headers: { ...headers, host }, body };
   return (await signer.sign(request, { signingDate })).headers;
+}
+
+export const s3 = preset<typeof SERVERS.s3.schema>({ open: objectServer });
+
+/** Uses the XML API of Cloud Storage, which accepts S3 signatures. */
+export const gcs = preset<typeof SERVERS.gcs.schema>({ open: (spec) => objectServer({ ...spec, region: 'auto' }) });
+
+/**
+ * Reads one object from S3 or Cloud Storage. `since` is the ETag of the last read.
+ * With `spec.model`, the object is an ML model and is not downloaded. Its headers become a manifest that tells the pods where it is.
+ */
+function objectServer(spec: z.output<typeof SERVERS.s3.schema>): Server {
+  const { region, model } = spec;
+  const path = `/${spec.bucket}/${spec.key.split('/').map(escapeForAws).join('/')}`;
+  const url = new URL(`${spec.address.replace(/\/+$/, '')}${path}`);
+  return {
+    address: spec.address,
+    ca: spec.ca,
+    ...awsLogin(spec),
+    request: async (since, login) => {
+      const headers = await sign(url, { service: 's3', region, login, method: model === undefined ? 'GET' : 'HEAD' });
+      return {
+        path,
+        ...(model !== undefined && { method: 'HEAD' }),
+        headers: { ...headers, ...(since !== null && { 'if-none-match': since }) },
+      };
+    },
+    read: (answer) => {
+      const { etag = null } = answer.headers;
+      const text = model === undefined ? answer.body : createManifest(answer, model, url);
+      if (typeof text !== 'string') return text;
+      if (text === '') return refused('Empty', 'the object is empty');
+      const objectVersion = versionIn(answer);
+      const versionFields =
+        objectVersion === null ? ({ version: etag?.replaceAll('"', '') ?? null, isEtag: true } as const) : { version: objectVersion.id };
+      // The ETag stays when only the metadata sha256 is corrected. So a model is always asked for in full: HEAD has no body.
+      const since = model === undefined ? etag : null;
+      return { kind: 'content', content: { data: { [spec.file]: text }, ...versionFields, changedBy: null }, since };
+    },
+  };
+}
+
+/** Returns the object's version, if the bucket keeps versions. `field` is the query parameter that selects it. */
+function versionIn({ headers }: Answered): { readonly field: string; readonly id: string } | null {
+  const ids = { versionId: headers['x-amz-version-id'], generation: headers['x-goog-generation'] };
+  const [found] = Object.entries(ids).filter(([, id]) => typeof id === 'string' && id !== 'null');
+  return found === undefined ? null : { field: found[0], id: String(found[1]) };
+}
+
+/** Builds `model.json`. The version has the date and the digest, so equal bytes that are uploaded twice on one day are one version. */
+function createManifest(answer: Answered, { name, path }: z.output<typeof Model>, { href }: URL): string | Refused {
+  const { headers } = answer;
+  const sha256 = headers['x-amz-meta-sha256'] ?? headers['x-goog-meta-sha256'];
+  if (typeof sha256 !== 'string' || !/^[0-9a-f]{64}$/.test(sha256))
+    return refused('Unreadable', 'the object does not say its digest: upload it with the metadata sha256, in 64 hex digits');
+  const lastModified = new Date(headers['last-modified'] ?? Number.NaN);
+  if (Number.isNaN(lastModified.getTime())) return refused('Unreadable', 'the answer has no Last-Modified: is this a bucket?');
+  const version = `${lastModified.toISOString().slice(0, 10).replaceAll('-', '')}.${sha256.slice(0, 8)}`;
+  const objectVersion = versionIn(answer);
+  // The URI names the object's version, so a rollback downloads the old bytes.
+  const uri = objectVersion === null ? href : `${href}?${objectVersion.field}=${escapeForAws(objectVersion.id)}`;
+  return `${JSON.stringify({ name, version, files: [{ path, uri, sha256, size: Number(headers['content-length']) }] })}\n`;
+}
+
+const Session = z.object({ InitialConfigurationToken: z.string().min(1) });
+/** The shortest poll interval that AWS allows. Each answer has the actual interval. */
+const MIN_POLL_INTERVAL_S = 15;
+
+/** A token is valid for 24 hours, and for one request. */
+const MAX_TOKEN_AGE_MS = 23 * 60 * 60 * 1000;
+
+/** Reads from AWS AppConfig. A session begins with a token, and each answer has the token for the next request. */
+export const appConfig = preset<typeof SERVERS.appConfig.schema>({
+  open: (spec) => ({
+    address: spec.address,
+    ca: spec.ca,
+    ...awsLogin(spec),
+    request: async (since, login) => {
+      const body = JSON.stringify({
+        ApplicationIdentifier: spec.application,
+        EnvironmentIdentifier: spec.environment,
+        ConfigurationProfileIdentifier: spec.profile,
+        RequiredMinimumPollIntervalInSeconds: MIN_POLL_INTERVAL_S,
+      });
+      const signing = { service: 'appconfig', region: spec.region, login } as const;
+      const url = (path: string) => new URL(`${spec.address.replace(/\/+$/, '')}${path}`);
+      const token = tokenIn(since);
+      if (token === null) {
+        const path = '/configurationsessions';
+        const headers = { 'content-type': 'application/json' };
+        return { path, headers: await sign(url(path), { ...signing, method: 'POST', headers, body }), body };
+      }
+      const path = `/configuration?configuration_token=${encodeURIComponent(token)}`;
+      return { path, headers: await sign(url(path), { ...signing, method: 'GET' }) };
+    },
+    read: ({ headers, body }) => {
+      const token = headers['next-poll-configuration-token'];
+      if (typeof token !== 'string') {
+        const session = parseAnswer(Session, body);
+        return session === null
+          ? refused('Unreadable', 'the answer has no token for the next request: is this the data API of AWS AppConfig?')
+          : { kind: 'news', since: `${Date.now()} ${session.InitialConfigurationToken}` };
+      }
+      const next = `${Date.now()} ${token}`;
+      const restMs = (Number(headers['next-poll-interval-in-seconds']) || MIN_POLL_INTERVAL_S) * 1000;
+      if (body === '') return { kind: 'same', since: next, restMs };
+      const version = headers['version-label'];
+      const content = { data: { [spec.file]: body }, version: typeof version === 'string' ? version : null, changedBy: null };
+      return { kind: 'content', content, since: next, restMs };
+    },
+  }),
+});
+
+/** Returns null if a new session is needed. `since` has the time when the token arrived, and the token. */
+function tokenIn(since: string | null): string | null {
+  const [, receivedAt = '0', token = ''] = /^(\d+) (.+)$/.exec(since ?? '') ?? [];
+  return Date.now() - Number(receivedAt) < MAX_TOKEN_AGE_MS ? token : null;
 }

@@ -1,7 +1,6 @@
 import { z } from 'zod';
 import type { SERVERS } from '../../crds/external/servers.ts';
-import { preset, refused } from './preset.ts';
-import { parseJson, valuesIn } from './parse-answer.ts';
+import { preset, refused, parseAnswer, valuesIn } from './preset.ts';
 
 /** The wait of a blocking query. Consul adds up to 1/16 as jitter. */
 const WAIT_S = 55;
@@ -35,12 +34,10 @@ export const consul = preset<typeof SERVERS.consul.schema>({
           'the token may not read all keys there, and Consul leaves the others out: let it, or name a narrower prefix',
         );
       if (index === since) return { kind: 'same' };
-      const pairs = parseJson(Pairs, body);
+      const pairs = parseAnswer(Pairs, body);
       if (pairs === null) return refused('Unreadable', 'the answer is no list of keys: is this Consul?');
-      const values = valuesIn(
-        spec,
-        pairs.map(({ Key, Value }) => ({ path: Key, base64: Value ?? '' })),
-      );
+      const entries = pairs.map(({ Key, Value }) => ({ path: Key, base64: Value ?? '' }));
+      const values = valuesIn(spec, entries);
       if (values.kind === 'refused') return values;
       return { kind: 'content', content: { data: values.data, version: index, changedBy: null }, since: index };
     },

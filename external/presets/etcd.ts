@@ -1,7 +1,6 @@
 import { z } from 'zod';
 import type { SERVERS } from '../../crds/external/servers.ts';
-import { preset, type Read, refused } from './preset.ts';
-import { parseJson, valuesIn } from './parse-answer.ts';
+import { preset, type Read, refused, parseAnswer, valuesIn } from './preset.ts';
 
 const WAIT_MS = 50_000;
 /** The gateway writes numbers of 64 bits as texts. */
@@ -29,12 +28,10 @@ export const etcd = preset<typeof SERVERS.etcd.schema>({
     },
     read: ({ body }, since) => {
       if (since !== null) return readWatch(body, since);
-      const range = parseJson(Range, body);
+      const range = parseAnswer(Range, body);
       if (range === null) return refused('Unreadable', 'the answer has no revision: is this etcd, with its JSON gateway?');
-      const values = valuesIn(
-        spec,
-        range.kvs.map(({ key, value }) => ({ path: Buffer.from(key, 'base64').toString(), base64: value })),
-      );
+      const pairs = range.kvs.map(({ key, value }) => ({ path: Buffer.from(key, 'base64').toString(), base64: value }));
+      const values = valuesIn(spec, pairs);
       if (values.kind === 'refused') return values;
       const revisions = range.kvs.map(({ mod_revision: revision }) => BigInt(revision));
       const version = String(revisions.reduce((a, b) => (a > b ? a : b), 0n));

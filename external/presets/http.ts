@@ -3,9 +3,8 @@ import type { ResponseField, SERVERS } from '../../crds/external/servers.ts';
 import { loginKeys } from '../../crds/access.ts';
 import { authorization } from '../../lib/http/auth-headers.ts';
 import type { auth } from '../../crds/external/fields.ts';
-import { type Answered, preset, refused } from './preset.ts';
-import { parseJson } from './parse-answer.ts';
-import { atPath } from '../../lib/text/json.ts';
+import { type Answered, preset, refused, parseAnswer } from './preset.ts';
+import { atPath, parseJson } from '../../lib/text/json.ts';
 
 /** Reads one file from a web server. `since` is the ETag of the last answer. */
 export const http = preset<typeof SERVERS.http.schema>({
@@ -26,7 +25,7 @@ export const http = preset<typeof SERVERS.http.schema>({
       // A proxy often answers 200 with a login page or an error page.
       if (/^text\/html\b/i.test(headers['content-type'] ?? '') && !/\.html?$/.test(spec.file))
         return refused('Unreadable', `the server answered a web page, and ${spec.file} is none`);
-      if (spec.file.endsWith('.json') && !isJson(body))
+      if (spec.file.endsWith('.json') && parseJson(body) === undefined)
         return refused('Unreadable', `the server answered what is no JSON, and ${spec.file} is JSON`);
       const { etag = null } = headers;
       const versionFields =
@@ -57,15 +56,30 @@ const MAX_PARSED_BYTES = 12 << 20;
 
 function findValue({ headers, body }: Answered, { header, jsonPath: path = '$' }: z.output<typeof ResponseField>): string | null {
   if (header !== undefined) return String(headers[header.toLowerCase()] ?? '') || null;
-  const value = atPath(parseJson(z.unknown(), body, MAX_PARSED_BYTES), path);
+  const value = atPath(parseAnswer(z.unknown(), body, MAX_PARSED_BYTES), path);
   return typeof value === 'string' ? value : null;
 }
 
-function isJson(text: string): boolean {
-  try {
-    JSON.parse(text);
-    return true;
-  } catch {
-    return false;
-  }
-}
+const ModelVersion = z.object({
+  model_version: z.object({ name: z.string(), version: z.string(), source: z.string().optional(), user_id: z.string().optional() }),
+});
+
+/** Asks MLflow's model registry which version an alias points at. The result is the file that `handle.model` of a ReloadPolicy reads. */
+export const mlflow = preset<typeof SERVERS.mlflow.schema>({
+  open: (spec) => ({
+    address: spec.address,
+    ca: spec.ca,
+    login: authKeys(spec.auth),
+    request: (_since, login) => ({
+      path: `/api/2.0/mlflow/registered-models/alias?${new URLSearchParams({ name: spec.model, alias: spec.alias }).toString()}`,
+      headers: authHeaders(spec.auth, login),
+    }),
+    read: ({ body }) => {
+      const answer = parseAnswer(ModelVersion, body);
+      if (answer === null) return refused('Unreadable', 'the answer has no model_version: is this MLflow?');
+      const { name: model, version, source, user_id: changedBy } = answer.model_version;
+      const file = `${JSON.stringify({ name: model, version, ...(source !== undefined && { uri: source }) })}\n`;
+      return { kind: 'content', content: { data: { [spec.file]: file }, version, changedBy: changedBy || null }, since: null };
+    },
+  }),
+});

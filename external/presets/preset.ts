@@ -3,13 +3,15 @@
  * `since` is a preset's own marker for the last content, such as an ETag. The next request uses it to ask only for changes.
  */
 
+import { isUtf8 } from 'node:buffer';
 import type { IncomingHttpHeaders } from 'node:http';
 import type { Socket } from 'node:net';
 import type { z } from 'zod';
-import type { password } from '../../crds/external/fields.ts';
+import type { password, Tree } from '../../crds/external/fields.ts';
 import type { caIn } from '../../crds/http.ts';
+import { sizeOfJson } from '../../lib/limits/limiters.ts';
 
-/** A kind of server that config is copied from. Each kind has a file in this folder, and an entry in table.ts. */
+/** A kind of server that config is copied from. Each kind has an entry in table.ts. */
 export type Preset<Schema extends z.ZodType = z.ZodType> = {
   /** True if the server holds a request until there is a change (a long poll). Then `spec.refresh` is not used. */
   readonly isWatched?: true;
@@ -57,7 +59,7 @@ export type TalkingServer = Reached & {
   readonly talk: (socket: Socket, since: string | null, login: readonly string[], signal: AbortSignal) => Promise<Read>;
 };
 
-export type KeyIn = { readonly secret: { readonly name: string; readonly key: string } };
+type KeyIn = { readonly secret: { readonly name: string; readonly key: string } };
 
 export type Request = {
   /** The path and the query. They are appended to the path of the address. */
@@ -147,3 +149,44 @@ export const REASONS = {
 } as const;
 
 export type Reason = keyof typeof REASONS;
+
+/** Converts the paths and values of a key-value store into the data of a ConfigMap. `a/b` becomes the key `a.b`. */
+export function valuesIn(
+  { prefix }: Tree,
+  pairs: readonly { readonly path: string; readonly base64: string }[],
+): Refused | { readonly kind: 'values'; readonly data: Readonly<Record<string, string>> } {
+  const data = new Map<string, string>();
+  for (const { path, base64 } of pairs) {
+    // Consul's UI creates folders: keys that end in / and have no value.
+    if (path.endsWith('/')) continue;
+    const below = prefix === undefined ? path.slice(path.lastIndexOf('/') + 1) : path.slice(prefix.length);
+    const name = below.replace(/^\/+/, '').replaceAll('/', '.');
+    if (data.has(name)) return refused('Unreadable', `two keys of the server would both be ${name}: rename one of them`);
+    const bytes = Buffer.from(base64, 'base64');
+    if (!isUtf8(bytes)) return refused('Unreadable', `the value of ${name} is no text in UTF-8`);
+    data.set(name, bytes.toString());
+  }
+  return { kind: 'values', data: Object.fromEntries(data) };
+}
+
+/** The size cap of an answer, in bytes by `sizeOfJson`. 7,000 keys of Consul fit. */
+const MAX_SIZE = 6 << 20;
+
+export class TooManyValues extends Error {}
+
+/**
+ * Parses JSON with a schema. Returns null if it is invalid, or has another shape. Throws TooManyValues.
+ * Numbers reach the schema as their original text, because a double would change 1234567890123456789 and 1.10.
+ */
+export function parseAnswer<Schema extends z.ZodType>(schema: Schema, body: string, maxSize = MAX_SIZE): z.output<Schema> | null {
+  if (sizeOfJson(Buffer.from(body)) > maxSize) throw new TooManyValues('answered JSON with too many values');
+  try {
+    return schema.safeParse(JSON.parse(body, numberAsText)).data ?? null;
+  } catch {
+    return null;
+  }
+}
+
+function numberAsText(_key: string, value: unknown, context?: { readonly source?: string }): unknown {
+  return typeof value === 'number' ? context?.source : value;
+}

@@ -1,8 +1,7 @@
 import { z } from 'zod';
 import type { SERVERS } from '../../crds/external/servers.ts';
 import { authHeaders, authKeys } from './http.ts';
-import { preset, refused, refuseIfTooLarge } from './preset.ts';
-import { parseJson } from './parse-answer.ts';
+import { preset, refused, refuseIfTooLarge, parseAnswer } from './preset.ts';
 
 /** Reads from a Spring Cloud Config Server, and merges its property sources into one .properties file. */
 export const springCloudConfig = preset<typeof SERVERS.springCloudConfig.schema>({
@@ -17,7 +16,7 @@ export const springCloudConfig = preset<typeof SERVERS.springCloudConfig.schema>
       return { path: `/${path}`, headers: { accept: 'application/json', ...authHeaders(spec.auth, login) } };
     },
     read: ({ body }) => {
-      const environment = parseJson(Environment, body);
+      const environment = parseAnswer(Environment, body);
       if (environment === null) return refused('Unreadable', 'the answer has no propertySources: is this a Spring Cloud Config Server?');
       const properties = mergeSources(environment.propertySources);
       if (properties.size === 0)

@@ -1,28 +1,18 @@
 import type { z } from 'zod';
 import type { SERVERS } from '../../crds/external/servers.ts';
-import { appConfig } from './app-config.ts';
 import { consul } from './consul.ts';
 import { etcd } from './etcd.ts';
-import { gcs } from './gcs.ts';
-import { http } from './http.ts';
+import { http, mlflow } from './http.ts';
 import type { Preset, Server } from './preset.ts';
-import { mlflow } from './mlflow.ts';
-import { s3 } from './s3.ts';
 import { springCloudConfig } from './spring-cloud-config.ts';
 import { zookeeper } from './zookeeper.ts';
+import { appConfig, gcs, s3 } from './aws.ts';
 
-/** The kinds of servers. A new one needs a file in this folder, an entry here, and its fields in crds/external/servers.ts. */
-export const PRESETS = {
-  http,
-  consul,
-  etcd,
-  zookeeper,
-  springCloudConfig,
-  s3,
-  gcs,
-  appConfig,
-  mlflow,
-} as const satisfies Record<keyof typeof SERVERS, unknown>;
+/** The kinds of servers. A new one needs its code in this folder, an entry here, and its fields in crds/external/servers.ts. */
+export const PRESETS = { http, consul, etcd, zookeeper, springCloudConfig, s3, gcs, appConfig, mlflow } satisfies Record<
+  keyof typeof SERVERS,
+  unknown
+>;
 
 type From = { readonly [Name in keyof typeof PRESETS]?: z.output<(typeof SERVERS)[Name]['schema']> | undefined };
 

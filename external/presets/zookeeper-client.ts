@@ -1,21 +1,6 @@
 import type { Socket } from 'node:net';
 import type { Reason } from './preset.ts';
 
-/**
- * A minimal read-only client for ZooKeeper. Answers come in the order of the requests.
- * The npm packages for ZooKeeper have no TLS, and cannot follow the rules for addresses.
- */
-export type ZooKeeper = {
-  /** Starts the session. `login` is user:password, or null. */
-  readonly begin: (login: string | null) => Promise<void>;
-  /** `read` and `childrenOf` both set a watch. */
-  readonly read: (path: string) => Promise<Node>;
-  readonly childrenOf: (path: string) => Promise<readonly string[]>;
-  /** Resolves with true if a watch fires, and with false shortly before the session would expire. */
-  readonly news: (signal: AbortSignal) => Promise<boolean>;
-  readonly end: () => void;
-};
-
 export type Node = {
   readonly path: string;
   readonly data: Buffer;
@@ -54,7 +39,11 @@ const STRING_BYTES = 64;
 /** The longest session timeout that a server grants by default. */
 export const SESSION_MS = 40_000;
 
-export function openZooKeeper(socket: Socket): ZooKeeper {
+/**
+ * A minimal read-only client for ZooKeeper. Answers come in the order of the requests. `read` and `childrenOf` both set a watch.
+ * The npm packages for ZooKeeper have no TLS, and cannot follow the rules for addresses.
+ */
+export function openZooKeeper(socket: Socket) {
   const pendingRequests: { readonly resolve: (body: Buffer) => void; readonly reject: (error: Error) => void }[] = [];
   const watch = Promise.withResolvers<boolean>();
   let bytes = 0;
@@ -71,14 +60,15 @@ export function openZooKeeper(socket: Socket): ZooKeeper {
   onEachMessage(socket, onMessage, fail);
 
   return {
-    begin: async (login) => {
+    /** Starts the session. `login` is user:password, or null. */
+    begin: async (login: string | null) => {
       // A ConnectRequest: protocol version, last zxid, timeout, session id, password, read-only flag.
       const session = [int(0), long(0n), int(SESSION_MS), long(0n), text(Buffer.alloc(16)), Buffer.of(0)];
       sessionMs = Math.min(SESSION_MS, (await sendRequest(session)).readInt32BE(4));
       hasSession = true;
       if (login !== null) await sendRequest([int(LOGIN), int(AUTH), int(0), text('digest'), text(login)]);
     },
-    read: async (path) => {
+    read: async (path: string): Promise<Node> => {
       const body = await ask(GET_DATA, path);
       const length = Math.max(0, body.readInt32BE());
       const stat = body.subarray(4 + length);
@@ -91,7 +81,7 @@ export function openZooKeeper(socket: Socket): ZooKeeper {
         childrenChanged: stat.readBigInt64BE(STAT.pzxid),
       };
     },
-    childrenOf: async (path) => {
+    childrenOf: async (path: string) => {
       const body = await ask(GET_CHILDREN, path);
       const names: string[] = [];
       let at = 4;
@@ -106,7 +96,8 @@ export function openZooKeeper(socket: Socket): ZooKeeper {
       }
       return names;
     },
-    news: async (signal) => {
+    /** Resolves with true if a watch fires, and with false shortly before the session would expire. */
+    waitForChange: async (signal: AbortSignal) => {
       // This client sends no pings, so the wait must end before the session expires.
       const abortedOrTimedOut = AbortSignal.any([signal, AbortSignal.timeout(Math.floor(Math.max(1, sessionMs) * 0.7))]);
       abortedOrTimedOut.addEventListener('abort', () => watch.resolve(false), { once: true });

@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto';
 import type { Socket } from 'node:net';
 import type { SERVERS } from '../../crds/external/servers.ts';
-import { passwordKeys, preset, type Read, refused } from './preset.ts';
-import { valuesIn } from './parse-answer.ts';
+import { passwordKeys, preset, type Read, refused, valuesIn } from './preset.ts';
 import { type Node, openZooKeeper, SESSION_MS, ZooKeeperError } from './zookeeper-client.ts';
+import type { Tree } from '../../crds/external/fields.ts';
 
 const MAX_NODES = 2_000;
 
@@ -18,8 +18,6 @@ export const zookeeper = preset<typeof SERVERS.zookeeper.schema>({
     talk: (socket, since, login, signal) => readTree(spec, socket, since, login, signal),
   }),
 });
-
-type Tree = { readonly key?: string | undefined; readonly prefix?: string | undefined };
 
 async function readTree(tree: Tree, socket: Socket, since: string | null, login: readonly string[], signal: AbortSignal): Promise<Read> {
   const client = openZooKeeper(socket);
@@ -39,7 +37,7 @@ async function readTree(tree: Tree, socket: Socket, since: string | null, login:
     const changes = nodes.map(({ path, changed, childrenChanged }) => `${path} ${changed} ${childrenChanged}\n`);
     const digest = createHash('sha256').update(changes.join('')).digest('hex');
     // `since` is the digest of the last poll. If nothing has changed, wait for a watch. After `news`, the caller polls again.
-    if (digest === since) return (await client.news(signal)) ? { kind: 'news', since } : { kind: 'same' };
+    if (digest === since) return (await client.waitForChange(signal)) ? { kind: 'news', since } : { kind: 'same' };
     // The root has a value only for a single key. An empty node with children is only a folder.
     const pairs = nodes
       .filter(({ path, data, hasChildren }) => (path === rootPath ? tree.key !== undefined : data.length > 0 || !hasChildren))
@@ -47,10 +45,7 @@ async function readTree(tree: Tree, socket: Socket, since: string | null, login:
     const found = valuesIn({ ...(tree.prefix !== undefined && { prefix: `${rootPath.slice(1)}/` }) }, pairs);
     if (found.kind === 'refused') return found;
     // The version has the format of zkCli.sh.
-    const version = `0x${nodes
-      .map(({ changed }) => changed)
-      .reduce(larger)
-      .toString(16)}`;
+    const version = `0x${nodes.reduce((last, { changed }) => (changed > last ? changed : last), 0n).toString(16)}`;
     return { kind: 'content', content: { data: found.data, version, changedBy: null }, since: digest };
   } catch (error) {
     if (error instanceof RangeError) return refused('Unreadable', 'the server answered what is no message of ZooKeeper');
@@ -59,8 +54,4 @@ async function readTree(tree: Tree, socket: Socket, since: string | null, login:
   } finally {
     client.end();
   }
-}
-
-function larger(a: bigint, b: bigint): bigint {
-  return a > b ? a : b;
 }

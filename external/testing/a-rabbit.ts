@@ -1,9 +1,9 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import type { TestContext } from 'node:test';
-import { rabbitmq } from '../events/rabbitmq.ts';
 import { int } from '../presets/zookeeper-client.ts';
 import { aContext } from './a-context.ts';
+import { rabbitmq } from '../events/table.ts';
 
 export const short = (value: number) => int(value).subarray(2);
 export const word = (value: string) => Buffer.concat([Buffer.of(value.length), Buffer.from(value)]);

@@ -1,4 +1,3 @@
-import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
 import { signWebhook } from '../../lib/http/auth-headers.ts';
 import { machineClock } from '../../lib/process/process.ts';
@@ -9,7 +8,6 @@ const KEY = 'a key of this test';
 /** A relay with the one receiver `bus`. The function sends a message as the operator does, and answers like `202 the broker has the message`. */
 export async function aRelay(t: TestContext, broker: object, secret: Readonly<Record<string, string>> = {}) {
   const brokers = parseBrokers(JSON.stringify({ bus: broker }));
-  if (typeof brokers === 'string') assert.fail(brokers);
   const values: typeof secret = { key: KEY, ...secret };
   const readKeys = async (_receiver: string, keys: readonly string[]) => keys.map((key) => values[key] ?? '');
   // No timer fires: on a busy machine, loading a broker's library can take longer than the relay waits.

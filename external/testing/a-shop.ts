@@ -80,7 +80,7 @@ export function aLooker(kube: PollDependencies['kube'], locate = here, clock = m
   let seen: LastPoll | null = null;
   return async (config: ExternalConfig) => {
     const result = await poll(config, seen, { kube, ask, locate, assumeRole }, new AbortController().signal);
-    if (result.kind !== 'refused') ({ seen } = result);
+    if (result.kind !== 'refused') seen = result.lastPoll;
     return result;
   };
 }

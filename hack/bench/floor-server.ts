@@ -1,8 +1,8 @@
 /** The child process of floor.ts: a plain TLS server. It echoes pings, and sends 1 KiB to every client on request. */
 
 import { createServer, type TLSSocket } from 'node:tls';
-import { GROUPS } from '../../operator/link/accept.ts';
 import { keepHeapSmall } from '../../lib/process/process.ts';
+import { GROUPS } from '../../lib/protocol/protocol.ts';
 
 export type FloorCommand = { readonly kind: 'serve'; readonly cert: string; readonly key: string } | { readonly kind: 'send' };
 

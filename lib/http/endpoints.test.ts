@@ -8,7 +8,7 @@ import { type Clock, machineClock } from '../process/process.ts';
 import type { Limits } from './listener.ts';
 import { turnedClock } from '../../operator/link/testing/turned-clock.ts';
 
-const metrics = { text: async () => 'up 1\n', contentType: 'text/plain' };
+const metrics = { metrics: async () => 'up 1\n', contentType: 'text/plain' };
 
 for (const [what, path, endpoints, limits] of [
   ['probes', '/healthz', probeEndpoints(() => null), PROBE_LIMITS],
@@ -30,7 +30,7 @@ for (const [what, path, endpoints, limits] of [
 
 test('who takes the metrics and does not read them is cut off, and what was kept for it is free again', async (t) => {
   const clock = turnedClock();
-  const long = { ...metrics, text: async () => 'x'.repeat(64 << 20) };
+  const long = { ...metrics, metrics: async () => 'x'.repeat(64 << 20) };
   const { port } = await served(t, metricsEndpoints(long, Date.now), METRICS_LIMITS, clock);
   const reader = connect({ port, host: '127.0.0.1' }).on('error', () => {});
   reader.write('GET /metrics HTTP/1.1\r\nhost: a\r\n\r\n');
@@ -48,7 +48,7 @@ test('metrics are made anew for a tenth of the time at most, however many ask', 
     now += 100;
     return `made ${++made}`;
   };
-  const endpoint = metricsEndpoints({ ...metrics, text }, () => now)['/metrics'];
+  const endpoint = metricsEndpoints({ ...metrics, metrics: text }, () => now)['/metrics'];
   const body = async () => (await endpoint?.())?.body;
   assert.deepEqual(await Promise.all([body(), body(), body()]), ['made 1', 'made 1', 'made 1']);
   now += 800;
@@ -68,7 +68,7 @@ async function served(t: TestContext, endpoints: Endpoints, limits: Limits, cloc
   const sockets: Socket[] = [];
   t.after(() => {
     for (const socket of sockets) socket.destroy();
-    http.close();
+    void http.close();
   });
   return {
     port: http.port,

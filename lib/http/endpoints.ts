@@ -1,16 +1,17 @@
-/** The small HTTP server for /metrics, /healthz and /readyz. */
+/** Small HTTP servers for ports that strangers can reach: /metrics, /healthz, /readyz, and ports that read a request's body. */
 
-import { createHash, timingSafeEqual } from 'node:crypto';
+import { type IncomingMessage, createServer } from 'node:http';
+import { timingSafeEqual, hash } from 'node:crypto';
 import type { Socket } from 'node:net';
-import type { Clock } from '../process/process.ts';
-import { createListener, type Limits } from './listener.ts';
+import { type Clock, machineClock } from '../process/process.ts';
+import { createListener, type Limits, type Listener } from './listener.ts';
 import { readHead, sendAnswer } from './request-head.ts';
 
 /** The response of an endpoint. `type` is its content type. */
 export type Endpoint = { readonly status: number; readonly type: string; readonly body: string };
 /** By path: the function that answers. `authorization` is the request's header. */
 export type Endpoints = Readonly<Record<string, (authorization?: string) => Endpoint | Promise<Endpoint>>>;
-export type HttpServer = { readonly port: number; readonly close: () => void };
+export type OpenPort = Pick<Listener, 'port' | 'close'>;
 
 /** Prometheus times out after 10 s by default. A client that reads more slowly keeps the response in our memory. */
 export const METRICS_LIMITS: Limits = {
@@ -51,30 +52,42 @@ export function probeEndpoints(unready: () => string | null): Endpoints {
   };
 }
 
+type MetricsSource = { metrics: () => Promise<string>; contentType: string };
+
 /** `token` is the bearer token that Prometheus must send. Without one, any client can read the names of all policies. */
-export function metricsEndpoints(
-  { text, contentType }: { readonly text: () => Promise<string>; readonly contentType: string },
-  now: () => number,
-  token: string | null = null,
-): Endpoints {
-  const cachedText = limitCpuShare(text, now);
+export function metricsEndpoints(registry: MetricsSource, now: () => number, token: string | null = null): Endpoints {
+  const cachedText = limitCpuShare(() => registry.metrics(), now);
   return {
     '/metrics': async (authorization = '') => {
       if (token !== null && !isSameSecret(authorization, `Bearer ${token}`))
         return { status: 401, type: 'text/plain', body: 'a bearer token is needed\n' };
-      return { status: 200, type: contentType, body: await cachedText() };
+      return { status: 200, type: registry.contentType, body: await cachedText() };
     },
   };
 }
 
 /** Compares digests in constant time, so that the timing reveals nothing about the token. */
 function isSameSecret(a: string, b: string): boolean {
-  const [one, other] = [a, b].map((text) => createHash('sha256').update(text).digest()) as [Buffer, Buffer];
-  return timingSafeEqual(one, other);
+  return timingSafeEqual(hash('sha256', a, 'buffer'), hash('sha256', b, 'buffer'));
+}
+
+type MonitoringOptions = { readonly httpPort: number; readonly probePort: number; readonly metricsToken: string | null };
+
+/** Serves /metrics and the probes of a program, each on its own port. */
+export async function serveMonitoring(
+  options: MonitoringOptions,
+  registry: MetricsSource,
+  unready: () => string | null,
+): Promise<OpenPort[]> {
+  const metrics = metricsEndpoints(registry, () => performance.now(), options.metricsToken);
+  return [
+    await serveHttp(options.httpPort, metrics, METRICS_LIMITS, machineClock),
+    await serveHttp(options.probePort, probeEndpoints(unready), PROBE_LIMITS, machineClock),
+  ];
 }
 
 /** Serves read-only endpoints to any client. Each connection gets one answer, within `limits`. */
-export async function serveHttp(port: number, endpoints: Endpoints, limits: Limits, clock: Clock): Promise<HttpServer> {
+export async function serveHttp(port: number, endpoints: Endpoints, limits: Limits, clock: Clock): Promise<OpenPort> {
   const notFound = `there is ${Object.keys(endpoints).join(' and ')}\n`;
   const answer = async (path: string, authorization?: string): Promise<Endpoint> =>
     (Object.hasOwn(endpoints, path) ? await endpoints[path]?.(authorization) : null) ?? { status: 404, type: 'text/plain', body: notFound };
@@ -86,8 +99,7 @@ export async function serveHttp(port: number, endpoints: Endpoints, limits: Limi
         (error: unknown) => sendAnswer(socket, { status: 500, body: `${String(error)}\n` }),
       );
     });
-  const listener = await createListener({ port, limits, clock, enter });
-  return { port: listener.port, close: () => void listener.close() };
+  return await createListener({ port, limits, clock, enter });
 }
 
 /** Caches the result for nine times as long as `make` took. So `make` uses at most a tenth of a core, however many clients ask. */
@@ -101,4 +113,20 @@ function limitCpuShare(make: () => Promise<string>, now: () => number): () => Pr
     cached = make().finally(() => (freshUntil = now() + 9 * (now() - startedAt)));
     return cached;
   };
+}
+
+export type Reply = readonly [status: number, text: string];
+
+/** Like `serveHttp`, for requests with a body. Each connection carries one request. If `reply` throws, the answer is 503. */
+export async function serveRequests(port: number, clock: Clock, reply: (request: IncomingMessage) => Promise<Reply>): Promise<OpenPort> {
+  const server = createServer((request, response) => {
+    const answer = ([status, text]: Reply) => response.writeHead(status, { connection: 'close' }).end(`${text}\n`);
+    reply(request).then(answer, () => answer([503, 'the request cannot be checked now']));
+  });
+  server.maxRequestsPerSocket = 1;
+  const enter = (socket: Socket) => {
+    server.emit('connection', socket);
+    socket.resume();
+  };
+  return await createListener({ port, limits: METRICS_LIMITS, clock, enter });
 }

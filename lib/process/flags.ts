@@ -96,13 +96,14 @@ function logLevel(text: string): string {
 
 /** The flags that all three programs have. */
 export const COMMON_FLAGS = {
-  httpPort: flag('--http-port', '9090', port, '/metrics, for Prometheus; it asks for the bearer token $METRICS_TOKEN, where there is one'),
+  httpPort: flag('--http-port', '9090', port, '/metrics, for Prometheus; it requires the bearer token $METRICS_TOKEN, if that is set'),
   probePort: flag('--probe-port', '9091', port, '/healthz and /readyz, for the kubelet alone'),
   logLevel: flag('--log-level', 'info', logLevel, 'debug, info, warn or error'),
   kubeconfig: flag('--kubeconfig', '', textOrNull, "a file; default: $KUBECONFIG, or the pod's own ServiceAccount"),
 };
 
-/** The bearer token that /metrics asks for, or null for none. The token is not a flag, because others can read a command line. */
-export function readMetricsToken(env: NodeJS.ProcessEnv): string | null {
-  return env['METRICS_TOKEN']?.trim() || null;
+/** The settings that come from the environment. The bearer token for /metrics is not a flag, because others can read a command line. */
+export function readEnvironment(env: NodeJS.ProcessEnv) {
+  const metricsToken = env['METRICS_TOKEN']?.trim() || null;
+  return { metricsToken, podName: env['POD_NAME'] ?? `pid-${process.pid}`, namespace: env['POD_NAMESPACE'] ?? null };
 }

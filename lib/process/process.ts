@@ -1,5 +1,6 @@
 import { setFlagsFromString } from 'node:v8';
 import { destination, pino } from 'pino';
+import { type Usage, isUsage } from './flags.ts';
 
 /** The part of a pino logger that we use. A test can pass four functions. */
 export type Log = Readonly<Record<'debug' | 'info' | 'warn' | 'error', (fields: object, message: string) => void>>;
@@ -30,6 +31,26 @@ const MAX_WRITE = 4096;
  */
 export function keepHeapSmall(): void {
   setFlagsFromString('--optimize-for-size');
+}
+
+/** The start of each long-running program. It prints the help or a usage error, or else calls `run`. SIGTERM and SIGINT abort the signal. */
+export function runProgram<O extends object>(
+  name: string,
+  parsed: O | Usage,
+  run: (options: O, signal: AbortSignal) => Promise<void>,
+): void {
+  if (isUsage(parsed)) {
+    (parsed.exitCode === 0 ? process.stdout : process.stderr).write(`${parsed.text}\n`);
+    process.exitCode = parsed.exitCode;
+    return;
+  }
+  keepHeapSmall();
+  const shutdown = new AbortController();
+  for (const signal of ['SIGTERM', 'SIGINT']) process.once(signal, () => shutdown.abort());
+  run(parsed, shutdown.signal).catch((error: unknown) => {
+    process.stderr.write(`${name}: ${error instanceof Error ? error.message : String(error)}\n`);
+    process.exit(1);
+  });
 }
 
 /** The operator's version, for its user agent and its log. It must match package.json. */

@@ -2,7 +2,7 @@ import { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import { createServer } from 'node:tls';
 import { type WebSocket, WebSocketServer } from 'ws';
-import { LINK_PATH, SUBPROTOCOL } from '../../lib/protocol/protocol.ts';
+import { LINK_PATH, SUBPROTOCOL, GROUPS } from '../../lib/protocol/protocol.ts';
 import { type Authenticate, linkAddress, type LinkPod } from './authenticate.ts';
 import type { Serving } from '../../lib/pki/certificates.ts';
 import type { Clock, Log } from '../../lib/process/process.ts';
@@ -39,9 +39,6 @@ export type Acceptor = {
   /** Stops listening, and cuts all connections. */
   readonly close: () => Promise<void>;
 };
-
-/** Node prefers X25519MLKEM768. With it, each stream would keep 7 KB more, and a handshake would cost a sixth more (ADR 0023). */
-export const GROUPS = 'X25519:P-256';
 
 /** Listens for sidecars over TLS, and upgrades authenticated requests to WebSockets. Every other request gets an HTTP error. */
 export async function accept(options: AcceptOptions): Promise<Acceptor> {

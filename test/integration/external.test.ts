@@ -5,7 +5,6 @@ import { after, before, test } from 'node:test';
 import { parseAllDocuments } from 'yaml';
 import type { ExternalConfig } from '../../crds/external-config.ts';
 import { createExternal } from '../../external/external.ts';
-import { configAt } from '../../external/copy/target.ts';
 import { aSource } from '../../external/testing/a-shop.ts';
 import { connect, connectAs, type Kube } from '../../lib/kube/client.ts';
 import { findCredentials } from '../../lib/kube/credentials.ts';
@@ -14,6 +13,7 @@ import { applyDefinitions } from '../support/definitions.ts';
 import { makeAnew } from '../support/fleet.ts';
 import { kubectl, onCluster } from '../support/kubectl.ts';
 import { until } from '../support/until.ts';
+import { configAt } from '../../external/copy/poll.ts';
 
 const OWN = 'external-system';
 const SHOP = 'external-shop';

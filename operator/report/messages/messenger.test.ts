@@ -103,7 +103,6 @@ function aMessenger(made: readonly Reload[], leads = () => true) {
   const accepted: string[] = [];
   let refusing = false;
   const messages = parseMessages('{"receivers":[{"name":"team","kind":"Webhook"},{"name":"pager","kind":"CloudEvents"}]}');
-  assert.ok(typeof messages === 'object');
   const log = { debug() {}, info() {}, warn() {}, error() {} };
   const messenger = createMessenger(
     {

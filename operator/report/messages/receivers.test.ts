@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { NO_MESSAGES, parseMessages, readAddress } from './receivers.ts';
+import { parseMessages, readAddress } from './receivers.ts';
 
 const team = { name: 'team', kind: 'Slack' };
 for (const [receivers, says] of [
@@ -12,11 +12,12 @@ for (const [receivers, says] of [
   [[{ ...team, template: '{{polcy}}' }], /team: no message has \{\{polcy\}\}/],
   [[{ ...team, name: '../etc' }], /^receivers.0.name: /],
 ] as const)
-  test(`${JSON.stringify(receivers)} is refused`, () => assert.match(because(parseMessages(JSON.stringify({ receivers }))), says));
+  test(`${JSON.stringify(receivers)} is refused`, () =>
+    assert.throws(() => parseMessages(JSON.stringify({ receivers })), { message: says }));
 
 test('without the option nobody is told', () => {
-  assert.deepEqual(parseMessages(''), NO_MESSAGES);
-  assert.equal(parseMessages('{'), 'is no JSON');
+  assert.deepEqual(parseMessages(''), { cluster: '', receivers: [] });
+  assert.throws(() => parseMessages('{'), { message: 'is no JSON' });
 });
 
 test('an address comes from the mounted Secret, and is named in no reason', async (t) => {

@@ -3,6 +3,7 @@
 import { type Message, MESSAGE_KINDS } from './message.ts';
 import { z } from 'zod';
 import { readReceiverKeys } from '../../../lib/http/auth-headers.ts';
+import { parseJsonFlag } from '../../../lib/text/json.ts';
 
 type Body = { readonly type: string; readonly body: string };
 
@@ -107,24 +108,15 @@ const Messages = z.strictObject({
 });
 export type Receiver = Messages['receivers'][number];
 
-export const NO_MESSAGES: Messages = { cluster: '', receivers: [] };
-
-/** Parses the JSON of `--messages`, or returns an error message. */
-export function parseMessages(text: string): Messages | string {
-  if (text === '') return NO_MESSAGES;
-  let json: unknown;
-  try {
-    json = JSON.parse(text);
-  } catch {
-    return 'is no JSON';
-  }
-  const parsed = Messages.safeParse(json);
-  if (!parsed.success) return parsed.error.issues.map(({ path, message }) => `${path.join('.')}: ${message}`).join('; ');
-  const { receivers } = parsed.data;
+/** Parses the JSON of `--messages`. Throws an error that says what is wrong. */
+export function parseMessages(text: string): Messages {
+  const messages = parseJsonFlag(Messages, text || '{}');
+  const { receivers } = messages;
   const duplicate = receivers.find(({ name }, index) => receivers.findIndex((it) => it.name === name) !== index);
-  if (duplicate !== undefined) return `two receivers are named ${duplicate.name}`;
+  if (duplicate !== undefined) throw new Error(`two receivers are named ${duplicate.name}`);
   const unknown = receivers.flatMap(({ name, template }) => unknownFields(template).map((field) => `${name}: no message has {{${field}}}`));
-  return unknown.length === 0 ? parsed.data : unknown.join('; ');
+  if (unknown.length > 0) throw new Error(unknown.join('; '));
+  return messages;
 }
 
 export type Address = {

@@ -4,7 +4,11 @@ import type { GateVerdict, Millis, Outcome, Plan, Progress, Revision, Situation,
 import type { ObservedEdit } from '../../plan/progress.ts';
 import { startedPods } from '../../plan/pods/state.ts';
 import { progressDeadline } from '../../plan/steps/wave.ts';
-import { Counter, Gauge, type Registry } from 'prom-client';
+import type { Counter } from 'prom-client';
+import { Outcome as OutcomeField } from '../../../crds/rollout.ts';
+import type { Acknowledged } from '../../plan/situation.ts';
+import type { Proof } from '../../../lib/protocol/protocol.ts';
+import type { Metered } from '../../../lib/http/prometheus-registry.ts';
 
 /** The values of one policy's metrics after a reconcile. */
 export type Standing = {
@@ -76,24 +80,12 @@ export function lastStepOf(situation: Situation, progress: Progress): Millis | n
   return applied.reduce((last, at) => Math.max(last, at), Math.max(stableSince ?? 0, quarantined.at(-1)?.at ?? 0));
 }
 
-/** Lists all members of a string union, and the compiler checks that none is missing. So a label's series can be removed without a search. */
-export function membersOf<T extends string>(members: Readonly<Record<T, true>>): readonly T[] {
-  return Object.keys(members) as T[];
-}
+type Policy = { readonly namespace: string; readonly policy: string };
 
 const LABELS = ['namespace', 'policy'] as const;
-const VERDICTS = membersOf<GateVerdict['kind']>({ pass: true, wait: true, fail: true, unknown: true, pause: true });
-const STATES = membersOf<keyof Standing['pods']>({
-  total: true,
-  managed: true,
-  connected: true,
-  assigned: true,
-  applied: true,
-  confirmed: true,
-  unknown: true,
-  refused: true,
-  ready: true,
-});
+const POD_STATES = ['total', 'managed', 'connected', 'assigned', 'applied', 'confirmed', 'unknown', 'refused', 'ready'] as const;
+/** The most gate names with series for one policy. Each new name creates new series. */
+const MAX_GATE_NAMES = 32;
 
 const RESULTS = ['stopped', 'passed', 'unknown'] as const;
 
@@ -103,182 +95,151 @@ function resultOf({ wave, message, ready }: Standing['edits'][number]): (typeof 
   return message === null && ready > 0 ? 'passed' : 'unknown';
 }
 
-/** The gauges of each policy, as of its last reconcile. */
-export function policyMetrics(registry: Registry, now: () => number) {
-  const registers = [registry];
-  /** By policy: since when its pods are on different revisions. */
-  const skewed = new Map<string, { readonly namespace: string; readonly policy: string; readonly since: number | null }>();
-
-  const version = new Gauge({
-    name: 'current_config_version',
-    help: 'The stable revision of a policy, as a label; always 1. Leader only.',
-    labelNames: [...LABELS, 'version'] as const,
-    registers,
-  });
-  const phase = new Gauge({
-    name: 'policy_phase',
-    help: 'The phase of a policy and the outcome of its last rollout, as labels; always 1. Without an outcome while one is under way. Leader only.',
-    labelNames: [...LABELS, 'phase', 'outcome'] as const,
-    registers,
-  });
-  const reason = new Gauge({
-    name: 'policy_reason',
-    help: 'Why a policy has its phase, as a code in a label; always 1. docs/reference/conditions.md lists the codes. Leader only.',
-    labelNames: [...LABELS, 'reason'] as const,
-    registers,
-  });
-  const revisions = new Gauge({
-    name: 'config_revisions_running',
-    help: 'Revisions that started pods run: 1 at rest, 2 in a canary. Leader only.',
-    labelNames: LABELS,
-    registers,
-  });
-  const skew = new Gauge({
-    name: 'config_skew_seconds',
-    help: 'For how long started pods have not all been on one revision; 0 while they are. Leader only.',
-    labelNames: LABELS,
-    registers,
-    collect() {
-      for (const { namespace, policy, since } of skewed.values())
-        this.set({ namespace, policy }, since === null ? 0 : Math.max(0, now() - since) / 1000);
-    },
-  });
-  const pods = new Gauge({
-    name: 'fleet_members',
-    help: 'Pods, as in status.pods. The states overlap: do not add them up. total less managed take no part. Leader only.',
-    labelNames: [...LABELS, 'state'] as const,
-    registers,
-  });
-  const refusal = new Gauge({
-    name: 'refused_edit_live',
-    help: '1 while the live sources of a policy have an edit that was refused, and no webhook answers: new pods start on it. Leader only.',
-    labelNames: LABELS,
-    registers,
-  });
-  const edits = new Gauge({
-    name: 'observed_edits',
-    help: 'Edits of the last 30 days that a policy with mode: Observe has seen. stopped: a wave would have stopped it. passed: its pods got Ready. unknown: no pod started on it, or nobody can tell. Leader only.',
-    labelNames: [...LABELS, 'result'] as const,
-    registers,
-  });
-  const step = new Gauge({
-    name: 'rollout_step_timestamp_seconds',
-    help: 'The last step of a rollout or of a pod; while a wave bakes, the end of the bake. Leader only.',
-    labelNames: LABELS,
-    registers,
-  });
-  const verdicts = new Counter({
-    name: 'gate_verdicts_total',
-    help: 'Verdicts of measured gates, each counted once as it comes: pass, wait, fail, unknown or pause. Leader only.',
-    labelNames: [...LABELS, 'gate', 'verdict'] as const,
-    registers,
-  });
-  const versions = createInfoGauge(version);
-  const phases = createInfoGauge(phase);
-  const reasons = createInfoGauge(reason);
-  const gates = createGateVerdicts(
-    (labels) => verdicts.inc(labels),
-    (policyLabels, gate) => VERDICTS.forEach((verdict) => verdicts.remove({ ...policyLabels, gate, verdict })),
-  );
-
+/** The metrics of each policy. Gauges show its last reconcile. Only the leader has any series. */
+export function policyMetrics(metered: Metered, now: () => number) {
+  const standings = new Map<string, Standing & { readonly labels: Policy }>();
+  policyGauges(metered, () => standings.values(), now);
+  const counters = policyCounters(metered);
   return {
+    reloaded: counters.reloaded,
+    rolledOut: counters.rolledOut,
+    acknowledged: counters.acknowledged,
     setPolicy: (namespace: string, policy: string, standing: Standing) => {
-      const policyLabels = { namespace, policy };
-      versions.set(policyLabels, standing.stable === null ? null : { version: standing.stable });
-      phases.set(policyLabels, { phase: standing.phase, outcome: standing.outcome ?? '' });
-      reasons.set(policyLabels, { reason: standing.reason });
-      revisions.set(policyLabels, standing.revisionsRunning);
-      refusal.set(policyLabels, standing.isRefusalLive ? 1 : 0);
-      for (const result of RESULTS)
-        if (standing.edits.length === 0) edits.remove({ ...policyLabels, result });
-        else edits.set({ ...policyLabels, result }, standing.edits.filter((edit) => resultOf(edit) === result).length);
-      skewed.set(`${namespace}/${policy}`, { ...policyLabels, since: standing.skewedSince });
-      for (const state of STATES) pods.set({ ...policyLabels, state }, standing.pods[state] ?? 0);
-      if (standing.lastStepAt === null) step.remove(policyLabels);
-      else step.set(policyLabels, standing.lastStepAt / 1000);
-      gates.update(policyLabels, standing.gates);
+      const labels = { namespace, policy };
+      const before = standings.get(`${namespace}/${policy}`);
+      if (before === undefined) counters.beginAtZero(labels);
+      // A verdict counts each time it changes. Nothing is measured between two bakes, so the next bake counts again.
+      for (const verdict of standing.gates)
+        if (!before?.gates.some(({ gate, kind }) => gate === verdict.gate && kind === verdict.kind)) counters.judged(labels, verdict);
+      standings.set(`${namespace}/${policy}`, { ...standing, labels });
     },
-    isKnown: (namespace: string, policy: string) => skewed.has(`${namespace}/${policy}`),
+    /** Removes the series of a deleted policy. Otherwise they would pile up in a cluster that creates and deletes policies all day. */
     gone: (namespace: string, policy: string) => {
-      const policyLabels = { namespace, policy };
-      skewed.delete(`${namespace}/${policy}`);
-      versions.set(policyLabels, null);
-      phases.set(policyLabels, null);
-      reasons.set(policyLabels, null);
-      for (const gauge of [revisions, refusal, skew, step]) gauge.remove(policyLabels);
-      for (const state of STATES) pods.remove({ ...policyLabels, state });
-      for (const result of RESULTS) edits.remove({ ...policyLabels, result });
-      gates.gone(policyLabels);
+      standings.delete(`${namespace}/${policy}`);
+      counters.remove({ namespace, policy });
     },
-    /** Resets the gauges when the leadership ends. */
-    forget: () => {
-      skewed.clear();
-      versions.reset();
-      phases.reset();
-      reasons.reset();
-      gates.reset();
-      for (const gauge of [revisions, refusal, edits, skew, pods, step]) gauge.reset();
-    },
+    /** Removes the gauges when the leadership ends. Counters stay. */
+    forget: () => standings.clear(),
   };
 }
 
-type Policy = { readonly namespace: string; readonly policy: string };
-type Labels = Policy & { readonly gate: string; readonly verdict: string };
+/** One series of a policy's gauge: its value, and its labels beside the policy's. A null value has no series. */
+type Sample = readonly [value: number | null, labels?: Readonly<Record<string, string>>];
 
-/** The most gate names with series for one policy. Each new name creates new series. */
-const MAX_GATE_NAMES = 32;
+function policyGauges({ gauge }: Metered, standings: () => Iterable<Standing & { readonly labels: Policy }>, now: () => number): void {
+  const register = (name: string, labelNames: readonly string[], help: string, samplesOf: (standing: Standing) => readonly Sample[]) =>
+    gauge(name, [...LABELS, ...labelNames], `${help} Leader only.`, (metric) => {
+      for (const standing of standings())
+        for (const [value, labels] of samplesOf(standing)) if (value !== null) metric.set({ ...standing.labels, ...labels }, value);
+    });
 
-/** Counts a gate's verdict each time it changes. Nothing is measured between two bakes, so the next bake counts again. */
-function createGateVerdicts(count: (labels: Labels) => void, remove: (policy: Policy, gate: string) => void) {
-  const lastVerdicts = new Map<string, ReadonlyMap<string, string>>();
-  /** By policy: the gates that have series. The one that was counted longest ago is first. */
-  const gatesWithSeries = new Map<string, Set<string>>();
-  return {
-    update: (policy: Policy, gates: readonly GateVerdict[]) => {
-      const key = keyOf(policy);
-      const before = lastVerdicts.get(key);
-      for (const { gate, kind } of gates) {
-        if (before?.get(gate) === kind) continue;
-        const names = gatesWithSeries.get(key) ?? new Set();
-        names.delete(gate);
-        gatesWithSeries.set(key, names.add(gate));
-        const [oldest = ''] = names;
-        if (names.size > MAX_GATE_NAMES && names.delete(oldest)) remove(policy, oldest);
-        count({ ...policy, gate, verdict: kind });
-      }
-      if (gates.length === 0) lastVerdicts.delete(key);
-      else lastVerdicts.set(key, new Map(gates.map(({ gate, kind }) => [gate, kind])));
-    },
-    gone: (policy: Policy) => {
-      const key = keyOf(policy);
-      for (const gate of gatesWithSeries.get(key) ?? []) remove(policy, gate);
-      lastVerdicts.delete(key);
-      gatesWithSeries.delete(key);
-    },
-    reset: () => lastVerdicts.clear(),
+  register('current_config_version', ['version'], 'The stable revision of a policy, as a label; always 1.', ({ stable }) =>
+    stable === null ? [] : [[1, { version: stable }]],
+  );
+  register(
+    'policy_phase',
+    ['phase', 'outcome'],
+    'The phase of a policy and the outcome of its last rollout, as labels; always 1. Without an outcome while one is under way.',
+    ({ phase, outcome }) => [[1, { phase, outcome: outcome ?? '' }]],
+  );
+  register(
+    'policy_reason',
+    ['reason'],
+    'Why a policy has its phase, as a code in a label; always 1. docs/reference/conditions.md lists the codes.',
+    ({ reason }) => [[1, { reason }]],
+  );
+  register('config_revisions_running', [], 'Revisions that started pods run: 1 at rest, 2 in a canary.', (it) => [[it.revisionsRunning]]);
+  register(
+    'config_skew_seconds',
+    [],
+    'For how long started pods have not all been on one revision; 0 while they are.',
+    ({ skewedSince }) => [[skewedSince === null ? 0 : Math.max(0, now() - skewedSince) / 1000]],
+  );
+  register(
+    'fleet_members',
+    ['state'],
+    'Pods, as in status.pods. The states overlap: do not add them up. total less managed take no part.',
+    ({ pods }) => POD_STATES.map((state) => [pods[state] ?? 0, { state }]),
+  );
+  register(
+    'refused_edit_live',
+    [],
+    '1 while the live sources of a policy have an edit that was refused, and no webhook answers: new pods start on it.',
+    (it) => [[Number(it.isRefusalLive)]],
+  );
+  register(
+    'observed_edits',
+    ['result'],
+    'Edits of the last 30 days that a policy with mode: Observe has seen. stopped: a wave would have stopped it. passed: its pods got Ready. unknown: no pod started on it, or nobody can tell.',
+    ({ edits }) =>
+      edits.length === 0 ? [] : RESULTS.map((result) => [edits.filter((edit) => resultOf(edit) === result).length, { result }]),
+  );
+  register(
+    'rollout_step_timestamp_seconds',
+    [],
+    'The last step of a rollout or of a pod; while a wave bakes, the end of the bake.',
+    ({ lastStepAt }) => [[lastStepAt && lastStepAt / 1000]],
+  );
+}
+
+/** `reload_*` count the reloads of pods, and `rollouts_total` counts rollouts. */
+function policyCounters(metered: Metered) {
+  const counter = (name: string, labelNames: readonly string[], help: string) =>
+    metered.counter(name, [...LABELS, ...labelNames], `${help} Leader only.`);
+  const verdicts = counter(
+    'gate_verdicts_total',
+    ['gate', 'verdict'],
+    'Verdicts of measured gates, each counted once as it comes: pass, wait, fail, unknown or pause.',
+  );
+  const total = counter('reload_total', ['reason'], 'Reloads of pods that ended; reason is the proof, or refused.');
+  const success = counter('reload_success_total', ['reason'], 'Reloads that a pod applied; reason is the proof.');
+  const failure = counter('reload_failure_total', ['reason'], 'Reloads that a pod refused.');
+  const duration = metered.histogram(
+    'reload_duration_seconds',
+    LABELS,
+    'From the handle fired to the proof, as the sidecar measured it. Leader only.',
+    [0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30],
+  );
+  const rollouts = counter('rollouts_total', ['outcome'], 'Rollouts that ended, by their outcome.');
+  const actions = counter('verbs_total', ['verb', 'result'], 'Actions that people requested for rollouts: taken, or refused.');
+
+  type Series = { readonly metric: Counter; readonly labels: Policy & Readonly<Record<string, string>> };
+  /** By policy: its series, so that they can be removed without a search. The series that was counted longest ago is first. */
+  const seriesByPolicy = new Map<string, Map<string, Series>>();
+  const seriesOf = ({ namespace, policy }: Policy) => seriesByPolicy.get(`${namespace}/${policy}`) ?? new Map<string, Series>();
+  const count = (metric: Counter, labels: Series['labels'], by = 1) => {
+    const series = seriesOf(labels);
+    const id = JSON.stringify([[verdicts, total, success, failure, rollouts, actions].indexOf(metric), labels]);
+    series.delete(id);
+    seriesByPolicy.set(`${labels.namespace}/${labels.policy}`, series.set(id, { metric, labels }));
+    metric.inc(labels, by);
   };
-}
 
-function keyOf({ namespace, policy }: Policy): string {
-  return `${namespace}/${policy}`;
-}
-
-/** Wraps a gauge whose value is in a label. Each policy has one series, and a new series replaces the old one. */
-function createInfoGauge<L extends string>(gauge: Pick<Gauge<L>, 'set' | 'remove' | 'reset'>) {
-  const last = new Map<string, Record<string, string>>();
   return {
-    set: (policy: Policy, values: Readonly<Record<string, string>> | null) => {
-      const key = keyOf(policy);
-      const before = last.get(key);
-      const labels = values && { ...policy, ...values };
-      if (before !== undefined && JSON.stringify(before) !== JSON.stringify(labels)) gauge.remove(before as Record<L, string>);
-      if (labels === null) return void last.delete(key);
-      last.set(key, labels);
-      gauge.set(labels as Record<L, string>, 1);
+    /** A pod's reload ended. `reason` is the proof, or `refused`; `tookMs` is null if the app was not told to reload. */
+    reloaded: (namespace: string, policy: string, isApplied: boolean, reason: Proof | 'refused', tookMs: number | null) => {
+      for (const metric of [total, isApplied ? success : failure]) count(metric, { namespace, policy, reason });
+      if (tookMs !== null) duration.observe({ namespace, policy }, tookMs / 1000);
     },
-    reset: () => {
-      last.clear();
-      gauge.reset();
+    rolledOut: (namespace: string, policy: string, outcome: Outcome) => count(rollouts, { namespace, policy, outcome }),
+    acknowledged: (namespace: string, policy: string, { verb, refused }: Acknowledged) =>
+      count(actions, { namespace, policy, verb, result: refused === null ? 'taken' : 'refused' }),
+    /** Prometheus sees no increase in a series that begins at 1, so it would miss the first rollout. */
+    beginAtZero: (policy: Policy) => {
+      for (const outcome of OutcomeField.options) count(rollouts, { ...policy, outcome }, 0);
+    },
+    /** Counts a gate's verdict. Above MAX_GATE_NAMES, the series of the gate that was counted longest ago are removed. */
+    judged: (policy: Policy, { gate, kind }: GateVerdict) => {
+      count(verdicts, { ...policy, gate, verdict: kind });
+      const series = seriesOf(policy);
+      const newestFirst = [...new Set([...series.values()].toReversed().flatMap(({ labels }) => labels['gate'] ?? []))];
+      const surplus = newestFirst.slice(MAX_GATE_NAMES);
+      for (const [id, { labels }] of series) if (surplus.includes(labels['gate'] ?? '') && series.delete(id)) verdicts.remove(labels);
+    },
+    remove: (policy: Policy) => {
+      for (const { metric, labels } of seriesOf(policy).values()) metric.remove(labels);
+      seriesByPolicy.delete(`${policy.namespace}/${policy.policy}`);
+      duration.remove(policy);
     },
   };
 }
