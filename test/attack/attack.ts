@@ -43,26 +43,39 @@ export type Tenant = {
  *
  *     attack('a tenant writes windows that never open: the policy is refused, and the operator goes on', async ({ tenant }) => { … });
  *
- * After it the operator must be unharmed: no process was started again, the same one leads, and a neighbour's edits have reached its pod in at most twice the time.
- * The control is the same neighbour in a second cluster: it shares the machine's load, and its operator sees nothing of the attack. Nor does its API server.
- * So plain writes in both clusters show how much the attack slows Kubernetes itself, and the control's time is multiplied by that.
+ * After it the operator must be unharmed: no process was started again, the same one leads, and each edit of a neighbour has reached its pod within a minute.
+ * A tenant may slow the neighbour, so the times are only reported.
  */
 export function attack(title: string, act: (scene: Scene) => Promise<void>): void {
+  defineAttack(title, act, false);
+}
+
+/**
+ * An attack that needs no rights in Kubernetes. Beside what `attack` checks, the neighbour's edits may take at most twice as long as those of the control.
+ * The control is the same neighbour in a second cluster: it shares the machine's load, and its operator sees nothing of the attack. Nor does its API server.
+ * So plain writes in both clusters show how much the attack slows Kubernetes itself, and the control's time is multiplied by that.
+ * Without CONTROL_KUBECONFIG, the times are only reported.
+ */
+export function attackWithoutRights(title: string, act: (scene: Scene) => Promise<void>): void {
+  defineAttack(title, act, process.env['CONTROL_KUBECONFIG'] !== undefined);
+}
+
+function defineAttack(title: string, act: (scene: Scene) => Promise<void>, hasControl: boolean): void {
   const name = basename(process.argv[1] ?? '').replace('.test.ts', '');
   let cluster: Cluster;
   let scene: Pick<Scene, 'cluster' | 'operator' | 'tenant'>;
   let neighbour: Neighbour;
-  let control: Neighbour;
+  let control: Neighbour | undefined;
   before(async () => {
     cluster = await createCluster();
     const operator = await installOperator(cluster, USUAL_LEASE);
     scene = { cluster, operator, tenant: await aTenant(`attack-${name}`, cluster) };
     neighbour = await findNeighbour('KUBECONFIG');
-    control = await findNeighbour('CONTROL_KUBECONFIG');
+    if (hasControl) control = await findNeighbour('CONTROL_KUBECONFIG');
   });
   after(async () => {
     await kubectl(['delete', 'namespace', `attack-${name}`, '--ignore-not-found', '--wait=false']);
-    await Promise.all([cluster.close(), neighbour.close(), control.close()]);
+    await Promise.all([cluster.close(), neighbour.close(), control?.close()]);
   });
   test(title, async (t) => {
     const { operator } = scene;
@@ -81,12 +94,12 @@ export function attack(title: string, act: (scene: Scene) => Promise<void>): voi
     ]);
     t.diagnostic(`the leader used ${await cpu.percent()}% of a core`);
     const [here, there] = [timesOf(rounds.map(({ edits }) => edits[0])), timesOf(rounds.map(({ edits }) => edits[1]))];
-    const slower = Math.max(1, median(rounds.map(({ writes }) => writes[0])) / median(rounds.map(({ writes }) => writes[1])));
-    const figures =
-      `${here.median} ms, control ${there.median} ms: ${(here.median / there.median).toFixed(2)} times; the API server alone ${slower.toFixed(2)} times ` +
-      `(medians of ${rounds.length}; longest ${here.longest} and ${there.longest} ms)`;
-    t.diagnostic(`a neighbour's edit reached its pod after ${figures}`);
+    t.diagnostic(`a neighbour's edit reached its pod after ${here.median} ms (median of ${rounds.length}; longest ${here.longest} ms)`);
     assert.deepEqual(await standing(operator), whole, 'the operator was harmed: it lost its Lease, or a process was started again');
+    if (!hasControl) return;
+    const slower = Math.max(1, median(rounds.map(({ writes }) => writes[0])) / median(rounds.map(({ writes }) => writes[1])));
+    const figures = `the control needed ${there.median} ms (longest ${there.longest} ms); the API server alone was ${slower.toFixed(2)} times slower`;
+    t.diagnostic(figures);
     assert.ok(here.median <= 2 * there.median * slower, `the neighbour waited more than twice as long: ${figures}`);
     assert.ok(here.longest <= 2 * there.longest * slower + STALL_MS, `the operator stood still: ${figures}`);
   });
@@ -101,10 +114,10 @@ const STALL_MS = 3_000;
 type Round = Record<'edits' | 'writes', readonly [number, number]>;
 
 /** Both neighbours edit at the same moments until the attack is over. Each round is added to `rounds`. */
-async function compare(neighbour: Neighbour, control: Neighbour, rounds: Round[], isOver: () => boolean): Promise<void> {
+async function compare(neighbour: Neighbour, control: Neighbour | undefined, rounds: Round[], isOver: () => boolean): Promise<void> {
   do {
-    const writes = await Promise.all([neighbour.writeWithoutUs(), control.writeWithoutUs()]);
-    rounds.push({ writes, edits: await Promise.all([neighbour.edit(), control.edit()]) });
+    const writes = await Promise.all([neighbour.writeWithoutUs(), control?.writeWithoutUs() ?? 0]);
+    rounds.push({ writes, edits: await Promise.all([neighbour.edit(), control?.edit() ?? 0]) });
     // Else the edits are an attack of their own.
     await setTimeout(1000);
   } while (!isOver() || rounds.length < LEAST_ROUNDS);
