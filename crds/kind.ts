@@ -59,6 +59,7 @@ export const ObjectMeta = z.looseObject({
   labels: z.record(z.string(), z.string()).optional(),
   annotations: z.record(z.string(), z.string()).optional(),
   finalizers: z.array(z.string()).optional(),
+  ownerReferences: z.array(z.looseObject({ apiVersion: z.string(), kind: z.string(), name: z.string(), uid: z.string() })).optional(),
   /** The last writer of each field. `fieldsV1` is a tree with a key `f:NAME` for each field. */
   managedFields: z
     .array(

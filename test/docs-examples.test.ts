@@ -4,6 +4,8 @@ import { lintFiles } from '../cli/manifests/lint.ts';
 import { parseAllDocuments } from 'yaml';
 import { ExternalConfig } from '../crds/external-config.ts';
 import { Reload } from '../crds/reload.ts';
+import { ReloadClassSpec } from '../crds/reload-policy.ts';
+import { z } from 'zod';
 import { examples } from './support/pages.ts';
 import { unknownFields } from '../cli/manifests/files.ts';
 
@@ -15,7 +17,7 @@ for (const { page, line, text } of manifests)
     if (/^kind: ReloadPolicy$/m.test(text)) assert.deepEqual(lintFiles([{ name: at, text }]).stderr, []);
     for (const document of parseAllDocuments(text)) {
       const object = document.toJS() as { readonly kind?: string; readonly metadata?: object; readonly spec?: unknown };
-      const schema = { Reload, ExternalConfig }[object.kind ?? ''];
+      const schema = { Reload, ExternalConfig, ReloadClass: z.object({ spec: ReloadClassSpec }) }[object.kind ?? ''];
       if (schema === undefined) continue;
       const { data, error } = schema.safeParse({ ...object, metadata: { name: 'x', uid: 'x', resourceVersion: '0', ...object.metadata } });
       assert.deepEqual(error?.issues.map(({ path, message }) => `${at}: ${path.join('.')}: ${message}`) ?? [], []);
@@ -23,9 +25,9 @@ for (const { page, line, text } of manifests)
     }
   });
 
-test('examples are found: those of README.md, of the quickstart, and a Reload', () => {
+test('examples are found: a class, those of the quickstart, and a Reload', () => {
   const found = (page: string, kind: RegExp) => manifests.some((it) => it.page === page && kind.test(it.text));
-  assert.ok(found('README.md', /^kind: ReloadPolicy$/m));
+  assert.ok(found('docs/protect.md', /^kind: ReloadClass$/m));
   assert.ok(found('docs/quickstart.md', /^kind: ReloadPolicy$/m));
   assert.ok(found('docs/rollouts.md', /^kind: Reload$/m));
 });

@@ -43,7 +43,7 @@ lease:
 namespaces: []
 secrets:
   # Lets policies name Secrets, as sources and for metrics gates. The operator can then read and write Secrets where it has policies.
-  enabled: false
+  enabled: true
   # Only the Secrets of these namespaces. Empty: of all that have policies.
   namespaces: []
 
@@ -94,7 +94,7 @@ messages:
 defaultClass:
   # Creates the ReloadClass default. Policies of protected namespaces use it, unless an annotation names another class. It stays after an uninstall.
   create: true
-  # Its spec, such as {mode: Observe}.
+  # Its spec, such as {mode: Observe}. See docs/protect.md.
   spec: {}
 
 crds:

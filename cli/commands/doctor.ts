@@ -2,7 +2,7 @@ import { Option } from 'commander';
 import { allContainers, type PodManifest } from '../../lib/inject/pod-spec.ts';
 import { isKube } from '../../lib/kube/errors.ts';
 import { pathOf } from '../../lib/kube/paths.ts';
-import { INJECT_LABEL, isSidecar } from '../../lib/kube/pod-marks.ts';
+import { INJECT_LABEL, isSidecar, PROTECT_LABEL } from '../../lib/kube/pod-marks.ts';
 import type { KubeObject } from '../../lib/kube/watch-events.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { listPolicies } from '../cluster/objects.ts';
@@ -50,13 +50,13 @@ async function checkNamedPod(cluster: Cluster, name: string): Promise<readonly F
   );
 }
 
-/** Whether the Namespace has the inject label. Null if the user may not read the Namespace. */
+/** Whether the Namespace has the inject label or the protect label. Null if the user may not read the Namespace. */
 async function isNamespaceLabelled({ kube, namespace }: Cluster): Promise<boolean | null> {
   try {
     const found = await kube.get<KubeObject & { readonly metadata: { readonly labels?: Readonly<Record<string, string>> } }>(
       pathOf({ apiVersion: 'v1', plural: 'namespaces' }, { name: namespace }),
     );
-    return found?.metadata.labels?.[INJECT_LABEL] === 'true';
+    return [INJECT_LABEL, PROTECT_LABEL].some((label) => found?.metadata.labels?.[label] === 'true');
   } catch (error) {
     if (isKube(error, 'Forbidden')) return null;
     throw error;

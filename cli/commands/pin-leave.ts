@@ -4,6 +4,7 @@
 import { Option } from 'commander';
 import { millis } from '../../crds/duration.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { hasLeft, isGenerated, isReplacing, takesNoPods } from '../../lib/inject/claim.ts';
 import { judgeProgress, readSourceVersions } from '../actions/progress.ts';
 import { type Cluster, poll } from '../cluster/cluster.ts';
 import { findPolicy, listPolicies, getPolicy } from '../cluster/objects.ts';
@@ -12,43 +13,58 @@ import { onCluster, parseDuration } from './command.ts';
 import { policiesAt } from '../../lib/kube/paths.ts';
 import { phases, type RemovalStep } from '../actions/removal.ts';
 
-type PinOptions = { readonly timeout: string };
+type PinOptions = { readonly all?: boolean; readonly timeout: string };
 
 export const pin = onCluster<PinOptions>(
   {
-    usage: 'pin <name>',
+    usage: 'pin [name]',
     description:
       'replace pods that have no pin, in waves. Such pods read your sources directly, so a bad edit can reach all of them at once. A pod has no pin if it is older than its policy, or was created while our admission webhook was down',
-    example: 'kubectl reload pin web -n shop',
+    example: 'kubectl reload pin --all -n shop',
     options: [
-      new Option('--timeout <duration>', 'how long to wait; a timeout does not stop the operator').default('1h').argParser(parseDuration),
+      new Option('--all', 'every policy of the namespace that replaces pods, one after the other'),
+      new Option('--timeout <duration>', 'how long to wait for each policy; a timeout does not stop the operator')
+        .default('1h')
+        .argParser(parseDuration),
     ],
     exitCodes:
       '0 every pod has a pin; 1 --timeout has passed (run the command again), or the policy reloads its pods and needs no pins; 2 the command line is wrong.',
   },
-  async ({ cluster, args: [name = ''], options: { timeout } }) => {
-    const policy = await getPolicy(cluster, name);
-    if (policy.spec.handle.restart === undefined)
+  async ({ cluster, args: [name], options: { all = false, timeout } }) => {
+    if (all === (name !== undefined)) throw new Misuse('say which policy pins its pods, or --all for every one of the namespace');
+    const policies =
+      name === undefined
+        ? (await listPolicies(cluster)).filter((it) => isReplacing(it) && !takesNoPods(it))
+        : [await getPolicy(cluster, name)];
+    if (policies.length === 0) return refused(`no policy in the namespace ${cluster.namespace} pins pods: see kubectl reload status`);
+    if (!policies.every(isReplacing))
       return refused(`${name} reloads pods while they run, and gives none a pin: kubectl rollout restart gives them their sidecar`);
-    const path = policiesAt(cluster.namespace, name);
-    await cluster.kube.patch(path, { spec: { pin: true } }, 'merge');
-    let message = '';
-    const isHealthy = await poll(async () => {
-      const { metadata, status } = await getPolicy(cluster, name);
-      const currentStatus = status?.observedGeneration === metadata.generation ? status : undefined;
-      message = currentStatus?.message ?? 'the operator has not seen the policy yet';
-      return currentStatus?.phase === 'Healthy' ? true : null;
-    }, millis(timeout));
-    if (!isHealthy)
-      return {
-        exitCode: 1,
-        stdout: '',
-        stderr: [`${name} has pods without a pin after ${timeout}: ${message}`, 'The operator goes on. Say the same again to wait for it'],
-      };
-    await cluster.kube.patch(path, { spec: { pin: null } }, 'merge');
-    return done(`every pod of ${name} that takes part has a pin`);
+    let stdout = '';
+    for (const { metadata } of policies) {
+      if (all) console.error(`pinning the pods of ${metadata.name}`);
+      const problem = await pinPods(cluster, metadata.name, timeout);
+      if (problem !== null) return { exitCode: 1, stdout, stderr: [problem, 'The operator goes on. Say the same again to wait for it'] };
+      stdout += `every pod of ${metadata.name} that takes part has a pin\n`;
+    }
+    return { exitCode: 0, stdout, stderr: [] };
   },
 );
+
+/** Returns null when all pods have a pin, or a message after the timeout. */
+async function pinPods(cluster: Cluster, name: string, timeout: string): Promise<string | null> {
+  const path = policiesAt(cluster.namespace, name);
+  await cluster.kube.patch(path, { spec: { pin: true } }, 'merge');
+  let message = '';
+  const isHealthy = await poll(async () => {
+    const { metadata, status } = await getPolicy(cluster, name);
+    const currentStatus = status?.observedGeneration === metadata.generation ? status : undefined;
+    message = currentStatus?.message ?? 'the operator has not seen the policy yet';
+    return currentStatus?.phase === 'Healthy' ? true : null;
+  }, millis(timeout));
+  if (!isHealthy) return `${name} has pods without a pin after ${timeout}: ${message}`;
+  await cluster.kube.patch(path, { spec: { pin: null } }, 'merge');
+  return null;
+}
 
 type LeaveOptions = { readonly all?: boolean; readonly timeout: string };
 
@@ -70,6 +86,13 @@ export const leave = onCluster<LeaveOptions>(
     if (all === (name !== undefined)) throw new Misuse('say which policy leaves, or --all for every one of the namespace');
     const policies = name === undefined ? await listPolicies(cluster) : [await getPolicy(cluster, name)];
     if (policies.length === 0) return refused(`there is no ReloadPolicy in the namespace ${cluster.namespace}`);
+    const generated = policies.find(isGenerated)?.spec.targets.workload;
+    if (generated !== undefined) {
+      const command = all
+        ? `label namespace ${cluster.namespace} fleetreload.dev/protect-`
+        : `annotate ${generated.kind.toLowerCase()}/${generated.name} -n ${cluster.namespace} fleetreload.dev/protect=false`;
+      return refused(`the operator would generate the policy again. A generated policy leaves by itself after: kubectl ${command}`);
+    }
     const warnings = (await Promise.all(policies.map((policy) => warnOfFailedSources(cluster, policy)))).flat();
     if (warnings.length > 0) return { exitCode: 1, stdout: '', stderr: warnings };
 
@@ -99,10 +122,6 @@ async function warnOfFailedSources(cluster: Cluster, policy: ReloadPolicy): Prom
   return [
     `${name} stays: pods that leave would start on the live content, which failed before. Mend the sources first. ${name}: ${progress.message}`,
   ];
-}
-
-function hasLeft({ status }: ReloadPolicy): boolean {
-  return status?.reasons?.some(({ reason }) => reason === 'Left') ?? false;
 }
 
 export const uninstall = onCluster<{ readonly yes?: boolean }>(

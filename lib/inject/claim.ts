@@ -7,7 +7,7 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { type Source, sourcesOf, sourcesOfPolicy } from '../../crds/source.ts';
 import { ownerOf, type Pod } from '../kube/pods.ts';
 import { type Selectable, selects } from '../kube/selector.ts';
-import { INJECT_LABEL, SIDECAR_CONTAINER, sidecarNameFor } from '../kube/pod-marks.ts';
+import { GENERATED_LABEL, INJECT_LABEL, SIDECAR_CONTAINER, sidecarNameFor } from '../kube/pod-marks.ts';
 import { indexReferences, stableName, stableNameFor } from '../sources/revisions.ts';
 
 /** Returns the labels and the workload of a pod that is being created. */
@@ -72,6 +72,16 @@ export function isLeaving({ spec, status }: ReloadPolicy): boolean {
   return spec.leave === true && (status?.reasons ?? []).some(({ reason }) => reason === 'Leaving' || reason === 'Left');
 }
 
+/** Whether the policy has left: no pod has its sidecar or its pin any more. */
+export function hasLeft({ spec, status }: ReloadPolicy): boolean {
+  return spec.leave === true && (status?.reasons ?? []).some(({ reason }) => reason === 'Left');
+}
+
+/** Whether the operator made the policy for a workload. The label has the policy's name, so a person's copy with another name is not generated. */
+export function isGenerated({ metadata }: Pick<ReloadPolicy, 'metadata'>): boolean {
+  return metadata.labels?.[GENERATED_LABEL] === metadata.name;
+}
+
 /** Whether the policy leaves or only observes. New pods then get no sidecar and no pin from it. */
 export function takesNoPods(policy: ReloadPolicy): boolean {
   return policy.spec.mode === 'Observe' || isLeaving(policy);
@@ -83,9 +93,9 @@ export function isOlder({ metadata: a }: ReloadPolicy, { metadata: b }: ReloadPo
   return createdA < createdB || (createdA === createdB && a.name < b.name);
 }
 
-/** The sources of all older policies, such as `ConfigMap/web`. */
+/** The sources of all older policies, such as `ConfigMap/web`. Generated policies do not count: they write no `<source>-stable`. */
 export function sourcesOfOlder(policy: ReloadPolicy, policies: readonly ReloadPolicy[]): ReadonlySet<string> {
-  const older = policies.filter((other) => other.metadata.deletionTimestamp === undefined && isOlder(other, policy));
+  const older = policies.filter((other) => other.metadata.deletionTimestamp === undefined && !isGenerated(other) && isOlder(other, policy));
   return new Set(older.flatMap(sourcesOfPolicy).map(({ kind, name }) => `${kind}/${name}`));
 }
 

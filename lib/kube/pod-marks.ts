@@ -23,6 +23,12 @@ export function sidecarNameFor(policy: string): string {
 
 /** A label of a pod, or of a Namespace for all its pods. `true`: pods take part. `false` on a pod: it stays as it is. */
 export const INJECT_LABEL = 'fleetreload.dev/inject';
+/** As a label of a Namespace, `true` gives each workload a policy. As an annotation of a workload, `false` leaves that workload out. */
+export const PROTECT_LABEL = 'fleetreload.dev/protect';
+/** This annotation of a workload, or else of its Namespace, names the ReloadClass of the generated policy. */
+export const CLASS_ANNOTATION = 'fleetreload.dev/class';
+/** This label is on the policies that the operator generates. */
+export const GENERATED_LABEL = 'fleetreload.dev/generated';
 /** A pinned pod refers to immutable copies of its config. This annotation has its slot: the leader's permission to start on them. */
 export const SLOT_ANNOTATION = 'fleetreload.dev/place';
 /**

@@ -77,3 +77,11 @@ function optionalByReference({ volumes = [], initContainers = [], containers = [
 export function hasSecret({ refersTo = [] }: { readonly refersTo?: readonly string[] }): boolean {
   return refersTo.some((ref) => ref.startsWith('Secret/'));
 }
+
+/** ConfigMaps that the cluster itself puts into every namespace. */
+export const CLUSTER_CONFIG_MAPS = new Set(['kube-root-ca.crt', 'openshift-service-ca.crt', 'istio-ca-root-cert', 'fleetreload-ca']);
+
+/** Like `referencesIn`, without the cluster's own ConfigMaps. */
+export function configIn(spec: Referring): readonly string[] {
+  return referencesIn(spec).filter((reference) => !CLUSTER_CONFIG_MAPS.has(reference.slice(reference.indexOf('/') + 1)));
+}

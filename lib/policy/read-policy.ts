@@ -1,6 +1,8 @@
 /** Parses ReloadPolicies for the cache, and refuses those that would take too much memory or CPU. */
 
 import { ReloadPolicy, ReloadPolicySpec } from '../../crds/reload-policy.ts';
+import { isGenerated } from '../inject/claim.ts';
+import { GENERATED_LABEL } from '../kube/pod-marks.ts';
 import { conditionsIn } from '../kube/selector.ts';
 import type { KubeObject } from '../kube/watch-events.ts';
 import { API_VERSION } from '../../crds/kind.ts';
@@ -138,7 +140,8 @@ export async function listPolicies(
 }
 
 /** Drops the metadata that the operator does not need. managedFields and kubectl's last-applied annotation are as large as the policy. */
-export function stripPolicy({ apiVersion, kind, metadata, spec, status }: ReloadPolicy): ReloadPolicy {
+export function stripPolicy(policy: ReloadPolicy): ReloadPolicy {
+  const { apiVersion, kind, metadata, spec, status } = policy;
   const { name, namespace, uid, resourceVersion, generation, creationTimestamp, deletionTimestamp } = metadata;
   return {
     apiVersion,
@@ -151,6 +154,7 @@ export function stripPolicy({ apiVersion, kind, metadata, spec, status }: Reload
       ...(generation !== undefined && { generation }),
       ...(creationTimestamp !== undefined && { creationTimestamp }),
       ...(deletionTimestamp !== undefined && { deletionTimestamp }),
+      ...(isGenerated(policy) && { labels: { [GENERATED_LABEL]: name }, ownerReferences: metadata.ownerReferences?.slice(0, 1) }),
     },
     spec,
     ...(status !== undefined && { status }),

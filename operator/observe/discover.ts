@@ -9,6 +9,7 @@ import type { Kube } from '../../lib/kube/client.ts';
 import { pathOf } from '../../lib/kube/paths.ts';
 import { controllerUid, LONGEST_NAME } from '../../lib/kube/pod-marks.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
+import { CLUSTER_CONFIG_MAPS } from '../../lib/kube/references.ts';
 import { createExpiring, inBatches } from '../../lib/limits/limiters.ts';
 import type { Sees } from './rights.ts';
 import { isRenewed, kinds, type Marked } from '../../lib/sources/source-kinds.ts';
@@ -37,8 +38,6 @@ type SourceObject = {
   };
 };
 
-/** ConfigMaps that the cluster itself puts into every namespace. */
-const CLUSTER_CONFIG_MAPS = new Set(['kube-root-ca.crt', 'openshift-service-ca.crt', 'istio-ca-root-cert', 'fleetreload-ca']);
 const TRUST_BUNDLE_LABEL = 'trust.cert-manager.io/bundle';
 const LEADER_LOCK_ANNOTATION = 'control-plane.alpha.kubernetes.io/leader';
 const TLS_SECRET_TYPE = 'kubernetes.io/tls';

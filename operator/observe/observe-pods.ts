@@ -2,7 +2,7 @@
 
 import { type RestartOn, signalTarget } from '../../crds/handles/handle.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { ownedBy } from '../../lib/inject/claim.ts';
+import { isGenerated, ownedBy } from '../../lib/inject/claim.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { pathOfSource, type RevisionContent, type SourceContent } from '../../lib/sources/content.ts';
 import type { Reading } from '../../lib/sources/read.ts';
@@ -10,6 +10,7 @@ import { isPin, pinnedName, withoutDigest } from '../../lib/sources/revisions.ts
 import { newestTemplates, createTemplateLookup, type Workloads } from './observe-workloads.ts';
 import { leavingPod, type PodInput, observeOwners, reloadedPod, restartingPod, systemPod } from './restarting-pods.ts';
 import { addressesIn, budgetsOver, isTargetPod, type Naming, spreadLabels, sidecarPod, topologyOf } from './selected-pods.ts';
+import { isQuarantined } from '../plan/progress.ts';
 import { replacesNow } from '../plan/replace/replace.ts';
 import type { Millis, Policy, Progress, Revision, Situation, TargetPod } from '../plan/situation.ts';
 import type { Context } from '../runtime/context.ts';
@@ -23,6 +24,7 @@ type ReconcileInput = {
   readonly contents: readonly RevisionContent[];
   /** An older policy manages the same pods. */
   readonly hasConflict: boolean;
+  readonly isHeldByPreflight: boolean;
   readonly now: Millis;
 };
 
@@ -36,7 +38,7 @@ type ObservedPods = {
 
 /** Pods get a revision in one of three ways: their sidecar reloads the app, they are replaced, or they leave the policy by being replaced. */
 export function observePods(
-  { policy, planned, progress, workloads, reading, contents, hasConflict, now }: ReconcileInput,
+  { policy, planned, progress, workloads, reading, contents, hasConflict, isHeldByPreflight, now }: ReconcileInput,
   context: Context,
 ): ObservedPods {
   const { uid, namespace } = policy.metadata;
@@ -52,7 +54,11 @@ export function observePods(
   };
 
   const isOurs = ownedBy(policy);
-  const isLeaving = policy.spec.leave === true && (!pods.some(isOurs) || mayLeave(reading, progress));
+  // Without its label, the namespace gets no pins, so a pending edit cannot roll out. The pods get that edit by leaving, unless it was refused.
+  const isRefused =
+    isHeldByPreflight || reading.kind !== 'present' || (progress !== null && isQuarantined(progress, reading.revision.name));
+  const mustLeaveNow = isGenerated(policy) && !context.isLabelled(namespace) && !isRefused;
+  const isLeaving = policy.spec.leave === true && (!pods.some(isOurs) || mayLeave(reading, progress) || mustLeaveNow);
   const running = pods.flatMap((pod) => runningOf(pod) ?? []);
   // With `restartOn`, pods reload for most edits, and are replaced only if a key that the app reads at startup differs.
   const needsReplacement = (revisions: readonly string[]) =>

@@ -130,7 +130,8 @@ export async function observe(key: string, context: Context): Promise<Observed |
   // Restless sources are left out, because each of their changes would replace all pods.
   const renewed = reading.renewed?.filter(({ source }) => !restless.includes(source.replace('/', ' ')));
   const hasConflict = conflict !== null;
-  const podInput = { policy, planned: plannerPolicy, progress, workloads, reading, contents, hasConflict, now };
+  const isHeldByPreflight = runsPreflight && held !== null;
+  const podInput = { policy, planned: plannerPolicy, progress, workloads, reading, contents, hasConflict, isHeldByPreflight, now };
   const { addresses, isReplacing, situation } = observePods(podInput, context);
   const { restart, restartOn } = policy.spec.handle;
   const isKept = (revision: string | null) => contents.some((it) => it.name === revision);

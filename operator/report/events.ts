@@ -13,6 +13,10 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { isTargetPod, whyWithoutSidecar } from '../observe/selected-pods.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
+import { pathOf } from '../../lib/kube/paths.ts';
+import type { KubeObject } from '../../lib/kube/watch-events.ts';
+import { kinds } from '../../lib/sources/source-kinds.ts';
+import type { Observed } from '../observe/observe.ts';
 import type { Context } from '../runtime/context.ts';
 
 /**
@@ -30,6 +34,30 @@ export function transitionsOf(
   const event =
     rolloutEvent(last, after, changedBy) ?? actionEvent(last, after, answer) ?? failedEvent(last, after) ?? holdEvent(last, after);
   return event === null ? [] : [event];
+}
+
+/** Repeats the start of a rollout, and its failure, on each edited source. The editor of a ConfigMap may not know that it has a policy. */
+export async function emitOnEditedSources(
+  { policy: { metadata, status }, reading }: Observed,
+  rollout: number,
+  event: Event,
+  { kube, now, lead }: Pick<Context, 'kube' | 'now' | 'lead'>,
+): Promise<void> {
+  const stable = status?.revisions?.find(({ name }) => name === status.stableRevision);
+  const isStart = event.reason === 'RolloutStarted';
+  if (reading.kind !== 'present' || stable === undefined || !(isStart || event.type === 'Warning')) return;
+  const { namespace, name: policy } = metadata;
+  const message = `${isStart ? `Reload ${policy}-${rollout}` : `ReloadPolicy ${policy}`}: ${event.message}`;
+  for (const { kind, name, digest } of reading.revision.sources) {
+    if (digest === null || stable.sources.some((it) => it.kind === kind && it.name === name && it.digest === digest)) continue;
+    // `kubectl describe` finds Events by the object's uid.
+    const source = await kube.get<KubeObject>(pathOf({ apiVersion: 'v1', plural: kinds[kind].plural }, { namespace, name }), {
+      metadataOnly: true,
+    });
+    if (source === null) continue;
+    const involved = { apiVersion: 'v1', kind, metadata: { namespace, name, uid: source.metadata.uid } };
+    await emitEvent(kube, involved, { ...event, message }, now(), `epoch-${lead.transitions()}`);
+  }
 }
 
 /** The actions that this reconcile acknowledged. */

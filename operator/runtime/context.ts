@@ -53,7 +53,7 @@ export type Context = {
   readonly slots: Slots;
   /** Finds the sources of policies that name none, from the references of their pods. */
   readonly discovery: Discovery;
-  /** Whether the Namespace has the inject label. Then its pods need no such label of their own. */
+  /** Whether the Namespace has the inject label or the protect label. Then its pods need no such label of their own. */
   readonly isLabelled: (namespace: string) => boolean;
   readonly gates: Pick<Gates, 'keep' | 'measured'>;
   readonly webhookPods: Pick<WebhookPods, 'areDown'>;
@@ -65,8 +65,8 @@ export type Context = {
   /** Stores immutable copies of sources, and the `<source>-stable` objects. */
   readonly revisions: Revisions & Stables;
   readonly cache: LeaderCache;
-  /** The names of the receivers of rollout messages, such as a Slack channel. */
-  readonly receivers: readonly string[];
+  /** The names of the receivers of messages about that namespace, such as a Slack channel. */
+  readonly receiversFor: (namespace: string) => readonly string[];
   readonly publishCa: (namespace: string, labels?: object) => Promise<void>;
   readonly metrics: Metrics;
   /** Null if tracing is off. */

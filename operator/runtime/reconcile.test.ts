@@ -358,7 +358,7 @@ function open(given: ReloadPolicy = ENDING, more: object = {}, revisions: object
       ...revisions,
     },
     cache: createLeaderCache(),
-    receivers: [],
+    receiversFor: () => [],
     traces: { add() {} },
     publishCa: async () => {},
     metrics: {

@@ -6,6 +6,7 @@ import { type Source, sourcesOfPolicy } from '../../crds/source.ts';
 import { standingOf } from '../report/metrics/policy-metrics.ts';
 import { forgetKept } from '../report/history/collect.ts';
 import { keepHistory } from '../report/history/history.ts';
+import { isGenerated } from '../../lib/inject/claim.ts';
 import { emitEvent } from '../../lib/kube/kube-events.ts';
 import { ownerOf } from '../observe/earlier-stable.ts';
 import { type Observed, observe } from '../observe/observe.ts';
@@ -13,7 +14,7 @@ import { withAppLogs } from './app-log.ts';
 import { plan } from '../plan/plan.ts';
 import { codeOf, sayReasons } from '../plan/reasons.ts';
 import type { Millis, Plan, Progress } from '../plan/situation.ts';
-import { newlyAcknowledged, emitLeftOut, transitionsOf } from '../report/events.ts';
+import { newlyAcknowledged, emitLeftOut, emitOnEditedSources, transitionsOf } from '../report/events.ts';
 import { planExemptions, removeFailed } from '../act/exempt.ts';
 import { publish } from '../act/publish.ts';
 import { record } from '../act/record.ts';
@@ -70,7 +71,8 @@ export async function reconcile(key: string, context: Context): Promise<Millis |
 
   await removeFailed(observed, exemptionPlan, context);
   await keepHistory(observed, policy, planned, context);
-  if (!isObserving) await writeStableCopies(observed, planned.progress, context);
+  // A generated policy has no sidecars. It writes no `<source>-stable`, which would outlive its workload.
+  if (!isObserving && !isGenerated(policy)) await writeStableCopies(observed, planned.progress, context);
   await emitLeftOut(observed.policy, observed.selected, context);
   return earliest([planned.wakeAt, requeueAt, tryAgainAt, exemptionPlan.wakeAt]);
 }
@@ -174,11 +176,8 @@ function updateMetrics({ policy, situation }: Observed, planned: Plan, { metrics
 }
 
 /** Writes the changes of this reconcile to the log, and as Events. */
-async function reportChange(
-  { policy, reading, situation }: Observed,
-  { progress, answer }: Plan,
-  { kube, log, now, lead }: Context,
-): Promise<void> {
+async function reportChange(observed: Observed, { progress, answer }: Plan, { kube, log, now, lead }: Context): Promise<void> {
+  const { policy, reading, situation } = observed;
   const { namespace, name } = policy.metadata;
   const before = situation.progress;
   const { rollout, candidate, stable, reasons } = progress;
@@ -189,6 +188,7 @@ async function reportChange(
   for (const event of events) {
     log.info({ ...fields, event: event.reason }, event.message);
     await emitEvent(kube, policy, event, now(), `epoch-${lead.transitions()}`);
+    await emitOnEditedSources(observed, rollout, event, { kube, now, lead });
   }
 }
 

@@ -9,7 +9,7 @@ import { aPolicy } from '../../lib/inject/testing/shapes.ts';
 const policy = aPolicy({ sources: [{ configMap: { name: 'web-config' } }], handle: { http: { port: 8080, path: '/-/reload' } } });
 const its: PodManifest = {
   metadata: { generateName: 'web-7d9c5b-', labels: { app: 'web', 'pod-template-hash': '7d9c5b' } },
-  spec: { containers: [{ name: 'nginx' }] },
+  spec: { containers: [{ name: 'nginx' }], volumes: [{ name: 'config', configMap: { name: 'web-config' } }] },
 };
 /** It waits for no policy. */
 const itsJob: PodManifest = { ...its, spec: { ...its.spec, restartPolicy: 'Never' } };
@@ -128,6 +128,11 @@ test('where no policy comes, the first pod of a Deployment is let in after three
   assert.deepEqual(answer, []);
   const next = { ...its, metadata: { generateName: 'web-58fd7-', labels: { app: 'web', 'pod-template-hash': '58fd7' } } };
   assert.deepEqual(await policiesFor('shop', next), []);
+});
+
+test('a pod without config waits for no policy', async () => {
+  const pod = { ...its, spec: { containers: [{ name: 'nginx' }] } };
+  assert.deepEqual(await made([], async () => []).policiesFor('shop', pod), []);
 });
 
 test('the pods of one namespace leave room for the pods of others to wait', async () => {

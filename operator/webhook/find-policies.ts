@@ -1,6 +1,7 @@
 import { copyOf } from '../../lib/text/cut.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { isJob } from '../../lib/kube/pods.ts';
+import { configIn, type Referring } from '../../lib/kube/references.ts';
 import { createBucket, createExpiring, createLimiter } from '../../lib/limits/limiters.ts';
 import type { Clock } from '../../lib/process/process.ts';
 import { identify, policiesSelecting, isReplacing } from '../../lib/inject/claim.ts';
@@ -33,7 +34,7 @@ const NEW_POLICY_MS = 3_000;
 /**
  * Returns the policies from the watch. If none of them selects the pod, it asks the API server, because the watch may be late.
  *
- * Helm creates a chart's policy after its Deployment. So a pod may wait up to 3 s for two things:
+ * Helm creates a chart's policy after its Deployment, and so does the operator in a protected namespace. So a pod may wait up to 3 s for two things:
  * - The policy. Without it, the pod would never get a sidecar.
  * - The policy's first reconcile. It copies the CA into the namespace, and measures the size of the sources.
  * Without the CA, the sidecar could not connect for a minute.
@@ -55,8 +56,8 @@ export function createPolicyFinder({ known: watchedPolicies, list, clock }: Poli
     const selecting = (policies: readonly ReloadPolicy[]) => policiesSelecting(identify(pod.metadata), policies);
     let policies = watchedPolicies(namespace);
     if (selecting(policies).length === 0) policies = await listFromApiServer(namespace);
-    // The policy may be created in a moment. A pod of a Job needs no reload, so it does not wait.
-    if (selecting(policies).length === 0 && !isJob(pod.spec)) {
+    // The policy may be created in a moment. A pod of a Job, or one without config, needs no reload, so it does not wait.
+    if (selecting(policies).length === 0 && !isJob(pod.spec) && configIn(pod.spec as Referring).length > 0) {
       await wait(namespace, namePrefixOf(pod), deadline, () => selecting(watchedPolicies(namespace)).length > 0);
       policies = watchedPolicies(namespace);
     }

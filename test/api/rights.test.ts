@@ -12,11 +12,11 @@ const TEST = 'rights-fleet-reload-test';
 const NAMESPACES = [OWN, SHOP, BLOG];
 
 const MODES: Readonly<Record<string, readonly string[]>> = {
-  cluster: [],
-  'cluster-and-its-secrets': ['secrets.enabled=true'],
-  'cluster-and-secrets-of-shop': ['secrets.enabled=true', `secrets.namespaces={${SHOP}}`],
-  shop: [`namespaces={${SHOP}}`],
-  'shop-and-its-secrets': [`namespaces={${SHOP}}`, 'secrets.enabled=true'],
+  cluster: ['secrets.enabled=false'],
+  'cluster-and-its-secrets': [],
+  'cluster-and-secrets-of-shop': [`secrets.namespaces={${SHOP}}`],
+  shop: [`namespaces={${SHOP}}`, 'secrets.enabled=false'],
+  'shop-and-its-secrets': [`namespaces={${SHOP}}`],
 };
 
 before(async () => {

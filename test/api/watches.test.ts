@@ -31,6 +31,7 @@ before(async () => {
     policyTouched: (key: string) => void touched.push(key),
     policySelects: nothing,
     policyGone: nothing,
+    protectionChanged: nothing,
     podUnclaimed: nothing,
     podGone: nothing,
     podDetached: nothing,

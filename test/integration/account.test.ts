@@ -128,6 +128,29 @@ test('the operator records rollouts, and deletes the records of those that have 
   assert.ok(await operator.remove(`${reloads}/web-1`));
 });
 
+test("the operator generates policies in a protected namespace, and writes no person's policy", async () => {
+  const policies = reloads.replace('/reloads', '/reloadpolicies');
+  const create = (kube: Kube, name: string, labels: object, spec: object = {}) =>
+    kube.create(policies, {
+      apiVersion: 'fleetreload.dev/v1alpha1',
+      kind: 'ReloadPolicy',
+      metadata: { name, labels },
+      spec: { targets: { workload: { kind: 'Deployment', name: 'web' } }, ...spec },
+    });
+  const generate = (spec?: object) => create(operator, 'deployment-web', { 'fleetreload.dev/generated': 'deployment-web' }, spec);
+  const patch = (name: string, spec: object) => operator.patch(`${policies}/${name}`, { spec }, 'merge');
+  assert.match(await refusalOf(generate), /only in protected namespaces/);
+  await kubectl(['label', 'namespace', SHOP, 'fleetreload.dev/protect=true']);
+  assert.match(await refusalOf(() => generate({ preflight: { command: { command: ['true'] } } })), /only with a workload and a class/);
+  await generate();
+  await patch('deployment-web', { className: 'slow', leave: true });
+  assert.match(await refusalOf(() => patch('deployment-web', { paused: true })), /changes className, leave and mode only/);
+  assert.ok(await operator.remove(`${policies}/deployment-web`));
+  await create(admin, 'mine', {});
+  assert.match(await refusalOf(() => patch('mine', { leave: true })), /only policies with its mark/);
+  assert.match(await refusalOf(() => operator.remove(`${policies}/mine`)), /only policies with its mark/);
+});
+
 const DETACHED = {
   labels: { 'pod-template-hash': 'released-5d9c7b' },
   annotations: { 'cluster-autoscaler.kubernetes.io/safe-to-evict': 'true' },

@@ -77,10 +77,9 @@ const GOLDEN: Readonly<Record<string, readonly string[]>> = {
   'job-gate': ['jobGate=true'],
   'pod-logs': ['podLogs=false'],
   'one-replica-by-digest': ['replicas=1', `image.digest=sha256:${'0'.repeat(64)}`, 'sidecar.image.tag='],
-  secrets: ['secrets.enabled=true'],
-  'secrets-of-one-namespace': ['secrets.enabled=true', 'secrets.namespaces={shop}'],
+  'no-secrets': ['secrets.enabled=false'],
+  'secrets-of-one-namespace': ['secrets.namespaces={shop}'],
   namespaces: ['namespaces={shop,blog}'],
-  'namespaces-and-their-secrets': ['namespaces={shop,blog}', 'secrets.enabled=true'],
   'crds-go-too': ['crds.keep=false'],
 };
 

@@ -101,7 +101,7 @@ export function contextOf(
       ...createStables(kube, DIGEST_KEY, versionOf),
     },
     cache: createLeaderCache(),
-    receivers: [],
+    receiversFor: () => [],
     traces: { add() {} },
     publishCa: async () => {},
     metrics: { setPolicy() {}, rolledOut() {}, acknowledged() {} } as unknown as OperatorContext['metrics'],

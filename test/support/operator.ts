@@ -34,8 +34,6 @@ const CHART = `${import.meta.dirname}/../../charts/fleet-reload`;
 const QUICK = ['lease.duration=4s', 'lease.renewDeadline=3s', 'lease.retryPeriod=500ms'];
 /** The chart's own Lease, for what is measured. */
 export const USUAL_LEASE = ['lease.duration=15s', 'lease.renewDeadline=10s', 'lease.retryPeriod=2s'];
-/** What stories need beside: some roll out a Secret. */
-const ALLOWED = ['secrets.enabled=true'];
 const LEADER = 'fleetreload.dev/leader';
 
 /** What `describeInstall` gave after the last install of this process. */
@@ -111,7 +109,7 @@ export async function applyOperator(values: readonly string[] = [], more: Readon
   await makeSystem();
   // The definitions of our kinds may be there by kubectl, of a test of the API alone; and what a story wrote is written over.
   const there = ['--take-ownership', '--force-conflicts'];
-  const set = [...QUICK, ...ALLOWED, ...values].flatMap((value) => ['--set', value]);
+  const set = [...QUICK, ...values].flatMap((value) => ['--set', value]);
   const json = Object.entries(more).flatMap(([name, value]) => ['--set-json', `${name}=${JSON.stringify(value)}`]);
   await helm('upgrade', CHART, '--install', '--wait', '--timeout=2m', ...there, ...set, ...json).catch(async (error: unknown) => {
     const { items } = JSON.parse(await kubectl(['get', 'pods', '-n', SYSTEM, '-o', 'json'])) as { readonly items: readonly Pod[] };

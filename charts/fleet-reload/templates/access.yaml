@@ -4,10 +4,10 @@
 {{- $secretsIn := include "fleet-reload.secretsIn" . }}
 {{- $subjects := printf "subjects:\n  - kind: ServiceAccount\n    name: %s\n    namespace: %s" $account .Release.Namespace }}
 {{- define "fleet-reload.policyRules" }}
-  # Policies are the users': it reads them, and writes what came of them.
+  # It reads policies, and writes what came of them. account.yaml lets it create, change and delete only those that it generates.
   - apiGroups: [fleetreload.dev]
     resources: [reloadpolicies]
-    verbs: [list, watch]
+    verbs: [list, watch, create, patch, delete]
   - apiGroups: [fleetreload.dev]
     resources: [reloadpolicies/status]
     verbs: [patch]

@@ -181,6 +181,37 @@ spec:
       message: the operator deletes only Reloads that have ended
 {{- include "fleet-reload.bound" (list . "reloads") }}
 ---
+# Policies: the operator writes only those that it generates for a protected namespace. They run no Job, and send no request, of their own.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: {{ $name }}-account-policies
+  labels: {{- $labels | nindent 4 }}
+spec:
+  {{- include "fleet-reload.ofTheOperator" . }}
+  matchConstraints:
+    resourceRules:
+      - apiGroups: [fleetreload.dev]
+        apiVersions: ["*"]
+        operations: [CREATE, UPDATE, DELETE]
+        resources: [reloadpolicies]
+  variables:
+    - name: policy
+      expression: "oldObject == null ? object : oldObject"
+  validations:
+    - expression: variables.policy.metadata.?labels[?'fleetreload.dev/generated'].orValue('') == variables.policy.metadata.name
+      message: the operator writes only policies with its mark, fleetreload.dev/generated
+    - expression: >-
+        request.operation != 'CREATE' || (namespaceObject.metadata.?labels[?'fleetreload.dev/protect'].orValue('') == 'true'
+        && has(object.spec.targets.workload) && size(object.spec.sources) == 0
+        && !has(object.spec.handle) && !has(object.spec.gates) && !has(object.spec.preflight))
+      message: the operator generates policies only in protected namespaces, and only with a workload and a class
+    - expression: >-
+        request.operation != 'UPDATE' || [dyn(object.spec), dyn(oldObject.spec)].all(spec, spec.all(key, key in ['className', 'leave', 'mode']
+        || (key in dyn(object.spec) && key in dyn(oldObject.spec) && dyn(object.spec)[key] == dyn(oldObject.spec)[key])))
+      message: of a generated policy, the operator changes className, leave and mode only
+{{- include "fleet-reload.bound" (list . "policies") }}
+---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:

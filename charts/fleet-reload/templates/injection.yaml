@@ -47,11 +47,12 @@ webhooks:
     reinvocationPolicy: IfNeeded
     # A place that the pod takes in a wave.
     sideEffects: NoneOnDryRun
-  # The same for pods of a labelled namespace, but for those that say false.
-  - name: namespaces.fleetreload.dev
+  # The same for pods of a labelled namespace, but for those that say false. A selector has no "or", so each of the two labels has a webhook.
+  {{- range $webhook, $label := dict "namespaces" "inject" "protected" "protect" }}
+  - name: {{ $webhook }}.fleetreload.dev
     admissionReviewVersions: [v1]
     clientConfig:
-      service: { namespace: {{ .Release.Namespace }}, name: {{ $name }}-webhook, path: /inject, port: 443 }
+      service: { namespace: {{ $.Release.Namespace }}, name: {{ $name }}-webhook, path: /inject, port: 443 }
     rules:
       - { apiGroups: [""], apiVersions: [v1], operations: [CREATE], resources: [pods], scope: Namespaced }
     matchPolicy: Equivalent
@@ -59,16 +60,20 @@ webhooks:
       matchExpressions:
         - { key: fleetreload.dev/inject, operator: NotIn, values: ["true", "false"] }
     namespaceSelector:
-      matchLabels: { fleetreload.dev/inject: "true" }
+      matchLabels: { fleetreload.dev/{{ $label }}: "true" }
       matchExpressions:
-        - { key: kubernetes.io/metadata.name, operator: NotIn, values: [kube-system, {{ .Release.Namespace }}] }
-        {{- with .Values.namespaces }}
+        - { key: kubernetes.io/metadata.name, operator: NotIn, values: [kube-system, {{ $.Release.Namespace }}] }
+        {{- if eq $label "protect" }}
+        - { key: fleetreload.dev/inject, operator: NotIn, values: ["true"] }
+        {{- end }}
+        {{- with $.Values.namespaces }}
         - { key: kubernetes.io/metadata.name, operator: In, values: {{ toJson . }} }
         {{- end }}
-    failurePolicy: {{ .Values.injection.failurePolicy }}
+    failurePolicy: {{ $.Values.injection.failurePolicy }}
     timeoutSeconds: 5
     reinvocationPolicy: IfNeeded
     sideEffects: NoneOnDryRun
+  {{- end }}
 {{- if $certManager.enabled }}
 {{- if not $certManager.issuerRef }}
 ---

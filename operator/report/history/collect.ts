@@ -271,8 +271,12 @@ export async function forgetKept(policy: ReloadPolicy, context: CleanupContext):
   if (!areOwnObjectsGone) return false;
   const isStaying = (other: string) =>
     other !== name && entries.some((entry) => entry.kind === 'policy' && entry.policy.metadata.name === other);
-  for (const { metadata, spec } of context.reloads.list(namespace)) {
-    if (spec.policy === name || (isLastPolicy && !isStaying(spec.policy))) await context.kube.remove(reloadsAt(namespace, metadata.name));
+  for (const { metadata, spec, status } of context.reloads.list(namespace)) {
+    if (spec.policy !== name && (!isLastPolicy || isStaying(spec.policy))) continue;
+    // The operator may delete only Reloads that have ended. A policy can leave in the middle of a rollout.
+    if (status?.outcome === undefined)
+      await context.kube.patch(reloadsAt(namespace, metadata.name, 'status'), { status: { outcome: 'Superseded' } }, 'merge');
+    await context.kube.remove(reloadsAt(namespace, metadata.name));
   }
   context.log.info({ namespace, policy: name }, 'the policy has left: what was kept for it is deleted');
   return true;

@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { API_VERSION } from '../../../crds/kind.ts';
 import type { Reload, ReloadSpec, ReloadStatus } from '../../../crds/reload.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
+import { isGenerated } from '../../../lib/inject/claim.ts';
 import { isKube } from '../../../lib/kube/errors.ts';
 import { pathOf, reloadsAt } from '../../../lib/kube/paths.ts';
 import type { Observed } from '../../observe/observe.ts';
@@ -54,7 +55,7 @@ export async function keepHistory(
     outcomeOf,
     digestOf,
     pods,
-    receivers: context.receivers,
+    receivers: context.receiversFor(namespace),
   };
   // The oldest comes first, because the status of an ended rollout contains the digest of the previous one.
   for (const reload of reloads.toSorted((a, b) => (rolloutOf(a) ?? 0) - (rolloutOf(b) ?? 0))) {
@@ -163,9 +164,11 @@ type Owned = Pick<ReloadPolicy, 'apiVersion' | 'kind' | 'metadata'>;
  * The owners of a Reload. The policy is one, so that Argo CD and `kubectl tree` show the Reload below it.
  * The Namespace is the other, so that the garbage collector keeps the Reload when the policy is deleted.
  * If the Namespace cannot be read, there are no owners: otherwise the history would be deleted with the policy.
+ * For a generated policy the workload is the other owner. The Reloads go with the workload, and then the copies that they name are collected.
  */
 export async function ownersOf({ apiVersion, kind, metadata }: Owned, kube: Pick<Kube, 'list'>): Promise<readonly Owner[]> {
-  const { name, namespace, uid } = metadata;
+  const { name, namespace, uid, ownerReferences = [] } = metadata;
+  if (isGenerated({ metadata })) return [{ apiVersion, kind, name, uid }, ...ownerReferences];
   // A list by name needs only the right to list, which the watch of freezes already has.
   const query = { fieldSelector: `metadata.name=${namespace}` };
   const found = await kube

@@ -13,7 +13,7 @@ import { reloadsAt } from '../../../lib/kube/paths.ts';
 import type { Context } from '../../runtime/context.ts';
 import { byAge } from '../../../lib/policy/policy-reloads.ts';
 import { firstLine } from '../../../lib/text/one-line.ts';
-import { type Address, FORMATS, type Messages, type Receiver } from './receivers.ts';
+import { type Address, follows, FORMATS, type Messages, type Receiver } from './receivers.ts';
 import { dueMessages, type Message } from './message.ts';
 import { signWebhook } from '../../../lib/http/auth-headers.ts';
 
@@ -168,6 +168,7 @@ async function deliver(
   }
 
   function messagesOf(reload: Reload) {
+    if (!follows(receiver, reload.metadata.namespace)) return [];
     const entry = context.policies.get(`${reload.metadata.namespace}/${reload.spec.policy}`);
     return dueMessages(reload, entry?.kind === 'policy' ? entry.policy : undefined, receiver, messages.cluster);
   }

@@ -98,15 +98,21 @@ const Messages = z.strictObject({
         name: z.string().regex(/^[a-z]([-a-z0-9]{0,30}[a-z0-9])?$/),
         kind: z.enum(Object.keys(FORMATS) as (keyof typeof FORMATS)[]),
         only: z.array(z.enum(MESSAGE_KINDS)).optional(),
+        namespaces: z.array(z.string()).min(1).optional(),
         template: z.string().max(16_384).default(''),
         /** The URL at which the program in external/ takes messages for a broker. */
         relay: z.url().optional(),
       }),
     )
-    .max(8)
+    .max(48)
     .default([]),
 });
 export type Receiver = Messages['receivers'][number];
+
+/** Whether the receiver gets messages about rollouts in that namespace. `team-a-*` stands for all names that begin with `team-a-`. */
+export function follows({ namespaces }: Pick<Receiver, 'namespaces'>, namespace: string): boolean {
+  return namespaces?.some((it) => (it.endsWith('*') ? namespace.startsWith(it.slice(0, -1)) : it === namespace)) ?? true;
+}
 
 /** Parses the JSON of `--messages`. Throws an error that says what is wrong. */
 export function parseMessages(text: string): Messages {

@@ -65,6 +65,7 @@ export function createLead({ podName, publishCa, ...options }: LeadOptions): Lea
         leadership?.forgetPolicy(key, uid);
         leadership?.reclaim(namespace);
       },
+      protectionChanged: (namespace) => leadership?.generatePolicies(namespace),
       podGone: (pod) => leadership?.forgetPod(pod),
       podUnclaimed: (pod) => leadership?.forgetPod(pod),
       podDetached: (key) => leadership?.podDetached(key),

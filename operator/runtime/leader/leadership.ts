@@ -13,7 +13,7 @@ import type { LinkPod } from '../../link/authenticate.ts';
 import { type Log, machineClock } from '../../../lib/process/process.ts';
 import type { Link } from '../../link/link.ts';
 import { createMessenger } from '../../report/messages/messenger.ts';
-import { type Messages, readAddress } from '../../report/messages/receivers.ts';
+import { follows, type Messages, readAddress } from '../../report/messages/receivers.ts';
 import type { Metrics } from '../../report/metrics/registry.ts';
 import { sidecarsIn } from '../../observe/selected-pods.ts';
 import type { Context } from '../context.ts';
@@ -21,6 +21,7 @@ import { createChecks } from '../../../lib/preflight/preflight.ts';
 import { createCollector } from '../../report/history/collect.ts';
 import { createDiscovery } from '../../observe/discover.ts';
 import { createSlots, type Slots } from '../../webhook/slots/slots.ts';
+import { createPolicyGenerator } from '../../act/generate-policies.ts';
 import { createDetached } from '../../act/restart.ts';
 import { createRefusals } from '../../../lib/kube/kube-events.ts';
 import { createScales } from '../../../lib/kube/scales.ts';
@@ -64,6 +65,8 @@ export type Leadership = {
   readonly touchAll: (namespace: string | null) => void;
   /** Matches pods to policies again, after a policy of the namespace was created or deleted, or its selector changed. */
   readonly reclaim: (namespace: string) => void;
+  /** Brings the generated policies of a namespace up to date. */
+  readonly generatePolicies: (namespace: string) => void;
   readonly forgetPolicy: (key: string, uid: string) => void;
   /** The pod is gone, or no policy selects it. Its last assignment must not reach it later. */
   readonly forgetPod: (pod: Pod) => void;
@@ -124,7 +127,7 @@ export function createLeadership(options: LeadershipOptions): Leadership {
     sources,
     revisions: options.revisions,
     cache,
-    receivers: options.messages.receivers.map(({ name }) => name),
+    receiversFor: (namespace) => options.messages.receivers.flatMap((it) => (follows(it, namespace) ? it.name : [])),
     publishCa: options.publishCa,
     metrics,
     traces: options.traces,
@@ -143,6 +146,7 @@ export function createLeadership(options: LeadershipOptions): Leadership {
   const loop = createLoop(context, forgetPolicy);
   const podChanged = createChangedPods((pod) => watches.policiesOf(pod).forEach((key) => touch(key)));
   const rematchQueue = createRematchQueue();
+  const policyGenerator = createPolicyGenerator(watches.protection, context);
   const revisionCollector = createCollector(context);
   const detachedPods = createDetached(context);
   const messenger = createMessenger({
@@ -161,6 +165,7 @@ export function createLeadership(options: LeadershipOptions): Leadership {
     },
     touchAll,
     reclaim: rematchQueue.add,
+    generatePolicies: policyGenerator.add,
     forgetPolicy,
     forgetPod: (pod) => {
       for (const { address } of sidecarsIn(pod)) link.forget(address);
@@ -194,7 +199,9 @@ export function createLeadership(options: LeadershipOptions): Leadership {
       link.follow();
       gates.stop();
       const keys = watches.policies.list().flatMap((entry) => (entry.kind === 'policy' ? keyOf(entry.policy) : []));
-      await Promise.all([loop, rematchQueue, revisionCollector, detachedPods, checks, webhookPods, messenger].map((part) => part.stop()));
+      await Promise.all(
+        [loop, rematchQueue, policyGenerator, revisionCollector, detachedPods, checks, webhookPods, messenger].map((part) => part.stop()),
+      );
       // A follower does not handle deleted policies, so their sources would stay in memory.
       for (const key of keys) forgetSources(key);
     },

@@ -3,6 +3,7 @@
 import type { Reload } from '../../../crds/reload.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import type { Source } from '../../../crds/source.ts';
+import { hasLeft } from '../../../lib/inject/claim.ts';
 import { type Interner, keyOf } from '../../../lib/kube/cache.ts';
 import {
   covers,
@@ -30,6 +31,7 @@ import {
   WORKLOADS,
 } from '../../../lib/kube/workloads.ts';
 import type { Log } from '../../../lib/process/process.ts';
+import { classOfNamespace, type Protectable, type RawProtectable, readProtectable } from '../../../lib/policy/protection.ts';
 import { freezeIn } from '../../../lib/policy/windows.ts';
 import { stripReload } from '../../observe/actions-and-requests.ts';
 import { KEPT_LABEL } from '../../../lib/sources/revisions.ts';
@@ -47,6 +49,8 @@ export type Listener = {
   /** The policy is new, or selects other pods than before. */
   readonly policySelects: (key: string) => void;
   readonly policyGone: (key: string, uid: string) => void;
+  /** The namespace may need other generated policies. */
+  readonly protectionChanged: (namespace: string) => void;
   /** No policy selects the pod any more. */
   readonly podUnclaimed: (pod: Pod) => void;
   readonly podGone: (pod: Pod) => void;
@@ -120,8 +124,8 @@ export function watchPods(
   });
 }
 
-type Namespace = { readonly freeze: string | null; readonly isLabelled: boolean };
-const DEFAULT_NAMESPACE_STATE: Namespace = { freeze: null, isLabelled: false };
+type Namespace = { readonly freeze: string | null; readonly isLabelled: boolean; readonly className: string | null };
+const DEFAULT_NAMESPACE_STATE: Namespace = { freeze: null, isLabelled: false, className: null };
 const NAMESPACES = { apiVersion: 'v1', plural: 'namespaces' };
 
 /** `operatorNamespace` is the operator's namespace. It is always watched, because a freeze on it applies to the whole cluster. */
@@ -132,10 +136,18 @@ export function watchNamespaces({ reflectors, listener, rights }: Watching, oper
     at: (name) => ({ path: pathIn(NAMESPACES, null), ...(name !== null && { query: { fieldSelector: `metadata.name=${name}` } }) }),
     ifRefused: 'wait',
     metadataOnly: true,
-    strip: ({ metadata }) => ({ freeze: freezeIn(metadata.annotations), isLabelled: metadata.labels?.[INJECT_LABEL] === 'true' }),
+    strip: ({ metadata }) => {
+      const className = classOfNamespace(metadata);
+      return {
+        freeze: freezeIn(metadata.annotations),
+        isLabelled: metadata.labels?.[INJECT_LABEL] === 'true' || className !== null,
+        className,
+      };
+    },
     onChange: (change) => {
       const before = change.kind === 'changed' ? change.before : DEFAULT_NAMESPACE_STATE;
       if (!isSame(change.object, before)) listener.freezeChanged(change.key);
+      if (change.object.className !== before.className) listener.protectionChanged(change.key);
     },
   });
 }
@@ -182,17 +194,24 @@ export function watchLimitRanges({ reflectors, concerned, listener, rights }: Wa
   });
 }
 
+export type WatchedWorkload = Workload & { readonly protectable: Protectable & { readonly namespace: string } };
+
 /** Returns one watch for each kind, such as `Deployment`. */
-export function watchWorkloads({ reflectors, concerned, listener, rights }: Watching): ReadonlyMap<string, Copy<Workload>> {
+export function watchWorkloads({ reflectors, concerned, listener, rights }: Watching): ReadonlyMap<string, Copy<WatchedWorkload>> {
   return new Map(
     WORKLOADS.map(({ kind, plural }) => [
       kind as string,
-      reflectors.watch<RawWorkload, Workload>({
+      reflectors.watch<RawWorkload & RawProtectable, WatchedWorkload>({
         ...watchOptionsFor({ apiVersion: 'apps/v1', plural }, watchedNamespaces(rights)),
         ifRefused: 'do without',
-        strip: (raw) => stripWorkload(kind, raw),
+        strip: (raw) => ({
+          ...stripWorkload(kind, raw),
+          protectable: { ...readProtectable(kind, raw), namespace: raw.metadata.namespace ?? '' },
+        }),
         onChange: (change) => {
           if (change.kind === 'changed' && isSame(change.before, change.object)) return;
+          if (change.kind !== 'changed' || !isSame(change.before.protectable, change.object.protectable))
+            listener.protectionChanged(change.object.namespace);
           // A policy that names its workload looks at no other.
           const isConcerned = ({ spec: { targets } }: ReloadPolicy) =>
             targets.workload === undefined || selects(targets, { labels: {}, owner: change.object.owner });
@@ -250,11 +269,17 @@ export function watchVersions({ reflectors, concerned, listener, rights }: Watch
 }
 
 /** This watch starts last, so that a policy's pods and its class are known before the policy is. */
-export function watchPolicies({ reflectors, listener, rights, once: intern, log }: Watching): Copy<PolicyEntry> {
+export function watchPolicies({ reflectors, listener, rights, once: intern, log }: Watching): {
+  readonly policies: Copy<PolicyEntry>;
+  readonly classes: Copy<ClassEntry>;
+} {
   const classes: Copy<ClassEntry> = reflectors.watch({
     ...CLASS_WATCH,
     onChange: ({ key }) => {
-      for (const policy of inheritAgain(policies.list(), key, classes.get)) listener.policyTouched(keyOf(policy));
+      for (const policy of inheritAgain(policies.list(), key, classes.get)) {
+        listener.policyTouched(keyOf(policy));
+        listener.protectionChanged(policy.metadata.namespace);
+      }
     },
   });
   const policies: Copy<PolicyEntry> = reflectors.watchLast<KubeObject, PolicyEntry & { readonly uid: string }>({
@@ -272,12 +297,13 @@ export function watchPolicies({ reflectors, listener, rights, once: intern, log 
     },
     onChange: (change) => {
       const { kind, key, object } = change;
+      if (kind !== 'changed' || stageOf(change.before) !== stageOf(object)) listener.protectionChanged(key.slice(0, key.indexOf('/')));
       if (kind === 'removed') return listener.policyGone(key, object.uid);
       if (kind === 'added' || !isSame(targetsOf(change.before), targetsOf(object))) listener.policySelects(key);
       listener.policyTouched(key);
     },
   });
-  return policies;
+  return { policies, classes };
 }
 
 /** The options for one watch in each scope. A scope is a namespace, or null for the whole cluster. */
@@ -291,6 +317,13 @@ function isSame(a: object, b: object): boolean {
 
 function isSelectedAlike(a: Pod, b: Pod): boolean {
   return a.owner === b.owner && isSame(a.labels, b.labels);
+}
+
+/** The parts of a policy that decide about generated policies. Most writes of the status change none of them. */
+function stageOf(entry: PolicyEntry): string {
+  if (entry.kind !== 'policy') return '';
+  const { generation, ownerReferences } = entry.policy.metadata;
+  return `${generation} ${ownerReferences?.[0]?.uid} ${hasLeft(entry.policy)}`;
 }
 
 function targetsOf(entry: PolicyEntry): object {

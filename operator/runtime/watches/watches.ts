@@ -7,6 +7,7 @@ import { POLICIES } from '../../../lib/kube/paths.ts';
 import type { Pod } from '../../../lib/kube/pods.ts';
 import type { Copy } from '../../../lib/kube/reflector.ts';
 import type { Template, Workload } from '../../../lib/kube/workloads.ts';
+import type { Protection } from '../../act/generate-policies.ts';
 import { partsOf } from '../../link/authenticate.ts';
 import type { Log } from '../../../lib/process/process.ts';
 import { kinds } from '../../../lib/sources/source-kinds.ts';
@@ -37,8 +38,9 @@ export type Watches = {
   readonly pods: Copy<Pod>;
   /** The reason for a namespace's freeze, or null, by the namespace's name. */
   readonly freezes: Pick<Copy<string | null>, 'get'>;
-  /** Whether the Namespace has the inject label, which applies to all its pods. */
+  /** Whether the Namespace has the inject label or the protect label, which apply to all its pods. */
   readonly isLabelled: (namespace: string) => boolean;
+  readonly protection: Protection;
   /** The labels of each node, by its name. */
   readonly nodes: Copy<Labels>;
   readonly budgets: Copy<DisruptionBudget>;
@@ -103,7 +105,7 @@ export function createWatches({
   const templates = watchTemplates(watching);
   const templatesOf = (namespace: string) => templates.flatMap((copy) => copy.list(namespace));
   const versions = { ConfigMap: watchVersions(watching, 'ConfigMap'), Secret: watchVersions(watching, 'Secret') };
-  const policies = watchPolicies(watching);
+  const { policies, classes } = watchPolicies(watching);
 
   return {
     policies,
@@ -111,6 +113,11 @@ export function createWatches({
     pods,
     freezes: { get: (name) => namespaces.get(name)?.freeze },
     isLabelled: (name) => namespaces.get(name)?.isLabelled ?? false,
+    protection: {
+      classNameIn: (name) => namespaces.get(name)?.className ?? null,
+      classOf: classes.get,
+      workloadsIn: (namespace) => [...workloads.values()].flatMap((copy) => copy.list(namespace).map(({ protectable }) => protectable)),
+    },
     nodes,
     budgets,
     limitRanges,

@@ -76,9 +76,9 @@ type PolicySlots = {
 
 /** A slot is free again if its pod does not appear in this time. For example, a quota can refuse the pod after the webhook. */
 const SLOT_EXPIRY_MS = 60_000;
-/** How long a pod waits for the first reconcile of its policy. Both may be created together. */
-const FIRST_RECONCILE_MS = 800;
-/** How long a pod of a new template waits for a reconcile that has seen the template. */
+/** How long a pod waits for a stable revision that its policy did not have in the last reconcile. */
+const FIRST_STABLE_MS = 800;
+/** How long a pod waits for a reconcile that has seen its new policy, template or sources. */
 const NEW_TEMPLATE_MS = 3_000;
 /** The limit for each policy. A later reconcile finds further references in the pods themselves. */
 const MAX_EXPECTED = 100;
@@ -122,7 +122,10 @@ export function createSlots({ now, requestReconcile = () => true, newSlot = rand
       if (!isReconciled()) {
         if (!isDryRun) for (const ref of refersTo) if (state.expected.size < MAX_EXPECTED) state.expected.add(ref);
         requestReconcile(uid);
-        if (!isHurried) await waitUntil(isReconciled, state.offered, isTemplateKnown() ? FIRST_RECONCILE_MS : NEW_TEMPLATE_MS);
+        // A reconcile will surely answer these questions, but ten new workloads at once have to take turns.
+        const isNews =
+          !isTemplateKnown() || state.offer === null || refersTo.some((ref) => state.expected.has(ref) && !state.offer?.known?.has(ref));
+        if (!isHurried) await waitUntil(isReconciled, state.offered, isNews ? NEW_TEMPLATE_MS : FIRST_STABLE_MS);
       }
       const { offer, taken } = state;
       if (offer === null || offer.stable === null) return null;

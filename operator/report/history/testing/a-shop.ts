@@ -77,7 +77,7 @@ export function aShop(
       const context = {
         kube,
         cache,
-        receivers,
+        receiversFor: () => receivers,
         now: () => NOW,
         link: { report: () => undefined },
         reloads: { get: (key: string) => seen().find(({ metadata }) => `shop/${metadata.name}` === key), list: seen },

@@ -1,0 +1,131 @@
+/**
+ * Decides which workloads get a generated policy. In a namespace with the label `fleetreload.dev/protect`, each workload that reads config has one,
+ * unless it opts out or a person wrote a policy for it. The operator and `kubectl reload status` share this file.
+ */
+
+import { hash } from 'node:crypto';
+import { API_VERSION } from '../../crds/kind.ts';
+import type { ReloadPolicy, WorkloadRef } from '../../crds/reload-policy.ts';
+import { hasLeft, isGenerated, replacesPods, takesNoPods } from '../inject/claim.ts';
+import { boundLabels, CLASS_ANNOTATION, GENERATED_LABEL, INJECT_LABEL, PROTECT_LABEL } from '../kube/pod-marks.ts';
+import { configIn, type Referring } from '../kube/references.ts';
+import { type Selectable, selects } from '../kube/selector.ts';
+import type { KubeObject } from '../kube/watch-events.ts';
+import { cut } from '../text/cut.ts';
+
+type Texts = Readonly<Record<string, string>>;
+type Metadata = { readonly labels?: Texts; readonly annotations?: Texts; readonly deletionTimestamp?: string };
+
+/** The facts about a workload that decide its protection. `labels` are those of its pod template. */
+export type Protectable = Selectable & {
+  readonly owner: string;
+  readonly ref: WorkloadRef;
+  readonly uid: string;
+  readonly readsConfig: boolean;
+  readonly isOptedOut: boolean;
+  readonly isDeleted: boolean;
+  readonly className: string | null;
+};
+
+export type RawProtectable = KubeObject & {
+  readonly metadata: Metadata;
+  readonly spec?: { readonly template?: { readonly metadata?: Metadata; readonly spec?: Referring } };
+};
+
+export function readProtectable(kind: WorkloadRef['kind'], { metadata, spec }: RawProtectable): Protectable {
+  const labels = boundLabels(spec?.template?.metadata?.labels);
+  return {
+    owner: `${kind} ${metadata.name}`,
+    ref: { kind, name: metadata.name },
+    uid: metadata.uid,
+    labels,
+    readsConfig: configIn(spec?.template?.spec ?? {}).length > 0,
+    isOptedOut: metadata.annotations?.[PROTECT_LABEL] === 'false' || labels[INJECT_LABEL] === 'false',
+    isDeleted: metadata.deletionTimestamp !== undefined,
+    className: classIn(metadata),
+  };
+}
+
+/** The class of a protected Namespace. Null if the Namespace is not protected. */
+export function classOfNamespace(metadata: Metadata): string | null {
+  return metadata.labels?.[PROTECT_LABEL] === 'true' ? (classIn(metadata) ?? 'default') : null;
+}
+
+function classIn({ annotations }: Metadata): string | null {
+  return cut(annotations?.[CLASS_ANNOTATION] ?? '', 253) || null;
+}
+
+/** `deployment-web`. A policy's name has at most 63 characters, so a long name ends in a hash. */
+export function generatedName({ kind, name }: WorkloadRef): string {
+  const whole = `${kind.toLowerCase()}-${name}`;
+  return whole.length <= 63 ? whole : `${whole.slice(0, 53).replaceAll('.', '-')}-${hash('sha256', whole).slice(0, 8)}`;
+}
+
+/** Returns a function that finds the policies of a workload. A namespace may have thousands of policies that each name one workload. */
+export function indexPolicies(policies: readonly ReloadPolicy[]): (workload: Protectable) => readonly ReloadPolicy[] {
+  const byOwner = Map.groupBy(policies, ({ spec: { targets } }) => targets.workload && `${targets.workload.kind} ${targets.workload.name}`);
+  const withSelector = byOwner.get(undefined) ?? [];
+  return (workload) => [...(byOwner.get(workload.owner) ?? []), ...withSelector.filter(({ spec }) => selects(spec.targets, workload))];
+}
+
+export type PolicyWrite =
+  | { readonly kind: 'create'; readonly body: { readonly metadata: { readonly name: string } } }
+  | { readonly kind: 'patch'; readonly policy: ReloadPolicy; readonly spec: object }
+  | { readonly kind: 'delete'; readonly policy: ReloadPolicy };
+
+/** One namespace. `className` is null if it is not protected. */
+export type NamespaceState = {
+  readonly className: string | null;
+  readonly workloads: readonly Protectable[];
+  readonly policies: readonly ReloadPolicy[];
+  /** Whether the class has `mode: Observe`. */
+  readonly isObserving: (className: string) => boolean;
+  readonly hasPinnedPods: (owner: string) => boolean;
+};
+
+/** Returns the writes that bring the generated policies of a namespace up to date. At rest there are none. */
+export function planGeneratedPolicies(state: NamespaceState): readonly PolicyWrite[] {
+  const policies = state.policies.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
+  const policiesOf = indexPolicies(policies);
+  // Kubernetes deletes a policy with its workload, unless `kubectl delete --cascade=orphan` took the owner away.
+  const orphans = policies.filter((policy) => isGenerated(policy) && workloadUidOf(policy) === undefined);
+  return [
+    ...orphans.map((policy) => ({ kind: 'delete' as const, policy })),
+    ...state.workloads.flatMap((workload) => (workload.isDeleted ? [] : (planFor(workload, policiesOf(workload), state) ?? []))),
+  ];
+}
+
+function planFor(workload: Protectable, policies: readonly ReloadPolicy[], state: NamespaceState): PolicyWrite | null {
+  const policy = policies.find(isGenerated);
+  const handWritten = policies.filter((it) => it !== policy);
+  const isWanted = state.className !== null && !workload.isOptedOut && handWritten.length === 0;
+  const className = workload.className ?? state.className ?? '';
+  if (policy === undefined) return isWanted && workload.readsConfig ? { kind: 'create', body: generatePolicy(workload, className) } : null;
+  if (workloadUidOf(policy) === undefined) return null;
+
+  // A policy that replaces pods takes over the pinned pods as they are. The config of an earlier workload of this name must not reach the new one.
+  const isTakenOver = handWritten.some((it) => replacesPods(it) && !takesNoPods(it));
+  if (isTakenOver || workloadUidOf(policy) !== workload.uid || hasLeft(policy)) return { kind: 'delete', policy };
+
+  // A pinned pod gets no edit unless a policy replaces it. So the policy leaves before it is deleted, and before it only observes.
+  const isLeaving = policy.spec.leave === true;
+  const mustUnpin = isLeaving ? state.isObserving(className) : policy.spec.mode === 'Observe' && state.hasPinnedPods(workload.owner);
+  if (!isWanted || mustUnpin) return isLeaving ? null : { kind: 'patch', policy, spec: { leave: true, mode: 'Enforce' } };
+  if (isLeaving) return { kind: 'patch', policy, spec: { className, leave: null, mode: null } };
+  return policy.spec.className === className ? null : { kind: 'patch', policy, spec: { className } };
+}
+
+function workloadUidOf({ metadata }: ReloadPolicy): string | undefined {
+  return metadata.ownerReferences?.[0]?.uid;
+}
+
+/** The policy names no sources: it follows all that its pods refer to, also when their names change. */
+function generatePolicy({ ref, uid }: Protectable, className: string) {
+  const name = generatedName(ref);
+  return {
+    apiVersion: API_VERSION,
+    kind: 'ReloadPolicy',
+    metadata: { name, labels: { [GENERATED_LABEL]: name }, ownerReferences: [{ apiVersion: 'apps/v1', ...ref, uid }] },
+    spec: { targets: { workload: ref }, className },
+  };
+}

@@ -1,0 +1,76 @@
+/** Creates, changes and deletes the generated policies of protected namespaces. Only changes in the cluster start this: it has no timer. */
+
+import { isKube } from '../../lib/kube/errors.ts';
+import { pathIn, POLICIES, policiesAt } from '../../lib/kube/paths.ts';
+import { createQueue, type Queue } from '../../lib/kube/queue.ts';
+import type { ClassLookup } from '../../lib/policy/classes.ts';
+import { planGeneratedPolicies, type PolicyWrite, type Protectable } from '../../lib/policy/protection.ts';
+import type { Context } from '../runtime/context.ts';
+
+/** The part of the watches that decides about generated policies. */
+export type Protection = {
+  /** The class of a protected namespace, or null. */
+  readonly classNameIn: (namespace: string) => string | null;
+  readonly classOf: ClassLookup;
+  /** Without a namespace: the workloads of all namespaces. */
+  readonly workloadsIn: (namespace?: string) => readonly (Protectable & { readonly namespace: string })[];
+};
+
+type GeneratorContext = Pick<Context, 'kube' | 'namespace' | 'policies' | 'pods' | 'sees' | 'lead' | 'log'>;
+
+/** The pause after a run, for each workload of the namespace. Many changes in a large namespace then share one run. */
+const REST_MS_PER_WORKLOAD = 0.2;
+
+/** Returns the queue of namespaces. */
+export function createPolicyGenerator({ classNameIn, classOf, workloadsIn }: Protection, context: GeneratorContext): Queue {
+  const { kube, log } = context;
+  const queue = createQueue({
+    workers: 2,
+    work: updateNamespace,
+    restMs: (namespace) => workloadsIn(namespace).length * REST_MS_PER_WORKLOAD,
+    onError: (namespace, error) => log.warn({ namespace, message: String(error) }, 'a generated policy could not be written: trying again'),
+  });
+  for (const { namespace } of workloadsIn()) queue.add(namespace);
+  for (const entry of context.policies.list()) if (entry.kind === 'policy') queue.add(entry.policy.metadata.namespace);
+  return queue;
+
+  async function updateNamespace(namespace: string): Promise<void> {
+    // The webhook is never asked about pods of these two namespaces.
+    if (['kube-system', context.namespace].includes(namespace) || context.sees.policiesSince(namespace) === null) return;
+    let pinnedOwners: ReadonlySet<string | null> | undefined;
+    const pinnedPods = () =>
+      context.pods.list(namespace).filter((pod) => pod.slot !== undefined && !pod.terminating && pod.phase !== 'ended');
+    const writes = planGeneratedPolicies({
+      className: classNameIn(namespace),
+      workloads: workloadsIn(namespace),
+      policies: context.policies.list(namespace).flatMap((entry) => (entry.kind === 'policy' ? entry.policy : [])),
+      isObserving: (className) => {
+        const found = classOf(className);
+        return typeof found === 'object' && found.mode === 'Observe';
+      },
+      hasPinnedPods: (owner) => (pinnedOwners ??= new Set(pinnedPods().map((pod) => pod.owner))).has(owner),
+    });
+    // One refused write does not stop the others.
+    const errors: unknown[] = [];
+    for (const write of writes) {
+      if (!context.lead.isLeading()) return;
+      await carryOut(namespace, write).catch((error: unknown) => {
+        // The watch is behind the cluster. Its next event starts another run.
+        const isOutdated = (['AlreadyExists', 'NotFound', 'Conflict', 'NamespaceTerminating'] as const).some((it) => isKube(error, it));
+        if (!isOutdated) errors.push(error);
+      });
+    }
+    if (errors.length > 0) throw errors[0];
+  }
+
+  async function carryOut(namespace: string, write: PolicyWrite): Promise<void> {
+    if (write.kind === 'create') {
+      await kube.create(pathIn(POLICIES, namespace), write.body);
+      return log.info({ namespace, policy: write.body.metadata.name }, 'a policy was generated');
+    }
+    const { name, uid } = write.policy.metadata;
+    if (write.kind === 'patch') await kube.patch(policiesAt(namespace, name), { metadata: { uid }, spec: write.spec }, 'merge');
+    else await kube.remove(policiesAt(namespace, name), { preconditions: { uid } });
+    log.info({ namespace, policy: name, action: write.kind }, 'a generated policy was updated');
+  }
+}

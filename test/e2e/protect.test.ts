@@ -1,0 +1,250 @@
+/** One label protects a namespace. Each story tries one way in which a generated policy could hurt. */
+
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { isReady, type Pod, SOME_CPU } from '../support/containers.ts';
+import { makeAnew } from '../support/fleet.ts';
+import { importImage, kubectl, onCluster } from '../support/kubectl.ts';
+import { plugin } from '../support/plugin.ts';
+import { type Stage, story } from '../support/story.ts';
+import { until } from '../support/until.ts';
+
+await importImage('busybox');
+
+const API = 'fleetreload.dev/v1alpha1';
+const QUICK = {
+  waves: [
+    { upTo: 1, bake: '1s' },
+    { upTo: '100%', bake: '1s' },
+  ],
+};
+
+const configOf = (name: string, version: string) => ({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data: { version } });
+const READINESS = { tcpSocket: { port: 8080 }, periodSeconds: 1 };
+/** The app ends at once on the version `bad`. */
+const containerOf = (name: string) => ({
+  name: 'app',
+  image: 'localhost/busybox:1',
+  command: ['sh', '-c', '[ "$version" != bad ] && exec httpd -f -p 8080'],
+  readinessProbe: READINESS,
+  envFrom: [{ configMapRef: { name } }],
+  resources: SOME_CPU,
+  securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: ['ALL'] } },
+});
+const POD_SECURITY = { runAsNonRoot: true, runAsUser: 65532, seccompProfile: { type: 'RuntimeDefault' } };
+
+/** All workloads have the same labels, so only their kind and name tell their pods apart. */
+function workloadOf(name: string, { kind = 'Deployment', replicas = 2, annotations = {} } = {}) {
+  const labels = { app: 'shop' };
+  const spec = { terminationGracePeriodSeconds: 0, securityContext: POD_SECURITY, containers: [containerOf(name)] };
+  return {
+    apiVersion: 'apps/v1',
+    kind,
+    metadata: { name, annotations },
+    spec: { replicas, selector: { matchLabels: labels }, template: { metadata: { labels }, spec } },
+  };
+}
+
+/** A namespace with a class of its own, which has the namespace's name. */
+async function createShop({ namespace, cluster, t }: Stage, classSpec: object = QUICK) {
+  await makeAnew(namespace);
+  const run = (...args: readonly string[]) => kubectl([...args, '-n', namespace]);
+  const apply = (...items: readonly object[]) =>
+    kubectl(['apply', '-n', namespace, '-f', '-'], JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
+  const setClass = (spec: object) => apply({ apiVersion: API, kind: 'ReloadClass', metadata: { name: namespace }, spec });
+  await setClass(classSpec);
+  t.after(() => kubectl(['delete', 'reloadclass', namespace, '--ignore-not-found']));
+  await run('annotate', 'namespace', namespace, `fleetreload.dev/class=${namespace}`);
+  const seen = new Map<string, Pod>();
+  const allPods = await cluster.follow<Pod>(`/api/v1/namespaces/${namespace}/pods`, (pod) => seen.set(pod.metadata.uid, pod));
+  const policies = await cluster.follow<ReloadPolicy>(`/apis/${API}/namespaces/${namespace}/reloadpolicies`);
+  const pods = () => allPods.list().filter(({ metadata }) => metadata.deletionTimestamp === undefined);
+  const status = (policy = 'deployment-web') => policies.get(`${namespace}/${policy}`)?.status ?? {};
+  const names = () =>
+    policies
+      .list()
+      .map(({ metadata }) => metadata.name)
+      .toSorted()
+      .join();
+  const wait = (what: string, holds: () => boolean | Promise<boolean>) => until(what, holds, 180_000);
+  return {
+    run,
+    apply,
+    setClass,
+    seen,
+    pods,
+    status,
+    wait,
+    protect: (value = '=true') => run('label', 'namespace', namespace, `fleetreload.dev/protect${value}`),
+    hasPolicies: (expected: string) => wait(`the policies are ${expected || 'gone'}`, () => names() === expected),
+    isWhole: (count: number) => wait(`${count} pods are Ready`, () => pods().length === count && pods().every(isReady)),
+    /** The value that each pod started with. */
+    versions: async () =>
+      (
+        await Promise.all(
+          pods().map(({ metadata }) =>
+            kubectl(['exec', '-n', namespace, metadata.name, '--', 'sh', '-c', 'echo $version']).catch(() => '?'),
+          ),
+        )
+      )
+        .map((it) => it.trim())
+        .join(),
+  };
+}
+
+/** A protected namespace with two pinned pods of the Deployment `web`. */
+async function createProtectedWeb(stage: Stage) {
+  const shop = await createShop(stage);
+  await shop.protect();
+  await shop.apply(configOf('web', '1'), workloadOf('web'));
+  await shop.isWhole(2);
+  assert.ok(shop.pods().every(isPinned), 'the first pods of a new workload are pinned');
+  return shop;
+}
+
+function isPinned({ metadata }: Pod): boolean {
+  return metadata.annotations?.['fleetreload.dev/revision'] !== undefined;
+}
+
+story('two commands protect ten services, among them a chart of helm create, and a bad edit stops at one pod', async (stage) => {
+  const { namespace, t } = stage;
+  const shop = await createShop(stage);
+  const folder = mkdtempSync(join(tmpdir(), 'chart-'));
+  t.after(() => rmSync(folder, { recursive: true }));
+  await onCluster('helm', 'create', join(folder, 'web'));
+  const { securityContext } = containerOf('web');
+  const values = {
+    replicaCount: 2,
+    image: { repository: 'localhost/busybox', tag: '1' },
+    podSecurityContext: POD_SECURITY,
+    securityContext,
+    livenessProbe: null,
+    readinessProbe: { ...READINESS, httpGet: null },
+    resources: SOME_CPU,
+    volumes: [{ name: 'config', configMap: { name: 'web' } }],
+    volumeMounts: [{ name: 'config', mountPath: '/config' }],
+  };
+  writeFileSync(join(folder, 'values.json'), JSON.stringify(values));
+  const chart = await onCluster('helm', 'template', 'web', join(folder, 'web'), '--skip-tests', '-f', join(folder, 'values.json'));
+  // The chart has no value for the command.
+  const command = `          command: [sh, -c, 'trap exit TERM; grep -q bad /config/version && exit 1; httpd -f -p 8080 & wait']\n          imagePullPolicy:`;
+  const others = Array.from({ length: 9 }, (_, i) => `app-${i}`);
+  await shop.apply(configOf('web', '1'), ...others.flatMap((name) => [configOf(name, '1'), workloadOf(name, { replicas: 1 })]));
+  await kubectl(
+    ['apply', '-n', namespace, '-f', '-'],
+    chart.replace('          imagePullPolicy:', () => command),
+  );
+  await shop.isWhole(11);
+
+  await shop.protect();
+  await shop.hasPolicies([...others, 'web'].map((name) => `deployment-${name}`).join());
+  await shop.wait('all have a stable revision', () => [...others, 'web'].every((name) => shop.status(`deployment-${name}`).stableRevision));
+  assert.equal(shop.seen.size, 11, 'the label restarts no pod');
+
+  assert.equal((await plugin(['pin', '--all', '-n', namespace], { maxMs: 400_000 })).status, 0);
+  await shop.isWhole(11);
+  assert.ok(shop.pods().every(isPinned));
+  assert.equal(shop.seen.size, 22, 'each pod was replaced once');
+
+  await shop.apply(configOf('web', 'bad'));
+  await shop.wait('the edit is rolled back', () => shop.status().outcome === 'RolledBack');
+  await shop.isWhole(11);
+  const revisions = [...shop.seen.values()].map(({ metadata }) => metadata.annotations?.['fleetreload.dev/revision']);
+  assert.equal(revisions.filter((it) => it === shop.status().quarantined?.[0]?.revision).length, 1, 'one pod had the edit');
+  assert.match(await shop.run('describe', 'configmap/web'), /RolloutStarted .* Reload deployment-web-\d+: /);
+});
+
+story('the first pods of new workloads are pinned, and two kinds of one name get two policies', async (stage) => {
+  const shop = await createShop(stage);
+  await shop.protect();
+  const names = ['a', 'b', 'c', 'd'];
+  await shop.apply(
+    ...[...names, 'web', 'out'].map((name) => configOf(name, '1')),
+    ...names.map((name) => workloadOf(name, { replicas: 1 })),
+    workloadOf('web', { replicas: 1 }),
+    workloadOf('web', { replicas: 1, kind: 'StatefulSet' }),
+    workloadOf('out', { replicas: 1, annotations: { 'fleetreload.dev/protect': 'false' } }),
+  );
+  await shop.isWhole(7);
+  await shop.hasPolicies('deployment-a,deployment-b,deployment-c,deployment-d,deployment-web,statefulset-web');
+  const unpinned = shop.pods().flatMap((pod) => (isPinned(pod) ? [] : pod.metadata.name.split('-')[0]));
+  assert.deepEqual(unpinned, ['out']);
+});
+
+story('an edit that waits is not lost when the label is removed, and no copy stays behind', async (stage) => {
+  const shop = await createProtectedWeb(stage);
+  await shop.setClass({ waves: [{ upTo: 1, bake: '1s', approval: 'Required' }, QUICK.waves[1]] });
+  await shop.apply(configOf('web', '2'));
+  await shop.wait('the edit waits', () => shop.status().phase === 'Paused');
+  await shop.protect('-');
+  await shop.hasPolicies('');
+  await shop.isWhole(2);
+  assert.equal(await shop.versions(), '2,2');
+  assert.ok(!shop.pods().some(isPinned));
+  assert.equal(await shop.run('get', 'configmaps,reloads', '-l', 'fleetreload.dev/kept', '-o', 'name'), '');
+});
+
+story('a refused edit reaches no more pods when the label is removed', async (stage) => {
+  const shop = await createProtectedWeb(stage);
+  await shop.apply(configOf('web', 'bad'));
+  await shop.wait('the edit is rolled back', () => shop.status().outcome === 'RolledBack');
+  await shop.isWhole(2);
+  const before = shop.seen.size;
+  await shop.protect('-');
+  await shop.run('wait', 'rp/deployment-web', '--for=jsonpath={.status.observedGeneration}=2', '--timeout=60s');
+  assert.equal(await shop.versions(), '1,1');
+  assert.equal(shop.seen.size, before);
+  await shop.apply(configOf('web', '2'));
+  await shop.hasPolicies('');
+  await shop.isWhole(2);
+  assert.equal(await shop.versions(), '2,2');
+});
+
+story('a policy that a person writes takes over without a restart, and the generated one comes back after it', async (stage) => {
+  const shop = await createProtectedWeb(stage);
+  const spec = { targets: { selector: { matchLabels: { app: 'shop' } } }, ...QUICK };
+  await shop.apply({ apiVersion: API, kind: 'ReloadPolicy', metadata: { name: 'mine' }, spec });
+  await shop.hasPolicies('mine');
+  await shop.wait('it is healthy', () => shop.status('mine').phase === 'Healthy');
+  assert.equal(shop.seen.size, 2);
+  // The edit falls between the two policies.
+  await Promise.all([shop.run('delete', 'rp/mine'), shop.apply(configOf('web', '2'))]);
+  await shop.hasPolicies('deployment-web');
+  await shop.wait('all pods have the edit', async () => (await shop.versions()) === '2,2');
+});
+
+story('a missing class holds edits, and a class that only observes sets the pods free', async (stage) => {
+  const shop = await createProtectedWeb(stage);
+  await shop.run('annotate', 'deployment/web', 'fleetreload.dev/class=typo');
+  await shop.wait('the policy says so', () => shop.status().message?.includes('there is no ReloadClass typo') === true);
+  await shop.apply(configOf('web', '2'));
+  const edited = await shop.run('get', 'configmap/web', '-o', 'jsonpath={.metadata.resourceVersion}');
+  await shop.wait('the edit is seen', () => shop.status().observedSources?.[0]?.resourceVersion === edited);
+  assert.equal(shop.status().phase, 'Paused');
+  assert.equal(await shop.versions(), '1,1');
+  await shop.run('annotate', 'deployment/web', 'fleetreload.dev/class-');
+  await shop.wait('all pods have the edit', async () => (await shop.versions()) === '2,2');
+
+  await shop.setClass({ ...QUICK, mode: 'Observe' });
+  await shop.wait('no pod is pinned', () => shop.pods().length === 2 && !shop.pods().some(isPinned));
+  await shop.wait(
+    'the policy observes',
+    async () => (await shop.run('get', 'rp', '-o', 'jsonpath={.items[*].metadata.generation}')) === '1',
+  );
+});
+
+story('a workload takes its policy and its history with it, and a new one of that name starts on the new config', async (stage) => {
+  const shop = await createProtectedWeb(stage);
+  await shop.apply(configOf('web', '2'));
+  await shop.wait('the edit has succeeded', async () => shop.status().outcome === 'Succeeded' && (await shop.versions()) === '2,2');
+  await shop.run('delete', 'deployment/web');
+  await shop.wait('all is gone', async () => (await shop.run('get', 'rp,reloads,pods', '-o', 'name')) === '');
+  // The collector deletes a revision that nothing names. Nothing would delete these.
+  assert.equal(await shop.run('get', 'configmaps', '-l', 'fleetreload.dev/kept=stable', '-o', 'name'), '');
+  await shop.apply(configOf('web', '3'), workloadOf('web'));
+  await shop.isWhole(2);
+  assert.equal(await shop.versions(), '3,3');
+});
