@@ -77,6 +77,8 @@ const LINES: readonly (readonly [line: string, status: ReloadPolicyStatus, says:
   ['doctor web-1', atRest, /✓ a policy selects the pod/, /✓ a policy selects the pod/],
   [`lint -f ${FILE}`, atRest, /^1 policy: nothing to mend/, /^1 policy: nothing to mend/],
   [`inject -f ${FILE}`, atRest, /^{[^]*"containers"/, /^{[^]*"containers"/],
+  ['init deploy/web', atRest, /^there is no Deployment web/, /^there is no Deployment web/],
+  ['version', atRest, /^plugin: .*\noperator: not installed/, /^plugin: /],
   ['migrate', atRest, /^no workload has annotations/, /^no workload has annotations/],
   [
     'pin web --timeout 0s',
@@ -171,7 +173,7 @@ function apiOf(policy: object): Kube {
         : { status: { allowed: true, userInfo: { username: 'alice' } } }) as T,
     patch: async <T>(_path: string, body: object) => {
       if ('spec' in body && JSON.stringify(body.spec) === '{"leave":true}')
-        present = { ...present, status: { reasons: [{ reason: 'Left' }] } };
+        present = { ...present, spec: { ...(present as { spec: object }).spec, leave: true }, status: { reasons: [{ reason: 'Left' }] } };
       return {} as T;
     },
     remove: async () => true,

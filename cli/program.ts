@@ -3,6 +3,7 @@ import { createCluster, type ClusterFlags } from './cluster/cluster.ts';
 import type { CommandEntry, CommandContext } from './commands/command.ts';
 import { doctor } from './commands/doctor.ts';
 import { diff, history } from './commands/history-diff.ts';
+import { init, version } from './commands/init.ts';
 import { get, list } from './commands/list-get.ts';
 import { inject, lint, migrate } from './commands/manifests.ts';
 import { leave, pin, uninstall } from './commands/pin-leave.ts';
@@ -33,12 +34,14 @@ export const commands: readonly CommandEntry[] = [
   freeze,
   unfreeze,
   doctor,
+  init,
   lint,
   inject,
   migrate,
   pin,
   leave,
   uninstall,
+  version,
 ];
 
 export function createProgram(context: CommandContext = { open: createCluster, end: printOutcome }): Command {

@@ -24,7 +24,10 @@ async function undo(flags: string, before: ReloadPolicyStatus, after = before) {
       const status = writes.length > 0 ? after : before;
       return aPolicy({ ...status, ...remembering({ startedBy: rememberedIn(status).startedBy, heard }) }) as T;
     },
-    list: async <T>() => ({ metadata: { resourceVersion: '1' }, items: [succeeded] as T[] }),
+    list: async <T>(path: string) => ({
+      metadata: { resourceVersion: '1' },
+      items: (path.endsWith('/reloads') ? [succeeded] : [aPolicy(before)]) as T[],
+    }),
     create: async <T>(path: string, body: object) => {
       if (path.endsWith('/reloads')) writes.push(`a request for ${(body as { spec: { revision: string } }).spec.revision}`);
       return { metadata: { name: 'web-undo-1' }, status: { userInfo: { username: 'alice' } } } as T;
@@ -77,4 +80,17 @@ test('during and after a rollback it does not take back the good edit before, un
     assert.deepEqual((await undo(`--to ${CANDIDATE}`, status, goingBack)).writes, [`a request for ${CANDIDATE}`]);
   }
   assert.deepEqual((await undo('', { ...rollingBack, outcome: 'Succeeded' }, goingBack)).writes, [`a request for ${CANDIDATE}`]);
+});
+
+test('a second undo does not advise to bring the undone edit back', async () => {
+  const undone = { revision: CANDIDATE, rollout: 5, reason: 'Undone', message: 'undone by alice', at } as const;
+  const { writes, says } = await undo('', { ...healthy, outcome: 'Succeeded', quarantined: [undone] });
+  assert.deepEqual(writes, []);
+  assert.match(says, /^web is undone already: /);
+  assert.doesNotMatch(says, /retry/);
+});
+
+test('--to takes the short revision that the dashboard shows', async () => {
+  const { writes } = await undo(`--to ${CANDIDATE.slice(0, 8)}`, { ...healthy, revisions: [{ name: CANDIDATE, sources: [] }] }, goingBack);
+  assert.deepEqual(writes, [`a request for ${CANDIDATE}`]);
 });

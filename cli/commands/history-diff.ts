@@ -1,5 +1,5 @@
 import { Option } from 'commander';
-import { getPolicy, listReloads, readContents, readRevisions } from '../cluster/objects.ts';
+import { getPolicy, expandRevision, listReloads, readContents, readRevisions } from '../cluster/objects.ts';
 import { auditReloads, auditTable } from '../show/audit.ts';
 import { renderChanges } from '../show/changes.ts';
 import { renderObservedEdits, renderRollouts } from '../show/history.ts';
@@ -62,7 +62,7 @@ export const diff = onCluster(
   },
   async ({ cluster, args: [from = '', to = ''], screen }) => {
     const sourcesByRevision = await readRevisions(cluster);
-    const [before, after] = [sourcesByRevision.get(from), sourcesByRevision.get(to)];
+    const [before, after] = [from, to].map((typed) => sourcesByRevision.get(expandRevision(typed, sourcesByRevision.keys())));
     if (before === undefined || after === undefined)
       return refused(
         `revision ${before === undefined ? from : to} is not kept in the namespace ${cluster.namespace}: \`kubectl reload history\` names those that are`,

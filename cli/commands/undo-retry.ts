@@ -5,7 +5,7 @@ import type { Reload } from '../../crds/reload.ts';
 import { toPlannerPolicy } from '../../lib/policy/planned-policy.ts';
 import { awaitAnswer, patchReload, requestAction, previousStable, retryableRevisions } from '../actions/request.ts';
 import { readUserField, type Cluster, MANAGER } from '../cluster/cluster.ts';
-import { listPolicies, getPolicy, listReloads } from '../cluster/objects.ts';
+import { expandRevision, listPolicies, getPolicy, listReloads, readRevisions } from '../cluster/objects.ts';
 import { done, type Outcome, refused } from '../terminal/outcome.ts';
 import { onCluster, reasonField, reasonOption, type WithReason } from './command.ts';
 import { reloadsAt } from '../../lib/kube/paths.ts';
@@ -24,8 +24,9 @@ export const undo = onCluster<WithReason & { readonly to?: string; readonly now?
       reasonOption(),
     ],
   },
-  async ({ cluster, args: [name = ''], options: { to, now: skipWaits, reason = 'undone' } }) => {
+  async ({ cluster, args: [name = ''], options: { to: typed, now: skipWaits, reason = 'undone' } }) => {
     const policy = await getPolicy(cluster, name);
+    const to = typed && expandRevision(typed, (await readRevisions(cluster)).keys());
     const { candidateRevision: candidate, rollout = 0, outcome: lastOutcome } = policy.status ?? {};
     // An undo to this revision is rolling out already. --now speeds it up.
     if (candidate !== undefined && rememberedIn(policy.status).startedBy?.kind === 'Undo' && (to ?? candidate) === candidate)
@@ -42,6 +43,11 @@ export const undo = onCluster<WithReason & { readonly to?: string; readonly now?
     const reloads = await listReloads(cluster);
     const revision = to ?? previousStable(policy, reloads);
     if (revision === null) return refused(`no record says what ${name} ran before: say where to go with --to`);
+    // After an undo, the revision before stable is the one that was undone. The operator's refusal would advise a retry of it.
+    if (to === undefined && policy.status?.quarantined?.some((it) => it.revision === revision))
+      return refused(
+        `${name} is undone already: ${revision} was taken back. To go back further, pick a revision from \`kubectl reload history ${name}\`, and give it to --to`,
+      );
     const { metadata } = await cluster.kube.create<Reload>(
       reloadsAt(cluster.namespace),
       {
@@ -89,7 +95,12 @@ export const retry = onCluster<RetryOptions>(
   },
   async ({ cluster, args: [revision = ''], options: { reason, policy } }) => {
     const reloadNames = (await listPolicies(cluster)).flatMap(({ metadata: { name }, status }) => {
-      const rollout = retryableRevisions(status).findLast((it) => it.revision === revision)?.rollout;
+      const retryable = retryableRevisions(status);
+      const whole = expandRevision(
+        revision,
+        retryable.map((it) => it.revision),
+      );
+      const rollout = retryable.findLast((it) => it.revision === whole)?.rollout;
       return rollout !== undefined && (policy ?? name) === name ? [`${name}-${rollout}`] : [];
     });
     const [reload, another] = reloadNames;

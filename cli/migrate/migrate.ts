@@ -42,7 +42,7 @@ export function migrateObjects(objects: readonly AnnotatedObject[]): Outcome {
   const policies: object[] = [];
   const stderr: string[] = [];
   for (const { setup, others } of found) {
-    const { workload, tool, sources, gaps } = setup;
+    const { workload, tool, gaps } = setup;
     const label = `${nameOf(workload)} (${tool})`;
     stderr.push(
       ...gaps.map((it) => `${label}: ${it}`),
@@ -51,8 +51,6 @@ export function migrateObjects(objects: readonly AnnotatedObject[]): Outcome {
     const message = explainNoPolicy(setup);
     if (message === null) policies.push(buildPolicy(setup, choosePolicyName(workload, workloads)));
     else stderr.push(`${label}: no policy: ${message}`);
-    if (message === null && sources.some((source) => source.startsWith('Secret/')))
-      stderr.push(`${label}: it has Secrets among its sources, which the chart's value secrets.enabled allows`);
   }
   return { exitCode: 0, stdout: policies.map((policy) => stringify(policy)).join('---\n'), stderr };
 }
@@ -84,7 +82,7 @@ function restartsForAllReferences({ workload, sources, handle }: ToolSetup): boo
   return 'restart' in handle && referencesIn(workload.spec?.template?.spec ?? {}).every((source) => sources.includes(source));
 }
 
-function toSourceSpec(source: string): object {
+export function toSourceSpec(source: string): object {
   const [kind, name] = source.split('/');
   return kind === 'Secret' ? { secret: { name } } : { configMap: { name } };
 }

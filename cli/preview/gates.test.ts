@@ -89,3 +89,9 @@ test('where no pod has an address yet, nobody is asked', async () => {
     { name: 'health', now: 'there is no pod to ask now' },
   ]);
 });
+
+test('pods without a sidecar are asked where the policy replaces pods', async () => {
+  const policy = aPolicy(healthy, 'web', { handle: { restart: {} }, gates: { http: [health] } });
+  const previews = await previewGates(api({ [`${PODS}/a:8080/proxy/healthz?full`]: 'ok' }), policy, [pod('a', false)]);
+  assert.equal(previews.find(({ name }) => name === 'health')?.now, 'holds now, of 1 pod asked');
+});

@@ -6,6 +6,7 @@ import type { Gate as Measurable } from '../../lib/gates/gate.ts';
 import { httpGate } from '../../lib/gates/http/http.ts';
 import { metricsGate } from '../../lib/gates/metrics/metrics.ts';
 import { mapGates } from '../../lib/gates/table.ts';
+import { isReplacing } from '../../lib/inject/claim.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { slots } from '../../lib/limits/limiters.ts';
@@ -27,7 +28,8 @@ const TIMEOUT_MS = 10_000;
 
 /** Measures and judges the gates with the operator's own code. No rollout runs, so the same pods stand for both the new and the old revision. */
 export async function previewGates(kube: Kube, policy: ReloadPolicy, pods: readonly Pod[]): Promise<readonly GatePreview[]> {
-  const samplePods = pods.filter(({ managed, ip }) => managed && ip !== null).slice(0, MAX_PODS);
+  // Only a policy that reloads needs the sidecar.
+  const samplePods = pods.filter((pod) => (isReplacing(policy) || pod.managed) && pod.ip !== null).slice(0, MAX_PODS);
   return await Promise.all(
     mapGates(policy.spec.gates, async (gate, entry, kind) => {
       const { name } = gate.plan(entry);
