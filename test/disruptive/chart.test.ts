@@ -61,6 +61,7 @@ withTwoPods('a release is upgraded, rolled back, uninstalled and installed again
     await fleet.serves('v3');
     await fleet.quiet(old);
     assert.equal(await kubectl(['get', 'reloadpolicies', '-n', fleet.namespace, '-o', 'name']), 'reloadpolicy.fleetreload.dev/web\n');
+    assert.match(await kubectl(['get', 'reloadpolicies', '-n', fleet.namespace]), /Degraded +Uninstalled/);
   });
 
   await t.test('installed again it takes the fleet up, signals nobody, and the next edit goes out', async () => {
