@@ -93,9 +93,9 @@ export function isOlder({ metadata: a }: ReloadPolicy, { metadata: b }: ReloadPo
   return createdA < createdB || (createdA === createdB && a.name < b.name);
 }
 
-/** The sources of all older policies, such as `ConfigMap/web`. Generated policies do not count: they write no `<source>-stable`. */
+/** The sources of all older policies, such as `ConfigMap/web`. */
 export function sourcesOfOlder(policy: ReloadPolicy, policies: readonly ReloadPolicy[]): ReadonlySet<string> {
-  const older = policies.filter((other) => other.metadata.deletionTimestamp === undefined && !isGenerated(other) && isOlder(other, policy));
+  const older = policies.filter((other) => other.metadata.deletionTimestamp === undefined && isOlder(other, policy));
   return new Set(older.flatMap(sourcesOfPolicy).map(({ kind, name }) => `${kind}/${name}`));
 }
 

@@ -38,6 +38,7 @@ export type User = {
 
 export type Container = {
   readonly name: string;
+  readonly image?: string;
   readonly restartPolicy?: string | undefined;
   readonly env?: readonly EnvVar[] | undefined;
   readonly envFrom?: readonly EnvFrom[] | undefined;

@@ -61,6 +61,11 @@ export function generatedName({ kind, name }: WorkloadRef): string {
   return whole.length <= 63 ? whole : `${whole.slice(0, 53).replaceAll('.', '-')}-${hash('sha256', whole).slice(0, 8)}`;
 }
 
+/** For a policy that is gone, only its name says that it was generated. */
+export function isGeneratedName(name: string): boolean {
+  return /^(deployment|statefulset|daemonset)-/.test(name);
+}
+
 /** Returns a function that finds the policies of a workload. A namespace may have thousands of policies that each name one workload. */
 export function indexPolicies(policies: readonly ReloadPolicy[]): (workload: Protectable) => readonly ReloadPolicy[] {
   const byOwner = Map.groupBy(policies, ({ spec: { targets } }) => targets.workload && `${targets.workload.kind} ${targets.workload.name}`);

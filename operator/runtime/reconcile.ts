@@ -6,7 +6,6 @@ import { type Source, sourcesOfPolicy } from '../../crds/source.ts';
 import { standingOf } from '../report/metrics/policy-metrics.ts';
 import { forgetKept } from '../report/history/collect.ts';
 import { keepHistory } from '../report/history/history.ts';
-import { isGenerated } from '../../lib/inject/claim.ts';
 import { emitEvent } from '../../lib/kube/kube-events.ts';
 import { ownerOf } from '../observe/earlier-stable.ts';
 import { type Observed, observe } from '../observe/observe.ts';
@@ -71,8 +70,7 @@ export async function reconcile(key: string, context: Context): Promise<Millis |
 
   await removeFailed(observed, exemptionPlan, context);
   await keepHistory(observed, policy, planned, context);
-  // A generated policy has no sidecars. It writes no `<source>-stable`, which would outlive its workload.
-  if (!isObserving && !isGenerated(policy)) await writeStableCopies(observed, planned.progress, context);
+  if (!isObserving) await writeStableCopies(observed, planned.progress, context);
   await emitLeftOut(observed.policy, observed.selected, context);
   return earliest([planned.wakeAt, requeueAt, tryAgainAt, exemptionPlan.wakeAt]);
 }

@@ -65,8 +65,9 @@ test('after ten minutes goes what nothing refers to: no history, no pod, and not
 
 test('what pods start on goes when its policy and its source are both gone', async () => {
   await make('configmaps', 'stays', { data: {} }, {});
-  for (const source of ['stays', 'gone']) {
-    const labels = { 'fleetreload.dev/kept': 'stable', 'fleetreload.dev/policy': 'deleted' };
+  await kube.create(at('configmaps'), { metadata: { name: 'generated' } });
+  for (const source of ['stays', 'gone', 'generated']) {
+    const labels = { 'fleetreload.dev/kept': 'stable', 'fleetreload.dev/policy': source === 'generated' ? 'deployment-web' : 'deleted' };
     await kube.create(at('configmaps'), {
       metadata: { name: `${source}-stable`, labels, annotations: { 'fleetreload.dev/source': source } },
     });
@@ -74,6 +75,7 @@ test('what pods start on goes when its policy and its source are both gone', asy
   await collect([], Date.now() + TEN_MINUTES + 60_000);
   assert.ok(await kube.get(at('configmaps/stays-stable')));
   assert.equal(await kube.get(at('configmaps/gone-stable')), null);
+  assert.equal(await kube.get(at('configmaps/generated-stable')), null);
 });
 
 /** As the operator would that late; of this namespace only. */

@@ -242,8 +242,6 @@ story('a workload takes its policy and its history with it, and a new one of tha
   await shop.wait('the edit has succeeded', async () => shop.status().outcome === 'Succeeded' && (await shop.versions()) === '2,2');
   await shop.run('delete', 'deployment/web');
   await shop.wait('all is gone', async () => (await shop.run('get', 'rp,reloads,pods', '-o', 'name')) === '');
-  // The collector deletes a revision that nothing names. Nothing would delete these.
-  assert.equal(await shop.run('get', 'configmaps', '-l', 'fleetreload.dev/kept=stable', '-o', 'name'), '');
   await shop.apply(configOf('web', '3'), workloadOf('web'));
   await shop.isWhole(2);
   assert.equal(await shop.versions(), '3,3');

@@ -25,6 +25,7 @@ import type { Reload } from '../../../crds/reload.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import type { Observed } from '../../observe/observe.ts';
 import { byAge, reloadsOf, rolloutOf } from '../../../lib/policy/policy-reloads.ts';
+import { isGeneratedName } from '../../../lib/policy/protection.ts';
 import { sourcesOfPolicy } from '../../../crds/source.ts';
 import { isLeaving } from '../../../lib/inject/claim.ts';
 import { CA_CONFIG_MAP } from '../../../lib/pki/authority.ts';
@@ -167,13 +168,13 @@ function hasPolicy({ namespace, labels = {} }: SourceData['metadata'], { policie
   return POLICY_LABEL in labels && policies.get(`${namespace}/${labels[POLICY_LABEL]}`) !== undefined;
 }
 
-/** Whether the object is the `<source>-stable` of a deleted app: both its policy and its source are gone. */
+/** Whether the object is the `<source>-stable` of a deleted app: its policy is gone, and so is its source, or the workload of a generated policy. */
 async function isLeftover(kind: SourceKind, { metadata }: SourceData, context: Collecting): Promise<boolean> {
   const { namespace, labels, annotations } = metadata;
   const name = annotations?.[SOURCE_ANNOTATION];
   if (labels?.[KEPT_LABEL] !== 'stable' || name === undefined || !isStableOf(name, metadata.name) || hasPolicy(metadata, context))
     return false;
-  return (await context.kube.get(pathOf(resourceOf(kind), { namespace, name }))) === null;
+  return isGeneratedName(labels[POLICY_LABEL] ?? '') || (await context.kube.get(pathOf(resourceOf(kind), { namespace, name }))) === null;
 }
 
 function isSame(a: readonly SourceFile[], b: readonly SourceFile[]): boolean {

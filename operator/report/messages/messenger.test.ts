@@ -102,7 +102,10 @@ function aMessenger(made: readonly Reload[], leads = () => true) {
   const asked: HttpRequest[] = [];
   const accepted: string[] = [];
   let refusing = false;
-  const messages = parseMessages('{"receivers":[{"name":"team","kind":"Webhook"},{"name":"pager","kind":"CloudEvents"}]}');
+  // The receiver `others` follows another namespace, so no test expects a message to it.
+  const messages = parseMessages(
+    '{"receivers":[{"name":"team","kind":"Webhook"},{"name":"pager","kind":"CloudEvents","namespaces":["blog","sh*"]},{"name":"others","kind":"Slack","namespaces":["sh"]}]}',
+  );
   const log = { debug() {}, info() {}, warn() {}, error() {} };
   const messenger = createMessenger(
     {

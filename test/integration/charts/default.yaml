@@ -133,10 +133,10 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: fleet-reload-0.1.0
 rules:
-  # Policies are the users': it reads them, and writes what came of them.
+  # It reads policies, and writes what came of them. account.yaml lets it create, change and delete only those that it generates.
   - apiGroups: [fleetreload.dev]
     resources: [reloadpolicies]
-    verbs: [list, watch]
+    verbs: [list, watch, create, patch, delete]
   - apiGroups: [fleetreload.dev]
     resources: [reloadpolicies/status]
     verbs: [patch]
@@ -188,6 +188,12 @@ rules:
   - apiGroups: [""]
     resources: [pods/log]
     verbs: [get]
+  # The same for sources that are Secrets: so the content of a Secret stays in a Secret, and whoever may not read Secrets reads none here.
+  # A metrics gate's token is a Secret that a policy names: it is sent only to the origin in the Secret's own annotation
+  # fleetreload.dev/prometheus, so that who may write policies may not therefore read Secrets.
+  - apiGroups: [""]
+    resources: [secrets]
+    verbs: [get, list, watch, create, update, delete]
   # In which zone a pod is, for waves that are spread. Of a Node it asks the metadata only.
   - apiGroups: [""]
     resources: [nodes]
@@ -575,7 +581,7 @@ spec:
             - --lease-duration=15s
             - --renew-deadline=10s
             - --retry-period=2s
-            - --secrets-in=
+            - --secrets-in=*
             - --link-groups=X25519:P-256
             - --log-level=info
             - --webhook-service=fleet-reload-webhook
@@ -739,7 +745,7 @@ webhooks:
     reinvocationPolicy: IfNeeded
     # A place that the pod takes in a wave.
     sideEffects: NoneOnDryRun
-  # The same for pods of a labelled namespace, but for those that say false.
+  # The same for pods of a labelled namespace, but for those that say false. A selector has no "or", so each of the two labels has a webhook.
   - name: namespaces.fleetreload.dev
     admissionReviewVersions: [v1]
     clientConfig:
@@ -754,6 +760,25 @@ webhooks:
       matchLabels: { fleetreload.dev/inject: "true" }
       matchExpressions:
         - { key: kubernetes.io/metadata.name, operator: NotIn, values: [kube-system, fleet-reload-system] }
+    failurePolicy: Ignore
+    timeoutSeconds: 5
+    reinvocationPolicy: IfNeeded
+    sideEffects: NoneOnDryRun
+  - name: protected.fleetreload.dev
+    admissionReviewVersions: [v1]
+    clientConfig:
+      service: { namespace: fleet-reload-system, name: fleet-reload-webhook, path: /inject, port: 443 }
+    rules:
+      - { apiGroups: [""], apiVersions: [v1], operations: [CREATE], resources: [pods], scope: Namespaced }
+    matchPolicy: Equivalent
+    objectSelector:
+      matchExpressions:
+        - { key: fleetreload.dev/inject, operator: NotIn, values: ["true", "false"] }
+    namespaceSelector:
+      matchLabels: { fleetreload.dev/protect: "true" }
+      matchExpressions:
+        - { key: kubernetes.io/metadata.name, operator: NotIn, values: [kube-system, fleet-reload-system] }
+        - { key: fleetreload.dev/inject, operator: NotIn, values: ["true"] }
     failurePolicy: Ignore
     timeoutSeconds: 5
     reinvocationPolicy: IfNeeded
@@ -955,6 +980,46 @@ spec:
       message: the operator makes only Reloads that are the record of a rollout, and no request in a person's name
     - expression: request.operation != 'DELETE' || oldObject.?status.?outcome.hasValue()
       message: the operator deletes only Reloads that have ended
+---
+# Source: fleet-reload/templates/account.yaml
+# Policies: the operator writes only those that it generates for a protected namespace. They run no Job, and send no request, of their own.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: fleet-reload-account-policies
+  labels:
+    app.kubernetes.io/name: fleet-reload
+    app.kubernetes.io/instance: fleet-reload
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: fleet-reload-0.1.0
+spec:
+  # A rule that cannot be evaluated refuses the write. For everybody else this condition is false, so that nothing is evaluated, also while an API server starts.
+  failurePolicy: Fail
+  matchConditions:
+    - name: the-operator
+      expression: request.userInfo.username == 'system:serviceaccount:fleet-reload-system:fleet-reload'
+  matchConstraints:
+    resourceRules:
+      - apiGroups: [fleetreload.dev]
+        apiVersions: ["*"]
+        operations: [CREATE, UPDATE, DELETE]
+        resources: [reloadpolicies]
+  variables:
+    - name: policy
+      expression: "oldObject == null ? object : oldObject"
+  validations:
+    - expression: variables.policy.metadata.?labels[?'fleetreload.dev/generated'].orValue('') == variables.policy.metadata.name
+      message: the operator writes only policies with its mark, fleetreload.dev/generated
+    - expression: >-
+        request.operation != 'CREATE' || (namespaceObject.metadata.?labels[?'fleetreload.dev/protect'].orValue('') == 'true'
+        && has(object.spec.targets.workload) && size(object.spec.sources) == 0
+        && !has(object.spec.handle) && !has(object.spec.gates) && !has(object.spec.preflight))
+      message: the operator generates policies only in protected namespaces, and only with a workload and a class
+    - expression: >-
+        request.operation != 'UPDATE' || [dyn(object.spec), dyn(oldObject.spec)].all(spec, spec.all(key, key in ['className', 'leave', 'mode']
+        || (key in dyn(object.spec) && key in dyn(oldObject.spec) && dyn(object.spec)[key] == dyn(oldObject.spec)[key])))
+      message: of a generated policy, the operator changes className, leave and mode only
 ---
 # Source: fleet-reload/templates/account.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -1209,6 +1274,21 @@ spec:
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
+  name: fleet-reload-account-policies
+  labels:
+    app.kubernetes.io/name: fleet-reload
+    app.kubernetes.io/instance: fleet-reload
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: fleet-reload-0.1.0
+spec:
+  policyName: fleet-reload-account-policies
+  validationActions: [Deny]
+---
+# Source: fleet-reload/templates/account.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
   name: fleet-reload-account-lease
   labels:
     app.kubernetes.io/name: fleet-reload
@@ -1340,6 +1420,24 @@ metadata:
     helm.sh/hook: test
     helm.sh/hook-weight: "-2"
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+---
+# Source: fleet-reload/templates/uninstalled.yaml
+# Policies outlive the release, and would say Healthy for ever. This Job marks them, and Helm prints its warning.
+# It runs when all else is deleted, so a Job that cannot start keeps nothing installed.
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: fleet-reload-gone
+  namespace: fleet-reload-system
+  labels:
+    app.kubernetes.io/name: fleet-reload
+    app.kubernetes.io/instance: fleet-reload
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: fleet-reload-0.1.0
+  annotations:
+    helm.sh/hook: post-delete
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded,hook-failed
 ---
 # Source: fleet-reload/templates/tests/rollout.yaml
 apiVersion: v1
@@ -1477,6 +1575,42 @@ metadata:
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
 data:
   version: v1
+---
+# Source: fleet-reload/templates/uninstalled.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: fleet-reload-gone
+  labels:
+    app.kubernetes.io/name: fleet-reload
+    app.kubernetes.io/instance: fleet-reload
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: fleet-reload-0.1.0
+  annotations:
+    helm.sh/hook: post-delete
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded,hook-failed
+rules:
+  - { apiGroups: [fleetreload.dev], resources: [reloadpolicies], verbs: [list] }
+  - { apiGroups: [fleetreload.dev], resources: [reloadpolicies/status], verbs: [patch] }
+---
+# Source: fleet-reload/templates/uninstalled.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: fleet-reload-gone
+  labels:
+    app.kubernetes.io/name: fleet-reload
+    app.kubernetes.io/instance: fleet-reload
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: fleet-reload-0.1.0
+  annotations:
+    helm.sh/hook: post-delete
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded,hook-failed
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: fleet-reload-gone }
+subjects:
+  - { kind: ServiceAccount, name: fleet-reload-gone, namespace: fleet-reload-system }
 ---
 # Source: fleet-reload/templates/tests/rollout.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -1629,6 +1763,48 @@ spec:
           configMap: { name: app }
         - name: program
           configMap: { name: program }
+---
+# Source: fleet-reload/templates/uninstalled.yaml
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: fleet-reload-gone
+  namespace: fleet-reload-system
+  labels:
+    app.kubernetes.io/name: fleet-reload
+    app.kubernetes.io/instance: fleet-reload
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: fleet-reload-0.1.0
+  annotations:
+    helm.sh/hook: post-delete
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded,hook-failed
+    helm.sh/hook-weight: "1"
+    helm.sh/hook-output-log-policy: hook-succeeded,hook-failed
+spec:
+  backoffLimit: 0
+  activeDeadlineSeconds: 240
+  template:
+    spec:
+      serviceAccountName: fleet-reload-gone
+      restartPolicy: Never
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 65532
+        runAsGroup: 65532
+        seccompProfile: { type: RuntimeDefault }
+      containers:
+        - name: mark
+          image: localhost/fleet-reload-operator:dev
+          imagePullPolicy: IfNotPresent
+          command: [/usr/bin/node, --input-type=module, --eval, "// After `helm uninstall`: no operator writes the status any more, so this marks each policy. NAMESPACES is empty for the whole cluster.\nimport { readFileSync } from 'node:fs';\n\nconst authorization = `Bearer $${readFileSync('/var/run/secrets/kubernetes.io/serviceaccount/token', 'utf8')}`;\nconst api = `https://$${process.env.KUBERNETES_SERVICE_HOST.replace(/.*:.*/, '[$$\u0026]')}:$${process.env.KUBERNETES_SERVICE_PORT}/apis/fleetreload.dev/v1alpha1`;\nconst message =\n  'Fleet Reload is uninstalled: pinned pods, and pods with the sidecar, ignore edits until you restart them (kubectl rollout restart)';\nconst condition = { status: 'False', reason: 'Uninstalled', message, lastTransitionTime: new Date().toISOString() };\nconst status = { phase: 'Degraded', message, conditions: ['Ready', 'Protected'].map((type) =\u003e ({ type, ...condition })) };\n\nconst marked = [];\nfor (const namespace of process.env.NAMESPACES.split(',')) {\n  // With crds.keep=false the policies are gone, and the answer has no items.\n  const answer = await fetch(`$${api}$${namespace \u0026\u0026 `/namespaces/$${namespace}`}/reloadpolicies`, {\n    headers: { authorization, accept: 'application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1' },\n  });\n  for (const { metadata } of (answer.ok \u0026\u0026 (await answer.json()).items) || []) {\n    const { ok } = await fetch(`$${api}/namespaces/$${metadata.namespace}/reloadpolicies/$${metadata.name}/status`, {\n      method: 'PATCH',\n      headers: { authorization, 'content-type': 'application/merge-patch+json' },\n      body: JSON.stringify({ status }),\n    });\n    if (ok) marked.push(`$${metadata.namespace}/$${metadata.name}`);\n  }\n}\nif (marked.length \u003e 0) console.log(`$${message}. Policies that stay: $${marked.length}, such as $${marked.slice(0, 5).join(', ')}`);\n"]
+          env:
+            - { name: NAMESPACES, value: "" }
+            - { name: NODE_EXTRA_CA_CERTS, value: /var/run/secrets/kubernetes.io/serviceaccount/ca.crt }
+          resources:
+            requests: { cpu: 5m, memory: 64Mi }
+            limits: { memory: 256Mi }
+          securityContext: { allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: { drop: [ALL] } }
 ---
 # Source: fleet-reload/templates/class.yaml
 # A hook, because Helm cannot create an object in the same step as its CRD. An upgrade applies the class again.
