@@ -41,6 +41,9 @@ spec:
         - name: Pods
           type: integer
           jsonPath: .status.pods.total
+        - name: Protected
+          type: string
+          jsonPath: .status.protected
         - name: Message
           type: string
           jsonPath: .status.message
@@ -1770,7 +1773,7 @@ spec:
                   minLength: 1
                   maxLength: 128
                 conditions:
-                  description: Ready, Reconciling and Stalled, as kubectl wait, Argo CD, Flux and Helm read them.
+                  description: Ready, Reconciling and Stalled, as kubectl wait, Argo CD, Flux and Helm read them, and Protected.
                   type: array
                   maxItems: 8
                   items:
@@ -1783,12 +1786,13 @@ spec:
                       - message
                     properties:
                       type:
-                        description: "Ready: no pod is known to run, or to have started with, anything but what the sources say. The message counts and names pods of which that is not known. Reconciling: under way, or paused. Stalled: a person must look."
+                        description: "Ready: every pod runs the present content of all that it reads, and pods do not fail. It is Unknown if that cannot be known. Reconciling: under way, or paused. Stalled: a person must look. Protected: a bad edit would be stopped. If not, the message says what is missing."
                         type: string
                         enum:
                           - Ready
                           - Reconciling
                           - Stalled
+                          - Protected
                       status:
                         description: Whether the condition is met.
                         type: string
@@ -1820,7 +1824,7 @@ spec:
                   x-kubernetes-list-map-keys:
                     - type
                 phase:
-                  description: "Healthy: on stable, nothing to do. Progressing: a rollout is under way. Paused: held, by a person, a freeze, a window, or a mistake that a person has to mend. Degraded: a rollout failed."
+                  description: "Healthy: all pods run what the sources say. Progressing: a rollout is under way. Paused: a person, a window or another policy has to act, and pods do not fail. Degraded: a rollout failed, or pods fail now."
                   type: string
                   enum:
                     - Healthy
@@ -1897,6 +1901,13 @@ spec:
                   x-kubernetes-validations:
                     - rule: self.matches("^[0-9a-f]{16}$")
                       message: "candidateRevision must be a revision's name: 16 hex digits"
+                sourceRevision:
+                  description: The revision of the sources, as they were read last.
+                  type: string
+                  maxLength: 16
+                  x-kubernetes-validations:
+                    - rule: self.matches("^[0-9a-f]{16}$")
+                      message: "sourceRevision must be a revision's name: 16 hex digits"
                 rollout:
                   description: Rollouts so far; the last one is the Reload <policy>-<rollout>. Recorded before that Reload is made.
                   type: integer
@@ -2099,7 +2110,7 @@ spec:
                         description: It was a second try. There is no third one by itself.
                         type: boolean
                 pods:
-                  description: Counts of pods. During a rollout, they are updated only when the rollout changes its state.
+                  description: Counts of pods. They are at most 10 s old.
                   type: object
                   required:
                     - total
@@ -2112,11 +2123,19 @@ spec:
                     - ready
                   properties:
                     total:
-                      description: Pods that the selector matches, except those that have ended or are terminating.
+                      description: "Selected pods that can serve: also detached ones, and terminating ones that are still Ready."
+                      type: integer
+                      minimum: 0
+                    protected:
+                      description: Those on which a bad edit would be stopped.
+                      type: integer
+                      minimum: 0
+                    failing:
+                      description: Those that crash again and again, or stopped being Ready.
                       type: integer
                       minimum: 0
                     managed:
-                      description: "Those that take part: they have the sidecar, or the policy can replace them. A rollout never waits for the others."
+                      description: "Those that take part and stay: they have the sidecar, or the policy can replace them. A rollout never waits for the others."
                       type: integer
                       minimum: 0
                     connected:
@@ -2147,6 +2166,10 @@ spec:
                       description: Those whose app containers are all ready.
                       type: integer
                       minimum: 0
+                protected:
+                  description: pods.protected of pods.total, such as 27/27.
+                  type: string
+                  maxLength: 64
                 observedSources:
                   description: The version of each source that was read last, in the order of spec.sources.
                   type: array
@@ -2190,6 +2213,9 @@ spec:
                         description: What it answered, or what was seen.
                         type: string
                         maxLength: 180
+                      isFailing:
+                        description: The pod fails now. Otherwise it refused a revision.
+                        type: boolean
                 memory:
                   description: "What the operator remembers between reconciles. It is no API: any version may change it."
                   type: object

@@ -364,6 +364,34 @@ spec:
                       description: How many more there were. Absent where all are named.
                       type: integer
                       minimum: 1
+                log:
+                  description: The end of the log of a container that failed on the revision. Absent if the pod can know a Secret, or its log may not be read.
+                  type: object
+                  required:
+                    - pod
+                    - container
+                    - lines
+                  properties:
+                    pod:
+                      description: The pod's name.
+                      type: string
+                      maxLength: 253
+                    container:
+                      description: The container's name.
+                      type: string
+                      maxLength: 63
+                    lines:
+                      description: Its last lines, oldest first.
+                      type: array
+                      maxItems: 20
+                      items:
+                        type: string
+                        maxLength: 512
+                undoneIn:
+                  description: The later rollout that took this revision back after it had succeeded.
+                  type: integer
+                  minimum: 1
+                  maximum: 999999999
                 historyLimit:
                   description: The policy's revisionHistoryLimit as the rollout ended. The audit knows by it which older records were collected.
                   type: integer

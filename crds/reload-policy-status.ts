@@ -16,9 +16,11 @@ const count = () => z.int().min(0);
 const shortText = z.string().max(64);
 
 const PodCounts = z.object({
-  total: count().describe('Pods that the selector matches, except those that have ended or are terminating.'),
+  total: count().describe('Selected pods that can serve: also detached ones, and terminating ones that are still Ready.'),
+  protected: count().optional().describe('Those on which a bad edit would be stopped.'),
+  failing: count().optional().describe('Those that crash again and again, or stopped being Ready.'),
   managed: count().describe(
-    'Those that take part: they have the sidecar, or the policy can replace them. A rollout never waits for the others.',
+    'Those that take part and stay: they have the sidecar, or the policy can replace them. A rollout never waits for the others.',
   ),
   connected: count().describe('Those whose sidecar is connected.'),
   assigned: count().describe('Those to which the candidate is assigned, or stable between rollouts.'),
@@ -56,6 +58,7 @@ const ObservedSource = z.object({
 const Offender = z.object({
   member: z.string().max(253).describe("The pod's name."),
   message: messageField(LISTED_MESSAGE_MAX).describe('What it answered, or what was seen.'),
+  isFailing: z.boolean().optional().describe('The pod fails now. Otherwise it refused a revision.'),
 });
 
 const Reason = z.object({
@@ -130,17 +133,20 @@ export type ReloadPolicyStatus = z.output<typeof ReloadPolicyStatus>;
 export const ReloadPolicyStatus = z.object({
   observedGeneration: count().optional().describe('The generation of the spec that this status was made from.'),
   change: changeName().optional().describe('The spec.change of that generation.'),
-  conditions: Conditions.optional().describe('Ready, Reconciling and Stalled, as kubectl wait, Argo CD, Flux and Helm read them.'),
+  conditions: Conditions.optional().describe(
+    'Ready, Reconciling and Stalled, as kubectl wait, Argo CD, Flux and Helm read them, and Protected.',
+  ),
   phase: z
     .enum(['Healthy', 'Progressing', 'Paused', 'Degraded'])
     .optional()
     .describe(
-      'Healthy: on stable, nothing to do. Progressing: a rollout is under way. Paused: held, by a person, a freeze, a window, or a mistake that a person has to mend. Degraded: a rollout failed.',
+      'Healthy: all pods run what the sources say. Progressing: a rollout is under way. Paused: a person, a window or another policy has to act, and pods do not fail. Degraded: a rollout failed, or pods fail now.',
     ),
   message: messageField(MESSAGE_MAX).optional().describe('Why this phase, such as "wave 1 of 3 bakes".'),
   reasons: z.array(Reason).max(8).optional().describe('The same as codes with their fields, the most important one first.'),
   stableRevision: revisionName('stableRevision').optional().describe('The last revision that passed its last gate.'),
   candidateRevision: revisionName('candidateRevision').optional().describe('The revision that is rolling out. Absent between rollouts.'),
+  sourceRevision: revisionName('sourceRevision').optional().describe('The revision of the sources, as they were read last.'),
   rollout: rolloutNumber({ atLeast: 0 })
     .optional()
     .describe('Rollouts so far; the last one is the Reload <policy>-<rollout>. Recorded before that Reload is made.'),
@@ -167,7 +173,8 @@ export const ReloadPolicyStatus = z.object({
     .max(QUARANTINED_MAX)
     .optional()
     .describe('Revisions that failed a gate: never assigned again while their content stays the same.'),
-  pods: PodCounts.optional().describe('Counts of pods. During a rollout, they are updated only when the rollout changes its state.'),
+  pods: PodCounts.optional().describe('Counts of pods. They are at most 10 s old.'),
+  protected: shortText.optional().describe('pods.protected of pods.total, such as 27/27.'),
   observedSources: z
     .array(ObservedSource)
     .max(SOURCES_MAX)

@@ -95,6 +95,7 @@ const PodCounts = z.object({
 
 /** The maximum length of a list of pod names. This limit keeps a Reload at a few KB. */
 export const PODS_MAX = 100;
+export const LOG_LINES_MAX = 20;
 const podNames = () => z.array(z.string().max(253)).max(PODS_MAX);
 
 const Pods = z.object({
@@ -127,6 +128,17 @@ export const ReloadStatus = z.object({
   pods: Pods.optional().describe(
     'The pods that had the revision when its rollout succeeded, failed or was superseded. Absent if the leader changed at that moment.',
   ),
+  log: z
+    .object({
+      pod: z.string().max(253).describe("The pod's name."),
+      container: z.string().max(63).describe("The container's name."),
+      lines: z.array(messageField(MESSAGE_MAX)).max(LOG_LINES_MAX).describe('Its last lines, oldest first.'),
+    })
+    .optional()
+    .describe(
+      'The end of the log of a container that failed on the revision. Absent if the pod can know a Secret, or its log may not be read.',
+    ),
+  undoneIn: rolloutNumber({ atLeast: 1 }).optional().describe('The later rollout that took this revision back after it had succeeded.'),
   historyLimit: z
     .int()
     .min(0)

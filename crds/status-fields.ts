@@ -26,9 +26,9 @@ export function timeOf(at: number): string {
 export type Condition = z.output<typeof Condition>;
 const Condition = conditionOf(
   z
-    .enum(['Ready', 'Reconciling', 'Stalled'])
+    .enum(['Ready', 'Reconciling', 'Stalled', 'Protected'])
     .describe(
-      'Ready: no pod is known to run, or to have started with, anything but what the sources say. The message counts and names pods of which that is not known. Reconciling: under way, or paused. Stalled: a person must look.',
+      'Ready: every pod runs the present content of all that it reads, and pods do not fail. It is Unknown if that cannot be known. Reconciling: under way, or paused. Stalled: a person must look. Protected: a bad edit would be stopped. If not, the message says what is missing.',
     ),
 );
 

@@ -39,7 +39,7 @@ test('every message of the troubleshooting pages is said somewhere in the code',
 
 /** What an engineer on call reads: the reasons of a plan, of gates, sources, injection and pods. */
 const READ =
-  /^operator\/(plan|gates|webhook(?!\/slots\/(serve-)?slots))\/|^operator\/observe\/(?!discover|restarting-pods|rights|actions-and-requests)|^operator\/runtime\/(app-log|leader\/epoch)\.ts$|^lib\/(gates|sources|inject|protocol)\/|^lib\/(policy\/(conditions|planned-policy|windows)|http\/(ask|trust|expect|json-path)|kube\/secret-keys|text\/sentence)\.ts$|^sidecar\/(?!(\w+\/)?(options|operator-frames|frame-fields|read-volumes)\.ts)/;
+  /^operator\/(plan|gates|webhook(?!\/slots\/(serve-)?slots))\/|^operator\/observe\/(?!discover|restarting-pods|rights|actions-and-requests)|^operator\/runtime\/(app-log|leader\/epoch)\.ts$|^lib\/(gates|sources|inject|protocol)\/|^lib\/(policy\/(planned-policy|windows)|http\/(ask|trust|expect|json-path)|kube\/secret-keys|text\/sentence)\.ts$|^sidecar\/(?!(\w+\/)?(options|operator-frames|frame-fields|read-volumes)\.ts)/;
 /** Pieces of what stands there as a whole, words between programs, and what the log has where all is well. */
 const PIECES = [
   ' and more',

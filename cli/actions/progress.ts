@@ -10,41 +10,27 @@ import { describeUnproved } from '../cluster/proof.ts';
 /** The current resourceVersion of each source, by `kind/name`. */
 export type SourceVersions = ReadonlyMap<string, string>;
 
-type ObservedSource = NonNullable<NonNullable<ReloadPolicy['status']>['observedSources']>[number];
-
 export type Progress =
   /** `unproved` is a warning if nothing checked that the apps loaded the edit. */
   | { readonly kind: 'succeeded'; readonly message: string; readonly unproved: string | null }
-  | { readonly kind: 'failed' | 'waits'; readonly message: string };
+  /** `unseen`: the status is about older sources or an older spec. A pipeline asks right after its edit, maybe before the operator has seen it. */
+  | { readonly kind: 'unseen' | 'waits' | 'failed' | 'unprotected'; readonly message: string };
 
-/**
- * Decides whether the pods run the current content of the sources. A status about older sources or an older spec does not count: a pipeline
- * asks right after its edit, maybe before the operator has seen the edit.
- */
+/** Reads from the conditions whether the pods run the current content of the sources. */
 export function judgeProgress(policy: ReloadPolicy, versions: SourceVersions): Progress {
   const { metadata, status = {} } = policy;
   const { observedGeneration, observedSources = [], conditions = [], message = '' } = status;
-  if (observedGeneration !== metadata.generation) return { kind: 'waits', message: 'the operator has not seen the policy yet' };
-  if (observedSources.length === 0 && versions.size > 0)
-    return {
-      kind: 'waits',
-      message: 'its status does not say what the operator has seen of the sources: not yet, or it has no room for them',
-    };
-  const unseen = [...versions]
-    .filter(([source, version]) => !observedSources.some(matchesSource(source, version)))
-    .map(([source]) => source);
-  if (unseen.length > 0)
-    return { kind: 'waits', message: `the operator has not seen the last edit of ${unseen.join(', ').replaceAll('/', ' ')} yet` };
-  const isTrue = (type: string) => conditions.some((it) => it.type === type && it.status === 'True');
+  if (observedGeneration !== metadata.generation) return { kind: 'unseen', message: 'the operator has not seen the policy yet' };
+  const seen = new Map(observedSources.map(({ kind, name, resourceVersion }) => [`${kind}/${name}`, resourceVersion]));
+  const unseen = [...versions].flatMap(([source, version]) => (seen.get(source) === version ? [] : source.replace('/', ' ')));
+  if (unseen.length > 0) return { kind: 'unseen', message: `the operator has not seen the last edit of ${unseen.join(', ')} yet` };
+  const [ready, stalled, protection] = ['Ready', 'Stalled', 'Protected'].map((type) => conditions.find((it) => it.type === type));
   // After an undo the pods are healthy, but they do not run the content of the sources.
-  if (status.reasons?.some(({ reason }) => reason === 'HeldByUndo')) return { kind: 'failed', message };
-  if (isTrue('Ready')) return { kind: 'succeeded', message, unproved: describeUnproved(policy) };
-  return { kind: isTrue('Stalled') ? 'failed' : 'waits', message };
-}
-
-/** Compares kind and resourceVersion, which is unique within a kind. Names are not compared, because the status may shorten them. */
-function matchesSource(source: string, version: string) {
-  return ({ kind, resourceVersion }: ObservedSource) => source.startsWith(`${kind}/`) && resourceVersion === version;
+  if (stalled?.status === 'True' || status.reasons?.some(({ reason }) => reason === 'HeldByUndo')) return { kind: 'failed', message };
+  // With Unknown, nothing changes until a person acts.
+  const hasSettled = ready?.status === 'True' || ready?.status === 'Unknown';
+  if (hasSettled && protection?.status === 'False') return { kind: 'unprotected', message: protection.message };
+  return ready?.status === 'True' ? { kind: 'succeeded', message, unproved: describeUnproved(policy) } : { kind: 'waits', message };
 }
 
 /** Reads only the metadata of the sources. Missing and forbidden sources are left out. */

@@ -2,6 +2,7 @@
 
 import { gatesIn } from '../../crds/gates/gates.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { oneLine } from '../../lib/text/one-line.ts';
 
 type Spec = ReloadPolicy['spec'];
 
@@ -16,4 +17,10 @@ export function describeUnproved({ spec, status }: Pick<ReloadPolicy, 'spec' | '
   if (spec.handle.restart !== undefined) return null;
   const { applied = 0, confirmed = 0 } = status?.pods ?? {};
   return provesEdits(spec) || applied <= confirmed ? null : `${applied} told, ${confirmed} proved: set handle.verify`;
+}
+
+/** Why a bad edit would not be stopped, and whether nothing checks that the apps load an edit. */
+export function describeWarnings(policy: Pick<ReloadPolicy, 'spec' | 'status'>): readonly string[] {
+  const gap = policy.status?.conditions?.find(({ type, status }) => type === 'Protected' && status === 'False');
+  return [gap && `not protected: ${oneLine(gap.message)}`, describeUnproved(policy)].filter((it) => it != null);
 }

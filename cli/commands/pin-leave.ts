@@ -12,6 +12,7 @@ import { done, Misuse, refused, describeError } from '../terminal/outcome.ts';
 import { onCluster, parseDuration } from './command.ts';
 import { policiesAt } from '../../lib/kube/paths.ts';
 import { phases, type RemovalStep } from '../actions/removal.ts';
+import { progressOf } from '../../lib/policy/stored-progress.ts';
 
 type PinOptions = { readonly all?: boolean; readonly timeout: string };
 
@@ -59,7 +60,8 @@ async function pinPods(cluster: Cluster, name: string, timeout: string): Promise
     const { metadata, status } = await getPolicy(cluster, name);
     const currentStatus = status?.observedGeneration === metadata.generation ? status : undefined;
     message = currentStatus?.message ?? 'the operator has not seen the policy yet';
-    return currentStatus?.phase === 'Healthy' ? true : null;
+    // The public phase also depends on pods that take no part, or that fail.
+    return progressOf(currentStatus)?.phase === 'Healthy' ? true : null;
   }, millis(timeout));
   if (!isHealthy) return `${name} has pods without a pin after ${timeout}: ${message}`;
   await cluster.kube.patch(path, { spec: { pin: null } }, 'merge');
@@ -117,7 +119,7 @@ export const leave = onCluster<LeaveOptions>(
 /** After `leave`, new pods start on the live sources. If that content has failed before, they would fail too. */
 async function warnOfFailedSources(cluster: Cluster, policy: ReloadPolicy): Promise<readonly string[]> {
   const progress = judgeProgress(policy, await readSourceVersions(cluster, policy));
-  if (progress.kind !== 'failed') return [];
+  if (progress.kind !== 'failed' || policy.status?.sourceRevision === policy.status?.stableRevision) return [];
   const { name } = policy.metadata;
   return [
     `${name} stays: pods that leave would start on the live content, which failed before. Mend the sources first. ${name}: ${progress.message}`,

@@ -12,7 +12,7 @@ import { rememberedIn } from '../../lib/policy/stored-progress.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
 import { sayStart } from '../../operator/plan/words.ts';
 import type { ObservedPod } from '../cluster/pods.ts';
-import { describeUnproved } from '../cluster/proof.ts';
+import { describeWarnings } from '../cluster/proof.ts';
 import { withEditor } from '../show/history.ts';
 import { describePod } from '../show/policy-tree.ts';
 import type { GateLine } from './gate-lines.ts';
@@ -78,7 +78,7 @@ export type PolicyView = {
   readonly candidate: string | null;
   /** The revision of the last rollout, if that rollout put it in quarantine. */
   readonly failed: string | null;
-  /** A warning if nothing checks that the apps loaded an edit. */
+  /** A warning if the pods are not protected, or if nothing checks that the apps loaded an edit. */
   readonly unproved: string | null;
   /** The number of the current or last rollout, or 0 before the first rollout. */
   readonly rollout: number;
@@ -121,7 +121,7 @@ export function policyView({ policy, reloads, pods, lines }: ViewInput): PolicyV
     stable: stableRevision,
     candidate: candidateRevision,
     failed: status.quarantined?.findLast((it) => it.rollout === rollout && it.revision === lastReload?.spec.revision)?.revision ?? null,
-    unproved: describeUnproved(policy),
+    unproved: describeWarnings(policy).join('; ') || null,
     rollout,
     begun: candidateRevision ? oneLine(withEditor(sayStart(rememberedIn(status).startedBy), lastReload?.spec.changedBy)) : null,
     awaitsApproval: status.reasons?.find(({ reason }) => reason === 'AwaitingApproval')?.wave ?? null,
@@ -205,7 +205,7 @@ function rolloutView({ metadata, spec, status = {} }: Reload): RolloutView {
     rollout: spec.rollout ?? 0,
     revision: spec.revision,
     from: spec.from ?? null,
-    outcome: status.outcome ?? null,
+    outcome: status.undoneIn === undefined ? (status.outcome ?? null) : 'Undone',
     startedAt: status.startedAt ?? metadata.creationTimestamp ?? null,
     finishedAt: status.finishedAt ?? null,
     why: oneLine(withEditor(spec.because, spec.changedBy)),

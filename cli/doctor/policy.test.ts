@@ -6,8 +6,8 @@ import { checkPolicy, findOtherRestarts } from './policy.ts';
 import type { AnnotatedObject } from '../migrate/tools.ts';
 
 const all = { ...counts, total: 4 };
-const conditions = (message: string) => [
-  { type: 'Ready' as const, status: 'False' as const, reason: 'Paused', message, lastTransitionTime: '2026-11-02T10:42:00Z' },
+const unprotected = (reason: string, message: string) => [
+  { type: 'Protected' as const, status: 'False' as const, reason, message, lastTransitionTime: '2026-11-02T10:42:00Z' },
 ];
 
 for (const [status, says, unknown, title] of [
@@ -27,26 +27,20 @@ for (const [status, says, unknown, title] of [
     'one that is held, as a person may want it',
   ],
   [
-    { ...healthy, phase: 'Paused', message: 'it waits', conditions: conditions('it waits. 1 pod takes no part (web-1)') },
-    /^it is Paused, it waits\. 1 pod takes no part \(web-1\)/,
+    { ...healthy, conditions: unprotected('NoPods', 'the selector matches no pod') },
+    /^it is not protected: the selector matches no pod$/,
     true,
-    'one that is held, and has pods that do not take part',
+    'one that is not protected',
   ],
   [
-    { ...healthy, pods: { ...all, total: 0, managed: 0, connected: 0 } },
-    /^it selects no pod: compare spec\.targets with the workloads, or the labels of the pods$/,
+    { ...healthy, phase: 'Paused', reasons: [{ reason: 'Unmanaged' }], conditions: unprotected('Unmanaged', 'web-1 takes no part') },
+    /^it is not protected: web-1 takes no part$/,
     true,
-    'one without pods',
-  ],
-  [
-    { ...healthy, pods: { ...all, managed: 3, connected: 3 } },
-    /^1 of 4 pods takes no part: see which by get web, and why by doctor with its name$/,
-    true,
-    'one with pods that do not take part',
+    'one that is held for that reason says it once',
   ],
   [
     { ...healthy, pods: { ...all, connected: 2 } },
-    /^2 of 4 sidecars are not connected: see which by get web, and why by doctor with its name$/,
+    /^2 of 4 sidecars are not connected: see which by get web$/,
     true,
     'one with pods that are away',
   ],

@@ -12,29 +12,21 @@ export async function checkPolicies(cluster: Cluster): Promise<readonly Finding[
   return (await listPolicies(cluster).catch(() => [])).map(checkPolicy);
 }
 
-/** Only a Degraded policy fails the check. A pause or missing pods may be intended, so they count as unknown. */
+/** Only a Degraded policy fails the check. A pause or unprotected pods may be intended, so they count as unknown. */
 export function checkPolicy({ metadata: { name }, status = {} }: ReloadPolicy): Finding {
   const title = `policy ${name} is well`;
-  const { phase, message: reason = '', conditions = [], pods } = status;
+  const { phase, message, conditions = [], pods: { managed = 0, connected = 0 } = {} } = status;
   if (phase === undefined) return { title, problem: 'no operator has looked at it yet', unknown: true };
-  if (phase === 'Degraded' || phase === 'Paused') {
-    const message = conditions.find(({ type }) => type === 'Ready')?.message ?? reason;
-    const problem = `it is ${phase}, ${message}: see where by get ${name}`;
-    return phase === 'Degraded' ? { title, problem } : { title, problem, unknown: true };
-  }
-  const problem = pods ? describeMissingPods(name, pods) : null;
-  return problem === null ? { title, problem } : { title, problem, unknown: true };
-}
-
-type Counts = { readonly total: number; readonly managed: number; readonly connected: number };
-
-function describeMissingPods(name: string, { total, managed, connected }: Counts): string | null {
-  const hint = `see which by get ${name}, and why by doctor with its name`;
-  if (total === 0) return 'it selects no pod: compare spec.targets with the workloads, or the labels of the pods';
-  if (managed < total) return `${total - managed} of ${total} pods ${total - managed === 1 ? 'takes' : 'take'} no part: ${hint}`;
-  return connected < managed
-    ? `${managed - connected} of ${managed} sidecars ${managed - connected === 1 ? 'is' : 'are'} not connected: ${hint}`
-    : null;
+  if (phase === 'Degraded') return { title, problem: `it is Degraded, ${message}: see where by get ${name}` };
+  const unprotected = conditions.find((it) => it.type === 'Protected' && it.status === 'False');
+  const problems = [
+    ...(phase === 'Paused' && (unprotected === undefined || unprotected.reason !== status.reasons?.[0]?.reason)
+      ? [`it is Paused, ${message}: see where by get ${name}`]
+      : []),
+    ...(unprotected ? [`it is not protected: ${unprotected.message}`] : []),
+    ...(connected < managed ? [`${managed - connected} of ${managed} sidecars are not connected: see which by get ${name}`] : []),
+  ];
+  return problems.length === 0 ? { title, problem: null } : { title, problem: problems.join('; '), unknown: true };
 }
 
 /** The check is skipped if the user may not list policies or workloads. */

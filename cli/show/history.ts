@@ -15,7 +15,7 @@ export function renderRollouts(reloads: readonly Reload[], { wide, now }: { read
     return [
       String(spec.rollout),
       spec.revision,
-      outcome,
+      status.undoneIn === undefined ? outcome : `Undone in ${status.undoneIn}`,
       startedAt ? formatDuration((finishedAt ? Date.parse(finishedAt) : now) - Date.parse(startedAt)) : '',
       podCounts ? `${podCounts.applied}/${podCounts.asked}` : '',
       metadata.creationTimestamp ? formatDuration(now - Date.parse(metadata.creationTimestamp)) : '',

@@ -10,10 +10,10 @@ test('policies stand in a line each: a wave only while one rolls, and a - for wh
   assert.equal(
     renderPolicies(found, { everywhere: false, wide: false, now: NOW }),
     `
-NAME       PHASE         REASON   STABLE             CANDIDATE          WAVE   UP-TO-DATE   AGE
-checkout   Healthy       -        3f2a9c01d2e4b6a8   -                  -      4/4          3h
-web        Progressing   Baking   3f2a9c01d2e4b6a8   9c01d2e4b6a83f2a   2/3    1/4          3h
-new        -             -        -                  -                  -      -            3h
+NAME       PHASE         REASON   STABLE             CANDIDATE          WAVE   UP-TO-DATE   PROTECTED   AGE
+checkout   Healthy       -        3f2a9c01d2e4b6a8   -                  -      4/5          4/5         3h
+web        Progressing   Baking   3f2a9c01d2e4b6a8   9c01d2e4b6a83f2a   2/3    1/5          -           3h
+new        -             -        -                  -                  -      -            -           3h
 `.slice(1),
   );
 });
@@ -22,8 +22,8 @@ test('of all namespaces, and wide, they say where they are and why', () => {
   assert.equal(
     renderPolicies(found.slice(1, 2), { everywhere: true, wide: true, now: NOW }),
     `
-NAMESPACE   NAME   PHASE         REASON   STABLE             CANDIDATE          WAVE   UP-TO-DATE   AGE   MESSAGE
-shop        web    Progressing   Baking   3f2a9c01d2e4b6a8   9c01d2e4b6a83f2a   2/3    1/4          3h    wave 2 of 3 bakes
+NAMESPACE   NAME   PHASE         REASON   STABLE             CANDIDATE          WAVE   UP-TO-DATE   PROTECTED   AGE   MESSAGE
+shop        web    Progressing   Baking   3f2a9c01d2e4b6a8   9c01d2e4b6a83f2a   2/3    1/5          -           3h    wave 2 of 3 bakes
 `.slice(1),
   );
 });
@@ -34,8 +34,8 @@ test('what somebody wrote into a reason stays in its line, and steers no termina
 });
 
 for (const [status, says, message] of [
-  [healthy, 'web Healthy, 4 of 4 applied: every pod is on stable\n', 'between rollouts there is no wave'],
-  [rolling, 'web Progressing, wave 2 of 3, 1 of 4 applied: wave 2 of 3 bakes\n', 'a rollout is somewhere'],
+  [healthy, 'web Healthy, 4 of 5 applied: every pod is on stable\n', 'between rollouts there is no wave'],
+  [rolling, 'web Progressing, wave 2 of 3, 1 of 5 applied: wave 2 of 3 bakes\n', 'a rollout is somewhere'],
   [{}, 'web was looked at by no operator yet\n', 'a new policy knows nothing'],
 ] as const)
   test(`a policy in a line: ${message}`, () => assert.equal(renderSummary(aPolicy(status)), says));

@@ -5,7 +5,7 @@ import { formatDuration, renderTable } from './screen.ts';
 
 type TableOptions = { readonly everywhere: boolean; readonly wide: boolean; readonly now: number };
 
-/** Renders one line for each policy. `UP-TO-DATE` counts the managed pods on the candidate, or on stable between rollouts. */
+/** Renders one line for each policy. `UP-TO-DATE` counts the pods on the candidate, or on stable between rollouts. */
 export function renderPolicies(policies: readonly ReloadPolicy[], options: TableOptions): string {
   const { heads, rows } = tableOf(policies, options);
   return renderTable(heads, rows);
@@ -22,7 +22,18 @@ export function renderContexts(contexts: readonly ContextPolicies[], options: Ta
 }
 
 function tableOf(policies: readonly ReloadPolicy[], { everywhere, wide, now }: TableOptions) {
-  const heads = [...(everywhere ? ['NAMESPACE'] : []), 'NAME', 'PHASE', 'REASON', 'STABLE', 'CANDIDATE', 'WAVE', 'UP-TO-DATE', 'AGE'];
+  const heads = [
+    ...(everywhere ? ['NAMESPACE'] : []),
+    'NAME',
+    'PHASE',
+    'REASON',
+    'STABLE',
+    'CANDIDATE',
+    'WAVE',
+    'UP-TO-DATE',
+    'PROTECTED',
+    'AGE',
+  ];
   const rows = policies.map(({ metadata, spec, status = {} }) => {
     const { phase = '', stableRevision = '', candidateRevision = '', wave, pods, message = '', conditions = [] } = status;
     return [
@@ -33,7 +44,8 @@ function tableOf(policies: readonly ReloadPolicy[], { everywhere, wide, now }: T
       stableRevision,
       candidateRevision,
       candidateRevision && wave ? `${wave}/${spec.waves.length}` : '',
-      pods ? `${pods.applied}/${pods.managed}` : '',
+      pods ? `${pods.applied}/${pods.total}` : '',
+      status.protected ?? '',
       metadata.creationTimestamp ? formatDuration(now - Date.parse(metadata.creationTimestamp)) : '',
       ...(wide ? [message] : []),
     ];
@@ -46,6 +58,6 @@ export function renderSummary({ metadata, spec, status = {} }: ReloadPolicy): st
   const { phase, message, wave, candidateRevision, pods } = status;
   if (!phase) return `${metadata.name} was looked at by no operator yet\n`;
   const waveText = candidateRevision && wave ? `, wave ${wave} of ${spec.waves.length}` : '';
-  const applied = pods ? `, ${pods.applied} of ${pods.managed} applied` : '';
+  const applied = pods ? `, ${pods.applied} of ${pods.total} applied` : '';
   return `${metadata.name} ${phase}${waveText}${applied}${message ? `: ${oneLine(message)}` : ''}\n`;
 }

@@ -5,7 +5,7 @@ import { rememberedIn } from '../../lib/policy/stored-progress.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
 import { sayStart } from '../../operator/plan/words.ts';
 import type { ObservedPod, PodReport } from '../cluster/pods.ts';
-import { describeUnproved } from '../cluster/proof.ts';
+import { describeWarnings } from '../cluster/proof.ts';
 import { withEditor } from './history.ts';
 import { type Colour, formatDuration } from './screen.ts';
 import { progressBar, type Branch, type Piece } from './tree.ts';
@@ -32,14 +32,14 @@ export function buildPolicyTree({ policy, reload, pods: podsOrError }: PolicySna
   const { metadata, status = {} } = policy;
   const { phase, message, stableRevision, candidateRevision } = status;
   const rollout = rolloutBranch(policy, reload, pods);
-  const unproved = describeUnproved(policy);
+  const warnings = describeWarnings(policy);
   return {
     line: [['bold', metadata.name], '  ', phase ? [PHASE_COLOURS[phase], phase] : 'no operator has looked yet'],
     message,
     branches: [
       ...(stableRevision ? [{ line: [`stable     ${stableRevision}`] }] : []),
       ...(candidateRevision ? [{ line: [`candidate  ${candidateRevision}`] }] : []),
-      ...(unproved === null ? [] : [{ line: [['yellow', unproved]] } as const]),
+      ...warnings.map((warning) => ({ line: [['yellow', warning]] }) as const),
       ...(rollout ? [rollout] : []),
       ...(typeof podsOrError === 'string'
         ? [{ line: ['pods are not known'], message: podsOrError }]
@@ -163,7 +163,9 @@ export function describePod(pod: ObservedPod, status: ReloadPolicyStatus): PodSt
   const unready = ready ? '' : ', not Ready';
   if (!managed) return { mark: ['yellow', '!'], state: `takes no part${unready}` };
   // `status.offenders` lists the pods that refused or failed. It is the only source if the pod's log was not read.
-  const failureInStatus = status.offenders?.find((it) => it.member === name)?.message;
+  const offender = status.offenders?.find((it) => it.member === name);
+  if (offender?.isFailing) return { mark: ['red', '✗'], state: `fails${unready}`, message: offender.message };
+  const failureInStatus = offender?.message;
   if (report === null || typeof report === 'string')
     return {
       mark: failureInStatus ? ['red', '✗'] : ['dim', '?'],

@@ -4,14 +4,14 @@ import { KubeError } from '../../lib/kube/errors.ts';
  * The result of a command. Exit codes: 0 done; 1 failed or refused; 2 the files or the command line are wrong; 3 done, but nothing checks
  * that the apps load an edit. `stderr` has one message an entry.
  */
-export type Outcome = { readonly exitCode: 0 | 1 | 2 | 3; readonly stdout: string; readonly stderr: readonly string[] };
+export type Outcome = { readonly exitCode: 0 | 1 | 2 | 3 | 4 | 5 | 6; readonly stdout: string; readonly stderr: readonly string[] };
 
 export function done(stdout: string): Outcome {
   return { exitCode: 0, stdout: withNewline(stdout), stderr: [] };
 }
 
-export function refused(message: string): Outcome {
-  return { exitCode: 1, stdout: '', stderr: [message] };
+export function refused(message: string, exitCode: Outcome['exitCode'] = 1): Outcome {
+  return { exitCode, stdout: '', stderr: [message] };
 }
 
 export function misused(message: string): Outcome {

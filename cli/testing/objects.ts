@@ -33,6 +33,7 @@ export const healthy: ReloadPolicyStatus = {
   stableRevision: STABLE,
   rollout: 0,
   pods: counts,
+  protected: '4/5',
 };
 
 /** Rollout 7: its canary has passed, and two pods are in the second wave. */

@@ -3,8 +3,7 @@
 import { writeFileSync } from 'node:fs';
 import { Conditions } from '../../crds/status-fields.ts';
 import { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
-import { buildConditions } from '../../lib/policy/conditions.ts';
-import { INITIAL_PROGRESS } from '../../operator/plan/progress.ts';
+import type { FINDINGS } from '../../operator/plan/conditions.ts';
 import { listReasons } from '../../operator/plan/reasons.ts';
 
 export const PAGE = new URL('../../docs/reference/conditions.md', import.meta.url);
@@ -12,21 +11,33 @@ export const PAGE = new URL('../../docs/reference/conditions.md', import.meta.ur
 const { phase, outcome } = ReloadPolicyStatus.shape;
 const { type } = Conditions.element.shape;
 
+const MEANINGS: Readonly<Record<(typeof FINDINGS)[number] | 'Protected', string>> = {
+  PodsFailing: 'at least a tenth of the pods crash again and again, or stopped being Ready',
+  Outage: 'pods on stable fail a gate, too',
+  PodsMayBeOlder: 'pods without a pin started before the last edit',
+  SecretsUnseen: 'pods read Secrets that the operator may not see',
+  Unmanaged: 'pods can get neither a pin nor the sidecar',
+  PodsUnpinned: 'pods read the live objects, so a bad edit reaches each pod that restarts',
+  NoPods: 'the selector matches no pod',
+  Protected: 'a bad edit would be stopped',
+};
+const TRUE_IN = { Healthy: 'Ready', Progressing: 'Reconciling', Paused: 'Reconciling', Degraded: 'Stalled' };
+
 export function reference(): string {
   const phases = phase.unwrap().options;
   return `# Conditions
 
 *Made by \`hack/generate/conditions-reference.ts\` from what the operator writes: change it there.*
 
-A ReloadPolicy has three conditions, after kstatus, so that \`kubectl wait\`, Argo CD, Flux and \`helm --wait\` read them alike. Their reason is a code of the
+A ReloadPolicy has four conditions. The first three follow kstatus, so that \`kubectl wait\`, Argo CD, Flux and \`helm --wait\` read them alike. Their reason is a code of the
 [list below](#reasons), and \`Ready\` has the words as its message. What to do about each message: [troubleshooting](../troubleshooting.md).
 
 | condition | tells |
 |---|---|
 ${type.options.map((it) => row([`\`${it}\``, extractMeaning(type.description, it)])).join('')}
-| phase | ${type.options.map((it) => `\`${it}\``).join(' | ')} | means |
-|---|${type.options.map(() => '---|').join('')}---|
-${phases.map((it) => row([`\`${it}\``, ...statusesIn(it), extractMeaning(phase.description, it)])).join('')}
+| phase | the condition that is True | means |
+|---|---|---|
+${phases.map((it) => row([`\`${it}\``, `\`${TRUE_IN[it]}\``, extractMeaning(phase.description, it)])).join('')}
 \`kubectl wait rp/web --for=condition=Ready\` waits for all pods. A rollout's end is \`status.outcome\`, of the policy and of its Reload:
 ${outcome
   .unwrap()
@@ -41,16 +52,11 @@ metrics; \`status.reasons\` has it with its fields. The words are for people, an
 | code | words |
 |---|---|
 ${listReasons()
+  .filter(({ code }) => !(code in MEANINGS))
   .map(({ code, words }) => row([`\`${code}\``, words === '…' ? 'what was seen' : `\`${words}\``]))
+  .join('')}${Object.entries(MEANINGS)
+  .map(([code, meaning]) => row([`\`${code}\``, meaning]))
   .join('')}`;
-}
-
-type Phase = typeof INITIAL_PROGRESS.phase;
-
-/** The status (True or False) of each condition in this phase. */
-function statusesIn(policyPhase: Phase): readonly string[] {
-  const facts = { progress: { ...INITIAL_PROGRESS, phase: policyPhase }, pods: [], generation: 1, now: 0 };
-  return buildConditions(facts, []).map(({ status }) => status);
 }
 
 /** Returns the sentences about `word` from a description such as `Ready: … Stalled: …`. Throws if there are none. */

@@ -12,6 +12,8 @@ export type Container = {
   readonly starts: readonly number[];
   /** When the container ended. Null if it runs, or never ran. */
   readonly endedAt: number | null;
+  /** How long the container ran before its last start. Absent unless it has restarted at least twice. */
+  readonly lastRunMs?: number;
 };
 
 /** More starts change no decision: a policy forgives at most 100 restarts. */
@@ -22,6 +24,7 @@ export type ContainerStatus = {
   readonly ready: boolean;
   readonly user?: { readonly linux?: { readonly uid: number; readonly gid: number } };
   readonly containerID?: string;
+  readonly restartCount?: number;
   readonly state?: ContainerState;
   readonly lastState?: ContainerState;
 };
@@ -34,15 +37,17 @@ type ContainerState = State & {
 
 /** Returns the cached form of a container. `before` has the pod's containers from the cache, by name. */
 export function containerOf(
-  { name, ready, containerID, state, lastState }: ContainerStatus,
+  { name, ready, containerID, restartCount = 0, state, lastState }: ContainerStatus,
   before: ReadonlyMap<string, Container>,
 ): Container {
+  const lastRunMs = Date.parse(lastState?.terminated?.finishedAt ?? '') - Date.parse(lastState?.terminated?.startedAt ?? '');
   return {
     name,
     ready,
     id: idOf(containerID, state),
     starts: startsOf([lastState, state], before.get(name)?.starts),
     endedAt: state?.running === undefined ? Date.parse((state?.terminated ?? lastState?.terminated)?.finishedAt ?? '') || null : null,
+    ...(restartCount > 1 && lastRunMs >= 0 && { lastRunMs }),
   };
 }
 

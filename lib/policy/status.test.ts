@@ -3,7 +3,8 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import type { TargetPod, Progress } from '../../operator/plan/situation.ts';
 import { INITIAL_PROGRESS } from '../../operator/plan/progress.ts';
-import { buildStatus } from './status.ts';
+import { buildStatus as build, type StatusFacts } from './status.ts';
+import { sayReasons } from '../../operator/plan/reasons.ts';
 import { progressOf } from './stored-progress.ts';
 import { LISTED_MESSAGE_MAX, MESSAGE_MAX } from '../../crds/status-fields.ts';
 import { fullStatus } from '../../crds/fixtures/full-status.ts';
@@ -47,6 +48,18 @@ test('the memory takes a field that it does not know, cuts long texts, and leave
   assert.deepEqual(memory?.progress, { added: [{ text: `${'x'.repeat(MESSAGE_MAX - 1)}…`, at: null }] });
 });
 
+test('a finding changes the public phase, and the planner still reads its own', () => {
+  const progress: Progress = { ...INITIAL_PROGRESS, phase: 'Paused', reasons: [{ reason: 'PolicyPaused' }] };
+  const status = buildStatus({ ...nobody, progress }, undefined, { phase: 'Degraded', findings: [{ reason: 'PodsFailing', text: 'all' }] });
+  assert.deepEqual([status.phase, status.reasons?.map(({ reason }) => reason)], ['Degraded', ['PodsFailing', 'PolicyPaused']]);
+  assert.deepEqual(progressOf(status), progress);
+});
+
+test('a detached pod that still serves is counted', () => {
+  const status = buildStatus({ ...nobody, progress: INITIAL_PROGRESS, pods: [refusing('web-1', 'r2')], departing: 1 }, undefined);
+  assert.deepEqual([status.pods?.total, status.pods?.ready, status.protected], [2, 2, '0/2']);
+});
+
 test('all that the planner remembers can be written to a status and read back without loss', () => {
   fc.assert(
     fc.property(progresses(), (progress) => {
@@ -57,9 +70,17 @@ test('all that the planner remembers can be written to a status and read back wi
 });
 
 /** Not of the planner's memory. */
-const MADE_OF_OTHER_FACTS = ['observedGeneration', 'revisions', 'pods', 'observedSources', 'offenders', 'conditions'];
+const MADE_OF_OTHER_FACTS = ['observedGeneration', 'revisions', 'pods', 'protected', 'observedSources', 'offenders', 'conditions'];
+
+/** With a verdict that has no findings. */
+function buildStatus(facts: Omit<StatusFacts, 'verdict'>, before: undefined, found: Partial<StatusFacts['verdict']> = {}) {
+  const { phase, reasons } = facts.progress;
+  const empty = { findings: [], conditions: [], failing: [], protectedCount: 0, changesAt: null };
+  return build({ ...facts, verdict: { phase, message: sayReasons(reasons), ...empty, ...found } }, before);
+}
 
 const nobody = {
+  departing: 0,
   generation: 1,
   memory: { epoch: 42, digestKey: '01234567' },
   revisions: [],

@@ -1,8 +1,8 @@
-import { LISTED_MESSAGE_MAX } from '../../crds/status-fields.ts';
+import { LISTED_MESSAGE_MAX, MESSAGE_MAX, timeOf } from '../../crds/status-fields.ts';
 import { cut } from '../text/cut.ts';
 import { type Memory, OFFENDERS_MAX, type ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
-import { buildConditions, type LeftOut } from './conditions.ts';
-import { cutTexts, storeProgress } from './stored-progress.ts';
+import type { Verdict } from '../../operator/plan/conditions.ts';
+import { cutTexts, REASONS_MAX, storeProgress } from './stored-progress.ts';
 import type { Assignment, GateVerdict, Millis, Progress, TargetPod } from '../../operator/plan/situation.ts';
 import type { Observed } from '../sources/read.ts';
 import type { SourceRef } from '../sources/revisions.ts';
@@ -26,11 +26,11 @@ export type StatusFacts = {
   /** What stable and candidate are made of. */
   readonly revisions: readonly { readonly name: string; readonly sources: readonly SourceRef[] }[];
   readonly observed: readonly Observed[];
+  readonly sourceRevision?: string | undefined;
   readonly pods: readonly TargetPod[];
-  /** Why pods take no part in rollouts. */
-  readonly leftOut?: LeftOut;
-  /** Secrets that the pods read and the operator may not see. */
-  readonly unseen?: readonly string[];
+  /** Pods that still serve, and are no targets any more. */
+  readonly departing: number;
+  readonly verdict: Verdict;
   readonly assignments: readonly Assignment[];
   /** The verdicts of the measured gates. */
   readonly gates?: readonly GateVerdict[];
@@ -39,18 +39,26 @@ export type StatusFacts = {
 
 /** Builds the status that a reconcile writes. Each list and text is cut to its limit in the CRD. */
 export function buildStatus(facts: StatusFacts, before: ReloadPolicyStatus | undefined): ReloadPolicyStatus {
-  const { progress, gates = [] } = facts;
+  const { progress, verdict, generation, gates = [], now } = facts;
   const stored = storeProgress(progress);
+  const { phase, reasons = [] } = stored;
+  const isChanged = verdict.phase !== phase || verdict.findings.length > 0;
+  const pods = countPods(facts);
   const filled = Object.entries(facts.memory).filter(([, value]) => typeof value !== 'object' || Object.keys(value).length > 0);
   return {
-    observedGeneration: facts.generation,
+    observedGeneration: generation,
     ...(facts.change !== undefined && { change: facts.change }),
     ...stored,
+    phase: verdict.phase,
+    message: cut(verdict.message, MESSAGE_MAX),
+    reasons: [...cutTexts(verdict.findings), ...reasons].slice(0, REASONS_MAX),
+    ...(facts.sourceRevision !== undefined && { sourceRevision: facts.sourceRevision }),
     revisions: facts.revisions.map(({ name, sources }) => ({
       name,
       sources: sources.map(({ kind, name: source, digest }) => ({ kind, name: source, ...(digest != null && { digest }) })),
     })),
-    pods: countPods(facts),
+    pods,
+    protected: `${pods.protected}/${pods.total}`,
     observedSources: [...facts.observed],
     ...(gates.length > 0 && {
       gates: gates.map(({ gate, kind, message, rates }) => ({
@@ -61,19 +69,22 @@ export function buildStatus(facts: StatusFacts, before: ReloadPolicyStatus | und
       })),
     }),
     offenders: listOffenders(facts),
-    conditions: buildConditions({ ...facts, restless: facts.memory.restless ?? [] }, before?.conditions ?? []),
-    memory: { ...stored.memory, ...cutTexts(Object.fromEntries(filled)) },
+    conditions: verdict.conditions.map((it) => {
+      const last = before?.conditions?.find(({ type, status }) => type === it.type && status === it.status);
+      const lastTransitionTime = last?.lastTransitionTime ?? timeOf(now);
+      return { ...it, message: cut(it.message, MESSAGE_MAX), observedGeneration: generation, lastTransitionTime };
+    }),
+    memory: { progress: { ...stored.memory?.progress, ...(isChanged && { phase, reasons }) }, ...cutTexts(Object.fromEntries(filled)) },
   };
 }
 
-type PodFacts = Pick<StatusFacts, 'pods' | 'assignments' | 'progress'>;
-
 /** Counts the pods for `status.pods`, in one loop: there may be thousands. A pod with an open attempt is neither applied nor confirmed. */
-export function countPods({ pods, assignments, progress }: PodFacts): NonNullable<ReloadPolicyStatus['pods']> {
+function countPods({ pods, departing, assignments, progress, verdict }: StatusFacts): NonNullable<ReloadPolicyStatus['pods']> {
   const wanted = progress.candidate ?? progress.stable;
   const assigned = new Set(assignments.filter(({ revision }) => revision === wanted).map(({ uid }) => uid));
-  const zeroCounts = { managed: 0, connected: 0, applied: 0, confirmed: 0, unknown: 0, refused: 0, ready: 0 };
-  const counts = { ...zeroCounts, total: pods.length, assigned: assigned.size };
+  const zeroCounts = { managed: 0, connected: 0, applied: 0, confirmed: 0, unknown: 0, refused: 0 };
+  const judged = { protected: verdict.protectedCount, failing: verdict.failing.length };
+  const counts = { ...zeroCounts, ...judged, total: pods.length + departing, ready: departing, assigned: assigned.size };
   const isObserving = progress.reasons[0]?.reason === 'Observing';
   for (const { uid, managed, link, ready, running, asked, refused, pin } of pods) {
     if (managed) counts.managed += 1;
@@ -101,15 +112,20 @@ export function countPods({ pods, assignments, progress }: PodFacts): NonNullabl
   return counts;
 }
 
-/** Lists the pods that refused the candidate, stable, or the revision that was quarantined last. */
-function listOffenders({ pods, progress }: Omit<PodFacts, 'assignments'>): NonNullable<ReloadPolicyStatus['offenders']> {
+/** Lists the pods that refused the candidate, stable, or the revision that was quarantined last, and then the pods that fail. */
+function listOffenders({ pods, progress, verdict }: StatusFacts): NonNullable<ReloadPolicyStatus['offenders']> {
   const relevantRevisions = [progress.candidate, progress.stable, progress.quarantined.at(-1)?.revision];
-  return pods
+  const refusing = pods
     .flatMap(({ name, refused }) =>
       refused && relevantRevisions.includes(refused.revision)
         ? [{ member: name, message: cut(`refused ${refused.revision}: ${refused.message}`, LISTED_MESSAGE_MAX) }]
         : [],
     )
-    .toSorted((a, b) => (a.member < b.member ? -1 : 1))
-    .slice(0, OFFENDERS_MAX);
+    .toSorted((a, b) => (a.member < b.member ? -1 : 1));
+  const failing = verdict.failing.map(({ name, message }) => ({
+    member: name,
+    message: cut(message, LISTED_MESSAGE_MAX),
+    isFailing: true,
+  }));
+  return [...refusing, ...failing].slice(0, OFFENDERS_MAX);
 }

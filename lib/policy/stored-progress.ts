@@ -9,12 +9,12 @@ import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import { APPROVED_BY_MAX } from '../../crds/rollout.ts';
 import { LISTED_MESSAGE_MAX, MESSAGE_MAX, timeOf } from '../../crds/status-fields.ts';
 import { INITIAL_PROGRESS } from '../../operator/plan/progress.ts';
-import { readFailure, readReason, sayReasons } from '../../operator/plan/reasons.ts';
+import { readFailure, readReason } from '../../operator/plan/reasons.ts';
 import type { Millis, Progress, Share } from '../../operator/plan/situation.ts';
 import { cut } from '../text/cut.ts';
 
 /** A reconcile has fewer reasons than this. */
-const REASONS_MAX = 8;
+export const REASONS_MAX = 8;
 
 /** The fields of `Progress` that are not public. */
 export function rememberedIn(status: ReloadPolicyStatus | undefined): Omit<Progress, Public> {
@@ -25,6 +25,8 @@ type Public = Extract<keyof ReloadPolicyStatus, keyof Progress> | 'stable' | 'ca
 /** Reads the planner's progress from a status. Returns null if the policy was never planned. */
 export function progressOf(status: ReloadPolicyStatus | undefined): Progress | null {
   if (status?.rollout === undefined) return null;
+  // While a finding changes the public phase, the memory has the planner's own.
+  const { phase = 'Progressing', reasons = [] } = { ...status, ...status.memory?.progress };
   return {
     ...rememberedIn(status),
     rollout: status.rollout,
@@ -49,8 +51,8 @@ export function progressOf(status: ReloadPolicyStatus | undefined): Progress | n
     })),
     undone: status.undone ?? null,
     outcome: status.outcome ?? null,
-    phase: status.phase ?? 'Progressing',
-    reasons: (status.reasons ?? []).map((it) => readReason(it) ?? { reason: 'Unclassified', text: status.message ?? '' }),
+    phase,
+    reasons: reasons.map((it) => readReason(it) ?? { reason: 'Unclassified', text: status.message ?? '' }),
   };
 }
 
@@ -61,7 +63,6 @@ export function storeProgress(progress: Progress): ReloadPolicyStatus {
   const changed = Object.entries(rest).filter(([field, value]) => !isDeepStrictEqual(value, INITIAL_PROGRESS[field as keyof Progress]));
   return {
     phase,
-    message: cut(sayReasons(reasons), MESSAGE_MAX),
     reasons: cutTexts(reasons.slice(0, REASONS_MAX)) as ReloadPolicyStatus['reasons'],
     ...(stable !== null && { stableRevision: stable }),
     ...(candidate !== null && { candidateRevision: candidate }),

@@ -7,18 +7,21 @@ import { joinBounds } from '../../lib/kube/namespace-limits.ts';
 import { policiesAt } from '../../lib/kube/paths.ts';
 import type { Observed } from '../observe/observe.ts';
 import { FEW_FILES, maxFilesIn } from '../../lib/sources/content.ts';
-import { countJobPods, whyLeftOut } from '../observe/selected-pods.ts';
+import { countJobPods, isTargetPod, whyLeftOut } from '../observe/selected-pods.ts';
 import type { Exemption } from '../plan/exemptions.ts';
 import type { Millis, Plan, Progress } from '../plan/situation.ts';
 import { type StatusFacts, buildStatus } from '../../lib/policy/status.ts';
 import type { Context } from '../runtime/context.ts';
+import { FINDINGS, judgeStatus, type Sight } from '../plan/conditions.ts';
+import { earliest } from '../plan/words.ts';
+import type { Pod } from '../../lib/kube/pods.ts';
 
-/** `policy`: the policy after the write. `requeueAt`: when postponed counts are due to be written, or null. */
-export type Recorded = { readonly policy: ReloadPolicy; readonly requeueAt: Millis | null };
+/** `policy`: the policy after the write. `status` is newer if its write is postponed. `requeueAt`: when the status changes or is due, or null. */
+export type Recorded = { readonly policy: ReloadPolicy; readonly status: ReloadPolicyStatus; readonly requeueAt: Millis | null };
 
 type PatchedPolicy = { readonly metadata: { readonly resourceVersion: string }; readonly status: unknown };
 
-/** Between rollouts, changed counts are written at most once in this time. During a rollout, they are written only with another change. */
+/** Counts, and messages that contain counts, are written at most once in this time. */
 const COUNTS_INTERVAL_MS: Millis = 10_000;
 /** The most workloads, users and exemptions that the memory keeps. */
 const LISTED_MAX = 20;
@@ -34,7 +37,7 @@ export async function record(
   exemptions: readonly Exemption[],
   context: Context,
 ): Promise<Recorded> {
-  const { policy, situation, contents } = observed;
+  const { policy, situation, contents, reading } = observed;
   const before = policy.status;
   // The epoch is the Lease's count of leader changes. A higher one means that a newer leader wrote the status, or that the Lease was recreated.
   // Only the holder of the Lease can raise its count, so a deposed leader stops here.
@@ -43,6 +46,8 @@ export async function record(
 
   const activeRevisions = [progress.stable, progress.candidate];
   const files = maxFilesIn(contents);
+  const sight = sightOf(observed, context);
+  const verdict = judgeStatus(situation, progress, sight);
   const facts: StatusFacts = {
     progress,
     ...observed.judged,
@@ -61,21 +66,24 @@ export async function record(
     ),
     observed: observed.observedSources,
     pods: situation.pods,
-    leftOut: { jobs: countJobPods(observed.selected), whyOf: (pod) => whyLeftOut(pod, observed) },
-    unseen: unseenSecrets(observed, context.sees),
+    sourceRevision: reading.kind === 'present' ? reading.revision.name : reading.kind === 'unknown' ? before?.sourceRevision : undefined,
+    departing: sight.serving.length - situation.pods.length,
+    verdict,
     assignments,
     gates,
     now: situation.now,
   };
   const status = buildStatus(facts, before);
+  const { changesAt } = verdict;
   // The comparison is by value, because the API server orders keys differently.
-  if (!isDeepStrictEqual(urgentFields(before), urgentFields(status))) return await write(status);
-  const countsOf = (each: ReloadPolicyStatus | undefined) => [each?.pods, each?.memory?.progress?.['edits']];
-  if (progress.candidate !== null || isDeepStrictEqual(countsOf(before), countsOf(status))) return { policy, requeueAt: null };
-  const due = (context.cache.wroteAt(policy.metadata.uid) ?? 0) + COUNTS_INTERVAL_MS;
-  return situation.now >= due ? await write(status) : { policy, requeueAt: due };
+  if (isDeepStrictEqual(urgentFields(before), urgentFields(status))) {
+    if (isDeepStrictEqual(countsOf(before), countsOf(status))) return { policy, status, requeueAt: changesAt };
+    const due = (context.cache.wroteAt(policy.metadata.uid) ?? 0) + COUNTS_INTERVAL_MS;
+    if (situation.now < due) return { policy, status, requeueAt: earliest([due, changesAt]) };
+  }
+  return { policy: await write(status), status, requeueAt: changesAt };
 
-  async function write(next: ReloadPolicyStatus): Promise<Recorded> {
+  async function write(next: ReloadPolicyStatus): Promise<ReloadPolicy> {
     const { metadata } = policy;
     const { namespace, name, uid, generation } = metadata;
     const tests = Object.entries({
@@ -88,7 +96,7 @@ export async function record(
     const { resourceVersion } = answer.metadata;
     const written = { ...policy, metadata: { ...metadata, resourceVersion }, status: ReloadPolicyStatus.parse(answer.status) };
     context.cache.wrote(written, context.now());
-    return { policy: written, requeueAt: null };
+    return written;
   }
 }
 
@@ -105,20 +113,44 @@ function statusPreconditions(status: ReloadPolicyStatus | undefined): Readonly<R
   return Object.fromEntries(Object.entries({ ...testedFields, ...epoch }).map(([field, value]) => [`/status/${field}`, value ?? null]));
 }
 
-/** A policy that names no sources leaves out Secrets that the operator may not see. */
-function unseenSecrets({ references, policy }: Observed, { secrets }: Context['sees']): readonly string[] {
-  if (references === null || secrets(policy.metadata.namespace)) return [];
-  return [...references].flatMap((ref) => (ref.startsWith('Secret/') ? [ref.slice('Secret/'.length)] : [])).toSorted();
+function sightOf(observed: Observed, { sees }: Context): Sight {
+  const { policy, situation, selected, addresses, references, restless } = observed;
+  const targets = new Map(situation.pods.map((pod) => [pod.uid, pod]));
+  const serving = selected.filter((pod) => targets.has(pod.uid) || isDeparting(pod));
+  const isGuarded = (pod: Pod) =>
+    targets.get(pod.uid)?.managed !== false && (addresses.has(pod.uid) || pod.slot !== undefined || (pod.managed && isDeparting(pod)));
+  // A policy that names no sources leaves out Secrets that the operator may not see.
+  const unseen = sees.secrets(policy.metadata.namespace) ? [] : [...(references ?? [])].filter((ref) => ref.startsWith('Secret/'));
+  return {
+    serving,
+    guarded: new Set(serving.filter(isGuarded).map(({ uid }) => uid)),
+    whyLeftOut: (pod) => whyLeftOut(pod, observed),
+    jobs: countJobPods(selected),
+    unseen: unseen.map((ref) => ref.slice('Secret/'.length)).toSorted(),
+    restless,
+  };
+}
+
+/** The pod still serves, though it is detached or terminating. */
+function isDeparting(pod: Pod): boolean {
+  return pod.readySince !== undefined && pod.isJob !== true && !isTargetPod(pod);
+}
+
+function countsOf({ pods, offenders, conditions, memory }: ReloadPolicyStatus = {}) {
+  return [pods, offenders, conditions, memory?.progress?.['edits']];
 }
 
 /** The status without the fields that cause no write by themselves: counts, measurements, the epoch, and the time of the last progress. */
 function urgentFields(status: ReloadPolicyStatus | undefined) {
-  const { pods: _pods, gates = [], offenders: _offenders, waves = [], memory = {}, ...others } = status ?? {};
+  const { pods: _pods, protected: _protected, offenders: _offenders, message: _message, ...uncounted } = status ?? {};
+  const { reasons = [], conditions = [], gates = [], waves = [], memory = {}, ...others } = uncounted;
   const { epoch: _epoch, progress = {}, exemptions = [], ...notes } = memory;
   const { progressedAt: _at, edits = [], ...remembered } = progress as Partial<Progress>;
   return [
     others,
     notes,
+    reasons.map((it) => FINDINGS.find((code) => code === it.reason) ?? it),
+    conditions.map(({ message: _text, ...condition }) => condition),
     remembered,
     // A gate that compares errors has new rates every 10 s.
     gates.filter(({ rates }) => rates !== undefined),

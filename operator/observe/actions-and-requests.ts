@@ -145,6 +145,7 @@ export function stripReload(raw: unknown): Reload {
         heard: status.heard,
         answer: status.answer,
         templates: status.templates,
+        ...(status.undoneIn !== undefined && { undoneIn: status.undoneIn }),
         ...(status.messages && { messages: status.messages }),
         ...(status.digest !== undefined && { digest: status.digest }),
       },

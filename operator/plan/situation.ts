@@ -239,8 +239,8 @@ export type Measurement =
     }
   | { readonly kind: 'job'; readonly at: Millis; readonly state: 'running' | 'succeeded' | 'failed'; readonly words: string }
   | (Comparison & { readonly at: Millis })
-  /** The measurement itself failed, which is neither pass nor fail. `mistake`: it will fail until a person fixes the policy. */
-  | { readonly kind: 'unknown'; readonly at: Millis; readonly message: string; readonly mistake: boolean };
+  /** The measurement itself failed, which is neither pass nor fail. `mistake`: it will fail until a person fixes the policy. `isOutage`: pods on stable answer, and fail, too. */
+  | { readonly kind: 'unknown'; readonly at: Millis; readonly message: string; readonly mistake: boolean; readonly isOutage?: boolean };
 
 /** The errors of the canary beside those of pods on stable, over the whole bake so far. `rising`: more time may make the canary `suspect`. */
 export type Comparison = {

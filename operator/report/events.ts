@@ -18,6 +18,7 @@ import type { KubeObject } from '../../lib/kube/watch-events.ts';
 import { kinds } from '../../lib/sources/source-kinds.ts';
 import type { Observed } from '../observe/observe.ts';
 import type { Context } from '../runtime/context.ts';
+import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 
 /**
  * The most important change of one reconcile, as a list of at most one Event.
@@ -58,6 +59,12 @@ export async function emitOnEditedSources(
     const involved = { apiVersion: 'v1', kind, metadata: { namespace, name, uid: source.metadata.uid } };
     await emitEvent(kube, involved, { ...event, message }, now(), `epoch-${lead.transitions()}`);
   }
+}
+
+/** The Event for pods that have begun to fail outside of a rollout. */
+export function failingEvents(before: ReloadPolicyStatus | undefined, { reasons, message = '' }: ReloadPolicyStatus): readonly Event[] {
+  const isNew = reasons?.[0]?.reason === 'PodsFailing' && before?.reasons?.[0]?.reason !== 'PodsFailing';
+  return isNew ? [warning('PodsFailing', message)] : [];
 }
 
 /** The actions that this reconcile acknowledged. */

@@ -7,8 +7,9 @@ import type { Observed } from '../observe/observe.ts';
 import type { TargetPod } from '../plan/situation.ts';
 import { createLeaderCache } from './leader-cache.ts';
 import type { Context } from './context.ts';
-import { createRedactor, withAppLogs } from './app-log.ts';
+import { createRedactor, keepFailedLog, withAppLogs } from './app-log.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { INITIAL_PROGRESS } from '../plan/progress.ts';
 
 const NOW = 100_000;
 const REFUSED = { revision: 'r2', attempt: '2.1', at: NOW - 500, message: 'nginx kept its workers' };
@@ -51,6 +52,14 @@ test('an app that ended on its edit wrote why before its container started again
   const { looks, becauses } = aCluster({ handle: signal, sources: configMap }, ({ previous }) => (previous ? LOG : 'started'));
   await looks();
   assert.deepEqual(becauses(), [QUOTED]);
+});
+
+test('the last lines of a failed canary are kept, unless its pod or its policy has a Secret', async () => {
+  const kept = (sources: readonly object[], refersTo: readonly string[] = []) =>
+    aCluster({ handle: signal, sources }, allows, { refersTo }).fails();
+  assert.deepEqual(await kept(configMap), { pod: 'web-1', container: 'nginx', lines: LOG.split('\n') });
+  assert.equal(await kept([{ secret: { name: 'cert' } }]), undefined);
+  assert.equal(await kept(configMap, ['Secret/db']), undefined);
 });
 
 test('a log is read once for each try, from when the app was asked', async () => {
@@ -109,11 +118,14 @@ function aCluster(
   const fleet = names.map(
     (name) => ({ uid: name, name, refused: { ...REFUSED, ...(askedAt !== null && { askedAt }) } }) as unknown as TargetPod,
   );
-  const pods = new Map(names.map((name) => [name, { labels: { app: 'web' }, containers: [{ name: 'nginx' }], refersTo }]));
+  const pods = new Map(
+    names.map((name) => [name, { name, namespace: 'shop', labels: { app: 'web' }, containers: [{ name: 'nginx' }], refersTo }]),
+  );
   const policy = { metadata: { uid: 'p', namespace: 'shop', name: 'web' }, spec: { targets: WEB, ...spec } };
+  const rolling = { ...INITIAL_PROGRESS, rollout: 2, candidate: 'r2' };
   const asked: Query[] = [];
   let comparisons = 0;
-  let seen = { policy, pods, situation: { pods: fleet } } as unknown as Observed;
+  let seen = { policy, pods, situation: { pods: fleet, progress: rolling } } as unknown as Observed;
   const observed = seen;
   const context = {
     kube: {
@@ -133,6 +145,11 @@ function aCluster(
   } as unknown as Context;
   return {
     looks: async () => void (seen = await withAppLogs(observed, context)),
+    fails: async () => {
+      const quarantined = [{ revision: 'r2', at: NOW, reason: 'MemberRefused', message: '', rollout: 2 }] as const;
+      await keepFailedLog(observed, { ...rolling, candidate: null, quarantined }, context);
+      return context.cache.failedLogs.get('p')?.log;
+    },
     becauses: () => seen.situation.pods.map(({ refused }) => refused?.message),
     asked,
     compared: () => comparisons,

@@ -8,10 +8,12 @@ import type { Pod } from '../../lib/kube/pods.ts';
 import { createBuckets } from '../../lib/limits/limiters.ts';
 import type { Clock } from '../../lib/process/process.ts';
 import type { Observed } from '../observe/observe.ts';
-import type { TargetPod, Millis } from '../plan/situation.ts';
+import type { TargetPod, Millis, Progress } from '../plan/situation.ts';
 import type { Context } from './context.ts';
 import type { PolicyEntry } from '../../lib/policy/read-policy.ts';
 import type { Watches } from './watches/watches.ts';
+import { LOG_LINES_MAX } from '../../crds/reload.ts';
+import { isByPerson } from '../plan/reasons.ts';
 
 /** The most pods whose log is read in one reconcile. The other pods usually logged the same error. */
 const MAX_LOGS_PER_RECONCILE = 3;
@@ -72,12 +74,40 @@ async function logHintFor(
   const pod = pods.get(uid);
   const container = signalTarget(policy.spec.handle)?.container ?? pod?.containers[0]?.name ?? '';
   const askedAt = refused?.askedAt;
-  const path = `/api/v1/namespaces/${policy.metadata.namespace}/pods/${name}/log`;
-  // The line goes into the policy's status. So the log is quoted only if the app can know no Secret.
-  const mayQuoteLog = () =>
-    pod !== undefined && !hasSecret(pod) && policies.list(policy.metadata.namespace).every((entry) => givesNoSecret(entry, pod));
-  const line = mayRead && askedAt !== undefined && mayQuoteLog() ? await findErrorLine(kube, path, container, now() - askedAt) : null;
+  const isQuotable = mayRead && askedAt !== undefined && pod !== undefined && mayQuoteLog(pod, policies);
+  const line = isQuotable ? await findErrorLine(kube, pod, container, now() - askedAt) : null;
   return line === null ? `kubectl logs -n ${policy.metadata.namespace} ${name} -c ${container} may say why` : `its log says: ${line}`;
+}
+
+/**
+ * Keeps the last log lines of a container that failed on the candidate, for the rollout's Reload.
+ * It runs in the reconcile in which the candidate fails, before the rollback removes the pod.
+ */
+export async function keepFailedLog(
+  { policy, pods, situation }: Observed,
+  { rollout, quarantined, failed }: Progress,
+  { kube, policies, cache }: Pick<Context, 'kube' | 'policies' | 'cache'>,
+): Promise<void> {
+  const { candidate = null, failed: failedBefore = null } = situation.progress ?? {};
+  const failure = failedBefore === null ? (failed ?? quarantined.findLast((it) => it.rollout === situation.progress?.rollout)) : null;
+  if (candidate === null || failure == null || isByPerson(failure.reason) || situation.progress?.rollout !== rollout) return;
+  const isOnCandidate = ({ pin, running, refused }: TargetPod) =>
+    pin?.on?.includes(candidate) === true || running?.revision === candidate || refused?.revision === candidate;
+  const canaries = situation.pods.filter(isOnCandidate);
+  const pod = pods.get((canaries.find(({ ready, refused }) => !ready || refused !== null) ?? canaries[0])?.uid ?? '');
+  if (pod === undefined || !mayQuoteLog(pod, policies)) return;
+  const { name: container = '', endedAt = null, starts = [] } = pod.containers.find(({ ready }) => !ready) ?? pod.containers[0] ?? {};
+  // A container that runs again has the crash in its previous log.
+  const query = { container, previous: endedAt === null && starts.length > 1, tailLines: LOG_LINES_MAX, limitBytes: MAX_BYTES };
+  const text = await readLog(kube, pod, query).catch(() => '');
+  const lines = text.split('\n').flatMap((line) => firstLine(line, MAX_LINE_LENGTH) || []);
+  if (lines.length > 0)
+    cache.failedLogs.set(policy.metadata.uid, { rollout, log: { pod: pod.name, container, lines: lines.slice(-LOG_LINES_MAX) } });
+}
+
+/** Log lines go into a status. So a log is quoted only if the app can know no Secret. */
+function mayQuoteLog(pod: Pod, policies: Context['policies']): boolean {
+  return !hasSecret(pod) && policies.list(pod.namespace).every((entry) => givesNoSecret(entry, pod));
 }
 
 /** Whether the policy gives no Secret to the pod. False if this version cannot parse the policy. */
@@ -88,12 +118,12 @@ function givesNoSecret(entry: PolicyEntry, pod: Pod): boolean {
 }
 
 /** The first log line that looks like an error, or null. It also reads the previous container's log: the edit may have crashed the app. */
-async function findErrorLine(kube: Pick<Kube, 'watch'>, path: string, container: string, agoMs: Millis): Promise<string | null> {
+async function findErrorLine(kube: Pick<Kube, 'watch'>, pod: Pod, container: string, agoMs: Millis): Promise<string | null> {
   // `sinceSeconds` is relative, so the node's clock may differ from ours.
   const query = { container, sinceSeconds: Math.ceil(agoMs / 1000) + 1, limitBytes: MAX_BYTES };
   for (const previous of [false, true]) {
     // The log line is optional, so a missing right, a missing container or a timeout is ignored.
-    const text = await readLog(kube, path, { ...query, previous }).catch(() => '');
+    const text = await readLog(kube, pod, { ...query, previous }).catch(() => '');
     const line = text.split('\n').find((it) => ERROR_WORDS.test(it) && !ACCESS_LOG_LINE.test(it));
     if (line !== undefined) return firstLine(line.replace(LEADING_TIMESTAMP, ''), MAX_LINE_LENGTH);
   }
@@ -101,7 +131,8 @@ async function findErrorLine(kube: Pick<Kube, 'watch'>, path: string, container:
 }
 
 /** Reads a container's log, and removes colours. `kube.watch` is used because it returns the raw stream. */
-async function readLog(kube: Pick<Kube, 'watch'>, path: string, query: Query): Promise<string> {
+async function readLog(kube: Pick<Kube, 'watch'>, { namespace, name }: Pod, query: Query): Promise<string> {
+  const path = `/api/v1/namespaces/${namespace}/pods/${name}/log`;
   const log = await kube.watch(path, { query: { ...query, watch: undefined }, signal: AbortSignal.timeout(TIMEOUT_MS) });
   return (await textOf(log)).replaceAll(COLOUR, '');
 }

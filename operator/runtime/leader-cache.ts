@@ -4,7 +4,7 @@ import { type RecentlyCreated, createRecentlyCreated } from '../../lib/kube/cach
 import type { Burst, Changes } from '../observe/edits.ts';
 import type { KnownWindows } from '../../lib/policy/windows.ts';
 import type { Millis } from '../plan/situation.ts';
-import type { TurnedPods } from '../report/history/reload-status.ts';
+import type { FailedLog, TurnedPods } from '../report/history/reload-status.ts';
 import type { RevisionContent } from '../../lib/sources/content.ts';
 import type { Replaced } from '../report/traces/pod-spans.ts';
 import type { Stage } from '../report/traces/rollout-spans.ts';
@@ -47,6 +47,8 @@ export type LeaderCache = {
   readonly leftOutEvents: Map<string, ReadonlyMap<string, Millis>>;
   /** The pods that had the candidate when the last rollout ended or began to roll back, for the rollout's history. */
   readonly turnedPods: Map<string, TurnedPods>;
+  /** The log of a container that failed in the last failed rollout, for the rollout's history. */
+  readonly failedLogs: Map<string, FailedLog>;
   /** The current stage of the rollout, for its trace. */
   readonly stages: Map<string, Stage | null>;
   /** The pods that the open wave has replaced, for its trace. */
@@ -80,6 +82,7 @@ export function createLeaderCache(): LeaderCache {
     unreplaced: new Map<string, ReadonlyMap<string, string>>(),
     leftOutEvents: new Map<string, ReadonlyMap<string, Millis>>(),
     turnedPods: new Map<string, TurnedPods>(),
+    failedLogs: new Map<string, FailedLog>(),
     stages: new Map<string, Stage | null>(),
     replaced: new Map<string, Replaced | null>(),
   };

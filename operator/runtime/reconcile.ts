@@ -9,11 +9,11 @@ import { keepHistory } from '../report/history/history.ts';
 import { emitEvent } from '../../lib/kube/kube-events.ts';
 import { ownerOf } from '../observe/earlier-stable.ts';
 import { type Observed, observe } from '../observe/observe.ts';
-import { withAppLogs } from './app-log.ts';
+import { keepFailedLog, withAppLogs } from './app-log.ts';
 import { plan } from '../plan/plan.ts';
 import { codeOf, sayReasons } from '../plan/reasons.ts';
 import type { Millis, Plan, Progress } from '../plan/situation.ts';
-import { newlyAcknowledged, emitLeftOut, emitOnEditedSources, transitionsOf } from '../report/events.ts';
+import { failingEvents, newlyAcknowledged, emitLeftOut, emitOnEditedSources, transitionsOf } from '../report/events.ts';
 import { planExemptions, removeFailed } from '../act/exempt.ts';
 import { publish } from '../act/publish.ts';
 import { record } from '../act/record.ts';
@@ -23,6 +23,7 @@ import { editorOfRevision, type Reading } from '../../lib/sources/read.ts';
 import { noteReplaced } from '../report/traces/pod-spans.ts';
 import { rolloutSpans, stageOf } from '../report/traces/rollout-spans.ts';
 import type { Context } from './context.ts';
+import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 
 /** A stored copy of a source cannot be deleted while a terminating pod refers to it. The deletion is tried again after this time. */
 const CLEANUP_RETRY_MS: Millis = 2_000;
@@ -47,6 +48,8 @@ export async function reconcile(key: string, context: Context): Promise<Millis |
   // An exemption lets a workload create pods without the sidecar or the pinned revision, if its pods fail to start with them.
   const exemptionPlan = planExemptions(observed, planned, context);
 
+  await keepFailedLog(observed, planned.progress, context);
+
   // This process may have been frozen since the reconcile began, and another replica may lead by now.
   if (!context.lead.isLeading()) return null;
   const wasActiveBefore = !hasPolicyLeft(observed.situation);
@@ -55,16 +58,16 @@ export async function reconcile(key: string, context: Context): Promise<Millis |
   const isObserving = observed.situation.isObserving === true;
   if (!hasLeft && !isObserving) await context.publishCa(observed.policy.metadata.namespace, labelsOf(observed.reading));
   // The status is written before pods get anything: a crash between them repeats an assignment, and never forgets a wave.
-  const { policy, requeueAt } = await record(pinnable, planned, exemptionPlan.exemptions, context);
+  const { policy, status, requeueAt } = await record(pinnable, planned, exemptionPlan.exemptions, context);
   if (!context.lead.isLeading()) return null;
   const tryAgainAt = isObserving ? null : await assign(pinnable, planned, context);
   if (!context.lead.isLeading()) return null;
   context.gates.keep(policy, planned.measure);
   // If the policy was deleted meanwhile, nothing would remove its metrics again.
-  if (context.policies.get(key) !== undefined) updateMetrics(observed, planned, context);
+  if (context.policies.get(key) !== undefined) updateMetrics(observed, planned, status, context);
   trace(observed, planned, context);
   // Events come before the steps that may fail: the next reconcile repeats those steps, and does not see this change any more.
-  await reportChange(observed, planned, context);
+  await reportChange(observed, planned, status, context);
   // After a policy has left, nothing is kept for it.
   if (hasLeft) return null;
 
@@ -162,11 +165,11 @@ function labelsOf(reading: Reading): object {
 }
 
 /** Called right after the record: the next reconcile does not see this change any more, and so would not count it. */
-function updateMetrics({ policy, situation }: Observed, planned: Plan, { metrics }: Context): void {
+function updateMetrics({ policy, situation }: Observed, planned: Plan, status: ReloadPolicyStatus, { metrics }: Context): void {
   const { namespace, name } = policy.metadata;
   const before = situation.progress;
   const { progress } = planned;
-  metrics.setPolicy(namespace, name, standingOf(situation, planned));
+  metrics.setPolicy(namespace, name, standingOf(situation, planned, status));
   if (before !== null && before.candidate !== null && progress.rollout > before.rollout) metrics.rolledOut(namespace, name, 'Superseded');
   if (progress.outcome !== null && before?.outcome === null && before.rollout === progress.rollout)
     metrics.rolledOut(namespace, name, progress.outcome);
@@ -174,13 +177,21 @@ function updateMetrics({ policy, situation }: Observed, planned: Plan, { metrics
 }
 
 /** Writes the changes of this reconcile to the log, and as Events. */
-async function reportChange(observed: Observed, { progress, answer }: Plan, { kube, log, now, lead }: Context): Promise<void> {
+async function reportChange(
+  observed: Observed,
+  { progress, answer }: Plan,
+  status: ReloadPolicyStatus,
+  { kube, log, now, lead }: Context,
+): Promise<void> {
   const { policy, reading, situation } = observed;
   const { namespace, name } = policy.metadata;
   const before = situation.progress;
   const { rollout, candidate, stable, reasons } = progress;
   const fields = { namespace, policy: name, rollout, candidate, stable, reason: codeOf(reasons), message: sayReasons(reasons) };
-  const events = transitionsOf(before, progress, answer, editorOfRevision(reading, candidate));
+  const events = [
+    ...transitionsOf(before, progress, answer, editorOfRevision(reading, candidate)),
+    ...failingEvents(policy.status, status),
+  ];
   // A new reason to wait is no Event, and an engineer looks for it in the log.
   if (events.length === 0 && !isDeepStrictEqual(before?.reasons, reasons)) log.info(fields, 'the reason changed');
   for (const event of events) {

@@ -165,16 +165,17 @@ test('kubectl get shows how far a policy is', async () => {
     stableRevision: '000000000000000a',
     candidateRevision: '000000000000000b',
     wave: 2,
+    protected: '9/10',
     message: 'wave 2 bakes',
     conditions: [{ type: 'Ready', status: 'False', reason: 'Baking', message: 'wave 2 bakes', lastTransitionTime: '2026-01-01T00:00:00Z' }],
   };
   await patch('rp', 'shown', { status: { ...status, pods: { ...fullStatus().pods, applied: 5, total: 10 } } }, '--subresource=status');
   assert.deepEqual((await columns('rp', 'shown')).slice(0, 1), [
-    ['NAME', 'PHASE', 'REASON', 'STABLE', 'CANDIDATE', 'WAVE', 'UP-TO-DATE', 'PODS', 'AGE'],
+    ['NAME', 'PHASE', 'REASON', 'STABLE', 'CANDIDATE', 'WAVE', 'UP-TO-DATE', 'PODS', 'PROTECTED', 'AGE'],
   ]);
   const [head, row] = await columns('rp', 'shown', '-o', 'wide');
-  assert.deepEqual(head, ['NAME', 'PHASE', 'REASON', 'STABLE', 'CANDIDATE', 'WAVE', 'UP-TO-DATE', 'PODS', 'MESSAGE', 'AGE']);
-  const shown = ['shown', 'Progressing', 'Baking', '000000000000000a', '000000000000000b', '2', '5', '10', 'wave 2 bakes'];
+  assert.deepEqual(head, ['NAME', 'PHASE', 'REASON', 'STABLE', 'CANDIDATE', 'WAVE', 'UP-TO-DATE', 'PODS', 'PROTECTED', 'MESSAGE', 'AGE']);
+  const shown = ['shown', 'Progressing', 'Baking', '000000000000000a', '000000000000000b', '2', '5', '10', '9/10', 'wave 2 bakes'];
   assert.deepEqual(row?.slice(0, -1), shown);
 });
 

@@ -85,7 +85,7 @@ withOnePod('nobody could be asked: the pod starts as it is, and the policy names
   await kubectl(['scale', '-n', SYSTEM, WEBHOOK, '--replicas=2']);
   await kubectl(['rollout', 'status', '-n', SYSTEM, WEBHOOK, '--timeout=120s']);
   await fleet.until('it is counted', ({ pods }) => pods?.total === 2 && pods.managed === 1 && pods.connected === 1);
-  assert.match(messageOf(fleet), /1 pod takes no part \(late\)/);
+  assert.match(messageOf(fleet), /1 of 2 pods take no part \(late\)/);
   const reload = await fleet.rollOut(page('v2'));
   assert.equal(reload.status?.outcome, 'Succeeded');
   // Made again, it is injected.

@@ -40,7 +40,7 @@ withOnePod(
       (it) => it.pods?.total === 3 && it.pods.managed === 1 && it.pods.connected === 1,
     );
     assert.equal(pods?.connected, 1);
-    assert.match(messageOf(fleet), /2 pods take no part \(odd-0, odd-1\): container nginx mounts volume web-config with subPath /);
+    assert.match(messageOf(fleet), /2 of 3 pods take no part \(odd-0, odd-1\): container nginx mounts volume web-config with subPath /);
     for (const name of ['odd-0', 'odd-1']) assert.equal(hasSidecar(fleet.pod(name)), false);
     await until('they run', () => ['odd-0', 'odd-1'].every((name) => fleet.pod(name).status?.podIP !== undefined));
     const refusals = async () => (await fleet.events()).filter(({ reason }) => reason === 'InjectionRefused');

@@ -33,7 +33,7 @@ story('a bad edit reaches one pod, is refused with what was seen of nginx, and i
   );
   assert.deepEqual(
     fleet.status().conditions?.map(({ type, status }) => `${type}=${status}`),
-    ['Ready=False', 'Reconciling=False', 'Stalled=True'],
+    ['Ready=False', 'Reconciling=False', 'Stalled=True', 'Protected=True'],
   );
 });
 

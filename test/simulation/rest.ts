@@ -3,6 +3,7 @@ import { policyIn } from './api.ts';
 import { due, nextDue } from './due.ts';
 import { happen } from './happenings.ts';
 import type { Context } from './world.ts';
+import { progressOf } from '../../lib/policy/stored-progress.ts';
 
 /** A fleet that does not come to rest in so many steps never will. */
 const LONGEST = 4_000;
@@ -59,6 +60,6 @@ export async function rest(context: Context): Promise<void> {
 /** Of the rollout that is under way and waits for no person; null where there is none. */
 function deadlineIn({ api }: Context): number | null {
   const policy = policyIn(api);
-  if (policy?.status?.candidateRevision === undefined || policy.status.phase === 'Paused') return null;
+  if (policy?.status?.candidateRevision === undefined || progressOf(policy.status)?.phase === 'Paused') return null;
   return millis(policy.spec.deadline);
 }

@@ -28,7 +28,7 @@ export function hasSidecar(pod: object): boolean {
 }
 
 export function messageOf(fleet: Fleet): string {
-  return fleet.status().conditions?.find(({ type }) => type === 'Ready')?.message ?? '';
+  return fleet.status().conditions?.find(({ type }) => type === 'Protected')?.message ?? '';
 }
 
 /** One more nginx beside the Deployment's. */

@@ -23,11 +23,13 @@ groups:
 
       # Who aborted a rollout knows.
       - alert: FleetReloadDegraded
-        expr: max by (namespace, policy) (policy_phase{job="fleet-reload-metrics", phase="Degraded", outcome!~"RollbackFailed|Aborted"}) == 1
+        expr: |
+          max by (namespace, policy) (policy_phase{job="fleet-reload-metrics", phase="Degraded", outcome!~"RollbackFailed|Aborted"}
+            or policy_reason{job="fleet-reload-metrics", reason=~"PodsFailing|Outage"}) == 1
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.policy }} in {{ $labels.namespace }} is Degraded: an edit failed, or the policy has a mistake'
+          summary: '{{ $labels.policy }} in {{ $labels.namespace }} is Degraded: an edit failed, pods fail, or the policy has a mistake'
           runbook_url: docs/runbooks/degraded.md
 
       - alert: FleetReloadRefusedEditLive
@@ -61,7 +63,8 @@ groups:
       - alert: FleetReloadUnmanagedMembers
         expr: |
           max by (namespace, policy) (fleet_members{job="fleet-reload-metrics", state="total"})
-          - max by (namespace, policy) (fleet_members{job="fleet-reload-metrics", state="managed"}) > 0
+          - max by (namespace, policy) (fleet_members{job="fleet-reload-metrics", state="protected"}) > 0
+          unless on (namespace, policy) policy_reason{job="fleet-reload-metrics", reason=~"Observing|Leaving|Left"}
         for: 15m
         labels: { severity: warning }
         annotations:

@@ -162,6 +162,7 @@ function ratesChart(name, { unit, canary, stable }) {
 
 const OUTCOMES = {
   Succeeded: ['✓', 'good'],
+  Undone: ['↶', 'warn'],
   RolledBack: ['↶', 'bad'],
   RollbackFailed: ['✗', 'bad'],
   Aborted: ['✗', 'warn'],
@@ -205,7 +206,7 @@ export function history({ history: all, failed }, compared, now) {
               ),
           ),
           h('div.state', {}, it.why, it.startedAt && ` · took ${span(end - Date.parse(it.startedAt))}${it.finishedAt ? '' : ' so far'}`),
-          it.message && it.outcome !== 'Succeeded' && h('div.reason', {}, it.message),
+          it.message && !['Succeeded', 'Undone'].includes(it.outcome) && h('div.reason', {}, it.message),
         );
       }),
     ),

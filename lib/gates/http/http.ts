@@ -72,10 +72,10 @@ export function httpGate(spec: HttpSpec, context: HttpGateContext): Gate {
         wrong.length === 0 ? [] : reachable({ ...measure, canary: measure.control }, context.podOf).slice(0, MAX_CONTROL_PODS);
       const isBlocked = wrong.length === pods.length && wrong.every((it) => it.isBlocked);
       const [example] = await askAll(control).then((faults) => (faults.length === control.length ? faults : []));
-      if (example !== undefined)
-        return mistake(
-          `${isBlocked ? 'the pods cannot be reached' : 'the gate proves nothing'}: pods on stable fail it, too: ${example.message}`,
-        );
+      if (example !== undefined) {
+        const message = `${isBlocked ? 'the pods cannot be reached' : 'the gate proves nothing'}: pods on stable fail it, too: ${example.message}`;
+        return { kind: 'unknown', message, mistake: true, ...(!isBlocked && { isOutage: true }) };
+      }
       // No pod is on stable to compare with, and no earlier wave has shown that the operator can reach a pod.
       if (isBlocked && control.length === 0 && measure.wave === 0 && wrong[0])
         return mistake(`the pods cannot be reached: ${wrong[0].message}`);

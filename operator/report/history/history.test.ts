@@ -97,6 +97,21 @@ test('a record names the pods that had the revision, though they went back since
   assert.equal(fourth.status?.digest, sealOf(fourth, fourth.status ?? {}));
 });
 
+test('a rollout that a later one took back says so, once, and its seal holds', async () => {
+  const shop = aShop();
+  await shop.pass(policy, idle, { progress: rolling });
+  await shop.pass(policy, rolling, { progress: done });
+  const back: Progress = { ...done, rollout: 4, candidate: 'r1', outcome: null };
+  await shop.pass(policy, done, { progress: back });
+  assert.equal(shop.reloads.get('web-3')?.status?.undoneIn, undefined);
+  const undone: Progress = { ...done, rollout: 4, stable: 'r1' };
+  await shop.pass(policy, back, { progress: undone });
+  await shop.pass(policy, undone, { progress: undone });
+  const { status = {}, ...record } = shop.reloads.get('web-3') ?? aReload('none');
+  assert.deepEqual([status.outcome, status.undoneIn, status.digest], ['Succeeded', 4, sealOf(record, status)]);
+  assert.equal(shop.writes.filter((write) => write === 'patch web-3').length, 2);
+});
+
 test('a record is sealed with what was heard and with the history limit, and an action that is heard after the end changes nothing', async () => {
   const shop = aShop();
   const approved = [acknowledged('approve', { wave: 2 })];

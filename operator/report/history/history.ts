@@ -55,6 +55,7 @@ export async function keepHistory(
     outcomeOf,
     digestOf,
     pods,
+    failedLog: context.cache.failedLogs.get(uid) ?? null,
     receivers: context.receiversFor(namespace),
   };
   // The oldest comes first, because the status of an ended rollout contains the digest of the previous one.
@@ -84,8 +85,8 @@ function forgetWritten({ metadata, status = {} }: Reload, { reloads: { written }
   if (isDeepStrictEqual(written.get(metadata.uid), cachedFields(status))) written.delete(metadata.uid);
 }
 
-function cachedFields({ outcome, heard, answer, templates, digest }: ReloadStatus): ReloadStatus {
-  return { outcome, heard, answer, templates, digest };
+function cachedFields({ outcome, heard, answer, templates, digest, undoneIn }: ReloadStatus): ReloadStatus {
+  return { outcome, heard, answer, templates, digest, undoneIn };
 }
 
 async function createReload(policy: ReloadPolicy, spec: ReloadSpec, { kube, reloads, cache, now }: Context): Promise<void> {

@@ -20,6 +20,8 @@ import { requestName, readAttribution } from '../../observe/actions-and-requests
 /** The pods that had the candidate when a rollout ended or began to roll back. */
 export type TurnedPods = { readonly rollout: number; readonly pods: NonNullable<ReloadStatus['pods']> };
 
+export type FailedLog = { readonly rollout: number; readonly log: NonNullable<ReloadStatus['log']> };
+
 /** The input for a Reload's status: the progress before and after one reconcile. */
 export type Transition = {
   readonly policy: ReloadPolicy;
@@ -34,6 +36,8 @@ export type Transition = {
   readonly digestOf: (rollout: number) => string | null;
   /** The pods that had the candidate when a rollout ended or began to roll back. */
   readonly pods: TurnedPods | null;
+  /** The log of a container that failed, if this leader has read one. */
+  readonly failedLog: FailedLog | null;
   /** The names of the receivers of rollout messages. */
   readonly receivers: readonly string[];
 };
@@ -45,9 +49,16 @@ export function dueStatus(reload: Reload, currentStatus: ReloadStatus, transitio
   if (rollout === null) return { ...answered, ...(currentStatus.outcome === undefined && endOfRequest(answered, transition)) };
   const withTemplates = { ...answered, ...releasedTemplates(reload, rollout, transition) };
   // The record is sealed. An action that came too late is refused in the policy's status, and by an Event.
-  if (currentStatus.outcome !== undefined) return withTemplates;
+  if (currentStatus.outcome !== undefined) return { ...withTemplates, ...undoneFields(reload, rollout, currentStatus, transition) };
   const running = { ...withTemplates, ...acknowledgedIn(rollout, currentStatus, transition) };
   return { ...running, ...finalRecordFields(reload, rollout, running, transition) };
+}
+
+/** A later rollout has gone back to the revision before this one, or a person has undone this one. The field is not part of the seal. */
+function undoneFields({ spec }: Reload, rollout: number, { outcome, undoneIn }: ReloadStatus, { after }: Transition): ReloadStatus {
+  if (outcome !== 'Succeeded' || undoneIn !== undefined || rollout >= after.rollout || spec.revision === after.stable) return {};
+  const isUndone = spec.from === after.stable || after.quarantined.some((it) => it.revision === spec.revision && it.reason === 'Undone');
+  return isUndone && after.outcome === 'Succeeded' ? { undoneIn: after.rollout } : {};
 }
 
 /** The planner's answer to a request or a retry on this Reload. Empty if this reconcile has none. */
@@ -102,6 +113,7 @@ function finalRecordFields(reload: Reload, rollout: number, { heard }: ReloadSta
     ...times,
     podCounts: countPods(targetPods, ownProgress, spec.revision),
     ...(transition.pods?.rollout === rollout && { pods: transition.pods.pods }),
+    ...(transition.failedLog?.rollout === rollout && { log: transition.failedLog.log }),
     ...(heard !== undefined && { heard }),
     historyLimit: transition.policy.spec.revisionHistoryLimit,
     ...(previousDigest !== null && { previous: previousDigest }),

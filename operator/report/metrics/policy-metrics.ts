@@ -1,5 +1,4 @@
-import { countPods } from '../../../lib/policy/status.ts';
-import { codeOf, type ReasonCode } from '../../plan/reasons.ts';
+import type { ReloadPolicyStatus } from '../../../crds/reload-policy-status.ts';
 import type { GateVerdict, Millis, Outcome, Plan, Progress, Revision, Situation, TargetPod } from '../../plan/situation.ts';
 import type { ObservedEdit } from '../../plan/progress.ts';
 import { startedPods } from '../../plan/pods/state.ts';
@@ -14,13 +13,13 @@ import type { Metered } from '../../../lib/http/prometheus-registry.ts';
 export type Standing = {
   readonly stable: Revision | null;
   readonly phase: Progress['phase'];
-  readonly reason: ReasonCode;
+  readonly reason: string;
   readonly outcome: Outcome | null;
   readonly revisionsRunning: number;
   /** Since when the pods run more than one revision. Null while they run the same. */
   readonly skewedSince: Millis | null;
   readonly lastStepAt: Millis | null;
-  readonly pods: ReturnType<typeof countPods>;
+  readonly pods: Partial<NonNullable<ReloadPolicyStatus['pods']>>;
   readonly gates: readonly GateVerdict[];
   /** The edits that the policy saw with `mode: Observe`. */
   readonly edits: readonly ObservedEdit[];
@@ -28,19 +27,19 @@ export type Standing = {
   readonly isRefusalLive: boolean;
 };
 
-export function standingOf(situation: Situation, { progress, assignments, gates }: Plan): Standing {
-  const { pods } = situation;
-  const { revisions, since } = skewOf(pods);
-  const { stable, phase, reasons, outcome } = progress;
+export function standingOf(situation: Situation, { progress, gates }: Plan, status: ReloadPolicyStatus): Standing {
+  const { revisions, since } = skewOf(situation.pods);
+  const { phase = 'Progressing', conditions = [], pods = {} } = status;
+  const { stable, reasons, outcome } = progress;
   return {
     stable,
     phase,
-    reason: codeOf(reasons),
+    reason: conditions.find(({ type }) => type === 'Ready')?.reason ?? '',
     outcome,
     revisionsRunning: revisions,
     skewedSince: since,
     lastStepAt: lastStepOf(situation, progress),
-    pods: countPods({ pods, assignments, progress }),
+    pods,
     gates,
     edits: progress.edits.filter(({ isFirst }) => !isFirst),
     isRefusalLive: reasons.some((it) => it.reason === 'RefusedEditLive'),
@@ -83,7 +82,6 @@ export function lastStepOf(situation: Situation, progress: Progress): Millis | n
 type Policy = { readonly namespace: string; readonly policy: string };
 
 const LABELS = ['namespace', 'policy'] as const;
-const POD_STATES = ['total', 'managed', 'connected', 'assigned', 'applied', 'confirmed', 'unknown', 'refused', 'ready'] as const;
 /** The most gate names with series for one policy. Each new name creates new series. */
 const MAX_GATE_NAMES = 32;
 
@@ -155,11 +153,8 @@ function policyGauges({ gauge }: Metered, standings: () => Iterable<Standing & {
     'For how long started pods have not all been on one revision; 0 while they are.',
     ({ skewedSince }) => [[skewedSince === null ? 0 : Math.max(0, now() - skewedSince) / 1000]],
   );
-  register(
-    'fleet_members',
-    ['state'],
-    'Pods, as in status.pods. The states overlap: do not add them up. total less managed take no part.',
-    ({ pods }) => POD_STATES.map((state) => [pods[state] ?? 0, { state }]),
+  register('fleet_members', ['state'], 'Pods, as in status.pods. The states overlap: do not add them up.', ({ pods }) =>
+    Object.entries(pods).map(([state, count]) => [count ?? 0, { state }]),
   );
   register(
     'refused_edit_live',

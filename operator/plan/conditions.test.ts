@@ -1,0 +1,92 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { judgeStatus, type Sight } from './conditions.ts';
+import { INITIAL_PROGRESS } from './progress.ts';
+import type { Progress, Situation } from './situation.ts';
+
+const NOW = 1_000_000;
+type Kind = 'pinned' | 'unpinned' | 'older' | 'plain' | 'crashing';
+type Given = { readonly progress?: Partial<Progress>; readonly sight?: Partial<Sight>; readonly situation?: Partial<Situation> };
+
+/** Pods web-1, web-2, … after the rollout of r2 has succeeded. */
+function judge(kinds: readonly Kind[], { progress, sight, situation }: Given = {}) {
+  const all = kinds.map((kind, i) => ({ kind, uid: `web-${i + 1}`, name: `web-${i + 1}`, bornAt: 0, firstReadyAt: 1, containers: [] }));
+  const pods = all.map(({ kind, ...pod }) => ({ ...pod, managed: kind !== 'plain', pin: { mayBeOlder: kind === 'older' } }));
+  const crashing = { unreadySince: 2, trouble: { cause: 'ended', message: 'container app ended with exit code 1' } } as const;
+  const reasons = [{ reason: 'UpToDate', revision: 'r2' }] as const;
+  const verdict = judgeStatus(
+    { pods, now: NOW, source: { kind: 'present', revision: 'r2' }, measured: null, departed: [], ...situation } as unknown as Situation,
+    { ...INITIAL_PROGRESS, rollout: 1, stable: 'r2', outcome: 'Succeeded', phase: 'Healthy', reasons, ...progress },
+    {
+      serving: all.map((pod) => ({ ...pod, ...(pod.kind === 'crashing' ? crashing : { readySince: 1, unreadySince: null }) })),
+      guarded: new Set(all.filter(({ kind }) => kind === 'pinned' || kind === 'crashing').map(({ uid }) => uid)),
+      whyLeftOut: () => null,
+      jobs: 0,
+      unseen: [],
+      restless: [],
+      ...sight,
+    },
+  );
+  const [ready, , , protection] = verdict.conditions;
+  const summary = `${verdict.phase} Ready=${ready?.status} ${ready?.reason}, Protected=${protection?.status} ${verdict.protectedCount}`;
+  return { ...verdict, summary, protection: protection?.message ?? '' };
+}
+
+const paused = { progress: { phase: 'Paused', reasons: [{ reason: 'PolicyPaused' }] } } as const;
+const moving = { progress: { candidate: 'r3', outcome: null, phase: 'Progressing', reasons: [{ reason: 'JustBegun' }] } } as const;
+const gateHolds = (isOutage: boolean): Given => ({
+  progress: { candidate: 'r3', outcome: null, phase: 'Paused', reasons: [{ reason: 'GateUnknown', text: 'gate up: it answered 500' }] },
+  situation: {
+    measured: {
+      rollout: 1,
+      wave: 0,
+      since: 0,
+      measurements: new Map([['up', [{ kind: 'unknown', at: 0, message: '', mistake: true, isOutage }]]]),
+    },
+  },
+});
+
+for (const [kinds, given, summary, why] of [
+  [['pinned', 'pinned'], {}, 'Healthy Ready=True UpToDate, Protected=True 2', 'all pods run stable'],
+  [['crashing', 'crashing', 'pinned'], {}, 'Degraded Ready=False PodsFailing, Protected=True 3', '2 of 3 pods are in a crash loop'],
+  [['crashing'], paused, 'Degraded Ready=False PodsFailing, Protected=True 1', 'pods fail during a pause'],
+  [['crashing'], moving, 'Progressing Ready=False JustBegun, Protected=True 1', 'the rollout may be the fix'],
+  [['crashing', ...Array<Kind>(10).fill('pinned')], {}, 'Healthy Ready=True UpToDate, Protected=True 11', 'one pod of many fails'],
+  [['pinned'], gateHolds(true), 'Degraded Ready=False Outage, Protected=True 1', 'all pods answer 500'],
+  [['pinned'], gateHolds(false), 'Paused Ready=False GateUnknown, Protected=True 1', 'a gate cannot reach the pods'],
+  [['unpinned', 'pinned'], {}, 'Healthy Ready=True UpToDate, Protected=False 1', 'a pod started on the live objects after their last edit'],
+  [['older', 'pinned'], {}, 'Paused Ready=Unknown PodsMayBeOlder, Protected=False 1', 'the ConfigMap was edited before the policy existed'],
+  [['plain', 'pinned'], {}, 'Paused Ready=Unknown Unmanaged, Protected=False 1', 'a pod takes no part'],
+  [['pinned'], { sight: { unseen: ['db'] } }, 'Paused Ready=Unknown SecretsUnseen, Protected=False 0', 'a Secret may be rotated unseen'],
+  [[], {}, 'Healthy Ready=True UpToDate, Protected=False 0', 'the selector matches nothing, as before the workload is applied'],
+  [[], { sight: { jobs: 2 } }, 'Healthy Ready=True UpToDate, Protected=True 0', 'pods of Jobs are left out on purpose'],
+  [['older'], { progress: { reasons: [{ reason: 'Observing' }] } }, 'Healthy Ready=True Observing, Protected=False 0', 'it only observes'],
+  [
+    ['pinned'],
+    { situation: { source: { kind: 'present', revision: 'r3' } } },
+    'Progressing Ready=False UpToDate, Protected=True 1',
+    'an undo has just ended',
+  ],
+] as const satisfies readonly (readonly [readonly Kind[], Given, string, string])[])
+  test(`${summary}: ${why}`, () => assert.equal(judge(kinds, given).summary, summary));
+
+test('pods that fail after a success are counted, and the message names the revision and undo', () => {
+  assert.equal(
+    judge(['crashing', 'crashing', 'pinned']).message,
+    '2 of 3 pods fail since revision r2 (web-1: container app ended with exit code 1). If that revision is the cause, kubectl reload undo goes back',
+  );
+  assert.doesNotMatch(judge(['crashing'], { progress: { outcome: 'RolledBack' } }).message, /undo/);
+});
+
+test('Protected names all that is missing, each with its remedy', () => {
+  const { protection } = judge(['plain', 'older', 'unpinned', 'pinned'], { sight: { unseen: ['db'], restless: ['ConfigMap leader'] } });
+  for (const part of [
+    '1 of 4 pods take no part (web-1): kubectl reload doctor web-1 says why',
+    "these Secrets: db. Switch the chart's value secrets.enabled on",
+    'before the last edit (web-2): kubectl reload pin',
+    'read the live objects (web-3): kubectl reload pin',
+    'ConfigMap leader changed more than 20 times',
+  ])
+    assert.ok(protection.includes(part), `${protection} lacks ${part}`);
+  assert.match(judge(['plain', 'plain'], { sight: { whyLeftOut: () => 'it has hostPID' } }).message, /\(web-1, web-2\): it has hostPID$/);
+});
