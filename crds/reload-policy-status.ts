@@ -106,6 +106,8 @@ export type Memory = {
   readonly epoch?: number;
   /** A fingerprint of the key that named the revisions. */
   readonly digestKey?: string;
+  /** The objects of each source whose name changes. See lib/sources/names.ts. */
+  readonly names?: Readonly<Record<string, readonly string[]>>;
   /** Files of the largest revision in use, if there are more than FEW_FILES. The volumes of new pods are sized for this number. */
   readonly files?: number;
   /** Sources that a program changes all the time, such as `ConfigMap leader`. No pod is replaced for them. */

@@ -140,7 +140,7 @@ const verifiedSourceIsListed: Rule<z.output<typeof SpecFields>> = {
   message: 'handle.verify.http.equals.source must be the name of exactly one of spec.sources',
   holds: ({ handle, sources }) => {
     const sourceName = handle.verify?.http?.equals?.source;
-    return sourceName === undefined || sourcesOf(sources).filter(({ name }) => name === sourceName).length === 1;
+    return sourceName === undefined || sourcesOf(sources).filter(({ name, object = name }) => object === sourceName).length === 1;
   },
 };
 

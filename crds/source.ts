@@ -22,8 +22,20 @@ const together = z
   .optional()
   .describe('All pods need the same content, such as a token by which they know each other. An edit of this source has no waves.');
 
-const ConfigMapSource = z.object({ name: objectName('name').describe("The ConfigMap's name."), keys, optional, live, together });
-const SecretSource = z.object({ name: objectName('name').describe("The Secret's name."), keys, optional, live, together });
+const ConfigMapSource = z.object({
+  name: objectName('name').describe("The ConfigMap's name. It also matches this name with a hash of kustomize."),
+  keys,
+  optional,
+  live,
+  together,
+});
+const SecretSource = z.object({
+  name: objectName('name').describe("The Secret's name. It also matches this name with a hash of kustomize."),
+  keys,
+  optional,
+  live,
+  together,
+});
 
 const exactlyOne: Rule<SourceEntry> = {
   cel: 'has(self.configMap) != has(self.secret)',
@@ -41,6 +53,8 @@ const SourceEntry = z.object({
 export type Source = {
   readonly kind: 'ConfigMap' | 'Secret';
   readonly name: string;
+  /** The name in the policy, if that has kustomize's hash. `name` is without the hash. */
+  readonly object?: string | undefined;
   /** Null means all keys. */
   readonly keys: readonly string[] | null;
   readonly optional: boolean;
@@ -59,12 +73,23 @@ export const Sources = ruled(
   uniqueNameRule('secret'),
 );
 
-/** Converts the entries of `spec.sources`, and keeps their order. */
+/** Removes the hash that kustomize appends to a name: `web-7c8d9bk4t2` becomes `web`. */
+export function withoutHash(name: string): string {
+  return name.replace(/-[24-9b-df-hkmt]{10}$/, '');
+}
+
+/** Converts the entries of `spec.sources`, and keeps their order. A name loses kustomize's hash, unless that makes two sources one. */
 export function sourcesOf(entries: z.output<typeof Sources>): readonly Source[] {
-  return entries.flatMap(({ configMap, secret }) => [
+  const sources = entries.flatMap(({ configMap, secret }) => [
     ...(configMap ? [{ kind: 'ConfigMap' as const, ...configMap, keys: configMap.keys ?? null }] : []),
     ...(secret ? [{ kind: 'Secret' as const, ...secret, keys: secret.keys ?? null }] : []),
   ]);
+  return sources.map((source) => {
+    const name = withoutHash(source.name);
+    const keepsName =
+      name === source.name || sources.some((it) => it !== source && it.kind === source.kind && withoutHash(it.name) === name);
+    return keepsName ? source : { ...source, name, object: source.name };
+  });
 }
 
 /** The fields of a policy that `sourcesOfPolicy` reads. */
@@ -98,8 +123,8 @@ export function sourcesOfPolicy({ spec, status }: Sourced): readonly Source[] {
 
 /** Converts sources back into entries of `spec.sources`. The `live` field is dropped. */
 export function entriesOf(sources: readonly Source[]): z.output<typeof Sources> {
-  return sources.map(({ kind, name, keys, optional, together }) => {
-    const source = { name, optional, ...(together && { together }), ...(keys !== null && { keys: [...keys] }) };
+  return sources.map(({ kind, name, object = name, keys, optional, together }) => {
+    const source = { name: object, optional, ...(together && { together }), ...(keys !== null && { keys: [...keys] }) };
     return kind === 'Secret' ? { secret: source } : { configMap: source };
   });
 }

@@ -4,6 +4,7 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { sourcesOf } from '../../crds/source.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
 import { pathOf } from '../../lib/kube/paths.ts';
+import { objectFor } from '../../lib/sources/names.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { describeUnproved } from '../cluster/proof.ts';
 
@@ -36,7 +37,10 @@ export function judgeProgress(policy: ReloadPolicy, versions: SourceVersions): P
 /** Reads only the metadata of the sources. Missing and forbidden sources are left out. */
 export async function readSourceVersions({ kube, namespace }: Cluster, { spec, status }: ReloadPolicy): Promise<SourceVersions> {
   // If the policy names no sources, the operator has found them in the pods.
-  const sources = spec.sources.length > 0 ? sourcesOf(spec.sources) : (status?.observedSources ?? []);
+  const sources =
+    spec.sources.length > 0
+      ? sourcesOf(spec.sources).map((source) => ({ ...source, name: objectFor(status?.memory?.names, source) }))
+      : (status?.observedSources ?? []);
   const found = await Promise.all(
     sources.map(async ({ kind, name }) => {
       const plural = kind === 'Secret' ? 'secrets' : 'configmaps';

@@ -1,5 +1,5 @@
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { sourcesOf } from '../../crds/source.ts';
+import { sourcesOf, withoutHash } from '../../crds/source.ts';
 import { isReplacing, replacesPods } from '../../lib/inject/claim.ts';
 import { injectEach } from '../../lib/inject/inject.ts';
 import { selects } from '../../lib/kube/selector.ts';
@@ -112,14 +112,16 @@ function sourceMistakes({ location, policy }: LocatedPolicy, { sources }: Files)
   return sourcesOf(policy.spec.sources).flatMap(({ kind, name, keys }) => {
     const source = sources
       .map(({ value }) => value as Source)
-      .find((it) => it.kind === kind && it.metadata?.name === name && sameNamespace(policy, it.metadata.namespace));
+      .find((it) => it.kind === kind && withoutHash(it.metadata?.name ?? '') === name && sameNamespace(policy, it.metadata?.namespace));
     if (source === undefined) return [];
     const existingKeys = new Set([source.data, source.stringData, source.binaryData].flatMap((data) => Object.keys(data ?? {})));
     const missing = (keys ?? []).filter((key) => !existingKeys.has(key));
     const label = `${location}: ReloadPolicy ${policy.metadata.name}: ${kind} ${name}`;
     return [
       ...missing.map((key) => `${label} has no key ${key}: it has ${[...existingKeys].join(', ') || 'none'}`),
-      ...(source.immutable === true ? [`${label} is immutable: no edit of it can ever be rolled out`] : []),
+      ...(source.immutable === true && source.metadata?.name === name
+        ? [`${label} is immutable: no edit of it can ever be rolled out`]
+        : []),
     ];
   });
 }

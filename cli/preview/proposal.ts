@@ -3,13 +3,14 @@
 import { randomBytes } from 'node:crypto';
 import { z } from 'zod';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { sourcesOfPolicy, type Source } from '../../crds/source.ts';
+import { sourcesOfPolicy, type Source, withoutHash } from '../../crds/source.ts';
 import { type Cluster, poll } from '../cluster/cluster.ts';
 import { findPolicy, getPolicy, readContents, readClasses } from '../cluster/objects.ts';
 import { parseObjects, type LocatedObject, readFiles, parsePolicy } from '../manifests/files.ts';
 import { Misuse, describeError } from '../terminal/outcome.ts';
 import type { SourceContent } from '../../lib/sources/content.ts';
 import type { SourceRef } from '../../lib/sources/revisions.ts';
+import { objectFor } from '../../lib/sources/names.ts';
 import { isKube, KubeError } from '../../lib/kube/errors.ts';
 import { type SourceData, kinds } from '../../lib/sources/source-kinds.ts';
 import { pathOf } from '../../lib/kube/paths.ts';
@@ -123,7 +124,9 @@ function requireSourceEdits(objects: readonly LocatedObject[], policy: ReloadPol
 /** Returns null if the object is no source of the policy. Throws `Misuse` if the source is malformed. */
 function parseEdit({ location, value }: LocatedObject, policy: ReloadPolicy): EditedSource | null {
   const { kind, metadata: objectMetadata } = (value ?? {}) as { kind?: unknown; metadata?: { name?: unknown } };
-  const isSource = sourcesOfPolicy(policy).some((source) => source.kind === kind && source.name === objectMetadata?.name);
+  const isSource = sourcesOfPolicy(policy).some(
+    (source) => source.kind === kind && withoutHash(source.name) === withoutHash(String(objectMetadata?.name)),
+  );
   if (!isSource) return null;
   const { data, error } = EditedSource.safeParse(value);
   if (data) return data;
@@ -162,7 +165,9 @@ export async function readComparison(
     Promise.all(stable.map((ref) => readUnlessForbidden(ref, () => readContents(cluster, [ref])))),
     Promise.all(
       sourcesOfPolicy(policy).map((source) =>
-        readUnlessForbidden(source, () => readSource(cluster, policy.metadata.namespace, source, edits)),
+        readUnlessForbidden(source, () =>
+          readSource(cluster, policy.metadata.namespace, { ...source, object: objectFor(policy.status?.memory?.names, source) }, edits),
+        ),
       ),
     ),
   ]);
@@ -172,10 +177,10 @@ export async function readComparison(
 
 async function readSource({ kube }: Cluster, namespace: string, source: Source, edits: readonly EditedSource[]): Promise<SourceContent> {
   const { kind, name, optional, keys } = source;
-  const edited = edits.findLast((it) => it.kind === kind && it.metadata.name === name);
+  const edited = edits.findLast((it) => it.kind === kind && withoutHash(it.metadata.name) === withoutHash(name));
   const object = edited
     ? asStored(edited)
-    : await kube.get<SourceData>(pathOf({ apiVersion: 'v1', plural: kinds[kind].plural }, { namespace, name }));
+    : await kube.get<SourceData>(pathOf({ apiVersion: 'v1', plural: kinds[kind].plural }, { namespace, name: source.object ?? name }));
   if (object === null && !optional)
     throw new Error(`${kind} ${name} is a source that is not there: the policy holds until it is, or a file says what it will be (--with)`);
   const files = object === null ? [] : kinds[kind].filesOf(object as SourceData);

@@ -10,6 +10,7 @@ import { type Contested, contestedIn, checkContested, withoutVolumes } from './c
 import { filledBy, type FoundSidecar, findSidecar, withReadOnlyMounts, withSinglePaths, withMountPoints } from './filled-volumes.ts';
 import { identityOf, checkProcessSharing, userSeen } from './identity.ts';
 import { inMemory, type SidecarConfig, ownVolumes, type StartsOn } from './own-volumes.ts';
+import { withoutHashes } from './pin.ts';
 import { allContainers, type Container, type PodManifest, type User } from './pod-spec.ts';
 import { exemptedBy, checkEligibility } from './eligibility.ts';
 import { withMoreVolumes, type InjectOptions, sidecarFor } from './sidecar-container.ts';
@@ -51,11 +52,15 @@ export function injectEach(
 
   if (isJob(pod.spec)) return [{ kind: 'none', message: JOB_POD_MESSAGE }];
 
-  const contestedFor = contestedIn(
+  const { pod: plainPod, restore } = withoutHashes(
     pod,
+    selecting.flatMap(({ spec }) => sourcesOf(spec.sources)),
+  );
+  const contestedFor = contestedIn(
+    plainPod,
     selecting.filter((policy) => policy === replacing || policy === oldest || others.includes(policy)),
   );
-  let injected = pod;
+  let injected = plainPod;
   const injectNext = (policy: ReloadPolicy): Injection => {
     const injection = injectFor(
       {
@@ -67,8 +72,9 @@ export function injectEach(
       },
       injected,
     );
-    if (injection.kind === 'injected') injected = injection.pod;
-    return injection;
+    if (injection.kind !== 'injected') return injection;
+    injected = injection.pod;
+    return { ...injection, pod: restore(injected) };
   };
   return [injectNext(oldest), ...others.map(injectNext)];
 }

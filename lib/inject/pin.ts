@@ -3,7 +3,8 @@ import type { SourceKind } from '../sources/content.ts';
 import { optionalIn, referencesIn, type Referring } from '../kube/references.ts';
 import { isPin, pinnedName, type SourceRef, stableName, stableNameFor, withoutDigest } from '../sources/revisions.ts';
 import { SLOT_ANNOTATION, RENEWED_ANNOTATION } from '../kube/pod-marks.ts';
-import type { Source } from '../../crds/source.ts';
+import { type Source, withoutHash } from '../../crds/source.ts';
+import type { Names } from '../sources/names.ts';
 import type { Renewed } from '../sources/read.ts';
 import { sourceIn } from './filled-volumes.ts';
 import { checkVolumeKeys, describeSource } from './eligibility.ts';
@@ -18,6 +19,8 @@ export type PinOptions = {
   readonly slot: string;
   /** The sources that a controller renews. The pod reads them live, and an annotation records the digests that it started with. */
   readonly renewed?: readonly Renewed[] | undefined;
+  /** The objects that stand for sources in the pod's template. */
+  readonly names?: Names | undefined;
   /** The policy's sidecar fills the pod's files: the sidecar then starts on this revision in place of `<source>-stable`. */
   readonly sidecar?: { readonly policy: string; readonly variables: boolean };
 };
@@ -26,15 +29,19 @@ export type PinOptions = {
  * Pins a pod to one revision: its volumes and variables refer to the revision's immutable objects in place of the sources. The kubelet mounts them as any other.
  * A copy of a pinned pod is pinned again. Null where the pod refers to no source.
  */
-export function pinPod(pod: PodManifest, { revision, sources, slot, renewed = [], sidecar }: PinOptions): PodManifest | null {
+export function pinPod(
+  pod: PodManifest,
+  { revision, sources, slot, renewed = [], names: objects = {}, sidecar }: PinOptions,
+): PodManifest | null {
   const refersTo = new Set(referencesIn(pod.spec as Referring));
   const optional = new Set(optionalIn(pod.spec as Referring));
   /** The names by which the pod refers to a source before it is pinned. */
   const namesOf = (source: SourceRef): readonly string[] => {
-    if (sidecar === undefined) return [source.name];
+    const live = [source.name, ...(objects[`${source.kind}/${source.name}`] ?? []).map((object) => object.slice(source.kind.length + 1))];
+    if (sidecar === undefined) return live;
     const own = stableNameFor(source.name, sidecar.policy);
     const bootstrapName = refersTo.has(`${source.kind}/${own}`) ? own : stableName(source.name);
-    return sidecar.variables ? [bootstrapName, source.name] : [bootstrapName];
+    return sidecar.variables ? [bootstrapName, ...live] : [bootstrapName];
   };
   // A pod may have thousands of references, so the names of each source are worked out once.
   const candidates = sources.map((source) => ({ source, names: namesOf(source), pinPrefix: withoutDigest(pinnedName(source.name, null)) }));
@@ -117,12 +124,29 @@ export function withRenamedSources(pod: PodManifest, newNameFor: (kind: SourceKi
   }
 }
 
+/** Gives references with kustomize's hash the names of their sources. `restore` gives the references that are left their names back. */
+export function withoutHashes(pod: PodManifest, sources: readonly Source[]) {
+  const references = new Set(referencesIn(pod.spec as Referring));
+  const objects = new Map<string, string>();
+  const renamed = withRenamedSources(pod, (kind, name) => {
+    const source = withoutHash(name);
+    const ref = `${kind}/${source}`;
+    // A pod that uses two objects of one name does not mean the same source by them.
+    if (references.has(ref) || (objects.get(ref) ?? name) !== name || !sourceIn(sources, { kind, name: source })) return null;
+    objects.set(ref, name);
+    return source;
+  });
+  const restore = (changed: PodManifest) => withRenamedSources(changed, (kind, name) => objects.get(`${kind}/${name}`) ?? null) ?? changed;
+  return { pod: renamed ?? pod, restore };
+}
+
 function withSecretName(secretName: string | undefined): { readonly secretName?: string } {
   return secretName === undefined ? {} : { secretName };
 }
 
 /** Why a pod cannot be pinned; null where it can. A source with `keys` is kept with these keys only, and the pod must read no others. */
-export function checkPinnable(pod: PodManifest, sources: readonly Source[]): string | null {
+export function checkPinnable(manifest: PodManifest, sources: readonly Source[]): string | null {
+  const { pod } = withoutHashes(manifest, sources);
   for (const volume of pod.spec.volumes ?? []) {
     const message = checkVolumeKeys(volume, sources);
     if (message !== null) return message;

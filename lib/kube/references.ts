@@ -1,5 +1,8 @@
 /** Finds the ConfigMaps and Secrets that a pod's spec refers to. */
 
+import { SOURCES_MAX } from '../../crds/source.ts';
+import { LONGEST_NAME } from './pod-marks.ts';
+
 /** The part of a pod's spec that can refer to ConfigMaps and Secrets. */
 export type Referring = {
   readonly volumes?: readonly (Volume & { readonly name?: string } & { readonly projected?: { readonly sources?: readonly Volume[] } })[];
@@ -11,9 +14,13 @@ type Volume = {
   readonly secret?: (Ref & { readonly secretName?: string }) | undefined;
 };
 type Container = {
+  readonly name?: string;
   readonly volumeMounts?: readonly { readonly name: string; readonly subPath?: string; readonly subPathExpr?: string }[];
   readonly envFrom?: readonly { readonly configMapRef?: Ref; readonly secretRef?: Ref }[];
-  readonly env?: readonly { readonly valueFrom?: { readonly configMapKeyRef?: KeyRef; readonly secretKeyRef?: KeyRef } }[];
+  readonly env?: readonly {
+    readonly name?: string;
+    readonly valueFrom?: { readonly configMapKeyRef?: KeyRef; readonly secretKeyRef?: KeyRef };
+  }[];
 };
 type Ref = { readonly name?: string; readonly optional?: boolean };
 type KeyRef = Ref & { readonly key?: string };
@@ -56,21 +63,40 @@ export function optionalIn(spec: Referring): readonly string[] {
   return [...optionalByReference(spec)].flatMap(([name, isOptional]) => (isOptional ? name : [])).toSorted();
 }
 
-/** By `ConfigMap/NAME`: whether every reference to it is optional. Plain loops: with flatMap, a pod of 8,000 variables held the leader for 200 ms. */
-function optionalByReference({ volumes = [], initContainers = [], containers = [] }: Referring): ReadonlyMap<string, boolean> {
+/** By `ConfigMap/NAME`: whether every reference to it is optional. */
+function optionalByReference(spec: Referring): ReadonlyMap<string, boolean> {
   const found = new Map<string, boolean>();
-  const note = (name: string, { optional = false }: Ref = {}) => found.set(name, optional && found.get(name) !== false);
-  const add = (configMap: Volume['configMap'], secret: Volume['secret']) => {
-    const secretName = secret?.secretName ?? secret?.name;
-    if (configMap?.name !== undefined) note(`ConfigMap/${configMap.name}`, configMap);
-    if (secretName !== undefined) note(`Secret/${secretName}`, secret);
-  };
-  for (const volume of volumes) for (const { configMap, secret } of [volume, ...(volume.projected?.sources ?? [])]) add(configMap, secret);
-  for (const { env = [], envFrom = [] } of [...initContainers, ...containers]) {
-    for (const { configMapRef, secretRef } of envFrom) add(configMapRef, secretRef);
-    for (const { valueFrom } of env) add(valueFrom?.configMapKeyRef, valueFrom?.secretKeyRef);
-  }
+  forEachReference(spec, (name, { optional = false }) => found.set(name, optional && found.get(name) !== false));
   return found;
+}
+
+/** By `ConfigMap/NAME`: the first volume, envFrom entry or variable that refers to it. A policy has no more than SOURCES_MAX sources. */
+export function placesIn(spec: Referring): Readonly<Record<string, string>> {
+  const places = new Map<string, string>();
+  forEachReference(spec, (name, _, place) => {
+    const fits = name.length + place.length <= 2 * LONGEST_NAME && places.size < SOURCES_MAX;
+    if (fits && !places.has(name)) places.set(name, `${name[0]} ${place}`);
+  });
+  return Object.fromEntries(places);
+}
+
+/** Plain loops: with flatMap, a pod of 8,000 variables held the leader for 200 ms. */
+function forEachReference(
+  { volumes = [], initContainers = [], containers = [] }: Referring,
+  visit: (name: string, ref: Ref, place: string) => void,
+): void {
+  const add = (place: string, configMap: Volume['configMap'], secret: Volume['secret']) => {
+    const secretName = secret?.secretName ?? secret?.name;
+    if (configMap?.name !== undefined) visit(`ConfigMap/${configMap.name}`, configMap, place);
+    if (secretName !== undefined) visit(`Secret/${secretName}`, secret ?? {}, place);
+  };
+  for (const volume of volumes)
+    for (const [i, { configMap, secret }] of [volume, ...(volume.projected?.sources ?? [])].entries())
+      add(`${volume.name}/${i}`, configMap, secret);
+  for (const { name, env = [], envFrom = [] } of [...initContainers, ...containers]) {
+    for (const [i, { configMapRef, secretRef }] of envFrom.entries()) add(`${name}.${i}`, configMapRef, secretRef);
+    for (const { name: variable, valueFrom } of env) add(`${name}:${variable}`, valueFrom?.configMapKeyRef, valueFrom?.secretKeyRef);
+  }
 }
 
 /** Whether the pod has any Secret: then its app's output may contain it. `refersTo`: the result of `referencesIn`. */

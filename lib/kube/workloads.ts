@@ -2,8 +2,10 @@
 
 import { createHash } from 'node:crypto';
 import type { Bound } from '../../operator/plan/situation.ts';
+import { withoutHash } from '../../crds/source.ts';
 import { cut } from '../text/cut.ts';
 import { boundLabels, controllerIn, controllerUid, SIDECAR_CONTAINER, TEMPLATE_HASH } from './pod-marks.ts';
+import { placesIn } from './references.ts';
 import type { KubeObject } from './watch-events.ts';
 
 /** What the operator keeps of a Deployment, StatefulSet or DaemonSet. */
@@ -175,6 +177,8 @@ export type Template = {
   readonly number: number;
   /** Equal for templates that differ only in annotations, labels and hashes of config. */
   readonly spec: string;
+  /** By ConfigMap or Secret, such as `ConfigMap/web`: the first place in which its pods use it. */
+  readonly places?: Readonly<Record<string, string>>;
   /** The owner has gone back to it, as `kubectl rollout undo` does. */
   readonly isBack: boolean;
   /** When its owner began to make pods from it, as far as we saw. */
@@ -240,6 +244,7 @@ export function stripTemplate({ metadata, spec, data, revision }: RawTemplate, b
     // A template never changes.
     labels: before?.labels ?? boundLabels(template?.metadata?.labels),
     spec: before?.spec ?? digestSpec(template?.spec ?? {}),
+    places: before?.places ?? placesIn(template?.spec ?? {}),
     isBack: annotations[REVISION_HISTORY_ANNOTATION] !== undefined || before?.isBack === true || isRenumbered,
     since: isRenumbered ? now() : (before?.since ?? (Date.parse(metadata.creationTimestamp ?? '') || 0)),
     ...(spec !== undefined && {
@@ -267,15 +272,13 @@ export function templateOf({ labels = {}, ownerReferences = [] }: PodMetadata): 
   return isKnown && hash !== undefined ? templateName(`${controller.kind} ${controller.name}`, hash) : null;
 }
 
-/** The hash that kustomize appends to a name. */
-const KUSTOMIZE_SUFFIX = /-[24-9b-df-hkmt]{10}$/;
 const DIGEST = /^(sha256:)?([0-9a-f]{32}|[0-9a-f]{40}|[0-9a-f]{64})$/;
 
 /** Digests a pod's spec without the hashes of its config: kustomize's name suffixes, and variables whose value is a digest. */
 function digestSpec(spec: object): string {
   const text = JSON.stringify(spec, (key, value: unknown) => {
     if (typeof value !== 'string') return value;
-    if (key === 'name' || key === 'secretName') return value.replace(KUSTOMIZE_SUFFIX, '');
+    if (key === 'name' || key === 'secretName') return withoutHash(value);
     return key === 'value' && DIGEST.test(value) ? '' : value;
   });
   return createHash('sha256').update(text).digest('hex').slice(0, 16);

@@ -77,7 +77,11 @@ export function sourceReader(
     forget: objects.forget,
     read: async (policy, sources, { isRenewedApart = false, isFresh = false } = {}) => {
       try {
-        const found = await objects.read(policy, sources, isFresh);
+        const found = await objects.read(
+          policy,
+          sources.map(({ object, ...source }) => ({ ...source, name: object ?? source.name })),
+          isFresh,
+        );
         return await (isRenewedApart ? withoutRenewed : readCached)(namespaceOf(policy), sources, found);
       } catch (error) {
         // A read error is never a change.
@@ -118,12 +122,12 @@ async function buildReading(
   makeRevision: () => Promise<RevisionContent | string>,
 ): Promise<Reading> {
   const found = sources.map((source, i) => ({ source, object: objects[i] ?? null }));
-  const observed = found.flatMap(({ source: { kind, name }, object }) =>
-    object === null ? [] : [{ kind, name, resourceVersion: object.resourceVersion }],
+  const observed = found.flatMap(({ source, object }) =>
+    object === null ? [] : [{ kind: source.kind, name: source.object ?? source.name, resourceVersion: object.resourceVersion }],
   );
   const missing = found
     .filter(({ source, object }) => object === null && !source.optional)
-    .map(({ source }) => `${source.kind} ${source.name}`);
+    .map(({ source }) => `${source.kind} ${source.object ?? source.name}`);
   if (missing.length > 0)
     return {
       kind: 'held',

@@ -115,7 +115,7 @@ function verifyToWire(verify: ReloadPolicySpec['handle']['verify'], sources: Rel
   if (verify?.workers) return { kind: 'workers' };
   if (!verify?.http) return null;
   const { port, path, jsonPath, equals } = verify.http;
-  const source = sourcesOf(sources).find(({ name }) => name === equals?.source);
+  const source = sourcesOf(sources).find(({ name, object = name }) => object === equals?.source);
   return {
     kind: 'http',
     port,

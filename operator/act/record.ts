@@ -55,6 +55,7 @@ export async function record(
       epoch: context.lead.transitions(),
       digestKey: context.revisions.digestKey,
       ...(files > FEW_FILES && { files }),
+      names: observed.names,
       restless: observed.restless.toSorted(),
       otherWorkloads: observed.otherWorkloads.toSorted().slice(0, LISTED_MAX),
       users: usersOf(policy, observed.selected).slice(0, LISTED_MAX),

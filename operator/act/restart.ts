@@ -34,7 +34,7 @@ function isCatchingUp({ isCaughtUp = false, leaderSince, now }: Observed['situat
 
 /** Tells the webhook which revisions new pods start with. `slots`: how many of them may start on the candidate. */
 export function offer(
-  { policy, contents, selected, references, situation, templates }: Observed,
+  { policy, contents, selected, references, names, situation, templates }: Observed,
   { progress }: Pick<Plan, 'progress'>,
   slots: number,
   context: Pick<RestartContext, 'slots'>,
@@ -49,6 +49,7 @@ export function offer(
     stable: contentOf(progress.stable),
     candidate: contentOf(progress.candidate),
     ...(situation.renewed !== undefined && { renewed: situation.renewed }),
+    names,
     freeSlots: slots,
     ...(progress.candidate !== null && isCatchingUp(situation) && { isEarly: true }),
     seen: new Set(selected.flatMap(({ slot }) => slot ?? [])),

@@ -12,6 +12,7 @@ import type { Pod } from '../../lib/kube/pods.ts';
 import { CLUSTER_CONFIG_MAPS } from '../../lib/kube/references.ts';
 import { createExpiring, inBatches } from '../../lib/limits/limiters.ts';
 import type { Sees } from './rights.ts';
+import { type Names, objectFor, sourceFor } from '../../lib/sources/names.ts';
 import { isRenewed, kinds, type Marked } from '../../lib/sources/source-kinds.ts';
 import { absentIn, isPin, isPinOf, KEPT_LABEL, pinPrefixOf, SOURCE_ANNOTATION, withoutDigest } from '../../lib/sources/revisions.ts';
 
@@ -23,6 +24,7 @@ export type Discovery = {
     pods: readonly Pod[],
     expected: ReadonlySet<string>,
     workloadUids?: ReadonlySet<string>,
+    names?: Names,
   ) => Promise<readonly Source[]>;
 };
 
@@ -65,14 +67,14 @@ export function createDiscovery(
   const sourceNamesByCopy = createExpiring<string>(CACHE.most, now);
 
   return {
-    sourcesFor: async (policy, pods, expected, workloadUids = new Set()) => {
+    sourcesFor: async (policy, pods, expected, workloadUids = new Set(), names = {}) => {
       const { namespace } = policy.metadata;
       const previousSources = sourcesOfPolicy(policy);
       const pinned = new Map(previousSources.toReversed().map((source) => [pinPrefixOf(source), `${source.kind}/${source.name}`]));
       for await (const references of inBatches([expected, ...new Set(pods.map(({ refersTo = [] }) => refersTo))]))
         await addPinnedEarlier(pinned, namespace, references);
       /** The source behind a reference: a pinned pod refers to a copy with another name. */
-      const sourceIn = (ref: string) => (isPin(ref) ? pinned.get(withoutDigest(ref)) : undefined) ?? ref;
+      const sourceIn = (ref: string) => sourceFor(names, (isPin(ref) ? pinned.get(withoutDigest(ref)) : undefined) ?? ref);
       const required = new Set([...expected].map(sourceIn));
       const [refs, readAtStartup] = [new Set(required), new Set<string>()];
       for await (const { refersTo = [], startsOn = [], optional = [] } of inBatches(pods)) {
@@ -88,7 +90,7 @@ export function createDiscovery(
         if (CLUSTER_CONFIG_MAPS.has(name) || (kind === 'Secret' && !sees.secrets(namespace))) continue;
         const last = previousSources.find((it) => it.kind === kind && it.name === name);
         const isOptional = pods.length > 0 && !required.has(ref);
-        const category = await findCategory(kind, namespace, name, workloadUids);
+        const category = await findCategory(kind, namespace, objectFor(names, { kind, name }), workloadUids);
         // A deleted renewed source is skipped, because a machine will create it again.
         if (category === null && policy.status?.memory?.progress?.renewed?.some(({ source }) => source === ref)) continue;
         // A missing object is a source if it was one before, or if it is optional and may be created later.

@@ -3,6 +3,7 @@
  * revisions, the problems that hold a rollout, and the pods.
  */
 
+import { isDeepStrictEqual } from 'node:util';
 import { millis } from '../../crds/duration.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { sourcesOf } from '../../crds/source.ts';
@@ -17,6 +18,7 @@ import { lastReloadOf } from '../../lib/policy/policy-reloads.ts';
 import { readActions } from './actions-and-requests.ts';
 import { maxFilesIn, type RevisionContent } from '../../lib/sources/content.ts';
 import type { Observed as ObservedSource, Reading } from '../../lib/sources/read.ts';
+import { followNames, type Names, namesOfSources, objectFor } from '../../lib/sources/names.ts';
 import { missingRight } from './rights.ts';
 import { findConflict, waitForTurn } from './other-policies.ts';
 import { loadContents, wantedByWorkloads, observeRequests, OVER_BUDGET } from './contents.ts';
@@ -36,6 +38,7 @@ import {
   judgedSpec,
   sourceOf,
   skippedReading,
+  withSourceNames,
   withSources,
 } from './source-state.ts';
 import { freezeOf, windowNow } from '../../lib/policy/windows.ts';
@@ -64,6 +67,7 @@ export type Observed = {
   readonly workloadOf: (owner: string) => Workload | undefined;
   /** For a policy that names no sources: all objects that its pods refer to, such as `ConfigMap/web`. Otherwise null. */
   readonly references: ReadonlySet<string> | null;
+  readonly names: Names;
   /** The content of stable, the candidate, the sources' revision, the bootable revision, and requested revisions. */
   readonly contents: readonly RevisionContent[];
 };
@@ -73,7 +77,17 @@ export async function observe(key: string, context: Context): Promise<Observed |
   const entry = context.policies.get(key);
   if (entry?.kind !== 'policy' || entry.policy.metadata.deletionTimestamp !== undefined) return null;
   const newest = context.cache.newest(entry.policy);
-  const { policy, found, crowded: tooManySources } = await withSources(resetStaleStatus(newest, context), context);
+  const ownPolicy = resetStaleStatus(newest, context);
+  const recordedProgress = progressOf(ownPolicy.status);
+  const seen = await observeWorkloads(ownPolicy, recordedProgress, context);
+  const allNames = followNames(ownPolicy, seen.templates);
+  const workloads = {
+    ...seen,
+    selected: withSourceNames(await withOwnDigests(ownPolicy.metadata.namespace, seen.selected, context), allNames),
+  };
+  const { policy, found, crowded: tooManySources } = await withSources(ownPolicy, allNames, context);
+  const sources = sourcesOf(policy.spec.sources).map((source) => ({ ...source, object: objectFor(allNames, source) }));
+  const names = namesOfSources(allNames, sources);
   const { uid, name, namespace, creationTimestamp } = policy.metadata;
 
   // A problem that keeps the sources from being read at all, or null.
@@ -81,19 +95,14 @@ export async function observe(key: string, context: Context): Promise<Observed |
     heldBy('PolicyTooLarge', entry.refused ?? null) ??
     heldBy('SourceTooLarge', tooManySources) ??
     heldBy('RightMissing', missingRight(policy, context.sees));
-  const recordedProgress = progressOf(policy.status);
-  const seenWorkloads = await observeWorkloads(policy, recordedProgress, context);
-  const workloads = { ...seenWorkloads, selected: await withOwnDigests(namespace, seenWorkloads.selected, context) };
   // Config is applied before a new template or a new spec.change, but the watch of the sources may lag. So the sources are read fresh.
   const needsFreshRead =
     isNewChange(policy) ||
+    !isDeepStrictEqual(names, policy.status?.memory?.names ?? {}) ||
     (recordedProgress !== null &&
       unknownTemplates({ newest: workloads.newest, progress: recordedProgress, now: context.now() }).length > 0);
   const readOptions = { isRenewedApart: policy.spec.handle.restart !== undefined, isFresh: needsFreshRead };
-  const read =
-    holdBeforeRead === null
-      ? await context.sources.read(key, sourcesOf(policy.spec.sources), readOptions)
-      : skippedReading(holdBeforeRead, policy);
+  const read = holdBeforeRead === null ? await context.sources.read(key, sources, readOptions) : skippedReading(holdBeforeRead, policy);
   const reloads = context.reloads.list(namespace);
   const { requests, wanted } = observeRequests(policy, reloads, context);
   const neededByWorkloads = wantedByWorkloads(policy, workloads, reloads, context);
@@ -144,6 +153,7 @@ export async function observe(key: string, context: Context): Promise<Observed |
     templates: workloads.templates,
     workloadOf: workloads.workloadOf,
     references: found,
+    names,
     reading,
     contents,
     observedSources: reading.kind === 'unknown' ? (policy.status?.observedSources ?? []) : reading.observed,

@@ -8,6 +8,7 @@ import type { SourceFault } from '../plan/reasons.ts';
 import type { Source } from '../plan/situation.ts';
 import { compareWithStable } from '../../lib/preflight/content-faults.ts';
 import type { RevisionContent } from '../../lib/sources/content.ts';
+import { type Names, sourceFor } from '../../lib/sources/names.ts';
 import type { Reading } from '../../lib/sources/read.ts';
 import { reloadedIn, sourcesOfYounger } from './other-policies.ts';
 import { selectedPods, withOtherWorkloads } from './selected-pods.ts';
@@ -26,7 +27,7 @@ type WithSources = { readonly policy: ReloadPolicy; readonly found: ReadonlySet<
  * Completes the sources of a policy that replaces pods. Without named sources, it gets the objects that its pods refer to. With named sources, it also gets those
  * of younger policies that would replace the same pods.
  */
-export async function withSources(policy: ReloadPolicy, context: Context): Promise<WithSources> {
+export async function withSources(policy: ReloadPolicy, names: Names, context: Context): Promise<WithSources> {
   const { metadata, spec } = policy;
   const withSourceList = (list: readonly SourceSpec[]) => ({ ...policy, spec: { ...spec, sources: entriesOf(list) } });
   if (spec.handle.restart === undefined) return { policy, found: null, crowded: null };
@@ -58,10 +59,22 @@ export async function withSources(policy: ReloadPolicy, context: Context): Promi
     (owner) => context.workloadOf(metadata.namespace, owner) ?? [],
   );
   const workloadUids = new Set(workloads.flatMap(({ uid, controller }) => [uid, controller]).filter((it) => it !== undefined));
-  const referred = await context.discovery.sourcesFor(policy, pods, expected, workloadUids);
+  const referred = await context.discovery.sourcesFor(policy, pods, expected, workloadUids, names);
   const reloaded = await reloadedIn(pods, metadata.namespace, context);
   const sources = referred.filter(({ kind, name }) => !reloaded.has(`${kind}/${name}`));
   return sources.length <= SOURCES_MAX ? { policy: withSourceList(sources), found, crowded: null } : tooManySources(`${sources.length}`);
+}
+
+/** Lets pods refer to their sources by the sources' names. A pod without a pin has the name of an object there. */
+export function withSourceNames(pods: readonly Pod[], names: Names): readonly Pod[] {
+  if (Object.keys(names).length === 0) return pods;
+  // A variable is written `ConfigMap/NAME/KEY`.
+  const rename = (refs: readonly string[]) => refs.map((ref) => ref.replace(/^[^/]+\/[^/]+/, (object) => sourceFor(names, object)));
+  return pods.map((pod) => ({
+    ...pod,
+    ...(pod.refersTo && { refersTo: rename(pod.refersTo) }),
+    ...(pod.variables && { variables: rename(pod.variables) }),
+  }));
 }
 
 /** Above this limit, the operator does not look for sources. The limit is high because each of 10,000 pods may have its own certificate. */

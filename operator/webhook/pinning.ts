@@ -79,5 +79,11 @@ function stableOf({ status }: ReloadPolicy, newSlot: () => string): PinOptions |
   const stable = status?.revisions?.find(({ name }) => name === status.stableRevision);
   return stable === undefined
     ? null
-    : { revision: stable.name, sources: stable.sources, slot: newSlot(), renewed: status?.memory?.progress?.renewed };
+    : {
+        revision: stable.name,
+        sources: stable.sources,
+        slot: newSlot(),
+        names: status?.memory?.names,
+        renewed: status?.memory?.progress?.renewed,
+      };
 }

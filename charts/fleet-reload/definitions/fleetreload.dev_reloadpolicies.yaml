@@ -89,7 +89,7 @@ spec:
                           - name
                         properties:
                           name:
-                            description: The ConfigMap's name.
+                            description: The ConfigMap's name. It also matches this name with a hash of kustomize.
                             type: string
                             minLength: 1
                             maxLength: 253
@@ -126,7 +126,7 @@ spec:
                           - name
                         properties:
                           name:
-                            description: The Secret's name.
+                            description: The Secret's name. It also matches this name with a hash of kustomize.
                             type: string
                             minLength: 1
                             maxLength: 253

@@ -1,11 +1,12 @@
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
-import { type Source, sourcesOfPolicy } from '../../../crds/source.ts';
+import { type Source, sourcesOfPolicy, withoutHash } from '../../../crds/source.ts';
 import { keyOf } from '../../../lib/kube/cache.ts';
 import type { Pod } from '../../../lib/kube/pods.ts';
 import type { Copy } from '../../../lib/kube/reflector.ts';
 import { selects } from '../../../lib/kube/selector.ts';
 import { CA_CONFIG_MAP } from '../../../lib/pki/authority.ts';
 import { isPinOf, isStableOf } from '../../../lib/sources/revisions.ts';
+import { objectFor } from '../../../lib/sources/names.ts';
 import type { PolicyEntry } from '../../../lib/policy/read-policy.ts';
 
 type PolicyKeys = readonly string[];
@@ -50,15 +51,20 @@ export function createConcernedPolicies(policies: () => Pick<Copy<PolicyEntry>, 
       const [namespace, objectName = ''] = key.split('/');
       // A namespace has one CA ConfigMap, so a reconcile of any one policy repairs it.
       if (kind === 'ConfigMap' && objectName === CA_CONFIG_MAP) return matching(namespace, () => true).slice(0, 1);
+      const stem = withoutHash(objectName);
       const isObjectOrItsOriginal = (source: string | undefined) =>
-        source !== undefined && (source === objectName || isStableOf(source, objectName) || isPinOf(source, objectName));
+        source !== undefined &&
+        (withoutHash(source) === stem || isStableOf(withoutHash(source), objectName) || isPinOf(withoutHash(source), objectName));
       // This runs for all policies of the namespace on each edit. So sources in the spec are compared in place, without a new list.
       const matchesSpecSource = ({ configMap, secret }: ReloadPolicy['spec']['sources'][number]) =>
         isObjectOrItsOriginal((kind === 'Secret' ? secret : configMap)?.name);
       return matching(namespace, (policy) =>
         policy.spec.sources.length > 0
           ? policy.spec.sources.some(matchesSpecSource)
-          : sourcesOfPolicy(policy).some((source) => source.kind === kind && isObjectOrItsOriginal(source.name)),
+          : sourcesOfPolicy(policy).some(
+              (source) =>
+                source.kind === kind && [source.name, objectFor(policy.status?.memory?.names, source)].some(isObjectOrItsOriginal),
+            ),
       );
     },
   };

@@ -227,7 +227,7 @@ export function watchTemplates({ reflectors, concerned, listener, rights, once: 
     reflectors.watch<RawTemplate, Template>({
       ...watchOptionsFor({ apiVersion: 'apps/v1', plural }, watchedNamespaces(rights)),
       ifRefused: 'do without',
-      strip: (raw, before) => intern(stripTemplate(raw, before), 'labels'),
+      strip: (raw, before) => intern(stripTemplate(raw, before), 'labels', 'places'),
       onChange: (change) => {
         const { kind, object } = change;
         if (kind === 'changed' && isSame(change.before, object)) return;

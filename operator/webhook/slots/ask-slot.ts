@@ -38,6 +38,7 @@ export const SlotAnswer = z
     revision: z.string(),
     sources: z.array(z.object({ kind: z.enum(['ConfigMap', 'Secret']), name: z.string(), digest: z.string().nullish() })),
     renewed: z.array(z.object({ source: z.string(), digest: z.string() })).optional(),
+    names: z.record(z.string(), z.array(z.string())).optional(),
   })
   .nullable();
 

@@ -5,6 +5,7 @@
 
 import { randomUUID } from 'node:crypto';
 import type { TemplateRule } from '../../plan/pods/order.ts';
+import type { Names } from '../../../lib/sources/names.ts';
 import type { Renewed } from '../../../lib/sources/read.ts';
 import type { SourceRef } from '../../../lib/sources/revisions.ts';
 
@@ -14,6 +15,7 @@ export type Offer = {
   readonly candidate: OfferedRevision | null;
   /** Sources that a controller renews, such as certificates. Pods read them live. */
   readonly renewed?: readonly Renewed[];
+  readonly names?: Names;
   /** The number of further pods that may start on the candidate. */
   readonly freeSlots: number;
   /** The leader is new, and has not yet seen the last changes of the previous leader. `freeSlots` may rise in a moment. */
@@ -29,7 +31,11 @@ export type Offer = {
 export type OfferedRevision = { readonly revision: string; readonly sources: readonly SourceRef[] };
 
 /** The revision that a pod starts with. The slot id stands for the pod until a reconcile has seen it. */
-export type Grant = OfferedRevision & { readonly slot: string; readonly renewed?: readonly Renewed[] | undefined };
+export type Grant = OfferedRevision & {
+  readonly slot: string;
+  readonly renewed?: readonly Renewed[] | undefined;
+  readonly names?: Names | undefined;
+};
 
 /** `known` has the pod templates that the reconcile has examined. `held` has the templates whose new pods must wait. */
 type Holding = { readonly known: ReadonlySet<string>; readonly held: ReadonlySet<string> };
@@ -134,7 +140,7 @@ export function createSlots({ now, requestReconcile = () => true, newSlot = rand
       // A third question with the same slot comes from a copied annotation: that is a new pod.
       if (slot !== null && earlierGrant?.wasAskedAgain === false) {
         earlierGrant.wasAskedAgain = true;
-        return { ...earlierGrant.content, slot, renewed: offer.renewed };
+        return { ...earlierGrant.content, slot, renewed: offer.renewed, ...(offer.names && { names: offer.names }) };
       }
       // 3. The pod gets the candidate if its template requires that, or if the wave has a free slot. Otherwise it gets stable.
       const { stable, candidate, freeSlots, templates } = offer;
@@ -145,7 +151,7 @@ export function createSlots({ now, requestReconcile = () => true, newSlot = rand
       const slotId = newSlot();
       // Only slots in the wave are counted. Other answers do not depend on earlier ones, so they are not stored.
       if (getsSlot) taken.set(slotId, { content, at: now(), wasAskedAgain: false });
-      return { ...content, slot: slotId, renewed: offer.renewed };
+      return { ...content, slot: slotId, renewed: offer.renewed, ...(offer.names && { names: offer.names }) };
     },
     hold: (uid, holding) => {
       const state = stateOf(uid);

@@ -1,0 +1,90 @@
+/**
+ * A source keeps its identity when a tool gives its object another name for each content, as kustomize does.
+ * Revisions, copies and sidecars use the source's name. Pod templates use the names of objects.
+ */
+
+import type { Memory } from '../../crds/reload-policy-status.ts';
+import { type Source, type Sourced, sourcesOfPolicy, withoutHash } from '../../crds/source.ts';
+import type { Template } from '../kube/workloads.ts';
+
+/** By source, such as `ConfigMap/web`: its objects, such as `ConfigMap/web-7c8d9bk4t2`. The first one is read. A source with only its own name has no entry. */
+export type Names = NonNullable<Memory['names']>;
+
+type Named = Sourced & { readonly status?: { readonly memory?: Pick<Memory, 'names'> | undefined } | undefined };
+
+/** Kubernetes keeps ten old templates by default. */
+const MAX_OBJECTS = 12;
+
+/** One object of a workload's newest template, and the objects that its older templates have in that place. */
+type Lineage = { readonly objects: readonly [string, ...string[]]; readonly since: number };
+
+/** Follows each source to the object that the newest template uses. `templates`: those of the policy's workloads. */
+export function followNames(policy: Named, templates: readonly Template[]): Names {
+  const isNamed = policy.spec.sources.length > 0;
+  const before = isNamed ? {} : (policy.status?.memory?.names ?? {});
+  const sources = sourcesOfPolicy(policy);
+  const known = new Set(sources.map(({ kind, name }) => `${kind}/${name}`));
+  // Pods read a renewed source by its own name. A policy that names its sources means these names, whatever else a volume had before.
+  const renewed = new Set(policy.status?.memory?.progress?.renewed?.map(({ source }) => source));
+  const lineages = [...Map.groupBy(templates, ({ owner }) => owner).values()].flatMap((own) => findLineages(own, !isNamed));
+  const sourceOf = ({ objects }: Lineage) =>
+    objects.flatMap((object) => [object, sourceFor(before, object), withoutHash(object)]).find((it) => known.has(it)) ??
+    withoutHash(objects[0]);
+  const names: Record<string, readonly string[]> = {};
+  // A source that no template uses keeps its object.
+  for (const { kind, name, object } of sources) {
+    const objects = object === undefined ? before[`${kind}/${name}`] : [`${kind}/${object}`];
+    if (objects !== undefined) names[`${kind}/${name}`] = objects;
+  }
+  const inUse = new Set(lineages.map(({ objects }) => objects[0]));
+  for (const [source, all] of Map.groupBy(lineages, sourceOf)) {
+    if ((isNamed && !known.has(source)) || renewed.has(source)) continue;
+    const newestFirst = all.toSorted((a, b) => b.since - a.since).map(({ objects }) => objects);
+    // Two workloads may use different objects on purpose. Unless the policy says that they are one source, it keeps its object, and the other is a new source.
+    const kept = [source, before[source]?.[0]].find((object) => object !== undefined && inUse.has(object) && !isNamed);
+    const [current = source] = kept === undefined ? (newestFirst[0] ?? []) : [kept];
+    const others = newestFirst.flat().filter((object) => !known.has(object) && (isNamed || !inUse.has(object)));
+    const objects = [...new Set([current, ...others])].slice(0, MAX_OBJECTS);
+    if (objects.some((object) => object !== source)) names[source] = objects;
+    else delete names[source];
+  }
+  return names;
+}
+
+/** `byPlace`: an object with a wholly different name counts too, if it was in the same volume, envFrom entry or variable. */
+function findLineages(templates: readonly Template[], byPlace: boolean): readonly Lineage[] {
+  const [newest, ...older] = templates.toSorted((a, b) => b.number - a.number);
+  const places = Object.entries(newest?.places ?? {});
+  const stems = new Set(places.map(([object]) => withoutHash(object)));
+  return places.map(([object, place]) => {
+    const predecessors = older.flatMap((template) => {
+      const had = Object.entries(template.places ?? {});
+      const found =
+        had.find(([other]) => withoutHash(other) === withoutHash(object)) ??
+        had.find(([other, otherPlace]) => byPlace && otherPlace === place && !stems.has(withoutHash(other)));
+      return found?.[0] ?? [];
+    });
+    return { objects: [object, ...predecessors], since: newest?.since ?? 0 };
+  });
+}
+
+/** Keeps the entries of these sources. A pod may name an object before the watch has brought its template. */
+export function namesOfSources(names: Names, sources: readonly Source[]): Names {
+  return Object.fromEntries(
+    sources.flatMap(({ kind, name, object = name }) => {
+      const objects = names[`${kind}/${name}`] ?? (object === name ? null : [`${kind}/${object}`]);
+      return objects === null ? [] : [[`${kind}/${name}`, objects]];
+    }),
+  );
+}
+
+/** The source that an object stands for. Both are written like `ConfigMap/web`. */
+export function sourceFor(names: Names, object: string): string {
+  for (const source in names) if (names[source]?.includes(object)) return source;
+  return object;
+}
+
+/** The name of the object that has the source's present content. */
+export function objectFor(names: Names | undefined, source: Pick<Source, 'kind' | 'name' | 'object'>): string {
+  return names?.[`${source.kind}/${source.name}`]?.[0]?.split('/')[1] ?? source.object ?? source.name;
+}
