@@ -9,9 +9,9 @@ import { connect, MAX_LIST_SIZE } from '../lib/kube/client.ts';
 import { createExternal } from './external.ts';
 import { serveHints } from './endpoints/hints.ts';
 import { serveMonitoring } from '../lib/http/endpoints.ts';
-import type { Copy } from '../lib/kube/reflector.ts';
 import type { ExternalConfig } from '../crds/external-config.ts';
 import { createRegistry, watchMetrics } from '../lib/http/prometheus-registry.ts';
+import type { Copy } from '../lib/kube/reflectors.ts';
 
 const FLAGS = {
   namespaces: flag('--namespaces', '', namespacesOrAll, 'the namespaces with ExternalConfigs, such as shop,web; default: all'),

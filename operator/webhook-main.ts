@@ -14,9 +14,8 @@ import type { Serving } from '../lib/pki/certificates.ts';
 import { machineClock, createLog, VERSION, runProgram } from '../lib/process/process.ts';
 import { createWebhookMetrics } from './report/metrics/registry.ts';
 import { CLASS_WATCH, type ClassEntry } from '../lib/policy/classes.ts';
-import type { Copy } from '../lib/kube/reflector.ts';
 import { inheritAgain, listPolicies, type PolicyEntry, readPolicy } from '../lib/policy/read-policy.ts';
-import { createReflectors } from '../lib/kube/reflectors.ts';
+import { createReflectors, type Copy } from '../lib/kube/reflectors.ts';
 import { serveMonitoring } from '../lib/http/endpoints.ts';
 import { parseWebhookOptions, type WebhookOptions } from './options.ts';
 

@@ -5,7 +5,6 @@ import { Option } from 'commander';
 import { stringify } from 'yaml';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { isOlder, conflictWith } from '../../lib/inject/claim.ts';
-import { isKube } from '../../lib/kube/errors.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { compareWithStable } from '../../lib/preflight/content-faults.ts';
 import { faultsBySchema, buildSchemaInput } from '../../lib/preflight/schema-faults.ts';
@@ -23,6 +22,7 @@ import { renderPlan } from '../show/plan.ts';
 import { plain } from '../show/screen.ts';
 import { done, Misuse } from '../terminal/outcome.ts';
 import { onCluster } from './command.ts';
+import { nullIf } from '../../lib/kube/errors.ts';
 
 type Options = {
   readonly filename?: readonly string[];
@@ -126,13 +126,8 @@ async function hasSameContent(
   revision: readonly SourceRef[] | undefined,
   contents: readonly SourceContent[],
 ): Promise<boolean> {
-  const revisionContents = await readContents(cluster, revision ?? []).catch(nullIfForbidden);
+  const revisionContents = await readContents(cluster, revision ?? []).catch(nullIf('Forbidden'));
   return revisionContents !== null && revisionContents.length > 0 && renderChanges(revisionContents, contents, plain) === '';
-}
-
-function nullIfForbidden(error: unknown): null {
-  if (isKube(error, 'Forbidden')) return null;
-  throw error;
 }
 
 /** The name of an older policy that conflicts with this one over a pod, or null. The older policy wins. */

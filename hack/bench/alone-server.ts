@@ -2,7 +2,8 @@
 
 import { issue, makeAuthority } from '../../lib/pki/certificates.ts';
 import { claimsOf } from '../../operator/link/authenticate.ts';
-import { type Assignment, type Link, createLink, type SeenPod } from '../../operator/link/link.ts';
+import { type Link, createLink, type SeenPod } from '../../operator/link/link.ts';
+import type { Assignment } from '../../operator/link/roster.ts';
 import { keepHeapSmall, createLog } from '../../lib/process/process.ts';
 import { enclosedOf, revisionOf } from '../../lib/sources/content.ts';
 

@@ -1,9 +1,9 @@
 /** Draws docs/pictures/trace.svg, the trace of a rollout. The pods are fake, and the spans come from the operator's real code. */
 
 import { writeFileSync } from 'node:fs';
-import type { Span } from '../../operator/report/traces/traces.ts';
 import { aFleet, aPolicy, change } from '../../test/fleet/index.ts';
 import { trace } from '../../test/fleet/trace.ts';
+import type { Span } from '../../operator/report/traces/span.ts';
 
 const PICTURE = 'docs/pictures/trace.svg';
 /** The second at which wave 2 is approved. */

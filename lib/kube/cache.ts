@@ -8,16 +8,6 @@ export type Change<T> =
   | { readonly kind: 'changed'; readonly key: string; readonly object: T; readonly before: T }
   | { readonly kind: 'removed'; readonly key: string; readonly object: T };
 
-export type Cache<R, T> = {
-  readonly get: (key: string) => T | undefined;
-  /** The objects of one namespace, or of all. */
-  readonly list: (namespace?: string) => readonly T[];
-  readonly put: (object: R) => void;
-  readonly drop: (object: R) => void;
-  /** Removes all other objects. Called after a list, which names all that exist. */
-  readonly keepOnly: (keys: ReadonlySet<string>) => void;
-};
-
 /** `namespace/name`; a cluster-wide object's key is its name. */
 export function keyOf({ metadata: { namespace, name } }: { metadata: { namespace?: string | undefined; name: string } }): string {
   return namespace ? `${namespace}/${name}` : name;
@@ -29,10 +19,7 @@ type Entry<T> = { readonly uid: string; readonly version: string; readonly objec
  * Creates the cache of one watched collection. `strip` returns the part of an object that is kept. Its `before` is the cached part.
  * An object that comes again with the same uid and resourceVersion is no change.
  */
-export function createCache<R extends KubeObject, T>(
-  strip: (object: R, before?: T) => T,
-  onChange: (change: Change<T>) => void,
-): Cache<R, T> {
+export function createCache<R extends KubeObject, T>(strip: (object: R, before?: T) => T, onChange: (change: Change<T>) => void) {
   // Objects are kept by namespace, so that listing one namespace does not scan the others.
   const byNamespace = new Map<string, Map<string, Entry<T>>>();
   const find = (key: string) => byNamespace.get(namespaceOf(key))?.get(key);
@@ -48,14 +35,15 @@ export function createCache<R extends KubeObject, T>(
   };
 
   return {
-    get: (key) => find(key)?.object,
-    list: (namespace) => {
+    get: (key: string): T | undefined => find(key)?.object,
+    /** The objects of one namespace, or of all. */
+    list: (namespace?: string): readonly T[] => {
       const chosen = namespace === undefined ? byNamespace.values() : [byNamespace.get(namespace) ?? new Map<string, Entry<T>>()];
       const objects: T[] = [];
       for (const entries of chosen) for (const { object } of entries.values()) objects.push(object);
       return objects;
     },
-    put: (raw) => {
+    put: (raw: R): void => {
       const { uid, resourceVersion: version } = raw.metadata;
       const key = keyOf(raw);
       const cached = find(key);
@@ -67,11 +55,12 @@ export function createCache<R extends KubeObject, T>(
       byNamespace.set(namespace, objects.set(key, { uid, version, object }));
       onChange(cached?.uid === uid ? { kind: 'changed', key, object, before: cached.object } : { kind: 'added', key, object });
     },
-    drop: (raw) => {
+    drop: (raw: R): void => {
       const key = keyOf(raw);
       if (find(key)?.uid === raw.metadata.uid) remove(key);
     },
-    keepOnly: (keys) => {
+    /** Removes all other objects. Called after a list, which names all that exist. */
+    keepOnly: (keys: ReadonlySet<string>): void => {
       for (const objects of byNamespace.values()) for (const key of objects.keys()) if (!keys.has(key)) remove(key);
     },
   };
@@ -114,21 +103,16 @@ export function createInterner(maxRecent = MAX_RECENT_VALUES): Interner {
   }
 }
 
-/** Objects that we made a moment ago, and that the watch may not know yet. They are forgotten after some seconds. */
-export type RecentlyCreated = {
-  readonly isRecent: (key: string, now: number) => boolean;
-  readonly add: (key: string, now: number) => void;
-  readonly delete: (key: string) => void;
-  readonly size: number;
-};
+export type RecentlyCreated = ReturnType<typeof createRecentlyCreated>;
 
 const MAX_WATCH_LAG_MS = 5_000;
 
-export function createRecentlyCreated(): RecentlyCreated {
+/** Objects that we made a moment ago, and that the watch may not know yet. They are forgotten after some seconds. */
+export function createRecentlyCreated() {
   const createdAt = new Map<string, number>();
   return {
-    isRecent: (key, now) => now < (createdAt.get(key) ?? Number.NEGATIVE_INFINITY) + MAX_WATCH_LAG_MS,
-    add: (key, now) => {
+    isRecent: (key: string, now: number) => now < (createdAt.get(key) ?? Number.NEGATIVE_INFINITY) + MAX_WATCH_LAG_MS,
+    add: (key: string, now: number) => {
       createdAt.delete(key);
       createdAt.set(key, now);
       // The map is in the order of time, so the oldest come first.
@@ -137,7 +121,7 @@ export function createRecentlyCreated(): RecentlyCreated {
         createdAt.delete(known);
       }
     },
-    delete: (key) => void createdAt.delete(key),
+    delete: (key: string) => void createdAt.delete(key),
     get size() {
       return createdAt.size;
     },

@@ -1,7 +1,7 @@
 import type { Readable } from 'node:stream';
 import { type Credentials, findCredentials } from './credentials.ts';
-import { isKube } from './errors.ts';
 import { requestJson, type CallOptions, createTransport, type RawRequest, openWatch } from './transport.ts';
+import { nullIf } from './errors.ts';
 
 export type { CallOptions, Query } from './transport.ts';
 
@@ -70,7 +70,7 @@ export function connectAs(credentials: Credentials, options: ConnectOptions): Ku
   return {
     server: credentials.server.origin,
     namespace: credentials.namespace,
-    get: (path, callOptions) => call<never>('GET', path, callOptions).catch(nullIfNotFound),
+    get: (path, callOptions) => call<never>('GET', path, callOptions).catch(nullIf('NotFound')),
     list: async <T>(path: string, callOptions?: CallOptions) => {
       const list = await requestJson<List<T>>(transport, withTimeout({ maxSize: options.maxListSize, ...callOptions }), {
         method: 'GET',
@@ -86,15 +86,10 @@ export function connectAs(credentials: Credentials, options: ConnectOptions): Ku
       const query = kind === 'apply' ? { fieldManager: FIELD_MANAGER, ...callOptions?.query } : callOptions?.query;
       return call('PATCH', path, { ...callOptions, query }, body, PATCHES[kind]);
     },
-    remove: async (path, body, callOptions) => (await call('DELETE', path, callOptions, body).catch(nullIfNotFound)) !== null,
+    remove: async (path, body, callOptions) => (await call('DELETE', path, callOptions, body).catch(nullIf('NotFound'))) !== null,
     watch: (path, callOptions) => openWatch(transport, path, callOptions),
     close: transport.close,
   };
-}
-
-function nullIfNotFound(error: unknown): null {
-  if (isKube(error, 'NotFound')) return null;
-  throw error;
 }
 
 /** The size cap of one list, in bytes by `sizeOfJson`. 500 usual pods fit. 50 objects of a hostile tenant can take a gigabyte. */
@@ -116,16 +111,11 @@ export async function* listInPages<T>(
     const query = { ...options.query, limit, continue: continueToken };
     const page = await kube
       .list<T>(path, { ...options, query, maxSize: limit === 1 ? Infinity : MAX_LIST_SIZE })
-      .catch(nullIfAnswerTooLarge);
+      .catch(nullIf('AnswerTooLarge'));
     limit = page === null ? Math.ceil(limit / 8) : Math.min(max, limit * 2);
     if (page === null) continue;
     yield page;
     continueToken = page.metadata.continue;
     if (!continueToken) return;
   }
-}
-
-function nullIfAnswerTooLarge(error: unknown): null {
-  if (isKube(error, 'AnswerTooLarge')) return null;
-  throw error;
 }

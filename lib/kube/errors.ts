@@ -65,6 +65,14 @@ export function isKube(error: unknown, reason: ErrorReason): error is KubeError 
   return error instanceof KubeError && error.reason === reason;
 }
 
+/** For `.catch`: turns a KubeError with that reason into null, and throws all other errors again. */
+export function nullIf(reason: ErrorReason): (error: unknown) => null {
+  return (error) => {
+    if (isKube(error, reason)) return null;
+    throw error;
+  };
+}
+
 /** The API server said no, and would say it again. A conflict (409) is no such refusal: it is tried again. */
 export function isRefused(error: unknown): error is KubeError {
   return error instanceof KubeError && error.kind === 'refusal' && error.status !== 409;

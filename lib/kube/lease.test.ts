@@ -3,8 +3,7 @@ import { once } from 'node:events';
 import { setImmediate as turn } from 'node:timers/promises';
 import { type TestContext, test } from 'node:test';
 import type { CallOptions, Kube } from './client.ts';
-import { elect } from './lease.ts';
-import { isHeld, type Lease, createLeadership, createElector } from './lease-state.ts';
+import { elect, isHeld, type Lease, createLeadership, observe, isFree, taken, released, renewed } from './lease.ts';
 
 test('a leader whose renewal hangs has lost at its deadline, not when the call ends', { timeout: 10_000 }, async (t) => {
   const { leading, election } = stand(t, { hang: true, renewDeadlineMs: 50 });
@@ -14,10 +13,9 @@ test('a leader whose renewal hangs has lost at its deadline, not when the call e
   assert.equal(election.isLeading(), false);
 });
 
-test('a process that was frozen beyond its deadline does not lead, before any timer has told it', (t) => {
-  const { seat } = stand(t, {});
-  const reign = (askedMsAgo: number) => createLeadership(seat, { metadata: { name: 'l' } }, performance.now() - askedMsAgo);
-  assert.deepEqual([isHeld(reign(0)), isHeld(reign(60_000))], [true, false]);
+test('a process that was frozen beyond its deadline does not lead, before any timer has told it', () => {
+  const heldFor = (ms: number) => createLeadership({ metadata: { name: 'l' } }, performance.now() + ms);
+  assert.deepEqual([isHeld(heldFor(10_000)), isHeld(heldFor(-1))], [true, false]);
 });
 
 test('the Lease is released when the work has ended, not before', async (t) => {
@@ -90,7 +88,6 @@ function stand(t: TestContext, { hang = false, renewDeadlineMs = 60_000, work = 
     writes,
     leading: leading.promise,
     election: elect(options),
-    seat: createElector(options, options.durations),
     stop: () => ours.abort(),
   };
 }
@@ -102,3 +99,60 @@ type Standing = {
   readonly heldBy?: string;
   readonly hasEnded?: (identity: string) => boolean;
 };
+
+const NOON = Date.parse('2026-11-24T12:00:00.123Z');
+const lease = (spec: Lease['spec']): Lease => ({ metadata: { name: 'l', resourceVersion: '1' }, ...(spec && { spec }) });
+const held = lease({ holderIdentity: 'other', leaseDurationSeconds: 15, renewTime: '1999-01-01T00:00:00.000000Z', leaseTransitions: 4 });
+
+test('a Lease whose times are long past is held as long as it was seen to change', () => {
+  const first = observe(null, held, 1_000);
+  assert.equal(isFree(held, 'me', first, 15_999, 15_000), false);
+  assert.equal(isFree(held, 'me', first, 16_000, 15_000), true);
+  const later = lease({ ...held.spec, renewTime: '1999-01-01T00:00:02.000000Z' });
+  assert.equal(isFree(later, 'me', observe(first, later, 15_000), 16_000, 15_000), false);
+});
+
+test('looking again does not prolong what did not change', () => {
+  const first = observe(null, held, 1_000);
+  assert.equal(observe(first, held, 9_000), first);
+});
+
+test('a holder that promised a shorter time is waited for no longer than that', () => {
+  const short = lease({ ...held.spec, leaseDurationSeconds: 1 });
+  assert.equal(isFree(short, 'me', observe(null, short, 0), 1_000, 15_000), true);
+});
+
+for (const [what, spec] of [
+  ['released', { holderIdentity: null }],
+  ['released as client-go does', { holderIdentity: '' }],
+  ['without a spec', undefined],
+  ['taken by our own write whose answer was lost', { holderIdentity: 'me' }],
+] as const) {
+  test(`a Lease that is ${what} is free at once`, () =>
+    assert.equal(isFree(lease(spec), 'me', observe(null, lease(spec), 0), 0, 15_000), true));
+}
+
+test('each taking raises the transitions, also the same holder anew and after a release', () => {
+  const first = taken(lease(undefined), 'me', 15_000, NOON);
+  assert.equal(first.spec?.leaseTransitions, 1);
+  assert.equal(taken(first, 'me', 15_000, NOON).spec?.leaseTransitions, 2);
+  assert.equal(taken(released(first, NOON), 'other', 15_000, NOON).spec?.leaseTransitions, 2);
+});
+
+test('a renewal never lowers the transitions, whoever wrote them', () => {
+  assert.equal(renewed(held, 9, NOON).spec?.leaseTransitions, 9);
+  assert.equal(renewed(held, 2, NOON).spec?.leaseTransitions, 4);
+});
+
+test('times have the six digits that the API server insists on, and other fields stay', () => {
+  const strange = { ...held, spec: { ...held.spec, strategy: 'OldestEmulationVersion' } };
+  const next = taken(strange, 'me', 2_500, NOON);
+  assert.deepEqual(next.spec, {
+    holderIdentity: 'me',
+    leaseDurationSeconds: 3,
+    acquireTime: '2026-11-24T12:00:00.123000Z',
+    renewTime: '2026-11-24T12:00:00.123000Z',
+    leaseTransitions: 5,
+    strategy: 'OldestEmulationVersion',
+  });
+});

@@ -1,208 +1,290 @@
-import {
-  callOptions,
-  type Durations,
-  type ElectOptions,
-  isFree,
-  isHeld,
-  type Lease,
-  observe,
-  type LeaseObservation,
-  createLeadership,
-  createElector,
-  type Leadership,
-  released,
-  renewed,
-  waitForRetry,
-  type Elector,
-  taken,
-} from './lease-state.ts';
+import { randomUUID } from 'node:crypto';
+import type { Kube } from './client.ts';
+import type { Log } from '../process/process.ts';
+import { pathOf } from './paths.ts';
 import { isKube } from './errors.ts';
 
-export type { Durations, ElectOptions } from './lease-state.ts';
-
-export type Election = {
-  readonly identity: string;
-  /** Compares with the clock, so it is false at once when a frozen process wakes up too late. */
-  readonly isLeading: () => boolean;
-  /** The last holder that we saw; null while there is none. */
-  readonly holder: () => string | null;
-  /** Raises this leadership's number to at least `transitions`, and answers with the new number. Throws where we do not lead. */
-  readonly raise: (transitions: number) => Promise<number>;
-  /** Reads the Lease now. Call it when the holder's process may have ended. */
-  readonly poll: () => void;
-  /** Resolves when the election has ended. Rejects if onLead or onLost throws. */
-  readonly ended: Promise<void>;
-};
-
+const LEASES = { apiVersion: 'coordination.k8s.io/v1', plural: 'leases' };
 const DURATIONS: Durations = { leaseMs: 15_000, renewDeadlineMs: 10_000, retryMs: 2_000 };
 
+type ElectOptions = {
+  readonly kube: Pick<Kube, 'get' | 'create' | 'replace'>;
+  readonly namespace: string;
+  readonly name: string;
+  /** The pod's name; a random part is added for each process. */
+  readonly identity: string;
+  readonly durations?: Durations;
+  /** We lead from now on. `transitions`: the number of this leadership, which only grows. `signal`: aborts when the leadership ends. */
+  readonly onLead: (transitions: number, signal: AbortSignal) => void;
+  /** We lead no more. The Lease is released when this has resolved, so that work under way can end first. */
+  readonly onLost: () => void | Promise<void>;
+  /** Ends the election. A leader then releases the Lease, so that the next one need not wait. */
+  readonly signal: AbortSignal;
+  /** Whether the process with that identity is known to have ended: then nobody waits until its Lease runs out. Default: nothing is known. */
+  readonly hasEnded?: (identity: string) => boolean;
+  readonly log: Log;
+};
+
+/** In ms; lease > renewDeadline > retry. */
+export type Durations = {
+  /** Others take the Lease so long after the last renewal that they saw. Whole seconds. */
+  readonly leaseMs: number;
+  /** A leader that cannot renew for so long stops leading. */
+  readonly renewDeadlineMs: number;
+  readonly retryMs: number;
+};
+
+export type Election = ReturnType<typeof elect>;
+
 /** Elects one leader at a time, by the rules of client-go: each process trusts its own clock only. */
-export function elect(options: ElectOptions): Election {
-  const elector = createElector(options, options.durations ?? DURATIONS);
+export function elect(options: ElectOptions) {
+  const { kube, namespace, name, signal, log, durations = DURATIONS } = options;
+  const identity = `${options.identity}_${randomUUID()}`;
+  const [collectionPath, path] = [pathOf(LEASES, { namespace }), pathOf(LEASES, { namespace, name })];
+  /** A request has half of the deadline, so that one that hangs does not lose the Lease. */
+  const timeoutMs = durations.renewDeadlineMs / 2;
+  let current: Leadership | null = null;
+  let holder: string | null = null;
+  let endWait = () => {};
+
   return {
-    identity: elector.identity,
-    isLeading: () => isHeld(elector.leadership),
-    holder: () => elector.holder,
-    raise: (transitions) => raise(elector, transitions),
-    poll: () => elector.wake(),
-    ended: run(elector),
-  };
-}
-
-async function run(elector: Elector): Promise<void> {
-  while (!elector.signal.aborted) {
-    const leadership = await acquire(elector);
-    if (leadership) await lead(elector, leadership);
-  }
-}
-
-/** Tries to take the Lease until we have it; null if the signal comes first. */
-async function acquire(elector: Elector): Promise<Leadership | null> {
-  let observed: LeaseObservation | null = null;
-  while (!elector.signal.aborted) {
-    const startedAt = performance.now();
-    try {
-      const lease = await elector.kube.get<Lease>(elector.path, callOptions(elector, elector.signal));
-      if (lease) observed = observe(observed, lease, performance.now());
-      elector.holder = lease?.spec?.holderIdentity ?? null;
-      const hasEnded = elector.holder !== null && elector.hasEnded?.(elector.holder) === true;
-      if (!lease || !observed || hasEnded || isFree(lease, elector.identity, observed, performance.now(), elector.durations.leaseMs)) {
-        return createLeadership(elector, await take(elector, lease), startedAt);
-      }
-    } catch (error) {
-      if (!elector.signal.aborted) logFailure(elector, error);
-    }
-    await waitForRetry(elector, elector.signal);
-  }
-  return null;
-}
-
-async function take(elector: Elector, lease: Lease | null): Promise<Lease> {
-  const { kube, path, identity, durations } = elector;
-  const acquired = taken(
-    lease ?? { metadata: { name: elector.name, namespace: elector.namespace } },
     identity,
-    durations.leaseMs,
-    Date.now(),
-  );
-  const options = callOptions(elector, elector.signal);
-  return lease ? kube.replace(path, acquired, options) : kube.create(path.slice(0, path.lastIndexOf('/')), acquired, options);
-}
+    /** Compares with the clock, so it is false at once when a frozen process wakes up too late. */
+    isLeading: () => isHeld(current),
+    /** The last holder that we saw; null while there is none. */
+    holder: () => holder,
+    /**
+     * Raises this leadership's number to at least `transitions`, and returns the new number. Throws if we do not lead.
+     * A sidecar may have seen a higher number than ours, if the Lease was deleted or restored.
+     */
+    raise: async (transitions: number): Promise<number> => {
+      const leadership = current;
+      if (!isHeld(leadership)) throw new Error('only the leader may raise the transitions of the Lease');
+      await queueRenewal(leadership, transitions);
+      return leadership.transitions;
+    },
+    /** Reads the Lease now. Call it when the holder's process may have ended. */
+    poll: () => endWait(),
+    /** Resolves when the election has ended. Rejects if onLead or onLost throws. */
+    ended: run(),
+  };
 
-function logFailure({ log, path }: Elector, error: unknown): void {
-  const level = isKube(error, 'Conflict') || isKube(error, 'AlreadyExists') ? 'debug' : 'warn';
-  log[level]({ path, err: error }, level === 'debug' ? 'another took the Lease first' : 'the Lease could not be read or taken');
-}
+  async function run(): Promise<void> {
+    while (!signal.aborted) {
+      const leadership = await acquire();
+      if (leadership) await lead(leadership);
+    }
+  }
 
-/** Leads until the Lease is lost or released. */
-async function lead(elector: Elector, leadership: Leadership): Promise<void> {
-  const { signal, log, path } = elector;
-  const onStop = () => leadership.over.abort(signal.reason);
-  signal.addEventListener('abort', onStop, { once: true });
-  if (signal.aborted) onStop();
-  const disarm = armExpiry(elector, leadership);
-  [elector.leadership, elector.holder] = [leadership, elector.identity];
-  log.info({ path, transitions: leadership.transitions }, 'we lead');
-  try {
-    elector.onLead(leadership.transitions, leadership.over.signal);
-    await renewUntilOver(elector, leadership);
-  } finally {
-    signal.removeEventListener('abort', onStop);
-    disarm();
-    leadership.over.abort(expiryError(elector));
-    elector.leadership = null;
-    log.info({ path, transitions: leadership.transitions, message: String(leadership.over.signal.reason) }, 'we lead no more');
-    await elector.onLost();
-    // Release the Lease only if we were told to stop. In any other case it is lost already.
-    if (signal.aborted && leadership.over.signal.reason === signal.reason) await release(elector, leadership);
+  /** Tries to take the Lease until we have it; null if the signal comes first. */
+  async function acquire(): Promise<Leadership | null> {
+    let observed: LeaseObservation | null = null;
+    while (!signal.aborted) {
+      // The server may count from the start of our request.
+      const heldUntil = performance.now() + durations.renewDeadlineMs;
+      try {
+        const lease = await kube.get<Lease>(path, { signal, timeoutMs });
+        if (lease) observed = observe(observed, lease, performance.now());
+        holder = lease?.spec?.holderIdentity ?? null;
+        const hasEnded = holder !== null && options.hasEnded?.(holder) === true;
+        if (!lease || !observed || hasEnded || isFree(lease, identity, observed, performance.now(), durations.leaseMs))
+          return createLeadership(await take(lease), heldUntil);
+      } catch (error) {
+        if (signal.aborted) return null;
+        if (isKube(error, 'Conflict') || isKube(error, 'AlreadyExists')) log.debug({ path, err: error }, 'another took the Lease first');
+        else log.warn({ path, err: error }, 'the Lease could not be read or taken');
+      }
+      await waitForRetry(signal);
+    }
+    return null;
+  }
+
+  function take(lease: Lease | null): Promise<Lease> {
+    const acquired = taken(lease ?? { metadata: { name, namespace } }, identity, durations.leaseMs, Date.now());
+    return lease ? kube.replace(path, acquired, { signal, timeoutMs }) : kube.create(collectionPath, acquired, { signal, timeoutMs });
+  }
+
+  /** Leads until the Lease is lost or released. */
+  async function lead(leadership: Leadership): Promise<void> {
+    const { over } = leadership;
+    const expire = () => over.abort(new Error(`the Lease could not be renewed for ${durations.renewDeadlineMs} ms`));
+    const onStop = () => over.abort(signal.reason);
+    signal.addEventListener('abort', onStop, { once: true });
+    if (signal.aborted) onStop();
+    const cancelExpiry = whenExpired(leadership, expire);
+    [current, holder] = [leadership, identity];
+    log.info({ path, transitions: leadership.transitions }, 'we lead');
+    try {
+      options.onLead(leadership.transitions, over.signal);
+      await renewUntilOver(leadership);
+    } finally {
+      signal.removeEventListener('abort', onStop);
+      cancelExpiry();
+      expire();
+      current = null;
+      log.info({ path, transitions: leadership.transitions, message: String(over.signal.reason) }, 'we lead no more');
+      await options.onLost();
+      // Release the Lease only if we were told to stop. In any other case it is lost already.
+      if (signal.aborted && over.signal.reason === signal.reason) await release(leadership);
+    }
+  }
+
+  async function renewUntilOver(leadership: Leadership): Promise<void> {
+    for (;;) {
+      await waitForRetry(leadership.over.signal);
+      if (!isHeld(leadership)) return;
+      await queueRenewal(leadership, 0).catch((error: unknown) => {
+        if (isHeld(leadership)) log.warn({ path, err: error }, 'the Lease could not be renewed');
+      });
+    }
+  }
+
+  function queueRenewal(leadership: Leadership, minTransitions: number): Promise<void> {
+    const written = leadership.writing.then(() => renew(leadership, minTransitions, 3));
+    // The caller gets the error. The next write only waits for this one.
+    leadership.writing = written.catch(() => {});
+    return written;
+  }
+
+  async function renew(leadership: Leadership, minTransitions: number, triesLeft: number): Promise<void> {
+    const heldUntil = performance.now() + durations.renewDeadlineMs;
+    const next = renewed(leadership.lease, Math.max(minTransitions, leadership.transitions), Date.now());
+    try {
+      leadership.lease = await kube.replace<Lease>(path, next, { signal: leadership.over.signal, timeoutMs });
+      leadership.transitions = leadership.lease.spec?.leaseTransitions ?? leadership.transitions;
+      leadership.heldUntil = heldUntil;
+    } catch (error) {
+      if (triesLeft === 1 || !(isKube(error, 'Conflict') || isKube(error, 'NotFound'))) throw error;
+      leadership.lease = await readAgain(leadership);
+      await renew(leadership, minTransitions, triesLeft - 1);
+    }
+  }
+
+  /** Somebody changed or deleted the Lease. Another holder ends this leadership. Any other change is kept. */
+  async function readAgain({ lease: ours, over }: Leadership): Promise<Lease> {
+    const callOptions = { signal: over.signal, timeoutMs };
+    const lease = await kube.get<Lease>(path, callOptions);
+    if (lease === null) return kube.create(collectionPath, { ...ours, metadata: { name, namespace } }, callOptions);
+    if (lease.spec?.holderIdentity === identity) return lease;
+    holder = lease.spec?.holderIdentity ?? null;
+    over.abort(new Error(`the Lease is held by ${holder ?? 'nobody'}`));
+    throw over.signal.reason;
+  }
+
+  /** Clears the holder, so that the next leader need not wait. If this fails, it only waits longer. */
+  async function release(leadership: Leadership): Promise<void> {
+    try {
+      // The last renewal may have been written, though it was cut off.
+      await leadership.writing;
+      const lease = await kube.get<Lease>(path, { timeoutMs });
+      if (lease?.spec?.holderIdentity !== identity) return;
+      await kube.replace(path, released(lease, Date.now()), { timeoutMs });
+      holder = null;
+    } catch (error) {
+      log.warn({ path, err: error }, 'the Lease could not be released; the next leader waits until it runs out');
+    }
+  }
+
+  /** Waits for `retryMs`, or until `poll`. The time has jitter, so that candidates do not all poll at once. */
+  async function waitForRetry(until: AbortSignal): Promise<void> {
+    const { promise, resolve } = Promise.withResolvers<void>();
+    const wake = () => resolve();
+    const timer = setTimeout(wake, durations.retryMs * (1 + Math.random() / 5));
+    until.addEventListener('abort', wake);
+    endWait = wake;
+    if (!until.aborted) await promise;
+    until.removeEventListener('abort', wake);
+    clearTimeout(timer);
   }
 }
 
-/** Raises this leadership's number. A sidecar may have seen a higher one, if the Lease was deleted or restored. */
-async function raise(elector: Elector, transitions: number): Promise<number> {
-  const { leadership } = elector;
-  if (!isHeld(leadership)) throw new Error('only the leader may raise the transitions of the Lease');
-  await queueRenewal(elector, leadership, transitions);
-  return leadership.transitions;
-}
-
-async function renewUntilOver(elector: Elector, leadership: Leadership): Promise<void> {
-  for (;;) {
-    await waitForRetry(elector, leadership.over.signal);
-    if (!isHeld(leadership)) return;
-    await queueRenewal(elector, leadership, 0).catch((error: unknown) => {
-      if (isHeld(leadership)) elector.log.warn({ path: elector.path, err: error }, 'the Lease could not be renewed');
-    });
-  }
-}
-
-function queueRenewal(elector: Elector, leadership: Leadership, minTransitions: number): Promise<void> {
-  const written = leadership.writing.then(() => renew(elector, leadership, minTransitions, 3));
-  // The caller gets the error. The next write only waits for this one.
-  leadership.writing = written.catch(() => {});
-  return written;
-}
-
-async function renew(elector: Elector, leadership: Leadership, minTransitions: number, triesLeft: number): Promise<void> {
-  const writeStartedAt = performance.now();
-  const next = renewed(leadership.lease, Math.max(minTransitions, leadership.transitions), Date.now());
-  try {
-    leadership.lease = await elector.kube.replace<Lease>(elector.path, next, callOptions(elector, leadership.over.signal));
-    leadership.transitions = leadership.lease.spec?.leaseTransitions ?? leadership.transitions;
-    leadership.heldUntil = writeStartedAt + elector.durations.renewDeadlineMs;
-  } catch (error) {
-    if (triesLeft === 1 || !(isKube(error, 'Conflict') || isKube(error, 'NotFound'))) throw error;
-    await readAgain(elector, leadership);
-    await renew(elector, leadership, minTransitions, triesLeft - 1);
-  }
-}
-
-/** Somebody changed or deleted the Lease. Another holder ends this leadership. Any other change is kept. */
-async function readAgain(elector: Elector, leadership: Leadership): Promise<void> {
-  const options = callOptions(elector, leadership.over.signal);
-  const lease = await elector.kube.get<Lease>(elector.path, options);
-  if (lease === null) {
-    const { name, namespace } = elector;
-    leadership.lease = await elector.kube.create(
-      elector.path.slice(0, elector.path.lastIndexOf('/')),
-      { ...leadership.lease, metadata: { name, namespace } },
-      options,
-    );
-  } else if (lease.spec?.holderIdentity === elector.identity) {
-    leadership.lease = lease;
-  } else {
-    elector.holder = lease.spec?.holderIdentity ?? null;
-    leadership.over.abort(new Error(`the Lease is held by ${elector.holder ?? 'nobody'}`));
-    leadership.over.signal.throwIfAborted();
-  }
-}
-
-/** Ends the leadership at `heldUntil`, which each renewal moves. Returns how to cancel this. */
-function armExpiry(elector: Elector, leadership: Leadership): () => void {
+/** Calls `expire` at `heldUntil`, which each renewal moves. Returns the function that cancels this. */
+function whenExpired(leadership: Leadership, expire: () => void): () => void {
   let timer: NodeJS.Timeout;
   const check = () => {
     const leftMs = leadership.heldUntil - performance.now();
-    if (leftMs <= 0) leadership.over.abort(expiryError(elector));
+    if (leftMs <= 0) expire();
     else timer = setTimeout(check, Math.ceil(leftMs));
   };
   check();
   return () => clearTimeout(timer);
 }
 
-function expiryError({ durations }: Elector): Error {
-  return new Error(`the Lease could not be renewed for ${durations.renewDeadlineMs} ms`);
+export type Leadership = {
+  lease: Lease;
+  transitions: number;
+  /** Until when we lead, on the monotonic clock. It counts from the start of the last successful write. */
+  heldUntil: number;
+  /** Aborts when this leadership ends. */
+  readonly over: AbortController;
+  /** Resolves when the last write to the Lease has ended. Writes follow one another, so that they do not conflict. */
+  writing: Promise<unknown>;
+};
+
+export function createLeadership(lease: Lease, heldUntil: number): Leadership {
+  return { lease, transitions: lease.spec?.leaseTransitions ?? 0, heldUntil, over: new AbortController(), writing: Promise.resolve() };
 }
 
-/** Clears the holder, so that the next leader need not wait. If this fails, it only waits longer. */
-async function release(elector: Elector, leadership: Leadership): Promise<void> {
-  try {
-    // The last renewal may have been written, though it was cut off.
-    await leadership.writing;
-    const lease = await elector.kube.get<Lease>(elector.path, callOptions(elector));
-    if (lease?.spec?.holderIdentity !== elector.identity) return;
-    await elector.kube.replace(elector.path, released(lease, Date.now()), callOptions(elector));
-    elector.holder = null;
-  } catch (error) {
-    elector.log.warn({ path: elector.path, err: error }, 'the Lease could not be released; the next leader waits until it runs out');
-  }
+/** Compares with the clock, since timers are late in a process that was frozen. */
+export function isHeld(leadership: Leadership | null): leadership is Leadership {
+  return leadership !== null && !leadership.over.signal.aborted && performance.now() < leadership.heldUntil;
+}
+
+/** A coordination.k8s.io/v1 Lease. Fields that are not named here are kept as they are. */
+export type Lease = {
+  readonly metadata: { readonly name: string; readonly namespace?: string; readonly resourceVersion?: string };
+  readonly spec?: LeaseSpec;
+};
+
+export type LeaseSpec = {
+  /** Null or not there: released. */
+  readonly holderIdentity?: string | null;
+  readonly leaseDurationSeconds?: number;
+  readonly acquireTime?: string;
+  readonly renewTime?: string;
+  readonly leaseTransitions?: number;
+};
+
+/** The last change of the Lease that we saw, by our own monotonic clock. The times in the Lease are not used, since clocks differ. */
+type LeaseObservation = { readonly fingerprint: string; readonly at: number };
+
+export function observe(before: LeaseObservation | null, { spec = {} }: Lease, now: number): LeaseObservation {
+  const fingerprint = JSON.stringify([spec.holderIdentity, spec.renewTime, spec.leaseTransitions]);
+  return before?.fingerprint === fingerprint ? before : { fingerprint, at: now };
+}
+
+/** Whether we may take the Lease. It was released, or not renewed in time, or it is ours already, since the answer to our write was lost. */
+export function isFree({ spec = {} }: Lease, identity: string, observed: LeaseObservation, now: number, leaseMs: number): boolean {
+  if (!spec.holderIdentity || spec.holderIdentity === identity) return true;
+  const durationMs = spec.leaseDurationSeconds ? spec.leaseDurationSeconds * 1000 : leaseMs;
+  return now - observed.at >= durationMs;
+}
+
+/** The Lease with us as its holder. Each leadership has its own number, also the second one of the same process. */
+export function taken(lease: Lease, identity: string, leaseMs: number, wallClockMs: number): Lease {
+  const leaseTransitions = (lease.spec?.leaseTransitions ?? 0) + 1;
+  const time = microTime(wallClockMs);
+  const spec = {
+    holderIdentity: identity,
+    leaseDurationSeconds: Math.ceil(leaseMs / 1000),
+    acquireTime: time,
+    renewTime: time,
+    leaseTransitions,
+  };
+  return { ...lease, spec: { ...lease.spec, ...spec } };
+}
+
+/** The Lease, renewed. `transitions` is never lowered. */
+export function renewed(lease: Lease, transitions: number, wallClockMs: number): Lease {
+  const leaseTransitions = Math.max(transitions, lease.spec?.leaseTransitions ?? 0);
+  return { ...lease, spec: { ...lease.spec, renewTime: microTime(wallClockMs), leaseTransitions } };
+}
+
+export function released(lease: Lease, wallClockMs: number): Lease {
+  return { ...lease, spec: { ...lease.spec, holderIdentity: null, leaseDurationSeconds: 1, renewTime: microTime(wallClockMs) } };
+}
+
+/** The API server wants exactly six digits after the second. */
+function microTime(wallClockMs: number): string {
+  return new Date(wallClockMs).toISOString().replace('Z', '000Z');
 }

@@ -1,10 +1,57 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { backoffMs, isExpired, KubeError } from './errors.ts';
-import { type Change, createCache } from './cache.ts';
-import { listPages, type ReflectOptions, type Run, type ReflectorState, type Tuning, watchOnce } from './list-watch.ts';
-import type { KubeObject } from './watch-events.ts';
+import { type Change, createCache, keyOf } from './cache.ts';
+import { type KubeObject, eventsOf, MAX_LINE_BYTES, type WatchEvent } from './watch-events.ts';
+import { type Kube, type Query, listInPages } from './client.ts';
+import type { Log } from '../process/process.ts';
 
-export type { ReflectOptions, Tuning } from './list-watch.ts';
+export type ReflectOptions<R, T> = {
+  readonly kube: Pick<Kube, 'list' | 'watch'>;
+  /** A collection, such as `/api/v1/namespaces/shop/pods`. */
+  readonly path: string;
+  /** `labelSelector`, `fieldSelector`. */
+  readonly query?: Query;
+  /** PartialObjectMetadata in place of whole objects. */
+  readonly metadataOnly?: boolean;
+  /** Returns the part of an object that is kept. `before`: what was kept of the same object. */
+  readonly strip: (object: R, before?: T) => T;
+  /** Called in the order of the server. Its errors are logged and counted. */
+  readonly onChange: (change: Change<T>) => void;
+  /** The reflector begins when this has resolved. */
+  readonly after?: Promise<unknown>;
+  /** The API server has never let us list the collection. The reflector goes on trying. */
+  readonly onRefused?: () => void;
+  /** Ends the reflector for good. */
+  readonly signal: AbortSignal;
+  readonly log: Log;
+  readonly tuning?: Partial<Tuning>;
+};
+
+export type Tuning = {
+  /** A connection that is silent for so long counts as dead. Watches are asked to end sooner. */
+  readonly stallMs: number;
+  /** The least time between the starts of two tries. */
+  readonly paceMs: number;
+  readonly baseBackoffMs: number;
+  readonly maxBackoffMs: number;
+  readonly random: () => number;
+};
+
+const PAGE_SIZE = 500;
+/** Options that list by a watch: an ADDED event for each object, then a bookmark. Neither side has the whole list in memory. */
+const WATCH_LIST = { sendInitialEvents: true, resourceVersionMatch: 'NotOlderThan' };
+
+/**
+ * The server ends a watch after this time, which is shorter than `stallMs`. So a quiet collection does not look like a dead connection. The server also sends a
+ * bookmark before the end, so that our version does not become too old.
+ */
+function timeoutSeconds({ stallMs, random }: Tuning): number {
+  return Math.max(1, Math.floor((stallMs / 1000) * (0.75 + random() / 6)));
+}
+
+function interrupted(path: string, reason: string, message: string): KubeError {
+  return new KubeError(`WATCH ${path}: ${message}`, { status: null, reason });
+}
 
 /** A copy of a collection. It follows the server, also after broken connections and restarts. */
 export type Store<T> = {
@@ -39,111 +86,174 @@ const TUNING: Tuning = { stallMs: 60_000, paceMs: 1_000, baseBackoffMs: 1_000, m
 
 /** Keeps a copy of a collection by list and watch, as client-go's Reflector does. */
 export function reflect<R extends KubeObject, T>(options: ReflectOptions<R, T>): Store<T> {
-  const { path, signal, log } = options;
+  const { kube, path, query, metadataOnly, signal, log } = options;
+  const tuning = { ...TUNING, ...options.tuning };
   const counts = { lists: 0, reconnects: 0, stalls: 0, garbled: 0, handlerErrors: 0 };
-  const state: ReflectorState = { version: null, failures: 0, lastHeardAt: null, failing: null, counts };
+  /** The resourceVersion of the copy; null: a list is due. */
+  let version: string | null = null;
+  let failuresInARow = 0;
+  let lastHeardAt: number | null = null;
+  let failing: string | null = null;
   const synced = Promise.withResolvers<void>();
   // Nobody has to await `synced`, so its rejection must not count as unhandled.
   synced.promise.catch(() => {});
 
-  const notify = (change: Change<T>) => {
+  const cache = createCache(options.strip, (change) => {
     try {
       options.onChange(change);
     } catch (error) {
       counts.handlerErrors += 1;
       log.error({ path, key: change.key, err: error }, 'the handler of a change failed; the change is not delivered again');
     }
-  };
-  const cache = createCache(options.strip, notify);
-  const run = { ...options, tuning: { ...TUNING, ...options.tuning }, cache, state, onListed: synced.resolve };
+  });
 
   const begin = Promise.resolve(options.after).catch(() => {});
-  const ended = begin.then(() => runUntilAborted(run)).finally(() => synced.reject(signal.reason));
   return {
     get: cache.get,
     list: cache.list,
     synced: synced.promise,
     isSynced: () => counts.lists > 0,
-    resourceVersion: () => state.version,
-    health: () => ({ lastHeardAt: state.lastHeardAt, failing: state.failing, ...counts, relists: Math.max(0, counts.lists - 1) }),
-    ended,
+    resourceVersion: () => version,
+    health: () => ({ lastHeardAt, failing, ...counts, relists: Math.max(0, counts.lists - 1) }),
+    ended: begin.then(runUntilAborted).finally(() => synced.reject(signal.reason)),
   };
-}
 
-async function runUntilAborted<R extends KubeObject, T>(run: Run<R, T>): Promise<void> {
-  while (!run.signal.aborted) {
+  async function runUntilAborted(): Promise<void> {
+    while (!signal.aborted) {
+      const startedAt = performance.now();
+      const waitMs = await listAndWatch().then(
+        () => 0,
+        (error: unknown) => (signal.aborted ? 0 : recordFailure(error)),
+      );
+      const paceMs = startedAt + tuning.paceMs - performance.now();
+      // The sleep rejects only when the signal aborts, which ends the loop.
+      await sleep(Math.max(waitMs, paceMs, 0), undefined, { signal }).catch(() => {});
+    }
+  }
+
+  /** Lists if a list is due, and then watches until the stream ends. */
+  async function listAndWatch(): Promise<void> {
+    if (version !== null) counts.reconnects += 1;
+    try {
+      await watchOnce();
+    } catch (error) {
+      // Without the right to watch, a list would give a copy that looks synced and never changes.
+      const mustWait = error instanceof KubeError && (error.retryAfterMs !== null || error.reason === 'Forbidden');
+      if (version !== null || signal.aborted || mustWait) throw error;
+      // Streaming lists fail in many ways: a server refuses their options, ignores them, or has an etcd that is too old.
+      // So an ordinary list follows any other failure, as in client-go.
+      log.debug({ path, err: error }, 'the streaming list failed; an ordinary list follows');
+      await listPages();
+      await watchOnce();
+    }
+  }
+
+  /** Lists in pages. Objects are known as their page comes. Deleted objects are known at the end. */
+  async function listPages(): Promise<void> {
+    const listedKeys = new Set<string>();
+    let listVersion = '';
+    for await (const page of listInPages<R>(kube, path, PAGE_SIZE, { query, metadataOnly, signal, timeoutMs: tuning.stallMs })) {
+      for (const object of page.items) put(object, listedKeys);
+      listVersion = page.metadata.resourceVersion;
+    }
+    finishList(listedKeys, listVersion);
+  }
+
+  /** Watches until the stream ends, from the version that we have. Without a version, the same stream lists first. */
+  async function watchOnce(): Promise<void> {
     const startedAt = performance.now();
-    const waitMs = await listAndWatch(run).then(
-      () => 0,
-      (error: unknown) => (run.signal.aborted ? 0 : recordFailure(run, error)),
-    );
-    const paceMs = startedAt + run.tuning.paceMs - performance.now();
-    // The sleep rejects only when the signal aborts, which ends the loop.
-    await sleep(Math.max(waitMs, paceMs, 0), undefined, { signal: run.signal }).catch(() => {});
+    const watchdog = createWatchdog(tuning.stallMs, signal);
+    const listedKeys = new Set<string>();
+    try {
+      const start = version === null ? WATCH_LIST : { resourceVersion: version };
+      const watchQuery = { ...query, ...start, allowWatchBookmarks: true, timeoutSeconds: timeoutSeconds(tuning) };
+      const body = await kube.watch(path, { query: watchQuery, metadataOnly, signal: watchdog.signal });
+      for await (const event of eventsOf<R>(`WATCH ${path}`, body)) {
+        watchdog.reset();
+        [lastHeardAt, failing] = [Date.now(), null];
+        if (event.kind !== 'too long') applyEvent(event, version === null ? listedKeys : null);
+        else {
+          counts.garbled += 1;
+          log.error({ path, maxBytes: MAX_LINE_BYTES }, 'an object is too large to read; the watch goes on without it');
+        }
+      }
+    } catch (error) {
+      throw watchdog.hasFired() ? interrupted(path, 'Stalled', `silent for ${tuning.stallMs} ms`) : error;
+    } finally {
+      watchdog.end();
+    }
+    if (version === null) throw interrupted(path, 'Closed', 'ended before its list was whole');
+    if (performance.now() - startedAt < tuning.paceMs) throw interrupted(path, 'Closed', 'closed at once');
+    failuresInARow = 0;
+  }
+
+  /** `listedKeys` collects the keys of a list under way. */
+  function applyEvent(event: WatchEvent<R>, listedKeys: Set<string> | null): void {
+    if (event.kind === 'put') put(event.object, listedKeys);
+    else if (event.kind === 'drop') {
+      listedKeys?.delete(keyOf(event.object));
+      cache.drop(event.object);
+    } else if (listedKeys && event.whole) finishList(listedKeys, event.version);
+    // The events of a list come in no order of versions. So the version counts only after the list.
+    if (listedKeys) return;
+    version = event.version;
+    failuresInARow = 0;
+  }
+
+  function put(object: R, listedKeys: Set<string> | null): void {
+    const key = keyOf(object);
+    listedKeys?.add(key);
+    try {
+      cache.put(object);
+    } catch (error) {
+      counts.handlerErrors += 1;
+      log.error({ path, key, err: error }, 'an object could not be stripped; its last state is kept');
+    }
+  }
+
+  function finishList(listedKeys: ReadonlySet<string>, listVersion: string): void {
+    cache.keepOnly(listedKeys);
+    version = listVersion;
+    [lastHeardAt, failing] = [Date.now(), null];
+    counts.lists += 1;
+    synced.resolve();
+  }
+
+  /** Notes a failure, and returns the wait before the next try, in ms. */
+  function recordFailure(error: unknown): number {
+    const { baseBackoffMs: baseMs, maxBackoffMs: maxMs, random } = tuning;
+    const { reason, retryAfterMs } = error instanceof KubeError ? error : { reason: 'Unexpected', retryAfterMs: null };
+    failuresInARow += 1;
+    failing = error instanceof Error ? error.message : String(error);
+    if (reason === 'Garbled') counts.garbled += 1;
+    if (reason === 'Stalled') counts.stalls += 1;
+    if (isExpired(error)) version = null;
+    if (reason === 'Forbidden' && counts.lists === 0) options.onRefused?.();
+    const waitMs = retryAfterMs === null ? backoffMs(failuresInARow, { baseMs, maxMs, random }) : retryAfterMs * (1 + random() / 10);
+    log.warn({ path, reason, failures: failuresInARow, awayMs: waitMs }, `watch interrupted: ${failing}`);
+    return waitMs;
   }
 }
 
-/** Lists if a list is due, and then watches until the stream ends. */
-async function listAndWatch<R extends KubeObject, T>(run: Run<R, T>): Promise<void> {
-  const { state, signal, log, path } = run;
-  if (state.version !== null) state.counts.reconnects += 1;
-  try {
-    await watchOnce(run);
-  } catch (error) {
-    // Without the right to watch, a list would give a copy that looks synced and never changes.
-    const mustWait = error instanceof KubeError && (error.retryAfterMs !== null || error.reason === 'Forbidden');
-    if (state.version !== null || signal.aborted || mustWait) throw error;
-    // Streaming lists fail in many ways: a server refuses their options, ignores them, or has an etcd that is too old.
-    // So an ordinary list follows any other failure, as in client-go.
-    log.debug({ path, err: error }, 'the streaming list failed; an ordinary list follows');
-    await listPages(run);
-    await watchOnce(run);
-  }
-}
-
-/** Notes a failure, and returns the wait before the next try, in ms. */
-function recordFailure<R extends KubeObject, T>({ state, tuning, log, path, onRefused }: Run<R, T>, error: unknown): number {
-  const { baseBackoffMs: baseMs, maxBackoffMs: maxMs, random } = tuning;
-  const { reason, retryAfterMs } = error instanceof KubeError ? error : { reason: 'Unexpected', retryAfterMs: null };
-  state.failures += 1;
-  state.failing = error instanceof Error ? error.message : String(error);
-  if (reason === 'Garbled') state.counts.garbled += 1;
-  if (reason === 'Stalled') state.counts.stalls += 1;
-  if (isExpired(error)) state.version = null;
-  if (reason === 'Forbidden' && state.counts.lists === 0) onRefused?.();
-  const waitMs = retryAfterMs === null ? backoffMs(state.failures, { baseMs, maxMs, random }) : retryAfterMs * (1 + random() / 10);
-  log.warn({ path, reason, failures: state.failures, awayMs: waitMs }, `watch interrupted: ${state.failing}`);
-  return waitMs;
-}
-
-/** The part of a store that several stores can offer as one. */
-export type Copy<T> = Pick<Store<T>, 'get' | 'list' | 'synced' | 'isSynced' | 'health'>;
-
-/** Joins stores that have no object in common, such as the pods of several namespaces. */
-export function joined<T>(stores: readonly Copy<T>[]): Copy<T> {
-  const synced = Promise.all(stores.map((store) => store.synced)).then(() => {});
-  // Nobody has to await `synced`, so its rejection must not count as unhandled.
-  synced.catch(() => {});
+/** Aborts its signal if `reset` is not called for `ms`, or when `outer` aborts. */
+function createWatchdog(ms: number, outer: AbortSignal) {
+  const controller = new AbortController();
+  let hasFired = false;
+  const timer = setTimeout(() => {
+    hasFired = true;
+    controller.abort(new Error(`the watch was silent for ${ms} ms`));
+  }, ms);
+  const onOuter = () => controller.abort(outer.reason);
+  if (outer.aborted) onOuter();
+  outer.addEventListener('abort', onOuter, { once: true });
   return {
-    get: (key) => stores.find((store) => store.get(key) !== undefined)?.get(key),
-    list: (namespace) => stores.flatMap((store) => store.list(namespace)),
-    synced,
-    isSynced: () => stores.every((store) => store.isSynced()),
-    health: () => joinHealth(stores.map((store) => store.health())),
-  };
-}
-
-/** The health of all: the oldest `lastHeardAt`, the first failure, and sums of the counts. */
-function joinHealth(healths: readonly Health[]): Health {
-  const times = healths.flatMap(({ lastHeardAt }) => lastHeardAt ?? []);
-  const sum = (count: (health: Health) => number) => healths.reduce((all, health) => all + count(health), 0);
-  return {
-    lastHeardAt: times.length === 0 ? null : Math.min(...times),
-    failing: healths.find(({ failing }) => failing !== null)?.failing ?? null,
-    relists: sum(({ relists }) => relists),
-    reconnects: sum(({ reconnects }) => reconnects),
-    stalls: sum(({ stalls }) => stalls),
-    garbled: sum(({ garbled }) => garbled),
-    handlerErrors: sum(({ handlerErrors }) => handlerErrors),
+    signal: controller.signal,
+    reset: () => void timer.refresh(),
+    /** Whether the timeout aborted the signal, and not `outer`. */
+    hasFired: () => hasFired,
+    end: () => {
+      clearTimeout(timer);
+      outer.removeEventListener('abort', onOuter);
+    },
   };
 }

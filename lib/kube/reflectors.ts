@@ -1,6 +1,5 @@
-import { type Copy, joined, reflect, type ReflectOptions } from './reflector.ts';
+import { reflect, type ReflectOptions, type Store, type Health } from './reflector.ts';
 import type { KubeObject } from './watch-events.ts';
-import type { Log } from '../process/process.ts';
 
 /** A namespace, or null for the whole cluster. */
 export type Scope = string | null;
@@ -17,18 +16,7 @@ type Watched<R, T> = Pick<ReflectOptions<R, T>, 'strip' | 'onChange' | 'metadata
   readonly ifRefused?: 'wait' | 'leave the namespace' | 'do without';
 };
 
-/** Runs a reflector for each collection and scope, and tells when enough is synced to begin. */
-export type Reflectors = {
-  readonly watch: <R extends KubeObject, T>(watched: Watched<R, T>) => Copy<T>;
-  /** Like `watch`, but starts in a scope only after its other collections are synced. So a policy is never seen before its pods. */
-  readonly watchLast: <R extends KubeObject, T>(watched: Watched<R, T>) => Copy<T>;
-  /** Since when the collection is synced for the namespace, in ms since 1970. Null before that. */
-  readonly seesSince: (name: string, namespace: string) => number | null;
-  /** Resolves when every collection is synced or forbidden. */
-  readonly known: () => Promise<void>;
-  /** The collections that are not synced yet, such as `pods in shop`. */
-  readonly missing: () => readonly string[];
-};
+export type Reflectors = ReturnType<typeof createReflectors>;
 
 type StartedReflector = {
   readonly name: string;
@@ -36,26 +24,31 @@ type StartedReflector = {
   /** When the first list was complete, or null. */
   readonly since: () => number | null;
   /** Resolves when `watchLast` need not wait for this collection any more. */
-  readonly enough: Promise<unknown>;
+  readonly ready: Promise<unknown>;
   /** Resolves when the namespace is given up, because this list is forbidden. */
-  readonly left: Promise<unknown>;
+  readonly givenUp: Promise<unknown>;
 };
 
-export function createReflectors(base: Pick<ReflectOptions<never, never>, 'kube' | 'signal'> & { readonly log: Log }): Reflectors {
+/** Runs a reflector for each collection and scope, and tells when enough is synced to begin. */
+export function createReflectors(base: Pick<ReflectOptions<never, never>, 'kube' | 'signal' | 'log'>) {
   const started: StartedReflector[] = [];
   const missing = new Map<Promise<unknown>, string>();
 
   return {
-    watch: (watched) => joined(watched.in.map((scope) => start(watched, scope, []))),
-    watchLast: (watched) => {
+    watch: <R extends KubeObject, T>(watched: Watched<R, T>) => joined(watched.in.map((scope) => start(watched, scope, []))),
+    /** Like `watch`, but starts in a scope only after its other collections are synced. So a policy is never seen before its pods. */
+    watchLast: <R extends KubeObject, T>(watched: Watched<R, T>) => {
       const prerequisites = [...started];
       const startedIn = (scope: Scope) => prerequisites.filter((it) => scope === null || it.scope === scope);
       return joined(watched.in.map((scope) => start(watched, scope, startedIn(scope))));
     },
-    seesSince: (name, namespace) =>
+    /** Since when the collection is synced for the namespace, in ms since 1970. Null before that. */
+    seesSince: (name: string, namespace: string) =>
       started.find((it) => it.name === name && (it.scope === null || it.scope === namespace))?.since() ?? null,
-    known: async () => void (await Promise.all(missing.keys())),
-    missing: () => [...missing.values()],
+    /** Resolves when every collection is synced or forbidden. */
+    known: async (): Promise<void> => void (await Promise.all(missing.keys())),
+    /** The collections that are not synced yet, such as `pods in shop`. */
+    missing: (): readonly string[] => [...missing.values()],
   };
 
   function start<R extends KubeObject, T>(watched: Watched<R, T>, scope: Scope, prerequisites: readonly StartedReflector[]) {
@@ -71,13 +64,13 @@ export function createReflectors(base: Pick<ReflectOptions<never, never>, 'kube'
       const consequence = ifRefused === 'do without' ? 'policies that name them are paused' : 'its policies are left alone';
       base.log.error({ namespace: scope }, `there is no right to list ${label}: ${consequence}, until a Role there grants it`);
     };
-    const after = Promise.all(prerequisites.map((it) => it.enough));
+    const after = Promise.all(prerequisites.map((it) => it.ready));
     const store = reflect<R, T>({ ...base, ...at(scope), strip, onChange, metadataOnly, after, onRefused });
-    const left = ifRefused === 'do without' ? NEVER_RESOLVES : refused.promise;
+    const givenUp = ifRefused === 'do without' ? NEVER_RESOLVES : refused.promise;
     // The wait ends when the list is complete or forbidden, or when its namespace is given up.
-    const known = Promise.race([store.synced, refused.promise, ...prerequisites.map((it) => it.left)]);
+    const known = Promise.race([store.synced, refused.promise, ...prerequisites.map((it) => it.givenUp)]);
     let since: number | null = null;
-    started.push({ name, scope, since: () => since, left, enough: ifRefused === 'do without' ? known : store.synced });
+    started.push({ name, scope, since: () => since, givenUp, ready: ifRefused === 'do without' ? known : store.synced });
     missing.set(known, label);
     // Both promises reject only at shutdown.
     known.then(() => missing.delete(known)).catch(() => {});
@@ -87,3 +80,35 @@ export function createReflectors(base: Pick<ReflectOptions<never, never>, 'kube'
 }
 
 const NEVER_RESOLVES = new Promise<never>(() => {});
+
+/** The part of a store that several stores can offer as one. */
+export type Copy<T> = Pick<Store<T>, 'get' | 'list' | 'synced' | 'isSynced' | 'health'>;
+
+/** Joins stores that have no object in common, such as the pods of several namespaces. */
+export function joined<T>(stores: readonly Copy<T>[]): Copy<T> {
+  const synced = Promise.all(stores.map((store) => store.synced)).then(() => {});
+  // Nobody has to await `synced`, so its rejection must not count as unhandled.
+  synced.catch(() => {});
+  return {
+    get: (key) => stores.find((store) => store.get(key) !== undefined)?.get(key),
+    list: (namespace) => stores.flatMap((store) => store.list(namespace)),
+    synced,
+    isSynced: () => stores.every((store) => store.isSynced()),
+    health: () => joinHealth(stores.map((store) => store.health())),
+  };
+}
+
+/** The health of all: the oldest `lastHeardAt`, the first failure, and sums of the counts. */
+function joinHealth(healths: readonly Health[]): Health {
+  const times = healths.flatMap(({ lastHeardAt }) => lastHeardAt ?? []);
+  const sum = (count: (health: Health) => number) => healths.reduce((all, health) => all + count(health), 0);
+  return {
+    lastHeardAt: times.length === 0 ? null : Math.min(...times),
+    failing: healths.find(({ failing }) => failing !== null)?.failing ?? null,
+    relists: sum(({ relists }) => relists),
+    reconnects: sum(({ reconnects }) => reconnects),
+    stalls: sum(({ stalls }) => stalls),
+    garbled: sum(({ garbled }) => garbled),
+    handlerErrors: sum(({ handlerErrors }) => handlerErrors),
+  };
+}

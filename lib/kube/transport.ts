@@ -3,6 +3,7 @@ import type { Credential, Credentials, Tls } from './credentials.ts';
 import type { Readable } from 'node:stream';
 import { KubeError, outageOf, refusalOf, type ApiStatus } from './errors.ts';
 import { sizeOfJson } from '../limits/limiters.ts';
+import { parseJson } from '../text/json.ts';
 
 export type RawRequest = {
   readonly method: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE';
@@ -124,8 +125,11 @@ export async function requestJson<T>(transport: Transport, options: TimedCallOpt
       signal,
     });
     const text = await (options.maxSize === undefined ? response.body.text() : readUpTo(options.maxSize, response.body, label));
-    if (response.statusCode >= 400) throw refusalOf(label, response.statusCode, statusOf(text), headerOf(response.headers['retry-after']));
-    return parsed<T>(label, text);
+    if (response.statusCode >= 400) throw refusalIn(label, response, text);
+    const json = parseJson(text);
+    if (json !== undefined) return json as T;
+    // The error does not quote the text, which may be a part of a Secret.
+    throw new KubeError(`${label}: the answer of ${text.length} characters is no JSON`, { status: null, reason: 'Garbled' });
   });
 }
 
@@ -154,7 +158,7 @@ export async function openWatch(
     const headers = acceptOf('PartialObjectMetadata', options);
     const response = await transport.send({ method: 'GET', path: full, headers, over: 'watch', signal: options.signal });
     if (response.statusCode < 400) return response.body;
-    throw refusalOf(label, response.statusCode, statusOf(await response.body.text()), headerOf(response.headers['retry-after']));
+    throw refusalIn(label, response, await response.body.text());
   } catch (error) {
     options.signal.throwIfAborted();
     throw error instanceof KubeError ? error : outageOf(label, error);
@@ -192,24 +196,7 @@ function acceptOf(as: string, { metadataOnly }: CallOptions): { accept: string }
   return { accept: metadataOnly ? `application/json;as=${as};g=meta.k8s.io;v=v1` : 'application/json' };
 }
 
-function statusOf(text: string): ApiStatus | null {
-  try {
-    const status = JSON.parse(text) as ApiStatus;
-    return status?.kind === 'Status' ? status : null;
-  } catch {
-    return null;
-  }
-}
-
-/** The error does not quote the text, which may be a part of a Secret. */
-function parsed<T>(label: string, text: string): T {
-  try {
-    return JSON.parse(text) as T;
-  } catch {
-    throw new KubeError(`${label}: the answer of ${text.length} characters is no JSON`, { status: null, reason: 'Garbled' });
-  }
-}
-
-function headerOf(value: string | string[] | undefined): string | null {
-  return typeof value === 'string' ? value : (value?.[0] ?? null);
+function refusalIn(label: string, { statusCode, headers }: Dispatcher.ResponseData, text: string): KubeError {
+  const body = parseJson(text) as ApiStatus | null | undefined;
+  return refusalOf(label, statusCode, body?.kind === 'Status' ? body : null, [headers['retry-after']].flat()[0]);
 }

@@ -2,6 +2,7 @@
 
 import { setImmediate as turn } from 'node:timers/promises';
 import { KubeError, refusalOf, type ApiStatus } from './errors.ts';
+import { parseJson, isObject } from '../text/json.ts';
 
 /** The metadata that every object has. */
 export type KubeObject = {
@@ -43,7 +44,9 @@ type Meta = {
 };
 
 function eventOf<R extends KubeObject>(requestLabel: string, text: string): WatchEvent<R> {
-  const { type, object } = parsed(text);
+  const line = parseJson(text);
+  if (!isObject(line)) throw garbled('is no JSON object');
+  const { type, object } = line as Line;
   if (type === 'ERROR') throw refusalOf(requestLabel, 500, (object ?? null) as ApiStatus | null);
   const { name, uid, resourceVersion: version, annotations } = object?.metadata ?? {};
   if (!version) throw garbled('has no resourceVersion');
@@ -52,16 +55,6 @@ function eventOf<R extends KubeObject>(requestLabel: string, text: string): Watc
   if (type === 'ADDED' || type === 'MODIFIED') return { kind: 'put', object: object as unknown as R, version };
   if (type === 'DELETED') return { kind: 'drop', object: object as unknown as R, version };
   throw garbled('is of no known type');
-}
-
-function parsed(text: string): Line {
-  try {
-    const line: unknown = JSON.parse(text);
-    if (typeof line === 'object' && line !== null) return line;
-  } catch {
-    // The parser's own message would quote the text.
-  }
-  throw garbled('is no JSON object');
 }
 
 /** The longest line of a watch. An object has up to 3 MB, and its managedFields as much. */

@@ -141,7 +141,7 @@ export type Allowance = {
   /**
    * Counts a frame, and returns the limit that the pod is over, or null. All streams of a pod count together, so a new dial gains nothing.
    */
-  readonly hear: (pod: Sender, bytes: number) => 'too_many_frames' | 'too_many_bytes' | null;
+  readonly countFrame: (pod: Sender, bytes: number) => 'too_many_frames' | 'too_many_bytes' | null;
 };
 
 /** A pod that is over its own limit uses up nothing of its namespace's. */
@@ -154,7 +154,7 @@ export function createAllowance(clock: Pick<Clock, 'now'>, allowed: typeof ALLOW
   const [pods, namespaces] = [bucketsFor(allowed.pod), bucketsFor(allowed.namespace)];
   return {
     mayDial: ({ uid, namespace }) => pods.dials(uid) && namespaces.dials(namespace),
-    hear: ({ uid, namespace }, bytes) => {
+    countFrame: ({ uid, namespace }, bytes) => {
       if (!pods.frames(uid) || !namespaces.frames(namespace)) return 'too_many_frames';
       return pods.bytes(uid, bytes) && namespaces.bytes(namespace, bytes) ? null : 'too_many_bytes';
     },

@@ -12,18 +12,9 @@ import { KEPT_LABEL } from '../sources/revisions.ts';
 import { type Check, type CheckInput, createCheck, type CheckVerdict } from './checker-job.ts';
 import { CHECKER_LABELS } from './checker-pod.ts';
 import { validateInChildProcess } from './schema-faults.ts';
+import { keyOf } from '../kube/cache.ts';
 
-/** Runs the checks that are too slow for a reconcile: JSON Schemas, and the app's own checker. */
-export type Checks = {
-  /**
-   * Returns the current verdict on the content. The first call starts the check. Other content, or null, cancels it.
-   * The owner of `pods` provides the pod template. `onNews` is called when the verdict changes.
-   */
-  readonly verdictOn: (policy: ReloadPolicy, content: RevisionContent | null, pods: readonly Pod[]) => CheckVerdict;
-  readonly forget: (uid: string) => void;
-  /** Stops when the leadership ends. Running Jobs are left to the next leader. */
-  readonly stop: () => Promise<void>;
-};
+export type Checks = ReturnType<typeof createChecks>;
 
 type ChecksOptions = {
   readonly kube: Pick<Kube, 'get' | 'list' | 'create' | 'remove'>;
@@ -52,7 +43,7 @@ const WORKERS = 4;
 /** A namespace with many checks, or slow ones, must not block the others. */
 const WORKERS_PER_NAMESPACE = 2;
 const POLL_MS = 1_000;
-/** A failed check is run again where its Job was deleted, and where the workload has another image by now. */
+/** A failed check is run again if its Job was deleted, or if the workload has another image by now. */
 const FAILED_POLL_MS = 10_000;
 /** A schema check that timed out is repeated: the machine may have been busy. */
 const TOO_SLOW_POLL_MS = 60_000;
@@ -60,89 +51,92 @@ const TOO_SLOW_POLL_MS = 60_000;
 const PASSED: CheckVerdict = { kind: 'passed' };
 const RUNNING: CheckVerdict = { kind: 'running' };
 
-/** Content is first checked against its JSON Schemas. If it passes, the checker's Job runs. Each step has its own queue. */
-export function createChecks({ kube, onNews, log, judgeSchemas = validateInChildProcess, time }: ChecksOptions): Checks {
+/**
+ * Runs the checks that are too slow for a reconcile. Content is first checked against its JSON Schemas.
+ * If it passes, a Job runs the app's own checker. Each step has its own queue, whose keys are `NAMESPACE/UID` of the policy.
+ */
+export function createChecks({ kube, onNews, log, judgeSchemas = validateInChildProcess, time }: ChecksOptions) {
   const byUid = new Map<string, Entry>();
+  const entryAt = (key: string) => byUid.get(key.slice(key.indexOf('/') + 1));
   const onError = (key: string, error: unknown) => {
     const { namespace, name } = entryAt(key)?.policy.metadata ?? {};
     log.warn({ namespace, policy: name, err: error }, 'a preflight check could not be polled; trying again');
   };
-  const schemaQueue = createQueue({
-    // A schema check takes much CPU and memory, so only one runs at a time. Namespaces take turns.
-    workers: 1,
-    ...(time !== undefined && { time }),
-    work: async (key) => {
-      const entry = entryAt(key);
-      if (entry === undefined) return;
-      const schemaVerdict = await judgeSchemas(entry.content.sources, entry.policy.spec.preflight.jsonSchema);
-      // Newer content replaced this entry meanwhile, and waits in the queue.
-      if (entryAt(key) !== entry) return;
-      entry.passedSchemas = schemaVerdict.kind === 'good';
-      if (entry.passedSchemas && entry.check !== null) return commandQueue.add(key);
-      setVerdict(entry, schemaVerdict.kind === 'good' ? PASSED : { kind: 'failed', message: schemaVerdict.message });
-      // A schema violation is not checked again. Only another edit or another schema can change the verdict.
-      if (schemaVerdict.kind === 'too slow') schemaQueue.addAfter(key, TOO_SLOW_POLL_MS);
-    },
-    onError,
-  });
-  const commandQueue = createQueue({
-    workers: WORKERS,
-    perNamespace: WORKERS_PER_NAMESPACE,
-    ...(time !== undefined && { time }),
-    work: async (key) => {
-      const entry = entryAt(key);
-      if (entry === undefined || entry.check === null || !entry.passedSchemas) return;
-      if (entry.verdict.kind !== 'passed') {
-        const verdict = await entry.check.poll().catch(failIfRefused);
-        if (entryAt(key) !== entry) return;
-        setVerdict(entry, verdict);
-      }
-      if (entry.verdict.kind === 'passed') {
-        await entry.check.end();
-        entry.isCleanedUp = true;
-      } else commandQueue.addAfter(key, entry.verdict.kind === 'running' ? POLL_MS : FAILED_POLL_MS);
-    },
-    onError,
-  });
+  const queueOptions = { onError, ...(time !== undefined && { time }) };
+  // A schema check takes much CPU and memory, so only one runs at a time.
+  const schemaQueue = createQueue({ ...queueOptions, workers: 1, work: checkSchemas });
+  const jobQueue = createQueue({ ...queueOptions, workers: WORKERS, perNamespace: WORKERS_PER_NAMESPACE, work: pollJob });
 
-  return { verdictOn, forget, stop: async () => void (await Promise.all([schemaQueue.stop(), commandQueue.stop()])) };
+  return {
+    verdictOn,
+    forget,
+    /** Stops when the leadership ends. Running Jobs are left to the next leader. */
+    stop: async (): Promise<void> => void (await Promise.all([schemaQueue.stop(), jobQueue.stop()])),
+  };
 
-  function setVerdict(entry: Entry, verdict: CheckVerdict): void {
-    const hasChanged = !isDeepStrictEqual(verdict, entry.verdict);
-    entry.verdict = verdict;
-    if (hasChanged) onNews(`${entry.policy.metadata.namespace}/${entry.policy.metadata.name}`);
-  }
-
-  /** `key` is `NAMESPACE/UID`. */
-  function entryAt(key: string): Entry | undefined {
-    return byUid.get(key.slice(key.indexOf('/') + 1));
-  }
-
+  /**
+   * Returns the current verdict on the content. The first call starts the check. Other content, or null, cancels it.
+   * The owner of `pods` provides the pod template. `onNews` is called when the verdict changes.
+   */
   function verdictOn(policy: ReloadPolicy, content: RevisionContent | null, pods: readonly Pod[]): CheckVerdict {
-    const { uid } = policy.metadata;
+    const { namespace, uid } = policy.metadata;
     const { jsonSchema, command } = policy.spec.preflight;
-    if (content === null || (jsonSchema.length === 0 && command === undefined)) {
+    const hasSchemas = jsonSchema.length > 0;
+    if (content === null || (!hasSchemas && command === undefined)) {
       forget(uid);
       return PASSED;
     }
-    const owner = command && pods.find((pod) => pod.owner !== null)?.owner;
     // Without pods, the workload to check with is unknown, and no pod needs the edit yet.
     if (command !== undefined && pods.length === 0) return RUNNING;
+    const owner = command && pods.find((pod) => pod.owner !== null)?.owner;
     const fingerprint = JSON.stringify([content.name, jsonSchema, command, owner]);
     const before = byUid.get(uid);
     if (before?.fingerprint === fingerprint) return before.verdict;
     forget(uid);
     const check = command === undefined ? null : createCheck(kube, buildCheckInput(policy, content, owner ?? null));
-    byUid.set(uid, { policy, content, fingerprint, check, passedSchemas: jsonSchema.length === 0, verdict: RUNNING, isCleanedUp: false });
-    (jsonSchema.length > 0 ? schemaQueue : commandQueue).add(`${policy.metadata.namespace}/${uid}`);
+    byUid.set(uid, { policy, content, fingerprint, check, passedSchemas: !hasSchemas, verdict: RUNNING, isCleanedUp: false });
+    (hasSchemas ? schemaQueue : jobQueue).add(`${namespace}/${uid}`);
     return RUNNING;
   }
 
+  async function checkSchemas(key: string): Promise<void> {
+    const entry = entryAt(key);
+    if (entry === undefined) return;
+    const schemaVerdict = await judgeSchemas(entry.content.sources, entry.policy.spec.preflight.jsonSchema);
+    // Newer content replaced this entry meanwhile, and waits in the queue.
+    if (entryAt(key) !== entry) return;
+    entry.passedSchemas = schemaVerdict.kind === 'good';
+    if (entry.passedSchemas && entry.check !== null) return jobQueue.add(key);
+    setVerdict(entry, schemaVerdict.kind === 'good' ? PASSED : { kind: 'failed', message: schemaVerdict.message });
+    // A schema violation is not checked again. Only another edit or another schema can change the verdict.
+    if (schemaVerdict.kind === 'too slow') schemaQueue.addAfter(key, TOO_SLOW_POLL_MS);
+  }
+
+  /** Reads the result of the checker's Job, and deletes a Job that has passed. */
+  async function pollJob(key: string): Promise<void> {
+    const entry = entryAt(key);
+    if (entry === undefined || entry.check === null || !entry.passedSchemas) return;
+    if (entry.verdict.kind !== 'passed') {
+      const verdict = await entry.check.poll().catch(failIfRefused);
+      if (entryAt(key) !== entry) return;
+      setVerdict(entry, verdict);
+      if (verdict.kind !== 'passed') return jobQueue.addAfter(key, verdict.kind === 'running' ? POLL_MS : FAILED_POLL_MS);
+    }
+    await entry.check.end();
+    entry.isCleanedUp = true;
+  }
+
+  function setVerdict(entry: Entry, verdict: CheckVerdict): void {
+    const hasChanged = !isDeepStrictEqual(verdict, entry.verdict);
+    entry.verdict = verdict;
+    if (hasChanged) onNews(keyOf(entry.policy));
+  }
+
+  /** Cancels the policy's check, and deletes its Job. */
   function forget(uid: string): void {
     const entry = byUid.get(uid);
-    if (entry === undefined) return;
     byUid.delete(uid);
-    if (entry.isCleanedUp) return;
+    if (entry === undefined || entry.isCleanedUp) return;
     entry.check?.end().catch((error: unknown) => {
       const { namespace, name } = entry.policy.metadata;
       log.warn({ namespace, policy: name, err: error }, "preflight's Job could not be deleted; Kubernetes deletes it within an hour");

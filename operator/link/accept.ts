@@ -13,6 +13,7 @@ import { MAX_FRAME_BYTES } from './sidecar-frames.ts';
 import { createBucket, createBuckets } from '../../lib/limits/limiters.ts';
 
 export type AcceptOptions = {
+  /** Default: all addresses. */
   readonly host?: string | undefined;
   /** Port 0 picks a free port. */
   readonly port: number;
@@ -26,22 +27,12 @@ export type AcceptOptions = {
   readonly authenticate: Authenticate;
   readonly log: Pick<Log, 'warn'>;
   /** The reason to refuse a pod that has a valid token and connects from that IP address, or null to accept it. */
-  readonly objection: (pod: LinkPod, from: string) => Refusal | null;
+  readonly findRefusal: (pod: LinkPod, from: string) => Refusal | null;
   readonly onStream: (stream: WebSocket, pod: LinkPod, from: string) => void;
 };
 
-export type Acceptor = {
-  readonly port: number;
-  /** Uses another certificate for new connections. Streams stay open. */
-  readonly serve: (serving: Serving) => void;
-  /** Stops listening, and cuts unfinished handshakes. Streams stay open. */
-  readonly shut: () => void;
-  /** Stops listening, and cuts all connections. */
-  readonly close: () => Promise<void>;
-};
-
 /** Listens for sidecars over TLS, and upgrades authenticated requests to WebSockets. Every other request gets an HTTP error. */
-export async function accept(options: AcceptOptions): Promise<Acceptor> {
+export async function accept(options: AcceptOptions) {
   const { counters } = options;
   const logRefusal = createRefusalLog(options.log, options.clock);
   const tls = { minVersion: 'TLSv1.2', ecdhCurve: options.groups ?? GROUPS } as const;
@@ -78,7 +69,7 @@ export async function accept(options: AcceptOptions): Promise<Acceptor> {
     if (verdict.kind === 'refused') return refuse(socket, verdict.reason, verdict.pod);
     // A pod can have several sidecars. Then the container's name is added to the uid, to tell them apart.
     const pod = container === null ? verdict.pod : { ...verdict.pod, uid: linkAddress(verdict.pod.uid, container) };
-    const refusal = options.objection(pod, from);
+    const refusal = options.findRefusal(pod, from);
     if (refusal !== null) return refuse(socket, refusal, pod);
     // A sidecar sends nothing before our answer, so the bytes so far are only its request.
     socket.read();
@@ -99,8 +90,11 @@ export async function accept(options: AcceptOptions): Promise<Acceptor> {
   });
   return {
     port: listener.port,
-    serve: (serving) => server.setSecureContext({ ...tls, ...serving }),
+    /** Uses another certificate for new connections. Streams stay open. */
+    serve: (serving: Serving) => server.setSecureContext({ ...tls, ...serving }),
+    /** Stops listening, and cuts unfinished handshakes. Streams stay open. */
     shut: listener.shut,
+    /** Stops listening, and cuts all connections. */
     close: listener.close,
   };
 }

@@ -6,6 +6,7 @@ import { createBucket, type Expiring, createExpiring } from '../../lib/limits/li
 import type { Clock } from '../../lib/process/process.ts';
 import type { Counters, Refusal } from './counters.ts';
 import { AUDIENCE } from '../../lib/protocol/protocol.ts';
+import { parseJson } from '../../lib/text/json.ts';
 
 /** A refusal has `pod` only if the API server confirmed that the token belongs to that pod. */
 export type AuthResult =
@@ -103,7 +104,7 @@ export type Claims = {
   readonly forUs: boolean;
   /** In ms since 1970. */
   readonly expiresAt: number;
-  /** Null where the token is not bound to a pod. */
+  /** Null if the token is not bound to a pod. */
   readonly podUid: string | null;
 };
 
@@ -113,20 +114,12 @@ const claimsSchema = z.object({
   'kubernetes.io': z.object({ pod: z.object({ uid: z.string() }).optional() }).optional(),
 });
 
-/** Null where the token does not look like one that the API server makes. */
+/** Null if the token does not look like one that the API server makes. */
 export function claimsOf(token: string): Claims | null {
   const parsed = claimsSchema.safeParse(parseJson(Buffer.from(token.split('.')[1] ?? '', 'base64url').toString('utf8')));
   if (!parsed.success) return null;
   const { aud, exp, 'kubernetes.io': kubernetes } = parsed.data;
   return { forUs: [aud].flat().includes(AUDIENCE), expiresAt: exp * 1000, podUid: kubernetes?.pod?.uid ?? null };
-}
-
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }
 
 /** The pod of a stream. Only the token decides which pod it is, and nothing that the sidecar sends. */

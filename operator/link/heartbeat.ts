@@ -3,23 +3,17 @@ import { PING_MS } from '../../lib/protocol/protocol.ts';
 import type { Clock } from '../../lib/process/process.ts';
 import { MAX_WAITING_BYTES } from './pod-stream.ts';
 
-/**
- * Pings every stream every 30 s. A sidecar sends no pings: ours tell it that the operator is alive.
- * A ping finds a sidecar that hangs. TCP keepalives find a lost machine or network sooner.
- * A tenth of the streams is pinged at a time, because pings in a batch cost half as much.
- */
-export type Heartbeat = {
-  /** Calls `lost` once if the stream does not answer a ping within 15 s, or has too many unread bytes. */
-  readonly watch: (stream: WebSocket, lost: (why: 'silent' | 'slow') => void) => void;
-  readonly stop: () => void;
-};
-
 /** `isPinged`: a ping was sent, and nothing has arrived since. */
 type Watched = { readonly batch: number; isPinged: boolean; readonly lost: (why: 'silent' | 'slow') => void };
 
 const BATCHES = 10;
 
-export function createHeartbeat(clock: Clock): Heartbeat {
+/**
+ * Pings every stream every 30 s. A sidecar sends no pings: ours tell it that the operator is alive.
+ * A ping finds a sidecar that hangs. TCP keepalives find a lost machine or network sooner.
+ * A tenth of the streams is pinged at a time, because pings in a batch cost half as much.
+ */
+export function createHeartbeat(clock: Clock) {
   const watched = new Map<WebSocket, Watched>();
   let currentBatch = 0;
   let lastAssignedBatch = 0;
@@ -57,7 +51,8 @@ export function createHeartbeat(clock: Clock): Heartbeat {
 
   return {
     stop,
-    watch: (stream, lost) => {
+    /** Calls `lost` once if the stream does not answer a ping within 15 s, or has too many unread bytes. */
+    watch: (stream: WebSocket, lost: Watched['lost']): void => {
       lastAssignedBatch = (lastAssignedBatch + 1) % BATCHES;
       watched.set(stream, { batch: lastAssignedBatch, isPinged: false, lost });
       // Any message counts as an answer: behind a long file, a pong comes late.

@@ -28,21 +28,7 @@ import { type BytesOf, type FileList, frameOf, framesOf, type ListOf, piecesOf, 
 import { parseFrame } from './sidecar-frames.ts';
 import { isSameTry } from './report.ts';
 
-/** One stream's conversation with the pod that its token is bound to. */
-export type Session = {
-  /** The pod has said hello. Nothing is sent before. */
-  readonly isGreeted: () => boolean;
-  /**
-   * Sends an assignment. Returns false if the stream has ended.
-   * `since` is the epoch at which this attempt was first sent: older acks are ignored.
-   */
-  readonly state: (assign: Assign, since: Epoch, bytesOf: BytesOf) => boolean;
-  /** The last assignment on this stream. */
-  readonly stated: () => Assign | null;
-  readonly trust: (pem: string) => void;
-  readonly ask: (question: GateQuestion) => void;
-  readonly end: (ending: Ending) => void;
-};
+export type Session = ReturnType<typeof createSession>;
 
 /** There are thousands of streams, so functions that they can share are passed in. */
 export type SessionOptions = {
@@ -52,13 +38,13 @@ export type SessionOptions = {
   readonly log: Log;
   readonly counters: Counters;
   /** Counts a frame against the rate limits. Returns the limit that is reached, or null. */
-  readonly hear: (pod: LinkPod, bytes: number) => Ending | null;
+  readonly countFrame: (pod: LinkPod, bytes: number) => Ending | null;
   /** Waits for a turn to send files: few pods are sent files at once. */
   readonly turn: TransferTurn;
   readonly listOf: ListOf;
   readonly hello: (hello: Hello) => void;
   /** Called with the ack of the assignment in flight. Before the first assignment, it is called for the attempt that the hello named. */
-  readonly ack: (handleAck: Ack) => void;
+  readonly ack: (ack: Ack) => void;
   readonly answer: (answer: GateAnswer) => void;
   /** Called once, when the stream has ended. */
   readonly left: () => void;
@@ -90,7 +76,8 @@ type SentAssignment = {
   answered: boolean;
 };
 
-export function createSession(options: SessionOptions): Session {
+/** One stream's conversation with the pod that its token is bound to. */
+export function createSession(options: SessionOptions) {
   const { pod, stream, clock, log, counters } = options;
   let hellos = 0;
   let lateFrames = 0;
@@ -143,7 +130,7 @@ export function createSession(options: SessionOptions): Session {
       if (++lateFrames > MAX_LATE_FRAMES) stream.pause();
       return false;
     }
-    const exceededLimit = options.hear(pod, data.length);
+    const exceededLimit = options.countFrame(pod, data.length);
     if (exceededLimit !== null) end(exceededLimit);
     return exceededLimit === null;
   }
@@ -235,13 +222,16 @@ export function createSession(options: SessionOptions): Session {
   }
 
   function sendFrame(frame: FromOperator): void {
+    if (endReason) return;
     if (stream.bufferedAmount > MAX_WAITING_BYTES) return end('slow');
     stream.send(JSON.stringify(frame));
   }
 
   return {
+    /** The pod has sent its hello. Nothing is sent before. */
     isGreeted: () => hellos > 0 && !endReason,
-    state: (assign, since, bytesOf) => {
+    /** Returns false if the stream has ended. `since` is the epoch at which this attempt was first sent: older acks are ignored. */
+    sendAssign: (assign: Assign, since: Epoch, bytesOf: BytesOf): boolean => {
       if (endReason) return false;
       // The assignment is kept until the next one, without the bytes that it encloses.
       const list = options.listOf(assign.files);
@@ -249,13 +239,9 @@ export function createSession(options: SessionOptions): Session {
       sendFrame(frameOf(assign, list));
       return !endReason;
     },
-    stated: () => inFlight?.assign ?? null,
-    trust: (pem) => {
-      if (!endReason) sendFrame({ type: 'ca', pem });
-    },
-    ask: (question) => {
-      if (!endReason) sendFrame(question);
-    },
+    lastAssign: () => inFlight?.assign ?? null,
+    trust: (pem: string) => sendFrame({ type: 'ca', pem }),
+    ask: (question: GateQuestion) => sendFrame(question),
     end,
   };
 }

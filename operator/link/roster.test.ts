@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Ack, Assign, Epoch, Hello } from '../../lib/protocol/protocol.ts';
-import { createRoster, type StreamEvents } from './roster.ts';
-import type { Assignment } from './pod-state.ts';
+import { createRoster, type StreamEvents, type Assignment } from './roster.ts';
 import type { Session } from './pod-stream.ts';
 import { aHello, anAssignment, aPod } from './testing/a-link.ts';
 import { turnedClock } from './testing/turned-clock.ts';
@@ -277,7 +276,7 @@ function aRoster() {
   const pods = createRoster({
     clock,
     log: { debug: keep, info: keep, warn: keep, error: keep },
-    counters: { outranked: (by) => counted.push(`outranked ${by}`) },
+    counters: { acked: () => {}, outranked: (by) => counted.push(`outranked ${by}`) },
     onChange: (uid) => changed.push(uid),
     onAck: ({ uid }, { revision, outcome }) => acks.push(`${uid} ${revision} ${outcome.kind}`),
   });
@@ -308,13 +307,13 @@ function aStream() {
   let last: { assign: Assign; since: Epoch } | null = null;
   const session: Session = {
     isGreeted: () => greeted,
-    state: (assign, since) => {
+    sendAssign: (assign, since) => {
       if (broken) return false;
       last = { assign, since };
       sent.push(`${assign.revision} at ${assign.epoch.join('.')}`);
       return true;
     },
-    stated: () => last?.assign ?? null,
+    lastAssign: () => last?.assign ?? null,
     trust: () => {},
     ask: () => {},
     end: (ending) => ended.push(ending),

@@ -1,70 +1,58 @@
+/**
+ * The state of every sidecar, connected or not: its assignment (the revision that it should run) and its last report.
+ * Each assignment carries an epoch: (the Lease's transitions, a sequence number). A sidecar refuses one below the highest it has seen.
+ * `uid` is the pod's uid, followed by `/container` if the pod has several sidecars.
+ */
+
 import { hash } from 'node:crypto';
-import type { Ack, GateAnswer, Epoch, Hello, GateQuestion } from '../../lib/protocol/protocol.ts';
-import type { Clock, Log } from '../../lib/process/process.ts';
 import {
-  type Assignment,
-  assignPod,
-  createFitCheck,
-  handleAck,
-  handleEnd,
-  handleHello,
-  type FrameContext,
-  newPodState,
-  type PodState,
-} from './pod-state.ts';
+  type Ack,
+  type Epoch,
+  type Hello,
+  type GateQuestion,
+  type Assign,
+  MAX_REVISION_FILES,
+  MAX_TEXT_BYTES,
+} from '../../lib/protocol/protocol.ts';
+import type { Clock, Log } from '../../lib/process/process.ts';
 import type { LinkPod } from './authenticate.ts';
 import { type Counters, type Ending, NO_COUNTERS } from './counters.ts';
 import type { Session } from './pod-stream.ts';
-import { isSameTry, type Report } from './report.ts';
-import { createSeenEpochs } from './seen-epochs.ts';
-import type { BytesOf } from './send-files.ts';
+import { isSameTry, type Report, afterDisconnect, type Try, afterAssign, afterHello, isNews, afterAck } from './report.ts';
+import { createSeenEpochs, type SeenEpochs } from './seen-epochs.ts';
+import { type BytesOf, isLong } from './send-files.ts';
 
 export type RosterOptions = {
   readonly clock: Pick<Clock, 'now'>;
   readonly log: Log;
-  readonly counters?: Pick<Counters, 'outranked'> | undefined;
+  readonly counters?: Pick<Counters, 'outranked' | 'acked'> | undefined;
   /** Whether the pod has our sidecar. Default: true. */
   readonly isManaged?: ((uid: string) => boolean) | undefined;
   /** Removes text that could contain a Secret from a refusal's message. Default: nothing is removed. */
-  readonly redact?: FrameContext['redact'] | undefined;
+  readonly redact?: ((uid: string, because: string) => string) | undefined;
+  /** A pod's report has changed, also by an assignment that was sent. Must not throw. */
   readonly onChange: (uid: string) => void;
-  readonly onAck?: FrameContext['onAck'];
+  /** Called once for each attempt that ended. `askedAt`: when this leader sent it. If `firedAt` is null, the app was not told to reload. */
+  readonly onAck?: ((pod: LinkPod, ack: Ack, askedAt: number | undefined) => void) | undefined;
 };
+
+export type Roster = ReturnType<typeof createRoster>;
+
+type FrameContext = RosterOptions & { readonly epochs: SeenEpochs };
 
 /** The callbacks of one stream. */
 export type StreamEvents = { readonly hello: (hello: Hello) => void; readonly ack: (ack: Ack) => void; readonly left: () => void };
 
-/**
- * The state of every sidecar, connected or not: its assignment (the revision that it should run) and its last report.
- * `Link` in link.ts exposes most of these methods, and documents them.
- */
-export type Roster = {
-  readonly isLeading: () => boolean;
-  readonly report: (uid: string) => Report | undefined;
-  readonly assign: (uid: string, assignment: Assignment, bytes: BytesOf) => void;
-  readonly withdraw: (uid: string) => void;
-  readonly forget: (uid: string) => void;
-  readonly lead: (transitions: number) => void;
-  readonly follow: () => void;
-  readonly highestEpoch: () => Epoch | null;
-  readonly outrankedBy: () => Epoch | null;
-  readonly trust: (pem: string) => void;
-  /** Returns false if the pod is not connected. */
-  readonly ask: (uid: string, question: GateQuestion) => boolean;
-  /** The pod has a new stream, which replaces an older one. */
-  readonly welcome: (pod: LinkPod, createSession: (events: StreamEvents) => Session) => void;
-};
-
-export function createRoster(options: RosterOptions): Roster {
-  const { clock, log, counters = NO_COUNTERS, isManaged = () => true, redact = (_, because) => because, onChange, onAck } = options;
+export function createRoster(options: RosterOptions) {
+  const { clock, log, counters = NO_COUNTERS, isManaged = () => true, onChange } = options;
   const pods = new Map<string, PodState>();
   const epochs = createSeenEpochs({ log, counters, isManaged });
-  const context: FrameContext = { clock, log, epochs, redact, onChange, onAck };
+  const context: FrameContext = { ...options, epochs };
   const checkFits = createFitCheck();
   let ca: { readonly pem: string; readonly digest: string } | null = null;
 
   const stateOf = (uid: string): PodState => {
-    const pod = pods.get(uid) ?? newPodState();
+    const pod = pods.get(uid) ?? { report: undefined, session: null, seen: null, assigned: null, unanswered: null };
     pods.set(uid, pod);
     return pod;
   };
@@ -80,10 +68,23 @@ export function createRoster(options: RosterOptions): Roster {
     session?.end(ending);
   };
 
+  const markAway = ({ uid, namespace, name }: LinkPod, state: PodState) => {
+    state.session = null;
+    if (!state.report) return;
+    state.report = afterDisconnect(state.report, clock.now());
+    log.info({ namespace, pod: name }, 'pod away');
+    onChange(uid);
+  };
+
   return {
     isLeading: epochs.isLeading,
-    report: (uid) => pods.get(uid)?.report,
-    assign: (uid, assignment, bytes) => {
+    /** The pod's last report; undefined before its first hello. */
+    report: (uid: string): Report | undefined => pods.get(uid)?.report,
+    /**
+     * Sets the pod's assignment. It is sent once on each stream: now, or after the next hello. Repeating the call costs nothing.
+     * `bytes` reads the files that the pod lacks. Throws RangeError if the assignment is too large for the link.
+     */
+    assign: (uid: string, assignment: Assignment, bytes: BytesOf): void => {
       const pod = stateOf(uid);
       const { assigned } = pod;
       const isSame = assigned !== null && isSameTry(assigned.assignment, assignment);
@@ -91,51 +92,64 @@ export function createRoster(options: RosterOptions): Roster {
       pod.assigned = { assignment, bytes, since: isSame ? assigned.since : null };
       sendAssignment(uid, pod);
     },
-    withdraw: (uid) => {
+    /** Withdraws the assignment, so that a later stream does not get it. */
+    withdraw: (uid: string): void => {
       const pod = pods.get(uid);
       if (pod) pod.assigned = null;
     },
-    forget: (uid) => {
+    /** The pod is gone: ends its stream, and forgets its report. */
+    forget: (uid: string): void => {
       const pod = pods.get(uid);
       pods.delete(uid);
       endStream(pod, 'forgotten');
     },
-    lead: (transitions) => {
+    /** Accepts streams from now on. Epochs begin at (transitions, 1). A leader that raised its Lease calls this again, and streams stay open. */
+    lead: (transitions: number): void => {
       if (!epochs.isLeading()) pods.clear();
       epochs.lead(transitions);
       // Our epoch has risen. An epoch that a pod reported, and that was too far above ours to believe, may count now.
-      for (const [uid, { seen }] of pods) epochs.hearAgain(uid, seen);
+      for (const [uid, { seen }] of pods) epochs.recordIfBelievable(uid, seen);
       for (const [uid, pod] of pods) sendAssignment(uid, pod);
     },
-    follow: () => {
+    /** Ends all streams with `not leader`, refuses new ones, and forgets all reports. Pods report again to the next leader. */
+    follow: (): void => {
       epochs.follow();
       const states = [...pods.values()];
       pods.clear();
       for (const pod of states) endStream(pod, 'not_leader');
     },
+    /** The highest epoch that any pod has reported since the start, from any leader. It ignores the same claims as `outrankedBy`. */
     highestEpoch: epochs.highest,
-    outrankedBy: () => (epochs.isAboveOurs(epochs.highest()) ? epochs.highest() : null),
-    trust: (pem) => {
+    /**
+     * The highest epoch if it is above ours, which means that the Lease was deleted or restored.
+     * Pods that saw it get no assignment until the Lease is raised above it and `lead` is called again.
+     * Claims of pods without our sidecar are ignored, and so are epochs more than 100 above ours.
+     */
+    outrankedBy: (): Epoch | null => (epochs.isAboveOurs(epochs.highest()) ? epochs.highest() : null),
+    /** Sends CAs to all pods, now and in future, so that sidecars trust the next CA before it signs. One PEM or more. */
+    trust: (pem: string): void => {
       ca = { pem, digest: hash('sha256', pem) };
       for (const { session } of pods.values()) if (session?.isGreeted()) session.trust(pem);
     },
-    ask: (uid, question) => {
+    /** Sends a gate's request to the pod's sidecar. Returns false if the pod is not connected. */
+    ask: (uid: string, question: GateQuestion): boolean => {
       const session = pods.get(uid)?.session;
       if (!session?.isGreeted()) return false;
       session.ask(question);
       return true;
     },
-    welcome: (pod, createSession) => {
+    /** The pod has a new stream, which replaces an older one. */
+    welcome: (pod: LinkPod, createSession: (events: StreamEvents) => Session): void => {
       const state = stateOf(pod.uid);
       endStream(state, 'replaced');
-      const trust = (digest: Hello['trusts']) => {
-        if (ca !== null && digest !== ca.digest) state.session?.trust(ca.pem);
+      const sendCa = (trusted: Hello['trusts']) => {
+        if (ca !== null && trusted !== ca.digest) state.session?.trust(ca.pem);
       };
       const session = createSession({
-        hello: (hello) => handleHello(pod, state, hello, trust, context),
+        hello: (hello) => handleHello(pod, state, hello, sendCa, context),
         ack: (ack) => handleAck(pod, state, ack, context),
         left: () => {
-          if (state.session === session) handleEnd(pod, state, context);
+          if (state.session === session) markAway(pod, state);
         },
       });
       state.session = session;
@@ -143,36 +157,136 @@ export function createRoster(options: RosterOptions): Roster {
   };
 }
 
-/** Requests of gates that a sidecar sends to its app. `ask` resolves to an error message, or null on success. */
-export type Questions = {
-  readonly ask: (uid: string, question: Omit<GateQuestion, 'type' | 'id'>) => Promise<string | null>;
-  readonly hear: (uid: string, answer: GateAnswer) => void;
+export type Assignment = Omit<Assign, 'type' | 'epoch'>;
+
+/** The link's state of one sidecar, connected or not. */
+type PodState = {
+  /** What the sidecar runs, and what it refused. Undefined before its first hello. */
+  report: Report | undefined;
+  session: Session | null;
+  /** The highest epoch that its sidecar has seen. */
+  seen: Epoch | null;
+  /** The pod's assignment, and the epoch at which it was first sent. */
+  assigned: { readonly assignment: Assignment; readonly bytes: BytesOf; since: Epoch | null } | null;
+  /** An attempt that was sent and has no ack yet. A hello may have reported its outcome already. */
+  unanswered: Try | null;
 };
 
-/** A sidecar answers within the question's timeout. The operator waits this much longer for the answer to arrive. */
-const ANSWER_GRACE_MS = 1_000;
+/**
+ * Sends the pod its assignment, once for each stream and attempt. Returns true if the report has changed.
+ * A repeated assignment causes no reload, but its epoch makes the sidecar refuse earlier leaders.
+ */
+function assignPod(pod: PodState, epochs: SeenEpochs, now: number): boolean {
+  const { session, report, assigned } = pod;
+  if (!epochs.isLeading() || !session?.isGreeted() || !report || !assigned) return false;
+  const { assignment } = assigned;
+  const lastSent = session.lastAssign();
+  // Nothing is sent if this leader has sent the same attempt on this stream, or if the pod already runs that content.
+  if (
+    lastSent &&
+    epochs.isOfThisLeadership(lastSent.epoch) &&
+    (isSameTry(lastSent, assignment) || alreadyRunsContent(report, lastSent, assignment))
+  )
+    return false;
 
-export function createQuestions(send: (uid: string, question: GateQuestion) => boolean, clock: Pick<Clock, 'after'>): Questions {
-  const pending = new Map<number, { readonly uid: string; readonly end: (errorMessage: string | null) => void }>();
-  let lastId = 0;
-  return {
-    ask: (uid, question) =>
-      new Promise((resolve) => {
-        const id = ++lastId;
-        if (!send(uid, { type: 'question', id, ...question })) return resolve('its sidecar is not connected');
-        const onTimeout = () => settle(`its sidecar does not answer within ${question.timeoutMs / 1000}s`);
-        const cancel = clock.after(question.timeoutMs + ANSWER_GRACE_MS, onTimeout);
-        const settle = (errorMessage: string | null) => {
-          cancel();
-          pending.delete(id);
-          resolve(errorMessage);
-        };
-        pending.set(id, { uid, end: settle });
-      }),
-    hear: (uid, { id, wrong: errorMessage }) => {
-      const request = pending.get(id);
-      // A pod cannot answer for another pod.
-      if (request?.uid === uid) request.end(errorMessage);
-    },
+  // The sidecar would refuse it: nothing is sent until the Lease is raised.
+  if (epochs.isAboveOurs(pod.seen)) return false;
+  const epoch = epochs.next();
+  if (epoch === null) return false;
+  // `enclosed` has the bytes of files. A pod that already has the content does not need them.
+  const hasContent = report.running?.content === assignment.content;
+  const assign: Assign = { type: 'assign', epoch, ...assignment, ...(hasContent && { enclosed: undefined }) };
+  if (!session.sendAssign(assign, assigned.since ?? epoch, assigned.bytes)) return false;
+  assigned.since ??= epoch;
+  pod.report = afterAssign(report, assign, now);
+  if (pod.report.asked) pod.unanswered = pod.report.asked;
+  return pod.report !== report;
+}
+
+/**
+ * The pod already runs the content that this stream sent.
+ * A new attempt with that content is not sent, so only canaries notice a rollout's start.
+ */
+function alreadyRunsContent({ running, asked, refused }: Report, lastSent: Assign, assignment: Assignment): boolean {
+  return asked === null && refused === null && running?.content === assignment.content && lastSent.content === assignment.content;
+}
+
+/** Returns a check that throws RangeError if an assignment is too large for the link. It measures the same files once for all pods. */
+function createFitCheck(): (assignment: Assignment) => void {
+  let lastChecked: { readonly files: Assignment['files']; readonly handle: number } | null = null;
+  return (assignment) => {
+    // Only the files and the handle can be long. The handles of one policy's pods may differ in headers of equal length.
+    const handleBytes = Buffer.byteLength(JSON.stringify(assignment.handle));
+    if (assignment.files === lastChecked?.files && handleBytes === lastChecked.handle) return;
+    assertFits({ type: 'assign', epoch: [0, 0], ...assignment });
+    lastChecked = { files: assignment.files, handle: handleBytes };
   };
+}
+
+/** The sidecar would refuse a longer frame. An error that is thrown here can reach the policy's status. */
+function assertFits(assign: Assign): void {
+  const { revision, files } = assign;
+  if (files.length > MAX_REVISION_FILES)
+    throw new RangeError(`the assignment of ${revision} has ${files.length} files; the link carries ${MAX_REVISION_FILES}: use fewer keys`);
+  const bytes = Buffer.byteLength(JSON.stringify(isLong(files) ? { ...assign, files: [], enclosed: undefined } : assign));
+  if (bytes > MAX_TEXT_BYTES) throw new RangeError(`the assignment of ${revision} is ${bytes} bytes; the link carries ${MAX_TEXT_BYTES}`);
+}
+
+/** Handles a sidecar's hello. `sendCa` sends the CA if the sidecar trusts another one. */
+function handleHello(pod: LinkPod, state: PodState, frame: Hello, sendCa: (trusted: Hello['trusts']) => void, context: FrameContext): void {
+  const { clock, log, epochs, onChange } = context;
+  const hello = { ...frame, refused: frame.refused && redacted(pod, frame.refused, context) };
+  const before = state.report;
+  state.report = afterHello(before, hello, clock.now());
+  state.seen = hello.epoch;
+  const isChanged = isNews(before, state.report);
+  if (isChanged)
+    log.info(
+      { namespace: pod.namespace, pod: pod.name, revision: hello.running?.revision ?? null, sidecar: hello.sidecar },
+      'pod connected',
+    );
+  const hasSeenHigherEpoch = epochs.record(pod, hello.epoch, 'hello');
+  sendCa(hello.trusts);
+  if (assignPod(state, epochs, clock.now()) || isChanged || hasSeenHigherEpoch) onChange(pod.uid);
+}
+
+/** Handles a sidecar's answer to its assignment. */
+function handleAck(pod: LinkPod, state: PodState, frame: Ack, context: FrameContext): void {
+  const { clock, log, counters, epochs, onChange, onAck } = context;
+  const ack = frame.outcome.kind === 'refused' ? { ...frame, outcome: redacted(pod, frame.outcome, context) } : frame;
+  const before = state.report;
+  if (!before) return;
+  const higherEpochSeen = ack.outcome.kind === 'refused' ? ack.outcome.seen : undefined;
+  // The sidecar refused our epoch, and not the revision. It gets the assignment again when the Lease is raised.
+  if (higherEpochSeen) {
+    state.seen = higherEpochSeen;
+    epochs.record(pod, higherEpochSeen, 'ack');
+    return onChange(pod.uid);
+  }
+  state.report = afterAck(before, ack, clock.now());
+  const wasAwaited = state.unanswered !== null && isSameTry(state.unanswered, ack);
+  const isChanged = state.report !== before;
+  if (wasAwaited) state.unanswered = null;
+  if (wasAwaited || isChanged) {
+    logAck(log, pod, ack);
+    counters?.acked(ack.outcome.kind === 'applied' ? ack.outcome.proof : 'refused');
+    onAck?.(pod, ack, before.asked !== null && isSameTry(before.asked, ack) ? before.asked.at : undefined);
+  }
+  if (isChanged) onChange(pod.uid);
+}
+
+/** Every refusal must pass through here before it is stored, logged or reported. */
+function redacted<T extends { readonly because: string }>({ uid }: LinkPod, refusal: T, { redact }: FrameContext): T {
+  return redact ? { ...refusal, because: redact(uid, refusal.because) } : refusal;
+}
+
+/** `firedAt` is the pod's clock, for reports only. */
+function logAck(log: Log, { namespace, name }: LinkPod, { revision, attempt, outcome, firedAt, tookMs }: Ack): void {
+  const fields = { namespace, pod: name, revision, attempt, firedAt, tookMs };
+  switch (outcome.kind) {
+    case 'applied':
+      return log.info({ ...fields, proof: outcome.proof }, 'pod applied');
+    case 'refused':
+      return log.warn({ ...fields, message: outcome.because }, 'pod refused');
+  }
 }

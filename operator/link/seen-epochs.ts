@@ -9,24 +9,7 @@ import type { LinkPod } from './authenticate.ts';
 import type { Log } from '../../lib/process/process.ts';
 import type { Counters } from './counters.ts';
 
-/** Our own epoch, and the epochs that pods have seen from any leader. */
-export type SeenEpochs = {
-  readonly isLeading: () => boolean;
-  /** A leadership begins, or its Lease was raised. */
-  readonly lead: (transitions: number) => void;
-  readonly follow: () => void;
-  /** The epoch of the next assignment; null while we do not lead. */
-  readonly next: () => Epoch | null;
-  /** Whether an assignment with this epoch was made in this leadership. */
-  readonly isOfThisLeadership: (epoch: Epoch) => boolean;
-  /** True means that a later leader has sent the pod an assignment, or that the pod lies. */
-  readonly isAboveOurs: (seen: Epoch | null) => boolean;
-  /** Records the epoch that a pod has seen. Returns true, and logs a warning, if it is above ours. */
-  readonly hear: (pod: LinkPod, seen: Epoch | null, by: 'hello' | 'ack') => boolean;
-  /** Call this for each pod after `lead`: an epoch that was too far above ours may be believable now. */
-  readonly hearAgain: (uid: string, seen: Epoch | null) => void;
-  readonly highest: () => Epoch | null;
-};
+export type SeenEpochs = ReturnType<typeof createSeenEpochs>;
 
 export type SeenEpochsOptions = {
   readonly log: Pick<Log, 'warn'>;
@@ -35,10 +18,12 @@ export type SeenEpochsOptions = {
   readonly isManaged: (uid: string) => boolean;
 };
 
-export function createSeenEpochs({ log, counters, isManaged }: SeenEpochsOptions): SeenEpochs {
+/** Our own epoch, and the epochs that pods have seen from any leader. */
+export function createSeenEpochs({ log, counters, isManaged }: SeenEpochsOptions) {
   let ours: Epoch | null = null;
   let highest: Epoch | null = null;
 
+  /** True means that a later leader has sent the pod an assignment, or that the pod lies. */
   const isAboveOurs = (seen: Epoch | null) => ours !== null && seen !== null && compareEpochs(seen, ours) > 0;
   const recordIfBelievable = (uid: string, seen: Epoch | null): boolean => {
     const isBelieved = isManaged(uid) && isBelievable(seen, ours);
@@ -48,19 +33,23 @@ export function createSeenEpochs({ log, counters, isManaged }: SeenEpochsOptions
 
   return {
     isLeading: () => ours !== null,
-    lead: (transitions) => {
+    /** A leadership begins, or its Lease was raised. */
+    lead: (transitions: number) => {
       ours = [transitions, 0];
     },
     follow: () => {
       ours = null;
     },
-    next: () => {
+    /** The epoch of the next assignment; null while we do not lead. */
+    next: (): Epoch | null => {
       if (ours !== null) ours = [ours[0], ours[1] + 1];
       return ours;
     },
-    isOfThisLeadership: ([transitions]) => transitions === ours?.[0],
+    isOfThisLeadership: ([transitions]: Epoch) => transitions === ours?.[0],
     isAboveOurs,
-    hear: ({ uid, namespace, name }, seen, by) => {
+    recordIfBelievable,
+    /** Records the epoch that a pod has seen. Returns true, and logs a warning, if it is above ours. */
+    record: ({ uid, namespace, name }: LinkPod, seen: Epoch | null, by: 'hello' | 'ack'): boolean => {
       const isBelieved = recordIfBelievable(uid, seen);
       if (!isAboveOurs(seen)) return false;
       const consequence = isBelieved
@@ -70,7 +59,6 @@ export function createSeenEpochs({ log, counters, isManaged }: SeenEpochsOptions
       counters.outranked(by);
       return true;
     },
-    hearAgain: (uid, seen) => void recordIfBelievable(uid, seen),
     highest: () => highest,
   };
 }

@@ -12,6 +12,7 @@ import {
 } from '../../lib/protocol/protocol.ts';
 import { MAX_NAMED } from './send-files.ts';
 import { escaped, escapedStart } from '../../lib/text/one-line.ts';
+import { parseJson, isObject } from '../../lib/text/json.ts';
 
 /** A text frame from a sidecar. Sidecars are not trusted, so every field is checked, and texts are cut and escaped. */
 export type ParsedFrame =
@@ -24,8 +25,8 @@ export type ParsedFrame =
 export const MAX_FRAME_BYTES = 64 * 1024;
 
 export function parseFrame(bytes: Buffer): ParsedFrame {
-  const json = parseJson(bytes);
-  const greeting = isHello(json) ? helloOfAnyVersionSchema.safeParse(json) : null;
+  const json = parseJson(bytes.toString('utf8'));
+  const greeting = isObject(json) && json.type === 'hello' ? helloOfAnyVersionSchema.safeParse(json) : null;
   // The hello of another version may look different, so its version is read first.
   if (greeting?.success && greeting.data.protocol !== PROTOCOL_VERSION) return { kind: 'other version', theirs: greeting.data.protocol };
 
@@ -33,18 +34,6 @@ export function parseFrame(bytes: Buffer): ParsedFrame {
   if (parsed.success) return { kind: 'frame', frame: parsed.data };
   const path = parsed.error.issues[0]?.path.join('.');
   return { kind: 'unreadable', because: path ? `unreadable frame: ${path}` : 'unreadable frame' };
-}
-
-function isHello(json: unknown): boolean {
-  return typeof json === 'object' && json !== null && 'type' in json && json.type === 'hello';
-}
-
-function parseJson(bytes: Buffer): unknown {
-  try {
-    return JSON.parse(bytes.toString('utf8'));
-  } catch {
-    return undefined;
-  }
 }
 
 const MAX_MESSAGE_LENGTH = 1024;

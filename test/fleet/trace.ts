@@ -2,10 +2,10 @@ import type { Ack, StepsMs } from '../../lib/protocol/protocol.ts';
 import type { TargetPod } from '../../operator/plan/situation.ts';
 import { reloadSpans } from '../../operator/report/traces/pod-spans.ts';
 import { rolloutSpans, type Stage, stageOf } from '../../operator/report/traces/rollout-spans.ts';
-import type { Span } from '../../operator/report/traces/traces.ts';
 import type { Fleet } from './fleet.ts';
 import { measureGates } from './gate-results.ts';
 import { apply, askedPods, refuse } from './scripted-pods.ts';
+import type { Span } from '../../operator/report/traces/span.ts';
 
 /** Without `stepsMs` the sidecar measures no steps. */
 type Answer = { readonly tookMs: number; readonly stepsMs?: StepsMs; readonly refusal?: string };

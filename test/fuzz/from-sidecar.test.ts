@@ -123,14 +123,14 @@ function aStream(greets: boolean) {
     terminate: () => {},
   });
   const quiet = () => {};
-  const { hear } = createAllowance(clock);
+  const { countFrame } = createAllowance(clock);
   const session = createSession({
     pod: aPod('1'),
     stream: stream as unknown as WebSocket,
     clock,
     log: { debug: quiet, info: quiet, warn: quiet, error: quiet },
     counters: NO_COUNTERS,
-    hear,
+    countFrame,
     turn: async () => quiet,
     listOf: () => null,
     hello: (hello) => void hellos.push(hello),
@@ -140,7 +140,7 @@ function aStream(greets: boolean) {
   });
   if (greets) {
     stream.emit('message', Buffer.from(JSON.stringify(aHello())), false);
-    session.state(stated, [5, 1], ({ key }) => files[key as keyof typeof files]);
+    session.sendAssign(stated, [5, 1], ({ key }) => files[key as keyof typeof files]);
     hellos.length = 0;
   }
   return { stream, hellos, acks, closes };

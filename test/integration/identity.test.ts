@@ -10,13 +10,14 @@ import { type ClientOptions, WebSocket } from 'ws';
 import { connect, type Kube } from '../../lib/kube/client.ts';
 import { keepAuthority } from '../../lib/pki/authority.ts';
 import { issue } from '../../lib/pki/certificates.ts';
-import { type Link, createLink, tokenReview } from '../../operator/link/link.ts';
+import { type Link, createLink } from '../../operator/link/link.ts';
 import { aHello, aSidecar, refusal } from '../../operator/link/testing/a-link.ts';
 import { turnedClock } from '../../operator/link/testing/turned-clock.ts';
 import { createMetrics } from '../../operator/report/metrics/registry.ts';
 import { LINK_PATH, type SourcePath, SUBPROTOCOL } from '../../lib/protocol/protocol.ts';
 import { anAssignment } from '../../sidecar/testing/operator-double.ts';
 import { type BoundPod, makeNamespace, makePod, removePod, resigned, tokenOf, tokenOfPod } from '../support/bound-tokens.ts';
+import { tokenReview } from '../../operator/link/authenticate.ts';
 
 const HERE = '127.0.0.1';
 const ELSEWHERE = '127.0.0.2';

@@ -10,11 +10,12 @@ import { WebSocket } from 'ws';
 import { connect, type Kube } from '../../lib/kube/client.ts';
 import { keepAuthority, publishCa } from '../../lib/pki/authority.ts';
 import { issue } from '../../lib/pki/certificates.ts';
-import { type Link, createLink, tokenReview } from '../../operator/link/link.ts';
+import { type Link, createLink } from '../../operator/link/link.ts';
 import { aHello, anAssignment, aSidecar, refusal } from '../../operator/link/testing/a-link.ts';
 import { LINK_PATH, SUBPROTOCOL } from '../../lib/protocol/protocol.ts';
 import { type BoundPod, makeNamespace, makePod, removePod, resigned, tokenOf, tokenOfPod } from '../support/bound-tokens.ts';
 import { until } from '../support/until.ts';
+import { tokenReview } from '../../operator/link/authenticate.ts';
 
 const namespace = `link-${randomBytes(4).toString('hex')}`;
 const serverName = `fleet-reload.${namespace}.svc`;

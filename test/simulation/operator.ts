@@ -141,7 +141,7 @@ export function accept(context: Context, operator: Operator, pod: Pod): void {
   operator.roster.welcome(its, (told) => {
     const session = createSession({
       pod: its,
-      hear: () => null,
+      countFrame: () => null,
       stream: asWebSocket(stream),
       clock: { now: context.wall, after: context.time.after, every: never },
       log: logOf(context, () => operator),
@@ -153,9 +153,9 @@ export function accept(context: Context, operator: Operator, pod: Pod): void {
     });
     return {
       ...session,
-      state: (assign, since, bytes) => {
+      sendAssign: (assign, since, bytes) => {
         context.promises.sends(operator, pod, assign);
-        return session.state(assign, since, bytes);
+        return session.sendAssign(assign, since, bytes);
       },
     };
   });

@@ -13,9 +13,10 @@ import {
   SUBPROTOCOL,
 } from '../../../lib/protocol/protocol.ts';
 import { issue, makeAuthority } from '../../../lib/pki/certificates.ts';
-import { claimsOf } from '../authenticate.ts';
+import { claimsOf, type LinkPod } from '../authenticate.ts';
 import { NO_COUNTERS } from '../counters.ts';
-import { type Assignment, type LinkOptions, createLink, type LinkPod } from '../link.ts';
+import { type LinkOptions, createLink } from '../link.ts';
+import type { Assignment } from '../roster.ts';
 import { GOODBYE_MS } from '../pod-stream.ts';
 import { turnedClock } from './turned-clock.ts';
 

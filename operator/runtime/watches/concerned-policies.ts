@@ -2,12 +2,12 @@ import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { type Source, sourcesOfPolicy, withoutHash } from '../../../crds/source.ts';
 import { keyOf } from '../../../lib/kube/cache.ts';
 import type { Pod } from '../../../lib/kube/pods.ts';
-import type { Copy } from '../../../lib/kube/reflector.ts';
 import { selects } from '../../../lib/kube/selector.ts';
 import { CA_CONFIG_MAP } from '../../../lib/pki/authority.ts';
 import { isPinOf, isStableOf } from '../../../lib/sources/revisions.ts';
 import { objectFor } from '../../../lib/sources/names.ts';
 import type { PolicyEntry } from '../../../lib/policy/read-policy.ts';
+import type { Copy } from '../../../lib/kube/reflectors.ts';
 
 type PolicyKeys = readonly string[];
 

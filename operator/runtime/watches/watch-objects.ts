@@ -17,7 +17,6 @@ import {
 import { pathIn, POLICIES, RELOADS, type Resource } from '../../../lib/kube/paths.ts';
 import { INJECT_LABEL } from '../../../lib/kube/pod-marks.ts';
 import { type Pod, type RawPod, stripPod, withScheduledAt } from '../../../lib/kube/pods.ts';
-import type { Copy } from '../../../lib/kube/reflector.ts';
 import { selects } from '../../../lib/kube/selector.ts';
 import type { KubeObject } from '../../../lib/kube/watch-events.ts';
 import {
@@ -39,7 +38,7 @@ import { kinds } from '../../../lib/sources/source-kinds.ts';
 import type { ConcernedPolicies } from './concerned-policies.ts';
 import { CLASS_WATCH, type ClassEntry } from '../../../lib/policy/classes.ts';
 import { inheritAgain, type PolicyEntry, readPolicy } from '../../../lib/policy/read-policy.ts';
-import type { Scope, Reflectors } from '../../../lib/kube/reflectors.ts';
+import type { Scope, Reflectors, Copy } from '../../../lib/kube/reflectors.ts';
 import { watchedNamespaces, type Rights } from '../../observe/rights.ts';
 
 /** The leader's callbacks for changes in the cluster. `key` is `namespace/name`. */

@@ -5,7 +5,6 @@ import type { Kube } from '../../../lib/kube/client.ts';
 import type { DisruptionBudget, LimitRange } from '../../../lib/kube/namespace-limits.ts';
 import { POLICIES } from '../../../lib/kube/paths.ts';
 import type { Pod } from '../../../lib/kube/pods.ts';
-import type { Copy } from '../../../lib/kube/reflector.ts';
 import type { Template, Workload } from '../../../lib/kube/workloads.ts';
 import type { Protection } from '../../act/generate-policies.ts';
 import { partsOf } from '../../link/authenticate.ts';
@@ -13,7 +12,7 @@ import type { Log } from '../../../lib/process/process.ts';
 import { kinds } from '../../../lib/sources/source-kinds.ts';
 import { createConcernedPolicies } from './concerned-policies.ts';
 import type { PolicyEntry } from '../../../lib/policy/read-policy.ts';
-import { createReflectors } from '../../../lib/kube/reflectors.ts';
+import { createReflectors, type Copy } from '../../../lib/kube/reflectors.ts';
 import type { Rights, Sees } from '../../observe/rights.ts';
 import {
   type Labels,

@@ -1,10 +1,10 @@
 import type { Reload } from '../../../crds/reload.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
-import type { Assignment } from '../../../operator/link/pod-state.ts';
 import type { Journal } from '../../../sidecar/state/journal.ts';
 import type { Ack, Assign, Hello } from '../../../lib/protocol/protocol.ts';
 import type { Operator } from '../operator.ts';
 import type { Pod } from '../pod.ts';
+import type { Assignment } from '../../../operator/link/roster.ts';
 
 /** All that promises are told of, as it happens. */
 export type Hooks = {
