@@ -46,6 +46,7 @@ const Quarantined = z.object({
   rollout: rolloutNumber({ atLeast: 1 })
     .optional()
     .describe('The rollout in which it failed: on its Reload the quarantine can be lifted, by spec.retry.'),
+  specs: shortText.optional().describe('A digest of the pod specs with which it failed. A new template with another spec tries it again.'),
   isFinal: z.boolean().optional().describe('It was a second try. There is no third one by itself.'),
 });
 

@@ -84,6 +84,7 @@ export type Trouble = {
   readonly words: string | null;
   /** The image of our own sidecar is not there. */
   readonly isSidecar?: true;
+  readonly isUnschedulable?: true;
 };
 
 export type Troubled = {
@@ -116,7 +117,12 @@ const MAX_MESSAGE_LENGTH = 120;
 export function troubleOf({ conditions = [], initContainerStatuses = [], containerStatuses = [] }: Troubled): Trouble | null {
   const unscheduled = conditions.find(({ type, status }) => type === 'PodScheduled' && status === 'False');
   if (unscheduled)
-    return { cause: 'outside', message: `no node takes it (${unscheduled.reason})`, words: cleanMessage(unscheduled.message) };
+    return {
+      cause: 'outside',
+      message: `no node takes it (${unscheduled.reason})`,
+      words: cleanMessage(unscheduled.message),
+      isUnschedulable: true,
+    };
   const troubles = [...initContainerStatuses, ...containerStatuses].flatMap((status) => containerTrouble(status) ?? []);
   // A problem that the config may have caused counts first.
   return troubles.find(({ cause }) => cause !== 'outside') ?? troubles[0] ?? null;

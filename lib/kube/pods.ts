@@ -81,6 +81,8 @@ export type Pod = {
   readonly unpinnable?: string;
   /** Why the webhook gave the pod no sidecar: a line `<policy>: <message>` for each policy. */
   readonly leftOut?: string;
+  /** The kubelet ended the pod because it exceeded its own limits for storage. */
+  readonly isEvicted?: true;
   /** The pod runs to completion, as a Job's pod does. */
   readonly isJob?: true;
   /** The pod was detached from its ReplicaSet, so that its successor starts while it still serves. */
@@ -134,6 +136,8 @@ export type RawPod = KubeObject & {
   };
   readonly status?: {
     readonly phase?: string;
+    readonly reason?: string;
+    readonly message?: string;
     readonly podIP?: string;
     readonly conditions?: readonly (Condition & { readonly lastTransitionTime?: string })[];
     readonly initContainerStatuses?: readonly ContainerStatus[];
@@ -178,6 +182,8 @@ export function stripPod({ metadata, spec, status }: RawPod, before?: Pod): Pod 
     ...nativeSidecarsOf(spec, status, before?.nativeSidecars),
     ...configOf(metadata, spec, sidecars, before),
     ...healthOf(status, before),
+    // Under pressure on the node, the message begins with "The node".
+    ...(status?.reason === 'Evicted' && /exceed(s|ed) .*limit/.test(status.message ?? '') && { isEvicted: true }),
     ...usersIn(spec, status),
   };
 }

@@ -119,7 +119,21 @@ function progresses(): fc.Arbitrary<Progress> {
         plain({ kind: fc.constantFrom('Retry', 'Undo', 'Rollback'), by: words(BY_MAX), reason: fc.option(words(LISTED_MESSAGE_MAX)) }),
       ),
     ),
-    templates: fc.array(plain({ owner: words(60), template: words(60), spec: revision, revision }), { maxLength: 5 }),
+    noWaves: fc.constantFrom(null, 'GoingBack'),
+    unhealthy: fc.array(words(60)),
+    canaries: fc.array(words(60)),
+    releases: fc.array(
+      plain({
+        owner: words(60),
+        template: words(60),
+        from: words(60),
+        revision,
+        rollout: count,
+        noWaves: fc.constant(null),
+        isPassed: fc.boolean(),
+      }),
+    ),
+    earlier: fc.array(plain({ revision, specs: revision, templates: fc.option(revision), leftAt: at })),
     edits: fc.array(
       plain({
         revision,

@@ -9,7 +9,6 @@ import type { Pod } from '../../lib/kube/pods.ts';
 import { messageForUser } from '../../lib/kube/jobs.ts';
 import type { Observed } from '../observe/observe.ts';
 import type { Millis, Plan, Replacement, Restarts } from '../plan/situation.ts';
-import { templateRule } from '../plan/pods/order.ts';
 import type { Context } from '../runtime/context.ts';
 import { DETACHED, SAFE_TO_EVICT, TEMPLATE_HASH } from '../../lib/kube/pod-marks.ts';
 import { isLeaving, replacingPolicy } from '../../lib/inject/claim.ts';
@@ -32,11 +31,11 @@ function isCatchingUp({ isCaughtUp = false, leaderSince, now }: Observed['situat
   return !isCaughtUp && now < leaderSince + CATCH_UP_MS;
 }
 
-/** Tells the webhook which revisions new pods start with. `slots`: how many of them may start on the candidate. */
-export function offer(
+/** Tells the webhook which revisions new pods start with. */
+function offer(
   { policy, contents, selected, references, names, situation, templates }: Observed,
   { progress }: Pick<Plan, 'progress'>,
-  slots: number,
+  { slots, startsOn }: Restarts,
   context: Pick<RestartContext, 'slots'>,
 ): void {
   const contentOf = (name: string | null) => {
@@ -44,7 +43,6 @@ export function offer(
     return content === undefined ? null : { revision: content.name, sources: content.sources };
   };
   const { uid } = policy.metadata;
-  const ruleFor = templateRule({ ...situation, progress });
   context.slots.offer(uid, {
     stable: contentOf(progress.stable),
     candidate: contentOf(progress.candidate),
@@ -54,7 +52,7 @@ export function offer(
     ...(progress.candidate !== null && isCatchingUp(situation) && { isEarly: true }),
     seen: new Set(selected.flatMap(({ slot }) => slot ?? [])),
     known: references,
-    templates: new Map(templates.map((template) => [template.name, ruleFor(template)])),
+    templates: new Map(templates.map((template) => [template.name, startsOn.get(template.name) ?? 'waves'])),
   });
 }
 
@@ -62,10 +60,11 @@ export function offer(
 export async function restart(
   observed: Observed,
   planned: Pick<Plan, 'progress'>,
-  { slots, replace, leave }: Restarts,
+  restarts: Restarts,
   context: RestartContext,
 ): Promise<Millis | null> {
-  offer(observed, planned, slots, context);
+  offer(observed, planned, restarts, context);
+  const { replace, leave } = restarts;
   const { policy, selected } = observed;
   const podOf = (uid: string) => selected.find((pod) => pod.uid === uid);
   const steps = [

@@ -9,8 +9,10 @@ import type { SourceRef } from '../../lib/sources/revisions.ts';
 import { KEY_BYTES, MAX_NAMESPACE_BYTES } from '../../lib/sources/source-cache.ts';
 import { openRequests } from './actions-and-requests.ts';
 import { type EarlierStable, findEarlierStable, ownerOf } from './earlier-stable.ts';
-import type { Workloads } from './observe-workloads.ts';
+import { isChangingTemplate, type Workloads } from './observe-workloads.ts';
 import { addressesIn } from './selected-pods.ts';
+import { progressOf } from '../../lib/policy/stored-progress.ts';
+import { earlierOfTemplates } from '../plan/releases.ts';
 import type { RevisionRequest, Revision } from '../plan/situation.ts';
 import type { Context } from '../runtime/context.ts';
 
@@ -132,11 +134,13 @@ const MAX_RUNNING = 8;
  */
 export function wantedByWorkloads(
   policy: ReloadPolicy,
-  { selected, newest }: Workloads,
+  { selected, owners }: Workloads,
   reloads: readonly Reload[],
   { link }: Pick<Context, 'link'>,
 ): Wanted {
-  const rollbackRevisions = newest.flatMap(({ isBack, ranOn }) => (isBack && ranOn !== null ? [ranOn] : []));
+  const progress = progressOf(policy.status);
+  const earlier = progress && owners.some(isChangingTemplate) ? earlierOfTemplates(progress, owners) : null;
+  const rollbackRevisions = earlier === null ? [] : [earlier.revision];
   const addresses = policy.spec.handle.restartOn === undefined ? [] : [...addressesIn(selected, policy).values()];
   const running = new Set(addresses.flatMap((address) => link.report(address)?.running?.revision ?? []));
   if (rollbackRevisions.length === 0 && running.size === 0) return new Map();

@@ -17,7 +17,6 @@ type Regrouped = {
   readonly policy: ReloadPolicy;
   readonly reading: Reading;
   readonly contents: readonly RevisionContent[];
-  readonly nameOf: (revision: string) => string;
 };
 
 /**
@@ -57,7 +56,6 @@ export function regroup(
     policy: { ...policy, status: { ...renamed, revisions: revisionRecords } },
     reading: { ...reading, revision: liveRevision },
     contents: [...revisions, ...contents.filter((it) => !active.includes(it) && !revisions.some(({ content }) => content === it.content))],
-    nameOf: (revision) => newNames.get(revision) ?? revision,
   };
 }
 

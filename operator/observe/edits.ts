@@ -37,7 +37,9 @@ export function burstOf(before: Burst | null, revision: Revision, progress: Prog
 /** The revision is stable, rolling out, undone, or in quarantine. */
 function needsNoRollout(revision: Revision, progress: Progress | null): boolean {
   if (progress === null) return false;
-  const { stable, candidate, undone, quarantined } = progress;
+  const { stable, candidate, undone, quarantined, releases } = progress;
+  // Any other content tries a template that has not passed again.
+  if (revision !== undone && releases.some((it) => !it.isPassed && it.revision !== revision)) return false;
   return [stable, candidate, undone].includes(revision) || quarantined.some((it) => it.revision === revision);
 }
 

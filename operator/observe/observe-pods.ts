@@ -7,11 +7,21 @@ import type { Pod } from '../../lib/kube/pods.ts';
 import { pathOfSource, type RevisionContent, type SourceContent } from '../../lib/sources/content.ts';
 import type { Reading } from '../../lib/sources/read.ts';
 import { isPin, pinnedName, withoutDigest } from '../../lib/sources/revisions.ts';
-import { newestTemplates, createTemplateLookup, type Workloads } from './observe-workloads.ts';
-import { leavingPod, type PodInput, observeOwners, reloadedPod, restartingPod, systemPod } from './restarting-pods.ts';
+import { newestTemplates, templateOfPod, type Workloads } from './observe-workloads.ts';
+import {
+  departedPods,
+  leavingPod,
+  type PodInput,
+  releasedPod,
+  reloadedPod,
+  restartingPod,
+  systemPod,
+  withOwner,
+} from './restarting-pods.ts';
 import { addressesIn, budgetsOver, isTargetPod, type Naming, spreadLabels, sidecarPod, topologyOf } from './selected-pods.ts';
+import { replacesNow } from '../plan/drivers/replace.ts';
 import { isQuarantined } from '../plan/progress.ts';
-import { replacesNow } from '../plan/replace/replace.ts';
+import { isReleased } from '../plan/releases.ts';
 import type { Millis, Policy, Progress, Revision, Situation, TargetPod } from '../plan/situation.ts';
 import type { Context } from '../runtime/context.ts';
 
@@ -33,7 +43,10 @@ type ObservedPods = {
   readonly addresses: ReadonlyMap<string, string>;
   /** The policy has `restartOn`, and this rollout replaces its pods. */
   readonly isReplacing: boolean;
-  readonly situation: Pick<Situation, 'pods' | 'budgets' | 'owners' | 'isReplacingNext' | 'isLeaving' | 'isObserving'>;
+  readonly situation: Pick<
+    Situation,
+    'pods' | 'departed' | 'budgets' | 'driver' | 'workloads' | 'isReplacingNext' | 'isLeaving' | 'isObserving'
+  >;
 };
 
 /** Pods get a revision in one of three ways: their sidecar reloads the app, they are replaced, or they leave the policy by being replaced. */
@@ -73,7 +86,7 @@ export function observePods(
   const newest = newestTemplates(templates);
   const input: PodInput = {
     contents,
-    isLabelled: usesReplacement && context.isLabelled(namespace),
+    isLabelled: context.isLabelled(namespace),
     stable: progress?.stable ?? (progress?.candidate == null && reading.kind === 'present' ? reading.revision.name : null),
     editedAt: reading.kind === 'present' ? reading.editedAt : new Map(),
     ...(reading.renewed !== undefined && { renewed: reading.renewed }),
@@ -90,18 +103,21 @@ export function observePods(
     if (usesReplacement && ['kube-system', context.namespace].includes(namespace)) return systemPod(pod, input);
     if (isLeaving) return leavingPod(pod, isOurs(pod), input);
     const hasSidecar = addresses.has(pod.uid);
-    if (isReplacing) return reloadedPod(pod, { hasSidecar, running: runningOf(pod), startedAt: progress?.startedAt ?? null }, input);
+    const reloaded = () => ({ hasSidecar, running: runningOf(pod), startedAt: progress?.startedAt ?? null });
+    if (isReplacing) return reloadedPod(pod, reloaded(), input);
     if (usesReplacement) return restartingPod(pod, input);
+    if (isReleased(progress, templateOfPod(pod))) return releasedPod(pod, reloaded(), input);
     return sidecarPod(pod, hasSidecar, reportOf(pod), topologyIn(pod), revisionNameOf, signalledContainer);
   };
-  const templateOf = createTemplateLookup(templates);
   return {
     addresses,
     isReplacing,
     situation: {
-      pods: pods.map((pod) => ({ ...convertPod(pod), template: templateOf(pod) })),
+      pods: pods.map((pod) => withOwner(convertPod(pod), pod)),
+      departed: hasConflict ? [] : departedPods(selected, runningOf, input),
       budgets: usesReplacement ? budgetsOver(pods, context.budgets.list(namespace)) : [],
-      ...(usesReplacement && { owners: hasConflict ? [] : observeOwners(selected, input) }),
+      driver: usesReplacement ? 'replace' : 'reload',
+      workloads: hasConflict ? [] : workloads.owners,
       ...(isReplacingNext && { isReplacingNext }),
       ...(isLeaving && { isLeaving }),
       ...(isObserving && { isObserving }),
@@ -111,7 +127,11 @@ export function observePods(
 
 /** Pods that leave read the live objects, so the live objects have to equal stable. */
 function mayLeave(reading: Reading, progress: Progress | null): boolean {
-  return reading.kind === 'present' && progress?.candidate === null && progress.stable === reading.revision.name;
+  return (
+    reading.kind === 'present' &&
+    progress?.stable === reading.revision.name &&
+    (progress.candidate === null || progress.startedBy?.kind === 'Leave')
+  );
 }
 
 type RestartInput = {

@@ -12,7 +12,6 @@ import type { Template, Workload } from '../../lib/kube/workloads.ts';
 import { hasOtherDigestKey } from '../../lib/policy/status.ts';
 import { progressOf } from '../../lib/policy/stored-progress.ts';
 import type { Context } from '../runtime/context.ts';
-import { isNewTemplate, unknownTemplates } from '../plan/new-templates.ts';
 import type { Situation } from '../plan/situation.ts';
 import { lastReloadOf } from '../../lib/policy/policy-reloads.ts';
 import { readActions } from './actions-and-requests.ts';
@@ -25,7 +24,7 @@ import { loadContents, wantedByWorkloads, observeRequests, OVER_BUDGET } from '.
 import { withEarlierRefusal, withOwnDigests } from './earlier-stable.ts';
 import { editedSince, restlessSources } from './edits.ts';
 import { observePods } from './observe-pods.ts';
-import { observeWorkloads } from './observe-workloads.ts';
+import { isChangingTemplate, observeWorkloads } from './observe-workloads.ts';
 import { toPlannerPolicy } from '../../lib/policy/planned-policy.ts';
 import { renewalFirst, regroup } from './derived-revisions.ts';
 import { isTargetPod, selectedPods } from './selected-pods.ts';
@@ -72,6 +71,9 @@ export type Observed = {
   readonly contents: readonly RevisionContent[];
 };
 
+/** A template counts as just applied for this long. */
+const FRESH_MS = 3_000;
+
 /** `key` is `namespace/name`. Null if the policy does not exist or is being deleted. Its pods then keep their revisions. */
 export async function observe(key: string, context: Context): Promise<Observed | null> {
   const entry = context.policies.get(key);
@@ -95,12 +97,12 @@ export async function observe(key: string, context: Context): Promise<Observed |
     heldBy('PolicyTooLarge', entry.refused ?? null) ??
     heldBy('SourceTooLarge', tooManySources) ??
     heldBy('RightMissing', missingRight(policy, context.sees));
+  const changing = workloads.owners.filter(isChangingTemplate);
   // Config is applied before a new template or a new spec.change, but the watch of the sources may lag. So the sources are read fresh.
   const needsFreshRead =
     isNewChange(policy) ||
     !isDeepStrictEqual(names, policy.status?.memory?.names ?? {}) ||
-    (recordedProgress !== null &&
-      unknownTemplates({ newest: workloads.newest, progress: recordedProgress, now: context.now() }).length > 0);
+    changing.some(({ templates }) => context.now() < (templates[0]?.since ?? 0) + FRESH_MS);
   const readOptions = { isRenewedApart: policy.spec.handle.restart !== undefined, isFresh: needsFreshRead };
   const read = holdBeforeRead === null ? await context.sources.read(key, sources, readOptions) : skippedReading(holdBeforeRead, policy);
   const reloads = context.reloads.list(namespace);
@@ -123,7 +125,6 @@ export async function observe(key: string, context: Context): Promise<Observed |
   const leaderSince = Math.max(context.lead.since, Date.parse(creationTimestamp ?? '') || 0, context.sees.policiesSince(namespace) ?? now);
   const plannerPolicy = toPlannerPolicy(policy.spec, maxFilesIn(contents));
   const pods = workloads.selected.filter(isTargetPod);
-  const isReleasing = workloads.newest.some((newest) => isNewTemplate(newest, now));
   const holdBeforePreflight =
     heldBy('PolicyConflict', conflict) ??
     holdBeforeRead ??
@@ -131,7 +132,7 @@ export async function observe(key: string, context: Context): Promise<Observed |
     heldBy('RevisionGone', gone) ??
     heldBy('RevisionsTooLarge', loaded.isOverBudget(reading) ? OVER_BUDGET : null);
   const runsPreflight = holdBeforePreflight === null && !isObserving;
-  const edit = { policy: regroupedPolicy, reading, contents, pods, isReleasing: isReleasing || isRenewal };
+  const edit = { policy: regroupedPolicy, reading, contents, pods, isReleasing: changing.length > 0 || isRenewal };
   // Preflight checks an edit before any pod gets it. A call without an edit makes it drop the edit that it was checking.
   if (!runsPreflight) context.checks.verdictOn(regroupedPolicy, null, pods);
   const held = runsPreflight ? heldByPreflight(edit, context) : holdBeforePreflight;
@@ -143,7 +144,6 @@ export async function observe(key: string, context: Context): Promise<Observed |
   const podInput = { policy, planned: plannerPolicy, progress, workloads, reading, contents, hasConflict, isHeldByPreflight, now };
   const { addresses, isReplacing, situation } = observePods(podInput, context);
   const { restart, restartOn } = policy.spec.handle;
-  const isKept = (revision: string | null) => contents.some((it) => it.name === revision);
   return {
     policy,
     statusRead: newest.status,
@@ -178,10 +178,7 @@ export async function observe(key: string, context: Context): Promise<Observed |
       freeze: freezeOf(namespace, context.namespace, context.freezes.get),
       window: windowNow(context.cache.windows, policy, now),
       turn: held === null && !isRenewal ? waitForTurn(regroupedPolicy, reading, context, now) : null,
-      newest: workloads.newest.map((newest) => {
-        const ranOn = newest.ranOn === null ? null : (regrouped?.nameOf(newest.ranOn) ?? newest.ranOn);
-        return { ...newest, ranOn: isKept(ranOn) ? ranOn : null };
-      }),
+      kept: contents.map((it) => it.name),
       ...(workloads.isChanging && { isChanging: true }),
       measured: context.gates.measured(policy),
       bootable,

@@ -9,7 +9,8 @@ import type { Pod } from '../../lib/kube/pods.ts';
 import { hasSecret } from '../../lib/kube/references.ts';
 import { templateName, type Workload } from '../../lib/kube/workloads.ts';
 import { isSince } from '../plan/pods/state.ts';
-import type { TargetPod, Millis, Owner, Pin, Revision } from '../plan/situation.ts';
+import type { DepartedPod, TargetPod, Millis, Pin, Revision } from '../plan/situation.ts';
+import { templateOfPod } from './observe-workloads.ts';
 import type { RevisionContent, SourceKind } from '../../lib/sources/content.ts';
 import type { Renewed } from '../../lib/sources/read.ts';
 import { digestIn, indexReferences, pinnedName, type SourceRef } from '../../lib/sources/revisions.ts';
@@ -56,8 +57,6 @@ export function restartingPod(pod: Pod, input: PodInput): TargetPod {
     asked: null,
     refused: null,
     pin: {
-      owner: owner ?? '',
-      ordinal: owner?.startsWith('StatefulSet ') ? ordinalIn(pod.name) : null,
       isPinned: slot !== undefined,
       ...renewedIn(pod, input),
       unpinnable: unpinnable === undefined ? null : firstLine(unpinnable, MESSAGE_MAX),
@@ -68,9 +67,12 @@ export function restartingPod(pod: Pod, input: PodInput): TargetPod {
       startupMs,
       firstReadyAt,
       readyAt,
-      pendingRelease: workload === undefined ? null : findPendingRelease(pod, workload, input.newestTemplateOf),
+      blocked: workload === undefined ? null : sayPendingRelease(pod, workload, input.newestTemplateOf),
       unreplaced: input.unreplaced.get(pod.uid) ?? null,
-      trouble: trouble === undefined ? null : { cause: trouble.cause, message: sayTrouble(trouble, pod) },
+      trouble:
+        trouble === undefined
+          ? null
+          : { cause: trouble.cause, message: sayTrouble(trouble, pod), isUnschedulable: trouble.isUnschedulable === true },
     },
   };
 }
@@ -94,9 +96,46 @@ export function reloadedPod(pod: Pod, { hasSidecar, running, startedAt }: Reload
   return { ...converted, managed: isManaged, pin: { ...pin, isStarting, on: running === undefined ? assumedRevisions : [running] } };
 }
 
+/** The timeout of a handle is for a reload. A pod of a release has to start, and gets as long as a pod that is replaced. */
+const RELEASE_STARTUP_MS: Millis = 300_000;
+
+/** Converts a pod of a release under a policy that reloads. It gets the candidate by starting with it. Its sidecar stands for the pin. */
+export function releasedPod(pod: Pod, reloaded: Reloaded, input: PodInput): TargetPod {
+  const { pin, ...converted } = reloadedPod(pod, reloaded, input);
+  const startupMs = Math.max(pin?.startupMs ?? 0, RELEASE_STARTUP_MS);
+  return { ...converted, ...(pin && { pin: { ...pin, isPinned: reloaded.hasSidecar, mayBeOlder: false, startupMs } }) };
+}
+
 /** Converts a pod of a policy that leaves. The pod is `managed` while it has the policy's sidecar or pin. */
 export function leavingPod(pod: Pod, managed: boolean, input: PodInput): TargetPod {
-  return { ...restartingPod(pod, input), managed };
+  const converted = restartingPod(pod, input);
+  const workload = pod.owner === null ? undefined : input.workloadOf(pod.owner);
+  const withSidecar = workload?.hasSidecar ? `${pod.owner} has the sidecar in its own template: take it out there` : null;
+  const stranded = workload === undefined ? 'no controller recreates it: delete the pod yourself' : withSidecar;
+  // Whatever such a pod reads equals stable, and no webhook is expected to pin its successor.
+  const pin = converted.pin && { ...converted.pin, on: null, isPinned: true, unpinnable: null, blocked: stranded ?? converted.pin.blocked };
+  return { ...converted, managed, ...(pin && { pin }) };
+}
+
+/** Adds the pod's workload, its template, and its number in a StatefulSet. */
+export function withOwner(converted: TargetPod, pod: Pod): TargetPod {
+  const ordinal = pod.owner?.startsWith('StatefulSet ') ? (ordinalIn(pod.name) ?? undefined) : undefined;
+  return { ...converted, owner: pod.owner ?? undefined, template: templateOfPod(pod), ordinal };
+}
+
+/** The pods that are no targets any more, and still matter. `runningOf`: the revision that a pod's sidecar reported. */
+export function departedPods(
+  selected: readonly Pod[],
+  runningOf: (pod: Pod) => Revision | undefined,
+  input: PodInput,
+): readonly DepartedPod[] {
+  return selected.flatMap((pod): readonly DepartedPod[] => {
+    const { uid, name, bornAt, phase, terminating, isDetached, isEvicted, readySince, slot } = pod;
+    if (!isEvicted && !(phase !== 'ended' && (terminating || isDetached) && readySince !== undefined)) return [];
+    const running = runningOf(pod);
+    const on = running !== undefined ? [running] : ((slot === undefined ? null : podRevisions(pod, input)) ?? [input.stable ?? '']);
+    return [{ uid, name, bornAt, template: templateOfPod(pod), state: isEvicted ? 'evicted' : 'serving', on }];
+  });
 }
 
 /** Converts a pod in kube-system or in the operator's namespace. The webhook is not called there, and the operator may not replace pods there. */
@@ -155,53 +194,8 @@ function isOlderThanEdit({ refersTo = [], begunAt, slot }: Pod, { editedAt, rene
   return begunAt !== undefined && refersTo.some((ref) => begunAt < (editedAt.get(ref) ?? 0) && !isRecorded(ref));
 }
 
-/** Describes the workloads of the pods. `selected` includes terminating and detached pods. */
-export function observeOwners(selected: readonly Pod[], { workloadOf, now }: Pick<PodInput, 'workloadOf' | 'now'>): readonly Owner[] {
-  return [...Map.groupBy(selected, ({ owner }) => owner)].flatMap(([name, pods]): readonly Owner[] => {
-    if (name === null) return [];
-    const activePods = pods.filter(({ phase, terminating }) => phase !== 'ended' && !terminating);
-    const detached = activePods.filter(({ isDetached }) => isDetached).toSorted((a, b) => a.bornAt - b.bornAt);
-    const { wanted, surge, unavailable, firstOrdinal, stuck, hasSidecar } = workloadOf(name) ?? DELETED_WORKLOAD;
-    return [
-      {
-        name,
-        wanted,
-        missing: Math.max(0, wanted - (activePods.length - detached.length)),
-        surge,
-        unavailable,
-        firstOrdinal: name.startsWith('StatefulSet ') ? firstOrdinal : null,
-        detached: detached.map(({ uid }) => uid),
-        detachedReady: detached.filter(({ readySince }) => readySince !== undefined).length,
-        stuck: stuck ?? whyBlockedByTermination(name, pods, now),
-        ...(hasSidecar && { hasSidecar }),
-      },
-    ];
-  });
-}
-
-/** A kubelet that works has removed a pod this long after the end of its grace period. */
-const TERMINATION_MS: Millis = 60_000;
-
-/**
- * Returns a message if a terminating pod blocks its successor, as in a StatefulSet or a DaemonSet. If its node is down, the pod stays until a person deletes the
- * pod or the node.
- */
-function whyBlockedByTermination(owner: string, pods: readonly Pod[], now: Millis): string | null {
-  if (!/^(StatefulSet|DaemonSet) /.test(owner)) return null;
-  const pod = pods.find((it) => it.terminating && now >= (it.graceEndsAt ?? now) + TERMINATION_MS);
-  return pod === undefined ? null : `${pod.name} was deleted, and is still there. If its node is gone, delete the pod with --force`;
-}
-
-const DELETED_WORKLOAD: Pick<Workload, 'wanted' | 'surge' | 'unavailable' | 'firstOrdinal' | 'stuck' | 'hasSidecar'> = {
-  wanted: 0,
-  surge: 0,
-  unavailable: 0,
-  firstOrdinal: 0,
-  stuck: null,
-};
-
-/** Returns the other template that the pod's successor would have, or null. This applies only if the controller does not update old pods by itself. */
-function findPendingRelease(
+/** Says that the pod's successor would have another template, or returns null. This applies only if the controller does not update old pods by itself. */
+function sayPendingRelease(
   { name, owner, templateHash }: Pod,
   { keepsPods }: Workload,
   newestTemplateOf: PodInput['newestTemplateOf'],
@@ -210,7 +204,9 @@ function findPendingRelease(
   const { updateRevision, currentRevision, partition } = keepsPods;
   const isKept = (ordinalIn(name) ?? 0) < partition;
   const next = isKept ? currentRevision : (updateRevision ?? newestTemplateOf(owner) ?? null);
-  return next === null || next === templateName(owner, templateHash) ? null : next;
+  return next === null || next === templateName(owner, templateHash)
+    ? null
+    : `it would come back on ${next}: ${owner} has a release that is yet to be rolled out`;
 }
 
 function ordinalIn(name: string): number | null {

@@ -6,6 +6,7 @@ import type { Pod } from '../../lib/kube/pods.ts';
 import type { Context } from '../runtime/context.ts';
 import type { SourceFault } from '../plan/reasons.ts';
 import type { Source } from '../plan/situation.ts';
+import { rememberedIn } from '../../lib/policy/stored-progress.ts';
 import { compareWithStable } from '../../lib/preflight/content-faults.ts';
 import type { RevisionContent } from '../../lib/sources/content.ts';
 import { type Names, sourceFor } from '../../lib/sources/names.ts';
@@ -157,5 +158,7 @@ export function heldByPreflight({ policy, reading, contents, pods, isReleasing }
 
 function isKnown(revision: string, status: ReloadPolicy['status']): boolean {
   const { stableRevision, candidateRevision, quarantined = [] } = status ?? {};
-  return revision === stableRevision || revision === candidateRevision || quarantined.some((it) => it.revision === revision);
+  // What was stable before has passed preflight then.
+  const known = [...quarantined, ...rememberedIn(status).earlier].map((it) => it.revision);
+  return [stableRevision, candidateRevision, ...known].includes(revision);
 }

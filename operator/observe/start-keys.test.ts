@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Pod, type RawPod, stripPod } from '../../lib/kube/pods.ts';
-import { replacesNow } from '../plan/replace/replace.ts';
+import { replacesNow } from '../plan/drivers/replace.ts';
 import { revisionOf } from '../../lib/sources/content.ts';
 import { startReader } from './observe-pods.ts';
 

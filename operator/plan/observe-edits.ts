@@ -37,6 +37,7 @@ export function observeEdits(situation: Situation, before: Progress): Plan {
       reasons: [{ reason: 'Observing' }],
     },
     assignments: [],
+    forSidecars: [],
     answer: request === undefined ? null : { reload: request.reload, refused: 'the policy only observes (mode)' },
     measure: null,
     gates: [],
@@ -60,7 +61,7 @@ function judgeEdit(situation: Situation, edit: ObservedEdit): { readonly edit: O
     }),
   );
   const progress: Progress = { ...INITIAL_PROGRESS, rollout: 1, stable: REVISION_BEFORE_EDIT, candidate: revision, startedAt: at };
-  const snapshot: Snapshot = { ...situation, pods, progress };
+  const snapshot: Snapshot = { ...situation, pods, progress, releases: [], owners: situation.workloads };
   const answers = pods
     .filter(startedAfterEdit)
     .toSorted((a, b) => (a.pin?.begunAt ?? 0) - (b.pin?.begunAt ?? 0))

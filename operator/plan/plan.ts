@@ -1,19 +1,22 @@
 /** The entry point of the planner. It is a pure function from the observed state of one policy to the actions of one reconcile. */
 
+import { heldWorkloads } from './drivers/release.ts';
+import { nextReplacementAt, replacePods, sidecarAssignments } from './drivers/replace.ts';
+import { sizeSets } from './drivers/scale.ts';
 import { observeEdits } from './observe-edits.ts';
 import { assignRevisions } from './pods/assign.ts';
 import { recoveredAt } from './pods/evidence.ts';
+import { followRenewals, nextRenewalAt, RENEWAL_DELAY_MS } from './pods/renewed.ts';
 import { needsSending, nextTryAt, timeoutMs } from './pods/state.ts';
-import { isQuarantined, isReturning } from './progress.ts';
-import { followRenewals, replaceAllLeaving, replaceAllUnpinned, replaceForRenewal } from './replace/all-pods.ts';
-import { nextReplacementAt, replacePods } from './replace/replace.ts';
-import type { Assignment, Millis, Plan, Progress, Situation, StepResult } from './situation.ts';
+import { INITIAL_PROGRESS, isReturning, lastRenewal } from './progress.ts';
+import { awaitsEditUntil, recordPassed } from './releases.ts';
+import type { Assignment, Millis, Plan, Situation, StepResult } from './situation.ts';
+import { deriveStatus, withoutDerived } from './status.ts';
 import { acknowledgeAction } from './steps/actions.ts';
-import { awaitReturn, reconsider, rest } from './steps/between-rollouts.ts';
+import { awaitReturn, hasLeft, reconsider, rest } from './steps/between-rollouts.ts';
 import { judgeGates, planMeasurement } from './steps/measured-gates.ts';
-import { followTemplates } from './steps/release.ts';
 import { takeRequest } from './steps/requests.ts';
-import { followSources } from './steps/start.ts';
+import { followTarget } from './steps/start.ts';
 import { rollForward } from './steps/wave.ts';
 import { type View, createView } from './view.ts';
 import { earliest } from './words.ts';
@@ -22,66 +25,46 @@ const READ_AGAIN_MS: Millis = 5_000;
 /** Held sources are polled, because no watch reports a raised quota or a restored object. */
 const HELD_POLL_MS: Millis = 30_000;
 
-/** Decides what every pod should run, and when to reconcile again. The same situation always gives the same plan. A reconcile opens at most one wave. */
-export function plan(situation: Situation): Plan {
-  return planRollout(situation);
-}
-
 /**
- * Moves the rollout by one step, assigns a revision to each pod, and picks the pods to replace. Replacements for renewed sources and for `spec.pin` are
- * added last.
+ * Moves the rollout by one step, lets the drivers say which pods move, and derives the status. The same situation always gives the same plan. A
+ * reconcile opens at most one wave.
  */
-function planRollout(situation: Situation): Plan {
-  const before = followRenewals(situation);
+export function plan(situation: Situation): Plan {
+  const before = followRenewals(situation, withoutDerived(situation.progress ?? INITIAL_PROGRESS));
   if (situation.isObserving) return observeEdits(situation, before);
-  if (situation.isLeaving) return replaceAllLeaving({ ...situation, progress: before });
   const initialView = createView(situation, before);
-  const { progress, wakeAt, answer } = advance(situation, initialView);
+  const { progress, wakeAt, answer } = advance(initialView);
   const view = createView(situation, progress, initialView);
   const assignments = assignRevisions(view);
-  const restarts = replacePods(view, assignments);
-  const planned: Plan = {
-    progress,
-    assignments,
+  return {
+    progress: deriveStatus(view),
     answer,
-    restarts,
-    sets: [],
-    held: [],
+    assignments,
+    forSidecars: sidecarAssignments(view, assignments),
+    restarts: replacePods(view, assignments),
+    sets: sizeSets(view),
+    held: heldWorkloads(view),
     measure: planMeasurement(view, assignments),
     gates: progress.bakeStartedAt === null ? [] : judgeGates(view),
-    wakeAt: earliest([
-      wakeAt,
-      nextSilenceAt(view, assignments),
-      nextRetryAt(view),
-      readAgainAt(view),
-      // The status of a rollout changes when its window closes.
-      progress.candidate === null ? null : view.window.changesAt,
-      nextReplacementAt(view),
-      recoveredAt(view),
-      earliest(view.newest.map(({ until }) => (until > view.now ? until : null))),
-    ]),
+    wakeAt: earliest([wakeAt, nextSilenceAt(view, assignments), nextTimerAt(view)]),
   };
-  const withRenewals = replaceForRenewal({ ...situation, progress: before }, planned);
-  const finalPlan = situation.isPinning ? replaceAllUnpinned({ ...situation, progress: before }, withRenewals) : withRenewals;
-  return { ...finalPlan, progress: warnOfLiveRefusal(situation, finalPlan.progress) };
 }
 
 /** Moves the rollout by at most one step. Actions and requests come first, then the sources and templates, then the pods' answers. */
-function advance(situation: Situation, view: View): StepResult & Pick<Plan, 'answer'> {
-  const { now, progress: before } = view;
+function advance(view: View): StepResult & Pick<Plan, 'answer'> {
+  const { now, progress: before, situation } = view;
+  const left = hasLeft(view);
+  if (left !== null) return { progress: left, wakeAt: null, answer: null };
   const acknowledged = acknowledgeAction(view);
   if (acknowledged !== before) return { progress: acknowledged, wakeAt: now, answer: null };
   const { progress: afterRequest, answer } = takeRequest(view);
-  // The request began a rollout, which has no templates recorded yet. Without them, this reconcile would give a release's config to a pod of an older template.
-  if (afterRequest.rollout !== before.rollout)
-    return { progress: followTemplates({ ...view, progress: afterRequest }), wakeAt: now, answer };
   if (afterRequest !== before) return { progress: afterRequest, wakeAt: now, answer };
-  const afterSources = followTemplates({ ...view, progress: followSources(view) });
+  const next = followTarget(view);
   // A new rollout clears the record of the accepted request, so it waits until the answer is written. It does not wait for a refusal.
-  const owesAnswer = answer !== null && answer.refused === null && afterSources.rollout !== before.rollout;
-  const progress = owesAnswer ? before : afterSources;
-  if (isStep(before, progress)) return { progress, wakeAt: now, answer };
-  return { ...followPods(progress === before ? view : createView(situation, progress, view)), answer };
+  const owesAnswer = answer !== null && answer.refused === null && next?.rollout !== before.rollout;
+  if (next !== null && !owesAnswer) return { progress: next, wakeAt: now, answer };
+  const recorded = recordPassed(view);
+  return { ...followPods(recorded === before ? view : createView(situation, recorded, view)), answer };
 }
 
 /** The step that depends on the pods: move the rollout, check a recent failure again, wait for a rollback, or only update the status. */
@@ -95,26 +78,20 @@ function followPods(view: View): StepResult {
   return rest(view);
 }
 
-/** A change of `templates` alone is not a step. If the status cannot hold a template, every reconcile adds it again, and the rollout must still move. */
-function isStep(before: Progress, after: Progress): boolean {
-  return Object.entries(after).some(([field, value]) => field !== 'templates' && value !== before[field as keyof Progress]);
-}
-
-/** The watch reports an edit only once. After a failed read, a timer has to start the next one. */
-function readAgainAt({ source, now }: View): Millis | null {
-  switch (source.kind) {
-    case 'present':
-      return null;
-    case 'unknown':
-      return now + READ_AGAIN_MS;
-    case 'held':
-      return now + HELD_POLL_MS;
-  }
-}
-
-/** When a pod that refused stable may be asked again. */
-function nextRetryAt({ pods, now, progress }: View): Millis | null {
-  const times = pods.map((pod) => (pod.refused?.revision === progress.stable ? nextTryAt(progress, pod) : null));
+/** The next time when the plan may change without an event. */
+function nextTimerAt(view: View): Millis | null {
+  const { source, now, progress, pods, releases, edited } = view;
+  const times = [
+    // The watch reports an edit only once. After a failed read, a timer has to start the next one.
+    source.kind === 'present' ? null : now + (source.kind === 'held' ? HELD_POLL_MS : READ_AGAIN_MS),
+    // The status of a rollout changes when its window closes.
+    progress.candidate === null ? null : view.window.changesAt,
+    ...pods.map((pod) => (pod.refused?.revision === progress.stable ? nextTryAt(progress, pod) : null)),
+    ...releases.flatMap((it) => [awaitsEditUntil(it), edited && edited.last + 2_000]),
+    ...(lastRenewal(progress) === null ? [] : [(lastRenewal(progress) ?? 0) + RENEWAL_DELAY_MS, nextRenewalAt(view)]),
+    nextReplacementAt(view),
+    recoveredAt(view),
+  ];
   return earliest(times.filter((time) => time !== null && time > now));
 }
 
@@ -127,15 +104,4 @@ function nextSilenceAt({ pods, policy, now }: View, assignments: readonly Assign
     return pod.asked === null ? [] : [pod.asked.at + timeoutMs(policy)];
   });
   return earliest(times.filter((time) => time > now));
-}
-
-/** Adds a warning if the live objects have a refused edit and no webhook answers. New pods would start on that edit. */
-function warnOfLiveRefusal({ source, isWebhookAway = false }: Situation, progress: Progress): Progress {
-  const otherReasons = progress.reasons.filter(({ reason }) => reason !== 'RefusedEditLive');
-  const isRefused =
-    source.kind === 'held'
-      ? source.reason === 'PreflightFailed'
-      : source.kind === 'present' && source.revision !== progress.stable && isQuarantined(progress, source.revision);
-  if (isWebhookAway && isRefused) return { ...progress, reasons: [...otherReasons, { reason: 'RefusedEditLive' }] };
-  return otherReasons.length === progress.reasons.length ? progress : { ...progress, reasons: otherReasons };
 }

@@ -27,18 +27,32 @@ export type TargetPod = {
   readonly running: Running | null;
   readonly asked: Asked | null;
   readonly refused: Refused | null;
-  /** The template that the pod was made from: its owner, and the spec without annotations and hashes of config. Absent where unknown. */
-  readonly template?: { readonly owner: string; readonly spec: string } | undefined;
+  /** The workload that makes the pod's successor: `Deployment web`. */
+  readonly owner?: string | undefined;
+  /** The ReplicaSet or ControllerRevision that the pod was made from, such as `web-5d9c7b`. */
+  readonly template?: string | undefined;
+  /** The number of a StatefulSet's pod. */
+  readonly ordinal?: number | undefined;
   /** Present if the pod gets new config by being replaced. Absent if a sidecar delivers the config. */
   readonly pin?: Pin;
+  /**
+   * Set by the planner for a pod that the waves do not pick. `released`: it has the candidate and the new template. `stable`: it stays on stable,
+   * or goes back to it. `ignored`: it gets no assignment, because it is about to be removed, or because its failure says nothing.
+   */
+  readonly role?: 'released' | 'stable' | 'ignored';
+  /** Set by the planner. Whatever its revision, the pod lacks a part of the candidate: the template, the renewed content, or the pin. */
+  readonly isBehind?: boolean;
+};
+
+/** A pod that is no target any more, and still matters. `serving`: it is detached or terminating, and Ready. `evicted`: the kubelet ended it for its own limits. */
+export type DepartedPod = Pick<TargetPod, 'uid' | 'name' | 'bornAt' | 'template'> & {
+  readonly state: 'serving' | 'evicted';
+  /** The known revisions that it may run. */
+  readonly on: readonly Revision[];
 };
 
 /** The state of a pod that gets new config by being replaced. The webhook "pins" such a pod: it points the pod at immutable copies of its config. */
 export type Pin = {
-  /** The workload that makes the pod's successor: `Deployment web`. */
-  readonly owner: string;
-  /** The number of a StatefulSet's pod. */
-  readonly ordinal: number | null;
   /** The webhook pinned the config when the pod was created. Otherwise the pod reads the live objects. */
   readonly isPinned: boolean;
   /** The renewed sources that the pod reads, each with the digest that the pod started with (null if unknown). Absent if it reads none. */
@@ -59,12 +73,12 @@ export type Pin = {
   readonly firstReadyAt: Millis | null;
   /** When the pod has been Ready for the owner's `minReadySeconds`. Null while it is not Ready. */
   readonly readyAt: Millis | null;
-  /** The template that the pod's successor would have, if it differs and the controller does not roll it out by itself. Otherwise null. */
-  readonly pendingRelease: string | null;
+  /** Why the pod must not be replaced, for example because its successor would have another template. Otherwise null. */
+  readonly blocked: string | null;
   /** Why the API server refused to replace the pod, or null. */
   readonly unreplaced: string | null;
   /** Why the pod does not run. `ended`: a container ended. `config`: one cannot start. `outside`: the pod's config cannot be the cause. */
-  readonly trouble: { readonly cause: 'ended' | 'config' | 'outside'; readonly message: string } | null;
+  readonly trouble: { readonly cause: 'ended' | 'config' | 'outside'; readonly message: string; readonly isUnschedulable?: boolean } | null;
 };
 
 /** The state of the sidecar's stream. `unreported`: the sidecar has not reported to this leader yet. */
@@ -89,6 +103,3 @@ export type Refused = {
   /** When this leader asked for that attempt. Absent where an earlier leader did. */
   readonly askedAt?: Millis;
 };
-
-/** A pod that gets new config by being replaced. */
-export type ReplaceablePod = TargetPod & { readonly pin: Pin };

@@ -1,3 +1,4 @@
+import type { NoWaves } from './causes.ts';
 import type { Millis, Revision, Share } from './policy.ts';
 import type { Failure, Reason } from './reasons.ts';
 
@@ -32,8 +33,16 @@ export type Progress = {
   readonly heard: readonly Acknowledged[];
   /** The revision that the sources had when a person went to another one. It does not roll out until the sources change. */
   readonly undone: Revision | null;
-  /** The revision of each template's pods, newest template first. A template that has the candidate came together with it, as a release. */
-  readonly templates: readonly TemplateRevision[];
+  /** Why the rollout has no waves, or null. */
+  readonly noWaves: NoWaves | null;
+  /** The names of pods that were failing when the rollout began. They get the candidate first, and their failure is no evidence. */
+  readonly unhealthy: readonly string[];
+  /** The uids of the pods that got the candidate in the open wave, if that wave is small. */
+  readonly canaries: readonly string[];
+  /** The workloads' new templates, at most one for each workload. */
+  readonly releases: readonly ReleaseRecord[];
+  /** The targets that were stable before, the latest first. Going back to one is quick. */
+  readonly earlier: readonly EarlierTarget[];
   /** The renewed sources, each with the digest that pods should have. */
   readonly renewed: readonly Renewed[];
   /** The results of edits in `mode: Observe`, oldest first. The last one is the current content. */
@@ -59,14 +68,24 @@ export type ObservedEdit = {
   readonly message: string | null;
 };
 
-/** The revision that the pods of one template run. */
-export type TemplateRevision = {
+/** A workload's new `template`, which a rollout tried with `revision`. `from`: the template that serves on stable. */
+export type ReleaseRecord = {
   readonly owner: string;
   readonly template: string;
-  readonly spec: string;
+  readonly from: string;
   readonly revision: Revision;
-  /** Another revision came before all pods had this one. Pods of the template keep it, and have it again if their workload goes back. */
-  readonly isOvertaken?: true | undefined;
+  readonly rollout: number;
+  readonly noWaves: NoWaves | null;
+  /** The template has passed, or needed no rollout. The record stays until the pods of older templates are gone. */
+  readonly isPassed: boolean;
+};
+
+/** `specs` and `templates` are digests over all workloads. `templates` is null if an edit alone ended the target. */
+export type EarlierTarget = {
+  readonly revision: Revision;
+  readonly specs: string;
+  readonly templates: string | null;
+  readonly leftAt: Millis;
 };
 
 /** `at`: when the replacement of pods for this digest began. Null for the digest that the policy saw first. */
@@ -75,13 +94,9 @@ export type Renewed = { readonly source: string; readonly digest: string; readon
 /** The author of an action or request, and their reason. `by` is the user if admission knows the user, or else the field manager of the write. */
 export type Attribution = { readonly by: string; readonly reason: string | null };
 
-/**
- * The cause of a rollout. `Renewal`: a machine renewed a source, such as a certificate. It needs no window and no approval. `SecondTry`: the first try proved
- * nothing, because pods on stable were unhealthy too, or the edit needed a renewal. `Retry` and `Undo`: a person asked for the rollout, so it needs no window.
- * `Rollback`: a workload went back to an older template. Then `by` is the workload, and `reason` is the template.
- */
+/** The cause of a rollout: causes.ts describes each. For a `Rollback` by a workload, `by` is the workload, and `reason` is its template. */
 export type StartCause =
-  | { readonly kind: 'Edit' | 'Renewal' | 'SecondTry' }
+  | { readonly kind: 'Edit' | 'Release' | 'Renewal' | 'Pin' | 'Leave' | 'SecondTry' }
   | ({ readonly kind: 'Retry' | 'Undo' | 'Rollback' } & Attribution);
 
 export type Outcome = 'Succeeded' | 'RolledBack' | 'RollbackFailed' | 'Superseded' | 'Aborted';
@@ -112,6 +127,8 @@ export type Quarantined = Failure & {
   readonly rollout: number;
   /** The revision failed on its second try, and gets no third one. */
   readonly isFinal?: boolean;
+  /** A digest of the pod specs with which it failed. A new template with another spec tries it again. */
+  readonly specs?: string | undefined;
 };
 
 /** The progress of a policy that was never planned. */
@@ -132,7 +149,11 @@ export const INITIAL_PROGRESS: Progress = {
   forgiven: 0,
   heard: [],
   undone: null,
-  templates: [],
+  noWaves: null,
+  unhealthy: [],
+  canaries: [],
+  releases: [],
+  earlier: [],
   edits: [],
   renewed: [],
   request: null,
@@ -147,13 +168,9 @@ export function lastRenewal({ renewed }: Progress): Millis | null {
   return times.length === 0 ? null : Math.max(...times);
 }
 
-export function isQuarantined({ quarantined }: Progress, revision: Revision): boolean {
-  return quarantined.some((entry) => entry.revision === revision);
-}
-
-/** The candidate came together with a new template of a workload. */
-export function isRelease({ candidate, templates }: Progress): boolean {
-  return candidate !== null && templates.some(({ revision }) => revision === candidate);
+/** Stable is in the list after a new template failed with it. That concerns only the template. */
+export function isQuarantined({ quarantined, stable }: Progress, revision: Revision): boolean {
+  return revision !== stable && quarantined.some((entry) => entry.revision === revision);
 }
 
 export function isLastWave({ waves }: Progress): boolean {

@@ -26,11 +26,10 @@ type Entry<Field extends keyof Details> = {
   readonly introduces: boolean;
 };
 
-/** All reasons that a policy can have for its phase. Each has a code, which is stored and compared, its fields, and its message. Add a new reason here. */
-const REASONS = {
-  // The policy is healthy.
+/** Every pod runs the present content. */
+const HEALTHY = {
   UpToDate: reason(['revision'], ({ revision }) => `${revision} is stable, and is what the sources say`),
-  Succeeded: reason(['revision'], ({ revision }) => `${revision} passed its last gate`),
+  Succeeded: reason(['revision', 'text'], ({ revision, text }) => `${revision} passed: ${text}`),
   Adopted: reason(['revision'], ({ revision }) => `the sources say ${revision}, and no pod is known to run anything else`),
   AdoptedUnproved: reason(['revision'], ({ revision }) => `the sources say ${revision}, and the last pod that ran anything else is gone`),
   AdoptedAgain: reason(['revision'], ({ revision }) => `${revision} is stable again, as it was before: pods start on it`),
@@ -38,13 +37,18 @@ const REASONS = {
     ['names'],
     ({ names }) => `these may run older content, since they started before the last edit: ${sayNames(names)}`,
   ),
-
   Observing: reason(
     [],
     () => 'it only observes: pods get each edit as without Fleet Reload. kubectl reload history --observed lists what edits did',
   ),
+  Left: reason(
+    [],
+    () => 'the policy has left: no pod has a sidecar or a pin any more, and what was kept for it is deleted. Delete the policy',
+  ),
+} as const;
 
-  // The rollout waits for pods, or for time to pass.
+/** The rollout waits for pods, or for time to pass. `Unclassified` stands for a code that this version does not know. */
+const PROGRESSING = {
   AwaitingSources: reason([], () => 'waiting for the sources'),
   AwaitingReports: reason([], () => 'waiting for the pods to report to this leader'),
   AwaitingMembers: reason(
@@ -52,7 +56,6 @@ const REASONS = {
     ({ revision, ...wave }) => `waiting for the pods of ${sayWave(wave)} to run ${revision}`,
   ),
   NoMembers: reason([], () => 'waiting for pods: there are none'),
-  Unmanaged: reason([], () => 'none of the pods takes part: kubectl reload doctor, with the name of a pod, says why'),
   NoMemberReady: reason([], () => 'waiting: no pod is both connected and Ready'),
   Baking: reason(
     ['revision', 'wave', 'waves', 'names'],
@@ -64,30 +67,18 @@ const REASONS = {
     ['limit', 'names'],
     ({ limit, names }) => `maxUnavailable is ${limit}, and these stopped being Ready: ${sayNames(names)}`,
   ),
-  BudgetExhausted: reason(['names'], ({ names }) => `no disruption is left by PodDisruptionBudget ${sayNames(names)}`),
   ReleaseInProgress: reason(
     ['names'],
     ({ names }) => `${names.length > 3 ? sayNames(names) : names.join(' and ')} ${names.length === 1 ? 'is' : 'are'} replacing these pods`,
-  ),
-  ReleaseBringsConfig: reason(
-    ['revision', 'names'],
-    ({ revision, names }) =>
-      `${revision} came with a release of ${sayNames(names)}: new pods start with it, and older ones keep what they have`,
   ),
   AwaitingStablePods: reason(
     ['revision'],
     ({ revision }) => `${revision} is tried once more when the pods on stable have been healthy for a while`,
   ),
-  ComparingPods: reason(
-    ['revision', 'text'],
-    ({ revision, text }) => `no pod is left on stable, so two pods are replaced, one on stable and one on ${revision}: ${text}`,
-  ),
   MembersBehind: reason(
     ['revision', 'names'],
     ({ revision, names }) => `${revision} is stable, and these do not run it yet: ${sayNames(names)}`,
   ),
-
-  // The next revision, and when it may begin.
   RevisionWaits: introduction(['revision'], ({ revision }) => `${revision} waits`),
   RevisionComesNext: introduction(['revision'], ({ revision }) => `${revision} comes next`),
   RevisionComesAfter: reason(['revision'], ({ revision }) => `${revision} comes after it (onNewRevision)`),
@@ -95,29 +86,11 @@ const REASONS = {
   AwaitingTemplate: reason([], () => 'a change of the pod template may follow this edit, as in a helm upgrade'),
   AwaitingQuiet: reason([], () => 'there may be more edits to come (trigger.quiet)'),
   AwaitingInterval: reason(['at'], ({ at }) => `the next rollout may begin at ${at} (trigger.minInterval)`),
-
   AwaitingTurn: reason(
     ['names'],
     ({ names }) => `policy ${sayNames(names)} reads the same source and has the edit first: its first wave has to pass`,
   ),
-  RefusedElsewhere: reason(
-    ['names'],
-    ({ names }) =>
-      `policy ${sayNames(names)} reads the same source and refused the edit: another edit, or a retry there, lets it begin here`,
-  ),
-
-  // A person, or a rule that a person made, holds the rollout.
-  PolicyPaused: reason([], () => 'the policy is paused'),
-  RolloutPaused: reason(['by', 'text'], ({ by, text }) => `paused by ${by}${text && `: ${text}`}`),
-  Frozen: reason(['text'], ({ text }) => text),
-  WindowClosed: reason(['at'], ({ at }) => `the next window opens at ${at}`),
-  WindowInvalid: reason(['text'], ({ text }) => text),
-  AwaitingApproval: reason(['wave', 'waves'], (wave) => `${sayWave(wave)} waits for approval`),
-  AwaitingRelease: reason([], () => 'it came with a release: undo the release, or release a fix'),
-  AwaitingDecision: reason([], () => 'it waits for a person to promote, abort or retry it'),
   PromotionHeld: reason(['by'], ({ by }) => `the promotion by ${by} waits for this hold`),
-
-  // A machine renewed a source that pods read live.
   Renewing: reason(
     ['names'],
     ({ names }) => `a machine renewed ${sayNames(names)}: pods that started with the older content are replaced in waves`,
@@ -126,22 +99,37 @@ const REASONS = {
     ['names', 'at'],
     ({ names, at }) => `a machine renewed ${sayNames(names)} again: pods that started with the older content are replaced from ${at} on`,
   ),
-  RenewalFailed: reason(
-    ['names', 'text'],
-    ({ names, text }) => `a machine renewed ${sayNames(names)}, and no other pod is replaced for it: ${text}`,
-  ),
-
-  // A person wants every pod to have a pin.
-  Pinning: reason(['at'], () => 'pods that read the live objects are replaced in waves, by pods that have a pin'),
-
-  // A person takes the pods out of Fleet Reload.
+  Pinning: reason([], () => 'pods that read the live objects are replaced in waves, by pods that have a pin'),
   Leaving: reason([], () => 'the policy leaves: its pods are replaced in waves by pods that read the live objects'),
-  Left: reason(
-    [],
-    () => 'the policy has left: no pod has a sidecar or a pin any more, and what was kept for it is deleted. Delete the policy',
-  ),
+  PreflightRunning: reason(['text'], ({ text }) => text),
+  GateUnknown: reason(['text'], ({ text }) => text),
+  SourcesWentBack: reason(['revision'], ({ revision }) => `the sources went back to ${revision}, which is stable`),
+  SourcesFailedBefore: reason(['revision'], ({ revision }) => `the sources went on to ${revision}, which failed before`),
+  GoingBack: reason(['revision'], ({ revision }) => `its pods go back to ${revision}, which is stable`),
+  Undecided: reason(['revision', 'text'], ({ text }) => text),
+  Unclassified: reason(['text'], ({ text }) => text),
+  AwaitingEdit: reason([], () => 'an edit may follow the new pod template, as in a helm upgrade'),
+  CanaryFailing: reason(['revision', 'text'], ({ revision, text }) => `pods fail on ${revision}, and get some time to recover: ${text}`),
+  NoWaves: reason(['names', 'text'], ({ names, text }) => `${sayNames(names)} goes without waves: ${text}`),
+} as const;
 
-  // A person has to fix something first.
+/** The rollout waits for a person, a window or another policy, and nothing is broken. */
+const PAUSED = {
+  Unmanaged: reason([], () => 'none of the pods takes part: kubectl reload doctor, with the name of a pod, says why'),
+  BudgetExhausted: reason(['names'], ({ names }) => `no disruption is left by PodDisruptionBudget ${sayNames(names)}`),
+  RefusedElsewhere: reason(
+    ['names'],
+    ({ names }) =>
+      `policy ${sayNames(names)} reads the same source and refused the edit: another edit, or a retry there, lets it begin here`,
+  ),
+  PolicyPaused: reason([], () => 'the policy is paused'),
+  RolloutPaused: reason(['by', 'text'], ({ by, text }) => `paused by ${by}${text && `: ${text}`}`),
+  Frozen: reason(['text'], ({ text }) => text),
+  WindowClosed: reason(['at'], ({ at }) => `the next window opens at ${at}`),
+  AwaitingApproval: reason(['wave', 'waves'], (wave) => `${sayWave(wave)} waits for approval`),
+  AwaitingRelease: reason([], () => 'it went out without waves, and does not go back by itself: undo the release, or release a fix'),
+  AwaitingDecision: reason([], () => 'it waits for a person to promote, abort or retry it'),
+  AwaitingGateFix: reason([], () => 'it waits for a person'),
   WebhookUnreachable: reason(
     ['names', 'at'],
     ({ names, at }) =>
@@ -150,50 +138,69 @@ const REASONS = {
   PodUnpinnable: reason(['text'], ({ text }) => text),
   PodsWait: reason(['text'], ({ text }) => text),
   SourceMissing: reason(['text'], ({ text }) => text),
-  PreflightFailed: reason(['text'], ({ text }) => `preflight holds the edit: ${text}`),
-  PreflightRunning: reason(['text'], ({ text }) => text),
   SourceTooLarge: reason(['text'], ({ text }) => text),
   RevisionsTooLarge: reason(['text'], ({ text }) => text),
-  ClassUnusable: reason(['text'], ({ text }) => text),
   RightMissing: reason(['text'], ({ text }) => text),
+  ClassUnusable: reason(['text'], ({ text }) => text),
   PolicyTooLarge: reason(['text'], ({ text }) => text),
   RevisionGone: reason(['text'], ({ text }) => text),
   RevisionNotKept: reason(['text'], ({ text }) => text),
   PolicyConflict: reason(['text'], ({ text }) => text),
-  GateUnknown: reason(['text'], ({ text }) => text),
+  HeldByUndo: reason(['revision', 'text'], ({ revision, text }) => `the sources have ${revision}, which is held back: ${text}`),
+  AwaitingRetry: reason(['revision'], ({ revision }) => `kubectl reload retry ${revision} tries it again`),
+} as const;
 
-  // The way back to stable.
-  SourcesWentBack: reason(['revision'], ({ revision }) => `the sources went back to ${revision}, which is stable`),
-  SourcesFailedBefore: reason(['revision'], ({ revision }) => `the sources went on to ${revision}, which failed before`),
-  GoingBack: reason(['revision'], ({ revision }) => `its pods go back to ${revision}, which is stable`),
-  MembersNotBack: reason(['revision', 'text'], ({ revision, text }) => `these are not back on ${revision}: ${text}`),
-
-  // A revision failed. `text` has the details.
+/** Something has failed. `text` has the details. */
+const DEGRADED = {
   MemberRefused: reason(['revision', 'text'], ({ text }) => text),
   MemberLost: reason(['revision', 'text'], ({ text }) => text),
   MemberRestarted: reason(['revision', 'text'], ({ text }) => text),
   MemberNotReady: reason(['revision', 'text'], ({ text }) => text),
   GateFailed: reason(['revision', 'text'], ({ text }) => text),
-  Undecided: reason(['revision', 'text'], ({ text }) => text),
   DeadlineExceeded: reason(['revision', 'text'], ({ text }) => text),
   Aborted: reason(['revision', 'text'], ({ text }) => text),
   Undone: reason(['revision', 'text'], ({ text }) => text),
   ReleaseUndone: reason(['revision', 'text'], ({ text }) => text),
-
+  RenewalFailed: reason(
+    ['revision', 'text'],
+    ({ text }) => `a pod failed on what a machine renewed, so no other pod is replaced for it: ${text}`,
+  ),
+  ComparingPods: reason(
+    ['revision', 'text'],
+    ({ revision, text }) => `no pod is left on stable, so two pods are replaced, one on stable and one on ${revision}: ${text}`,
+  ),
+  MembersNotBack: reason(['revision', 'text'], ({ revision, text }) => `these are not back on ${revision}: ${text}`),
+  PreflightFailed: reason(['text'], ({ text }) => `preflight holds the edit: ${text}`),
+  WindowInvalid: reason(['text'], ({ text }) => text),
   RefusedEditLive: reason(
     [],
     () => 'the webhook is down, so new pods start with the refused edit that is still in the sources. Revert the edit, or fix the webhook',
   ),
-
-  // The revision failed earlier.
+  TemplateRefused: reason(
+    ['names', 'text'],
+    ({ names, text }) =>
+      `the new template of ${text} is held back${names.length > 0 ? `, but Kubernetes made these pods on it: ${sayNames(names)}` : ''}. Run kubectl rollout undo ${text.toLowerCase().replace(' ', '/')}, or release a fix`,
+  ),
   InQuarantine: introduction(['revision'], ({ revision }) => `${revision} is in quarantine`),
   NoStable: introduction(['revision'], ({ revision }) => `${revision} failed, and there is no stable to return to`),
-  HeldByUndo: reason(['revision', 'text'], ({ revision, text }) => `the sources have ${revision}, which is held back: ${text}`),
-  AwaitingRetry: reason(['revision'], ({ revision }) => `kubectl reload retry ${revision} tries it again`),
-
-  /** Stands for a code that this version does not know. Its message is shown, and no decision depends on it. */
-  Unclassified: reason(['text'], ({ text }) => text),
 } as const;
+
+/** All reasons that a policy can have. Each has a code, which is stored and compared, its fields, and its message. Add a new reason to its phase above. */
+const REASONS = { ...HEALTHY, ...PROGRESSING, ...PAUSED, ...DEGRADED };
+
+const PHASES = [
+  ['Degraded', DEGRADED],
+  ['Paused', PAUSED],
+  ['Progressing', PROGRESSING],
+  ['Healthy', HEALTHY],
+] as const;
+
+/** The worst phase among the reasons. What holds only the next revision does not count. */
+export function phaseOf(reasons: readonly Reason[]): (typeof PHASES)[number][0] {
+  const next = reasons.findIndex(({ reason }, i) => reason === 'RevisionComesNext' && i > 0);
+  const own = next === -1 ? reasons : reasons.slice(0, next + 1);
+  return PHASES.find(([, codes]) => own.some(({ reason }) => reason in codes))?.[0] ?? 'Progressing';
+}
 
 export type ReasonCode = keyof typeof REASONS;
 
@@ -216,6 +223,7 @@ const FAILURES = [
   'Aborted',
   'Undone',
   'ReleaseUndone',
+  'RenewalFailed',
 ] as const satisfies readonly ReasonCode[];
 type FailureCode = (typeof FAILURES)[number];
 
@@ -280,7 +288,8 @@ export function listReasons(): readonly { readonly code: ReasonCode; readonly wo
 
 /** The main code of the reasons, for conditions, Events and metrics. */
 export function codeOf(reasons: readonly Reason[]): ReasonCode {
-  const first = reasons.find((it) => !REASONS[it.reason].introduces) ?? reasons[0];
+  const plain = reasons.filter((it) => !REASONS[it.reason].introduces);
+  const first = plain.find((it) => phaseOf([it]) === phaseOf(reasons)) ?? plain[0] ?? reasons[0];
   return first?.reason ?? 'Unclassified';
 }
 

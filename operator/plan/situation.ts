@@ -1,11 +1,11 @@
-import type { TargetPod } from './pod.ts';
+import type { DepartedPod, TargetPod } from './pod.ts';
 import type { Attempt, Millis, Policy, Revision, Uid } from './policy.ts';
 import type { Progress, Attribution } from './progress.ts';
 import type { SourceFault } from './reasons.ts';
+import type { Release } from './releases.ts';
 export type * from './policy.ts';
 export type * from './pod.ts';
 export type {
-  TemplateRevision,
   Acknowledged,
   Outcome,
   Progress,
@@ -45,8 +45,9 @@ export type Situation = {
   readonly window: Window;
   /** Another policy that reads the same source has the edit first, or refused it. Null where this policy may begin. */
   readonly turn: { readonly kind: 'begun' | 'refused'; readonly policy: string } | null;
-  /** The newest template of each workload whose pods got another spec. */
-  readonly newest: readonly NewestTemplate[];
+  readonly departed: readonly DepartedPod[];
+  /** The revisions whose content is at hand. */
+  readonly kept: readonly Revision[];
   /** A workload has a change that its controller has not observed yet, so another template may follow. */
   readonly isChanging?: boolean;
   /** The PodDisruptionBudgets that cover the pods. Empty if pods reload, because a reload is no disruption. */
@@ -55,8 +56,10 @@ export type Situation = {
   readonly measured: Measured | null;
   /** The revision in `<source>-stable`, for a policy that knows no stable. Null where there is none, or where it does not matter. */
   readonly bootable: Revision | null;
-  /** The workloads that make the pods, where pods are replaced. Absent where sidecars bring the config. */
-  readonly owners?: readonly Owner[];
+  /** How pods get a revision: sidecars `reload` their apps, or we `replace` the pods. A release has its own drivers. */
+  readonly driver: 'reload' | 'replace';
+  /** The workloads that make the pods. */
+  readonly workloads: readonly Owner[];
   /** Pods reload now, but the sources' revision has changes that need a replacement. */
   readonly isReplacingNext?: boolean;
   /** The renewed sources, such as `Secret/app-tls`, with their current digests. Absent if they are unknown, or if sidecars deliver the config. */
@@ -72,7 +75,12 @@ export type Situation = {
 };
 
 /** The situation with the progress that a step starts from: the recorded progress, or the result of earlier steps in this reconcile. */
-export type Snapshot = Omit<Situation, 'progress'> & { readonly progress: Progress };
+export type Snapshot = Omit<Situation, 'progress'> & {
+  readonly progress: Progress;
+  readonly releases: readonly Release[];
+  /** The workloads whose pods the rollout replaces. */
+  readonly owners: readonly Owner[];
+};
 
 /** The result of a step: the next progress, and the time when it could change without an event. */
 export type StepResult = { readonly progress: Progress; readonly wakeAt: Millis | null };
@@ -80,6 +88,12 @@ export type StepResult = { readonly progress: Progress; readonly wakeAt: Millis 
 /** A Deployment, StatefulSet or DaemonSet. */
 export type Owner = {
   readonly name: string;
+  readonly kind: string;
+  /** The newest template comes first. Empty where a person updates the pods one by one (`partition`, `OnDelete`). */
+  readonly templates: readonly Template[];
+  /** Why the workload's releases cannot go in waves. `Unbounded`: another policy holds them to waves, or none does. */
+  readonly ownPace?: 'Recreate' | 'Driven' | 'Unbounded' | undefined;
+  readonly isPaused?: boolean | undefined;
   /** How many pods the workload wants. */
   readonly wanted: number;
   /** How many of the wanted pods do not exist. */
@@ -88,36 +102,31 @@ export type Owner = {
   readonly surge: number;
   /** How many pods may be unavailable, by the workload's own strategy. */
   readonly unavailable: number;
-  /** The first ordinal of a StatefulSet, which makes its pods in order. Null for other kinds. */
-  readonly firstOrdinal: number | null;
+  /** The first ordinal of a StatefulSet, which makes its pods in order. */
+  readonly firstOrdinal: number;
   /** Pods that were detached from the workload and still serve, oldest first. The planner does not count them as target pods. */
   readonly detached: readonly Uid[];
   /** How many of the detached pods are Ready. */
   readonly detachedReady: number;
   /** Why the workload cannot make pods, such as a quota. Null where it can. */
   readonly stuck: string | null;
-  /** The workload's own template has the sidecar: each new pod comes with one. */
-  readonly hasSidecar?: boolean;
 };
 
-/** The template from which a workload makes its pods now. */
-export type NewestTemplate = {
-  /** `Deployment web`. */
-  readonly owner: string;
-  /** The ReplicaSet or ControllerRevision, such as `web-5d9c7b`. */
-  readonly template: string;
+/** A ReplicaSet or ControllerRevision. */
+export type Template = {
+  /** `web-5d9c7b`. */
+  readonly name: string;
   /** Equal for templates that differ only in annotations, labels and hashes of config. */
   readonly spec: string;
-  /** Since when its pods get that spec. */
-  readonly changedAt: Millis;
-  /** Templates with another spec whose pods are still there. */
-  readonly before: readonly { readonly template: string; readonly spec: string }[];
-  /** The time after which the owner counts as finished with these pods, unless a pod changes again. 0 if `before` is empty. */
-  readonly until: Millis;
-  /** The owner went back to this template, as `kubectl rollout undo` does. */
+  /** When it became the workload's newest template. */
+  readonly since: Millis;
+  /** The workload has had it before, as after `kubectl rollout undo`. */
   readonly isBack: boolean;
-  /** The revision that this template's pods had before. Null where unknown, or where that revision is not kept. */
-  readonly ranOn: Revision | null;
+  /** Terminating pods count, too. */
+  readonly hasPods: boolean;
+  /** The size and the bound of a ReplicaSet. */
+  readonly size?: number;
+  readonly bound?: Bound | null;
 };
 
 /** A policy without `windows` is always open. `mistake`: the windows cannot be read, so none counts as open. */
@@ -166,7 +175,9 @@ export type Plan = {
   readonly gates: readonly GateVerdict[];
   /** The answer to a request. It is written once the progress is recorded. */
   readonly answer: { readonly reload: string; readonly refused: string | null } | null;
-  /** Null where sidecars bring the config. */
+  /** The assignments that sidecars get. A pod that is replaced gets only the files that it starts with. */
+  readonly forSidecars: readonly Assignment[];
+  /** Null for a policy that only observes. */
   readonly restarts: Restarts | null;
   /** The ReplicaSets that differ from what was observed. They are written in this order, up to the first write that fails. */
   readonly sets: readonly SetChange[];
@@ -188,6 +199,8 @@ export type SetChange = { readonly owner: string; readonly template: string; rea
 export type Restarts = {
   /** How many more new pods may start on the candidate. All others start on stable. */
   readonly slots: number;
+  /** The revision that new pods of a template start with. For a template that is not listed, that depends on `slots`. */
+  readonly startsOn: ReadonlyMap<string, 'candidate' | 'stable'>;
   /** Pods to replace now. */
   readonly replace: readonly Replacement[];
   /** Detached pods that may be deleted, because their successors serve. */

@@ -2,16 +2,16 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aFleet, aRestartingFleet } from '../../test/fleet/index.ts';
 import { INITIAL_PROGRESS } from './progress.ts';
-import { podsInRollout, MAX_MISSING, createView } from './view.ts';
+import { MAX_MISSING, createView } from './view.ts';
 
 test('a Deployment may want millions of pods that its quota forbids: a bounded number stands for them', async () => {
   const fleet = await aRestartingFleet(2);
   fleet.workload = { ...fleet.workload, wanted: 2_000_000 };
   const situation = fleet.situation();
-  const [owner] = situation.owners ?? [];
+  const [owner] = situation.workloads;
   assert.ok(owner);
-  const owners = [owner, { ...owner, name: 'Deployment api' }];
-  assert.equal(podsInRollout({ ...situation, owners }, fleet.progress ?? INITIAL_PROGRESS).length, 2 + MAX_MISSING);
+  const workloads = [owner, { ...owner, name: 'Deployment api' }];
+  assert.equal(createView({ ...situation, workloads }, fleet.progress ?? INITIAL_PROGRESS).pods.length, 2 + MAX_MISSING);
 });
 
 test('the fleet is ordered once in a pass, and again for another candidate', () => {

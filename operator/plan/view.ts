@@ -1,12 +1,15 @@
+import { currentRestart } from './causes.ts';
 import { type AnsweredPod, readAnswer } from './pods/answer.ts';
-import { orderPods, reachedPods, type TemplateRule, templateRule } from './pods/order.ts';
 import { type Trial, judgeTrial } from './pods/evidence.ts';
-import type { TargetPod, Owner, Progress, Situation, Snapshot } from './situation.ts';
+import { orderPods, reachedPods } from './pods/order.ts';
+import { isOn, runsCandidate } from './pods/state.ts';
+import { findReleases, isUnbounded, type Release } from './releases.ts';
+import type { TargetPod, Owner, Policy, Progress, Situation, Snapshot } from './situation.ts';
 
 /** The input of a step: the situation, one progress, and the values that follow from both. Each value is computed once, here. */
 export type View = Snapshot & {
-  /** Says how a pod gets the candidate, depending on its template. */
-  readonly ruleFor: TemplateRule;
+  /** The planner's input, with all pods and workloads, and with the policy's own waves. */
+  readonly situation: Situation;
   /** All started pods in the order of the rollout. Empty without a candidate, as are the next two. */
   readonly order: readonly TargetPod[];
   /** The pods that the open wave reaches, in that order. */
@@ -19,14 +22,19 @@ export type View = Snapshot & {
 
 /** `before`: an earlier view of the same reconcile. Its order is reused if it cannot have changed, because sorting many pods is slow. */
 export function createView(situation: Situation, progress: Progress, before?: View): View {
-  const snapshot: Snapshot = { ...situation, pods: podsInRollout(situation, progress), progress };
   const { candidate } = progress;
-  const ruleFor = templateRule(snapshot);
-  if (candidate === null) return { ...snapshot, ruleFor, order: [], reached: [], answers: [], trial: null };
-  const order = before !== undefined && hasSameOrder(snapshot, before) ? before.order : orderPods(snapshot.pods, progress);
-  const reached = reachedPods(snapshot, order, ruleFor);
-  const answers = reached.map((pod) => ({ pod, answer: readAnswer(snapshot, pod, candidate, ruleFor) }));
-  return { ...snapshot, ruleFor, order, reached, answers, trial: judgeTrial(snapshot, answers) };
+  const releases = findReleases({ ...situation, progress });
+  const policy = candidate === null || progress.noWaves === null ? situation.policy : withoutWaves(situation.policy);
+  const snapshot = withPodsInRollout({ ...situation, policy, progress, releases, owners: [] });
+  if (candidate === null) return { ...snapshot, situation, order: [], reached: [], answers: [], trial: null };
+  const order = before !== undefined && hasSameOrder(snapshot, before) ? before.order : orderPods(snapshot);
+  const reached = reachedPods(snapshot, order);
+  const answers = reached.map((pod) => ({ pod, answer: readAnswer(snapshot, pod, candidate) }));
+  return { ...snapshot, situation, order, reached, answers, trial: judgeTrial(snapshot, answers) };
+}
+
+function withoutWaves(policy: Policy): Policy {
+  return { ...policy, waves: [{ upTo: '100%', bakeMs: 0, approval: false, spread: null }], gates: [] };
 }
 
 function hasSameOrder({ pods, progress }: Snapshot, before: View): boolean {
@@ -34,30 +42,27 @@ function hasSameOrder({ pods, progress }: Snapshot, before: View): boolean {
   return pods === before.pods && candidate === progress.candidate && stable === progress.stable && startedAt === progress.startedAt;
 }
 
-/**
- * Returns the pods that count in the rollout. Where pods are replaced, a pod runs the revision whose objects it refers to. Pods for which the candidate changes
- * nothing are left out. Pods that are yet to be made are added, because shares refer to the wanted number of pods.
- */
-export function podsInRollout({ owners, pods, now }: Situation, progress: Progress): readonly TargetPod[] {
-  const usesSidecars = owners === undefined;
-  if (usesSidecars) return pods;
-  const withRevisions = pods.map((pod) => withRevision(pod, progress));
-  const affected = withRevisions.filter((pod) => !isUnaffected(pod, progress));
-  // If the candidate changes nothing for any pod, all pods are on it already.
-  const participants = affected.length > 0 ? affected : withRevisions;
-  const ownerNames = (group: readonly TargetPod[]) => new Set(group.map(({ pin }) => pin?.owner));
-  const [participatingOwners, ownersWithPods] = [ownerNames(participants), ownerNames(withRevisions)];
-  const takesPart = ({ name }: Owner) => participatingOwners.has(name) || !ownersWithPods.has(name);
-  return [...participants, ...missingPods(owners.filter(takesPart), now)];
+/** Narrows the snapshot to the workloads whose pods we replace, and says of each pod what it runs and how it takes part. */
+export function withPodsInRollout(snapshot: Snapshot): Snapshot {
+  const { driver, progress, releases } = snapshot;
+  if (driver === 'reload' && releases.length === 0 && progress.unhealthy.length === 0) return snapshot;
+  const releaseOf = new Map<string | undefined, Release>(releases.map((it) => [it.owner.name, it]));
+  const isOpen = (owner: string | undefined) => releaseOf.get(owner)?.state === 'open';
+  const hasPods = ({ templates }: Owner) => templates.length === 0 || templates.some((it) => it.hasPods);
+  const owners = snapshot.workloads.filter((owner) => isOpen(owner.name) || (driver === 'replace' && hasPods(owner)));
+  const pods = snapshot.pods.map((pod) => withRole(snapshot, withRevision(snapshot, pod), releaseOf.get(pod.owner)));
+  if (driver === 'reload') return { ...snapshot, owners, pods };
+  // Pods for which the candidate changes nothing are left out. If that is so for all pods, they are on it already.
+  const affected = pods.filter((pod) => isOpen(pod.owner) || !isUnaffected(pod, progress));
+  const participants = affected.length > 0 || releases.some(({ state }) => state === 'open') ? affected : pods;
+  const ownersOf = (group: readonly TargetPod[]) => new Set(group.map(({ owner }) => owner));
+  const [participating, withPods] = [ownersOf(participants), ownersOf(pods)];
+  const inWaves = owners.filter(({ name }) => !isOpen(name) && (participating.has(name) || !withPods.has(name)));
+  return { ...snapshot, owners, pods: [...participants, ...missingPods(inWaves, snapshot.now)] };
 }
 
-/** How many pods of the rollout are yet to be made. Where pods are replaced (`owners` is set), only their placeholders have no `pin`. */
-export function countMissing({ owners, pods }: Situation | Snapshot): number {
-  return owners === undefined ? 0 : pods.filter(({ pin }) => pin === undefined).length;
-}
-
-/** Sets `running` from the revisions whose objects the pod refers to. If several match, the candidate wins, and then stable. */
-function withRevision(pod: TargetPod, { candidate, stable }: Progress): TargetPod {
+/** A pod that is replaced runs the revision whose objects it refers to. If several match, the candidate wins, and then stable. */
+function withRevision({ progress: { candidate, stable } }: Snapshot, pod: TargetPod): TargetPod {
   const { pin, bornAt } = pod;
   if (pin === undefined) return pod;
   const { on } = pin;
@@ -67,8 +72,58 @@ function withRevision(pod: TargetPod, { candidate, stable }: Progress): TargetPo
   return { ...pod, running: { revision, at: bornAt, proof: 'Booted' } };
 }
 
-function isUnaffected({ pin }: TargetPod, { candidate, stable }: Progress): boolean {
-  return candidate !== null && stable !== null && pin?.on?.includes(candidate) === true && pin.on.includes(stable);
+/** Sets `role` and `isBehind`. A pod that moves in the waves, by its content alone, needs neither. */
+function withRole(snapshot: Snapshot, pod: TargetPod, release: Release | undefined): TargetPod {
+  const { progress } = snapshot;
+  const { candidate, unhealthy } = progress;
+  const restart = currentRestart(progress);
+  let placed = release ? inRelease(snapshot, pod, release) : pod;
+  // A pod that has left is unmanaged, and still has to be judged.
+  if (restart) placed = { ...placed, isBehind: restart.isBehind(snapshot, pod), managed: pod.managed || snapshot.isLeaving === true };
+  else if (candidate !== null && candidate === progress.stable && release?.state !== 'open')
+    placed = { ...placed, role: placed.role ?? 'stable', isBehind: true };
+  if (candidate === null || !unhealthy.includes(pod.name) || !(isOn(placed, candidate) || pod.refused?.revision === candidate))
+    return placed;
+  // The pod was unhealthy before, so its failure says nothing about the candidate. A healthy pod gets its slot.
+  return readAnswer(snapshot, placed, candidate).kind === 'failed' ? { ...placed, role: 'ignored' } : placed;
+}
+
+function inRelease({ progress }: Snapshot, pod: TargetPod, release: Release): TargetPod {
+  const { candidate, stable } = progress;
+  const { state, owner, template, from } = release;
+  const { pin, running } = pod;
+  const isNew = pod.template === template.name;
+  // A sidecar that has not reported yet gets the content of its template.
+  const hasCandidate = pin?.isStarting !== undefined && pin.on === null ? true : runsCandidate(pod, progress);
+  if (state === 'open' && isNew && hasCandidate)
+    return { ...pod, role: 'released', running: running && { ...running, revision: candidate } };
+  const isScaled = owner.kind === 'Deployment';
+  if (state === 'open') {
+    // Pods of the old template go back to stable, unless their successors would have the new template.
+    const goesBack = isScaled ? pod.template === from.name : !isNew && pin === undefined;
+    const hasStableToo = pin?.on?.includes(stable ?? '') === true;
+    const onStable = hasStableToo && running !== null ? { ...running, revision: stable } : running;
+    return { ...pod, role: goesBack ? 'stable' : 'ignored', isBehind: true, running: onStable };
+  }
+  if (state === 'passed') return isNew || candidate !== null || running?.revision === stable ? pod : { ...pod, role: 'ignored' };
+  if (isUnbounded(release, progress)) return pod;
+  // The ReplicaSet of such a pod is being scaled down.
+  if (isScaled)
+    return pod.template === from.name ? pod : { ...pod, role: 'ignored', running: running && { ...running, revision: 'other' } };
+  if (pin === undefined || isNew || release.isSameSpec) return pod;
+  return { ...pod, pin: { ...pin, blocked: `it would come back on ${template.name}, a template that has not passed` } };
+}
+
+function isUnaffected(pod: TargetPod, progress: Progress): boolean {
+  const { candidate, stable } = progress;
+  const restart = currentRestart(progress);
+  if (restart !== undefined) return !restart.concerns(pod);
+  return candidate !== null && stable !== null && pod.pin?.on?.includes(candidate) === true && pod.pin.on.includes(stable);
+}
+
+/** How many pods of the waves are yet to be made. Only their placeholders have no `pin`. */
+export function countMissing({ driver, pods }: Snapshot): number {
+  return driver === 'reload' ? 0 : pods.filter(({ pin }) => pin === undefined).length;
 }
 
 /** The limit for placeholder pods. A workload may want two billion pods while its quota allows none. */

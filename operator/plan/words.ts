@@ -34,6 +34,12 @@ export function sayStart(startedBy: StartCause | null): string {
     case undefined:
     case 'Edit':
       return 'the sources changed';
+    case 'Release':
+      return 'a workload has a new template';
+    case 'Pin':
+      return 'pods are to be pinned';
+    case 'Leave':
+      return 'the policy leaves';
     case 'Renewal':
       return 'a machine renewed a source';
     case 'SecondTry':
@@ -43,7 +49,7 @@ export function sayStart(startedBy: StartCause | null): string {
     case 'Undo':
       return sayAction('undone', startedBy);
     case 'Rollback':
-      return `${startedBy.by} went back to its template ${startedBy.reason}`;
+      return `${startedBy.by} went back${startedBy.reason === null ? ' to what was stable' : ` to its template ${startedBy.reason}`}`;
   }
 }
 

@@ -1,6 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
 import { earliest } from '../plan/words.ts';
-import { bootAssignments } from '../plan/replace/replace.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { type Source, sourcesOfPolicy } from '../../crds/source.ts';
 import { standingOf } from '../report/metrics/policy-metrics.ts';
@@ -17,7 +16,7 @@ import { failingEvents, newlyAcknowledged, emitLeftOut, emitOnEditedSources, tra
 import { planExemptions, removeFailed } from '../act/exempt.ts';
 import { publish } from '../act/publish.ts';
 import { record } from '../act/record.ts';
-import { offer, restart } from '../act/restart.ts';
+import { restart } from '../act/restart.ts';
 import type { RevisionContent, SourceContent } from '../../lib/sources/content.ts';
 import { editorOfRevision, type Reading } from '../../lib/sources/read.ts';
 import { noteReplaced } from '../report/traces/pod-spans.ts';
@@ -60,7 +59,7 @@ export async function reconcile(key: string, context: Context): Promise<Millis |
   // The status is written before pods get anything: a crash between them repeats an assignment, and never forgets a wave.
   const { policy, status, requeueAt } = await record(pinnable, planned, exemptionPlan.exemptions, context);
   if (!context.lead.isLeading()) return null;
-  const tryAgainAt = isObserving ? null : await assign(pinnable, planned, context);
+  const tryAgainAt = await assign(pinnable, planned, context);
   if (!context.lead.isLeading()) return null;
   context.gates.keep(policy, planned.measure);
   // If the policy was deleted meanwhile, nothing would remove its metrics again.
@@ -92,25 +91,16 @@ function trace({ policy, situation, pods }: Observed, planned: Plan, { traces, c
 /** Sends assignments to sidecars, or replaces pods. Returns when to try again if the API server refused, or null. */
 async function assign(observed: Observed, planned: Plan, context: Context): Promise<Millis | null> {
   const { policy, situation } = observed;
-  const { progress, restarts } = planned;
-  // Without `restartOn`, a policy either replaces pods or reloads them. With it, that depends on the edit.
-  if (policy.spec.handle.restartOn === undefined || situation.isLeaving === true) {
-    if (restarts !== null) return await restart(observed, planned, restarts, context);
-    await publish(observed, planned, context);
-    return null;
-  }
-  // Whether an edit replaces pods is known only for revisions that this reconcile has observed. A new revision waits for the next
-  // reconcile, which comes at once.
+  const { progress, restarts, forSidecars } = planned;
+  const { restart: replacesAlways, restartOn } = policy.spec.handle;
+  // With `restartOn`, whether an edit replaces pods is known only for revisions that this reconcile has observed. A new revision waits for the
+  // next reconcile, which comes at once.
   const { stable = null, candidate = null } = situation.progress ?? {};
-  if (progress.stable !== stable || progress.candidate !== candidate) return null;
-  // This edit is reloaded, so the webhook gets no slots for starting new pods on the candidate.
-  if (restarts === null) offer(observed, planned, 0, context);
-  const tryAgainAt = restarts === null ? null : await restart(observed, planned, restarts, context);
-  await publish(
-    observed,
-    { progress, assignments: restarts === null ? planned.assignments : bootAssignments(situation, progress) },
-    context,
-  );
+  const isTurning = restartOn !== undefined && (progress.stable !== stable || progress.candidate !== candidate);
+  if (restarts === null || isTurning) return null;
+  const tryAgainAt = await restart(observed, planned, restarts, context);
+  if (replacesAlways === undefined && situation.isLeaving !== true)
+    await publish(observed, { progress, assignments: forSidecars }, context);
   return tryAgainAt;
 }
 

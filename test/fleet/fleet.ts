@@ -11,7 +11,9 @@ import { App, aTemplate, Cluster } from './settings.ts';
 /** How the pods get config: `scripted-pods.ts` or `replaced-pods.ts`. A driver has no state of its own. */
 export type Driver = {
   /** What the planner sees of pods and workloads. */
-  readonly observe: (fleet: Fleet) => Pick<Situation, 'pods' | 'newest' | 'budgets'> & Partial<Situation>;
+  readonly observe: (
+    fleet: Fleet,
+  ) => Pick<Situation, 'pods' | 'driver' | 'workloads' | 'departed' | 'kept' | 'budgets'> & Partial<Situation>;
   /** Carries the plan out. Returns the assignments that were sent to a sidecar. */
   readonly act: (fleet: Fleet, situation: Situation, plan: Plan) => readonly Assignment[];
   /** All that happens in one second of `Fleet.runs`. */
@@ -28,6 +30,8 @@ export class Fleet {
   policy: Policy;
   /** `handle.restartOn`, `spec.leave` and `spec.pin`. */
   hasRestartOn = false;
+  /** With `hasRestartOn`: the pods have no pin, as with a handle that only reloads. */
+  onlyReloads = false;
   isLeaving = false;
   isPinning = false;
   progress: Progress | null = null;
@@ -66,8 +70,8 @@ export class Fleet {
   pods: Pod[] = [];
   readonly cluster = new Cluster();
   readonly app = new App();
-  /** The controller's memory: how many pods it has made, those that are yet to appear, and the replicas of each template. */
-  readonly controller = { made: 0, coming: [] as { readonly pod: Pod; readonly at: number }[], sizes: new Map<string, number>() };
+  /** The controller's memory: how many pods it has made, and those that are yet to appear. */
+  readonly controller = { made: 0, coming: [] as { readonly pod: Pod; readonly at: number }[] };
   /** By uid: the revision of the pod's files, the text with which its app started, and the Secret when the pod was made. */
   readonly files = new Map<string, { readonly revision: Revision; readonly at: number; readonly proof: 'Booted' | 'Confirmed' }>();
   readonly startedOn = new Map<string, string>();
@@ -141,11 +145,22 @@ export class Fleet {
     this.actions = { abort: null, pause: null, promote: null, approve: null, ...this.actions, ...actions };
   }
 
-  /** The workload gets another template, or goes back to one. The containers of `v2 needs 2` start only on config with a 2. */
-  release(spec: string, isBack = this.templates.some((it) => it.spec === spec)): void {
-    const next = { ...aTemplate(this.workload.owner, spec, (this.templates.at(-1)?.number ?? 0) + 1), isBack, since: this.now };
-    this.templates = [...this.templates.filter((it) => it.spec !== spec), next];
-    // The Deployment deletes the pods that wait first.
+  /**
+   * The workload gets another template, or goes back to one. The containers of `v2 needs 2` start only on config with a 2. `v1#a` has the pod spec
+   * of `v1`, and another checksum. The webhook holds a Deployment's set at its size.
+   */
+  release(hash: string): void {
+    const { owner } = this.workload;
+    const fresh = aTemplate(owner, hash, (this.templates.at(-1)?.number ?? 0) + 1);
+    const before = this.templates.find(({ name }) => name === fresh.name);
+    const isHeld = owner.startsWith('Deployment') && this.isBounding && !['stable', 'rest'].includes(before?.bound?.role ?? '');
+    const held = isHeld && { bound: { role: 'candidate', pods: before?.size ?? 0 } as const };
+    const next = { ...fresh, ...before, number: fresh.number, isBack: before !== undefined, since: this.now, ...held };
+    this.templates = [...this.templates.filter((it) => it !== before), next];
+  }
+
+  get isBounding(): boolean {
+    return this.policy.releases !== 'None' && !this.isLeaving && this.cluster.webhook === 'answers';
   }
 
   /** The content of ConfigMap web. In `good 1, port 80` the second part is listen.conf, which apps read only as they start. */

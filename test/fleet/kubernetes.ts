@@ -1,7 +1,7 @@
 /** The workload's controller, our webhook and the kubelet, as far as the planner can notice them. */
 
 import type { Pod } from '../../lib/kube/pods.ts';
-import { templateName } from '../../lib/kube/workloads.ts';
+import { type Template, templateName } from '../../lib/kube/workloads.ts';
 import { pinnedName } from '../../lib/sources/revisions.ts';
 import type { Fleet } from './fleet.ts';
 
@@ -14,31 +14,86 @@ export async function runControllers(fleet: Fleet): Promise<void> {
   const appeared = controller.coming.filter(({ at }) => now >= at).map(({ pod }) => pod);
   controller.coming = controller.coming.filter(({ at }) => now < at);
   fleet.pods = [...fleet.pods.filter(({ uid, terminating }) => !terminating || cluster.lingering.has(uid)), ...appeared];
-  scaleTemplates(fleet);
-  // A StatefulSet deletes pods by their numbers.
-  const isCondemned = ({ name }: Pod) => workload.owner.startsWith('StatefulSet') && Number(name.slice(4)) >= workload.wanted;
-  for (const { spec } of fleet.templates) {
-    const size = controller.sizes.get(spec) ?? 0;
-    const own = fleet.pods.filter((pod) => !pod.isDetached && pod.templateHash === spec && !isCondemned(pod));
-    for (const { uid } of [...fleet.pods.filter(isCondemned), ...own.slice(size)]) fleet.change(uid, { terminating: true });
-    const coming = controller.coming.filter(({ pod }) => pod.templateHash === spec);
-    for (let i = own.length + coming.length; i < size && !cluster.quota; i++) await makePod(fleet, spec);
+  await (workload.owner.startsWith('StatefulSet') ? runStatefulSet(fleet) : runDeployment(fleet));
+}
+
+const hashOf = ({ name, owner }: Template) => name.slice(templateName(owner, '').length);
+const sizeOf = ({ size = 0 }: Template) => size;
+
+export function hasRoom({ cluster, pods }: Fleet): boolean {
+  return !cluster.quota && pods.length < cluster.maxPods;
+}
+
+/** It deletes pods by their numbers. It updates the highest old pod when all are Ready, unless our webhook refuses that. */
+async function runStatefulSet(fleet: Fleet): Promise<void> {
+  const { workload, controller, templates, last } = fleet;
+  const newest = hashOf(templates.at(-1) as Template);
+  const ordinalOf = ({ name }: Pod) => Number(name.slice(4));
+  for (const pod of fleet.pods) if (ordinalOf(pod) >= workload.wanted) fleet.change(pod.uid, { terminating: true });
+  const own = fleet.pods.filter((pod) => ordinalOf(pod) < workload.wanted);
+  for (let i = own.length + controller.coming.length; i < workload.wanted && hasRoom(fleet); i++) await makePod(fleet, newest);
+  const [old] = own.filter((pod) => pod.templateHash !== newest).toSorted((a, b) => ordinalOf(b) - ordinalOf(a));
+  const isHeld = fleet.isBounding && (last?.held.length ?? 0) > 0;
+  if (old !== undefined && !isHeld && fleet.serving.length >= workload.wanted) fleet.change(old.uid, { terminating: true });
+}
+
+/** A ReplicaSet deletes pods that are not Ready first, and then the youngest. */
+async function runDeployment(fleet: Fleet): Promise<void> {
+  syncDeployment(fleet);
+  for (const set of fleet.templates) {
+    const own = fleet.pods.filter((pod) => !pod.isDetached && !pod.terminating && pod.templateHash === hashOf(set));
+    const keptFirst = own.toSorted((a, b) => Number(a.readySince === undefined) - Number(b.readySince === undefined));
+    for (const { uid } of keptFirst.slice(sizeOf(set))) fleet.change(uid, { terminating: true });
+    const coming = fleet.controller.coming.filter(({ pod }) => pod.templateHash === hashOf(set));
+    for (let i = own.length + coming.length; i < sizeOf(set) && hasRoom(fleet); i++) await makePod(fleet, hashOf(set));
   }
 }
 
-/** A Deployment's rolling update: some extra pods, and one old pod less for each new one that is Ready. */
-function scaleTemplates(fleet: Fleet): void {
-  const { sizes } = fleet.controller;
+/** Writes a set's size through our webhook, which bounds it. */
+export function writeSet(fleet: Fleet, name: string, wish: number, changes: Pick<Template, 'bound'> | null = null): void {
   const { wanted } = fleet.workload;
-  const sizeOf = (spec: string) => sizes.get(spec) ?? 0;
-  const newest = fleet.templates.at(-1)?.spec ?? '';
-  const olds = fleet.templates.slice(0, -1).filter(({ spec }) => sizeOf(spec) > 0);
-  const old = olds.reduce((sum, { spec }) => sum + sizeOf(spec), 0);
-  if (old === 0) return void sizes.set(newest, wanted);
-  const [oldest] = olds;
-  const serving = fleet.serving.filter(({ isDetached }) => !isDetached).length;
-  if (oldest !== undefined && serving > wanted) sizes.set(oldest.spec, sizeOf(oldest.spec) - 1);
-  else if (sizeOf(newest) < wanted && old + sizeOf(newest) < wanted + fleet.cluster.surge) sizes.set(newest, sizeOf(newest) + 1);
+  fleet.templates = fleet.templates.map((before) => {
+    if (before.name !== name) return before;
+    const { bound: _, ...unbounded } = before;
+    const set = changes === null ? before : { ...unbounded, ...changes };
+    const bound = fleet.cluster.webhook === 'answers' ? set.bound : undefined;
+    const isCap = bound?.role === 'candidate' || bound?.role === 'refused';
+    const size = bound === undefined ? wish : isCap ? Math.min(wish, bound.pods) : Math.max(wish, wanted - bound.pods);
+    return { ...set, size, desired: wanted };
+  });
+}
+
+/** One sync of the Deployment's controller, in the order of pkg/controller/deployment. Like that one, it counts a bounded write as done. */
+function syncDeployment(fleet: Fleet): void {
+  const { templates, workload } = fleet;
+  const { wanted, surge, unavailable, ownPace } = workload;
+  const newest = templates.at(-1) as Template;
+  const active = templates.filter((set) => sizeOf(set) > 0);
+  const total = active.reduce((sum, set) => sum + sizeOf(set), 0);
+  if (active.some(({ desired }) => desired !== wanted)) {
+    const shareOf = (set: Template) => (active.length === 1 ? wanted : Math.round((sizeOf(set) * (wanted && wanted + surge)) / total));
+    for (const set of active) writeSet(fleet, set.name, shareOf(set));
+    return;
+  }
+  const olds = active.filter((set) => set !== newest);
+  if (ownPace === 'Recreate') {
+    for (const set of olds) writeSet(fleet, set.name, 0);
+    if (olds.length === 0 && fleet.pods.every((pod) => pod.templateHash === hashOf(newest))) writeSet(fleet, newest.name, wanted);
+    return;
+  }
+  const raised = Math.min(wanted, sizeOf(newest) + Math.max(0, wanted + surge - total));
+  if (raised !== sizeOf(newest)) return writeSet(fleet, newest.name, raised);
+  const countReady = (set: Template) =>
+    Math.min(sizeOf(set), fleet.serving.filter((pod) => !pod.isDetached && pod.templateHash === hashOf(set)).length);
+  let removable = total - (wanted - unavailable) - (sizeOf(newest) - countReady(newest));
+  let spare = active.reduce((sum, set) => sum + countReady(set), 0) - (wanted - unavailable);
+  if (removable <= 0) return;
+  for (const set of olds) {
+    const unready = Math.min(removable, sizeOf(set) - countReady(set));
+    const ready = Math.max(0, Math.min(spare, countReady(set)));
+    [removable, spare] = [removable - unready, spare - ready];
+    writeSet(fleet, set.name, sizeOf(set) - unready - ready);
+  }
 }
 
 /** The webhook pins the new pod to the revision that the real `slots` gives it. */
@@ -48,7 +103,7 @@ async function makePod(fleet: Fleet, spec: string): Promise<void> {
   const taken = new Set([...fleet.pods, ...controller.coming.map(({ pod }) => pod)].map(({ name }) => name));
   const ordinal = Array.from({ length: workload.wanted }, (_, i) => `web-${i}`).find((it) => !taken.has(it));
   const template = templateName(workload.owner, spec);
-  const pin = cluster.webhook === 'answers' ? await slots.take('web', { template }) : null;
+  const pin = cluster.webhook === 'answers' && !fleet.onlyReloads ? await slots.take('web', { template }) : null;
   const renewed = pin?.renewed?.map((it) => `${it.source}=${it.digest}`).join(',');
   fleet.startedWith.set(uid, secret);
   if (pin !== null && !fleet.hasRestartOn) fleet.files.set(uid, { revision: pin.revision, at: now, proof: 'Booted' });
@@ -83,8 +138,9 @@ export function runKubelet(fleet: Fleet): void {
     const { uid, begunAt, readySince, containers } = pod;
     if (begunAt === undefined) return pod;
     if (before.begunAt === undefined) fleet.startedOn.set(uid, fleet.textOf(pod));
-    if (!fleet.hasRestartOn || containers.length > 0) return pod;
-    return { ...pod, containers: [{ name: 'app', ready: readySince !== undefined, id: uid, starts: [begunAt], endedAt: null }] };
+    if (!fleet.hasRestartOn || pod.trouble !== undefined) return pod;
+    const starts = containers[0]?.starts ?? [begunAt];
+    return { ...pod, containers: [{ name: 'app', ready: readySince !== undefined, id: uid, starts, endedAt: null }] };
   });
 }
 
@@ -94,8 +150,10 @@ function runPod(fleet: Fleet, pod: Pod, now: number): Pod {
   if (fleet.hasRestartOn && !fleet.files.has(pod.uid)) return pod;
   if (pod.begunAt === undefined && (!cluster.node || cluster.unschedulable.has(pod.name)))
     return { ...pod, trouble: { cause: 'outside', message: 'no node takes it (Unschedulable)', words: null } };
+  if (pod.templateHash?.includes('no image'))
+    return { ...pod, trouble: { cause: 'outside', message: 'its image is not there', words: null } };
   const pinned = fleet.textOf(pod);
-  if (!pinned.includes(/ needs (.*)$/.exec(pod.templateHash ?? '')?.[1] ?? '')) return pod;
+  if (!pinned.includes(/ needs ([^#]*)/.exec(pod.templateHash ?? '')?.[1] ?? '')) return pod;
   const text = pinned === 'live' ? fleet.text : pinned;
   const { trouble: _, readySince, ...rest } = pod;
   const started = { ...rest, phase: 'Running' as const, begunAt: pod.begunAt ?? now };
@@ -105,6 +163,7 @@ function runPod(fleet: Fleet, pod: Pod, now: number): Pod {
     return crash(unready, now);
   const isBooting = readySince === undefined && now < started.begunAt + app.startsInMs;
   if (text.includes('slow') || !app.dependency || isBooting || app.stuck.has(pod.uid) || pinned === app.poison) return unready;
+  if (!text.includes(app.needs.get(pod.name) ?? '')) return unready;
   return { ...started, unreadySince: null, readySince: readySince ?? now, firstReadyAt: pod.firstReadyAt ?? now };
 }
 

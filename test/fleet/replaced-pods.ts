@@ -4,15 +4,22 @@
  */
 
 import type { Pod } from '../../lib/kube/pods.ts';
-import { changedTemplates, createTemplateLookup } from '../../operator/observe/observe-workloads.ts';
+import { observeOwners, templateOfPod } from '../../operator/observe/observe-workloads.ts';
 import { budgetsOver, isTargetPod, sidecarPod } from '../../operator/observe/selected-pods.ts';
-import { templateRule } from '../../operator/plan/pods/order.ts';
-import { bootAssignments } from '../../operator/plan/replace/replace.ts';
-import type { Assignment, TargetPod, Plan, Policy, Situation } from '../../operator/plan/situation.ts';
-import { leavingPod, type PodInput, observeOwners, reloadedPod, restartingPod } from '../../operator/observe/restarting-pods.ts';
+import { isReleased } from '../../operator/plan/releases.ts';
+import type { Assignment, TargetPod, Plan, Policy, Restarts, Situation } from '../../operator/plan/situation.ts';
+import {
+  departedPods,
+  leavingPod,
+  type PodInput,
+  releasedPod,
+  reloadedPod,
+  restartingPod,
+  withOwner,
+} from '../../operator/observe/restarting-pods.ts';
 import { isReplacedNow } from '../../operator/observe/observe-pods.ts';
 import { type Driver, Fleet } from './fleet.ts';
-import { runControllers, runKubelet } from './kubernetes.ts';
+import { hasRoom, runControllers, runKubelet, writeSet } from './kubernetes.ts';
 import { aPolicy, aWorkload, type WorkloadKind } from './settings.ts';
 
 const RESTART_ON = { keys: ['listen.*'], variables: false, timeout: '1m' };
@@ -46,15 +53,23 @@ function observe(fleet: Fleet): ReturnType<Driver['observe']> {
   const { pods, templates, progress, secret, cluster } = fleet;
   const renewed = secret === null ? [] : [{ source: 'Secret/db', digest: secret }];
   // The operator keeps only the revisions that are in use.
-  const inUse = [progress?.stable, progress?.candidate, fleet.edited?.revision, ...pods.map(({ uid }) => fleet.files.get(uid)?.revision)];
+  const earlier = (progress?.earlier ?? []).map(({ revision }) => revision);
+  const inUse = [
+    progress?.stable,
+    progress?.candidate,
+    fleet.edited?.revision,
+    ...earlier,
+    ...pods.map(({ uid }) => fleet.files.get(uid)?.revision),
+  ];
   const contents = [...fleet.contents.values()].filter(({ name }) => inUse.includes(name));
+  const lacksPods = templates.reduce((sum, { size = 0 }) => sum + size, 0) > pods.filter(isTargetPod).length;
   const looking: PodInput = {
     renewed,
     contents,
     isLabelled: false,
     editedAt: new Map(),
     stable: progress?.stable ?? null,
-    workloadOf: () => ({ ...fleet.workload, stuck: cluster.quota ? 'exceeded quota' : null }),
+    workloadOf: () => ({ ...fleet.workload, stuck: cluster.quota || (!hasRoom(fleet) && lacksPods) ? 'exceeded quota' : null }),
     newestTemplateOf: () => templates.at(-1)?.name,
     topologyOf: () => ({}),
     unreplaced: cluster.unreplaced,
@@ -63,20 +78,18 @@ function observe(fleet: Fleet): ReturnType<Driver['observe']> {
   const targetPods = pods.filter(isTargetPod);
   const running = () => targetPods.flatMap((pod) => reportedFiles(fleet, pod)?.revision ?? []);
   const isReplacing = !fleet.hasRestartOn || isReplacedNow(RESTART_ON, { contents, progress, selected: pods, running: running() });
-  const templateOf = createTemplateLookup(templates);
-  const newest = changedTemplates(pods, templates, progress);
+  const isStarted = (pod: Pod) => isReplacing || isReleased(progress, templateOfPod(pod));
   const left = Math.max(0, fleet.serving.length - (cluster.minAvailable ?? 0));
   const budget = { name: 'web', namespace: 'shop', selector: { matchLabels: {} }, left };
   return {
-    pods: targetPods.map((pod) => ({
-      ...(isReplacing ? asReplaced(fleet, pod, looking) : asReloading(fleet, pod)),
-      template: templateOf(pod),
-    })),
+    pods: targetPods.map((pod) => withOwner(isStarted(pod) ? asReplaced(fleet, pod, looking) : asReloading(fleet, pod), pod)),
+    departed: departedPods(pods, (pod) => (fleet.hasRestartOn ? reportedFiles(fleet, pod)?.revision : undefined), looking),
+    driver: isReplacing ? 'replace' : 'reload',
+    workloads: observeOwners(pods, templates, { ...looking, isBounded: () => fleet.policy.releases !== 'None' && !fleet.isLeaving }),
+    kept: contents.map(({ name }) => name),
     renewed,
-    newest,
     budgets: budgetsOver(targetPods, isReplacing && cluster.minAvailable !== null ? [budget] : []),
     isChanging: fleet.workload.isChanging === true,
-    ...(isReplacing && { owners: observeOwners(pods, looking) }),
   };
 }
 
@@ -84,7 +97,11 @@ function asReplaced(fleet: Fleet, pod: Pod, looking: PodInput): TargetPod {
   if (fleet.isLeaving) return leavingPod(pod, pod.slot !== undefined, looking);
   if (!fleet.hasRestartOn) return restartingPod(pod, looking);
   const startedAt = fleet.progress?.startedAt ?? null;
-  return reloadedPod(pod, { hasSidecar: true, running: reportedFiles(fleet, pod)?.revision, startedAt }, looking);
+  return (fleet.onlyReloads ? releasedPod : reloadedPod)(
+    pod,
+    { hasSidecar: true, running: reportedFiles(fleet, pod)?.revision, startedAt },
+    looking,
+  );
 }
 
 function asReloading(fleet: Fleet, pod: Pod): TargetPod {
@@ -97,13 +114,13 @@ function asReloading(fleet: Fleet, pod: Pod): TargetPod {
 const hasReports = ({ now, leaderSince }: Fleet) => now >= leaderSince + REPORT_MS;
 const reportedFiles = (fleet: Fleet, { uid }: Pod) => (hasReports(fleet) ? fleet.files.get(uid) : undefined);
 
-function act(fleet: Fleet, situation: Situation, { progress, restarts, assignments }: Plan): readonly Assignment[] {
-  if (restarts !== null || fleet.hasRestartOn) offerPlaces(fleet, { ...situation, progress }, restarts?.slots ?? 0);
+function act(fleet: Fleet, situation: Situation, { progress, restarts, forSidecars, sets }: Plan): readonly Assignment[] {
+  if (restarts !== null) offerPlaces(fleet, { ...situation, progress }, restarts);
+  for (const { template, bound, size } of sets) writeSet(fleet, template, size, bound === null ? {} : { bound });
   for (const { uid, way } of restarts?.replace ?? []) if (!fleet.cluster.unreplaced.has(uid)) takePod(fleet, way, uid);
   for (const uid of restarts?.leave ?? []) takePod(fleet, 'leave', uid);
   if (!fleet.hasRestartOn) return [];
-  const sent = restarts === null ? assignments : bootAssignments(situation, progress);
-  const news = sent.filter(({ uid, revision }) => fleet.files.get(uid)?.revision !== revision);
+  const news = forSidecars.filter(({ uid, revision }) => fleet.files.get(uid)?.revision !== revision);
   for (const { uid, revision } of news) {
     const hasBegun = fleet.pods.some((pod) => pod.uid === uid && pod.begunAt !== undefined);
     if (hasBegun) fleet.tell(`reload ${uid}`);
@@ -117,14 +134,16 @@ function takePod(fleet: Fleet, way: string, uid: string): void {
   fleet.change(uid, way === 'release' ? { isDetached: true } : { terminating: true });
 }
 
-/** `room`: how many new pods may start on the candidate. */
-function offerPlaces({ slots, contents, templates, pods }: Fleet, snapshot: Situation & Pick<Plan, 'progress'>, room: number): void {
+function offerPlaces(
+  { slots, contents, templates, pods }: Fleet,
+  snapshot: Situation & Pick<Plan, 'progress'>,
+  { slots: room, startsOn }: Restarts,
+): void {
   const [stable = null, candidate = null] = [snapshot.progress.stable, snapshot.progress.candidate].map((revision) => {
     const content = contents.get(revision ?? '');
     return content && { revision: content.name, sources: content.sources };
   });
-  const [ruleFor, templateOf] = [templateRule(snapshot), createTemplateLookup(templates)];
-  const rules = new Map(templates.map(({ name, owner, spec }) => [name, ruleFor(templateOf({ owner, templateHash: spec }))]));
+  const rules = new Map(templates.map(({ name }) => [name, startsOn.get(name) ?? ('waves' as const)]));
   const seen = new Set(pods.flatMap(({ slot }) => slot ?? []));
   slots.offer('web', { stable, candidate, renewed: snapshot.renewed ?? [], freeSlots: room, known: null, templates: rules, seen });
 }

@@ -1,8 +1,8 @@
 /** Pods with sidecars that do only what a test tells them. The scenarios run on these. */
 
 import { needsSending } from '../../operator/plan/pods/state.ts';
-import { replacesNow } from '../../operator/plan/replace/replace.ts';
-import type { Assignment, TargetPod, NewestTemplate, Owner, Plan, Policy, Situation } from '../../operator/plan/situation.ts';
+import { replacesNow } from '../../operator/plan/drivers/replace.ts';
+import type { Assignment, TargetPod, Owner, Plan, Policy, Situation } from '../../operator/plan/situation.ts';
 import { type Driver, Fleet } from './fleet.ts';
 import { aPolicy, aWorkload } from './settings.ts';
 
@@ -15,7 +15,6 @@ export function aFleet(size: number, policy: Policy = aPolicy()): Fleet {
 }
 
 export function join(fleet: Fleet, name: string, changes: Partial<TargetPod> = {}): void {
-  const [newest] = releasedTemplates(fleet);
   fleet.scriptedPods.set(name, {
     uid: name,
     name,
@@ -31,7 +30,7 @@ export function join(fleet: Fleet, name: string, changes: Partial<TargetPod> = {
     running: { revision: fleet.progress?.stable ?? null, at: fleet.now, proof: 'Booted' },
     asked: null,
     refused: null,
-    template: newest && { owner: OWNER, spec: newest.spec },
+    owner: OWNER,
     ...changes,
   });
 }
@@ -59,8 +58,8 @@ function playSecond(fleet: Fleet): void {
   for (const pod of askedPods(fleet)) apply(fleet, pod);
 }
 
-function act(fleet: Fleet, { now }: Situation, { restarts, assignments }: Plan): readonly Assignment[] {
-  const news = (restarts === null ? assignments : []).filter((assignment) => {
+function act(fleet: Fleet, { now }: Situation, { forSidecars }: Plan): readonly Assignment[] {
+  const news = forSidecars.filter((assignment) => {
     const pod = fleet.scriptedPods.get(assignment.pod);
     // The link keeps an assignment for a sidecar that has not reported yet, and sends it after the hello.
     return pod !== undefined && pod.link.kind !== 'away' && needsSending(pod, assignment);
@@ -72,31 +71,14 @@ function act(fleet: Fleet, { now }: Situation, { restarts, assignments }: Plan):
 
 function observe(fleet: Fleet): ReturnType<Driver['observe']> {
   const { source, progress, starts } = fleet;
-  const isDetached = releasedTemplates(fleet).length > 0;
-  const pods = [...fleet.scriptedPods.values()].map((it) =>
-    isDetached && !it.template ? { ...it, template: { owner: OWNER, spec: 'v1' } } : it,
-  );
-  const newest = findNewest(fleet, pods);
-  const observed = { pods, newest, budgets: [] };
+  const pods = [...fleet.scriptedPods.values()];
+  const observed = { pods, driver: 'reload', workloads: [], departed: [], kept: [], budgets: [] } as const;
   if (!fleet.hasRestartOn) return observed;
   const replacesFor = (running: readonly string[]) =>
     replacesNow({ startOf: (it) => starts.get(it), progress, running, hasDetached: false });
   const running = pods.flatMap((pod) => pod.running?.revision ?? []);
-  if (replacesFor(running)) return { ...observed, pods: pods.map(asPinned), owners: [anOwner(pods.length)] };
+  if (replacesFor(running)) return { ...observed, pods: pods.map(asPinned), driver: 'replace', workloads: [anOwner(pods.length)] };
   return { ...observed, isReplacingNext: source.kind === 'present' && replacesFor([...running, source.revision]) };
-}
-
-/** The newest template, if there was a release. */
-const releasedTemplates = ({ templates }: Fleet) => templates.slice(-1).filter(({ since }) => since > 0);
-
-function findNewest(fleet: Fleet, pods: readonly TargetPod[]): readonly NewestTemplate[] {
-  return releasedTemplates(fleet).map(({ spec, since: changedAt, isBack }) => {
-    const specs = new Set(pods.flatMap(({ template }) => template?.spec ?? []));
-    const before = [...specs].filter((it) => it !== spec).map((it) => ({ template: `web-${it}`, spec: it }));
-    const until = before.length === 0 ? 0 : fleet.now + 600_000;
-    const ranOn = fleet.progress?.templates.find((it) => it.spec === spec)?.revision ?? null;
-    return { owner: OWNER, template: `web-${spec}`, spec, changedAt, isBack, before, until, ranOn };
-  });
 }
 
 /** The planner's view of a pod while `restartOn` replaces pods. */
@@ -105,11 +87,11 @@ function asPinned(pod: TargetPod): TargetPod {
   const readyAt = ready ? bornAt : null;
   const on = running?.revision == null ? null : [running.revision];
   const times = { begunAt: bornAt, startupMs: 0, firstReadyAt: readyAt, readyAt };
-  const faults = { unpinnable: null, pendingRelease: null, trouble: null, unreplaced: null };
-  return { ...pod, startedAt: [], running: null, pin: { owner: OWNER, ordinal: null, isPinned: true, on, ...times, ...faults } };
+  const faults = { unpinnable: null, blocked: null, trouble: null, unreplaced: null };
+  return { ...pod, startedAt: [], running: null, pin: { isPinned: true, on, ...times, ...faults } };
 }
 
 function anOwner(wanted: number): Owner {
-  const strategy = { surge: Math.ceil(wanted / 4), unavailable: 0, firstOrdinal: null };
-  return { name: OWNER, wanted, missing: 0, ...strategy, detached: [], detachedReady: 0, stuck: null };
+  const strategy = { surge: Math.ceil(wanted / 4), unavailable: 0, firstOrdinal: 0 };
+  return { name: OWNER, kind: 'Deployment', templates: [], wanted, missing: 0, ...strategy, detached: [], detachedReady: 0, stuck: null };
 }

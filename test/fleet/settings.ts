@@ -25,8 +25,9 @@ export function aWorkload(kind: WorkloadKind, wanted: number): Workload {
   return { namespace: 'shop', owner: `${kind} web`, wanted, ...strategy, firstOrdinal: 0, minReadyMs: 0, stuck: null };
 }
 
-export function aTemplate(owner: string, spec: string, number: number): Template {
-  return { namespace: 'shop', name: templateName(owner, spec), owner, labels: {}, number, spec, isBack: false, since: 0 };
+export function aTemplate(owner: string, hash: string, number: number): Template {
+  const [spec = ''] = hash.split('#');
+  return { namespace: 'shop', name: templateName(owner, hash), owner, labels: {}, number, spec, isBack: false, since: 0 };
 }
 
 /** How Kubernetes behaves in `kubernetes.ts`. All is healthy until a test changes a field. */
@@ -49,8 +50,8 @@ export class Cluster {
   readonly unreplaced = new Map<string, string>();
   /** Of the PodDisruptionBudget. Null: there is none. */
   minAvailable: number | null = null;
-  /** How many extra pods the Deployment makes at once in a release. */
-  surge = 1;
+  /** A quota allows so many pods. */
+  maxPods = Number.POSITIVE_INFINITY;
 }
 
 /** How the app behaves in `kubernetes.ts`. It also ends on config that says `bad`, and never gets Ready on config that says `slow`. */
@@ -61,6 +62,8 @@ export class App {
   poison: string | null = null;
   /** Uids of pods that are not Ready until they are made again. */
   readonly stuck = new Set<string>();
+  /** By the name of a pod: it is Ready only on config that has this text. */
+  readonly needs = new Map<string, string>();
   /** How often the app ends before it runs. */
   failedStarts = 0;
   /** From the start of the container until it is Ready. */

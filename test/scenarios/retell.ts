@@ -5,11 +5,6 @@ import { gateLines, measureLine, quarantineLines, waveLines } from './shown.ts';
 import { gateOf, measurementOf, policyOf, requestOf } from './settings.ts';
 import { aFleet, apply, askedPods, change, join, recordMeasurement, refuse } from '../fleet/index.ts';
 
-/** Of a pod that is made from an older template again. */
-function templateOf(spec: string): Pick<TargetPod, 'template'> {
-  return spec === '' ? {} : { template: { owner: 'Deployment web', spec } };
-}
-
 /** Plays the lines that start with '> ' and puts the planner's answers, indented, after each. */
 export function retell(script: string): string {
   let fleet = aFleet(0);
@@ -61,7 +56,7 @@ export function retell(script: string): string {
         fleet.now += Number(name) * 1000;
         return [];
       case 'join':
-        join(fleet, name, templateOf(rest));
+        join(fleet, name);
         return [];
       case 'boot':
         join(fleet, name, {
@@ -70,7 +65,6 @@ export function retell(script: string): string {
           unreadySince: fleet.now,
           startedAt: [],
           running: { revision: null, at: fleet.now, proof: 'Booted' },
-          ...templateOf(rest),
         });
         return [];
       case 'started':
@@ -139,15 +133,15 @@ export function retell(script: string): string {
         else if (name === 'open') fleet.window = { open: true, changesAt: rest ? fleet.now + Number(rest) * 1000 : null };
         else fleet.window = { open: false, changesAt: fleet.now + Number(rest) * 1000 };
         return [];
-      case 'release':
-      case 'undo':
-        fleet.release(name, action === 'undo');
-        return [];
       case 'zone':
         for (const it of args.slice(1)) change(fleet, it, { topology: { zone: name } });
         return [];
       case 'bootable':
         fleet.bootable = name;
+        return [];
+      case 'long-ago':
+        // The earlier revisions were stable too long ago for a quick way back.
+        fleet.progress = fleet.progress && { ...fleet.progress, earlier: [] };
         return [];
       case 'forget':
         fleet.progress = null;

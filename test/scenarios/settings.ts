@@ -46,6 +46,8 @@ function changed(policy: Policy, key: string, value: string): Partial<Policy> {
       return { onFailure: value as Policy['onFailure'] };
     case 'onNewRevision':
       return { onNewRevision: value as Policy['onNewRevision'] };
+    case 'releases':
+      return { releases: value as Policy['releases'] };
     case 'paused':
       return { paused: value === 'true' };
     default:

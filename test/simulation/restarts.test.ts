@@ -117,7 +117,7 @@ async function tell(seed: number, kind: Kind, reached: Reached | null): Promise<
     // New ones: who has it keeps it when the fleet shrinks.
     const fresh = pods.filter(({ uid }) => !given.has(uid));
     for (const pod of pods) given.set(pod.uid, fleet.textOf(pod));
-    if (candidate !== undefined && fresh.some((pod) => fleet.textOf(pod) === candidate))
+    if (candidate !== undefined && progress.candidate !== progress.stable && fresh.some((pod) => fleet.textOf(pod) === candidate))
       promise(
         fleet.with(candidate) <= (upTo === undefined ? 0 : countReached(upTo, workload.wanted)),
         `${candidate} is beyond the open wave (I1)`,

@@ -15,7 +15,7 @@ function answerAt(now: number, changes: Partial<TargetPod>): PodAnswer {
   const situation = { ...fleet.situation(), now };
   const [pod] = situation.pods;
   assert.ok(pod);
-  return readAnswer({ ...situation, progress: { ...progress, bakeStartedAt: T + 1_000 } }, pod, 'r2');
+  return readAnswer({ ...situation, releases: [], owners: [], progress: { ...progress, bakeStartedAt: T + 1_000 } }, pod, 'r2');
 }
 
 test('of two restarts that are allowed, the last one gives the app its time anew', () => {

@@ -4,7 +4,6 @@
  */
 
 import type { Failure, TargetPod, Millis, Pin, Revision, Running, Snapshot } from '../situation.ts';
-import { type TemplateRule, templateRule } from './order.ts';
 import { awaySince, hasStopped, isExhausted, nextTryAt, timeoutMs, UNREADY_MS } from './state.ts';
 
 /** `until`: the time when the wait becomes a failure. */
@@ -20,24 +19,21 @@ export type AnsweredPod = { readonly pod: TargetPod; readonly answer: PodAnswer 
 /** This many failed starts before the first Ready are allowed. Many apps restart until their proxy or database is available. */
 const MAX_FAILED_STARTS = 3;
 
+const IMAGE_TIMEOUT_MS: Millis = 90_000;
+
 /** Kubernetes reports starts in whole seconds. A start in the second of the ack may have been before or after the ack. */
 const SECOND_MS: Millis = 1_000;
 /** A readiness probe may fail up to this long before the kubelet reports that the container ended. */
 const KUBELET_LAG_MS: Millis = 4_000;
 
-export function readAnswer(
-  snapshot: Snapshot,
-  pod: TargetPod,
-  revision: Revision,
-  ruleFor: TemplateRule = templateRule(snapshot),
-): PodAnswer {
+export function readAnswer(snapshot: Snapshot, pod: TargetPod, revision: Revision): PodAnswer {
   const { pin } = pod;
   // Only pods that are replaced have a `pin`.
-  return pin === undefined ? readSidecarAnswer(snapshot, pod, revision, ruleFor) : readPodState(snapshot, { ...pod, pin }, revision);
+  return pin === undefined ? readSidecarAnswer(snapshot, pod, revision) : readPodState(snapshot, { ...pod, pin }, revision);
 }
 
 /** Checks in this order: a final refusal, a missing ack, a lost connection, too many restarts, and readiness. */
-function readSidecarAnswer(snapshot: Snapshot, pod: TargetPod, revision: Revision, ruleFor: TemplateRule): PodAnswer {
+function readSidecarAnswer(snapshot: Snapshot, pod: TargetPod, revision: Revision): PodAnswer {
   const { policy, leaderSince, now, progress } = snapshot;
   const { name, asked, refused, running } = pod;
   if (isExhausted(snapshot, pod, revision)) return failed('MemberRefused', `${name} refused ${revision}: ${refused?.message}`);
@@ -56,11 +52,6 @@ function readSidecarAnswer(snapshot: Snapshot, pod: TargetPod, revision: Revisio
   const restarts = restartsSince(pod, running);
   if (restarts.length > policy.restarts) return failed('MemberRestarted', `${name} restarted after it applied ${revision}`);
   if (pod.ready) return { kind: 'applied' };
-  // A new pod of a release starts with the revision. A start takes longer than a reload, so it has no timeout here.
-  if (running.proof === 'Booted' && (pod.unreadySince ?? 0) <= running.at && ruleFor(pod.template) === 'candidate')
-    return pod.endedAt.length > 0 && pod.startedAt.length > policy.restarts
-      ? failed('MemberRestarted', `${name} started with ${revision}, and its app ended`)
-      : { kind: 'awaited', until: null, message: `${name} is starting` };
   // The policy may allow restarts. The pod is then not Ready from the end of its container until the next container is Ready.
   const restartTimes = [...restartsSince(pod, { ...running, at: running.at - SECOND_MS }), ...pod.endedAt];
   if (restartTimes.length > 0 && restartTimes.length <= policy.restarts)
@@ -92,7 +83,7 @@ function readSidecarAnswer(snapshot: Snapshot, pod: TargetPod, revision: Revisio
 function readPodState({ policy, now }: Snapshot, pod: TargetPod & { readonly pin: Pin }, revision: Revision): PodAnswer {
   const { name, pin, running, ready, bornAt, unreadySince, startedAt: restarts } = pod;
   const { trouble, begunAt, firstReadyAt, readyAt } = pin;
-  if (running?.revision !== revision) return { kind: 'awaited', until: null, message: `${name} is yet to be replaced` };
+  if (running?.revision !== revision || pod.isBehind) return { kind: 'awaited', until: null, message: `${name} is yet to be replaced` };
   const detail = trouble?.message ?? 'its container started again';
   // The pod refers to immutable objects, so a container that cannot start now will never start.
   if (!ready && trouble?.cause === 'config') return failed('MemberNotReady', `${name} failed on ${revision}: ${detail}`);
@@ -111,6 +102,9 @@ function readPodState({ policy, now }: Snapshot, pod: TargetPod & { readonly pin
     );
   if (ready) return { kind: 'applied' };
   if (readyAt !== null) return { kind: 'awaited', until: readyAt, message: `${name} is Ready, and has to stay so for its minReadySeconds` };
+  // The image belongs to a release. A registry may be down for a moment.
+  if (trouble?.cause === 'outside' && pod.role === 'released' && !trouble.isUnschedulable)
+    return awaitFor(IMAGE_TIMEOUT_MS, bornAt, failed('MemberNotReady', `${name} does not start: ${trouble.message}`));
   if (trouble?.cause === 'outside') return awaitOutsideCause(`${name} waits: ${trouble.message}`);
   if (begunAt === null) return awaitFor(timeoutMs(policy), bornAt, awaitOutsideCause(`${name} waits: none of its containers has started`));
   const notReadyMessage =
@@ -122,7 +116,8 @@ function readPodState({ policy, now }: Snapshot, pod: TargetPod & { readonly pin
   /** Awaited for `ms` after `since`. Then the answer is `afterwards`. */
   function awaitFor(ms: Millis, since: Millis, afterwards: PodAnswer): PodAnswer {
     const until = since + ms;
-    const message = hasStopped(pod) ? `${name} is not Ready for a moment` : `${name} is starting`;
+    const state = hasStopped(pod) ? 'is not Ready for a moment' : 'is starting';
+    const message = afterwards.kind === 'failed' && (trouble !== null || restarts.length > 0) ? `${name}: ${detail}` : `${name} ${state}`;
     return now < until ? { kind: 'awaited', until, message } : afterwards;
   }
 }

@@ -16,25 +16,28 @@ import { hasRefused, isCalledBack, isExhausted, needsSending, isOnSuperseded, st
  * back get stable at once. Pods that an earlier rollout skipped get it when there is budget.
  */
 export function assignRevisions(view: View): readonly Assignment[] {
-  const { progress, pods, ruleFor, trial } = view;
+  const { progress, pods, trial } = view;
   const { candidate, stable } = progress;
   const { admitted, waiting, budget } = candidate === null ? admitNobody(view) : admit(view, candidate);
   return pods
     .toSorted((a, b) => (a.name < b.name ? -1 : 1))
     .flatMap((pod): Assignment[] => {
-      const { uid, name, managed, link, phase, template } = pod;
+      const { uid, name, managed, link, role } = pod;
       const attempt = admitted.get(uid);
       // A pod that has not reported keeps its slot, and is assigned nothing: it would get the assignment before we know what it runs.
-      if (!managed || link.kind === 'unreported' || ruleFor(template) === 'keeps') return [];
+      if (!managed || link.kind === 'unreported' || role === 'ignored') return [];
       // A trial puts a failed pod back on stable, to see whether it recovers there.
       if (stable !== null && trial?.onStable.has(uid)) return [createAssignment(view, pod, stable)];
       if (candidate !== null && attempt !== undefined) return [{ uid, pod: name, revision: candidate, attempt }];
-      // The app starts on the revision that came with its template.
-      if (candidate !== null && phase === 'booting' && ruleFor(template) === 'candidate') return [createAssignment(view, pod, candidate)];
       if (stable === null || waiting.has(uid)) return [];
       const assignment = createAssignment(view, pod, stable);
-      return isCalledBack(pod, progress) || !hasToWait(pod, assignment, budget) ? [assignment] : [];
+      return isCalledBack(pod, progress) || isOldCanary(pod, view) || !hasToWait(pod, assignment, budget) ? [assignment] : [];
     });
+}
+
+/** The pod got the candidate before the template came that the candidate belongs to. */
+function isOldCanary({ role, running }: TargetPod, { progress }: View): boolean {
+  return role === 'stable' && running?.revision === progress.candidate;
 }
 
 /** A booting pod, or one without files, starts on stable and is not asked. A pod that is away is asked when it is back. */
@@ -90,13 +93,13 @@ function admit(view: View, candidate: Revision, leaving: ReadonlySet<TargetPod> 
 
 /** Pods that go back to stable in this reconcile, regardless of the budget. */
 function returningPods(view: View, stays: (pod: TargetPod) => boolean): readonly TargetPod[] {
-  const { progress, pods, ruleFor } = view;
+  const { progress, pods } = view;
   const { stable } = progress;
   if (stable === null) return [];
   return startedPods(pods).filter(
     (pod) =>
       pod.link.kind === 'connected' &&
-      ruleFor(pod.template) !== 'keeps' &&
+      pod.role !== 'ignored' &&
       isCalledBack(pod, progress) &&
       !stays(pod) &&
       needsSending(pod, createAssignment(view, pod, stable)),

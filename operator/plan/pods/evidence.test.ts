@@ -112,14 +112,6 @@ test('one replica fails on the edit beside the pod on stable, which is well: the
   assert.match(fleet.message, /1 of 1 pods on stable are healthy/);
 });
 
-test('one replica fails on the edit, and the pod on stable had to go first: it goes back, is not refused, and is tried once more', async () => {
-  const fleet = await aRestartingFleet(1, 'good 1', 'StatefulSet', { waves });
-  fleet.text = 'bad 2';
-  assert.ok(await fleet.runs(200, () => fleet.progress?.quarantined[0]?.reason === 'Undecided'), story(fleet));
-  assert.ok(await fleet.runs(600, () => fleet.progress?.phase === 'Degraded' && fleet.with('good 1') === 1), story(fleet));
-  assert.equal(fleet.progress?.startedBy?.kind, 'SecondTry');
-});
-
 test('nobody is left on stable, and all are unhealthy until they start again: a restart was all that they needed, and the edit stays', async () => {
   const fleet = await inTheLastBake();
   for (const { uid } of fleet.pods) fleet.app.stuck.add(uid);
@@ -144,7 +136,7 @@ test('nobody is left on stable, and nothing helps: pods go back one after each t
   fleet.app.dependency = false;
   await fleet.runs(100);
   assert.ok(deletions(fleet) - before <= 3, story(fleet));
-  assert.equal(fleet.progress?.phase, 'Paused');
+  assert.equal(fleet.progress?.phase, 'Degraded');
   assert.match(fleet.message, /no pod is left on stable, so two pods are replaced/);
   fleet.app.dependency = true;
   assert.ok(await fleet.runs(900, () => fleet.progress?.outcome === 'Succeeded'), story(fleet));

@@ -10,7 +10,7 @@
 import type { Failure, TargetPod, Millis, Owner, Revision, Snapshot, Uid } from '../situation.ts';
 import { earliest, joinFailures } from '../words.ts';
 import type { AnsweredPod } from './answer.ts';
-import { hasStopped, isServing, isSince, startedPods, timeoutMs, UNREADY_MS } from './state.ts';
+import { hasStopped, isServing, isSince, runsCandidate, runsStable, startedPods, timeoutMs, UNREADY_MS } from './state.ts';
 
 /** `refuse`: the edit failed. `undecided`: pods on stable are unhealthy, too. `alone`: no pod is left on stable to compare with. */
 type Evidence =
@@ -23,14 +23,12 @@ export function weighFailures(snapshot: Snapshot, answers: readonly AnsweredPod[
   const { owners, progress, pods } = snapshot;
   const failures = answers.flatMap(({ answer }) => (answer.kind === 'failed' ? [answer.failure] : []));
   const failure = joinFailures(failures);
-  // Only a policy that replaces pods has `owners`. With sidecars, the rollback comes first and the comparison later.
-  const usesSidecars = owners === undefined;
-  if (usesSidecars) return { kind: 'refuse', failure };
+  const failed = answers.flatMap(({ pod, answer }) => (answer.kind === 'failed' ? pod : []));
+  // With sidecars, the rollback comes first and the comparison later.
+  if (failed.every(({ pin }) => pin === undefined)) return { kind: 'refuse', failure };
   const isSecondTry = progress.startedBy?.kind === 'SecondTry';
-  const failedOwnerNames = answers.flatMap(({ pod, answer }) => (answer.kind === 'failed' ? [pod.pin?.owner] : []));
-  const onStable = startedPods(pods).filter(
-    ({ pin, running }) => pin !== undefined && running?.revision === progress.stable && failedOwnerNames.includes(pin.owner),
-  );
+  const failedOwnerNames = failed.map(({ owner }) => owner);
+  const onStable = startedPods(pods).filter((pod) => runsStable(pod, progress) && failedOwnerNames.includes(pod.owner));
   // A pod that was unhealthy before the rollout is no evidence.
   const comparable = onStable.filter((pod) => !wasUnhealthyBefore(pod, progress.startedAt ?? 0));
   const failedOwners = owners.filter(({ name }) => failedOwnerNames.includes(name));
@@ -38,10 +36,16 @@ export function weighFailures(snapshot: Snapshot, answers: readonly AnsweredPod[
   // A detached pod was taken out of its ReplicaSet, and serves until its successor is Ready. It runs stable too.
   const stableCount = comparable.length + sumOverOwners(({ detached }) => detached.length);
   const wanted = sumOverOwners((owner) => owner.wanted);
-  // `alone` begins a trial, which needs two pods to replace.
-  if (stableCount === 0 && wanted > 1 && answers.length > 1) return { kind: 'alone' };
+  // `alone` begins a trial, which needs two pods to replace, and other content to compare with.
+  const canCompare = progress.candidate !== progress.stable && failed.every(({ role }) => role === undefined);
+  if (stableCount === 0 && wanted > 1 && answers.length > 1 && canCompare) return { kind: 'alone' };
+  // A second try would stop an only pod once more, or all pods if there are no waves.
+  const hasNoWaves = progress.noWaves !== null || snapshot.releases.some(({ state, noWaves }) => state === 'open' && noWaves !== null);
   if (stableCount === 0)
-    return { kind: isSecondTry ? 'refuse' : 'undecided', failure: appendToMessage(failure, 'there is no other pod to compare it with') };
+    return {
+      kind: isSecondTry || wanted <= 1 || hasNoWaves ? 'refuse' : 'undecided',
+      failure: appendToMessage(failure, 'there is no other pod to compare it with'),
+    };
   const unhealthyStableCount =
     comparable.filter((pod) => isUnhealthySince(snapshot, pod, progress.startedAt ?? 0)).length +
     sumOverOwners(({ detached, detachedReady }) => detached.length - detachedReady);
@@ -72,17 +76,13 @@ export function findOtherCause(snapshot: Snapshot): Failure | null {
   const started = startedPods(pods).filter((pod) => !wasUnhealthyBefore(pod, startedAt ?? 0));
   const neverEdited = started.filter(({ running }) => running?.revision === stable && running.at < (startedAt ?? 0));
   // The best comparison is with pods that never got the edit. If there are none, the rolled-back pods are used, but only if
-  // an earlier wave passed and they all had time to recover, or if there is only one pod.
+  // an earlier wave passed and they all had time to recover.
   const canUseRolledBackPods =
     waves.some(({ passedAt }) => passedAt !== null) && started.every((pod) => recoveryDeadline(pod, stable) <= now);
-  const comparedPods = neverEdited.length > 0 ? neverEdited : canUseRolledBackPods || started.length === 1 ? started : [];
+  const comparedPods = neverEdited.length > 0 ? neverEdited : canUseRolledBackPods ? started : [];
   const readyCount = comparedPods.filter(({ ready }) => ready).length;
-  if (comparedPods.length === 0 || readyCount > comparedPods.length / 2) return null;
-  const explanation =
-    started.length === 1
-      ? 'there is no other pod to compare it with'
-      : `but only ${readyCount} of ${comparedPods.length} pods on stable are healthy`;
-  return appendToMessage(failure, explanation);
+  if (started.length < 2 || comparedPods.length === 0 || readyCount > comparedPods.length / 2) return null;
+  return appendToMessage(failure, `but only ${readyCount} of ${comparedPods.length} pods on stable are healthy`);
 }
 
 /** The next time when an unhealthy pod should have recovered on stable. Null if no pod is awaited. */
@@ -95,11 +95,10 @@ export function recoveredAt(snapshot: Snapshot): Millis | null {
 }
 
 /** Returns the failure if the rollout has just failed because of unhealthy pods. Always null for a second try, and for pods that are replaced. */
-function recentHealthFailure({ progress, owners, now }: Snapshot): Failure | null {
+function recentHealthFailure({ progress, driver, now }: Snapshot): Failure | null {
   const last = progress.quarantined.findLast(({ rollout }) => rollout === progress.rollout);
   const isHealthFailure = last?.reason === 'MemberNotReady' || last?.reason === 'MemberRestarted';
-  const replacesPods = owners !== undefined;
-  return replacesPods || !isHealthFailure || progress.startedBy?.kind === 'SecondTry' || now >= last.at + UNREADY_MS ? null : last;
+  return driver === 'replace' || !isHealthFailure || progress.startedBy?.kind === 'SecondTry' || now >= last.at + UNREADY_MS ? null : last;
 }
 
 /** The end of the pod's time to recover on stable. Infinity if the pod is not back on stable yet. */
@@ -120,7 +119,7 @@ function wasUnhealthyBefore(pod: TargetPod, startedAt: Millis): boolean {
 function isUnhealthySince({ policy, now }: Snapshot, pod: TargetPod, startedAt: Millis): boolean {
   const { pin, bornAt, startedAt: restarts } = pod;
   const hasRestarted = restarts.filter((at) => isSince(at, startedAt) && at > (pin?.firstReadyAt ?? 0)).length > policy.restarts;
-  if (isServing(pod) || pin === undefined) return hasRestarted;
+  if (isServing(pod) || pin === undefined) return hasRestarted || !isServing(pod);
   return (
     hasRestarted ||
     hasStopped(pod) ||
@@ -171,13 +170,13 @@ export type Trial = {
  * 3. If that new pod gets Ready, keep the candidate. If it fails while stable is healthy, refuse the candidate.
  */
 export function judgeTrial(snapshot: Snapshot, answers: readonly AnsweredPod[]): Trial | null {
-  const { progress, pods: allPods, owners = [], policy, now } = snapshot;
+  const { progress, pods: allPods, owners, policy, now } = snapshot;
   const { trialStartedAt: since, candidate, stable } = progress;
   if (since === null || candidate === null || stable === null) return null;
-  const pods = startedPods(allPods).filter(({ pin }) => pin !== undefined);
+  const pods = startedPods(allPods).filter(({ pin, role }) => pin !== undefined && role === undefined);
   const isNew = ({ bornAt }: TargetPod) => isSince(bornAt, since);
-  const onStable = pods.filter(({ running }) => running?.revision === stable);
-  const onCandidate = pods.filter(({ running }) => running?.revision === candidate);
+  const onStable = pods.filter((pod) => runsStable(pod, progress));
+  const onCandidate = pods.filter((pod) => runsCandidate(pod, progress));
   const newOnCandidate = onCandidate.filter(isNew);
   const failed = answers.flatMap(({ pod, answer }) => (answer.kind === 'failed' ? [pod] : []));
   const missingCount = owners.reduce((sum, owner) => sum + owner.missing, 0);

@@ -1,25 +1,13 @@
 /**
  * Says how many pods may reload or be replaced now, and why none may. A "share" is a number of pods or a percentage, as in `maxUnavailable`. A pod has a
- * `pin` if it gets new config by being replaced, and its `owner` is its workload.
+ * `pin` if it gets new config by being replaced.
  */
 
 import { isQuarantined } from '../progress.ts';
-import type {
-  Budget,
-  TargetPod,
-  Millis,
-  Owner,
-  ReplaceablePod,
-  Reason,
-  Replacement,
-  Share,
-  Situation,
-  Snapshot,
-  Uid,
-} from '../situation.ts';
+import type { Budget, TargetPod, Millis, Owner, Reason, Replacement, Share, Situation, Snapshot, Uid } from '../situation.ts';
 import { currentHold } from '../steps/holds.ts';
 import { firstNames, sentence } from '../words.ts';
-import { hasFailed, hasStopped, isOnSuperseded, isServing, isSince, startedPods, timeoutMs } from './state.ts';
+import { hasFailed, hasStopped, isOnSuperseded, isServing, isSince, runsStable, startedPods, timeoutMs } from './state.ts';
 
 /** 10% of 25 pods is 3: a wave rounds up, so a canary is never empty. */
 export function countReached(share: Share, podCount: number): number {
@@ -55,9 +43,9 @@ export type ReloadBudget = {
  * go back to stable. They use budget, but never wait for it.
  */
 export function createBudget(snapshot: Snapshot, isHeld: boolean, returning: readonly TargetPod[]): ReloadBudget {
-  const { policy, pods, owners } = snapshot;
-  // Only a policy that replaces pods has `owners`. Its limit is applied later, by `limitReplacements`.
-  if (owners !== undefined) return { take: () => !isHeld, isFreedSoon: () => false };
+  const { policy, pods, driver } = snapshot;
+  // `limitReplacements` applies the limit for pods that are replaced.
+  if (driver === 'replace') return { take: () => !isHeld, isFreedSoon: () => false };
   const started = startedPods(pods);
   const max = isHeld ? 0 : allowedUnavailable(policy.maxUnavailable, started.length);
   const asked = new Set<Uid>([...started.filter((pod) => isMidReload(snapshot, pod)), ...returning].map(({ uid }) => uid));
@@ -121,11 +109,11 @@ function isMidReload({ policy, now }: Situation | Snapshot, { asked }: TargetPod
  */
 export function limitReplacements(
   fullSnapshot: Snapshot,
-  candidates: readonly ReplaceablePod[],
-  isEarly: (pod: ReplaceablePod) => boolean = () => false,
+  candidates: readonly TargetPod[],
+  isEarly: (pod: TargetPod) => boolean = () => false,
 ): readonly Replacement[] {
-  const { owners = [], budgets } = fullSnapshot;
-  const replaceableByOwner = byOwner(candidates.filter(({ pin }) => pin.pendingRelease === null));
+  const { owners, budgets } = fullSnapshot;
+  const replaceableByOwner = byOwner(candidates.filter(({ pin }) => pin?.blocked == null));
   const podsByOwner = byOwner(fullSnapshot.pods);
   return owners.flatMap((owner) => {
     const replaceable = replaceableByOwner(owner);
@@ -147,7 +135,7 @@ export function limitReplacements(
 
 /** Finds the pods of a workload by one lookup: a policy may select 10,000 pods of as many workloads. */
 export function byOwner<T extends TargetPod>(candidates: readonly T[]): (owner: Pick<Owner, 'name'>) => readonly T[] {
-  const groups = Map.groupBy(candidates, ({ pin }) => pin?.owner);
+  const groups = Map.groupBy(candidates, ({ owner }) => owner);
   return ({ name }) => groups.get(name) ?? [];
 }
 
@@ -155,33 +143,29 @@ export function byOwner<T extends TargetPod>(candidates: readonly T[]): (owner: 
 function nextUnhealthy(
   snapshot: Snapshot,
   owner: Owner,
-  unhealthy: readonly ReplaceablePod[],
-  replaced: readonly ReplaceablePod[],
-): readonly ReplaceablePod[] {
+  unhealthy: readonly TargetPod[],
+  replaced: readonly TargetPod[],
+): readonly TargetPod[] {
   const { pods } = snapshot;
   const isStarting = (pod: TargetPod) =>
-    pod.pin !== undefined &&
-    pod.pin.owner === owner.name &&
-    !isServing(pod) &&
-    !replaced.includes(pod as ReplaceablePod) &&
-    !cannotRecover(snapshot, pod as ReplaceablePod);
-  if (owner.firstOrdinal === null) {
+    pod.owner === owner.name && !isServing(pod) && !replaced.includes(pod) && !cannotRecover(snapshot, pod);
+  if (owner.kind !== 'StatefulSet') {
     const starting = owner.missing + pods.filter(isStarting).length;
     return unhealthy.slice(0, Math.max(0, Math.max(1, maxUnavailablePods(snapshot, owner)) - starting));
   }
   // A StatefulSet makes no pod before all earlier ones are Ready. So the first unhealthy pod goes first, and pods that are missing after it do not count.
   const [first] = unhealthy.toSorted((a, b) => podOrdinal(a) - podOrdinal(b));
   if (first === undefined || pods.some((pod) => isStarting(pod) && podOrdinal(pod) < podOrdinal(first))) return [];
-  const earlier = pods.filter((pod) => pod.pin?.owner === owner.name && podOrdinal(pod) < podOrdinal(first)).length;
+  const earlier = pods.filter((pod) => pod.owner === owner.name && podOrdinal(pod) < podOrdinal(first)).length;
   return earlier === podOrdinal(first) - owner.firstOrdinal ? [first] : [];
 }
 
-function podOrdinal({ pin }: TargetPod): number {
-  return pin?.ordinal ?? 0;
+function podOrdinal({ ordinal = 0 }: TargetPod): number {
+  return ordinal;
 }
 
 /** The pod will not recover by itself: its revision failed or was superseded, it is in trouble, or it timed out. A starting pod is not lost. */
-function cannotRecover(snapshot: Snapshot, pod: ReplaceablePod): boolean {
+function cannotRecover(snapshot: Snapshot, pod: TargetPod): boolean {
   const { progress } = snapshot;
   return isQuarantined(progress, pod.running?.revision ?? '') || isOnSuperseded(pod, progress) || hasFailed(pod, snapshot);
 }
@@ -192,13 +176,13 @@ function maxUnavailablePods({ policy }: Snapshot, { unavailable, wanted }: Owner
 }
 
 /** How many of the workload's Ready pods may be replaced now: surge plus `maxUnavailable`, minus the pods that are missing or not Ready. `replaced`: the pods that would go. */
-function replacementBudget(snapshot: Snapshot, owner: Owner, replaced: readonly ReplaceablePod[]): number {
+function replacementBudget(snapshot: Snapshot, owner: Owner, replaced: readonly TargetPod[]): number {
   const { policy, pods } = snapshot;
-  const { name, wanted, missing, surge, firstOrdinal } = owner;
-  const unready = pods.filter((pod) => pod.pin?.owner === name && !pod.ready && !replaced.includes(pod as ReplaceablePod));
+  const { name, wanted, missing, surge, kind } = owner;
+  const unready = pods.filter((pod) => pod.owner === name && !pod.ready && !replaced.includes(pod));
   // With a surge, standbys and broken pods do not block. Without a surge, each replacement takes a serving pod away, so every unavailable pod counts.
   const unavailableCount = missing + unready.length - (surge > 0 ? countBroken(snapshot, owner, unready) : 0);
-  if (firstOrdinal !== null) return unavailableCount === 0 ? 1 : 0;
+  if (kind === 'StatefulSet') return unavailableCount === 0 ? 1 : 0;
   return Math.min(surge, allowedUnavailable(policy.maxUnavailable, wanted)) + maxUnavailablePods(snapshot, owner) - unavailableCount;
 }
 
@@ -210,7 +194,7 @@ function replacementBudget(snapshot: Snapshot, owner: Owner, replaced: readonly 
 function countBroken(snapshot: Snapshot, { wanted, detached }: Owner, unready: readonly TargetPod[]): number {
   const { policy, progress } = snapshot;
   const unavailableBefore = unready.filter((pod) => wasUnavailableBefore(snapshot, pod));
-  const isOnStable = ({ running }: TargetPod) => running === null || running.revision === progress.stable;
+  const isOnStable = (pod: TargetPod) => pod.running === null || runsStable(pod, progress);
   const failed = unready.filter((pod) => !unavailableBefore.includes(pod) && isOnStable(pod) && hasFailed(pod, snapshot));
   const onceReadyCount = failed.filter(hasStopped).length;
   if (progress.candidate === null)
@@ -221,19 +205,26 @@ function countBroken(snapshot: Snapshot, { wanted, detached }: Owner, unready: r
 /** Detached pods that may be deleted, oldest first. Either their successors serve, or they exceed the surge and the workload allows that many unavailable pods. */
 export function detachedToDelete(snapshot: Snapshot): readonly Uid[] {
   const podsByOwner = byOwner(snapshot.pods);
-  return (snapshot.owners ?? []).flatMap((owner) => {
+  return snapshot.owners.flatMap((owner) => {
     const { wanted, detached, surge } = owner;
-    const spare = podsByOwner(owner).filter(({ ready }) => ready).length + detached.length - wanted;
-    const beyondSurge = Math.min(detached.length - surge, spare + maxUnavailablePods(snapshot, owner));
+    const pods = podsByOwner(owner);
+    const unready = pods.filter(({ ready }) => !ready);
+    // Between rollouts a detached pod has withdrawn content. It does not stand in for a pod that is broken for a reason of its own.
+    const broken = snapshot.progress.candidate === null && detached.length > 0 ? countBroken(snapshot, owner, unready) : 0;
+    const spare = pods.length - unready.length + broken + detached.length - wanted;
+    // If a quota or full nodes leave no room for the successor, the workload's own `maxUnavailable` makes room.
+    const hasNoRoom = owner.stuck !== null || pods.some(({ pin }) => pin?.trouble?.isUnschedulable);
+    const beyondSurge = Math.min(detached.length - (hasNoRoom ? 0 : surge), spare + maxUnavailablePods(snapshot, owner));
     return detached.slice(0, Math.max(0, Math.min(detached.length, spare), beyondSurge));
   });
 }
 
 /** The pod was not Ready before the rollout, and is not just starting: a standby, or a broken one. The rollout does not make it unavailable. */
 function wasUnavailableBefore(snapshot: Snapshot, pod: TargetPod): boolean {
-  const { startedAt, stable } = snapshot.progress;
+  const { progress } = snapshot;
+  const { startedAt } = progress;
   const { bornAt, unreadySince, running } = pod;
-  if (startedAt === null || (running !== null && running.revision !== stable) || isSince(unreadySince ?? bornAt, startedAt)) return false;
+  if (startedAt === null || (running !== null && !runsStable(pod, progress)) || isSince(unreadySince ?? bornAt, startedAt)) return false;
   return hasFailed(pod, snapshot);
 }
 
@@ -247,28 +238,22 @@ function exhaustedBudgetName({ uid }: TargetPod, budgets: readonly Budget[]): st
  * else, such as a node. `next`: pods that are yet to be replaced.
  */
 export function whyStuck(
-  { owners = [], pods, budgets, policy, now }: Pick<Snapshot, 'owners' | 'pods' | 'budgets' | 'policy' | 'now'>,
+  { owners, pods, budgets, policy, now }: Pick<Snapshot, 'owners' | 'pods' | 'budgets' | 'policy' | 'now'>,
   outside: readonly string[],
   next: readonly TargetPod[],
 ): Reason | null {
   const stuck = owners.flatMap(({ name, stuck: message }) => (message === null ? [] : [`${name} can make no pod: ${message}`]));
   const unreplaced = next.flatMap(({ name, pin }) => (pin?.unreplaced == null ? [] : [`${name} cannot be replaced: ${pin.unreplaced}`]));
-  const pendingReleases = next.flatMap(({ name, pin }) =>
-    pin?.pendingRelease == null
-      ? []
-      : [
-          `${name} is not replaced, since it would come back on ${pin.pendingRelease}: ${pin.owner} has a release that is yet to be rolled out`,
-        ],
-  );
+  const blocked = next.flatMap(({ name, pin }) => (pin?.blocked == null ? [] : [`${name} is not replaced, since ${pin.blocked}`]));
   // Without a surge, an old pod goes before its successor comes. So a failed pod or a PodDisruptionBudget can block the workload.
   const withoutSurge = new Set(owners.flatMap(({ name, surge }) => (surge === 0 ? [name] : [])));
-  const hasNoSurge = ({ pin }: TargetPod) => pin !== undefined && withoutSurge.has(pin.owner);
-  const waitingOwners = new Set(next.filter((pod) => hasNoSurge(pod) && pod.ready).map(({ pin }) => pin?.owner));
-  const unhealthy = pods.filter((pod) => hasFailed(pod, { policy, now }) && waitingOwners.has(pod.pin?.owner));
+  const hasNoSurge = ({ owner = '' }: TargetPod) => withoutSurge.has(owner);
+  const waitingOwners = new Set(next.filter((pod) => hasNoSurge(pod) && pod.ready).map(({ owner }) => owner));
+  const unhealthy = pods.filter((pod) => hasFailed(pod, { policy, now }) && waitingOwners.has(pod.owner));
   const blockedByUnhealthy = unhealthy.map(
-    ({ name, pin }) => `the next pod of ${pin?.owner} waits until ${name} is Ready${pin?.trouble ? `: ${pin.trouble.message}` : ''}`,
+    ({ name, owner, pin }) => `the next pod of ${owner} waits until ${name} is Ready${pin?.trouble ? `: ${pin.trouble.message}` : ''}`,
   );
-  const messages = [...outside, ...stuck, ...unreplaced, ...pendingReleases, ...blockedByUnhealthy];
+  const messages = [...outside, ...stuck, ...unreplaced, ...blocked, ...blockedByUnhealthy];
   if (messages.length > 0) return { reason: 'PodsWait', text: sentence(messages) };
   // PodDisruptionBudgets are the reason only if they block every next pod, and no pod is missing or not Ready.
   const exhaustedBudgets = next.filter(hasNoSurge).map((pod) => exhaustedBudgetName(pod, budgets));

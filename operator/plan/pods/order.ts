@@ -1,72 +1,62 @@
 /** Decides the order in which pods get the candidate, and which pods the open wave reaches. */
 
 import { hash } from 'node:crypto';
-import type { TargetPod, NewestTemplate, Policy, Progress, Snapshot, Wave } from '../situation.ts';
-import { firstNames } from '../words.ts';
+import { isLastWave } from '../progress.ts';
+import type { TargetPod, Policy, Progress, Snapshot, Wave } from '../situation.ts';
 import { countReached } from './limits.ts';
-import { hasRefused, isBroken, isOn, isOnSuperseded, isUnreported, startedPods } from './state.ts';
+import { hasRefused, isBroken, isFailing, isOn, isOnSuperseded, isUnreported, startedPods } from './state.ts';
 
 /**
- * Says how a pod gets the candidate, depending on its template. `candidate`: the template came with the candidate, so the pod gets it without a wave. `stable`:
- * the candidate came with another template, or the owner is replacing the pod anyway. `keeps`: the pod keeps the revision of its own template until its owner
- * replaces it. `waves`: the pod gets the candidate in its wave.
+ * Sorts the started pods by a hash, so that each revision has other canaries, and a restarted operator picks the same ones. Failing pods come first:
+ * that costs no availability, and may be their cure. Then come pods that are off stable, so that a burst of edits uses one canary. Pods that were
+ * created during the rollout come last.
  */
-export type TemplateRule = (template: TargetPod['template']) => 'candidate' | 'stable' | 'keeps' | 'waves';
-
-export function templateRule({ newest, now, progress }: Pick<Snapshot, 'newest' | 'now' | 'progress'>): TemplateRule {
-  const { candidate, templates, waves } = progress;
-  const cameWithCandidate = candidate === null ? [] : templates.filter(({ revision }) => revision === candidate);
-  const ownersWithCandidate = new Set(cameWithCandidate.map(({ owner }) => owner));
-  // Other workloads that are rolling out a new template by themselves.
-  const otherRollouts = candidate === null ? [] : newest.filter(({ owner, until }) => !ownersWithCandidate.has(owner) && now < until);
-  const newSpecByOwner = new Map(otherRollouts.map(({ owner, spec }) => [owner, spec]));
-  if (cameWithCandidate.length + newSpecByOwner.size === 0) return () => 'waves';
-  return (template) => {
-    if (template === undefined) return 'waves';
-    const isMatch = ({ owner, spec }: Pick<NewestTemplate, 'owner' | 'spec'>) => owner === template.owner && spec === template.spec;
-    // While the first wave waits for approval, no pod gets the candidate.
-    if (ownersWithCandidate.has(template.owner)) {
-      if (cameWithCandidate.some(isMatch)) return waves.length > 0 ? 'candidate' : 'stable';
-      return templates.some((it) => it.isOvertaken && isMatch(it)) ? 'keeps' : 'stable';
-    }
-    return newSpecByOwner.get(template.owner) === template.spec ? 'stable' : 'waves';
+export function orderPods(snapshot: Snapshot): readonly TargetPod[] {
+  const { pods, progress } = snapshot;
+  const group = (pod: TargetPod) => {
+    if (pod.pin?.blocked != null) return '4';
+    if (goesFirst(snapshot, pod)) return '0';
+    if (isLate(pod, progress)) return '3';
+    return isOnSuperseded(pod, progress) || (pod.isBehind && pod.running?.revision !== progress.stable) ? '1' : '2';
   };
-}
-
-/**
- * Sorts the started pods by a hash, so that each revision has other canaries, and a restarted operator picks the same ones. Pods on a superseded revision come
- * first, so that a burst of edits uses one canary. Pods that were created during the rollout come last.
- */
-export function orderPods(pods: readonly TargetPod[], progress: Progress): readonly TargetPod[] {
-  const group = (pod: TargetPod) => (isLate(pod, progress) ? '2' : isOnSuperseded(pod, progress) ? '0' : '1');
   // A StatefulSet's pods go from the highest number down, as its own controller replaces them.
-  const rank = ({ uid, pin }: TargetPod) =>
-    pin?.ordinal == null ? hash('sha256', `${progress.candidate}/${uid}`) : String(1e9 - pin.ordinal).padStart(10, '0');
+  const rank = ({ uid, ordinal }: TargetPod) =>
+    ordinal === undefined ? hash('sha256', `${progress.candidate}/${uid}`) : String(1e9 - ordinal).padStart(10, '0');
   return startedPods(pods)
     .map((pod) => ({ pod, rank: group(pod) + rank(pod) }))
     .toSorted((a, b) => (a.rank < b.rank ? -1 : 1))
     .map(({ pod }) => pod);
 }
 
+function goesFirst(snapshot: Snapshot, pod: TargetPod): boolean {
+  return !pod.ready && (snapshot.progress.unhealthy.includes(pod.name) || (pod.isBehind === true && isFailing(pod, snapshot)));
+}
+
 /**
- * The pods that the open wave reaches: first the pods that have a slot, then the next ones in `order`. Pods that are away or not Ready are skipped. A scale-down
- * takes the candidate from no pod. The slot of a deleted pod goes to the next pod.
+ * The pods that the open wave reaches: first the pods that have a slot, then the next ones in `order`. Pods that are away or not Ready are skipped.
+ * A scale-down takes the candidate from no pod. The slot of a deleted pod goes to the next pod.
  */
-export function reachedPods(snapshot: Snapshot, order: readonly TargetPod[], ruleFor: TemplateRule): readonly TargetPod[] {
-  const { policy, progress } = snapshot;
-  const cameWithCandidate = order.filter(({ template, link }) => ruleFor(template) === 'candidate' && link.kind === 'connected');
-  const inWaves = order.filter(({ template }) => ruleFor(template) === 'waves');
+export function reachedPods(snapshot: Snapshot, order: readonly TargetPod[]): readonly TargetPod[] {
+  const inWaves = order.filter(({ role }) => role === undefined);
   const slotHolders = inWaves.filter((pod) => hasSlot(snapshot, pod));
-  const withoutSlot = inWaves.filter((pod) => !hasSlot(snapshot, pod));
-  const isNoPodReady = isBroken(snapshot);
-  const eligible = withoutSlot.filter(({ link, ready }) => link.kind === 'connected' && (ready || isNoPodReady));
-  const freeSlots = Math.max(0, waveSize(snapshot, ruleFor) - slotHolders.length);
-  const spread = findOpenWave(policy, progress)?.spread ?? null;
-  return [
-    ...cameWithCandidate,
-    ...slotHolders,
-    ...(spread === null ? eligible : spreadOver(spread, slotHolders, eligible)).slice(0, freeSlots),
-  ];
+  const takesAll = isBroken(snapshot) || snapshot.progress.noWaves !== null;
+  // Nothing catches up with a restart later, so its last wave skips no pod.
+  const isDue = (pod: TargetPod) =>
+    pod.ready || takesAll || goesFirst(snapshot, pod) || (pod.isBehind === true && isLastWave(snapshot.progress));
+  const eligible = inWaves.filter((pod) => !hasSlot(snapshot, pod) && pod.link.kind === 'connected' && isDue(pod));
+  const next = pickNext(snapshot, slotHolders, eligible, waveSize(snapshot) - slotHolders.length);
+  return [...order.filter(({ role }) => role === 'released'), ...slotHolders, ...next];
+}
+
+/** The first `count` of the `waiting` pods, spread as the open wave says. */
+export function pickNext(
+  snapshot: Snapshot,
+  inWave: readonly TargetPod[],
+  waiting: readonly TargetPod[],
+  count: number,
+): readonly TargetPod[] {
+  const spread = findOpenWave(snapshot.policy, snapshot.progress)?.spread ?? null;
+  return (spread === null ? waiting : spreadOver(spread, inWave, waiting)).slice(0, Math.max(0, count));
 }
 
 /**
@@ -76,14 +66,14 @@ export function reachedPods(snapshot: Snapshot, order: readonly TargetPod[], rul
 export function hasSlot(snapshot: Snapshot, pod: TargetPod): boolean {
   const { progress } = snapshot;
   const { candidate } = progress;
-  if (candidate === null) return false;
+  if (candidate === null || (pod.role ?? 'released') !== 'released') return false;
   return isOn(pod, candidate) || hasRefused(pod, candidate, progress) || isUnreported(snapshot, pod);
 }
 
 /** How many pods the open wave reaches. The share was recorded when the wave opened, so an edit of the policy applies from the next wave on. */
-export function waveSize({ pods, progress }: Snapshot, ruleFor: TemplateRule): number {
+export function waveSize({ pods, progress }: Snapshot): number {
   const open = progress.waves.at(-1);
-  return open === undefined ? 0 : countReached(open.upTo, startedPods(pods).filter(({ template }) => ruleFor(template) === 'waves').length);
+  return open === undefined ? 0 : countReached(open.upTo, startedPods(pods).filter(({ role }) => role === undefined).length);
 }
 
 /** The bake of the open wave. A wave that is no longer in the policy bakes as long as the last one. */
@@ -103,8 +93,10 @@ export function nextWave(snapshot: Snapshot): Wave {
 }
 
 /** The wave reaches more pods than the open wave. For example, 10% of ten pods reaches no further than a first wave of 1. */
-export function reachesFurther(snapshot: Snapshot, { upTo }: Pick<Wave, 'upTo'>): boolean {
-  return countReached(upTo, startedPods(snapshot.pods).length) > waveSize(snapshot, templateRule(snapshot));
+export function reachesFurther({ pods, progress, releases }: Snapshot, { upTo }: Pick<Wave, 'upTo'>): boolean {
+  const inReleases = releases.flatMap(({ state, noWaves, owner }) => (state === 'open' && noWaves === null ? owner.wanted : []));
+  const sizes = [startedPods(pods).filter(({ role }) => role === undefined).length, ...inReleases];
+  return sizes.some((size) => countReached(upTo, size) > countReached(progress.waves.at(-1)?.upTo ?? 0, size));
 }
 
 /** The pod was created after the rollout began. It comes last in the order, and does not restart the bake. */
@@ -132,14 +124,4 @@ function spreadOver(key: string, alreadyInWave: readonly TargetPod[], waiting: r
 function findOpenWave({ waves }: Pick<Policy, 'waves'>, progress: Progress): Wave | undefined {
   const upTo = progress.waves.at(-1)?.upTo;
   return waves.find((wave) => wave.upTo === upTo);
-}
-
-/** Pods that keep their revision until their owner has replaced its pods. */
-export function waitingForOwner({ pods, ruleFor }: Pick<Snapshot, 'pods'> & { readonly ruleFor: TemplateRule }): readonly TargetPod[] {
-  return pods.filter(({ managed, template }) => managed && (ruleFor(template) === 'stable' || ruleFor(template) === 'keeps'));
-}
-
-/** The workloads that made these pods, such as `Deployment web`. */
-export function ownerNames(pods: readonly TargetPod[]): readonly string[] {
-  return firstNames([...new Set(pods.flatMap(({ template }) => template?.owner ?? []))]);
 }

@@ -1,61 +1,52 @@
 /** Renewals: content that a machine writes, such as a certificate. This file finds the pods with older content, and the content that goes out next. */
 
-import { hasFailed, isSince } from './state.ts';
+import { isDeepStrictEqual } from 'node:util';
 import { lastRenewal } from '../progress.ts';
-import type { Millis, Reason, Snapshot, TargetPod } from '../situation.ts';
-import { firstNames, sentence, formatTime } from '../words.ts';
+import type { Millis, Progress, Reason, Renewed, Situation, Snapshot, TargetPod } from '../situation.ts';
+import { firstNames, formatTime } from '../words.ts';
+import { isFailing, isSince } from './state.ts';
 
-/** A pod that was created within this time after a renewal, and was never Ready, may have failed because of the renewal. */
-const BLAME_RENEWAL_MS: Millis = 600_000;
+/** The number of deleted renewed sources that are remembered. A machine usually creates such an object again. */
+const MAX_DELETED_SOURCES = 16;
+/** Machines renew several objects one after another. No rollout begins before this time is over. */
+export const RENEWAL_DELAY_MS: Millis = 5_000;
+/** Another object that is renewed a little later joins the same renewal. Few pods have been replaced by then. */
+const JOIN_MS: Millis = 60_000;
 
-/** The state of the last renewal. Null if all pods started with the current content, and none failed on it. */
+/**
+ * Records new digests of renewed sources, which pods always read live. A renewal waits for `renewalIntervalMs` after the previous one, unless
+ * pods fail: the new content may be the fix.
+ */
+export function followRenewals(situation: Situation, progress: Progress): Progress {
+  const { renewed: liveDigests, now, policy, pods } = situation;
+  if (liveDigests === undefined) return progress;
+  const lastRenewalAt = lastRenewal(progress);
+  const isUrgent = pods.some((pod) => pod.pin?.renewed !== undefined && isFailing(pod, situation));
+  const mayBegin = lastRenewalAt === null || now >= lastRenewalAt + policy.trigger.renewalIntervalMs || isUrgent;
+  const renewed = liveDigests.map(({ source, digest }): Renewed => {
+    const before = progress.renewed.find((it) => it.source === source);
+    if (before === undefined) return { source, digest, at: null };
+    if (before.digest === digest) return before;
+    if (lastRenewalAt !== null && now < lastRenewalAt + (before.at === lastRenewalAt ? RENEWAL_DELAY_MS : JOIN_MS))
+      return { source, digest, at: lastRenewalAt };
+    return mayBegin ? { source, digest, at: now } : before;
+  });
+  const deleted = progress.renewed.filter(({ source }) => !liveDigests.some((it) => it.source === source)).slice(-MAX_DELETED_SOURCES);
+  const all = [...deleted, ...renewed];
+  return isDeepStrictEqual(all, progress.renewed) ? progress : { ...progress, renewed: all };
+}
+
+/** Names the sources of which pods have older content. Null if all pods started with the current content. */
 export function sayRenewal(snapshot: Snapshot): Reason | null {
   const outdated = snapshot.pods.flatMap((pod) => outdatedSources(snapshot, pod));
-  const failed = podsFailedOnRenewal(snapshot);
-  const sources =
-    outdated.length > 0
-      ? outdated.map(({ source }) => source)
-      : failed.flatMap(({ pin }) => pin?.renewed ?? []).map(({ source }) => source);
-  const names = firstNames([...new Set(sources)].map((source) => source.replace('/', ' ')).toSorted());
-  if (failed.length > 0) return { reason: 'RenewalFailed', names, text: sentence(failed.map(sayFailure)) };
   if (outdated.length === 0) return null;
+  const names = firstNames([...new Set(outdated.map(({ source }) => source.replace('/', ' ')))]);
   if (outdated.some((content) => content.isDue)) return { reason: 'Renewing', names };
-  return {
-    reason: 'RenewalWaits',
-    names,
-    at: formatTime((lastRenewal(snapshot.progress) ?? 0) + snapshot.policy.trigger.renewalIntervalMs),
-  };
+  return { reason: 'RenewalWaits', names, at: formatTime(nextRenewalAt(snapshot)) };
 }
 
-/** Pods that started with the current content and failed, either while other pods have older content, or soon after a renewal. */
-export function podsFailedOnRenewal(snapshot: Snapshot): readonly TargetPod[] {
-  const { progress, pods } = snapshot;
-  const isBehind = (pod: TargetPod) => outdatedSources(snapshot, pod).length > 0;
-  const failed = renewalReaders(snapshot).pods.filter(
-    (pod) => hasFailed(pod, snapshot) && pod.pin?.trouble?.cause !== 'outside' && !isOnCandidate(snapshot, pod) && !isBehind(pod),
-  );
-  if (failed.length === 0 || pods.some(isBehind)) return failed;
-  const last = lastRenewal(progress);
-  return failed.filter(
-    ({ bornAt, pin }) => pin?.firstReadyAt === null && last !== null && isSince(bornAt, last) && bornAt < last + BLAME_RENEWAL_MS,
-  );
-}
-
-/** The pod refers to the candidate's objects, and these differ from stable's for this pod. */
-export function isOnCandidate({ progress: { candidate, stable } }: Snapshot, { pin }: TargetPod): boolean {
-  return candidate !== null && pin?.on?.includes(candidate) === true && !pin.on.includes(stable ?? '');
-}
-
-function sayFailure({ name, pin }: TargetPod): string {
-  return `${name} started with it and is not Ready${pin?.trouble ? `: ${pin.trouble.message}` : ''}`;
-}
-
-/** Narrows the snapshot to the pods that read renewed sources, and their workloads. */
-export function renewalReaders(snapshot: Snapshot): Snapshot {
-  const pods = snapshot.pods.filter(({ managed, pin }) => managed && pin?.renewed !== undefined);
-  const reading = new Set(pods.map(({ pin }) => pin?.owner));
-  const owners = (snapshot.owners ?? []).filter(({ name }) => reading.has(name));
-  return { ...snapshot, pods, owners };
+export function nextRenewalAt({ progress, policy }: Snapshot): Millis {
+  return (lastRenewal(progress) ?? 0) + policy.trigger.renewalIntervalMs;
 }
 
 /** The pod has to be replaced for a renewal now. */

@@ -4,20 +4,7 @@
  */
 
 import { isGoingBack, isQuarantined } from '../progress.ts';
-import type {
-  Assignment,
-  Attempt,
-  Millis,
-  Pin,
-  ReplaceablePod,
-  Policy,
-  Progress,
-  Reason,
-  Revision,
-  Situation,
-  Snapshot,
-  TargetPod,
-} from '../situation.ts';
+import type { Assignment, Attempt, Millis, Pin, Policy, Progress, Reason, Revision, Situation, Snapshot, TargetPod } from '../situation.ts';
 import { firstNames, formatTime } from '../words.ts';
 
 /** The extra time for an ack to arrive, after the policy's `timeout`. A sidecar that was killed needs some seconds to come back. */
@@ -111,8 +98,35 @@ export function startsDue({ pods, policy, now }: PodsAndClock): readonly Millis[
 }
 
 /** The pod is being asked for the revision, or runs it and is not being asked for another one. */
-export function isOn({ running, asked }: TargetPod, revision: Revision): boolean {
-  return (asked ?? running)?.revision === revision;
+export function isOn({ running, asked, isBehind }: TargetPod, revision: Revision): boolean {
+  return (asked ?? running)?.revision === revision && isBehind !== true;
+}
+
+export function runsCandidate({ running, isBehind }: TargetPod, { candidate }: Progress): boolean {
+  return candidate !== null && running?.revision === candidate && isBehind !== true;
+}
+
+/** Stable and the candidate may be the same revision. Then the pods that are behind run stable. */
+export function runsStable(pod: TargetPod, progress: Progress): boolean {
+  return pod.running?.revision === progress.stable && !runsCandidate(pod, progress);
+}
+
+/** The pod fails in a way that other config may cure. A pod with a sidecar counts only in a crash loop: it may be a standby. */
+export function isFailing(pod: TargetPod, snapshot: Pick<Snapshot, 'policy' | 'now'>): boolean {
+  const { pin, ready, endedAt, startedAt } = pod;
+  return pin === undefined
+    ? !ready && endedAt.length > 0 && startedAt.length > 1
+    : hasFailed(pod, snapshot) && pin.trouble?.cause !== 'outside';
+}
+
+/**
+ * A pod that was made in this wave, and did not get the candidate, is not replaced for this long. Otherwise pods would be replaced in a loop while
+ * the webhook cannot reach the leader.
+ */
+export const MIN_POD_AGE_MS: Millis = 60_000;
+
+export function isYoung({ now, progress }: Snapshot, { bornAt }: TargetPod): boolean {
+  return bornAt >= (progress.waves.at(-1)?.openedAt ?? 0) && now < bornAt + MIN_POD_AGE_MS;
 }
 
 /** The pod runs, or is being asked for, a revision that is neither stable nor the candidate. It needs a new assignment in any case. */
@@ -234,16 +248,14 @@ export function unpinnedSince(allPods: readonly TargetPod[], since: Millis): Unp
 }
 
 /** Returns at most one unpinned pod that fails on the live objects. Its successor is pinned to stable if the webhook is back. Without a stable revision, no pod is returned. */
-export function failedUnpinned(snapshot: Snapshot): readonly ReplaceablePod[] {
+export function failedUnpinned(snapshot: Snapshot): readonly TargetPod[] {
   const { pods, now, progress } = snapshot;
-  const failed = pods.filter(
-    (pod): pod is ReplaceablePod => pod.managed && pod.pin?.isPinned === false && pod.pin.unpinnable == null && hasFailed(pod, snapshot),
-  );
+  const failed = pods.filter((pod) => pod.managed && pod.pin?.isPinned === false && pod.pin.unpinnable == null && hasFailed(pod, snapshot));
   const isYoung = failed.some(({ bornAt }) => now < bornAt + PIN_RETRY_MS);
   return progress.stable === null || isYoung ? [] : failed.slice(0, 1);
 }
 
 /** The one pod that is replaced now, to see whether its successor has a pin. */
-export function podToTry({ pods, triedAt }: Unpinned, now: Millis): readonly ReplaceablePod[] {
-  return now < triedAt ? [] : pods.filter((pod): pod is ReplaceablePod => pod.pin !== undefined).slice(0, 1);
+export function podToTry({ pods, triedAt }: Unpinned, now: Millis): readonly TargetPod[] {
+  return now < triedAt ? [] : pods.slice(0, 1);
 }

@@ -3,6 +3,7 @@
  * read.
  */
 
+import { currentRestart } from '../causes.ts';
 import { nextWave } from '../pods/order.ts';
 import { openedWaves } from '../progress.ts';
 import type { Acknowledged, Progress, Attribution, Actions } from '../situation.ts';
@@ -77,11 +78,11 @@ function applyAction(view: View, verb: Acknowledged['verb'], given: NonNullable<
   if (refused !== null || progress.candidate === null) return next;
   switch (verb) {
     case 'abort':
-      return failCandidate(next, progress.candidate, { reason: 'Aborted', message: sayAction('aborted', given) }, now);
+      return failCandidate(view, next, progress.candidate, { reason: 'Aborted', message: sayAction('aborted', given) });
     case 'promote': {
       // A promotion accepts the pods that have failed so far.
       const forgiven = answers.filter(({ answer }) => answer.kind === 'failed').length;
-      return { ...next, failed: null, forgiven, progressedAt: now };
+      return { ...next, failed: null, canaries: [], forgiven, progressedAt: now };
     }
     case 'pause':
     case 'approve':
@@ -94,6 +95,7 @@ function whyRefused(view: View, action: Acknowledged['verb'], wave: number | nul
   const { candidate, outcome } = view.progress;
   if (candidate === null)
     return outcome === null ? 'its pods are on their way back to stable already' : `the rollout has ended: ${outcome}`;
+  if (action === 'abort' && currentRestart(view.progress)) return 'the content stays the same, so there is no way back: pause the rollout';
   if (action === 'abort' || action === 'pause') return null;
   const opened = openedWaves(view.progress);
   const { waves } = view.policy;

@@ -5,48 +5,59 @@ import { findOtherCause } from '../pods/evidence.ts';
 import { whyBlocked, settleDeadlines, whyStuck } from '../pods/limits.ts';
 import { hasRefused, areAllUnmanaged, isCalledBack, reportsDue, startedPods, timeoutMs, unreportedPods } from '../pods/state.ts';
 import { isQuarantined } from '../progress.ts';
-import { joinReasons } from '../reasons.ts';
+import { joinReasons, phaseOf } from '../reasons.ts';
 import type { Millis, Progress, Quarantined, Reason, Revision, Situation, Snapshot, StepResult, TargetPod } from '../situation.ts';
 import { isAborted } from './actions.ts';
-import { currentStop, holdBeforeStart, phaseOfFault } from './holds.ts';
-import { addToQuarantine, cutFailure, reasonOfFailure, recallFailure } from './roll-back.ts';
-import { secondTryAt } from './start.ts';
+import { currentStop, holdBeforeStart } from './holds.ts';
+import { addToQuarantine, cutFailure, endRollout, reasonOfFailure, recallFailure } from './roll-back.ts';
+import { hasOtherTemplate, secondTryAt } from './start.ts';
 import type { View } from '../view.ts';
 import { earliest, firstNames, sentence } from '../words.ts';
 
-/** Sets the phase and the reasons between rollouts. The reasons change only when the pods or the sources change. */
+/** Gives the reasons between rollouts. They change only when the pods or the sources change. */
 export function rest(view: View): StepResult {
-  const { source, progress } = view;
-  const { stable } = progress;
+  const { source, progress, releases } = view;
   switch (source.kind) {
     case 'unknown':
       return { progress, wakeAt: null };
     case 'held':
-      return reportWithPodsBehind(view, phaseOfFault(source), [{ reason: source.reason, text: source.message }]);
-    case 'present':
-      return source.revision === stable ? reportOnStable(view, stable) : reportPendingRevision(view, source.revision);
+      return withPodsBehind(view, [{ reason: source.reason, text: source.message }]);
+    case 'present': {
+      const isOnStable = source.revision === progress.stable && releases.every(({ state }) => state !== 'waiting');
+      return isOnStable ? reportOnStable(view, source.revision) : reportPendingRevision(view, source.revision);
+    }
   }
 }
 
-/** The sources have another revision than stable: it failed before, or may not begin yet. */
+/** `spec.leave` is complete when no pod has our sidecar or pin any more. Null before that. */
+export function hasLeft({ isLeaving, situation, workloads, progress }: View): Progress | null {
+  if (isLeaving !== true || situation.pods.some(({ managed }) => managed) || workloads.some(({ detached }) => detached.length > 0))
+    return null;
+  const outcome = progress.rollout === 0 ? null : (progress.outcome ?? 'Succeeded');
+  return { ...endRollout(progress, { reason: 'Left' }), outcome, releases: [] };
+}
+
+/** The sources have another revision than stable, or a template waits: it failed before, or may not begin yet. */
 function reportPendingRevision(view: View, revision: Revision): StepResult {
   const { progress } = view;
   const { stable, quarantined } = progress;
-  const failed = quarantined.find((entry) => entry.revision === revision);
-  if (failed && stable === null) return withStatus(progress, 'Paused', [{ reason: 'NoStable', revision }, recallFailure(progress, failed)]);
+  const failed = quarantined.find((entry) => entry.revision === revision && !hasOtherTemplate(view, entry));
+  if (failed && stable === null) return withReasons(progress, [{ reason: 'NoStable', revision }, recallFailure(progress, failed)]);
   if (failed?.reason === 'Undone' || failed?.reason === 'ReleaseUndone')
-    return reportWithPodsBehind(view, 'Paused', [{ reason: 'HeldByUndo', revision, text: failed.message }, ...howToRetry(failed)]);
-  if (failed?.reason === 'Undecided') {
-    const step = reportWithPodsBehind(view, 'Progressing', [recallFailure(progress, failed), { reason: 'AwaitingStablePods', revision }]);
-    const hold = holdBeforeStart(view);
-    return { ...step, wakeAt: earliest([hold === null ? secondTryAt(view) : hold.until, step.wakeAt]) };
-  }
-  if (failed) return reportWithPodsBehind(view, 'Degraded', quarantineReasons(progress, failed));
+    return withPodsBehind(view, [{ reason: 'HeldByUndo', revision, text: failed.message }, ...howToRetry(failed)]);
   const hold = holdBeforeStart(view);
-  if (hold === null || (stable === null && unreportedPods(view).length > 0))
-    return withStatus(progress, 'Progressing', [{ reason: 'AwaitingReports' }], reportsDue(view));
-  const step = reportWithPodsBehind(view, hold.phase, [{ reason: 'RevisionWaits', revision }, ...hold.reasons]);
-  return { ...step, wakeAt: earliest([hold.until, step.wakeAt]) };
+  if (failed?.reason === 'Undecided')
+    return withPodsBehind(
+      view,
+      [recallFailure(progress, failed), { reason: 'AwaitingStablePods', revision }],
+      hold === null ? secondTryAt(view) : hold.until,
+    );
+  if (failed) return withPodsBehind(view, quarantineReasons(progress, failed));
+  if (stable === null && (hold === null || unreportedPods(view).length > 0))
+    return withReasons(progress, [{ reason: 'AwaitingReports' }], reportsDue(view));
+  const waits: readonly Reason[] =
+    hold === null ? [{ reason: 'RevisionComesNext', revision }] : [{ reason: 'RevisionWaits', revision }, ...hold.reasons];
+  return withPodsBehind(view, waits, hold?.until);
 }
 
 /** Keeps the recorded reasons of the failure if they are still there, because they also name the pods that are not back. */
@@ -65,14 +76,13 @@ function howToRetry({ rollout, revision }: Quarantined): readonly Reason[] {
 }
 
 /** Adds the pods that have not caught up with stable, and what stops them. */
-function reportWithPodsBehind(view: View, phase: Progress['phase'], reasons: readonly Reason[]): StepResult {
+function withPodsBehind(view: View, reasons: readonly Reason[], until: Millis | null = null): StepResult {
   const { stable } = view.progress;
   const behind = stable === null ? [] : describePodsBehind(view, stable);
-  if (behind.length === 0) return withStatus(view.progress, phase, reasons);
+  if (stable === null || behind.length === 0) return withReasons(view.progress, reasons, until);
   const stop = currentStop(view);
-  const wakeAt = earliest([stop?.until ?? null, ...settleDeadlines(view)]);
-  const joined = joinReasons(reasons, stop?.reasons, [podsBehindReason(stable ?? '', behind)]);
-  return withStatus(view.progress, phase === 'Healthy' ? (stop?.phase ?? 'Progressing') : phase, joined, wakeAt);
+  const joined = joinReasons(reasons, stop?.reasons, [{ reason: 'MembersBehind', revision: stable, names: firstNames(behind) }]);
+  return withReasons(view.progress, joined, earliest([until, stop?.until ?? null, ...settleDeadlines(view)]));
 }
 
 /** The sources equal stable. The policy is Healthy, unless pods refused stable, do not run it yet, or are all unmanaged. */
@@ -82,20 +92,22 @@ function reportOnStable(view: View, stable: Revision): StepResult {
   const refusals = started.flatMap(({ name, refused }) =>
     refused?.revision === stable ? [`${name} refused ${stable}: ${refused.message}`] : [],
   );
-  if (refusals.length > 0)
-    return withStatus(progress, 'Degraded', [{ reason: 'MemberRefused', revision: stable, text: sentence(refusals) }]);
-  const behind = describePodsBehind(view, stable);
-  const stop = currentStop(view);
-  if (behind.length > 0) {
-    const reasons = [...(stop?.reasons ?? []), podsBehindReason(stable, behind)];
-    return withStatus(progress, stop?.phase ?? 'Progressing', reasons, stop?.until ?? null);
-  }
+  if (refusals.length > 0) return withReasons(progress, [{ reason: 'MemberRefused', revision: stable, text: sentence(refusals) }]);
   // No pod is managed, so the kubelets deliver every edit to all pods at once.
-  if (areAllUnmanaged(pods)) return withStatus(progress, 'Paused', [{ reason: 'Unmanaged' }]);
+  if (areAllUnmanaged(pods)) return withReasons(progress, [{ reason: 'Unmanaged' }]);
   const isBehind = started.some(({ running }) => running !== null && running.revision !== stable);
-  const wakeAt = isBehind ? earliest(settleDeadlines(view)) : null;
-  if (progress.phase === 'Healthy') return { progress, wakeAt };
-  return withStatus(progress, 'Healthy', [{ reason: 'UpToDate', revision: stable }], wakeAt);
+  // The reason that says how the revision became stable stays.
+  const origin = progress.reasons.find((it) => phaseOf([it]) === 'Healthy' && 'revision' in it && it.revision === stable);
+  return withPodsBehind(view, [origin ?? { reason: 'UpToDate', revision: stable }], isBehind ? earliest(settleDeadlines(view)) : null);
+}
+
+/** Detached and terminating pods that still serve on another revision than stable, or on a template that has not passed. */
+function departedOffStable({ departed, releases }: View, stable: Revision): readonly string[] {
+  const refused = releases.flatMap(({ state, owner, template }) =>
+    state === 'waiting' && owner.kind === 'Deployment' ? template.name : [],
+  );
+  const isOff = ({ on, template = '' }: View['departed'][number]) => !on.includes(stable) || refused.includes(template);
+  return departed.flatMap((pod) => (pod.state === 'serving' && isOff(pod) ? `${pod.name} still serves` : []));
 }
 
 /** Started pods that do not run stable, and were away or not Ready when their turn came. */
@@ -103,33 +115,30 @@ function describePodsBehind(view: View, stable: Revision): readonly string[] {
   const { pods, policy, now } = view;
   const behind = startedPods(pods).filter(({ running }) => running !== null && running.revision !== stable);
   const isStopped = currentStop(view) !== null || whyBlocked(view, behind) !== null;
-  return behind.flatMap(({ name, link, asked, ready }) => {
+  const described = behind.flatMap(({ name, link, asked, ready, pin, role }) => {
     if (link.kind === 'away') return [`${name} is away`];
     if (asked !== null && now < asked.at + timeoutMs(policy)) return [];
-    // A Ready pod is asked at once, or as soon as there is budget. It is named only if no pod may be asked.
-    if (ready) return isStopped ? [name] : [];
+    // A Ready pod with a sidecar is asked at once, or as soon as there is budget. It is named only if no pod may be asked.
+    if (ready) return isStopped || pin !== undefined || role === 'ignored' ? [name] : [];
     return [`${name} is not Ready`];
   });
+  return [...described, ...departedOffStable(view, stable)];
 }
 
-function podsBehindReason(revision: Revision, pods: readonly string[]): Reason {
-  return { reason: 'MembersBehind', revision, names: firstNames(pods) };
-}
-
-function withStatus(progress: Progress, phase: Progress['phase'], reasons: readonly Reason[], wakeAt: Millis | null = null): StepResult {
-  return { progress: { ...progress, phase, reasons }, wakeAt };
+function withReasons(progress: Progress, reasons: readonly Reason[], wakeAt: Millis | null = null): StepResult {
+  return { progress: { ...progress, reasons }, wakeAt };
 }
 
 /** Waits until the pods of a failed rollout are back on stable, and then records the outcome. `assignRevisions` sends the pods back, within their retries. */
 export function awaitReturn(view: View, stable: Revision): StepResult {
   if (unreportedPods(view).length > 0) return { progress: view.progress, wakeAt: reportsDue(view) };
   const { source, pods, now } = view;
-  const progress = source.kind === 'present' ? { ...view.progress, ...whyGoingBack(view.progress, stable) } : view.progress;
+  const progress = source.kind === 'present' ? { ...view.progress, reasons: whyGoingBack(view.progress, stable) } : view.progress;
   const returning = startedPods(pods).filter((pod) => hasToReturn(pod, progress, stable));
   // A pod is back when it applied stable. Whether it is Ready on stable does not matter here.
   const answers = returning.map((pod) => readAnswer({ ...view, progress }, { ...pod, ready: true, startedAt: [] }, stable));
   const awaited = returning.filter((_, i) => answers[i]?.kind === 'awaited');
-  if (awaited.length > 0) {
+  if (awaited.length > 0 || departedOffStable(view, stable).length > 0) {
     const deadlines = answers.flatMap((answer) => (answer.kind === 'awaited' && answer.until !== null ? [answer.until] : []));
     const stuck = whyStuck(view, [], awaited);
     const waiting = withNextRevision(view, stuck === null ? progress : { ...progress, reasons: [...progress.reasons, stuck] }, stable);
@@ -141,16 +150,13 @@ export function awaitReturn(view: View, stable: Revision): StepResult {
   // No pod is awaited any more, so the rollback has ended.
   const failures = answers.flatMap((answer) => (answer.kind === 'failed' ? [answer.failure.message] : []));
   const outcome = failures.length > 0 ? 'RollbackFailed' : isAborted(progress) ? 'Aborted' : 'RolledBack';
-  const failureReasons = lastFailure(progress) ?? whyGoingBack(progress, stable).reasons;
+  const failureReasons = lastFailure(progress) ?? whyGoingBack(progress, stable);
   const reasons: readonly Reason[] =
     failures.length === 0 ? failureReasons : [...failureReasons, { reason: 'MembersNotBack', revision: stable, text: sentence(failures) }];
-  const isReverted = source.kind === 'present' && source.revision === stable;
-  const isUndecided = failureReasons[0]?.reason === 'Undecided';
-  const phase = failures.length > 0 ? 'Degraded' : isReverted ? 'Healthy' : isUndecided ? 'Progressing' : 'Degraded';
-  return { progress: { ...progress, outcome, phase, reasons }, wakeAt: now };
+  return { progress: { ...progress, outcome, reasons }, wakeAt: now };
 
   function pause({ reason, message }: Situation['source'] & { readonly kind: 'held' }): StepResult {
-    return { progress: { ...progress, phase: 'Paused', reasons: [{ reason, text: message }] }, wakeAt: null };
+    return withReasons(progress, [{ reason, text: message }]);
   }
 }
 
@@ -162,8 +168,7 @@ export function reconsider(snapshot: Snapshot): Progress {
   if (otherCause === null || last === undefined) return progress;
   const failure = cutFailure({ ...otherCause, reason: 'Undecided' });
   return {
-    ...addToQuarantine(progress, last.revision, failure, last.at),
-    phase: 'Progressing',
+    ...addToQuarantine({ ...snapshot, now: last.at }, progress, last.revision, failure),
     reasons: [reasonOfFailure(last.revision, failure)],
   };
 }
@@ -172,13 +177,10 @@ export function reconsider(snapshot: Snapshot): Progress {
 const TRANSIENT_REASONS: ReadonlySet<Reason['reason']> = new Set(['RevisionComesNext', 'PodsWait', 'BudgetExhausted']);
 
 /** Why the pods go back, without the reasons that hold only for a while. */
-function whyGoingBack(progress: Progress, stable: Revision): Pick<Progress, 'phase' | 'reasons'> {
-  const { phase, reasons } = progress;
-  if (phase !== 'Paused') return { phase, reasons: reasons.filter(({ reason }) => !TRANSIENT_REASONS.has(reason)) };
-  const failure = lastFailure(progress);
-  return failure === null
-    ? { phase: 'Progressing', reasons: [{ reason: 'GoingBack', revision: stable }] }
-    : { phase: failure[0]?.reason === 'Undecided' ? 'Progressing' : 'Degraded', reasons: failure };
+function whyGoingBack(progress: Progress, stable: Revision): readonly Reason[] {
+  const reasons = progress.reasons.filter(({ reason }) => !TRANSIENT_REASONS.has(reason));
+  // A fault of the sources has replaced the reasons for a while.
+  return phaseOf(reasons) === 'Paused' ? (lastFailure(progress) ?? [{ reason: 'GoingBack', revision: stable }]) : reasons;
 }
 
 function lastFailure(progress: Progress): readonly Reason[] | null {

@@ -5,7 +5,7 @@
 
 import { allowedFailures } from '../pods/limits.ts';
 import { openBakeMs } from '../pods/order.ts';
-import { isOn, startedPods } from '../pods/state.ts';
+import { isOn, runsCandidate, runsStable, startedPods } from '../pods/state.ts';
 import type { Assignment, Gate, GateVerdict, Measure, Measurement, TargetPod, Situation, Snapshot } from '../situation.ts';
 import type { View } from '../view.ts';
 import { sentence } from '../words.ts';
@@ -19,7 +19,9 @@ export function planMeasurement(view: View, assignments: readonly Assignment[]):
   if (candidate === null || since === null || view.policy.gates.length === 0) return null;
   const canary = canaryPods(view).map(({ uid }) => uid);
   // Pods that this reconcile asks for the candidate run stable only for a moment longer.
-  const asked = new Set(assignments.flatMap(({ uid, revision }) => (revision === candidate ? [uid] : [])));
+  const asked = new Set(
+    assignments.flatMap(({ uid, revision }) => (revision === candidate && revision !== view.progress.stable ? [uid] : [])),
+  );
   const control = controlPods(view).flatMap(({ uid }) => (asked.has(uid) ? [] : [uid]));
   return { rollout, wave, since, candidate, canary, control };
 }
@@ -115,12 +117,12 @@ function whyIncomplete(last: Measurement, canary: readonly TargetPod[]): string 
 
 /** Pods of the open wave that run the candidate, in the order of the rollout. A pod that was made in the bake is asked when it has been Ready. */
 function canaryPods({ progress, reached }: View): readonly TargetPod[] {
-  return reached.filter(({ running, pin }) => running?.revision === progress.candidate && pin?.firstReadyAt !== null);
+  return reached.filter((pod) => runsCandidate(pod, progress) && pod.pin?.firstReadyAt !== null);
 }
 
 /** Pods that run stable. */
-function controlPods({ pods, progress: { stable } }: Snapshot): readonly TargetPod[] {
-  return stable === null ? [] : startedPods(pods).filter(({ running, asked }) => running?.revision === stable && asked === null);
+function controlPods({ pods, progress }: Snapshot): readonly TargetPod[] {
+  return progress.stable === null ? [] : startedPods(pods).filter((pod) => runsStable(pod, progress) && pod.asked === null);
 }
 
 /** Every started pod has the candidate, or is being asked for it. */

@@ -2,7 +2,8 @@
 
 import { cut } from '../../../lib/text/cut.ts';
 import { isQuarantined } from '../progress.ts';
-import type { Failure, Millis, Progress, Reason, Revision } from '../situation.ts';
+import { digestTemplates } from '../releases.ts';
+import type { Failure, Progress, Reason, Revision, Snapshot } from '../situation.ts';
 import { sayStart } from '../words.ts';
 
 /** The maximum length of a failure's message in the status, alone and in a list. It is cut only here, because later reconciles compare it with the record. */
@@ -12,27 +13,28 @@ export const LISTED_MESSAGE_MAX = 180;
 const MAX_QUARANTINED = 20;
 
 /** Ends the rollout of a candidate that failed. No pod is assigned it any more, and pods that were asked return to stable. */
-export function failCandidate(progress: Progress, candidate: Revision, fullFailure: Failure, now: Millis): Progress {
+export function failCandidate(snapshot: Snapshot, progress: Progress, candidate: Revision, fullFailure: Failure): Progress {
   const failure = cutFailure(fullFailure);
   const { undone, stable } = progress;
   // `undone` is the sources' revision, if a person chose this candidate instead. It goes into quarantine too, or it would roll out next.
   const needsNoQuarantine = undone === null || undone === stable || isQuarantined(progress, undone);
-  const withUndone = needsNoQuarantine ? progress : addToQuarantine(progress, undone, undoneBy(progress), now);
-  return {
-    ...addToQuarantine(withUndone, candidate, failure, now),
-    candidate: null,
-    bakeStartedAt: null,
-    trialStartedAt: null,
-    failed: null,
-    undone: null,
-    outcome: stable === null ? 'Aborted' : null,
-    phase: stable === null ? 'Paused' : failure.reason === 'Undecided' ? 'Progressing' : 'Degraded',
-    reasons: [reasonOfFailure(candidate, failure)],
-  };
+  const withUndone = needsNoQuarantine ? progress : addToQuarantine(snapshot, progress, undone, undoneBy(progress));
+  return endRollout(addToQuarantine(snapshot, withUndone, candidate, failure), reasonOfFailure(candidate, failure));
+}
+
+/** Pods that were asked return to stable, and no other is asked. Without a stable there is nothing to return to: they stay. */
+export function endRollout(progress: Progress, reason: Reason): Progress {
+  const cleared = { candidate: null, bakeStartedAt: null, trialStartedAt: null, failed: null, undone: null, unhealthy: [], canaries: [] };
+  return { ...progress, ...cleared, outcome: progress.stable === null ? 'Aborted' : null, reasons: [reason] };
 }
 
 /** Puts the revision last in the list, so that it is the last one to be forgotten. */
-export function addToQuarantine(progress: Progress, revision: Revision, { reason, message }: Failure, now: Millis): Progress {
+export function addToQuarantine(
+  { now, workloads }: Snapshot,
+  progress: Progress,
+  revision: Revision,
+  { reason, message }: Failure,
+): Progress {
   const others = progress.quarantined.filter((entry) => entry.revision !== revision);
   const isFinal = progress.startedBy?.kind === 'SecondTry';
   const entry = {
@@ -42,6 +44,7 @@ export function addToQuarantine(progress: Progress, revision: Revision, { reason
     message: cut(message, LISTED_MESSAGE_MAX),
     rollout: progress.rollout,
     ...(isFinal && { isFinal }),
+    specs: digestTemplates(workloads, []).specs,
   };
   return { ...progress, quarantined: [...others, entry].slice(-MAX_QUARANTINED) };
 }

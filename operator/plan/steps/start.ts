@@ -1,126 +1,233 @@
-/** Begins, supersedes or cancels a rollout when the sources (the policy's ConfigMaps and Secrets) change. */
+/** Begins, supersedes or cancels a rollout when the sources, the workloads' templates or the pods ask for that. */
 
+import { CAUSES, currentRestart, type NoWaves } from '../causes.ts';
+import { countUnreleased } from '../drivers/release.ts';
 import { healthyAt } from '../pods/evidence.ts';
-import { startedPods, UNREADY_MS, unreportedPods } from '../pods/state.ts';
-import { isByPerson } from '../reasons.ts';
-import { INITIAL_PROGRESS, isQuarantined, isRelease, isReturning, lastRenewal } from '../progress.ts';
-import type { TemplateRevision, Millis, Progress, Quarantined, Reason, Revision, Snapshot, Source, StartCause } from '../situation.ts';
-import { awaitingPods } from '../words.ts';
-import { holdBeforeStart } from './holds.ts';
-import { addToQuarantine } from './roll-back.ts';
-import { approvalNeeded, openWave } from './wave.ts';
+import { RENEWAL_DELAY_MS } from '../pods/renewed.ts';
+import { hasStopped, isFailing, runsCandidate, startedPods, UNREADY_MS, unreportedPods } from '../pods/state.ts';
+import { INITIAL_PROGRESS, isLastWave, isQuarantined, isReturning, lastRenewal, openedWaves } from '../progress.ts';
+import { isByPerson, phaseOf } from '../reasons.ts';
+import { digestTemplates, findWayBack, MAX_RELEASES, openReleases, type Release, wasStable } from '../releases.ts';
+import type { Millis, Progress, Quarantined, Revision, Snapshot, StartCause } from '../situation.ts';
+import { countMissing, createView, type View } from '../view.ts';
+import { sayStart } from '../words.ts';
+import { currentStop, finishesFirst, holdBeforeStart } from './holds.ts';
+import { addToQuarantine, endRollout, failCandidate } from './roll-back.ts';
+import { approvalNeeded, openWave, succeed } from './wave.ts';
 
-/**
- * Follows the sources' present content. Returns the same progress where nothing changes, and another one where a rollout begins, is superseded, or is called back.
- */
-export function followSources(snapshot: Snapshot): Progress {
-  const { source, progress, pods, policy, now, newest } = snapshot;
+const MAX_UNHEALTHY = 16;
+
+/** Returns the progress after a rollout has begun, changed or been called back. Null if nothing asks for that. */
+export function followTarget(view: View): Progress | null {
+  return followUndo(view) ?? followSources(view) ?? followRestarts(view);
+}
+
+/** A workload went back to an older template, as with `kubectl rollout undo`. The content of that time goes back with it. */
+function followUndo(view: View): Progress | null {
+  const { progress, releases, source, workloads } = view;
+  const { candidate, stable, rollout } = progress;
+  const causeOf = (by: string, reason: string): StartCause => ({ kind: 'Rollback', by, reason });
+  const undone = progress.releases.find(
+    (it) =>
+      !it.isPassed &&
+      it.rollout === rollout &&
+      workloads.some(({ name, templates }) => name === it.owner && templates[0]?.name === it.from),
+  );
+  if (candidate !== null && undone !== undefined)
+    return failCandidate(view, progress, candidate, { reason: 'ReleaseUndone', message: sayStart(causeOf(undone.owner, undone.from)) });
+  const returned = releases.find(({ state, template }) => state === 'waiting' && template.isBack);
+  const target = returned && findWayBack(view);
+  if (returned === undefined || target == null) return null;
+  // The sources still have what the workload has left. A newer edit is not undone with it.
+  const isLeft = source.kind === 'present' && source.revision !== target.revision && [stable, candidate].includes(source.revision);
+  const next = startRollout(view, progress, target.revision, causeOf(returned.owner.name, returned.template.name));
+  return { ...next, undone: isLeft ? source.revision : null };
+}
+
+/** Follows the sources' present content, and the templates that wait for it. */
+function followSources(view: View): Progress | null {
+  const { source, progress, pods } = view;
   // A read error is never a change. A source that is gone or unusable never rolls out.
-  if (source.kind !== 'present' || isReturning(progress)) return progress;
+  if (source.kind !== 'present') return null;
   const { revision } = source;
   const { candidate, stable, undone, failed } = progress;
-  if (candidate === null) return revision === stable ? progress : followBetweenRollouts(snapshot, revision);
-  if (revision === candidate) return stable === null && startedPods(pods).length === 0 ? adoptCandidate(snapshot, revision) : progress;
-  if (revision === undone) return progress;
-  // If the candidate failed and waited for a person, it is not tried again when the sources return to it.
-  const afterCandidate = failed === null ? progress : addToQuarantine(progress, candidate, failed, now);
-  if (revision === stable) return cancelRollout(afterCandidate, { reason: 'SourcesWentBack', revision });
-  if (isQuarantined(progress, revision)) return cancelRollout(afterCandidate, { reason: 'SourcesFailedBefore', revision });
-  // With `onNewRevision: Finish` a rollout ends before the next one begins. A failed rollout has nothing to finish, and a renewal may not wait for people.
-  if (policy.onNewRevision === 'Finish' && failed === null && startCause(source).kind === 'Edit') return progress;
-  if (holdBeforeStart(snapshot) !== null) return progress;
-  if (!allServeOn(snapshot, candidate)) {
-    const next = startRollout({ ...snapshot, progress: afterCandidate }, revision, startCause(source));
-    return { ...next, templates: markOvertaken(snapshot, candidate) };
+  const waiting = view.releases.filter(({ state }) => state === 'waiting');
+  const untried = waiting.filter(({ triedWith }) => triedWith !== revision);
+  // A new template does not wait for a rollback, because it may be the fix.
+  if (isReturning(progress) && untried.length === 0) return null;
+  if (stable === null && candidate === null) return findFirstStable(view, revision);
+  if (candidate === null || currentRestart(progress))
+    return revision === stable && waiting.length === 0 ? null : startIfAllowed(view, progress, revision);
+
+  const hasOpen = view.releases.some(({ state }) => state === 'open');
+  const needsTemplate = candidate === stable || (progress.startedBy?.kind === 'Rollback' && undone !== null);
+  if (needsTemplate && !hasOpen && waiting.length === 0) return endRollout(progress, { reason: 'GoingBack', revision: stable ?? '' });
+  if (revision === undone) return null;
+  if (revision === candidate) {
+    if (stable === null && startedPods(pods).length === 0) return adoptCandidate(view, revision);
+    return source.isRenewal === true ? null : addTemplates(view, candidate, waiting);
   }
-  // All pods run the release's revision, and have never run the old stable. So the release's revision becomes stable.
-  const withNewStable = { ...afterCandidate, stable: candidate, stableSince: now };
-  // A template that is still rolling out may belong to the edit, so it counts as new again.
-  const isRollingOut = (it: TemplateRevision) =>
-    newest.some(({ owner, spec, before }) => before.length > 0 && it.owner === owner && it.spec === spec);
-  const templates = progress.templates.filter((it) => !isRollingOut(it));
-  return { ...startRollout({ ...snapshot, progress: withNewStable }, revision, startCause(source)), templates };
+  // If the candidate failed and waited for a person, it is not tried again when the sources return to it.
+  const afterCandidate = failed === null ? progress : addToQuarantine(view, progress, candidate, failed);
+  if (revision === stable) return endRollout(afterCandidate, { reason: 'SourcesWentBack', revision });
+  if (isQuarantined(progress, revision)) return endRollout(afterCandidate, { reason: 'SourcesFailedBefore', revision });
+  // A failed rollout has nothing to finish. A renewal may not wait, nor may the way back.
+  if (finishesFirst(view) && failed === null && startCause(view, revision).kind !== 'Renewal' && !wasStable(view, revision)) return null;
+  if (holdBeforeStart(view) !== null) return null;
+  return hasOpen && isOnAllPods(view) ? succeed(view, candidate) : startRollout(view, afterCandidate, revision, startCause(view, revision));
 }
 
-function startCause(source: Source): StartCause {
-  return { kind: source.kind === 'present' && source.isRenewal ? 'Renewal' : 'Edit' };
+/** Templates came after their content. They join the rollout, or it begins again with them if earlier waves have proved nothing about them. */
+function addTemplates(view: View, candidate: Revision, waiting: readonly Release[]): Progress | null {
+  const { progress } = view;
+  const added = waiting.filter(
+    ({ owner }) => progress.releases.length < MAX_RELEASES || progress.releases.some((it) => it.owner === owner.name),
+  );
+  if (added.length === 0) return null;
+  if (isOnAllPods(view)) return succeed(view, candidate);
+  const isProved = openedWaves(progress) <= 1 || added.every(({ isSameSpec }) => isSameSpec);
+  if (isProved && progress.failed === null && wasStable(view, candidate) === (progress.noWaves === 'GoingBack'))
+    return { ...openReleases(progress, added), bakeStartedAt: null, canaries: [] };
+  return holdBeforeStart(view) === null ? startRollout(view, progress, candidate, startCause(view, candidate)) : null;
 }
 
-/** Begins a rollout of the candidate. Its first wave opens at once, unless a person has to approve it. */
-export function startRollout(snapshot: Snapshot, candidate: Revision, startedBy: StartCause): Progress {
-  const { now, lastReload = 0, policy, progress } = snapshot;
-  const { stable, stableSince, edits, quarantined, renewed } = progress;
+/** An earlier wave has passed, and all pods serve on the candidate. Then it becomes stable: going back first would replace every pod for nothing. */
+function isOnAllPods(view: View): boolean {
+  const { progress, answers } = view;
+  const isInLastBake = isLastWave(progress) && progress.bakeStartedAt !== null && progress.waves.some(({ passedAt }) => passedAt !== null);
+  const isComplete = countUnreleased(view) + countMissing(view) === 0 && answers.every(({ answer }) => answer.kind === 'applied');
+  return isInLastBake && isComplete && progress.failed === null;
+}
+
+function startCause(view: View, revision: Revision): StartCause {
+  const { source, releases } = view;
+  if (source.kind === 'present' && source.isRenewal === true) return { kind: 'Renewal' };
+  if (wasStable(view, revision)) return { kind: 'Rollback', by: 'the sources', reason: null };
+  return { kind: releases.some(({ state }) => state !== 'passed') ? 'Release' : 'Edit' };
+}
+
+/** Begins a restart for which pods are due, or ends one that is no longer wanted. */
+function followRestarts(view: View): Progress | null {
+  const { progress, situation, now, pods } = view;
+  const { stable, candidate, startedAt, startedBy } = progress;
+  if (stable === null || view.driver === 'reload') return null;
+  const running = currentRestart(progress);
+  if (running?.isWanted(view) === false) return { ...endRollout(progress, { reason: 'UpToDate', revision: stable }), outcome: 'Aborted' };
+  // The source was renewed again, so the earlier waves have proved nothing.
+  const isOvertaken = openedWaves(progress) > 1 && countMissing(view) === 0 && !pods.some((pod) => runsCandidate(pod, progress));
+  if (running && startedBy?.kind === 'Renewal') return isOvertaken ? startRollout(view, progress, stable, startedBy) : null;
+
+  const isDue = (kind: 'Leave' | 'Renewal' | 'Pin') => {
+    const { restart } = CAUSES[kind];
+    return restart?.isWanted(view) === true && situation.pods.some((pod) => restart.isBehind(view, pod));
+  };
+  const renewedAt = lastRenewal(progress) ?? 0;
+  const isBusy = candidate !== null || isReturning(progress);
+  const kind = (['Leave', 'Renewal', 'Pin'] as const).find((it) => (!isBusy || it === 'Renewal') && isDue(it));
+  if (kind === undefined || (kind === 'Renewal' && now < renewedAt + RENEWAL_DELAY_MS)) return null;
+  if (!isBusy) return startRollout(view, progress, stable, { kind });
+  // A rollout that moves gives its new pods the renewed content. One that stands still must not let a certificate expire, so it makes way.
+  const isStuck = progress.reasons.some(({ reason }) => reason === 'PodsWait' || reason === 'BudgetExhausted');
+  const standsStill = candidate === null ? isStuck : phaseOf(progress.reasons) !== 'Progressing';
+  const podsFail = candidate !== null && situation.pods.some((pod) => isFailing(pod, view) && CAUSES.Renewal.restart?.isBehind(view, pod));
+  if (renewedAt <= (startedAt ?? 0) || !(standsStill || podsFail) || currentStop({ ...view, window: { open: true, changesAt: null } }))
+    return null;
+  const { failed, undone } = progress;
+  // What a person has undone must not roll out afterwards.
+  if (undone !== null) return null;
+  const afterCandidate = failed === null || candidate === null || running ? progress : addToQuarantine(view, progress, candidate, failed);
+  return startRollout(view, afterCandidate, stable, { kind });
+}
+
+/** Begins a rollout of the candidate, with the templates that wait for it. Its first wave opens at once, unless a person has to approve it. */
+export function startRollout(view: View, progress: Progress, candidate: Revision, startedBy: StartCause): Progress {
+  const { now, lastReload = 0, situation } = view;
+  const { stable, stableSince, edits, quarantined, releases, renewed, earlier } = progress;
+  const unfinished = view.releases.filter(({ state }) => state !== 'passed');
+  const takesTemplates = CAUSES[startedBy.kind].restart === undefined && startedBy.kind !== 'Undo';
   const initial: Progress = {
     ...INITIAL_PROGRESS,
-    stable,
-    stableSince,
-    quarantined,
-    edits,
-    renewed,
+    ...{ stable, stableSince, edits, releases, renewed, earlier },
+    quarantined: takesTemplates ? quarantined.filter(({ revision }) => revision !== candidate) : quarantined,
     // The count continues if the policy was deleted and recreated. Otherwise the Reload's name would be taken, and pods would reject attempts as duplicates.
     rollout: Math.max(progress.rollout, lastReload) + 1,
     candidate,
     startedAt: now,
     startedBy,
-    phase: 'Progressing',
-    reasons: [awaitingPods(candidate, 0, policy)],
+    noWaves: whyNoWaves(view, candidate, startedBy, takesTemplates ? [] : unfinished),
+    unhealthy: findUnhealthy(view),
   };
-  const started = { ...snapshot, progress: initial };
+  const started = createView(situation, openReleases(initial, takesTemplates ? unfinished : []));
   const approval = approvalNeeded(started);
-  return approval === null ? openWave(started) : { ...initial, phase: 'Paused', reasons: [approval] };
+  return approval === null ? openWave(started) : { ...started.progress, reasons: [approval] };
 }
 
-/** The templates whose pods keep their revision when the candidate is superseded: they came with the candidate, and have a Ready pod on it. */
-function markOvertaken({ pods, progress }: Snapshot, candidate: Revision): Progress['templates'] {
-  const isServed = ({ owner, spec }: Progress['templates'][number]) =>
-    pods.some(
-      ({ ready, running, template }) => ready && running?.revision === candidate && template?.owner === owner && template.spec === spec,
-    );
-  return progress.templates.flatMap((it) =>
-    it.isOvertaken || (it.revision === candidate && isServed(it)) ? { ...it, isOvertaken: true } : [],
-  );
+/** The pods that fail while others serve. Pods that do not crash count only as a minority: otherwise they are standbys, which may take over. */
+function findUnhealthy(view: View): readonly string[] {
+  const { situation, progress } = view;
+  const pods = startedPods(situation.pods);
+  // A pod that failed on the last candidate stays excused only if it was so then.
+  const wasUnhealthy = (pod: (typeof pods)[number]) => isOnStable(pod, progress) || progress.unhealthy.includes(pod.name);
+  const failing = pods.some(({ ready }) => ready) ? pods.filter((pod) => isFailing(pod, view) && wasUnhealthy(pod)) : [];
+  const counted = failing.length < pods.length / 2 ? failing : failing.filter(({ pin }) => pin?.trouble !== null);
+  return counted.map(({ name }) => name).slice(0, MAX_UNHEALTHY);
 }
 
-/** The candidate came with a release, and all pods serve on it. */
-function allServeOn({ pods, progress }: Snapshot, candidate: Revision): boolean {
-  const started = startedPods(pods);
-  if (!isRelease(progress) || progress.failed !== null || started.length === 0) return false;
-  return started.every(({ ready, running }) => ready && running?.revision === candidate);
+function isOnStable({ pin, running }: View['pods'][number], { stable }: Progress): boolean {
+  return pin?.on == null ? running === null || running.revision === stable : pin.on.includes(stable ?? '');
+}
+
+/** `leftOut`: releases that the rollout does not take along. */
+function whyNoWaves(view: View, candidate: Revision, { kind }: StartCause, leftOut: readonly Release[]): NoWaves | null {
+  const { source, situation, progress } = view;
+  if (CAUSES[kind].restart !== undefined) return null;
+  if (kind === 'Rollback' || (kind === 'Undo' && wasStable(view, candidate, leftOut))) return 'GoingBack';
+  if (source.kind === 'present' && source.isTogether === true && source.revision === candidate) return 'Together';
+  const pods = startedPods(situation.pods);
+  const wasNeverReady = (pod: (typeof pods)[number]) =>
+    pod.pin?.firstReadyAt === null && !hasStopped(pod) && isFailing(pod, view) && isOnStable(pod, progress);
+  return progress.earlier.length === 0 && pods.length > 0 && pods.every(wasNeverReady) ? 'NeverReady' : null;
 }
 
 /**
- * No rollout runs, and the sources differ from stable. A policy without a stable revision first needs one. It takes the sources' revision if no pod runs
- * another one, or else `bootable`: the stable revision that an earlier policy left behind.
+ * A policy without a stable revision takes the sources' revision if no pod runs another one, or else `bootable`: the stable revision that an
+ * earlier policy left behind.
  */
-function followBetweenRollouts(snapshot: Snapshot, revision: Revision): Progress {
-  const { pods, progress, bootable, now } = snapshot;
-  if (progress.stable !== null) return startIfAllowed(snapshot, revision);
-  if (unreportedPods(snapshot).length > 0) return progress;
+function findFirstStable(view: View, revision: Revision): Progress | null {
+  const { pods, progress, bootable, now } = view;
+  if (unreportedPods(view).length > 0) return null;
   const runningRevisions = startedPods(pods).map(({ running }) => running?.revision ?? null);
   const runsOtherRevision = runningRevisions.some((running) => running !== null && running !== revision);
   const runsOnlyThisRevision = runningRevisions.includes(revision) && !runsOtherRevision;
-  if (bootable === null || runsOnlyThisRevision)
-    return runsOtherRevision || isQuarantined(progress, revision) ? startIfAllowed(snapshot, revision) : adopt(snapshot, revision);
+  if (bootable === null || runsOnlyThisRevision) {
+    if (runsOtherRevision || isQuarantined(progress, revision)) return startIfAllowed(view, progress, revision);
+    // No pod reloads. So a policy can be recreated, or added to running pods, without an effect on them.
+    return { ...progress, stable: revision, stableSince: now, reasons: [{ reason: 'Adopted', revision }] };
+  }
   // `bootable` was stable before the policy was deleted or lost its status, so it becomes stable again. Pods on other revisions are not called back, because their
   // history is unknown. Without this stable, all new pods would start on the sources' content at once.
   const restored: Progress = { ...progress, stable: bootable, stableSince: now, reasons: [{ reason: 'AdoptedAgain', revision: bootable }] };
-  return revision === bootable ? restored : startIfAllowed({ ...snapshot, progress: restored }, revision);
+  return revision === bootable ? restored : (startIfAllowed(createView(view.situation, restored), restored, revision) ?? restored);
 }
 
-function startIfAllowed(snapshot: Snapshot, revision: Revision): Progress {
-  const { quarantined } = snapshot.progress;
-  const firstFailure = quarantined.find((entry) => entry.revision === revision && isTimeForSecondTry(snapshot, entry));
-  if (firstFailure !== undefined && holdBeforeStart(snapshot) === null) {
-    const progress = { ...snapshot.progress, quarantined: quarantined.filter((entry) => entry !== firstFailure) };
-    return startRollout({ ...snapshot, progress }, revision, { kind: 'SecondTry' });
-  }
-  if (isQuarantined(snapshot.progress, revision) || holdBeforeStart(snapshot) !== null) return snapshot.progress;
-  return startRollout(snapshot, revision, startCause(snapshot.source));
+function startIfAllowed(view: View, progress: Progress, revision: Revision): Progress | null {
+  const failure = progress.quarantined.find((entry) => entry.revision === revision);
+  const isSecondTry = failure !== undefined && isTimeForSecondTry(view, failure);
+  if (failure !== undefined && !isSecondTry && !hasOtherTemplate(view, failure)) return null;
+  if (holdBeforeStart(view) !== null) return null;
+  return startRollout(view, progress, revision, isSecondTry ? { kind: 'SecondTry' } : startCause(view, revision));
+}
+
+/** The quarantine is for the pair: content that failed in one pod spec is tried in another. Content of a release that was undone comes with any. */
+export function hasOtherTemplate({ releases, workloads }: Snapshot, { revision, reason, specs }: Quarantined): boolean {
+  const hasUntried = releases.some(({ state, triedWith }) => state === 'waiting' && triedWith !== revision);
+  return hasUntried && (reason === 'ReleaseUndone' || specs !== digestTemplates(workloads, []).specs);
 }
 
 /** An undecided edit is retried when the pods are healthy. A failed edit is retried after a renewal that it may have needed, such as a new password. */
 function isTimeForSecondTry(snapshot: Snapshot, { reason, at, isFinal = false }: Quarantined): boolean {
   const healthySince = secondTryAt(snapshot);
+  if (isReturning(snapshot.progress)) return false;
   if (reason === 'Undecided') return healthySince !== null && healthySince <= snapshot.now;
   return !isFinal && !isByPerson(reason) && (lastRenewal(snapshot.progress) ?? 0) > at;
 }
@@ -130,40 +237,7 @@ export function secondTryAt(snapshot: Snapshot): Millis | null {
   return healthyAt(snapshot, Math.max(UNREADY_MS, snapshot.policy.waves[0]?.bakeMs ?? 0));
 }
 
-/** Pods that were asked return to stable, and no other is asked. Without a stable there is nothing to return to: they stay. */
-function cancelRollout(progress: Progress, reason: Reason): Progress {
-  const outcome = progress.stable === null ? 'Aborted' : null;
-  return {
-    ...progress,
-    candidate: null,
-    bakeStartedAt: null,
-    trialStartedAt: null,
-    failed: null,
-    undone: null,
-    outcome,
-    phase: 'Progressing',
-    reasons: [reason],
-  };
-}
-
-/**
- * Makes the sources' content stable without a rollout, if there is no stable and no pod has other files. No pod reloads. So a policy can be recreated, or added to
- * running pods, without an effect on them.
- */
-function adopt({ now, progress }: Snapshot, revision: Revision): Progress {
-  return { ...progress, stable: revision, stableSince: now, phase: 'Healthy', reasons: [{ reason: 'Adopted', revision }] };
-}
-
 /** Makes the first candidate stable when no started pod is left to test it. New pods wait for a stable revision, so waiting for them would never end. */
 function adoptCandidate({ now, progress }: Snapshot, revision: Revision): Progress {
-  return {
-    ...progress,
-    stable: revision,
-    stableSince: now,
-    candidate: null,
-    bakeStartedAt: null,
-    outcome: 'Aborted',
-    phase: 'Healthy',
-    reasons: [{ reason: 'AdoptedUnproved', revision }],
-  };
+  return { ...endRollout(progress, { reason: 'AdoptedUnproved', revision }), stable: revision, stableSince: now };
 }

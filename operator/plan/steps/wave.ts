@@ -4,25 +4,48 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
-import { openBakeMs, nextWave, ownerNames, reachesFurther, waitingForOwner } from '../pods/order.ts';
-import { startedPods } from '../pods/state.ts';
-import { isLastWave, isQuarantined, isRelease, openedWaves } from '../progress.ts';
-import { joinReasons, sayReasons } from '../reasons.ts';
+import { currentCause, currentRestart, hasWayBack, NO_WAVES } from '../causes.ts';
+import { openBakeMs, nextWave, reachesFurther } from '../pods/order.ts';
+import { runsCandidate, startedPods } from '../pods/state.ts';
+import { isLastWave, isQuarantined, openedWaves } from '../progress.ts';
+import { joinReasons, phaseOf, sayReasons } from '../reasons.ts';
+import { rememberStable } from '../releases.ts';
 import type { Failure, Millis, Progress, Reason, Revision, Snapshot, StepResult, WaveRecord } from '../situation.ts';
 import { countMissing, type View } from '../view.ts';
 import { awaitingPods, countWave, earliest, formatDuration } from '../words.ts';
-import { currentHold, type Hold, holdBeforeStart } from './holds.ts';
+import { currentHold, finishesFirst, type Hold, holdBeforeStart } from './holds.ts';
 import { judgeWave } from './judge.ts';
-import { addToQuarantine, cutFailure, failCandidate, undoneBy } from './roll-back.ts';
+import { addToQuarantine, cutFailure, endRollout, failCandidate, reasonOfFailure, undoneBy } from './roll-back.ts';
 import { findApprover, findPromoter } from './actions.ts';
+
+/** A wave uses at most so many pods for each of its slots. Drains and scale-downs take canaries away, and each successor is another risk. */
+const PODS_PER_SLOT = 3;
+/** The pods of a larger wave are not recorded: that would be a write for each. */
+const MAX_RECORDED_REACH = 3;
 
 /** Moves the rollout of the candidate: judges the open wave, then opens the next one, fails, or waits. */
 export function rollForward(view: View, candidate: Revision): StepResult {
   const { progress, now } = view;
-  const step = moveWave(withProgress(view, { waves: wavesWithPodCount(view) }), candidate);
+  const step = moveWave(withProgress(view, { waves: wavesWithPodCount(view), canaries: recordCanaries(view) }), candidate);
   // A hold has just ended. The deadline counts from now.
-  const isResumed = progress.phase !== 'Progressing' && step.progress.phase === 'Progressing';
+  const isResumed = phaseOf(progress.reasons) !== 'Progressing' && phaseOf(step.progress.reasons) === 'Progressing';
   return isResumed ? { progress: { ...step.progress, progressedAt: now }, wakeAt: now } : step;
+}
+
+function recordCanaries({ progress, reached }: View): readonly string[] {
+  const { canaries, failed, trialStartedAt } = progress;
+  if (reached.length > MAX_RECORDED_REACH || failed !== null || trialStartedAt !== null || currentRestart(progress)) return canaries;
+  const added = reached.filter((pod) => runsCandidate(pod, progress) && !canaries.includes(pod.uid)).map(({ uid }) => uid);
+  return added.length === 0 ? canaries : [...canaries, ...added].slice(-(PODS_PER_SLOT + 1) * MAX_RECORDED_REACH);
+}
+
+function findUsedUpWave({ progress, pods, reached }: View): Failure | null {
+  const lost = progress.canaries.filter((uid) => !pods.some((pod) => pod.uid === uid)).length;
+  if (isLastWave(progress) || lost < PODS_PER_SLOT * Math.max(1, reached.length)) return null;
+  return {
+    reason: 'MemberLost',
+    message: `${lost} pods on ${progress.candidate} were deleted or evicted before wave ${progress.wave + 1} had passed`,
+  };
 }
 
 /** Opens the next wave. If it reaches no further, the bake goes on: its pods do not bake twice. */
@@ -37,7 +60,7 @@ export function openWave(snapshot: Snapshot): Progress {
     waves: [...progress.waves, record],
     wave,
     bakeStartedAt: isBakeOver ? null : progress.bakeStartedAt,
-    phase: 'Progressing',
+    canaries: [],
     reasons: [awaitingPods(progress.candidate ?? '', wave, policy)],
   };
 }
@@ -45,7 +68,7 @@ export function openWave(snapshot: Snapshot): Progress {
 /** Why the next wave may not open without a person; null where it may. */
 export function approvalNeeded(snapshot: Snapshot): Reason | null {
   const { progress, policy } = snapshot;
-  if (!nextWave(snapshot).approval || findApprover(progress) !== null || progress.startedBy?.kind === 'Renewal') return null;
+  if (!nextWave(snapshot).approval || findApprover(progress) !== null || !currentCause(progress).waitsForApproval) return null;
   return { reason: 'AwaitingApproval', ...countWave(openedWaves(progress), policy) };
 }
 
@@ -53,11 +76,11 @@ export function approvalNeeded(snapshot: Snapshot): Reason | null {
  * The time when the rollout fails for lack of progress: `deadline` after the last step of a pod, or after the end of the last hold. A running bake counts as
  * progress. Null if there are no pods.
  */
-export function progressDeadline({ policy, pods, now, progress }: Snapshot, candidate: Revision): Millis | null {
+export function progressDeadline({ policy, pods, now, progress }: Snapshot): Millis | null {
   const started = startedPods(pods);
   if (started.length === 0) return null;
   const bakeEndsAt = progress.bakeStartedAt === null ? 0 : progress.bakeStartedAt + openBakeMs(policy, progress);
-  const appliedTimes = started.map(({ running }) => (running?.revision === candidate ? running.at : 0));
+  const appliedTimes = started.map((pod) => (runsCandidate(pod, progress) ? (pod.running?.at ?? 0) : 0));
   // The deadline does not count while there are no pods.
   const oldestPodCreatedAt = started.reduce((oldest, { bornAt }) => Math.min(oldest, bornAt), Number.POSITIVE_INFINITY);
   const stepTimes = [
@@ -72,59 +95,72 @@ export function progressDeadline({ policy, pods, now, progress }: Snapshot, cand
   return Math.min(latest, Math.max(now, bakeEndsAt)) + policy.deadlineMs;
 }
 
-function moveWave(view: View, candidate: Revision): StepResult {
-  const { progress, policy, now } = view;
+function moveWave(judged: View, candidate: Revision): StepResult {
+  const { policy, now } = judged;
   // The first wave waits for approval: no pod is asked yet.
-  if (progress.waves.length === 0) return goBeyondWave(view, candidate, false);
-  const isPromoted = findPromoter(progress) !== null;
-  const verdict = judgeWave(view, candidate, isPromoted);
+  if (judged.progress.waves.length === 0) return goBeyondWave(judged, candidate, false);
+  const isPromoted = findPromoter(judged.progress) !== null;
+  const verdict = judgeWave(judged, candidate, isPromoted);
+  // A failure without a way back holds the rollout only for as long as it lasts.
+  const view = hasWayBack(judged) ? judged : withProgress(judged, { failed: null });
+  const { progress } = view;
   switch (verdict.kind) {
     case 'fail':
       return fail(view, candidate, verdict.failure);
     case 'undecided':
       return handleUndecided(view, candidate, verdict.failure);
-    case 'compare':
-      return wait(withProgress(view, { trialStartedAt: now, bakeStartedAt: null }), {
-        reason: { reason: 'ComparingPods', revision: candidate, text: verdict.failure.message },
-        until: now,
-        phase: 'Paused',
-      });
+    case 'compare': {
+      if (!hasWayBack(view)) return fail(view, candidate, verdict.failure);
+      const reason: Reason = { reason: 'ComparingPods', revision: candidate, text: verdict.failure.message };
+      return wait(withProgress(view, { trialStartedAt: now, bakeStartedAt: null }), [reason], now);
+    }
     case 'pass':
       return goBeyondWave(withProgress(view, { trialStartedAt: null }), candidate, !isPromoted);
     case 'wait': {
-      const { until, bakeStartedAt, reason, stage, phase } = verdict;
+      const { until, bakeStartedAt, reasons, stage } = verdict;
       // In a bake all pods are healthy, so there is nothing to compare any more.
       const waiting = withProgress(view, { bakeStartedAt, ...(stage === 'bake' && { trialStartedAt: null }) });
       // A promotion skips the wait, except that the last wave still needs its pods on the candidate.
       if (isPromoted && (stage === 'bake' || !isLastWave(progress))) return goBeyondWave(waiting, candidate, false);
-      const isHeld = [progress.phase, phase, currentHold(view)?.phase ?? 'Progressing'].some((each) => each !== 'Progressing');
-      const deadline = isHeld ? null : progressDeadline(waiting, candidate);
-      if (deadline === null || now < deadline) return wait(waiting, { reason, until: earliest([until, deadline]), phase });
-      const message = `no progress for ${formatDuration(policy.deadlineMs)} (deadline): ${sayReasons([reason])}`;
-      return fail(waiting, candidate, { reason: 'DeadlineExceeded', message });
+      const usedUp = hasWayBack(view) && progress.failed === null ? findUsedUpWave(view) : null;
+      if (usedUp !== null) return wait(withProgress(waiting, { failed: usedUp }));
+      const isHeld = [progress.reasons, reasons, currentHold(view)?.reasons ?? reasons].some((it) => phaseOf(it) !== 'Progressing');
+      const deadline = isHeld ? null : progressDeadline(waiting);
+      if (deadline === null || now < deadline) return wait(waiting, reasons, earliest([until, deadline]));
+      const message = `no progress for ${formatDuration(policy.deadlineMs)} (deadline): ${sayReasons(reasons)}`;
+      return hasWayBack(view)
+        ? fail(waiting, candidate, { reason: 'DeadlineExceeded', message })
+        : wait(
+            waiting,
+            [...reasons, reasonOfFailure(candidate, { reason: 'DeadlineExceeded', message: 'there is no progress, and no way back' })],
+            until,
+          );
     }
   }
 }
 
-/** Takes the candidate back from all pods, or waits for a person's decision, as `onFailure` says. */
+/** Takes the candidate back from all pods, or waits: for a person's decision as `onFailure` says, or for the pods to recover if there is no way back. */
 function fail(view: View, candidate: Revision, failure: Failure): StepResult {
   const { policy, now, progress } = view;
-  // A template and the config that came with it go back together. The person who released them undoes the release.
-  if (policy.onFailure === 'Rollback' && !isRelease(progress))
-    return { progress: failCandidate(progress, candidate, failure, now), wakeAt: now };
+  if (policy.onFailure === 'Rollback' && hasWayBack(view))
+    return { progress: failCandidate(view, progress, candidate, failure), wakeAt: now };
+  // Nothing of ours holds the way back to what was stable.
+  if (progress.noWaves === 'GoingBack') return wait(view, [reasonOfFailure(candidate, cutFailure(failure))]);
+  const renewalFailure =
+    currentRestart(progress) && progress.startedBy?.kind === 'Renewal' ? ({ ...failure, reason: 'RenewalFailed' } as const) : null;
   // The first failure stays recorded. Later failures change nothing while the rollout waits.
-  return wait(withProgress(view, { failed: progress.failed ?? cutFailure(failure) }), null);
+  return wait(withProgress(view, { failed: progress.failed ?? cutFailure(renewalFailure ?? failure) }));
 }
 
 /**
- * Handles a failure while pods on stable are unhealthy too. The pods go back, and the candidate is tried once more later. With `onFailure: Pause`, or in a
- * release, the pods stay, and the wave is judged when pods on stable are healthy.
+ * Handles a failure while pods on stable are unhealthy too. The pods go back, and the candidate is tried once more later. With `onFailure: Pause`,
+ * the pods stay, and the wave is judged when pods on stable are healthy.
  */
 function handleUndecided(view: View, candidate: Revision, failure: Failure): StepResult {
   const { policy, now, progress } = view;
-  if (policy.onFailure === 'Rollback' && !isRelease(progress))
-    return { progress: failCandidate(progress, candidate, { ...failure, reason: 'Undecided' }, now), wakeAt: now };
-  return wait(view, { reason: { reason: 'PodsWait', text: failure.message }, until: null, phase: 'Paused' });
+  if (!hasWayBack(view)) return fail(view, candidate, failure);
+  if (policy.onFailure === 'Pause') return wait(view, [{ reason: 'PodsWait', text: failure.message }]);
+  return { progress: failCandidate(view, progress, candidate, { ...failure, reason: 'Undecided' }), wakeAt: now };
 }
 
 /** Goes beyond the open wave, unless something holds the rollout. `bakeStartedAt` stays meanwhile, so that the next wave opens at once afterwards. */
@@ -132,64 +168,66 @@ function goBeyondWave(view: View, candidate: Revision, isPassed: boolean): StepR
   const { now, progress } = view;
   if (currentHold(view) !== null) return wait(view, promotionWaiting(progress));
   const closed = isPassed ? withProgress(view, { waves: closeWave(progress.waves, now) }) : view;
-  if (isLastWave(progress)) return { progress: succeed(closed.progress, candidate, now), wakeAt: now };
+  if (isLastWave(progress)) return { progress: succeed(closed, candidate), wakeAt: now };
   const approval = approvalNeeded(view);
-  if (approval !== null) return wait(view, { reason: approval, until: null, phase: 'Paused' });
-  return { progress: openWave(closed), wakeAt: now };
+  return approval === null ? { progress: openWave(closed), wakeAt: now } : wait(view, [approval]);
 }
 
-function succeed(progress: Progress, candidate: Revision, now: Millis): Progress {
+/** Makes the candidate stable. */
+export function succeed(view: View, candidate: Revision): Progress {
+  const { progress, now } = view;
+  const { undone, stable, rollout } = progress;
+  const open = view.releases.filter(({ state }) => state === 'open');
   const done: Progress = {
-    ...progress,
+    ...endRollout(progress, { reason: 'Succeeded', revision: candidate, text: sayChecked(view) }),
     stable: candidate,
-    stableSince: now,
-    candidate: null,
-    bakeStartedAt: null,
-    trialStartedAt: null,
-    undone: null,
-    // After a plain edit, the recorded revisions of the templates are out of date.
-    templates: isRelease(progress) ? progress.templates : [],
+    stableSince: candidate === stable ? progress.stableSince : now,
+    earlier: rememberStable(view, candidate, open, progress.noWaves === 'GoingBack'),
+    releases: progress.releases.map((it) => (it.rollout === rollout ? { ...it, revision: undone ?? candidate, isPassed: true } : it)),
+    // Stable is in quarantine only together with a template that failed.
+    quarantined: progress.quarantined.filter(({ revision }) => revision !== stable || candidate === stable),
     outcome: 'Succeeded',
-    phase: 'Healthy',
-    reasons: [{ reason: 'Succeeded', revision: candidate }],
   };
-  const { undone } = progress;
   // The sources still have the revision that a person left. It goes into quarantine, or it would roll out again.
-  return undone === null || isQuarantined(progress, undone) ? done : addToQuarantine(done, undone, undoneBy(progress), now);
+  return undone === null || isQuarantined(done, undone) ? done : addToQuarantine(view, done, undone, undoneBy(progress));
+}
+
+/** Names what the last wave has checked, and no more. */
+function sayChecked(view: View): string {
+  const { progress, policy, answers, now } = view;
+  const count = answers.filter(({ answer }) => answer.kind === 'applied').length;
+  const pods = count === 1 ? '1 pod' : `${count} pods`;
+  const promoter = findPromoter(progress);
+  if (progress.noWaves !== null) return `${pods} got Ready; no bake and no gate ran, since ${NO_WAVES[progress.noWaves].words}`;
+  if (promoter !== null) return `${pods} got Ready; ${promoter} skipped the last bake and its gates`;
+  const bakedMs = Math.min(openBakeMs(policy, progress), now - (progress.bakeStartedAt ?? now));
+  // The errors gate is left out: it also passes if it has seen too little to judge.
+  const names = policy.gates.flatMap((gate) => (gate.kind === 'errors' || ('dryRun' in gate && gate.dryRun) ? [] : gate.name));
+  return `${pods} stayed Ready for ${formatDuration(bakedMs)}; ${names.length === 0 ? 'no gates are set' : `these gates held: ${names.join(', ')}`}`;
 }
 
 /** Promote skips gates. It does not skip holds. */
-function promotionWaiting(progress: Progress): Waiting | null {
+function promotionWaiting(progress: Progress): readonly Reason[] {
   const by = findPromoter(progress);
-  return by === null ? null : { reason: { reason: 'PromotionHeld', by }, until: null, phase: 'Progressing' };
+  return by === null ? [] : [{ reason: 'PromotionHeld', by }];
 }
 
-type Waiting = { readonly reason: Reason; readonly until: Millis | null; readonly phase: 'Progressing' | 'Paused' };
-
 /** The rollout stays where it is. Its reasons name the hold, the thing that it waits for, and the next revision. */
-function wait(view: View, waiting: Waiting | null): StepResult {
+function wait(view: View, waitsFor: readonly Reason[] = [], until: Millis | null = null): StepResult {
   const hold = currentHold(view);
   const next = queuedRevision(view, hold);
-  const reasons = joinReasons(hold?.reasons, releaseUnderWay(view), waiting === null ? [] : [waiting.reason], next?.reasons);
   return {
-    progress: { ...view.progress, phase: hold?.phase ?? waiting?.phase ?? 'Progressing', reasons },
-    wakeAt: earliest([hold?.until ?? null, waiting?.until ?? null, next?.until ?? null]),
+    progress: { ...view.progress, reasons: joinReasons(hold?.reasons, waitsFor, next?.reasons) },
+    wakeAt: earliest([hold?.until ?? null, until, next?.until ?? null]),
   };
 }
 
-function releaseUnderWay(view: View): readonly Reason[] {
-  const { candidate } = view.progress;
-  if (candidate === null || !isRelease(view.progress)) return [];
-  const names = ownerNames(waitingForOwner(view));
-  return names.length === 0 ? [] : [{ reason: 'ReleaseBringsConfig', revision: candidate, names }];
-}
-
 /** The sources' present revision, and why it does not supersede the candidate yet. */
-function queuedRevision(snapshot: Snapshot, hold: Hold | null): Pick<Hold, 'reasons' | 'until'> | null {
-  const { source, policy, progress } = snapshot;
+function queuedRevision(snapshot: Snapshot, hold: Hold | null): Hold | null {
+  const { source, progress } = snapshot;
   if (source.kind !== 'present' || [progress.candidate, progress.undone].includes(source.revision)) return null;
   if (isQuarantined(progress, source.revision)) return null;
-  if (policy.onNewRevision === 'Finish') return { reasons: [{ reason: 'RevisionComesAfter', revision: source.revision }], until: null };
+  if (finishesFirst(snapshot)) return { reasons: [{ reason: 'RevisionComesAfter', revision: source.revision }], until: null };
   const startHold = holdBeforeStart(snapshot);
   if (startHold === null) return null;
   const next: Reason = { reason: 'RevisionComesNext', revision: source.revision };
@@ -197,7 +235,10 @@ function queuedRevision(snapshot: Snapshot, hold: Hold | null): Pick<Hold, 'reas
 }
 
 /** Returns the view with changed progress fields. The pods' answers are not computed again. */
-function withProgress(view: View, changes: Partial<Pick<Progress, 'waves' | 'bakeStartedAt' | 'trialStartedAt' | 'failed'>>): View {
+function withProgress(
+  view: View,
+  changes: Partial<Pick<Progress, 'waves' | 'bakeStartedAt' | 'trialStartedAt' | 'failed' | 'canaries'>>,
+): View {
   return { ...view, progress: { ...view.progress, ...changes } };
 }
 

@@ -166,9 +166,7 @@ function hasApplied({ running, pin }: TargetPod, revision: string): boolean {
 /** The pod templates that were released together with the revision. */
 function releasedTemplates({ spec }: Reload, rollout: number, { after }: Transition): Pick<ReloadStatus, 'templates'> {
   if (rollout !== after.rollout || after.candidate !== spec.revision) return {};
-  const templates = after.templates
-    .filter(({ revision }) => revision === spec.revision)
-    .map(({ owner, template }) => ({ owner, template }));
+  const templates = after.releases.filter((it) => it.rollout === rollout).map(({ owner, template }) => ({ owner, template }));
   return templates.length === 0 ? {} : { templates };
 }
 

@@ -2,6 +2,7 @@ import type { ReloadPolicyStatus } from '../../../crds/reload-policy-status.ts';
 import type { GateVerdict, Millis, Outcome, Plan, Progress, Revision, Situation, TargetPod } from '../../plan/situation.ts';
 import type { ObservedEdit } from '../../plan/progress.ts';
 import { startedPods } from '../../plan/pods/state.ts';
+import { createView } from '../../plan/view.ts';
 import { progressDeadline } from '../../plan/steps/wave.ts';
 import type { Counter } from 'prom-client';
 import { Outcome as OutcomeField } from '../../../crds/rollout.ts';
@@ -70,7 +71,7 @@ export function lastStepOf(situation: Situation, progress: Progress): Millis | n
   const { policy, pods } = situation;
   const { candidate, stableSince, quarantined } = progress;
   if (candidate !== null) {
-    const deadline = progressDeadline({ ...situation, progress }, candidate);
+    const deadline = progressDeadline(createView(situation, progress));
     return deadline === null ? null : deadline - policy.deadlineMs;
   }
   const started = startedPods(pods);

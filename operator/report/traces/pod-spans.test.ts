@@ -74,13 +74,23 @@ const wave = { upTo: '100%', openedAt: 10_200, passedAt: null, pods: 2, approved
 const progress: Progress = { ...INITIAL_PROGRESS, rollout: 1, stable: 'r1', candidate: 'r2', waves: [wave] };
 
 function aPod(name: string, bornAt: number, pin: Partial<Pin> = {}): TargetPod {
-  const usual = { owner: 'Deployment web', ordinal: null, on: ['r2'], begunAt: null, firstReadyAt: null, trouble: null };
-  return { uid: `${name}@${bornAt}`, name, bornAt, ready: pin.firstReadyAt != null, pin: { ...usual, ...pin } } as TargetPod;
+  const usual = { on: ['r2'], begunAt: null, firstReadyAt: null, trouble: null };
+  return {
+    uid: `${name}@${bornAt}`,
+    name,
+    bornAt,
+    owner: 'Deployment web',
+    ready: pin.firstReadyAt != null,
+    pin: { ...usual, ...pin },
+  } as TargetPod;
 }
 
 function evict(before: Replaced | null, fleet: readonly TargetPod[], now: number, after = progress): Replaced | null {
   const replace = fleet.map(({ uid, name }) => ({ uid, pod: name, way: 'evict' as const }));
-  return noteReplaced(before, { progress: after, restarts: { slots: 1, replace, leave: [] } }, { pods: fleet, now } as Situation);
+  return noteReplaced(before, { progress: after, restarts: { slots: 1, startsOn: new Map(), replace, leave: [] } }, {
+    pods: fleet,
+    now,
+  } as Situation);
 }
 
 function spansOf(fleet: readonly TargetPod[], replaced: Replaced | null, scheduledAt?: number): readonly Span[] {
@@ -116,7 +126,7 @@ test('a pod that is not Ready has the error in the step where it stands', () => 
 });
 
 test('a pod of a StatefulSet replaces the one of its name', () => {
-  const db = (ordinal: number, bornAt: number) => aPod(`db-${ordinal}`, bornAt, { owner: 'StatefulSet db', ordinal });
+  const db = (ordinal: number, bornAt: number) => ({ ...aPod(`db-${ordinal}`, bornAt), owner: 'StatefulSet db', ordinal });
   const spans = spansOf([db(0, 12_000), db(1, 13_000)], evict(null, [aPod('web-a', 0), db(1, 0), db(0, 0)], 10_300));
   assert.deepEqual(
     spans.flatMap(({ fields }) => fields['fleetreload.replaces'] ?? []),

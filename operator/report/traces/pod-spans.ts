@@ -97,7 +97,7 @@ export function noteReplaced(
   const added = (restarts?.replace ?? [])
     .filter(({ uid }) => !alreadyReplaced.some((pod) => pod.uid === uid))
     .slice(0, MAX_PODS - alreadyReplaced.length)
-    .map((it) => ({ ...it, owner: pods.find(({ uid }) => uid === it.uid)?.pin?.owner ?? '', at: now }));
+    .map((it) => ({ ...it, owner: pods.find(({ uid }) => uid === it.uid)?.owner ?? '', at: now }));
   return { rollout, wave: waves.length, pods: [...alreadyReplaced, ...added] };
 }
 
@@ -151,9 +151,9 @@ export function replaceSpans({ policy, situation, replaced, pods }: Replacing, p
 function pairPods(newPods: readonly TargetPod[], oldPods: readonly OldPod[]): ReadonlyMap<string, OldPod> {
   const unpaired = new Set(oldPods);
   const pairs = new Map<string, OldPod>();
-  for (const { uid, name, bornAt, pin } of newPods) {
+  for (const { uid, name, bornAt, owner: ownerOfNew, ordinal } of newPods) {
     const isPredecessor = ({ owner, pod, at }: OldPod) =>
-      owner === pin?.owner && (pin.ordinal === null || pod === name) && wholeSecond(at) <= bornAt;
+      owner === ownerOfNew && (ordinal === undefined || pod === name) && wholeSecond(at) <= bornAt;
     const old = unpaired.values().find(isPredecessor);
     if (old === undefined) continue;
     unpaired.delete(old);

@@ -4,7 +4,6 @@
  */
 
 import { randomUUID } from 'node:crypto';
-import type { TemplateRule } from '../../plan/pods/order.ts';
 import type { Names } from '../../../lib/sources/names.ts';
 import type { Renewed } from '../../../lib/sources/read.ts';
 import type { SourceRef } from '../../../lib/sources/revisions.ts';
@@ -23,7 +22,7 @@ export type Offer = {
   /** The slots of pods that the reconcile has seen. `freeSlots` already accounts for them. */
   readonly seen: ReadonlySet<string>;
   /** The revision that pods of each ReplicaSet or ControllerRevision start with. `waves` means that it depends on `freeSlots`. */
-  readonly templates: ReadonlyMap<string, ReturnType<TemplateRule>>;
+  readonly templates: ReadonlyMap<string, 'candidate' | 'stable' | 'waves'>;
   /** The ConfigMaps and Secrets that the reconcile has examined as possible sources. Null if the policy names its sources. */
   readonly known: ReadonlySet<string> | null;
 };

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { testRenewals } from '../../../test/support/renewal-stories.ts';
 import { createRestartingFleet, type Fleet } from '../../../test/fleet/index.ts';
 import { INITIAL_PROGRESS } from '../progress.ts';
-import { followRenewals } from './all-pods.ts';
+import { followRenewals } from '../pods/renewed.ts';
 
 const waves = [
   { upTo: 1, bakeMs: 5_000, approval: false, spread: null },
@@ -53,7 +53,7 @@ test('after a renewal to rubbish the next one mends the pod at once', async () =
   fleet.app.fits = (_, secret) => secret !== 'rubbish';
   fleet.secret = 'rubbish';
   await fleet.runs(100);
-  assert.match(fleet.message, /and no other pod is replaced for it/);
+  assert.match(fleet.message, /so no other pod is replaced for it/);
   fleet.secret = 'p2';
   assert.ok(await fleet.runs(60, isReplaced(fleet)), fleet.message);
 });
@@ -73,7 +73,7 @@ test('a pod that is unhealthy on rubbish gets what is renewed next, also where a
 });
 
 for (const kind of ['Deployment', 'StatefulSet'] as const)
-  test(`a renewal replaces one pod of a ${kind}, then all, and begins no rollout`, async () => {
+  test(`a renewal replaces one pod of a ${kind}, then all, as a rollout of the same revision`, async () => {
     const fleet = await aRenewedFleet(6, kind);
     const steps = new Set<number>();
     fleet.check = () => {
@@ -85,8 +85,8 @@ for (const kind of ['Deployment', 'StatefulSet'] as const)
     assert.match(fleet.message, /^a machine renewed Secret db: /);
     assert.ok(await fleet.runs(100, isReplaced(fleet)), JSON.stringify(fleet.told));
     assert.deepEqual([...steps].slice(0, 2), [0, 1]);
-    await fleet.runs(5);
-    assert.deepEqual([fleet.progress?.phase, fleet.progress?.rollout], ['Healthy', 0]);
+    await fleet.runs(10);
+    assert.deepEqual([fleet.progress?.phase, fleet.progress?.rollout, fleet.progress?.startedBy], ['Healthy', 1, { kind: 'Renewal' }]);
   });
 
 test('pods are replaced for a renewal once in ten minutes', async () => {
@@ -118,7 +118,7 @@ for (const [object, afterMs, isTaken, why] of [
     ];
     const present = renewed.map(({ source, digest }) => ({ source, digest: source === object ? 'next' : digest }));
     const situation = { ...fleet.situation(), now: began + afterMs, renewed: present };
-    const after = followRenewals({ ...situation, progress: { ...(situation.progress ?? INITIAL_PROGRESS), renewed } });
+    const after = followRenewals(situation, { ...(situation.progress ?? INITIAL_PROGRESS), renewed });
     const taken = after.renewed.find(({ source }) => source === object);
     assert.deepEqual([taken?.digest === 'next', taken?.at], [isTaken, object === 'Secret/db' || isTaken ? began : null]);
   });
@@ -131,9 +131,18 @@ test('a renewal waits for no window and no approval; a freeze holds it', async (
   fleet.secret = 'p2';
   await fleet.runs(60);
   assert.equal(countWith(fleet, 'p2'), 0);
-  assert.match(fleet.message, /^the namespace shop is frozen: sale; a machine renewed Secret db: /);
+  assert.match(fleet.message, /^the namespace shop is frozen: sale; .*a machine renewed Secret db: /);
   fleet.freeze = null;
   assert.ok(await fleet.runs(60, isReplaced(fleet)), fleet.message);
+});
+
+test('a renewal has to pass the gates, as an edit has', async () => {
+  const fleet = await aRenewedFleet(4);
+  fleet.policy = { ...fleet.policy, gates: [{ kind: 'answers', name: 'health', failures: 1 }] };
+  fleet.secret = 'p2';
+  await fleet.runs(600);
+  assert.equal(countWith(fleet, 'p2'), 1);
+  assert.match(fleet.message, /these gates have to hold: health/);
 });
 
 test('a rollout that waits for approval does not hold a renewal', async () => {
@@ -144,7 +153,7 @@ test('a rollout that waits for approval does not hold a renewal', async () => {
   assert.match(fleet.message, /waits for approval/);
   fleet.secret = 'p2';
   assert.ok(await fleet.runs(100, isReplaced(fleet)), JSON.stringify(fleet.told.slice(-9)));
-  await fleet.runs(10);
+  await fleet.runs(40);
   assert.deepEqual([fleet.with('good 1'), fleet.with('good 2')], [3, 1]);
   assert.match(fleet.message, /waits for approval$/);
 });
@@ -158,7 +167,7 @@ for (const replicas of [1, 4])
     await fleet.runs(1000);
     assert.match(
       fleet.message,
-      /^a machine renewed Secret db, and no other pod is replaced for it: web-\d+ started with it and is not Ready: /,
+      /^a pod failed on what a machine renewed, so no other pod is replaced for it: web-\d+ failed on \w+: container app ended/,
     );
     assert.equal(fleet.progress?.phase, 'Degraded');
   });
@@ -188,20 +197,20 @@ test('a renewal that stops at a pod that no node takes holds no edit', async () 
   await fleet.runs(60);
   fleet.secret = 'p2';
   await fleet.runs(60);
-  assert.match(fleet.message, /^web-5 does not start: no node takes it .*; a machine renewed Secret db/);
+  assert.match(fleet.message, /until web-5 is Ready: no node takes it .*; a machine renewed Secret db/);
   fleet.text = 'good 2';
   await fleet.runs(30);
-  assert.equal(fleet.progress?.rollout, 1, fleet.message);
+  assert.equal(fleet.progress?.startedBy?.kind, 'Edit', fleet.message);
 });
 
-test('a pod of a Deployment that was unhealthy before a renewal is replaced last', async () => {
+test('a pod of a Deployment that was unhealthy before a renewal is replaced first', async () => {
   const fleet = await aRenewedFleet();
   fleet.app.stuck.add('web-3');
   await fleet.runs(90);
   fleet.secret = 'p2';
   assert.ok(await fleet.runs(100, isReplaced(fleet)), JSON.stringify(fleet.told));
   const replaced = fleet.told.map(({ what }) => what).filter((what) => /^(release|delete)/.test(what));
-  assert.deepEqual([replaced[0], replaced.at(-1)], ['release web-1', 'delete web-3']);
+  assert.equal(replaced[0], 'delete web-3');
 });
 
 test('pods that came between two renewals wait for the next one as all others do', async () => {

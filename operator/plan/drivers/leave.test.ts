@@ -32,11 +32,11 @@ test('a policy that leaves has its pods replaced in its waves, and all that are 
 test('a pod that does not run on the live objects costs that one pod, and is named', async () => {
   const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves });
   leaves(fleet);
-  fleet.text = 'bad 2';
+  fleet.app.poison = 'live';
   await fleet.runs(200);
   assert.deepEqual([fleet.with('live'), fleet.with('good 1')], [1, 4]);
-  assert.match(fleet.message, /^web-\d+ reads the live objects, and is not Ready: container app ended with exit code 1/);
-  assert.equal(fleet.progress?.phase, 'Paused');
+  assert.match(fleet.message, /^web-\d+ runs \w+, and is not Ready/);
+  assert.equal(fleet.progress?.phase, 'Degraded');
 });
 
 test('no pod leaves in a freeze', async () => {
@@ -55,7 +55,7 @@ test('a template that has the sidecar itself is named, and its pods are left alo
   fleet.workload = { ...fleet.workload, hasSidecar: true };
   await fleet.runs(100);
   assert.equal(fleet.with('good 1'), 2);
-  assert.match(fleet.message, /^Deployment web has the sidecar in its own template: take it out there/);
+  assert.match(fleet.message, /^web-1 is not replaced, since Deployment web has the sidecar in its own template: take it out there/);
 });
 
 test('no pod goes before each webhook has heard of it, however many passes there are meanwhile', async () => {

@@ -1,0 +1,230 @@
+/**
+ * A release is a new pod template of a workload. The new template takes the present content, and pods of the old template keep theirs.
+ * This file finds the releases, and says which of them need a rollout. drivers/scale.ts and drivers/replace.ts hold the controllers to the waves.
+ */
+
+import { hash } from 'node:crypto';
+import { isDeepStrictEqual } from 'node:util';
+import type { NoWaves } from './causes.ts';
+import { byOwner } from './pods/limits.ts';
+import { hasFailed } from './pods/state.ts';
+import type { EarlierTarget, ReleaseRecord } from './progress.ts';
+import type { SourceFault } from './reasons.ts';
+import type { Millis, Owner, Progress, Revision, Situation, Snapshot, TargetPod, Template } from './situation.ts';
+
+/**
+ * `waiting`: the template needs a rollout, which has not begun or has failed. `open`: the rollout runs.
+ * `passed`: the rest is left to the workload's controller.
+ */
+export type Release = {
+  readonly state: 'waiting' | 'open' | 'passed';
+  readonly owner: Owner;
+  readonly template: Template;
+  /** The template that serves on stable. */
+  readonly from: Template;
+  /** The two differ only in annotations, labels and hashes of config. */
+  readonly isSameSpec: boolean;
+  readonly noWaves: NoWaves | null;
+  /** The revision with which a rollout has tried this template, or null. */
+  readonly triedWith: Revision | null;
+};
+
+type Input = Omit<Snapshot, 'releases' | 'owners'>;
+
+/** Helm, Flux and Argo CD apply a template and its config a moment apart, in any order. Each waits this long for the other. */
+const PAIR_MS: Millis = 2_000;
+/** The API server reports times in whole seconds. This is also the poll interval while a controller has not observed a change. */
+const SECOND_MS: Millis = 1_000;
+/** The longest wait for a controller to observe a change of its workload. */
+const CONTROLLER_TIMEOUT_MS: Millis = 30_000;
+const DAY_MS: Millis = 24 * 3_600_000;
+const MAX_EARLIER = 10;
+/** Further workloads wait until the rollout has ended. */
+export const MAX_RELEASES = 50;
+
+/** With these faults we cannot know what the pods should get, so no workload waits for us. */
+const OUR_FAULTS: readonly SourceFault[] = ['PolicyConflict', 'RightMissing', 'PolicyTooLarge', 'RevisionGone'];
+
+export function findReleases(input: Input): readonly Release[] {
+  const changed = input.progress.stable === null ? [] : input.workloads.filter(({ templates }) => templates.length > 1);
+  if (changed.length === 0) return [];
+  const podsOf = byOwner(input.pods);
+  const wayBack = findWayBack(input);
+  return changed.flatMap((owner) => findRelease(input, owner, podsOf(owner), wayBack) ?? []);
+}
+
+function findRelease(input: Input, owner: Owner, pods: readonly TargetPod[], wayBack: EarlierTarget | null): Release | null {
+  const { progress, source } = input;
+  const [template, ...older] = owner.templates;
+  if (template === undefined) return null;
+  const record = progress.releases.find((it) => it.owner === owner.name);
+  const unfinished = record?.isPassed === false ? record : undefined;
+  const countReady = ({ name }: Template) => pods.filter((pod) => pod.ready && pod.template === name).length;
+  const hasOlderPods = older.some(({ hasPods }) => hasPods);
+  // An edit belongs to a template until one of its pods is Ready.
+  const isNew = isHeld(template) || (hasOlderPods && countReady(template) === 0);
+  if (record === undefined && !isNew) return null;
+
+  const [busiest = template] = older.toSorted((a, b) => countReady(b) - countReady(a) || Number(isHeld(a)) - Number(isHeld(b)));
+  const from = unfinished === undefined ? busiest : owner.templates.find(({ name }) => name === unfinished.from);
+  const isRecorded = record?.template === template.name;
+  const release = {
+    owner,
+    template,
+    from: from ?? template,
+    isSameSpec: from?.spec === template.spec,
+    noWaves: owner.ownPace ?? (pods.filter((pod) => hasFailed(pod, input)).length > pods.length / 2 ? 'Unhealthy' : null),
+    triedWith: isRecorded ? (unfinished?.revision ?? null) : null,
+  } as const;
+  if (isRecorded && unfinished?.rollout === progress.rollout && progress.candidate !== null)
+    return { ...release, state: 'open', noWaves: unfinished.noWaves };
+  // The workload went back to the template that serves, or that template is gone.
+  const hasNoOtherTemplate = release.from === template;
+  const hasPassed = isRecorded && record.isPassed && !(isNew && source.kind === 'present' && source.revision !== record.revision);
+  if (!hasNoOtherTemplate && !hasPassed && (isNew || unfinished) && needsRollout(input, release, wayBack))
+    return { ...release, state: 'waiting' };
+  return isNew || hasOlderPods ? { ...release, state: 'passed' } : null;
+}
+
+function isHeld({ bound }: Template): boolean {
+  return bound?.role === 'candidate' || bound?.role === 'refused';
+}
+
+function needsRollout(input: Input, release: Omit<Release, 'state'>, wayBack: EarlierTarget | null): boolean {
+  const { source, progress, policy, edited, now, isLeaving = false } = input;
+  const { owner, template, triedWith, isSameSpec } = release;
+  if (isLeaving) return false;
+  if (template.isBack && wayBack !== null) return wayBack.revision !== progress.stable;
+  if (source.kind !== 'present') return source.kind === 'unknown' || !OUR_FAULTS.includes(source.reason);
+  // A template that failed is tried again after any edit. With the same spec and the content of stable, it is no change.
+  if (triedWith !== null) return source.revision !== progress.stable || !isSameSpec || now < (edited?.last ?? 0) + PAIR_MS;
+  if (source.revision !== progress.stable && source.isRenewal !== true) return true;
+  return (policy.releases === 'All' && owner.ownPace === undefined) || now < awaitsEditUntil(release);
+}
+
+/** Until when a new template waits for an edit. The creation time is rounded down by half a second, on average. */
+export function awaitsEditUntil({ owner, template }: Pick<Release, 'owner' | 'template'>): Millis {
+  return template.isBack || owner.ownPace !== undefined ? 0 : template.since + PAIR_MS + SECOND_MS / 2;
+}
+
+/** Until when an edit waits for a template, or null. Without the wait, pods of the old template would get the edit. */
+export function awaitsTemplateUntil(snapshot: Snapshot): Millis | null {
+  const { edited, releases, now, driver, isReplacingNext = false, isChanging = false, source, progress } = snapshot;
+  if (edited === null || (source.kind === 'present' && source.isRenewal === true)) return null;
+  const until = edited.last + (isChanging ? CONTROLLER_TIMEOUT_MS : PAIR_MS);
+  const { earlier, stable } = progress;
+  const hasHadPair =
+    releases.length > 0 || earlier.some((it, i) => it.templates !== null && it.revision !== (earlier[i - 1]?.revision ?? stable));
+  const waits = driver === 'replace' || isReplacingNext || isChanging || hasHadPair;
+  if (now >= until || !waits || releases.some(({ state, template }) => state !== 'passed' && cameWithEdit(template, edited))) return null;
+  return isChanging ? now + SECOND_MS : until;
+}
+
+function cameWithEdit({ since }: Template, edited: Situation['edited']): boolean {
+  return edited !== null && edited.first < since + PAIR_MS + SECOND_MS;
+}
+
+// ── Earlier targets
+
+/**
+ * The earlier target whose templates the workloads have again, as after `kubectl rollout undo`. Its content returns with it. An edit that came
+ * alone since then stays, because no template depends on it.
+ */
+export function findWayBack(input: Input): EarlierTarget | null {
+  const { progress, workloads, kept, source, edited } = input;
+  const found = earlierOfTemplates(progress, workloads);
+  if (found === null || !isRecent(input, found) || !kept.includes(found.revision)) return null;
+  const returned = workloads.flatMap(({ templates: [newest] }) => (newest?.isBack ? [newest] : []));
+  const hasOtherContent = source.kind === 'present' && source.revision !== found.revision;
+  // An old template may also come with new content, as a release like any other.
+  const isPaired = edited !== null && returned.some(({ since }) => Math.abs(since - edited.last) < PAIR_MS + SECOND_MS);
+  return hasOtherContent && isPaired ? null : found;
+}
+
+export function earlierOfTemplates({ earlier }: Progress, workloads: readonly Owner[]): EarlierTarget | null {
+  if (!workloads.some(({ templates }) => templates[0]?.isBack)) return null;
+  const { templates } = digestTemplates(workloads, []);
+  const found = earlier.find((it) => it.templates === null || it.templates === templates);
+  return found?.templates === templates ? found : null;
+}
+
+/** Whether the revision was stable before, in the pod specs that the workloads have now. `without`: releases that do not get the revision. */
+export function wasStable(snapshot: Snapshot, revision: Revision, without: readonly Release[] = []): boolean {
+  const { progress, workloads, releases } = snapshot;
+  const { specs } = digestTemplates(workloads, without);
+  if (revision === progress.stable && releases.every(({ isSameSpec }) => isSameSpec)) return false;
+  return progress.earlier.some((it) => it.revision === revision && it.specs === specs && isRecent(snapshot, it));
+}
+
+/** The target before the present one counts for ever. Older ones count for a day. */
+function isRecent({ progress, now }: Input, { leftAt }: EarlierTarget): boolean {
+  return leftAt >= (progress.stableSince ?? 0) || now < leftAt + DAY_MS;
+}
+
+/**
+ * Returns the earlier targets after the pods have moved to `revision` and the templates of `releases`. A target that they go back from is not
+ * remembered, so it needs its waves again.
+ */
+export function rememberStable(input: Input, revision: Revision, releases: readonly Release[], isBack: boolean): readonly EarlierTarget[] {
+  const { progress, workloads, now } = input;
+  const { earlier, stable } = progress;
+  const next = digestTemplates(workloads, []);
+  if (isBack)
+    return earlier.filter((it) => it.revision !== revision || it.specs !== next.specs || ![null, next.templates].includes(it.templates));
+  if (stable === null || (revision === stable && releases.length === 0)) return earlier;
+  const { specs, templates } = digestTemplates(workloads, releases);
+  return [{ revision: stable, specs, templates: releases.length === 0 ? null : templates, leftAt: now }, ...earlier].slice(0, MAX_EARLIER);
+}
+
+/** One digest for the names, and one for the specs, of the workloads' newest templates. For `without`, the older template counts. */
+export function digestTemplates(
+  workloads: readonly Owner[],
+  without: readonly Release[],
+): { readonly specs: string; readonly templates: string } {
+  const all = workloads.flatMap(({ name, templates }) => without.find(({ owner }) => owner.name === name)?.from ?? templates.slice(0, 1));
+  const digest = (parts: readonly string[]) => hash('sha256', parts.toSorted().join()).slice(0, 12);
+  return { specs: digest(all.map(({ spec }) => spec)), templates: digest(all.map(({ name }) => name)) };
+}
+
+// ── Records
+
+/** Records templates that need no rollout, and forgets releases that are over. Returns the same progress if nothing changes. */
+export function recordPassed(snapshot: Snapshot): Progress {
+  const { progress, releases, source } = snapshot;
+  const recordOf = ({ owner }: Release) => progress.releases.find((it) => it.owner === owner.name);
+  const followed = releases.slice(0, MAX_RELEASES);
+  const passing = followed.filter(
+    (it) => it.state === 'passed' && (recordOf(it)?.isPassed !== true || recordOf(it)?.template !== it.template.name),
+  );
+  const revision = source.kind === 'present' ? source.revision : (progress.stable ?? '');
+  const records = followed.flatMap((it) =>
+    passing.includes(it) ? { ...toRecord(it, revision, 0), isPassed: true } : (recordOf(it) ?? []),
+  );
+  if (isDeepStrictEqual(new Set(records), new Set(progress.releases))) return progress;
+  const moved = passing.filter(({ from, template }) => from !== template);
+  const earlier =
+    moved.length === 0 ? progress.earlier : rememberStable(snapshot, progress.stable ?? '', moved, findWayBack(snapshot) !== null);
+  return { ...progress, releases: records, earlier };
+}
+
+/** Adds the releases to the rollout that `progress` describes. */
+export function openReleases(progress: Progress, releases: readonly Release[]): Progress {
+  const opened = releases.map((it) => toRecord(it, progress.candidate ?? '', progress.rollout));
+  const others = progress.releases.filter(({ owner, isPassed }) => !isPassed && !opened.some((it) => it.owner === owner));
+  return { ...progress, releases: [...others, ...opened].slice(0, MAX_RELEASES) };
+}
+
+function toRecord({ owner, template, from, noWaves }: Release, revision: Revision, rollout: number): ReleaseRecord {
+  return { owner: owner.name, template: template.name, from: from.name, revision, rollout, noWaves, isPassed: false };
+}
+
+/** Whether the rollout that runs brings that template. */
+export function isReleased(progress: Progress | null, template: string | undefined): boolean {
+  return progress?.candidate != null && progress.releases.some((it) => it.template === template && it.rollout === progress.rollout);
+}
+
+/** The release's controller moves the pods at its own pace. */
+export function isUnbounded({ state, noWaves, owner }: Release, progress: Progress): boolean {
+  if (state === 'passed' || owner.ownPace === 'Driven' || owner.ownPace === 'Unbounded') return true;
+  return state === 'open' && progress.waves.length > 0 && (noWaves ?? progress.noWaves) !== null;
+}

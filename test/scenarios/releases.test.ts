@@ -1,0 +1,127 @@
+import assert from 'node:assert/strict';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { test } from 'node:test';
+import { codeOf } from '../../operator/plan/reasons.ts';
+import { aPolicy, createRestartingFleet, type Fleet } from '../fleet/index.ts';
+import { policyOf, requestOf } from './settings.ts';
+
+// These stories run with the workload's controller. After `> run`, each indented line is a state that lasted: the phase, its main reason,
+// and the pods as `count × template + config`. A pod in brackets is not Ready. `UPDATE=1 make scenarios` rewrites them.
+const here = new URL('releases/', import.meta.url);
+for (const file of readdirSync(here)) {
+  test(file, async () => {
+    const script = readFileSync(new URL(file, here), 'utf8');
+    const told = await retell(script);
+    if (process.env['UPDATE']) writeFileSync(new URL(file, here), told);
+    else assert.equal(told, script);
+  });
+}
+
+async function retell(script: string): Promise<string> {
+  let fleet = createRestartingFleet(0);
+  const told: string[] = [];
+  for (const line of script.split('\n').filter((it) => !it.startsWith('  '))) {
+    told.push(line);
+    const [mark, action, ...args] = line.split(' ');
+    if (mark !== '>') continue;
+    if (action === 'Deployment' || action === 'StatefulSet') fleet = await createFleet(action, args);
+    else told.push(...((await perform(fleet, action ?? '', args)) ?? []));
+  }
+  return told.join('\n');
+}
+
+/** Such as `Deployment 4 reloads surge=0 unavailable=1`. Without settings, the strategy is Kubernetes' default. */
+async function createFleet(kind: 'Deployment' | 'StatefulSet', [replicas = '', ...settings]: readonly string[]): Promise<Fleet> {
+  const wanted = Number(replicas);
+  const fleet = createRestartingFleet(
+    wanted,
+    'good 1',
+    kind,
+    policyOf(['waves=1,50%,100%', 'bake=20s'], aPolicy({ maxUnavailable: '25%' })),
+  );
+  const given = new Map(settings.map((it) => it.split('=') as [string, string]));
+  const strategy = {
+    surge: Number(given.get('surge') ?? Math.ceil(wanted / 4)),
+    unavailable: Number(given.get('unavailable') ?? Math.floor(wanted / 4)),
+  };
+  if (kind === 'Deployment') fleet.workload = { ...fleet.workload, ...strategy };
+  if (given.has('Recreate')) fleet.workload = { ...fleet.workload, surge: 0, unavailable: wanted, ownPace: 'Recreate' };
+  fleet.hasRestartOn = fleet.onlyReloads = given.has('reloads');
+  fleet.app.startsInMs = 2_000;
+  fleet.reconcile();
+  await fleet.runs(10);
+  return fleet;
+}
+
+async function perform(fleet: Fleet, action: string, args: readonly string[]): Promise<readonly string[] | undefined> {
+  const rest = args.join(' ');
+  switch (action) {
+    case 'run':
+      return await run(fleet, Number(rest));
+    case 'message':
+      return [
+        `  ${[...fleet.contents.values()].reduce((text, { name, text: content }) => text.replaceAll(name, `"${content}"`), fleet.message)}`,
+      ];
+    case 'started':
+      return [`  ${fleet.controller.made} pods were made in all`];
+    case 'policy':
+      fleet.policy = policyOf(args, fleet.policy);
+      return;
+    case 'config':
+      fleet.text = rest;
+      return;
+    case 'template':
+      return void fleet.release(rest);
+    case 'scale':
+      fleet.workload = { ...fleet.workload, wanted: Number(rest) };
+      return;
+    case 'quota':
+      fleet.cluster.maxPods = Number(rest);
+      return;
+    case 'poison':
+      fleet.app.poison = rest;
+      return;
+    case 'needs':
+      // `needs web-1 2`: the pod is not Ready unless its config has a 2.
+      fleet.app.needs.set(args[0] ?? '', args[1] ?? '');
+      return;
+    case 'drain':
+      return void fleet.change(fleet.pods.find((pod) => fleet.textOf(pod) === rest)?.uid ?? '', { terminating: true });
+    case 'evict':
+      return void fleet.change(fleet.pods.find((pod) => fleet.textOf(pod) === rest)?.uid ?? '', {
+        terminating: true,
+        phase: 'ended',
+        isEvicted: true,
+      });
+    case 'freeze':
+      fleet.freeze = rest || null;
+      return;
+    case 'approve':
+      return void fleet.say({ approve: { by: 'alice', reason: null, wave: Number(rest) } });
+    case 'request':
+      fleet.requests = [requestOf(args)];
+      return;
+    default:
+      throw new Error(`unknown line: ${action}`);
+  }
+}
+
+async function run(fleet: Fleet, seconds: number): Promise<readonly string[]> {
+  const lines: string[] = [];
+  let last = '';
+  const began = fleet.now;
+  fleet.check = () => {
+    const { progress, pods } = fleet;
+    const names = pods.flatMap((pod) => {
+      const name = `${pod.templateHash} + ${fleet.textOf(pod)}`;
+      return pod.terminating ? [] : pod.readySince === undefined ? `[${name}]` : name;
+    });
+    const counted = [...Map.groupBy(names.toSorted(), (name) => name)].map(([name, { length }]) => `${length} × ${name}`);
+    const outcome = progress?.candidate === null && progress.outcome !== null ? `, ${progress.outcome}` : '';
+    const state = `${progress?.phase} (${codeOf(progress?.reasons ?? [])}${outcome}): ${counted.join(', ') || 'no pod'}`;
+    if (state !== last) lines.push(`  ${(fleet.now - began) / 1000}s ${state}`);
+    last = state;
+  };
+  await fleet.runs(seconds);
+  return lines;
+}
