@@ -3,9 +3,10 @@ import { readFile } from 'node:fs/promises';
 import { injectEach } from '../lib/inject/inject.ts';
 import { createLeaderClient } from './webhook/slots/ask-slot.ts';
 import { createPolicyFinder } from './webhook/find-policies.ts';
+import { createHolding } from './webhook/hold-workloads.ts';
 import { CA, followSecret, servingIn, type SecretTexts, TOKEN } from './webhook/keys.ts';
 import { createPinning } from './webhook/pinning.ts';
-import { type WebhookServer, serveWebhook } from './webhook/serve.ts';
+import { PATHS, type WebhookServer, serveWebhook } from './webhook/serve.ts';
 import { createWebhook } from './webhook/webhook.ts';
 import { connect } from '../lib/kube/client.ts';
 import { pathIn, POLICIES } from '../lib/kube/paths.ts';
@@ -82,7 +83,7 @@ async function run(options: WebhookOptions, signal: AbortSignal): Promise<void> 
 
   const leaderHost = `${options.service}.${namespace}.svc`;
   const sidecarOptions = { image: options.sidecarImage, operator: `${leaderHost}:${LINK_PORT}` };
-  const { askSlot } = createLeaderClient({
+  const { askSlot, askHold } = createLeaderClient({
     origin: `https://${leaderHost}:${SLOT_PORT}`,
     servername: leaderHost,
     access: () => access,
@@ -90,7 +91,8 @@ async function run(options: WebhookOptions, signal: AbortSignal): Promise<void> 
   });
   const knownPolicies = (policyNamespace?: string) =>
     policies.list(policyNamespace).flatMap((entry) => (entry.kind === 'policy' ? entry.policy : []));
-  const answer = createWebhook({
+  const holding = createHolding({ askHold, policies: knownPolicies, scopes: options.namespaces ?? [null], kube, log, now: clock.now });
+  const answerPod = createWebhook({
     inject: (pod, selecting) => injectEach(pod, selecting, sidecarOptions),
     policiesFor: createPolicyFinder({
       known: knownPolicies,
@@ -102,6 +104,7 @@ async function run(options: WebhookOptions, signal: AbortSignal): Promise<void> 
     log,
     now: () => performance.now(),
   });
+  const answer = (body: string, isHurried: boolean, path: string) => (path === PATHS.hold ? holding.answer : answerPod)(body, isHurried);
   const shutdownRequested = new Promise<null>((resolve) => signal.addEventListener('abort', () => resolve(null), { once: true }));
   const serving = await Promise.race([firstCertificate.promise, shutdownRequested]);
   if (serving !== null) {
@@ -110,6 +113,7 @@ async function run(options: WebhookOptions, signal: AbortSignal): Promise<void> 
     await shutdownRequested;
     await webhook.close();
   }
+  await holding.stop();
   for (const server of servers) void server.close();
   await kube.close();
   log.info({}, 'the webhook ended');

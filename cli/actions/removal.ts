@@ -7,6 +7,8 @@ import { KubeError } from '../../lib/kube/errors.ts';
 import { pathIn, pathOf, POLICIES, type Resource } from '../../lib/kube/paths.ts';
 import { DETACHED, SAFE_TO_EVICT, TEMPLATE_HASH } from '../../lib/kube/pod-marks.ts';
 import { type Referring, referencesIn } from '../../lib/kube/references.ts';
+import { BOUND_LABEL, REPLICA_SETS, removeBound } from '../../lib/kube/replica-sets.ts';
+import { type RawTemplate, stripTemplate } from '../../lib/kube/workloads.ts';
 import { KEPT_LABEL } from '../../lib/sources/revisions.ts';
 import { MANAGER, poll } from '../cluster/cluster.ts';
 
@@ -57,11 +59,13 @@ const DELETION_TIMEOUT_MS = 60_000;
 /** The phases, in order. Call a phase only after the steps of the previous phase have run. */
 export const phases: readonly ((kube: Kube) => Promise<readonly RemovalStep[]>)[] = [
   warnOfFailedEdits,
+  async (kube) => (await warnOfRefusedTemplates(kube, null)).map(({ message }) => ({ description: message })),
   // From here on, new pods start without our webhook.
   deleteWebhooks,
   deleteOperators,
   async (kube) =>
     (await Promise.all(ADMISSION_POLICY_KINDS.map((rule) => deleteSteps(kube, rule, 'admission rules', { query: BY_OUR_LABEL })))).flat(),
+  removeBounds,
   reattachPods,
   deleteRevisionCopies,
   orphanExternalCopies,
@@ -78,6 +82,23 @@ async function warnOfFailedEdits(kube: Kube): Promise<readonly RemovalStep[]> {
     .map(({ metadata: { namespace, name }, status }) => ({
       description: `mend the sources of policy ${namespace}/${name}, since new pods start on them, and they failed before: ${status?.message}`,
     }));
+}
+
+/** Without its bound, a Deployment rolls out the template that failed. `namespace`: null means all. */
+export async function warnOfRefusedTemplates(kube: Kube, namespace: string | null) {
+  const { items } = await kube.list<RawTemplate>(pathIn(REPLICA_SETS, namespace), { query: { labelSelector: BOUND_LABEL } });
+  const refused = items.map((it) => stripTemplate(it)).filter(({ bound }) => bound?.role === 'refused');
+  return refused.map((set) => {
+    const undo = `kubectl rollout undo ${set.owner.replace('Deployment ', 'deployment/')} -n ${set.namespace}`;
+    return { set, message: `undo the release first, since ${set.owner} would roll out ${set.name}, which failed: ${undo}` };
+  });
+}
+
+async function removeBounds(kube: Kube): Promise<readonly RemovalStep[]> {
+  return (await listObjects<Listed>(kube, REPLICA_SETS, { labelSelector: BOUND_LABEL })).map(({ metadata: { namespace = '', name } }) => ({
+    description: 'ReplicaSets whose size is bounded no more',
+    run: () => removeBound(kube, { namespace, name }),
+  }));
 }
 
 async function deleteWebhooks(kube: Kube): Promise<readonly RemovalStep[]> {
@@ -107,10 +128,7 @@ async function reattachPods(kube: Kube): Promise<readonly RemovalStep[]> {
     metadata.labels?.[TEMPLATE_HASH]?.startsWith(DETACHED),
   );
   if (pods.length === 0) return [];
-  const replicaSets = await listObjects<Listed & { readonly spec: { readonly replicas?: number } }>(kube, {
-    ...DEPLOYMENTS,
-    plural: 'replicasets',
-  });
+  const replicaSets = await listObjects<Listed & { readonly spec: { readonly replicas?: number } }>(kube, REPLICA_SETS);
   return pods.map(({ metadata }) => {
     const { name, namespace, uid, labels = {} } = metadata;
     const hash = labels[TEMPLATE_HASH]?.slice(DETACHED.length) ?? '';

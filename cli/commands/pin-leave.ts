@@ -10,8 +10,9 @@ import { type Cluster, poll } from '../cluster/cluster.ts';
 import { findPolicy, listPolicies, getPolicy } from '../cluster/objects.ts';
 import { done, Misuse, refused, describeError } from '../terminal/outcome.ts';
 import { onCluster, parseDuration } from './command.ts';
+import { selects } from '../../lib/kube/selector.ts';
 import { policiesAt } from '../../lib/kube/paths.ts';
-import { phases, type RemovalStep } from '../actions/removal.ts';
+import { phases, type RemovalStep, warnOfRefusedTemplates } from '../actions/removal.ts';
 import { progressOf } from '../../lib/policy/stored-progress.ts';
 
 type PinOptions = { readonly all?: boolean; readonly timeout: string };
@@ -96,6 +97,8 @@ export const leave = onCluster<LeaveOptions>(
       return refused(`the operator would generate the policy again. A generated policy leaves by itself after: kubectl ${command}`);
     }
     const warnings = (await Promise.all(policies.map((policy) => warnOfFailedSources(cluster, policy)))).flat();
+    for (const { set, message } of await warnOfRefusedTemplates(cluster.kube, cluster.namespace))
+      if (policies.some(({ spec }) => selects(spec.targets, set))) warnings.push(message);
     if (warnings.length > 0) return { exitCode: 1, stdout: '', stderr: warnings };
 
     for (const { metadata } of policies)

@@ -6,6 +6,7 @@ import { withoutHash } from '../../crds/source.ts';
 import { cut } from '../text/cut.ts';
 import { boundLabels, controllerIn, controllerUid, SIDECAR_CONTAINER, TEMPLATE_HASH } from './pod-marks.ts';
 import { placesIn } from './references.ts';
+import { BOUND_LABEL, parseBound, SET_ANNOTATIONS } from './replica-sets.ts';
 import type { KubeObject } from './watch-events.ts';
 
 /** What the operator keeps of a Deployment, StatefulSet or DaemonSet. */
@@ -192,15 +193,6 @@ export type Template = {
   readonly bound?: Bound;
 };
 
-/** The label with a ReplicaSet's `Bound`. It is no annotation, because `kubectl rollout undo` copies those to the Deployment and its later sets. */
-export const BOUND_LABEL = 'fleetreload.dev/reach';
-
-/** Reads a label such as `candidate.2`. Null for any other text. */
-export function parseBound(label: string | undefined): Bound | null {
-  const [, role, pods] = /^(candidate|refused|stable|rest)\.(\d{1,9})$/.exec(label ?? '') ?? [];
-  return role === undefined ? null : { role: role as Bound['role'], pods: Number(pods) };
-}
-
 export const TEMPLATES = [
   { kind: 'ReplicaSet', plural: 'replicasets' },
   { kind: 'ControllerRevision', plural: 'controllerrevisions' },
@@ -223,17 +215,12 @@ export type RawTemplate = KubeObject &
     readonly revision?: number;
   };
 
-const DESIRED_ANNOTATION = 'deployment.kubernetes.io/desired-replicas';
-const REVISION_ANNOTATION = 'deployment.kubernetes.io/revision';
-/** The numbers that a ReplicaSet had before: its Deployment has gone back to it. */
-const REVISION_HISTORY_ANNOTATION = 'deployment.kubernetes.io/revision-history';
-
 /** `before` is what was kept of the same object. */
 export function stripTemplate({ metadata, spec, data, revision }: RawTemplate, before?: Template, now: () => number = Date.now): Template {
   const { annotations = {}, ownerReferences = [] } = metadata;
   const controller = controllerIn(ownerReferences);
   const template = spec?.template ?? data?.spec?.template;
-  const number = revision ?? (Number(annotations[REVISION_ANNOTATION]) || 0);
+  const number = revision ?? (Number(annotations[SET_ANNOTATIONS.revision]) || 0);
   const isRenumbered = before !== undefined && before.number !== number;
   const bound = parseBound(metadata.labels?.[BOUND_LABEL]);
   return {
@@ -245,11 +232,11 @@ export function stripTemplate({ metadata, spec, data, revision }: RawTemplate, b
     labels: before?.labels ?? boundLabels(template?.metadata?.labels),
     spec: before?.spec ?? digestSpec(template?.spec ?? {}),
     places: before?.places ?? placesIn(template?.spec ?? {}),
-    isBack: annotations[REVISION_HISTORY_ANNOTATION] !== undefined || before?.isBack === true || isRenumbered,
+    isBack: annotations[SET_ANNOTATIONS.history] !== undefined || before?.isBack === true || isRenumbered,
     since: isRenumbered ? now() : (before?.since ?? (Date.parse(metadata.creationTimestamp ?? '') || 0)),
     ...(spec !== undefined && {
       size: spec.replicas ?? 1,
-      desired: Number(annotations[DESIRED_ANNOTATION]) || 0,
+      desired: Number(annotations[SET_ANNOTATIONS.desired]) || 0,
       digest: before?.digest ?? digestTemplate(template),
     }),
     ...(bound !== null && { bound }),

@@ -151,7 +151,7 @@ export async function tryTo(
   const fields = { namespace, pod: name, what };
   try {
     await run();
-    if (what !== 'adopt') log.info(fields, what === 'start' ? 'pod waits no longer' : 'pod is being replaced');
+    if (what !== 'adopt') log.info(fields, 'pod is being replaced');
     return { kind: 'done' };
   } catch (error) {
     if (!(error instanceof KubeError) || error.status === null) throw error;

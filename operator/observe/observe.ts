@@ -80,8 +80,7 @@ export async function observe(key: string, context: Context): Promise<Observed |
   if (entry?.kind !== 'policy' || entry.policy.metadata.deletionTimestamp !== undefined) return null;
   const newest = context.cache.newest(entry.policy);
   const ownPolicy = resetStaleStatus(newest, context);
-  const recordedProgress = progressOf(ownPolicy.status);
-  const seen = await observeWorkloads(ownPolicy, recordedProgress, context);
+  const seen = await observeWorkloads(ownPolicy, context);
   const allNames = followNames(ownPolicy, seen.templates);
   const workloads = {
     ...seen,

@@ -16,6 +16,7 @@ import { failingEvents, newlyAcknowledged, emitLeftOut, emitOnEditedSources, tra
 import { planExemptions, removeFailed } from '../act/exempt.ts';
 import { publish } from '../act/publish.ts';
 import { record } from '../act/record.ts';
+import { judgeDeletions, writeSets } from '../act/hold-workloads.ts';
 import { restart } from '../act/restart.ts';
 import type { RevisionContent, SourceContent } from '../../lib/sources/content.ts';
 import { editorOfRevision, type Reading } from '../../lib/sources/read.ts';
@@ -97,11 +98,15 @@ async function assign(observed: Observed, planned: Plan, context: Context): Prom
   // next reconcile, which comes at once.
   const { stable = null, candidate = null } = situation.progress ?? {};
   const isTurning = restartOn !== undefined && (progress.stable !== stable || progress.candidate !== candidate);
-  if (restarts === null || isTurning) return null;
+  if (isTurning) return null;
+  context.slots.hold(policy.metadata.uid, judgeDeletions(observed, planned.held));
+  if (restarts === null) return null;
   const tryAgainAt = await restart(observed, planned, restarts, context);
+  // A ReplicaSet grows only after the webhook has the offer, which says what its pods start with.
+  const sizeAgainAt = await writeSets(observed, planned.sets, context);
   if (replacesAlways === undefined && situation.isLeaving !== true)
     await publish(observed, { progress, assignments: forSidecars }, context);
-  return tryAgainAt;
+  return earliest([tryAgainAt, sizeAgainAt]);
 }
 
 /** Whether `spec.leave` is complete: no pod has a sidecar or a pinned revision of the policy any more. */

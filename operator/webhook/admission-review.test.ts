@@ -43,12 +43,12 @@ test('what is said of a malformed review quotes nothing of the pod', () => {
 });
 
 test('without a change there is neither a patch nor its type, which the API server would refuse without the other', () => {
-  const answer = JSON.parse(buildResponse({ uid: '1', namespace: 'shop', dryRun: false, pod: {} }, [], null));
+  const answer = JSON.parse(buildResponse({ uid: '1' }, [], null));
   assert.deepEqual(answer, { apiVersion: 'admission.k8s.io/v1', kind: 'AdmissionReview', response: { uid: '1', allowed: true } });
 });
 
 test('a long warning is cut, and the pod is let in', () => {
-  const { allowed, warnings } = answerIn(buildResponse({ uid: '1', namespace: 'shop', dryRun: false, pod: {} }, [], 'x'.repeat(5000)));
+  const { allowed, warnings } = answerIn(buildResponse({ uid: '1' }, [], 'x'.repeat(5000)));
   assert.equal(allowed, true);
   assert.equal(warnings?.[0]?.length, 1024);
 });

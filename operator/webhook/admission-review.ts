@@ -45,18 +45,24 @@ export function parseReview(body: string): PodReview | string {
 /** The most characters in a warning. */
 const MAX_WARNING_LENGTH = 1024;
 
-/** Builds the AdmissionReview response as JSON. It always allows the pod, because a pod can run without a sidecar. */
-export function buildResponse({ uid }: PodReview, patch: readonly Operation[], warning: string | null): string {
+/** Builds the AdmissionReview response as JSON. It allows the write, unless there is a `refusal`. */
+export function buildResponse(
+  { uid }: Pick<PodReview, 'uid'>,
+  patch: readonly Operation[],
+  warning: string | null,
+  refusal: string | null = null,
+): string {
   const response = {
     uid,
-    allowed: true,
+    allowed: refusal === null,
+    ...(refusal !== null && { status: { code: 403, message: refusal } }),
     ...(patch.length > 0 && { patchType: 'JSONPatch', patch: Buffer.from(JSON.stringify(patch)).toString('base64') }),
     ...(warning !== null && { warnings: [cut(warning, MAX_WARNING_LENGTH)] }),
   };
   return JSON.stringify({ apiVersion: API_VERSION, kind: KIND, response });
 }
 
-function parseJson(body: string): unknown {
+export function parseJson(body: string): unknown {
   try {
     return JSON.parse(body);
   } catch {

@@ -15,7 +15,7 @@ export type ServeOptions = {
   /** CAs in PEM. The API server must show a client certificate from one of them. With null, every client is answered. */
   readonly clientCa: string | null;
   /** `isHurried`: the review must not wait for a policy or for a reconcile of the leader. */
-  readonly answer: (body: string, isHurried: boolean) => Promise<ReviewReply> | ReviewReply;
+  readonly answer: (body: string, isHurried: boolean, path: string) => Promise<ReviewReply> | ReviewReply;
   /** The reason why reviews cannot be answered yet, or null if they can. */
   readonly unready: () => string | null;
   readonly clock: Clock;
@@ -29,7 +29,8 @@ export type WebhookServer = {
   readonly close: () => Promise<void>;
 };
 
-const PATH = '/inject';
+/** The path for new pods, and the path for the writes of workloads' controllers. */
+export const PATHS = { inject: '/inject', hold: '/hold' };
 /**
  * These limits apply to a connection until its first review is answered.
  * An API server that creates hundreds of pods at once opens as many connections, and waits 5 s for each answer.
@@ -53,7 +54,7 @@ const TLS = { minVersion: 'TLSv1.2', handshakeTimeout: 5_000 } as const;
 const LINGER_MS = 3_000;
 
 /**
- * Serves `POST /inject` for the API server. A review that cannot be answered gets an HTTP error, so that the webhook's failurePolicy decides. With `Fail`, no pod
+ * Serves `POST /inject` and `POST /hold` for the API server. A review that cannot be answered gets an HTTP error, so that the webhook's failurePolicy decides. With `Fail`, no pod
  * gets in without a sidecar while the policies are not read yet.
  */
 export async function serveWebhook({ port, serving, clientCa, answer, unready, clock }: ServeOptions): Promise<WebhookServer> {
@@ -64,7 +65,7 @@ export async function serveWebhook({ port, serving, clientCa, answer, unready, c
     if (clientCa !== null && !(request.socket as TLSSocket).authorized) return void request.socket.destroy();
     respond(request).then(
       (reply) => send(request, response, reply),
-      // The body was cut off.
+      // The body was cut off, or the review failed.
       () => response.destroy(),
     );
   });
@@ -85,12 +86,13 @@ export async function serveWebhook({ port, serving, clientCa, answer, unready, c
   };
 
   async function respond(request: IncomingMessage): Promise<{ readonly status: number; readonly body: string }> {
-    if (request.url?.replace(/\?.*/, '') !== PATH) return { status: 404, body: `there is ${PATH}\n` };
+    const path = request.url?.replace(/\?.*/, '');
+    if (path !== PATHS.inject && path !== PATHS.hold) return { status: 404, body: `there is ${PATHS.inject} and ${PATHS.hold}\n` };
     if (request.method !== 'POST') return { status: 405, body: 'a review is POSTed\n' };
     const message = unready();
     if (message !== null) return { status: 503, body: message };
     return await withBody(request, async (body) =>
-      body.kind === 'whole' ? await answer(body.text, body.isHurried) : { status: body.status, body: body.message },
+      body.kind === 'whole' ? await answer(body.text, body.isHurried, path) : { status: body.status, body: body.message },
     );
   }
 

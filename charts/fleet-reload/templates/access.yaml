@@ -34,6 +34,10 @@
   - apiGroups: [apps]
     resources: [deployments, statefulsets, daemonsets, replicasets, controllerrevisions]
     verbs: [list, watch]
+  # A Deployment's new template goes in waves by the sizes of its ReplicaSets. account.yaml bounds what may be changed of one.
+  - apiGroups: [apps]
+    resources: [replicasets]
+    verbs: [patch]
   # Whether a controller of another kind, such as an Argo Rollout, makes its pods again, and how many it wants.
   - apiGroups: ["*"]
     resources: ["*/scale"]

@@ -138,6 +138,42 @@ spec:
       message: of a pod's spec, the operator changes activeDeadlineSeconds only
 {{- include "fleet-reload.bound" (list . "pods") }}
 ---
+# ReplicaSets of Deployments: the operator sets its label, the size, and the two annotations that go with the size. The webhook only removes the label.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: {{ $name }}-account-replicasets
+  labels: {{- $labels | nindent 4 }}
+spec:
+  failurePolicy: Fail
+  matchConditions:
+    - name: the-operator-or-the-webhook
+      expression: >-
+        request.userInfo.username in
+        ['system:serviceaccount:{{ $own }}:{{ include "fleet-reload.account" . }}', 'system:serviceaccount:{{ $own }}:{{ $name }}-webhook']
+  matchConstraints:
+    resourceRules:
+      - { apiGroups: [apps], apiVersions: [v1], operations: [UPDATE], resources: [replicasets] }
+  variables:
+    - name: labels
+      expression: "[object, oldObject].map(it, it.metadata.?labels.orValue({}))"
+    - name: annotations
+      expression: "[object, oldObject].map(it, it.metadata.?annotations.orValue({}))"
+  validations:
+    - expression: >-
+        variables.labels.all(some, some.all(key, key == 'fleetreload.dev/reach' || variables.labels[0][?key] == variables.labels[1][?key]))
+        && variables.annotations.all(some, some.all(key, key in ['deployment.kubernetes.io/desired-replicas', 'deployment.kubernetes.io/max-replicas']
+        || variables.annotations[0][?key] == variables.annotations[1][?key]))
+        && object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences && object.metadata.?finalizers == oldObject.metadata.?finalizers
+        && object.spec.template == oldObject.spec.template && object.spec.?minReadySeconds == oldObject.spec.?minReadySeconds
+      message: of a ReplicaSet, the operator changes only the label fleetreload.dev/reach, the size, and the annotations desired-replicas and max-replicas
+    - expression: >-
+        (!('fleetreload.dev/reach' in variables.labels[0]) && variables.annotations[0] == variables.annotations[1] && object.spec.replicas == oldObject.spec.replicas)
+        || (request.userInfo.username != 'system:serviceaccount:{{ $own }}:{{ $name }}-webhook' && !(request.namespace in ['kube-system', '{{ $own }}'])
+        && object.metadata.?ownerReferences.orValue([]).exists(owner, owner.kind == 'Deployment'))
+      message: only the operator sizes and bounds a ReplicaSet, and only that of a Deployment outside kube-system and its own namespace
+{{- include "fleet-reload.bound" (list . "replicasets") }}
+---
 # The webhook is never asked about pods of these two namespaces, so the operator has no reason to replace one.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy

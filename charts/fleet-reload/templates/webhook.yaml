@@ -2,12 +2,19 @@
 {{- $labels := include "fleet-reload.labels" . }}
 {{- $subjects := printf "subjects:\n  - kind: ServiceAccount\n    name: %s-webhook\n    namespace: %s" $name .Release.Namespace }}
 {{- define "fleet-reload.webhookRules" }}
-  # Which pods a policy selects, and on which revision new ones start. Nothing else of a namespace.
+  # Which pods a policy selects, and on which revision new ones start.
   - apiGroups: [fleetreload.dev]
     resources: [reloadpolicies]
     verbs: [list, watch]
+  # Without a leader, no workload may stand still: it removes the bounds of ReplicaSets (account.yaml refuses all else), and sees that a held workload has changed.
+  - apiGroups: [apps]
+    resources: [replicasets]
+    verbs: [list, patch]
+  - apiGroups: [apps]
+    resources: [statefulsets, daemonsets]
+    verbs: [get]
 {{- end }}
-# The API server asks this program about new pods, and strangers may reach it. So it is not the operator: it leads nothing, writes nothing,
+# The API server asks this program about new pods, and strangers may reach it. So it is not the operator: it leads nothing, writes nothing while somebody leads,
 # and has a bound in memory and CPU. While it is away, rollouts go on.
 apiVersion: apps/v1
 kind: Deployment

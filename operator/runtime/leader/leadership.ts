@@ -22,6 +22,7 @@ import { createCollector } from '../../report/history/collect.ts';
 import { createDiscovery } from '../../observe/discover.ts';
 import { createSlots, type Slots } from '../../webhook/slots/slots.ts';
 import { createPolicyGenerator } from '../../act/generate-policies.ts';
+import { sweepBounds } from '../../act/hold-workloads.ts';
 import { createDetached } from '../../act/restart.ts';
 import { createRefusals } from '../../../lib/kube/kube-events.ts';
 import { createScales } from '../../../lib/kube/scales.ts';
@@ -149,6 +150,7 @@ export function createLeadership(options: LeadershipOptions): Leadership {
   const policyGenerator = createPolicyGenerator(watches.protection, context);
   const revisionCollector = createCollector(context);
   const detachedPods = createDetached(context);
+  const boundSweeper = sweepBounds(watches.templatesOf, context);
   const messenger = createMessenger({
     ...context,
     messages: options.messages,
@@ -200,7 +202,7 @@ export function createLeadership(options: LeadershipOptions): Leadership {
       gates.stop();
       const keys = watches.policies.list().flatMap((entry) => (entry.kind === 'policy' ? keyOf(entry.policy) : []));
       await Promise.all(
-        [loop, rematchQueue, policyGenerator, revisionCollector, detachedPods, checks, webhookPods, messenger].map((part) => part.stop()),
+        [loop, rematchQueue, policyGenerator, revisionCollector, detachedPods, boundSweeper, checks, webhookPods, messenger].map((part) => part.stop()),
       );
       // A follower does not handle deleted policies, so their sources would stay in memory.
       for (const key of keys) forgetSources(key);

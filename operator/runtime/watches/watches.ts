@@ -50,7 +50,7 @@ export type Watches = {
   /** Finds a workload such as `Deployment web`. Undefined if it does not exist, or the operator may not list its kind. */
   readonly workloadOf: (namespace: string, owner: string) => Workload | undefined;
   /** The ReplicaSets and ControllerRevisions of a namespace: its current and earlier pod templates. */
-  readonly templatesOf: (namespace: string) => readonly Template[];
+  readonly templatesOf: (namespace?: string) => readonly Template[];
   /** The object's resourceVersion, or null if it does not exist. */
   readonly versionOf: (kind: Source['kind'], namespace: string, name: string) => string | null;
   /** Whether the object exists and has KEPT_LABEL, which is on every ConfigMap and Secret that the operator stores. */
@@ -102,7 +102,7 @@ export function createWatches({
   const limitRanges = watchLimitRanges(watching);
   const workloads = watchWorkloads(watching);
   const templates = watchTemplates(watching);
-  const templatesOf = (namespace: string) => templates.flatMap((copy) => copy.list(namespace));
+  const templatesOf = (namespace?: string) => templates.flatMap((copy) => copy.list(namespace));
   const versions = { ConfigMap: watchVersions(watching, 'ConfigMap'), Secret: watchVersions(watching, 'Secret') };
   const { policies, classes } = watchPolicies(watching);
 

@@ -1,7 +1,7 @@
 /**
- * The webhook asks the leader two questions about a new pod.
- * - A slot question: which revision does the pod start with? A slot is the permission to start on the candidate.
- * - A hold question: must the pod wait until the first pod of its new template (its release) is healthy?
+ * The webhook asks the leader two questions.
+ * - A slot question: which revision does a new pod start with? A slot is the permission to start on the candidate.
+ * - A hold question: must a StatefulSet or DaemonSet keep a pod that it wants to delete?
  */
 
 import { z } from 'zod';
@@ -42,9 +42,9 @@ export const SlotAnswer = z
   })
   .nullable();
 
-/** Asks whether a new pod must wait for the first pod of its release. With `template: null`, it only tests that a leader answers. */
+/** Asks whether the pod of that name must stay. With `pod: null`, it only tests that a leader answers. */
 export type HoldQuestion = z.output<typeof HoldQuestion>;
-export const HoldQuestion = SlotQuestion.pick({ policy: true, template: true, isHurried: true });
+export const HoldQuestion = SlotQuestion.pick({ policy: true, isHurried: true }).extend({ pod: z.string().max(253).nullable() });
 export const HoldAnswer = z.boolean();
 
 /** The paths on the leader's slot port. */
@@ -76,8 +76,8 @@ const MAX_CONNECTIONS = 64;
  * Without that answer, a release may reach all pods or start with old config. The API server waits 5 s.
  */
 const SLOT_TIMEOUT_FACTOR = 3.5;
-/** A hold question gets 2.5 times the base timeout. Without its answer, a release may reach all pods at once. */
-const HOLD_TIMEOUT_FACTOR = 2.5;
+/** A hold question may wait 4 s for the leader's decision. The API server waits 10 s for such a review. */
+const HOLD_TIMEOUT_FACTOR = 5;
 /** The pause between two tries while no replica leads. */
 const RETRY_MS = 100;
 /** If the leader has been unreachable for this long, pods no longer wait for a new one. */
@@ -94,33 +94,23 @@ type Call<T> = {
 
 type Pool = { readonly ca: string; readonly agent: Agent };
 
-/** The webhook's HTTPS client for the leader. Only the leader counts slots, and knows which new pods must wait. */
+/** The webhook's HTTPS client for the leader. Only the leader counts slots, and knows which workloads are held. */
 export function createLeaderClient({ origin, servername, access, timeoutMs }: LeaderClientOptions): {
   readonly askSlot: AskSlot;
   readonly askHold: AskHold;
 } {
   let pool: Pool | null = null;
   let unreachableSince: number | null = null;
-  /** Hold questions get only the base timeout until this time. It is set when a slot question with the long timeout fails. */
-  let shortHoldUntil = 0;
   return {
-    askSlot: (question, isForRollout = false) => {
-      const waitsForLeader = isForRollout && (unreachableSince === null || performance.now() < unreachableSince + MAX_LEADER_CHANGE_MS);
-      return askLeader({
-        path: SLOT_PATH,
-        question,
-        schema: SlotAnswer,
-        // While the leader is known to be unreachable, a pod that does not wait for a new leader gets only the base timeout.
-        withinMs: timeoutMs * (waitsForLeader || unreachableSince === null ? SLOT_TIMEOUT_FACTOR : 1),
-        waitsForLeader,
-      });
-    },
-    askHold: (question) => askLeader({ path: HOLD_PATH, question, schema: HoldAnswer, withinMs: holdTimeoutMs(), waitsForLeader: false }),
+    askSlot: (question, isForRollout = false) =>
+      askLeader({ path: SLOT_PATH, question, schema: SlotAnswer, ...timing(SLOT_TIMEOUT_FACTOR, isForRollout) }),
+    askHold: (question) => askLeader({ path: HOLD_PATH, question, schema: HoldAnswer, ...timing(HOLD_TIMEOUT_FACTOR, true) }),
   };
 
-  /** The API server waits only 5 s for a review, so a hold question is short right after a failed slot question. */
-  function holdTimeoutMs(): number {
-    return timeoutMs * (performance.now() < shortHoldUntil ? 1 : HOLD_TIMEOUT_FACTOR);
+  /** While the leader is known to be unreachable, a call that does not wait for a new leader gets only the base timeout. */
+  function timing(factor: number, mayWait: boolean): Pick<Call<unknown>, 'withinMs' | 'waitsForLeader'> {
+    const waitsForLeader = mayWait && (unreachableSince === null || performance.now() < unreachableSince + MAX_LEADER_CHANGE_MS);
+    return { withinMs: timeoutMs * (waitsForLeader || unreachableSince === null ? factor : 1), waitsForLeader };
   }
 
   async function askLeader<T>(call: Call<T>): Promise<T | 'away'> {
@@ -141,8 +131,6 @@ export function createLeaderClient({ origin, servername, access, timeoutMs }: Le
       if (call.waitsForLeader) await sleep(RETRY_MS);
     }
     unreachableSince ??= performance.now();
-    // Only a slot question has such a long timeout.
-    if (call.withinMs > timeoutMs * HOLD_TIMEOUT_FACTOR) shortHoldUntil = performance.now() + timeoutMs;
     return 'away';
   }
 

@@ -7,7 +7,7 @@ import { createLeaderClient, type SlotQuestion } from './ask-slot.ts';
 import { issue, makeAuthority } from '../../../lib/pki/certificates.ts';
 import { turnedClock } from '../../link/testing/turned-clock.ts';
 import { type Clock, machineClock } from '../../../lib/process/process.ts';
-import { createSlots, type Slots } from './slots.ts';
+import { createSlots, type Deletion, type Slots } from './slots.ts';
 import { serveSlots } from './serve-slots.ts';
 
 const NAME = 'fleet-reload.system.svc';
@@ -50,12 +50,18 @@ test('the webhook is told what a new pod starts with, and nobody else is', async
   assert.equal(await asking(port, null)(), 'away');
 });
 
-test('the webhook is told whether a new pod waits for the first one of its release', async () => {
+test('the webhook is told whether a controller must keep a pod', async () => {
   const { port, state } = await aReplica('r1');
-  state.slots?.hold(QUESTION.policy, { known: new Set(['web-a', 'web-b']), held: new Set(['web-b']) });
+  state.slots?.hold(
+    QUESTION.policy,
+    new Map<string, Deletion>([
+      ['web-a', 'allowed'],
+      ['web-b', 'refused'],
+    ]),
+  );
   const access = () => ({ ca: authority.cert, token: 'ours' });
-  const { askHold } = createLeaderClient({ origin: `https://localhost:${port}`, servername: NAME, access, timeoutMs: 5_000 });
-  const waits = (template: string | null) => askHold({ policy: QUESTION.policy, template });
+  const { askHold } = createLeaderClient({ origin: `https://localhost:${port}`, servername: NAME, access, timeoutMs: 300 });
+  const waits = (pod: string | null) => askHold({ policy: QUESTION.policy, pod, isHurried: true });
   assert.deepEqual([await waits('web-a'), await waits('web-b'), await waits(null)], [false, true, false]);
   assert.equal(await waits('x'.repeat(254)), 'away');
   state.slots = null;

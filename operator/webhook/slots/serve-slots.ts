@@ -1,6 +1,6 @@
 /**
- * The leader's HTTPS port for the admission webhook. For each new pod, the webhook asks which revision the pod starts with (a slot
- * question), or whether the pod must wait at a scheduling gate (a hold question).
+ * The leader's HTTPS port for the admission webhook. The webhook asks which revision a new pod starts with (a slot
+ * question), or whether a controller must keep a pod (a hold question).
  */
 
 import { timingSafeEqual } from 'node:crypto';
@@ -104,8 +104,8 @@ export async function serveSlots({ port, serving, token, slots, namespaceOf, clo
     if (isHold) {
       const question = parseQuestion(text, HoldQuestion);
       if (question === null) return { status: 400, body: 'the body is not a valid hold question' };
-      const { policy, template } = question;
-      return await withinLimits(question, async (isHurried) => template !== null && (await leaderSlots.waits(policy, template, isHurried)));
+      const { policy, pod } = question;
+      return await withinLimits(question, async (isHurried) => pod !== null && (await leaderSlots.keeps(policy, pod, isHurried)));
     }
     const question = parseQuestion(text, SlotQuestion);
     if (question === null) return { status: 400, body: 'the body is not a valid slot question' };
@@ -123,7 +123,7 @@ export async function serveSlots({ port, serving, token, slots, namespaceOf, clo
 
   /** Answers within the rate limit of the policy's namespace. If too many of its questions wait, `decide` must answer at once. */
   async function withinLimits(
-    { policy, isHurried = false }: HoldQuestion,
+    { policy, isHurried = false }: Omit<HoldQuestion, 'pod'>,
     decide: (isHurried: boolean) => Promise<unknown>,
   ): Promise<Reply> {
     const namespace = namespaceByPolicy.get(policy) ?? findNamespace(policy);

@@ -5,6 +5,7 @@
 
 import { randomUUID } from 'node:crypto';
 import type { Names } from '../../../lib/sources/names.ts';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Renewed } from '../../../lib/sources/read.ts';
 import type { SourceRef } from '../../../lib/sources/revisions.ts';
 
@@ -36,18 +37,21 @@ export type Grant = OfferedRevision & {
   readonly names?: Names | undefined;
 };
 
-/** `known` has the pod templates that the reconcile has examined. `held` has the templates whose new pods must wait. */
-type Holding = { readonly known: ReadonlySet<string>; readonly held: ReadonlySet<string> };
+/**
+ * Whether a pod's StatefulSet or DaemonSet may delete it. `deciding`: its new template waits for an edit. `surplus`: the DaemonSet has a pod too
+ * many, so it may delete one, but only after another reconcile has counted again.
+ */
+export type Deletion = 'allowed' | 'surplus' | 'deciding' | 'refused';
 
 /** The leader gives each new pod a slot. So a hundred pods that are created at once cannot get the candidate beyond the wave's size. */
 export type Slots = {
   readonly offer: (policyUid: string, offer: Offer) => void;
   /** Gives a new pod its revision. It may wait up to 3 s for a reconcile. Null if the policy is unknown or has no stable revision yet. */
   readonly take: (policyUid: string, asking?: SlotRequest) => Promise<Grant | null>;
-  /** Sets the pod templates whose new pods must wait. Each reconcile calls this. */
-  readonly hold: (policyUid: string, holding: Holding) => void;
-  /** Whether a new pod of that template must wait for the first pod of its release. */
-  readonly waits: (policyUid: string, template: string, isHurried?: boolean) => Promise<boolean>;
+  /** Sets the `Deletion` of each pod, by its name. Each reconcile calls this. */
+  readonly hold: (policyUid: string, deletions: ReadonlyMap<string, Deletion>) => void;
+  /** Whether the pod's controller must keep it. It waits up to 4 s for a decision, because a controller backs off for minutes after refusals. */
+  readonly keeps: (policyUid: string, pod: string, isHurried?: boolean) => Promise<boolean>;
   /** The references of pods that are being created. The next reconcile examines them as possible sources. */
   readonly expected: (policyUid: string) => ReadonlySet<string>;
   readonly forget: (policyUid: string) => void;
@@ -71,7 +75,7 @@ type SlotRequest = {
 /** The state of one policy. */
 type PolicySlots = {
   offer: Offer | null;
-  holding: Holding | null;
+  deletions: ReadonlyMap<string, Deletion>;
   /** Slots of the open wave whose pods no reconcile has seen yet. */
   readonly taken: Map<string, { readonly content: OfferedRevision; readonly at: number; wasAskedAgain: boolean }>;
   readonly expected: Set<string>;
@@ -85,6 +89,9 @@ const SLOT_EXPIRY_MS = 60_000;
 const FIRST_STABLE_MS = 800;
 /** How long a pod waits for a reconcile that has seen its new policy, template or sources. */
 const NEW_TEMPLATE_MS = 3_000;
+/** A controller can act on a change before our watches have it. They almost always have it after this time. */
+const WATCH_LAG_MS = 250;
+const DECISION_MS = 3_750;
 /** The limit for each policy. A later reconcile finds further references in the pods themselves. */
 const MAX_EXPECTED = 100;
 
@@ -98,7 +105,13 @@ export type SlotsOptions = {
 export function createSlots({ now, requestReconcile = () => true, newSlot = randomUUID }: SlotsOptions): Slots {
   const stateByPolicy = new Map<string, PolicySlots>();
   const stateOf = (uid: string): PolicySlots => {
-    const state = stateByPolicy.get(uid) ?? { offer: null, holding: null, taken: new Map(), expected: new Set(), offered: new Set() };
+    const state = stateByPolicy.get(uid) ?? {
+      offer: null,
+      deletions: new Map(),
+      taken: new Map(),
+      expected: new Set(),
+      offered: new Set(),
+    };
     stateByPolicy.set(uid, state);
     return state;
   };
@@ -152,20 +165,22 @@ export function createSlots({ now, requestReconcile = () => true, newSlot = rand
       if (getsSlot) taken.set(slotId, { content, at: now(), wasAskedAgain: false });
       return { ...content, slot: slotId, renewed: offer.renewed, ...(offer.names && { names: offer.names }) };
     },
-    hold: (uid, holding) => {
+    hold: (uid, deletions) => {
       const state = stateOf(uid);
-      state.holding = holding;
+      state.deletions = deletions;
       for (const onOffer of state.offered) onOffer();
     },
-    waits: async (uid, template, isHurried = false) => {
+    keeps: async (uid, pod, isHurried = false) => {
       if (!stateByPolicy.has(uid) && !requestReconcile(uid)) return false;
       const state = stateOf(uid);
-      const isKnown = () => state.holding?.known.has(template) === true;
-      if (!isKnown()) {
+      const deletion = () => state.deletions.get(pod);
+      if (deletion() !== 'allowed' && !isHurried) {
+        await sleep(WATCH_LAG_MS);
+        const old = state.deletions;
         requestReconcile(uid);
-        if (!isHurried) await waitUntil(isKnown, state.offered, NEW_TEMPLATE_MS);
+        await waitUntil(() => state.deletions !== old && (deletion() ?? 'deciding') !== 'deciding', state.offered, DECISION_MS);
       }
-      return state.holding?.held.has(template) === true;
+      return deletion() === 'refused' || deletion() === 'deciding';
     },
     expected: (uid) => stateByPolicy.get(uid)?.expected ?? new Set(),
     forget: (uid) => void stateByPolicy.delete(uid),

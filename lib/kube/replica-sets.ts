@@ -1,0 +1,51 @@
+/** The bound on a ReplicaSet's size, by which a Deployment's new template is held to the waves. Nobody writes to the Deployment. */
+
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import type { Bound } from '../../operator/plan/situation.ts';
+import type { Kube } from './client.ts';
+import { pathOf } from './paths.ts';
+
+export const REPLICA_SETS = { apiVersion: 'apps/v1', plural: 'replicasets' };
+
+/** The label with a ReplicaSet's `Bound`. It is no annotation, because `kubectl rollout undo` copies those to the Deployment and its later sets. */
+export const BOUND_LABEL = 'fleetreload.dev/reach';
+
+/** The annotations of the Deployment's controller. */
+export const SET_ANNOTATIONS = {
+  revision: 'deployment.kubernetes.io/revision',
+  /** The revisions that a ReplicaSet had before: its Deployment has gone back to it. */
+  history: 'deployment.kubernetes.io/revision-history',
+  desired: 'deployment.kubernetes.io/desired-replicas',
+  max: 'deployment.kubernetes.io/max-replicas',
+} as const;
+
+/** Reads a label such as `candidate.2`. Null for any other text. */
+export function parseBound(label: string | undefined): Bound | null {
+  const [, role, pods] = /^(candidate|refused|stable|rest)\.(\d{1,9})$/.exec(label ?? '') ?? [];
+  return role === undefined ? null : { role: role as Bound['role'], pods: Number(pods) };
+}
+
+export function formatBound({ role, pods }: Bound): string {
+  return `${role}.${pods}`;
+}
+
+/** Whether the bound is a least size. The others are a greatest size. */
+export function isFloor({ role }: Bound): boolean {
+  return role === 'stable' || role === 'rest';
+}
+
+/** The size that the bound allows in place of `size`. `desired`: the Deployment's replicas. */
+export function boundedSize(bound: Bound, size: number, desired: number): number {
+  return isFloor(bound) ? Math.max(size, desired - bound.pods) : Math.min(size, bound.pods);
+}
+
+/** Whether a workload stays held while the operator or the webhook is away: its rollout has failed, or waits for a person. */
+export function staysHeld({ status }: ReloadPolicy, sets: readonly { readonly bound?: Bound }[] = []): boolean {
+  return sets.some(({ bound }) => bound?.role === 'refused') || status?.phase === 'Paused' || status?.phase === 'Degraded';
+}
+
+/** Removes the label. This write also makes the Deployment's controller look at its ReplicaSets again. */
+export async function removeBound(kube: Pick<Kube, 'patch'>, at: { readonly namespace: string; readonly name: string }): Promise<void> {
+  const path = pathOf(REPLICA_SETS, { namespace: at.namespace, name: at.name });
+  await kube.patch(path, { metadata: { labels: { [BOUND_LABEL]: null } } }, 'merge');
+}

@@ -1,0 +1,116 @@
+/** Holds workloads to the waves: sizes and bounds the ReplicaSets of Deployments, and says which pods a StatefulSet or DaemonSet must keep. */
+
+import jsonPatch from 'fast-json-patch';
+import { boundingPolicy } from '../../lib/inject/claim.ts';
+import { KubeError } from '../../lib/kube/errors.ts';
+import { pathOf } from '../../lib/kube/paths.ts';
+import { createQueue, type Queue } from '../../lib/kube/queue.ts';
+import { BOUND_LABEL, formatBound, REPLICA_SETS, removeBound, SET_ANNOTATIONS, staysHeld } from '../../lib/kube/replica-sets.ts';
+import { type Template, templateName, type Workload } from '../../lib/kube/workloads.ts';
+import { newestTemplates } from '../observe/observe-workloads.ts';
+import type { Observed } from '../observe/observe.ts';
+import type { Millis, Plan, SetChange } from '../plan/situation.ts';
+import type { Context } from '../runtime/context.ts';
+import type { Deletion } from '../webhook/slots/slots.ts';
+
+const RETRY_MS: Millis = 2_000;
+
+/** Writes the ReplicaSets in the order of the plan, up to the first write that fails. Returns when to try again, or null. */
+export async function writeSets(
+  { templates, workloadOf }: Pick<Observed, 'templates' | 'workloadOf'>,
+  sets: Plan['sets'],
+  { kube, lead, log, now }: Pick<Context, 'kube' | 'lead' | 'log' | 'now'>,
+): Promise<Millis | null> {
+  for (const change of sets) {
+    const set = templates.find(({ owner, name }) => owner === change.owner && name === change.template);
+    const workload = workloadOf(change.owner);
+    if (set === undefined || workload === undefined || !lead.isLeading()) return null;
+    const { namespace, name } = set;
+    const fields = { namespace, replicaSet: name, bound: change.bound && formatBound(change.bound), size: change.size };
+    try {
+      await kube.patch(pathOf(REPLICA_SETS, { namespace, name }), setPatch(set, change, workload), 'json');
+      log.info(fields, 'ReplicaSet is sized');
+    } catch (error) {
+      if (!(error instanceof KubeError) || error.status === null) throw error;
+      log.info({ ...fields, message: error.message }, 'ReplicaSet could not be sized yet');
+      return now() + RETRY_MS;
+    }
+  }
+  return null;
+}
+
+/** The patch fails if the set is not as the planner saw it. A resourceVersion would also fail after each change of the set's status. */
+function setPatch(set: Template, { bound, size }: SetChange, { wanted, surge }: Workload): object {
+  const label = `/metadata/labels/${jsonPatch.escapePathComponent(BOUND_LABEL)}`;
+  const annotation = (key: string) => `/metadata/annotations/${jsonPatch.escapePathComponent(key)}`;
+  // With old annotations, the controller takes each sync for a scaling, and rolls out no later template.
+  const sizing = [
+    { op: 'add', path: '/spec/replicas', value: size },
+    { op: 'add', path: annotation(SET_ANNOTATIONS.desired), value: `${wanted}` },
+    { op: 'add', path: annotation(SET_ANNOTATIONS.max), value: `${wanted + surge}` },
+  ];
+  return [
+    { op: 'test', path: '/spec/replicas', value: set.size },
+    { op: 'test', path: annotation(SET_ANNOTATIONS.revision), value: `${set.number}` },
+    { op: 'test', path: label, value: set.bound === undefined ? null : formatBound(set.bound) },
+    { op: 'add', path: label, value: bound === null ? '' : formatBound(bound) },
+    ...(bound === null ? [{ op: 'remove', path: label }] : []),
+    ...(size === set.size ? [] : sizing),
+  ];
+}
+
+/** By pod name: whether the pod's StatefulSet or DaemonSet may delete it. A pod of the newest template has no entry. */
+export function judgeDeletions(
+  { selected, templates, workloadOf }: Pick<Observed, 'selected' | 'templates' | 'workloadOf'>,
+  held: Plan['held'],
+): ReadonlyMap<string, Deletion> {
+  const newest = newestTemplates(templates);
+  const deletions = new Map<string, Deletion>();
+  const living = selected.filter(({ terminating, phase }) => !terminating && phase !== 'ended');
+  for (const [owner, pods] of Map.groupBy(living, (pod) => pod.owner)) {
+    if (owner === null || !/^(Stateful|Daemon)Set /.test(owner)) continue;
+    const { wanted = 0, firstOrdinal = 0 } = workloadOf(owner) ?? {};
+    const hold = held.find((it) => it.owner === owner);
+    for (const { name, templateHash } of pods) {
+      const index = Number(name.slice(name.lastIndexOf('-') + 1)) - firstOrdinal;
+      // A DaemonSet deletes the pods of nodes that no longer fit before it replaces any.
+      if (owner.startsWith('DaemonSet') && pods.length > wanted) deletions.set(name, 'surplus');
+      else if (owner.startsWith('StatefulSet') && (index < 0 || index >= wanted)) deletions.set(name, 'allowed');
+      else if (templateName(owner, templateHash ?? '') !== newest.get(owner)?.name)
+        deletions.set(name, hold === undefined ? 'allowed' : hold.isDeciding ? 'deciding' : 'refused');
+    }
+  }
+  return deletions;
+}
+
+type SweepContext = Pick<Context, 'kube' | 'policies' | 'isLabelled' | 'webhookPods' | 'lead' | 'log'>;
+
+/** Removes the bounds that no planner would lift: no policy bounds the Deployment any more, or the webhook is away. It reads only the watches' caches. */
+export function sweepBounds(allTemplates: () => readonly Template[], context: SweepContext): Pick<Queue, 'stop'> {
+  const { kube, policies, isLabelled, webhookPods, lead, log } = context;
+  const queue = createQueue({
+    workers: 1,
+    work: async (key) => {
+      const bounded = allTemplates().filter(({ bound }) => bound !== undefined);
+      for (const sets of Map.groupBy(bounded, ({ namespace, owner }) => `${namespace}/${owner}`).values()) await sweep(sets);
+      queue.addAfter(key, RETRY_MS);
+    },
+    onError: (_, error) => warn(error),
+  });
+  queue.add('bounds');
+  return queue;
+
+  async function sweep(sets: readonly Template[]): Promise<void> {
+    for (const set of sets) {
+      const known = policies.list(set.namespace).flatMap((entry) => (entry.kind === 'policy' ? entry.policy : []));
+      const policy = boundingPolicy(set, known, isLabelled(set.namespace));
+      const stays = policy !== null && (!webhookPods.areDown() || staysHeld(policy, sets));
+      // A refusal for one set does not stop the others.
+      if (!stays && lead.isLeading()) await removeBound(kube, set).catch(warn);
+    }
+  }
+
+  function warn(error: unknown): void {
+    log.warn({ message: String(error) }, 'the bound of a ReplicaSet could not be removed yet');
+  }
+}

@@ -1,0 +1,155 @@
+/**
+ * Keeps a workload's own controller from rolling a new template out beyond the open wave.
+ * - A Deployment's controller writes the sizes of ReplicaSets. The webhook keeps each size within the set's bound, and bounds a new set at 0.
+ * - A StatefulSet's or DaemonSet's controller deletes pods. The webhook refuses that for a healthy pod, if the leader says so.
+ * Only a leader lifts a bound. So without a leader nothing new is held, and old holds end after ten minutes.
+ */
+
+import { z } from 'zod';
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { boundingPolicy, identify } from '../../lib/inject/claim.ts';
+import type { Kube } from '../../lib/kube/client.ts';
+import { pathIn, pathOf } from '../../lib/kube/paths.ts';
+import { createQueue, type Time } from '../../lib/kube/queue.ts';
+import { BOUND_LABEL, boundedSize, formatBound, isFloor, REPLICA_SETS, removeBound, staysHeld } from '../../lib/kube/replica-sets.ts';
+import { type RawTemplate, stripTemplate, type Template } from '../../lib/kube/workloads.ts';
+import { createExpiring } from '../../lib/limits/limiters.ts';
+import type { Log } from '../../lib/process/process.ts';
+import type { Bound } from '../plan/situation.ts';
+import { buildResponse, parseJson, patchOf } from './admission-review.ts';
+import type { AskHold } from './slots/ask-slot.ts';
+import type { ReviewReply } from './webhook.ts';
+
+type HoldingOptions = {
+  readonly askHold: AskHold;
+  readonly policies: (namespace: string) => readonly ReloadPolicy[];
+  /** The namespaces that the webhook serves. Null stands for all. */
+  readonly scopes: readonly (string | null)[];
+  readonly kube: Pick<Kube, 'get' | 'list' | 'patch'>;
+  readonly log: Pick<Log, 'info' | 'warn'>;
+  readonly now: () => number;
+  readonly time?: Time;
+};
+
+const Reviewed = z.looseObject({ metadata: z.looseObject({ name: z.string().max(253) }) }).nullish();
+const Review = z.object({
+  request: z.object({
+    uid: z.string().min(1).max(128),
+    resource: z.object({ resource: z.enum(['replicasets', 'pods']) }),
+    namespace: z.string().min(1).max(63),
+    dryRun: z.boolean().optional(),
+    object: Reviewed,
+    oldObject: Reviewed,
+  }),
+});
+type Request = z.output<typeof Review>['request'];
+type DeletedPod = {
+  readonly metadata: NonNullable<Parameters<typeof identify>[0]> & { readonly name: string };
+  readonly status?: { readonly conditions?: readonly { readonly type: string; readonly status: string }[] };
+};
+
+const POLL_MS = 10_000;
+const LEADERLESS_MS = 600_000;
+/** The API server waits 10 s for the whole review. */
+const CALL = { timeoutMs: 2_000 };
+const REMEMBERED = { most: 10_000, forMs: 7 * 24 * 3_600_000 };
+
+/** `answer` handles the body of an AdmissionReview. It rejects if it cannot decide, and the API server then allows the write. */
+export function createHolding({ askHold, policies, scopes, kube, log, now, time }: HoldingOptions) {
+  let leaderSeenAt = now();
+  /** The generation of each workload when the leader last refused its delete. A later generation may be a scaling, or the fix. */
+  const heldGenerations = createExpiring<number | undefined>(REMEMBERED.most, now);
+  const isLongAway = () => now() >= leaderSeenAt + LEADERLESS_MS;
+  const queue = createQueue({
+    workers: 1,
+    ...(time !== undefined && { time }),
+    work: async (key) => {
+      if (!(await hasLeader()) && isLongAway()) for (const scope of scopes) await endOldBounds(scope);
+      queue.addAfter(key, POLL_MS);
+    },
+    onError: (_, error) => log.warn({ message: String(error) }, 'the bound of a ReplicaSet could not be removed yet'),
+  });
+  queue.addAfter('leader', POLL_MS);
+  return { answer, stop: queue.stop };
+
+  async function answer(body: string, isHurried = false): Promise<ReviewReply> {
+    const request = Review.safeParse(parseJson(body)).data?.request;
+    if (request === undefined) return { status: 400, body: 'no review of a ReplicaSet or of a deleted pod' };
+    if (request.resource.resource === 'pods')
+      return { status: 200, body: buildResponse(request, [], null, await refuseDelete(request, isHurried)) };
+    return { status: 200, body: buildResponse(request, patchOf(request.object ?? {}, await boundSet(request)), null) };
+  }
+
+  /** Returns the ReplicaSet with the label and the size that it may have. */
+  async function boundSet({ namespace, object, oldObject, dryRun }: Request): Promise<object> {
+    const raw = object as unknown as RawTemplate;
+    const set = stripTemplate(raw);
+    const { size = 0, desired = 0 } = set;
+    const before = oldObject == null ? null : stripTemplate(oldObject as unknown as RawTemplate);
+    const withBound = (bound: Bound | null) => {
+      const { [BOUND_LABEL]: _, ...labels } = raw.metadata.labels ?? {};
+      return {
+        ...raw,
+        metadata: { ...raw.metadata, labels: bound === null ? labels : { ...labels, [BOUND_LABEL]: formatBound(bound) } },
+        spec: { ...raw.spec, replicas: bound === null ? size : boundedSize(bound, size, desired) },
+      };
+    };
+    if (!set.owner.startsWith('Deployment ')) return raw;
+    if (boundingPolicy(set, policies(namespace), true) === null) return withBound(null);
+    const listSiblings = async () => (await listBounded(namespace)).filter(({ owner, name }) => owner === set.owner && name !== set.name);
+
+    // The Deployment has a new template, or goes back to an old one. Its first template has nothing to be compared with.
+    if (set.number > (before?.number ?? 1)) {
+      if (await hasLeader()) return withBound(set.bound && isFloor(set.bound) ? set.bound : { role: 'candidate', pods: before?.size ?? 0 });
+      if (dryRun !== true) for (const sibling of await listSiblings()) await removeBound(kube, sibling);
+      return withBound(null);
+    }
+    if (set.bound === undefined) return raw;
+    const allowedSize = boundedSize(set.bound, size, desired);
+    if (allowedSize === size) return raw;
+    // Two bounds need a leader: the floor at rest, and a bound of 0 after a scale from zero, when the controller writes only to the newest set.
+    const isAtRest = set.bound.role === 'rest';
+    if ((!isAtRest && (allowedSize > 0 || size < desired)) || (await hasLeader())) return withBound(set.bound);
+    return withBound(isAtRest || (await listSiblings()).every((it) => it.size === 0) ? null : set.bound);
+  }
+
+  /** Returns why the pod's controller may not delete it, or null. */
+  async function refuseDelete({ namespace, oldObject }: Request, isHurried: boolean): Promise<string | null> {
+    const { metadata, status } = oldObject as unknown as DeletedPod;
+    const pod = identify(metadata);
+    const [kind = '', name = ''] = pod.owner?.split(' ') ?? [];
+    const isReady = status?.conditions?.some((it) => it.type === 'Ready' && it.status === 'True');
+    const policy = isReady && (kind === 'StatefulSet' || kind === 'DaemonSet') ? boundingPolicy(pod, policies(namespace), true) : null;
+    if (policy === null) return null;
+    const key = `${namespace}/${pod.owner}`;
+    const isHeld = await askHold({ policy: policy.metadata.uid, pod: metadata.name, ...(isHurried && { isHurried }) });
+    if (isHeld === false) heldGenerations.set(key, undefined, now());
+    if (isHeld === false || (isHeld === 'away' && isLongAway() && !staysHeld(policy))) return null;
+    const path = pathOf({ apiVersion: 'apps/v1', plural: `${kind.toLowerCase()}s` }, { namespace, name });
+    const workload = await kube.get<{ readonly metadata: { readonly generation: number } }>(path, { ...CALL, metadataOnly: true });
+    if (isHeld === true) heldGenerations.set(key, workload?.metadata.generation, now() + REMEMBERED.forMs);
+    if (workload === null || heldGenerations.get(key) !== workload.metadata.generation) return null;
+    return `this pod waits for its wave: see kubectl reload get ${policy.metadata.name} -n ${namespace}`;
+  }
+
+  async function hasLeader(): Promise<boolean> {
+    if ((await askHold({ policy: '', pod: null })) === 'away') return false;
+    leaderSeenAt = now();
+    return true;
+  }
+
+  async function listBounded(namespace: string | null): Promise<readonly Template[]> {
+    const { items } = await kube.list<RawTemplate>(pathIn(REPLICA_SETS, namespace), { ...CALL, query: { labelSelector: BOUND_LABEL } });
+    return items.map((it) => stripTemplate(it));
+  }
+
+  async function endOldBounds(scope: string | null): Promise<void> {
+    for (const sets of Map.groupBy(await listBounded(scope), ({ namespace, owner }) => `${namespace}/${owner}`).values())
+      for (const set of sets) {
+        const policy = boundingPolicy(set, policies(set.namespace), true);
+        if (policy !== null && staysHeld(policy, sets)) continue;
+        await removeBound(kube, set);
+        log.info({ namespace: set.namespace, replicaSet: set.name }, 'the operator has no leader: the Deployment goes on without waves');
+      }
+  }
+}
