@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import type { Gate, Plan, Progress, RevisionRequest, Revision, Situation } from '../../operator/plan/situation.ts';
+import { currentRestart } from '../../operator/plan/causes.ts';
 import { type Fleet, measureGates } from '../fleet/index.ts';
 import type { Random } from './random.ts';
 
@@ -102,27 +103,25 @@ export function playActionsAndGates(fleet: Fleet, random: Random, promise: Asser
     const opened = isSameRollout ? before.waves.length : 0;
     const isPromoted = isSameRollout && actions?.promote != null && (actions.promote.wave ?? Number.POSITIVE_INFINITY) > opened;
     const newWave = after.waves[opened];
-    if (policy.waves.some(({ upTo, approval }) => approval && upTo === newWave?.upTo))
+    const isBack = after.noWaves === 'GoingBack';
+    const needsApproval = after.noWaves === null && after.startedBy?.kind !== 'Renewal';
+    if (needsApproval && policy.waves.some(({ upTo, approval }) => approval && upTo === newWave?.upTo))
       promise(
         isPromoted || (isSameRollout && actions?.approve?.wave === opened + 1),
         'a wave that needs approval does not open without one',
       );
 
     if (before.candidate === null) return;
-    if (actions?.abort != null) {
+    if (actions?.abort != null && currentRestart(before) === undefined) {
       promise(after.candidate === null && after.stable === before.stable, 'an abort ends the rollout at once');
       aborted.add(before.candidate);
     }
     if (!isSameRollout) return;
     const isForward = newWave !== undefined || after.outcome === 'Succeeded';
-    if (actions?.pause != null || situation.freeze !== null || after.failed !== null) {
-      // A renewal may replace a pod that has the candidate. Its successor gets the candidate, too.
-      const { slots = 0, replace = [] } = plan.restarts ?? {};
-      const successors = replace.filter(({ uid }) => fleet.files.get(uid)?.revision === before.candidate).length;
-      promise(!isForward && slots <= successors, 'a rollout that is paused, frozen or failed gives the candidate to no further pod (I10)');
-    }
+    if (actions?.pause != null || (situation.freeze !== null && !isBack) || after.failed !== null)
+      promise(!isForward && plan.restarts?.slots === 0, 'a rollout that is paused, frozen or failed gives the candidate to no further pod (I10)');
     const isMeasured = measured?.rollout === before.rollout && measured.wave === before.wave && measured.since === before.bakeStartedAt;
-    if (isForward && opened > 0)
+    if (isForward && opened > 0 && after.noWaves === null)
       promise(isPromoted || (isMeasured && isLastResultPass), 'a wave ends only after its gate passed, or by a promotion');
     const isIgnored = isMeasured && !isLastResultPass && !isPromoted && after.candidate !== null && after.failed === null;
     reconcilesAfterFailure = isIgnored ? reconcilesAfterFailure + 1 : 0;

@@ -60,6 +60,6 @@ export async function rest(context: Context): Promise<void> {
 /** Of the rollout that is under way and waits for no person; null where there is none. */
 function deadlineIn({ api }: Context): number | null {
   const policy = policyIn(api);
-  if (policy?.status?.candidateRevision === undefined || progressOf(policy.status)?.phase === 'Paused') return null;
+  if (policy?.status?.candidateRevision === undefined || progressOf(policy.status)?.phase !== 'Progressing') return null;
   return millis(policy.spec.deadline);
 }

@@ -39,7 +39,7 @@ function goesFirst(snapshot: Snapshot, pod: TargetPod): boolean {
 export function reachedPods(snapshot: Snapshot, order: readonly TargetPod[]): readonly TargetPod[] {
   const inWaves = order.filter(({ role }) => role === undefined);
   const slotHolders = inWaves.filter((pod) => hasSlot(snapshot, pod));
-  const takesAll = isBroken(snapshot) || snapshot.progress.noWaves !== null;
+  const takesAll = isBroken(snapshot) || (snapshot.progress.noWaves !== null && snapshot.driver === 'replace');
   // Nothing catches up with a restart later, so its last wave skips no pod.
   const isDue = (pod: TargetPod) =>
     pod.ready || takesAll || goesFirst(snapshot, pod) || (pod.isBehind === true && isLastWave(snapshot.progress));

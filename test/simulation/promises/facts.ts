@@ -1,3 +1,4 @@
+import { phaseOf, readReason } from '../../../operator/plan/reasons.ts';
 import { millis } from '../../../crds/duration.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import type { ReloadPolicyStatus } from '../../../crds/reload-policy-status.ts';
@@ -117,4 +118,10 @@ export function timeoutOf({ spec }: ReloadPolicy): number {
 /** Heard, and taken up. */
 export function accepted(status: ReloadPolicyStatus, action: 'abort' | 'pause' | 'promote' | 'approve') {
   return rememberedIn(status).heard.find((it) => it.verb === action && it.refused === null);
+}
+
+/** The status says that the rollout is held, or that it has failed and stays so. */
+export function waitsForPerson({ phase, reasons = [], candidateRevision, stableRevision }: ReloadPolicyStatus): boolean {
+  const staysFailed = phase === 'Degraded' && (candidateRevision !== undefined || stableRevision === undefined);
+  return staysFailed || reasons.some((it) => phaseOf([readReason(it) ?? { reason: 'AwaitingSources' }]) === 'Paused');
 }

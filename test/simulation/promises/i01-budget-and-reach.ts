@@ -2,6 +2,7 @@ import { allowedUnavailable } from '../../../operator/plan/pods/limits.ts';
 import { REPORT_MS } from '../../../operator/plan/pods/state.ts';
 import type { Pod as KubePod } from '../../../lib/kube/pods.ts';
 import type { Assign } from '../../../lib/protocol/protocol.ts';
+import { rememberedIn } from '../../../lib/policy/stored-progress.ts';
 import type { Operator } from '../operator.ts';
 import type { Pod } from '../pod.ts';
 import { type Frame, frameOf, holds, isAllReady, isLive, openReach, timeoutOf } from './facts.ts';
@@ -39,7 +40,10 @@ export function budgetAndReach(judge: Judge): Partial<Hooks> {
     if (isNew && assign.revision === status.candidateRevision) {
       const since = Math.max(operator.since, Date.parse(policy.metadata.creationTimestamp ?? ''));
       const mayHold = at < since + Math.max(timeoutMs, REPORT_MS);
-      const held = live.filter(({ uid }) => {
+      // A pod that was in a crash loop gets the candidate first, and gives its slot up if it fails on that, too.
+      const { unhealthy } = rememberedIn(status);
+      const held = live.filter(({ uid, name }) => {
+        if (uid !== pod.uid && unhealthy.includes(name)) return false;
         const report = reports.get(uid);
         return uid === pod.uid || operator.asked.get(uid) === assign.content || (report ? holds(report, assign.content, status) : mayHold);
       });
@@ -55,7 +59,7 @@ export function budgetAndReach(judge: Judge): Partial<Hooks> {
     const startedAt = Math.min(...(told?.containers ?? []).flatMap(({ starts }) => starts));
     check(
       'nobody is asked before its app has had time to start (I1)',
-      isAgain || told === undefined || isAllReady(told) || at >= startedAt + timeoutMs || assign.revision !== status.candidateRevision,
+      isAgain || told === undefined || rememberedIn(status).unhealthy.includes(pod.name) || isAllReady(told) || at >= startedAt + timeoutMs || assign.revision !== status.candidateRevision,
       () => `${pod.name} started ${at - startedAt} ms ago, and is not Ready`,
     );
     // One that is not Ready is unavailable as it is: it is asked in spite of others that are not, or that are sent back in the same reconcile.

@@ -2,6 +2,7 @@ import type { ReloadPolicyStatus } from '../../../crds/reload-policy-status.ts';
 import { policyIn, sourceText } from '../api.ts';
 import { revisionFor } from '../content.ts';
 import type { Pod } from '../pod.ts';
+import { waitsForPerson } from './facts.ts';
 import type { Hooks } from './hooks.ts';
 import type { Judge } from './judge.ts';
 
@@ -22,7 +23,7 @@ export function allIsAtRest({ context: contextOf, broken, check, textOf, content
       const next = status.reasons?.filter(({ reason }) => reason === 'RevisionComesNext' || reason === 'RevisionComesAfter');
       const isNext = (revision: string) => next?.some((it) => it.revision === revision) ?? false;
       const isSaid = (revision: string) => known.includes(revision) || isNext(revision);
-      const isAnswered = text === null || isSaid(revisionFor(text).name) || status.phase === 'Paused';
+      const isAnswered = text === null || isSaid(revisionFor(text).name) || waitsForPerson(status);
       check('every edit is answered (I5)', isAnswered, () => `the source says ${text}; ${status.phase}: ${status.message}`);
       check('a reason is stated (I5)', (status.message ?? '') !== '', () => `${status.phase} without a reason`);
       for (const pod of context.pods.values()) if (pod.app.startedAt !== null && pod.sidecar !== null && !pod.stopped) settled(pod, status);

@@ -32,6 +32,8 @@ export function holdsHold(judge: Judge): Partial<Hooks> {
 
 function holdIn(observed: Observed, status: ReloadPolicyStatus, isCandidate: boolean): string | null {
   const { policy, freeze, at, isGone } = observed;
+  // Only a pause of the rollout itself holds the way back to what was stable (I18).
+  if (isCandidate && rememberedIn(status).noWaves === 'GoingBack') return accepted(status, 'pause') ? 'somebody paused it' : null;
   if (policy === null || policy.spec.paused) return 'the policy is paused';
   if (freeze !== null) return freeze;
   if (isCandidate && accepted(status, 'pause') !== undefined) return 'somebody paused it';

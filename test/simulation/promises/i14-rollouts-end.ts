@@ -1,9 +1,9 @@
 import { millis } from '../../../crds/duration.ts';
 import type { ReloadPolicyStatus } from '../../../crds/reload-policy-status.ts';
 import { policyIn } from '../api.ts';
+import { waitsForPerson } from './facts.ts';
 import type { Hooks } from './hooks.ts';
 import type { Judge } from './judge.ts';
-import { progressOf } from '../../../lib/policy/stored-progress.ts';
 
 /** What is seen a moment later than it is due. */
 const SLACK_MS = 60_000;
@@ -28,7 +28,7 @@ export function rolloutsEnd({ context: contextOf, check }: Judge): Partial<Hooks
     waits: () => {
       const { api, time, pods } = contextOf();
       const policy = policyIn(api);
-      if (!isResting || policy?.status?.candidateRevision === undefined || progressOf(policy.status)?.phase === 'Paused') return;
+      if (!isResting || policy?.status?.candidateRevision === undefined || waitsForPerson(policy.status)) return;
       if (![...pods.values()].some(({ managed, app }) => managed && app.startedAt !== null)) return;
       const { spec, status } = policy;
       const bakes = Math.max(...spec.waves.map(({ bake }) => millis(bake)));
@@ -51,7 +51,7 @@ export function rolloutsEnd({ context: contextOf, check }: Judge): Partial<Hooks
       const says = (code: string) => status.reasons?.some(({ reason }) => reason === code) ?? false;
       // Not by its word alone: nobody is there who could be told.
       const isAlone = says('Unmanaged') && ![...pods.values()].some(({ managed }) => managed);
-      const isWaiting = progressOf(status)?.phase === 'Paused' || isCutShort || says('NoMembers') || isAlone;
+      const isWaiting = waitsForPerson(status) || isCutShort || says('NoMembers') || isAlone;
       check('every rollout ends, unless it waits and says so (I14)', isOver || isWaiting, () => `${status.phase}: ${status.message}`);
     },
   };
