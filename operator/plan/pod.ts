@@ -42,6 +42,8 @@ export type TargetPod = {
   readonly role?: 'released' | 'stable' | 'ignored';
   /** Set by the planner. Whatever its revision, the pod lacks a part of the candidate: the template, the renewed content, or the pin. */
   readonly isBehind?: boolean;
+  /** Set by the planner. The pod was unhealthy before the rollout, and the candidate has not cured it. */
+  readonly isUncured?: boolean;
 };
 
 /** A pod that is no target any more, and still matters. `serving`: it is detached or terminating, and Ready. `evicted`: the kubelet ended it for its own limits. */

@@ -37,6 +37,8 @@ export type Progress = {
   readonly noWaves: NoWaves | null;
   /** The names of pods that were failing when the rollout began. They get the candidate first, and their failure is no evidence. */
   readonly unhealthy: readonly string[];
+  /** Those of them that have failed on the candidate, too. They go back to stable. */
+  readonly uncured: readonly string[];
   /** The uids of the pods that got the candidate in the open wave, if that wave is small. */
   readonly canaries: readonly string[];
   /** The workloads' new templates, at most one for each workload. */
@@ -151,6 +153,7 @@ export const INITIAL_PROGRESS: Progress = {
   undone: null,
   noWaves: null,
   unhealthy: [],
+  uncured: [],
   canaries: [],
   releases: [],
   earlier: [],

@@ -127,7 +127,10 @@ const PAUSED = {
   Frozen: reason(['text'], ({ text }) => text),
   WindowClosed: reason(['at'], ({ at }) => `the next window opens at ${at}`),
   AwaitingApproval: reason(['wave', 'waves'], (wave) => `${sayWave(wave)} waits for approval`),
-  AwaitingRelease: reason([], () => 'it went out without waves, and does not go back by itself: undo the release, or release a fix'),
+  NoWayBack: reason(
+    [],
+    () => 'this rollout does not go back by itself. It goes on when the pods recover, after a fix, or by kubectl reload promote',
+  ),
   AwaitingDecision: reason([], () => 'it waits for a person to promote, abort or retry it'),
   AwaitingGateFix: reason([], () => 'it waits for a person'),
   WebhookUnreachable: reason(

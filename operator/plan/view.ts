@@ -2,7 +2,7 @@ import { currentRestart } from './causes.ts';
 import { type AnsweredPod, readAnswer } from './pods/answer.ts';
 import { type Trial, judgeTrial } from './pods/evidence.ts';
 import { orderPods, reachedPods } from './pods/order.ts';
-import { isOn, runsCandidate } from './pods/state.ts';
+import { hasRefused, isOn, runsCandidate } from './pods/state.ts';
 import { findReleases, isUnbounded, type Release } from './releases.ts';
 import type { TargetPod, Owner, Policy, Progress, Situation, Snapshot } from './situation.ts';
 
@@ -82,10 +82,14 @@ function withRole(snapshot: Snapshot, pod: TargetPod, release: Release | undefin
   if (restart) placed = { ...placed, isBehind: restart.isBehind(snapshot, pod), managed: pod.managed || snapshot.isLeaving === true };
   else if (candidate !== null && candidate === progress.stable && release?.state !== 'open')
     placed = { ...placed, role: placed.role ?? 'stable', isBehind: true };
-  if (candidate === null || !unhealthy.includes(pod.name) || !(isOn(placed, candidate) || pod.refused?.revision === candidate))
-    return placed;
+  if (candidate === null || !unhealthy.includes(pod.name)) return placed;
   // The pod was unhealthy before, so its failure says nothing about the candidate. A healthy pod gets its slot.
-  return readAnswer(snapshot, placed, candidate).kind === 'failed' ? { ...placed, role: 'ignored' } : placed;
+  const hasCandidate = isOn(placed, candidate) || hasRefused(pod, candidate, progress);
+  const isUncured = progress.uncured.includes(pod.name)
+    ? !pod.ready
+    : hasCandidate && readAnswer(snapshot, placed, candidate).kind === 'failed';
+  // With another template or renewed content, its successor would be no different.
+  return isUncured ? { ...placed, role: restart || release?.state === 'open' ? 'ignored' : 'stable', isUncured } : placed;
 }
 
 function inRelease({ progress }: Snapshot, pod: TargetPod, release: Release): TargetPod {

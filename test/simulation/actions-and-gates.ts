@@ -76,6 +76,7 @@ export function playActionsAndGates(fleet: Fleet, random: Random, promise: Asser
       // The person does only what the status asks for (I14).
       if (hasReason(progress, 'RolloutPaused')) act('resume');
       if (hasReason(progress, 'AwaitingApproval')) act('approve');
+      if (hasReason(progress, 'NoWayBack') && fleet.serving.length >= fleet.workload.wanted) act('promote fully');
       if (hasReason(progress, 'AwaitingDecision')) act('abort');
       // A known gap: if a failure proves nothing and is not rolled back, the rollout may wait for ever, and its status asks for no action.
       const isWaiting = onFailure === 'Pause' && progress.candidate !== null && hasReason(progress, 'PodsWait');
@@ -119,7 +120,10 @@ export function playActionsAndGates(fleet: Fleet, random: Random, promise: Asser
     if (!isSameRollout) return;
     const isForward = newWave !== undefined || after.outcome === 'Succeeded';
     if (actions?.pause != null || (situation.freeze !== null && !isBack) || after.failed !== null)
-      promise(!isForward && plan.restarts?.slots === 0, 'a rollout that is paused, frozen or failed gives the candidate to no further pod (I10)');
+      promise(
+        !isForward && plan.restarts?.slots === 0,
+        'a rollout that is paused, frozen or failed gives the candidate to no further pod (I10)',
+      );
     const isMeasured = measured?.rollout === before.rollout && measured.wave === before.wave && measured.since === before.bakeStartedAt;
     if (isForward && opened > 0 && after.noWaves === null)
       promise(isPromoted || (isMeasured && isLastResultPass), 'a wave ends only after its gate passed, or by a promotion');

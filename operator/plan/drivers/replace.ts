@@ -3,6 +3,7 @@
  * free "slot" for it. All other new pods start on stable.
  */
 
+import { currentRestart } from '../causes.ts';
 import { byOwner, limitReplacements, detachedToDelete } from '../pods/limits.ts';
 import { hasSlot, waveSize } from '../pods/order.ts';
 import {
@@ -14,6 +15,7 @@ import {
   nextAttempt,
   podToTry,
   runsCandidate,
+  runsStable,
   unpinnedSince,
 } from '../pods/state.ts';
 import { isUnbounded } from '../releases.ts';
@@ -155,6 +157,9 @@ export function replacesNow({ startOf, progress, running, hasDetached }: Revisio
 function slotsLeft(view: View): number {
   const { pods, progress, trial } = view;
   if (progress.candidate === null || currentHold(view) !== null) return 0;
+  // The successor of a pod that the candidate has not cured must not take the slot again.
+  const isBack = (name: string) => pods.some((pod) => pod.name === name && runsStable(pod, progress));
+  if (!currentRestart(progress) && !progress.uncured.every(isBack) && pods.some(({ ready }) => !ready)) return 0;
   const slotHolders = pods.filter((pod) => pod.role === undefined && hasSlot(view, pod));
   const isProved = progress.noWaves !== null || slotHolders.some(({ ready, pin }) => ready || pin?.firstReadyAt != null);
   const size = waveSize(view) - (trial?.stableWanted ?? 0);

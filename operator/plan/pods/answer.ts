@@ -4,6 +4,7 @@
  */
 
 import type { Failure, TargetPod, Millis, Pin, Revision, Running, Snapshot } from '../situation.ts';
+import { hasWayBack } from '../causes.ts';
 import { awaySince, hasStopped, isExhausted, nextTryAt, timeoutMs, UNREADY_MS } from './state.ts';
 
 /** `until`: the time when the wait becomes a failure. */
@@ -19,6 +20,7 @@ export type AnsweredPod = { readonly pod: TargetPod; readonly answer: PodAnswer 
 /** This many failed starts before the first Ready are allowed. Many apps restart until their proxy or database is available. */
 const MAX_FAILED_STARTS = 3;
 
+const FORGET_RESTART_MS: Millis = 300_000;
 const IMAGE_TIMEOUT_MS: Millis = 90_000;
 
 /** Kubernetes reports starts in whole seconds. A start in the second of the ack may have been before or after the ack. */
@@ -28,8 +30,12 @@ const KUBELET_LAG_MS: Millis = 4_000;
 
 export function readAnswer(snapshot: Snapshot, pod: TargetPod, revision: Revision): PodAnswer {
   const { pin } = pod;
+  // Without a way back, one restart must not stop the rollout for ever.
+  const isRecent = (at: Millis) => at > snapshot.now - FORGET_RESTART_MS;
+  const judged =
+    pod.startedAt.every(isRecent) || !pod.ready || hasWayBack(snapshot) ? pod : { ...pod, startedAt: pod.startedAt.filter(isRecent) };
   // Only pods that are replaced have a `pin`.
-  return pin === undefined ? readSidecarAnswer(snapshot, pod, revision) : readPodState(snapshot, { ...pod, pin }, revision);
+  return pin === undefined ? readSidecarAnswer(snapshot, judged, revision) : readPodState(snapshot, { ...judged, pin }, revision);
 }
 
 /** Checks in this order: a final refusal, a missing ack, a lost connection, too many restarts, and readiness. */

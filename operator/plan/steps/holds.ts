@@ -80,13 +80,7 @@ function holdForPerson(snapshot: Snapshot): Hold | null {
   const stop = currentStop(snapshot);
   if (failed === null) return stop;
   const failure = recallFailure(progress, { revision: candidate ?? '', ...failed });
-  const isRelease = snapshot.releases.some(({ state }) => state === 'open');
-  const next: readonly Reason[] = hasWayBack(snapshot)
-    ? [{ reason: 'AwaitingDecision' }]
-    : isRelease
-      ? [{ reason: 'AwaitingRelease' }]
-      : [];
-  return untimed(...(stop?.reasons ?? []), failure, ...next);
+  return untimed(...(stop?.reasons ?? []), failure, { reason: hasWayBack(snapshot) ? 'AwaitingDecision' : 'NoWayBack' });
 }
 
 /** The rollout ends before the next edit begins. An edit belongs to a template that came alone only until that has passed its first wave. */

@@ -24,7 +24,16 @@ export function failCandidate(snapshot: Snapshot, progress: Progress, candidate:
 
 /** Pods that were asked return to stable, and no other is asked. Without a stable there is nothing to return to: they stay. */
 export function endRollout(progress: Progress, reason: Reason): Progress {
-  const cleared = { candidate: null, bakeStartedAt: null, trialStartedAt: null, failed: null, undone: null, unhealthy: [], canaries: [] };
+  const cleared = {
+    candidate: null,
+    bakeStartedAt: null,
+    trialStartedAt: null,
+    failed: null,
+    undone: null,
+    unhealthy: [],
+    uncured: [],
+    canaries: [],
+  };
   return { ...progress, ...cleared, outcome: progress.stable === null ? 'Aborted' : null, reasons: [reason] };
 }
 

@@ -168,7 +168,9 @@ function findUnhealthy(view: View): readonly string[] {
   const pods = startedPods(situation.pods);
   // A pod that failed on the last candidate stays excused only if it was so then.
   const wasUnhealthy = (pod: (typeof pods)[number]) => isOnStable(pod, progress) || progress.unhealthy.includes(pod.name);
-  const failing = pods.some(({ ready }) => ready) ? pods.filter((pod) => isFailing(pod, view) && wasUnhealthy(pod)) : [];
+  const failing = pods.some(({ ready }) => ready)
+    ? pods.filter((pod) => isFailing(pod, view) && pod.pin?.isPinned !== false && wasUnhealthy(pod))
+    : [];
   const counted = failing.length < pods.length / 2 ? failing : failing.filter(({ pin }) => pin?.trouble !== null);
   return counted.map(({ name }) => name).slice(0, MAX_UNHEALTHY);
 }

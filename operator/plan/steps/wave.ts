@@ -20,13 +20,18 @@ import { findApprover, findPromoter } from './actions.ts';
 
 /** A wave uses at most so many pods for each of its slots. Drains and scale-downs take canaries away, and each successor is another risk. */
 const PODS_PER_SLOT = 3;
+/** A failure without a way back is judged again this often: old restarts stop counting. */
+const RECOVERY_POLL_MS: Millis = 30_000;
 /** The pods of a larger wave are not recorded: that would be a write for each. */
 const MAX_RECORDED_REACH = 3;
 
 /** Moves the rollout of the candidate: judges the open wave, then opens the next one, fails, or waits. */
 export function rollForward(view: View, candidate: Revision): StepResult {
   const { progress, now } = view;
-  const step = moveWave(withProgress(view, { waves: wavesWithPodCount(view), canaries: recordCanaries(view) }), candidate);
+  const added =
+    progress.unhealthy.length === 0 ? [] : view.pods.filter(({ name, isUncured }) => isUncured && !progress.uncured.includes(name));
+  const uncured = [...progress.uncured, ...added.map(({ name }) => name)];
+  const step = moveWave(withProgress(view, { waves: wavesWithPodCount(view), canaries: recordCanaries(view), uncured }), candidate);
   // A hold has just ended. The deadline counts from now.
   const isResumed = phaseOf(progress.reasons) !== 'Progressing' && phaseOf(step.progress.reasons) === 'Progressing';
   return isResumed ? { progress: { ...step.progress, progressedAt: now }, wakeAt: now } : step;
@@ -124,17 +129,13 @@ function moveWave(judged: View, candidate: Revision): StepResult {
       if (isPromoted && (stage === 'bake' || !isLastWave(progress))) return goBeyondWave(waiting, candidate, false);
       const usedUp = hasWayBack(view) && progress.failed === null ? findUsedUpWave(view) : null;
       if (usedUp !== null) return wait(withProgress(waiting, { failed: usedUp }));
-      const isHeld = [progress.reasons, reasons, currentHold(view)?.reasons ?? reasons].some((it) => phaseOf(it) !== 'Progressing');
+      const before = progress.reasons[0]?.reason === 'DeadlineExceeded' && progress.failed === null ? reasons : progress.reasons;
+      const isHeld = [before, reasons, currentHold(view)?.reasons ?? reasons].some((it) => phaseOf(it) !== 'Progressing');
       const deadline = isHeld ? null : progressDeadline(waiting);
       if (deadline === null || now < deadline) return wait(waiting, reasons, earliest([until, deadline]));
       const message = `no progress for ${formatDuration(policy.deadlineMs)} (deadline): ${sayReasons(reasons)}`;
-      return hasWayBack(view)
-        ? fail(waiting, candidate, { reason: 'DeadlineExceeded', message })
-        : wait(
-            waiting,
-            [...reasons, reasonOfFailure(candidate, { reason: 'DeadlineExceeded', message: 'there is no progress, and no way back' })],
-            until,
-          );
+      if (hasWayBack(view)) return fail(waiting, candidate, { reason: 'DeadlineExceeded', message });
+      return wait(waiting, [reasonOfFailure(candidate, { reason: 'DeadlineExceeded', message }), { reason: 'NoWayBack' }], until);
     }
   }
 }
@@ -144,12 +145,16 @@ function fail(view: View, candidate: Revision, failure: Failure): StepResult {
   const { policy, now, progress } = view;
   if (policy.onFailure === 'Rollback' && hasWayBack(view))
     return { progress: failCandidate(view, progress, candidate, failure), wakeAt: now };
+  // Pods that recover have to bake again. A gate is measured only during a bake.
+  const waiting = hasWayBack(view) || failure.reason === 'GateFailed' ? view : withProgress(view, { bakeStartedAt: null });
+  const pollAt = hasWayBack(view) ? null : now + RECOVERY_POLL_MS;
   // Nothing of ours holds the way back to what was stable.
-  if (progress.noWaves === 'GoingBack') return wait(view, [reasonOfFailure(candidate, cutFailure(failure))]);
+  if (progress.noWaves === 'GoingBack')
+    return wait(waiting, [reasonOfFailure(candidate, cutFailure(failure)), { reason: 'NoWayBack' }], pollAt);
   const renewalFailure =
     currentRestart(progress) && progress.startedBy?.kind === 'Renewal' ? ({ ...failure, reason: 'RenewalFailed' } as const) : null;
   // The first failure stays recorded. Later failures change nothing while the rollout waits.
-  return wait(withProgress(view, { failed: progress.failed ?? cutFailure(renewalFailure ?? failure) }));
+  return wait(withProgress(waiting, { failed: progress.failed ?? cutFailure(renewalFailure ?? failure) }), [], pollAt);
 }
 
 /**
@@ -237,7 +242,7 @@ function queuedRevision(snapshot: Snapshot, hold: Hold | null): Hold | null {
 /** Returns the view with changed progress fields. The pods' answers are not computed again. */
 function withProgress(
   view: View,
-  changes: Partial<Pick<Progress, 'waves' | 'bakeStartedAt' | 'trialStartedAt' | 'failed' | 'canaries'>>,
+  changes: Partial<Pick<Progress, 'waves' | 'bakeStartedAt' | 'trialStartedAt' | 'failed' | 'canaries' | 'uncured'>>,
 ): View {
   return { ...view, progress: { ...view.progress, ...changes } };
 }

@@ -202,7 +202,9 @@ export function createLeadership(options: LeadershipOptions): Leadership {
       gates.stop();
       const keys = watches.policies.list().flatMap((entry) => (entry.kind === 'policy' ? keyOf(entry.policy) : []));
       await Promise.all(
-        [loop, rematchQueue, policyGenerator, revisionCollector, detachedPods, boundSweeper, checks, webhookPods, messenger].map((part) => part.stop()),
+        [loop, rematchQueue, policyGenerator, revisionCollector, detachedPods, boundSweeper, checks, webhookPods, messenger].map((part) =>
+          part.stop(),
+        ),
       );
       // A follower does not handle deleted policies, so their sources would stay in memory.
       for (const key of keys) forgetSources(key);

@@ -59,7 +59,12 @@ export function budgetAndReach(judge: Judge): Partial<Hooks> {
     const startedAt = Math.min(...(told?.containers ?? []).flatMap(({ starts }) => starts));
     check(
       'nobody is asked before its app has had time to start (I1)',
-      isAgain || told === undefined || rememberedIn(status).unhealthy.includes(pod.name) || isAllReady(told) || at >= startedAt + timeoutMs || assign.revision !== status.candidateRevision,
+      isAgain ||
+        told === undefined ||
+        rememberedIn(status).unhealthy.includes(pod.name) ||
+        isAllReady(told) ||
+        at >= startedAt + timeoutMs ||
+        assign.revision !== status.candidateRevision,
       () => `${pod.name} started ${at - startedAt} ms ago, and is not Ready`,
     );
     // One that is not Ready is unavailable as it is: it is asked in spite of others that are not, or that are sent back in the same reconcile.
