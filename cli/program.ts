@@ -4,7 +4,7 @@ import type { CommandEntry, CommandContext } from './commands/command.ts';
 import { doctor } from './commands/doctor.ts';
 import { diff, history } from './commands/history-diff.ts';
 import { init, version } from './commands/init.ts';
-import { get, list } from './commands/list-get.ts';
+import { get, list, status } from './commands/list-get.ts';
 import { inject, lint, migrate } from './commands/manifests.ts';
 import { leave, pin, uninstall } from './commands/pin-leave.ts';
 import { plan } from './commands/plan.ts';
@@ -17,6 +17,7 @@ import { listPolicies, readRevisions } from './cluster/objects.ts';
 
 /** All commands, in the order of --help. */
 export const commands: readonly CommandEntry[] = [
+  status,
   list,
   get,
   dashboard,

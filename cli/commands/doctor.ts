@@ -11,6 +11,7 @@ import { type Finding, renderFinding } from '../doctor/finding.ts';
 import { checkInstallation } from '../doctor/installation.ts';
 import { checkPod } from '../doctor/pod.ts';
 import { checkOtherTools, checkPolicies } from '../doctor/policy.ts';
+import { checkProtection } from '../doctor/protection.ts';
 import { checkRights } from '../doctor/rights.ts';
 import { onCluster } from './command.ts';
 
@@ -29,7 +30,7 @@ export const doctor = onCluster<{ readonly system?: string }>(
       ...(await checkRights(cluster)),
       ...(await checkInstallation(cluster, system)),
       ...(await (pod ? checkNamedPod(cluster, pod) : checkPolicies(cluster))),
-      ...(pod ? [] : await checkOtherTools(cluster)),
+      ...(pod ? [] : [await checkProtection(cluster), ...(await checkOtherTools(cluster))]),
     ];
     const isUnhealthy = findings.some(({ problem, unknown }) => problem !== null && !unknown);
     return { exitCode: isUnhealthy ? 1 : 0, stdout: findings.map(renderFinding).join(''), stderr: [] };

@@ -4,10 +4,20 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { isKube } from '../../lib/kube/errors.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { type ContextPolicies, listPolicies, listPoliciesIn, getPolicy, findReload } from '../cluster/objects.ts';
+import { readProtection } from '../doctor/protection.ts';
 import { observePods } from '../cluster/pods.ts';
 import { renderContexts, renderPolicies, renderSummary } from '../show/policies.ts';
 import { type PolicySnapshot, buildPolicyTree } from '../show/policy-tree.ts';
-import { createRedrawer, createLineWriter, type Screen, type Format, asList, outputOption, renderStructured } from '../show/screen.ts';
+import {
+  createRedrawer,
+  createLineWriter,
+  type Screen,
+  type Format,
+  asList,
+  outputOption,
+  renderStructured,
+  renderTable,
+} from '../show/screen.ts';
 import { renderTree } from '../show/tree.ts';
 import { done, type Outcome, describeError } from '../terminal/outcome.ts';
 import { type ContextsCall, onCluster, onClusters } from './command.ts';
@@ -51,6 +61,33 @@ async function listInContexts({ clusters, options, print }: ContextsCall<ListOpt
   const stderr = contexts.flatMap(({ context, failing }) => (failing === null ? [] : `${context}: ${failing}`));
   return { exitCode: stderr.length > 0 ? 1 : 0, stdout, stderr };
 }
+
+export const status = onCluster<ListOptions>(
+  {
+    usage: 'status',
+    description: 'show what is protected: each workload that reads config, what would judge an edit, and the command that closes a gap',
+    example: 'kubectl reload status -A',
+    options: [new Option('-A, --all-namespaces', 'of all namespaces'), outputOption()],
+  },
+  async ({ cluster, options: { allNamespaces: everywhere = false, output } }) => {
+    const rows = await readProtection(cluster, everywhere);
+    const heads = ['NAMESPACE', 'WORKLOAD', 'POLICY', 'PROTECTED', 'JUDGED BY', 'GAP'];
+    const cells = rows.map(({ namespace, workload, policies, protectedPods, pods, judgedBy, gap }) =>
+      [
+        namespace,
+        workload,
+        policies.join(),
+        `${protectedPods}/${pods}`,
+        judgedBy.join(', '),
+        gap ? `${gap.message}: ${gap.command}` : '',
+      ].slice(everywhere ? 0 : 1),
+    );
+    const text = renderStructured(rows, output) ?? (rows.length > 0 ? renderTable(heads.slice(everywhere ? 0 : 1), cells) : null);
+    return text === null
+      ? { ...done(''), stderr: [`no workload${everywhere ? '' : ` in ${cluster.namespace}`} reads a ConfigMap or Secret`] }
+      : done(text);
+  },
+);
 
 type GetOptions = { readonly watch?: true; readonly output?: Format };
 

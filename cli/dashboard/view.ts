@@ -10,7 +10,7 @@ import { toPlannerPolicy } from '../../lib/policy/planned-policy.ts';
 import type { Comparison } from '../../operator/plan/situation.ts';
 import { rememberedIn } from '../../lib/policy/stored-progress.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
-import { sayStart } from '../../operator/plan/words.ts';
+import { sayStart, sayVerdict } from '../../operator/plan/words.ts';
 import type { ObservedPod } from '../cluster/pods.ts';
 import { describeWarnings } from '../cluster/proof.ts';
 import { withEditor } from '../show/history.ts';
@@ -73,6 +73,8 @@ export type PolicyView = {
   readonly name: string;
   /** Null until an operator has reconciled the policy. */
   readonly phase: Status['phase'] | null;
+  /** Pods fail now. A policy whose edit was rolled back is Degraded, too, but its pods serve. */
+  readonly hasFailingPods: boolean;
   readonly message: string;
   readonly stable: string | null;
   readonly candidate: string | null;
@@ -117,6 +119,7 @@ export function policyView({ policy, reloads, pods, lines }: ViewInput): PolicyV
     namespace: metadata.namespace,
     name: metadata.name,
     phase,
+    hasFailingPods: (status.pods?.failing ?? 0) > 0 || status.reasons?.[0]?.reason === 'Outage',
     message: oneLine(message),
     stable: stableRevision,
     candidate: candidateRevision,
@@ -192,9 +195,13 @@ function waveViews({ spec, status = {} }: ReloadPolicy): readonly WaveView[] {
 }
 
 function gateViews({ spec, status }: ReloadPolicy, lines: ViewInput['lines']): readonly GateView[] {
+  // The status has the verdicts only during a bake. After a rollback, the quarantine names the gate that failed.
+  const failure = status?.quarantined?.findLast(({ rollout }) => rollout === status.rollout)?.message;
   return mapGates(spec.gates, (kind, entry): GateView => {
     const { name } = kind.plan(entry);
-    const lastResult = status?.gates?.find((it) => it.name === name);
+    const failed = failure?.split(sayVerdict({ gate: name, kind: 'fail', message: '' }))[1];
+    const lastResult =
+      status?.gates?.find((it) => it.name === name) ?? (failed ? { verdict: 'Fail', message: failed, rates: undefined } : undefined);
     const message = oneLine(lastResult?.message ?? 'measured while a wave bakes');
     return { name, verdict: lastResult?.verdict ?? null, message, line: lines?.get(name) ?? null, rates: lastResult?.rates };
   });

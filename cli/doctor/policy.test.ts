@@ -47,7 +47,7 @@ for (const [status, says, unknown, title] of [
 ] as const satisfies readonly (readonly [ReloadPolicyStatus, RegExp | null, true | undefined, string])[])
   test(`of a policy is said whether it is well: ${title}`, () => {
     const { title, problem, unknown: isUnknown } = checkPolicy(aPolicy(status));
-    assert.equal(title, 'policy web is well');
+    assert.equal(title, 'policy web');
     if (says === null) assert.equal(problem, null);
     else assert.match(problem ?? '', says);
     assert.equal(isUnknown, unknown);

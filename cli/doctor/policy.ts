@@ -14,7 +14,7 @@ export async function checkPolicies(cluster: Cluster): Promise<readonly Finding[
 
 /** Only a Degraded policy fails the check. A pause or unprotected pods may be intended, so they count as unknown. */
 export function checkPolicy({ metadata: { name }, status = {} }: ReloadPolicy): Finding {
-  const title = `policy ${name} is well`;
+  const title = `policy ${name}`;
   const { phase, message, conditions = [], pods: { managed = 0, connected = 0 } = {} } = status;
   if (phase === undefined) return { title, problem: 'no operator has looked at it yet', unknown: true };
   if (phase === 'Degraded') return { title, problem: `it is Degraded, ${message}: see where by get ${name}` };

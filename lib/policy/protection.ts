@@ -134,3 +134,20 @@ function generatePolicy({ ref, uid }: Protectable, className: string) {
     spec: { targets: { workload: ref }, className },
   };
 }
+
+/** The message of the policy's condition `Protected`, or null if that is true. A workload without pods has nothing to protect. */
+export function whyUnprotected({ status }: ReloadPolicy): string | null {
+  const condition = status?.conditions?.find(({ type }) => type === 'Protected');
+  if (condition === undefined) return 'the operator has not seen its policy';
+  return condition.status === 'True' || condition.reason === 'NoPods' ? null : condition.message;
+}
+
+/** Counts the workloads of one namespace whose pods a bad edit would reach all at once. */
+export function countUnprotected(workloads: readonly Protectable[], policies: readonly ReloadPolicy[]) {
+  const policiesOf = indexPolicies(policies);
+  const ofEach = workloads.filter(({ readsConfig, isOptedOut }) => readsConfig && !isOptedOut).map(policiesOf);
+  return {
+    NoPolicy: ofEach.filter(({ length }) => length === 0).length,
+    NotProtected: ofEach.filter((found) => found.some((policy) => whyUnprotected(policy) !== null)).length,
+  };
+}

@@ -4,26 +4,38 @@ import { isKube } from '../../lib/kube/errors.ts';
 import { pathIn, POLICIES, policiesAt } from '../../lib/kube/paths.ts';
 import { createQueue, type Queue } from '../../lib/kube/queue.ts';
 import type { ClassLookup } from '../../lib/policy/classes.ts';
-import { planGeneratedPolicies, type PolicyWrite, type Protectable } from '../../lib/policy/protection.ts';
+import { countUnprotected, planGeneratedPolicies, type PolicyWrite, type Protectable } from '../../lib/policy/protection.ts';
 import type { Context } from '../runtime/context.ts';
 
 /** The part of the watches that decides about generated policies. */
 export type Protection = {
   /** The class of a protected namespace, or null. */
   readonly classNameIn: (namespace: string) => string | null;
+  /** The Namespace has the label with the value `false`. Its workloads are unprotected on purpose. */
+  readonly isOptedOut: (namespace: string) => boolean;
   readonly classOf: ClassLookup;
   /** Without a namespace: the workloads of all namespaces. */
   readonly workloadsIn: (namespace?: string) => readonly (Protectable & { readonly namespace: string })[];
 };
 
-type GeneratorContext = Pick<Context, 'kube' | 'namespace' | 'policies' | 'pods' | 'sees' | 'lead' | 'log'>;
+type GeneratorContext = Pick<Context, 'kube' | 'namespace' | 'policies' | 'pods' | 'sees' | 'lead' | 'metrics' | 'log'>;
 
 /** The pause after a run, for each workload of the namespace. Many changes in a large namespace then share one run. */
 const REST_MS_PER_WORKLOAD = 0.2;
 
-/** Returns the queue of namespaces. */
-export function createPolicyGenerator({ classNameIn, classOf, workloadsIn }: Protection, context: GeneratorContext): Queue {
+/** Returns the queue of namespaces. It also gives the metrics their count of unprotected workloads. */
+export function createPolicyGenerator({ classNameIn, isOptedOut, classOf, workloadsIn }: Protection, context: GeneratorContext): Queue {
   const { kube, log } = context;
+  const policiesIn = (namespace: string) =>
+    context.policies.list(namespace).flatMap((entry) => (entry.kind === 'policy' ? entry.policy : []));
+  // The webhook is never asked about pods of these two namespaces.
+  const isServed = (namespace: string) =>
+    !['kube-system', context.namespace].includes(namespace) && context.sees.policiesSince(namespace) !== null;
+  context.metrics.unprotected(() =>
+    [...Map.groupBy(workloadsIn(), ({ namespace }) => namespace)]
+      .filter(([namespace]) => isServed(namespace) && !isOptedOut(namespace))
+      .map(([namespace, workloads]) => [namespace, countUnprotected(workloads, policiesIn(namespace))]),
+  );
   const queue = createQueue({
     workers: 2,
     work: updateNamespace,
@@ -35,15 +47,14 @@ export function createPolicyGenerator({ classNameIn, classOf, workloadsIn }: Pro
   return queue;
 
   async function updateNamespace(namespace: string): Promise<void> {
-    // The webhook is never asked about pods of these two namespaces.
-    if (['kube-system', context.namespace].includes(namespace) || context.sees.policiesSince(namespace) === null) return;
+    if (!isServed(namespace)) return;
     let pinnedOwners: ReadonlySet<string | null> | undefined;
     const pinnedPods = () =>
       context.pods.list(namespace).filter((pod) => pod.slot !== undefined && !pod.terminating && pod.phase !== 'ended');
     const writes = planGeneratedPolicies({
       className: classNameIn(namespace),
       workloads: workloadsIn(namespace),
-      policies: context.policies.list(namespace).flatMap((entry) => (entry.kind === 'policy' ? entry.policy : [])),
+      policies: policiesIn(namespace),
       isObserving: (className) => {
         const found = classOf(className);
         return typeof found === 'object' && found.mode === 'Observe';

@@ -7,7 +7,7 @@ import { createDashboard } from '../../cli/dashboard/dashboard.ts';
 import { createOverview } from '../../cli/dashboard/overview.ts';
 import { type Api, apiWith } from '../../cli/dashboard/testing/api.ts';
 import { aBakingShop, aFailedShop } from '../../cli/dashboard/testing/shops.ts';
-import { aPolicy, aReload, rolling } from '../../cli/testing/objects.ts';
+import { aPolicy, aReload, CANDIDATE, counts, healthy, rolling } from '../../cli/testing/objects.ts';
 import { DESK, openBrowser, openTab, overflowPx, PHONE } from '../support/browser.ts';
 import { until } from '../support/until.ts';
 
@@ -115,3 +115,20 @@ for (const size of [3, 3000])
       assert.ok(height <= viewport.height / 2, `the map is ${height} px high in a window of ${viewport.height} px`);
     }
   });
+
+test('an outage comes first, a failed gate stays red, and names do not overprint on a phone', async (t) => {
+  const quarantined = [
+    { revision: CANDIDATE, rollout: 7, at: '2026-11-02T10:44:00Z', reason: 'GateFailed', message: 'gate health: it answered 500' } as const,
+  ];
+  const rolledBack = { ...healthy, phase: 'Degraded', rollout: 7, quarantined } as const;
+  const gates = { http: [{ name: 'health', port: 8080, path: '/' }] };
+  const policies = [
+    ...['a', 'b', 'c'].map((name) => aPolicy(rolledBack, `deployment-${name}-with-a-long-name`, { gates })),
+    aPolicy({ ...rolledBack, pods: { ...counts, failing: 4 } }, 'statefulset-that-is-down', { gates }),
+  ];
+  const page = await open(t, apiWith({ reloadpolicies: policies, reloads: [], pods: [] }, {}), { viewport: PHONE });
+  const names = page.locator('#policies b');
+  assert.equal(await names.first().innerText(), 'statefulset-that-is-down');
+  assert.equal(await page.locator('.gates li', { hasText: 'Fail: it answered 500' }).locator('.mark.bad').count(), 1);
+  assert.deepEqual(await names.evaluateAll((all) => all.map((it) => it.scrollWidth > it.clientWidth)), [false, false, false, false]);
+});

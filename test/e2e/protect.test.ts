@@ -138,16 +138,28 @@ story('two commands protect ten services, among them a chart of helm create, and
     chart.replace('          imagePullPolicy:', () => command),
   );
   await shop.isWhole(11);
+  const table = async () => (await plugin(['status', '-n', namespace])).stdout;
+  const metric = async () =>
+    (await stage.operator.metrics())
+      .split('\n')
+      .filter((line) => line.startsWith(`unprotected_workloads{namespace="${namespace}"`))
+      .join();
+  assert.equal((await table()).match(/ 0\/[12] .* no policy: kubectl label /g)?.length, 10);
+  assert.match((await plugin(['doctor', '-n', namespace])).stdout, /✗ each workload .*: deployment\/app-0 and 9 more have none/);
+  assert.match(await metric(), /reason="NoPolicy"} 10$/);
 
   await shop.protect();
   await shop.hasPolicies([...others, 'web'].map((name) => `deployment-${name}`).join());
   await shop.wait('all have a stable revision', () => [...others, 'web'].every((name) => shop.status(`deployment-${name}`).stableRevision));
   assert.equal(shop.seen.size, 11, 'the label restarts no pod');
+  assert.match(await table(), /deployment\/web +deployment-web +0\/2 .* kubectl reload pin deployment-web /);
 
   assert.equal((await plugin(['pin', '--all', '-n', namespace], { maxMs: 400_000 })).status, 0);
   await shop.isWhole(11);
   assert.ok(shop.pods().every(isPinned));
   assert.equal(shop.seen.size, 22, 'each pod was replaced once');
+  await shop.wait('the metric shows no gap', async () => (await metric()) === '');
+  assert.equal((await table()).match(/ (\d)\/\1 +readiness, errors in logs +-$/gm)?.length, 10);
 
   await shop.apply(configOf('web', 'bad'));
   await shop.wait('the edit is rolled back', () => shop.status().outcome === 'RolledBack');

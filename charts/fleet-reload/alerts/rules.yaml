@@ -71,6 +71,14 @@ groups:
           summary: '{{ $value }} pods of {{ $labels.policy }} in {{ $labels.namespace }} get edits without waves'
           runbook_url: docs/runbooks/unmanaged-pods.md
 
+      - alert: FleetReloadWorkloadsWithoutPolicy
+        expr: max by (namespace) (unprotected_workloads{job="fleet-reload-metrics", reason="NoPolicy"}) > 0
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $value }} workloads in {{ $labels.namespace }} read config and have no policy'
+          runbook_url: docs/runbooks/without-policy.md
+
       # Each is renewed when a third of its life is left: at a quarter, that did not go well.
       - alert: FleetReloadCertificateExpires
         expr: |

@@ -27,7 +27,7 @@ const DIFF_AGAIN_MS = 5000;
 const keyOf = ({ namespace, name }) => `${namespace}/${name}`;
 const now = () => state.seen.now + (performance.now() - state.receivedAt);
 
-/** Policies that need attention come first. */
+/** Policies that need attention come first. An outage comes before all of them. */
 const URGENCY = ['Degraded', 'Paused', 'Progressing', null, 'Healthy'];
 
 function chosenPolicy() {
@@ -36,7 +36,7 @@ function chosenPolicy() {
 }
 
 function byUrgency(policies) {
-  return policies.toSorted((a, b) => URGENCY.indexOf(a.phase) - URGENCY.indexOf(b.phase));
+  return policies.toSorted((a, b) => b.hasFailingPods - a.hasFailingPods || URGENCY.indexOf(a.phase) - URGENCY.indexOf(b.phase));
 }
 
 function draw() {

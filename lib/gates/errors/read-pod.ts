@@ -27,8 +27,8 @@ export type PodSources = {
 
 export type PodName = { readonly namespace: string; readonly name: string };
 
-type PodManifest = {
-  readonly metadata: { readonly annotations?: Readonly<Record<string, string>> };
+export type PodManifest = {
+  readonly metadata?: { readonly annotations?: Readonly<Record<string, string>> };
   readonly spec: {
     readonly containers: readonly {
       readonly name: string;
@@ -40,8 +40,11 @@ type PodManifest = {
 /** Asks the API server, because the operator's cache of pods has neither annotations nor ports. Null if the pod is gone. Throws KubeError. */
 export async function findSources(kube: GateContext['kube'], pod: PodName, counter: ErrorsSpec['counter']): Promise<PodSources | null> {
   const manifest = await kube.get<PodManifest>(pathOf(PODS, pod));
-  if (manifest === null) return null;
-  const annotation = (key: string) => manifest.metadata.annotations?.[`prometheus.io/${key}`];
+  return manifest && sourcesIn(manifest, counter);
+}
+
+export function sourcesIn(manifest: PodManifest, counter: ErrorsSpec['counter']): PodSources {
+  const annotation = (key: string) => manifest.metadata?.annotations?.[`prometheus.io/${key}`];
   const all = manifest.spec.containers.filter(({ name }) => !isSidecar(name));
   const apps = all.filter(({ name }) => !MESH_CONTAINERS.includes(name));
   const ports = [...apps, ...all].flatMap((it) => it.ports ?? []);

@@ -18,12 +18,22 @@ export function createMetrics(now: () => number = Date.now) {
   const { registry, gauge, counter, histogram } = metered;
   const policies = policyMetrics(metered, now);
   let queueDepth = () => 0;
+  let countUnprotected = (): readonly (readonly [namespace: string, byReason: Readonly<Record<string, number>>])[] => [];
 
   const leader = gauge('leader', [], 'Whether this replica leads: 1 on one replica, 0 on the others.');
   const reconciles = counter('passes_total', ['result'], 'Reconciles of a policy: observe, plan, record, publish. Leader only.');
   const took = histogram('pass_duration_seconds', [], 'The duration of a reconcile, whether it succeeded or failed. Leader only.', SECONDS);
   gauge('queue_depth', [], 'Policies that are due and wait for their reconcile. Leader only.', (depth) => depth.set(queueDepth()));
   const waited = histogram('queue_wait_seconds', [], 'From when a policy was due to the start of its reconcile. Leader only.', SECONDS);
+  gauge(
+    'unprotected_workloads',
+    ['namespace', 'reason'],
+    'Workloads that read config, and have no policy (NoPolicy), or one that would not stop a bad edit (NotProtected). Leader only.',
+    (unprotected) => {
+      for (const [namespace, counts] of countUnprotected())
+        for (const [reason, count] of Object.entries(counts)) if (count > 0) unprotected.set({ namespace, reason }, count);
+    },
+  );
   const messages = counter(
     'messages_total',
     ['receiver', 'result'],
@@ -47,6 +57,8 @@ export function createMetrics(now: () => number = Date.now) {
     waited: (ms: number) => waited.observe(ms / 1000),
     /** Sets the function that returns the queue's depth at each scrape. */
     queue: (getDepth: () => number) => void (queueDepth = getDepth),
+    /** Sets the function that counts unprotected workloads at each scrape. */
+    unprotected: (count: typeof countUnprotected) => void (countUnprotected = count),
     messageSent: (receiver: string, result: 'accepted' | 'refused' | 'away') => messages.inc({ receiver, result }),
     /** Records the operator's certificate, and the CA in `bundle` that signed it. Both are PEM. */
     serves: (cert: string, bundle: string) => {
@@ -58,6 +70,7 @@ export function createMetrics(now: () => number = Date.now) {
     forget: () => {
       policies.forget();
       queueDepth = () => 0;
+      countUnprotected = () => [];
     },
   };
 }

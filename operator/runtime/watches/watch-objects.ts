@@ -15,7 +15,7 @@ import {
   stripLimitRange,
 } from '../../../lib/kube/namespace-limits.ts';
 import { pathIn, POLICIES, RELOADS, type Resource } from '../../../lib/kube/paths.ts';
-import { INJECT_LABEL } from '../../../lib/kube/pod-marks.ts';
+import { INJECT_LABEL, PROTECT_LABEL } from '../../../lib/kube/pod-marks.ts';
 import { type Pod, type RawPod, stripPod, withScheduledAt } from '../../../lib/kube/pods.ts';
 import { selects } from '../../../lib/kube/selector.ts';
 import type { KubeObject } from '../../../lib/kube/watch-events.ts';
@@ -123,8 +123,13 @@ export function watchPods(
   });
 }
 
-type Namespace = { readonly freeze: string | null; readonly isLabelled: boolean; readonly className: string | null };
-const DEFAULT_NAMESPACE_STATE: Namespace = { freeze: null, isLabelled: false, className: null };
+type Namespace = {
+  readonly freeze: string | null;
+  readonly isLabelled: boolean;
+  readonly className: string | null;
+  readonly isOptedOut: boolean;
+};
+const DEFAULT_NAMESPACE_STATE: Namespace = { freeze: null, isLabelled: false, className: null, isOptedOut: false };
 const NAMESPACES = { apiVersion: 'v1', plural: 'namespaces' };
 
 /** `operatorNamespace` is the operator's namespace. It is always watched, because a freeze on it applies to the whole cluster. */
@@ -141,6 +146,7 @@ export function watchNamespaces({ reflectors, listener, rights }: Watching, oper
         freeze: freezeIn(metadata.annotations),
         isLabelled: metadata.labels?.[INJECT_LABEL] === 'true' || className !== null,
         className,
+        isOptedOut: metadata.labels?.[PROTECT_LABEL] === 'false',
       };
     },
     onChange: (change) => {

@@ -114,6 +114,7 @@ export function createWatches({
     isLabelled: (name) => namespaces.get(name)?.isLabelled ?? false,
     protection: {
       classNameIn: (name) => namespaces.get(name)?.className ?? null,
+      isOptedOut: (name) => namespaces.get(name)?.isOptedOut ?? false,
       classOf: classes.get,
       workloadsIn: (namespace) => [...workloads.values()].flatMap((copy) => copy.list(namespace).map(({ protectable }) => protectable)),
     },

@@ -135,6 +135,20 @@ export const CASES: readonly Case[] = [
     fires: null,
   },
   {
+    alert: 'FleetReloadWorkloadsWithoutPolicy',
+    when: 'ten services have no policy',
+    series: { [of('unprotected_workloads', 'namespace="shop",reason="NoPolicy"')]: '10x70' },
+    at: '65m',
+    fires: { labels: { namespace: 'shop' }, says: '10 workloads in shop read config and have no policy' },
+  },
+  {
+    alert: 'FleetReloadWorkloadsWithoutPolicy',
+    when: 'their policies only observe',
+    series: { [of('unprotected_workloads', 'namespace="shop",reason="NotProtected"')]: '10x70' },
+    at: '65m',
+    fires: null,
+  },
+  {
     alert: 'FleetReloadCertificateExpires',
     when: 'of eight hours one is left',
     series: {
