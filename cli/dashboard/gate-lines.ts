@@ -3,6 +3,7 @@
 import { gatesIn, type GatesSpec } from '../../crds/gates/gates.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { expandQuery } from '../../lib/gates/metrics/metrics.ts';
+import { sendsSecret } from '../../lib/gates/metrics/metrics-server.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import type { ObservedPod } from '../cluster/pods.ts';
 import { parseServiceHost, createServiceProxy } from '../cluster/proxy.ts';
@@ -72,9 +73,10 @@ export function createGateLines(kube: Kube): GateLines {
     now: number,
   ): Promise<GateLine | null> {
     const { prometheus, min = null, max = null } = spec;
+    if (prometheus?.query === undefined) return null;
     const { origin, hostname, pathname } = new URL(prometheus.address);
-    // The CLI does not read the token, and the API server's proxy reaches only Services.
-    if (prometheus.token !== undefined || parseServiceHost(hostname) === null) return null;
+    // The CLI reads no Secret, and the API server's proxy reaches only Services.
+    if (sendsSecret(prometheus) || prometheus.headers !== undefined || parseServiceHost(hostname) === null) return null;
     const isOnCandidate = ({ report }: ObservedPod) =>
       report !== null && typeof report !== 'string' && report.running?.revision === status?.candidateRevision;
     const podNames = (onCandidate: boolean) => pods.filter((pod) => isOnCandidate(pod) === onCandidate).map(({ name }) => name);

@@ -68,7 +68,9 @@ async function measureHttp(kube: Kube, policy: ReloadPolicy, spec: HttpSpec, pod
 }
 
 async function measureMetrics(kube: Kube, policy: ReloadPolicy, spec: MetricsSpec, pods: readonly Pod[]): Promise<string> {
-  const { address, query, token } = spec.prometheus;
+  if (spec.prometheus?.query === undefined) return describeOperatorOnly(policy, spec.name, 'it needs a bake');
+  const { address, query, token, basicAuth, headers } = spec.prometheus;
+  if (basicAuth ?? headers) return describeOperatorOnly(policy, spec.name, 'it has a login or headers');
   if (token !== undefined) return describeOperatorOnly(policy, spec.name, `it has the token in Secret ${token.secret.name}`);
   if (parseServiceHost(new URL(address).hostname) === null)
     return describeOperatorOnly(policy, spec.name, `${new URL(address).host} is outside of the cluster`);

@@ -14,9 +14,12 @@ type Config = {
   readonly unreadyAfterMs?: number;
   readonly health?: string;
   readonly errors?: number;
+  /** The share of requests for /orders that fail. */
+  readonly failing?: number;
 };
 
 let config = read();
+const totals = { requests_total: 0, errors_total: 0 };
 let takenAt = performance.now();
 const server = createServer((request, response) => {
   const answer = (status: number, body: string) => void response.writeHead(status).end(body);
@@ -33,8 +36,17 @@ const server = createServer((request, response) => {
       return answer(performance.now() - takenAt < (config.unreadyAfterMs ?? Number.POSITIVE_INFINITY) ? 200 : 503, '');
     case 'GET /health/config':
       return answer(200, JSON.stringify({ config: config.health ?? 'ok' }));
-    case 'GET /metrics':
-      return answer(200, `app_errors{pod="${process.env.HOSTNAME}"} ${config.errors ?? 0}\n`);
+    case 'GET /orders': {
+      const status = Math.random() < (config.failing ?? 0) ? 500 : 200;
+      totals.requests_total += 1;
+      if (status === 500) totals.errors_total += 1;
+      console.log(`GET /orders ${status}`);
+      return answer(status, '');
+    }
+    case 'GET /metrics': {
+      const series = Object.entries({ ...totals, app_errors: config.errors ?? 0 });
+      return answer(200, series.map(([name, value]) => `${name}{pod="${process.env.HOSTNAME}"} ${value}\n`).join(''));
+    }
     default:
       return answer(404, '');
   }

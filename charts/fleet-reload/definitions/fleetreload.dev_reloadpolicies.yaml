@@ -1430,14 +1430,13 @@ spec:
                       x-kubernetes-list-map-keys:
                         - name
                     metrics:
-                      description: "Asked of Prometheus while the wave bakes: every value must be within min and max."
+                      description: Asked of Prometheus, or of any URL that answers JSON, while the wave bakes.
                       type: array
                       maxItems: 8
                       items:
                         type: object
                         required:
                           - name
-                          - prometheus
                         properties:
                           name:
                             description: The name of the gate, such as errors. It must be unique among all gates of the policy.
@@ -1450,11 +1449,10 @@ spec:
                               - rule: "!(self in ['job', 'readiness'])"
                                 message: "name: job and readiness are the names of other gates"
                           prometheus:
-                            description: What to ask.
+                            description: What to ask Prometheus.
                             type: object
                             required:
                               - address
-                              - query
                             properties:
                               address:
                                 description: The address of Prometheus or a compatible server, without /api/v1/query, such as http://prometheus.monitoring:9090.
@@ -1464,12 +1462,22 @@ spec:
                                   - rule: self.matches("^https?://[-A-Za-z0-9._:[\\]]+(/[-A-Za-z0-9._~%/]*)?$")
                                     message: address must be an http or https address without user, query and fragment, such as http://prometheus.monitoring:9090
                               query:
-                                description: 'PromQL. {{canary}} and {{control}} become expressions for the names of the pods on the candidate and on stable: sum(rate(errors_total{pod=~"{{canary}}"}[1m])).'
+                                description: 'PromQL, whose values must be within min and max. {{canary}} and {{control}} become expressions for the names of the pods on the candidate and on stable: max(queue_length{pod=~"{{canary}}"}).'
+                                type: string
+                                minLength: 1
+                                maxLength: 4096
+                              errors:
+                                description: 'In place of query: a counter of errors, without rate(), such as sum(errors_total{pod=~"{{pods}}"}). It is asked for the canary and for stable, and compared as in gates.errors.'
+                                type: string
+                                minLength: 1
+                                maxLength: 4096
+                              requests:
+                                description: "With errors: the counter of all requests. Without it, errors per pod are compared."
                                 type: string
                                 minLength: 1
                                 maxLength: 4096
                               token:
-                                description: "The bearer token to ask with. The Secret has to say so itself: its annotation fleetreload.dev/prometheus is the origin of address, such as http://prometheus.monitoring:9090."
+                                description: "The bearer token to ask with. The Secret has to say so itself: its annotation fleetreload.dev/prometheus is the server's origin, such as http://prometheus.monitoring:9090."
                                 type: object
                                 required:
                                   - secret
@@ -1497,6 +1505,234 @@ spec:
                                         x-kubernetes-validations:
                                           - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
                                             message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
+                              basicAuth:
+                                description: A basic login, in place of token. Its Secret needs the same annotation.
+                                type: object
+                                required:
+                                  - secret
+                                properties:
+                                  secret:
+                                    description: It has the keys username and password.
+                                    type: object
+                                    required:
+                                      - name
+                                    properties:
+                                      name:
+                                        description: The Secret's name.
+                                        type: string
+                                        minLength: 1
+                                        maxLength: 253
+                                        x-kubernetes-validations:
+                                          - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
+                                            message: "name must be an object's name: lower case letters, digits, - and ."
+                              headers:
+                                description: More headers, such as a tenant's id.
+                                type: array
+                                maxItems: 4
+                                items:
+                                  type: object
+                                  required:
+                                    - name
+                                  properties:
+                                    name:
+                                      description: The header's name.
+                                      type: string
+                                      maxLength: 64
+                                      x-kubernetes-validations:
+                                        - rule: self.matches("^[-A-Za-z0-9]+$")
+                                          message: name must be the name of a header, such as X-Scope-OrgID
+                                    value:
+                                      description: A value that is no secret.
+                                      type: string
+                                      maxLength: 1024
+                                      x-kubernetes-validations:
+                                        - rule: self.matches("^[ -~]+$")
+                                          message: value must be one line of ASCII
+                                    secret:
+                                      description: The Secret that has the value. It needs the same annotation as for token.
+                                      type: object
+                                      required:
+                                        - name
+                                        - key
+                                      properties:
+                                        name:
+                                          description: The Secret's name.
+                                          type: string
+                                          minLength: 1
+                                          maxLength: 253
+                                          x-kubernetes-validations:
+                                            - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
+                                              message: "name must be an object's name: lower case letters, digits, - and ."
+                                        key:
+                                          description: The key in it.
+                                          type: string
+                                          minLength: 1
+                                          maxLength: 253
+                                          x-kubernetes-validations:
+                                            - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
+                                              message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
+                                  x-kubernetes-validations:
+                                    - rule: has(self.value) != has(self.secret)
+                                      message: a header must have exactly one of value, secret
+                                x-kubernetes-list-type: map
+                                x-kubernetes-list-map-keys:
+                                  - name
+                              ca:
+                                description: The CA certificates, in PEM, for an https address. Without it, those that are publicly trusted.
+                                type: object
+                                required:
+                                  - secret
+                                properties:
+                                  secret:
+                                    description: A Secret of the policy's own namespace.
+                                    type: object
+                                    required:
+                                      - name
+                                      - key
+                                    properties:
+                                      name:
+                                        description: The Secret's name.
+                                        type: string
+                                        minLength: 1
+                                        maxLength: 253
+                                        x-kubernetes-validations:
+                                          - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
+                                            message: "name must be an object's name: lower case letters, digits, - and ."
+                                      key:
+                                        description: The key in it.
+                                        type: string
+                                        minLength: 1
+                                        maxLength: 253
+                                        x-kubernetes-validations:
+                                          - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
+                                            message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
+                            x-kubernetes-validations:
+                              - rule: has(self.query) != has(self.errors) && (has(self.errors) || !has(self.requests))
+                                message: prometheus needs either query, or errors with or without requests
+                              - rule: (!has(self.errors) || self.errors.contains('{{pods}}')) && (!has(self.requests) || self.requests.contains('{{pods}}'))
+                                message: 'prometheus: errors and requests must select their pods, such as pod=~"{{pods}}"'
+                          json:
+                            description: "In place of prometheus: any URL that answers JSON."
+                            type: object
+                            required:
+                              - url
+                              - jsonPath
+                            properties:
+                              url:
+                                description: The address for a GET. {{canary}} and {{control}} become the pods' names, with commas. {{from}} and {{to}} become the start of the bake and now, in seconds since 1970; {{fromTime}} and {{toTime}} in RFC 3339.
+                                type: string
+                                maxLength: 4096
+                                x-kubernetes-validations:
+                                  - rule: self.matches("^https?://[-A-Za-z0-9._:[\\]]+/[!-~]*$")
+                                    message: url must be an http or https address with a path, without user and spaces
+                              jsonPath:
+                                description: Where in the answer the number is, such as $.values[0]. Of a list, the last entry counts.
+                                type: string
+                                maxLength: 256
+                                x-kubernetes-validations:
+                                  - rule: self.matches("^\\$(\\.[A-Za-z_][-A-Za-z0-9_]*|\\[[0-9]{1,9}\\]|\\['[^']+'\\])*$")
+                                    message: jsonPath must be a path such as $.config.version or $.items[0]['a name']
+                              token:
+                                description: "The bearer token to ask with. The Secret has to say so itself: its annotation fleetreload.dev/prometheus is the server's origin, such as http://prometheus.monitoring:9090."
+                                type: object
+                                required:
+                                  - secret
+                                properties:
+                                  secret:
+                                    description: A Secret of the policy's own namespace.
+                                    type: object
+                                    required:
+                                      - name
+                                      - key
+                                    properties:
+                                      name:
+                                        description: The Secret's name.
+                                        type: string
+                                        minLength: 1
+                                        maxLength: 253
+                                        x-kubernetes-validations:
+                                          - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
+                                            message: "name must be an object's name: lower case letters, digits, - and ."
+                                      key:
+                                        description: The key in it.
+                                        type: string
+                                        minLength: 1
+                                        maxLength: 253
+                                        x-kubernetes-validations:
+                                          - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
+                                            message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
+                              basicAuth:
+                                description: A basic login, in place of token. Its Secret needs the same annotation.
+                                type: object
+                                required:
+                                  - secret
+                                properties:
+                                  secret:
+                                    description: It has the keys username and password.
+                                    type: object
+                                    required:
+                                      - name
+                                    properties:
+                                      name:
+                                        description: The Secret's name.
+                                        type: string
+                                        minLength: 1
+                                        maxLength: 253
+                                        x-kubernetes-validations:
+                                          - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
+                                            message: "name must be an object's name: lower case letters, digits, - and ."
+                              headers:
+                                description: More headers, such as a tenant's id.
+                                type: array
+                                maxItems: 4
+                                items:
+                                  type: object
+                                  required:
+                                    - name
+                                  properties:
+                                    name:
+                                      description: The header's name.
+                                      type: string
+                                      maxLength: 64
+                                      x-kubernetes-validations:
+                                        - rule: self.matches("^[-A-Za-z0-9]+$")
+                                          message: name must be the name of a header, such as X-Scope-OrgID
+                                    value:
+                                      description: A value that is no secret.
+                                      type: string
+                                      maxLength: 1024
+                                      x-kubernetes-validations:
+                                        - rule: self.matches("^[ -~]+$")
+                                          message: value must be one line of ASCII
+                                    secret:
+                                      description: The Secret that has the value. It needs the same annotation as for token.
+                                      type: object
+                                      required:
+                                        - name
+                                        - key
+                                      properties:
+                                        name:
+                                          description: The Secret's name.
+                                          type: string
+                                          minLength: 1
+                                          maxLength: 253
+                                          x-kubernetes-validations:
+                                            - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
+                                              message: "name must be an object's name: lower case letters, digits, - and ."
+                                        key:
+                                          description: The key in it.
+                                          type: string
+                                          minLength: 1
+                                          maxLength: 253
+                                          x-kubernetes-validations:
+                                            - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
+                                              message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
+                                  x-kubernetes-validations:
+                                    - rule: has(self.value) != has(self.secret)
+                                      message: a header must have exactly one of value, secret
+                                x-kubernetes-list-type: map
+                                x-kubernetes-list-map-keys:
+                                  - name
                               ca:
                                 description: The CA certificates, in PEM, for an https address. Without it, those that are publicly trusted.
                                 type: object
@@ -1559,8 +1795,10 @@ spec:
                             type: boolean
                             default: false
                         x-kubernetes-validations:
-                          - rule: has(self.min) || has(self.max)
-                            message: "metrics: an entry needs min, max or both"
+                          - rule: has(self.prometheus) != has(self.json)
+                            message: "metrics: an entry needs exactly one of prometheus, json"
+                          - rule: (has(self.min) || has(self.max)) != (has(self.prometheus) && has(self.prometheus.errors))
+                            message: "metrics: an entry needs min, max or both, but none with prometheus.errors"
                           - rule: "!has(self.min) || !has(self.max) || self.min <= self.max"
                             message: "metrics: min must not be more than max"
                       x-kubernetes-list-type: map

@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import type http from 'node:http';
 import { test, type TestContext } from 'node:test';
 import { text } from 'node:stream/consumers';
+import { parse } from 'yaml';
 import { KubeError } from '../../kube/errors.ts';
 import { issue, makeAuthority } from '../../pki/certificates.ts';
 import { turnedClock } from '../../../operator/link/testing/turned-clock.ts';
@@ -55,6 +57,99 @@ test('a token and a CA come from a Secret, over TLS that is checked', async (t) 
   assert.equal(server.asked[0]?.headers.authorization, 'Bearer s3cret');
   assert.deepEqual(kube.asked, ['/api/v1/namespaces/shop/secrets/prom', '/api/v1/namespaces/shop/secrets/prom']);
 });
+
+test('a hosted Prometheus gets its basic login and its headers, each only from a Secret that names it', async (t) => {
+  const { address, server } = await aPrometheus(t);
+  const data = { username: 'me', password: 'pässword', token: 'k3y' };
+  const basicAuth = { secret: { name: 'prom' } };
+  const headers = [
+    { name: 'X-Scope-OrgID', value: 'shop' },
+    { name: 'X-Key', ...TOKEN },
+  ];
+  await gate({ address, basicAuth, headers }, aKube(data, address)).measure(aBake(), never);
+  const { authorization, 'x-scope-orgid': tenant, 'x-key': key } = server.asked[0]?.headers ?? {};
+  assert.deepEqual([authorization, tenant, key], [`Basic ${Buffer.from('me:pässword').toString('base64')}`, 'shop', 'k3y']);
+  for (const access of [{ basicAuth }, { headers }])
+    assert.match(message(await gate({ address, ...access }, aKube(data)).measure(aBake(), never)), /^Secret prom does not let/);
+  assert.match(message(await gate({ address, headers: [{ name: 'HOST', value: 'a' }] }).measure(aBake(), never)), /Host cannot be set/);
+  assert.equal(server.asked.length, 1);
+});
+
+/** Each round has the totals of errors on the canary and on stable, and then those of requests. Null: no series. */
+async function compareRounds(t: TestContext, rounds: readonly (readonly (number | null)[])[]) {
+  const totals = rounds.flat();
+  const { port } = await aServer(t, (_request, response) => {
+    const total = totals.shift();
+    response.end(
+      JSON.stringify({ status: 'success', data: { resultType: 'vector', result: total === null ? [] : [{ value: [0, `${total}`] }] } }),
+    );
+  });
+  const comparing = gate({ address: `http://127.0.0.1:${port}`, query: undefined, errors: 'e{{pods}}', requests: 'r{{pods}}' });
+  for (const _ of rounds.slice(1)) await comparing.measure(aBake(), never);
+  return await comparing.measure(aBake(), never);
+}
+
+test('two queries are compared by their rise, also over a round without a scrape, and not over a reset', async (t) => {
+  const outcome = await compareRounds(t, [
+    [900, null, 1000, 1000],
+    [950, null, 1100, 1000],
+    [1000, 1, 1200, 1200],
+    [5, 1, 10, 1300],
+    [55, 1, 110, 1400],
+  ]);
+  assert.equal(
+    outcome.kind === 'compared' && outcome.message,
+    '2 pods with the edit failed 150 of 300 requests (50 %); 1 pod on stable failed 1 of 300, by prometheus.errors',
+  );
+});
+
+test('a counter of requests that does not exist is no data', async (t) => {
+  assert.deepEqual(await compareRounds(t, [[null, null, null, null]]), { kind: 'values', values: [] });
+});
+
+const [DATADOG, CLOUDWATCH] = parse(
+  /^gates:\n {2}metrics:\n {4}- name: datadog[^`]*/m.exec(readFileSync('docs/rollouts.md', 'utf8'))?.[0] ?? '',
+).gates.metrics;
+const statistics = (Datapoints: readonly object[]) => ({ GetMetricStatisticsResponse: { GetMetricStatisticsResult: { Datapoints } } });
+for (const [why, example, status, body, expected, path] of [
+  [
+    "Datadog's last point",
+    DATADOG,
+    200,
+    {
+      series: [
+        {
+          pointlist: [
+            [1, 0.1],
+            [2, 0.7],
+          ],
+        },
+      ],
+    },
+    [0.7],
+    /from=1795521600&to=\d{10}&.*\(web-1,web-2\)/,
+  ],
+  ["CloudWatch's maximum", CLOUDWATCH, 200, statistics([{ Maximum: 0.2 }]), [0.2], /StartTime=2026-11-24T12:00:00.000Z&EndTime=\d{4}-/],
+  ['no data', CLOUDWATCH, 200, statistics([]), [], /./],
+  ['no text of the answer', CLOUDWATCH, 200, statistics([{ Maximum: 'hunter2' }]), [], /./],
+  ['nothing of a refusal', DATADOG, 403, { errors: ['hunter2'] }, 'ORIGIN gives no JSON: see json.url and its login', /./],
+] as const)
+  test(`the JSON gates of docs/rollouts.md read ${why}`, async (t) => {
+    const { port, asked } = await aServer(t, (_request, response) => response.writeHead(status).end(JSON.stringify(body)));
+    const origin = `http://127.0.0.1:${port}`;
+    const bake = aBake({
+      gates: { metrics: [{ ...example, json: { ...example.json, url: example.json.url.replace(/^\w+:..[^/]+/, origin) } }] },
+    });
+    const context = {
+      kube: aKube({ 'api-key': 'a', 'app-key': 'b' }, origin),
+      ask: createAsk(turnedClock(), () => true),
+      inTurn: slots(1),
+      podOf: podsAt(null),
+    };
+    const outcome = await metricsGate(bake.policy.spec.gates.metrics?.[0] ?? assert.fail(), context).measure(bake, never);
+    assert.deepEqual(outcome.kind === 'values' ? outcome.values : message(outcome).replace(origin, 'ORIGIN'), expected);
+    assert.match(`${asked[0]?.method} ${asked[0]?.url}`, new RegExp(`^GET .*${path.source}`));
+  });
 
 const unreadable = (address: string) => ({
   kind: 'unknown',
@@ -181,7 +276,11 @@ async function aPrometheus(t: TestContext, tls?: { cert: string; key: string }) 
 }
 
 function gate(prometheus: object, kube: Pick<GateContext, 'kube'>['kube'] = aKube(null), inTurn = slots(1)) {
-  const { policy } = aBake({ gates: { metrics: [{ name: 'errors', prometheus: { query: 'vector(1)', ...prometheus }, max: 1 }] } });
+  const { policy } = aBake({
+    gates: {
+      metrics: [{ name: 'errors', prometheus: { query: 'vector(1)', ...prometheus }, ...('errors' in prometheus ? {} : { max: 1 }) }],
+    },
+  });
   const [spec] = policy.spec.gates.metrics ?? [];
   assert.ok(spec);
   return metricsGate(spec, { kube, ask: createAsk(turnedClock(), () => true), inTurn, podOf: podsAt(null) });

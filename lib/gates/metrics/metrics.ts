@@ -1,78 +1,135 @@
+/** The metrics gate asks Prometheus, or any URL that answers JSON. */
+
 import type { MetricsSpec } from '../../../crds/gates/metrics.ts';
 import { millis } from '../../../crds/duration.ts';
 import type { Measure } from '../../../operator/plan/situation.ts';
+import { addInterval, type Comparison, type Count, judgeComparisons, notJudged } from '../errors/comparison.ts';
 import { type GateContext, type Gate, type GateRunner, mistake, type Outcome, type PodOf, unknown } from '../gate.ts';
-import { readSecret, readSecretFor } from '../../kube/secret-keys.ts';
-import { type HttpAnswer, loadCa } from '../../http/ask.ts';
+import type { HttpAnswer } from '../../http/ask.ts';
 import { cut } from '../../text/cut.ts';
+import { atPath, parseJson } from '../../text/json.ts';
 import { firstLine } from '../../text/one-line.ts';
+import { connectToServer, type MetricsServer, TIMEOUT_MS } from './metrics-server.ts';
 
-const TIMEOUT_MS = 10_000;
-const MAX_BODY_BYTES = 1024 * 1024;
 /** The most pod names for {{canary}}, and for {{control}}. More names make the query slow, and a sample is enough. */
 const MAX_NAMES = 100;
 /** The longest query after the names are filled in. 400 times {{canary}} would be 10 MB. */
 const MAX_QUERY_LENGTH = 256 * 1024;
 /** Matches no pod. An empty expression would match every series without the label. */
 const NO_POD = '-';
-/** The characters that are valid in a header. */
-const VALID_TOKEN = /^[\x21-\x7e]+$/;
 
 /** This placeholder becomes the names of pods on stable, for comparison. */
 const CONTROL = '{{control}}';
 
+type PrometheusSpec = NonNullable<MetricsSpec['prometheus']>;
+type Reader = (server: MetricsServer, measure: Measure) => Promise<Outcome>;
+
 export const metrics: GateRunner<MetricsSpec> = {
-  plan: ({ name, prometheus, min = null, max = null, failures, noData, dryRun }) => {
-    const comparesControl = prometheus.query.includes(CONTROL);
+  plan: ({ name, prometheus, json, min = null, max = null, failures, noData, dryRun }) => {
+    const comparesControl = (prometheus?.query ?? json?.url)?.includes(CONTROL) ?? true;
     return { kind: 'values', name, min, max, failures, noData, dryRun, comparesControl };
   },
   measure: metricsGate,
 };
 
-/** Queries Prometheus. The first query waits for one interval, because Prometheus has no data of the bake before that. */
-export function metricsGate(spec: MetricsSpec, { kube, ask, inTurn, podOf }: Pick<GateContext, 'kube' | 'ask' | 'inTurn' | 'podOf'>): Gate {
-  const { address, query, token, ca } = spec.prometheus;
-  const base = new URL(address);
+/** The first query waits for one interval, because the server has no data of the bake before that. Counters are noted at once. */
+export function metricsGate(spec: MetricsSpec, context: Pick<GateContext, 'kube' | 'ask' | 'inTurn' | 'podOf'>): Gate {
+  const { prometheus, json } = spec;
+  const { podOf } = context;
+  const address = prometheus?.address ?? json?.url ?? '';
+  const read: Reader = json
+    ? (server, measure) => askJson(server, json, measure, podOf)
+    : prometheus?.errors === undefined
+      ? (server, measure) => askPrometheus(server, expandQuery(prometheus?.query ?? '', measure, podOf))
+      : compareCounters(prometheus, podOf);
   return {
     name: spec.name,
     spec,
-    firstMs: millis(spec.interval),
+    firstMs: prometheus?.errors === undefined ? millis(spec.interval) : 0,
     everyMs: millis(spec.interval),
-    measure: askPrometheus,
+    measure: async ({ policy, measure }, signal) => {
+      const server = await connectToServer(
+        address,
+        { ...prometheus, ...json },
+        { ...context, namespace: policy.metadata.namespace, signal },
+      );
+      return typeof server === 'string' ? mistake(server) : await read(server, measure);
+    },
   };
+}
 
-  async function askPrometheus({ policy, measure }: Parameters<Gate['measure']>[0], signal: AbortSignal): Promise<Outcome> {
-    const { namespace } = policy.metadata;
-    const [bearer, certificates] = await Promise.all([readSecretFor(base.origin, kube, namespace, token), readSecret(kube, namespace, ca)]);
-    if (typeof bearer === 'string') return mistake(bearer);
-    if (typeof certificates === 'string') return mistake(certificates);
-    const secureContext = certificates && (await loadCa(certificates.value, inTurn));
-    if (typeof secureContext === 'string') return mistake(secureContext);
-    if (bearer && !VALID_TOKEN.test(bearer.value))
-      return mistake(`the key ${token?.secret.key} of Secret ${token?.secret.name} is no token`);
-    const expanded = expandQuery(query, measure, podOf);
-    if (expanded.length > MAX_QUERY_LENGTH)
-      return mistake(`the query has ${expanded.length} characters with the names of pods in it: use {{canary}} and {{control}} less often`);
-    const answer = await ask(
-      {
-        origin: base.origin,
-        path: `${base.pathname.replace(/\/+$/, '')}/api/v1/query`,
-        method: 'POST',
-        headers: {
-          'content-type': 'application/x-www-form-urlencoded',
-          accept: 'application/json',
-          ...(bearer && { authorization: `Bearer ${bearer.value}` }),
-        },
-        body: new URLSearchParams({ query: expanded, timeout: `${TIMEOUT_MS / 1000}s` }).toString(),
-        tls: secureContext ? { secureContext } : {},
-        timeoutMs: TIMEOUT_MS,
-        maxBytes: MAX_BODY_BYTES,
-      },
-      signal,
-    );
-    // A policy's author chooses the server, and its answer may take 90 ms to parse. So namespaces take turns.
-    return await inTurn(async () => readAnswer(answer, base.origin, bearer === null));
-  }
+async function askPrometheus(server: MetricsServer, query: string): Promise<Outcome> {
+  if (query.length > MAX_QUERY_LENGTH)
+    return mistake(`the query has ${query.length} characters with the names of pods in it: use {{canary}} and {{control}} less often`);
+  const { origin, pathname } = server.url;
+  const form = new URLSearchParams({ query, timeout: `${TIMEOUT_MS / 1000}s` });
+  return await server.ask(`${pathname.replace(/\/+$/, '')}/api/v1/query`, form, (answer) => readAnswer(answer, origin, !server.hasSecret));
+}
+
+/** Each round asks for the totals of both sides, and gives their rise since the last round to the test of the gate `errors`. */
+function compareCounters({ errors = '', requests }: PrometheusSpec, podOf: PodOf): Reader {
+  const signal = { name: 'prometheus.errors', rank: 0, per: requests === undefined ? 'seconds' : 'requests' } as const;
+  let last: { readonly pods: string; readonly at: number; readonly totals: readonly number[] } | undefined;
+  let test: Comparison | undefined;
+  return async (server, measure) => {
+    const sides = { canary: podNames(measure.canary, podOf), stable: podNames(measure.control, podOf) };
+    const queries = [errors, requests ?? []].flat().flatMap((it) => ['{{canary}}', CONTROL].map((side) => it.replaceAll('{{pods}}', side)));
+    const totals: number[] = [];
+    for (const query of queries) {
+      const outcome = await askPrometheus(server, expandQuery(query, measure, podOf));
+      if (outcome.kind !== 'values') return outcome;
+      if (outcome.values.length > 1) return mistake('prometheus.errors and prometheus.requests must each answer one value: use sum()');
+      // A counter of errors often exists only after the first error. No requests on stable is probably a wrong name.
+      if (outcome.values.length === 0 && totals.length === 3) return outcome;
+      totals.push(outcome.values[0] ?? 0);
+    }
+    const now = { pods: JSON.stringify(sides), at: Date.now(), totals };
+    const rises = totals.map((total, i) => total - (last?.totals[i] ?? 0));
+    // Other pods, or a counter that was reset: the totals cannot be compared with the last ones.
+    if (last?.pods !== now.pods || !rises.every((rise) => rise >= 0 && Number.isFinite(rise))) last = now;
+    // Prometheus may not have scraped both sides since the last round. Their rise then counts in a later round.
+    else if (rises.slice(2).every((rise) => rise > 0)) {
+      const seconds = (now.at - last.at) / 1000;
+      const count = (i: number, pods: number): Count => ({ errors: rises[i] ?? 0, requests: rises[i + 2] ?? 0, seconds: seconds * pods });
+      test = addInterval(test, signal, count(0, sides.canary.length), count(1, sides.stable.length));
+      last = now;
+    }
+    return test === undefined ? notJudged('no pods were compared yet') : judgeComparisons([test], sides);
+  };
+}
+
+/** Only a number leaves this function, and all failures get one message. Otherwise a policy's author could read servers through the operator. */
+async function askJson(
+  server: MetricsServer,
+  { url, jsonPath }: NonNullable<MetricsSpec['json']>,
+  measure: Measure,
+  podOf: PodOf,
+): Promise<Outcome> {
+  const [from, to] = [new Date(measure.since), new Date()];
+  const values: Readonly<Record<string, string | number>> = {
+    canary: podNames(measure.canary, podOf).join(',') || NO_POD,
+    control: podNames(measure.control, podOf).join(',') || NO_POD,
+    from: Math.floor(from.getTime() / 1000),
+    to: Math.floor(to.getTime() / 1000),
+    fromTime: from.toISOString(),
+    toTime: to.toISOString(),
+  };
+  const expanded = url.replaceAll(/\{\{(canary|control|from|to|fromTime|toTime)\}\}/g, (_, name: string) => String(values[name]));
+  const origin = cut(server.url.origin, MAX_ORIGIN_LENGTH);
+  if (expanded.length > MAX_QUERY_LENGTH) return mistake(`${origin} is never asked: json.url is too long with the names of pods in it`);
+  const { pathname, search } = new URL(expanded);
+  return await server.ask(pathname + search, null, (answer) => {
+    if (answer.kind === 'never asked') return mistake(`${origin} ${answer.message}`);
+    const body = answer.kind === 'answer' && answer.status === 200 ? parseJson(answer.body) : undefined;
+    if (body === undefined) return unknown(`${origin} gives no JSON: see json.url and its login`);
+    let value = atPath(body, jsonPath);
+    while (Array.isArray(value)) value = value.at(-1);
+    return valuesOf([{ value: [0, typeof value === 'number' ? String(value) : value] }]);
+  });
+}
+
+function podNames(uids: readonly string[], podOf: PodOf): readonly string[] {
+  return uids.flatMap((uid) => podOf(uid)?.name ?? []).slice(0, MAX_NAMES);
 }
 
 /**
@@ -80,7 +137,7 @@ export function metricsGate(spec: MetricsSpec, { kube, ask, inTurn, podOf }: Pic
  */
 export function expandQuery(query: string, { canary, control }: Measure, podOf: PodOf): string {
   const namesOf = (uids: readonly string[]) => {
-    const names = uids.flatMap((uid) => podOf(uid)?.name ?? []).slice(0, MAX_NAMES);
+    const names = podNames(uids, podOf);
     return names.length === 0 ? NO_POD : `(?:${names.map((name) => name.replaceAll('.', '[.]')).join('|')})`;
   };
   return query.replaceAll('{{canary}}', () => namesOf(canary)).replaceAll(CONTROL, () => namesOf(control));
@@ -98,7 +155,7 @@ const MAX_VALUES = 16;
 export function readAnswer(answer: HttpAnswer, origin: string, mayQuoteErrors: boolean): Outcome {
   const server = `Prometheus at ${cut(origin, MAX_ORIGIN_LENGTH)}`;
   if (answer.kind === 'never asked') return mistake(`${server} ${answer.message}`);
-  const body = answer.kind === 'answer' ? parseBody(answer.body) : null;
+  const body = answer.kind === 'answer' ? ((parseJson(answer.body) ?? null) as Body | null) : null;
   if (answer.kind !== 'answer' || !isPrometheusBody(body)) return unknown(`${server} gives no answer that can be read: ${HINT}`);
   return readBody(answer.status, body, server, mayQuoteErrors);
 }
@@ -147,12 +204,4 @@ function numberOf(text: string): number {
   if (text === '+Inf') return Number.POSITIVE_INFINITY;
   if (text === '-Inf') return Number.NEGATIVE_INFINITY;
   return text === '' ? Number.NaN : Number(text);
-}
-
-function parseBody(text: string): Body | null {
-  try {
-    return JSON.parse(text) as Body | null;
-  } catch {
-    return null;
-  }
 }

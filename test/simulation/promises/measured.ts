@@ -18,7 +18,7 @@ export function wrongGates({ policy, measured, pods, reports }: Observed, status
     ...metrics.flatMap(({ name, max = Number.POSITIVE_INFINITY, noData, dryRun, prometheus }) => {
       const it = last(name);
       const isWithin = it?.kind === 'values' && (it.values.length > 0 ? it.values.every((value) => value <= max) : noData === 'Pass');
-      return isWithin || dryRun || (prometheus.query.includes('{{control}}') && isAlone) ? [] : [`${name}: ${JSON.stringify(it)}`];
+      return isWithin || dryRun || (prometheus?.query?.includes('{{control}}') && isAlone) ? [] : [`${name}: ${JSON.stringify(it)}`];
     }),
     ...http.flatMap(({ name }) => {
       const it = last(name);
