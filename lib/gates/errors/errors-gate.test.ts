@@ -26,10 +26,11 @@ async function measure(rounds: number, given: Given) {
   const logsRead: string[] = [];
   const podIn = (path: string) => path.split('/')[6] ?? '';
   const kube = {
-    get: async (path: string) => ({
-      metadata: { annotations: port && { 'prometheus.io/port': String(port), 'prometheus.io/path': `/${podIn(path)}` } },
-      spec: { containers: containers(podIn(path)).map((name) => ({ name })) },
-    }),
+    list: async (_path: string, { query }: { query: { fieldSelector: string } }) => {
+      const pod = query.fieldSelector.replace('metadata.name=', '');
+      const annotations = port && { 'prometheus.io/port': String(port), 'prometheus.io/path': `/${pod}` };
+      return { items: [{ metadata: { annotations }, spec: { containers: containers(pod).map((name) => ({ name })) } }] };
+    },
     watch: async (path: string, { query }: { query: { container: string } }) => {
       logsRead.push(podIn(path));
       return Readable.from([log(podIn(path), query.container).replaceAll(/^(?=.)/gm, '2026-12-26T10:00:00Z ')]);

@@ -39,8 +39,10 @@ export type PodManifest = {
 
 /** Asks the API server, because the operator's cache of pods has neither annotations nor ports. Null if the pod is gone. Throws KubeError. */
 export async function findSources(kube: GateContext['kube'], pod: PodName, counter: ErrorsSpec['counter']): Promise<PodSources | null> {
-  const manifest = await kube.get<PodManifest>(pathOf(PODS, pod));
-  return manifest && sourcesIn(manifest, counter);
+  // The operator may list pods, but not get them.
+  const query = { fieldSelector: `metadata.name=${pod.name}` };
+  const [manifest] = (await kube.list<PodManifest>(pathOf(PODS, { namespace: pod.namespace }), { query })).items;
+  return manifest === undefined ? null : sourcesIn(manifest, counter);
 }
 
 export function sourcesIn(manifest: PodManifest, counter: ErrorsSpec['counter']): PodSources {

@@ -71,7 +71,8 @@ function judgeGate(view: View, gate: Gate, measurements: readonly Measurement[])
 /** A comparison without data passes. While its evidence is rising, the bake goes on for at most twice its time. */
 function judgeComparison({ policy, progress, now }: View, { name: gate }: Gate, measurements: readonly Measurement[]): GateVerdict {
   const last = measurements.findLast((it) => it.kind === 'compared');
-  if (last === undefined) return { gate, kind: 'pass', message: 'not judged: no pods were compared yet' };
+  const why = measurements.findLast((it) => it.kind === 'unknown')?.message ?? 'no pods were compared yet';
+  if (last === undefined) return { gate, kind: 'pass', message: `not judged: ${why}` };
   const mayWait = now < (progress.bakeStartedAt ?? 0) + 2 * openBakeMs(policy, progress);
   const kind = last.state === 'suspect' ? 'fail' : last.state === 'rising' && mayWait ? 'wait' : 'pass';
   return { gate, kind, message: last.message, ...(last.rates && { rates: last.rates }) };
