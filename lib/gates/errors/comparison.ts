@@ -121,7 +121,9 @@ function judge(test: Comparison, sides: Sides): Verdict {
 function describe({ signal, canary, stable }: Comparison, sides: Sides): string {
   const who = sides.canary.length === 1 ? sides.canary[0] : `${sides.canary.length} pods with the edit`;
   const others = `${sides.stable.length} ${sides.stable.length === 1 ? 'pod' : 'pods'} on stable`;
-  const [a, n, b, m] = [canary.errors, canary.requests, stable.errors, stable.requests].map((it) => Math.round(it).toLocaleString('en'));
+  const [a, n, b, m] = [canary.errors, canary.requests, stable.errors, stable.requests].map((it) =>
+    it.toFixed(0).replace(/\B(?=(\d{3})+$)/g, ','),
+  );
   const [rate, stableRate] = [rateOf(signal, canary), rateOf(signal, stable)];
   if (signal.per === 'seconds')
     return `${who} had ${a} errors (${rate} per pod and minute); ${others} had ${b} (${stableRate}), by ${signal.name}`;
