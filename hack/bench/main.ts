@@ -1,7 +1,7 @@
 /**
  * Runs the benchmarks, and prints each result beside the promised value.
  *
- *     node hack/bench/main.ts [plan] [inject] [sidecar] [writes] [memory] [tenants] [link] [floor] [alone] [rollout] [failover] [webhook] [external]
+ *     node hack/bench/main.ts [plan] [inject] [errors] [sidecar] [writes] [memory] [tenants] [link] [floor] [alone] [rollout] [failover] [webhook] [external]
  *
  * Variables: ROUNDS=1, SIZES='10 100' (`writes`), LINK_SIZES='200 1000' (`link`), POLICIES=100 EDITS=10 (`tenants`),
  * and NODE_FLAGS='--max-semi-space-size=2' for the operator.
@@ -14,6 +14,7 @@ import { aloneBench } from './alone.ts';
 import { injectBench } from './inject.ts';
 import { planBench } from './plan.ts';
 import { rolloutBench } from './rollout.ts';
+import { errorsBench } from './errors.ts';
 import { externalBench } from './external.ts';
 import { failoverBench } from './failover.ts';
 import { floorBench } from './floor.ts';
@@ -28,6 +29,7 @@ import { type Findings, renderTable } from './findings.ts';
 const BENCHES: Readonly<Record<string, () => Findings | Promise<Findings>>> = {
   plan: planBench,
   inject: injectBench,
+  errors: errorsBench,
   sidecar: podBench,
   writes: writesBench,
   memory: memoryBench,
