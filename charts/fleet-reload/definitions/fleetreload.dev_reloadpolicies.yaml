@@ -2344,6 +2344,10 @@ spec:
                         type: integer
                         minimum: 1
                         maximum: 999999999
+                      specs:
+                        description: A digest of the pod specs with which it failed. A new template with another spec tries it again.
+                        type: string
+                        maxLength: 64
                       isFinal:
                         description: It was a second try. There is no third one by itself.
                         type: boolean
