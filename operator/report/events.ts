@@ -10,6 +10,7 @@ import { codeOf, sayReasons } from '../plan/reasons.ts';
 import { sayAction, sayStart } from '../plan/words.ts';
 import { sayRequest } from '../observe/actions-and-requests.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { withoutHash } from '../../crds/source.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { isTargetPod, whyWithoutSidecar } from '../observe/selected-pods.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
@@ -49,8 +50,9 @@ export async function emitOnEditedSources(
   if (reading.kind !== 'present' || stable === undefined || !(isStart || event.type === 'Warning')) return;
   const { namespace, name: policy } = metadata;
   const message = `${isStart ? `Reload ${policy}-${rollout}` : `ReloadPolicy ${policy}`}: ${event.message}`;
-  for (const { kind, name, digest } of reading.revision.sources) {
-    if (digest === null || stable.sources.some((it) => it.kind === kind && it.name === name && it.digest === digest)) continue;
+  for (const { kind, name: sourceName, digest } of reading.revision.sources) {
+    if (digest === null || stable.sources.some((it) => it.kind === kind && it.name === sourceName && it.digest === digest)) continue;
+    const name = reading.observed.find((it) => it.kind === kind && withoutHash(it.name) === sourceName)?.name ?? sourceName;
     // `kubectl describe` finds Events by the object's uid.
     const source = await kube.get<KubeObject>(pathOf({ apiVersion: 'v1', plural: kinds[kind].plural }, { namespace, name }), {
       metadataOnly: true,
