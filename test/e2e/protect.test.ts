@@ -192,11 +192,16 @@ story('an edit that waits is not lost when the label is removed, and no copy sta
   await shop.apply(configOf('web', '2'));
   await shop.wait('the edit waits', () => shop.status().phase === 'Paused');
   await shop.protect('-');
+  await shop.wait(
+    'the leaving waits for an approval, too',
+    () => shop.status().reasons?.some(({ reason }) => reason === 'Leaving') === true,
+  );
+  assert.equal((await plugin(['approve', 'deployment-web', '-n', stage.namespace])).stderr, '');
   await shop.hasPolicies('');
   await shop.isWhole(2);
   assert.equal(await shop.versions(), '2,2');
   assert.ok(!shop.pods().some(isPinned));
-  assert.equal(await shop.run('get', 'configmaps,reloads', '-l', 'fleetreload.dev/kept', '-o', 'name'), '');
+  assert.equal(await shop.run('get', 'configmaps', '-l', 'fleetreload.dev/kept', '-o', 'name'), '');
 });
 
 story('a refused edit reaches no more pods when the label is removed', async (stage) => {

@@ -80,3 +80,20 @@ test('passes that see no successor yet let no other pod go', async () => {
   for (let i = 0; i < 4; i++) fleet.reconcile();
   assert.equal(fleet.pods.filter(({ isDetached }) => isDetached).length, 1);
 });
+
+// A generated policy leaves like this when its namespace loses the label.
+for (const [when, seconds] of [
+  ['has not begun', 0],
+  ['is on its first pod', 8],
+] as const)
+  test(`without the webhook, pods get an edit that ${when} by leaving`, async () => {
+    const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves });
+    fleet.text = 'good 2';
+    await fleet.runs(seconds);
+    leaves(fleet);
+    assert.ok(await fleet.runs(100, () => fleet.with('live') === 1));
+    await fleet.runs(8);
+    assert.equal(fleet.with('live'), 1, 'the first wave bakes');
+    assert.ok(await fleet.runs(100, () => fleet.message.startsWith('the policy has left')), fleet.message);
+    assert.deepEqual([fleet.with('live'), fleet.pods.length], [4, 4]);
+  });

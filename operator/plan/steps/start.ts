@@ -19,6 +19,8 @@ const MAX_UNHEALTHY = 16;
 
 /** Returns the progress after a rollout has begun, changed or been called back. Null if nothing asks for that. */
 export function followTarget(view: View): Progress | null {
+  // Pods that leave read the live objects, so an edit needs no rollout of its own.
+  if (view.isLeaving === true) return followRestarts(view);
   return followUndo(view) ?? followSources(view) ?? followRestarts(view);
 }
 
@@ -122,6 +124,7 @@ function followRestarts(view: View): Progress | null {
     return restart?.isWanted(view) === true && situation.pods.some((pod) => restart.isBehind(view, pod));
   };
   const renewedAt = lastRenewal(progress) ?? 0;
+  if (candidate !== null && startedBy?.kind !== 'Leave' && isDue('Leave')) return startRollout(view, progress, stable, { kind: 'Leave' });
   const isBusy = candidate !== null || isReturning(progress);
   const kind = (['Leave', 'Renewal', 'Pin'] as const).find((it) => (!isBusy || it === 'Renewal') && isDue(it));
   if (kind === undefined || (kind === 'Renewal' && now < renewedAt + RENEWAL_DELAY_MS)) return null;
