@@ -186,6 +186,16 @@ export function digestTemplates(
   return { specs: digest(all.map(({ spec }) => spec)), templates: digest(all.map(({ name }) => name)) };
 }
 
+/** The digest of the pod specs in which the rollout has tried its candidate. A workload may have a newer template by now. */
+export function triedSpecs({ workloads, releases, progress }: Snapshot): string {
+  const others = releases.flatMap((release) => {
+    const record = progress.releases.find((it) => it.owner === release.owner.name && it.rollout === progress.rollout);
+    const tried = release.owner.templates.find(({ name }) => name === record?.template);
+    return tried === undefined && release.state === 'passed' ? [] : { ...release, from: tried ?? release.from };
+  });
+  return digestTemplates(workloads, others).specs;
+}
+
 // ── Records
 
 /** Records templates that need no rollout, and forgets releases that are over. Returns the same progress if nothing changes. */

@@ -71,7 +71,8 @@ async function perform(fleet: Fleet, action: string, args: readonly string[]): P
       fleet.text = rest;
       return;
     case 'template':
-      return void fleet.release(rest);
+      fleet.release(rest);
+      return;
     case 'scale':
       fleet.workload = { ...fleet.workload, wanted: Number(rest) };
       return;
@@ -86,18 +87,21 @@ async function perform(fleet: Fleet, action: string, args: readonly string[]): P
       fleet.app.needs.set(args[0] ?? '', args[1] ?? '');
       return;
     case 'drain':
-      return void fleet.change(fleet.pods.find((pod) => fleet.textOf(pod) === rest)?.uid ?? '', { terminating: true });
+      fleet.change(fleet.pods.find((pod) => fleet.textOf(pod) === rest)?.uid ?? '', { terminating: true });
+      return;
     case 'evict':
-      return void fleet.change(fleet.pods.find((pod) => fleet.textOf(pod) === rest)?.uid ?? '', {
+      fleet.change(fleet.pods.find((pod) => fleet.textOf(pod) === rest)?.uid ?? '', {
         terminating: true,
         phase: 'ended',
         isEvicted: true,
       });
+      return;
     case 'freeze':
       fleet.freeze = rest || null;
       return;
     case 'approve':
-      return void fleet.say({ approve: { by: 'alice', reason: null, wave: Number(rest) } });
+      fleet.say({ approve: { by: 'alice', reason: null, wave: Number(rest) } });
+      return;
     case 'request':
       fleet.requests = [requestOf(args)];
       return;

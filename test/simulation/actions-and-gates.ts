@@ -76,7 +76,8 @@ export function playActionsAndGates(fleet: Fleet, random: Random, promise: Asser
       // The person does only what the status asks for (I14).
       if (hasReason(progress, 'RolloutPaused')) act('resume');
       if (hasReason(progress, 'AwaitingApproval')) act('approve');
-      if (hasReason(progress, 'NoWayBack') && fleet.serving.length >= fleet.workload.wanted) act('promote fully');
+      const arePodsWell = fleet.serving.length >= fleet.workload.wanted || /\bgate \w+:/.test(fleet.message);
+      if (hasReason(progress, 'NoWayBack') && arePodsWell) act('promote fully');
       if (hasReason(progress, 'AwaitingDecision')) act('abort');
       // A known gap: if a failure proves nothing and is not rolled back, the rollout may wait for ever, and its status asks for no action.
       const isWaiting = onFailure === 'Pause' && progress.candidate !== null && hasReason(progress, 'PodsWait');
@@ -85,7 +86,7 @@ export function playActionsAndGates(fleet: Fleet, random: Random, promise: Asser
       if (random.chance(progress.candidate === null ? 0.02 : 0.06)) act(random.pick(ACTIONS));
       if (random.chance(0.03)) result = random.pick(RESULTS);
     }
-    if (result === 'no answer' || fleet.last?.measure == null) return;
+    if (result === 'no answer' || !fleet.last?.measure?.canary.length) return;
     isLastResultPass = result === 'pass';
     measureGates(fleet, () => !isLastResultPass);
   };
@@ -97,8 +98,8 @@ export function playActionsAndGates(fleet: Fleet, random: Random, promise: Asser
     // A policy that lost its status has forgotten the quarantine.
     if (before === null) return aborted.clear();
     for (const state of findStates(situation, plan, result)) reached.set(state, (reached.get(state) ?? 0) + 1);
-    // `kubectl rollout undo` asks for the config that the template had, as a retry does.
-    if (after.startedBy?.kind === 'Rollback') aborted.delete(after.candidate ?? '');
+    // `kubectl rollout undo` asks for the config that the template had, as a retry does. A new pod spec tries it again, too.
+    if (after.startedBy?.kind === 'Rollback' || after.startedBy?.kind === 'Release') aborted.delete(after.candidate ?? '');
     promise(after.candidate === null || !aborted.has(after.candidate), 'an aborted revision does not roll out again without a retry');
     const isSameRollout = after.rollout === before.rollout;
     const opened = isSameRollout ? before.waves.length : 0;
@@ -127,7 +128,13 @@ export function playActionsAndGates(fleet: Fleet, random: Random, promise: Asser
     const isMeasured = measured?.rollout === before.rollout && measured.wave === before.wave && measured.since === before.bakeStartedAt;
     if (isForward && opened > 0 && after.noWaves === null)
       promise(isPromoted || (isMeasured && isLastResultPass), 'a wave ends only after its gate passed, or by a promotion');
-    const isIgnored = isMeasured && !isLastResultPass && !isPromoted && after.candidate !== null && after.failed === null;
+    const isIgnored =
+      isMeasured &&
+      !hasReason(after, 'AwaitingReports') &&
+      !isLastResultPass &&
+      !isPromoted &&
+      after.candidate !== null &&
+      after.failed === null;
     reconcilesAfterFailure = isIgnored ? reconcilesAfterFailure + 1 : 0;
     promise(reconcilesAfterFailure <= MAX_RECONCILES_AFTER_FAILURE, 'a gate that fails stops the rollout');
   };

@@ -2,7 +2,7 @@
 
 import { byOwner, countReached, limitReplacements } from '../pods/limits.ts';
 import { pickNext } from '../pods/order.ts';
-import { hasFailed, hasStopped, isServing, isYoung } from '../pods/state.ts';
+import { hasFailed, hasStopped, isServing, isYoung, unreportedPods } from '../pods/state.ts';
 import { awaitsEditUntil, isUnbounded, type Release } from '../releases.ts';
 import type { Plan, Replacement, Snapshot, TargetPod } from '../situation.ts';
 import { currentHold } from '../steps/holds.ts';
@@ -29,15 +29,17 @@ export function allowedInRelease(snapshot: Snapshot, release: Release): number {
   const reach = reachOfRelease(snapshot, release);
   if (isUnbounded(release, snapshot.progress)) return reach;
   const released = releasedPods(snapshot, release);
-  if (currentHold(snapshot) !== null) return Math.min(reach, released.length);
+  // Pods that have not reported to a new leader may have the candidate.
+  if (currentHold(snapshot) !== null || unreportedPods(snapshot).length > 0) return Math.min(reach, released.length);
   const isProved = snapshot.progress.waves.length > 1 || released.some(({ ready, pin }) => ready || pin?.firstReadyAt != null);
   return isProved ? reach : Math.min(1, reach);
 }
 
-/** Pods of the old template that got the candidate before the new template came. They go back first. */
-export function countOldCanaries({ pods, departed, progress: { candidate, stable } }: Snapshot, { owner }: Release): number {
+/** Pods of older templates that got the candidate before the new template came. They go back first. */
+export function countOldCanaries({ pods, departed, progress: { candidate, stable } }: Snapshot, { owner, template }: Release): number {
   if (candidate === null || candidate === stable) return 0;
-  const isOld = ({ role, running, asked }: TargetPod) => role === 'stable' && [running?.revision, asked?.revision].includes(candidate);
+  const goesBack = (pod: TargetPod) => pod.role === 'stable' || (owner.kind === 'Deployment' && pod.template !== template.name);
+  const isOld = (pod: TargetPod) => goesBack(pod) && [pod.running?.revision, pod.asked?.revision].includes(candidate);
   const detached = departed.filter(({ uid, on }) => owner.detached.includes(uid) && on.includes(candidate) && !on.includes(stable ?? ''));
   return pods.filter((pod) => pod.owner === owner.name && isOld(pod)).length + detached.length;
 }
@@ -59,7 +61,7 @@ export function nextInReleases(view: View): readonly TargetPod[] {
     const { owner, template, state } = release;
     if (state !== 'open' || currentHold(view) !== null) return [];
     const pods = podsOf(owner);
-    const behind = pods.filter((pod) => pod.isBehind === true && !isYoung(view, pod));
+    const behind = pods.filter((pod) => pod.isBehind === true && !(pod.template === template.name && isYoung(view, pod)));
     const allowed = allowedInRelease(view, release);
     // The controller makes the pods. We replace only those that it made before the content came, once the set has shrunk to the wave.
     if (owner.kind === 'Deployment' || isUnbounded(release, progress))

@@ -209,8 +209,10 @@ export function detachedToDelete(snapshot: Snapshot): readonly Uid[] {
     const { wanted, detached, surge } = owner;
     const pods = podsByOwner(owner);
     const unready = pods.filter(({ ready }) => !ready);
-    // Between rollouts a detached pod has withdrawn content. It does not stand in for a pod that is broken for a reason of its own.
-    const broken = snapshot.progress.candidate === null && detached.length > 0 ? countBroken(snapshot, owner, unready) : 0;
+    // A detached pod with withdrawn content does not stand in for a pod that is broken for a reason of its own.
+    const { candidate, stable } = snapshot.progress;
+    const isWithdrawn = candidate === null && snapshot.departed.some(({ uid, on }) => uid === detached[0] && !on.includes(stable ?? ''));
+    const broken = isWithdrawn ? countBroken(snapshot, owner, unready) : 0;
     const spare = pods.length - unready.length + broken + detached.length - wanted;
     // If a quota or full nodes leave no room for the successor, the workload's own `maxUnavailable` makes room.
     const hasNoRoom = owner.stuck !== null || pods.some(({ pin }) => pin?.trouble?.isUnschedulable);

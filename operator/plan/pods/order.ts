@@ -16,8 +16,8 @@ export function orderPods(snapshot: Snapshot): readonly TargetPod[] {
   const group = (pod: TargetPod) => {
     if (pod.pin?.blocked != null) return '4';
     if (goesFirst(snapshot, pod)) return '0';
-    if (isLate(pod, progress)) return '3';
-    return isOnSuperseded(pod, progress) || (pod.isBehind && pod.running?.revision !== progress.stable) ? '1' : '2';
+    if (pod.isBehind && pod.running?.revision !== progress.stable) return '1';
+    return isLate(pod, progress) ? '3' : isOnSuperseded(pod, progress) ? '1' : '2';
   };
   // A StatefulSet's pods go from the highest number down, as its own controller replaces them.
   const rank = ({ uid, ordinal }: TargetPod) =>

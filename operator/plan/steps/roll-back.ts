@@ -2,7 +2,7 @@
 
 import { cut } from '../../../lib/text/cut.ts';
 import { isQuarantined } from '../progress.ts';
-import { digestTemplates } from '../releases.ts';
+import { triedSpecs } from '../releases.ts';
 import type { Failure, Progress, Reason, Revision, Snapshot } from '../situation.ts';
 import { sayStart } from '../words.ts';
 
@@ -38,22 +38,17 @@ export function endRollout(progress: Progress, reason: Reason): Progress {
 }
 
 /** Puts the revision last in the list, so that it is the last one to be forgotten. */
-export function addToQuarantine(
-  { now, workloads }: Snapshot,
-  progress: Progress,
-  revision: Revision,
-  { reason, message }: Failure,
-): Progress {
+export function addToQuarantine(snapshot: Snapshot, progress: Progress, revision: Revision, { reason, message }: Failure): Progress {
   const others = progress.quarantined.filter((entry) => entry.revision !== revision);
   const isFinal = progress.startedBy?.kind === 'SecondTry';
   const entry = {
     revision,
-    at: now,
+    at: snapshot.now,
     reason,
     message: cut(message, LISTED_MESSAGE_MAX),
     rollout: progress.rollout,
     ...(isFinal && { isFinal }),
-    specs: digestTemplates(workloads, []).specs,
+    specs: triedSpecs(snapshot),
   };
   return { ...progress, quarantined: [...others, entry].slice(-MAX_QUARANTINED) };
 }

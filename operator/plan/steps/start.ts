@@ -12,6 +12,7 @@ import type { Millis, Progress, Quarantined, Revision, Snapshot, StartCause } fr
 import { countMissing, createView, type View } from '../view.ts';
 import { sayStart } from '../words.ts';
 import { currentStop, finishesFirst, holdBeforeStart } from './holds.ts';
+import { judgeGates } from './measured-gates.ts';
 import { addToQuarantine, endRollout, failCandidate } from './roll-back.ts';
 import { approvalNeeded, openWave, succeed } from './wave.ts';
 
@@ -85,7 +86,7 @@ function addTemplates(view: View, candidate: Revision, waiting: readonly Release
   const added = waiting.filter(
     ({ owner }) => progress.releases.length < MAX_RELEASES || progress.releases.some((it) => it.owner === owner.name),
   );
-  if (added.length === 0) return null;
+  if (added.length === 0 || unreportedPods(view).length > 0) return null;
   if (isOnAllPods(view)) return succeed(view, candidate);
   const isProved = openedWaves(progress) <= 1 || added.every(({ isSameSpec }) => isSameSpec);
   if (isProved && progress.failed === null && wasStable(view, candidate) === (progress.noWaves === 'GoingBack'))
@@ -98,7 +99,7 @@ function isOnAllPods(view: View): boolean {
   const { progress, answers } = view;
   const isInLastBake = isLastWave(progress) && progress.bakeStartedAt !== null && progress.waves.some(({ passedAt }) => passedAt !== null);
   const isComplete = countUnreleased(view) + countMissing(view) === 0 && answers.every(({ answer }) => answer.kind === 'applied');
-  return isInLastBake && isComplete && progress.failed === null;
+  return isInLastBake && isComplete && progress.failed === null && judgeGates(view).every(({ kind }) => kind === 'pass');
 }
 
 function startCause(view: View, revision: Revision): StartCause {
@@ -150,7 +151,12 @@ export function startRollout(view: View, progress: Progress, candidate: Revision
   const takesTemplates = CAUSES[startedBy.kind].restart === undefined && startedBy.kind !== 'Undo';
   const initial: Progress = {
     ...INITIAL_PROGRESS,
-    ...{ stable, stableSince, edits, releases, renewed, earlier },
+    stable,
+    stableSince,
+    edits,
+    releases,
+    renewed,
+    earlier,
     quarantined: takesTemplates ? quarantined.filter(({ revision }) => revision !== candidate) : quarantined,
     // The count continues if the policy was deleted and recreated. Otherwise the Reload's name would be taken, and pods would reject attempts as duplicates.
     rollout: Math.max(progress.rollout, lastReload) + 1,

@@ -205,7 +205,7 @@ function sayChecked(view: View): string {
   const promoter = findPromoter(progress);
   if (progress.noWaves !== null) return `${pods} got Ready; no bake and no gate ran, since ${NO_WAVES[progress.noWaves].words}`;
   if (promoter !== null) return `${pods} got Ready; ${promoter} skipped the last bake and its gates`;
-  const bakedMs = Math.min(openBakeMs(policy, progress), now - (progress.bakeStartedAt ?? now));
+  const bakedMs = Math.min(openBakeMs(policy, progress), Math.floor((now - (progress.bakeStartedAt ?? now)) / 1000) * 1000);
   // The errors gate is left out: it also passes if it has seen too little to judge.
   const names = policy.gates.flatMap((gate) => (gate.kind === 'errors' || ('dryRun' in gate && gate.dryRun) ? [] : gate.name));
   return `${pods} stayed Ready for ${formatDuration(bakedMs)}; ${names.length === 0 ? 'no gates are set' : `these gates held: ${names.join(', ')}`}`;
