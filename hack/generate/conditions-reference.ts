@@ -3,7 +3,7 @@
 import { writeFileSync } from 'node:fs';
 import { Conditions } from '../../crds/status-fields.ts';
 import { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
-import type { FINDINGS } from '../../operator/plan/conditions.ts';
+import type { FINDINGS } from '../../operator/plan/status.ts';
 import { listReasons } from '../../operator/plan/reasons.ts';
 
 export const PAGE = new URL('../../docs/reference/conditions.md', import.meta.url);

@@ -10,9 +10,9 @@ import { FEW_FILES, maxFilesIn } from '../../lib/sources/content.ts';
 import { countJobPods, isTargetPod, whyLeftOut } from '../observe/selected-pods.ts';
 import type { Exemption } from '../plan/exemptions.ts';
 import type { Millis, Plan, Progress } from '../plan/situation.ts';
-import { type StatusFacts, buildStatus } from '../../lib/policy/status.ts';
+import { type StatusFacts, buildStatus } from '../../lib/policy/build-status.ts';
 import type { Context } from '../runtime/context.ts';
-import { FINDINGS, judgeStatus, type Sight } from '../plan/conditions.ts';
+import { FINDINGS, judgeStatus, type Sight } from '../plan/status.ts';
 import { earliest } from '../plan/words.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 

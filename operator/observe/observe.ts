@@ -9,7 +9,7 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { sourcesOf } from '../../crds/source.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import type { Template, Workload } from '../../lib/kube/workloads.ts';
-import { hasOtherDigestKey } from '../../lib/policy/status.ts';
+import { hasOtherDigestKey } from '../../lib/policy/build-status.ts';
 import { progressOf } from '../../lib/policy/stored-progress.ts';
 import type { Context } from '../runtime/context.ts';
 import type { Situation } from '../plan/situation.ts';

@@ -33,10 +33,6 @@ const HEALTHY = {
   Adopted: reason(['revision'], ({ revision }) => `the sources say ${revision}, and no pod is known to run anything else`),
   AdoptedUnproved: reason(['revision'], ({ revision }) => `the sources say ${revision}, and the last pod that ran anything else is gone`),
   AdoptedAgain: reason(['revision'], ({ revision }) => `${revision} is stable again, as it was before: pods start on it`),
-  PodsMayBeOlder: reason(
-    ['names'],
-    ({ names }) => `these may run older content, since they started before the last edit: ${sayNames(names)}`,
-  ),
   Observing: reason(
     [],
     () => 'it only observes: pods get each edit as without Fleet Reload. kubectl reload history --observed lists what edits did',

@@ -1,13 +1,24 @@
 /**
- * The last step of every plan. The other steps only give reasons. This file adds the reasons that follow from the state of the pods and workloads,
- * and derives the phase from all of them. reasons.ts has the phase of each reason.
+ * When the status says what. "Pods" are all pods that can serve: also detached ones, and terminating ones that are still Ready.
+ *
+ * - Healthy, and Ready: every pod is known to run the present content of all that it reads, and pods do not fail.
+ * - Progressing: a rollout moves, or pods catch up. Pods that fail do not change this, because the rollout may be the fix.
+ * - Paused: a person, a window or another policy has to act, and pods do not fail. Ready is Unknown if we cannot know what pods run.
+ * - Degraded, and Stalled: an edit failed, or pods fail now.
+ * - Protected: a bad edit would be stopped. All pods are pinned or have the sidecar, and the operator sees all their sources.
+ * - The outcome is Succeeded after the last wave's bake (steps/wave.ts), and RolledBack when no pod serves the candidate (`awaitReturn`).
+ *
+ * There are two stages. `deriveStatus` ends every plan: the steps only give reasons, and reasons.ts has the phase of each reason.
+ * `judgeStatus` checks that phase against the pods, and gives the public status. No decision of the planner depends on its result.
  */
 
 import { CAUSES, currentRestart, NO_WAVES } from './causes.ts';
+import { type Health, judgeHealth, type PodVitals } from './pods/failing.ts';
+import { startedPods } from './pods/state.ts';
 import { isQuarantined } from './progress.ts';
-import { joinReasons, phaseOf, type ReasonCode } from './reasons.ts';
+import { codeOf, joinReasons, phaseOf, type ReasonCode, sayReasons } from './reasons.ts';
 import { isUnbounded, type Release } from './releases.ts';
-import type { Progress, Reason } from './situation.ts';
+import type { Millis, Progress, Reason, Situation, TargetPod, Uid } from './situation.ts';
 import { rest } from './steps/between-rollouts.ts';
 import { hasOtherTemplate } from './steps/start.ts';
 import type { View } from './view.ts';
@@ -67,4 +78,176 @@ function sayLiveRefusal({ source, progress, isWebhookAway = false }: View): read
   const isRefused =
     source.kind === 'held' ? source.reason === 'PreflightFailed' : source.kind === 'present' && isQuarantined(progress, source.revision);
   return isWebhookAway && isRefused ? [{ reason: 'RefusedEditLive' }] : [];
+}
+
+/** What the status needs to know, and the steps do not. */
+export type Sight = {
+  /** All pods that can serve: the target pods, the detached ones, and terminating ones that are still Ready. */
+  readonly serving: readonly PodVitals[];
+  /** Those that are pinned, or have the policy's sidecar. */
+  readonly guarded: ReadonlySet<Uid>;
+  /** Why the webhook left a pod out, if it said so. */
+  readonly whyLeftOut: (pod: TargetPod) => string | null;
+  /** How many pods of Jobs the policy selects. They are left out on purpose. */
+  readonly jobs: number;
+  /** Secrets that the pods read, and the operator may not see. */
+  readonly unseen: readonly string[];
+  /** Sources that change more than 20 times an hour. */
+  readonly restless: readonly string[];
+};
+
+/** The codes that this file adds to those of reasons.ts. */
+export const FINDINGS = ['PodsFailing', 'Outage', 'PodsMayBeOlder', 'SecretsUnseen', 'Unmanaged', 'PodsUnpinned', 'NoPods'] as const;
+type Finding = { readonly reason: (typeof FINDINGS)[number]; readonly text: string };
+
+export type Condition = {
+  readonly type: 'Ready' | 'Reconciling' | 'Stalled' | 'Protected';
+  readonly status: 'True' | 'False' | 'Unknown';
+  readonly reason: string;
+  readonly message: string;
+};
+
+export type Verdict = {
+  readonly phase: Progress['phase'];
+  /** The findings that changed the phase. They come before the reasons of the progress. */
+  readonly findings: readonly Finding[];
+  readonly message: string;
+  readonly conditions: readonly Condition[];
+  readonly failing: Health['failing'];
+  readonly protectedCount: number;
+  readonly changesAt: Millis | null;
+};
+
+/** One pod on a broken node does not make a large fleet Degraded. */
+const FAILING_SHARE = 0.1;
+
+/** With these reasons the policy looks after no pod. */
+const INACTIVE: readonly ReasonCode[] = [
+  'Observing',
+  'Leaving',
+  'Left',
+  'PolicyConflict',
+  'RightMissing',
+  'PolicyTooLarge',
+  'ClassUnusable',
+];
+
+export function judgeStatus(situation: Situation, progress: Progress, sight: Sight): Verdict {
+  const { pods, source, now } = situation;
+  const targets = new Set(pods.map(({ uid }) => uid));
+  const { failing, changesAt } = judgeHealth(
+    sight.serving.filter(({ uid }) => targets.has(uid)),
+    now,
+  );
+  const inactive = progress.reasons.filter(({ reason }) => INACTIVE.includes(reason));
+  const isActive = inactive.length === 0;
+  const gaps = isActive ? findGaps(pods, sight) : [];
+
+  const isAtRest = (progress.phase === 'Healthy' || progress.phase === 'Paused') && inactive[0]?.reason !== 'Left';
+  const failures = isAtRest ? [...sayFailing(failing, pods.length, progress), ...sayOutage(situation, progress)] : [];
+  // The sources have moved on, or a sidecar has yet to answer for stable.
+  const isOff = (revision: string | null = null) => revision !== null && revision !== progress.stable;
+  const isBehind =
+    isActive &&
+    ((source.kind === 'present' && isOff(source.revision)) || startedPods(pods).some(({ running }) => isOff(running?.revision)));
+  const rolloutPhase = progress.phase === 'Healthy' && isBehind ? 'Progressing' : progress.phase;
+  const claimsAllIsWell = rolloutPhase === 'Healthy' || (rolloutPhase === 'Paused' && codeOf(progress.reasons) === 'Unmanaged');
+  const doubts = claimsAllIsWell ? gaps.filter(({ reason }) => reason !== 'NoPods' && reason !== 'PodsUnpinned') : [];
+  const phase = failures.length > 0 ? 'Degraded' : doubts.length > 0 ? 'Paused' : rolloutPhase;
+
+  const findings = failures.length > 0 ? failures : doubts;
+  const reason = findings[0]?.reason ?? codeOf(progress.reasons);
+  // The reasons of a healthy rollout say that all is well, which a finding contradicts.
+  const message = sayFindings(findings, findings.length > 0 && claimsAllIsWell ? [] : [sayReasons(progress.reasons)]);
+  // kstatus reads these three. Reconciling and Stalled have a message only while they are True.
+  const abnormal = (isTrue: boolean) => ({ status: isTrue ? 'True' : 'False', reason, message: isTrue ? message : '' }) as const;
+  const conditions: readonly Condition[] = [
+    {
+      type: 'Ready',
+      status: phase === 'Healthy' ? 'True' : phase === 'Paused' && doubts.length > 0 ? 'Unknown' : 'False',
+      reason,
+      message,
+    },
+    { type: 'Reconciling', ...abnormal(phase === 'Progressing' || phase === 'Paused') },
+    { type: 'Stalled', ...abnormal(phase === 'Degraded') },
+    isActive ? sayProtection(gaps, sight) : { type: 'Protected', status: 'False', reason: codeOf(inactive), message: sayReasons(inactive) },
+  ];
+  const protectedCount = isActive && sight.unseen.length === 0 ? sight.guarded.size : 0;
+  return { phase, findings, message, conditions, failing, protectedCount, changesAt };
+}
+
+function sayFailing(failing: Health['failing'], total: number, progress: Progress): readonly Finding[] {
+  const { candidate, stable, outcome, startedBy } = progress;
+  // A renewal and a pin restart pods on the same revision, so there is nothing to undo.
+  const mayUndo = candidate === null && outcome === 'Succeeded' && startedBy?.kind !== 'Renewal' && startedBy?.kind !== 'Pin';
+  const [first] = failing;
+  if (first === undefined || failing.length < total * FAILING_SHARE) return [];
+  const example = `${first.name}: ${first.message}`;
+  const text = mayUndo
+    ? `${failing.length} of ${total} pods fail since revision ${stable} (${example}). If that revision is the cause, kubectl reload undo goes back`
+    : `${failing.length} of ${total} pods fail (${example})`;
+  return [{ reason: 'PodsFailing', text }];
+}
+
+function sayOutage({ measured }: Situation, { reasons }: Progress): readonly Finding[] {
+  const last = [...(measured?.measurements.values() ?? [])].map((measurements) => measurements.at(-1));
+  const isOutage = reasons.some(({ reason }) => reason === 'GateUnknown') && last.some((it) => it?.kind === 'unknown' && it.isOutage);
+  return isOutage ? [{ reason: 'Outage', text: 'the app fails a gate on stable, too' }] : [];
+}
+
+/** What keeps a bad edit from being stopped, each with its remedy. */
+function findGaps(pods: readonly TargetPod[], { guarded, whyLeftOut, jobs, unseen }: Sight): readonly Finding[] {
+  const leftOut = pods.filter(({ managed }) => !managed);
+  const older = pods.filter(({ managed, pin }) => managed && pin?.mayBeOlder === true);
+  const unpinned = pods.filter(({ uid, managed, pin }) => managed && !guarded.has(uid) && pin?.mayBeOlder !== true);
+  const [why = null, ...otherWhys] = new Set(leftOut.map(whyLeftOut));
+  const advice = why === null || otherWhys.length > 0 ? `kubectl reload doctor ${sortedNames(leftOut)[0]} says why` : why;
+  const gap = (count: number, reason: Finding['reason'], text: string) => (count === 0 ? [] : [{ reason, text }]);
+  const some = (group: readonly TargetPod[]) => `${group.length} of ${pods.length} pods`;
+  const names = (group: readonly TargetPod[]) => firstThree(sortedNames(group));
+  return [
+    ...gap(pods.length + jobs === 0 ? 1 : 0, 'NoPods', 'the selector matches no pod'),
+    ...gap(leftOut.length, 'Unmanaged', `${some(leftOut)} take no part (${names(leftOut)}): ${advice}`),
+    ...gap(
+      unseen.length,
+      'SecretsUnseen',
+      `the operator may not see these Secrets: ${firstThree(unseen)}. Switch the chart's value secrets.enabled on, or name the other sources in spec.sources`,
+    ),
+    ...gap(
+      older.length,
+      'PodsMayBeOlder',
+      `${some(older)} may run older content, since they started before the last edit (${names(older)}): kubectl reload pin restarts them in waves`,
+    ),
+    ...gap(
+      unpinned.length,
+      'PodsUnpinned',
+      `${some(unpinned)} read the live objects (${names(unpinned)}): kubectl reload pin restarts them in waves`,
+    ),
+  ];
+}
+
+function sayProtection(gaps: readonly Finding[], { jobs, restless }: Sight): Condition {
+  const notes = [
+    ...(gaps.length > 0 ? [] : ['every pod is pinned or has the sidecar, and the operator sees the sources']),
+    ...(jobs === 0 ? [] : [`${jobs === 1 ? '1 pod of a Job takes' : `${jobs} pods of Jobs take`} no part: Job pods are never reloaded`]),
+    ...(restless.length === 0
+      ? []
+      : [
+          `${firstThree(restless)} changed more than 20 times within an hour: let the policy name its sources without it, or set trigger.minInterval`,
+        ]),
+  ];
+  const status = gaps.length === 0 ? 'True' : 'False';
+  return { type: 'Protected', status, reason: gaps[0]?.reason ?? 'Protected', message: sayFindings(gaps, notes) };
+}
+
+function sayFindings(findings: readonly Finding[], more: readonly string[]): string {
+  return [...findings.map(({ text }) => text), ...more].join('; ');
+}
+
+function sortedNames(pods: readonly TargetPod[]): readonly string[] {
+  return pods.map(({ name }) => name).toSorted();
+}
+
+function firstThree(names: readonly string[]): string {
+  return `${names.slice(0, 3).join(', ')}${names.length > 3 ? ', …' : ''}`;
 }

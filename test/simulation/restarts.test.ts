@@ -6,6 +6,10 @@ import { allowedUnavailable, countReached } from '../../operator/plan/pods/limit
 import { createRestartingFleet, type Fleet } from '../fleet/index.ts';
 import { assertReached, playActionsAndGates, type Reached } from './actions-and-gates.ts';
 import { seeded } from './random.ts';
+import type { Pod } from '../../lib/kube/pods.ts';
+import { isTargetPod } from '../../operator/observe/selected-pods.ts';
+import type { Progress, Situation } from '../../operator/plan/situation.ts';
+import { judgeStatus } from '../../operator/plan/status.ts';
 
 const SEEDS = Number(process.env['RESTARTS'] ?? 40);
 const only = process.env['SEED'];
@@ -141,7 +145,9 @@ async function tell(seed: number, kind: Kind, reached: Reached | null): Promise<
 
   /** When the operator took a Ready pod away, each time. A detached pod still serves. */
   const taken: number[] = [];
-  fleet.checkPlan = (_situation, _plan, podsBefore) => {
+  fleet.checkPlan = (situation, { progress }, podsBefore) => {
+    const lie = findLie(fleet, situation, progress, podsBefore);
+    promise(lie === null, `${lie} (I13)`);
     const lost = podsBefore.filter(({ readySince, terminating }) => readySince !== undefined && !terminating).length - fleet.serving.length;
     if (lost === 0) return;
     taken.push(...Array<number>(lost).fill(Math.floor((fleet.now + fleet.cluster.serverAheadMs) / 1000) * 1000));
@@ -283,6 +289,26 @@ async function tell(seed: number, kind: Kind, reached: Reached | null): Promise<
   fleet.text = 'good at last';
   await fleet.runs(900, () => fleet.progress?.outcome !== null && fleet.with(fleet.text) === fleet.workload.wanted);
   promise(fleet.with(fleet.text) === fleet.workload.wanted, `in a calm fleet a good edit reaches all: ${fleet.message}`);
+}
+
+/** Compares the public status with what the apps of all Ready pods started on, whether these pods are detached or terminating. */
+function findLie(fleet: Fleet, situation: Situation, progress: Progress, pods: readonly Pod[]): string | null {
+  const serving = pods.filter((pod) => pod.readySince !== undefined || isTargetPod(pod));
+  const guarded = new Set(serving.flatMap(({ uid, slot }) => (slot === undefined ? [] : uid)));
+  const sight = { serving, guarded, whyLeftOut: () => null, jobs: 0, unseen: [], restless: [] };
+  const { phase, conditions } = judgeStatus(situation, progress, sight);
+  const isProtected = conditions.some(({ type, status }) => type === 'Protected' && status === 'True');
+  if (isProtected && serving.some((pod) => isTargetPod(pod) && pod.slot === undefined)) return 'it is Protected with a pod without a pin';
+  // This fleet does not tell when a source was edited. So the planner cannot doubt a pod without a pin, and Protected is False instead.
+  const ready = serving.filter(({ readySince, slot }) => readySince !== undefined && slot !== undefined);
+  const stable = fleet.contents.get(progress.stable ?? '')?.text;
+  const other = ready.find((pod) => fleet.textOf(pod) !== stable);
+  if (phase === 'Healthy' && other !== undefined) return `it is Healthy while ${other.name} serves ${fleet.textOf(other)}`;
+  if (phase === 'Healthy' && fleet.text !== stable) return `it is Healthy on ${stable}, and the source says ${fleet.text}`;
+  const failed = fleet.contents.get(progress.quarantined.findLast(({ rollout }) => rollout === progress.rollout)?.revision ?? '')?.text;
+  const hasReturned = progress.outcome === 'RolledBack' && situation.progress?.outcome === null;
+  const left = ready.find((pod) => failed !== stable && fleet.textOf(pod) === failed);
+  return hasReturned && left !== undefined ? `it is RolledBack while ${left.name} serves ${failed}` : null;
 }
 
 /** How many of the pods that were taken away at these times have no Ready successor yet. */

@@ -21,6 +21,7 @@ export function claimsAreProved({ context: contextOf, check, note, textOf, conte
     },
     recorded: (operator, { status: before = {} }, { status: after = {} }) => {
       counts(operator, after);
+      if (after.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True')) ready(operator, after);
       const isReturned = after.outcome === 'RolledBack' || after.outcome === 'Aborted';
       if (isReturned && before.outcome === undefined && before.candidateRevision === undefined) returned(operator, after);
     },
@@ -47,6 +48,14 @@ export function claimsAreProved({ context: contextOf, check, note, textOf, conte
     const claim = 'status claims no more than acks prove (I13)';
     check(claim, pods.applied <= sayers(''), () => `${pods.applied} applied, ${sayers('')} said so`);
     check(claim, pods.confirmed <= sayers(' Confirmed'), () => `${pods.confirmed} confirmed, ${sayers(' Confirmed')} said so`);
+  }
+
+  /** As far as this leader can know: a pod that has not reported may run anything. */
+  function ready({ observed: { pods, reports } }: Operator, { stableRevision, sourceRevision = stableRevision }: ReloadPolicyStatus): void {
+    const stable = contentOf(stableRevision);
+    const others = pods.filter((pod) => isLive(pod) && !pod.terminating && (reports.get(pod.uid)?.running?.content ?? stable) !== stable);
+    const holds = others.length === 0 && sourceRevision === stableRevision;
+    check('Ready means that all pods run what the sources say (I13)', holds, () => others.map(({ name }) => name).join(', '));
   }
 
   /** Nobody who was asked is left elsewhere, as far as this leader can know. */

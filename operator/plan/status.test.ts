@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { judgeStatus, type Sight } from './conditions.ts';
+import { judgeStatus, type Sight } from './status.ts';
 import { INITIAL_PROGRESS } from './progress.ts';
 import type { Progress, Situation } from './situation.ts';
+import { aRestartingFleet } from '../../test/fleet/index.ts';
 
 const NOW = 1_000_000;
 type Kind = 'pinned' | 'unpinned' | 'older' | 'plain' | 'crashing';
@@ -69,6 +70,51 @@ for (const [kinds, given, summary, why] of [
   ],
 ] as const satisfies readonly (readonly [readonly Kind[], Given, string, string])[])
   test(`${summary}: ${why}`, () => assert.equal(judge(kinds, given).summary, summary));
+
+test('it is not Healthy while a sidecar has yet to answer for stable', () => {
+  const pods = [{ uid: 'web-1', name: 'web-1', managed: true, phase: 'running', running: { revision: 'r1' } }] as never;
+  assert.equal(judge(['pinned'], { situation: { pods } }).phase, 'Progressing');
+});
+
+const waves = [
+  { upTo: 1, bakeMs: 5_000, approval: false, spread: null },
+  { upTo: '100%', bakeMs: 5_000, approval: false, spread: null },
+] as const;
+
+test('it is not RolledBack while a detached pod serves the withdrawn edit', async () => {
+  const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves });
+  fleet.app.startsInMs = 5_000;
+  fleet.text = 'good 2';
+  assert.ok(await fleet.runs(60, () => fleet.progress?.bakeStartedAt != null));
+  fleet.text = 'good 1';
+  const serves = () => fleet.pods.filter((pod) => pod.readySince !== undefined && fleet.textOf(pod) === 'good 2');
+  assert.ok(await fleet.runs(60, () => serves().some(({ isDetached }) => isDetached)));
+  fleet.check = () => assert.ok(serves().length === 0 || (fleet.progress?.outcome === null && fleet.progress.phase !== 'Healthy'));
+  assert.ok(await fleet.runs(60, () => fleet.progress?.outcome === 'RolledBack'));
+});
+
+test('a success names what was checked, and what a person skipped', async () => {
+  const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves });
+  const succeeds = (rollout: number) =>
+    fleet.runs(100, () => fleet.progress?.rollout === rollout && fleet.progress.outcome === 'Succeeded');
+  fleet.text = 'good 2';
+  assert.ok(await succeeds(1));
+  assert.match(fleet.message, /passed: 4 pods stayed Ready for \d+s; no gates are set/);
+  fleet.text = 'good 3';
+  assert.ok(await fleet.runs(60, () => fleet.progress?.rollout === 2));
+  fleet.say({ promote: { by: 'alice', reason: null, wave: null } });
+  assert.ok(await succeeds(2));
+  assert.match(fleet.message, /alice/);
+  assert.doesNotMatch(fleet.message, /stayed Ready|held/);
+});
+
+test('a canary in a crash loop is named while its wave waits', async () => {
+  const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves });
+  fleet.text = 'bad 2';
+  assert.ok(await fleet.runs(60, () => fleet.pods.some(({ trouble }) => trouble !== undefined)));
+  await fleet.runs(1);
+  assert.match(fleet.message, /web-\S+.*exit code/);
+});
 
 test('pods that fail after a success are counted, and the message names the revision and undo', () => {
   assert.equal(

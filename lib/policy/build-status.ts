@@ -1,7 +1,7 @@
 import { LISTED_MESSAGE_MAX, MESSAGE_MAX, timeOf } from '../../crds/status-fields.ts';
 import { cut } from '../text/cut.ts';
 import { type Memory, OFFENDERS_MAX, type ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
-import type { Verdict } from '../../operator/plan/conditions.ts';
+import type { Verdict } from '../../operator/plan/status.ts';
 import { cutTexts, REASONS_MAX, storeProgress } from './stored-progress.ts';
 import type { Assignment, GateVerdict, Millis, Progress, TargetPod } from '../../operator/plan/situation.ts';
 import type { Observed } from '../sources/read.ts';

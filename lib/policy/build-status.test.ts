@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import type { TargetPod, Progress } from '../../operator/plan/situation.ts';
 import { INITIAL_PROGRESS } from '../../operator/plan/progress.ts';
-import { buildStatus as build, type StatusFacts } from './status.ts';
+import { buildStatus as build, type StatusFacts } from './build-status.ts';
 import { sayReasons } from '../../operator/plan/reasons.ts';
 import { progressOf } from './stored-progress.ts';
 import { LISTED_MESSAGE_MAX, MESSAGE_MAX } from '../../crds/status-fields.ts';
