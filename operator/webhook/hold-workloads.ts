@@ -126,9 +126,11 @@ export function createHolding({ askHold, policies, scopes, kube, log, now, time 
     if (isHeld === false) heldGenerations.set(key, undefined, now());
     if (isHeld === false || (isHeld === 'away' && isLongAway() && !staysHeld(policy))) return null;
     const path = pathOf({ apiVersion: 'apps/v1', plural: `${kind.toLowerCase()}s` }, { namespace, name });
-    const workload = await kube.get<{ readonly metadata: { readonly generation: number } }>(path, { ...CALL, metadataOnly: true });
-    if (isHeld === true) heldGenerations.set(key, workload?.metadata.generation, now() + REMEMBERED.forMs);
-    if (workload === null || heldGenerations.get(key) !== workload.metadata.generation) return null;
+    const read = kube.get<{ readonly metadata: { readonly generation: number } }>(path, { ...CALL, metadataOnly: true });
+    // The leader's refusal holds also if the API server is slow. The generation is needed only for a later time without a leader.
+    const generation = (await read.catch(() => null))?.metadata.generation;
+    if (generation !== undefined && isHeld === true) heldGenerations.set(key, generation, now() + REMEMBERED.forMs);
+    if (isHeld !== true && (generation === undefined || heldGenerations.get(key) !== generation)) return null;
     return `this pod waits for its wave: see kubectl reload get ${policy.metadata.name} -n ${namespace}`;
   }
 

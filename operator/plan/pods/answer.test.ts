@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { aFleet, aPolicy, change } from '../../../test/fleet/index.ts';
+import { aFleet, aPolicy, aRestartingFleet, change } from '../../../test/fleet/index.ts';
 import type { TargetPod } from '../situation.ts';
 import type { PodAnswer } from './answer.ts';
 import { readAnswer } from './answer.ts';
@@ -44,4 +44,16 @@ for (const proof of ['Booted', 'Adopted'] as const) {
 test('who applied after the bake began, and is not Ready, is waited for as anybody who just applied', () => {
   const answer = answerAt(T + 10_000, { running: { revision: 'r2', at: T + 2_000, proof: 'Confirmed' } });
   assert.deepEqual([answer.kind, answer.kind === 'awaited' && answer.until], ['awaited', T + 27_000]);
+});
+
+test('a replaced pod that crashes again and again has failed 30 s after its first crash', async () => {
+  const fleet = await aRestartingFleet(1);
+  const situation = fleet.situation();
+  const [pod] = situation.pods;
+  const revision = fleet.progress?.stable ?? '';
+  assert.ok(pod && fleet.progress);
+  const crashing = { ...pod, running: { revision, at: T, proof: 'Booted' }, startedAt: [T + 10_000, T + 35_000] } as const;
+  const snapshot = { ...situation, releases: [], owners: [], progress: fleet.progress };
+  const kinds = [39_000, 40_000].map((ms) => readAnswer({ ...snapshot, now: T + ms }, crashing, revision).kind);
+  assert.deepEqual(kinds, ['awaited', 'failed']);
 });

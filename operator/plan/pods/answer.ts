@@ -99,13 +99,10 @@ function readPodState({ policy, now }: Snapshot, pod: TargetPod & { readonly pin
   const failedStarts = restarts.length - restartsAfterReady.length + (hasEnded && !hasStopped(pod) ? 1 : 0);
   if (failedStarts > MAX_FAILED_STARTS) return failed('MemberRestarted', `${name} failed on ${revision}: ${detail}`);
   // The failure is reported after a delay, because pods on stable may be about to restart too.
-  const lastRestart = Math.max(0, ...restartsAfterReady);
+  // Further crashes do not put it off.
+  const crashedAt = restartsAfterReady.toSorted((a, b) => a - b)[policy.restarts] ?? unreadySince ?? 0;
   if (restartsAfterReady.length + (hasEnded && hasStopped(pod) ? 1 : 0) > policy.restarts)
-    return awaitFor(
-      UNREADY_MS,
-      Math.max(lastRestart, ready ? 0 : (unreadySince ?? 0)),
-      failed('MemberRestarted', `${name} restarted on ${revision}: ${detail}`),
-    );
+    return awaitFor(UNREADY_MS, crashedAt, failed('MemberRestarted', `${name} restarted on ${revision}: ${detail}`));
   if (ready) return { kind: 'applied' };
   if (readyAt !== null) return { kind: 'awaited', until: readyAt, message: `${name} is Ready, and has to stay so for its minReadySeconds` };
   // The image belongs to a release. A registry may be down for a moment.
