@@ -117,10 +117,28 @@ export function previousStable({ metadata, status }: ReloadPolicy, reloads: read
     ({ spec, status: reloadStatus }) =>
       spec.policy === metadata.name &&
       spec.revision === status?.stableRevision &&
+      spec.revision !== spec.from &&
       spec.rollout !== undefined &&
       reloadStatus?.outcome === 'Succeeded',
   );
   return rolloutOfStable?.spec.from ?? null;
+}
+
+/** A renewal, a pin or a leave: pods were replaced, and both the revision and the pod templates stayed the same. */
+function isRestart({ spec, status }: Reload): boolean {
+  return spec.revision === spec.from && status?.templates === undefined;
+}
+
+/** Why `undo` must not go to the previous stable revision, or null: that would take a good config away. `reloads` is oldest first. */
+export function whyNothingToUndo({ metadata: { name }, status = {} }: ReloadPolicy, reloads: readonly Reload[]): string | null {
+  const own = reloads.filter(({ spec }) => spec.policy === name && spec.rollout !== undefined);
+  const current = own.find(({ spec }) => spec.rollout === status.rollout);
+  const last = current !== undefined && isRestart(current) ? own.findLast((it) => !isRestart(it)) : current;
+  const { rollout = 0, outcome } = last === current ? status : { rollout: last?.spec.rollout, outcome: last?.status?.outcome };
+  if (rollout === 0) return null;
+  if (outcome !== 'Succeeded') return `${name}-${rollout} did not succeed, so its revision never became stable`;
+  const isTemplateAlone = last !== undefined && last.spec.revision === last.spec.from;
+  return isTemplateAlone ? `${name}-${rollout} changed only a pod template, which kubectl rollout undo takes back` : null;
 }
 
 /** A failed revision. A retry is written into the Reload of `rollout`. */

@@ -14,7 +14,7 @@ const goingBack = { ...rolling, ...remembering({ startedBy: { kind: 'Undo', by: 
 const succeeded = aReload(6, { revision: STABLE, from: CANDIDATE }, { outcome: 'Succeeded' });
 
 /** What it says, and which action or request it writes. The policy is `after` as soon as a request was made. */
-async function undo(flags: string, before: ReloadPolicyStatus, after = before) {
+async function undo(flags: string, before: ReloadPolicyStatus, after = before, reloads = [succeeded]) {
   const writes: string[] = [];
   const actions = ['abort', 'promote'] as const;
   const heard = actions.map((verb) => anAction(verb, { reason: 'undone' }));
@@ -22,11 +22,11 @@ async function undo(flags: string, before: ReloadPolicyStatus, after = before) {
     get: async <T>(path: string) => {
       if (path.includes('/reloads')) return aReload(8, {}, { answer: { at, reason: 'undone', rollout: 8 } }) as T;
       const status = writes.length > 0 ? after : before;
-      return aPolicy({ ...status, ...remembering({ startedBy: rememberedIn(status).startedBy, heard }) }) as T;
+      return aPolicy({ ...status, ...remembering({ ...rememberedIn(status), heard }) }) as T;
     },
     list: async <T>(path: string) => ({
       metadata: { resourceVersion: '1' },
-      items: (path.endsWith('/reloads') ? [succeeded] : [aPolicy(before)]) as T[],
+      items: (path.endsWith('/reloads') ? reloads : [aPolicy(before)]) as T[],
     }),
     create: async <T>(path: string, body: object) => {
       if (path.endsWith('/reloads')) writes.push(`a request for ${(body as { spec: { revision: string } }).spec.revision}`);
@@ -93,4 +93,36 @@ test('a second undo does not advise to bring the undone edit back', async () => 
 test('--to takes the short revision that the dashboard shows', async () => {
   const { writes } = await undo(`--to ${CANDIDATE.slice(0, 8)}`, { ...healthy, revisions: [{ name: CANDIDATE, sources: [] }] }, goingBack);
   assert.deepEqual(writes, [`a request for ${CANDIDATE}`]);
+});
+
+test('the way back to the previous revision has no waves, so nothing is promoted, and a second undo aborts nothing', async () => {
+  for (const kind of ['Undo', 'Rollback'] as const) {
+    const quick = { ...rolling, ...remembering({ startedBy: { kind, by: 'alice', reason: null }, noWaves: 'GoingBack' }) };
+    assert.deepEqual(await undo('--now', healthy, quick), {
+      writes: [`a request for ${CANDIDATE}`],
+      says: 'web-undo-1 was taken up: rollout 8\n',
+    });
+    assert.deepEqual(await undo('--now', quick), { writes: [], says: `web-7 goes back to ${CANDIDATE} already, without waves\n` });
+  }
+});
+
+test('it skips a renewal, also one that still runs, and looks at the edit before', async () => {
+  const renewing = { ...rolling, candidateRevision: STABLE, ...remembering({ startedBy: { kind: 'Renewal' } }) };
+  const renewed = { ...healthy, rollout: 7, outcome: 'Succeeded' } as const;
+  const renewal = aReload(7, { revision: STABLE }, { outcome: 'Succeeded' });
+  const afterFailure = [
+    aReload(5, { revision: STABLE, from: CANDIDATE }, { outcome: 'Succeeded' }),
+    aReload(6, {}, { outcome: 'RolledBack' }),
+  ];
+  for (const status of [renewing, renewed]) {
+    assert.deepEqual((await undo('', status, goingBack, [succeeded, renewal])).writes, [`a request for ${CANDIDATE}`]);
+    assert.match((await undo('', status, goingBack, [...afterFailure, renewal])).says, /^web-6 did not succeed/);
+  }
+});
+
+test('after a release that changed no content, it takes no edit back', async () => {
+  const release = aReload(7, { revision: STABLE }, { outcome: 'Succeeded', templates: [{ owner: 'Deployment web', template: 'web-1' }] });
+  const { writes, says } = await undo('', { ...healthy, rollout: 7, outcome: 'Succeeded' }, goingBack, [succeeded, release]);
+  assert.deepEqual(writes, []);
+  assert.match(says, /^web-7 changed only a pod template/);
 });

@@ -83,7 +83,7 @@ export function managedBy(policy: ReloadPolicy): (pod: Pod) => boolean {
 
 /** The report of a pod without a sidecar. The pod runs the revision whose copies it refers to. A pod without `slot` has no pin. */
 export function reportFromPin({ slot, refersTo = [], bornAt }: Pod, { status = {} }: ReloadPolicy): PodReport {
-  const { candidateRevision, stableRevision, revisions = [], rollout = 0 } = status;
+  const { candidateRevision, stableRevision, revisions = [], rollout = 0, startedAt = '' } = status;
   const runsRevision = (revision: string | undefined) =>
     revisions
       .find(({ name }) => name === revision)
@@ -95,7 +95,9 @@ export function reportFromPin({ slot, refersTo = [], bornAt }: Pod, { status = {
       ) === true;
   const revision = [candidateRevision, stableRevision].find(runsRevision) ?? '';
   const running = slot === undefined ? { revision: '', proof: 'reads the live objects' } : { revision, proof: 'Booted' };
-  const runsCandidate = slot !== undefined && revision !== '' && revision === candidateRevision;
+  // If the content stays the same, only a pod's age shows that the rollout has replaced it. Ages are in whole seconds.
+  const isOld = candidateRevision === stableRevision && bornAt + 1000 <= Date.parse(startedAt);
+  const runsCandidate = slot !== undefined && revision !== '' && revision === candidateRevision && !isOld;
   return {
     running,
     asked: runsCandidate ? { attempt: `${rollout}.1`, revision, at: bornAt } : null,

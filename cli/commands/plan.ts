@@ -116,7 +116,7 @@ async function findQuarantineMessage(
   contents: readonly SourceContent[],
 ): Promise<string | null> {
   for (const { revision, message } of status?.quarantined ?? [])
-    if (await hasSameContent(cluster, sourcesByRevision.get(revision), contents)) return message;
+    if (revision !== status?.stableRevision && (await hasSameContent(cluster, sourcesByRevision.get(revision), contents))) return message;
   return null;
 }
 

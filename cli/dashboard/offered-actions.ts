@@ -2,7 +2,7 @@
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Reload } from '../../crds/reload.ts';
-import { describeNoRollout, openReloadName, previousStable, retryableRevisions } from '../actions/request.ts';
+import { describeNoRollout, openReloadName, previousStable, retryableRevisions, whyNothingToUndo } from '../actions/request.ts';
 
 export type OfferedAction = {
   readonly name: string;
@@ -44,14 +44,13 @@ export function offeredActions({ policy, reloads, rights, isFrozen }: OfferInput
   const waveAwaitingApproval = reasons.find(({ reason }) => reason === 'AwaitingApproval')?.wave;
   const isLastWave = wave >= spec.waves.length;
   const previousRevision = previousStable(policy, reloads);
-  const whyNeverStable = status.outcome === 'Succeeded' ? null : 'The last rollout did not succeed, so its revision never became stable.';
   const failed = retryableRevisions(status).at(-1);
 
   const target = { uid: metadata.uid, rollout, revision: candidate };
 
   const whyNoUndo = () => {
-    if (reload !== null) return rollbackMessage ?? 'A rollout is under way: abort takes its pods back to stable.';
-    return previousRevision === null ? 'No record says what ran before.' : whyNeverStable;
+    if (reload !== null && candidate !== stable) return rollbackMessage ?? 'A rollout is under way: abort takes its pods back to stable.';
+    return previousRevision === null ? 'No record says what ran before.' : whyNothingToUndo(policy, reloads);
   };
 
   const approve: Button = {
@@ -84,7 +83,7 @@ export function offeredActions({ policy, reloads, rights, isFrozen }: OfferInput
   };
   const undo: Button = {
     args: ['undo', name, ...(previousRevision === null ? [] : ['--to', previousRevision])],
-    effect: `The fleet goes back from ${stable} to ${previousRevision}, in waves. What the sources say now is passed over until it changes.`,
+    effect: `The fleet goes back from ${stable} to ${previousRevision}. What the sources say now is passed over until it changes.`,
     whyUnavailable: whyNoUndo(),
     target: { ...target, revision: previousRevision ?? '' },
   };

@@ -179,7 +179,7 @@ function waveViews({ spec, status = {} }: ReloadPolicy): readonly WaveView[] {
       bake: { startedAt: isNewest && candidateRevision ? bakeStartedAt : null, ms: plannedWaves[i]?.bakeMs ?? 0 },
     };
   });
-  const remainingWaves = plannedWaves.slice(waves.length).map(
+  const remainingWaves = (rememberedIn(status).noWaves === null ? plannedWaves.slice(waves.length) : []).map(
     ({ upTo, approval, bakeMs }): WaveView => ({
       upTo: String(upTo),
       state: 'next',

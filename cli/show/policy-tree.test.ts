@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ObservedPod, PodReport } from '../cluster/pods.ts';
-import { aPolicy, aReload, CANDIDATE, healthy, rolling, STABLE } from '../testing/objects.ts';
+import { aPolicy, aReload, CANDIDATE, healthy, remembering, rolling, STABLE } from '../testing/objects.ts';
 import { buildPolicyTree } from './policy-tree.ts';
 import { plain } from './screen.ts';
 import { renderTree } from './tree.ts';
@@ -120,4 +120,14 @@ test('where pods may not be read, the rollout is shown by what the policy counts
   });
   assert.match(text, /web-7 {2}\[█+░+\] 1 of 4 on the candidate\n/);
   assert.match(text, /└─ pods are not known\n {6}pods is forbidden: User "carol" cannot list it\n$/);
+});
+
+test('a renewal counts the pods that it has replaced, and a rollout without waves shows none to come', () => {
+  const show = (status: typeof rolling, pods: readonly ObservedPod[]) =>
+    renderTree(buildPolicyTree({ policy: aPolicy(status), reload: null, pods }), { columns: 100, paint: plain });
+  const replaced = pod('web-a', { asked: { ...asked('2026-11-02T10:42:01Z'), revision: STABLE } });
+  const renewal = show({ ...rolling, candidateRevision: STABLE }, [replaced, pod('web-b', {})]);
+  assert.match(renewal, /1 of 2 replaced/);
+  assert.doesNotMatch(renewal, /candidate/);
+  assert.doesNotMatch(show({ ...rolling, ...remembering({ noWaves: 'GoingBack' }) }, PODS), /○ wave/);
 });

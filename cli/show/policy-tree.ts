@@ -38,7 +38,7 @@ export function buildPolicyTree({ policy, reload, pods: podsOrError }: PolicySna
     message,
     branches: [
       ...(stableRevision ? [{ line: [`stable     ${stableRevision}`] }] : []),
-      ...(candidateRevision ? [{ line: [`candidate  ${candidateRevision}`] }] : []),
+      ...(candidateRevision && candidateRevision !== stableRevision ? [{ line: [`candidate  ${candidateRevision}`] }] : []),
       ...warnings.map((warning) => ({ line: [['yellow', warning]] }) as const),
       ...(rollout ? [rollout] : []),
       ...(typeof podsOrError === 'string'
@@ -63,14 +63,18 @@ function rolloutBranch({ metadata, spec, status = {} }: ReloadPolicy, reload: Re
     const podsOfWave = pods.filter(({ name }) => waveIndexes.get(name) === i);
     return { line: waveLine(i + 1, wave, isOpen), branches: podBranches(podsOfWave, status) };
   });
-  const remainingWaves = spec.waves.slice(waves.length).map(
+  const remainingWaves = (rememberedIn(status).noWaves === null ? spec.waves.slice(waves.length) : []).map(
     ({ upTo, approval }, i): Branch => ({
       line: [['dim', `○ wave ${waves.length + i + 1}  up to ${upTo}`], ...(approval ? [', needs approval'] : [])],
     }),
   );
   const unassignedPods = pods.filter(({ name }) => !waveIndexes.has(name));
+  const progress =
+    candidateRevision === status.stableRevision
+      ? [...progressBar(waveIndexes.size, pods.length), ' replaced']
+      : [...progressBar(...countOnCandidate(candidateRevision, pods, status)), ' on the candidate'];
   return {
-    line: [name, ...progressBar(...countOnCandidate(candidateRevision, pods, status)), ' on the candidate'],
+    line: [name, ...progress],
     message: startCause,
     branches: [
       ...openedWaves,
