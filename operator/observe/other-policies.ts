@@ -126,7 +126,9 @@ function editStateOf(
   if (quarantined.length === 0) return 'away';
   const history = loadHistory();
   const failed = quarantined.filter(
-    ({ reason, revision }) => reason !== 'Undone' && reason !== 'ReleaseUndone' && containsEdit(history.get(revision)),
+    // Stable is in the list if a pod template failed with it.
+    ({ reason, revision }) =>
+      reason !== 'Undone' && reason !== 'ReleaseUndone' && revision !== stableRevision && containsEdit(history.get(revision)),
   );
   if (failed.some(({ reason }) => reason !== 'Undecided')) return 'refused';
   return failed.some(({ at }) => now < Date.parse(at) + KEEPS_TURN_MS) ? 'begun' : 'away';

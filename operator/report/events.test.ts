@@ -42,9 +42,15 @@ const cases: [before: Progress | null, after: Progress, reason: string | null, w
   [rolling, failed, 'MemberRefused', 'the candidate is in quarantine'],
   [
     rolling,
-    { ...rolling, failed: { reason: 'GateFailed', message: 'no' }, phase: 'Paused' },
+    { ...rolling, failed: { reason: 'GateFailed', message: 'no' }, phase: 'Degraded' },
     'GateFailed',
     'it failed, and waits for a person',
+  ],
+  [
+    rolling,
+    { ...rolling, phase: 'Degraded', reasons: [{ reason: 'ComparingPods', revision: 'r2', text: 'web-1 is not Ready' }] },
+    'ComparingPods',
+    'pods fail, and the rollout goes on',
   ],
   [failed, { ...failed, outcome: 'RolledBack' }, 'RolledBack', 'its pods are back'],
   [rolling, { ...rolling, candidate: null }, 'CalledBack', 'the sources went back'],
@@ -154,4 +160,12 @@ test('an Event that could not be written is tried again', async () => {
   away(false);
   await pass(odd('web-1', 'no volume'));
   assert.equal(told.length, 1);
+});
+
+test('a rollout that keeps the revision names no editor, and does not say that stable failed', () => {
+  const release: Progress = { ...rolling, candidate: 'r1', startedBy: { kind: 'Release' } };
+  const [started] = transitionsOf({ ...INITIAL_PROGRESS, stable: 'r1' }, release, null, 'helm');
+  assert.equal(started?.message, 'rollout 1: a workload has a new template: the revision stays r1');
+  const [refused] = transitionsOf(release, { ...failed, quarantined: failed.quarantined.map((it) => ({ ...it, revision: 'r1' })) });
+  assert.match(refused?.message ?? '', /^rollout 1: the new pod template goes to nobody any more: /);
 });

@@ -81,11 +81,12 @@ function rolloutEvent(before: Progress, after: Progress, changedBy: string | nul
   if (rollout > before.rollout && candidate !== null) {
     const { startedBy } = after;
     const isEdit = startedBy === null || startedBy.kind === 'Edit';
-    const cause = isEdit ? `${candidate} is new` : `${sayStart(startedBy)}: it goes to ${candidate}`;
+    const change = `${isEdit ? `${candidate} is new` : `${sayStart(startedBy)}: it goes to ${candidate}`} (stable is ${stable ?? 'none'})`;
+    const cause = candidate === stable ? `${sayStart(startedBy)}: the revision stays ${stable}` : change;
     const superseded = before.candidate === null ? '' : `, and supersedes ${before.candidate}`;
-    const edited = changedBy === null ? '' : `; edited by ${oneLine(changedBy)}`;
+    const edited = changedBy === null || candidate === stable ? '' : `; edited by ${oneLine(changedBy)}`;
     const waits = after.phase === 'Paused' ? `; ${sayReasons(after.reasons)}` : '';
-    return normal('RolloutStarted', `rollout ${rollout}: ${cause} (stable is ${stable ?? 'none'})${superseded}${edited}${waits}`);
+    return normal('RolloutStarted', `rollout ${rollout}: ${cause}${superseded}${edited}${waits}`);
   }
   if (candidate !== null && after.waves.length > before.waves.length)
     return normal('WaveOpened', `rollout ${rollout}: wave ${after.wave + 1} opened for ${candidate}`);
@@ -128,7 +129,7 @@ function acknowledgedEvent({ rollout, phase }: Progress, acknowledged: Acknowled
         `rollout ${rollout}: ${sayAction(wave === null ? 'promoted fully' : `promoted to wave ${wave}`, acknowledged)}`,
       );
     case 'pause':
-      return phase === 'Paused' ? normal('Paused', `rollout ${rollout}: ${sayAction('paused', acknowledged)}`) : null;
+      return phase !== 'Progressing' ? normal('Paused', `rollout ${rollout}: ${sayAction('paused', acknowledged)}`) : null;
   }
 }
 
@@ -144,9 +145,14 @@ function failedEvent(before: Progress, after: Progress): Event | null {
   const message = sayReasons(reasons);
   const known = before.quarantined;
   const newlyQuarantined = quarantined.findLast(({ revision, at }) => !known.some((it) => it.revision === revision && it.at === at));
-  if (newlyQuarantined !== undefined)
-    return warning(newlyQuarantined.reason, `rollout ${rollout}: ${newlyQuarantined.revision} goes to nobody any more: ${message}`);
+  if (newlyQuarantined !== undefined) {
+    const refused = newlyQuarantined.revision === stable ? 'the new pod template' : newlyQuarantined.revision;
+    return warning(newlyQuarantined.reason, `rollout ${rollout}: ${refused} goes to nobody any more: ${message}`);
+  }
   if (failed !== null && before.failed === null) return warning(failed.reason, `rollout ${rollout}: ${message}`);
+  // A trial, or a failure on the way back: neither is recorded in `failed`.
+  if (candidate !== null && after.phase === 'Degraded' && before.phase !== 'Degraded')
+    return warning(codeOf(reasons), `rollout ${rollout}: ${message}`);
   if (before.candidate !== null && candidate === null) return normal('CalledBack', `rollout ${rollout}: ${message}`);
   if (stable !== null && before.stable === null) return normal('Adopted', message);
   return null;

@@ -230,6 +230,11 @@ test('a burst of edits, each superseded by the next, leaves what can be gone bac
   assert.deepEqual(await left(all, 2), ['web-1', 'web-2', 'web-8', 'web-9', 'web-14', 'web-15']);
 });
 
+test('renewals push out no record that undo needs', async () => {
+  const renewals = records('Succeeded', 3, 6).map((it) => ({ ...it, spec: { ...it.spec, from: it.spec.revision } }));
+  assert.deepEqual(await left([...records('Succeeded', 1, 2), ...renewals], 2), ['web-1', 'web-2', 'web-5', 'web-6']);
+});
+
 test('a record stays while what failed in it is in quarantine: only on it a retry can be said', async () => {
   const failed = { revision: 'r2', at: '2026-01-01T00:00:00Z', reason: 'MemberRefused', message: 'web-1 refused it' };
   const all = [...records('RolledBack', 1, 3), ended('web-undo-x', 1)];

@@ -205,15 +205,17 @@ export async function mountedIn(
 }
 
 /**
- * Deletes the oldest ended Reloads beyond `revisionHistoryLimit`. The limit applies to each outcome, and to requests, separately.
- * So many superseded rollouts or refused requests cannot push out the revisions that a person may want to go back to.
+ * Deletes the oldest ended Reloads beyond `revisionHistoryLimit`. The limit applies to each outcome, to requests, and to rollouts
+ * that keep the revision, separately. So many renewals or refused requests cannot push out the revisions that a person may want to go back to.
  * A Reload stays while a pod runs its revision. It also stays while the revision is quarantined, because a retry is requested on it.
  */
 export async function collectReloads(observed: Observed, policy: ReloadPolicy, context: Context): Promise<void> {
   const { namespace } = policy.metadata;
   const { revisionHistoryLimit } = policy.spec;
   const ended = reloadsOf(policy, context.reloads.list(namespace)).filter(({ status }) => status?.outcome !== undefined);
-  const byOutcome = Map.groupBy(ended, (reload) => (rolloutOf(reload) === null ? 'request' : reload.status?.outcome));
+  const byOutcome = Map.groupBy(ended, (reload) =>
+    rolloutOf(reload) === null ? 'request' : `${reload.status?.outcome} ${reload.spec.revision === reload.spec.from}`,
+  );
   const isQuarantined = (reload: Reload) => policy.status?.quarantined?.some(({ rollout }) => rollout === rolloutOf(reload)) === true;
   const overLimit = [...byOutcome.values()]
     .flatMap((reloads) => reloads.toSorted((a, b) => byAge(b, a)).slice(revisionHistoryLimit))

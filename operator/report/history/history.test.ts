@@ -357,3 +357,17 @@ test('an outage is no answer: the record is made by the next pass', async () => 
   };
   await assert.rejects(ownersOf(policy, { list: outage }), /no answer/);
 });
+
+test('the record of a renewal says why pods were replaced, and its end has nothing but the verdict', async () => {
+  const shop = aShop();
+  const renewing: Progress = { ...rolling, candidate: 'r1', startedBy: { kind: 'Renewal' } };
+  const reasons = [
+    { reason: 'Succeeded', revision: 'r1', text: '2 pods stayed Ready for 30s' },
+    { reason: 'InQuarantine', revision: 'r2' },
+  ] as const;
+  await shop.pass(policy, idle, { progress: renewing });
+  await shop.pass(policy, renewing, { progress: { ...done, stable: 'r1', reasons } });
+  const { spec, status } = shop.reloads.get('web-3') ?? aReload('none');
+  assert.deepEqual([spec.revision, spec.from, spec.because], ['r1', 'r1', 'a machine renewed a source']);
+  assert.equal(status?.message, 'r1 passed: 2 pods stayed Ready for 30s');
+});

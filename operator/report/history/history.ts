@@ -14,6 +14,7 @@ import { dueStatus, podsAtTurn, type Transition } from './reload-status.ts';
 import { knownStatus, reloadsOf, rolloutOf } from '../../../lib/policy/policy-reloads.ts';
 import { MESSAGE_MAX } from '../../../crds/status-fields.ts';
 import { cut } from '../../../lib/text/cut.ts';
+import { currentRestart } from '../../plan/causes.ts';
 import { sayStart } from '../../plan/words.ts';
 import { editorOfRevision } from '../../../lib/sources/read.ts';
 import type { Kube } from '../../../lib/kube/client.ts';
@@ -118,9 +119,9 @@ function reloadSpecOf({ policy: observedPolicy, reading, situation }: Observed, 
   const sources = sourcesOf(revision);
   const from = after.stable;
   const fromSources = from === null ? undefined : sourcesOf(from);
-  const changedBy = editorOfRevision(reading, revision);
-  // Tools apply the sources before the policy, so an annotation may be newer than spec.change. An undo is not the edit that either one names.
-  const isLive = reading.kind === 'present' && reading.revision.name === revision;
+  const changedBy = revision === from ? null : editorOfRevision(reading, revision);
+  // Tools apply the sources before the policy, so an annotation may be newer than spec.change. An undo or a restart is not the edit that either one names.
+  const isLive = reading.kind === 'present' && reading.revision.name === revision && currentRestart(after) === undefined;
   const change = isLive ? (reading.changes?.find((it) => it !== policy.spec.change) ?? policy.spec.change) : undefined;
   return {
     policy: policy.metadata.name,

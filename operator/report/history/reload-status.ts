@@ -9,7 +9,7 @@ import { LISTED_MESSAGE_MAX, MESSAGE_MAX, timeOf } from '../../../crds/status-fi
 import { cut } from '../../../lib/text/cut.ts';
 import { PODS_MAX, type Reload, type ReloadStatus } from '../../../crds/reload.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
-import { isOn } from '../../plan/pods/state.ts';
+import { isOn, isSince } from '../../plan/pods/state.ts';
 import { sayReasons } from '../../plan/reasons.ts';
 import type { TargetPod, Millis, Plan, Progress } from '../../plan/situation.ts';
 import { wavesOf } from '../../../lib/policy/stored-progress.ts';
@@ -111,7 +111,7 @@ function finalRecordFields(reload: Reload, rollout: number, { heard }: ReloadSta
   const record = {
     ...end,
     ...times,
-    podCounts: countPods(targetPods, ownProgress, spec.revision),
+    podCounts: countPods(spec.from === spec.revision ? replacedPods(targetPods, ownProgress) : targetPods, ownProgress, spec.revision),
     ...(transition.pods?.rollout === rollout && { pods: transition.pods.pods }),
     ...(transition.failedLog?.rollout === rollout && { log: transition.failedLog.log }),
     ...(heard !== undefined && { heard }),
@@ -122,7 +122,9 @@ function finalRecordFields(reload: Reload, rollout: number, { heard }: ReloadSta
 }
 
 function outcomeFields({ outcome, reasons }: Progress, { now }: Transition): ReloadStatus {
-  return outcome === null ? {} : { outcome, message: cut(sayReasons(reasons), MESSAGE_MAX), finishedAt: timeOf(now) };
+  // After a success, further reasons describe the policy at that moment, and not the rollout.
+  const own = reasons[0]?.reason === 'Succeeded' ? reasons.slice(0, 1) : reasons;
+  return outcome === null ? {} : { outcome, message: cut(sayReasons(own), MESSAGE_MAX), finishedAt: timeOf(now) };
 }
 
 function supersededFields({ rollout }: Progress, ownProgress: Progress | null, { policy, now }: Transition): ReloadStatus {
@@ -151,12 +153,18 @@ function countPods(targetPods: readonly TargetPod[], progress: Progress | null, 
 export function podsAtTurn(before: Progress | null, after: Progress, targetPods: readonly TargetPod[]): TurnedPods | null {
   const revision = before?.candidate ?? null;
   if (before === null || revision === null || (after.rollout === before.rollout && after.candidate === revision)) return null;
-  const names = (matches: (pod: TargetPod) => boolean) => targetPods.flatMap((pod) => (matches(pod) ? pod.name : [])).toSorted();
+  const concerned = revision === before.stable ? replacedPods(targetPods, before) : targetPods;
+  const names = (matches: (pod: TargetPod) => boolean) => concerned.flatMap((pod) => (matches(pod) ? pod.name : [])).toSorted();
   const refused = names((pod) => pod.refused?.revision === revision);
   const applied = names((pod) => pod.refused?.revision !== revision && hasApplied(pod, revision));
   const others = Math.max(0, refused.length - PODS_MAX) + Math.max(0, applied.length - PODS_MAX);
   const pods = { applied: applied.slice(0, PODS_MAX), refused: refused.slice(0, PODS_MAX), ...(others > 0 && { others }) };
   return { rollout: before.rollout, pods };
+}
+
+/** If a rollout keeps the revision, all pods run it. Only the pods that were made since its start belong to it. */
+function replacedPods(targetPods: readonly TargetPod[], progress: Progress | null): readonly TargetPod[] {
+  return targetPods.filter(({ bornAt }) => isSince(bornAt, progress?.startedAt ?? 0));
 }
 
 function hasApplied({ running, pin }: TargetPod, revision: string): boolean {

@@ -30,7 +30,8 @@ export function rolloutSpans(input: SpanInput): readonly Span[] {
   const isRolloutOver = after.rollout !== before.rollout || after.outcome !== null;
   const { candidate } = before;
   // The candidate was dropped without becoming stable: it is rolled back, or superseded.
-  const isCandidateDropped = candidate !== null && after.candidate !== candidate && after.stable !== candidate;
+  const hasPassed = candidate === before.stable ? after.outcome === 'Succeeded' : after.stable === candidate;
+  const isCandidateDropped = candidate !== null && after.candidate !== candidate && !hasPassed;
   const error = isCandidateDropped && after.rollout === before.rollout ? sayReasons(after.reasons) : null;
   const wave = before.waves.at(-1);
   const isWaveOver = candidate !== null && (isRolloutOver || isCandidateDropped || after.waves.length > before.waves.length);
