@@ -16,7 +16,7 @@ withoutRight(
     await gated(fleet, { job: smokeTest() });
     await fleet.edit(appConfig('v2'));
     const { message } = await fleet.until('the rollout is held', ({ phase }) => phase === 'Paused');
-    assert.equal(message, 'gate job: the operator may not make Jobs here: set jobGate: true in the values of its Helm release');
+    assert.match(message ?? '', /^gate job: the operator may not make Jobs here: set jobGate: true in the values of its Helm release; /);
     await applyOperator(['jobGate=true']);
     const { metadata, status, spec } = await fleet.ended(fleet.status().rollout ?? 0);
     assert.equal(status?.outcome, 'Succeeded');

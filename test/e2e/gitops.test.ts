@@ -76,7 +76,7 @@ withTwoPods('a wave that waits for approval is suspended; the action approves no
   await act(fleet, rollout, 'approve', { wave: '2', reason: 'the canary looks good' });
   const { status } = await fleet.ended(rollout);
   assert.equal(status?.outcome, 'Succeeded', status?.message);
-  await looks(await policyOf(fleet), { argoCd: 'Healthy', kstatus: 'Current' }, /passed its last gate/);
+  await looks(await policyOf(fleet), { argoCd: 'Healthy', kstatus: 'Current' }, /passed: 2 pods stayed Ready/);
   const reload = await reloadOf(fleet, rollout);
   await looks(reload, { argoCd: 'Healthy' }, /./);
   assert.deepEqual(await enabled(reload), []);
