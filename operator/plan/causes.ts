@@ -4,6 +4,7 @@
  */
 
 import { isDue, sayRenewal } from './pods/renewed.ts';
+import type { NoWaves } from './progress.ts';
 import type { Progress, Reason, Snapshot, StartCause, TargetPod } from './situation.ts';
 
 type Cause = {
@@ -94,9 +95,7 @@ export const NO_WAVES = {
   Recreate: { goesBack: false, words: 'its strategy is Recreate' },
   Driven: { goesBack: false, words: 'Flagger or Kruise drives it' },
   Unbounded: { goesBack: false, words: 'this policy leaves its templates to Kubernetes' },
-} as const;
-
-export type NoWaves = keyof typeof NO_WAVES;
+} as const satisfies Record<NoWaves, object>;
 
 /** Whether a failure of the rollout is rolled back. Recreate goes back only to the same pod spec: a new version may have changed the data. */
 export function hasWayBack({ progress, releases }: Snapshot): boolean {

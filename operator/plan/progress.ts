@@ -1,4 +1,3 @@
-import type { NoWaves } from './causes.ts';
 import type { Millis, Revision, Share } from './policy.ts';
 import type { Failure, Reason } from './reasons.ts';
 
@@ -100,6 +99,9 @@ export type Attribution = { readonly by: string; readonly reason: string | null 
 export type StartCause =
   | { readonly kind: 'Edit' | 'Release' | 'Renewal' | 'Pin' | 'Leave' | 'SecondTry' }
   | ({ readonly kind: 'Retry' | 'Undo' | 'Rollback' } & Attribution);
+
+/** Why a rollout, or the release of one workload, has no waves: causes.ts describes each. */
+export type NoWaves = 'GoingBack' | 'NeverReady' | 'Together' | 'Unhealthy' | 'Recreate' | 'Driven' | 'Unbounded';
 
 export type Outcome = 'Succeeded' | 'RolledBack' | 'RollbackFailed' | 'Superseded' | 'Aborted';
 

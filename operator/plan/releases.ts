@@ -5,10 +5,9 @@
 
 import { hash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
-import type { NoWaves } from './causes.ts';
 import { byOwner } from './pods/limits.ts';
 import { hasFailed } from './pods/state.ts';
-import type { EarlierTarget, ReleaseRecord } from './progress.ts';
+import type { EarlierTarget, NoWaves, ReleaseRecord } from './progress.ts';
 import type { SourceFault } from './reasons.ts';
 import type { Millis, Owner, Progress, Revision, Situation, Snapshot, TargetPod, Template } from './situation.ts';
 

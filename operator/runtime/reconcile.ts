@@ -16,7 +16,7 @@ import { failingEvents, newlyAcknowledged, emitLeftOut, emitOnEditedSources, tra
 import { planExemptions, removeFailed } from '../act/exempt.ts';
 import { publish } from '../act/publish.ts';
 import { record } from '../act/record.ts';
-import { judgeDeletions, writeSets } from '../act/hold-workloads.ts';
+import { judgeDeletions, writeSets } from '../act/write-bounds.ts';
 import { restart } from '../act/restart.ts';
 import type { RevisionContent, SourceContent } from '../../lib/sources/content.ts';
 import { editorOfRevision, type Reading } from '../../lib/sources/read.ts';

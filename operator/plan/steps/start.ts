@@ -1,11 +1,11 @@
 /** Begins, supersedes or cancels a rollout when the sources, the workloads' templates or the pods ask for that. */
 
-import { CAUSES, currentRestart, type NoWaves } from '../causes.ts';
+import { CAUSES, currentRestart } from '../causes.ts';
 import { countUnreleased } from '../drivers/release.ts';
 import { healthyAt } from '../pods/evidence.ts';
 import { RENEWAL_DELAY_MS } from '../pods/renewed.ts';
 import { hasStopped, isFailing, runsCandidate, startedPods, UNREADY_MS, unreportedPods } from '../pods/state.ts';
-import { INITIAL_PROGRESS, isLastWave, isQuarantined, isReturning, lastRenewal, openedWaves } from '../progress.ts';
+import { INITIAL_PROGRESS, isLastWave, isQuarantined, isReturning, lastRenewal, type NoWaves, openedWaves } from '../progress.ts';
 import { isByPerson, phaseOf } from '../reasons.ts';
 import { digestTemplates, findWayBack, MAX_RELEASES, openReleases, type Release, wasStable } from '../releases.ts';
 import type { Millis, Progress, Quarantined, Revision, Snapshot, StartCause } from '../situation.ts';

@@ -22,7 +22,7 @@ import { createCollector } from '../../report/history/collect.ts';
 import { createDiscovery } from '../../observe/discover.ts';
 import { createSlots, type Slots } from '../../webhook/slots/slots.ts';
 import { createPolicyGenerator } from '../../act/generate-policies.ts';
-import { sweepBounds } from '../../act/hold-workloads.ts';
+import { sweepBounds } from '../../act/write-bounds.ts';
 import { createDetached } from '../../act/restart.ts';
 import { createRefusals } from '../../../lib/kube/kube-events.ts';
 import { createScales } from '../../../lib/kube/scales.ts';
