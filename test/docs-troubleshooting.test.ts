@@ -52,6 +52,8 @@ const PIECES = [
   'a review is POSTed',
   'fleet-reload digest key',
   'no review of a new pod: …',
+  'no review of a ReplicaSet or of a deleted pod',
+  'there is … and …',
   'the policy had left and is active again',
   'key … must have 1 to 253 characters',
   "key … must consist of letters, digits, '-', '_' and '.'",

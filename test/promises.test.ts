@@ -30,11 +30,11 @@ test('every test that is named is there, under that title', () => {
   assert.deepEqual(missing, []);
 });
 
-test('I1 to I15 are there', () => {
+test('I1 to I18 are there', () => {
   const promises = rows.map(([what]) => what).filter((what) => /^I\d+$/.test(what ?? ''));
   assert.deepEqual(
     promises,
-    Array.from({ length: 15 }, (_, n) => `I${n + 1}`),
+    Array.from({ length: 18 }, (_, n) => `I${n + 1}`),
   );
 });
 

@@ -60,10 +60,11 @@ function touched(all: readonly Managed[]): readonly string[] {
     );
 }
 
-/** The status of a policy; the release of a pod from its ReplicaSet; and the freeze, where a person asked the plugin for it. */
+/** The status of a policy; the release of a pod from its ReplicaSet; the bound of a ReplicaSet; and the freeze, where a person asked the plugin for it. */
 function isDocumented(kind: string, { manager, subresource, fieldsV1 = {} }: Manager): boolean {
   if (kind === 'ReloadPolicy') return subresource === 'status';
   if (kind === 'Pod') return manager === 'fleet-reload' && leavesOf(fieldsV1).every((leaf) => RELEASE.some((field) => field.test(leaf)));
+  if (kind === 'ReplicaSet') return leavesOf(fieldsV1).every((leaf) => BOUND.test(leaf));
   return kind === 'Namespace' && manager === 'kubectl-reload' && leavesOf(fieldsV1).every((leaf) => FREEZE.includes(leaf));
 }
 
@@ -77,6 +78,10 @@ const RELEASE = [
   /^f:metadata f:ownerReferences /,
   /^f:spec f:activeDeadlineSeconds$/,
 ];
+
+/** What the operator and the webhook change in the ReplicaSets of a release. */
+const BOUND =
+  /^f:spec f:replicas$|^f:metadata f:labels f:fleetreload\.dev\/reach$|^f:metadata f:annotations f:\S+\/(desired|max)-replicas$/;
 
 function leavesOf(fields: object): readonly string[] {
   return Object.entries(fields).flatMap(([name, below]: [string, object]) => {
