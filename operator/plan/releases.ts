@@ -7,26 +7,11 @@ import { hash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { byOwner } from './pods/limits.ts';
 import { hasFailed } from './pods/state.ts';
-import type { EarlierTarget, NoWaves, ReleaseRecord } from './progress.ts';
+import type { EarlierTarget, ReleaseRecord } from './progress.ts';
 import type { SourceFault } from './reasons.ts';
-import type { Millis, Owner, Progress, Revision, Situation, Snapshot, TargetPod, Template } from './situation.ts';
+import type { Millis, Owner, Progress, Release, Revision, Situation, Snapshot, TargetPod, Template } from './situation.ts';
 
-/**
- * `waiting`: the template needs a rollout, which has not begun or has failed. `open`: the rollout runs.
- * `passed`: the rest is left to the workload's controller.
- */
-export type Release = {
-  readonly state: 'waiting' | 'open' | 'passed';
-  readonly owner: Owner;
-  readonly template: Template;
-  /** The template that serves on stable. */
-  readonly from: Template;
-  /** The two differ only in annotations, labels and hashes of config. */
-  readonly isSameSpec: boolean;
-  readonly noWaves: NoWaves | null;
-  /** The revision with which a rollout has tried this template, or null. */
-  readonly triedWith: Revision | null;
-};
+export type { Release };
 
 type Input = Omit<Snapshot, 'releases' | 'owners'>;
 

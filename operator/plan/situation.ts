@@ -1,8 +1,7 @@
 import type { DepartedPod, TargetPod } from './pod.ts';
 import type { Attempt, Millis, Policy, Revision, Uid } from './policy.ts';
-import type { Progress, Attribution } from './progress.ts';
+import type { Progress, Attribution, NoWaves } from './progress.ts';
 import type { SourceFault } from './reasons.ts';
-import type { Release } from './releases.ts';
 export type * from './policy.ts';
 export type * from './pod.ts';
 export type {
@@ -270,4 +269,22 @@ export type GateVerdict = {
   readonly kind: 'pass' | 'wait' | 'fail' | 'unknown' | 'pause';
   readonly message: string;
   readonly rates?: Comparison['rates'];
+};
+
+/**
+ * A workload's new pod template.
+ * `waiting`: the template needs a rollout, which has not begun or has failed. `open`: the rollout runs.
+ * `passed`: the rest is left to the workload's controller.
+ */
+export type Release = {
+  readonly state: 'waiting' | 'open' | 'passed';
+  readonly owner: Owner;
+  readonly template: Template;
+  /** The template that serves on stable. */
+  readonly from: Template;
+  /** The two differ only in annotations, labels and hashes of config. */
+  readonly isSameSpec: boolean;
+  readonly noWaves: NoWaves | null;
+  /** The revision with which a rollout has tried this template, or null. */
+  readonly triedWith: Revision | null;
 };

@@ -33,6 +33,7 @@ async function forgotten({ pods = [], seen = [], others = {}, reloads = [], poli
       return { metadata: {}, items: pods };
     },
     get: async (path: string) => objects.find(({ metadata }) => path.endsWith(`/configmaps/${metadata.name}`)) ?? null,
+    patch: async () => ({}),
     remove: async (path: string) => void removed.push(path.split('/').at(-1) ?? ''),
   };
   const context = {

@@ -163,6 +163,10 @@ rules:
   - apiGroups: [apps]
     resources: [deployments, statefulsets, daemonsets, replicasets, controllerrevisions]
     verbs: [list, watch]
+  # A Deployment's new template goes in waves by the sizes of its ReplicaSets. account.yaml bounds what may be changed of one.
+  - apiGroups: [apps]
+    resources: [replicasets]
+    verbs: [patch]
   # Whether a controller of another kind, such as an Argo Rollout, makes its pods again, and how many it wants.
   - apiGroups: ["*"]
     resources: ["*/scale"]
@@ -299,10 +303,17 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: fleet-reload-0.1.0
 rules:
-  # Which pods a policy selects, and on which revision new ones start. Nothing else of a namespace.
+  # Which pods a policy selects, and on which revision new ones start.
   - apiGroups: [fleetreload.dev]
     resources: [reloadpolicies]
     verbs: [list, watch]
+  # Without a leader, no workload may stand still: it removes the bounds of ReplicaSets (account.yaml refuses all else), and sees that a held workload has changed.
+  - apiGroups: [apps]
+    resources: [replicasets]
+    verbs: [list, patch]
+  - apiGroups: [apps]
+    resources: [statefulsets, daemonsets]
+    verbs: [get]
 ---
 # Source: fleet-reload/templates/access.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -626,7 +637,7 @@ spec:
             capabilities: { drop: [ALL] }
 ---
 # Source: fleet-reload/templates/webhook.yaml
-# The API server asks this program about new pods, and strangers may reach it. So it is not the operator: it leads nothing, writes nothing,
+# The API server asks this program about new pods, and strangers may reach it. So it is not the operator: it leads nothing, writes nothing while somebody leads,
 # and has a bound in memory and CPU. While it is away, rollouts go on.
 apiVersion: apps/v1
 kind: Deployment
@@ -783,6 +794,77 @@ webhooks:
     timeoutSeconds: 5
     reinvocationPolicy: IfNeeded
     sideEffects: NoneOnDryRun
+  # The same workloads are held to the waves: the size of a ReplicaSet stays within its label fleetreload.dev/reach, and the controller of a StatefulSet or
+  # DaemonSet keeps its healthy pods. This always fails open, and never sees an eviction or a person's delete.
+  - name: pods.hold.fleetreload.dev
+    admissionReviewVersions: [v1]
+    clientConfig:
+      service: { namespace: fleet-reload-system, name: fleet-reload-webhook, path: /hold, port: 443 }
+    rules:
+      - { apiGroups: [apps], apiVersions: [v1], operations: [CREATE, UPDATE], resources: [replicasets], scope: Namespaced }
+      - { apiGroups: [""], apiVersions: [v1], operations: [DELETE], resources: [pods], scope: Namespaced }
+    matchConditions:
+      - name: the-controllers
+        expression: >-
+          request.userInfo.username == 'system:kube-controller-manager' || request.userInfo.username in (request.operation == 'DELETE'
+          ? ['system:serviceaccount:kube-system:statefulset-controller', 'system:serviceaccount:kube-system:daemon-set-controller']
+          : ['system:serviceaccount:kube-system:deployment-controller'])
+    objectSelector:
+      matchExpressions:
+        - { key: fleetreload.dev/inject, operator: In, values: ["true"] }
+    namespaceSelector:
+      matchExpressions:
+        - { key: kubernetes.io/metadata.name, operator: NotIn, values: [kube-system, fleet-reload-system] }
+    failurePolicy: Ignore
+    timeoutSeconds: 10
+    sideEffects: NoneOnDryRun
+  - name: inject.hold.fleetreload.dev
+    admissionReviewVersions: [v1]
+    clientConfig:
+      service: { namespace: fleet-reload-system, name: fleet-reload-webhook, path: /hold, port: 443 }
+    rules:
+      - { apiGroups: [apps], apiVersions: [v1], operations: [CREATE, UPDATE], resources: [replicasets], scope: Namespaced }
+      - { apiGroups: [""], apiVersions: [v1], operations: [DELETE], resources: [pods], scope: Namespaced }
+    matchConditions:
+      - name: the-controllers
+        expression: >-
+          request.userInfo.username == 'system:kube-controller-manager' || request.userInfo.username in (request.operation == 'DELETE'
+          ? ['system:serviceaccount:kube-system:statefulset-controller', 'system:serviceaccount:kube-system:daemon-set-controller']
+          : ['system:serviceaccount:kube-system:deployment-controller'])
+    objectSelector:
+      matchExpressions:
+        - { key: fleetreload.dev/inject, operator: NotIn, values: ["true", "false"] }
+    namespaceSelector:
+      matchExpressions:
+        - { key: kubernetes.io/metadata.name, operator: NotIn, values: [kube-system, fleet-reload-system] }
+        - { key: fleetreload.dev/inject, operator: In, values: ["true"] }
+    failurePolicy: Ignore
+    timeoutSeconds: 10
+    sideEffects: NoneOnDryRun
+  - name: protect.hold.fleetreload.dev
+    admissionReviewVersions: [v1]
+    clientConfig:
+      service: { namespace: fleet-reload-system, name: fleet-reload-webhook, path: /hold, port: 443 }
+    rules:
+      - { apiGroups: [apps], apiVersions: [v1], operations: [CREATE, UPDATE], resources: [replicasets], scope: Namespaced }
+      - { apiGroups: [""], apiVersions: [v1], operations: [DELETE], resources: [pods], scope: Namespaced }
+    matchConditions:
+      - name: the-controllers
+        expression: >-
+          request.userInfo.username == 'system:kube-controller-manager' || request.userInfo.username in (request.operation == 'DELETE'
+          ? ['system:serviceaccount:kube-system:statefulset-controller', 'system:serviceaccount:kube-system:daemon-set-controller']
+          : ['system:serviceaccount:kube-system:deployment-controller'])
+    objectSelector:
+      matchExpressions:
+        - { key: fleetreload.dev/inject, operator: NotIn, values: ["true", "false"] }
+    namespaceSelector:
+      matchExpressions:
+        - { key: kubernetes.io/metadata.name, operator: NotIn, values: [kube-system, fleet-reload-system] }
+        - { key: fleetreload.dev/protect, operator: In, values: ["true"] }
+        - { key: fleetreload.dev/inject, operator: NotIn, values: ["true"] }
+    failurePolicy: Ignore
+    timeoutSeconds: 10
+    sideEffects: NoneOnDryRun
 ---
 # Source: fleet-reload/templates/account.yaml
 # What the operator's account may write. RBAC cannot say "only objects that it made", so these rules do. They hold for the operator's own namespace, too, and
@@ -919,6 +1001,47 @@ spec:
         && object.spec.?affinity == oldObject.spec.?affinity && object.spec.?schedulingGates == oldObject.spec.?schedulingGates
         && object.spec.?terminationGracePeriodSeconds == oldObject.spec.?terminationGracePeriodSeconds
       message: of a pod's spec, the operator changes activeDeadlineSeconds only
+---
+# Source: fleet-reload/templates/account.yaml
+# ReplicaSets of Deployments: the operator sets its label, the size, and the two annotations that go with the size. The webhook only removes the label.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: fleet-reload-account-replicasets
+  labels:
+    app.kubernetes.io/name: fleet-reload
+    app.kubernetes.io/instance: fleet-reload
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: fleet-reload-0.1.0
+spec:
+  failurePolicy: Fail
+  matchConditions:
+    - name: the-operator-or-the-webhook
+      expression: >-
+        request.userInfo.username in
+        ['system:serviceaccount:fleet-reload-system:fleet-reload', 'system:serviceaccount:fleet-reload-system:fleet-reload-webhook']
+  matchConstraints:
+    resourceRules:
+      - { apiGroups: [apps], apiVersions: [v1], operations: [UPDATE], resources: [replicasets] }
+  variables:
+    - name: labels
+      expression: "[object, oldObject].map(it, it.metadata.?labels.orValue({}))"
+    - name: annotations
+      expression: "[object, oldObject].map(it, it.metadata.?annotations.orValue({}))"
+  validations:
+    - expression: >-
+        variables.labels.all(some, some.all(key, key == 'fleetreload.dev/reach' || variables.labels[0][?key] == variables.labels[1][?key]))
+        && variables.annotations.all(some, some.all(key, key in ['deployment.kubernetes.io/desired-replicas', 'deployment.kubernetes.io/max-replicas']
+        || variables.annotations[0][?key] == variables.annotations[1][?key]))
+        && object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences && object.metadata.?finalizers == oldObject.metadata.?finalizers
+        && object.spec.template == oldObject.spec.template && object.spec.?minReadySeconds == oldObject.spec.?minReadySeconds
+      message: of a ReplicaSet, the operator changes only the label fleetreload.dev/reach, the size, and the annotations desired-replicas and max-replicas
+    - expression: >-
+        (!('fleetreload.dev/reach' in variables.labels[0]) && variables.annotations[0] == variables.annotations[1] && object.spec.replicas == oldObject.spec.replicas)
+        || (request.userInfo.username != 'system:serviceaccount:fleet-reload-system:fleet-reload-webhook' && !(request.namespace in ['kube-system', 'fleet-reload-system'])
+        && object.metadata.?ownerReferences.orValue([]).exists(owner, owner.kind == 'Deployment'))
+      message: only the operator sizes and bounds a ReplicaSet, and only that of a Deployment outside kube-system and its own namespace
 ---
 # Source: fleet-reload/templates/account.yaml
 # The webhook is never asked about pods of these two namespaces, so the operator has no reason to replace one.
@@ -1086,6 +1209,34 @@ spec:
         && object.metadata.?labels == oldObject.metadata.?labels && object.metadata.?annotations == oldObject.metadata.?annotations
       message: of the webhook's configuration, the operator changes no metadata
 ---
+# Source: fleet-reload/templates/injection.yaml
+# A refused template stays refused while the webhook is away. A write that gives the set all replicas passes, since the Deployment may have no other pod.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: fleet-reload-refused
+  labels:
+    app.kubernetes.io/name: fleet-reload
+    app.kubernetes.io/instance: fleet-reload
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: fleet-reload-0.1.0
+spec:
+  failurePolicy: Ignore
+  matchConstraints:
+    objectSelector:
+      matchExpressions: [{ key: fleetreload.dev/reach, operator: Exists }]
+    resourceRules:
+      - { apiGroups: [apps], apiVersions: [v1], operations: [UPDATE], resources: [replicasets] }
+  variables:
+    - name: bound
+      expression: object.metadata.?labels[?'fleetreload.dev/reach'].orValue('').split('.')
+  validations:
+    - expression: >-
+        variables.bound[0] != 'refused' || object.spec.replicas <= int(variables.bound[1]) || object.spec.replicas <= oldObject.spec.replicas
+        || object.spec.replicas >= int(object.metadata.annotations['deployment.kubernetes.io/desired-replicas'])
+      message: this pod template failed its rollout. Undo the release, release a fix, or remove the label fleetreload.dev/reach from this ReplicaSet
+---
 # Source: fleet-reload/templates/kept.yaml
 # What the operator keeps is written by nobody else: the revisions, what pods start on, and the CA by which pods know the operator. Whoever could
 # write these would pass by waves, gates and approvals. The bindings say which objects: all others cost a look at their labels and name.
@@ -1244,6 +1395,21 @@ spec:
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
+  name: fleet-reload-account-replicasets
+  labels:
+    app.kubernetes.io/name: fleet-reload
+    app.kubernetes.io/instance: fleet-reload
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: fleet-reload-0.1.0
+spec:
+  policyName: fleet-reload-account-replicasets
+  validationActions: [Deny]
+---
+# Source: fleet-reload/templates/account.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
   name: fleet-reload-account-system-pods
   labels:
     app.kubernetes.io/name: fleet-reload
@@ -1313,6 +1479,21 @@ metadata:
     helm.sh/chart: fleet-reload-0.1.0
 spec:
   policyName: fleet-reload-account-webhook
+  validationActions: [Deny]
+---
+# Source: fleet-reload/templates/injection.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: fleet-reload-refused
+  labels:
+    app.kubernetes.io/name: fleet-reload
+    app.kubernetes.io/instance: fleet-reload
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: fleet-reload-0.1.0
+spec:
+  policyName: fleet-reload-refused
   validationActions: [Deny]
 ---
 # Source: fleet-reload/templates/kept.yaml
