@@ -13,7 +13,7 @@ test('of what the chart installs one is the operator, and everything is found th
   assert.equal(metadata?.labels?.['app.kubernetes.io/name'], 'fleet-reload');
   assert.deepEqual([operator?.lease, operator?.webhook], [metadata?.name, metadata?.name]);
   assert.deepEqual([operator?.version, operator?.replicas], [metadata?.labels?.['app.kubernetes.io/version'], 2]);
-  assert.deepEqual([operator?.namespaces, operator?.secretsIn], [null, []]);
+  assert.deepEqual([operator?.namespaces, operator?.secretsIn], [null, null]);
   assert.match(`${operator?.image} ${operator?.sidecarImage}`, /operator\S* \S*sidecar/);
 });
 

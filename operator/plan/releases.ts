@@ -5,8 +5,7 @@
 
 import { hash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
-import { byOwner } from './pods/limits.ts';
-import { hasFailed } from './pods/state.ts';
+import { byOwner, hasFailed } from './pods/state.ts';
 import type { EarlierTarget, ReleaseRecord } from './progress.ts';
 import type { SourceFault } from './reasons.ts';
 import type { Millis, Owner, Progress, Release, Revision, Situation, Snapshot, TargetPod, Template } from './situation.ts';

@@ -1,8 +1,8 @@
 /** How many pods a release may have, and which old pods we delete for it. The controller of a StatefulSet or DaemonSet waits meanwhile. */
 
-import { byOwner, countReached, limitReplacements } from '../pods/limits.ts';
+import { countReached, limitReplacements } from '../pods/limits.ts';
 import { pickNext } from '../pods/order.ts';
-import { hasFailed, hasStopped, isServing, isYoung, unreportedPods } from '../pods/state.ts';
+import { byOwner, hasFailed, hasStopped, isServing, isYoung, unreportedPods } from '../pods/state.ts';
 import { awaitsEditUntil, isUnbounded, type Release } from '../releases.ts';
 import type { Plan, Replacement, Snapshot, TargetPod } from '../situation.ts';
 import { currentHold } from '../steps/holds.ts';

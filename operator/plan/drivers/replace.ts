@@ -4,9 +4,10 @@
  */
 
 import { currentRestart } from '../causes.ts';
-import { byOwner, limitReplacements, detachedToDelete } from '../pods/limits.ts';
+import { limitReplacements, detachedToDelete } from '../pods/limits.ts';
 import { hasSlot, waveSize } from '../pods/order.ts';
 import {
+  byOwner,
   failedUnpinned,
   graceEndsAt,
   isServing,

@@ -4,7 +4,7 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
-import { byOwner } from '../pods/limits.ts';
+import { byOwner } from '../pods/state.ts';
 import { isUnbounded, type Release } from '../releases.ts';
 import type { Bound, Owner, SetChange, Template } from '../situation.ts';
 import type { View } from '../view.ts';

@@ -7,7 +7,7 @@ import { isQuarantined } from '../progress.ts';
 import type { Budget, TargetPod, Millis, Owner, Reason, Replacement, Share, Situation, Snapshot, Uid } from '../situation.ts';
 import { currentHold } from '../steps/holds.ts';
 import { firstNames, sentence } from '../words.ts';
-import { hasFailed, hasStopped, isOnSuperseded, isServing, isSince, runsStable, startedPods, timeoutMs } from './state.ts';
+import { byOwner, hasFailed, hasStopped, isOnSuperseded, isServing, isSince, runsStable, startedPods, timeoutMs } from './state.ts';
 
 /** 10% of 25 pods is 3: a wave rounds up, so a canary is never empty. */
 export function countReached(share: Share, podCount: number): number {
@@ -131,12 +131,6 @@ export function limitReplacements(
         .map(({ uid, name: pod }): Replacement => ({ uid, pod, way: owner.surge > 0 ? 'release' : 'evict' })),
     ];
   });
-}
-
-/** Finds the pods of a workload by one lookup: a policy may select 10,000 pods of as many workloads. */
-export function byOwner<T extends TargetPod>(candidates: readonly T[]): (owner: Pick<Owner, 'name'>) => readonly T[] {
-  const groups = Map.groupBy(candidates, ({ owner }) => owner);
-  return ({ name }) => groups.get(name) ?? [];
 }
 
 /** The unhealthy pods that may go now. */

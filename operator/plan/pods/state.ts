@@ -4,7 +4,20 @@
  */
 
 import { isGoingBack, isQuarantined } from '../progress.ts';
-import type { Assignment, Attempt, Millis, Pin, Policy, Progress, Reason, Revision, Situation, Snapshot, TargetPod } from '../situation.ts';
+import type {
+  Assignment,
+  Attempt,
+  Millis,
+  Owner,
+  Pin,
+  Policy,
+  Progress,
+  Reason,
+  Revision,
+  Situation,
+  Snapshot,
+  TargetPod,
+} from '../situation.ts';
 import { firstNames, formatTime } from '../words.ts';
 
 /** The extra time for an ack to arrive, after the policy's `timeout`. A sidecar that was killed needs some seconds to come back. */
@@ -258,4 +271,10 @@ export function failedUnpinned(snapshot: Snapshot): readonly TargetPod[] {
 /** The one pod that is replaced now, to see whether its successor has a pin. */
 export function podToTry({ pods, triedAt }: Unpinned, now: Millis): readonly TargetPod[] {
   return now < triedAt ? [] : pods.slice(0, 1);
+}
+
+/** Finds the pods of a workload by one lookup: a policy may select 10,000 pods of as many workloads. */
+export function byOwner<T extends TargetPod>(candidates: readonly T[]): (owner: Pick<Owner, 'name'>) => readonly T[] {
+  const groups = Map.groupBy(candidates, ({ owner }) => owner);
+  return ({ name }) => groups.get(name) ?? [];
 }
