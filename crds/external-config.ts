@@ -8,7 +8,7 @@ import { contains } from './external/fields.ts';
 import { SERVERS } from './external/servers.ts';
 import { type Kind, objectOf } from './kind.ts';
 import { objectName } from './names.ts';
-import { mapOf, type Rule, ruled } from './rule.ts';
+import { mapOf, ruled, exactlyOneOf } from './rule.ts';
 
 const serverNames = Object.keys(SERVERS) as readonly (keyof typeof SERVERS)[];
 
@@ -19,12 +19,8 @@ const serverSchemas = Object.fromEntries(
 
 const From = ruled(z.object(serverSchemas), exactlyOne('from', serverNames));
 
-function exactlyOne(field: string, kinds: readonly string[]): Rule<object> {
-  return {
-    cel: `[${kinds.map((name) => `has(self.${name})`).join(', ')}].filter(given, given).size() == 1`,
-    message: `${field} must be exactly one of ${kinds.join(', ')}`,
-    holds: (it) => kinds.filter((name) => (it as Readonly<Record<string, unknown>>)[name] !== undefined).length === 1,
-  };
+function exactlyOne<Kind extends string>(field: string, kinds: readonly Kind[]) {
+  return exactlyOneOf(kinds, `${field} must be exactly one of ${kinds.join(', ')}`);
 }
 
 const objectRef = (kind: string) => z.object({ name: objectName('name').describe(`The ${kind}'s name.`) });
@@ -32,12 +28,6 @@ const To = z.object({
   configMap: objectRef('ConfigMap').optional().describe('A ConfigMap of the same namespace.'),
   secret: objectRef('Secret').optional().describe('A Secret of the same namespace, of the type Opaque.'),
 });
-
-const oneTarget: Rule<z.output<typeof To>> = {
-  cel: 'has(self.configMap) != has(self.secret)',
-  message: 'to must be exactly one of configMap, secret',
-  holds: ({ configMap, secret }) => (configMap === undefined) !== (secret === undefined),
-};
 
 const Webhook = z.object({
   secret: objectRef('Secret').describe('A Secret of the same namespace, with the key webhookSecret.'),
@@ -60,7 +50,7 @@ const RefreshOn = ruled(
 export type ExternalConfigSpec = z.output<typeof ExternalConfigSpec>;
 export const ExternalConfigSpec = z.object({
   from: From.describe(`Where the config lives: exactly one of ${serverNames.join(', ')}.`),
-  to: ruled(To, oneTarget).describe(
+  to: ruled(To, exactlyOne('to', ['configMap', 'secret'])).describe(
     'What it is copied into. The ExternalConfig makes the object, and never takes over one that is there already.',
   ),
   refresh: durationField('refresh', { from: '1s', upTo: '24h' })

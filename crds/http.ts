@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { LOGINS, SCHEMES } from './access.ts';
 import { dataKey, objectName } from './names.ts';
 import { expression } from './re2.ts';
-import { matches, type Rule, ruled, setOf } from './rule.ts';
+import { matches, type Rule, ruled, setOf, exactlyOneOf } from './rule.ts';
 
 /** The subset of JSONPath that the sidecar and the operator support: `$.a.b[0]['c d']`. */
 const JSON_PATH = /^\$(\.[A-Za-z_][-A-Za-z0-9_]*|\[[0-9]{1,9}\]|\['[^']+'\])*$/;
@@ -32,11 +32,7 @@ export function caIn(namespaceOwner: string) {
       configMap: caKeyRef('ConfigMap').optional().describe(`A ConfigMap of ${namespaceOwner} namespace.`),
       secret: caKeyRef('Secret').optional().describe(`A Secret of ${namespaceOwner} namespace.`),
     }),
-    {
-      cel: 'has(self.configMap) != has(self.secret)',
-      message: 'ca must be exactly one of configMap, secret',
-      holds: ({ configMap, secret }) => (configMap === undefined) !== (secret === undefined),
-    },
+    exactlyOneOf(['configMap', 'secret'], 'ca must be exactly one of configMap, secret'),
   );
 }
 

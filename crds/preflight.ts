@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import { durationField } from './duration.ts';
-import { matches, ruled, setOf } from './rule.ts';
+import { matches, ruled, setOf, exactlyOneOf } from './rule.ts';
 
 /** Changes that preflight rejects unless the policy lists them in `preflight.allow`. */
 const ALLOWABLE_CHANGES = ['Empty'] as const;
@@ -37,11 +37,7 @@ const Checker = ruled(
       .default('2m')
       .describe('How long the check may take, with the pull of its image. A duration from 1s to 1h.'),
   }),
-  {
-    cel: 'has(self.command) != has(self.staysUp)',
-    message: 'preflight.command must have exactly one of command and staysUp',
-    holds: ({ command, staysUp }) => (command === undefined) !== (staysUp === undefined),
-  },
+  exactlyOneOf(['command', 'staysUp'], 'preflight.command must have exactly one of command and staysUp'),
 );
 export type Checker = z.output<typeof Checker>;
 

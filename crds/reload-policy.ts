@@ -9,7 +9,7 @@ import { CHANGE, changeName } from './names.ts';
 import { objectName } from './names.ts';
 import { Preflight } from './preflight.ts';
 import { ReloadPolicyStatus } from './reload-policy-status.ts';
-import { type Rule, ruled } from './rule.ts';
+import { type Rule, ruled, exactlyOneOf } from './rule.ts';
 import { Selector } from './selector.ts';
 import { shareField } from './share.ts';
 import { Sources, sourcesOf } from './source.ts';
@@ -27,11 +27,7 @@ const Targets = ruled(
     workload: WorkloadRef.optional().describe("Selects the pods of one workload in the policy's own namespace."),
     selector: Selector.optional().describe("Selects pods in the policy's own namespace by their labels."),
   }),
-  {
-    cel: 'has(self.workload) != has(self.selector)',
-    message: 'targets must have exactly one of workload and selector',
-    holds: ({ workload, selector }) => (workload === undefined) !== (selector === undefined),
-  },
+  exactlyOneOf(['workload', 'selector'], 'targets must have exactly one of workload and selector'),
 );
 
 /** `bake` is the wait before the next wave. The first one is long enough to catch an app that crashes a minute after a bad edit. */

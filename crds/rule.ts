@@ -22,6 +22,16 @@ export function matches(pattern: RegExp, message: string): Rule<string> {
   return { cel: `self.matches(${celText(pattern)})`, message, holds: (text) => pattern.test(text) };
 }
 
+/** A rule that an object has exactly one of these optional fields. */
+export function exactlyOneOf<Field extends string>(fields: readonly Field[], message: string): Rule<{ readonly [_ in Field]?: unknown }> {
+  const present = fields.map((field) => `has(self.${field})`);
+  return {
+    cel: fields.length === 2 ? present.join(' != ') : `[${present.join(', ')}].filter(given, given).size() == 1`,
+    message,
+    holds: (object) => fields.filter((field) => object[field] !== undefined).length === 1,
+  };
+}
+
 /** An expression as a CEL string: `/^a\/b$/` → `"^a/b$"`. */
 export function celText(pattern: RegExp): string {
   return JSON.stringify(pattern.source.replaceAll('\\/', '/'));

@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import { dataKey, objectName } from './names.ts';
-import { type Rule, ruled, setOf } from './rule.ts';
+import { type Rule, ruled, setOf, exactlyOneOf } from './rule.ts';
 
 const keys = setOf(z.array(dataKey('an entry of keys')).min(1).max(64))
   .optional()
@@ -37,12 +37,6 @@ const SecretSource = z.object({
   together,
 });
 
-const exactlyOne: Rule<SourceEntry> = {
-  cel: 'has(self.configMap) != has(self.secret)',
-  message: 'sources: an entry is exactly one of configMap, secret',
-  holds: ({ configMap, secret }) => (configMap === undefined) !== (secret === undefined),
-};
-
 type SourceEntry = z.output<typeof SourceEntry>;
 const SourceEntry = z.object({
   configMap: ConfigMapSource.optional().describe('A ConfigMap to watch.'),
@@ -68,7 +62,9 @@ export type Source = {
 export const SOURCES_MAX = 64;
 
 export const Sources = ruled(
-  z.array(ruled(SourceEntry, exactlyOne)).max(SOURCES_MAX),
+  z
+    .array(ruled(SourceEntry, exactlyOneOf(['configMap', 'secret'], 'sources: an entry is exactly one of configMap, secret')))
+    .max(SOURCES_MAX),
   uniqueNameRule('configMap'),
   uniqueNameRule('secret'),
 );

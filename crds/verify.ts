@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import { access, caNeedsHttps, httpPath, jsonPath, port } from './http.ts';
 import { dataKey, objectName } from './names.ts';
-import { ruled } from './rule.ts';
+import { ruled, exactlyOneOf } from './rule.ts';
 
 const Equals = ruled(
   z.object({
@@ -50,9 +50,5 @@ export const Verify = ruled(
       .describe('A master with workers, such as nginx or haproxy, shows new workers after the signal. Only with handle.signal.'),
     http: VerifyHttp.optional().describe('The app says over HTTP what it runs. Asked until it is equal or the timeout is over.'),
   }),
-  {
-    cel: 'has(self.workers) != has(self.http)',
-    message: 'verify must be exactly one of workers, http',
-    holds: ({ workers, http }) => (workers === undefined) !== (http === undefined),
-  },
+  exactlyOneOf(['workers', 'http'], 'verify must be exactly one of workers, http'),
 );

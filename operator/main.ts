@@ -1,5 +1,5 @@
 import { createCa } from './runtime/leader/ca.ts';
-import { type CaBundle, keepCaBundle, keepWebhookKeys, type WebhookKeys } from './runtime/leader/webhook-keys.ts';
+import { keepCaBundle, keepWebhookKeys, type Syncer } from './runtime/leader/webhook-keys.ts';
 import { connect, MAX_LIST_SIZE } from '../lib/kube/client.ts';
 import { elect } from '../lib/kube/lease.ts';
 import { writeTerminationMessage, watchEndedProcesses } from './runtime/leader/own-pods.ts';
@@ -60,8 +60,8 @@ async function run(options: Options, signal: AbortSignal): Promise<void> {
     signal,
     isTraced: traces !== null,
   });
-  let caBundle: CaBundle | null = null;
-  let webhookKeys: WebhookKeys | null = null;
+  let caBundle: Syncer | null = null;
+  let webhookKeys: Syncer | null = null;
   // The callbacks run on later renewals, when `link` and `slotPort` exist.
   const ca = await createCa({
     kube,

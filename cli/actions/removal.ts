@@ -4,7 +4,7 @@ import { API_VERSION } from '../../crds/kind.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
-import { pathIn, pathOf, POLICIES, type Resource } from '../../lib/kube/paths.ts';
+import { pathIn, pathOf, POLICIES, type Resource, PODS } from '../../lib/kube/paths.ts';
 import { DETACHED, SAFE_TO_EVICT, TEMPLATE_HASH } from '../../lib/kube/pod-marks.ts';
 import { type Referring, referencesIn } from '../../lib/kube/references.ts';
 import { BOUND_LABEL, REPLICA_SETS, removeBound } from '../../lib/kube/replica-sets.ts';
@@ -35,7 +35,6 @@ type Pod = Listed & {
 
 const resource = (apiVersion: string, ...plurals: readonly string[]): readonly Resource[] =>
   plurals.map((plural) => ({ apiVersion, plural }));
-const PODS = { apiVersion: 'v1', plural: 'pods' };
 const DEPLOYMENTS = { apiVersion: 'apps/v1', plural: 'deployments' };
 const WEBHOOKS = { apiVersion: 'admissionregistration.k8s.io/v1', plural: 'mutatingwebhookconfigurations' };
 const ADMISSION_POLICY_KINDS = resource(

@@ -1,5 +1,5 @@
 import { isKube } from '../../lib/kube/errors.ts';
-import { pathOf } from '../../lib/kube/paths.ts';
+import { pathOf, NAMESPACES } from '../../lib/kube/paths.ts';
 import { type Cluster, MANAGER } from './cluster.ts';
 import { FREEZE_ANNOTATION, freezeIn, freezeOf } from '../../lib/policy/windows.ts';
 
@@ -96,8 +96,6 @@ function readFlag(container: Container | undefined, flag: string): string | unde
 function parseNamespaces(text: string): readonly string[] | null {
   return text === '*' ? null : text.split(',').filter((name) => name !== '');
 }
-
-const NAMESPACES = { apiVersion: 'v1', plural: 'namespaces' };
 
 type Namespace = { readonly metadata: { readonly annotations?: Readonly<Record<string, string>> } };
 

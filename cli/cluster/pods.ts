@@ -5,7 +5,7 @@ import { text } from 'node:stream/consumers';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { isReplacing, sidecarOf } from '../../lib/inject/claim.ts';
 import type { Kube } from '../../lib/kube/client.ts';
-import { pathOf } from '../../lib/kube/paths.ts';
+import { pathOf, PODS } from '../../lib/kube/paths.ts';
 import { SIDECAR_CONTAINER } from '../../lib/kube/pod-marks.ts';
 import { type Pod, type RawPod, stripPod } from '../../lib/kube/pods.ts';
 import { selects } from '../../lib/kube/selector.ts';
@@ -110,8 +110,6 @@ export function reportFromPin({ slot, refersTo = [], bornAt }: Pod, { status = {
 export function isReady({ unreadySince, containers }: Pod): boolean {
   return unreadySince === null && containers.length > 0 && containers.every(({ ready }) => ready);
 }
-
-const PODS = { apiVersion: 'v1', plural: 'pods' };
 
 /** Reads the end of a sidecar's log. Returns the error message if the log cannot be read. */
 export async function readSidecarReport(kube: Kube, namespace: string, name: string, sidecar: string | null): Promise<PodReport | string> {

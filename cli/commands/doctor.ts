@@ -1,7 +1,7 @@
 import { Option } from 'commander';
 import { allContainers, type PodManifest } from '../../lib/inject/pod-spec.ts';
 import { isKube } from '../../lib/kube/errors.ts';
-import { pathOf } from '../../lib/kube/paths.ts';
+import { pathOf, PODS } from '../../lib/kube/paths.ts';
 import { INJECT_LABEL, isSidecar, PROTECT_LABEL } from '../../lib/kube/pod-marks.ts';
 import type { KubeObject } from '../../lib/kube/watch-events.ts';
 import type { Cluster } from '../cluster/cluster.ts';
@@ -39,7 +39,7 @@ export const doctor = onCluster<{ readonly system?: string }>(
 
 async function checkNamedPod(cluster: Cluster, name: string): Promise<readonly Finding[]> {
   const { kube, namespace } = cluster;
-  const pod = await kube.get<PodManifest>(pathOf({ apiVersion: 'v1', plural: 'pods' }, { namespace, name }));
+  const pod = await kube.get<PodManifest>(pathOf(PODS, { namespace, name }));
   if (pod === null) throw new Error(`there is no pod ${name} in the namespace ${namespace}`);
   const sidecars = allContainers(pod).flatMap((it) => (isSidecar(it.name) ? it.name : []));
   const reports = new Map(await Promise.all(sidecars.map(async (it) => [it, await readSidecarReport(kube, namespace, name, it)] as const)));

@@ -5,7 +5,7 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Reload } from '../../crds/reload.ts';
 import { isReplacing, sidecarOf } from '../../lib/inject/claim.ts';
 import type { Kube } from '../../lib/kube/client.ts';
-import { CLASSES, pathIn, POLICIES, RELOADS } from '../../lib/kube/paths.ts';
+import { CLASSES, pathIn, POLICIES, RELOADS, PODS } from '../../lib/kube/paths.ts';
 import { type Pod, type RawPod, stripPod } from '../../lib/kube/pods.ts';
 import { reflect, type Store } from '../../lib/kube/reflector.ts';
 import type { KubeObject } from '../../lib/kube/watch-events.ts';
@@ -17,8 +17,6 @@ import { isReady, managedBy, reportFromPin, selectPods, type ObservedPod, readSi
 import { withoutRequest } from '../terminal/outcome.ts';
 import { createGateLines } from './gate-lines.ts';
 import { stableIfAllPodsRunIt, type PolicyView, policyView } from './view.ts';
-
-const PODS = { apiVersion: 'v1', plural: 'pods' };
 
 /** `failing` says why the data may be stale, and is null while the watches work. */
 export type LiveView = { readonly policies: readonly PolicyView[]; readonly failing: string | null };

@@ -3,7 +3,7 @@
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { sourcesOfPolicy } from '../../crds/source.ts';
-import { pathOf } from '../../lib/kube/paths.ts';
+import { pathOf, PODS } from '../../lib/kube/paths.ts';
 import { isSidecar } from '../../lib/kube/pod-marks.ts';
 import type { RawPod } from '../../lib/kube/pods.ts';
 import { CA_CONFIG_MAP } from '../../lib/pki/authority.ts';
@@ -166,7 +166,7 @@ export function crdSkew(found: readonly Labelled[], operators: readonly Operator
 /** A pod keeps its sidecar image until the pod is recreated. */
 function checkSidecarImages({ kube, namespace }: Cluster, operators: readonly Operator[]): Promise<Finding> {
   return runCheck(`pods in ${namespace} have the sidecar that pods get now`, async () => {
-    const { items } = await kube.list<WithImages>(pathOf({ apiVersion: 'v1', plural: 'pods' }, { namespace }));
+    const { items } = await kube.list<WithImages>(pathOf(PODS, { namespace }));
     return sidecarSkew(items, operators);
   });
 }

@@ -206,8 +206,8 @@ export async function runChecker(
   const owner = pods.find((pod) => pod.owner !== null)?.owner ?? null;
   const checkInput = buildCheckInput(policy, { name: '', sources }, owner);
   const name = `${shortPolicyName(policy.metadata.name)}-plan-${randomBytes(3).toString('hex')}`;
-  // `marks` is empty: it identifies the Jobs of the operator, and only the operator may set it.
-  const check = createCheck(kube, { ...checkInput, name, metadata: {}, marks: {} });
+  // `copyLabels` is empty: it identifies the Jobs of the operator, and only the operator may set it.
+  const check = createCheck(kube, { ...checkInput, name, metadata: {}, copyLabels: {} });
   try {
     const verdict = await poll(async () => {
       const state = await check.poll();

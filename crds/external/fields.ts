@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { SIGNING_KEYS } from '../access.ts';
 import { authIn, caIn } from '../http.ts';
 import { dataKey, objectName } from '../names.ts';
-import { matches, type Rule, ruled } from '../rule.ts';
+import { matches, type Rule, ruled, exactlyOneOf } from '../rule.ts';
 
 const ADDRESS = /^https?:\/\/[-A-Za-z0-9._:[\]]+(\/[-A-Za-z0-9._~%/]*)?$/;
 const ADDRESS_WITH_QUERY = /^https?:\/\/[-A-Za-z0-9._:[\]]+(\/[-A-Za-z0-9._~%/+,:=@]*)?(\?[-A-Za-z0-9._~%/+,:=@&]*)?$/;
@@ -85,11 +85,7 @@ export function treeFields() {
 export type Tree = { readonly key?: string | undefined; readonly prefix?: string | undefined };
 
 export function keyOrPrefix(kind: string): Rule<Tree> {
-  return {
-    cel: 'has(self.key) != has(self.prefix)',
-    message: `${kind} must have exactly one of key, prefix`,
-    holds: ({ key, prefix }) => (key === undefined) !== (prefix === undefined),
-  };
+  return exactlyOneOf(['key', 'prefix'], `${kind} must have exactly one of key, prefix`);
 }
 
 export function region() {
@@ -113,11 +109,10 @@ export function credentials() {
     .describe(
       "A ServiceAccount of the same namespace. Its annotation eks.amazonaws.com/role-arn names the AWS role. The chart's value externalConfig.awsServiceAccounts has to list it.",
     );
-  return ruled(z.object({ secret: secretWithKeys().optional(), serviceAccount: serviceAccount.optional() }), {
-    cel: 'has(self.secret) != has(self.serviceAccount)',
-    message: 'credentials must be exactly one of secret, serviceAccount',
-    holds: (given) => (given.secret === undefined) !== (given.serviceAccount === undefined),
-  }).describe(
+  return ruled(
+    z.object({ secret: secretWithKeys().optional(), serviceAccount: serviceAccount.optional() }),
+    exactlyOneOf(['secret', 'serviceAccount'], 'credentials must be exactly one of secret, serviceAccount'),
+  ).describe(
     'What requests are signed with: an access key, or a role. The Secret or ServiceAccount has to allow the server: its annotation fleetreload.dev/send-to is the origin of the address, such as https://s3.eu-central-1.amazonaws.com.',
   );
 }

@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import { jsonPath } from '../http.ts';
-import { matches, ruled } from '../rule.ts';
+import { matches, ruled, exactlyOneOf } from '../rule.ts';
 import {
   accessKey,
   address,
@@ -28,11 +28,7 @@ export const ResponseField = ruled(
       .describe('A header of the answer, such as X-Version.'),
     jsonPath: jsonPath().optional().describe('A path in the JSON of the answer, such as $.meta.version.'),
   }),
-  {
-    cel: 'has(self.header) != has(self.jsonPath)',
-    message: 'exactly one of header, jsonPath must be set',
-    holds: ({ header, jsonPath: path }) => (header === undefined) !== (path === undefined),
-  },
+  exactlyOneOf(['header', 'jsonPath'], 'exactly one of header, jsonPath must be set'),
 );
 
 const http = {

@@ -20,9 +20,9 @@ export type HandleKind<Schema extends z.ZodType, Wire extends object> = {
   /** The handle signals a master process that has workers, so `verify.workers` can check the reload. */
   readonly hasWorkers?: true;
   /** The app responds only after it has reloaded, and reports errors. So any later response comes from the new config. */
-  readonly answers?: true;
+  readonly respondsAfterReload?: true;
   /** The app watches its files, so swapping them starts the reload. */
-  readonly swapTells?: true;
+  readonly reloadsOnSwap?: true;
   /** The keys of Secrets and ConfigMaps that this handle needs. They are mounted only into the sidecar. */
   readonly mounts?: (spec: z.output<Schema>) => readonly MountedKey[];
   /** Returns the name of an additional volume that the sidecar writes to, or null. */

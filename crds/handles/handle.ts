@@ -3,13 +3,24 @@
 import { z } from 'zod';
 import { keysOf, type MountedKey } from '../access.ts';
 import { durationField } from '../duration.ts';
-import { matches, ruled, setOf } from '../rule.ts';
+import { matches, ruled, setOf, exactlyOneOf } from '../rule.ts';
 import { Verify } from '../verify.ts';
-import { fileWatch } from './file-watch.ts';
-import type { HandleKind, Target } from './handle-kind.ts';
+import { type HandleKind, type Target, handleKind } from './handle-kind.ts';
 import { http } from './http.ts';
 import { model } from './model.ts';
 import { signal } from './signal.ts';
+
+const fileWatch = handleKind({
+  schema: z.object({}),
+  describe:
+    'The app watches its files itself, so it gets no signal or request. verify.http checks whether it runs them. Without verify.http, readiness and the gates decide.',
+  docs: {
+    when: 'the app watches its files by itself',
+    needs: 'nothing. With `verify.http`, a file that the app refuses is replaced by the old one',
+  },
+  reloadsOnSwap: true,
+  toWire: () => ({}),
+});
 
 /** The kinds of handles that reload an app. CONTRIBUTING.md shows how to add one. */
 export const HANDLES = {
@@ -29,14 +40,16 @@ const schemasByKind = Object.fromEntries(
   kinds.map(([name, kind]) => [name, kind.schema.optional().describe(kind.describe)]),
 ) as SchemasByKind;
 
+const choices = ['restart' as const, ...kinds.map(([name]) => name)];
 const kindsWithWorkers = kindsWith('hasWorkers');
-const kindsThatAnswerAfterReload = kindsWith('answers');
+const kindsThatAnswerAfterReload = kindsWith('respondsAfterReload');
 
-const Restart = z.object({
-  timeout: durationField('timeout', { from: '1s', upTo: '1h' })
+const restartTimeout = () =>
+  durationField('timeout', { from: '1s', upTo: '1h' })
     .default('5m')
-    .describe("From the start of a new pod's first container until it must be Ready. A duration from 1s to 1h."),
-});
+    .describe("From the start of a new pod's first container until it must be Ready. A duration from 1s to 1h.");
+
+const Restart = z.object({ timeout: restartTimeout() });
 
 const keyPattern = ruled(
   z.string().min(1).max(253),
@@ -55,9 +68,7 @@ const RestartOn = ruled(
       .boolean()
       .default(false)
       .describe('The keys from which the pods take variables, too. Without it, pods that do so get no sidecar.'),
-    timeout: durationField('timeout', { from: '1s', upTo: '1h' })
-      .default('5m')
-      .describe("From the start of a new pod's first container until it must be Ready. A duration from 1s to 1h."),
+    timeout: restartTimeout(),
   }),
   {
     cel: 'has(self.keys) || self.variables',
@@ -82,11 +93,7 @@ export const Handle = ruled(
       'What the app reads only when it starts. An edit of these parts replaces pods. Any other edit reloads them.',
     ),
   }),
-  {
-    cel: `[has(self.restart), ${kinds.map(([name]) => `has(self.${name})`).join(', ')}].filter(given, given).size() == 1`,
-    message: `handle must be exactly one of restart, ${kinds.map(([name]) => name).join(', ')}`,
-    holds: (handle) => ['restart', ...kinds.map(([name]) => name)].filter((name) => hasField(handle, name)).length === 1,
-  },
+  exactlyOneOf(choices, `handle must be exactly one of ${choices.join(', ')}`),
   {
     cel: `!has(self.verify) || !has(self.verify.workers) || ${kindsWithWorkers.map((name) => `has(self.${name})`).join(' || ')}`,
     message: `handle.verify.workers goes with ${kindsWithWorkers.map((name) => `handle.${name}`).join(' or ')} only; with another handle use verify.http`,
@@ -149,7 +156,7 @@ function findChosenKind(handle: HandleSpec) {
   return { name, kind, spec: handle[name] };
 }
 
-function kindsWith(property: 'hasWorkers' | 'answers'): readonly HandleName[] {
+function kindsWith(property: 'hasWorkers' | 'respondsAfterReload'): readonly HandleName[] {
   return kinds.flatMap(([name, kind]) => (kind[property] ? [name] : []));
 }
 

@@ -41,7 +41,7 @@ export const http = handleKind({
     when: "the app has an endpoint for it: Prometheus, Spring's actuator, your own",
     needs: "the app must listen on the pod's loopback",
   },
-  answers: true,
+  respondsAfterReload: true,
   mounts: (spec) => keysOf(spec),
   toWire: ({ port, path, method, headers = [], body, ...accessFields }) => ({
     port,

@@ -159,8 +159,8 @@ function checkReadOnce({ pod, sources, handle, found }: InjectionInput): string 
       if (mount.subPathExpr || subPath.startsWith('..'))
         return `${description}, which shows a running container no edit: mount the folder whole`;
       const handleKind = handleKindIn(handle);
-      // `swapTells`: the app notices the atomic swap of its folder by itself. A file with a subPath is written in place, with no swap.
-      if (handleKind?.kind.swapTells)
+      // `reloadsOnSwap`: the app notices the atomic swap of its folder by itself. A file with a subPath is written in place, with no swap.
+      if (handleKind?.kind.reloadsOnSwap)
         return `${description}, and a file that is mounted alone is not swapped at once, as ${handleKind.name} needs it: mount the folder whole`;
     }
     const message = handle.restartOn?.variables ? null : checkVariables({ name, ...container }, sources);

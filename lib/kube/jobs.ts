@@ -3,7 +3,7 @@
 import { createHash } from 'node:crypto';
 import { cut } from '../text/cut.ts';
 import type { Kube } from './client.ts';
-import { pathOf } from './paths.ts';
+import { pathOf, PODS } from './paths.ts';
 import { escaped, firstLine } from '../text/one-line.ts';
 import type { KubeError } from './errors.ts';
 
@@ -63,7 +63,7 @@ type Terminated = { readonly exitCode: number; readonly reason?: string; readonl
 
 /** Returns the last output of a failed Job's container if `mayQuoteOutput`, else its exit code. Returns null if no failed pod is left. */
 export async function readLastOutput(kube: Pick<Kube, 'list'>, { metadata }: Job, mayQuoteOutput: boolean): Promise<string | null> {
-  const { items } = await kube.list<Pod>(pathOf({ apiVersion: 'v1', plural: 'pods' }, { namespace: metadata.namespace }), {
+  const { items } = await kube.list<Pod>(pathOf(PODS, { namespace: metadata.namespace }), {
     query: { labelSelector: `batch.kubernetes.io/controller-uid=${metadata.uid}` },
   });
   const failed = items

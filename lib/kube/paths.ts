@@ -28,6 +28,9 @@ function segment(what: string, text: string): string {
   return encodeURIComponent(text);
 }
 
+export const PODS = { apiVersion: 'v1', plural: 'pods' };
+export const NAMESPACES = { apiVersion: 'v1', plural: 'namespaces' };
+
 export const POLICIES = { apiVersion: API_VERSION, plural: 'reloadpolicies' };
 export const CLASSES = { apiVersion: API_VERSION, plural: 'reloadclasses' };
 export const RELOADS = { apiVersion: API_VERSION, plural: 'reloads' };

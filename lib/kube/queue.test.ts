@@ -112,9 +112,9 @@ test('a time that was set during the work holds after it', async () => {
   assert.deepEqual(started, ['a', 'a']);
 });
 
-test('a time of the wall clock is kept, also beyond the 24 days that a timer can count', async () => {
+test('a delay is kept, also beyond the 24 days that a timer can count', async () => {
   const { queue, started, pass } = open({});
-  queue.addAt('a', WALL + 40 * DAY);
+  queue.addAfter('a', 40 * DAY);
   await pass(39 * DAY);
   assert.deepEqual(started, []);
   await pass(DAY);
@@ -194,7 +194,6 @@ test('stop waits for the work that runs, and starts none', async () => {
 });
 
 const DAY = 86_400_000;
-const WALL = 1_000_000;
 
 /** A queue whose time passes when told, and whose work ends when told; random is always 1. */
 test('how many are due is told, and how long each of them waited for a worker', async () => {
@@ -253,7 +252,6 @@ function fakeTime() {
   let now = 0;
   const time: Time = {
     now: () => now,
-    wall: () => WALL + now,
     after: (ms, run) => {
       assert.ok(ms <= 2 ** 31 - 1, 'no timer can count so far');
       const timer = { at: now + ms, run };

@@ -24,8 +24,6 @@ export type QueueOptions = {
 export type Time = {
   /** Monotonic, in ms. */
   readonly now: () => number;
-  /** Since 1970, in ms. Only `addAt` needs it. */
-  readonly wall: () => number;
   /** Returns how to cancel it. */
   readonly after: (ms: number, run: () => void) => () => void;
   /** Resolves when timers and sockets have had their turn. Default: at once. */
@@ -41,8 +39,6 @@ export type Queue = {
   readonly add: (key: string) => void;
   /** The same after `ms`. The earliest of several calls wins. */
   readonly addAfter: (key: string, ms: number) => void;
-  /** The same, at a time of the wall clock in ms since 1970. */
-  readonly addAt: (key: string, at: number) => void;
   /** Keys that are due, and wait for a worker. */
   readonly depth: () => number;
   /** Takes no more keys. Resolves when the work under way has ended. */
@@ -148,7 +144,6 @@ export function createQueue(options: QueueOptions): Queue {
     add,
     addAfter,
     depth: () => ready.size,
-    addAt: (key, at) => addAfter(key, at - time.wall()),
     stop: async () => {
       stopped = true;
       ready.clear();
@@ -161,7 +156,6 @@ export function createQueue(options: QueueOptions): Queue {
 
 const REAL_TIME: Time = {
   now: () => performance.now(),
-  wall: Date.now,
   letOthersRun: () => setImmediate(),
   after: (ms, run) => {
     const timer = setTimeout(run, ms);

@@ -9,7 +9,7 @@ import { digest, finalCondition, type Job, JOBS, MADE_FOR, MANAGED_BY, ONE_TRY }
 import { readLastOutput } from '../kube/jobs.ts';
 import type { Kube } from '../kube/client.ts';
 import { isKube } from '../kube/errors.ts';
-import { pathOf } from '../kube/paths.ts';
+import { pathOf, PODS } from '../kube/paths.ts';
 import { referencesIn, type Referring } from '../kube/references.ts';
 import { troubleOf, type Troubled } from '../kube/containers.ts';
 import { WORKLOADS } from '../kube/workloads.ts';
@@ -33,7 +33,7 @@ export type CheckInput = {
   /** More metadata for the Job. */
   readonly metadata?: { readonly labels?: object; readonly ownerReferences?: readonly object[] };
   /** Labels for the source copies. The operator's label protects them: without it, a user could swap in good content. */
-  readonly marks?: Readonly<Record<string, string>>;
+  readonly copyLabels?: Readonly<Record<string, string>>;
 };
 
 export type CheckVerdict =
@@ -64,7 +64,7 @@ export function createCheck(
   input: CheckInput,
   now: () => number = Date.now,
 ): Check {
-  const { namespace, name, checker, sources, marks: copyLabels = {} } = input;
+  const { namespace, name, checker, sources, copyLabels = {} } = input;
   const path = pathOf(JOBS, { namespace, name });
   /** The uid of the Job whose source copies all exist. */
   let completeJobUid: string | null = null;
@@ -207,7 +207,7 @@ export function createCheck(
 
   async function listPods({ metadata: { uid } }: Job): Promise<readonly JobPod[]> {
     const query = { labelSelector: `batch.kubernetes.io/controller-uid=${uid}` };
-    return (await kube.list<JobPod>(pathOf({ apiVersion: 'v1', plural: 'pods' }, { namespace }), { query })).items;
+    return (await kube.list<JobPod>(pathOf(PODS, { namespace }), { query })).items;
   }
 
   function failed(detail: string): CheckVerdict {

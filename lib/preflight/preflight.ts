@@ -163,7 +163,7 @@ export function buildCheckInput(
     isSelected: selects(spec.targets, { labels: CHECKER_LABELS, owner: null }),
     // The Job is deleted with its policy.
     metadata: { labels: { [POLICY]: name }, ownerReferences: [{ apiVersion, kind, name, uid }] },
-    marks: { [KEPT_LABEL]: 'check' },
+    copyLabels: { [KEPT_LABEL]: 'check' },
   };
 }
 

@@ -6,7 +6,7 @@
 import { createHash } from 'node:crypto';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { isReplacing, ownedBy } from '../../lib/inject/claim.ts';
-import { pathOf } from '../../lib/kube/paths.ts';
+import { pathOf, PODS } from '../../lib/kube/paths.ts';
 import { INJECT_LABEL } from '../../lib/kube/pod-marks.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { lacksPods, EVENT_POLL_MS } from '../../lib/kube/kube-events.ts';
@@ -91,7 +91,7 @@ export async function removeFailed({ selected }: Observed, { remove }: Exemption
   for (const { uid } of remove) {
     const pod = selected.find((it) => it.uid === uid);
     if (pod === undefined || !context.lead.isLeading()) continue;
-    const path = pathOf({ apiVersion: 'v1', plural: 'pods' }, { namespace: pod.namespace, name: pod.name });
+    const path = pathOf(PODS, { namespace: pod.namespace, name: pod.name });
     await tryTo('delete', pod, async () => void (await context.kube.remove(path, { preconditions: { uid } })), context);
   }
 }

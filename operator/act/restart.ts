@@ -4,7 +4,7 @@
  */
 
 import { isKube, KubeError } from '../../lib/kube/errors.ts';
-import { pathOf } from '../../lib/kube/paths.ts';
+import { pathOf, PODS } from '../../lib/kube/paths.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { messageForUser } from '../../lib/kube/jobs.ts';
 import type { Observed } from '../observe/observe.ts';
@@ -16,7 +16,6 @@ import { selects } from '../../lib/kube/selector.ts';
 import { createQueue, type Time } from '../../lib/kube/queue.ts';
 import { isTargetPod } from '../observe/selected-pods.ts';
 
-const PODS = { apiVersion: 'v1', plural: 'pods' };
 /** A pod whose successor serves ends after this time, also if the operator is gone and cannot evict it. */
 const DETACHED_DEADLINE_S = 600;
 /** After a failure, a pod is tried again this often: no watch tells when a webhook allows it. */
@@ -247,7 +246,7 @@ async function nextAction(
 /** Gives the pod its old label back, so that its ReplicaSet owns it again. The ReplicaSet then deletes one pod, and prefers one that is not Ready. */
 async function returnToReplicaSet({ namespace, name, uid, templateHash, saysEviction }: Pod, { kube }: DetachedContext): Promise<void> {
   await kube.patch(
-    pathOf({ apiVersion: 'v1', plural: 'pods' }, { namespace, name }),
+    pathOf(PODS, { namespace, name }),
     {
       metadata: {
         uid,

@@ -37,7 +37,9 @@ export async function withAppLogs(observed: Observed, context: Pick<Context, 'ku
   const { policy, situation } = observed;
   const { uid } = policy.metadata;
   // Some kinds of handle, such as an HTTP call, get an answer from the app. Their refusals need no log.
-  const refusingPods = handleKindIn(policy.spec.handle)?.kind.answers ? [] : situation.pods.filter(({ refused }) => refused !== null);
+  const refusingPods = handleKindIn(policy.spec.handle)?.kind.respondsAfterReload
+    ? []
+    : situation.pods.filter(({ refused }) => refused !== null);
   if (refusingPods.length === 0) {
     context.cache.appLogs.delete(uid);
     return observed;

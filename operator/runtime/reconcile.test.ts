@@ -198,7 +198,7 @@ test('a policy that is deleted during its pass is forgotten again when the pass 
   const { context, forget } = open(ENDING, { publishCa: async () => forget(), metrics: { reconciled() {}, waited() {}, queue() {} } });
   const forgotten = Promise.withResolvers<readonly string[]>();
   const loop = createLoop(context, (...policy) => forgotten.resolve(policy));
-  loop.touch('shop/web');
+  loop.enqueue('shop/web');
   assert.deepEqual(await forgotten.promise, ['shop/web', 'u']);
   await loop.stop();
 });

@@ -105,7 +105,7 @@ function toPlaced({ content, revision, files, folders }: Placed): Placed {
  * So the journal must record the intent to fire before the swap.
  */
 export function isReloadedBySwap({ booted }: Journal, { handle }: Assign): boolean {
-  return booted && kindOf(handle).swapTells === true;
+  return booted && kindOf(handle).reloadsOnSwap === true;
 }
 
 /** The journal stores the handle only for kinds with `keep`, which need it after a restart of the app. */

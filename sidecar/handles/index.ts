@@ -9,9 +9,9 @@ import { model } from './model/model.ts';
 import { signal } from './signal/signal.ts';
 import { failed } from '../state/work.ts';
 
-/** The reload method for an app that watches its files. `swapTells` means that the swap of the files starts the reload. */
+/** The reload method for an app that watches its files. `reloadsOnSwap` means that the swap of the files starts the reload. */
 export const fileWatch = handleRunner({
-  swapTells: true,
+  reloadsOnSwap: true,
   read: () => ({}),
   name: () => 'the swap of its files',
   /** The app watches its own files, so there is nothing to check or to send. */
@@ -29,7 +29,7 @@ const RUNNERS = {
 
 /** The compiler cannot match a runner to the fields of a parsed frame. `readHandle` guarantees that they match. */
 type AnyRunner = HandleRunner<object>;
-type RunnerActions = Pick<AnyRunner, 'name' | 'precheck' | 'fire' | 'swapTells' | 'keep'>;
+type RunnerActions = Pick<AnyRunner, 'name' | 'precheck' | 'fire' | 'reloadsOnSwap' | 'keep'>;
 
 /** Parses the `handle` of a frame. An unknown kind keeps only its name, and `kindOf` returns a runner that refuses it. */
 export function readHandle(frame: Fields, verify: Verify | null): Handle {

@@ -45,7 +45,7 @@ export type Fired = Extract<WorkResult, { kind: 'fired' | 'failed' }>;
 /** One way to make an app reload its files. The policy's fields for each kind are in crds/handles/. */
 export type HandleRunner<Spec extends object> = {
   /** True if the app watches its files, so that the swap itself starts the reload. */
-  readonly swapTells?: true;
+  readonly reloadsOnSwap?: true;
   /** Parses the fields of this kind in the operator's frame. Throws if one is invalid. */
   readonly read: (fields: Fields) => Spec;
   /** Names the reload in messages, such as `SIGHUP`. */

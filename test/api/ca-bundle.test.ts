@@ -2,7 +2,7 @@
 
 import { randomBytes } from 'node:crypto';
 import { after, afterEach, before, test } from 'node:test';
-import { type CaBundle, keepCaBundle } from '../../operator/runtime/leader/webhook-keys.ts';
+import { type Syncer, keepCaBundle } from '../../operator/runtime/leader/webhook-keys.ts';
 import { connect, type Kube } from '../../lib/kube/client.ts';
 import { makeAuthority } from '../../lib/pki/certificates.ts';
 import { stays } from '../support/stays.ts';
@@ -66,7 +66,7 @@ function aKeeper(t: { readonly after: (run: () => void) => void }, given: Partia
   const state: State = { bundle: null, isLeading: true, ...given };
   const logged: string[] = [];
   const keep = (_fields: object, message: string) => void logged.push(message);
-  const keeper: CaBundle = keepCaBundle({
+  const keeper: Syncer = keepCaBundle({
     kube,
     name,
     trusted: async () => {

@@ -4,7 +4,7 @@ import { isIPv6 } from 'node:net';
 import { text } from 'node:stream/consumers';
 import type { ErrorsSpec } from '../../../crds/gates/errors.ts';
 import { isKube } from '../../kube/errors.ts';
-import { pathOf } from '../../kube/paths.ts';
+import { pathOf, PODS } from '../../kube/paths.ts';
 import { isSidecar } from '../../kube/pod-marks.ts';
 import type { GateContext } from '../gate.ts';
 
@@ -17,7 +17,6 @@ const MAX_CONTAINERS = 3;
 const TIMEOUT_MS = 3_000;
 const MESH_CONTAINERS = ['istio-proxy', 'linkerd-proxy'];
 const METRICS_PORT = /(^|-)metrics$|^prometheus$|^linkerd-admin$/;
-const PODS = { apiVersion: 'v1', plural: 'pods' };
 
 /** Where a pod's signals are. `page` is null if the pod names no metrics page. */
 export type PodSources = {

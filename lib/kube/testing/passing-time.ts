@@ -26,5 +26,5 @@ export function passingTime(): { readonly time: Time; readonly pass: (ms: number
     }
     now = end;
   };
-  return { time: { now: () => now, wall: () => now, after }, pass };
+  return { time: { now: () => now, after }, pass };
 }

@@ -35,9 +35,9 @@ test('of the references of pods, only those that are asked about are kept', asyn
 test('policies that are gone together are one reason to look, soon after', async () => {
   const { collector, looks, pass } = open();
   await pass(MINUTE);
-  collector.touch();
+  collector.schedule();
   await pass(10_000);
-  collector.touch();
+  collector.schedule();
   await pass(20_000);
   assert.equal(looks(), 2);
   await pass(MINUTE);
@@ -76,7 +76,7 @@ function open() {
     },
     lead: { isLeading: () => true },
     log: { warn: (_: object, message: string) => said.push(message) },
-    now: time.wall,
+    now: time.now,
   };
   const collector = createCollector(context as unknown as Collecting, time);
   return { collector, said, pass, looks: () => lists / 2, fail: (yes: boolean) => (failing = yes) };

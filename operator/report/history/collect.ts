@@ -33,7 +33,7 @@ import { POLICY_LABEL } from '../../../lib/sources/stable.ts';
 
 export type Collector = {
   /** Schedules a collection. Call this when a policy is deleted. */
-  readonly touch: () => void;
+  readonly schedule: () => void;
   readonly stop: () => Promise<void>;
 };
 
@@ -55,7 +55,7 @@ export function createCollector(context: Collecting, time?: Time): Collector {
       context.log.warn({ message: String(error), retryInMs: Math.round(awayMs) }, 'unused revisions could not be deleted yet'),
   });
   queue.addAfter(QUEUE_KEY, DEBOUNCE_MS);
-  return { touch: () => queue.addAfter(QUEUE_KEY, DEBOUNCE_MS), stop: queue.stop };
+  return { schedule: () => queue.addAfter(QUEUE_KEY, DEBOUNCE_MS), stop: queue.stop };
 }
 
 export type Collecting = Pick<Context, 'kube' | 'rights' | 'sees' | 'policies' | 'reloads' | 'cache' | 'lead' | 'log' | 'now'> & {

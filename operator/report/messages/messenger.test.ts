@@ -16,7 +16,7 @@ test('a receiver that was away is told all in order once it is back, and keeps n
   shop.answers.set('team', 503);
   // Pods come and go meanwhile, and each of them has the operator look again.
   for (let second = 0; second < 60; second++) {
-    shop.touch();
+    shop.schedule();
     await shop.pass(1_000);
   }
   assert.deepEqual(shop.accepted, ['pager uid-web-3-Started', 'pager uid-web-3-Succeeded']);
@@ -55,7 +55,7 @@ test('a message that is refused is tried again less and less often, and new mess
   const toTeam = () => shop.accepted.filter((it) => it.startsWith('team'));
   const after = async (seconds: number) => {
     for (let second = 0; second < seconds; second++) {
-      shop.touch();
+      shop.schedule();
       await shop.pass(1_000);
     }
   };
@@ -148,7 +148,7 @@ function aMessenger(made: readonly Reload[], leads = () => true) {
     asked,
     accepted,
     pass,
-    touch: messenger.touch,
+    schedule: messenger.schedule,
     stop: messenger.stop,
     refuseWrites: (yes: boolean) => (refusing = yes),
     tries: (receiver: string) => asked.filter((question) => nameIn(question) === receiver).length,

@@ -8,7 +8,7 @@ import { inBatches } from '../../../lib/limits/limiters.ts';
 import type { Reload } from '../../../crds/reload.ts';
 import type { Ask } from '../../../lib/http/ask.ts';
 import type { Kube } from '../../../lib/kube/client.ts';
-import { backoffMs, isKube } from '../../../lib/kube/errors.ts';
+import { backoffMs, nullIf } from '../../../lib/kube/errors.ts';
 import { reloadsAt } from '../../../lib/kube/paths.ts';
 import type { Context } from '../../runtime/context.ts';
 import { byAge } from '../../../lib/policy/policy-reloads.ts';
@@ -16,12 +16,6 @@ import { firstLine } from '../../../lib/text/one-line.ts';
 import { type Address, follows, FORMATS, type Messages, type Receiver } from './receivers.ts';
 import { dueMessages, type Message } from './message.ts';
 import { signWebhook } from '../../../lib/http/auth-headers.ts';
-
-export type Messenger = {
-  /** Schedules a delivery. Call this when a rollout may have a new message. */
-  readonly touch: () => void;
-  readonly stop: () => Promise<void>;
-};
 
 /** Changes within this time share one delivery. */
 const DEBOUNCE_MS = 500;
@@ -33,7 +27,7 @@ const MAX_RETRY_MS = 3_600_000;
  * Sends rollout messages in the background, so no rollout waits for a receiver.
  * Each receiver has its own worker, so it cannot delay the others.
  */
-export function createMessenger(context: MessengerContext, time?: Time): Messenger {
+export function createMessenger(context: MessengerContext, time?: Time) {
   const { log, messages, now } = context;
   const abortController = new AbortController();
   /** By receiver: its failures in a row, and the time of the next try. */
@@ -69,12 +63,13 @@ export function createMessenger(context: MessengerContext, time?: Time): Messeng
         );
     },
   });
-  const touch = () => {
+  /** Schedules a delivery. Call this when a rollout may have a new message. */
+  const schedule = () => {
     for (const { name } of messages.receivers) queue.addAfter(name, DEBOUNCE_MS);
   };
-  touch();
+  schedule();
   return {
-    touch,
+    schedule,
     stop: () => {
       abortController.abort();
       return queue.stop();
@@ -163,7 +158,8 @@ async function deliver(
       }
       refusals.delete(uid);
       const mark = { status: { messages: { [receiver.name]: next.mark } } };
-      await kube.patch(reloadsAt(namespace, name, 'status'), mark, 'merge').catch(ignoreGone);
+      // A deleted Reload needs no mark.
+      await kube.patch(reloadsAt(namespace, name, 'status'), mark, 'merge').catch(nullIf('NotFound'));
     }
   }
 
@@ -172,11 +168,6 @@ async function deliver(
     const entry = context.policies.get(`${reload.metadata.namespace}/${reload.spec.policy}`);
     return dueMessages(reload, entry?.kind === 'policy' ? entry.policy : undefined, receiver, messages.cluster);
   }
-}
-
-/** A deleted Reload needs no mark. */
-function ignoreGone(error: unknown): void {
-  if (!isKube(error, 'NotFound')) throw error;
 }
 
 async function send(

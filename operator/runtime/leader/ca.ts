@@ -4,30 +4,8 @@
  */
 
 import { KubeError } from '../../../lib/kube/errors.ts';
-import {
-  keepAuthority,
-  keepServing,
-  type CaClient,
-  publishCa,
-  type Renewal,
-  type RenewOptions,
-  type Trusted,
-} from '../../../lib/pki/authority.ts';
+import { keepAuthority, keepServing, type CaClient, publishCa, type RenewOptions, type Trusted } from '../../../lib/pki/authority.ts';
 import type { Log } from '../../../lib/process/process.ts';
-
-/** The CA and the serving certificate. Every replica has them. The leader rotates the CA, and copies it to the namespaces of policies. */
-type Ca = Pick<Renewal, 'serving' | 'stop'> & {
-  /** The CAs that pods trust now. */
-  readonly bundle: string;
-  /** Call this when this replica becomes the leader. From then on it may rotate the CA. */
-  readonly lead: () => void;
-  /** Call this when this replica stops leading. */
-  readonly follow: () => void;
-  /** The signing CA and the bundle. The first call of a leadership reads them from the API server again. */
-  readonly trusted: () => Promise<Trusted>;
-  /** Writes the bundle to the namespace's ConfigMap. Returns null, or an error message. Throws if the API server does not answer. */
-  readonly publish: (namespace: string, labels?: object) => Promise<string | null>;
-};
 
 type CaOptions = Omit<RenewOptions, 'authority'> & {
   readonly kube: CaClient;
@@ -37,7 +15,8 @@ type CaOptions = Omit<RenewOptions, 'authority'> & {
   readonly caLifeMs?: number | undefined;
 };
 
-export async function createCa({ kube, namespace, caLifeMs, ...options }: CaOptions): Promise<Ca> {
+/** The CA and the serving certificate. Every replica has them. The leader rotates the CA, and copies it to the namespaces of policies. */
+export async function createCa({ kube, namespace, caLifeMs, ...options }: CaOptions) {
   const { clock } = options;
   /** When this replica became the leader. Null while it does not lead. */
   let leaderSince: number | null = null;
@@ -53,7 +32,8 @@ export async function createCa({ kube, namespace, caLifeMs, ...options }: CaOpti
     },
   });
 
-  const readOncePerLeadership = async () => {
+  /** The signing CA and the bundle. The first call of a leadership reads them from the API server again. */
+  const trusted = async (): Promise<Trusted> => {
     const pending = (firstRead ??= renewal.refresh());
     try {
       await pending;
@@ -62,17 +42,16 @@ export async function createCa({ kube, namespace, caLifeMs, ...options }: CaOpti
       if (firstRead === pending) firstRead = null;
       throw error;
     }
-  };
-  const trusted = async () => {
-    await readOncePerLeadership();
     return renewal.trusted;
   };
   return {
     serving: renewal.serving,
+    /** The CAs that pods trust now. */
     get bundle() {
       return renewal.trusted.bundle;
     },
     stop: renewal.stop,
+    /** Call this when this replica becomes the leader. From then on it may rotate the CA. */
     lead: () => {
       leaderSince = clock.now();
       firstRead = null;
@@ -81,7 +60,8 @@ export async function createCa({ kube, namespace, caLifeMs, ...options }: CaOpti
       leaderSince = null;
     },
     trusted,
-    publish: async (policyNamespace, labels) => {
+    /** Writes the bundle to the namespace's ConfigMap. Returns null, or an error message. Throws if the API server does not answer. */
+    publish: async (policyNamespace: string, labels?: object): Promise<string | null> => {
       try {
         await trusted();
       } catch (error) {
@@ -93,17 +73,6 @@ export async function createCa({ kube, namespace, caLifeMs, ...options }: CaOpti
   };
 }
 
-/** Keeps the CA's ConfigMap in the namespaces of policies, where pods mount it. */
-type CaPublisher = {
-  /**
-   * Writes the ConfigMap if it is missing, or has changed since the last successful call.
-   * A refused write is only logged. Throws if the API server does not answer.
-   */
-  readonly publish: (namespace: string, labels?: object) => Promise<void>;
-  /** Call this when the CA has changed. Every namespace is then written again. */
-  readonly forget: () => void;
-};
-
 type CaPublisherOptions = {
   /** Returns null, or the reason why the write was refused. */
   readonly write: (namespace: string, labels?: object) => Promise<string | null>;
@@ -112,14 +81,19 @@ type CaPublisherOptions = {
   readonly log: Pick<Log, 'warn'>;
 };
 
-export function createCaPublisher({ write, versionOf, log }: CaPublisherOptions): CaPublisher {
+/** Keeps the CA's ConfigMap in the namespaces of policies, where pods mount it. */
+export function createCaPublisher({ write, versionOf, log }: CaPublisherOptions) {
   /** The resourceVersion before the last successful write, by namespace. */
   const versionsBeforeWrite = new Map<string, string | null>();
   /** The last refusal, by namespace. Each reconcile tries again, and each reason is logged once. */
   const lastRefusals = new Map<string, string>();
 
   return {
-    publish: async (namespace, labels) => {
+    /**
+     * Writes the ConfigMap if it is missing, or has changed since the last successful call.
+     * A refused write is only logged. Throws if the API server does not answer.
+     */
+    publish: async (namespace: string, labels?: object): Promise<void> => {
       const version = versionOf(namespace);
       if (version !== null && versionsBeforeWrite.get(namespace) === version) return;
       const message = await write(namespace, labels);
@@ -131,6 +105,7 @@ export function createCaPublisher({ write, versionOf, log }: CaPublisherOptions)
         log.warn({ namespace, message }, 'pods do not get the CA');
       }
     },
+    /** Call this when the CA has changed. Every namespace is then written again. */
     forget: () => versionsBeforeWrite.clear(),
   };
 }

@@ -10,20 +10,6 @@ import { createBucket } from '../../../lib/limits/limiters.ts';
 import type { Cancel, Clock, Log } from '../../../lib/process/process.ts';
 import type { Link } from '../../link/link.ts';
 
-/** The first number of this leader's epoch: the Lease's `leaseTransitions`. */
-export type Epoch = {
-  readonly value: () => number;
-  /**
-   * Raises `leaseTransitions` above a value that a sidecar reports, or that a policy's status has.
-   * Throws if the value is too high for a Lease.
-   */
-  readonly raiseAbove: (seenTransitions: number) => Promise<void>;
-  /** Raises `leaseTransitions` if a sidecar reports a higher epoch than ours. Over the rate limit, it tries again in a minute. */
-  readonly checkPods: () => void;
-  /** Cancels the retry. Call this when the leadership ends. */
-  readonly stop: () => void;
-};
-
 /** `leaseTransitions` is an int32. This limit stays well below its maximum. */
 const MAX_EPOCH = 1_000_000_000;
 
@@ -42,7 +28,8 @@ type EpochOptions = {
   readonly clock: Pick<Clock, 'now' | 'after'>;
 };
 
-export function createEpoch({ transitions, election, link, log, clock }: EpochOptions): Epoch {
+/** Keeps the first number of this leader's epoch: the Lease's `leaseTransitions`. */
+export function createEpoch({ transitions, election, link, log, clock }: EpochOptions) {
   const takeRateLimitToken = createBucket(RAISE_RATE, clock);
   let currentTransitions = transitions;
   let raiseInFlight: Promise<void> | null = null;
@@ -55,6 +42,7 @@ export function createEpoch({ transitions, election, link, log, clock }: EpochOp
     link.lead(currentTransitions);
   };
 
+  /** Raises `leaseTransitions` above a value that a sidecar reports, or that a policy's status has. Throws if that is too high for a Lease. */
   const raiseAbove = async (seenTransitions: number): Promise<void> => {
     if (seenTransitions > MAX_EPOCH)
       throw new Error(
@@ -68,6 +56,7 @@ export function createEpoch({ transitions, election, link, log, clock }: EpochOp
     }
   };
 
+  /** Raises `leaseTransitions` if a sidecar reports a higher epoch than ours. Over the rate limit, it tries again in a minute. */
   const checkPods = (): void => {
     const highestReportedEpoch = link.outrankedBy();
     if (isStopped || highestReportedEpoch === null || raiseInFlight !== null || cancelRetry !== null) return;
@@ -84,6 +73,7 @@ export function createEpoch({ transitions, election, link, log, clock }: EpochOp
     });
   };
 
+  /** Cancels the retry. Call this when the leadership ends. */
   const stop = (): void => {
     isStopped = true;
     cancelRetry?.();

@@ -6,14 +6,14 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Ack } from '../../../lib/protocol/protocol.ts';
 import type { Kube } from '../../../lib/kube/client.ts';
-import { pathOf } from '../../../lib/kube/paths.ts';
+import { pathOf, PODS } from '../../../lib/kube/paths.ts';
 import { CA_CONFIG_MAP } from '../../../lib/pki/authority.ts';
 import type { LinkPod } from '../../link/authenticate.ts';
-import type { Slots } from '../../webhook/slots/slots.ts';
 import type { Listener } from '../watches/watch-objects.ts';
 import type { Watches } from '../watches/watches.ts';
 import { createCaPublisher } from './ca.ts';
 import { createLeadership, type Leadership, type LeadershipOptions } from './leadership.ts';
+import { nullIf } from '../../../lib/kube/errors.ts';
 
 type LeadOptions = Pick<LeadershipOptions, 'kube' | 'namespace' | 'rights' | 'metrics' | 'messages' | 'traces' | 'log'> & {
   /** The operator's own pod, which gets the leader label. With null, no pod is labelled. */
@@ -24,27 +24,13 @@ type LeadOptions = Pick<LeadershipOptions, 'kube' | 'namespace' | 'rights' | 'me
 
 type BeginOptions = Pick<LeadershipOptions, 'transitions' | 'watches' | 'link' | 'sources' | 'revisions' | 'election'>;
 
-/** Forwards events to the current Leadership. While another replica leads, events are dropped: a new Leadership starts from the watches. */
-type Lead = {
-  readonly listener: Listener;
-  readonly linkChanged: (address: string) => void;
-  readonly acked: (pod: LinkPod, ack: Ack, askedAt: number | undefined) => void;
-  /** The bundle of CAs that pods should trust has changed. */
-  readonly caChanged: () => void;
-  readonly begin: (options: BeginOptions) => void;
-  readonly end: () => Promise<void>;
-  /** Removes the leader label. Call this after the Lease is released: other replicas check the Lease when our pod changes. */
-  readonly resign: () => Promise<void>;
-  /** The slots for new pods. Null while another replica leads. */
-  readonly slots: () => Slots | null;
-};
-
 /** The pause before another try to set the label. */
 const LABEL_RETRY_MS = 2_000;
 /** The interval for checking that the pod watch shows the label. */
 const LABEL_POLL_MS = 20;
 
-export function createLead({ podName, publishCa, ...options }: LeadOptions): Lead {
+/** Forwards events to the current Leadership. While another replica leads, events are dropped: a new Leadership starts from the watches. */
+export function createLead({ podName, publishCa, ...options }: LeadOptions) {
   const { kube, namespace: operatorNamespace, metrics, log } = options;
   let leadership: Leadership | null = null;
   let watches: Watches | null = null;
@@ -57,28 +43,29 @@ export function createLead({ podName, publishCa, ...options }: LeadOptions): Lea
 
   return {
     listener: {
-      policyTouched: (key) => leadership?.touch(key),
-      policySelects: (key) => leadership?.reclaim(namespaceIn(key)),
+      policyTouched: (key) => leadership?.enqueue(key),
+      policySelects: (key) => leadership?.rematchPods(namespaceIn(key)),
       policyGone: (key, uid) => {
         const [namespace = '', policy = ''] = key.split('/');
         metrics.gone(namespace, policy);
         leadership?.forgetPolicy(key, uid);
-        leadership?.reclaim(namespace);
+        leadership?.rematchPods(namespace);
       },
       protectionChanged: (namespace) => leadership?.generatePolicies(namespace),
       podGone: (pod) => leadership?.forgetPod(pod),
       podUnclaimed: (pod) => leadership?.forgetPod(pod),
       podDetached: (key) => leadership?.podDetached(key),
       // A freeze on the operator's own namespace applies to the whole cluster.
-      freezeChanged: (namespace) => leadership?.touchAll(namespace === operatorNamespace ? null : namespace),
-    },
-    linkChanged: (address) => leadership?.linkChanged(address),
-    acked: (pod, ack, askedAt) => leadership?.acked(pod, ack, askedAt),
+      freezeChanged: (namespace) => leadership?.enqueueAll(namespace === operatorNamespace ? null : namespace),
+    } satisfies Listener,
+    linkChanged: (address: string) => leadership?.linkChanged(address),
+    acked: (pod: LinkPod, ack: Ack, askedAt: number | undefined) => leadership?.acked(pod, ack, askedAt),
+    /** The bundle of CAs that pods should trust has changed. */
     caChanged: () => {
       caPublisher.forget();
-      leadership?.touchAll(null);
+      leadership?.enqueueAll(null);
     },
-    begin: (beginOptions) => {
+    begin: (beginOptions: BeginOptions) => {
       log.info({ epoch: beginOptions.transitions }, 'leading');
       metrics.leads(true);
       hasLed = true;
@@ -94,12 +81,14 @@ export function createLead({ podName, publishCa, ...options }: LeadOptions): Lea
       await endedLeadership?.end();
       metrics.forget();
     },
+    /** Removes the leader label. Call this after the Lease is released: other replicas check the Lease when our pod changes. */
     resign: async () => {
       if (podName === null || !hasLed) return;
       await labelPod(kube, operatorNamespace, podName, null).catch((error: unknown) =>
         log.debug({ message: String(error) }, 'the leader label was not taken off'),
       );
     },
+    /** The slots for new pods. Null while another replica leads. */
     slots: () => leadership?.slots ?? null,
   };
 
@@ -136,7 +125,6 @@ function namespaceIn(key: string): string {
 
 /** The Service that sidecars dial selects the pod with this label. */
 const LEADER_LABEL = 'fleetreload.dev/leader';
-const PODS = { apiVersion: 'v1', plural: 'pods' };
 
 /** Puts the label on our own pod, and takes it off every other one: a leader that was killed could not do that itself. */
 async function takeLeaderLabel(kube: Pick<Kube, 'list' | 'patch'>, namespace: string, podName: string): Promise<void> {
@@ -144,16 +132,11 @@ async function takeLeaderLabel(kube: Pick<Kube, 'list' | 'patch'>, namespace: st
   const unlabelOtherPods = async () => {
     const { items } = await kube.list<{ metadata: { name: string } }>(pathOf(PODS, { namespace }), { query });
     const others = items.filter(({ metadata }) => metadata.name !== podName);
-    await Promise.all(others.map(({ metadata }) => labelPod(kube, namespace, metadata.name, null).catch(ignoreGone)));
+    await Promise.all(others.map(({ metadata }) => labelPod(kube, namespace, metadata.name, null).catch(nullIf('NotFound'))));
   };
   await Promise.all([labelPod(kube, namespace, podName, 'true'), unlabelOtherPods()]);
 }
 
 async function labelPod(kube: Pick<Kube, 'patch'>, namespace: string, name: string, value: 'true' | null): Promise<void> {
   await kube.patch(pathOf(PODS, { namespace, name }), { metadata: { labels: { [LEADER_LABEL]: value } } }, 'merge');
-}
-
-/** A pod that is gone has no label. */
-function ignoreGone(error: unknown): void {
-  if ((error as { status?: number }).status !== 404) throw error;
 }

@@ -20,7 +20,7 @@ import type { Context } from '../context.ts';
 import { createChecks } from '../../../lib/preflight/preflight.ts';
 import { createCollector } from '../../report/history/collect.ts';
 import { createDiscovery } from '../../observe/discover.ts';
-import { createSlots, type Slots } from '../../webhook/slots/slots.ts';
+import { createSlots } from '../../webhook/slots/slots.ts';
 import { createPolicyGenerator } from '../../act/generate-policies.ts';
 import { sweepBounds } from '../../act/write-bounds.ts';
 import { createDetached } from '../../act/restart.ts';
@@ -58,50 +58,28 @@ export type LeadershipOptions = {
 };
 
 /** Everything that one replica runs between taking the Lease and losing it. The next leader knows only what is stored in the cluster. */
-export type Leadership = {
-  readonly slots: Slots;
-  /** Queues a reconcile of the policy `namespace/name`. */
-  readonly touch: (key: string) => void;
-  /** Queues a reconcile of all policies of a namespace. Null means all namespaces. */
-  readonly touchAll: (namespace: string | null) => void;
-  /** Matches pods to policies again, after a policy of the namespace was created or deleted, or its selector changed. */
-  readonly reclaim: (namespace: string) => void;
-  /** Brings the generated policies of a namespace up to date. */
-  readonly generatePolicies: (namespace: string) => void;
-  readonly forgetPolicy: (key: string, uid: string) => void;
-  /** The pod is gone, or no policy selects it. Its last assignment must not reach it later. */
-  readonly forgetPod: (pod: Pod) => void;
-  /** The operator has taken the pod `namespace/name` out of its ReplicaSet. It must end that state later. */
-  readonly podDetached: (key: string) => void;
-  /** The pod watch has delivered every change that the previous leader made. */
-  readonly caughtUp: () => void;
-  /** The state of a sidecar has changed. `address` is the pod's uid, followed by `/container` if the pod has several sidecars. */
-  readonly linkChanged: (address: string) => void;
-  /** A sidecar has applied or refused a revision. This updates metrics and traces. `askedAt` is when the revision was sent. */
-  readonly acked: (pod: LinkPod, ack: Ack, askedAt: number | undefined) => void;
-  readonly end: () => Promise<void>;
-};
+export type Leadership = ReturnType<typeof createLeadership>;
 
 /** The pause after pods were matched to policies again, for each policy of the namespace. An idle policy's reconcile takes about 1 ms. */
 const REST_MS_PER_POLICY = 5;
 
-export function createLeadership(options: LeadershipOptions): Leadership {
+export function createLeadership(options: LeadershipOptions) {
   const { kube, metrics, log, watches, link, sources, election } = options;
-  const touch = (key: string) => loop.touch(key);
+  const enqueue = (key: string): void => loop.enqueue(key);
   let hasCaughtUp = false;
   const cache = createLeaderCache();
   const epoch = createEpoch({ transitions: options.transitions, election, link, log, clock: machineClock });
-  const gates = createGates({ kube, podOf: watches.podOf, askPod: link.ask, onNews: touch, clock: machineClock, log });
-  const checks = createChecks({ kube, onNews: touch, log });
+  const gates = createGates({ kube, podOf: watches.podOf, askPod: link.ask, onNews: enqueue, clock: machineClock, log });
+  const checks = createChecks({ kube, onNews: enqueue, log });
   const slots = createSlots({
     now: Date.now,
     requestReconcile: (uid) => {
       const policy = policyWithUid(watches.policies.list(), uid);
-      if (policy !== undefined) touch(keyOf(policy));
+      if (policy !== undefined) enqueue(keyOf(policy));
       return policy !== undefined;
     },
   });
-  const webhookPods = createWebhookPods({ kube, namespace: options.namespace, onChange: () => touchAll(null), log });
+  const webhookPods = createWebhookPods({ kube, namespace: options.namespace, onChange: () => enqueueAll(null), log });
   const context: Context = {
     webhookPods,
     kube,
@@ -145,7 +123,7 @@ export function createLeadership(options: LeadershipOptions): Leadership {
   // The link needs the epoch before the first reconcile sends an assignment.
   link.lead(options.transitions);
   const loop = createLoop(context, forgetPolicy);
-  const podChanged = createChangedPods((pod) => watches.policiesOf(pod).forEach((key) => touch(key)));
+  const podChanged = createChangedPods((pod) => watches.policiesOf(pod).forEach((key) => enqueue(key)));
   const rematchQueue = createRematchQueue();
   const policyGenerator = createPolicyGenerator(watches.protection, context);
   const revisionCollector = createCollector(context);
@@ -161,29 +139,37 @@ export function createLeadership(options: LeadershipOptions): Leadership {
 
   return {
     slots,
-    touch: (key) => {
-      touch(key);
-      messenger.touch();
+    /** Queues a reconcile of the policy `namespace/name`. */
+    enqueue: (key: string) => {
+      enqueue(key);
+      messenger.schedule();
     },
-    touchAll,
-    reclaim: rematchQueue.add,
+    enqueueAll,
+    /** Matches pods to policies again, after a policy of the namespace was created or deleted, or its selector changed. */
+    rematchPods: rematchQueue.add,
+    /** Brings the generated policies of a namespace up to date. */
     generatePolicies: policyGenerator.add,
     forgetPolicy,
-    forgetPod: (pod) => {
+    /** The pod is gone, or no policy selects it. Its last assignment must not reach it later. */
+    forgetPod: (pod: Pod) => {
       for (const { address } of sidecarsIn(pod)) link.forget(address);
     },
+    /** The operator has taken the pod `namespace/name` out of its ReplicaSet. It must end that state later. */
     podDetached: detachedPods.touch,
+    /** The pod watch has delivered every change that the previous leader made. */
     caughtUp: () => {
       hasCaughtUp = true;
-      touchAll(null);
+      enqueueAll(null);
     },
-    linkChanged: (address) => {
+    /** The state of a sidecar has changed. `address` is the pod's uid, followed by `/container` if the pod has several sidecars. */
+    linkChanged: (address: string) => {
       const pod = watches.podAt(address);
       if (pod === undefined) return;
       podChanged(pod);
       epoch.checkPods();
     },
-    acked: ({ uid: address, namespace }, ack, askedAt) => {
+    /** A sidecar has applied or refused a revision. This updates metrics and traces. `askedAt` is when the revision was sent. */
+    acked: ({ uid: address, namespace }: LinkPod, ack: Ack, askedAt: number | undefined) => {
       const { outcome, firedAt, tookMs } = ack;
       // The pod already had the files, or got them before the app started. That is not a reload.
       if (outcome.kind === 'applied' && firedAt === null) return;
@@ -214,7 +200,7 @@ export function createLeadership(options: LeadershipOptions): Leadership {
   function forgetPolicy(key: string, uid: string): void {
     for (const store of [cache, slots, gates, checks]) store.forget(uid);
     forgetSources(key);
-    revisionCollector.touch();
+    revisionCollector.schedule();
   }
 
   function forgetSources(key: string): void {
@@ -230,8 +216,9 @@ export function createLeadership(options: LeadershipOptions): Leadership {
     options.traces.add(reloadSpans({ ...policyInfo, askedAt, pod, now: Date.now() }, ack));
   }
 
-  function touchAll(namespace: string | null): void {
-    for (const entry of watches.policies.list(namespace ?? undefined)) if (entry.kind === 'policy') touch(keyOf(entry.policy));
+  /** Queues a reconcile of all policies of a namespace. Null means all namespaces. */
+  function enqueueAll(namespace: string | null): void {
+    for (const entry of watches.policies.list(namespace ?? undefined)) if (entry.kind === 'policy') enqueue(keyOf(entry.policy));
   }
 
   /** The queue of namespaces whose pods must be matched to policies again. Edits in a row share one run, because a run is expensive. */
@@ -241,7 +228,7 @@ export function createLeadership(options: LeadershipOptions): Leadership {
       work: async (namespace) => {
         await forgetUnclaimed(namespace);
         // A conflict with another policy may begin or end.
-        touchAll(namespace);
+        enqueueAll(namespace);
       },
       restMs: (namespace) => watches.policies.list(namespace).length * REST_MS_PER_POLICY,
       onError: (namespace, error) => log.error({ namespace, err: error }, 'pods could not be matched to policies: trying again'),

@@ -5,18 +5,12 @@ import { inBatches } from '../../../lib/limits/limiters.ts';
 import { reconcile } from '../reconcile.ts';
 import type { Context } from '../context.ts';
 import type { Pod } from '../../../lib/kube/pods.ts';
+import { keyOf } from '../../../lib/kube/cache.ts';
 
 /** The pause in ms after a reconcile of a policy with that many pods. `leadershipMs` is how long this replica has led. */
 export function restMs(pods: number, leadershipMs: number): number {
   return pods * PAUSE_MS_PER_POD * (leadershipMs < RECONNECT_MS ? 2 : 1);
 }
-
-export type Loop = {
-  /** Queues a reconcile of the policy `namespace/name`. */
-  readonly touch: (key: string) => void;
-  /** Resolves when the running reconciles have ended. */
-  readonly stop: () => Promise<void>;
-};
 
 /** The number of concurrent reconciles. A reconcile mostly waits for the API server. */
 const WORKERS = 8;
@@ -33,7 +27,7 @@ const RECONNECT_MS = 60_000;
  * Runs the queue of reconciles, by `namespace/name`.
  * It is level-triggered: many changes to a policy cause one reconcile of the whole policy.
  */
-export function createLoop(context: Context, forgetPolicy: (key: string, uid: string) => void): Loop {
+export function createLoop(context: Context, forgetPolicy: (key: string, uid: string) => void) {
   const { log, metrics, now } = context;
   const uidOf = (key: string) => {
     const entry = context.policies.get(key);
@@ -75,25 +69,23 @@ export function createLoop(context: Context, forgetPolicy: (key: string, uid: st
     },
   });
   metrics.queue(queue.depth);
-  for (const entry of context.policies.list()) {
-    if (entry.kind === 'policy') queue.add(`${entry.policy.metadata.namespace}/${entry.policy.metadata.name}`);
-  }
-  return { touch: (key) => queue.addAfter(key, DEBOUNCE_MS), stop: queue.stop };
+  for (const entry of context.policies.list()) if (entry.kind === 'policy') queue.add(keyOf(entry.policy));
+  return { enqueue: (key: string) => queue.addAfter(key, DEBOUNCE_MS), stop: queue.stop };
 }
 
 /**
- * Collects pods whose sidecars reported a change, and calls `touchPolicies` for them a moment later.
+ * Collects pods whose sidecars reported a change, and calls `enqueuePolicies` for them a moment later.
  * Finding a pod's policies can take milliseconds, and thousands of sidecars may report at once.
  * So pods with the same labels share one call.
  */
-export function createChangedPods(touchPolicies: (pod: Pod) => void): (pod: Pod) => void {
+export function createChangedPods(enqueuePolicies: (pod: Pod) => void): (pod: Pod) => void {
   const byNamespace = new Map<string, Map<Pod['labels'], Pod>>();
   return (pod) => {
     const pods = byNamespace.get(pod.namespace) ?? new Map<Pod['labels'], Pod>();
     // The watch gives pods with equal labels the same labels object, so the object can be the key.
     // Two workloads may have the same labels, and a policy each.
     const waiting = pods.get(pod.labels);
-    if (waiting !== undefined && waiting.owner !== pod.owner) touchPolicies(waiting);
+    if (waiting !== undefined && waiting.owner !== pod.owner) enqueuePolicies(waiting);
     pods.set(pod.labels, pod);
     if (byNamespace.has(pod.namespace)) return;
     byNamespace.set(pod.namespace, pods);
@@ -103,6 +95,6 @@ export function createChangedPods(touchPolicies: (pod: Pod) => void): (pod: Pod)
   async function drain(namespace: string, pods: Map<Pod['labels'], Pod>): Promise<void> {
     await setImmediate();
     byNamespace.delete(namespace);
-    for await (const pod of inBatches(pods.values())) touchPolicies(pod);
+    for await (const pod of inBatches(pods.values())) enqueuePolicies(pod);
   }
 }

@@ -5,7 +5,7 @@
 
 import { writeFileSync } from 'node:fs';
 import type { Kube } from '../../../lib/kube/client.ts';
-import { pathOf } from '../../../lib/kube/paths.ts';
+import { pathOf, PODS } from '../../../lib/kube/paths.ts';
 import { reflect } from '../../../lib/kube/reflector.ts';
 import type { KubeObject } from '../../../lib/kube/watch-events.ts';
 import type { Log } from '../../../lib/process/process.ts';
@@ -27,14 +27,6 @@ export function writeTerminationMessage(identity: string, file: string = TERMINA
   }
 }
 
-export type EndedProcesses = {
-  /**
-   * Whether the kubelet reports that the container of this process has ended.
-   * It is false for a pod that is cut off, frozen or deleted by force.
-   */
-  readonly has: (identity: string) => boolean;
-};
-
 type ContainerState = { readonly terminated?: { readonly message?: string } };
 type RawPod = KubeObject & {
   readonly status?: { readonly containerStatuses?: readonly { readonly state?: ContainerState; readonly lastState?: ContainerState }[] };
@@ -52,14 +44,17 @@ type EndedProcessesOptions = {
 const OPERATOR_PODS = { labelSelector: 'app.kubernetes.io/name=fleet-reload' };
 
 /** Watches the operator's own pods, to learn early that the leader's process has ended. */
-export function watchEndedProcesses({ namespace, ...options }: EndedProcessesOptions): EndedProcesses {
+export function watchEndedProcesses({ namespace, ...options }: EndedProcessesOptions) {
   const pods = reflect<RawPod, readonly string[]>({
     ...options,
-    path: pathOf({ apiVersion: 'v1', plural: 'pods' }, { namespace }),
+    path: pathOf(PODS, { namespace }),
     query: OPERATOR_PODS,
     strip: endedIn,
   });
-  return { has: (identity) => pods.list().some((identities) => identities.includes(identity)) };
+  return {
+    /** Whether the kubelet reports that the container of this process has ended. False for a pod that is cut off, frozen or deleted by force. */
+    has: (identity: string) => pods.list().some((identities) => identities.includes(identity)),
+  };
 }
 
 /** The identities of the pod's ended processes, from the termination messages of its containers. */
@@ -79,25 +74,22 @@ type WebhookPodsOptions = {
   readonly time?: Time;
 };
 
-export type WebhookPods = {
-  /** No pod of the webhook is Ready. New pods then get no sidecar, and mount the original ConfigMaps and Secrets. */
-  readonly areDown: () => boolean;
-  readonly stop: () => Promise<void>;
-};
+export type WebhookPods = ReturnType<typeof createWebhookPods>;
 
 const POLL_MS = 10_000;
 const WEBHOOK_PODS = { labelSelector: 'app.kubernetes.io/name=fleet-reload-webhook' };
 
 /** Polls the webhook's pods. They count as down only after two polls, because an upgrade may leave none Ready for a moment. */
-export function createWebhookPods({ kube, namespace, onChange, log, time }: WebhookPodsOptions): WebhookPods {
+export function createWebhookPods({ kube, namespace, onChange, log, time }: WebhookPodsOptions) {
   let failedPolls = 0;
+  /** No pod of the webhook is Ready. New pods then get no sidecar, and mount the original ConfigMaps and Secrets. */
   const areDown = () => failedPolls >= 2;
   const queue = createQueue({
     workers: 1,
     ...(time !== undefined && { time }),
     work: async (key) => {
       const wasDown = areDown();
-      const { items } = await kube.list<PodConditions>(pathOf({ apiVersion: 'v1', plural: 'pods' }, { namespace }), {
+      const { items } = await kube.list<PodConditions>(pathOf(PODS, { namespace }), {
         query: WEBHOOK_PODS,
       });
       failedPolls = items.some(isReady) ? 0 : failedPolls + 1;

@@ -35,10 +35,8 @@ export type WebhookKeysOptions = {
   readonly signal: AbortSignal;
 };
 
-export type WebhookKeys = {
-  /** Checks the Secret again. Call this when the CA has changed. */
-  readonly sync: () => void;
-};
+/** Call `sync` when the CA has changed: it checks the object in the cluster again. */
+export type Syncer = { readonly sync: () => void };
 
 /** The Secret is checked at this interval, because its certificate ages and somebody may delete it. */
 const SYNC_MS = 60_000;
@@ -47,7 +45,7 @@ const SYNC_MS = 60_000;
  * Signs the webhook's certificate, and keeps it in a Secret that the webhook reads.
  * So the webhook never has the key of the CA, with which an attacker could pose as the operator.
  */
-export function keepWebhookKeys(options: WebhookKeysOptions): WebhookKeys {
+export function keepWebhookKeys(options: WebhookKeysOptions): Syncer {
   const { kube, namespace, name, dnsNames, trusted, token, lifeMs, isLeading, clock, log, signal } = options;
   const queue = createQueue({
     workers: 1,
@@ -89,16 +87,10 @@ type Expected = Trusted & { readonly token: string; readonly now: number };
 function isCurrent(texts: SecretTexts, { authority, bundle, token, now }: Expected): boolean {
   const serving = servingIn(texts);
   if (serving === null || texts[CA] !== bundle || texts[TOKEN] !== token) return false;
-  const { validFromDate, validToDate, verify } = certificateOf(serving.cert);
+  const certificate = new X509Certificate(serving.cert);
   // A certificate is backdated by EARLY_MS, for clocks that are behind. That time does not count as life.
-  const [issuedAt, expiresAt] = [validFromDate.getTime() + EARLY_MS, validToDate.getTime()];
-  return now < issuedAt + ((expiresAt - issuedAt) * 2) / 3 && verify(authority.cert);
-}
-
-function certificateOf(cert: string) {
-  const certificate = new X509Certificate(cert);
-  const { validFromDate, validToDate } = certificate;
-  return { validFromDate, validToDate, verify: (ca: string) => certificate.verify(new X509Certificate(ca).publicKey) };
+  const [issuedAt, expiresAt] = [certificate.validFromDate.getTime() + EARLY_MS, certificate.validToDate.getTime()];
+  return now < issuedAt + ((expiresAt - issuedAt) * 2) / 3 && certificate.verify(new X509Certificate(authority.cert).publicKey);
 }
 
 function secretOf(texts: SecretTexts, metadata: object): object {
@@ -124,15 +116,10 @@ export type CaBundleOptions = {
   readonly signal: AbortSignal;
 };
 
-export type CaBundle = {
-  /** Checks the configuration again. Call this when the bundle has changed. */
-  readonly sync: () => void;
-};
-
 const CONFIGURATIONS = { apiVersion: 'admissionregistration.k8s.io/v1', plural: 'mutatingwebhookconfigurations' };
 
 /** Keeps our CA in the configuration's `caBundle`, also after others overwrite it. The API server needs it to trust the webhook. */
-export function keepCaBundle({ kube, name, trusted, isLeading, log, signal }: CaBundleOptions): CaBundle {
+export function keepCaBundle({ kube, name, trusted, isLeading, log, signal }: CaBundleOptions): Syncer {
   const queue = createQueue({
     workers: 1,
     work: async () => {

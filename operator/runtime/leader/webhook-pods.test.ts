@@ -19,7 +19,7 @@ test('the webhook is away when no pod of it is Ready at two looks in a row', asy
     namespace: 'fleet-reload-system',
     onChange: () => (turns += 1),
     log: { info() {}, warn() {} },
-    time: { now: () => now, wall: () => 0, after: (_, run) => (waiting.push(run), () => {}) },
+    time: { now: () => now, after: (_, run) => (waiting.push(run), () => {}) },
   });
   const look = async (statuses: readonly string[]) => {
     ready = statuses;

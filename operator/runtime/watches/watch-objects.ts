@@ -14,7 +14,7 @@ import {
   stripBudget,
   stripLimitRange,
 } from '../../../lib/kube/namespace-limits.ts';
-import { pathIn, POLICIES, RELOADS, type Resource } from '../../../lib/kube/paths.ts';
+import { NAMESPACES, pathIn, PODS, POLICIES, RELOADS, type Resource } from '../../../lib/kube/paths.ts';
 import { INJECT_LABEL, PROTECT_LABEL } from '../../../lib/kube/pod-marks.ts';
 import { type Pod, type RawPod, stripPod, withScheduledAt } from '../../../lib/kube/pods.ts';
 import { selects } from '../../../lib/kube/selector.ts';
@@ -105,7 +105,7 @@ export function watchPods(
   isTraced: boolean,
 ): Copy<Pod> {
   return reflectors.watch<RawPod, Pod>({
-    ...watchOptionsFor({ apiVersion: 'v1', plural: 'pods' }, watchedNamespaces(rights)),
+    ...watchOptionsFor(PODS, watchedNamespaces(rights)),
     strip: (raw, before) => intern(isTraced ? withScheduledAt(stripPod(raw, before), raw) : stripPod(raw, before), ...SHARED_FIELDS),
     onChange: (change) => {
       const { kind, object } = change;
@@ -130,7 +130,6 @@ type Namespace = {
   readonly isOptedOut: boolean;
 };
 const DEFAULT_NAMESPACE_STATE: Namespace = { freeze: null, isLabelled: false, className: null, isOptedOut: false };
-const NAMESPACES = { apiVersion: 'v1', plural: 'namespaces' };
 
 /** `operatorNamespace` is the operator's namespace. It is always watched, because a freeze on it applies to the whole cluster. */
 export function watchNamespaces({ reflectors, listener, rights }: Watching, operatorNamespace: string): Copy<Namespace> {
