@@ -6,7 +6,7 @@ const api = `https://${process.env.KUBERNETES_SERVICE_HOST.replace(/.*:.*/, '[$&
 const message =
   'Fleet Reload is uninstalled: pinned pods, and pods with the sidecar, ignore edits until you restart them (kubectl rollout restart)';
 const condition = { status: 'False', reason: 'Uninstalled', message, lastTransitionTime: new Date().toISOString() };
-const status = { phase: 'Degraded', message, conditions: ['Ready', 'Protected'].map((type) => ({ type, ...condition })) };
+const status = { phase: 'Degraded', message, protected: null, conditions: ['Ready', 'Protected'].map((type) => ({ type, ...condition })) };
 
 const marked = [];
 for (const namespace of process.env.NAMESPACES.split(',')) {
