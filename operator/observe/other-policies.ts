@@ -9,9 +9,11 @@ import { inBatches } from '../../lib/limits/limiters.ts';
 import { keptRevisions } from '../../lib/policy/policy-reloads.ts';
 import type { Reading } from '../../lib/sources/read.ts';
 import type { SourceRef } from '../../lib/sources/revisions.ts';
+import { progressOf } from '../../lib/policy/stored-progress.ts';
+import { INITIAL_PROGRESS } from '../plan/progress.ts';
 import type { Millis, Situation } from '../plan/situation.ts';
+import { type OtherPolicy, whoseTurn } from '../plan/turns.ts';
 import type { Context } from '../runtime/context.ts';
-import type { Turns } from '../runtime/leader-cache.ts';
 
 /**
  * Returns the conflict with an older policy, or null. Several policies may select one pod if they claim different volumes. In a conflict the older policy wins,
@@ -69,15 +71,10 @@ export async function reloadedIn(
  * so loses its turn.
  */
 const CLAIM_MS: Millis = 5_000;
-/** A policy keeps its turn this long while it waits for a second try, or is held with a pod on the edit. */
-const KEEPS_TURN_MS: Millis = 600_000;
 /** Above this number, the oldest claims are dropped. A claim matters only for `CLAIM_MS`. */
 const MAX_TURNS = 10_000;
 
-/**
- * Policies that read the same source take turns with an edit of it. One begins, and the others follow when its first wave has passed. If it refused the edit, they wait
- * for another edit. Otherwise an edit of a ConfigMap that 50 apps read would begin 50 canaries at once. Null: the policy may begin.
- */
+/** Describes the other policies for `whoseTurn`, and claims the turn in memory: reconciles run concurrently, and each writes its status only at its end. */
 export function waitForTurn(
   policy: ReloadPolicy,
   reading: Reading,
@@ -95,57 +92,23 @@ export function waitForTurn(
   const others = context.policies
     .list(namespace)
     .flatMap((entry) => (entry.kind === 'policy' && entry.policy.metadata.uid !== uid ? [context.cache.newest(entry.policy)] : []));
-  const containsEdit = (sources: readonly SourceRef[] = []) => edited.some((source) => sources.some((it) => isSame(it, source)));
-  const readers = others.map((other) => ({ other, standing: editStateOf(other, containsEdit, () => keptRevisions(other, reloads), now) }));
-  if (readers.some(({ standing }) => standing === 'passed')) return null;
-  const refused = readers.find(({ standing }) => standing === 'refused');
-  if (refused !== undefined) return { kind: 'refused', policy: refused.other.metadata.name };
-  const first = readers.find(({ standing }) => standing === 'begun');
-  if (first !== undefined) return { kind: 'begun', policy: first.other.metadata.name };
-  return claimTurn(policy, edited, others, context.cache.turns, now);
-}
-
-/** The policy's state for the edit. `begun`: its first wave has not passed. `away`: it has not begun, has been held for long, or has no pods. */
-function editStateOf(
-  { status }: ReloadPolicy,
-  containsEdit: (sources: readonly SourceRef[] | undefined) => boolean,
-  loadHistory: () => ReadonlyMap<string, readonly SourceRef[]>,
-  now: Millis,
-): 'passed' | 'refused' | 'begun' | 'away' {
-  const { stableRevision, candidateRevision, revisions = [], quarantined = [], waves = [], phase, pods } = status ?? {};
-  const sourcesOf = (revision: string | undefined) =>
-    revisions.find(({ name }) => name === revision)?.sources as readonly SourceRef[] | undefined;
-  const hasPods = (pods?.managed ?? 0) > 0;
-  if (hasPods && containsEdit(sourcesOf(stableRevision))) return 'passed';
-  if (containsEdit(sourcesOf(candidateRevision))) {
-    if (waves[0]?.passedAt !== undefined) return 'passed';
-    // A held pod that has the edit may still start, for example when a node becomes available.
-    const isRecent = now < Date.parse(waves[0]?.openedAt ?? '') + KEEPS_TURN_MS;
-    return hasPods && (phase === 'Progressing' || isRecent) ? 'begun' : 'away';
-  }
-  if (quarantined.length === 0) return 'away';
-  const history = loadHistory();
-  const failed = quarantined.filter(
-    // Stable is in the list if a pod template failed with it.
-    ({ reason, revision }) =>
-      reason !== 'Undone' && reason !== 'ReleaseUndone' && revision !== stableRevision && containsEdit(history.get(revision)),
-  );
-  if (failed.some(({ reason }) => reason !== 'Undecided')) return 'refused';
-  return failed.some(({ at }) => now < Date.parse(at) + KEEPS_TURN_MS) ? 'begun' : 'away';
-}
-
-/** Claims the turn in memory. Reconciles run concurrently, and each writes its status only at its end. */
-function claimTurn(
-  { metadata: { uid } }: ReloadPolicy,
-  edited: readonly SourceRef[],
-  others: readonly ReloadPolicy[],
-  turns: Turns,
-  now: Millis,
-): Situation['turn'] {
+  const { turns } = context.cache;
   const keys = edited.map(({ kind, name, digest }) => `${kind}/${name}/${digest}`);
-  const otherClaim = keys.flatMap((key) => turns.get(key) ?? []).find((turn) => turn.uid !== uid && now < turn.until);
-  const holder = others.find((other) => other.metadata.uid === otherClaim?.uid);
-  if (holder !== undefined) return { kind: 'begun', policy: holder.metadata.name };
+  const claimants = keys.flatMap((key) => turns.get(key) ?? []).flatMap((claim) => (now < claim.until ? claim.uid : []));
+  const describe = (other: ReloadPolicy): OtherPolicy => {
+    let kept: ReadonlyMap<string, readonly SourceRef[]> | undefined;
+    const sourcesIn = (revision: string) =>
+      other.status?.revisions?.find(({ name }) => name === revision)?.sources ?? (kept ??= keptRevisions(other, reloads)).get(revision);
+    return {
+      name: other.metadata.name,
+      progress: progressOf(other.status) ?? INITIAL_PROGRESS,
+      hasPods: (other.status?.pods?.managed ?? 0) > 0,
+      hasClaimed: claimants.includes(other.metadata.uid),
+      containsEdit: (revision) => revision !== null && edited.some((source) => sourcesIn(revision)?.some((it) => isSame(it, source))),
+    };
+  };
+  const turn = whoseTurn(others.map(describe), now);
+  if (turn !== null) return turn;
   for (const key of keys) {
     turns.delete(key);
     turns.set(key, { uid, until: now + CLAIM_MS });

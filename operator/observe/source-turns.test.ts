@@ -6,13 +6,13 @@ import { waitForTurn } from './other-policies.ts';
 const sourcesAt = (digest: string) => [{ kind: 'ConfigMap' as const, name: 'shared', digest }];
 const OLD = { name: 'r1', sources: sourcesAt('1') };
 const NEW = { name: 'r2', sources: sourcesAt('2') };
-const AT_REST: ReloadPolicyStatus = { phase: 'Healthy', stableRevision: 'r1', revisions: [OLD], pods: { managed: 3 } as never };
+const AT_REST: ReloadPolicyStatus = { rollout: 1, phase: 'Healthy', stableRevision: 'r1', revisions: [OLD], pods: { managed: 3 } as never };
 const ROLLING: ReloadPolicyStatus = {
   ...AT_REST,
   phase: 'Progressing',
   candidateRevision: 'r2',
   revisions: [OLD, NEW],
-  waves: [{} as never],
+  waves: [{ upTo: '1' } as never],
 };
 
 /** Policy web sees the edit, and policy api, which reads the same ConfigMap, has that status. */
@@ -35,11 +35,15 @@ function aPolicy(name: string, status: ReloadPolicyStatus) {
 const cases: [what: string, status: ReloadPolicyStatus, expected: ReturnType<typeof ask>][] = [
   ['has not begun: this one begins', AT_REST, null],
   ['rolls it out, and its first wave has not passed: this one waits', ROLLING, { kind: 'begun', policy: 'api' }],
-  ['has passed its first wave: this one follows', { ...ROLLING, waves: [{ passedAt: 'now' } as never] }, null],
-  ['is held for long: it gives up its turn', { ...ROLLING, phase: 'Paused', waves: [{ openedAt: '1969-12-31T23:50:00Z' } as never] }, null],
+  ['has passed its first wave: this one follows', { ...ROLLING, waves: [{ upTo: '1', passedAt: 'now' } as never] }, null],
+  [
+    'is held for long: it gives up its turn',
+    { ...ROLLING, phase: 'Paused', waves: [{ upTo: '1', openedAt: '1969-12-31T23:50:00Z' } as never] },
+    null,
+  ],
   [
     'is held, and one of its pods has the edit: this one waits',
-    { ...ROLLING, phase: 'Paused', waves: [{ openedAt: '1969-12-31T23:50:01Z' } as never] },
+    { ...ROLLING, phase: 'Paused', waves: [{ upTo: '1', openedAt: '1969-12-31T23:50:01Z' } as never] },
     { kind: 'begun', policy: 'api' },
   ],
   ['has no pods: it proves nothing', { ...ROLLING, pods: { managed: 0 } as never }, null],

@@ -59,7 +59,7 @@ export type LeaderCache = {
 };
 
 /** The policy that is about to start a rollout of an edit, by source and digest. */
-export type Turns = Map<string, { readonly uid: string; readonly until: Millis }>;
+type Turns = Map<string, { readonly uid: string; readonly until: Millis }>;
 
 type ReloadsCache = {
   /** Reloads that were just created, by `namespace/name`. */
