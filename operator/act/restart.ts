@@ -9,6 +9,7 @@ import type { Pod } from '../../lib/kube/pods.ts';
 import { messageForUser } from '../../lib/kube/jobs.ts';
 import type { Observed } from '../observe/observe.ts';
 import type { Millis, Plan, Replacement, Restarts } from '../plan/situation.ts';
+import { fateOfDetached } from '../plan/drivers/replace.ts';
 import type { Context } from '../runtime/context.ts';
 import { DETACHED, SAFE_TO_EVICT, TEMPLATE_HASH } from '../../lib/kube/pod-marks.ts';
 import { isLeaving, replacingPolicy } from '../../lib/inject/claim.ts';
@@ -218,10 +219,7 @@ function isReplacedByPolicy(pod: Pod, { policies }: DetachedContext): boolean {
   return policy !== null && !isInConflict;
 }
 
-/**
- * Decides about a detached pod that no policy handles. It leaves when its Deployment has enough Ready pods without it, or is gone. Otherwise it goes
- * back to its ReplicaSet if that is safe.
- */
+/** Collects the facts about a detached pod that no policy handles. The pod leaves if its Deployment is gone. */
 async function nextAction(
   { namespace, owner, templateHash }: Pod,
   { kube, pods, workloadOf, now }: DetachedContext,
@@ -236,11 +234,11 @@ async function nextAction(
     return items.length === 0 ? 'leave' : 'wait';
   }
   const attachedPods = pods.list(namespace).filter((pod) => pod.owner === owner && isTargetPod(pod));
-  const ready = attachedPods.filter(({ readySince }) => readySince !== undefined && readySince + workload.minReadyMs <= now());
-  if (ready.length >= workload.wanted) return 'leave';
-  // The ReplicaSet of an older template may want no pods any more: it would delete this one at once.
-  const hasOlderTemplate = attachedPods.length > 0 && attachedPods.every((pod) => pod.templateHash !== templateHash);
-  return hasOlderTemplate ? 'wait' : 'give back';
+  const attached = attachedPods.map((pod) => ({
+    isReady: pod.readySince !== undefined && pod.readySince + workload.minReadyMs <= now(),
+    hasSameTemplate: pod.templateHash === templateHash,
+  }));
+  return fateOfDetached(workload.wanted, attached);
 }
 
 /** Gives the pod its old label back, so that its ReplicaSet owns it again. The ReplicaSet then deletes one pod, and prefers one that is not Ready. */

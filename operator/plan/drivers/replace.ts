@@ -170,3 +170,21 @@ function slotsLeft(view: View): number {
 function highestOrdinalFirst(a: TargetPod, b: TargetPod): number {
   return (b.ordinal ?? 0) - (a.ordinal ?? 0) || (a.name < b.name ? -1 : 1);
 }
+
+/**
+ * The revision of a new pod during a rollout. `rule` is that of the pod's template. `slot`: the candidate, by one of the wave's free slots.
+ */
+export function revisionOfNewPod(rule: 'candidate' | 'stable' | 'waves', freeSlots: number): 'candidate' | 'stable' | 'slot' {
+  if (rule !== 'waves') return rule;
+  return freeSlots > 0 ? 'slot' : 'stable';
+}
+
+/**
+ * Decides about a detached pod that no policy handles. It leaves when its Deployment has the `wanted` pods Ready without it. Otherwise it goes back
+ * to its ReplicaSet if that is safe. `attached`: the Deployment's other pods.
+ */
+export function fateOfDetached(wanted: number, attached: readonly { readonly isReady: boolean; readonly hasSameTemplate: boolean }[]) {
+  if (attached.filter(({ isReady }) => isReady).length >= wanted) return 'leave';
+  // The ReplicaSet of an older template may want no pods any more: it would delete this one at once.
+  return attached.length === 0 || attached.some(({ hasSameTemplate }) => hasSameTemplate) ? 'give back' : 'wait';
+}

@@ -6,6 +6,7 @@
 import { randomUUID } from 'node:crypto';
 import type { Names } from '../../../lib/sources/names.ts';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { revisionOfNewPod } from '../../plan/drivers/replace.ts';
 import type { Renewed } from '../../../lib/sources/read.ts';
 import type { SourceRef } from '../../../lib/sources/revisions.ts';
 
@@ -154,15 +155,17 @@ export function createSlots({ now, requestReconcile = () => true, newSlot = rand
         earlierGrant.wasAskedAgain = true;
         return { ...earlierGrant.content, slot, renewed: offer.renewed, ...(offer.names && { names: offer.names }) };
       }
-      // 3. The pod gets the candidate if its template requires that, or if the wave has a free slot. Otherwise it gets stable.
+      // 3. The planner chooses the revision.
       const { stable, candidate, freeSlots, templates } = offer;
       const slotsInUse = [...taken.values()].filter(({ content }) => content.revision === candidate?.revision);
-      const rule = templates.get(template ?? '') ?? 'waves';
-      const getsSlot = candidate !== null && rule === 'waves' && !isDryRun && !isGivenUp() && slotsInUse.length < freeSlots;
-      const content = candidate !== null && (getsSlot || rule === 'candidate') ? candidate : stable;
+      const choice = revisionOfNewPod(
+        templates.get(template ?? '') ?? 'waves',
+        isDryRun || isGivenUp() ? 0 : freeSlots - slotsInUse.length,
+      );
+      const content = choice === 'stable' ? stable : (candidate ?? stable);
       const slotId = newSlot();
       // Only slots in the wave are counted. Other answers do not depend on earlier ones, so they are not stored.
-      if (getsSlot) taken.set(slotId, { content, at: now(), wasAskedAgain: false });
+      if (choice === 'slot' && candidate !== null) taken.set(slotId, { content, at: now(), wasAskedAgain: false });
       return { ...content, slot: slotId, renewed: offer.renewed, ...(offer.names && { names: offer.names }) };
     },
     hold: (uid, deletions) => {
