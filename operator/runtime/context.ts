@@ -67,7 +67,7 @@ export type Context = {
   readonly cache: LeaderCache;
   /** The names of the receivers of messages about that namespace, such as a Slack channel. */
   readonly receiversFor: (namespace: string) => readonly string[];
-  readonly publishCa: (namespace: string, labels?: object) => Promise<void>;
+  readonly publishCa: (namespace: string, labels?: object) => Promise<string | null>;
   readonly metrics: Metrics;
   /** Null if tracing is off. */
   readonly traces: Pick<Traces, 'add'> | null;

@@ -195,7 +195,10 @@ test('preflight is told to forget its edit while the policy only observes', asyn
 });
 
 test('a policy that is deleted during its pass is forgotten again when the pass ends', async () => {
-  const { context, forget } = open(ENDING, { publishCa: async () => forget(), metrics: { reconciled() {}, waited() {}, queue() {} } });
+  const { context, forget } = open(ENDING, {
+    publishCa: async () => (forget(), null),
+    metrics: { reconciled() {}, waited() {}, queue() {} },
+  });
   const forgotten = Promise.withResolvers<readonly string[]>();
   const loop = createLoop(context, (...policy) => forgotten.resolve(policy));
   loop.enqueue('shop/web');
@@ -360,7 +363,7 @@ function open(given: ReloadPolicy = ENDING, more: object = {}, revisions: object
     cache: createLeaderCache(),
     receiversFor: () => [],
     traces: { add() {} },
-    publishCa: async () => {},
+    publishCa: async () => null,
     metrics: {
       setPolicy() {},
       acknowledged() {},

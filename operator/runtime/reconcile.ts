@@ -118,12 +118,16 @@ function hasPolicyLeft({ progress }: { readonly progress: Progress | null }): bo
  * Plans, and stores stable and the candidate as objects before any pod runs them. An edit that cannot be stored is held.
  * In a burst of edits, only the edit that starts a rollout is stored.
  */
-async function planAndStoreRevisions({ policy, contents, situation }: Observed, { revisions }: Context) {
+async function planAndStoreRevisions({ policy, contents, situation, reading }: Observed, { revisions, publishCa, lead }: Context) {
   const planned = plan(situation);
   const unstored = new Map<SourceContent, string>();
   const inUse = hasPolicyLeft(planned) ? [] : [planned.progress.stable, planned.progress.candidate];
+  // A sidecar without the CA never lets its pod start. So the policy gets no first stable, and its pods get no sidecar.
+  const needsCa = policy.spec.handle.restart === undefined && situation.progress?.stable == null && planned.progress.stable !== null;
+  const caRefusal =
+    needsCa && !situation.isObserving && lead.isLeading() ? await publishCa(policy.metadata.namespace, labelsOf(reading)) : null;
   for (const source of contents.flatMap(({ name, sources }) => (inUse.includes(name) ? sources : []))) {
-    const message = await revisions.store(policy.metadata.namespace, { sources: [source] });
+    const message = caRefusal ?? (await revisions.store(policy.metadata.namespace, { sources: [source] }));
     if (message !== null) unstored.set(source, message);
   }
   const [[source, refusal] = []] = unstored;

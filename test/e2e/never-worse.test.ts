@@ -153,3 +153,22 @@ story("a sidecar asks a gate in the operator's place", async ({ namespace, clust
   await fleet.edit('2');
   await fleet.until('the edit has passed', ({ outcome }) => outcome === 'Succeeded');
 });
+
+story('where a quota leaves no room for our objects, pods start without the sidecar', async ({ namespace, cluster }) => {
+  const fleet = await createStartingFleet(namespace, { replicas: 1, filesAlone: true }, cluster);
+  await inNamespace(fleet, 'delete', 'reloadpolicy/web');
+  await inNamespace(fleet, 'create', 'quota', 'few', '--hard=count/configmaps=1');
+  await until('the quota counts', async () => (await inNamespace(fleet, 'get', 'quota', 'few', '-o', 'jsonpath={.status.used}')) !== '');
+  await inNamespace(fleet, 'delete', 'configmaps', 'fleetreload-ca', 'web-config-stable');
+  const spec = {
+    sources: [{ configMap: { name: 'web-config' } }],
+    targets: { selector: { matchLabels: { app: 'web' } } },
+    handle: { http: { port: 8080, path: '/reload' } },
+  };
+  await inNamespace(fleet, 'scale', 'deployment/web', '--replicas=0');
+  await fleet.whole(0);
+  await fleet.apply({ apiVersion: 'fleetreload.dev/v1alpha1', kind: 'ReloadPolicy', metadata: { name: 'web' }, spec });
+  await fleet.until('the status says so', ({ message }) => /are not protected: .*fleetreload-ca.*quota/.test(message ?? ''));
+  await inNamespace(fleet, 'scale', 'deployment/web', '--replicas=1');
+  await fleet.whole(1);
+});

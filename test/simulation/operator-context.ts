@@ -103,7 +103,7 @@ export function contextOf(
     cache: createLeaderCache(),
     receiversFor: () => [],
     traces: { add() {} },
-    publishCa: async () => {},
+    publishCa: async () => null,
     metrics: { setPolicy() {}, rolledOut() {}, acknowledged() {} } as unknown as OperatorContext['metrics'],
     log: logOf(context, self) as unknown as OperatorContext['log'],
     now: context.wall,

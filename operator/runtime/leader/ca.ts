@@ -91,11 +91,11 @@ export function createCaPublisher({ write, versionOf, log }: CaPublisherOptions)
   return {
     /**
      * Writes the ConfigMap if it is missing, or has changed since the last successful call.
-     * A refused write is only logged. Throws if the API server does not answer.
+     * Returns why the write was refused, or null. Throws if the API server does not answer.
      */
     publish: async (namespace: string, labels?: object): Promise<void> => {
       const version = versionOf(namespace);
-      if (version !== null && versionsBeforeWrite.get(namespace) === version) return;
+      if (version !== null && versionsBeforeWrite.get(namespace) === version) return null;
       const message = await write(namespace, labels);
       if (message === null) {
         versionsBeforeWrite.set(namespace, version);
@@ -104,6 +104,7 @@ export function createCaPublisher({ write, versionOf, log }: CaPublisherOptions)
         lastRefusals.set(namespace, message);
         log.warn({ namespace, message }, 'pods do not get the CA');
       }
+      return message;
     },
     /** Call this when the CA has changed. Every namespace is then written again. */
     forget: () => versionsBeforeWrite.clear(),
