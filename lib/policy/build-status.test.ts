@@ -121,6 +121,7 @@ function progresses(): fc.Arbitrary<Progress> {
     ),
     noWaves: fc.constantFrom(null, 'GoingBack'),
     unhealthy: fc.array(words(60)),
+    takenBack: fc.array(plain({ revision, base: revision }), { maxLength: 3 }),
     uncured: fc.array(words(60)),
     canaries: fc.array(words(60)),
     releases: fc.array(

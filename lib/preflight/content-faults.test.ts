@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Preflight } from '../../crds/preflight.ts';
-import { compareWithStable } from './content-faults.ts';
+import { compareWithStable, findUndoneChange } from './content-faults.ts';
 
 type Files = Readonly<Record<string, string>>;
 const sources = (files: Files, name = 'web-config') => [
@@ -49,4 +49,27 @@ for (const [before, after, limits, says, message] of [
 
 test('a source that the policy does not name any more has not lost its keys', () => {
   assert.equal(compareWithStable(sources({ a: '1' }, 'old'), sources({ b: '1' }, 'new'), Preflight.parse({})), null);
+});
+
+for (const [base, undone, next, expected, why] of [
+  [{ a: 'pool: 9\nlog: 1' }, { a: 'pool: 0\nlog: 1' }, { a: 'pool: 0\nlog: 2' }, 'key a +"pool: 0" -"pool: 9"', 'another line is edited'],
+  [
+    { a: '{"pool":9,"log":1}' },
+    { a: '{"pool":0,"log":1}' },
+    { a: '{"pool":0,"log":2}' },
+    'key a +""pool":0" -""pool":9"',
+    'JSON has one line',
+  ],
+  [{ a: 'x', b: 'y' }, { a: 'x' }, { a: 'z' }, 'key b -"y"', 'the removed key is still missing'],
+  [{ a: 'on\noff' }, { a: 'on\noff\non' }, { a: 'on\noff\nnew' }, null, 'an equal line was there before'],
+  [{ a: 'x\ny' }, { a: 'y\nx' }, { a: 'y\nx', b: '1' }, 'key a', 'only the order had changed'],
+  [{ a: 'pool: 9' }, { a: 'pool: 0' }, { a: 'pool: 5' }, null, 'the line is fixed'],
+  [{ a: '1', b: '1' }, { a: '2', b: '2' }, { a: '2', b: '1' }, null, 'only a part comes back'],
+] as const)
+  test(`an undone change ${expected === null ? 'stays away' : 'comes back'}: ${why}`, () =>
+    assert.equal(findUndoneChange(sources(base), sources(undone), sources(next)), expected && `ConfigMap web-config, ${expected}`));
+
+test("an undone change of a Secret is named by its key, and never by the Secret's bytes", () => {
+  const secret = (password: string) => sources({ password }).map((it) => ({ ...it, kind: 'Secret' as const }));
+  assert.equal(findUndoneChange(secret('old'), secret('new'), secret('new')), 'Secret web-config, key password');
 });

@@ -5,6 +5,7 @@
 
 import type { ReloadPolicySpec } from '../../crds/reload-policy.ts';
 import { sentence } from '../../operator/plan/words.ts';
+import { firstLine } from '../text/one-line.ts';
 import type { SourceContent, SourceFile } from '../sources/content.ts';
 
 type Source = Pick<SourceContent, 'kind' | 'name' | 'files'>;
@@ -60,4 +61,40 @@ function shrinkingIn(before: Source, after: Source, { maxShrink }: Limits): read
 
 function isBlank({ bytes }: SourceFile): boolean {
   return bytes.length <= BLANK_BYTES && bytes.toString('latin1').trim() === '';
+}
+
+/**
+ * Names the parts of the change from `base` to `undone`, if `next` has all of them. Otherwise null. Keys are compared line by line, and JSON
+ * member by member, so other edits of the same key hide nothing. A Secret's lines are never quoted.
+ */
+export function findUndoneChange(base: readonly Source[], undone: readonly Source[], next: readonly Source[]): string | null {
+  const names: string[] = [];
+  for (const source of undone) {
+    const [before, after, now] = [filesOf(base, source), filesOf(undone, source), filesOf(next, source)];
+    for (const key of new Set([...before.keys(), ...after.keys()])) {
+      if (before.get(key) === after.get(key)) continue;
+      const [was, became, is] = [countLines(before.get(key)), countLines(after.get(key)), countLines(now.get(key))];
+      const change = (counts: ReadonlyMap<string, number>, line: string) => Math.sign((counts.get(line) ?? 0) - (was.get(line) ?? 0));
+      const changed = [...new Set([...became.keys(), ...was.keys()])].filter((line) => change(became, line) !== 0);
+      const isBack =
+        changed.length === 0 ? now.get(key) === after.get(key) : changed.every((line) => change(is, line) === change(became, line));
+      if (!isBack) return null;
+      const lines =
+        source.kind === 'Secret'
+          ? []
+          : changed.slice(0, 2).map((line) => ` ${change(became, line) > 0 ? '+' : '-'}"${firstLine(line, 40)}"`);
+      names.push(`${source.kind} ${source.name}, key ${key}${lines.join('')}`);
+    }
+  }
+  return names.length === 0 ? null : sentence(names);
+}
+
+function filesOf(sources: readonly Source[], { kind, name }: Source): ReadonlyMap<string, string> {
+  return new Map(sources.find((it) => it.kind === kind && it.name === name)?.files.map(({ key, bytes }) => [key, bytes.toString()]));
+}
+
+function countLines(text = ''): ReadonlyMap<string, number> {
+  const counts = new Map<string, number>();
+  for (const line of text.split(/[\n,;{}]/).map((it) => it.trim())) if (line !== '') counts.set(line, (counts.get(line) ?? 0) + 1);
+  return counts;
 }

@@ -130,17 +130,22 @@ const MAX_RUNNING = 8;
 
 /**
  * The kept revisions that the workloads need: the revision of a template that a workload goes back to, and with `restartOn` the revisions that pods run. Whether
- * an edit replaces a pod depends on the pod's revision.
+ * an edit replaces a pod depends on the pod's revision. An edit is also compared with the changes that people have undone.
  */
 export function wantedByWorkloads(
   policy: ReloadPolicy,
   { selected, owners }: Workloads,
   reloads: readonly Reload[],
+  read: Reading,
   { link }: Pick<Context, 'link'>,
 ): Wanted {
   const progress = progressOf(policy.status);
   const earlier = progress && owners.some(isChangingTemplate) ? earlierOfTemplates(progress, owners) : null;
-  const rollbackRevisions = earlier === null ? [] : [earlier.revision];
+  const takenBack = read.kind === 'present' && read.revision.name !== progress?.stable ? (progress?.takenBack ?? []) : [];
+  const rollbackRevisions = [
+    ...(earlier === null ? [] : [earlier.revision]),
+    ...takenBack.flatMap(({ base, revision }) => [base, revision]),
+  ];
   const addresses = policy.spec.handle.restartOn === undefined ? [] : [...addressesIn(selected, policy).values()];
   const running = new Set(addresses.flatMap((address) => link.report(address)?.running?.revision ?? []));
   if (rollbackRevisions.length === 0 && running.size === 0) return new Map();

@@ -30,6 +30,7 @@ import { renewalFirst, regroup } from './derived-revisions.ts';
 import { isTargetPod, selectedPods } from './selected-pods.ts';
 import {
   changesTogether,
+  findBroughtBack,
   heldBy,
   heldByPreflight,
   isNewChange,
@@ -106,7 +107,7 @@ export async function observe(key: string, context: Context): Promise<Observed |
   const read = holdBeforeRead === null ? await context.sources.read(key, sources, readOptions) : skippedReading(holdBeforeRead, policy);
   const reloads = context.reloads.list(namespace);
   const { requests, wanted } = observeRequests(policy, reloads, context);
-  const neededByWorkloads = wantedByWorkloads(policy, workloads, reloads, context);
+  const neededByWorkloads = wantedByWorkloads(policy, workloads, reloads, read, context);
   const loaded = await loadContents(policy, read, new Map([...wanted, ...neededByWorkloads]), context);
   const regrouped = loaded.gone === null ? regroup(policy, read, loaded.contents, loaded.earlier?.content.sources) : null;
   const { reading, contents, isRenewal } = renewalFirst(policy, reloads, read, regrouped ?? loaded);
@@ -179,6 +180,7 @@ export async function observe(key: string, context: Context): Promise<Observed |
       turn: held === null && !isRenewal ? waitForTurn(regroupedPolicy, reading, context, now) : null,
       kept: contents.map((it) => it.name),
       ...(workloads.isChanging && { isChanging: true }),
+      broughtBack: findBroughtBack(progress, reading, contents),
       measured: context.gates.measured(policy),
       bootable,
     },

@@ -5,9 +5,9 @@ import { entriesOf, type Source as SourceSpec, SOURCES_MAX, sourcesOf, sourcesOf
 import type { Pod } from '../../lib/kube/pods.ts';
 import type { Context } from '../runtime/context.ts';
 import type { SourceFault } from '../plan/reasons.ts';
-import type { Source } from '../plan/situation.ts';
+import type { Progress, Source } from '../plan/situation.ts';
 import { rememberedIn } from '../../lib/policy/stored-progress.ts';
-import { compareWithStable } from '../../lib/preflight/content-faults.ts';
+import { compareWithStable, findUndoneChange } from '../../lib/preflight/content-faults.ts';
 import type { RevisionContent } from '../../lib/sources/content.ts';
 import { type Names, sourceFor } from '../../lib/sources/names.ts';
 import type { Reading } from '../../lib/sources/read.ts';
@@ -154,6 +154,20 @@ export function heldByPreflight({ policy, reading, contents, pods, isReleasing }
   const verdict = checks.verdictOn(policy, comparisonFault === null ? edit : null, pods);
   if (verdict.kind === 'running') return heldBy('PreflightRunning', 'preflight checks the edit before any pod gets it');
   return heldBy('PreflightFailed', comparisonFault ?? (verdict.kind === 'failed' ? verdict.message : null));
+}
+
+/** Names an undone change that the sources have, and stable or the target of an undo does not. Renewed sources are left out: a new certificate is no part of the change. */
+export function findBroughtBack(progress: Progress | null, reading: Reading, contents: readonly RevisionContent[]): string | undefined {
+  if (progress === null || reading.kind !== 'present' || reading.revision.name === progress.stable) return undefined;
+  const live = reading.revision.sources;
+  const target = progress.startedBy?.kind === 'Undo' ? (progress.candidate ?? progress.stable) : progress.stable;
+  const sourcesIn = (revision: string | null) =>
+    contents.find(({ name }) => name === revision)?.sources.filter(({ name }) => !live.some((it) => it.name === name && it.isRenewed));
+  return progress.takenBack.flatMap(({ base, revision }) => {
+    const [before, undone] = [sourcesIn(base), sourcesIn(revision)];
+    if (before === undefined || undone === undefined || findUndoneChange(before, undone, sourcesIn(target) ?? []) !== null) return [];
+    return findUndoneChange(before, undone, live) ?? [];
+  })[0];
 }
 
 function isKnown(revision: string, status: ReloadPolicy['status']): boolean {

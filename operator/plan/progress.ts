@@ -32,6 +32,8 @@ export type Progress = {
   readonly heard: readonly Acknowledged[];
   /** The revision that the sources had when a person went to another one. It does not roll out until the sources change. */
   readonly undone: Revision | null;
+  /** The last changes that people have undone, each from `base` to `revision`. The sources may still have them. */
+  readonly takenBack: readonly { readonly revision: Revision; readonly base: Revision }[];
   /** Why the rollout has no waves, or null. */
   readonly noWaves: NoWaves | null;
   /** The names of pods that were failing when the rollout began. They get the candidate first, and their failure is no evidence. */
@@ -153,6 +155,7 @@ export const INITIAL_PROGRESS: Progress = {
   forgiven: 0,
   heard: [],
   undone: null,
+  takenBack: [],
   noWaves: null,
   unhealthy: [],
   uncured: [],

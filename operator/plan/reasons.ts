@@ -127,6 +127,7 @@ const PAUSED = {
     [],
     () => 'this rollout does not go back by itself. It goes on when the pods recover, after a fix, or by kubectl reload promote',
   ),
+  BringsBackUndone: reason(['text'], ({ text }) => `it brings back a change that was undone: ${text}`),
   AwaitingDecision: reason([], () => 'it waits for a person to promote, abort or retry it'),
   AwaitingGateFix: reason([], () => 'it waits for a person'),
   WebhookUnreachable: reason(

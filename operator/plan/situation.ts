@@ -45,6 +45,8 @@ export type Situation = {
   /** Another policy that reads the same source has the edit first, or refused it. Null where this policy may begin. */
   readonly turn: { readonly kind: 'begun' | 'refused'; readonly policy: string } | null;
   readonly departed: readonly DepartedPod[];
+  /** The keys or lines of an undone change, if the sources' revision would bring all of that change back. */
+  readonly broughtBack?: string | undefined;
   /** The revisions whose content is at hand. */
   readonly kept: readonly Revision[];
   /** A workload has a change that its controller has not observed yet, so another template may follow. */

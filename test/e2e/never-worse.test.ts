@@ -172,3 +172,27 @@ story('where a quota leaves no room for our objects, pods start without the side
   await inNamespace(fleet, 'scale', 'deployment/web', '--replicas=1');
   await fleet.whole(1);
 });
+
+story("an undone change does not come back with a colleague's edit, until somebody approves it", async ({ namespace, cluster }) => {
+  const fleet = await createStartingFleet(namespace, { replicas: 1 }, cluster);
+  const revision = fleet.status().stableRevision;
+  await fleet.edit('2');
+  await fleet.until('the edit has passed', ({ outcome }) => outcome === 'Succeeded');
+  await fleet.apply({
+    apiVersion: 'fleetreload.dev/v1alpha1',
+    kind: 'Reload',
+    metadata: { name: 'undo' },
+    spec: { policy: 'web', revision, because: 'it is slow' },
+  });
+  await fleet.until('it is undone', ({ stableRevision }) => stableRevision === revision);
+  const waits = ({ message = '' }) => /approval.*undone: ConfigMap web-config, key version \+"2" -"1"/.test(message);
+
+  await inNamespace(fleet, 'set', 'env', 'deployment/web', 'RELEASE=2');
+  await fleet.until('the new template waits', waits);
+  const { rollout = 0 } = fleet.status();
+  await inNamespace(fleet, 'patch', 'configmap/web-config', '-p', '{"data":{"greeting":"hi"}}');
+  await fleet.until('the edit waits', (status) => status.rollout === rollout + 1 && waits(status));
+  await allSay(fleet, 1, '1 1 1');
+  await inNamespace(fleet, 'patch', `reload/web-${rollout + 1}`, '--type=merge', '-p', '{"spec":{"approve":{"wave":1}}}');
+  await allSay(fleet, 1, '2 2 2 hi');
+});

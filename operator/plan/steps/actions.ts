@@ -6,7 +6,7 @@
 import { currentRestart } from '../causes.ts';
 import { nextWave } from '../pods/order.ts';
 import { openedWaves } from '../progress.ts';
-import type { Acknowledged, Progress, Attribution, Actions } from '../situation.ts';
+import type { Acknowledged, Progress, Attribution, Actions, Snapshot } from '../situation.ts';
 import type { View } from '../view.ts';
 import { sayAction } from '../words.ts';
 import { failCandidate } from './roll-back.ts';
@@ -41,6 +41,13 @@ export function findApprover(progress: Progress): string | null {
 export function findPromoter(progress: Progress): string | null {
   const promote = findAccepted(progress, 'promote');
   return promote !== undefined && (promote.wave === null || promote.wave > openedWaves(progress)) ? promote.by : null;
+}
+
+/** The undone change that the first wave would bring back. A retry and an undo ask for their content by name, so they need no approval for it. */
+export function undoneInCandidate({ progress, source, broughtBack }: Snapshot): string | undefined {
+  const isAskedFor = progress.startedBy?.kind === 'Retry' || progress.startedBy?.kind === 'Undo';
+  const isOfSources = source.kind === 'present' && source.revision === progress.candidate;
+  return isOfSources && !isAskedFor && openedWaves(progress) === 0 ? broughtBack : undefined;
 }
 
 export function isAborted(progress: Progress): boolean {
@@ -104,5 +111,5 @@ function whyRefused(view: View, action: Acknowledged['verb'], wave: number | nul
   if (wave !== null && wave > Math.max(waves.length, opened + 1)) return `there is no wave ${wave}: the policy has ${waves.length}`;
   if (action === 'promote') return null;
   if (wave !== opened + 1) return `wave ${opened + 1} comes before wave ${wave}`;
-  return nextWave(view).approval ? null : `wave ${wave} needs no approval`;
+  return nextWave(view).approval || undoneInCandidate(view) !== undefined ? null : `wave ${wave} needs no approval`;
 }

@@ -84,10 +84,12 @@ function holdForPerson(snapshot: Snapshot): Hold | null {
 }
 
 /** The rollout ends before the next edit begins. An edit belongs to a template that came alone only until that has passed its first wave. */
-export function finishesFirst({ policy, progress, releases }: Snapshot): boolean {
+export function finishesFirst({ policy, progress, releases, broughtBack }: Snapshot): boolean {
   // A workload has gone on to another template, so its release cannot finish.
   const isInRollout = (name: string) => progress.releases.some(({ owner, rollout }) => owner === name && rollout === progress.rollout);
   if (releases.some(({ state, owner }) => state === 'waiting' && isInRollout(owner.name))) return false;
+  // An edit that still has the undone change must not end the undo.
+  if (progress.startedBy?.kind === 'Undo' && broughtBack !== undefined) return true;
   const isTemplateAlone = progress.candidate === progress.stable && openedWaves(progress) > 1;
   return currentRestart(progress) === undefined && (policy.onNewRevision === 'Finish' || isTemplateAlone);
 }

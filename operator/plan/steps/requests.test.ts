@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aFleet, type Fleet } from '../../../test/fleet/index.ts';
+import { plan } from '../plan.ts';
 import type { RevisionRequest } from '../situation.ts';
 
 const GO_TO_R0: RevisionRequest = {
@@ -73,3 +74,12 @@ for (const [reason, refused] of [
       refused === null,
     );
   });
+
+test('an undo is remembered, and an edit that still has the undone change does not end it', () => {
+  const fleet = owing();
+  fleet.requests = [];
+  assert.deepEqual(fleet.progress?.takenBack, [{ revision: 'r1', base: 'r0' }]);
+  fleet.source = { kind: 'present', revision: 'r3' };
+  assert.equal(plan({ ...fleet.situation(), broughtBack: 'key a' }).progress.candidate, 'r0');
+  assert.equal(plan(fleet.situation()).progress.candidate, 'r3');
+});

@@ -11,7 +11,7 @@ import type { Failure, Plan, Progress, RevisionRequest, StartCause } from '../si
 import type { View } from '../view.ts';
 import { sayStart } from '../words.ts';
 import { currentStop, holdsOnlyTheEdit } from './holds.ts';
-import { addToQuarantine, failCandidate } from './roll-back.ts';
+import { addToQuarantine, failCandidate, rememberUndone } from './roll-back.ts';
 import { startRollout } from './start.ts';
 
 /** Handles the oldest unanswered request for a revision. The next request waits until this answer is written on its Reload. */
@@ -99,7 +99,7 @@ function goTo(view: View, request: RevisionRequest): Progress {
   // The new rollout starts from stable, so the current candidate is undone too. Its quarantine entry names its own rollout, because a retry is written on that
   // Reload.
   const next = candidate === null ? progress : addToQuarantine(view, progress, candidate, undoneFailure);
-  return { ...startRollout(view, next, request.revision, startedBy), undone: skippedRevision };
+  return { ...startRollout(view, rememberUndone(next, stable, request.revision), request.revision, startedBy), undone: skippedRevision };
 }
 
 /** The rollout failed, and `onFailure: Pause` leaves the decision to a person. */

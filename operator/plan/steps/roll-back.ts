@@ -11,6 +11,7 @@ export const MESSAGE_MAX = 512;
 export const LISTED_MESSAGE_MAX = 180;
 
 const MAX_QUARANTINED = 20;
+const MAX_TAKEN_BACK = 3;
 
 /** Ends the rollout of a candidate that failed. No pod is assigned it any more, and pods that were asked return to stable. */
 export function failCandidate(snapshot: Snapshot, progress: Progress, candidate: Revision, fullFailure: Failure): Progress {
@@ -19,7 +20,15 @@ export function failCandidate(snapshot: Snapshot, progress: Progress, candidate:
   // `undone` is the sources' revision, if a person chose this candidate instead. It goes into quarantine too, or it would roll out next.
   const needsNoQuarantine = undone === null || undone === stable || isQuarantined(progress, undone);
   const withUndone = needsNoQuarantine ? progress : addToQuarantine(snapshot, progress, undone, undoneBy(progress));
-  return endRollout(addToQuarantine(snapshot, withUndone, candidate, failure), reasonOfFailure(candidate, failure));
+  const ended = endRollout(addToQuarantine(snapshot, withUndone, candidate, failure), reasonOfFailure(candidate, failure));
+  const isEditUndone = ['Aborted', 'Undone'].includes(failure.reason) && progress.waves.length > 0 && progress.startedBy?.kind !== 'Undo';
+  return isEditUndone ? rememberUndone(ended, candidate, stable) : ended;
+}
+
+/** Records that a person has left `revision` for `base`. A later rollout that brings this change back needs an approval. */
+export function rememberUndone(progress: Progress, revision: Revision | null, base: Revision | null): Progress {
+  if (revision === null || base === null || revision === base) return progress;
+  return { ...progress, takenBack: [...progress.takenBack, { revision, base }].slice(-MAX_TAKEN_BACK) };
 }
 
 /** Pods that were asked return to stable, and no other is asked. Without a stable there is nothing to return to: they stay. */

@@ -146,7 +146,7 @@ function followRestarts(view: View): Progress | null {
 /** Begins a rollout of the candidate, with the templates that wait for it. Its first wave opens at once, unless a person has to approve it. */
 export function startRollout(view: View, progress: Progress, candidate: Revision, startedBy: StartCause): Progress {
   const { now, lastReload = 0, situation } = view;
-  const { stable, stableSince, edits, quarantined, releases, renewed, earlier } = progress;
+  const { stable, stableSince, edits, quarantined, releases, renewed, earlier, takenBack } = progress;
   const unfinished = view.releases.filter(({ state }) => state !== 'passed');
   const takesTemplates = CAUSES[startedBy.kind].restart === undefined && startedBy.kind !== 'Undo';
   const initial: Progress = {
@@ -157,6 +157,7 @@ export function startRollout(view: View, progress: Progress, candidate: Revision
     releases,
     renewed,
     earlier,
+    takenBack,
     quarantined: takesTemplates ? quarantined.filter(({ revision }) => revision !== candidate) : quarantined,
     // The count continues if the policy was deleted and recreated. Otherwise the Reload's name would be taken, and pods would reject attempts as duplicates.
     rollout: Math.max(progress.rollout, lastReload) + 1,
@@ -168,7 +169,7 @@ export function startRollout(view: View, progress: Progress, candidate: Revision
   };
   const started = createView(situation, openReleases(initial, takesTemplates ? unfinished : []));
   const approval = approvalNeeded(started);
-  return approval === null ? openWave(started) : { ...started.progress, reasons: [approval] };
+  return approval === null ? openWave(started) : { ...started.progress, reasons: approval };
 }
 
 /** The pods that fail while others serve. Pods that do not crash count only as a minority: otherwise they are standbys, which may take over. */

@@ -16,7 +16,7 @@ import { awaitingPods, countWave, earliest, formatDuration } from '../words.ts';
 import { currentHold, finishesFirst, type Hold, holdBeforeStart } from './holds.ts';
 import { judgeWave } from './judge.ts';
 import { addToQuarantine, cutFailure, endRollout, failCandidate, reasonOfFailure, undoneBy } from './roll-back.ts';
-import { findApprover, findPromoter } from './actions.ts';
+import { findApprover, findPromoter, undoneInCandidate } from './actions.ts';
 
 /** A wave uses at most so many pods for each of its slots. Drains and scale-downs take canaries away, and each successor is another risk. */
 const PODS_PER_SLOT = 3;
@@ -71,10 +71,13 @@ export function openWave(snapshot: Snapshot): Progress {
 }
 
 /** Why the next wave may not open without a person; null where it may. */
-export function approvalNeeded(snapshot: Snapshot): Reason | null {
+export function approvalNeeded(snapshot: Snapshot): readonly Reason[] | null {
   const { progress, policy } = snapshot;
-  if (!nextWave(snapshot).approval || findApprover(progress) !== null || !currentCause(progress).waitsForApproval) return null;
-  return { reason: 'AwaitingApproval', ...countWave(openedWaves(progress), policy) };
+  if (findApprover(progress) !== null || !currentCause(progress).waitsForApproval) return null;
+  const waits: Reason = { reason: 'AwaitingApproval', ...countWave(openedWaves(progress), policy) };
+  const text = undoneInCandidate(snapshot);
+  if (text !== undefined) return [waits, { reason: 'BringsBackUndone', text }];
+  return nextWave(snapshot).approval ? [waits] : null;
 }
 
 /**
@@ -175,7 +178,7 @@ function goBeyondWave(view: View, candidate: Revision, isPassed: boolean): StepR
   const closed = isPassed ? withProgress(view, { waves: closeWave(progress.waves, now) }) : view;
   if (isLastWave(progress)) return { progress: succeed(closed, candidate), wakeAt: now };
   const approval = approvalNeeded(view);
-  return approval === null ? { progress: openWave(closed), wakeAt: now } : wait(view, [approval]);
+  return approval === null ? { progress: openWave(closed), wakeAt: now } : wait(view, approval);
 }
 
 /** Makes the candidate stable. */

@@ -93,7 +93,7 @@ export function createCaPublisher({ write, versionOf, log }: CaPublisherOptions)
      * Writes the ConfigMap if it is missing, or has changed since the last successful call.
      * Returns why the write was refused, or null. Throws if the API server does not answer.
      */
-    publish: async (namespace: string, labels?: object): Promise<void> => {
+    publish: async (namespace: string, labels?: object): Promise<string | null> => {
       const version = versionOf(namespace);
       if (version !== null && versionsBeforeWrite.get(namespace) === version) return null;
       const message = await write(namespace, labels);
