@@ -103,6 +103,8 @@ export type PodTemplateRef = {
   readonly label: string;
   readonly namespace: string | undefined;
   readonly pod: PodManifest;
+  /** A Deployment's `progressDeadlineSeconds`. */
+  readonly deadlineSeconds?: number | undefined;
   /** Returns a copy of the object with another pod template. */
   readonly with: (pod: PodManifest) => unknown;
 };
@@ -149,7 +151,14 @@ export function findPodTemplate(object: unknown): PodTemplateRef | string | null
   const pod = valueAt(object, path);
   const issue = PodShape.safeParse(pod).error?.issues[0];
   if (issue) return `${label}: ${[...path, ...issue.path].join('.')}: ${issue.message}`;
-  return { label, namespace: metadata.namespace, pod: pod as PodManifest, with: (other) => replaceAt(object, path, other) };
+  const deadlineSeconds = Number(valueAt(object, ['spec', 'progressDeadlineSeconds'])) || undefined;
+  return {
+    label,
+    namespace: metadata.namespace,
+    deadlineSeconds,
+    pod: pod as PodManifest,
+    with: (other) => replaceAt(object, path, other),
+  };
 }
 
 function replaceAt(object: unknown, [key, ...path]: readonly string[], value: unknown): unknown {

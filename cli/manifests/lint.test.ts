@@ -31,6 +31,19 @@ test('what is right is said to be so', () => {
   assert.deepEqual(linted(POLICY, CONFIG, POD), { exitCode: 0, stdout: '1 policy: nothing to mend\n', stderr: [] });
 });
 
+test('a bake that outlasts the progress deadline gets a warning with the value that is needed', () => {
+  const deployment = `
+kind: Deployment
+metadata: { name: web }
+spec:
+  progressDeadlineSeconds: 600
+  template: { metadata: { labels: { app: web } }, spec: { containers: [{ name: app, volumeMounts: [{ name: config, mountPath: /config }] }], volumes: [{ name: config, configMap: { name: web-config, items: [{ key: app.conf, path: app.conf }] } }] } }
+`;
+  const policy = POLICY.replace('upTo: 1 ', 'upTo: 1, bake: 10m ');
+  assert.match(linted(policy, deployment).stdout, /Deployment web looks failed .* set its progressDeadlineSeconds to 660/);
+  assert.equal(linted(policy, deployment.replace('600', '660')).exitCode, 0);
+});
+
 test('a policy that the API server lets in, and the operator finds too large, is named', () => {
   const { exitCode, stderr } = linted(POLICY.replace('path: /-/reload', `path: /-/reload, host: ${'x'.repeat(70_000)}`));
   assert.equal(exitCode, 1);

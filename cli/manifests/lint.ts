@@ -2,6 +2,7 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { sourcesOf, withoutHash } from '../../crds/source.ts';
 import { isReplacing, replacesPods } from '../../lib/inject/claim.ts';
 import { injectEach } from '../../lib/inject/inject.ts';
+import { warnOfDeadline } from '../../lib/kube/replica-sets.ts';
 import { selects } from '../../lib/kube/selector.ts';
 import { windowOf } from '../../lib/policy/windows.ts';
 import { provesEdits } from '../cluster/proof.ts';
@@ -36,7 +37,11 @@ export function lintFiles(files: readonly ManifestFile[]): Outcome {
   if (policies.length === 0) return { exitCode: 2, stdout: '', stderr: ['there is no ReloadPolicy in the files'] };
   if (mistakes.length > 0) return { exitCode: 1, stdout: '', stderr: mistakes };
   const warnings = policies.flatMap(({ location, policy }) =>
-    policy === null ? [] : findWarnings(policy, templates).map((it) => `${location}: ReloadPolicy ${policy.metadata.name}: ${it}\n`),
+    policy === null
+      ? []
+      : [...findWarnings(policy, templates), ...findShortDeadlines(policy, templates)].map(
+          (it) => `${location}: ReloadPolicy ${policy.metadata.name}: ${it}\n`,
+        ),
   );
   const summary = `${policies.length === 1 ? '1 policy' : `${policies.length} policies`}: nothing to mend\n`;
   return { exitCode: warnings.length > 0 ? 3 : 0, stdout: summary + warnings.join(''), stderr: [] };
@@ -47,9 +52,9 @@ type Probed = { readonly readinessProbe?: { readonly httpGet?: { readonly path?:
 /** A reloaded app needs `handle.verify`. A replaced pod always runs the edit, so it needs a gate that sees more than its probe. */
 function findWarnings(policy: ReloadPolicy, templates: readonly LocatedTemplate[]): readonly string[] {
   const { errors, http = [] } = policy.spec.gates;
-  const probedPaths = templates
-    .filter(({ template }) => sameNamespace(policy, template.namespace) && selectsTemplate(policy, template))
-    .flatMap(({ template }) => template.pod.spec.containers.map((it) => (it as Probed).readinessProbe?.httpGet?.path));
+  const probedPaths = selectedBy(policy, templates).flatMap(({ template }) =>
+    template.pod.spec.containers.map((it) => (it as Probed).readinessProbe?.httpGet?.path),
+  );
   const repeatedProbes = http
     .filter(({ path, expect }) => expect === undefined && probedPaths.includes(path))
     .map(({ name, path }) => `gate ${name} asks ${path}, as the readiness probe does: ask a path that uses the config, or remove the gate`);
@@ -58,6 +63,16 @@ function findWarnings(policy: ReloadPolicy, templates: readonly LocatedTemplate[
   return (errors?.mode ?? 'Enforce') === 'Enforce'
     ? []
     : ['without a gate, an edit that leaves the probes green reaches all pods: set gates.errors.mode to Enforce, or add another gate'];
+}
+
+function findShortDeadlines(policy: ReloadPolicy, templates: readonly LocatedTemplate[]): readonly string[] {
+  return selectedBy(policy, templates).flatMap(({ template: { label, deadlineSeconds = 600 } }) =>
+    label.startsWith('Deployment ') ? warnOfDeadline(policy.spec, label, deadlineSeconds) : [],
+  );
+}
+
+function selectedBy(policy: ReloadPolicy, templates: readonly LocatedTemplate[]): readonly LocatedTemplate[] {
+  return templates.filter(({ template }) => sameNamespace(policy, template.namespace) && selectsTemplate(policy, template));
 }
 
 function parseFile(file: ManifestFile, problems: string[]): readonly LocatedObject[] {

@@ -1,5 +1,6 @@
 /** The bound on a ReplicaSet's size, by which a Deployment's new template is held to the waves. Nobody writes to the Deployment. */
 
+import { millis } from '../../crds/duration.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Bound } from '../../operator/plan/situation.ts';
 import type { Kube } from './client.ts';
@@ -48,4 +49,21 @@ export function staysHeld({ status }: ReloadPolicy, sets: readonly { readonly bo
 export async function removeBound(kube: Pick<Kube, 'patch'>, at: { readonly namespace: string; readonly name: string }): Promise<void> {
   const path = pathOf(REPLICA_SETS, { namespace: at.namespace, name: at.name });
   await kube.patch(path, { metadata: { labels: { [BOUND_LABEL]: null } } }, 'merge');
+}
+
+const DAY_SECONDS = 86_400;
+
+/** Tools wait for a held Deployment only up to its `progressDeadlineSeconds`. Returns a warning if the policy can hold it for longer. */
+export function warnOfDeadline(
+  { waves, windows, releases, mode }: ReloadPolicy['spec'],
+  owner: string,
+  deadlineSeconds: number,
+): readonly string[] {
+  const waitsLong = (windows ?? []).length > 0 || waves.some(({ approval }) => approval === 'Required');
+  const needed = waitsLong ? DAY_SECONDS : Math.ceil(Math.max(...waves.map(({ bake }) => millis(bake))) / 1000) + 60;
+  if (deadlineSeconds >= needed || releases === 'None' || mode === 'Observe') return [];
+  const cause = waitsLong ? 'an approval or a window' : 'a bake';
+  return [
+    `${owner} looks failed to Helm, Flux and Argo CD if ${cause} holds a release for ${deadlineSeconds}s: set its progressDeadlineSeconds to ${needed}`,
+  ];
 }

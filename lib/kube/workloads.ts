@@ -35,6 +35,8 @@ export type Workload = {
   readonly stuckSince?: number;
   /** The controller has not observed the last change yet, which may be a new template. */
   readonly isChanging?: true;
+  /** A Deployment's `progressDeadlineSeconds`. */
+  readonly deadlineSeconds?: number;
   /** A Deployment's `spec.paused`. */
   readonly isPaused?: true;
   /** The workload cannot go in waves: its strategy is Recreate, or Flagger or Kruise drives it. */
@@ -66,6 +68,7 @@ export type RawWorkload = KubeObject & {
   };
   readonly spec?: {
     readonly replicas?: number;
+    readonly progressDeadlineSeconds?: number;
     readonly paused?: boolean;
     readonly minReadySeconds?: number;
     readonly strategy?: RawStrategy;
@@ -112,6 +115,7 @@ export function stripWorkload(kind: (typeof WORKLOADS)[number]['kind'], { metada
     minReadyMs: (spec?.minReadySeconds ?? 0) * 1000,
     ...(failure === undefined ? { stuck: null } : stuckFor(failure.message, failure.lastTransitionTime)),
     ...((status?.observedGeneration ?? 0) < (metadata.generation ?? 0) && { isChanging: true }),
+    ...(spec?.progressDeadlineSeconds !== undefined && { deadlineSeconds: spec.progressDeadlineSeconds }),
     ...(spec?.paused === true && { isPaused: true }),
     ...(spec?.strategy?.type === 'Recreate' && { ownPace: 'Recreate', digest: digestTemplate(spec.template) }),
     ...(isDriven && { ownPace: 'Driven' }),

@@ -5,6 +5,7 @@ import { isReplacing } from '../../lib/inject/claim.ts';
 import { usersOf } from '../../lib/inject/identity.ts';
 import { joinBounds } from '../../lib/kube/namespace-limits.ts';
 import { policiesAt } from '../../lib/kube/paths.ts';
+import { warnOfDeadline } from '../../lib/kube/replica-sets.ts';
 import type { Observed } from '../observe/observe.ts';
 import { FEW_FILES, maxFilesIn } from '../../lib/sources/content.ts';
 import { countJobPods, isTargetPod, whyLeftOut } from '../observe/selected-pods.ts';
@@ -129,6 +130,9 @@ function sightOf(observed: Observed, { sees }: Context): Sight {
     jobs: countJobPods(selected),
     unseen: unseen.map((ref) => ref.slice('Secret/'.length)).toSorted(),
     restless,
+    warnings: situation.workloads.flatMap(({ name }) =>
+      warnOfDeadline(policy.spec, name, observed.workloadOf(name)?.deadlineSeconds ?? Infinity),
+    ),
   };
 }
 

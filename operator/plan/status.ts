@@ -94,6 +94,8 @@ export type Sight = {
   readonly unseen: readonly string[];
   /** Sources that change more than 20 times an hour. */
   readonly restless: readonly string[];
+  /** Settings of the workloads that do not fit the policy. */
+  readonly warnings?: readonly string[];
 };
 
 /** The codes that this file adds to those of reasons.ts. */
@@ -226,7 +228,7 @@ function findGaps(pods: readonly TargetPod[], { guarded, whyLeftOut, jobs, unsee
   ];
 }
 
-function sayProtection(gaps: readonly Finding[], { jobs, restless }: Sight): Condition {
+function sayProtection(gaps: readonly Finding[], { jobs, restless, warnings = [] }: Sight): Condition {
   const notes = [
     ...(gaps.length > 0 ? [] : ['every pod is pinned or has the sidecar, and the operator sees the sources']),
     ...(jobs === 0 ? [] : [`${jobs === 1 ? '1 pod of a Job takes' : `${jobs} pods of Jobs take`} no part: Job pods are never reloaded`]),
@@ -235,6 +237,7 @@ function sayProtection(gaps: readonly Finding[], { jobs, restless }: Sight): Con
       : [
           `${firstThree(restless)} changed more than 20 times within an hour: let the policy name its sources without it, or set trigger.minInterval`,
         ]),
+    ...warnings.slice(0, 1),
   ];
   const status = gaps.length === 0 ? 'True' : 'False';
   return { type: 'Protected', status, reason: gaps[0]?.reason ?? 'Protected', message: sayFindings(gaps, notes) };

@@ -11,6 +11,8 @@ import { bundlePatch, type WebhookConfiguration } from '../../operator/runtime/l
 import { keepAuthority, publishCa } from '../../lib/pki/authority.ts';
 import { createCheck } from '../../lib/preflight/checker-job.ts';
 import { buildCheckInput } from '../../lib/preflight/preflight.ts';
+import { BOUND_LABEL, SET_ANNOTATIONS } from '../../lib/kube/replica-sets.ts';
+import type { KubeObject } from '../../lib/kube/watch-events.ts';
 import { digestKeyOf } from '../../lib/sources/content.ts';
 import { createRevisions } from '../../lib/sources/revisions.ts';
 import { createStables } from '../../lib/sources/stable.ts';
@@ -304,6 +306,40 @@ for (const [what, attack] of ATTACKS)
   test(`with the operator's token nobody can ${what}`, async () => {
     assert.match(await refusalOf(attack), /ValidatingAdmissionPolicy '\S+-account-\S+' .* denied request/);
   });
+
+test('of a ReplicaSet the operator changes only the size and the bound, and the webhook only removes the bound', async () => {
+  const sets = `/apis/apps/v1/namespaces/${SHOP}/replicasets`;
+  const labels = { app: 'sized' };
+  const spec = { replicas: 0, selector: { matchLabels: labels }, template: { metadata: { labels }, spec: aPod('').spec } };
+  const { metadata } = await admin.create<KubeObject>(`/apis/apps/v1/namespaces/${SHOP}/deployments`, {
+    metadata: { name: 'sized' },
+    spec: { ...spec, paused: true },
+  });
+  const ownerReferences = [{ apiVersion: 'apps/v1', kind: 'Deployment', name: 'sized', uid: metadata.uid }];
+  await admin.create(sets, { metadata: { name: 'sized', ownerReferences, labels: { [BOUND_LABEL]: 'candidate.0' } }, spec });
+  await admin.create(sets, { metadata: { name: 'alone' }, spec });
+  const webhook = await asOperator(`${NAME}-webhook`);
+  const isDenied = async (kube: Kube, change: object, name = 'sized') => {
+    const refusal = await refusalOf(() => kube.patch(`${sets}/${name}`, change, 'merge', DRY));
+    assert.match(refusal, /^$|account-replicasets/);
+    return refusal !== '';
+  };
+  const annotations = { [SET_ANNOTATIONS.desired]: '2', [SET_ANNOTATIONS.max]: '3' };
+  const sizing = { metadata: { labels: { [BOUND_LABEL]: 'stable.0' }, annotations }, spec: { replicas: 2 } };
+  assert.deepEqual([await isDenied(operator, sizing), await isDenied(operator, sizing, 'alone')], [false, true]);
+  for (const change of [
+    { spec: { template: { spec: { serviceAccountName: 'admin' } } } },
+    { spec: { minReadySeconds: 9 } },
+    { metadata: { labels: { app: 'other' } } },
+    { metadata: { annotations: { [SET_ANNOTATIONS.revision]: '9' } } },
+    { metadata: { ownerReferences: [] } },
+    { metadata: { finalizers: ['a/b'] } },
+  ])
+    assert.ok(await isDenied(operator, change), JSON.stringify(change));
+  const unbound = { metadata: { labels: { [BOUND_LABEL]: null } } };
+  assert.deepEqual([await isDenied(webhook, unbound), await isDenied(webhook, { ...unbound, spec: { replicas: 2 } })], [false, true]);
+  await webhook.close();
+});
 
 test('other people write as before', async () => {
   const metadata = { name: 'theirs', labels: { app: 'web' } };

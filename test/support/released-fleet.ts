@@ -1,6 +1,5 @@
 import { readFileSync } from 'node:fs';
 import { stripTypeScriptTypes } from 'node:module';
-import type { Reload } from '../../crds/reload.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Cluster } from './cluster.ts';
 import { isReady, type Pod } from './containers.ts';
@@ -27,23 +26,58 @@ export type ReleasedFleet = {
   readonly helm: (...args: readonly string[]) => Promise<string>;
   readonly kubectl: (...args: readonly string[]) => Promise<string>;
   readonly until: (what: string, holds: (status: Status) => boolean) => Promise<void>;
-  /** The record of the last rollout. */
-  readonly reload: () => Promise<Reload>;
+  /** How many pods say that. */
+  readonly count: (said: string) => Promise<number>;
+  /** How many pods were ever created. */
+  readonly started: () => number;
+  /** The fewest Ready pods at any moment since the install. */
+  readonly fewestReady: () => number;
+  readonly scale: (replicas: number) => Promise<string>;
+  /** Until the second wave of `APPROVAL` waits. */
+  readonly awaitsApproval: () => Promise<void>;
+  readonly approve: () => Promise<void>;
+  /** Until a rollout has failed, and the pods say so. */
+  readonly isRefused: (...said: readonly string[]) => Promise<void>;
 };
 
 export type Way = 'restart' | 'hot';
 
-export type Shape = { readonly values?: Values; readonly policy?: object };
+/** `spec`: more fields of the workload's spec. */
+export type Shape = { readonly values?: Values; readonly policy?: object; readonly spec?: object };
+
+/** The second wave waits for a person. */
+export const APPROVAL = {
+  waves: [
+    { upTo: 1, bake: '1s' },
+    { upTo: '100%', bake: '1s', approval: 'Required' },
+  ],
+};
+/** A gate that fails for `wrong`. */
+export const ORDERS = {
+  gates: { http: [{ name: 'order', port: 8080, path: '/order', interval: '1s' }] },
+  waves: [
+    { upTo: 1, bake: '5s' },
+    { upTo: '100%', bake: '1s' },
+  ],
+};
+
+export const all = (count: number, said: string) => Array.from({ length: count }, () => said);
 
 const CHART = `${import.meta.dirname}/release-chart`;
 const HANDLES = { restart: { restart: { timeout: '30s' } }, hot: { http: { port: 8080, path: '/-/reload' }, timeout: '5s' } };
 
-export async function createReleasedFleet(way: Way, namespace: string, { values = {}, policy = {} }: Shape, cluster: Cluster) {
+export async function createReleasedFleet(way: Way, namespace: string, { values = {}, policy = {}, spec = {} }: Shape, cluster: Cluster) {
   await makeAnew(namespace);
   const policies = await cluster.follow<ReloadPolicy>(`/apis/fleetreload.dev/v1alpha1/namespaces/${namespace}/reloadpolicies`);
-  const all = await cluster.follow<Pod>(`/api/v1/namespaces/${namespace}/pods`, keepLogs);
+  const uids = new Set<string>();
+  let fewestReady = Number.NEGATIVE_INFINITY;
+  const followed = await cluster.follow<Pod>(`/api/v1/namespaces/${namespace}/pods`, (pod) => {
+    keepLogs(pod);
+    uids.add(pod.metadata.uid);
+    if (fewestReady > 0) fewestReady = Math.min(fewestReady, pods().filter(isReady).length);
+  });
   const status = () => policies.get(`${namespace}/web`)?.status ?? {};
-  const pods = () => all.list().filter(({ metadata }) => metadata.deletionTimestamp === undefined);
+  const pods = (): readonly Pod[] => followed.list().filter(({ metadata }) => metadata.deletionTimestamp === undefined);
   const run = (...args: readonly string[]) => kubectl([...args, '-n', namespace]);
   const helm = (...args: readonly string[]) => onCluster('helm', ...args, '-n', namespace);
   const set = (given: Values) =>
@@ -67,7 +101,20 @@ export async function createReleasedFleet(way: Way, namespace: string, { values 
     helm,
     kubectl: run,
     until: (what, holds) => untilIt(what, () => holds(status())),
-    reload: async () => JSON.parse(await run('get', 'reload', `web-${status().rollout}`, '-o', 'json')) as Reload,
+    count: async (said) => (await fleet.says()).filter((it) => it === said).length,
+    started: () => uids.size,
+    fewestReady: () => fewestReady,
+    scale: (replicas) => run('scale', 'deployment/web', `--replicas=${replicas}`),
+    awaitsApproval: () =>
+      fleet.until('a wave waits for approval', ({ reasons = [] }) => reasons.some((it) => it.reason === 'AwaitingApproval')),
+    approve: async () => {
+      await fleet.awaitsApproval();
+      await run('patch', 'reload', `web-${status().rollout}`, '--type=merge', '-p', '{"spec":{"approve":{"wave":2}}}');
+    },
+    isRefused: async (...said) => {
+      await fleet.until('the rollout went back', ({ phase, outcome }) => phase === 'Degraded' && outcome === 'RolledBack');
+      await fleet.comesTo(...said);
+    },
   };
   const made = {
     apiVersion: 'fleetreload.dev/v1alpha1',
@@ -86,7 +133,19 @@ export async function createReleasedFleet(way: Way, namespace: string, { values 
   };
   await kubectl(['apply', '-f', '-'], JSON.stringify(made));
   const app = stripTypeScriptTypes(readFileSync(`${import.meta.dirname}/releasing-app.ts`, 'utf8'));
-  await helm('install', 'web', CHART, '--set-json', `app=${JSON.stringify(app)}`, ...set(values), '--wait', '--timeout=3m');
+  await helm(
+    'install',
+    'web',
+    CHART,
+    '--set-json',
+    `app=${JSON.stringify(app)}`,
+    '--set-json',
+    `spec=${JSON.stringify(spec)}`,
+    ...set(values),
+    '--wait',
+    '--timeout=3m',
+  );
   await fleet.until('the policy has a stable revision', ({ phase, stableRevision }) => phase === 'Healthy' && stableRevision !== undefined);
+  fewestReady = pods().filter(isReady).length;
   return fleet;
 }

@@ -1,4 +1,4 @@
-/** An app of a release: it says its own version and its config. It reads that as it starts, and on POST /-/reload. `bad` ends it. With `wrong` it is Ready, and no order passes. */
+/** An app of a release: it says its own version and its config. It reads that as it starts, and on POST /-/reload. `bad` in either ends it. With `wrong` it is Ready, and no order passes. */
 
 import { readdirSync, readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
@@ -7,17 +7,14 @@ let config = read();
 createServer(({ method, url }, response) => {
   if (method === 'POST') config = read();
   if (url === '/order' && config.includes('wrong')) response.statusCode = 500;
-  response.setHeader('connection', 'close').end(`${process.env['VERSION']} ${config}`);
+  response.setHeader('connection', 'close').end(config);
 }).listen(8080);
 process.once('SIGTERM', () => process.exit(0));
 
 function read(): string {
   const files = readdirSync('/config').filter((name) => !name.startsWith('..'));
-  const said = files
-    .toSorted()
-    .toReversed()
-    .map((name) => readFileSync(`/config/${name}`, 'utf8'))
-    .join(' ');
+  const texts = files.toSorted().map((name) => readFileSync(`/config/${name}`, 'utf8'));
+  const said = [process.env['VERSION'], ...texts.toReversed()].join(' ');
   if (!said.includes('bad')) return said;
   console.error(`no such setting: ${said}`);
   process.exit(3);

@@ -10,5 +10,8 @@ hashed: false
 # How fast the Deployment goes.
 minReadySeconds: 0
 replicas: 2
+kind: Deployment
+# More fields of the workload's spec, such as strategy.
+spec: {}
 # The app's code.
 app: ""

@@ -9,13 +9,20 @@ metadata: { name: {{ $name }} }
 data: {{ toJson $data }}
 ---
 apiVersion: apps/v1
-kind: Deployment
+kind: {{ .Values.kind }}
 metadata: { name: web }
 spec:
+  {{- if ne .Values.kind "DaemonSet" }}
   replicas: {{ .Values.replicas }}
+  {{- end }}
   minReadySeconds: {{ .Values.minReadySeconds }}
   selector: { matchLabels: { app: web } }
-  strategy: { rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } }
+  {{- if eq .Values.kind "Deployment" }}
+  strategy: {{ .Values.spec.strategy | default (dict "rollingUpdate" (dict "maxSurge" 1 "maxUnavailable" 0)) | toJson }}
+  {{- end }}
+  {{- range $field, $value := omit .Values.spec "strategy" }}
+  {{ $field }}: {{ toJson $value }}
+  {{- end }}
   template:
     metadata:
       labels: { app: web, fleetreload.dev/inject: "true" }
@@ -24,7 +31,14 @@ spec:
       {{- end }}
     spec:
       automountServiceAccountToken: false
+      {{- if eq .Values.kind "DaemonSet" }}
+      # Made-up nodes have no kubelet that could confirm the end of a pod.
+      terminationGracePeriodSeconds: 0
+      nodeSelector: { made-up: "true" }
+      tolerations: [{ operator: Exists }]
+      {{- else }}
       terminationGracePeriodSeconds: 1
+      {{- end }}
       securityContext: { runAsNonRoot: true, runAsUser: 65532, runAsGroup: 65532, seccompProfile: { type: RuntimeDefault } }
       containers:
         - name: app
