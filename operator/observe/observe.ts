@@ -87,7 +87,7 @@ export async function observe(key: string, context: Context): Promise<Observed |
     ...seen,
     selected: withSourceNames(await withOwnDigests(ownPolicy.metadata.namespace, seen.selected, context), allNames),
   };
-  const { policy, found, crowded: tooManySources } = await withSources(ownPolicy, allNames, context);
+  const { policy, found, crowded: tooManySources } = await withSources(ownPolicy, seen.templates, allNames, context);
   const sources = sourcesOf(policy.spec.sources).map((source) => ({ ...source, object: objectFor(allNames, source) }));
   const names = namesOfSources(allNames, sources);
   const { uid, name, namespace, creationTimestamp } = policy.metadata;

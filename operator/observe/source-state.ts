@@ -3,6 +3,7 @@
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { entriesOf, type Source as SourceSpec, SOURCES_MAX, sourcesOf, sourcesOfPolicy } from '../../crds/source.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
+import type { Template } from '../../lib/kube/workloads.ts';
 import type { Context } from '../runtime/context.ts';
 import type { SourceFault } from '../plan/reasons.ts';
 import type { Progress, Source } from '../plan/situation.ts';
@@ -11,6 +12,7 @@ import { compareWithStable, findUndoneChange } from '../../lib/preflight/content
 import type { RevisionContent } from '../../lib/sources/content.ts';
 import { type Names, sourceFor } from '../../lib/sources/names.ts';
 import type { Reading } from '../../lib/sources/read.ts';
+import { newestTemplates } from './observe-workloads.ts';
 import { reloadedIn, sourcesOfYounger } from './other-policies.ts';
 import { selectedPods, withOtherWorkloads } from './selected-pods.ts';
 
@@ -28,7 +30,12 @@ type WithSources = { readonly policy: ReloadPolicy; readonly found: ReadonlySet<
  * Completes the sources of a policy that replaces pods. Without named sources, it gets the objects that its pods refer to. With named sources, it also gets those
  * of younger policies that would replace the same pods.
  */
-export async function withSources(policy: ReloadPolicy, names: Names, context: Context): Promise<WithSources> {
+export async function withSources(
+  policy: ReloadPolicy,
+  templates: readonly Template[],
+  names: Names,
+  context: Context,
+): Promise<WithSources> {
   const { metadata, spec } = policy;
   const withSourceList = (list: readonly SourceSpec[]) => ({ ...policy, spec: { ...spec, sources: entriesOf(list) } });
   if (spec.handle.restart === undefined) return { policy, found: null, crowded: null };
@@ -62,7 +69,13 @@ export async function withSources(policy: ReloadPolicy, names: Names, context: C
   const workloadUids = new Set(workloads.flatMap(({ uid, controller }) => [uid, controller]).filter((it) => it !== undefined));
   const referred = await context.discovery.sourcesFor(policy, pods, expected, workloadUids, names);
   const reloaded = await reloadedIn(pods, metadata.namespace, context);
-  const sources = referred.filter(({ kind, name }) => !reloaded.has(`${kind}/${name}`));
+  // A release may delete a source that only the old template uses. If that source were required, it would hold the release for ever.
+  const used = new Set(
+    [...newestTemplates(templates).values()].flatMap(({ places = {} }) => Object.keys(places).map((it) => sourceFor(names, it))),
+  );
+  const sources = referred
+    .filter(({ kind, name }) => !reloaded.has(`${kind}/${name}`))
+    .map((source) => (templates.length === 0 || used.has(`${source.kind}/${source.name}`) ? source : { ...source, optional: true }));
   return sources.length <= SOURCES_MAX ? { policy: withSourceList(sources), found, crowded: null } : tooManySources(`${sources.length}`);
 }
 

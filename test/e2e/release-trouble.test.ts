@@ -127,6 +127,14 @@ suite('trouble in a release', { concurrency: 2 }, () => {
     assert.ok(fleet.fewestReady() >= 3);
   });
 
+  release('a release removes a source, and deletes its ConfigMap', { policy: { sources: [] } }, async (fleet) => {
+    const volumes = [{ name: 'config', configMap: null, emptyDir: {} }];
+    await fleet.kubectl('patch', 'deployment', 'web', '-p', JSON.stringify({ spec: { template: { spec: { volumes } } } }));
+    await fleet.kubectl('delete', 'configmap', 'web-config');
+    await fleet.comesTo(...all(2, 'v1'));
+    await fleet.until('all is well', ({ phase }) => phase === 'Healthy');
+  });
+
   release('the old pods crash: the hotfix waits for no approval', { policy: APPROVAL }, async (fleet) => {
     await fleet.upgrade({ version: 'bad' }, { wait: false });
     await until('a pod of the bad version is there', () => fleet.pods().length === 3, 60_000);
