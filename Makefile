@@ -1,6 +1,6 @@
 # Each target is one script in hack/make/. What a machine needs is set up on the way.
 .DEFAULT_GOAL := help
-.PHONY: release picture outages coverage help demo demo-model test test-all compat models partners programs dashboard check unit simulate fuzz mutants attack soak generate fmt images cli cluster cluster-down bench
+.PHONY: release picture outages judge coverage help demo demo-model test test-all compat models partners programs dashboard check unit simulate fuzz mutants attack soak generate fmt images cli cluster cluster-down bench
 
 help: ## this list
 	@echo 'Fleet Reload: a ConfigMap edit reaches a fleet in canary waves, and a bad one stops at the canary.'
@@ -17,6 +17,9 @@ demo-model: ## a model on Triton servers in pods: a good version, and three bad 
 
 outages: ## eight large outages that config caused, each played on twenty pods in memory: which ones would have been stopped
 	@hack/make/npm.sh node test/outages/main.ts
+
+judge: ## how often the gate `errors` is right, on recordings of nginx, HAProxy, Envoy, Node.js and Spring Boot; RECORDS=name makes new ones
+	@hack/make/npm.sh node test/judge/main.ts $(RECORDS)
 
 test: ## unit tests, then a story for each promise on a real Kubernetes (KEEP=1 keeps it)
 	@hack/make/test.sh
