@@ -102,6 +102,7 @@ const PROGRESSING = {
   SourcesWentBack: reason(['revision'], ({ revision }) => `the sources went back to ${revision}, which is stable`),
   SourcesFailedBefore: reason(['revision'], ({ revision }) => `the sources went on to ${revision}, which failed before`),
   GoingBack: reason(['revision'], ({ revision }) => `its pods go back to ${revision}, which is stable`),
+  Suspected: reason(['revision', 'text'], ({ text }) => text),
   Undecided: reason(['revision', 'text'], ({ text }) => text),
   Unclassified: reason(['text'], ({ text }) => text),
   AwaitingEdit: reason([], () => 'an edit may follow the new pod template, as in a helm upgrade'),
@@ -219,6 +220,7 @@ const FAILURES = [
   'MemberNotReady',
   'GateFailed',
   'Undecided',
+  'Suspected',
   'DeadlineExceeded',
   'Aborted',
   'Undone',
@@ -226,6 +228,11 @@ const FAILURES = [
   'RenewalFailed',
 ] as const satisfies readonly ReasonCode[];
 type FailureCode = (typeof FAILURES)[number];
+
+/** The failure has not proved the revision bad, so the revision gets a second try. */
+export function isUnproved(reason: string): boolean {
+  return reason === 'Undecided' || reason === 'Suspected';
+}
 
 /** A person or a workload rollback took the revision back. The planner never retries such a revision by itself. */
 export function isByPerson(reason: string): boolean {

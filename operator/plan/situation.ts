@@ -230,6 +230,10 @@ export type Measure = {
   readonly candidate: Revision;
   readonly canary: readonly Uid[];
   readonly control: readonly Uid[];
+  /** In the first wave of a second try: the pods of the control that have just started or reloaded. */
+  readonly fresh?: readonly Uid[];
+  /** In later waves of a second try: the pods of the canary that passed the first wave. */
+  readonly warm?: readonly Uid[];
 };
 
 /** The measurements of one bake. They do not count for another bake. */
@@ -271,6 +275,8 @@ export type GateVerdict = {
   readonly kind: 'pass' | 'wait' | 'fail' | 'unknown' | 'pause';
   readonly message: string;
   readonly rates?: Comparison['rates'];
+  /** For `wait`: the time when the gate passes without another measurement. */
+  readonly until?: Millis;
 };
 
 /**

@@ -16,7 +16,7 @@ import { CAUSES, currentRestart, NO_WAVES } from './causes.ts';
 import { type Health, judgeHealth, type PodVitals } from './pods/failing.ts';
 import { startedPods } from './pods/state.ts';
 import { isQuarantined } from './progress.ts';
-import { codeOf, joinReasons, phaseOf, type ReasonCode, sayReasons } from './reasons.ts';
+import { codeOf, isUnproved, joinReasons, phaseOf, type ReasonCode, sayReasons } from './reasons.ts';
 import { isUnbounded, type Release } from './releases.ts';
 import type { Millis, Progress, Reason, Situation, TargetPod, Uid } from './situation.ts';
 import { rest } from './steps/between-rollouts.ts';
@@ -67,7 +67,7 @@ function sayRefusedTemplates(view: View): readonly Reason[] {
   const failure = source.kind === 'present' ? progress.quarantined.find(({ revision }) => revision === source.revision) : undefined;
   const isRefused = (it: Release) => it.state === 'waiting' && !isUnbounded(it, progress);
   const refused = releases.find(isRefused);
-  if (refused === undefined || failure === undefined || failure.reason === 'Undecided' || hasOtherTemplate(view, failure)) return [];
+  if (refused === undefined || failure === undefined || isUnproved(failure.reason) || hasOtherTemplate(view, failure)) return [];
   const { owner, template, isSameSpec } = refused;
   const stranded = owner.kind === 'Deployment' || isSameSpec ? [] : pods.filter((pod) => pod.template === template.name);
   return [{ reason: 'TemplateRefused', text: owner.name, names: firstNames(stranded.map(({ name }) => name)) }];

@@ -10,7 +10,7 @@ import { ownerOf } from '../observe/earlier-stable.ts';
 import { type Observed, observe } from '../observe/observe.ts';
 import { keepFailedLog, withAppLogs } from './app-log.ts';
 import { plan } from '../plan/plan.ts';
-import { codeOf, sayReasons } from '../plan/reasons.ts';
+import { codeOf, sayReasons, isUnproved } from '../plan/reasons.ts';
 import type { Millis, Plan, Progress } from '../plan/situation.ts';
 import { failingEvents, newlyAcknowledged, emitLeftOut, emitOnEditedSources, transitionsOf } from '../report/events.ts';
 import { planExemptions, removeFailed } from '../act/exempt.ts';
@@ -212,7 +212,7 @@ async function writeStableCopies(
   const content = revision && { ...revision, sources: [...revision.sources, ...sourcesAddedSince(revision, policy, reading)] };
   const owner = ownerOf(policy, context);
   const live = reading.kind === 'present' ? reading.revision : revision;
-  const isRefused = live !== revision && quarantined.some((it) => it.revision === live?.name && it.reason !== 'Undecided');
+  const isRefused = live !== revision && quarantined.some((it) => it.revision === live?.name && !isUnproved(it.reason));
   const version = `${stable} ${live?.name} ${isRefused}`;
   if (content === undefined || (cache.bootable(uid) === version && revisions.isStableWritten(owner, content))) return;
   const message = await revisions.writeStable(owner, content, { sources: live?.sources ?? [], isRefused });

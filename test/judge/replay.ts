@@ -8,7 +8,7 @@ import { HEALTHY, OUTAGE, type Recording, ROUNDS } from './record.ts';
 
 /** What one pod showed in each interval of a bake. */
 type Pod = (interval: number) => readonly Counted[];
-type Wave = { readonly canary: Pod; readonly stable: readonly Pod[] };
+type Wave = { readonly canary: Pod; readonly stable: readonly Pod[]; readonly fresh?: Pod };
 export type Random = () => number;
 
 /** `canary`: a pod of the recording. `coldFor`: new pods fail 30 % for up to so many intervals. `traffic`: the share of requests that is kept. */
@@ -31,7 +31,7 @@ export function countRecording(recording: Recording, readsPages: boolean): Reado
   return Object.fromEntries(Object.entries(recording).map(([name, rounds]) => [name, count(rounds)]));
 }
 
-/** One rollout, at a random time of the recording. A suspect goes back, and is the only pod that a second canary is compared with. */
+/** One rollout, at a random time of the recording. A suspect goes back, and a second canary is compared with it, too. */
 export function replay(counts: ReturnType<typeof countRecording>, given: Case, random: Random): Result {
   const { coldFor = 0, hasOutage = false, traffic = 1 } = given;
   const calm = Array.from({ length: ROUNDS }, (_, i) => i).filter((i) => !OUTAGE.includes(i));
@@ -54,18 +54,16 @@ export function replay(counts: ReturnType<typeof countRecording>, given: Case, r
   const suspected = isSuspect(wave);
   // A pod that is worse by nature stays so on stable. A bad edit goes to the second canary.
   const [again, wentBack] = canary === 'worse' || canary === first ? [second, canary] : [canary, first];
-  const refused = suspected && isSuspect({ canary: started(again, INTERVALS, 0), stable: [started(wentBack, INTERVALS, 1)] });
+  const older = others.map((name) => pod(name, INTERVALS));
+  const refused = suspected && isSuspect({ canary: started(again, INTERVALS, 0), stable: older, fresh: started(wentBack, INTERVALS, 1) });
   return { suspected, refused, ...judgeSimply(wave) };
 }
 
-function isSuspect({ canary, stable }: Wave): boolean {
+function isSuspect({ canary, stable, fresh }: Wave): boolean {
   const tests = new Map<string, Comparison>();
   for (let interval = 0; interval < 2 * INTERVALS + 2; interval += 1) {
-    addRound(
-      tests,
-      canary(interval),
-      stable.flatMap((pod) => pod(interval)),
-    );
+    const ofFresh = fresh?.(interval) ?? [];
+    addRound(tests, canary(interval), [...stable.flatMap((pod) => pod(interval)), ...ofFresh], ofFresh);
     const { state } = judgeComparisons([...tests.values()], { canary: [], stable: [] });
     if (state === 'suspect') return true;
     if (interval + 1 >= INTERVALS && state !== 'rising') return false;

@@ -72,6 +72,8 @@ export function gateOf([kind = '', name = 'job', ...settings]: readonly string[]
         dryRun: given.has('dryRun'),
         comparesControl: given.has('control'),
       };
+    case 'errors':
+      return { kind, name, dryRun: given.has('dryRun') };
     case 'http':
       return { kind: 'answers', name, failures };
     case 'job':
@@ -93,6 +95,10 @@ export function measurementOf(kind: string, words: readonly string[], at: number
     }
     case 'job':
       return { kind, at, state: words[0] as 'running' | 'succeeded' | 'failed', words: words.slice(1).join(' ') };
+    case 'suspect':
+    case 'rising':
+    case 'alike':
+      return { kind: 'compared', at, state: kind, message: words.join(' ') };
     case 'unknown':
     case 'mistake':
       return { kind: 'unknown', at, message: words.join(' '), mistake: kind === 'mistake' };

@@ -4,8 +4,9 @@ import { sayVerdict } from '../../operator/plan/words.ts';
 /** What is to be measured now, and of whom. */
 export function measureLine({ measure }: Pick<Plan, 'measure'>): string {
   if (measure === null) return '  nothing is measured';
-  const { rollout, wave, candidate, canary, control } = measure;
-  return `  rollout ${rollout}, wave ${wave + 1}: ${candidate} in ${some(canary)}, against ${some(control)}`;
+  const { rollout, wave, candidate, canary, control, fresh, warm } = measure;
+  const secondTry = `${fresh?.length ? `; new on stable: ${some(fresh)}` : ''}${warm?.length ? `; warm: ${some(warm)}` : ''}`;
+  return `  rollout ${rollout}, wave ${wave + 1}: ${candidate} in ${some(canary)}, against ${some(control)}${secondTry}`;
 }
 
 /** How each gate stands. */

@@ -10,6 +10,7 @@ const GATES: readonly Gate[] = [
   { kind: 'job', name: 'job' },
   { kind: 'answers', name: 'health', failures: 1 },
   { kind: 'values', name: 'errors', min: null, max: 1, failures: 1, noData: 'Pause', dryRun: false, comparesControl: false },
+  { kind: 'errors', name: 'errors', dryRun: false },
 ];
 const RESULTS = ['pass', 'pass', 'fail', 'no answer'] as const;
 const ACTIONS = ['pause', 'resume', 'resume', 'approve', 'approve', 'promote', 'promote fully', 'abort', 'retry', 'retry', 'undo'] as const;
@@ -118,6 +119,8 @@ export function playActionsAndGates(fleet: Fleet, random: Random, promise: Asser
       promise(after.candidate === null && after.stable === before.stable, 'an abort ends the rollout at once');
       aborted.add(before.candidate);
     }
+    const isSuspected = after.quarantined.some(({ rollout, reason }) => rollout === before.rollout && reason === 'Suspected');
+    promise(!isSuspected || before.startedBy?.kind !== 'SecondTry', 'a second suspicion refuses the edit');
     if (!isSameRollout) return;
     const isForward = newWave !== undefined || after.outcome === 'Succeeded';
     if (actions?.pause != null || (situation.freeze !== null && !isBack) || after.failed !== null)
@@ -127,7 +130,10 @@ export function playActionsAndGates(fleet: Fleet, random: Random, promise: Asser
       );
     const isMeasured = measured?.rollout === before.rollout && measured.wave === before.wave && measured.since === before.bakeStartedAt;
     if (isForward && opened > 0 && after.noWaves === null)
-      promise(isPromoted || (isMeasured && isLastResultPass), 'a wave ends only after its gate passed, or by a promotion');
+      promise(
+        isPromoted || (isMeasured ? isLastResultPass : policy.gates[0]?.kind === 'errors'),
+        'a wave ends only after its gate passed, or by a promotion',
+      );
     const isIgnored =
       isMeasured &&
       !hasReason(after, 'AwaitingReports') &&

@@ -26,6 +26,8 @@ export type Comparison = {
   readonly signal: Signal;
   readonly canary: Count;
   readonly stable: Count;
+  /** The part of `stable` that is of a pod as new as the canary. Only a second try has such a pod. */
+  readonly fresh: Count;
   /** For each of `FACTORS`: how much better that factor explains the errors than `TOLERATED_FACTOR`. */
   readonly ratios: readonly number[];
   /** The last intervals, oldest first. */
@@ -46,6 +48,8 @@ const SUSPECT_EVIDENCE = 1000;
 const RISING_EVIDENCE = 4;
 /** Evidence that has not grown for this many intervals is not rising. */
 const RISING_INTERVALS = 3;
+/** The errors come from a warm-up, unless the canary's lead over stable is this many times that of a new pod on stable. */
+const FRESH_FACTOR = 10;
 const MIN_ERRORS = 5;
 const MIN_REQUESTS = 10;
 /** The least difference between the two error rates, as a share of the requests. */
@@ -57,8 +61,8 @@ export function addCounts(a: Count, b: Count): Count {
 }
 
 /** Adds one interval to the test. An interval in which one side has no requests, or was not read, changes nothing. */
-export function addInterval(before: Comparison | undefined, signal: Signal, canary: Count, stable: Count): Comparison {
-  const test = before ?? { signal, canary: NO_COUNT, stable: NO_COUNT, ratios: FACTORS.map(() => 1), intervals: [] };
+export function addInterval(before: Comparison | undefined, signal: Signal, canary: Count, stable: Count, fresh = NO_COUNT): Comparison {
+  const test = before ?? { signal, canary: NO_COUNT, stable: NO_COUNT, fresh: NO_COUNT, ratios: FACTORS.map(() => 1), intervals: [] };
   const unit = signal.per === 'seconds' ? 'seconds' : 'requests';
   if (!(canary[unit] > 0 && stable[unit] > 0)) return test;
   // A canary that logs only its failures seems to fail every request. Its errors per second show that nothing has changed.
@@ -73,7 +77,14 @@ export function addInterval(before: Comparison | undefined, signal: Signal, cana
   const evidence = ratios.reduce((sum, ratio) => sum + ratio) / ratios.length;
   const interval = { evidence, canary: rateOf(signal, canary), stable: rateOf(signal, stable) };
   const intervals = [...test.intervals, interval].slice(-MAX_INTERVALS);
-  return { signal, canary: addCounts(test.canary, canary), stable: addCounts(test.stable, stable), ratios, intervals };
+  return {
+    signal,
+    canary: addCounts(test.canary, canary),
+    stable: addCounts(test.stable, stable),
+    fresh: addCounts(test.fresh, fresh),
+    ratios,
+    intervals,
+  };
 }
 
 /** The names of the pods that were compared. */
@@ -105,10 +116,12 @@ function hasEnoughData({ signal, canary, stable }: Comparison): boolean {
 }
 
 function judge(test: Comparison, sides: Sides): Verdict {
-  const { signal, canary, stable, intervals } = test;
+  const { signal, canary, stable, fresh, intervals } = test;
   const evidence = intervals.at(-1)?.evidence ?? 1;
   const lead = canary.errors / canary.requests - stable.errors / stable.requests;
-  const hasLead = signal.per === 'seconds' || lead >= MIN_LEAD[signal.isRejections ? 'rejections' : 'errors'];
+  const excess = (count: Count) => rateOf(signal, count) - rateOf(signal, stable);
+  const isWarmUp = fresh.errors > 0 && FRESH_FACTOR * excess(fresh) > excess(canary);
+  const hasLead = !isWarmUp && (signal.per === 'seconds' || lead >= MIN_LEAD[signal.isRejections ? 'rejections' : 'errors']);
   const isSuspect = evidence >= SUSPECT_EVIDENCE && canary.errors >= MIN_ERRORS;
   const isRising = evidence >= RISING_EVIDENCE && evidence > (intervals.at(-1 - RISING_INTERVALS)?.evidence ?? 1);
   const state = hasLead && isSuspect ? 'suspect' : hasLead && isRising ? 'rising' : 'alike';

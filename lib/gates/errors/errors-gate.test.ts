@@ -15,6 +15,7 @@ type Given = {
   readonly errors?: object;
   readonly canary?: readonly string[];
   readonly control?: readonly string[];
+  readonly secondTry?: { readonly fresh?: readonly string[]; readonly warm?: readonly string[] };
   readonly port?: number;
   readonly containers?: (pod: string) => readonly string[];
   readonly log?: (pod: string, container: string) => string;
@@ -42,7 +43,7 @@ async function measure(rounds: number, given: Given) {
     owner: name.split('-')[0] ?? '',
     ...(!/unready/.test(name) && { readySince: 1 }),
   });
-  const bake = aBake({ gates: { errors }, measure: { canary, control } });
+  const bake = aBake({ gates: { errors }, measure: { canary, control, ...given.secondTry } });
   const spec = { ...(bake.policy.spec.gates.errors ?? assert.fail()), name: 'errors' };
   const gate = errorsGate(spec, { kube, podOf, ask: createAsk(machineClock, () => true), inTurn: (work) => work() });
   for (let round = 1; round < rounds; round += 1) await gate.measure(bake, new AbortController().signal);
@@ -131,6 +132,15 @@ test("a container that only the new template has, a mesh's proxy and our sidecar
   const containers = (pod: string) => ['istio-proxy', 'fleet-reload', 'app', ...(pod === 'web-7' ? ['agent'] : [])];
   const log = (pod: string, container: string) => (container === 'app' ? '' : failsOn('web-7')(pod));
   assert.equal((await measure(5, { containers, log })).state, 'alike');
+});
+
+test('in a second try, errors that a new pod on stable has too are a warm-up, and later waves compare only warm pods', async () => {
+  const control = ['web-1', 'web-2', 'web-3', 'web-4', 'web-5', 'web-6'];
+  const log = (pod: string) => failsOn('web-7')(pod) + failsOn('web-6')(pod).slice(0, 23 * 8);
+  assert.equal((await measure(9, { control, log })).state, 'suspect');
+  assert.equal((await measure(9, { control, log, secondTry: { fresh: ['web-6'] } })).state, 'alike');
+  assert.equal((await measure(9, { control, log, secondTry: { fresh: ['web-5'] } })).state, 'suspect');
+  assert.equal((await measure(9, { canary: ['web-7', 'web-8'], log, secondTry: { warm: ['web-8'] } })).state, 'alike');
 });
 
 test('at most ten pods are read, whatever the size of the fleet', async () => {

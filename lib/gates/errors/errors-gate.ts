@@ -24,7 +24,7 @@ export const errors: GateRunner<Entry> = {
   measure: errorsGate,
 };
 
-type ChosenPod = { readonly uid: string; readonly name: string; readonly ip: string | null };
+type ChosenPod = { readonly uid: string; readonly name: string; readonly ip: string | null; readonly isFresh: boolean };
 type Workload = { readonly owner: string; readonly canary: readonly ChosenPod[]; readonly stable: readonly ChosenPod[] };
 
 /** What is remembered of a pod between two rounds. `totals`: its counters in the last round, if they could be read. */
@@ -66,10 +66,11 @@ export function errorsGate(spec: Entry, { kube, ask, inTurn, podOf }: Pick<GateC
       .reduce((common, names) => common.filter((name) => names.includes(name)));
     const read = async (side: readonly ChosenPod[]) =>
       (await Promise.all(side.map((pod) => readPod({ ...pod, namespace }, containers, signal)))).flat();
-    const [canary, stable] = await Promise.all([read(workload.canary), read(workload.stable)]);
+    const { true: freshPods = [], false: olderPods = [] } = Object.groupBy(workload.stable, ({ isFresh }) => `${isFresh}` as const);
+    const [canary, older, fresh] = await Promise.all([read(workload.canary), read(olderPods), read(freshPods)]);
     const tests = testsByOwner.get(workload.owner) ?? new Map<string, Comparison>();
     testsByOwner.set(workload.owner, tests);
-    addRound(tests, canary, stable);
+    addRound(tests, canary, [...older, ...fresh], fresh);
     const sides = { canary: workload.canary.map(({ name }) => name), stable: workload.stable.map(({ name }) => name) };
     const verdict = judgeComparisons([...tests.values()], sides);
     return verdict.state === 'not judged' && isLogForbidden
@@ -108,25 +109,32 @@ export function errorsGate(spec: Entry, { kube, ask, inTurn, podOf }: Pick<GateC
 }
 
 /** Only Ready pods of one workload are compared with each other: they run the same app, and get the same traffic. */
-function chooseWorkloads({ canary, control }: Measure, podOf: PodOf): readonly Workload[] {
+function chooseWorkloads({ canary, control, fresh = [], warm = [] }: Measure, podOf: PodOf): readonly Workload[] {
   const readyByOwner = (uids: readonly string[]) => {
     const pods = uids.flatMap((uid) => {
       const pod = podOf(uid);
-      return pod?.readySince === undefined ? [] : [{ uid, name: pod.name, ip: pod.ip, owner: pod.owner ?? pod.controller?.name ?? '' }];
+      return pod?.readySince === undefined
+        ? []
+        : [{ uid, name: pod.name, ip: pod.ip, isFresh: fresh.includes(uid), owner: pod.owner ?? pod.controller?.name ?? '' }];
     });
     return Map.groupBy(pods, ({ owner }) => owner);
   };
-  const onStable = readyByOwner(control);
-  const comparable = [...readyByOwner(canary)].filter(([owner]) => onStable.has(owner)).slice(0, MAX_PODS_OF_SIDE);
+  const onStable = readyByOwner([...new Set([...fresh, ...control])]);
+  const comparable = [...readyByOwner(warm.length > 0 ? warm : canary)].filter(([owner]) => onStable.has(owner)).slice(0, MAX_PODS_OF_SIDE);
   const max = Math.floor(MAX_PODS_OF_SIDE / comparable.length);
   return comparable.map(([owner, pods]) => ({ owner, canary: pods.slice(0, max), stable: onStable.get(owner)?.slice(0, max) ?? [] }));
 }
 
 /** Adds the counts of one interval to the test of each signal. */
-export function addRound(tests: Map<string, Comparison>, canary: readonly Counted[], stable: readonly Counted[]): void {
+export function addRound(
+  tests: Map<string, Comparison>,
+  canary: readonly Counted[],
+  stable: readonly Counted[],
+  fresh: readonly Counted[],
+): void {
   for (const [key, { signal }] of new Map(canary.map((it) => [keyOf(it), it]))) {
     const sum = (side: readonly Counted[]) => side.filter((it) => keyOf(it) === key).reduce(addCounts, NO_COUNT);
-    tests.set(key, addInterval(tests.get(key), signal, sum(canary), sum(stable)));
+    tests.set(key, addInterval(tests.get(key), signal, sum(canary), sum(stable), sum(fresh)));
   }
 }
 

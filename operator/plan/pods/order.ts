@@ -4,7 +4,7 @@ import { hash } from 'node:crypto';
 import { isLastWave } from '../progress.ts';
 import type { TargetPod, Policy, Progress, Snapshot, Wave } from '../situation.ts';
 import { countReached } from './limits.ts';
-import { hasRefused, isBroken, isFailing, isOn, isOnSuperseded, isUnreported, startedPods } from './state.ts';
+import { hasRefused, isBroken, isFailing, isOn, isOnSuperseded, isUnreported, startedPods, runsStable } from './state.ts';
 
 /**
  * Sorts the started pods by a hash, so that each revision has other canaries, and a restarted operator picks the same ones. Failing pods come first:
@@ -13,11 +13,12 @@ import { hasRefused, isBroken, isFailing, isOn, isOnSuperseded, isUnreported, st
  */
 export function orderPods(snapshot: Snapshot): readonly TargetPod[] {
   const { pods, progress } = snapshot;
+  const fresh = freshPods(snapshot);
   const group = (pod: TargetPod) => {
     if (pod.pin?.blocked != null) return '4';
     if (goesFirst(snapshot, pod)) return '0';
     if (pod.isBehind && pod.running?.revision !== progress.stable) return '1';
-    return isLate(pod, progress) ? '3' : isOnSuperseded(pod, progress) ? '1' : '2';
+    return isLate(pod, progress) || fresh.includes(pod) ? '3' : isOnSuperseded(pod, progress) ? '1' : '2';
   };
   // A StatefulSet's pods go from the highest number down, as its own controller replaces them.
   const rank = ({ uid, ordinal }: TargetPod) =>
@@ -26,6 +27,14 @@ export function orderPods(snapshot: Snapshot): readonly TargetPod[] {
     .map((pod) => ({ pod, rank: group(pod) + rank(pod) }))
     .toSorted((a, b) => (a.rank < b.rank ? -1 : 1))
     .map(({ pod }) => pod);
+}
+
+/** In a second try: of each workload, the pod that got stable last. It stays there as long as it can, for the gate `errors` to compare with. */
+export function freshPods({ pods, progress, policy }: Snapshot): readonly TargetPod[] {
+  if (progress.startedBy?.kind !== 'SecondTry' || !policy.gates.some(({ kind }) => kind === 'errors')) return [];
+  const onStable = startedPods(pods).filter((pod) => runsStable(pod, progress));
+  const oldestFirst = onStable.toSorted((a, b) => (a.running?.at ?? 0) - (b.running?.at ?? 0) || (a.uid < b.uid ? -1 : 1));
+  return [...new Map(oldestFirst.map((pod) => [pod.owner, pod])).values()];
 }
 
 function goesFirst(snapshot: Snapshot, pod: TargetPod): boolean {

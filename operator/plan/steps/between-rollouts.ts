@@ -5,7 +5,7 @@ import { findOtherCause } from '../pods/evidence.ts';
 import { whyBlocked, settleDeadlines, whyStuck } from '../pods/limits.ts';
 import { hasRefused, areAllUnmanaged, isCalledBack, reportsDue, startedPods, timeoutMs, unreportedPods } from '../pods/state.ts';
 import { isQuarantined } from '../progress.ts';
-import { joinReasons, phaseOf } from '../reasons.ts';
+import { joinReasons, phaseOf, isUnproved } from '../reasons.ts';
 import type { Millis, Progress, Quarantined, Reason, Revision, Situation, Snapshot, StepResult, TargetPod } from '../situation.ts';
 import { isAborted } from './actions.ts';
 import { currentStop, holdBeforeStart } from './holds.ts';
@@ -46,7 +46,7 @@ function reportPendingRevision(view: View, revision: Revision): StepResult {
   if (failed?.reason === 'Undone' || failed?.reason === 'ReleaseUndone')
     return withPodsBehind(view, [{ reason: 'HeldByUndo', revision, text: failed.message }, ...howToRetry(failed)]);
   const hold = holdBeforeStart(view);
-  if (failed?.reason === 'Undecided')
+  if (failed && isUnproved(failed.reason))
     return withPodsBehind(
       view,
       [recallFailure(progress, failed), { reason: 'AwaitingStablePods', revision }],

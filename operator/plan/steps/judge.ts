@@ -11,7 +11,7 @@ import { isLastWave } from '../progress.ts';
 import type { Failure, TargetPod, Millis, Progress, Reason, Revision } from '../situation.ts';
 import { countMissing, type View } from '../view.ts';
 import { awaitingPods, baking, countWave, earliest, firstNames, joinFailures, sayVerdict, sentence } from '../words.ts';
-import { judgeGates } from './measured-gates.ts';
+import { judgeGates, reasonOfFailedGates } from './measured-gates.ts';
 
 /** Whether the rollout may go beyond the open wave. */
 type WaveVerdict =
@@ -52,7 +52,8 @@ export function judgeWave(view: View, candidate: Revision, isPromoted: boolean):
 
   const gates = progress.bakeStartedAt === null || isPromoted ? [] : judgeGates(view);
   const failedGates = gates.filter(({ kind }) => kind === 'fail');
-  if (failedGates.length > 0) return { kind: 'fail', failure: { reason: 'GateFailed', message: sentence(failedGates.map(sayVerdict)) } };
+  if (failedGates.length > 0)
+    return { kind: 'fail', failure: { reason: reasonOfFailedGates(view, failedGates), message: sentence(failedGates.map(sayVerdict)) } };
 
   const arePodsMissing = isLastWave(progress) && progress.bakeStartedAt === null && countMissing(view) > 0;
   if (arePodsMissing || unreleased > 0 || answers.some(({ answer }) => answer.kind === 'awaited')) return waitForAnswers(view, candidate);
@@ -71,7 +72,7 @@ export function judgeWave(view: View, candidate: Revision, isPromoted: boolean):
   if (progress.bakeStartedAt === null && policy.gates.some(({ kind }) => kind !== 'errors') && !isPromoted) return { ...wait, until: now };
   if (gates.every(({ kind }) => kind === 'pass')) return { kind: 'pass' };
   const unjudgedGates = gates.filter(({ kind }) => kind === 'pause' || kind === 'unknown');
-  if (unjudgedGates.length === 0) return { ...wait, until: null };
+  if (unjudgedGates.length === 0) return { ...wait, until: earliest(gates.map((gate) => gate.until ?? null)) };
   const needsPerson = unjudgedGates.some(({ kind }) => kind === 'pause');
   const reason: Reason = { reason: 'GateUnknown', text: sentence(unjudgedGates.map(sayVerdict)) };
   return { ...wait, until: null, reasons: needsPerson ? [reason, { reason: 'AwaitingGateFix' }] : [reason] };

@@ -3,8 +3,9 @@
  * and judges their results. `lib/gates/` does the measuring.
  */
 
+import { hasWayBack } from '../causes.ts';
 import { allowedFailures } from '../pods/limits.ts';
-import { openBakeMs } from '../pods/order.ts';
+import { openBakeMs, freshPods } from '../pods/order.ts';
 import { isOn, runsCandidate, runsStable, startedPods } from '../pods/state.ts';
 import type { Assignment, Gate, GateVerdict, Measure, Measurement, TargetPod, Situation, Snapshot } from '../situation.ts';
 import type { View } from '../view.ts';
@@ -23,7 +24,27 @@ export function planMeasurement(view: View, assignments: readonly Assignment[]):
     assignments.flatMap(({ uid, revision }) => (revision === candidate && revision !== view.progress.stable ? [uid] : [])),
   );
   const control = controlPods(view).flatMap(({ uid }) => (asked.has(uid) ? [] : [uid]));
-  return { rollout, wave, since, candidate, canary, control };
+  return { rollout, wave, since, candidate, canary, control, ...planSecondTry(view) };
+}
+
+/** A second try tells an edit's errors from those of a warm-up. Its first wave has a new pod on stable. Later waves have canaries that are warm. */
+function planSecondTry(view: View): Pick<Measure, 'fresh' | 'warm'> {
+  const { startedBy, wave, waves } = view.progress;
+  if (startedBy?.kind !== 'SecondTry') return {};
+  if (wave === 0) return { fresh: freshPods(view).map(({ uid }) => uid) };
+  return { warm: canaryPods(view).flatMap(({ uid, running }) => ((running?.at ?? 0) < (waves[0]?.passedAt ?? 0) ? [uid] : [])) };
+}
+
+/**
+ * A first suspicion of the gate `errors` is tried once more, beside the pod that went back. A release has no such pod: its ReplicaSet deletes the
+ * newest pod first, and a StatefulSet cannot make one.
+ */
+export function reasonOfFailedGates(view: View, failed: readonly GateVerdict[]): 'Suspected' | 'GateFailed' {
+  const { policy, progress, releases } = view;
+  const isSuspicion = failed.every(({ gate }) => policy.gates.some(({ kind, name }) => name === gate && kind === 'errors'));
+  const isFirstTry = progress.startedBy?.kind === 'Edit' || progress.startedBy?.kind === 'Retry';
+  const goesBack = policy.onFailure === 'Rollback' && hasWayBack(view) && releases.every(({ state }) => state !== 'open');
+  return isSuspicion && isFirstTry && goesBack ? 'Suspected' : 'GateFailed';
 }
 
 /** Judges each gate in the current bake. Unknown is neither pass nor fail. */
@@ -73,9 +94,9 @@ function judgeComparison({ policy, progress, now }: View, { name: gate }: Gate, 
   const last = measurements.findLast((it) => it.kind === 'compared');
   const why = measurements.findLast((it) => it.kind === 'unknown')?.message ?? 'no pods were compared yet';
   if (last === undefined) return { gate, kind: 'pass', message: `not judged: ${why}` };
-  const mayWait = now < (progress.bakeStartedAt ?? 0) + 2 * openBakeMs(policy, progress);
-  const kind = last.state === 'suspect' ? 'fail' : last.state === 'rising' && mayWait ? 'wait' : 'pass';
-  return { gate, kind, message: last.message, ...(last.rates && { rates: last.rates }) };
+  const until = (progress.bakeStartedAt ?? 0) + 2 * openBakeMs(policy, progress);
+  const kind = last.state === 'suspect' ? 'fail' : last.state === 'rising' && now < until ? 'wait' : 'pass';
+  return { gate, kind, message: last.message, ...(kind === 'wait' && { until }), ...(last.rates && { rates: last.rates }) };
 }
 
 /** Why the measurement fails the gate. Null if it passes, or is unknown. */

@@ -6,7 +6,7 @@ import { healthyAt } from '../pods/evidence.ts';
 import { RENEWAL_DELAY_MS } from '../pods/renewed.ts';
 import { hasStopped, isFailing, runsCandidate, startedPods, UNREADY_MS, unreportedPods } from '../pods/state.ts';
 import { INITIAL_PROGRESS, isLastWave, isQuarantined, isReturning, lastRenewal, type NoWaves, openedWaves } from '../progress.ts';
-import { isByPerson, phaseOf } from '../reasons.ts';
+import { isByPerson, isUnproved, phaseOf } from '../reasons.ts';
 import { digestTemplates, findWayBack, MAX_RELEASES, openReleases, type Release, wasStable } from '../releases.ts';
 import type { Millis, Progress, Quarantined, Revision, Snapshot, StartCause } from '../situation.ts';
 import { countMissing, createView, type View } from '../view.ts';
@@ -240,12 +240,14 @@ export function hasOtherTemplate({ releases, workloads }: Snapshot, { revision, 
 function isTimeForSecondTry(snapshot: Snapshot, { reason, at, isFinal = false }: Quarantined): boolean {
   const healthySince = secondTryAt(snapshot);
   if (isReturning(snapshot.progress)) return false;
-  if (reason === 'Undecided') return healthySince !== null && healthySince <= snapshot.now;
+  if (isUnproved(reason)) return healthySince !== null && healthySince <= snapshot.now;
   return !isFinal && !isByPerson(reason) && (lastRenewal(snapshot.progress) ?? 0) > at;
 }
 
 /** When the pods will have been healthy for the first wave's bake, and for at least `UNREADY_MS`. Null if half of them are not Ready. */
 export function secondTryAt(snapshot: Snapshot): Millis | null {
+  // The second canary is compared with the pod that went back, so the two must be of about the same age.
+  if (snapshot.progress.quarantined.at(-1)?.reason === 'Suspected') return healthyAt(snapshot, 0);
   return healthyAt(snapshot, Math.max(UNREADY_MS, snapshot.policy.waves[0]?.bakeMs ?? 0));
 }
 

@@ -3,6 +3,7 @@ import { frameOf } from './facts.ts';
 import type { Hooks } from './hooks.ts';
 import type { Judge } from './judge.ts';
 import { rememberedIn } from '../../../lib/policy/stored-progress.ts';
+import { isUnproved } from '../../../operator/plan/reasons.ts';
 
 /** What failed is newly assigned to nobody, and never a candidate again, unless a person lifts it: only that, and the length of the list, end a quarantine. An edit that failed while all were unhealthy is tried once more. */
 export function quarantineLasts(judge: Judge): Partial<Hooks> {
@@ -20,7 +21,7 @@ export function quarantineLasts(judge: Judge): Partial<Hooks> {
       const lost = (before.quarantined ?? []).filter(({ revision }) => !isIn(after.quarantined, revision));
       const retried = [...observed.reloads.values()].find((reload) => requestName(reload) === rememberedIn(after).request);
       const lifted = lost.filter(
-        ({ rollout, reason }) => reason === 'Undecided' || (retried?.spec.retry !== undefined && retried.spec.rollout === rollout),
+        ({ rollout, reason }) => isUnproved(reason ?? '') || (retried?.spec.retry !== undefined && retried.spec.rollout === rollout),
       );
       check(
         'quarantine forgets nothing that nobody lifted before it is full',
