@@ -4,7 +4,7 @@ import { Readable } from 'node:stream';
 import { test } from 'node:test';
 import { createAsk } from '../../http/ask.ts';
 import { KubeError } from '../../kube/errors.ts';
-import { machineClock } from '../../process/process.ts';
+import { turnedClock } from '../../../operator/link/testing/turned-clock.ts';
 import type { GateContext } from '../gate.ts';
 import { mapGates } from '../table.ts';
 import { aBake, aServer } from '../testing/a-bake.ts';
@@ -45,7 +45,7 @@ async function measure(rounds: number, given: Given) {
   });
   const bake = aBake({ gates: { errors }, measure: { canary, control, ...given.secondTry } });
   const spec = { ...(bake.policy.spec.gates.errors ?? assert.fail()), name: 'errors' };
-  const gate = errorsGate(spec, { kube, podOf, ask: createAsk(machineClock, () => true), inTurn: (work) => work() });
+  const gate = errorsGate(spec, { kube, podOf, ask: createAsk(turnedClock(), () => true), inTurn: (work) => work() });
   for (let round = 1; round < rounds; round += 1) await gate.measure(bake, new AbortController().signal);
   const outcome = await gate.measure(bake, new AbortController().signal);
   assert.equal(outcome.kind, 'compared');
