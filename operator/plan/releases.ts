@@ -33,14 +33,20 @@ export function findReleases(input: Input): readonly Release[] {
   if (changed.length === 0) return [];
   const podsOf = byOwner(input.pods);
   const wayBack = findWayBack(input);
-  return changed.flatMap((owner) => findRelease(input, owner, podsOf(owner), wayBack) ?? []);
+  const records = new Map(input.progress.releases.map((it) => [it.owner, it]));
+  return changed.flatMap((owner) => findRelease(input, owner, podsOf(owner), records.get(owner.name), wayBack) ?? []);
 }
 
-function findRelease(input: Input, owner: Owner, pods: readonly TargetPod[], wayBack: EarlierTarget | null): Release | null {
+function findRelease(
+  input: Input,
+  owner: Owner,
+  pods: readonly TargetPod[],
+  record: ReleaseRecord | undefined,
+  wayBack: EarlierTarget | null,
+): Release | null {
   const { progress, source } = input;
   const [template, ...older] = owner.templates;
   if (template === undefined) return null;
-  const record = progress.releases.find((it) => it.owner === owner.name);
   const unfinished = record?.isPassed === false ? record : undefined;
   const countReady = ({ name }: Template) => pods.filter((pod) => pod.ready && pod.template === name).length;
   const hasOlderPods = older.some(({ hasPods }) => hasPods);

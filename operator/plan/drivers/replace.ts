@@ -76,16 +76,20 @@ function startsOnByTemplate(view: View): Restarts['startsOn'] {
 
 /** Workloads whose own controller is replacing pods now. We take no serving pod from them meanwhile: together we would take too many. */
 export function rollingOwners(snapshot: Snapshot): readonly Owner[] {
-  return snapshot.owners.filter((owner) => rollsUntil(snapshot, owner) > snapshot.now);
+  const until = rollsUntil(snapshot);
+  return snapshot.owners.filter((owner) => until(owner) > snapshot.now);
 }
 
-function rollsUntil({ pods, releases, progress }: Snapshot, owner: Owner): Millis {
-  const [newest, ...older] = owner.templates;
-  const release = releases.find((it) => it.owner.name === owner.name);
-  if (newest === undefined || !older.some(({ hasPods }) => hasPods) || (release && !isUnbounded(release, progress))) return 0;
-  const own = byOwner(pods)(owner);
-  const youngest = own.reduce((last, { bornAt }) => Math.max(last, bornAt), newest.since);
-  return youngest + (owner.missing > 0 || own.some(({ ready }) => !ready) ? STUCK_MS : ROLLING_MS);
+function rollsUntil({ pods, releases, progress }: Snapshot): (owner: Owner) => Millis {
+  const held = new Set(releases.flatMap((it) => (isUnbounded(it, progress) ? [] : it.owner.name)));
+  const podsOf = byOwner(pods);
+  return (owner) => {
+    const [newest, ...older] = owner.templates;
+    if (newest === undefined || !older.some(({ hasPods }) => hasPods) || held.has(owner.name)) return 0;
+    const own = podsOf(owner);
+    const youngest = own.reduce((last, { bornAt }) => Math.max(last, bornAt), newest.since);
+    return youngest + (owner.missing > 0 || own.some(({ ready }) => !ready) ? STUCK_MS : ROLLING_MS);
+  };
 }
 
 /** The time from which pods are replaced. A new leader begins at once if it has seen the previous leader's changes, or else after `SETTLE_MS`. */
@@ -110,12 +114,7 @@ export function nextReplacementAt(snapshot: Snapshot): Millis | null {
     pod.bornAt + MIN_POD_AGE_MS,
     pod.ready ? null : graceEndsAt(pod, policy),
   ];
-  const times = [
-    leaderSince + SETTLE_MS,
-    replacesFrom(snapshot),
-    ...owners.map((it) => rollsUntil(snapshot, it)),
-    ...pods.flatMap(wakeTimes),
-  ];
+  const times = [leaderSince + SETTLE_MS, replacesFrom(snapshot), ...owners.map(rollsUntil(snapshot)), ...pods.flatMap(wakeTimes)];
   return earliest(times.filter((time) => time !== null && time > now));
 }
 
