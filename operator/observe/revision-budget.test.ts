@@ -13,7 +13,7 @@ const STABLE = aRevision('stable', SMALL);
 
 /** Each `subarray` counts as other bytes. */
 function aRevision(name: string, bytes: Buffer = FOUR_MB.subarray()): RevisionContent {
-  return { name, content: name, sources: [{ files: [{ key: 'a', bytes }] }] } as unknown as RevisionContent;
+  return { name, content: name, sources: [{ name: 'web', digest: null, files: [{ key: 'a', bytes }] }] } as unknown as RevisionContent;
 }
 
 function saying(revision: RevisionContent): Reading {
@@ -23,14 +23,20 @@ function saying(revision: RevisionContent): Reading {
 /** A policy on STABLE, beside so many policies with one revision each. `stored`: what the API server has of its other revisions. */
 function aNamespace(others: number, bytes?: Buffer, stored = aRevision('earlier')) {
   const cache = createLeaderCache();
-  const policy = { ...aPolicy({}), status: { stableRevision: STABLE.name } };
+  const base = aPolicy({ stableRevision: STABLE.name });
+  const policy = { ...base, spec: { ...base.spec, handle: {}, targets: { selector: {} } } } as typeof base;
   cache.keep(policy.metadata.uid, [STABLE]);
   const entries = Array.from({ length: others }, (_, i) => {
     cache.keep(`other-${i}`, [aRevision(`r${i}`, bytes)]);
     return { kind: 'policy', policy: { ...policy, metadata: { ...policy.metadata, uid: `other-${i}` } } };
   });
-  const revisions = { load: async () => stored, loadStable: async () => stored };
-  const context = { cache, revisions, policies: { list: () => [...entries, { kind: 'policy', policy }] } } as unknown as Context;
+  const revisions = { load: async () => stored, loadStable: async () => ({ content: stored, live: new Map() }) };
+  const context = {
+    cache,
+    revisions,
+    pods: { list: () => [] },
+    policies: { list: () => [...entries, { kind: 'policy', policy }] },
+  } as unknown as Context;
   return { policy, context, kept: () => cache.contentsOf(policy.metadata.uid).map(({ name }) => name) };
 }
 

@@ -108,7 +108,7 @@ test('pods that refer to more objects than a policy may have as sources hold it,
   const spec = { targets: { selector: { matchLabels: { app: 'web' } } } };
   const found = Array.from({ length: 65 }, (_, i) => ({ kind: 'ConfigMap', name: `app-${i}`, keys: null, optional: false }));
   const { pass, status } = open(ReloadPolicy.parse({ ...ENDING, spec, status: {} }), {
-    slots: { expected: () => new Set(), offer() {} },
+    slots: { expected: () => new Set(), offer() {}, hold() {} },
     discovery: { sourcesFor: async () => found },
     isLabelled: () => true,
   });
@@ -122,7 +122,7 @@ test('among a quarter of a million references no sources are looked for, and the
   const spec = { targets: { selector: { matchLabels: { app: 'web' } } } };
   const pods = aFleet(1_000, 1).map((pod, i) => ({ ...pod, refersTo: Array.from({ length: 256 }, (_, n) => `ConfigMap/a${i}-${n}`) }));
   const { pass, status } = open(ReloadPolicy.parse({ ...ENDING, spec, status: {} }), {
-    slots: { expected: () => new Set(), offer() {} },
+    slots: { expected: () => new Set(), offer() {}, hold() {} },
     discovery: { sourcesFor: () => assert.fail('sources were looked for') },
     pods: { list: () => pods },
     workloadOf: () => undefined,
@@ -190,7 +190,7 @@ async function countSteps(run: () => Promise<void>): Promise<number> {
 test('preflight is told to forget its edit while the policy only observes', async () => {
   const edits: unknown[] = [];
   const checks = { verdictOn: (_: unknown, edit: unknown) => (edits.push(edit), { kind: 'passed' }) };
-  await open(ReloadPolicy.parse({ ...ENDING, spec: { ...ENDING.spec, mode: 'Observe' } }), { checks, slots: { offer() {} } }).pass();
+  await open(ReloadPolicy.parse({ ...ENDING, spec: { ...ENDING.spec, mode: 'Observe' } }), { checks, slots: { offer() {}, hold() {} } }).pass();
   assert.deepEqual(edits, [null]);
 });
 
@@ -234,7 +234,7 @@ test("in the operator's own namespace no pod takes part in restarts, and the sta
     namespace,
     pods: { list: () => [pod] },
     workloadOf: () => ({ namespace, owner, wanted: 1, surge: 1, unavailable: 0, firstOrdinal: 0, stuck: null }),
-    slots: { expected: () => new Set(), offer() {} },
+    slots: { expected: () => new Set(), offer() {}, hold() {} },
     isLabelled: () => true,
   });
   await pass();
@@ -259,7 +259,7 @@ test('a policy that only observes writes nothing but its status, and says what a
       pods: { list: () => pods },
       sources: { read: async () => ({ ...said, revision: content }) },
       workloadOf: () => ({ namespace: 'shop', owner: 'Deployment web', wanted: 2, surge: 1, unavailable: 0, firstOrdinal: 0, stuck: null }),
-      slots: { expected: () => new Set(), offer: forbidden },
+      slots: { expected: () => new Set(), offer: forbidden, hold() {} },
       publishCa: forbidden,
     },
     { store: forbidden, writeStable: forbidden, isStableWritten: () => false },
@@ -345,6 +345,7 @@ function open(given: ReloadPolicy = ENDING, more: object = {}, revisions: object
     budgets: { list: () => [] },
     limitRanges: { list: () => [] },
     templatesOf: () => [],
+    slots: { offer() {}, hold() {} },
     gates: { keep() {}, measured: () => null },
     webhookPods: { areDown: () => false },
     checks: { verdictOn: () => ({ kind: 'passed' }) },
