@@ -190,7 +190,10 @@ async function countSteps(run: () => Promise<void>): Promise<number> {
 test('preflight is told to forget its edit while the policy only observes', async () => {
   const edits: unknown[] = [];
   const checks = { verdictOn: (_: unknown, edit: unknown) => (edits.push(edit), { kind: 'passed' }) };
-  await open(ReloadPolicy.parse({ ...ENDING, spec: { ...ENDING.spec, mode: 'Observe' } }), { checks, slots: { offer() {}, hold() {} } }).pass();
+  await open(ReloadPolicy.parse({ ...ENDING, spec: { ...ENDING.spec, mode: 'Observe' } }), {
+    checks,
+    slots: { offer() {}, hold() {} },
+  }).pass();
   assert.deepEqual(edits, [null]);
 });
 
