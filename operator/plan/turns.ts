@@ -3,6 +3,7 @@
  * edit, they wait for another edit. Otherwise an edit of a ConfigMap that 50 apps read would begin 50 canaries at once.
  */
 
+import { isUnproved } from './reasons.ts';
 import type { Millis, Progress, Revision, Situation } from './situation.ts';
 
 /** A policy keeps its turn this long while it waits for a second try, or is held with a pod on the edit. */
@@ -41,6 +42,6 @@ function editState({ progress, hasPods, containsEdit }: OtherPolicy, now: Millis
   const failed = progress.quarantined.filter(
     ({ reason, revision }) => reason !== 'Undone' && reason !== 'ReleaseUndone' && revision !== progress.stable && containsEdit(revision),
   );
-  if (failed.some(({ reason }) => reason !== 'Undecided')) return 'refused';
+  if (failed.some(({ reason }) => !isUnproved(reason))) return 'refused';
   return failed.some(({ at }) => now < at + KEEPS_TURN_MS) ? 'begun' : 'away';
 }
