@@ -18,6 +18,7 @@ const NEVER_PASS = ['bad', 'crash'];
  */
 export function recordedFirst(judge: Judge): Partial<Hooks> {
   const { broken, check, textOf, contentOf } = judge;
+  const stables = new Set<string | undefined>();
   return {
     sends: (operator, pod, assign) => {
       const frame = frameOf(judge, operator, pod, assign);
@@ -45,7 +46,10 @@ export function recordedFirst(judge: Judge): Partial<Hooks> {
       const acknowledged = isBegun ? {} : before;
       const promote = accepted(acknowledged, 'promote');
       const isPromoted = promote !== undefined && (promote.wave === null || promote.wave > opened);
-      if (isOpening) approved(operator, after, opened, isPromoted || accepted(acknowledged, 'approve')?.wave === opened + 1);
+      stables.add(after.stableRevision);
+      if (isOpening && isGoingBack(after))
+        check('only what was stable goes without waves (I18)', stables.has(after.candidateRevision), () => `${after.message}`);
+      else if (isOpening) approved(operator, after, opened, isPromoted || accepted(acknowledged, 'approve')?.wave === opened + 1);
       if ((isSuccess || (isOpening && opened > 0)) && !isPromoted) passed(operator, before, isSuccess);
       if (isSuccess)
         check(
@@ -77,7 +81,7 @@ export function recordedFirst(judge: Judge): Partial<Hooks> {
     if (policy === null) return broken('recorded before published (I2)', 'a wave passed without a policy');
     const { waves, maxFailures } = policy.spec;
     const upTo = before.waves?.at(-1)?.upTo;
-    const bakeMs = millis((waves.find((it) => String(it.upTo) === upTo) ?? waves.at(-1))?.bake ?? '0s');
+    const bakeMs = isGoingBack(before) ? 0 : millis((waves.find((it) => String(it.upTo) === upTo) ?? waves.at(-1))?.bake ?? '0s');
     // A clock that was set back since makes no bake longer.
     const since = before.bakeStartedAt === undefined ? at : Math.min(at, Date.parse(before.bakeStartedAt));
     check('a wave opens only when the bake is over (I2)', at - since >= bakeMs, () => `${at - since} ms of ${bakeMs}`);
@@ -104,7 +108,11 @@ export function recordedFirst(judge: Judge): Partial<Hooks> {
       !NEVER_PASS.includes(temper) || forgiven > 0,
       () => `${temper} passed wave ${before.wave}`,
     );
-    const wrong = wrongGates(observed, before);
+    const wrong = isGoingBack(before) ? [] : wrongGates(observed, before);
     check('a wave opens only when its gates hold (I2)', wrong.length === 0, () => wrong.join('; '));
   }
+}
+
+function isGoingBack(status: ReloadPolicyStatus): boolean {
+  return rememberedIn(status).noWaves === 'GoingBack';
 }
