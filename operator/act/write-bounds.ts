@@ -71,10 +71,12 @@ export function judgeDeletions(
     if (owner === null || !/^(Stateful|Daemon)Set /.test(owner)) continue;
     const { wanted = 0, firstOrdinal = 0 } = workloadOf(owner) ?? {};
     const hold = held.find((it) => it.owner === owner);
+    // With a surge, a DaemonSet has two pods on a node for a while.
+    const nodes = new Set(pods.flatMap(({ node }) => node ?? [])).size;
     for (const { name, templateHash } of pods) {
       const index = Number(name.slice(name.lastIndexOf('-') + 1)) - firstOrdinal;
       // A DaemonSet deletes the pods of nodes that no longer fit before it replaces any.
-      if (owner.startsWith('DaemonSet') && pods.length > wanted) deletions.set(name, 'surplus');
+      if (owner.startsWith('DaemonSet') && nodes > wanted) deletions.set(name, 'surplus');
       else if (owner.startsWith('StatefulSet') && (index < 0 || index >= wanted)) deletions.set(name, 'allowed');
       else if (templateName(owner, templateHash ?? '') !== newest.get(owner)?.name)
         deletions.set(name, hold === undefined ? 'allowed' : hold.isDeciding ? 'deciding' : 'refused');

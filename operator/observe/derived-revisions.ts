@@ -73,6 +73,8 @@ type Next = {
   readonly contents: readonly RevisionContent[];
   /** The reading combines renewed content with the last good edit. */
   readonly isRenewal: boolean;
+  /** A newer edit waits for that renewal. */
+  readonly hidesEdit?: boolean;
 };
 
 /** Picks the revision that rolls out next, if sidecars deliver both edited and renewed sources. A renewal gets its own rollout, so that no edit holds it back. */
@@ -113,7 +115,7 @@ export function renewalFirst(
     return result(last === undefined ? reading : { ...reading, revision: { ...revision, name: last.name } });
   }
   const renewal = revisionOf([...stable.sources.filter(isWrittenByPeople), ...renewedSources]);
-  return result({ ...reading, revision: renewal }, [renewal]);
+  return { ...result({ ...reading, revision: renewal }, [renewal]), hidesEdit: live.written !== next.written };
 }
 
 function isSame(a: SourceRef, b: SourceRef): boolean {

@@ -110,7 +110,7 @@ export async function observe(key: string, context: Context): Promise<Observed |
   const neededByWorkloads = wantedByWorkloads(policy, workloads, reloads, read, context);
   const loaded = await loadContents(policy, read, new Map([...wanted, ...neededByWorkloads]), context);
   const regrouped = loaded.gone === null ? regroup(policy, read, loaded.contents, loaded.earlier?.content.sources) : null;
-  const { reading, contents, isRenewal } = renewalFirst(policy, reloads, read, regrouped ?? loaded);
+  const { reading, contents, isRenewal, hidesEdit = false } = renewalFirst(policy, reloads, read, regrouped ?? loaded);
   const { gone, bootable, missing } = loaded;
   const regroupedPolicy = regrouped?.policy ?? policy;
   const progress = withEarlierRefusal(progressOf(regroupedPolicy.status), loaded.earlier, reading, context.now());
@@ -164,7 +164,8 @@ export async function observe(key: string, context: Context): Promise<Observed |
       ...situation,
       policy: isReplacing && restartOn ? { ...plannerPolicy, timeoutMs: millis(restartOn.timeout) } : plannerPolicy,
       edited: editedSince(context.cache.bursts, uid, reading, progress, now),
-      source: (isObserving ? null : held) ?? sourceOf(reading, isRenewal, changesTogether(regroupedPolicy, reading)),
+      source:
+        (isObserving ? null : held) ?? sourceOf(reading, { isRenewal, hidesEdit, isTogether: changesTogether(regroupedPolicy, reading) }),
       ...(renewed !== undefined && { renewed }),
       ...(policy.spec.pin === true && restart !== undefined && { isPinning: true }),
       ...(context.webhookPods.areDown() && { isWebhookAway: true }),

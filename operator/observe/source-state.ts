@@ -137,10 +137,10 @@ export function changesTogether({ spec, status }: ReloadPolicy, reading: Reading
   });
 }
 
-export function sourceOf(reading: Reading, isRenewal = false, isTogether = false): Source {
+export function sourceOf(reading: Reading, traits: Omit<Source & { readonly kind: 'present' }, 'kind' | 'revision'>): Source {
   switch (reading.kind) {
     case 'present':
-      return { kind: 'present', revision: reading.revision.name, ...(isRenewal && { isRenewal }), ...(isTogether && { isTogether }) };
+      return { kind: 'present', revision: reading.revision.name, ...traits };
     case 'unknown':
       return { kind: 'unknown', message: reading.message };
     case 'held':

@@ -1,6 +1,7 @@
 /**
  * Every change is a rollout: it moves the pods from the stable target to the candidate. A target is a revision, with the pod template that it
- * runs in. Waves, gates, limits and holds are the same for each cause. This file has all that differs.
+ * runs in. Waves, gates, limits and holds are the same for each cause. The tables here have what differs.
+ * pods/renewed.ts says when a renewal is due, and that it goes before an edit.
  */
 
 import { isDue, sayRenewal } from './pods/renewed.ts';

@@ -5,7 +5,7 @@
 
 import { hash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
-import { byOwner, hasFailed } from './pods/state.ts';
+import { byOwner, isFailing } from './pods/state.ts';
 import type { EarlierTarget, ReleaseRecord } from './progress.ts';
 import type { SourceFault } from './reasons.ts';
 import type { Millis, Owner, Progress, Release, Revision, Situation, Snapshot, TargetPod, Template } from './situation.ts';
@@ -62,7 +62,7 @@ function findRelease(
     template,
     from: from ?? template,
     isSameSpec: from?.spec === template.spec,
-    noWaves: owner.ownPace ?? (pods.filter((pod) => hasFailed(pod, input)).length > pods.length / 2 ? 'Unhealthy' : null),
+    noWaves: owner.ownPace ?? (pods.filter((pod) => isFailing(pod, input)).length > pods.length / 2 ? 'Unhealthy' : null),
     triedWith: isRecorded ? (unfinished?.revision ?? null) : null,
   } as const;
   if (isRecorded && unfinished?.rollout === progress.rollout && progress.candidate !== null)
@@ -70,7 +70,7 @@ function findRelease(
   // The workload went back to the template that serves, or that template is gone.
   const hasNoOtherTemplate = release.from === template;
   const hasPassed = isRecorded && record.isPassed && !(isNew && source.kind === 'present' && source.revision !== record.revision);
-  if (!hasNoOtherTemplate && !hasPassed && (isNew || unfinished) && needsRollout(input, release, wayBack))
+  if (!hasNoOtherTemplate && !hasPassed && (isNew || unfinished) && needsRollout(input, release, pods, wayBack))
     return { ...release, state: 'waiting' };
   return isNew || hasOlderPods ? { ...release, state: 'passed' } : null;
 }
@@ -79,7 +79,7 @@ function isHeld({ bound }: Template): boolean {
   return bound?.role === 'candidate' || bound?.role === 'refused';
 }
 
-function needsRollout(input: Input, release: Omit<Release, 'state'>, wayBack: EarlierTarget | null): boolean {
+function needsRollout(input: Input, release: Omit<Release, 'state'>, pods: readonly TargetPod[], wayBack: EarlierTarget | null): boolean {
   const { source, progress, policy, edited, now, isLeaving = false } = input;
   const { owner, template, triedWith, isSameSpec } = release;
   if (isLeaving) return false;
@@ -87,7 +87,10 @@ function needsRollout(input: Input, release: Omit<Release, 'state'>, wayBack: Ea
   if (source.kind !== 'present') return source.kind === 'unknown' || !OUR_FAULTS.includes(source.reason);
   // A template that failed is tried again after any edit. With the same spec and the content of stable, it is no change.
   if (triedWith !== null) return source.revision !== progress.stable || !isSameSpec || now < (edited?.last ?? 0) + PAIR_MS;
-  if (source.revision !== progress.stable && source.isRenewal !== true) return true;
+  // An edit may be of a source that only other workloads read. A renewal goes before an edit, and hides it meanwhile.
+  const isUnaffected =
+    pods.length > 0 && pods.every(({ pin }) => pin?.on?.includes(source.revision) && pin.on.includes(progress.stable ?? ''));
+  if (source.isRenewal === true ? source.hidesEdit : source.revision !== progress.stable && !isUnaffected) return true;
   return (policy.releases === 'All' && owner.ownPace === undefined) || now < awaitsEditUntil(release);
 }
 

@@ -216,8 +216,14 @@ export type Assignment = { readonly uid: Uid; readonly pod: string; readonly rev
 
 /** The sources' present content. `unknown`: reading failed. That is never a change. */
 export type Source =
-  /** `isRenewal`: the revision combines renewed content with the last good edit. `isTogether`: it changes a source with `together: true`. */
-  | { readonly kind: 'present'; readonly revision: Revision; readonly isRenewal?: boolean; readonly isTogether?: boolean }
+  /** `isRenewal`: the revision combines renewed content with the last good edit. `hidesEdit`: a newer edit comes after it. `isTogether`: it changes a source with `together: true`. */
+  | {
+      readonly kind: 'present';
+      readonly revision: Revision;
+      readonly isRenewal?: boolean;
+      readonly hidesEdit?: boolean;
+      readonly isTogether?: boolean;
+    }
   | { readonly kind: 'unknown'; readonly message: string }
   /** A source is missing, too large, or cannot be stored, or preflight holds it. Nothing new rolls out. */
   | { readonly kind: 'held'; readonly reason: SourceFault; readonly message: string };

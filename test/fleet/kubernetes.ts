@@ -76,6 +76,10 @@ function syncDeployment(fleet: Fleet): void {
     return;
   }
   const olds = active.filter((set) => set !== newest);
+  // While it is paused, the largest of several sets gets what is left of the surge.
+  const [largest] = active.toSorted((a, b) => sizeOf(b) - sizeOf(a));
+  if (workload.isPaused && largest)
+    return writeSet(fleet, largest.name, active.length > 1 ? sizeOf(largest) + wanted + surge - total : wanted);
   if (ownPace === 'Recreate') {
     for (const set of olds) writeSet(fleet, set.name, 0);
     if (olds.length === 0 && fleet.pods.every((pod) => pod.templateHash === hashOf(newest))) writeSet(fleet, newest.name, wanted);

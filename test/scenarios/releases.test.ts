@@ -46,6 +46,7 @@ async function createFleet(kind: 'Deployment' | 'StatefulSet', [replicas = '', .
   };
   if (kind === 'Deployment') fleet.workload = { ...fleet.workload, ...strategy };
   if (given.has('Recreate')) fleet.workload = { ...fleet.workload, surge: 0, unavailable: wanted, ownPace: 'Recreate' };
+  if (given.has('Flagger')) fleet.workload = { ...fleet.workload, ownPace: 'Driven' };
   fleet.hasRestartOn = fleet.onlyReloads = given.has('reloads');
   fleet.app.startsInMs = 2_000;
   fleet.reconcile();
@@ -75,6 +76,12 @@ async function perform(fleet: Fleet, action: string, args: readonly string[]): P
       return;
     case 'scale':
       fleet.workload = { ...fleet.workload, wanted: Number(rest) };
+      return;
+    case 'pause':
+      fleet.workload = { ...fleet.workload, isPaused: true };
+      return;
+    case 'nodes':
+      fleet.cluster.node = rest !== 'full';
       return;
     case 'quota':
       fleet.cluster.maxPods = Number(rest);

@@ -16,7 +16,7 @@ type Sized = { readonly set: Template; readonly bound: Bound | null; readonly si
 export function sizeSets(view: View): readonly SetChange[] {
   // Without the webhook no bound holds, and the controller would undo each write.
   if (view.isWebhookAway === true) return [];
-  const deployments = view.workloads.filter(({ kind, ownPace }) => kind === 'Deployment' && (ownPace ?? 'Recreate') === 'Recreate');
+  const deployments = view.workloads.filter(({ kind, ownPace }) => kind === 'Deployment' && ownPace !== 'Unbounded');
   const rank = ({ set, bound, size }: Sized) => (size < sizeOf(set) ? 0 : bound?.role === 'stable' ? 1 : 2);
   return deployments.flatMap((owner) => {
     const release = view.releases.find((it) => it.owner.name === owner.name);
@@ -68,7 +68,9 @@ function inWave(view: View, release: Release): readonly Sized[] {
   const keepsSpare = surge > 0 && (sizeOf(from) > wanted - taken || sizeOf(template) === 0) && !(hasNoRoom && needed < 0);
   const floor = Math.max(0, Math.min(wanted, wanted - taken + (taken > reach ? surge : Number(keepsSpare))));
   // The controller lowers the stable set only when the surge is used up, which a quota may prevent.
-  const size = Math.min(wanted, Math.max(floor, sizeOf(from) + (hasNoRoom ? Math.min(0, needed) : 0)));
+  const lowered = Math.min(wanted, sizeOf(from) + (hasNoRoom ? Math.min(0, needed) : 0));
+  // The controller of a paused Deployment fills the surge at each sync. We would take turns with it for ever.
+  const size = Math.max(floor, owner.isPaused ? sizeOf(from) : lowered);
   return [...others, { set: from, bound: { role: 'stable', pods: wanted - floor }, size }];
 }
 

@@ -19,10 +19,11 @@ export function assignRevisions(view: View): readonly Assignment[] {
   const { progress, pods, trial } = view;
   const { candidate, stable } = progress;
   const { admitted, waiting, budget } = candidate === null ? admitNobody(view) : admit(view, candidate);
+  const isLeft = candidate !== null && progress.noWaves === 'GoingBack';
   return pods
     .toSorted((a, b) => (a.name < b.name ? -1 : 1))
     .flatMap((pod): Assignment[] => {
-      const { uid, name, managed, link, role } = pod;
+      const { uid, name, managed, link, phase, role } = pod;
       const attempt = admitted.get(uid);
       // A pod that has not reported keeps its slot, and is assigned nothing: it would get the assignment before we know what it runs.
       if (!managed || link.kind === 'unreported' || role === 'ignored') return [];
@@ -31,6 +32,8 @@ export function assignRevisions(view: View): readonly Assignment[] {
       if (candidate !== null && attempt !== undefined) return [{ uid, pod: name, revision: candidate, attempt }];
       if (stable === null || waiting.has(uid)) return [];
       const assignment = createAssignment(view, pod, stable);
+      // No pod catches up with the revision that the others are leaving.
+      if (isLeft && phase === 'running' && !isCalledBack(pod, progress) && needsSending(pod, assignment)) return [];
       return isCalledBack(pod, progress) || isOldCanary(pod, view) || !hasToWait(pod, assignment, budget) ? [assignment] : [];
     });
 }

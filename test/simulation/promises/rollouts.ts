@@ -32,7 +32,7 @@ export function rolloutsAreCounted({ check, note, textOf, contentOf, context }: 
       if (isBegun) {
         check(
           'a paused policy starts nothing',
-          !spec.paused || observed.policy?.spec.paused === false,
+          !spec.paused || observed.policy?.spec.paused === false || rememberedIn(after).noWaves === 'GoingBack',
           () => `${after.candidateRevision} is a candidate`,
         );
         const sinceMs = Date.parse(after.startedAt ?? '') - Date.parse(before.startedAt ?? '');
