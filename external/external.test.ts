@@ -5,7 +5,12 @@ import { aConfig } from './testing/a-shop.ts';
 
 test('of the metadata of an ExternalConfig only its names and versions are kept', () => {
   const config = aConfig({ http: { address: 'http://config.example.com', file: 'a' } });
-  const more = { labels: { a: 'large' }, annotations: { a: 'large' }, finalizers: ['large'], ownerReferences: [{ apiVersion: 'v1', kind: 'Pod', name: 'large', uid: 'u' }] };
+  const more = {
+    labels: { a: 'large' },
+    annotations: { a: 'large' },
+    finalizers: ['large'],
+    ownerReferences: [{ apiVersion: 'v1', kind: 'Pod', name: 'large', uid: 'u' }],
+  };
   const { metadata } = readConfig({ ...config, metadata: { ...config.metadata, ...more } });
   assert.equal(metadata.uid, config.metadata.uid);
   assert.doesNotMatch(JSON.stringify(metadata), /large/);
