@@ -57,7 +57,7 @@ export function restartingPod(pod: Pod, input: PodInput): TargetPod {
     asked: null,
     refused: null,
     pin: {
-      isPinned: slot !== undefined,
+      isPinned: slot !== undefined || readsNoSource(pod, input),
       ...renewedIn(pod, input),
       unpinnable: unpinnable === undefined ? null : firstLine(unpinnable, MESSAGE_MAX),
       on: podRevisions(pod, input),
@@ -142,6 +142,14 @@ export function departedPods(
 export function systemPod(pod: Pod, input: PodInput): TargetPod {
   const unpinnable = `pods of namespace ${pod.namespace} are never replaced: use a handle that reloads, or mode: Observe`;
   return { ...restartingPod({ ...pod, unpinnable }, input), managed: false };
+}
+
+/** The webhook has nothing to pin in such a pod, as after a release that removed the last source. */
+function readsNoSource({ refersTo = [] }: Pod, { contents, renewed = [] }: PodInput): boolean {
+  const { isLive } = indexReferences(refersTo);
+  return (
+    contents.length > 0 && !contents.some(({ sources }) => sources.some(isLive)) && !renewed.some(({ source }) => refersTo.includes(source))
+  );
 }
 
 function hasOptedIn({ labels }: Pod, { isLabelled }: PodInput): boolean {

@@ -128,19 +128,15 @@ async function runMadeUpNodes({ kube }: Cluster, namespace: string, names: reado
     const ready = { type: 'Ready', status: 'True' };
     const node = { allocatable: { pods: 10, cpu: 10, memory: '1Gi' }, conditions: [{ ...ready, lastHeartbeatTime: now }] };
     for (const name of names) await kube.patch(`/api/v1/nodes/${name}/status`, { status: node }, 'merge');
-    const app = {
-      name: 'app',
-      ready: true,
-      restartCount: 0,
-      image: 'app',
-      imageID: '',
-      containerID: 'made-up://app',
-      state: { running: { startedAt: now } },
-    };
-    const status = { phase: 'Running', conditions: [{ ...ready, lastTransitionTime: now }], containerStatuses: [app] };
     const path = `/api/v1/namespaces/${namespace}/pods`;
     const { items } = await kube.list<Pod>(path, { query: { fieldSelector: 'status.phase=Pending,spec.nodeName!=' } });
-    for (const { metadata } of items) await kube.patch(`${path}/${metadata.name}/status`, { status }, 'merge');
+    for (const { metadata } of items) {
+      // Two reports may overlap. Another start time would look like a restart.
+      const state = { running: { startedAt: (metadata as { readonly creationTimestamp?: string }).creationTimestamp } };
+      const app = { name: 'app', ready: true, restartCount: 0, image: 'app', imageID: '', containerID: 'made-up://app', state };
+      const status = { phase: 'Running', conditions: [{ ...ready, lastTransitionTime: now }], containerStatuses: [app] };
+      await kube.patch(`${path}/${metadata.name}/status`, { status }, 'merge');
+    }
   };
   // A pod may be gone before its report. The next report follows in a second.
   const timer = setInterval(() => void report().catch(() => {}), 1_000);

@@ -118,3 +118,15 @@ test('what pods refer to that are being made is forgotten by the next offer, als
   await first;
   assert.deepEqual([...slots.expected('web')], []);
 });
+
+test('a delete is refused while the reconcile is late, but not for ever', async (t) => {
+  t.mock.timers.enable({ apis: ['setTimeout', 'Date'] });
+  const slots = createSlots({ now: () => Date.now() });
+  slots.hold('web', new Map());
+  let isKept: boolean | undefined;
+  void slots.keeps('web', 'web-0').then((answer) => (isKept = answer));
+  for (; isKept === undefined; await new Promise(setImmediate)) t.mock.timers.tick(100);
+  assert.equal(isKept, true);
+  t.mock.timers.tick(30_000);
+  assert.equal(await slots.keeps('web', 'web-0', true), false);
+});

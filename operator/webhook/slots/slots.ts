@@ -5,7 +5,6 @@
 
 import { randomUUID } from 'node:crypto';
 import type { Names } from '../../../lib/sources/names.ts';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { revisionOfNewPod } from '../../plan/drivers/replace.ts';
 import type { Renewed } from '../../../lib/sources/read.ts';
 import type { SourceRef } from '../../../lib/sources/revisions.ts';
@@ -77,6 +76,8 @@ type SlotRequest = {
 type PolicySlots = {
   offer: Offer | null;
   deletions: ReadonlyMap<string, Deletion>;
+  /** Since when a question about a delete waits for a reconcile. */
+  askedAt: number | null;
   /** Slots of the open wave whose pods no reconcile has seen yet. */
   readonly taken: Map<string, { readonly content: OfferedRevision; readonly at: number; wasAskedAgain: boolean }>;
   readonly expected: Set<string>;
@@ -92,6 +93,7 @@ const FIRST_STABLE_MS = 800;
 const NEW_TEMPLATE_MS = 3_000;
 /** A controller can act on a change before our watches have it. They almost always have it after this time. */
 const WATCH_LAG_MS = 250;
+const LATE_RECONCILE_MS = 30_000;
 const DECISION_MS = 3_750;
 /** The limit for each policy. A later reconcile finds further references in the pods themselves. */
 const MAX_EXPECTED = 100;
@@ -109,6 +111,7 @@ export function createSlots({ now, requestReconcile = () => true, newSlot = rand
     const state = stateByPolicy.get(uid) ?? {
       offer: null,
       deletions: new Map(),
+      askedAt: null,
       taken: new Map(),
       expected: new Set(),
       offered: new Set(),
@@ -171,6 +174,7 @@ export function createSlots({ now, requestReconcile = () => true, newSlot = rand
     hold: (uid, deletions) => {
       const state = stateOf(uid);
       state.deletions = deletions;
+      state.askedAt = null;
       for (const onOffer of state.offered) onOffer();
     },
     keeps: async (uid, pod, isHurried = false) => {
@@ -178,12 +182,14 @@ export function createSlots({ now, requestReconcile = () => true, newSlot = rand
       const state = stateOf(uid);
       const deletion = () => state.deletions.get(pod);
       if (deletion() !== 'allowed' && !isHurried) {
-        await sleep(WATCH_LAG_MS);
-        const old = state.deletions;
+        await new Promise((resolve) => setTimeout(resolve, WATCH_LAG_MS));
+        state.askedAt ??= now();
         requestReconcile(uid);
-        await waitUntil(() => state.deletions !== old && (deletion() ?? 'deciding') !== 'deciding', state.offered, DECISION_MS);
+        await waitUntil(() => state.askedAt === null && (deletion() ?? 'deciding') !== 'deciding', state.offered, DECISION_MS);
       }
-      return deletion() === 'refused' || deletion() === 'deciding';
+      // The controller tries again after a refusal. But reconciles that keep failing must not stop it.
+      const isLate = deletion() !== 'allowed' && state.askedAt !== null && now() < state.askedAt + LATE_RECONCILE_MS;
+      return isLate || deletion() === 'refused' || deletion() === 'deciding';
     },
     expected: (uid) => stateByPolicy.get(uid)?.expected ?? new Set(),
     forget: (uid) => void stateByPolicy.delete(uid),
