@@ -119,11 +119,12 @@ suite('trouble in a release', { concurrency: 2 }, () => {
     },
   );
 
-  const DEFAULT_STRATEGY = { values: { replicas: 4 }, spec: { strategy: { type: 'RollingUpdate' } } };
-  release('a quota has no room for one pod more: the release uses maxUnavailable', DEFAULT_STRATEGY, async (fleet) => {
+  const DEFAULT_STRATEGY = { policy: APPROVAL, values: { replicas: 4 }, spec: { strategy: { type: 'RollingUpdate' } } };
+  release('a quota has no room for one pod more: the canary uses maxUnavailable', DEFAULT_STRATEGY, async (fleet) => {
     await fleet.kubectl('create', 'quota', 'pods', '--hard=pods=4');
-    await fleet.upgrade({ version: 'v2', config: '2' });
-    await fleet.comesTo(...all(4, 'v2 2'));
+    await fleet.upgrade({ version: 'v2', config: '2' }, { wait: false });
+    await fleet.comesTo(...all(3, 'v1 1'), 'v2 2');
+    // After each refusal by the quota, a ReplicaSet waits longer, up to many minutes. So the story does not wait for the other pods.
     assert.ok(fleet.fewestReady() >= 3);
   });
 
@@ -135,16 +136,20 @@ suite('trouble in a release', { concurrency: 2 }, () => {
     await fleet.until('all is well', ({ phase }) => phase === 'Healthy');
   });
 
-  release('the old pods crash: the hotfix waits for no approval', { policy: APPROVAL }, async (fleet) => {
-    await fleet.upgrade({ version: 'bad' }, { wait: false });
-    await until('a pod of the bad version is there', () => fleet.pods().length === 3, 60_000);
-    await fleet.scale(0);
-    await fleet.comesTo();
-    await fleet.scale(2);
-    await fleet.comesTo(...all(2, 'not Ready'));
-    await fleet.upgrade({ version: 'v3', config: '3' });
-    await fleet.comesTo(...all(2, 'v3 3'));
-  });
+  release(
+    'the old pods crash: the hotfix waits for no approval',
+    { policy: APPROVAL, spec: { revisionHistoryLimit: 0 } },
+    async (fleet) => {
+      await fleet.upgrade({ version: 'bad' }, { wait: false });
+      await until('a pod of the bad version is there', () => fleet.pods().length === 3, 60_000);
+      await fleet.scale(0);
+      await fleet.comesTo();
+      await fleet.scale(2);
+      await fleet.comesTo(...all(2, 'not Ready'));
+      await fleet.upgrade({ version: 'v3', config: '3' });
+      await fleet.comesTo(...all(2, 'v3 3'));
+    },
+  );
 
   whileWaiting('a StatefulSet keeps its pods, and still scales down', { values: { kind: 'StatefulSet', replicas: 4 } }, async (fleet) => {
     await fleet.kubectl('scale', 'statefulset/web', '--replicas=2');

@@ -317,7 +317,7 @@ test('of a ReplicaSet the operator changes only the size and the bound, and the 
   });
   const ownerReferences = [{ apiVersion: 'apps/v1', kind: 'Deployment', name: 'sized', uid: metadata.uid }];
   await admin.create(sets, { metadata: { name: 'sized', ownerReferences, labels: { [BOUND_LABEL]: 'candidate.0' } }, spec });
-  await admin.create(sets, { metadata: { name: 'alone' }, spec });
+  await admin.create(sets, { metadata: { name: 'alone', labels: { app: 'alone' } }, spec });
   const webhook = await asOperator(`${NAME}-webhook`);
   const isDenied = async (kube: Kube, change: object, name = 'sized') => {
     const refusal = await refusalOf(() => kube.patch(`${sets}/${name}`, change, 'merge', DRY));

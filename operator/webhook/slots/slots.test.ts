@@ -125,7 +125,7 @@ test('a delete is refused while the reconcile is late, but not for ever', async 
   slots.hold('web', new Map());
   let isKept: boolean | undefined;
   void slots.keeps('web', 'web-0').then((answer) => (isKept = answer));
-  for (; isKept === undefined; await new Promise(setImmediate)) t.mock.timers.tick(100);
+  for (; isKept === undefined; await setImmediate()) t.mock.timers.tick(100);
   assert.equal(isKept, true);
   t.mock.timers.tick(30_000);
   assert.equal(await slots.keeps('web', 'web-0', true), false);
