@@ -10,7 +10,7 @@ const stored = (spec: object) => ({
   metadata,
   spec: { targets: { workload: { kind: 'Deployment', name: 'web' } }, className: 'slow', ...spec },
 });
-const aClass = (spec: object) => readClass({ metadata, ...{ spec } });
+const aClass = (spec: object) => readClass({ metadata, spec } as Parameters<typeof readClass>[0]);
 function read(spec: object, found: ClassEntry | undefined) {
   const entry = readPolicy(stored(spec), undefined, undefined, () => found);
   assert.ok(entry.kind === 'policy');

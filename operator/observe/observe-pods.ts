@@ -68,8 +68,12 @@ export function observePods(
 
   const isOurs = ownedBy(policy);
   // Without its label, the namespace gets no pins, so a pending edit cannot roll out. The pods get that edit by leaving, unless it was refused.
+  const awaitsDecision = progress?.failed != null && progress.candidate !== progress.stable;
   const isRefused =
-    isHeldByPreflight || reading.kind !== 'present' || (progress !== null && isQuarantined(progress, reading.revision.name));
+    isHeldByPreflight ||
+    awaitsDecision ||
+    reading.kind !== 'present' ||
+    (progress !== null && isQuarantined(progress, reading.revision.name));
   const mustLeaveNow = isGenerated(policy) && !context.isLabelled(namespace) && !isRefused;
   const isLeaving = policy.spec.leave === true && (!pods.some(isOurs) || mayLeave(reading, progress) || mustLeaveNow);
   const running = pods.flatMap((pod) => runningOf(pod) ?? []);

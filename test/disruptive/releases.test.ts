@@ -99,7 +99,7 @@ story("a DaemonSet waits at the wave's edge, and still leaves a node that no lon
   const fleet = await createReleasedFleet('restart', namespace, { values: { kind: 'DaemonSet' }, policy: APPROVAL }, cluster);
   const versions = () => fleet.pods().map((pod) => (isReady(pod) ? pod.metadata.labels?.['pod-template-generation'] : 'not Ready'));
   const comesTo = (...wanted: readonly string[]) =>
-    until(`the pods have the templates ${wanted.join()}`, () => versions().toSorted().join() === wanted.join(), 120_000);
+    until(`the pods have the templates ${wanted.join()}`, () => versions().map(String).toSorted().join() === wanted.join(), 120_000);
   await comesTo(...all(4, '1'));
   await fleet.upgrade({ version: 'v2', config: '2' }, { wait: false });
   await fleet.awaitsApproval();
