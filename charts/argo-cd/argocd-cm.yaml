@@ -13,6 +13,9 @@ data:
             return {status = "Suspended", message = "paused by " .. heard.by .. (heard.reason and ": " .. heard.reason or "")}
         end
     end
+    if (status.awaitsApproval or 0) > 0 then
+        return {status = "Suspended", message = "wave " .. status.awaitsApproval .. " waits for approval"}
+    end
     return {status = "Progressing", message = obj.spec.because}
   resource.customizations.actions.fleetreload.dev_Reload: |
     discovery.lua: |
@@ -113,7 +116,7 @@ data:
     return {status = health[status.phase] or "Progressing", message = message}
   resource.customizations.actions.fleetreload.dev_ReloadPolicy: |
     discovery.lua: |
-      -- These change the spec, which is Git's: where Argo CD heals by itself, it takes them back. Of one rollout, pause its Reload.
+      -- These set spec.paused. Self-heal takes that back only if Git has the field. To pause one rollout, pause its Reload.
       local isPaused = obj.spec.paused == true
       return {
           pause = {disabled = isPaused, iconClass = "fa fa-fw fa-pause-circle", displayName = "Pause all rollouts"},

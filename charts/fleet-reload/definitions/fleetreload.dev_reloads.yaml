@@ -280,6 +280,10 @@ spec:
                   description: Why it ended so, or what it waits for.
                   type: string
                   maxLength: 512
+                awaitsApproval:
+                  description: "The wave that waits for approval. 0, or absent: none does."
+                  type: integer
+                  minimum: 0
                 startedAt:
                   description: When it began.
                   type: string

@@ -63,6 +63,16 @@ test('a rollout that nobody speaks to costs two writes: its record is made, and 
   );
 });
 
+test('a record says which wave waits for approval, until the wave opens', async () => {
+  const shop = aShop();
+  const waiting: Progress = { ...rolling, reasons: [{ reason: 'AwaitingApproval', wave: 2, waves: 3 }] };
+  await shop.pass(policy, idle, { progress: rolling });
+  await shop.pass(policy, rolling, { progress: waiting });
+  assert.equal(shop.reloads.get('web-3')?.status?.awaitsApproval, 2);
+  await shop.pass(policy, waiting, { progress: rolling });
+  assert.equal(shop.reloads.get('web-3')?.status?.awaitsApproval, 0);
+});
+
 test('whoever is to be told of an end is on record along with it, and costs no write more', async () => {
   const shop = aShop([], () => true, ['team', 'pager']);
   await shop.pass(policy, idle, { progress: rolling });

@@ -50,7 +50,11 @@ export function dueStatus(reload: Reload, currentStatus: ReloadStatus, transitio
   const withTemplates = { ...answered, ...releasedTemplates(reload, rollout, transition) };
   // The record is sealed. An action that came too late is refused in the policy's status, and by an Event.
   if (currentStatus.outcome !== undefined) return { ...withTemplates, ...undoneFields(reload, rollout, currentStatus, transition) };
-  const running = { ...withTemplates, ...acknowledgedIn(rollout, currentStatus, transition) };
+  const { after } = transition;
+  const wave = rollout === after.rollout ? after.reasons.find((it) => it.reason === 'AwaitingApproval')?.wave : undefined;
+  // The status is written as a merge patch, so the field is set to 0 and not left out.
+  const approval = (wave ?? currentStatus.awaitsApproval) !== undefined && { awaitsApproval: wave ?? 0 };
+  const running = { ...withTemplates, ...approval, ...acknowledgedIn(rollout, currentStatus, transition) };
   return { ...running, ...finalRecordFields(reload, rollout, running, transition) };
 }
 

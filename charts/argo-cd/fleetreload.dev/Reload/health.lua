@@ -10,4 +10,7 @@ for _, heard in ipairs(status.heard or {}) do
         return {status = "Suspended", message = "paused by " .. heard.by .. (heard.reason and ": " .. heard.reason or "")}
     end
 end
+if (status.awaitsApproval or 0) > 0 then
+    return {status = "Suspended", message = "wave " .. status.awaitsApproval .. " waits for approval"}
+end
 return {status = "Progressing", message = obj.spec.because}

@@ -1,4 +1,4 @@
--- These change the spec, which is Git's: where Argo CD heals by itself, it takes them back. Of one rollout, pause its Reload.
+-- These set spec.paused. Self-heal takes that back only if Git has the field. To pause one rollout, pause its Reload.
 local isPaused = obj.spec.paused == true
 return {
     pause = {disabled = isPaused, iconClass = "fa fa-fw fa-pause-circle", displayName = "Pause all rollouts"},
