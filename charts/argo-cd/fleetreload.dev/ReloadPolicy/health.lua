@@ -1,12 +1,15 @@
--- ReloadPolicy is in kstatus format: observedGeneration, Ready, Reconciling, Stalled. Its phase also tells who waits for a person, or for a window.
+-- The phase is Healthy only while the condition Ready is True. Unlike the conditions, it also tells whether the policy waits for a person.
 local health = {Healthy = "Healthy", Progressing = "Progressing", Paused = "Suspended", Degraded = "Degraded"}
-local status = obj.status
-if status == nil or status.phase == nil or status.observedGeneration ~= obj.metadata.generation then
+local status = obj.status or {}
+if obj.spec.change ~= nil and obj.spec.change ~= status.change then
+    return {status = "Progressing", message = "the operator has not seen change " .. obj.spec.change .. " yet, or a source has another one in its annotation fleetreload.dev/change"}
+end
+if status.phase == nil or status.observedGeneration ~= obj.metadata.generation then
     return {status = "Progressing", message = "the operator has not looked at it yet"}
 end
 
-local message = status.message
-for _, condition in ipairs(status.conditions or {}) do
-    if condition.type == "Ready" then message = condition.message end
+-- A pause that is not in Git leaves the Application Synced. Nobody would see it until it holds the next commit.
+if status.phase == "Healthy" and obj.spec.paused then
+    return {status = "Suspended", message = "the policy is paused: the next edit will wait"}
 end
-return {status = health[status.phase] or "Progressing", message = message}
+return {status = health[status.phase] or "Progressing", message = status.message}
