@@ -1,5 +1,6 @@
 // Tells whether the last edit of a policy's sources has reached all pods. The commands `wait` and `leave` use this.
 
+import { CHANGE } from '../../crds/names.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { sourcesOf } from '../../crds/source.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
@@ -21,6 +22,12 @@ export type Progress =
 export function judgeProgress(policy: ReloadPolicy, versions: SourceVersions): Progress {
   const { metadata, status = {} } = policy;
   const { observedGeneration, observedSources = [], conditions = [], message = '' } = status;
+  const { change } = policy.spec;
+  if (change !== undefined && change !== status.change)
+    return {
+      kind: 'unseen',
+      message: `the operator has not seen change ${change} yet, or a source has another one in its annotation ${CHANGE}`,
+    };
   if (observedGeneration !== metadata.generation) return { kind: 'unseen', message: 'the operator has not seen the policy yet' };
   const seen = new Map(observedSources.map(({ kind, name, resourceVersion }) => [`${kind}/${name}`, resourceVersion]));
   const unseen = [...versions].flatMap(([source, version]) => (seen.get(source) === version ? [] : source.replace('/', ' ')));

@@ -101,7 +101,7 @@ async function runOnContexts<O extends object>(
   }
 }
 
-/** Runs a command in all contexts side by side, and prints each outcome as it comes. The command succeeds only if it did in all of them. */
+/** Runs a command in all contexts side by side, and prints each outcome as it comes. The command succeeds only if it did in all of them. Otherwise the lowest code of a failure counts. */
 export async function runInEach<O>(
   { clusters, print, ...call }: ContextsCall<O>,
   run: (call: ClusterCall<O>) => Promise<Outcome>,
@@ -114,10 +114,10 @@ export async function runInEach<O>(
       return exitCode;
     }),
   );
-  const failed = clusters.filter((_, i) => exitCodes[i] === 1 || exitCodes[i] === 2).map(({ context }) => context);
-  if (failed.length > 0)
-    return refused(`the command did not succeed in ${failed.length} of ${clusters.length} contexts: ${failed.join(', ')}`);
-  return { ...done(''), exitCode: exitCodes.find((code) => code !== 0) ?? 0 };
+  const failures = exitCodes.filter((code) => code !== 0 && code !== 3).toSorted((a, b) => a - b);
+  if (failures.length === 0) return { ...done(''), exitCode: exitCodes.includes(3) ? 3 : 0 };
+  const failed = clusters.filter((_, i) => failures.some((code) => code === exitCodes[i])).map(({ context }) => context);
+  return refused(`the command did not succeed in ${failed.length} of ${clusters.length} contexts: ${failed.join(', ')}`, failures[0]);
 }
 
 /** A command that reads files, or else the cluster. `inFiles` returns null if no file is named. Only then is the cluster opened. */

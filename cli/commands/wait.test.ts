@@ -1,68 +1,50 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Kube } from '../../lib/kube/client.ts';
+import { KubeError } from '../../lib/kube/errors.ts';
 import { createProgram } from '../program.ts';
 import type { Outcome } from '../terminal/outcome.ts';
-import { aPolicy, CANDIDATE, healthy, STABLE } from '../testing/objects.ts';
+import { aPolicy, healthy } from '../testing/objects.ts';
 
-/** What one poll finds: the ConfigMap's resourceVersion, the one that the operator has seen, its revision, and the conditions. */
-type Moment = readonly [version: string, seen: string, revision: string, conditions: string];
-
-async function wait(moments: readonly Moment[], timeout = '10s'): Promise<number | undefined> {
-  let polls = 0;
-  const get = async (path: string) => {
-    if (path.includes('/reloadpolicies/')) polls += 1;
-    const [resourceVersion, seen = '', sourceRevision, words = ''] = moments[polls - 1] ?? moments.at(-1) ?? [];
-    if (path.includes('/configmaps/')) return { metadata: { resourceVersion } };
-    const conditions = words.split(' ').map((word) => {
-      const [type, status = 'True'] = word.split('=');
-      return { type, status, reason: 'So', message: '', lastTransitionTime: '2026-11-02T10:42:00Z' } as never;
-    });
-    const observedSources = [{ kind: 'ConfigMap' as const, name: 'web-config', resourceVersion: seen }];
-    return aPolicy({ ...healthy, observedGeneration: 1, observedSources, sourceRevision, conditions });
-  };
-  const outcomes: Outcome[] = [];
-  const open = async () => ({ namespace: 'shop', kube: { get, close: async () => {} } as unknown as Kube });
-  await createProgram({ open, end: (outcome) => outcomes.push(outcome) }).parseAsync(['wait', 'web', '--timeout', timeout], {
-    from: 'user',
-  });
-  return outcomes[0]?.exitCode;
+/** A policy at `change`, whose status is about `judged`. */
+function at(change: string, type: 'Ready' | 'Stalled' | 'Reconciling', judged = change): ReloadPolicy {
+  const conditions = [{ type, status: 'True' as const, reason: 'Some', message: '', lastTransitionTime: '2026-11-02T10:42:00Z' }];
+  return aPolicy({ ...healthy, observedGeneration: 1, change: judged, conditions }, 'web', { change, handle: { restart: {} } });
 }
 
-const ROLLING: Moment = ['8', '8', CANDIDATE, 'Reconciling Protected'];
+/** For each context, the policy at each poll. The last one stays. */
+type Contexts = Readonly<Record<string, readonly (ReloadPolicy | null | 'silent')[]>>;
 
-for (const [moments, exitCode, why] of [
-  [
-    [
-      ['8', '7', STABLE, 'Ready Protected'],
-      ['8', '8', CANDIDATE, 'Ready Protected'],
-    ],
-    0,
-    'the edit has reached all pods',
-  ],
-  [[ROLLING, ['9', '9', CANDIDATE, 'Ready Protected']], 0, 'somebody only annotated the source meanwhile'],
-  [
-    [
-      ['8', '7', STABLE, 'Ready Protected'],
-      ['8', '8', CANDIDATE, 'Stalled Protected'],
-    ],
-    1,
-    'the edit has failed',
-  ],
-  [[ROLLING, ['9', '9', STABLE, 'Ready Protected']], 4, "somebody else's edit has replaced it"],
-  [
-    [
-      ['8', '7', STABLE, 'Ready Protected'],
-      ['9', '9', STABLE, 'Ready Protected'],
-    ],
-    4,
-    'it was replaced before the operator saw it',
-  ],
-  [[['8', '8', STABLE, 'Ready Protected=False']], 5, 'the selector matches nothing'],
-  [[['8', '8', STABLE, 'Ready=Unknown Protected=False']], 5, 'nobody knows what the pods run'],
-] as const satisfies readonly (readonly [readonly Moment[], number, string])[])
-  test(`wait ends with ${exitCode} if ${why}`, async () => assert.equal(await wait(moments), exitCode));
+const DONE = at('c2', 'Ready');
 
-test('wait ends with 6 if the time is over, also while unpinned pods are still being replaced', async () => {
-  assert.equal(await wait([['8', '8', CANDIDATE, 'Ready=False Reconciling Protected=False']], '0s'), 6);
-});
+for (const [contexts, timeout, exitCode, says, why] of [
+  [{ a: [DONE], b: [null, at('c1', 'Stalled'), DONE] }, '1m', 0, /^a: .*\nb: /, 'waits for a change that is on its way'],
+  [{ a: [DONE], b: [at('c1', 'Ready')] }, '1s', 6, /b: .* its spec.change is c1/, 'takes no success of the change before'],
+  [{ a: [at('c2', 'Ready', 'c1')] }, '1s', 6, /annotation fleetreload.dev\/change/, 'takes no status of the change before'],
+  [{ a: [at('c2', 'Reconciling'), at('c3', 'Ready')] }, '1m', 4, /a later edit/, 'takes no success of a later change'],
+  [{ a: ['silent'], b: [DONE] }, '1s', 1, /^b: .*\na: the API server does not answer/, 'is not held up by a silent cluster, and fails'],
+  [{ a: [at('c2', 'Stalled')], b: [at('c1', 'Ready')] }, '1h', 1, /b: web is not waited for/, 'ends when the edit fails anywhere'],
+] as const satisfies readonly (readonly [Contexts, string, number, RegExp, string])[])
+  test(`wait --change ${why}`, async () => {
+    const outcomes = await waitIn(contexts, timeout);
+    assert.match(outcomes.map(({ stdout, stderr }) => stdout + stderr.join('\n')).join(''), says);
+    assert.equal(outcomes.at(-1)?.exitCode, exitCode);
+  });
+
+async function waitIn(contexts: Contexts, timeout: string): Promise<readonly Outcome[]> {
+  const outcomes: Outcome[] = [];
+  const open = async ({ context = '' }) => {
+    const policies = [...(contexts[context] ?? [])];
+    const get = async (path: string) => {
+      if (!path.includes('/reloadpolicies/')) return null;
+      const policy = policies.length > 1 ? policies.shift() : policies[0];
+      if (policy === 'silent') throw new KubeError('GET /: no answer', { status: null, reason: 'Timeout' });
+      return policy;
+    };
+    return { kube: { get, list: async () => ({ items: [] }), close: async () => {} } as unknown as Kube, namespace: 'shop' };
+  };
+  const args = ['wait', 'web', '--change=c2', `--contexts=${Object.keys(contexts).join()}`, `--timeout=${timeout}`];
+  await createProgram({ open, end: (outcome) => void outcomes.push(outcome) }).parseAsync(args, { from: 'user' });
+  return outcomes;
+}
