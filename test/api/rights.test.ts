@@ -38,7 +38,7 @@ for (const [mode, values] of Object.entries(MODES))
     }
   });
 
-test('the webhook may read policies and delete pods that wait, and in its own namespace read its keys, and nothing else', async () => {
+test('the webhook may read policies and workloads, remove bounds, and in its own namespace read its keys, and nothing else', async () => {
   const roles = await rolesOf([]);
   await kubectl(['apply', '-f', '-'], roles);
   try {
