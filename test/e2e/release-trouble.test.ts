@@ -136,20 +136,16 @@ suite('trouble in a release', { concurrency: 2 }, () => {
     await fleet.until('all is well', ({ phase }) => phase === 'Healthy');
   });
 
-  release(
-    'the old pods crash: the hotfix waits for no approval',
-    { policy: APPROVAL, spec: { revisionHistoryLimit: 0 } },
-    async (fleet) => {
-      await fleet.upgrade({ version: 'bad' }, { wait: false });
-      await until('a pod of the bad version is there', () => fleet.pods().length === 3, 60_000);
-      await fleet.scale(0);
-      await fleet.comesTo();
-      await fleet.scale(2);
-      await fleet.comesTo(...all(2, 'not Ready'));
-      await fleet.upgrade({ version: 'v3', config: '3' });
-      await fleet.comesTo(...all(2, 'v3 3'));
-    },
-  );
+  release('the old pods crash: the last good template serves again, and the hotfix goes in waves', { policy: APPROVAL }, async (fleet) => {
+    await fleet.upgrade({ version: 'bad' }, { wait: false });
+    await until('a pod of the bad version is there', () => fleet.pods().length === 3, 60_000);
+    await fleet.scale(0);
+    await fleet.comesTo();
+    await fleet.scale(2);
+    await fleet.comesTo(...all(2, 'not Ready'));
+    await fleet.upgrade({ version: 'v3', config: '3' });
+    await fleet.comesTo(...all(2, 'v3 3'));
+  });
 
   whileWaiting('a StatefulSet keeps its pods, and still scales down', { values: { kind: 'StatefulSet', replicas: 4 } }, async (fleet) => {
     await fleet.kubectl('scale', 'statefulset/web', '--replicas=2');
