@@ -143,8 +143,9 @@ suite('trouble in a release', { concurrency: 2 }, () => {
     await fleet.comesTo();
     await fleet.scale(2);
     await fleet.comesTo(...all(2, 'not Ready'));
-    await fleet.upgrade({ version: 'v3', config: '3' });
-    await fleet.comesTo(...all(2, 'v3 3'));
+    await fleet.upgrade({ version: 'v3', config: '3' }, { wait: false });
+    await fleet.comesTo('v1 1', 'v1 1', 'v3 3');
+    await approveAndEnd(fleet, ...all(2, 'v3 3'));
   });
 
   whileWaiting('a StatefulSet keeps its pods, and still scales down', { values: { kind: 'StatefulSet', replicas: 4 } }, async (fleet) => {
