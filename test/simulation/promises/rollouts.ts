@@ -38,8 +38,8 @@ export function rolloutsAreCounted({ check, note, textOf, contentOf, context }: 
         const sinceMs = Date.parse(after.startedAt ?? '') - Date.parse(before.startedAt ?? '');
         const isSoon = before.startedAt !== undefined && sinceMs < millis(observed.policy?.spec.trigger.minInterval ?? '0s');
         check(
-          'rollouts begin minInterval apart, but for a person',
-          !isSoon || rememberedIn(after).request !== null,
+          'rollouts begin minInterval apart, but for a person and the way back',
+          !isSoon || rememberedIn(after).request !== null || rememberedIn(after).noWaves === 'GoingBack',
           () => `after ${sinceMs} ms`,
         );
         return;
