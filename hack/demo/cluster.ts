@@ -58,15 +58,21 @@ export async function install(showProgress: (text: string) => void): Promise<voi
   const values = ['--set', 'jobGate=true', '--set', 'crds.keep=false', ...IMAGE_VALUES]; // nginx -t runs in a Job
   const options = ['-n', 'fleet-reload-system', '--create-namespace', '--wait', '--timeout=2m'];
   await helm('install', 'fleet-reload', 'charts/fleet-reload', ...values, ...options);
-  await applyFiles(...manifests('1-namespace', '2-config', '3-policy'));
+  await applyFiles(...manifests('1-namespace', '2-config', '3-policy'), 'hack/demo/checkout-policy.yaml');
   // Wait for the CA first. If an optional ConfigMap is missing when a pod starts, the kubelet retries only after a minute or more.
   await kubectl('wait', '--for=create', 'configmap/fleetreload-ca', '-n', 'shop', '--timeout=60s');
-  showProgress('ten nginx pods with the sidecar, and five plain pods');
+  showProgress('ten nginx pods with the sidecar, five plain pods, and a chart of four pods');
   await applyFiles(...manifests('4-web'), 'hack/demo/plain.yaml');
-  await Promise.all([rolledOut('shop', 'web'), rolledOut('shop', 'plain')]);
+  await Promise.all([rolledOut('shop', 'web'), rolledOut('shop', 'plain'), installCheckout('version=v1', '2m')]);
   showProgress('the operator adopts the pods');
   if (!(await until(isAdopted, 60)))
     throw new Error(`the policy is not Healthy:\n${await kubectl('get', 'reloadpolicy', 'web', '-n', 'shop', '-o', 'yaml')}`);
+}
+
+/** Installs or upgrades hack/demo/chart, and waits for its pods. Throws if Helm fails. */
+export async function installCheckout(values: string, timeout: string): Promise<void> {
+  const options = ['-n', 'shop', '--set', `registry=${registry},${values}`, '--wait', `--timeout=${timeout}`];
+  await helm('upgrade', '--install', 'checkout', 'hack/demo/chart', ...options);
 }
 
 function manifests(...names: readonly string[]): readonly string[] {

@@ -4,6 +4,7 @@
  */
 
 import { ACTS, perform, type Promised } from './acts.ts';
+import { releaseBadly } from './bad-release.ts';
 import { createObserver } from './observer.ts';
 import { install, REQUESTS_A_SECOND, serviceUrl } from './cluster.ts';
 import { load } from './load.ts';
@@ -35,6 +36,9 @@ async function runDemo(signal: AbortSignal): Promise<boolean> {
   say(`   Ready after ${seconds(Date.now() - startedAt)}. ${REQUESTS_A_SECOND} requests a second; +t counts from the PATCH's answer.`);
   const plainPods = await contrast('hack/demo/plain-edit.yaml', signal);
 
+  const badRelease = releaseBadly(signal);
+  // An error is reported where the result is awaited.
+  badRelease.catch(() => {});
   const broken: Promised[] = [];
   const firstPodTimesMs: number[] = [];
   for (const [index, act] of ACTS.entries()) {
@@ -47,6 +51,13 @@ async function runDemo(signal: AbortSignal): Promise<boolean> {
     const first = firstMs(facts);
     if (facts.reload?.status?.outcome === 'Succeeded' && first !== null) firstPodTimesMs.push(first);
   }
+
+  say();
+  say(paint('bold', `${ACTS.length + 1}  Meanwhile, a bad release of another app`) + paint('grey', '   helm upgrade --wait'));
+  const { message, promises } = await badRelease;
+  line('message', message);
+  line('kept', sentences(promises.filter(({ kept }) => kept)));
+  broken.push(...promises.filter(({ kept }) => !kept));
 
   say();
   await compare(plainPods, view);
