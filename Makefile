@@ -1,6 +1,6 @@
 # Each target is one script in hack/make/. What a machine needs is set up on the way.
 .DEFAULT_GOAL := help
-.PHONY: release picture outages judge coverage help demo demo-model test test-all compat models partners programs dashboard check unit simulate fuzz mutants attack soak generate fmt images cli cluster cluster-down bench
+.PHONY: release picture outages judge coverage help demo demo-model test test-all compat models partners programs dashboard check unit simulate fuzz mutants attack soak matrix generate fmt images cli cluster cluster-down bench
 
 help: ## this list
 	@echo 'Fleet Reload: a ConfigMap edit reaches a fleet in canary waves, and a bad one stops at the canary.'
@@ -65,6 +65,9 @@ bench: ## sizes, counts, times and memory that docs/limits.md promises; ONLY=pla
 
 attack: ## what tenants, apps and strangers try against the operator, on a real Kubernetes; ONLY=windows picks one
 	@hack/make/attack.sh
+
+matrix: ## does a bad change stop at one pod, however it arrives? 36 cells on a real Kubernetes; ONLY="kustomize crashes" picks some
+	@hack/make/matrix.sh
 
 soak: ## fifty apps that read one ConfigMap, and ten random minutes, on a real Kubernetes; ONLY=ten-minutes picks one, SEED=… repeats it
 	@hack/make/soak.sh

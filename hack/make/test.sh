@@ -17,7 +17,7 @@ tier promises
 
 for tool in gitops oldest; do progress "building test/cluster/go/$tool" test/cluster/go-tool.sh --build $tool; done
 failed=0
-for name in e2e hygiene slow; do tier $name || failed=1; done
+for name in e2e matrix hygiene slow; do tier $name || failed=1; done
 # Tests that change or kill the operator or the API server get a cluster of their own.
 cluster_fresh test
 for name in integration disruptive hygiene; do tier $name || failed=1; done

@@ -53,6 +53,8 @@ api() { node_test 10 $SIDE_BY_SIDE 'test/api/**/*.test.ts'; }
 # These stories share one install of the operator. OPERATOR=shared makes each attempt to change or kill it an error.
 promises() { OPERATOR=shared node_test 15 $SIDE_BY_SIDE 'test/promises/**/*.test.ts'; }
 e2e() { OPERATOR=shared node_test 40 --test-concurrency=$((2 * JOBS)) 'test/e2e/**/*.test.ts'; }
+# With an HTTP gate, the cells `errors` need only a short bake. `make matrix` leaves them to the gate `errors`.
+matrix() { GATE=1 OPERATOR=shared node_test 45 test/matrix/matrix.test.ts; }
 # `account` installs the chart's admission policies for all namespaces, so it runs alone.
 integration() {
   local failed=0

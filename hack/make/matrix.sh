@@ -1,0 +1,8 @@
+#!/bin/bash
+# matrix.sh: test/matrix with the default gates, on a cluster of its own (KEEP=1 keeps it). ONLY="kustomize crashes" picks cells by their words.
+. "$(dirname "$0")/lib.sh"
+needs cluster; alone matrix; packages
+cd "$ROOT"
+cluster_fresh matrix
+progress 'installing the operator' node test/support/install-shared.ts
+OPERATOR=shared node --test --test-reporter=spec test/matrix/matrix.test.ts

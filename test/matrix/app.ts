@@ -1,0 +1,33 @@
+/** The matrix's app. With the config `crashes` it ends after 8 s. With `errors` its probe stays green, and each order fails. */
+
+import { readFileSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+
+const counts = { 200: 0, 500: 0 };
+let config = '';
+let crash: NodeJS.Timeout | undefined;
+
+function load(): void {
+  config = readFileSync('/config/value', 'utf8');
+  // So the test knows the config of a container that has ended.
+  writeFileSync('/dev/termination-log', config);
+  clearTimeout(crash);
+  if (config === 'crashes') crash = setTimeout(() => process.exit(1), 8_000);
+}
+
+function takeOrder(): 200 | 500 {
+  const status = config === 'errors' ? 500 : 200;
+  counts[status]++;
+  console.log(
+    JSON.stringify({ level: status === 500 ? 'error' : 'info', msg: status === 500 ? 'no such backend' : 'order taken', status }),
+  );
+  return status;
+}
+
+load();
+createServer(({ url }, response) => {
+  if (url === '/reload') load();
+  const samples = Object.entries(counts).map(([code, count]) => `http_requests_total{code="${code}"} ${count}\n`);
+  if (url === '/metrics') response.end(`# TYPE http_requests_total counter\n${samples.join('')}`);
+  else response.writeHead(url === '/orders' ? takeOrder() : 200).end(config);
+}).listen(8080);
