@@ -60,7 +60,7 @@ mutants: ## does a test notice each small change of operator/plan? ONLY=order fo
 coverage: ## how many pods of real charts a policy can manage; PODS=file has other shapes
 	@hack/make/npm.sh node test/coverage/main.ts $(PODS)
 
-bench: ## sizes, counts, times and memory that docs/limits.md promises; ONLY=plan picks one
+bench: ## sizes, counts, times and memory that docs/operations/limits.md promises; ONLY=plan picks one
 	@hack/make/bench.sh
 
 attack: ## what tenants, apps and strangers try against the operator, on a real Kubernetes; ONLY=windows picks one

@@ -27,7 +27,7 @@ for (const { page, line, text } of manifests)
 
 test('examples are found: a class, those of the quickstart, and a Reload', () => {
   const found = (page: string, kind: RegExp) => manifests.some((it) => it.page === page && kind.test(it.text));
-  assert.ok(found('docs/protect.md', /^kind: ReloadClass$/m));
-  assert.ok(found('docs/quickstart.md', /^kind: ReloadPolicy$/m));
-  assert.ok(found('docs/rollouts.md', /^kind: Reload$/m));
+  assert.ok(found('docs/guides/protect.md', /^kind: ReloadClass$/m));
+  assert.ok(found('docs/tutorials/quickstart.md', /^kind: ReloadPolicy$/m));
+  assert.ok(found('docs/guides/rollouts.md', /^kind: Reload$/m));
 });

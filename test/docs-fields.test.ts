@@ -5,7 +5,7 @@ import { ReloadPolicySpec } from '../crds/reload-policy.ts';
 import { structural } from '../crds/structural.ts';
 import { fields } from '../hack/generate/crds.ts';
 
-const PAGE = 'docs/reloadpolicy.md';
+const PAGE = 'docs/guides/reloadpolicy.md';
 const linked = new Set(
   [...readFileSync(PAGE, 'utf8').matchAll(/reference\/reloadpolicy\.md#(spec[\w.]*)/g)].map(({ 1: anchor = '' }) => anchor),
 );

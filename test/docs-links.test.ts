@@ -16,7 +16,7 @@ test('every link of every page leads to a file, and to a heading in it', () => {
 
 test('every page of docs/ is in the table of contents, and no other', () => {
   const contents = linksOf('docs/README.md').map((link) => join('docs', link.split('#')[0] ?? ''));
-  const own = pages().filter((page) => /^docs\/(concepts\/)?[^/]+\.md$/.test(page) && page !== 'docs/README.md');
+  const own = pages().filter((page) => /^docs\/[^/]+\/[^/]+\.md$/.test(page));
   assert.deepEqual(
     own.filter((page) => !contents.includes(page)),
     [],

@@ -7,7 +7,7 @@ import { ENDINGS, REFUSALS } from '../operator/link/counters.ts';
 import { isJoint, isSaidBy, sentencesIn } from './support/sentences.ts';
 
 /** The index, and one page for each topic. */
-const PAGES = ['docs/troubleshooting.md', ...globSync('docs/troubleshooting/*.md').toSorted()];
+const PAGES = ['docs/operations/troubleshooting.md', ...globSync('docs/operations/troubleshooting/*.md').toSorted()];
 const text = PAGES.map((page) => readFileSync(page, 'utf8')).join('\n');
 const wordsAndCode = text.replaceAll(/^```\w*\n[\s\S]*?^```$/gm, '');
 /** A test is no user, and what a bench or a failpoint says nobody hears. */
@@ -101,7 +101,7 @@ test('every Event is in the list, as it is written', () => {
     ({ 2: reason = '' }) => reason,
   );
   assert.ok(written.length > 15);
-  const section = readFileSync('docs/troubleshooting/events.md', 'utf8');
+  const section = readFileSync('docs/operations/troubleshooting/events.md', 'utf8');
   const listed = [...section.matchAll(/`([A-Z]\w+)`/g)].map(({ 1: reason = '' }) => reason);
   assert.deepEqual(
     [...new Set(written)].filter((reason) => !listed.includes(reason)),

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { isIn, rowsOf, testsIn } from './support/named-tests.ts';
 
 // The last cell of a row names tests, or says that it comes `later: …`.
-const rows = rowsOf('docs/promises.md');
+const rows = rowsOf('docs/design/promises.md');
 const named = rows.flatMap(([what = '', , tests = '']) => testsIn(tests).map((it) => ({ what, ...it })));
 
 test('every promise is tested, or says what it waits for', () => {

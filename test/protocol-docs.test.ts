@@ -3,9 +3,9 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { ENDINGS, REFUSALS } from '../operator/link/counters.ts';
 
-const page = readFileSync('docs/protocol.md', 'utf8');
+const page = readFileSync('docs/design/protocol.md', 'utf8');
 
-test('docs/protocol.md names every answer to a dial, and every end of a stream, as they are', () => {
+test('docs/design/protocol.md names every answer to a dial, and every end of a stream, as they are', () => {
   const rows = [
     ...Object.entries(REFUSALS).map(([name, { status, says }]) => `| ${status} \`${name}\` | ${says}`),
     ...Object.entries(ENDINGS).map(([name, { code, says }]) => `| ${code} \`${name}\` | ${says}`),

@@ -39,7 +39,7 @@ lease:
   retryPeriod: 2s
 
 # The namespaces with policies, such as [shop, blog]: the operator gets a Role in each, sees no other, and has no ClusterRole on what is in a
-# namespace. They must be there already. Empty: all namespaces. See docs/install.md for what such an operator cannot do.
+# namespace. They must be there already. Empty: all namespaces. See docs/operations/install.md for what such an operator cannot do.
 namespaces: []
 secrets:
   # Lets policies name Secrets, as sources and for metrics gates. The operator can then read and write Secrets where it has policies.
@@ -70,15 +70,15 @@ injection:
     # Who signs, such as {kind: ClusterIssuer, name: internal}. Empty: a self-signing Issuer that the chart makes.
     issuerRef: {}
 
-  # A ConfigMap in the operator's namespace whose ca.crt signed the certificate that your API server shows webhooks: then nobody else is answered. See docs/certificates.md.
+  # A ConfigMap in the operator's namespace whose ca.crt signed the certificate that your API server shows webhooks: then nobody else is answered. See docs/operations/certificates.md.
   clientCa: ""
 
 externalConfig:
-  # Runs a program of its own that copies config from Consul, etcd, Spring Cloud Config, S3 or a web server into ConfigMaps and, with secrets.enabled, into Secrets. See docs/external-config.md.
+  # Runs a program of its own that copies config from Consul, etcd, Spring Cloud Config, S3 or a web server into ConfigMaps and, with secrets.enabled, into Secrets. See docs/guides/external-config.md.
   enabled: false
   # What ExternalConfigs may ask beside public addresses and Services of their own namespace, such as [consul.infra.svc, 10.20.0.0/16].
   allow: []
-  # The ServiceAccounts whose AWS roles ExternalConfigs of the same namespace may use, such as [{namespace: shop, name: config-reader}]. See docs/external-config.md.
+  # The ServiceAccounts whose AWS roles ExternalConfigs of the same namespace may use, such as [{namespace: shop, name: config-reader}]. See docs/guides/external-config.md.
   awsServiceAccounts: []
   # Its bounds.
   resources:
@@ -88,13 +88,13 @@ externalConfig:
 messages:
   # What messages call this cluster, where one channel has several.
   cluster: ""
-  # Who is told of rollouts, such as [{name: team, kind: Slack, secret: slack-team}]. The Secret, in the operator's namespace, has the keys url and key. See docs/messages.md.
+  # Who is told of rollouts, such as [{name: team, kind: Slack, secret: slack-team}]. The Secret, in the operator's namespace, has the keys url and key. See docs/operations/messages.md.
   receivers: []
 
 defaultClass:
   # Creates the ReloadClass default. Policies of protected namespaces use it, unless an annotation names another class. It stays after an uninstall.
   create: true
-  # Its spec, such as {mode: Observe}. See docs/protect.md.
+  # Its spec, such as {mode: Observe}. See docs/guides/protect.md.
   spec: {}
 
 crds:
@@ -117,7 +117,7 @@ serviceAccount:
 resources:
   requests: { cpu: 50m, memory: 128Mi }
   limits: { memory: 1Gi }
-# More of its environment, such as [{name: OTEL_EXPORTER_OTLP_ENDPOINT, value: "http://otel-collector.monitoring:4318"}]. See docs/traces.md.
+# More of its environment, such as [{name: OTEL_EXPORTER_OTLP_ENDPOINT, value: "http://otel-collector.monitoring:4318"}]. See docs/operations/traces.md.
 env: []
 # A PriorityClass, such as system-cluster-critical.
 priorityClassName: ""
@@ -152,14 +152,14 @@ serviceMonitor:
   labels: {}
 
 prometheusRule:
-  # For the Prometheus Operator: alerts, each with a page in docs/runbooks.
+  # For the Prometheus Operator: alerts, each with a page in docs/operations/runbooks.
   enabled: false
   # Labels by which your Prometheus finds it, such as {release: prometheus}.
   labels: {}
   # What Prometheus calls the operator's metrics. Empty: the name of our Service for them, as a ServiceMonitor has it.
   job: ""
-  # Where you keep the pages of docs/runbooks: alerts point there.
-  runbooks: docs/runbooks
+  # Where you keep the pages of docs/operations/runbooks: alerts point there.
+  runbooks: docs/operations/runbooks
 
 dashboard:
   # A ConfigMap with a dashboard, which Grafana's sidecar takes up.

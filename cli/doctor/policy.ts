@@ -49,5 +49,5 @@ export function findOtherRestarts(policies: readonly ReloadPolicy[], objects: re
   const restarted = workloads.flatMap((workload) =>
     findToolSetups(workload, objects).map(({ tool }) => `${tool} restarts those of ${nameOf(workload)}`),
   );
-  return restarted.length === 0 ? null : `${restarted.join('; ')}: remove its annotations there, as docs/migrate.md says`;
+  return restarted.length === 0 ? null : `${restarted.join('; ')}: remove its annotations there, as docs/guides/migrate.md says`;
 }

@@ -109,8 +109,8 @@ test('where no other tool is asked for anything, that is said', () => {
   assert.deepEqual([migrated(web('')).exitCode, migrated(web('')).stdout], [1, '']);
 });
 
-test('docs/migrate.md has a section for each tool', () => {
-  const page = readFileSync('docs/migrate.md', 'utf8');
+test('docs/guides/migrate.md has a section for each tool', () => {
+  const page = readFileSync('docs/guides/migrate.md', 'utf8');
   for (const tool of ['Stakater Reloader', 'wave', 'Spring Cloud Kubernetes Configuration Watcher'])
     assert.match(page, new RegExp(`^## ${tool}$`, 'm'));
 });

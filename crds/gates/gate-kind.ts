@@ -23,7 +23,7 @@ export type GateKind<Schema extends z.ZodType, Entry> = {
 type GateDescription<Entry> = {
   /** The field's description in the CRD and in the API reference. */
   readonly describe: string;
-  /** The gate's paragraph in docs/reloadpolicy.md. */
+  /** The gate's paragraph in docs/guides/reloadpolicy.md. */
   readonly docs: string;
   /** The keys of Secrets and ConfigMaps that this gate needs. They are mounted only into the sidecars. */
   readonly mounts?: (entry: Entry) => readonly MountedKey[];

@@ -23,6 +23,6 @@ const HttpGate = ruled(
 export const http = severalOf(HttpGate, {
   maxGates: 8,
   describe: 'Asked of every pod on the candidate while the wave bakes: the answer must be as expected.',
-  docs: 'an endpoint of each pod, such as `/health/config`. The answer must be 2xx, or what [`expect`](reference/reloadpolicy.md#spec.gates.http.expect) says.',
+  docs: 'an endpoint of each pod, such as `/health/config`. The answer must be 2xx, or what [`expect`](../reference/reloadpolicy.md#spec.gates.http.expect) says.',
   mounts: (spec) => keysOf(spec),
 });

@@ -130,5 +130,5 @@ const minIsAtMostMax: Rule<MetricsSpec> = {
 export const metrics = severalOf(ruled(MetricsGate, hasOneServer, hasMinOrMax, minIsAtMostMax), {
   maxGates: 8,
   describe: 'Asked of Prometheus, or of any URL that answers JSON, while the wave bakes.',
-  docs: 'a query to your Prometheus, or to [any URL that answers JSON](rollouts.md#a-gate-for-any-json-url). With `{{canary}}` and `{{control}}` it compares pods with the edit and pods without it, so trouble that all pods have does not fail the edit. Try a new query with [`dryRun`](reference/reloadpolicy.md#spec.gates.metrics.dryRun) first. [`noData`](reference/reloadpolicy.md#spec.gates.metrics.noData) says what happens if the query has no data.',
+  docs: 'a query to your Prometheus, or to [any URL that answers JSON](rollouts.md#a-gate-for-any-json-url). With `{{canary}}` and `{{control}}` it compares pods with the edit and pods without it, so trouble that all pods have does not fail the edit. Try a new query with [`dryRun`](../reference/reloadpolicy.md#spec.gates.metrics.dryRun) first. [`noData`](../reference/reloadpolicy.md#spec.gates.metrics.noData) says what happens if the query has no data.',
 });

@@ -13,7 +13,7 @@ export type HandleKind<Schema extends z.ZodType, Wire extends object> = {
   readonly schema: Schema;
   /** The field's description in the CRD and in the API reference. */
   readonly describe: string;
-  /** The handle's row in docs/reloadpolicy.md: which apps it suits, and what the pod needs. */
+  /** The handle's row in docs/guides/reloadpolicy.md: which apps it suits, and what the pod needs. */
   readonly docs: { readonly when: string; readonly needs: string };
   /** Returns the process to signal. Absent if the handle sends no signal. */
   readonly target?: (spec: z.output<Schema>) => Target;

@@ -132,7 +132,7 @@ export function refuseIfTooLarge(bytes: number): Refused | null {
     : null;
 }
 
-/** Why an ExternalConfig is Ready, or not. The table in docs/external-config.md has the same codes. Each but Copied keeps the last content. */
+/** Why an ExternalConfig is Ready, or not. The table in docs/guides/external-config.md has the same codes. Each but Copied keeps the last content. */
 export const REASONS = {
   Copied: 'The ConfigMap or Secret has what the server has.',
   Unreachable: 'The server does not answer, is too slow, or answers 429 or 5xx.',

@@ -3,8 +3,8 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { REASONS } from './preset.ts';
 
-test('docs/external-config.md has each reason, in the same words, beside its links', () => {
-  const page = readFileSync('docs/external-config.md', 'utf8').replace(/\[([^\]]+)\]\([^)]+\)/g, '$1');
+test('docs/guides/external-config.md has each reason, in the same words, beside its links', () => {
+  const page = readFileSync('docs/guides/external-config.md', 'utf8').replace(/\[([^\]]+)\]\([^)]+\)/g, '$1');
   const missing = Object.entries(REASONS).filter(([reason, says]) => !page.includes(`| \`${reason}\` | ${says} |`));
   assert.deepEqual(missing, []);
 });

@@ -1,9 +1,9 @@
-/** Draws the terminal picture in README.md from the bad edit in docs/quickstart.md. A cluster test checks the output on that page. */
+/** Draws the terminal picture in README.md from the bad edit in docs/tutorials/quickstart.md. A cluster test checks the output on that page. */
 
 import { writeFileSync } from 'node:fs';
 import { blocksOf } from '../../test/support/pages.ts';
 
-const PAGE = 'docs/quickstart.md';
+const PAGE = 'docs/tutorials/quickstart.md';
 const PICTURE = 'docs/pictures/bad-edit.svg';
 const MISTAKE = 'keepalive_timeot';
 const COLUMNS = 100;

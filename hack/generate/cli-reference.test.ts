@@ -4,10 +4,10 @@ import { test } from 'node:test';
 import { commands, createProgram } from '../../cli/program.ts';
 import { reference } from './cli-reference.ts';
 
-const FILE = 'docs/kubectl-reload.md';
+const FILE = 'docs/reference/kubectl-reload.md';
 const MARK = '<!-- From here on made of the help: UPDATE=1 node --test hack/generate/cli-reference.test.ts -->\n';
 
-test('docs/kubectl-reload.md says of each command what its help says', () => {
+test('docs/reference/kubectl-reload.md says of each command what its help says', () => {
   const [byHand = '', made = ''] = readFileSync(FILE, 'utf8').split(MARK);
   if (process.env['UPDATE']) writeFileSync(FILE, `${byHand}${MARK}\n${reference()}`);
   else assert.equal(made, `\n${reference()}`);

@@ -1,7 +1,7 @@
 import type { Help } from '../../cli/commands/command.ts';
 import { commands } from '../../cli/program.ts';
 
-/** Returns the section of docs/kubectl-reload.md for each command, generated from the command's help. */
+/** Returns the section of docs/reference/kubectl-reload.md for each command, generated from the command's help. */
 export function reference(): string {
   return commands.map(({ help }) => section(help)).join('\n');
 }

@@ -30,7 +30,7 @@ export function reference(): string {
 *Made by \`hack/generate/conditions-reference.ts\` from what the operator writes: change it there.*
 
 A ReloadPolicy has four conditions. The first three follow kstatus, so that \`kubectl wait\`, Argo CD, Flux and \`helm --wait\` read them alike. Their reason is a code of the
-[list below](#reasons), and \`Ready\` has the words as its message. What to do about each message: [troubleshooting](../troubleshooting.md).
+[list below](#reasons), and \`Ready\` has the words as its message. What to do about each message: [troubleshooting](../operations/troubleshooting.md).
 
 | condition | tells |
 |---|---|

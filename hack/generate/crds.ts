@@ -29,15 +29,15 @@ function filesOf(kind: Kind): readonly Generated[] {
   ];
 }
 
-/** docs/reloadpolicy.md is written by hand. Only its lists of handles and gates are generated. */
+/** docs/guides/reloadpolicy.md is written by hand. Only its lists of handles and gates are generated. */
 function guide(): Generated {
-  const path = fromRoot('docs/reloadpolicy.md');
+  const path = fromRoot('docs/guides/reloadpolicy.md');
   const rows = Object.entries(HANDLES).map(
-    ([name, { docs }]) => `| [\`${name}\`](reference/reloadpolicy.md#spec.handle.${name}) | ${docs.when} | ${docs.needs} |`,
+    ([name, { docs }]) => `| [\`${name}\`](../reference/reloadpolicy.md#spec.handle.${name}) | ${docs.when} | ${docs.needs} |`,
   );
   const handles = ['| field | when | what the pod needs |', '|---|---|---|', ...rows];
   const gates = Object.entries(GATES).map(
-    ([name, { docs }]) => `- [\`gates.${name}\`](reference/reloadpolicy.md#spec.gates.${name}): ${docs}`,
+    ([name, { docs }]) => `- [\`gates.${name}\`](../reference/reloadpolicy.md#spec.gates.${name}): ${docs}`,
   );
   return { path, text: replaceSection(replaceSection(readFileSync(path, 'utf8'), 'handles', handles), 'gates', gates) };
 }

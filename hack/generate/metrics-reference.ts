@@ -29,7 +29,7 @@ const HEAD = `# Metrics
 
 Every replica of the operator and of the webhook answers at \`/metrics\`, port 9090. What says *Leader only* is told by the replica that leads: the others say nothing of a policy, and 0 of the
 rest. A replica that leads no more takes back what it said of policies; what it has counted stays. Add counters up over replicas, and take the highest of gauges.
-The chart makes a ServiceMonitor, alerts and a dashboard of them: [monitoring](../monitoring.md).
+The chart makes a ServiceMonitor, alerts and a dashboard of them: [monitoring](../operations/monitoring.md).
 
 Labels are bounded: there is none for a pod, and \`reason\` is one word of few. A policy has some 20 series at rest and 45 after its first rollout, on
 the leader, and all of them go when the policy is deleted. All else together has fewer than 150 a replica. Beside these there are \`process_*\` and

@@ -1,5 +1,5 @@
 #!/bin/bash
-# bench.sh: sizes, counts, times and memory that docs/limits.md promises, as tables. ONLY="plan inject errors sidecar writes memory tenants link floor alone rollout failover webhook external" picks.
+# bench.sh: sizes, counts, times and memory that docs/operations/limits.md promises, as tables. ONLY="plan inject errors sidecar writes memory tenants link floor alone rollout failover webhook external" picks.
 # `writes`, `memory`, `tenants` and `link` run beside a control plane of their own, without a kubelet, `rollout`, `failover`, `webhook` and `external` on a whole one (KEEP=1 keeps the last).
 . "$(dirname "$0")/lib.sh"
 read -ra only <<<"${ONLY:-plan inject errors sidecar writes memory tenants link floor alone rollout failover webhook external}"

@@ -1,6 +1,6 @@
 /**
  * Writes a release into dist/release: images, chart and plugin, each with its SBOM and provenance. `make release` runs it.
- * Nothing is pushed or signed. docs/publishing.md says how to do that.
+ * Nothing is pushed or signed. docs/operations/publishing.md says how to do that.
  */
 
 import { hash } from 'node:crypto';

@@ -76,7 +76,7 @@ test('nobody is newly asked beyond the open wave, nor while more than maxUnavail
       const upTo = given.policy.waves[progress.wave]?.upTo ?? 0;
       const holders = assignments.filter(({ revision }) => revision === progress.candidate).length;
       assert.ok(holders <= countReached(upTo, live), `${holders} of ${live} in a wave of ${upTo}`);
-      // Where nobody is Ready, to ask makes nobody unavailable (docs/decisions/0010).
+      // Where nobody is Ready, to ask makes nobody unavailable (docs/design/decisions/0010).
       const isBroken = given.pods.every(({ ready }) => !ready);
       const since = progress.startedAt ?? 0;
       const lost = given.pods.filter(

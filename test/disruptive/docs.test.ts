@@ -8,21 +8,21 @@ import { examples } from '../support/pages.ts';
 import { story } from '../support/story.ts';
 import { walk } from '../support/walkthrough.ts';
 
-test('docs/quickstart.md does what it says', async (t) => {
+test('docs/tutorials/quickstart.md does what it says', async (t) => {
   t.after(() => kubectl(['delete', 'namespace', 'quickstart', '--ignore-not-found', '--timeout=120s']));
   // A new user has nothing yet. Definitions stay when the release goes, and tests of the API alone brought theirs by kubectl.
   await onCluster('helm', 'uninstall', 'fleet-reload', '-n', SYSTEM, '--ignore-not-found', '--wait');
   const definitions = ['reloadpolicies.fleetreload.dev', 'reloadclasses.fleetreload.dev', 'reloads.fleetreload.dev'];
   await kubectl(['delete', 'customresourcedefinitions', ...definitions, '--ignore-not-found', '--timeout=120s']);
-  await walk('docs/quickstart.md');
+  await walk('docs/tutorials/quickstart.md');
 });
 
-story('docs/external-config.md does what it says', async ({ t }) => {
+story('docs/guides/external-config.md does what it says', async ({ t }) => {
   t.after(() => kubectl(['delete', 'namespace', 'config-demo', '--ignore-not-found', '--timeout=120s']));
   await importImage('busybox');
   // Tests of the API alone bring it by kubectl, and Helm takes over nothing that is not its own.
   await kubectl(['delete', 'customresourcedefinition', 'externalconfigs.fleetreload.dev', '--ignore-not-found', '--timeout=60s']);
-  await walk('docs/external-config.md');
+  await walk('docs/guides/external-config.md');
 });
 
 story('the API server takes every example of every page', async () => {

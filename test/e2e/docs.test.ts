@@ -4,7 +4,7 @@ import { kubectl } from '../support/kubectl.ts';
 import { story } from '../support/story.ts';
 import { walk } from '../support/walkthrough.ts';
 
-story('docs/reloadpolicy.md does what it says', async () => {
+story('docs/guides/reloadpolicy.md does what it says', async () => {
   await kubectl(['delete', 'namespace', 'checkout', '--ignore-not-found', '--timeout=120s']);
-  await walk('docs/reloadpolicy.md');
+  await walk('docs/guides/reloadpolicy.md');
 });

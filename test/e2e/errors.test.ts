@@ -55,8 +55,8 @@ story('with no gate written, an edit that fails requests is stopped by the acces
   );
 });
 
-story('the metrics gate of docs/rollouts.md lets an app without errors pass, and stops an edit with errors', async (fleet) => {
-  const [advised] = parse(/^apiVersion[^`]*/m.exec(readFileSync('docs/rollouts.md', 'utf8'))?.[0] ?? '').spec.gates.metrics;
+story('the metrics gate of docs/guides/rollouts.md lets an app without errors pass, and stops an edit with errors', async (fleet) => {
+  const [advised] = parse(/^apiVersion[^`]*/m.exec(readFileSync('docs/guides/rollouts.md', 'utf8'))?.[0] ?? '').spec.gates.metrics;
   const address = await prometheus(fleet.namespace);
   await gated(fleet, {
     errors: { mode: 'Disabled' },

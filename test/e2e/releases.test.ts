@@ -1,4 +1,4 @@
-/** A pod template changes, its config, or both, by Helm. These stories show what docs/releases.md says, for restarts and for hot reload. */
+/** A pod template changes, its config, or both, by Helm. These stories show what docs/guides/releases.md says, for restarts and for hot reload. */
 
 import assert from 'node:assert/strict';
 import { suite } from 'node:test';

@@ -71,7 +71,7 @@ function isDocumented(kind: string, { manager, subresource, fieldsV1 = {} }: Man
 /** And the annotations as such, where it was the first one. */
 const FREEZE = ['f:metadata f:annotations f:fleetreload.dev/freeze', 'f:metadata f:annotations .'];
 
-/** What docs/security.md lets the operator change in a pod that it replaces. */
+/** What docs/operations/security.md lets the operator change in a pod that it replaces. */
 const RELEASE = [
   /^f:metadata f:labels f:pod-template-hash$/,
   /^f:metadata f:annotations f:cluster-autoscaler\.kubernetes\.io\/safe-to-evict$/,

@@ -21,7 +21,7 @@ type Dashboard = {
   readonly panels: readonly { readonly title: string; readonly targets?: readonly { readonly expr: string }[] }[];
 };
 
-const RUNBOOKS = 'docs/runbooks';
+const RUNBOOKS = 'docs/operations/runbooks';
 const rules = (await rendered('fleet-reload', 'alerts')).spec as Rules;
 const alerts = rules.groups.flatMap((group) => group.rules);
 const dashboard = parse(String((await rendered('fleet-reload', 'dashboard')).data?.['fleet-reload.json'])) as Dashboard;

@@ -1,5 +1,5 @@
 /**
- * `make judge`: records real programs, replays rollouts on the recordings, and prints the tables of docs/errors.md.
+ * `make judge`: records real programs, replays rollouts on the recordings, and prints the tables of docs/concepts/errors.md.
  * A recording is kept under its name, which is the first argument. Tune the gate on one name, and report on another.
  */
 

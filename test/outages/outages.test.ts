@@ -4,14 +4,14 @@ import { test } from 'node:test';
 import { OUTAGES } from './outages.ts';
 import { tableOf, tell } from './told.ts';
 
-const page = readFileSync('docs/outages.md', 'utf8');
+const page = readFileSync('docs/concepts/outages.md', 'utf8');
 const told = OUTAGES.map(tell);
 
-test('the table of docs/outages.md is what the plays say', () => {
+test('the table of docs/concepts/outages.md is what the plays say', () => {
   assert.equal(/^\| outage [\s\S]*?\n(?=\n)/m.exec(page)?.[0], tableOf(told));
 });
 
-test('docs/outages.md shows the settings that were played, and each of them stops its outage at one pod', () => {
+test('docs/concepts/outages.md shows the settings that were played, and each of them stops its outage at one pod', () => {
   for (const { outage, remedied } of told) {
     if (outage.remedy?.settings === undefined) continue;
     assert.ok(page.includes(`\`\`\`yaml\n${outage.remedy.settings}\`\`\``), `${outage.who}, ${outage.when}`);
@@ -19,7 +19,7 @@ test('docs/outages.md shows the settings that were played, and each of them stop
   }
 });
 
-test('README.md and docs/outages.md count them: four stop by default, and three with the settings of the page', () => {
+test('README.md and docs/concepts/outages.md count them: four stop by default, and three with the settings of the page', () => {
   assert.match(readFileSync('README.md', 'utf8'), /our defaults stop four, and three need a gate/);
   assert.match(page, /^Four of eight stop with our defaults\. Three need a gate/m);
   assert.equal(told.filter(({ byDefault }) => byDefault.isStopped).length, 4);

@@ -21,7 +21,7 @@ import { actionsAreAcknowledgedOnce } from './promises/actions.ts';
 import { requestsAreAnswered } from './promises/requests.ts';
 import type { Context } from './world.ts';
 
-/** Told of everything as it happens; each says when it is broken. The numbers are those of docs/promises.md. */
+/** Told of everything as it happens; each says when it is broken. The numbers are those of docs/design/promises.md. */
 export type Promises = ReturnType<typeof createPromises>;
 
 export function createPromises(context: () => Context) {

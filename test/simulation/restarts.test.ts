@@ -1,4 +1,4 @@
-/** Pods that are replaced in waves, and whatever may happen to them. The promises are those of docs/promises.md. */
+/** Pods that are replaced in waves, and whatever may happen to them. The promises are those of docs/design/promises.md. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,5 +1,5 @@
 /**
- * Runs the demo of docs/models.md on real Triton servers, and exits with 1 if a promise is broken.
+ * Runs the demo of docs/guides/models.md on real Triton servers, and exits with 1 if a promise is broken.
  * It needs KUBECONFIG, KUBECTL, HELM, a cluster with our images, and Triton's folder. `make demo-model` provides them.
  */
 

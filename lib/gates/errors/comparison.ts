@@ -1,7 +1,7 @@
 /**
  * Decides whether pods on the candidate (the canary) fail more often than pods on stable. This file is pure.
  * The test is sequential, so its result may be read after every interval. It follows Lindon and Malek, "Anytime-Valid Inference For
- * Multinomial Count Data" (arXiv 2011.03567). docs/errors.md has the measured error rates.
+ * Multinomial Count Data" (arXiv 2011.03567). docs/concepts/errors.md has the measured error rates.
  */
 
 import type { Comparison as Verdict } from '../../../operator/plan/situation.ts';

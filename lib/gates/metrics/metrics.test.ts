@@ -108,7 +108,7 @@ test('a counter of requests that does not exist is no data', async (t) => {
 });
 
 const [DATADOG, CLOUDWATCH] = parse(
-  /^gates:\n {2}metrics:\n {4}- name: datadog[^`]*/m.exec(readFileSync('docs/rollouts.md', 'utf8'))?.[0] ?? '',
+  /^gates:\n {2}metrics:\n {4}- name: datadog[^`]*/m.exec(readFileSync('docs/guides/rollouts.md', 'utf8'))?.[0] ?? '',
 ).gates.metrics;
 const statistics = (Datapoints: readonly object[]) => ({ GetMetricStatisticsResponse: { GetMetricStatisticsResult: { Datapoints } } });
 for (const [why, example, status, body, expected, path] of [
@@ -134,7 +134,7 @@ for (const [why, example, status, body, expected, path] of [
   ['no text of the answer', CLOUDWATCH, 200, statistics([{ Maximum: 'hunter2' }]), [], /./],
   ['nothing of a refusal', DATADOG, 403, { errors: ['hunter2'] }, 'ORIGIN gives no JSON: see json.url and its login', /./],
 ] as const)
-  test(`the JSON gates of docs/rollouts.md read ${why}`, async (t) => {
+  test(`the JSON gates of docs/guides/rollouts.md read ${why}`, async (t) => {
     const { port, asked } = await aServer(t, (_request, response) => response.writeHead(status).end(JSON.stringify(body)));
     const origin = `http://127.0.0.1:${port}`;
     const bake = aBake({

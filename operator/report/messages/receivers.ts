@@ -7,7 +7,7 @@ import { parseJsonFlag } from '../../../lib/text/json.ts';
 
 type Body = { readonly type: string; readonly body: string };
 
-/** The body for each kind of receiver. A new kind needs a line here, and a paragraph in docs/messages.md. */
+/** The body for each kind of receiver. A new kind needs a line here, and a paragraph in docs/operations/messages.md. */
 export const FORMATS = {
   CloudEvents: cloudEvent,
   Slack: slack,
