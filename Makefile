@@ -90,7 +90,7 @@ fmt: ## format the code
 images: ## the operator's and the sidecar's images as archives, in dist/images/whole
 	@hack/make/images.sh
 
-release: ## images for amd64 and arm64, chart and plugin with digests, SBOMs and provenance, in dist/release; on Debian
+release: ## images for amd64 and arm64, chart, install.yaml and plugin, with SBOMs and provenance, in dist/release; REGISTRY=… is where the images will be
 	@hack/make/release.sh
 
 cli: ## the kubectl plugin as one file, dist/kubectl-reload

@@ -1,4 +1,4 @@
-/** Packages the chart like `helm package`. The values get the digests of the released images, so users set only a registry. */
+/** Packages the chart like `helm package`. The values get the digests of the released images, and their registry if it is known. */
 
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -8,23 +8,26 @@ import { type Entry, tar } from '../images/archive.ts';
 
 const CHARTS = join(import.meta.dirname, '../../charts');
 
-export function packagedChart(digests: { readonly operator: string; readonly sidecar: string }): Buffer {
+type Digests = { readonly operator: string; readonly sidecar: string };
+
+export function packagedChart(digests: Digests, registry?: string): Buffer {
   const paths = globSync('fleet-reload/**/*.*', { cwd: CHARTS }).toSorted();
   // Helm wants to read Chart.yaml first.
   const entries = paths
     .toSorted((a, b) => Number(b.endsWith('/Chart.yaml')) - Number(a.endsWith('/Chart.yaml')))
     .map((path): Entry => {
       const bytes = readFileSync(join(CHARTS, path));
-      return { path, bytes: path === 'fleet-reload/values.yaml' ? Buffer.from(withImageDigests(bytes.toString(), digests)) : bytes };
+      return { path, bytes: path === 'fleet-reload/values.yaml' ? Buffer.from(withImages(bytes.toString(), digests, registry)) : bytes };
     });
-  return gzipSync(tar(entries));
+  return gzipSync(tar([...entries, { path: 'fleet-reload/LICENSE', bytes: readFileSync(join(CHARTS, '../LICENSE')) }]));
 }
 
-function withImageDigests(values: string, { operator, sidecar }: Parameters<typeof packagedChart>[0]): string {
+function withImages(values: string, digests: Digests, registry?: string): string {
   const document = parseDocument(values);
-  for (const [path, digest] of [[['image'], operator] as const, [['sidecar', 'image'], sidecar] as const]) {
+  for (const [name, ...path] of [['operator', 'image'] as const, ['sidecar', 'sidecar', 'image'] as const]) {
+    if (registry) document.setIn([...path, 'repository'], `${registry}/fleet-reload-${name}`);
     document.setIn([...path, 'tag'], '');
-    document.setIn([...path, 'digest'], digest);
+    document.setIn([...path, 'digest'], digests[name]);
   }
   return document.toString({ lineWidth: 0 });
 }

@@ -1,5 +1,5 @@
 /**
- * Writes a release into dist/release: images, chart and plugin, each with its SBOM and provenance. `make release` runs it.
+ * Writes a release into dist/release: images, chart and plugin, each with its SBOM and provenance, and install.yaml. `make release` runs it.
  * Nothing is pushed or signed. docs/operations/publishing.md says how to do that.
  */
 
@@ -34,7 +34,8 @@ mkdirSync(OUT, { recursive: true });
 const workFolder = mkdtempSync(join(ROOT, 'dist/.release-'));
 try {
   const digests = await writeImages();
-  writeArtifact(`fleet-reload-${version}.tgz`, packagedChart(digests), [], []);
+  writeArtifact(`fleet-reload-${version}.tgz`, packagedChart(digests, process.env['REGISTRY']), [], []);
+  await runStep('install.yaml', 'hack/release/manifests.sh', join(OUT, `fleet-reload-${version}.tgz`), OUT);
   await writePlugins();
   writeFileSync(join(OUT, 'NOTES.md'), notes);
   const sums = readdirSync(OUT)
@@ -82,7 +83,8 @@ async function writePlugins(): Promise<void> {
   const platforms = [];
   for (const [platform = '', name = '', packageVersion = '', sha256 = ''] of readPackageRows(folder)) {
     const program = { path: 'kubectl-reload', bytes: readFileSync(join(folder, platform)), runs: true };
-    const bytes = await gzip(tar([program, { path: COMPLETE.path, bytes: Buffer.from(COMPLETE.text), runs: true }]));
+    const license = { path: 'LICENSE', bytes: Buffer.from(read('LICENSE')) };
+    const bytes = await gzip(tar([program, license, { path: COMPLETE.path, bytes: Buffer.from(COMPLETE.text), runs: true }]));
     const fetched = [fetchedComponent(name, packageVersion, sha256, platform)];
     const archive = `kubectl-reload-${version}-${platform}.tar.gz`;
     platforms.push({ platform, archive, sha256: writeArtifact(archive, bytes, [...fetched, ...lookUpNpmComponents(packages)], fetched) });

@@ -43,3 +43,10 @@ test('the released chart names its images by digest, and keeps every other value
   assert.match(text, /# debug, info, warn or error\./);
   assert.equal([...files.keys()][0], 'fleet-reload/Chart.yaml');
 });
+
+test('a chart that is released for a registry names both images there, and has the licence', () => {
+  const files = untar(gunzipSync(packagedChart({ operator: 'sha256:1', sidecar: 'sha256:2' }, 'example.com/team')));
+  const repositories = String(files.get('fleet-reload/values.yaml')).match(/(?<=repository: ).*/g);
+  assert.deepEqual(repositories, ['example.com/team/fleet-reload-operator', 'example.com/team/fleet-reload-sidecar']);
+  assert.ok(files.has('fleet-reload/LICENSE'));
+});
