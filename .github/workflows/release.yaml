@@ -1,0 +1,67 @@
+# A tag such as v0.1.0 publishes that version. CONTRIBUTING.md lists the settings that the repository needs.
+name: release
+on:
+  push:
+    tags: ["v*"]
+permissions:
+  contents: read
+defaults:
+  run:
+    shell: bash
+jobs:
+  check:
+    uses: ./.github/workflows/check.yaml
+
+  publish:
+    needs: check
+    runs-on: ubuntu-24.04
+    timeout-minutes: 40
+    permissions:
+      contents: write # the release and its files
+      packages: write # GitHub's own registry
+      id-token: write # keyless signatures
+    env:
+      REGISTRY: ${{ vars.REGISTRY }}
+    steps:
+      - uses: actions/checkout@v5
+        with: { persist-credentials: false }
+      - name: Check the registry and the tag
+        run: |
+          : "${REGISTRY:?Set the repository variable REGISTRY, such as registry.example.com/team.}"
+          version=$(jq -r .version package.json)
+          [ "$GITHUB_REF_NAME" = "v$version" ] || { echo "The tag is $GITHUB_REF_NAME, but package.json has the version $version."; exit 1; }
+          echo "VERSION=$version" >>"$GITHUB_ENV"
+      - name: Build
+        run: |
+          .github/make release REGISTRY="$REGISTRY" DOWNLOADS="$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/releases/download/$GITHUB_REF_NAME"
+          sudo chown -R "$USER" dist
+      - uses: sigstore/cosign-installer@v4.0.0
+      - name: Log in
+        env:
+          REGISTRY_USER: ${{ vars.REGISTRY_USER || github.actor }}
+          REGISTRY_PASSWORD: ${{ secrets.REGISTRY_PASSWORD || github.token }}
+        run: |
+          docker login "${REGISTRY%%/*}" --username "$REGISTRY_USER" --password-stdin <<<"$REGISTRY_PASSWORD"
+          helm registry login "${REGISTRY%%/*}" --username "$REGISTRY_USER" --password-stdin <<<"$REGISTRY_PASSWORD"
+      - name: Push, sign and attest the images and the chart
+        working-directory: dist/release
+        run: |
+          sign() { # sign REFERENCE FILE
+            cosign sign --yes "$1"
+            cosign attest --yes --type cyclonedx --predicate "$2.sbom.json" "$1"
+            jq .predicate "$2.provenance.json" >"$RUNNER_TEMP/provenance.json"
+            cosign attest --yes --type slsaprovenance1 --predicate "$RUNNER_TEMP/provenance.json" "$1"
+          }
+          for name in fleet-reload-operator fleet-reload-sidecar; do
+            skopeo copy --all --preserve-digests --digestfile "$RUNNER_TEMP/digest" "oci-archive:$name-$VERSION.oci.tar" "docker://$REGISTRY/$name:$VERSION"
+            sign "$REGISTRY/$name@$(cat "$RUNNER_TEMP/digest")" "$name-$VERSION.oci.tar"
+          done
+          helm push "fleet-reload-$VERSION.tgz" "oci://$REGISTRY/charts" 2>&1 | tee "$RUNNER_TEMP/pushed"
+          sign "$REGISTRY/charts/fleet-reload@$(sed -n 's/^Digest: //p' "$RUNNER_TEMP/pushed")" "fleet-reload-$VERSION.tgz"
+      - name: Publish the plugin, install.yaml and the signed checksums
+        working-directory: dist/release
+        env:
+          GH_TOKEN: ${{ github.token }}
+        run: |
+          cosign sign-blob --yes --bundle SHA256SUMS.bundle SHA256SUMS
+          gh release create "$GITHUB_REF_NAME" --repo "$GITHUB_REPOSITORY" --verify-tag --notes-file NOTES.md ./*
