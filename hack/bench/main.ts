@@ -1,11 +1,11 @@
 /**
  * Runs the benchmarks, and prints each result beside the promised value.
  *
- *     node hack/bench/main.ts [plan] [inject] [errors] [sidecar] [writes] [memory] [tenants] [link] [floor] [alone] [rollout] [failover] [webhook] [external]
+ *     node hack/bench/main.ts [plan] [inject] [errors] [sidecar] [writes] [memory] [tenants] [link] [floor] [alone] [rollout] [releases] [failover] [webhook] [external]
  *
  * Variables: ROUNDS=1, SIZES='10 100' (`writes`), LINK_SIZES='200 1000' (`link`), POLICIES=100 EDITS=10 (`tenants`),
  * and NODE_FLAGS='--max-semi-space-size=2' for the operator.
- * `writes`, `memory`, `tenants` and `link` need their own control plane. `rollout`, `failover`, `webhook` and `external` need a whole cluster.
+ * `writes`, `memory`, `tenants` and `link` need their own control plane. `rollout`, `releases`, `failover`, `webhook` and `external` need a whole cluster.
  * hack/make/bench.sh starts both. The exit code is 1 if a count exceeds its promised limit. Times never change the exit code.
  */
 
@@ -13,6 +13,7 @@ import { cpus, release, totalmem } from 'node:os';
 import { aloneBench } from './alone.ts';
 import { injectBench } from './inject.ts';
 import { planBench } from './plan.ts';
+import { releasesBench } from './releases.ts';
 import { rolloutBench } from './rollout.ts';
 import { errorsBench } from './errors.ts';
 import { externalBench } from './external.ts';
@@ -38,6 +39,7 @@ const BENCHES: Readonly<Record<string, () => Findings | Promise<Findings>>> = {
   floor: floorBench,
   alone: aloneBench,
   rollout: rolloutBench,
+  releases: releasesBench,
   failover: failoverBench,
   webhook: webhookBench,
   external: externalBench,

@@ -1,10 +1,10 @@
 #!/bin/bash
-# bench.sh: sizes, counts, times and memory that docs/operations/limits.md promises, as tables. ONLY="plan inject errors sidecar writes memory tenants link floor alone rollout failover webhook external" picks.
-# `writes`, `memory`, `tenants` and `link` run beside a control plane of their own, without a kubelet, `rollout`, `failover`, `webhook` and `external` on a whole one (KEEP=1 keeps the last).
+# bench.sh: sizes, counts, times and memory that docs/operations/limits.md promises, as tables. ONLY="plan inject errors sidecar writes memory tenants link floor alone rollout releases failover webhook external" picks.
+# `writes`, `memory`, `tenants` and `link` run beside a control plane of their own, without a kubelet, `rollout`, `releases`, `failover`, `webhook` and `external` on a whole one (KEEP=1 keeps the last).
 . "$(dirname "$0")/lib.sh"
-read -ra only <<<"${ONLY:-plan inject errors sidecar writes memory tenants link floor alone rollout failover webhook external}"
+read -ra only <<<"${ONLY:-plan inject errors sidecar writes memory tenants link floor alone rollout releases failover webhook external}"
 picks() { [[ " ${only[*]} " =~ \ ($1)\  ]]; }
-if picks 'writes|memory|tenants|link|rollout|failover|webhook|external'; then needs cluster; alone bench; packages; binaries; else needs packages; packages; fi
+if picks 'writes|memory|tenants|link|rollout|releases|failover|webhook|external'; then needs cluster; alone bench; packages; binaries; else needs packages; packages; fi
 cd "$ROOT"
 audit="--audit-policy-file=$ROOT/hack/bench/audit-policy.yaml --audit-log-path=$ROOT/dist/bench/audit.log --audit-log-maxsize=1000"
 if picks 'writes|memory|tenants|link'; then
@@ -18,9 +18,9 @@ if picks 'writes|memory|tenants|link'; then
   "$HELM" install fleet-reload charts/fleet-reload -n fleet-reload-system --create-namespace --set replicas=0,injection.replicas=0 --set secrets.enabled=true --wait >/dev/null
 fi
 before=()
-for one in "${only[@]}"; do [[ $one =~ ^(rollout|failover|webhook|external)$ ]] || before+=("$one"); done
+for one in "${only[@]}"; do [[ $one =~ ^(rollout|releases|failover|webhook|external)$ ]] || before+=("$one"); done
 [ ${#before[@]} = 0 ] || node hack/bench/main.ts "${before[@]}"
-picks 'rollout|failover|webhook|external' || exit 0
+picks 'rollout|releases|failover|webhook|external' || exit 0
 mkdir -p dist/bench
 # The API server's histogram of webhooks is coarse; its spans have every call. They go through a file, since its network is another than ours.
 cat >dist/bench/tracing.yaml <<S
@@ -30,4 +30,4 @@ endpoint: unix://$ROOT/dist/bench/spans.sock
 S
 export APISERVER_FLAGS="$audit --tracing-config-file=$ROOT/dist/bench/tracing.yaml"
 cluster_fresh bench
-for one in rollout failover webhook external; do ! picks $one || node hack/bench/main.ts $one; done
+for one in rollout releases failover webhook external; do ! picks $one || node hack/bench/main.ts $one; done

@@ -1,0 +1,64 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { createCluster } from '../../test/support/cluster.ts';
+import { installOperator } from '../../test/support/operator.ts';
+import { APPROVAL, createReleasedFleet, type ReleasedFleet } from '../../test/support/released-fleet.ts';
+import { type Findings, median } from './findings.ts';
+import { operatorsRequests } from './operator.ts';
+
+const PODS = Number(process.env.PODS ?? 20);
+const ROUNDS = Number(process.env.ROUNDS ?? 3);
+const REST_MS = 30_000;
+const CHANGES = {
+  'a new version, the same config': (round: number) => ({ version: `v${round}` }),
+  'a new version and new config': (round: number) => ({ version: `w${round}`, config: `${round + 1}` }),
+};
+
+/** Compares a release under a policy with the same release in plain Kubernetes, and counts the requests for a Deployment that is held. */
+export async function releasesBench(): Promise<Findings> {
+  const cluster = await createCluster();
+  try {
+    await installOperator(cluster);
+    const policy = { waves: [{ upTo: '100%', bake: '0s' }] };
+    const shape = { values: { replicas: PODS }, spec: { strategy: { type: 'RollingUpdate' } }, policy };
+    const plain = await createReleasedFleet('restart', 'bench-plain', shape, cluster);
+    await plain.kubectl('delete', 'reloadpolicy', 'web');
+    const ours = await createReleasedFleet('restart', 'bench-ours', shape, cluster);
+    const rows = [];
+    for (const [change, valuesOf] of Object.entries(CHANGES)) {
+      const rounds: { plain: number; ours: number }[] = [];
+      for (let round = 2; round < 2 + ROUNDS; round++)
+        rounds.push({ plain: await timeRelease(plain, valuesOf(round)), ours: await timeRelease(ours, valuesOf(round)) });
+      const [without, withUs] = [median(rounds.map((it) => it.plain)), median(rounds.map((it) => it.ours))];
+      rows.push([change, without.toFixed(1), withUs.toFixed(1), (withUs / without).toFixed(2)]);
+    }
+    const requests = await countAtRest(await createReleasedFleet('restart', 'bench-held', { policy: APPROVAL }, cluster));
+    const description = `Kubernetes' default strategy, one wave, no bake. Median seconds of ${ROUNDS} rounds, until kubectl rollout status ends. A held Deployment caused ${requests} requests of the operator in ${REST_MS / 1000} s.`;
+    return {
+      tables: [{ title: `A release of ${PODS} pods`, description, columns: ['change', 'without a policy', 'with one', 'ratio'], rows }],
+      broken: requests > 0 ? [`a held Deployment caused ${requests} requests at rest`] : [],
+    };
+  } finally {
+    await cluster.close();
+  }
+}
+
+/** Returns seconds. Afterwards the old pods are gone, so that they do not slow the next round. */
+async function timeRelease(fleet: ReleasedFleet, values: Record<string, string>): Promise<number> {
+  const start = performance.now();
+  await fleet.upgrade(values, { wait: false });
+  await fleet.kubectl('rollout', 'status', 'deployment/web', '--timeout=5m');
+  const seconds = (performance.now() - start) / 1000;
+  await sleep(5_000);
+  return seconds;
+}
+
+async function countAtRest(fleet: ReleasedFleet): Promise<number> {
+  const count = () => operatorsRequests().filter(({ namespace }) => namespace === fleet.namespace).length;
+  await fleet.upgrade({ version: 'v2', config: '2' }, { wait: false });
+  await fleet.awaitsApproval();
+  // The Events of the first wave are still being written.
+  await sleep(5_000);
+  const before = count();
+  await sleep(REST_MS);
+  return count() - before;
+}
