@@ -1,5 +1,5 @@
 /**
- * Good and bad edits, kills, drains, `rollout restart`, and a database that is away for some seconds, at random. MINUTES=2 is shorter, SEED=… has the same happenings in
+ * Good and bad edits and releases, undos, scalings, kills, drains, `rollout restart`, and a database that is away for some seconds, at random. MINUTES=2 is shorter, SEED=… has the same happenings in
  * the same order.
  */
 
@@ -20,7 +20,7 @@ import { apply, editOf, policyOf, workloadOf } from './apps.ts';
 const NAMESPACE = 'soak-minutes';
 const MINUTES = Number(process.env['MINUTES'] ?? 10);
 const SEED = Number(process.env['SEED'] ?? Date.now() % 100_000);
-/** By app: how many pods it has, and how many of them may be away. */
+/** By app: the fewest pods that it has, and how many of them may be away. */
 const APPS = { web: { kind: 'Deployment', replicas: 6, away: 1 }, set: { kind: 'StatefulSet', replicas: 3, away: 1 } } as const;
 type Name = keyof typeof APPS;
 const NAMES = Object.keys(APPS) as readonly Name[];
@@ -32,6 +32,11 @@ type Moment = { readonly at: number; readonly ready: ReadonlySet<string> };
 /** A pod that served was told to end. `others`: how many pods of the app served beside it. */
 type Taken = { readonly at: number; readonly pod: string; readonly others: number };
 type Mounting = Pod & { readonly spec: { readonly volumes?: readonly { readonly configMap?: { readonly name: string } }[] } };
+type Deployment = KubeObject & {
+  readonly metadata: { readonly generation: number };
+  readonly spec: { readonly replicas: number; readonly template: { readonly metadata: { readonly annotations?: { checksum?: string } } } };
+  readonly status: Readonly<Partial<Record<'observedGeneration' | 'replicas' | 'updatedReplicas' | 'availableReplicas', number>>>;
+};
 type Data = KubeObject & { readonly data?: { readonly text?: string } };
 
 test(`${MINUTES} minutes of random happenings (SEED=${SEED}): no bad edit runs in two pods at once, and the operator takes no more pods away than allowed`, async (t) => {
@@ -68,17 +73,39 @@ test(`${MINUTES} minutes of random happenings (SEED=${SEED}): no bad edit runs i
     ...NAMES.map(budgetOf),
   );
   await apply(NAMESPACE, ...NAMES.map((name) => workloadOf({ name, ...APPS[name], database: 'http://database:8080/' })));
-  const isWhole = () => NAMES.every((name) => readyOf(name).length === APPS[name].replicas);
+  const sizes: Record<Name, number> = { web: APPS.web.replicas, set: APPS.set.replicas };
+  const isWhole = () => NAMES.every((name) => readyOf(name).length === sizes[name]);
   await until('all pods are Ready', isWhole, 180_000);
   await until('each policy is Healthy', () => policies.list().every(({ status }) => status?.phase === 'Healthy'), 60_000);
 
   const [node = ''] = (await kubectl(['get', 'nodes', '-o', 'name'])).trim().split('\n');
   let edits = 0;
   const edit = async (temper: string) => await apply(NAMESPACE, editOf(`${temper} ${++edits}`));
+  const onWorkload = (name: Name, ...args: readonly string[]) => kubectl([...args, '-n', NAMESPACE, `${APPS[name].kind}/${name}`]);
+  const release = async (temper: string) => {
+    await edit(temper);
+    const template = { metadata: { annotations: { checksum: `${temper} ${edits}` } } };
+    for (const name of NAMES) await onWorkload(name, 'patch', '-p', JSON.stringify({ spec: { template } }));
+  };
+  await cluster.follow<Deployment>(`/apis/apps/v1/namespaces/${NAMESPACE}/deployments`, ({ metadata, spec, status }) => {
+    const { checksum = '' } = spec.template.metadata.annotations ?? {};
+    const counts = [status.replicas, status.updatedReplicas, status.availableReplicas];
+    const isFinished = status.observedGeneration === metadata.generation && counts.every((count) => count === spec.replicas);
+    if (isFinished && checksum.startsWith('bad') && checksum === texts.get(`${NAMESPACE}/shared`)?.data?.text)
+      wrong.add(`the Deployment looks finished on ${checksum}`);
+  });
   const happenings: Readonly<Record<string, () => Promise<unknown>>> = {
     'a good edit': () => edit('good'),
     'an edit that ends the app': () => edit('bad'),
     'an edit with which no pod is Ready': () => edit('unhealthy'),
+    'a good release': () => release('good'),
+    'a bad release': () => release('bad'),
+    'a rollout undo': () => onWorkload('web', 'rollout', 'undo').catch(() => tell('there is nothing to undo')),
+    'a workload is scaled': async () => {
+      const name = random.pick<Name>(NAMES);
+      sizes[name] = APPS[name].replicas + random.below(3);
+      await onWorkload(name, 'scale', `--replicas=${sizes[name]}`);
+    },
     'a pod is killed': async () => {
       const pod = random.pick(pods.list().filter(isReady));
       await kubectl(['delete', 'pod', '-n', NAMESPACE, '--wait=false', pod.metadata.name]);
@@ -88,10 +115,7 @@ test(`${MINUTES} minutes of random happenings (SEED=${SEED}): no bad edit runs i
       await kubectl(['drain', node, '--pod-selector=app in (web,set)', '--ignore-daemonsets', '--timeout=8s']).catch(() => {});
       await kubectl(['uncordon', node]);
     },
-    'a rollout restart': async () => {
-      const name = random.pick<Name>(NAMES);
-      await kubectl(['rollout', 'restart', '-n', NAMESPACE, `${APPS[name].kind}/${name}`]);
-    },
+    'a rollout restart': () => onWorkload(random.pick<Name>(NAMES), 'rollout', 'restart'),
     'the database is away': async () => {
       await kubectl(['scale', 'deployment/database', '-n', NAMESPACE, '--replicas=0']);
       await sleep(5_000 + random.below(15_000));
@@ -102,9 +126,9 @@ test(`${MINUTES} minutes of random happenings (SEED=${SEED}): no bad edit runs i
   while (Date.now() < end) {
     const what = random.pick(Object.keys(happenings));
     tell(what);
-    if (!/edit/.test(what)) disturbed.push(Date.now());
+    if (!/edit|release/.test(what)) disturbed.push(Date.now());
     await happenings[what]?.();
-    if (!/edit/.test(what)) disturbed.push(Date.now());
+    if (!/edit|release/.test(what)) disturbed.push(Date.now());
     await sleep(random.below(20_000));
   }
 
@@ -115,6 +139,7 @@ test(`${MINUTES} minutes of random happenings (SEED=${SEED}): no bad edit runs i
   await until('all pods have the last edit', isOver, 600_000).catch((error: unknown) =>
     assert.fail(`${String(error)}\n${statuses()}\n${story()}`),
   );
+  for (const name of NAMES) await onWorkload(name, 'rollout', 'status', '--timeout=2m');
   assert.deepEqual([...wrong], [], story());
   assert.deepEqual(
     operator
