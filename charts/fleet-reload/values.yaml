@@ -152,14 +152,14 @@ serviceMonitor:
   labels: {}
 
 prometheusRule:
-  # For the Prometheus Operator: alerts, each with a page in docs/operations/runbooks.
+  # For the Prometheus Operator: alerts, each with a section in docs/operations/troubleshooting.md.
   enabled: false
   # Labels by which your Prometheus finds it, such as {release: prometheus}.
   labels: {}
   # What Prometheus calls the operator's metrics. Empty: the name of our Service for them, as a ServiceMonitor has it.
   job: ""
-  # Where you keep the pages of docs/operations/runbooks: alerts point there.
-  runbooks: docs/operations/runbooks
+  # The URL of your copy of the troubleshooting page. Each alert links to its section there.
+  runbooks: docs/operations/troubleshooting.md
 
 dashboard:
   # A ConfigMap with a dashboard, which Grafana's sidecar takes up.

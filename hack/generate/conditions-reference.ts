@@ -1,26 +1,18 @@
-/** Generates docs/reference/conditions.md from the operator's conditions and its table of reasons. */
+/** Generates docs/reference/conditions.md, and the reason codes of docs/operations/troubleshooting.md, from the table of reasons. */
 
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { Conditions } from '../../crds/status-fields.ts';
 import { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
-import type { FINDINGS } from '../../operator/plan/status.ts';
 import { listReasons } from '../../operator/plan/reasons.ts';
+import { ADVICE, ADVICE_ON_PODS } from './advice.ts';
 
 export const PAGE = new URL('../../docs/reference/conditions.md', import.meta.url);
+export const TROUBLESHOOTING = new URL('../../docs/operations/troubleshooting.md', import.meta.url);
+const MARK = '<!-- From here on made by `make generate`: change hack/generate/advice.ts -->\n';
 
 const { phase, outcome } = ReloadPolicyStatus.shape;
 const { type } = Conditions.element.shape;
 
-const MEANINGS: Readonly<Record<(typeof FINDINGS)[number] | 'Protected', string>> = {
-  PodsFailing: 'at least a tenth of the pods crash again and again, or stopped being Ready',
-  Outage: 'pods on stable fail a gate, too',
-  PodsMayBeOlder: 'pods without a pin started before the last edit',
-  SecretsUnseen: 'pods read Secrets that the operator may not see',
-  Unmanaged: 'pods can get neither a pin nor the sidecar',
-  PodsUnpinned: 'pods read the live objects, so a bad edit reaches each pod that restarts',
-  NoPods: 'the selector matches no pod',
-  Protected: 'a bad edit would be stopped',
-};
 const TRUE_IN = { Healthy: 'Ready', Progressing: 'Reconciling', Paused: 'Reconciling', Degraded: 'Stalled' };
 
 export function reference(): string {
@@ -30,7 +22,7 @@ export function reference(): string {
 *Made by \`hack/generate/conditions-reference.ts\` from what the operator writes: change it there.*
 
 A ReloadPolicy has four conditions. The first three follow kstatus, so that \`kubectl wait\`, Argo CD, Flux and \`helm --wait\` read them alike. Their reason is a code of the
-[list below](#reasons), and \`Ready\` has the words as its message. What to do about each message: [troubleshooting](../operations/troubleshooting.md).
+[list below](#reasons), and \`Ready\` has the words as its message. Each code links to what to do.
 
 | condition | tells |
 |---|---|
@@ -49,14 +41,39 @@ ${outcome
 The code is for programs: alerts, scripts and dashboards. It is the reason of the conditions, of Events about a hold or a failure, and of \`policy_reason\` in the
 metrics; \`status.reasons\` has it with its fields. The words are for people, and may change in any version.
 
-| code | words |
-|---|---|
-${listReasons()
-  .filter(({ code }) => !(code in MEANINGS))
-  .map(({ code, words }) => row([`\`${code}\``, words === '…' ? 'what was seen' : `\`${words}\``]))
-  .join('')}${Object.entries(MEANINGS)
-  .map(([code, meaning]) => row([`\`${code}\``, meaning]))
+${groupEntries()
+  .map(({ title, entries }) => `- **${title}**: ${entries.map(({ code }) => linkTo(code)).join(', ')}\n`)
   .join('')}`;
+}
+
+/** Returns the whole page: the part that is written by hand, then an entry for each code. */
+export function troubleshooting(): string {
+  const [byHand = ''] = readFileSync(TROUBLESHOOTING, 'utf8').split(MARK);
+  const sections = groupEntries().flatMap(({ title, entries }) => [
+    `## Reasons: ${title}`,
+    ...entries.flatMap(({ code, words, advice }) => [`### ${code}`, words === '…' ? advice : `> ${words}\n\n${advice}`]),
+  ]);
+  return `${byHand}${MARK}\n${sections.join('\n\n')}\n`;
+}
+
+/** The codes by phase, the worst phase first. `words` is `…` if the message has no fixed part. */
+function groupEntries() {
+  const reasons = listReasons()
+    .map((it) => ({ ...it, advice: ADVICE[it.code] }))
+    .toSorted((a, b) => a.code.localeCompare(b.code, 'en'));
+  const inPhase = (title: string) => ({ title, entries: reasons.filter((it) => it.phase === title) });
+  const onPods = Object.entries(ADVICE_ON_PODS).map(([code, advice]) => ({ code, words: '…', advice }));
+  return [
+    inPhase('Degraded'),
+    inPhase('Paused'),
+    { title: 'the state of the pods', entries: onPods },
+    inPhase('Progressing'),
+    inPhase('Healthy'),
+  ];
+}
+
+function linkTo(code: string): string {
+  return `[\`${code}\`](../operations/troubleshooting.md#${code.toLowerCase()})`;
 }
 
 /** Returns the sentences about `word` from a description such as `Ready: … Stalled: …`. Throws if there are none. */
@@ -70,4 +87,7 @@ function row(cells: readonly string[]): string {
   return `| ${cells.join(' | ')} |\n`;
 }
 
-if (import.meta.main) writeFileSync(PAGE, reference());
+if (import.meta.main) {
+  writeFileSync(PAGE, reference());
+  writeFileSync(TROUBLESHOOTING, troubleshooting());
+}

@@ -137,7 +137,7 @@ test('an epoch far above ours is not believed: its pod is told nothing, others a
   assert.equal(pods.outrankedBy(), null);
   assert.deepEqual([stream.sent, connect('2').sent], [[], ['r1 at 5.1']]);
   const said =
-    'pod has seen a higher epoch than ours: the epoch of this pod is not trusted, so the pod gets no edits. If the Lease was deleted, raise its leaseTransitions and restart the operator: see the steps in docs/operations/troubleshooting/operator-log.md';
+    'pod has seen a higher epoch than ours: the epoch of this pod is not trusted, so the pod gets no edits. If the Lease was deleted, raise its leaseTransitions and restart the operator: see the steps in docs/operations/troubleshooting.md';
   assert.deepEqual(logged.find(({ message }) => message === said)?.fields, {
     namespace: 'shop',
     pod: 'web-1',

@@ -54,7 +54,7 @@ export function createSeenEpochs({ log, counters, isManaged }: SeenEpochsOptions
       if (!isAboveOurs(seen)) return false;
       const consequence = isBelieved
         ? 'the pod gets no edits until the operator has raised the epoch in its Lease'
-        : 'the epoch of this pod is not trusted, so the pod gets no edits. If the Lease was deleted, raise its leaseTransitions and restart the operator: see the steps in docs/operations/troubleshooting/operator-log.md';
+        : 'the epoch of this pod is not trusted, so the pod gets no edits. If the Lease was deleted, raise its leaseTransitions and restart the operator: see the steps in docs/operations/troubleshooting.md';
       log.warn({ namespace, pod: name, seen, epoch: ours }, `pod has seen a higher epoch than ours: ${consequence}`);
       counters.outranked(by);
       return true;

@@ -285,12 +285,13 @@ export function joinReasons(...groups: readonly (readonly Reason[] | undefined)[
   return all.filter((it, i) => all.findIndex((other) => isDeepStrictEqual(other, it)) === i);
 }
 
-/** Lists every code and its message, with … in place of the fields. */
-export function listReasons(): readonly { readonly code: ReasonCode; readonly words: string }[] {
+/** Lists every code with its phase and its message, with … in place of the fields. */
+export function listReasons(): readonly { readonly code: ReasonCode; readonly phase: string; readonly words: string }[] {
   const details = { revision: '…', wave: '…', waves: '…', rollout: '…', names: ['…'], by: '…', at: '…', limit: '…', text: '…' };
   return Object.keys(REASONS)
     .filter(isCode)
-    .map((code) => ({ code, words: say({ ...details, reason: code } as unknown as Reason) }));
+    .map((code) => ({ ...details, reason: code }) as unknown as Reason)
+    .map((it) => ({ code: it.reason, phase: phaseOf([it]), words: say(it) }));
 }
 
 /** The main code of the reasons, for conditions, Events and metrics. */

@@ -1,7 +1,7 @@
 /** The chart's alerts and its dashboard: by Prometheus' own checker, and against the metrics that the operator registers. */
 
 import assert from 'node:assert/strict';
-import { existsSync, globSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parse, parseAllDocuments } from 'yaml';
 import { described } from '../../hack/generate/metrics-reference.ts';
@@ -21,7 +21,7 @@ type Dashboard = {
   readonly panels: readonly { readonly title: string; readonly targets?: readonly { readonly expr: string }[] }[];
 };
 
-const RUNBOOKS = 'docs/operations/runbooks';
+const RUNBOOKS = 'docs/operations/troubleshooting.md';
 const rules = (await rendered('fleet-reload', 'alerts')).spec as Rules;
 const alerts = rules.groups.flatMap((group) => group.rules);
 const dashboard = parse(String((await rendered('fleet-reload', 'dashboard')).data?.['fleet-reload.json'])) as Dashboard;
@@ -44,13 +44,10 @@ test('each alert is seen to fire, and to be silent', () => {
   assert.deepEqual([seen(true), seen(false)], [names, names]);
 });
 
-test('each alert has its page, and each page its alert', () => {
-  for (const { alert, annotations } of alerts) {
-    assert.ok(existsSync(annotations.runbook_url), annotations.runbook_url);
-    assert.match(readFileSync(annotations.runbook_url, 'utf8'), new RegExp(`^# ${alert}\n`));
-  }
-  const pages = globSync(`${RUNBOOKS}/!(README).md`).toSorted();
-  assert.deepEqual(pages, alerts.map(({ annotations }) => annotations.runbook_url).toSorted());
+test('each alert links to its section, and each section has its alert', () => {
+  for (const { alert, annotations } of alerts) assert.equal(annotations.runbook_url, `${RUNBOOKS}#${alert.toLowerCase()}`);
+  const sections = readFileSync(RUNBOOKS, 'utf8').match(/(?<=^### )FleetReload\w+$/gm);
+  assert.deepEqual(sections?.toSorted(), alerts.map(({ alert }) => alert).toSorted());
 });
 
 test('what rules and dashboard ask for is what the operator registers, by the labels that it has', () => {
@@ -67,12 +64,12 @@ test('what rules and dashboard ask for is what the operator registers, by the la
   }
 });
 
-test('a release of another name asks for its own job, and points to where the pages are kept', async () => {
-  const its = (await rendered('blue', 'alerts', 'prometheusRule.runbooks=https://wiki.example/runbooks/')).spec as Rules;
+test('a release of another name asks for its own job, and points to where the page is kept', async () => {
+  const its = (await rendered('blue', 'alerts', 'prometheusRule.runbooks=https://wiki.example/troubleshooting')).spec as Rules;
   const [stuck] = its.groups.flatMap((group) => group.rules);
   assert.match(stuck?.expr ?? '', /job="blue-fleet-reload-metrics"/);
   assert.doesNotMatch(JSON.stringify(its), /job=\\"fleet-reload/);
-  assert.equal(stuck?.annotations.runbook_url, 'https://wiki.example/runbooks/stuck.md');
+  assert.equal(stuck?.annotations.runbook_url, 'https://wiki.example/troubleshooting#fleetreloadstuck');
 });
 
 /** Labels that Prometheus adds as it scrapes. */

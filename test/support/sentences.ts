@@ -25,7 +25,7 @@ export function isSaidBy(message: string, sentence: string): boolean {
 }
 
 /** It only joins others: so few letters are found in order in every text. */
-export function isJoint(text: string): boolean {
+function isJoint(text: string): boolean {
   return piecesOf(text).join('').length < 8;
 }
 

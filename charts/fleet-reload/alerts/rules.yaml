@@ -1,4 +1,4 @@
-# What wakes whom. Each has its page in docs/operations/runbooks. The chart puts in the job, and where you keep the pages.
+# What wakes whom. Each has its section in docs/operations/troubleshooting.md. The chart puts in the job, and the URL of that page.
 groups:
   - name: fleet-reload
     rules:
@@ -11,7 +11,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.policy }} in {{ $labels.namespace }} has a rollout that has not moved for {{ $value | humanizeDuration }}'
-          runbook_url: docs/operations/runbooks/stuck.md
+          runbook_url: docs/operations/troubleshooting.md#fleetreloadstuck
 
       - alert: FleetReloadPaused
         expr: max by (namespace, policy) (policy_phase{job="fleet-reload-metrics", phase="Paused"}) == 1
@@ -19,7 +19,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.policy }} in {{ $labels.namespace }} has been Paused for a day'
-          runbook_url: docs/operations/runbooks/paused.md
+          runbook_url: docs/operations/troubleshooting.md#fleetreloadpaused
 
       # Who aborted a rollout knows.
       - alert: FleetReloadDegraded
@@ -30,7 +30,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.policy }} in {{ $labels.namespace }} is Degraded: an edit failed, pods fail, or the policy has a mistake'
-          runbook_url: docs/operations/runbooks/degraded.md
+          runbook_url: docs/operations/troubleshooting.md#fleetreloaddegraded
 
       - alert: FleetReloadRefusedEditLive
         expr: max by (namespace, policy) (refused_edit_live{job="fleet-reload-metrics"}) == 1
@@ -38,7 +38,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: 'the webhook is down, and new pods of {{ $labels.policy }} in {{ $labels.namespace }} start with an edit that failed'
-          runbook_url: docs/operations/runbooks/refused-edit-live.md
+          runbook_url: docs/operations/troubleshooting.md#fleetreloadrefusededitlive
 
       - alert: FleetReloadRollbackFailed
         expr: max by (namespace, policy) (policy_phase{job="fleet-reload-metrics", phase="Degraded", outcome="RollbackFailed"}) == 1
@@ -46,7 +46,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: '{{ $labels.policy }} in {{ $labels.namespace }}: after a failed edit, some pods did not go back to the last good config'
-          runbook_url: docs/operations/runbooks/rollback-failed.md
+          runbook_url: docs/operations/troubleshooting.md#fleetreloadrollbackfailed
 
       # An hour with no rollout to explain it, or a day with one.
       - alert: FleetReloadSkew
@@ -58,7 +58,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'pods of {{ $labels.policy }} in {{ $labels.namespace }} have run different revisions for {{ $value | humanizeDuration }}'
-          runbook_url: docs/operations/runbooks/skew.md
+          runbook_url: docs/operations/troubleshooting.md#fleetreloadskew
 
       - alert: FleetReloadUnmanagedMembers
         expr: |
@@ -69,7 +69,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $value }} pods of {{ $labels.policy }} in {{ $labels.namespace }} get edits without waves'
-          runbook_url: docs/operations/runbooks/unmanaged-pods.md
+          runbook_url: docs/operations/troubleshooting.md#fleetreloadunmanagedmembers
 
       - alert: FleetReloadWorkloadsWithoutPolicy
         expr: max by (namespace) (unprotected_workloads{job="fleet-reload-metrics", reason="NoPolicy"}) > 0
@@ -77,7 +77,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $value }} workloads in {{ $labels.namespace }} read config and have no policy'
-          runbook_url: docs/operations/runbooks/without-policy.md
+          runbook_url: docs/operations/troubleshooting.md#fleetreloadworkloadswithoutpolicy
 
       # Each is renewed when a third of its life is left: at a quarter, that did not go well.
       - alert: FleetReloadCertificateExpires
@@ -89,7 +89,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: 'the {{ $labels.certificate }} certificate of {{ $labels.pod }} expires in {{ $value | humanizeDuration }}'
-          runbook_url: docs/operations/runbooks/certificate-expires.md
+          runbook_url: docs/operations/troubleshooting.md#fleetreloadcertificateexpires
 
       # Also where nobody is scraped: that cannot be told from here.
       - alert: FleetReloadNoLeader
@@ -98,7 +98,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: 'no replica of the operator is the leader: apps run on, and no edit rolls out'
-          runbook_url: docs/operations/runbooks/no-leader.md
+          runbook_url: docs/operations/troubleshooting.md#fleetreloadnoleader
 
       # Those that are dialled again and go well are left out, but for the one that says that the API server does not answer.
       - alert: FleetReloadLinkRefusals
@@ -109,7 +109,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'the operator refused {{ $value | humanize }} connections within 15 minutes: {{ $labels.reason }}'
-          runbook_url: docs/operations/runbooks/link-refusals.md
+          runbook_url: docs/operations/troubleshooting.md#fleetreloadlinkrefusals
 
       - alert: FleetReloadWatchFails
         expr: |
@@ -119,7 +119,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'the operator cannot watch {{ $labels.resource }}, and may not see edits'
-          runbook_url: docs/operations/runbooks/watch-fails.md
+          runbook_url: docs/operations/troubleshooting.md#fleetreloadwatchfails
 
       # A few conflicts are ordinary: another writer was faster.
       - alert: FleetReloadPassesFail
@@ -130,7 +130,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $value | humanizePercentage }} of the passes over policies fail'
-          runbook_url: docs/operations/runbooks/passes-fail.md
+          runbook_url: docs/operations/troubleshooting.md#fleetreloadpassesfail
 
       # What did not arrive is tried again within five minutes: while a receiver is away, this counts on.
       - alert: FleetReloadMessagesLate
@@ -139,4 +139,4 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.receiver }} does not take messages about rollouts'
-          runbook_url: docs/operations/runbooks/messages-late.md
+          runbook_url: docs/operations/troubleshooting.md#fleetreloadmessageslate

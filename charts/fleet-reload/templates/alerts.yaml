@@ -11,6 +11,6 @@ metadata:
 spec:
   {{- .Files.Get "alerts/rules.yaml"
     | replace "job=\"fleet-reload-metrics\"" (printf "job=%q" (.Values.prometheusRule.job | default (printf "%s-metrics" $name)))
-    | replace "docs/operations/runbooks/" (printf "%s/" (.Values.prometheusRule.runbooks | trimSuffix "/"))
+    | replace "docs/operations/troubleshooting.md" .Values.prometheusRule.runbooks
     | nindent 2 }}
 {{- end }}
