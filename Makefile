@@ -1,6 +1,6 @@
 # Each target is one script in hack/make/. What a machine needs is set up on the way.
 .DEFAULT_GOAL := help
-.PHONY: release picture outages judge coverage help demo demo-model test test-all compat models partners programs dashboard check unit simulate fuzz mutants attack soak matrix generate fmt images cli cluster cluster-down bench
+.PHONY: docs release picture outages judge coverage help demo demo-model test test-all compat models partners programs dashboard check unit simulate fuzz mutants attack soak matrix generate fmt images cli cluster cluster-down bench
 
 help: ## this list
 	@echo 'Fleet Reload: a ConfigMap edit reaches a fleet in canary waves, and a bad one stops at the canary.'
@@ -79,6 +79,9 @@ generate: ## the CRDs and docs/reference from the types in crds/ and the metrics
 	@hack/make/npm.sh node hack/generate/conditions-reference.ts
 	@hack/make/npm.sh node hack/demo/picture.ts
 	@hack/make/npm.sh node hack/demo/trace-picture.ts
+
+docs: ## the documentation as a site with search, in dist/site; a broken link fails it
+	@hack/make/docs.sh
 
 picture: ## two screenshots of `kubectl reload dashboard` in docs/pictures; installs Chromium and pngquant
 	@hack/make/chromium.sh pngquant=pngquant
