@@ -65,3 +65,27 @@ jobs:
         run: |
           cosign sign-blob --yes --bundle SHA256SUMS.bundle SHA256SUMS
           gh release create "$GITHUB_REF_NAME" --repo "$GITHUB_REPOSITORY" --verify-tag --notes-file NOTES.md ./*
+
+  site:
+    needs: publish
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    permissions:
+      contents: read
+      pages: write
+      id-token: write
+    environment:
+      name: github-pages
+      url: ${{ steps.deploy.outputs.page_url }}
+    steps:
+      - uses: actions/checkout@v5
+        with: { persist-credentials: false }
+      - id: pages
+        uses: actions/configure-pages@v5
+      - env:
+          BASE_PATH: ${{ steps.pages.outputs.base_path }}
+        run: .github/make docs SITE_BASE="$BASE_PATH/" SOURCE_URL="$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$GITHUB_REF_NAME"
+      - uses: actions/upload-pages-artifact@v4
+        with: { path: dist/site }
+      - id: deploy
+        uses: actions/deploy-pages@v4
