@@ -449,7 +449,7 @@ spec:
                         type: string
                         maxLength: 180
                 templates:
-                  description: "The templates that the revision came with: their pods start with it. Absent where it came alone, and went out in waves."
+                  description: "The templates that the revision came with: their pods start with it. Absent for an edit that came alone."
                   type: array
                   maxItems: 20
                   items:

@@ -154,7 +154,7 @@ export const ReloadStatus = z.object({
     .array(z.object(templateFields))
     .max(TEMPLATES_MAX)
     .optional()
-    .describe('The templates that the revision came with: their pods start with it. Absent where it came alone, and went out in waves.'),
+    .describe('The templates that the revision came with: their pods start with it. Absent for an edit that came alone.'),
   answer: RequestResult.optional().describe('The result of a request, or of retry.'),
   messages: z
     .record(z.string(), z.string().max(16))
