@@ -181,7 +181,7 @@ export function isSince(at: Millis, since: Millis): boolean {
  * left it is the next one. Otherwise it is the known one again, so that a restart of the operator asks nothing twice.
  */
 export function nextAttempt({ policy, now, progress }: Snapshot, pod: TargetPod, revision: Revision): Attempt {
-  const series = attemptSeries(progress);
+  const series = attemptSeries(progress, pod);
   const { refused, asked } = pod;
   // The pod is still at an attempt of an earlier rollout.
   if (asked?.revision === revision) return asked.attempt;
@@ -191,13 +191,15 @@ export function nextAttempt({ policy, now, progress }: Snapshot, pod: TargetPod,
 }
 
 /** The pod refused the revision in this rollout. Refusals of earlier rollouts do not count. */
-export function hasRefused({ refused }: TargetPod, revision: Revision, progress: Progress): boolean {
-  return refused?.revision === revision && countTries(attemptSeries(progress), refused.attempt) > 0;
+export function hasRefused(pod: TargetPod, revision: Revision, progress: Progress): boolean {
+  const { refused } = pod;
+  return refused?.revision === revision && countTries(attemptSeries(progress, pod), refused.attempt) > 0;
 }
 
 /** The pod refused the revision in this rollout, and has no retries left. */
-export function isExhausted({ policy, progress }: Snapshot, { refused }: TargetPod, revision: Revision): boolean {
-  return refused?.revision === revision && countTries(attemptSeries(progress), refused.attempt) > allowedRetries(progress, policy);
+export function isExhausted({ policy, progress }: Snapshot, pod: TargetPod, revision: Revision): boolean {
+  const { refused } = pod;
+  return refused?.revision === revision && countTries(attemptSeries(progress, pod), refused.attempt) > allowedRetries(progress, policy);
 }
 
 /** When a pod that refused may be asked again. */
@@ -220,9 +222,12 @@ function allowedRetries(progress: Progress, { retries }: Policy): number {
   return isGoingBack(progress) ? Math.max(retries, ROLLBACK_RETRIES) : retries;
 }
 
-/** A rollback has its own series of attempts. The pod may have been asked for stable earlier in the rollout, and a sidecar runs each attempt only once. */
-function attemptSeries(progress: Progress): string {
-  return isGoingBack(progress) ? `${progress.rollout}.r` : `${progress.rollout}.`;
+/**
+ * A sidecar runs each attempt only once. So a pod that may get a revision twice in one rollout needs another series: `r` for stable in a rollback,
+ * and `u` for the candidate, after that has not cured the pod.
+ */
+function attemptSeries(progress: Progress, { name }: TargetPod): string {
+  return `${progress.rollout}.${isGoingBack(progress) ? 'r' : progress.uncured.includes(name) ? 'u' : ''}`;
 }
 
 /** The number of the try in an attempt: 2 for `7.2` in the series `7.`. 0 if the attempt belongs to another series. */

@@ -194,6 +194,8 @@ export function succeed(view: View, candidate: Revision): Progress {
     releases: progress.releases.map((it) => (it.rollout === rollout ? { ...it, revision: undone ?? candidate, isPassed: true } : it)),
     // Stable is in quarantine only together with a template that failed.
     quarantined: progress.quarantined.filter(({ revision }) => revision !== stable || candidate === stable),
+    // These pods catch up when they are Ready, and need their own series of attempts for that.
+    uncured: progress.uncured,
     outcome: 'Succeeded',
   };
   // The sources still have the revision that a person left. It goes into quarantine, or it would roll out again.
