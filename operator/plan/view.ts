@@ -49,7 +49,9 @@ export function withPodsInRollout(snapshot: Snapshot): Snapshot {
   const releaseOf = new Map<string | undefined, Release>(releases.map((it) => [it.owner.name, it]));
   const isOpen = (owner: string | undefined) => releaseOf.get(owner)?.state === 'open';
   const hasPods = ({ templates }: Owner) => templates.length === 0 || templates.some((it) => it.hasPods);
-  const owners = snapshot.workloads.filter((owner) => isOpen(owner.name) || (driver === 'replace' && hasPods(owner)));
+  // A workload whose only pod is being replaced has none for a moment. Its next pod needs a slot.
+  const takesPart = (owner: Owner) => hasPods(owner) || (progress.candidate !== null && owner.stuck === null);
+  const owners = snapshot.workloads.filter((owner) => isOpen(owner.name) || (driver === 'replace' && takesPart(owner)));
   const pods = snapshot.pods.map((pod) => withRole(snapshot, withRevision(snapshot, pod), releaseOf.get(pod.owner)));
   if (driver === 'reload') return { ...snapshot, owners, pods };
   // Pods for which the candidate changes nothing are left out. If that is so for all pods, they are on it already.

@@ -327,3 +327,14 @@ test('pods that fail on the live objects are replaced by pods on stable when the
   fleet.cluster.webhook = 'answers';
   assert.ok(await fleet.runs(300, () => fleet.with('good 1') === 3 && fleet.serving.length === 3), fleet.message);
 });
+
+test('the only pod of a StatefulSet gets an edit at its first replacement, although the workload has no pod for a moment', async () => {
+  const fleet = await aRestartingFleet(1, 'good 1', 'StatefulSet', { waves });
+  fleet.cluster.lingering.add('web-1');
+  fleet.text = 'good 2';
+  assert.ok(await fleet.runs(10, () => fleet.pods.every(({ terminating }) => terminating)));
+  fleet.pods = [];
+  fleet.reconcile();
+  await runControllers(fleet);
+  assert.equal(fleet.with('good 2'), 1);
+});
