@@ -208,6 +208,7 @@ story('a refused edit reaches no more pods when the label is removed', async (st
   const shop = await createProtectedWeb(stage);
   await shop.apply(configOf('web', 'bad'));
   await shop.wait('the edit is rolled back', () => shop.status().outcome === 'RolledBack');
+  await shop.wait('the failed pod has a successor', () => shop.seen.size === 4);
   await shop.isWhole(2);
   const before = shop.seen.size;
   await shop.protect('-');
