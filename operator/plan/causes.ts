@@ -52,7 +52,14 @@ export const CAUSES: Readonly<Record<StartCause['kind'], Cause>> = {
       say: () => ({ reason: 'Leaving' }),
     },
   },
-  /** A machine renewed a source, such as a certificate. Sidecars deliver it as a revision. Other pods read it live, and are restarted. */
+  /**
+   * A machine renewed a source, such as a certificate. It has the waves and gates of an edit, and differs in this:
+   * - It waits for no window and no approval, because the old content expires.
+   * - Sidecars deliver it as a revision, with the last good edit. Other pods read it live, and are restarted: for them there is no way back.
+   * - It goes before an edit that has not begun. It replaces a rollout that stands still.
+   * - Restarts begin `RENEWAL_DELAY_MS` after it, and at most once in `trigger.renewalInterval`.
+   * - An edit that failed before it gets one more try, because the edit may have needed it.
+   */
   Renewal: {
     ...URGENT,
     restart: {

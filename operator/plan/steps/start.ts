@@ -1,4 +1,7 @@
-/** Begins, supersedes or cancels a rollout when the sources, the workloads' templates or the pods ask for that. */
+/**
+ * Begins, supersedes or cancels a rollout. Three things can ask for that, in this order: a workload that went back to an older template, the
+ * sources with the templates that wait for them, and pods that are due for a restart. Each function returns the new progress, or null for no change.
+ */
 
 import { CAUSES, currentRestart } from '../causes.ts';
 import { countUnreleased } from '../drivers/release.ts';
@@ -109,38 +112,45 @@ function startCause(view: View, revision: Revision): StartCause {
   return { kind: releases.some(({ state }) => state !== 'passed') ? 'Release' : 'Edit' };
 }
 
-/** Begins a restart for which pods are due, or ends one that is no longer wanted. */
+/** A restart replaces pods although the revision stays the same: see causes.ts. This begins one for which pods are due, or ends one that is no longer wanted. */
 function followRestarts(view: View): Progress | null {
-  const { progress, situation, now, pods } = view;
-  const { stable, candidate, startedAt, startedBy } = progress;
+  const { progress, now, pods } = view;
+  const { stable, candidate, startedBy } = progress;
   if (stable === null || view.driver === 'reload') return null;
   const running = currentRestart(progress);
   if (running?.isWanted(view) === false) return { ...endRollout(progress, { reason: 'UpToDate', revision: stable }), outcome: 'Aborted' };
-  // The source was renewed again, so the earlier waves have proved nothing.
-  const isOvertaken = openedWaves(progress) > 1 && countMissing(view) === 0 && !pods.some((pod) => runsCandidate(pod, progress));
-  if (running && startedBy?.kind === 'Renewal') return isOvertaken ? startRollout(view, progress, stable, startedBy) : null;
+  if (running && startedBy?.kind === 'Renewal') {
+    // No pod has the newest content: the source was renewed again, so the earlier waves have proved nothing.
+    const isOvertaken = openedWaves(progress) > 1 && countMissing(view) === 0 && !pods.some((pod) => runsCandidate(pod, progress));
+    return isOvertaken ? startRollout(view, progress, stable, startedBy) : null;
+  }
+  if (candidate !== null && startedBy?.kind !== 'Leave' && isDue(view, 'Leave'))
+    return startRollout(view, progress, stable, { kind: 'Leave' });
+  const isRenewalComplete = now >= (lastRenewal(progress) ?? 0) + RENEWAL_DELAY_MS;
+  if (candidate !== null || isReturning(progress))
+    return isRenewalComplete && isDue(view, 'Renewal') ? interruptForRenewal(view, stable) : null;
+  const kind = (['Leave', 'Renewal', 'Pin'] as const).find((it) => isDue(view, it));
+  return kind === undefined || (kind === 'Renewal' && !isRenewalComplete) ? null : startRollout(view, progress, stable, { kind });
+}
 
-  const isDue = (kind: 'Leave' | 'Renewal' | 'Pin') => {
-    const { restart } = CAUSES[kind];
-    return restart?.isWanted(view) === true && situation.pods.some((pod) => restart.isBehind(view, pod));
-  };
-  const renewedAt = lastRenewal(progress) ?? 0;
-  if (candidate !== null && startedBy?.kind !== 'Leave' && isDue('Leave')) return startRollout(view, progress, stable, { kind: 'Leave' });
-  const isBusy = candidate !== null || isReturning(progress);
-  const kind = (['Leave', 'Renewal', 'Pin'] as const).find((it) => (!isBusy || it === 'Renewal') && isDue(it));
-  if (kind === undefined || (kind === 'Renewal' && now < renewedAt + RENEWAL_DELAY_MS)) return null;
-  if (!isBusy) return startRollout(view, progress, stable, { kind });
-  // A rollout that moves gives its new pods the renewed content. One that stands still must not let a certificate expire, so it makes way.
-  const isStuck = progress.reasons.some(({ reason }) => reason === 'PodsWait' || reason === 'BudgetExhausted');
-  const standsStill = candidate === null ? isStuck : phaseOf(progress.reasons) !== 'Progressing';
+function isDue(view: View, kind: 'Leave' | 'Renewal' | 'Pin'): boolean {
+  const { restart } = CAUSES[kind];
+  return restart?.isWanted(view) === true && view.situation.pods.some((pod) => restart.isBehind(view, pod));
+}
+
+/** A rollout that moves gives its new pods the renewed content. One that stands still must not let a certificate expire, so a renewal replaces it. */
+function interruptForRenewal(view: View, stable: Revision): Progress | null {
+  const { progress, situation } = view;
+  const { candidate, startedAt, failed, undone, reasons } = progress;
+  const isRollbackStuck = reasons.some(({ reason }) => reason === 'PodsWait' || reason === 'BudgetExhausted');
+  const standsStill = candidate === null ? isRollbackStuck : phaseOf(reasons) !== 'Progressing';
   const podsFail = candidate !== null && situation.pods.some((pod) => isFailing(pod, view) && CAUSES.Renewal.restart?.isBehind(view, pod));
-  if (renewedAt <= (startedAt ?? 0) || !(standsStill || podsFail) || currentStop({ ...view, window: { open: true, changesAt: null } }))
-    return null;
-  const { failed, undone } = progress;
-  // What a person has undone must not roll out afterwards.
-  if (undone !== null) return null;
-  const afterCandidate = failed === null || candidate === null || running ? progress : addToQuarantine(view, progress, candidate, failed);
-  return startRollout(view, afterCandidate, stable, { kind });
+  const isNewer = (lastRenewal(progress) ?? 0) > (startedAt ?? 0);
+  const isFrozenOrPaused = currentStop({ ...view, window: { open: true, changesAt: null } }) !== null;
+  // An undo is not interrupted: what the person has undone would roll out afterwards.
+  if (!isNewer || !(standsStill || podsFail) || isFrozenOrPaused || undone !== null) return null;
+  const hasFailedEdit = failed !== null && candidate !== null && currentRestart(progress) === undefined;
+  return startRollout(view, hasFailedEdit ? addToQuarantine(view, progress, candidate, failed) : progress, stable, { kind: 'Renewal' });
 }
 
 /** Begins a rollout of the candidate, with the templates that wait for it. Its first wave opens at once, unless a person has to approve it. */
