@@ -29,7 +29,7 @@ story('pods that crash after a success make the policy Degraded, and the history
   assert.match(fleet.status().message ?? '', /^1 of 2 pods fail since revision [0-9a-f]{16} .* kubectl reload undo/);
   const [waited, doctor, tree] = await Promise.all(['wait web', 'doctor', 'get web'].map((line) => reload(namespace, line)));
   assert.deepEqual([waited?.status, doctor?.status], [1, 1]);
-  assert.match(tree?.stdout ?? '', new RegExp(`✗ ${name} +fails`));
+  assert.match(tree?.stdout ?? '', new RegExp(`✗ ${name} +\\w+ +fails`));
   await fleet.until('the crash loop has ended', ({ phase }) => phase === 'Healthy');
   assert.equal(fleet.seen().size, 4, 'the operator did not act on it');
 
