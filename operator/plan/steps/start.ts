@@ -216,11 +216,12 @@ function whyNoWaves(view: View, candidate: Revision, { kind }: StartCause, leftO
  * earlier policy left behind.
  */
 function findFirstStable(view: View, revision: Revision): Progress | null {
-  const { pods, progress, bootable, now } = view;
+  const { pods, departed, progress, bootable, now } = view;
   if (unreportedPods(view).length > 0) return null;
   const runningRevisions = startedPods(pods).map(({ running }) => running?.revision ?? null);
   const runsOtherRevision = runningRevisions.some((running) => running !== null && running !== revision);
-  const runsOnlyThisRevision = runningRevisions.includes(revision) && !runsOtherRevision;
+  const servesOtherRevision = departed.some(({ state, on }) => state === 'serving' && !on.includes(revision));
+  const runsOnlyThisRevision = runningRevisions.includes(revision) && !runsOtherRevision && !servesOtherRevision;
   if (bootable === null || runsOnlyThisRevision) {
     if (runsOtherRevision || isQuarantined(progress, revision)) return startIfAllowed(view, progress, revision);
     // No pod reloads. So a policy can be recreated, or added to running pods, without an effect on them.
