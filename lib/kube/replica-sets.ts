@@ -40,6 +40,9 @@ export function boundedSize(bound: Bound, size: number, desired: number): number
   return isFloor(bound) ? Math.max(size, desired - bound.pods) : Math.min(size, bound.pods);
 }
 
+/** Bounds that nobody looks after end after this time. */
+export const UNATTENDED_MS = 600_000;
+
 /** Whether a workload stays held while the operator or the webhook is away: its rollout has failed, or waits for a person. */
 export function staysHeld({ status }: ReloadPolicy, sets: readonly { readonly bound?: Bound }[] = []): boolean {
   return sets.some(({ bound }) => bound?.role === 'refused') || status?.phase === 'Paused' || status?.phase === 'Degraded';

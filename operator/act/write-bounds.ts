@@ -1,11 +1,20 @@
 /** Holds workloads to the waves: sizes and bounds the ReplicaSets of Deployments, and says which pods a StatefulSet or DaemonSet must keep. */
 
 import jsonPatch from 'fast-json-patch';
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { boundingPolicy } from '../../lib/inject/claim.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
 import { pathOf } from '../../lib/kube/paths.ts';
 import { createQueue, type Queue } from '../../lib/kube/queue.ts';
-import { BOUND_LABEL, formatBound, REPLICA_SETS, removeBound, SET_ANNOTATIONS, staysHeld } from '../../lib/kube/replica-sets.ts';
+import {
+  BOUND_LABEL,
+  formatBound,
+  REPLICA_SETS,
+  removeBound,
+  SET_ANNOTATIONS,
+  staysHeld,
+  UNATTENDED_MS,
+} from '../../lib/kube/replica-sets.ts';
 import { type Template, templateName, type Workload } from '../../lib/kube/workloads.ts';
 import { newestTemplates } from '../observe/observe-workloads.ts';
 import type { Observed } from '../observe/observe.ts';
@@ -85,11 +94,14 @@ export function judgeDeletions(
   return deletions;
 }
 
-type SweepContext = Pick<Context, 'kube' | 'policies' | 'isLabelled' | 'webhookPods' | 'lead' | 'log'>;
+type SweepContext = Pick<Context, 'kube' | 'policies' | 'isLabelled' | 'webhookPods' | 'cache' | 'lead' | 'log' | 'now'>;
 
-/** Removes the bounds that no planner would lift: no policy bounds the Deployment any more, or the webhook is away. It reads only the watches' caches. */
+/**
+ * Removes the bounds that no planner would lift: no policy bounds the Deployment any more, its reconciles keep failing, or the webhook is away.
+ * It reads only the watches' caches.
+ */
 export function sweepBounds(allTemplates: () => readonly Template[], context: SweepContext): Pick<Queue, 'stop'> {
-  const { kube, policies, isLabelled, webhookPods, lead, log } = context;
+  const { kube, policies, isLabelled, webhookPods, cache, lead, log, now } = context;
   const queue = createQueue({
     workers: 1,
     work: async (key) => {
@@ -106,10 +118,18 @@ export function sweepBounds(allTemplates: () => readonly Template[], context: Sw
     for (const set of sets) {
       const known = policies.list(set.namespace).flatMap((entry) => (entry.kind === 'policy' ? entry.policy : []));
       const policy = boundingPolicy(set, known, isLabelled(set.namespace));
-      const stays = policy !== null && (!webhookPods.areDown() || staysHeld(policy, sets));
+      if ((policy !== null && staysBounded(policy, sets)) || !lead.isLeading()) continue;
+      log.info({ namespace: set.namespace, replicaSet: set.name }, 'no rollout looks after the ReplicaSet: it loses its bound');
       // A refusal for one set does not stop the others.
-      if (!stays && lead.isLeading()) await removeBound(kube, set).catch(warn);
+      await removeBound(kube, set).catch(warn);
     }
+  }
+
+  function staysBounded(policy: ReloadPolicy, sets: readonly Template[]): boolean {
+    const failingSince = cache.failingSince.get(policy.metadata.uid) ?? Number.POSITIVE_INFINITY;
+    if (now() < failingSince + UNATTENDED_MS) return !webhookPods.areDown() || staysHeld(policy, sets);
+    // The status is old, so it says nothing about a template that came later. That template may be a fix.
+    return staysHeld(policy, sets) && !sets.some(({ bound, since }) => bound?.role === 'candidate' && since >= failingSince - RETRY_MS);
   }
 
   function warn(error: unknown): void {

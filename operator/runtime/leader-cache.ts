@@ -39,6 +39,8 @@ export type LeaderCache = {
   readonly windows: Map<string, KnownWindows>;
   /** Why the last write of `<source>-stable` was refused. */
   readonly unbootable: Map<string, string>;
+  /** Since when each reconcile has failed before it could size ReplicaSets. */
+  readonly failingSince: Map<string, number>;
   /** For each pod and attempt: the text about the app's log that is added to the refusal. */
   readonly appLogs: Map<string, ReadonlyMap<string, string>>;
   /** For each pod's uid: why the API server refused the last try to replace the pod. */
@@ -78,6 +80,7 @@ export function createLeaderCache(): LeaderCache {
     changes: new Map<string, Changes>(),
     windows: new Map<string, KnownWindows>(),
     unbootable: new Map<string, string>(),
+    failingSince: new Map<string, number>(),
     appLogs: new Map<string, ReadonlyMap<string, string>>(),
     unreplaced: new Map<string, ReadonlyMap<string, string>>(),
     leftOutEvents: new Map<string, ReadonlyMap<string, Millis>>(),

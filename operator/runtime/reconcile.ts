@@ -104,6 +104,7 @@ async function assign(observed: Observed, planned: Plan, context: Context): Prom
   const tryAgainAt = await restart(observed, planned, restarts, context);
   // A ReplicaSet grows only after the webhook has the offer, which says what its pods start with.
   const sizeAgainAt = await writeSets(observed, planned.sets, context);
+  context.cache.failingSince.delete(policy.metadata.uid);
   if (replacesAlways === undefined && situation.isLeaving !== true)
     await publish(observed, { progress, assignments: forSidecars }, context);
   return earliest([tryAgainAt, sizeAgainAt]);

@@ -11,7 +11,16 @@ import { boundingPolicy, identify } from '../../lib/inject/claim.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import { pathIn, pathOf } from '../../lib/kube/paths.ts';
 import { createQueue, type Time } from '../../lib/kube/queue.ts';
-import { BOUND_LABEL, boundedSize, formatBound, isFloor, REPLICA_SETS, removeBound, staysHeld } from '../../lib/kube/replica-sets.ts';
+import {
+  BOUND_LABEL,
+  boundedSize,
+  formatBound,
+  isFloor,
+  REPLICA_SETS,
+  removeBound,
+  staysHeld,
+  UNATTENDED_MS,
+} from '../../lib/kube/replica-sets.ts';
 import { type RawTemplate, stripTemplate, type Template } from '../../lib/kube/workloads.ts';
 import { createExpiring } from '../../lib/limits/limiters.ts';
 import type { Log } from '../../lib/process/process.ts';
@@ -49,7 +58,6 @@ type DeletedPod = {
 };
 
 const POLL_MS = 10_000;
-const LEADERLESS_MS = 600_000;
 /** The API server waits 10 s for the whole review. */
 const CALL = { timeoutMs: 2_000 };
 const REMEMBERED = { most: 10_000, forMs: 7 * 24 * 3_600_000 };
@@ -59,7 +67,7 @@ export function createHolding({ askHold, policies, scopes, kube, log, now, time 
   let leaderSeenAt = now();
   /** The generation of each workload when the leader last refused its delete. A later generation may be a scaling, or the fix. */
   const heldGenerations = createExpiring<number | undefined>(REMEMBERED.most, now);
-  const isLongAway = () => now() >= leaderSeenAt + LEADERLESS_MS;
+  const isLongAway = () => now() >= leaderSeenAt + UNATTENDED_MS;
   const queue = createQueue({
     workers: 1,
     ...(time !== undefined && { time }),

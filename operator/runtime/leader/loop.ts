@@ -28,7 +28,7 @@ const RECONNECT_MS = 60_000;
  * It is level-triggered: many changes to a policy cause one reconcile of the whole policy.
  */
 export function createLoop(context: Context, forgetPolicy: (key: string, uid: string) => void) {
-  const { log, metrics, now } = context;
+  const { log, metrics, cache, now } = context;
   const uidOf = (key: string) => {
     const entry = context.policies.get(key);
     return entry?.kind === 'policy' ? entry.policy.metadata.uid : null;
@@ -42,9 +42,11 @@ export function createLoop(context: Context, forgetPolicy: (key: string, uid: st
       const uid = uidOf(key);
       try {
         const wakeAt = await reconcile(key, context);
+        cache.failingSince.delete(uid ?? '');
         metrics.reconciled('done', performance.now() - startedAt);
         if (wakeAt !== null) queue.addAfter(key, wakeAt - now());
       } catch (error) {
+        if (uid !== null && !cache.failingSince.has(uid)) cache.failingSince.set(uid, now());
         metrics.reconciled('failed', performance.now() - startedAt);
         throw error;
       } finally {
@@ -65,7 +67,7 @@ export function createLoop(context: Context, forgetPolicy: (key: string, uid: st
         log.info(fields, 'its namespace is being deleted: nothing can be made there any more');
       else if (error instanceof KubeError && error.kind === 'outage')
         log.warn({ ...fields, message: error.message }, 'the API server does not answer: looking again');
-      else log.error({ ...fields, err: error }, 'the pass failed: looking again');
+      else log.error({ ...fields, err: error }, 'the reconcile failed: trying again');
     },
   });
   metrics.queue(queue.depth);
