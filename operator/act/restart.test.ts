@@ -67,7 +67,7 @@ function aCluster(errors: Readonly<Record<string, KubeError>>) {
     };
     const replace = names.map((uid) => ({ uid, pod: uid, way: 'evict' as const }));
     const progress = { stable: null, candidate: null } as Progress;
-    return restart(observed as unknown as Observed, { progress }, { slots: 0, startsOn: new Map(), replace, leave: [] }, context);
+    return restart(observed as unknown as Observed, { progress }, { slots: 0, startsOn: new Map(), replace, deleteDetached: [] }, context);
   };
   return { evict, evicted, cache };
 }

@@ -64,12 +64,12 @@ export async function restart(
   context: RestartContext,
 ): Promise<Millis | null> {
   offer(observed, planned, restarts, context);
-  const { replace, leave } = restarts;
+  const { replace, deleteDetached } = restarts;
   const { policy, selected } = observed;
   const podOf = (uid: string) => selected.find((pod) => pod.uid === uid);
   const steps = [
     ...replace.map((it) => ({ uid: it.uid, what: it.way, run: (pod: Pod) => replacePod(pod, it, context) })),
-    ...leave.map((uid) => ({ uid, what: 'leave', run: (pod: Pod) => endDetachedPod(pod, context) })),
+    ...deleteDetached.map((uid) => ({ uid, what: 'delete detached', run: (pod: Pod) => endDetachedPod(pod, context) })),
   ];
   const refused = new Map<string, string>();
   let isDone = true;
@@ -87,7 +87,7 @@ export async function restart(
 
 async function replacePod(pod: Pod, { way }: Replacement, { kube }: RestartContext): Promise<void> {
   switch (way) {
-    case 'release':
+    case 'detach':
       return await detachPod(pod, kube);
     case 'evict':
       return await evictPod(pod, kube);
@@ -189,7 +189,7 @@ export function createDetached(context: DetachedContext, time?: Time): Detached 
       if (adopted?.kind !== 'done' && !isReplacedByPolicy(pod, context)) {
         const next = await nextAction(pod, context);
         if (next !== 'wait')
-          await tryTo(next, pod, () => (next === 'leave' ? endDetachedPod(pod, context) : returnToReplicaSet(pod, context)), context);
+          await tryTo(next, pod, () => (next === 'delete' ? endDetachedPod(pod, context) : returnToReplicaSet(pod, context)), context);
       }
       queue.addAfter(key, POLL_MS);
     },
@@ -223,7 +223,7 @@ function isReplacedByPolicy(pod: Pod, { policies }: DetachedContext): boolean {
 async function nextAction(
   { namespace, owner, templateHash }: Pod,
   { kube, pods, workloadOf, now }: DetachedContext,
-): Promise<'leave' | 'give back' | 'wait'> {
+): Promise<'delete' | 'give back' | 'wait'> {
   const workload = workloadOf(namespace, owner ?? '');
   if (workload === undefined) {
     // Without a right to see Deployments, this list is refused too, and the pod stays.
@@ -231,7 +231,7 @@ async function nextAction(
     const { items } = await kube.list(pathOf({ apiVersion: 'apps/v1', plural: 'deployments' }, { namespace }), {
       query: { fieldSelector },
     });
-    return items.length === 0 ? 'leave' : 'wait';
+    return items.length === 0 ? 'delete' : 'wait';
   }
   const attachedPods = pods.list(namespace).filter((pod) => pod.owner === owner && isTargetPod(pod));
   const attached = attachedPods.map((pod) => ({

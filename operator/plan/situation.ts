@@ -205,11 +205,11 @@ export type Restarts = {
   /** Pods to replace now. */
   readonly replace: readonly Replacement[];
   /** Detached pods that may be deleted, because their successors serve. */
-  readonly leave: readonly Uid[];
+  readonly deleteDetached: readonly Uid[];
 };
 
-/** `release`: the pod is detached, and goes after its successor has come. `delete`: the pod does not serve, so no PodDisruptionBudget applies. */
-export type Replacement = { readonly uid: Uid; readonly pod: string; readonly way: 'release' | 'evict' | 'delete' };
+/** `detach`: the pod goes after its successor has come. `delete`: the pod does not serve, so no PodDisruptionBudget applies. */
+export type Replacement = { readonly uid: Uid; readonly pod: string; readonly way: 'detach' | 'evict' | 'delete' };
 
 /** The revision that a pod should run. Every reconcile assigns one to every pod that has reported, so a lost message does no harm. */
 export type Assignment = { readonly uid: Uid; readonly pod: string; readonly revision: Revision; readonly attempt: Attempt };

@@ -5,6 +5,7 @@ import type { Cluster } from '../support/cluster.ts';
 import { isReady, type Pod } from '../support/containers.ts';
 import { kubectl, onCluster } from '../support/kubectl.ts';
 import { SYSTEM } from '../support/operator.ts';
+import { plugin } from '../support/plugin.ts';
 import { APPROVAL, all, createReleasedFleet, ORDERS, type ReleasedFleet } from '../support/released-fleet.ts';
 import { stays } from '../support/stays.ts';
 import { story } from '../support/story.ts';
@@ -88,6 +89,10 @@ story('the webhook is away: a refused template stays refused, and a rollout that
 
 story('the chart is uninstalled while a template is refused: Kubernetes goes on alone', async ({ namespace, cluster }) => {
   const fleet = await aRefusedFleet(namespace, cluster);
+  for (const args of [['leave', 'web', '-n', namespace], ['uninstall']]) {
+    const { stdout, stderr } = await plugin(args);
+    assert.match(stdout + stderr, /undo the release first, since Deployment web would roll out web-\w+, which failed/, args[0]);
+  }
   await onCluster('helm', 'uninstall', 'fleet-reload', '-n', SYSTEM, '--wait');
   await fleet.scale(3);
   await fleet.comesTo(...all(3, 'v2 wrong'));

@@ -118,7 +118,7 @@ function act(fleet: Fleet, situation: Situation, { progress, restarts, forSideca
   if (restarts !== null) offerPlaces(fleet, { ...situation, progress }, restarts);
   for (const { template, bound, size } of sets) writeSet(fleet, template, size, bound === null ? {} : { bound });
   for (const { uid, way } of restarts?.replace ?? []) if (!fleet.cluster.unreplaced.has(uid)) takePod(fleet, way, uid);
-  for (const uid of restarts?.leave ?? []) takePod(fleet, 'leave', uid);
+  for (const uid of restarts?.deleteDetached ?? []) takePod(fleet, 'end', uid);
   if (!fleet.hasRestartOn) return [];
   const news = forSidecars.filter(({ uid, revision }) => fleet.files.get(uid)?.revision !== revision);
   for (const { uid, revision } of news) {
@@ -131,7 +131,7 @@ function act(fleet: Fleet, situation: Situation, { progress, restarts, forSideca
 
 function takePod(fleet: Fleet, way: string, uid: string): void {
   fleet.tell(`${way} ${uid}`);
-  fleet.change(uid, way === 'release' ? { isDetached: true } : { terminating: true });
+  fleet.change(uid, way === 'detach' ? { isDetached: true } : { terminating: true });
 }
 
 function offerPlaces(

@@ -41,7 +41,7 @@ async function aFleet(): Promise<Fleet> {
 }
 
 const isDone = (fleet: Fleet) => () => fleet.progress?.outcome === 'Succeeded' && fleet.with(fleet.text) === 4 && fleet.pods.length === 4;
-const acts = (fleet: Fleet) => fleet.told.flatMap(({ what }) => /^(reload|release|evict|delete) /.exec(what)?.[1] ?? []);
+const acts = (fleet: Fleet) => fleet.told.flatMap(({ what }) => /^(reload|detach|evict|delete) /.exec(what)?.[1] ?? []);
 
 test('an edit of what the app reloads replaces no pod', async () => {
   const fleet = await aFleet();
@@ -59,7 +59,7 @@ test('an edit of what it reads only as it starts replaces one pod, then all, and
   };
   fleet.text = 'good 2, port 81';
   assert.ok(await fleet.runs(200, isDone(fleet)), JSON.stringify(fleet.told));
-  assert.deepEqual(acts(fleet), Array(4).fill('release'));
+  assert.deepEqual(acts(fleet), Array(4).fill('detach'));
   assert.ok(steps.has(1));
   assert.equal(fleet.progress?.rollout, 1, 'it is one rollout');
 
@@ -75,7 +75,7 @@ test('a pod that does not start on the edit is the only one, and its successor i
   assert.ok(await fleet.runs(200, () => fleet.progress?.outcome === 'RolledBack' && fleet.pods.length === 4), JSON.stringify(fleet.told));
   await fleet.runs(5);
   assert.equal(fleet.with('good 1, port 80'), 4);
-  assert.deepEqual(acts(fleet), ['release', 'delete']);
+  assert.deepEqual(acts(fleet), ['detach', 'delete']);
 });
 
 test('a pod that started on an edit that was superseded is replaced, and not told', async () => {
@@ -100,5 +100,5 @@ test('another leader, which has heard of no sidecar yet, replaces no pod for tha
   assert.ok(await fleet.runs(20, () => fleet.with(fleet.text) === 1));
   fleet.takeOver(true);
   assert.ok(await fleet.runs(200, isDone(fleet)), JSON.stringify(fleet.told));
-  assert.deepEqual(acts(fleet), Array(4).fill('release'));
+  assert.deepEqual(acts(fleet), Array(4).fill('detach'));
 });

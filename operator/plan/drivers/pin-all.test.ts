@@ -42,7 +42,7 @@ test('where new pods come without a pin, one pod at a time is tried, ever more r
   const fleet = await anOldFleet();
   fleet.cluster.webhook = 'unreachable';
   await fleet.runs(2_000);
-  const tries = fleet.told.filter(({ what }) => what.startsWith('release')).map(({ at }) => at);
+  const tries = fleet.told.filter(({ what }) => what.startsWith('detach')).map(({ at }) => at);
   const waits = tries.slice(1).map((at, i) => Math.round((at - (tries[i] ?? 0)) / 1000));
   assert.ok(waits.length >= 4 && waits.length <= 6, `waits of ${waits.join(', ')} s`);
   assert.deepEqual(

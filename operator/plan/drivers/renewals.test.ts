@@ -182,7 +182,7 @@ test('a policy that is made for a running fleet replaces no pod; the next renewa
   fleet.progress = null;
   await fleet.runs(60);
   assert.deepEqual(
-    fleet.told.filter(({ what }) => what.startsWith('release')),
+    fleet.told.filter(({ what }) => what.startsWith('detach')),
     [],
   );
   assert.match(fleet.message, /no pod is known to run anything else$/);
@@ -209,7 +209,7 @@ test('a pod of a Deployment that was unhealthy before a renewal is replaced firs
   await fleet.runs(90);
   fleet.secret = 'p2';
   assert.ok(await fleet.runs(100, isReplaced(fleet)), JSON.stringify(fleet.told));
-  const replaced = fleet.told.map(({ what }) => what).filter((what) => /^(release|delete)/.test(what));
+  const replaced = fleet.told.map(({ what }) => what).filter((what) => /^(detach|delete)/.test(what));
   assert.equal(replaced[0], 'delete web-3');
 });
 
@@ -225,7 +225,7 @@ test('pods that came between two renewals wait for the next one as all others do
   fleet.secret = 'p4';
   await fleet.runs(300);
   assert.deepEqual(
-    fleet.told.filter(({ what }) => /^(release|delete|evict)/.test(what)),
+    fleet.told.filter(({ what }) => /^(detach|delete|evict)/.test(what)),
     [],
   );
   assert.ok(await fleet.runs(600, isReplaced(fleet)));

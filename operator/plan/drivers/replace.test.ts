@@ -206,7 +206,7 @@ test('pods that were there before their policy are replaced by no one but an edi
   fleet.progress = null;
   await fleet.runs(100);
   assert.deepEqual([fleet.with('live'), fleet.progress], [3, fleet.progress]);
-  assert.ok(!fleet.told.some(({ what }) => /release|evict|delete/.test(what)));
+  assert.ok(!fleet.told.some(({ what }) => /detach|evict|delete/.test(what)));
   fleet.cluster.webhook = 'answers';
   fleet.text = 'good 2';
   assert.ok(await fleet.runs(200, () => fleet.with('good 2') === 3), JSON.stringify(fleet.told.slice(-20)));
@@ -254,9 +254,9 @@ test('a new leader goes on at once when it knows what the one before did, and el
     fleet.takeOver(isCaughtUp);
     const [since, steps] = [fleet.now, fleet.told.length];
     assert.ok(await fleet.runs(60, () => fleet.progress?.outcome === 'Succeeded'), fleet.message);
-    const [next] = fleet.told.slice(steps).filter(({ what }) => what.startsWith('release'));
+    const [next] = fleet.told.slice(steps).filter(({ what }) => what.startsWith('detach'));
     assert.ok(next !== undefined && next.at >= since + before - 4_000 && next.at < since + before, JSON.stringify(next));
-    assert.equal(fleet.told.filter(({ what }) => what.startsWith('release')).length, 8, 'each pod is replaced once');
+    assert.equal(fleet.told.filter(({ what }) => what.startsWith('detach')).length, 8, 'each pod is replaced once');
   }
 });
 
@@ -264,7 +264,7 @@ test('a place that the leader before gave is counted before its pod appears: a p
   const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves });
   fleet.cluster.lateMs = 5_000;
   fleet.text = 'good 2';
-  assert.ok(await fleet.runs(10, () => fleet.told.some(({ what }) => what.startsWith('release'))), fleet.message);
+  assert.ok(await fleet.runs(10, () => fleet.told.some(({ what }) => what.startsWith('detach'))), fleet.message);
   assert.equal(fleet.with('good 2'), 0, 'it is on its way');
   fleet.takeOver(true);
   fleet.workload = { ...fleet.workload, wanted: 6 };

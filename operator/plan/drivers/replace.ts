@@ -38,7 +38,7 @@ const STUCK_MS: Millis = 600_000;
 /** Plans the replacements that bring every pod to its assigned revision, and to the template of its release. */
 export function replacePods(view: View, assignments: readonly Assignment[]): Restarts {
   const { now, progress, pods, reached, trial, driver } = view;
-  const idle = { slots: 0, startsOn: startsOnByTemplate(view), replace: [], leave: detachedToDelete(view) };
+  const idle = { slots: 0, startsOn: startsOnByTemplate(view), replace: [], deleteDetached: detachedToDelete(view) };
   if (now < replacesFrom(view)) return idle;
   if (driver === 'reload') return { ...idle, replace: replaceForReleases(view) };
   const { candidate, stable } = progress;
@@ -179,11 +179,11 @@ export function revisionOfNewPod(rule: 'candidate' | 'stable' | 'waves', freeSlo
 }
 
 /**
- * Decides about a detached pod that no policy handles. It leaves when its Deployment has the `wanted` pods Ready without it. Otherwise it goes back
+ * Decides about a detached pod that no policy handles. It is deleted when its Deployment has the `wanted` pods Ready without it. Otherwise it goes back
  * to its ReplicaSet if that is safe. `attached`: the Deployment's other pods.
  */
 export function fateOfDetached(wanted: number, attached: readonly { readonly isReady: boolean; readonly hasSameTemplate: boolean }[]) {
-  if (attached.filter(({ isReady }) => isReady).length >= wanted) return 'leave';
+  if (attached.filter(({ isReady }) => isReady).length >= wanted) return 'delete';
   // The ReplicaSet of an older template may want no pods any more: it would delete this one at once.
   return attached.length === 0 || attached.some(({ hasSameTemplate }) => hasSameTemplate) ? 'give back' : 'wait';
 }

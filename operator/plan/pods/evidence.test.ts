@@ -10,7 +10,7 @@ const waves = [
 ] as const;
 
 const story = (fleet: Fleet) => `${fleet.told.map(({ at, what }) => `${at} ${what}`).join('\n')}\n${fleet.message}`;
-const deletions = (fleet: Fleet) => fleet.told.filter(({ what }) => /^(delete|evict|release|leave) /.test(what)).length;
+const deletions = (fleet: Fleet) => fleet.told.filter(({ what }) => /^(delete|evict|detach|end) /.test(what)).length;
 
 /** Six pods, the edit on one of them, and its bake under way. */
 async function inTheFirstBake(text = 'good 2'): Promise<Fleet> {

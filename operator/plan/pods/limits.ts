@@ -128,7 +128,7 @@ export function limitReplacements(
       ...[...early, ...unhealthyToDelete].map(({ uid, name: pod }): Replacement => ({ uid, pod, way: 'delete' })),
       ...allowed
         .slice(0, Math.max(0, replacementBudget(snapshot, owner, serving)))
-        .map(({ uid, name: pod }): Replacement => ({ uid, pod, way: owner.surge > 0 ? 'release' : 'evict' })),
+        .map(({ uid, name: pod }): Replacement => ({ uid, pod, way: owner.surge > 0 ? 'detach' : 'evict' })),
     ];
   });
 }

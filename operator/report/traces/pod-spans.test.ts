@@ -87,7 +87,7 @@ function aPod(name: string, bornAt: number, pin: Partial<Pin> = {}): TargetPod {
 
 function evict(before: Replaced | null, fleet: readonly TargetPod[], now: number, after = progress): Replaced | null {
   const replace = fleet.map(({ uid, name }) => ({ uid, pod: name, way: 'evict' as const }));
-  return noteReplaced(before, { progress: after, restarts: { slots: 1, startsOn: new Map(), replace, leave: [] } }, {
+  return noteReplaced(before, { progress: after, restarts: { slots: 1, startsOn: new Map(), replace, deleteDetached: [] } }, {
     pods: fleet,
     now,
   } as Situation);
