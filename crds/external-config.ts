@@ -1,12 +1,10 @@
 // The ExternalConfig kind: it copies config from a server outside Kubernetes into a ConfigMap or Secret.
 
 import { z } from 'zod';
-import { conditionOf, time } from './status-fields.ts';
+import { conditionOf, time, type Kind, objectOf } from './kind.ts';
 import { durationField } from './duration.ts';
-import { BROKERS } from './external/brokers.ts';
+import { BROKERS, SERVERS } from './external/servers.ts';
 import { contains } from './external/fields.ts';
-import { SERVERS } from './external/servers.ts';
-import { type Kind, objectOf } from './kind.ts';
 import { objectName } from './names.ts';
 import { mapOf, ruled, exactlyOneOf } from './rule.ts';
 

@@ -2,11 +2,10 @@
 
 import { z } from 'zod';
 import { changeName } from './names.ts';
-import { Conditions, LISTED_MESSAGE_MAX, MESSAGE_MAX, messageField, time } from './status-fields.ts';
+import { Conditions, LISTED_MESSAGE_MAX, MESSAGE_MAX, messageField, time } from './kind.ts';
 import { GATES_MAX } from './gates/gates.ts';
-import { Outcome, revisionName, RevisionSources, rolloutNumber, SourceKind, WaveRecords } from './rollout.ts';
+import { Outcome, revisionName, RevisionSources, rolloutNumber, SourceKind, WaveRecords, BY_MAX } from './rollout.ts';
 import { SOURCES_MAX } from './source.ts';
-import { BY_MAX } from './action.ts';
 
 /** The API server rejects longer lists. The operator keeps the newest entries of `quarantined`, and any entries of `offenders`. */
 export const QUARANTINED_MAX = 20;

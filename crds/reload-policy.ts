@@ -5,16 +5,13 @@ import { durationField } from './duration.ts';
 import { Gates } from './gates/gates.ts';
 import { Handle, HANDLES } from './handles/handle.ts';
 import { type Kind, objectOf } from './kind.ts';
-import { CHANGE, changeName } from './names.ts';
-import { objectName } from './names.ts';
+import { CHANGE, changeName, objectName, Selector } from './names.ts';
 import { Preflight } from './preflight.ts';
 import { ReloadPolicyStatus } from './reload-policy-status.ts';
 import { type Rule, ruled, exactlyOneOf } from './rule.ts';
-import { Selector } from './selector.ts';
-import { shareField } from './share.ts';
+import { shareField, Trigger, Waves, Windows } from './schedule.ts';
 import { Sources, sourcesOf } from './source.ts';
 import { UNWRITTEN } from './structural.ts';
-import { Trigger, Waves, Windows } from './schedule.ts';
 
 export type WorkloadRef = z.output<typeof WorkloadRef>;
 const WorkloadRef = z.object({

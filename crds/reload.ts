@@ -1,11 +1,20 @@
 /** The Reload kind: the record of one rollout, or a request for a revision. */
 
 import { z } from 'zod';
-import { AcknowledgedActions, actions, by } from './action.ts';
-import { type Kind, objectOf, type ObjectRule } from './kind.ts';
-import { LISTED_MESSAGE_MAX, MESSAGE_MAX, messageField, time } from './status-fields.ts';
+import {
+  AcknowledgedActions,
+  actions,
+  by,
+  Outcome,
+  revisionName,
+  RevisionSources,
+  rolloutNumber,
+  templateFields,
+  TEMPLATES_MAX,
+  WaveRecords,
+} from './rollout.ts';
+import { type Kind, objectOf, type ObjectRule, LISTED_MESSAGE_MAX, MESSAGE_MAX, messageField, time } from './kind.ts';
 import { changeName, objectName } from './names.ts';
-import { Outcome, revisionName, RevisionSources, rolloutNumber, templateFields, TEMPLATES_MAX, WaveRecords } from './rollout.ts';
 import { type Rule, ruled } from './rule.ts';
 
 const IMMUTABLE_FIELDS = ['policy', 'revision', 'rollout', 'from', 'fromSources', 'sources', 'change', 'changedBy', 'because', 'by'];

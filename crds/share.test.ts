@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { shareField, shareOf } from './share.ts';
+import { shareField, shareOf } from './schedule.ts';
 
 for (const [text, share] of [
   ['1', 1],

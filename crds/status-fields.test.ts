@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { LISTED_MESSAGE_MAX, messageField } from './status-fields.ts';
+import { LISTED_MESSAGE_MAX, messageField } from './kind.ts';
 import { cut } from '../lib/text/cut.ts';
 
 test('the API takes what was cut', () => {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { z } from 'zod';
 import { ruled } from './rule.ts';
-import { CEL_PERCENTS, shareField } from './share.ts';
+import { CEL_PERCENTS, shareField } from './schedule.ts';
 import { type Structural, structural } from './structural.ts';
 
 const cases: readonly [title: string, schema: z.ZodType, expected: Structural][] = [

@@ -6,11 +6,10 @@
 
 import { ExternalConfig } from '../crds/external-config.ts';
 import { createAsk } from '../lib/http/ask.ts';
-import type { Kube } from '../lib/kube/client.ts';
-import { pathIn } from '../lib/kube/paths.ts';
+import { type Kube, pathIn } from '../lib/kube/client.ts';
 import type { KubeObject } from '../lib/kube/watch-events.ts';
 import { type Log, machineClock } from '../lib/process/process.ts';
-import { createReflectors, type Copy } from '../lib/kube/reflectors.ts';
+import { createReflectors, type Copy } from '../lib/kube/reflector-group.ts';
 import { createAssumeRole } from './client/aws-roles.ts';
 import { MAX_CONCURRENT_POLLS, type Copying, createCopying } from './copy/copying.ts';
 import { createListening } from './events/listening.ts';

@@ -2,16 +2,27 @@
 
 import type { Registry } from 'prom-client';
 import { once } from 'node:events';
-import { flag, list, port, namespacesOrAll, COMMON_FLAGS, parseFlags, type FlagValues, readEnvironment } from '../lib/process/flags.ts';
+import {
+  flag,
+  list,
+  port,
+  namespacesOrAll,
+  COMMON_FLAGS,
+  parseFlags,
+  type FlagValues,
+  readEnvironment,
+  runProgram,
+  VERSION,
+  createLog,
+  machineClock,
+} from '../lib/process/process.ts';
 import { parseBrokers, serveRelay } from './endpoints/relay.ts';
-import { runProgram, VERSION, createLog, machineClock } from '../lib/process/process.ts';
 import { connect, MAX_LIST_SIZE } from '../lib/kube/client.ts';
 import { createExternal } from './external.ts';
 import { serveHints } from './endpoints/hints.ts';
-import { serveMonitoring } from '../lib/http/endpoints.ts';
+import { serveMonitoring, createRegistry, watchMetrics } from '../lib/http/endpoints.ts';
 import type { ExternalConfig } from '../crds/external-config.ts';
-import { createRegistry, watchMetrics } from '../lib/http/prometheus-registry.ts';
-import type { Copy } from '../lib/kube/reflectors.ts';
+import type { Copy } from '../lib/kube/reflector-group.ts';
 
 const FLAGS = {
   namespaces: flag('--namespaces', '', namespacesOrAll, 'the namespaces with ExternalConfigs, such as shop,web; default: all'),

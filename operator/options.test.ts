@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { isUsage } from '../lib/process/flags.ts';
+import { isUsage } from '../lib/process/process.ts';
 import { parseOptions, parseWebhookOptions } from './options.ts';
 
 const wrong: [args: string[], says: RegExp][] = [

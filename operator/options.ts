@@ -13,8 +13,8 @@ import {
   textOrNull,
   type Usage,
   readEnvironment,
-} from '../lib/process/flags.ts';
-import { parseMessages } from './report/messages/receivers.ts';
+} from '../lib/process/process.ts';
+import { parseMessages } from './report/messages/message.ts';
 import type { Rights } from './observe/rights.ts';
 import { GROUPS } from '../lib/protocol/protocol.ts';
 

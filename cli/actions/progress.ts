@@ -4,7 +4,7 @@ import { CHANGE } from '../../crds/names.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { sourcesOf } from '../../crds/source.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
-import { pathOf } from '../../lib/kube/paths.ts';
+import { pathOf } from '../../lib/kube/client.ts';
 import { objectFor } from '../../lib/sources/names.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { describeUnproved } from '../cluster/proof.ts';

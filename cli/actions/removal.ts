@@ -2,11 +2,10 @@
 
 import { API_VERSION } from '../../crds/kind.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import type { Kube } from '../../lib/kube/client.ts';
+import { type Kube, pathIn, pathOf, POLICIES, type Resource, PODS } from '../../lib/kube/client.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
-import { pathIn, pathOf, POLICIES, type Resource, PODS } from '../../lib/kube/paths.ts';
 import { DETACHED, SAFE_TO_EVICT, TEMPLATE_HASH } from '../../lib/kube/pod-marks.ts';
-import { type Referring, referencesIn } from '../../lib/kube/references.ts';
+import { type Referring, referencesIn } from '../../lib/kube/pod-spec.ts';
 import { BOUND_LABEL, REPLICA_SETS, removeBound } from '../../lib/kube/replica-sets.ts';
 import { type RawTemplate, stripTemplate } from '../../lib/kube/workloads.ts';
 import { KEPT_LABEL } from '../../lib/sources/revisions.ts';

@@ -7,9 +7,9 @@ import { readReason, type ReasonCode, sayReasons } from '../../operator/plan/rea
 import { readUserField, type Cluster, MANAGER, poll } from '../cluster/cluster.ts';
 import { getPolicy, findReload } from '../cluster/objects.ts';
 import { done, type Outcome, refused } from '../terminal/outcome.ts';
-import { reloadsAt } from '../../lib/kube/paths.ts';
+import { reloadsAt } from '../../lib/kube/client.ts';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
-import { rememberedIn } from '../../lib/policy/stored-progress.ts';
+import { rememberedIn } from '../../lib/policy/policy-status.ts';
 import type { Acknowledged } from '../../operator/plan/situation.ts';
 
 export type ActionFields = { readonly wave?: number; readonly reason?: string };

@@ -7,7 +7,7 @@ import type { Kube } from '../../lib/kube/client.ts';
 import type { Outcome } from '../terminal/outcome.ts';
 import { createProgram } from '../program.ts';
 import { aPolicy, aReload, CANDIDATE, healthy, rolling, STABLE, anAction, remembering } from '../testing/objects.ts';
-import { rememberedIn } from '../../lib/policy/stored-progress.ts';
+import { rememberedIn } from '../../lib/policy/policy-status.ts';
 
 const at = '2026-11-02T10:44:00Z';
 const goingBack = { ...rolling, ...remembering({ startedBy: { kind: 'Undo', by: 'alice', reason: null } }) };

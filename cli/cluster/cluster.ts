@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { BY_MAX } from '../../crds/action.ts';
+import { BY_MAX } from '../../crds/rollout.ts';
 import { connectAs, type Kube } from '../../lib/kube/client.ts';
-import { findCredentials, loadKubeconfig, readKubeconfig } from '../../lib/kube/credentials.ts';
+import { findCredentials, loadKubeconfig, readKubeconfig } from '../../lib/kube/transport.ts';
 import { VERSION } from '../../lib/process/process.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
 

@@ -1,7 +1,7 @@
 import { isKube } from '../../lib/kube/errors.ts';
-import { pathOf, NAMESPACES } from '../../lib/kube/paths.ts';
+import { pathOf, NAMESPACES } from '../../lib/kube/client.ts';
 import { type Cluster, MANAGER } from './cluster.ts';
-import { FREEZE_ANNOTATION, freezeIn, freezeOf } from '../../lib/policy/windows.ts';
+import { FREEZE_ANNOTATION, freezeIn, freezeOf } from '../../lib/policy/planned-policy.ts';
 
 /** The operator is searched here if the user may not list Deployments in all namespaces. */
 const DEFAULT_NAMESPACE = 'fleet-reload-system';

@@ -4,8 +4,7 @@
 import { text } from 'node:stream/consumers';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { isReplacing, sidecarOf } from '../../lib/inject/claim.ts';
-import type { Kube } from '../../lib/kube/client.ts';
-import { pathOf, PODS } from '../../lib/kube/paths.ts';
+import { type Kube, pathOf, PODS } from '../../lib/kube/client.ts';
 import { SIDECAR_CONTAINER } from '../../lib/kube/pod-marks.ts';
 import { type Pod, type RawPod, stripPod } from '../../lib/kube/pods.ts';
 import { selects } from '../../lib/kube/selector.ts';

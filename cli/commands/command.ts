@@ -5,7 +5,7 @@ import { allContexts, type Cluster, type ClusterFlags, type ContextCluster } fro
 import { type Screen, createScreen } from '../show/screen.ts';
 import { done, Misuse, misused, type Outcome, refused, describeError } from '../terminal/outcome.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
-import { WAVES_MAX } from '../../crds/action.ts';
+import { WAVES_MAX } from '../../crds/rollout.ts';
 import { DURATION } from '../../crds/duration.ts';
 
 export type Help = {

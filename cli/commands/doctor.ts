@@ -1,7 +1,7 @@
 import { Option } from 'commander';
-import { allContainers, type PodManifest } from '../../lib/inject/pod-spec.ts';
+import { allContainers, type PodManifest } from '../../lib/kube/pod-spec.ts';
 import { isKube } from '../../lib/kube/errors.ts';
-import { pathOf, PODS } from '../../lib/kube/paths.ts';
+import { pathOf, PODS } from '../../lib/kube/client.ts';
 import { INJECT_LABEL, isSidecar, PROTECT_LABEL } from '../../lib/kube/pod-marks.ts';
 import type { KubeObject } from '../../lib/kube/watch-events.ts';
 import type { Cluster } from '../cluster/cluster.ts';

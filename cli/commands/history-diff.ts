@@ -6,8 +6,8 @@ import { renderObservedEdits, renderRollouts } from '../show/history.ts';
 import { done, refused } from '../terminal/outcome.ts';
 import { onCluster } from './command.ts';
 import { type Format, asList, outputOption, renderStructured } from '../show/screen.ts';
-import { rememberedIn } from '../../lib/policy/stored-progress.ts';
-import { timeOf } from '../../crds/status-fields.ts';
+import { rememberedIn } from '../../lib/policy/policy-status.ts';
+import { timeOf } from '../../crds/kind.ts';
 
 export const history = onCluster<{ readonly output?: Format; readonly observed?: true; readonly audit?: true }>(
   {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parse, parseAllDocuments } from 'yaml';
-import type { PodManifest } from '../../lib/inject/pod-spec.ts';
+import type { PodManifest } from '../../lib/kube/pod-spec.ts';
 import { HANDLES_BY_IMAGE, proposePolicy } from './init.ts';
 
 type Spec = { readonly handle?: Readonly<Record<string, unknown>>; readonly sources?: readonly object[] };

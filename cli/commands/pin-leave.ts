@@ -11,9 +11,9 @@ import { findPolicy, listPolicies, getPolicy } from '../cluster/objects.ts';
 import { done, Misuse, refused, describeError } from '../terminal/outcome.ts';
 import { onCluster, parseDuration } from './command.ts';
 import { selects } from '../../lib/kube/selector.ts';
-import { policiesAt } from '../../lib/kube/paths.ts';
+import { policiesAt } from '../../lib/kube/client.ts';
 import { phases, type RemovalStep, warnOfRefusedTemplates } from '../actions/removal.ts';
-import { progressOf } from '../../lib/policy/stored-progress.ts';
+import { progressOf } from '../../lib/policy/policy-status.ts';
 
 type PinOptions = { readonly all?: boolean; readonly timeout: string };
 

@@ -8,9 +8,9 @@ import { readUserField, type Cluster, MANAGER } from '../cluster/cluster.ts';
 import { expandRevision, listPolicies, getPolicy, listReloads, readRevisions } from '../cluster/objects.ts';
 import { done, type Outcome, refused } from '../terminal/outcome.ts';
 import { onCluster, reasonField, reasonOption, type WithReason } from './command.ts';
-import { reloadsAt } from '../../lib/kube/paths.ts';
+import { reloadsAt } from '../../lib/kube/client.ts';
 import { estimateRollout } from '../show/history.ts';
-import { progressOf, rememberedIn } from '../../lib/policy/stored-progress.ts';
+import { progressOf, rememberedIn } from '../../lib/policy/policy-status.ts';
 import { currentRestart } from '../../operator/plan/causes.ts';
 
 export const undo = onCluster<WithReason & { readonly to?: string; readonly now?: true }>(

@@ -2,8 +2,7 @@
 
 import { gatesIn, type GatesSpec } from '../../crds/gates/gates.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { expandQuery } from '../../lib/gates/metrics/metrics.ts';
-import { sendsSecret } from '../../lib/gates/metrics/metrics-server.ts';
+import { expandQuery, sendsSecret } from '../../lib/gates/metrics/metrics.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import type { ObservedPod } from '../cluster/pods.ts';
 import { parseServiceHost, createServiceProxy } from '../cluster/proxy.ts';

@@ -8,7 +8,7 @@ import type { Reload } from '../../crds/reload.ts';
 import { mapGates } from '../../lib/gates/table.ts';
 import { toPlannerPolicy } from '../../lib/policy/planned-policy.ts';
 import type { Comparison } from '../../operator/plan/situation.ts';
-import { rememberedIn } from '../../lib/policy/stored-progress.ts';
+import { rememberedIn } from '../../lib/policy/policy-status.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
 import { sayStart, sayVerdict } from '../../operator/plan/words.ts';
 import type { ObservedPod } from '../cluster/pods.ts';

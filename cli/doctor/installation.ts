@@ -3,7 +3,7 @@
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { sourcesOfPolicy } from '../../crds/source.ts';
-import { pathOf, PODS } from '../../lib/kube/paths.ts';
+import { pathOf, PODS } from '../../lib/kube/client.ts';
 import { isSidecar } from '../../lib/kube/pod-marks.ts';
 import type { RawPod } from '../../lib/kube/pods.ts';
 import { CA_CONFIG_MAP } from '../../lib/pki/authority.ts';

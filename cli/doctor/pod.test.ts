@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { PodManifest } from '../../lib/inject/pod-spec.ts';
+import type { PodManifest } from '../../lib/kube/pod-spec.ts';
 import { aPolicy, CANDIDATE, healthy, STABLE } from '../testing/objects.ts';
 import { checkPod } from './pod.ts';
 import type { PodReport } from '../cluster/pods.ts';

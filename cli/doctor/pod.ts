@@ -6,7 +6,7 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { identify, policiesSelecting, sidecarOf, conflictWith } from '../../lib/inject/claim.ts';
 import { appsOf, RUN_AS_USER } from '../../lib/inject/identity.ts';
 import { injectEach } from '../../lib/inject/inject.ts';
-import { allContainers, type PodManifest } from '../../lib/inject/pod-spec.ts';
+import { allContainers, type PodManifest } from '../../lib/kube/pod-spec.ts';
 import { REVISION_ANNOTATION } from '../../lib/inject/pin.ts';
 import { INJECT_LABEL, SLOT_ANNOTATION, UNPINNABLE_ANNOTATION } from '../../lib/kube/pod-marks.ts';
 import { type RawPod, stripPod } from '../../lib/kube/pods.ts';

@@ -3,10 +3,9 @@
 import { gatesIn } from '../../crds/gates/gates.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { sourcesOfPolicy } from '../../crds/source.ts';
-import { type PodManifest, sourcesIn } from '../../lib/gates/errors/read-pod.ts';
+import { type PodManifest, sourcesIn } from '../../lib/gates/errors/errors-gate.ts';
 import { isGenerated, isReplacing, ownedBy, takesNoPods } from '../../lib/inject/claim.ts';
-import { listInPages } from '../../lib/kube/client.ts';
-import { pathIn, pathOf, type Resource } from '../../lib/kube/paths.ts';
+import { listInPages, pathIn, pathOf, type Resource } from '../../lib/kube/client.ts';
 import { INJECT_LABEL, PROTECT_LABEL } from '../../lib/kube/pod-marks.ts';
 import { type Pod, type RawPod, stripPod } from '../../lib/kube/pods.ts';
 import { WORKLOADS } from '../../lib/kube/workloads.ts';

@@ -8,7 +8,7 @@ import { parseManifests } from './yaml-documents.ts';
 import { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { checkExpressions } from '../../crds/re2.ts';
 import { tooLarge } from '../../lib/policy/read-policy.ts';
-import type { PodManifest } from '../../lib/inject/pod-spec.ts';
+import type { PodManifest } from '../../lib/kube/pod-spec.ts';
 
 export type ManifestFile = { readonly name: string; readonly text: string };
 

@@ -4,7 +4,7 @@ import { isReplacing, replacesPods } from '../../lib/inject/claim.ts';
 import { injectEach } from '../../lib/inject/inject.ts';
 import { warnOfDeadline } from '../../lib/kube/replica-sets.ts';
 import { selects } from '../../lib/kube/selector.ts';
-import { windowOf } from '../../lib/policy/windows.ts';
+import { windowOf } from '../../lib/policy/planned-policy.ts';
 import { provesEdits } from '../cluster/proof.ts';
 import { type Outcome, describeError } from '../terminal/outcome.ts';
 import { type ManifestFile, parseObjects, type LocatedObject, parsePolicy, type PodTemplateRef, findPodTemplate } from './files.ts';

@@ -3,10 +3,10 @@
 import { stringify } from 'yaml';
 import { API_VERSION } from '../../crds/kind.ts';
 import { SOURCES_MAX } from '../../crds/source.ts';
-import { referencesIn } from '../../lib/kube/references.ts';
+import { referencesIn } from '../../lib/kube/pod-spec.ts';
 import type { Outcome } from '../terminal/outcome.ts';
 import type { Cluster } from '../cluster/cluster.ts';
-import { pathOf } from '../../lib/kube/paths.ts';
+import { pathOf } from '../../lib/kube/client.ts';
 import { isKube } from '../../lib/kube/errors.ts';
 import { type ToolSetup, type AnnotatedObject, readReloader, readSpring, readWave } from './tools.ts';
 

@@ -1,7 +1,7 @@
 /** Reads how other reload tools are set up for a workload: Stakater Reloader, wave-k8s, and the Spring configuration watcher. */
 
-import { type Referring, referencesIn } from '../../lib/kube/references.ts';
-import { list } from '../../lib/process/flags.ts';
+import { type Referring, referencesIn } from '../../lib/kube/pod-spec.ts';
+import { list } from '../../lib/process/process.ts';
 import { DURATION } from '../../crds/duration.ts';
 
 /** The fields of a workload, ConfigMap, Secret or Service that the other tools read. */

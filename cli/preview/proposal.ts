@@ -13,12 +13,12 @@ import type { SourceRef } from '../../lib/sources/revisions.ts';
 import { objectFor } from '../../lib/sources/names.ts';
 import { isKube, KubeError } from '../../lib/kube/errors.ts';
 import { type SourceData, kinds } from '../../lib/sources/source-kinds.ts';
-import { pathOf } from '../../lib/kube/paths.ts';
+import { pathOf } from '../../lib/kube/client.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { buildCheckInput } from '../../lib/preflight/preflight.ts';
 import { shortPolicyName, isJobForbidden, refusalIn } from '../../lib/kube/jobs.ts';
 import { createCheck } from '../../lib/preflight/checker-job.ts';
-import { inherit, splitOwnSpec } from '../../lib/policy/classes.ts';
+import { inherit, splitOwnSpec } from '../../lib/policy/read-policy.ts';
 
 /** The input of `plan`. `present` is the policy in the cluster, or null if the policy is new. */
 export type Proposal = { readonly policy: ReloadPolicy; readonly present: ReloadPolicy | null; readonly edits: readonly EditedSource[] };

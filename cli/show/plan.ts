@@ -1,9 +1,8 @@
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Reload } from '../../crds/reload.ts';
 import { sourcesOfPolicy } from '../../crds/source.ts';
-import { timeOf } from '../../crds/status-fields.ts';
-import { toPlannerPolicy } from '../../lib/policy/planned-policy.ts';
-import { windowOf } from '../../lib/policy/windows.ts';
+import { timeOf } from '../../crds/kind.ts';
+import { toPlannerPolicy, windowOf } from '../../lib/policy/planned-policy.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
 import { allowedUnavailable, countReached } from '../../operator/plan/pods/limits.ts';
 import type { Millis } from '../../operator/plan/situation.ts';

@@ -1,7 +1,7 @@
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Reload } from '../../crds/reload.ts';
-import { rememberedIn } from '../../lib/policy/stored-progress.ts';
+import { rememberedIn } from '../../lib/policy/policy-status.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
 import { sayStart } from '../../operator/plan/words.ts';
 import type { ObservedPod, PodReport } from '../cluster/pods.ts';

@@ -1,4 +1,4 @@
-// The schemas of `spec.from` in an ExternalConfig: one for each kind of server.
+/** Schemas of an ExternalConfig: `spec.from` for each kind of server, and `spec.refreshOn` for each broker that announces changes. */
 
 import { z } from 'zod';
 import { jsonPath } from '../http.ts';
@@ -18,6 +18,7 @@ import {
   socketAddress,
   token,
   treeFields,
+  contains,
 } from './fields.ts';
 
 /** The place in an HTTP response where a value is found. */
@@ -130,3 +131,59 @@ const mlflow = {
 
 /** `spec.from.<kind>`: the servers that config is copied from. external/presets/ has the code for each. */
 export const SERVERS = { http, consul, etcd, zookeeper, springCloudConfig, s3, gcs, appConfig, mlflow } as const;
+
+export const MECHANISMS = ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512'] as const;
+
+export const Topic = z.object({
+  address: socketAddress('tcp://kafka:9092'),
+  topic: z.string().min(1).max(249).describe('The topic, such as config-changes.'),
+  contains: contains(),
+  login: password(),
+  mechanism: z.enum(MECHANISMS).default('SCRAM-SHA-512').describe('How the login is sent.'),
+  certificate: certificate(),
+  ca: ca(),
+});
+
+const kafka = {
+  describe: 'A topic of Kafka.',
+  schema: Topic,
+};
+
+export const Exchange = z.object({
+  address: socketAddress('tcp://rabbitmq:5672'),
+  vhost: z.string().min(1).max(255).default('/').describe('The virtual host.'),
+  exchange: z.string().min(1).max(255).describe('The exchange, such as springCloudBus.'),
+  routingKey: z.string().min(1).max(255).default('#').describe('Selects the messages to receive. # stands for all.'),
+  contains: contains(),
+  login: password(),
+  ca: ca(),
+});
+
+const rabbitmq = {
+  describe:
+    'An exchange of RabbitMQ, such as that of Spring Cloud Bus. A queue is created for it, and is deleted when the connection ends.',
+  schema: Exchange,
+};
+
+export const queue = ruled(
+  z.string().max(1024),
+  matches(
+    /^https?:\/\/[-A-Za-z0-9._:[\]]+\/[-A-Za-z0-9_./]+$/,
+    'queue must be the URL of a queue, such as https://sqs.eu-central-1.amazonaws.com/123456789012/shop',
+  ),
+);
+
+const sqs = {
+  describe:
+    'A queue of AWS SQS, with events of S3 or of SNS, or with messages of your own. It must be for this alone: what was read is deleted.',
+  schema: z.object({
+    queue: queue.describe("The queue's URL, such as https://sqs.eu-central-1.amazonaws.com/123456789012/shop."),
+    region: region(),
+    credentials: credentials(),
+    contains: contains(),
+    ca: ca(),
+  }),
+};
+
+/** `spec.refreshOn[].<kind>`: the brokers whose messages start a refresh. external/events/ has the code for each. */
+export const BROKERS = { kafka, rabbitmq, sqs } as const;

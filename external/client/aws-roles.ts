@@ -5,9 +5,8 @@
 
 import { z } from 'zod';
 import type { Ask } from '../../lib/http/ask.ts';
-import type { Kube } from '../../lib/kube/client.ts';
+import { type Kube, pathOf } from '../../lib/kube/client.ts';
 import { isKube } from '../../lib/kube/errors.ts';
-import { pathOf } from '../../lib/kube/paths.ts';
 import type { Locate } from './locate.ts';
 import { type Refused, refused, type Role, SEND_TO } from '../presets/preset.ts';
 

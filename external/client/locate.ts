@@ -6,8 +6,7 @@
 import { BlockList, connect as connectPlain, isIP, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import { assertMayAsk, isAllowedAddress, lookupOf, type MayAsk, type HttpRequest, TOO_SLOW } from '../../lib/http/ask.ts';
-import type { Kube } from '../../lib/kube/client.ts';
-import { pathOf } from '../../lib/kube/paths.ts';
+import { type Kube, pathOf } from '../../lib/kube/client.ts';
 
 /** The destination of a request, in the form that `ask` needs. */
 export type Located = Pick<HttpRequest, 'origin' | 'mayAsk'> & { readonly headers: { readonly host: string }; readonly servername: string };

@@ -18,7 +18,7 @@ import { createCircuitBreaker } from './circuit-breaker.ts';
 import { originOf, type Refused, refused } from '../presets/preset.ts';
 import { isWatched, openServer } from '../presets/table.ts';
 import { createBudget } from '../client/read-server.ts';
-import { MESSAGE_MAX, timeOf } from '../../crds/status-fields.ts';
+import { MESSAGE_MAX, timeOf } from '../../crds/kind.ts';
 import { cut } from '../../lib/text/cut.ts';
 
 export type Copying = {

@@ -3,7 +3,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { ExternalConfig } from '../../crds/external-config.ts';
 import { dataKey } from '../../crds/names.ts';
-import type { Kube } from '../../lib/kube/client.ts';
+import { type Kube, pathOf } from '../../lib/kube/client.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
 import { slots } from '../../lib/limits/limiters.ts';
 import { firstLine } from '../../lib/text/one-line.ts';
@@ -11,7 +11,6 @@ import { type ReadDependencies, NOT_ASKED, readServer } from '../client/read-ser
 import { type Content, type Refused, refused, refuseIfTooLarge } from '../presets/preset.ts';
 import { openServer } from '../presets/table.ts';
 import { API_VERSION, COPIED_VERSION, CHANGED_BY, COPIER } from '../../crds/kind.ts';
-import { pathOf } from '../../lib/kube/paths.ts';
 
 export type PollDependencies = ReadDependencies & {
   readonly kube: Pick<Kube, 'get' | 'list' | 'create' | 'replace'>;

@@ -10,7 +10,7 @@ import type { z } from 'zod';
 import type { HttpAnswer, HttpRequest } from '../../lib/http/ask.ts';
 import type { HttpServer, Read, Reached } from '../presets/preset.ts';
 import type { SocketAddress } from '../client/locate.ts';
-import type { MECHANISMS } from '../../crds/external/brokers.ts';
+import type { MECHANISMS } from '../../crds/external/servers.ts';
 
 /** A kind of broker whose messages start a poll, such as Kafka. Each kind has an entry in table.ts. */
 export type EventKind<Schema extends z.ZodType = z.ZodType> = {

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { type BROKERS, queue } from '../../crds/external/brokers.ts';
+import { type BROKERS, queue } from '../../crds/external/servers.ts';
 import { SIGNING_KEYS } from '../../crds/access.ts';
 import { region } from '../../crds/external/fields.ts';
 import { awsLogin, sign } from '../presets/aws.ts';

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { type BROKERS, Topic, Exchange } from '../../crds/external/brokers.ts';
+import { type BROKERS, Topic, Exchange } from '../../crds/external/servers.ts';
 import { type EventKind, eventKind, type Job, type Publisher } from './event.ts';
 import { sqs } from './sqs.ts';
 import { passwordKeys } from '../presets/preset.ts';
@@ -36,7 +36,7 @@ function publishInThread(job: Job): Publisher {
   return { loginKeys: ['username', 'password'], publish: (message, context) => context.runJob({ ...job, message }, context) };
 }
 
-/** The kinds of brokers. A new one needs its code in this folder, an entry here, and its fields in crds/external/brokers.ts. */
+/** The kinds of brokers. A new one needs its code in this folder, an entry here, and its fields in crds/external/servers.ts. */
 export const EVENTS = { kafka, rabbitmq, sqs } as const satisfies Record<keyof typeof BROKERS, unknown>;
 
 type Entry = { readonly [Name in keyof typeof EVENTS]?: z.output<(typeof BROKERS)[Name]['schema']> | undefined };

@@ -1,6 +1,6 @@
 /** What one round of the gate `errors` costs the operator and the API server, for 10 pods. */
 
-import { MAX_LOG_BYTES, parseLog } from '../../lib/gates/errors/read-pod.ts';
+import { MAX_LOG_BYTES, parseLog } from '../../lib/gates/errors/errors-gate.ts';
 import { countLog, countPage } from '../../lib/gates/errors/signals.ts';
 import { type Findings, median } from './findings.ts';
 

@@ -1,6 +1,6 @@
 import { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { inject } from '../../lib/inject/inject.ts';
-import type { PodManifest } from '../../lib/inject/pod-spec.ts';
+import type { PodManifest } from '../../lib/kube/pod-spec.ts';
 import { type Findings, median, p99 } from './findings.ts';
 
 const POLICIES = 1_000;

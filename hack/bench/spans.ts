@@ -3,7 +3,7 @@
 import { rmSync } from 'node:fs';
 import { createServer, type ServerHttp2Stream } from 'node:http2';
 import { connectAs, type Kube } from '../../lib/kube/client.ts';
-import { findCredentials } from '../../lib/kube/credentials.ts';
+import { findCredentials } from '../../lib/kube/transport.ts';
 
 /** A W3C `traceparent` header with the sampled flag. All requests share one trace, so spans are matched by their times. */
 const TRACEPARENT = `00-${'1'.repeat(32)}-${'1'.repeat(16)}-01`;

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { PodManifest } from '../../lib/inject/pod-spec.ts';
+import type { PodManifest } from '../../lib/kube/pod-spec.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import { SIDECAR_CONTAINER } from '../../lib/kube/pod-marks.ts';
 import { type Cluster, createCluster } from '../../test/support/cluster.ts';

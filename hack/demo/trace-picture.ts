@@ -3,7 +3,7 @@
 import { writeFileSync } from 'node:fs';
 import { aFleet, aPolicy, change } from '../../test/fleet/index.ts';
 import { trace } from '../../test/fleet/trace.ts';
-import type { Span } from '../../operator/report/traces/span.ts';
+import type { Span } from '../../operator/report/traces/traces.ts';
 
 const PICTURE = 'docs/pictures/trace.svg';
 /** The second at which wave 2 is approved. */

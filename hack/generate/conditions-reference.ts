@@ -1,7 +1,7 @@
 /** Generates docs/reference/conditions.md, and the reason codes of docs/operations/troubleshooting.md, from the table of reasons. */
 
 import { readFileSync, writeFileSync } from 'node:fs';
-import { Conditions } from '../../crds/status-fields.ts';
+import { Conditions } from '../../crds/kind.ts';
 import { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import { listReasons } from '../../operator/plan/reasons.ts';
 import { ADVICE, ADVICE_ON_PODS } from './advice.ts';

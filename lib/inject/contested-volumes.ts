@@ -5,11 +5,10 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { type Source, sourcesOf } from '../../crds/source.ts';
 import type { SourcePath } from '../protocol/protocol.ts';
 import { isSidecar } from '../kube/pod-marks.ts';
-import { shownBy } from './filled-volumes.ts';
+import { shownBy, findSidecar } from './filled-volumes.ts';
 import { pathOfSource } from '../sources/content.ts';
-import { findSidecar } from './filled-volumes.ts';
 import { appsOf } from './identity.ts';
-import { allContainers, type PodManifest, type Volume } from './pod-spec.ts';
+import { allContainers, type PodManifest, type Volume } from '../kube/pod-spec.ts';
 import { describeSource } from './eligibility.ts';
 
 /** Volumes that show sources of this policy and belong to another one: the volume's name, and the other policy's. */

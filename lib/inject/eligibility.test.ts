@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parse } from 'yaml';
 import { inject } from './inject.ts';
-import type { PodManifest } from './pod-spec.ts';
+import type { PodManifest } from '../kube/pod-spec.ts';
 import { aPolicy, OPTIONS } from './testing/shapes.ts';
 
 const POLICY = `

@@ -14,9 +14,8 @@ import {
   withSinglePaths,
   withMountPoints,
 } from './filled-volumes.ts';
-import { type SidecarConfig, ownVolumes } from './own-volumes.ts';
-import { allContainers, type Container, type PodManifest, type Volume } from './pod-spec.ts';
-import { filledVariable } from './sidecar-container.ts';
+import { type SidecarConfig, ownVolumes, filledVariable } from './sidecar-container.ts';
+import { allContainers, type Container, type PodManifest, type Volume } from '../kube/pod-spec.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { appsOf } from './identity.ts';
 import type { Source } from '../../crds/source.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { inject, type Injection } from './inject.ts';
-import type { PodManifest } from './pod-spec.ts';
+import type { PodManifest } from '../kube/pod-spec.ts';
 import { filledBy, withMountPoints } from './filled-volumes.ts';
 import { aPolicy, OPTIONS } from './testing/shapes.ts';
 

@@ -7,7 +7,7 @@ import { posix } from 'node:path';
 import type { Source } from '../../crds/source.ts';
 import type { SourcePath } from '../protocol/protocol.ts';
 import { isSidecar } from '../kube/pod-marks.ts';
-import { allContainers, type Container, type Item, type KeysOf, type Mount, type PodManifest, type Volume } from './pod-spec.ts';
+import { allContainers, type Container, type Item, type KeysOf, type Mount, type PodManifest, type Volume } from '../kube/pod-spec.ts';
 import { pathOfSource } from '../sources/content.ts';
 
 /** The sidecar's environment variable with the volumes that it fills, as JSON. */

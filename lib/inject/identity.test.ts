@@ -6,7 +6,7 @@ import { inject } from './inject.ts';
 import { checkProcessSharing, usersOf } from './identity.ts';
 import { aPolicy, OPTIONS } from './testing/shapes.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import type { PodManifest } from './pod-spec.ts';
+import type { PodManifest } from '../kube/pod-spec.ts';
 
 const POLICY = aPolicy({ sources: [{ configMap: { name: 'web' } }], handle: { signal: { container: 'nginx', process: 'nginx' } } });
 const SPEC = {

@@ -4,9 +4,8 @@ import { signalTarget } from '../../crds/handles/handle.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Memory } from '../../crds/reload-policy-status.ts';
 import { isSidecar } from '../kube/pod-marks.ts';
-import type { Container, PodManifest, User } from './pod-spec.ts';
+import { type Container, type PodManifest, type User, referencesIn } from '../kube/pod-spec.ts';
 import { ownerOf, type Pod as RunningPod, type RawPod } from '../kube/pods.ts';
-import { referencesIn, type Referring } from '../kube/references.ts';
 
 /** An annotation with the app's user, for pods whose spec does not have it: `101`, or `101:101` with the group. */
 export const RUN_AS_USER = 'fleetreload.dev/run-as-user';
@@ -149,7 +148,7 @@ export function checkProcessSharing(pod: PodManifest, { signal }: ReloadPolicy['
 
 function hasSecret({ spec: { volumes = [] } }: PodManifest, app: Container): boolean {
   const mounted = volumes.filter(({ name }) => app.volumeMounts?.some((mount) => mount.name === name));
-  return referencesIn({ containers: [app], volumes: mounted } as Referring).some((source) => source.startsWith('Secret/'));
+  return referencesIn({ containers: [app], volumes: mounted }).some((source) => source.startsWith('Secret/'));
 }
 
 /** The warning where injection sets shareProcessNamespace. */

@@ -3,17 +3,23 @@ import type { ReloadPolicy, ReloadPolicySpec } from '../../crds/reload-policy.ts
 import { sourcesOf } from '../../crds/source.ts';
 import { MAX_REVISION_FILES, type MountedKey } from '../protocol/protocol.ts';
 import { isJob } from '../kube/pods.ts';
-import { referencesIn, type Referring } from '../kube/references.ts';
+import { referencesIn, allContainers, type Container, type PodManifest, type User } from '../kube/pod-spec.ts';
 import { INJECT_LABEL, isSidecar, SIDECAR_CONTAINER, sidecarNameFor } from '../kube/pod-marks.ts';
 import { identify, policiesSelecting, isReplacing, sidecarOf, type SidecarOf, startsOn as stableOf } from './claim.ts';
 import { type Contested, contestedIn, checkContested, withoutVolumes } from './contested-volumes.ts';
 import { filledBy, type FoundSidecar, findSidecar, withReadOnlyMounts, withSinglePaths, withMountPoints } from './filled-volumes.ts';
 import { identityOf, checkProcessSharing, userSeen } from './identity.ts';
-import { inMemory, type SidecarConfig, ownVolumes, type StartsOn } from './own-volumes.ts';
+import {
+  inMemory,
+  type SidecarConfig,
+  ownVolumes,
+  type StartsOn,
+  withMoreVolumes,
+  type InjectOptions,
+  sidecarFor,
+} from './sidecar-container.ts';
 import { withoutHashes } from './pin.ts';
-import { allContainers, type Container, type PodManifest, type User } from './pod-spec.ts';
 import { exemptedBy, checkEligibility } from './eligibility.ts';
-import { withMoreVolumes, type InjectOptions, sidecarFor } from './sidecar-container.ts';
 import { gatesIn } from '../../crds/gates/gates.ts';
 
 export type { InjectOptions } from './sidecar-container.ts';
@@ -161,7 +167,7 @@ function sidecarsOf({ spec }: PodManifest): Parameters<SidecarOf>[0] {
   return {
     managed: names.includes(SIDECAR_CONTAINER),
     sidecars: names.filter((name) => name !== SIDECAR_CONTAINER),
-    refersTo: referencesIn(spec as Referring),
+    refersTo: referencesIn(spec),
   };
 }
 

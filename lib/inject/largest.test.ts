@@ -4,7 +4,7 @@ import { sourcesOf } from '../../crds/source.ts';
 import { startsOn } from './claim.ts';
 import { contestedIn } from './contested-volumes.ts';
 import { inject } from './inject.ts';
-import type { PodManifest } from './pod-spec.ts';
+import type { PodManifest } from '../kube/pod-spec.ts';
 import { filledBy, filledVolumesIn, withMountPoints } from './filled-volumes.ts';
 import { pinPod } from './pin.ts';
 import { patchOf } from '../../operator/webhook/admission-review.ts';

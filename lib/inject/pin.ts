@@ -1,6 +1,15 @@
-import { allContainers, type Container, type EnvFrom, type EnvVar, type PodManifest, type Projection, type Volume } from './pod-spec.ts';
+import {
+  allContainers,
+  type Container,
+  type EnvFrom,
+  type EnvVar,
+  type PodManifest,
+  type Projection,
+  type Volume,
+  optionalIn,
+  referencesIn,
+} from '../kube/pod-spec.ts';
 import type { SourceKind } from '../sources/content.ts';
-import { optionalIn, referencesIn, type Referring } from '../kube/references.ts';
 import { isPin, pinnedName, type SourceRef, stableName, stableNameFor, withoutDigest } from '../sources/revisions.ts';
 import { SLOT_ANNOTATION, RENEWED_ANNOTATION } from '../kube/pod-marks.ts';
 import { type Source, withoutHash } from '../../crds/source.ts';
@@ -33,8 +42,8 @@ export function pinPod(
   pod: PodManifest,
   { revision, sources, slot, renewed = [], names: objects = {}, sidecar }: PinOptions,
 ): PodManifest | null {
-  const refersTo = new Set(referencesIn(pod.spec as Referring));
-  const optional = new Set(optionalIn(pod.spec as Referring));
+  const refersTo = new Set(referencesIn(pod.spec));
+  const optional = new Set(optionalIn(pod.spec));
   /** The names by which the pod refers to a source before it is pinned. */
   const namesOf = (source: SourceRef): readonly string[] => {
     const live = [source.name, ...(objects[`${source.kind}/${source.name}`] ?? []).map((object) => object.slice(source.kind.length + 1))];
@@ -126,7 +135,7 @@ export function withRenamedSources(pod: PodManifest, newNameFor: (kind: SourceKi
 
 /** Gives references with kustomize's hash the names of their sources. `restore` gives the references that are left their names back. */
 export function withoutHashes(pod: PodManifest, sources: readonly Source[]) {
-  const references = new Set(referencesIn(pod.spec as Referring));
+  const references = new Set(referencesIn(pod.spec));
   const objects = new Map<string, string>();
   const renamed = withRenamedSources(pod, (kind, name) => {
     const source = withoutHash(name);

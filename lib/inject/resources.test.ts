@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { PodManifest, Resources } from './pod-spec.ts';
+import type { PodManifest, Resources } from '../kube/pod-spec.ts';
 import { resourcesFor } from './sidecar-container.ts';
 
 const aPod = (resources: Resources = {}): PodManifest => ({ spec: { containers: [{ name: 'app', resources }] } });

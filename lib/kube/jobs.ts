@@ -2,8 +2,7 @@
 
 import { createHash } from 'node:crypto';
 import { cut } from '../text/cut.ts';
-import type { Kube } from './client.ts';
-import { pathOf, PODS } from './paths.ts';
+import { type Kube, pathOf, PODS } from './client.ts';
 import { escaped, firstLine } from '../text/one-line.ts';
 import type { KubeError } from './errors.ts';
 

@@ -1,8 +1,7 @@
 /** Writes Events, and reads FailedCreate Events to learn why a workload has too few pods. */
 
-import type { Kube } from './client.ts';
+import { type Kube, pathOf } from './client.ts';
 import { KubeError } from './errors.ts';
-import { pathOf } from './paths.ts';
 import type { Pod } from './pods.ts';
 import { stuckFor, type Workload } from './workloads.ts';
 

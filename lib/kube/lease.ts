@@ -1,7 +1,6 @@
 import { randomUUID } from 'node:crypto';
-import type { Kube } from './client.ts';
+import { type Kube, pathOf } from './client.ts';
 import type { Log } from '../process/process.ts';
-import { pathOf } from './paths.ts';
 import { isKube } from './errors.ts';
 
 const LEASES = { apiVersion: 'coordination.k8s.io/v1', plural: 'leases' };

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type At, pathIn, pathOf } from './paths.ts';
+import { type At, pathIn, pathOf } from './client.ts';
 
 const PODS = { apiVersion: 'v1', plural: 'pods' };
 const POLICIES = { apiVersion: 'fleetreload.dev/v1alpha1', plural: 'reloadpolicies' };

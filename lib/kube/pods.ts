@@ -21,7 +21,7 @@ import {
   TEMPLATE_HASH,
   UNPINNABLE_ANNOTATION,
 } from './pod-marks.ts';
-import { optionalIn, readOnceIn, type Referring, referencesIn, variablesIn } from './references.ts';
+import { optionalIn, readOnceIn, type Referring, referencesIn, variablesIn } from './pod-spec.ts';
 import {
   byName,
   type Container,

@@ -6,7 +6,7 @@ import type { CallOptions, Kube, List } from './client.ts';
 import { KubeError, refusalOf } from './errors.ts';
 import { type Health, reflect, type Tuning } from './reflector.ts';
 import { MAX_LINE_BYTES } from './watch-events.ts';
-import { type Copy, joined } from './reflectors.ts';
+import { type Copy, joined } from './reflector-group.ts';
 
 test('a stream tells the list first; what it did not name is gone when it says that it is whole', async (t) => {
   const { server, store, told } = start(t);

@@ -3,7 +3,7 @@ import { PassThrough } from 'node:stream';
 import { type TestContext, test } from 'node:test';
 import type { CallOptions } from './client.ts';
 import { KubeError } from './errors.ts';
-import { createReflectors, type Scope } from './reflectors.ts';
+import { createReflectors, type Scope } from './reflector-group.ts';
 
 test('of several namespaces each is watched by itself, and all are one copy', async (t) => {
   const { asked, watch, known } = open(t, { 'pods in shop': ['a'], 'pods in blog': ['b'] });

@@ -3,9 +3,8 @@
  * selector selects its pods, makes a pod again when it is gone. So its pods can be replaced, one after the other.
  */
 
-import type { Kube } from './client.ts';
+import { type Kube, pathOf } from './client.ts';
 import { isKube } from './errors.ts';
-import { pathOf } from './paths.ts';
 import type { Controller, Pod } from './pods.ts';
 import type { Workload } from './workloads.ts';
 

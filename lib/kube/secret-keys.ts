@@ -1,9 +1,8 @@
 /** Reads the tokens, logins and CA certificates that policies name, from Secrets and ConfigMaps. */
 
 import type { MountedKey } from '../protocol/protocol.ts';
-import type { Kube } from './client.ts';
+import { type Kube, pathOf } from './client.ts';
 import { isKube } from './errors.ts';
-import { pathOf } from './paths.ts';
 
 /** This annotation of a Secret names the origin that its content may be sent to. Without it, a policy's author could read any Secret. */
 const PROMETHEUS_ANNOTATION = 'fleetreload.dev/prometheus';

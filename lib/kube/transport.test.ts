@@ -3,8 +3,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
-import type { Credential } from './credentials.ts';
-import { createTransport } from './transport.ts';
+import { type Credential, createTransport } from './transport.ts';
 
 test('a token that was refused is read again, and the new one rides on the old connections', async (t) => {
   const { ask, seen } = await start(t, [token('old'), token('new')]);

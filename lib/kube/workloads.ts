@@ -5,7 +5,7 @@ import type { Bound } from '../../operator/plan/situation.ts';
 import { withoutHash } from '../../crds/source.ts';
 import { cut } from '../text/cut.ts';
 import { boundLabels, controllerIn, controllerUid, SIDECAR_CONTAINER, TEMPLATE_HASH } from './pod-marks.ts';
-import { placesIn } from './references.ts';
+import { placesIn } from './pod-spec.ts';
 import { BOUND_LABEL, parseBound, SET_ANNOTATIONS } from './replica-sets.ts';
 import type { KubeObject } from './watch-events.ts';
 

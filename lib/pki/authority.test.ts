@@ -2,9 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { X509Certificate } from 'node:crypto';
 import { KubeError } from '../kube/errors.ts';
-import { keepAuthority, keepServing, type CaClient, publishCa, type Trusted } from './authority.ts';
-import { certificatesIn, makeAuthority, type Serving } from './certificates.ts';
-import { OVERLAP_MS } from './ca-secret.ts';
+import { keepAuthority, type CaClient, publishCa, OVERLAP_MS } from './authority.ts';
+import { keepServing, type Trusted, certificatesIn, makeAuthority, type Serving } from './certificates.ts';
 import { until } from '../../operator/link/testing/a-link.ts';
 import { turnedClock } from '../../operator/link/testing/turned-clock.ts';
 

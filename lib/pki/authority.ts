@@ -1,21 +1,8 @@
-/** Keeps the operator's own CA and serving certificate valid, and publishes the CA bundle to the namespaces of pods. */
+/** Keeps the operator's own CA in a Secret, replaces the CA before it expires, and publishes the CA bundle to the namespaces of pods. */
 
 import { isKube, isRefused } from '../kube/errors.ts';
-import {
-  unexpired,
-  bundleOf,
-  CA_KEY,
-  CA_SECRET,
-  type CaSecret,
-  type CaState,
-  LABELS,
-  nextStep,
-  readCaSecret,
-  rotationOf,
-  buildCaSecret,
-} from './ca-secret.ts';
-import { type Authority, faultOf, issue, makeAuthority, type Serving, SERVING_MS } from './certificates.ts';
-import type { Clock, Log } from '../process/process.ts';
+import { type Authority, faultOf, makeAuthority, certificatesIn, EARLY_MS, type Trusted } from './certificates.ts';
+import { X509Certificate } from 'node:crypto';
 
 /** The methods of `lib/kube/client.ts` that this file needs. */
 export type CaClient = {
@@ -23,9 +10,6 @@ export type CaClient = {
   readonly create: <T>(path: string, body: object) => Promise<T>;
   readonly replace: <T>(path: string, body: object) => Promise<T>;
 };
-
-/** The CA that signs, and the PEMs that pods are told to trust: more than one while a CA is changed. */
-export type Trusted = { readonly authority: Authority; readonly bundle: string };
 
 export const CA_CONFIG_MAP = 'fleetreload-ca';
 
@@ -136,73 +120,126 @@ async function writeCa(kube: CaClient, namespace: string, bundle: string, labels
 
 type ConfigMap = Pick<CaSecret, 'metadata' | 'data'>;
 
-export type RenewOptions = {
-  /** Reads the CA again, since it may have changed. `publishedSince`: when the current bundle was first published, or null. */
-  readonly authority: (publishedSince: number | null) => Promise<Trusted>;
-  /** DNS names, or IP addresses. */
-  readonly dnsNames: readonly string[];
-  readonly clock: Clock;
-  readonly log: Log;
-  /** The life of a serving certificate. Default: 30 days. */
-  readonly lifeMs?: number | undefined;
-  /** Called with each new certificate. */
-  readonly onServing: (serving: Serving) => void;
-  readonly onBundle: (bundle: string) => void;
+/** A certificate's validity, in ms since 1970. */
+export type Life = { readonly from: number; readonly until: number };
+
+/** The change from one CA to the next. All of it is in one Secret, so that each step is one write: a crash cannot leave half of a step. */
+export type Rotation = {
+  readonly signing: Life;
+  /** Pods are told to trust the next CA already. `since`: when it was written to the Secret. */
+  readonly next: (Life & { readonly since: number }) | null;
+  /** CAs that are trusted and do not sign: older ones, and those of others. */
+  readonly others: readonly Life[];
 };
 
-export type Renewal = {
-  /** The first certificate. The next ones come by `onServing`. */
-  readonly serving: Serving;
-  /** The present CA and bundle. */
-  readonly trusted: Trusted;
-  /** Reads the CA now: a new leader must not publish a bundle that is an hour old. Throws where that fails. */
-  readonly refresh: () => Promise<void>;
-  readonly stop: () => void;
+export type RotationStep = 'nothing' | 'make the next' | 'sign with the next' | 'forget the expired';
+
+/** Pods know the next CA for so long before it signs. The kubelet needs up to two minutes to bring them the ConfigMap. */
+export const OVERLAP_MS = 10 * 60_000;
+
+/** Returns the step that is due now. `publishedSince`: since when this leader has published the current bundle, or null. */
+export function nextStep({ signing, next, others }: Rotation, publishedSince: number | null, now: number): RotationStep {
+  // An expired CA is of no use to pods, whatever they have been told.
+  if (next !== null && isOver(signing, now)) return 'sign with the next';
+  if (next !== null && publishedSince !== null && now - Math.max(next.since, publishedSince) >= OVERLAP_MS) return 'sign with the next';
+  if (next === null && now >= nextCaDueAt(signing)) return 'make the next';
+  return others.some((life) => isOver(life, now)) ? 'forget the expired' : 'nothing';
+}
+
+/** The next CA is made when a third of the present one's life is left: three years of ten, twenty minutes of an hour. */
+function nextCaDueAt({ from, until }: Life): number {
+  return from + ((until - from) * 2) / 3;
+}
+
+export function isOver({ until }: Life, now: number): boolean {
+  return until <= now;
+}
+
+/** The content of the Secret `fleet-reload-ca`. */
+export type CaState = {
+  readonly authority: Authority;
+  readonly next: (Authority & { readonly since: number }) | null;
+  /** CAs that are trusted too: older ones, and those that somebody put there. */
+  readonly others: readonly string[];
+  /** The operator created the Secret. A Secret of another owner, such as cert-manager, is never written. */
+  readonly ours: boolean;
 };
 
-const REFRESH_INTERVAL_MS = 3_600_000;
-
-/**
- * Issues a serving certificate, and checks it each hour, or more often if its life is short.
- * The certificate is renewed when a third of its life is left, or when the CA has changed.
- */
-export async function keepServing(options: RenewOptions): Promise<Renewal> {
-  const { authority, dnsNames, clock, log, lifeMs = SERVING_MS, onServing, onBundle } = options;
-  let trusted = await authority(null);
-  let publishedSince = clock.now();
-  let serving = await issue(trusted.authority, dnsNames, clock.now(), lifeMs);
-  let refreshing: Promise<void> = Promise.resolve();
-
-  const refreshOnce = async () => {
-    const before = trusted;
-    trusted = await authority(publishedSince);
-    if (trusted.bundle !== before.bundle) {
-      publishedSince = clock.now();
-      log.info({ certificates: trusted.bundle.split('BEGIN CERTIFICATE').length - 1 }, 'the CA bundle for pods has changed');
-      onBundle(trusted.bundle);
-    }
-    if (clock.now() < serving.renewAt && trusted.authority.cert === before.authority.cert) return;
-    serving = await issue(trusted.authority, dnsNames, clock.now(), lifeMs);
-    log.info({ renewAt: new Date(serving.renewAt).toISOString() }, 'serving certificate renewed');
-    onServing(serving);
+export type CaSecret = {
+  readonly metadata: {
+    readonly name: string;
+    readonly namespace: string;
+    readonly labels?: Readonly<Record<string, string>>;
+    readonly annotations?: Readonly<Record<string, string>>;
   };
-  /** Refreshes run one after another, because each compares with the result of the last. */
-  const refresh = () => {
-    const refreshed = refreshing.then(refreshOnce);
-    // The caller gets the error. The next refresh only waits for this one.
-    refreshing = refreshed.catch(() => {});
-    return refreshed;
-  };
-  const stop = clock.every(Math.min(REFRESH_INTERVAL_MS, lifeMs / 12), () => {
-    // The current certificate has a third of its life left, so the next refresh is soon enough.
-    refresh().catch((error: unknown) => log.warn({ error: String(error) }, 'serving certificate could not be renewed yet'));
-  });
+  readonly data?: Readonly<Record<string, string>>;
+};
+
+export const CA_SECRET = 'fleet-reload-ca';
+export const CA_KEY = 'ca.crt';
+export const LABELS = { 'app.kubernetes.io/managed-by': 'fleet-reload' };
+/** When the next CA was made, in ISO 8601. */
+const NEXT_SINCE_ANNOTATION = 'fleetreload.dev/next-ca-since';
+
+export function readCaSecret({ metadata, data = {} }: CaSecret): CaState {
+  const text = (key: string) => Buffer.from(data[key] ?? '', 'base64').toString('utf8');
+  const [cert = ''] = certificatesIn(text('tls.crt'));
+  const [next] = certificatesIn(text('next.crt'));
+  const since = Date.parse(metadata.annotations?.[NEXT_SINCE_ANNOTATION] ?? '');
   return {
-    serving,
-    get trusted() {
-      return trusted;
-    },
-    refresh,
-    stop,
+    authority: { cert, key: text('tls.key') },
+    // Without a readable date, the overlap counts from when pods were told.
+    next: next === undefined ? null : { cert: next, key: text('next.key'), since: Number.isNaN(since) ? 0 : since },
+    others: certificatesIn(text('tls.crt') + text(CA_KEY)).filter((pem) => pem !== cert && pem !== next),
+    ours: metadata.labels?.['app.kubernetes.io/managed-by'] === LABELS['app.kubernetes.io/managed-by'],
   };
+}
+
+/** The Secret with this content. It has the metadata of `before`, and so its resourceVersion. */
+export function buildCaSecret({ authority, next, others }: Omit<CaState, 'ours'>, namespace: string, before?: CaSecret): object {
+  const { [NEXT_SINCE_ANNOTATION]: _, ...annotations } = before?.metadata.annotations ?? {};
+  const texts = {
+    'tls.crt': authority.cert,
+    'tls.key': authority.key,
+    [CA_KEY]: [authority.cert, next?.cert ?? '', ...others].join(''),
+    ...(next && { 'next.crt': next.cert, 'next.key': next.key }),
+  };
+  return {
+    apiVersion: 'v1',
+    kind: 'Secret',
+    type: 'kubernetes.io/tls',
+    metadata: {
+      ...(before?.metadata ?? { name: CA_SECRET, namespace, labels: LABELS }),
+      annotations: next ? { ...annotations, [NEXT_SINCE_ANNOTATION]: new Date(next.since).toISOString() } : annotations,
+    },
+    data: Object.fromEntries(Object.entries(texts).map(([key, text]) => [key, Buffer.from(text).toString('base64')])),
+  };
+}
+
+/** The CAs that pods are told to trust: all that have not expired. */
+export function bundleOf({ authority, next, others }: CaState, now: number): string {
+  return [authority.cert, ...(next ? [next.cert] : []), ...unexpired(others, now)].join('');
+}
+
+export function unexpired(certificates: readonly string[], now: number): readonly string[] {
+  return certificates.filter((pem) => !isOver(lifeOf(pem), now));
+}
+
+export function rotationOf({ authority, next, others }: CaState): Rotation {
+  return {
+    signing: lifeOf(authority.cert),
+    next: next && { ...lifeOf(next.cert), since: next.since },
+    others: others.map(lifeOf),
+  };
+}
+
+/** A text that is no certificate counts as expired. */
+function lifeOf(pem: string): Life {
+  try {
+    const { validFromDate, validToDate } = new X509Certificate(pem);
+    // Our certificates are backdated by EARLY_MS, for clocks that are behind. That time does not count as their life.
+    return { from: validFromDate.getTime() + EARLY_MS, until: validToDate.getTime() };
+  } catch {
+    return { from: 0, until: 0 };
+  }
 }

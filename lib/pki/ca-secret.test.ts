@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { nextStep, OVERLAP_MS, type Rotation } from './ca-secret.ts';
+import { nextStep, OVERLAP_MS, type Rotation } from './authority.ts';
 
 const MINUTE = 60_000;
 const HOUR = 60 * MINUTE;

@@ -1,7 +1,10 @@
+/** Creates CAs and serving certificates, and renews a serving certificate before it expires. */
+
 import 'reflect-metadata'; // The next import needs it.
 import { createPrivateKey, type webcrypto, X509Certificate as Parsed } from 'node:crypto';
 import { isIP } from 'node:net';
 import * as x509 from '@peculiar/x509';
+import type { Log, Clock } from '../process/process.ts';
 
 /** The certificate and key of a TLS server, in PEM. */
 export type Serving = { readonly cert: string; readonly key: string };
@@ -103,4 +106,78 @@ function pemOf(certificate: x509.X509Certificate): string {
 
 async function keyOf({ privateKey }: webcrypto.CryptoKeyPair): Promise<string> {
   return `${x509.PemConverter.encode(await crypto.subtle.exportKey('pkcs8', privateKey), 'PRIVATE KEY')}\n`;
+}
+
+/** The CA that signs, and the PEMs that pods are told to trust: more than one while a CA is changed. */
+export type Trusted = { readonly authority: Authority; readonly bundle: string };
+
+export type RenewOptions = {
+  /** Reads the CA again, since it may have changed. `publishedSince`: when the current bundle was first published, or null. */
+  readonly authority: (publishedSince: number | null) => Promise<Trusted>;
+  /** DNS names, or IP addresses. */
+  readonly dnsNames: readonly string[];
+  readonly clock: Clock;
+  readonly log: Log;
+  /** The life of a serving certificate. Default: 30 days. */
+  readonly lifeMs?: number | undefined;
+  /** Called with each new certificate. */
+  readonly onServing: (serving: Serving) => void;
+  readonly onBundle: (bundle: string) => void;
+};
+
+export type Renewal = {
+  /** The first certificate. The next ones come by `onServing`. */
+  readonly serving: Serving;
+  /** The present CA and bundle. */
+  readonly trusted: Trusted;
+  /** Reads the CA now: a new leader must not publish a bundle that is an hour old. Throws where that fails. */
+  readonly refresh: () => Promise<void>;
+  readonly stop: () => void;
+};
+
+const REFRESH_INTERVAL_MS = 3_600_000;
+
+/**
+ * Issues a serving certificate, and checks it each hour, or more often if its life is short.
+ * The certificate is renewed when a third of its life is left, or when the CA has changed.
+ */
+export async function keepServing(options: RenewOptions): Promise<Renewal> {
+  const { authority, dnsNames, clock, log, lifeMs = SERVING_MS, onServing, onBundle } = options;
+  let trusted = await authority(null);
+  let publishedSince = clock.now();
+  let serving = await issue(trusted.authority, dnsNames, clock.now(), lifeMs);
+  let refreshing: Promise<void> = Promise.resolve();
+
+  const refreshOnce = async () => {
+    const before = trusted;
+    trusted = await authority(publishedSince);
+    if (trusted.bundle !== before.bundle) {
+      publishedSince = clock.now();
+      log.info({ certificates: trusted.bundle.split('BEGIN CERTIFICATE').length - 1 }, 'the CA bundle for pods has changed');
+      onBundle(trusted.bundle);
+    }
+    if (clock.now() < serving.renewAt && trusted.authority.cert === before.authority.cert) return;
+    serving = await issue(trusted.authority, dnsNames, clock.now(), lifeMs);
+    log.info({ renewAt: new Date(serving.renewAt).toISOString() }, 'serving certificate renewed');
+    onServing(serving);
+  };
+  /** Refreshes run one after another, because each compares with the result of the last. */
+  const refresh = () => {
+    const refreshed = refreshing.then(refreshOnce);
+    // The caller gets the error. The next refresh only waits for this one.
+    refreshing = refreshed.catch(() => {});
+    return refreshed;
+  };
+  const stop = clock.every(Math.min(REFRESH_INTERVAL_MS, lifeMs / 12), () => {
+    // The current certificate has a third of its life left, so the next refresh is soon enough.
+    refresh().catch((error: unknown) => log.warn({ error: String(error) }, 'serving certificate could not be renewed yet'));
+  });
+  return {
+    serving,
+    get trusted() {
+      return trusted;
+    },
+    refresh,
+    stop,
+  };
 }

@@ -3,14 +3,12 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import type { TargetPod, Progress } from '../../operator/plan/situation.ts';
 import { INITIAL_PROGRESS } from '../../operator/plan/progress.ts';
-import { buildStatus as build, type StatusFacts } from './build-status.ts';
+import { buildStatus as build, type StatusFacts, progressOf } from './policy-status.ts';
 import { sayReasons } from '../../operator/plan/reasons.ts';
-import { progressOf } from './stored-progress.ts';
-import { LISTED_MESSAGE_MAX, MESSAGE_MAX } from '../../crds/status-fields.ts';
+import { LISTED_MESSAGE_MAX, MESSAGE_MAX } from '../../crds/kind.ts';
 import { fullStatus } from '../../crds/fixtures/full-status.ts';
 import { QUARANTINED_MAX, ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
-import { APPROVED_BY_MAX, Outcome } from '../../crds/rollout.ts';
-import { BY_MAX, WAVES_MAX } from '../../crds/action.ts';
+import { APPROVED_BY_MAX, Outcome, BY_MAX, WAVES_MAX } from '../../crds/rollout.ts';
 
 test('the fullest status of two sources is under 16 KiB', () => {
   const status = fullStatus();

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type ClassEntry, readClass } from './classes.ts';
-import { inheritAgain, readPolicy } from './read-policy.ts';
+import { type ClassEntry, readClass, inheritAgain, readPolicy } from './read-policy.ts';
 
 const metadata = { name: 'web', namespace: 'shop', uid: 'u', resourceVersion: '1', generation: 1 };
 const stored = (spec: object) => ({

@@ -1,8 +1,15 @@
+/** Converts a policy's spec for the planner. That includes when rollouts may go forward: in the cron windows, and while no freeze holds them. */
+
 import { millis } from '../../crds/duration.ts';
-import type { ReloadPolicySpec } from '../../crds/reload-policy.ts';
-import type { Policy, Trigger } from '../../operator/plan/situation.ts';
+import type { ReloadPolicySpec, ReloadPolicy } from '../../crds/reload-policy.ts';
+import type { Policy, Trigger, Millis, Situation, Window } from '../../operator/plan/situation.ts';
 import { FEW_FILES } from '../sources/content.ts';
 import { mapGates } from '../gates/table.ts';
+import { isDeepStrictEqual } from 'node:util';
+import { Cron } from 'croner';
+import { LISTED_MESSAGE_MAX } from '../../crds/kind.ts';
+import { cut } from '../text/cut.ts';
+import { oneLine } from '../text/one-line.ts';
 
 /** The time that a sidecar needs to write one file on a busy node. */
 const FILE_MS = 2;
@@ -42,4 +49,129 @@ function readTrigger({ trigger, sources }: ReloadPolicySpec): Trigger {
     minIntervalMs: millis(trigger.minInterval),
     renewalIntervalMs: millis(trigger.renewalInterval),
   };
+}
+
+type Spec = NonNullable<ReloadPolicySpec['windows']>[number];
+
+/** A window that opens by a cron schedule, and stays open for `lastsMs`. */
+type Opening = { readonly cron: Cron; readonly lastsMs: Millis };
+
+/** At most this many openings are joined into one window. Without a limit, `* * * * *` for 1m would loop for ever. */
+const MAX_JOINED = 20;
+
+/** The search for the next opening ends after this many years. The rarest useful day is 29 February. */
+const YEARS_AHEAD = 4;
+
+/** `mistake` tells the user about an invalid cron or time zone. The API server cannot check these. */
+type Windows = { readonly kind: 'window'; readonly window: Window } | { readonly kind: 'mistake'; readonly message: string };
+
+/** A cached result with its input. It is valid until the window opens or closes. */
+export type KnownWindows = { readonly specs: readonly Spec[]; readonly since: Millis; readonly windows: Windows };
+
+/** Returns the state of the policy's windows. `known` is the leader's cache, by the policy's uid. */
+export function windowNow(known: Map<string, KnownWindows>, { metadata, spec }: ReloadPolicy, now: Millis): Situation['window'] {
+  const answer = knownWindows(known.get(metadata.uid), spec.windows ?? [], now);
+  known.set(metadata.uid, answer);
+  const { windows } = answer;
+  return windows.kind === 'window' ? windows.window : { open: false, changesAt: null, mistake: windows.message };
+}
+
+/** Returns `known` while it is valid. A search costs milliseconds, and every reconcile asks. */
+export function knownWindows(known: KnownWindows | undefined, specs: readonly Spec[], now: Millis): KnownWindows {
+  if (known !== undefined && now >= known.since && !hasOpenedOrClosed(known.windows, now) && isDeepStrictEqual(known.specs, specs))
+    return known;
+  return { specs, since: now, windows: windowOf(specs, now) };
+}
+
+function hasOpenedOrClosed(windows: Windows, now: Millis): boolean {
+  return windows.kind === 'window' && windows.window.changesAt !== null && windows.window.changesAt <= now;
+}
+
+/** Returns whether rollouts may go forward now, and when that changes. Without windows they always may. */
+export function windowOf(specs: readonly Spec[] = [], now: Millis): Windows {
+  if (specs.length === 0) return { kind: 'window', window: { open: true, changesAt: null } };
+  const openings: Opening[] = [];
+  for (const [index, spec] of specs.entries()) {
+    const opening = parseOpening(spec, index, now);
+    // Stop at the first mistake: a search that finds nothing is slow.
+    if (typeof opening === 'string') return { kind: 'mistake', message: opening };
+    openings.push(opening);
+  }
+  return { kind: 'window', window: joinOpenings(openings, now) };
+}
+
+/** Joins windows that overlap or touch. The result closes when the last of them closes. */
+function joinOpenings(openings: readonly Opening[], now: Millis): Window {
+  const upcoming = openings.map((opening) => ({ opening, opensAt: now }));
+  let openUntil = now;
+  // Each step takes the earliest opening. If it begins by `openUntil`, it may extend the window.
+  for (let stepsLeft = openings.length + MAX_JOINED; stepsLeft > 0; stepsLeft--) {
+    const next = upcoming.reduce((first, it) => (it.opensAt < first.opensAt ? it : first));
+    if (next.opensAt > openUntil) break;
+    const time = openUntil;
+    openUntil = Math.max(openUntil, lastClosingTime(next.opening, time));
+    next.opensAt = next.opening.cron.nextRun(new Date(time))?.getTime() ?? Number.POSITIVE_INFINITY;
+  }
+  return openUntil > now
+    ? { open: true, changesAt: openUntil }
+    : { open: false, changesAt: Math.min(...upcoming.map(({ opensAt }) => opensAt)) };
+}
+
+/** Returns the end of the last opening that began at or before `time`. */
+function lastClosingTime({ cron, lastsMs }: Opening, time: Millis): Millis {
+  // An opening at exactly `time` counts. Croner searches strictly before a time, in whole seconds.
+  const [opened] = cron.previousRuns(1, new Date(Math.floor(time / 1000) * 1000 + 1000));
+  return opened === undefined ? Number.NEGATIVE_INFINITY : opened.getTime() + lastsMs;
+}
+
+/** Returns a message if the window is invalid, or never opens. */
+function parseOpening({ cron: text, duration, timeZone }: Spec, index: number, now: Millis): Opening | string {
+  const field = `spec.windows[${index}]`;
+  const timezone = canonicalZone(timeZone);
+  if (timezone === null) return `${field}.timeZone "${timeZone}" is not understood: it is no time zone such as Europe/Berlin`;
+  const year = new Date(now).getUTCFullYear();
+  try {
+    // Daylight saving works as in Vixie cron: a skipped time opens right after the skip, and a repeated time opens the first time.
+    // Without a range of years, croner searches 400 years for a date that never comes. That takes up to a second.
+    const options = { timezone, mode: '7-part', fixedTimeRule: 'no-wildcard', paused: true } as const;
+    const cron = new Cron(`0 ${text} ${year - 1}-${year + YEARS_AHEAD}`, options);
+    if (cron.nextRun(new Date(now)) !== null) return { cron, lastsMs: millis(duration) };
+    return `${field}.cron "${text}" never opens in the next ${YEARS_AHEAD} years: name a day and a time that come, or remove it`;
+  } catch (error) {
+    return `${field}.cron "${text}" is not understood: ${error instanceof Error ? error.message.replace(/^CronPattern: /, '') : String(error)}`;
+  }
+}
+
+/** Returns the canonical name of a time zone, or null. Croner keeps 50 KB for each spelling, such as `europe/BERLIN`. */
+function canonicalZone(name: string): string | null {
+  try {
+    const zone = new Intl.DateTimeFormat('en', { timeZone: name }).resolvedOptions().timeZone;
+    // Offsets such as `+0001` would be 2,880 more names. Real ones are whole quarters of an hour.
+    return /^[+-]\d\d:(?!00|15|30|45)/.test(zone) ? null : zone;
+  } catch {
+    return null;
+  }
+}
+
+/** This annotation freezes a Namespace, and its value is the reason. On the operator's Namespace it freezes the whole cluster. */
+export const FREEZE_ANNOTATION = 'fleetreload.dev/freeze';
+
+/** Returns the reason of a Namespace's freeze, or null if it is not frozen. An empty annotation freezes too. */
+export function freezeIn(annotations: Readonly<Record<string, string>> | undefined): string | null {
+  const annotation = annotations?.[FREEZE_ANNOTATION];
+  if (annotation === undefined) return null;
+  const line = oneLine(annotation);
+  return line === '' ? 'no reason given' : cut(line, LISTED_MESSAGE_MAX);
+}
+
+/** Returns why rollouts in the namespace are frozen, or null. `reasonIn` reads the watch's cache. */
+export function freezeOf(
+  namespace: string,
+  operatorNamespace: string,
+  reasonIn: (namespace: string) => string | null | undefined,
+): string | null {
+  const everywhere = reasonIn(operatorNamespace) ?? null;
+  if (everywhere !== null) return `the cluster is frozen: ${everywhere}`;
+  const here = reasonIn(namespace) ?? null;
+  return here === null ? null : `the namespace ${namespace} is frozen: ${here}`;
 }

@@ -6,7 +6,7 @@ import { classOfNamespace, generatedName, type NamespaceState, planGeneratedPoli
 const WEB = { kind: 'Deployment', name: 'web' } as const;
 
 function aWorkload(metadata: object = {}, configMap = 'web') {
-  const template = { metadata: { labels: { app: 'web' } }, spec: { volumes: [{ configMap: { name: configMap } }] } };
+  const template = { metadata: { labels: { app: 'web' } }, spec: { volumes: [{ name: 'config', configMap: { name: configMap } }] } };
   return readProtectable('Deployment', { metadata: { name: 'web', uid: 'web-1', resourceVersion: '1', ...metadata }, spec: { template } });
 }
 

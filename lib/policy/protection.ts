@@ -8,7 +8,7 @@ import { API_VERSION } from '../../crds/kind.ts';
 import type { ReloadPolicy, WorkloadRef } from '../../crds/reload-policy.ts';
 import { hasLeft, isGenerated, replacesPods, takesNoPods } from '../inject/claim.ts';
 import { boundLabels, CLASS_ANNOTATION, GENERATED_LABEL, INJECT_LABEL, PROTECT_LABEL } from '../kube/pod-marks.ts';
-import { configIn, type Referring } from '../kube/references.ts';
+import { configIn, type Referring } from '../kube/pod-spec.ts';
 import { type Selectable, selects } from '../kube/selector.ts';
 import type { KubeObject } from '../kube/watch-events.ts';
 import { cut } from '../text/cut.ts';

@@ -1,16 +1,18 @@
-/** Parses ReloadPolicies for the cache, and refuses those that would take too much memory or CPU. */
+/**
+ * Parses ReloadPolicies for the cache, and refuses those that would take too much memory or CPU.
+ * A policy inherits fields from its ReloadClass here. All other code sees only the effective spec.
+ */
 
-import { ReloadPolicy, ReloadPolicySpec } from '../../crds/reload-policy.ts';
+import { ReloadPolicy, ReloadPolicySpec, MERGED_FIELDS, ReloadClassSpec } from '../../crds/reload-policy.ts';
 import { isGenerated } from '../inject/claim.ts';
 import { GENERATED_LABEL } from '../kube/pod-marks.ts';
 import { conditionsIn } from '../kube/selector.ts';
 import type { KubeObject } from '../kube/watch-events.ts';
 import { API_VERSION } from '../../crds/kind.ts';
-import type { Kube } from '../kube/client.ts';
+import { type Kube, pathIn, POLICIES, CLASSES } from '../kube/client.ts';
 import { isKube } from '../kube/errors.ts';
 import { sizeOfJson } from '../limits/limiters.ts';
-import { pathIn, POLICIES } from '../kube/paths.ts';
-import { type ClassLookup, inherit, type OwnSpec, splitOwnSpec } from './classes.ts';
+import { Gates } from '../../crds/gates/gates.ts';
 
 /** A parsed policy, or the reason why it cannot be parsed. A newer version may have written it, for example. */
 export type PolicyEntry =
@@ -159,4 +161,51 @@ export function stripPolicy(policy: ReloadPolicy): ReloadPolicy {
     spec,
     ...(status !== undefined && { status }),
   };
+}
+
+/** The spec of a class, or the reason why this version cannot read it. */
+export type ClassEntry = ReloadClassSpec | string;
+export type ClassLookup = (name: string) => ClassEntry | undefined;
+
+/** The options for a watch of all classes. */
+export const CLASS_WATCH = { name: CLASSES.plural, in: [null], at: () => ({ path: pathIn(CLASSES, null) }), strip: readClass };
+
+export function readClass(raw: KubeObject): ClassEntry {
+  const { data, error } = ReloadClassSpec.safeParse((raw as { readonly spec?: unknown }).spec);
+  return data ?? error.issues.map(({ path, message }) => `spec.${path.join('.')}: ${message}`).join('; ');
+}
+
+type Fields = Readonly<Record<string, unknown>>;
+
+/** A policy's spec before it inherits. `spec` has all defaults. `overrides` has only the fields of a class that the policy's author wrote. */
+export type OwnSpec = { readonly spec: ReloadPolicySpec; readonly overrides: Fields };
+
+/** `written` is the spec as it is stored, or as it is in a file. */
+export function splitOwnSpec(spec: ReloadPolicySpec, written: unknown): OwnSpec {
+  const pickWritten = (parsed: Fields, raw: unknown) => Object.entries(parsed).filter(([field]) => field in ((raw ?? {}) as Fields));
+  const overrides = Object.fromEntries(pickWritten(spec, written).filter(([field]) => field in ReloadClassSpec.shape));
+  for (const field of MERGED_FIELDS) overrides[field] = Object.fromEntries(pickWritten(spec[field], (written as Fields)[field]));
+  return { spec, overrides };
+}
+
+/** `classFault` tells the user why the class cannot be used. `spec` is then the policy's own, and no rollout may go forward on it. */
+export type Inherited = { readonly spec: ReloadPolicySpec; readonly classFault: string | undefined };
+
+export function inherit({ spec, overrides }: OwnSpec, classOf: ClassLookup): Inherited {
+  const { className } = spec;
+  if (className === undefined) return { spec, classFault: undefined };
+  const found = classOf(className);
+  if (found === undefined) return { spec, classFault: `there is no ReloadClass ${className}: create it, or name another class` };
+  if (typeof found === 'string') return { spec, classFault: `ReloadClass ${className} is not valid: ${found}` };
+  const effective = overlay({ ...spec, ...found } as ReloadPolicySpec, overrides);
+  // Each object is valid alone. Only the names of gates can clash between them.
+  const clash = Object.keys(overrides['gates'] ?? {}).length > 0 ? Gates.safeParse(effective.gates).error?.issues[0] : undefined;
+  if (clash === undefined) return { spec: effective, classFault: undefined };
+  return { spec, classFault: `the gates of this policy and of ReloadClass ${className} do not fit together: ${clash.message}` };
+}
+
+/** Lays `fields` over a complete spec. */
+export function overlay(spec: ReloadPolicySpec, fields: Fields): ReloadPolicySpec {
+  const merged = MERGED_FIELDS.map((field) => [field, { ...spec[field], ...(fields[field] as Fields | undefined) }]);
+  return { ...spec, ...fields, ...Object.fromEntries(merged) } as ReloadPolicySpec;
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { mock, test } from 'node:test';
-import { FREEZE_ANNOTATION, freezeIn, freezeOf, knownWindows, windowOf } from './windows.ts';
+import { FREEZE_ANNOTATION, freezeIn, freezeOf, knownWindows, windowOf } from './planned-policy.ts';
 
 const BERLIN = 'Europe/Berlin';
 const night = { cron: '0 2 * * *', duration: '3h', timeZone: BERLIN };

@@ -3,14 +3,11 @@
 import { randomBytes } from 'node:crypto';
 import { millis } from '../../crds/duration.ts';
 import type { Checker } from '../../crds/preflight.ts';
-import type { PodManifest } from '../inject/pod-spec.ts';
+import { type PodManifest, referencesIn } from '../kube/pod-spec.ts';
 import { checkerPod, CHECKER_LABELS, withoutSidecars } from './checker-pod.ts';
-import { digest, finalCondition, type Job, JOBS, MADE_FOR, MANAGED_BY, ONE_TRY } from '../kube/jobs.ts';
-import { readLastOutput } from '../kube/jobs.ts';
-import type { Kube } from '../kube/client.ts';
+import { digest, finalCondition, type Job, JOBS, MADE_FOR, MANAGED_BY, ONE_TRY, readLastOutput } from '../kube/jobs.ts';
+import { type Kube, pathOf, PODS } from '../kube/client.ts';
 import { isKube } from '../kube/errors.ts';
-import { pathOf, PODS } from '../kube/paths.ts';
-import { referencesIn, type Referring } from '../kube/references.ts';
 import { troubleOf, type Troubled } from '../kube/containers.ts';
 import { WORKLOADS } from '../kube/workloads.ts';
 import { withRenamedSources } from '../inject/pin.ts';
@@ -95,7 +92,7 @@ export function createCheck(
     }
     return await judge(
       job,
-      referencesIn(spec as Referring).every((ref) => !ref.startsWith('Secret/')),
+      referencesIn(spec).every((ref) => !ref.startsWith('Secret/')),
     );
   }
 

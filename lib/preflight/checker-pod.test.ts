@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { PodManifest } from '../inject/pod-spec.ts';
+import type { PodManifest } from '../kube/pod-spec.ts';
 import { checkerPod } from './checker-pod.ts';
 
 const COMMAND = { command: ['nginx', '-t'], timeout: '2m' };

@@ -4,12 +4,20 @@
  */
 
 import type { Checker } from '../../crds/preflight.ts';
-import { allContainers, type Container, type Mount, type PodManifest, type Projection, type Volume } from '../inject/pod-spec.ts';
-import { referencesIn, type Referring } from '../kube/references.ts';
+import {
+  allContainers,
+  type Container,
+  type Mount,
+  type PodManifest,
+  type Projection,
+  type Volume,
+  referencesIn,
+  type Referring,
+} from '../kube/pod-spec.ts';
 import type { SourcePath } from '../protocol/protocol.ts';
 import { isSidecar } from '../kube/pod-marks.ts';
 import { singlePathOf, FILLED, type FilledVolume, filledVolumesIn } from '../inject/filled-volumes.ts';
-import { VOLUMES } from '../inject/own-volumes.ts';
+import { VOLUMES } from '../inject/sidecar-container.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 

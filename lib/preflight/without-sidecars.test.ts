@@ -3,9 +3,8 @@ import { readFileSync } from 'node:fs';
 import { posix } from 'node:path';
 import { test } from 'node:test';
 import { parseAllDocuments } from 'yaml';
-import { referencesIn, type Referring } from '../kube/references.ts';
+import { referencesIn, type Referring, allContainers, type PodManifest } from '../kube/pod-spec.ts';
 import { shownBy } from '../inject/filled-volumes.ts';
-import { allContainers, type PodManifest } from '../inject/pod-spec.ts';
 import { shapes } from '../inject/testing/shapes.ts';
 import { withoutSidecars } from './checker-pod.ts';
 

@@ -6,9 +6,8 @@
 import { createHash, createHmac, randomBytes } from 'node:crypto';
 import { type Assign, contentOf, type FileEntry, type SourcePath } from '../protocol/protocol.ts';
 import type { Revision } from '../../operator/plan/situation.ts';
-import type { Kube } from '../kube/client.ts';
+import { type Kube, pathOf } from '../kube/client.ts';
 import { isKube } from '../kube/errors.ts';
-import { pathOf } from '../kube/paths.ts';
 
 export type SourceKind = 'ConfigMap' | 'Secret';
 

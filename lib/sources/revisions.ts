@@ -4,11 +4,10 @@
  */
 
 import { createHash } from 'node:crypto';
-import type { Kube } from '../kube/client.ts';
+import { type Kube, pathOf } from '../kube/client.ts';
 import { isKube, KubeError } from '../kube/errors.ts';
 import { createRecentlyCreated } from '../kube/cache.ts';
 import { createExpiring } from '../limits/limiters.ts';
-import { pathOf } from '../kube/paths.ts';
 import { createWeakCache, digestOf, keyPrint, type RevisionContent, revisionOf, type SourceContent, type SourceKind } from './content.ts';
 import { kinds, type SourceData } from './source-kinds.ts';
 

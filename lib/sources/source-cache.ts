@@ -1,9 +1,8 @@
 import { CHANGE, CHANGE_MAX } from '../../crds/names.ts';
 import type { Source } from '../../crds/source.ts';
-import type { Kube } from '../kube/client.ts';
+import { type Kube, pathOf } from '../kube/client.ts';
 import type { SourceFile } from './content.ts';
 import { editorOf, isRenewed, kinds, type Labels, labelsForCopy, type SourceData } from './source-kinds.ts';
-import { pathOf } from '../kube/paths.ts';
 import { cut } from '../text/cut.ts';
 
 /** The cached part of a ConfigMap or Secret. */

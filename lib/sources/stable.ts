@@ -1,7 +1,6 @@
 import type { Source } from '../../crds/source.ts';
-import type { Kube } from '../kube/client.ts';
+import { type Kube, pathOf } from '../kube/client.ts';
 import { isRefused } from '../kube/errors.ts';
-import { pathOf } from '../kube/paths.ts';
 import { digestOf, type RevisionContent, revisionOf, type SourceContent, type SourceFile, type SourceKind } from './content.ts';
 import { kinds, type Labels, type SourceData } from './source-kinds.ts';
 import { KEPT_LABEL, metadataOf, SOURCE_ANNOTATION, stableName, stableNameFor } from './revisions.ts';

@@ -6,7 +6,7 @@
 import { createHash } from 'node:crypto';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { isReplacing, ownedBy } from '../../lib/inject/claim.ts';
-import { pathOf, PODS } from '../../lib/kube/paths.ts';
+import { pathOf, PODS } from '../../lib/kube/client.ts';
 import { INJECT_LABEL } from '../../lib/kube/pod-marks.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { lacksPods, EVENT_POLL_MS } from '../../lib/kube/kube-events.ts';

@@ -1,9 +1,9 @@
 /** Creates, changes and deletes the generated policies of protected namespaces. Only changes in the cluster start this: it has no timer. */
 
 import { isKube } from '../../lib/kube/errors.ts';
-import { pathIn, POLICIES, policiesAt } from '../../lib/kube/paths.ts';
+import { pathIn, POLICIES, policiesAt } from '../../lib/kube/client.ts';
 import { createQueue, type Queue } from '../../lib/kube/queue.ts';
-import type { ClassLookup } from '../../lib/policy/classes.ts';
+import type { ClassLookup } from '../../lib/policy/read-policy.ts';
 import { countUnprotected, planGeneratedPolicies, type PolicyWrite, type Protectable } from '../../lib/policy/protection.ts';
 import type { Context } from '../runtime/context.ts';
 

@@ -4,7 +4,7 @@
  */
 
 import { isKube, KubeError } from '../../lib/kube/errors.ts';
-import { pathOf, PODS } from '../../lib/kube/paths.ts';
+import { pathOf, PODS } from '../../lib/kube/client.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { messageForUser } from '../../lib/kube/jobs.ts';
 import type { Observed } from '../observe/observe.ts';

@@ -4,7 +4,7 @@ import jsonPatch from 'fast-json-patch';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { boundingPolicy } from '../../lib/inject/claim.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
-import { pathOf } from '../../lib/kube/paths.ts';
+import { pathOf } from '../../lib/kube/client.ts';
 import { createQueue, type Queue } from '../../lib/kube/queue.ts';
 import {
   BOUND_LABEL,

@@ -7,8 +7,7 @@ import { type Authenticate, linkAddress, type LinkPod } from './authenticate.ts'
 import type { Serving } from '../../lib/pki/certificates.ts';
 import type { Clock, Log } from '../../lib/process/process.ts';
 import { type Counters, type Refusal, REFUSALS } from './counters.ts';
-import { createListener, type Limits, LISTENER_LIMITS } from '../../lib/http/listener.ts';
-import { readHead, type RequestHead, sendAnswer } from '../../lib/http/request-head.ts';
+import { createListener, type Limits, LISTENER_LIMITS, readHead, type RequestHead, sendAnswer } from '../../lib/http/listener.ts';
 import { MAX_FRAME_BYTES } from './sidecar-frames.ts';
 import { createBucket, createBuckets } from '../../lib/limits/limiters.ts';
 

@@ -11,7 +11,7 @@ import { openRequests } from './actions-and-requests.ts';
 import { type EarlierStable, findEarlierStable, ownerOf } from './earlier-stable.ts';
 import { isChangingTemplate, type Workloads } from './observe-workloads.ts';
 import { addressesIn } from './selected-pods.ts';
-import { progressOf } from '../../lib/policy/stored-progress.ts';
+import { progressOf } from '../../lib/policy/policy-status.ts';
 import { earlierOfTemplates } from '../plan/releases.ts';
 import type { RevisionRequest, Revision } from '../plan/situation.ts';
 import type { Context } from '../runtime/context.ts';

@@ -5,11 +5,10 @@
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { type Source, sourcesOfPolicy } from '../../crds/source.ts';
-import type { Kube } from '../../lib/kube/client.ts';
-import { pathOf } from '../../lib/kube/paths.ts';
+import { type Kube, pathOf } from '../../lib/kube/client.ts';
 import { controllerUid, LONGEST_NAME } from '../../lib/kube/pod-marks.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
-import { CLUSTER_CONFIG_MAPS } from '../../lib/kube/references.ts';
+import { CLUSTER_CONFIG_MAPS } from '../../lib/kube/pod-spec.ts';
 import { createExpiring, inBatches } from '../../lib/limits/limiters.ts';
 import type { Sees } from './rights.ts';
 import { type Names, objectFor, sourceFor } from '../../lib/sources/names.ts';

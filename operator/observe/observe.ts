@@ -9,8 +9,7 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { sourcesOf } from '../../crds/source.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import type { Template, Workload } from '../../lib/kube/workloads.ts';
-import { hasOtherDigestKey } from '../../lib/policy/build-status.ts';
-import { progressOf } from '../../lib/policy/stored-progress.ts';
+import { hasOtherDigestKey, progressOf } from '../../lib/policy/policy-status.ts';
 import type { Context } from '../runtime/context.ts';
 import type { Situation } from '../plan/situation.ts';
 import { lastReloadOf } from '../../lib/policy/policy-reloads.ts';
@@ -25,7 +24,7 @@ import { withEarlierRefusal, withOwnDigests } from './earlier-stable.ts';
 import { editedSince, restlessSources } from './edits.ts';
 import { observePods } from './observe-pods.ts';
 import { isChangingTemplate, observeWorkloads } from './observe-workloads.ts';
-import { toPlannerPolicy } from '../../lib/policy/planned-policy.ts';
+import { toPlannerPolicy, freezeOf, windowNow } from '../../lib/policy/planned-policy.ts';
 import { renewalFirst, regroup } from './derived-revisions.ts';
 import { isTargetPod, selectedPods } from './selected-pods.ts';
 import {
@@ -41,7 +40,6 @@ import {
   withSourceNames,
   withSources,
 } from './source-state.ts';
-import { freezeOf, windowNow } from '../../lib/policy/windows.ts';
 
 /** The whole input of a reconcile, collected before any decision. */
 export type Observed = {

@@ -9,7 +9,7 @@ import { inBatches } from '../../lib/limits/limiters.ts';
 import { keptRevisions } from '../../lib/policy/policy-reloads.ts';
 import type { Reading } from '../../lib/sources/read.ts';
 import type { SourceRef } from '../../lib/sources/revisions.ts';
-import { progressOf } from '../../lib/policy/stored-progress.ts';
+import { progressOf } from '../../lib/policy/policy-status.ts';
 import { INITIAL_PROGRESS } from '../plan/progress.ts';
 import type { Millis, Situation } from '../plan/situation.ts';
 import { type OtherPolicy, whoseTurn } from '../plan/turns.ts';

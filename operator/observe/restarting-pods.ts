@@ -3,10 +3,10 @@
  * immutable copies of its sources, and records a `slot` on it. A pod without a slot reads the live objects.
  */
 
-import { MESSAGE_MAX } from '../../crds/status-fields.ts';
+import { MESSAGE_MAX } from '../../crds/kind.ts';
 import { firstLine } from '../../lib/text/one-line.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
-import { hasSecret } from '../../lib/kube/references.ts';
+import { hasSecret } from '../../lib/kube/pod-spec.ts';
 import { templateName, type Workload } from '../../lib/kube/workloads.ts';
 import { isSince } from '../plan/pods/state.ts';
 import type { DepartedPod, TargetPod, Millis, Pin, Revision } from '../plan/situation.ts';

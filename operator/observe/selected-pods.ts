@@ -1,6 +1,6 @@
 /** Finds the pods that a policy selects, and reads what the planner needs about them: their sidecars' reports, node labels and PodDisruptionBudgets. */
 
-import { MESSAGE_MAX } from '../../crds/status-fields.ts';
+import { MESSAGE_MAX } from '../../crds/kind.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import type { Scales } from '../../lib/kube/scales.ts';

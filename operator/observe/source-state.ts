@@ -7,7 +7,7 @@ import type { Template } from '../../lib/kube/workloads.ts';
 import type { Context } from '../runtime/context.ts';
 import type { SourceFault } from '../plan/reasons.ts';
 import type { Progress, Source } from '../plan/situation.ts';
-import { rememberedIn } from '../../lib/policy/stored-progress.ts';
+import { rememberedIn } from '../../lib/policy/policy-status.ts';
 import { compareWithStable, findUndoneChange } from '../../lib/preflight/content-faults.ts';
 import type { RevisionContent } from '../../lib/sources/content.ts';
 import { type Names, sourceFor } from '../../lib/sources/names.ts';

@@ -14,7 +14,7 @@ import { withoutHash } from '../../crds/source.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { isTargetPod, whyWithoutSidecar } from '../observe/selected-pods.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
-import { pathOf } from '../../lib/kube/paths.ts';
+import { pathOf } from '../../lib/kube/client.ts';
 import type { KubeObject } from '../../lib/kube/watch-events.ts';
 import { kinds } from '../../lib/sources/source-kinds.ts';
 import type { Observed } from '../observe/observe.ts';

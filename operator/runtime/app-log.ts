@@ -2,7 +2,7 @@ import { text as textOf } from 'node:stream/consumers';
 import { handleKindIn, handleKeys, signalTarget } from '../../crds/handles/handle.ts';
 import { firstLine, mayQuote, withoutQuotes } from '../../lib/text/one-line.ts';
 import type { Kube, Query } from '../../lib/kube/client.ts';
-import { hasSecret } from '../../lib/kube/references.ts';
+import { hasSecret } from '../../lib/kube/pod-spec.ts';
 import { selects } from '../../lib/kube/selector.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { createBuckets } from '../../lib/limits/limiters.ts';

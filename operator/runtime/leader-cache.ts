@@ -2,7 +2,7 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { ReloadStatus } from '../../crds/reload.ts';
 import { type RecentlyCreated, createRecentlyCreated } from '../../lib/kube/cache.ts';
 import type { Burst, Changes } from '../observe/edits.ts';
-import type { KnownWindows } from '../../lib/policy/windows.ts';
+import type { KnownWindows } from '../../lib/policy/planned-policy.ts';
 import type { Millis } from '../plan/situation.ts';
 import type { FailedLog, TurnedPods } from '../report/history/reload-status.ts';
 import type { RevisionContent } from '../../lib/sources/content.ts';

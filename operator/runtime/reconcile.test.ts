@@ -11,7 +11,7 @@ import { contentOf } from '../../lib/sources/testing/a-store.ts';
 import { type Pod, stripPod } from '../../lib/kube/pods.ts';
 import { createLoop } from './leader/loop.ts';
 import type { Context } from './context.ts';
-import { rememberedIn } from '../../lib/policy/stored-progress.ts';
+import { rememberedIn } from '../../lib/policy/policy-status.ts';
 
 const NOW = Date.parse('2026-02-01T00:00:00Z');
 const [r1, r2] = [contentOf('one'), contentOf('two')];

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { turnedClock } from '../link/testing/turned-clock.ts';
 import { createPolicyFinder, createBoundedWait } from './find-policies.ts';
-import type { PodManifest } from '../../lib/inject/pod-spec.ts';
+import type { PodManifest } from '../../lib/kube/pod-spec.ts';
 import { aPolicy } from '../../lib/inject/testing/shapes.ts';
 
 const policy = aPolicy({ sources: [{ configMap: { name: 'web-config' } }], handle: { http: { port: 8080, path: '/-/reload' } } });

@@ -1,11 +1,10 @@
 import { copyOf } from '../../lib/text/cut.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { isJob } from '../../lib/kube/pods.ts';
-import { configIn, type Referring } from '../../lib/kube/references.ts';
+import { configIn, type PodManifest } from '../../lib/kube/pod-spec.ts';
 import { createBucket, createExpiring, createLimiter } from '../../lib/limits/limiters.ts';
 import type { Clock } from '../../lib/process/process.ts';
 import { identify, policiesSelecting, isReplacing } from '../../lib/inject/claim.ts';
-import type { PodManifest } from '../../lib/inject/pod-spec.ts';
 import { TEMPLATE_HASH } from '../../lib/kube/pod-marks.ts';
 
 /**
@@ -57,7 +56,7 @@ export function createPolicyFinder({ known: watchedPolicies, list, clock }: Poli
     let policies = watchedPolicies(namespace);
     if (selecting(policies).length === 0) policies = await listFromApiServer(namespace);
     // The policy may be created in a moment. A pod of a Job, or one without config, needs no reload, so it does not wait.
-    if (selecting(policies).length === 0 && !isJob(pod.spec) && configIn(pod.spec as Referring).length > 0) {
+    if (selecting(policies).length === 0 && !isJob(pod.spec) && configIn(pod.spec).length > 0) {
       await wait(namespace, namePrefixOf(pod), deadline, () => selecting(watchedPolicies(namespace)).length > 0);
       policies = watchedPolicies(namespace);
     }

@@ -8,8 +8,7 @@
 import { z } from 'zod';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { boundingPolicy, identify } from '../../lib/inject/claim.ts';
-import type { Kube } from '../../lib/kube/client.ts';
-import { pathIn, pathOf } from '../../lib/kube/paths.ts';
+import { type Kube, pathIn, pathOf } from '../../lib/kube/client.ts';
 import { createQueue, type Time } from '../../lib/kube/queue.ts';
 import {
   BOUND_LABEL,

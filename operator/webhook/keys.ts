@@ -1,8 +1,7 @@
 /** The Secret through which the leader gives the webhook its certificate, our CA, and the token for calls to the leader. */
 
 import { createHmac, createPrivateKey, X509Certificate } from 'node:crypto';
-import type { Kube } from '../../lib/kube/client.ts';
-import { pathIn } from '../../lib/kube/paths.ts';
+import { type Kube, pathIn } from '../../lib/kube/client.ts';
 import { reflect, type Store } from '../../lib/kube/reflector.ts';
 import type { KubeObject } from '../../lib/kube/watch-events.ts';
 import type { Serving } from '../../lib/pki/certificates.ts';

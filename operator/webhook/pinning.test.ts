@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { PodManifest } from '../../lib/inject/pod-spec.ts';
+import type { PodManifest } from '../../lib/kube/pod-spec.ts';
 import { aPolicy } from '../../lib/inject/testing/shapes.ts';
 import type { SlotQuestion } from './slots/ask-slot.ts';
-import { createPinning } from './pinning.ts';
+import { createPinning } from './webhook.ts';
 
 const policy = aPolicy({ sources: [{ configMap: { name: 'web', keys: ['a', 'b'] } }], handle: { restart: {} } });
 const ref = (key: string) => ({ env: [{ name: 'LEVEL', valueFrom: { configMapKeyRef: { name: 'web', key } } }] });

@@ -3,10 +3,9 @@ import { mkdtemp, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { connect, connectAs, type Kube } from '../../lib/kube/client.ts';
-import { serviceAccount } from '../../lib/kube/credentials.ts';
+import { connect, connectAs, type Kube, pathOf } from '../../lib/kube/client.ts';
+import { serviceAccount } from '../../lib/kube/transport.ts';
 import { isKube } from '../../lib/kube/errors.ts';
-import { pathOf } from '../../lib/kube/paths.ts';
 import { type FaultProxy, createFaultProxy } from '../support/fault-proxy.ts';
 import { until } from '../support/until.ts';
 

@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { connect, type Kube } from '../../lib/kube/client.ts';
+import { connect, type Kube, pathOf } from '../../lib/kube/client.ts';
 import { type Durations, type Election, elect, type Lease } from '../../lib/kube/lease.ts';
-import { pathOf } from '../../lib/kube/paths.ts';
 import { type FaultProxy, createFaultProxy } from '../support/fault-proxy.ts';
 import { until } from '../support/until.ts';
 

@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { API_VERSION } from '../../crds/kind.ts';
-import type { Kube } from '../../lib/kube/client.ts';
-import { pathOf } from '../../lib/kube/paths.ts';
+import { type Kube, pathOf } from '../../lib/kube/client.ts';
 import { createLog } from '../../lib/process/process.ts';
 import { ALL_RIGHTS } from '../../operator/observe/rights.ts';
 import { createWatches, type Watches } from '../../operator/runtime/watches/watches.ts';

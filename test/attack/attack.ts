@@ -4,7 +4,7 @@ import { after, before, test } from 'node:test';
 import { setTimeout } from 'node:timers/promises';
 import { median } from '../../hack/bench/findings.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { policiesAt } from '../../lib/kube/paths.ts';
+import { policiesAt } from '../../lib/kube/client.ts';
 import { type Cluster, createCluster } from '../support/cluster.ts';
 import { type Pod, restartsOf } from '../support/containers.ts';
 import { makeAnew } from '../support/fleet.ts';

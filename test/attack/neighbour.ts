@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { connect } from '../../lib/kube/client.ts';
-import { policiesAt } from '../../lib/kube/paths.ts';
+import { connect, policiesAt } from '../../lib/kube/client.ts';
 import { appConfig, appFleet } from '../support/app-fleet.ts';
 import { createCluster } from '../support/cluster.ts';
 import type { Pod } from '../support/containers.ts';

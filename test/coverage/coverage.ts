@@ -1,10 +1,9 @@
 import { randomUUID } from 'node:crypto';
 import { API_VERSION } from '../../crds/kind.ts';
 import { ReloadPolicy } from '../../crds/reload-policy.ts';
-import type { PodManifest } from '../../lib/inject/pod-spec.ts';
-import { type Referring, referencesIn } from '../../lib/kube/references.ts';
+import { type PodManifest, type Referring, referencesIn } from '../../lib/kube/pod-spec.ts';
 import { isPinOf } from '../../lib/sources/revisions.ts';
-import { createPinning } from '../../operator/webhook/pinning.ts';
+import { createPinning } from '../../operator/webhook/webhook.ts';
 
 /** The pod template of a real chart, reduced to what injection looks at, with neutral names. */
 export type Shape = { readonly id: string; readonly kind: string; readonly pod: PodManifest };

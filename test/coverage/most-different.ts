@@ -1,4 +1,4 @@
-import type { Container, Volume } from '../../lib/inject/pod-spec.ts';
+import type { Container, Volume } from '../../lib/kube/pod-spec.ts';
 import type { Shape } from './coverage.ts';
 
 /** Of all shapes, so many that have the least in common: each next one is the farthest from those that are chosen already. */

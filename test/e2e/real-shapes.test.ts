@@ -5,8 +5,14 @@ import { readFileSync } from 'node:fs';
 import { describe } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { allContainers, type Container, type PodManifest as PodTemplate, type Volume } from '../../lib/inject/pod-spec.ts';
-import { referencesIn, type Referring } from '../../lib/kube/references.ts';
+import {
+  allContainers,
+  type Container,
+  type PodManifest as PodTemplate,
+  type Volume,
+  referencesIn,
+  type Referring,
+} from '../../lib/kube/pod-spec.ts';
 import type { Shape } from '../coverage/coverage.ts';
 import { mostDifferent } from '../coverage/most-different.ts';
 import { linesOf, type Pod } from '../support/containers.ts';

@@ -5,7 +5,7 @@ import { rolloutSpans, type Stage, stageOf } from '../../operator/report/traces/
 import type { Fleet } from './fleet.ts';
 import { measureGates } from './gate-results.ts';
 import { apply, askedPods, refuse } from './scripted-pods.ts';
-import type { Span } from '../../operator/report/traces/span.ts';
+import type { Span } from '../../operator/report/traces/traces.ts';
 
 /** Without `stepsMs` the sidecar measures no steps. */
 type Answer = { readonly tookMs: number; readonly stepsMs?: StepsMs; readonly refusal?: string };

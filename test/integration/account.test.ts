@@ -5,7 +5,7 @@ import { after, before, test } from 'node:test';
 import { parseAllDocuments } from 'yaml';
 import { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { connect, connectAs, type Kube } from '../../lib/kube/client.ts';
-import { findCredentials } from '../../lib/kube/credentials.ts';
+import { findCredentials } from '../../lib/kube/transport.ts';
 import { elect } from '../../lib/kube/lease.ts';
 import { bundlePatch, type WebhookConfiguration } from '../../operator/runtime/leader/webhook-keys.ts';
 import { keepAuthority, publishCa } from '../../lib/pki/authority.ts';

@@ -7,7 +7,7 @@ import type { ExternalConfig } from '../../crds/external-config.ts';
 import { createExternal } from '../../external/external.ts';
 import { aSource } from '../../external/testing/a-shop.ts';
 import { connect, connectAs, type Kube } from '../../lib/kube/client.ts';
-import { findCredentials } from '../../lib/kube/credentials.ts';
+import { findCredentials } from '../../lib/kube/transport.ts';
 import { eventually } from '../support/api-user.ts';
 import { applyDefinitions } from '../support/definitions.ts';
 import { makeAnew } from '../support/fleet.ts';

@@ -11,7 +11,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { INTERVAL_SECONDS } from '../../lib/gates/errors/read-pod.ts';
+import { INTERVAL_SECONDS } from '../../lib/gates/errors/errors-gate.ts';
 import { type Config, PROGRAMS } from './programs.ts';
 
 /** For each pod, what it showed at the end of each interval. `page` is null if the program has none, or did not answer. */

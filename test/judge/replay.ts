@@ -1,8 +1,7 @@
 /** Replays first waves on a recording, with the gate's own counting and test. Two simpler rules judge the same waves, for comparison. */
 
 import { addCounts, type Comparison, type Count, judgeComparisons, NO_COUNT } from '../../lib/gates/errors/comparison.ts';
-import { addRound, increase } from '../../lib/gates/errors/errors-gate.ts';
-import { INTERVAL_SECONDS } from '../../lib/gates/errors/read-pod.ts';
+import { addRound, increase, INTERVAL_SECONDS } from '../../lib/gates/errors/errors-gate.ts';
 import { type Counted, countLog, countPage } from '../../lib/gates/errors/signals.ts';
 import { HEALTHY, OUTAGE, type Recording, ROUNDS } from './record.ts';
 

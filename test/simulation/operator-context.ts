@@ -2,7 +2,7 @@ import type { Gates } from '../../operator/gates/measuring.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
 import type { Log } from '../../lib/process/process.ts';
 import type { Report } from '../../operator/link/report.ts';
-import { freezeIn, freezeOf } from '../../lib/policy/windows.ts';
+import { freezeIn, freezeOf } from '../../lib/policy/planned-policy.ts';
 import { createLeaderCache } from '../../operator/runtime/leader-cache.ts';
 import { createSlots } from '../../operator/webhook/slots/slots.ts';
 import { ALL_RIGHTS, SEES_ALL } from '../../operator/observe/rights.ts';

@@ -3,7 +3,7 @@ import { policyIn } from './api.ts';
 import { due, nextDue } from './due.ts';
 import { happen } from './happenings.ts';
 import type { Context } from './world.ts';
-import { progressOf } from '../../lib/policy/stored-progress.ts';
+import { progressOf } from '../../lib/policy/policy-status.ts';
 
 /** A fleet that does not come to rest in so many steps never will. */
 const LONGEST = 4_000;

@@ -1,5 +1,5 @@
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import type { Share } from '../../crds/share.ts';
+import type { Share } from '../../crds/schedule.ts';
 
 type Spec = ReloadPolicy['spec'];
 

@@ -1,7 +1,6 @@
 /** Objects with bytes that are no UTF-8. Only a client that speaks protobuf can send them. */
 
-import { findCredentials } from '../../lib/kube/credentials.ts';
-import { createTransport } from '../../lib/kube/transport.ts';
+import { findCredentials, createTransport } from '../../lib/kube/transport.ts';
 
 /**
  * Creates a pod that never runs. One key in its volume has the byte 0xff. The API server cleans the key in `spec`, and repeats the raw byte in `managedFields`.

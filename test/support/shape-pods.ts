@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import type { Container, Mount, PodManifest } from '../../lib/inject/pod-spec.ts';
+import type { Container, Mount, PodManifest } from '../../lib/kube/pod-spec.ts';
 import { shownBy } from '../../lib/inject/filled-volumes.ts';
 import type { Shape } from '../../lib/inject/testing/shapes.ts';
 import { INJECT } from './plain-fleet.ts';

@@ -8,8 +8,7 @@ import { turnedClock } from '../../../operator/link/testing/turned-clock.ts';
 import type { GateContext } from '../gate.ts';
 import { mapGates } from '../table.ts';
 import { aBake, aServer } from '../testing/a-bake.ts';
-import { errorsGate } from './errors-gate.ts';
-import { parseLog } from './read-pod.ts';
+import { errorsGate, parseLog } from './errors-gate.ts';
 
 type Given = {
   readonly errors?: object;

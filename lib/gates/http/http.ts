@@ -8,7 +8,7 @@ import { isSlowToCompile } from '../../../crds/re2.ts';
 import { type Expect, keysOf, loginKeys, accessToWire, expectToWire } from '../../../crds/access.ts';
 import { authorization, tlsFor } from '../../http/auth-headers.ts';
 import { type JudgeOptions, type MatchResult, matchExpression, checkAnswer } from '../../http/expect.ts';
-import { hasSecret } from '../../kube/references.ts';
+import { hasSecret } from '../../kube/pod-spec.ts';
 import { mayQuote, reasonOf } from '../../text/one-line.ts';
 import { type InTurn, type HttpRequest, loadCa } from '../../http/ask.ts';
 import { type GateContext, type Gate, type GateRunner, type GatedPolicy, mistake, reachable, unknown } from '../gate.ts';

@@ -16,8 +16,8 @@ import {
   messageForUser,
 } from '../../kube/jobs.ts';
 import { KubeError } from '../../kube/errors.ts';
-import { pathOf } from '../../kube/paths.ts';
-import { hasSecret, referencesIn } from '../../kube/references.ts';
+import { pathOf } from '../../kube/client.ts';
+import { hasSecret, referencesIn } from '../../kube/pod-spec.ts';
 import { selects } from '../../kube/selector.ts';
 import { firstLine, mayQuote } from '../../text/one-line.ts';
 import {

@@ -1,15 +1,16 @@
 /** The metrics gate asks Prometheus, or any URL that answers JSON. */
 
-import type { MetricsSpec } from '../../../crds/gates/metrics.ts';
+import type { MetricsSpec, ServerAccess } from '../../../crds/gates/metrics.ts';
 import { millis } from '../../../crds/duration.ts';
 import type { Measure } from '../../../operator/plan/situation.ts';
 import { addInterval, type Comparison, type Count, judgeComparisons, notJudged } from '../errors/comparison.ts';
 import { type GateContext, type Gate, type GateRunner, mistake, type Outcome, type PodOf, unknown } from '../gate.ts';
-import type { HttpAnswer } from '../../http/ask.ts';
+import { type HttpAnswer, loadCa } from '../../http/ask.ts';
 import { cut } from '../../text/cut.ts';
 import { atPath, parseJson } from '../../text/json.ts';
 import { firstLine } from '../../text/one-line.ts';
-import { connectToServer, type MetricsServer, TIMEOUT_MS } from './metrics-server.ts';
+import { authorization } from '../../http/auth-headers.ts';
+import { readSecret, readSecretFor } from '../../kube/secret-keys.ts';
 
 /** The most pod names for {{canary}}, and for {{control}}. More names make the query slow, and a sample is enough. */
 const MAX_NAMES = 100;
@@ -204,4 +205,71 @@ function numberOf(text: string): number {
   if (text === '+Inf') return Number.POSITIVE_INFINITY;
   if (text === '-Inf') return Number.NEGATIVE_INFINITY;
   return text === '' ? Number.NaN : Number(text);
+}
+
+const TIMEOUT_MS = 10_000;
+const MAX_BODY_BYTES = 1024 * 1024;
+/** The characters that are valid in a header. */
+const VALID_HEADER = /^[ -~]+$/;
+
+export type MetricsServer = {
+  readonly url: URL;
+  /** Requests carry the content of a Secret, which an answer may repeat. */
+  readonly hasSecret: boolean;
+  /** Posts `form`, or sends a GET without one. An answer may take 90 ms to parse, so `read` runs in the namespace's turn. */
+  readonly ask: (path: string, form: URLSearchParams | null, read: (answer: HttpAnswer) => Outcome) => Promise<Outcome>;
+};
+
+type ServerContext = Pick<GateContext, 'kube' | 'ask' | 'inTurn'> & { readonly namespace: string; readonly signal: AbortSignal };
+
+/** Reads the Secrets for one round. Returns a message if one cannot be read, or may not be sent to this server. */
+export async function connectToServer(address: string, access: ServerAccess, context: ServerContext): Promise<MetricsServer | string> {
+  const { kube, ask, inTurn, namespace, signal } = context;
+  const url = new URL(address);
+  const headers = await readHeaders(access, (secret) => readSecretFor(url.origin, kube, namespace, { secret }));
+  if (typeof headers === 'string') return headers;
+  const certificates = await readSecret(kube, namespace, access.ca);
+  if (typeof certificates === 'string') return certificates;
+  const secureContext = certificates && (await loadCa(certificates.value, inTurn));
+  if (typeof secureContext === 'string') return secureContext;
+  const common = { origin: url.origin, tls: secureContext ? { secureContext } : {}, timeoutMs: TIMEOUT_MS, maxBytes: MAX_BODY_BYTES };
+  const formHeaders = { ...headers, 'content-type': 'application/x-www-form-urlencoded' };
+  return {
+    url,
+    hasSecret: sendsSecret(access),
+    ask: async (path, form, read) => {
+      const request = form
+        ? ({ method: 'POST', headers: formHeaders, body: form.toString() } as const)
+        : ({ method: 'GET', headers } as const);
+      const answer = await ask({ ...common, ...request, path }, signal);
+      return await inTurn(async () => read(answer));
+    },
+  };
+}
+
+export function sendsSecret({ token, basicAuth, headers = [] }: ServerAccess): boolean {
+  return token !== undefined || basicAuth !== undefined || headers.some(({ secret }) => secret !== undefined);
+}
+
+async function readHeaders(
+  { token, basicAuth, headers: wanted = [] }: ServerAccess,
+  read: (secret: { readonly name: string; readonly key: string }) => ReturnType<typeof readSecretFor>,
+): Promise<Readonly<Record<string, string>> | string> {
+  const headers: Record<string, string> = { accept: 'application/json' };
+  for (const { name, secret, value = '' } of [...wanted, ...(token ? [{ name: 'authorization', value: 'Bearer ', ...token }] : [])]) {
+    // A proxy routes by this header. It could pass a Secret on to another server than the one that the Secret names.
+    if (name.toLowerCase() === 'host') return 'the header Host cannot be set: remove it from headers';
+    const found = secret ? await read(secret) : null;
+    if (typeof found === 'string') return found;
+    if (found && !VALID_HEADER.test(found.value)) return `the key ${secret?.key} of Secret ${secret?.name} is no token`;
+    headers[name.toLowerCase()] = value + (found?.value ?? '');
+  }
+  if (basicAuth === undefined) return headers;
+  const login: string[] = [];
+  for (const key of ['username', 'password']) {
+    const found = await read({ ...basicAuth.secret, key });
+    if (typeof found === 'string') return found;
+    login.push(found?.value ?? '');
+  }
+  return { ...headers, authorization: authorization('Basic', login) };
 }

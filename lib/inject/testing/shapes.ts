@@ -3,7 +3,7 @@ import { parse, stringify } from 'yaml';
 import { ReloadPolicyStatus } from '../../../crds/reload-policy-status.ts';
 import { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { inject, type Injection } from '../inject.ts';
-import type { PodManifest } from '../pod-spec.ts';
+import type { PodManifest } from '../../kube/pod-spec.ts';
 
 /** A pod and the policy that may select it, as golden/NAME.yaml has them, and what becomes of it. */
 export type Shape = {

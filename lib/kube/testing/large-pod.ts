@@ -5,7 +5,10 @@ export const many = <T>(count: number, make: (i: number) => T): T[] => Array.fro
 /** Everything that people write of a pod is long, and there is much of it. `i`: no two are alike. */
 export function aLargePod(i: number, long: string, count: number): RawPod {
   const annotations = { 'fleetreload.dev/place': `${long}${i}`, 'fleetreload.dev/left-out': `${long}${i}`, more: `${long}${i}` };
-  const env = many(count, (n) => ({ valueFrom: { configMapKeyRef: { name: `${i}-${n}`, key: `${long.slice(0, 1_000)}${n}` } } }));
+  const env = many(count, (n) => ({
+    name: `V${n}`,
+    valueFrom: { configMapKeyRef: { name: `${i}-${n}`, key: `${long.slice(0, 1_000)}${n}` } },
+  }));
   return {
     metadata: {
       name: `web-${i}`,
@@ -24,7 +27,7 @@ export function aLargePod(i: number, long: string, count: number): RawPod {
       initContainers: [{ name: 'fleet-reload' }],
       containers: many(count, (n) => ({
         name: `app-${n}`,
-        env: n === 0 ? [...env, { valueFrom: { secretKeyRef: { name: long, key: 'a' } } }] : [],
+        env: n === 0 ? [...env, { name: 'S', valueFrom: { secretKeyRef: { name: long, key: 'a' } } }] : [],
       })),
     },
   };

@@ -5,8 +5,7 @@
 
 import { createQueue, type Time } from '../../../lib/kube/queue.ts';
 import { isRefused } from '../../../lib/kube/errors.ts';
-import { listInPages } from '../../../lib/kube/client.ts';
-import { pathIn, pathOf, reloadsAt } from '../../../lib/kube/paths.ts';
+import { listInPages, pathIn, pathOf, reloadsAt } from '../../../lib/kube/client.ts';
 import { watchedNamespaces } from '../../observe/rights.ts';
 import type { SourceFile, SourceKind } from '../../../lib/sources/content.ts';
 import { kinds, type SourceData } from '../../../lib/sources/source-kinds.ts';
@@ -20,7 +19,7 @@ import {
   stableNameFor,
 } from '../../../lib/sources/revisions.ts';
 import type { Context } from '../../runtime/context.ts';
-import { referencesIn, type Referring } from '../../../lib/kube/references.ts';
+import { referencesIn, type Referring } from '../../../lib/kube/pod-spec.ts';
 import type { Reload } from '../../../crds/reload.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import type { Observed } from '../../observe/observe.ts';

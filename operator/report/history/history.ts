@@ -1,10 +1,10 @@
 import { isDeepStrictEqual } from 'node:util';
-import { API_VERSION } from '../../../crds/kind.ts';
+import { API_VERSION, MESSAGE_MAX } from '../../../crds/kind.ts';
 import type { Reload, ReloadSpec, ReloadStatus } from '../../../crds/reload.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { isGenerated } from '../../../lib/inject/claim.ts';
 import { isKube } from '../../../lib/kube/errors.ts';
-import { pathOf, reloadsAt } from '../../../lib/kube/paths.ts';
+import { pathOf, reloadsAt, type Kube } from '../../../lib/kube/client.ts';
 import type { Observed } from '../../observe/observe.ts';
 import type { Acknowledged, Plan, Progress, Revision } from '../../plan/situation.ts';
 import type { LeaderCache } from '../../runtime/leader-cache.ts';
@@ -12,12 +12,10 @@ import type { Context } from '../../runtime/context.ts';
 import { collectReloads } from './collect.ts';
 import { dueStatus, podsAtTurn, type Transition } from './reload-status.ts';
 import { knownStatus, reloadsOf, rolloutOf } from '../../../lib/policy/policy-reloads.ts';
-import { MESSAGE_MAX } from '../../../crds/status-fields.ts';
 import { cut } from '../../../lib/text/cut.ts';
 import { currentRestart } from '../../plan/causes.ts';
 import { sayStart } from '../../plan/words.ts';
 import { editorOfRevision } from '../../../lib/sources/read.ts';
-import type { Kube } from '../../../lib/kube/client.ts';
 
 /**
  * Keeps one Reload for each rollout, derived from the policy's status, and answers people's requests on Reloads.

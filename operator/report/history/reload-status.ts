@@ -5,14 +5,14 @@
  * The field `heard` lists the actions of people, such as pause or abort, that the operator has acknowledged.
  */
 
-import { LISTED_MESSAGE_MAX, MESSAGE_MAX, timeOf } from '../../../crds/status-fields.ts';
+import { LISTED_MESSAGE_MAX, MESSAGE_MAX, timeOf } from '../../../crds/kind.ts';
 import { cut } from '../../../lib/text/cut.ts';
 import { PODS_MAX, type Reload, type ReloadStatus } from '../../../crds/reload.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { isOn, isSince } from '../../plan/pods/state.ts';
 import { sayReasons } from '../../plan/reasons.ts';
 import type { TargetPod, Millis, Plan, Progress } from '../../plan/situation.ts';
-import { wavesOf } from '../../../lib/policy/stored-progress.ts';
+import { wavesOf } from '../../../lib/policy/policy-status.ts';
 import { DUE } from '../messages/message.ts';
 import { rolloutOf, sealOf } from '../../../lib/policy/policy-reloads.ts';
 import { requestName, readAttribution } from '../../observe/actions-and-requests.ts';

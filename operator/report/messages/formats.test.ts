@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { FORMATS } from './receivers.ts';
-import type { Message } from './message.ts';
+import { FORMATS, type Message } from './message.ts';
 
 const message: Message = {
   id: 'u3-RolledBack',

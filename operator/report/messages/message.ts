@@ -1,10 +1,13 @@
-/** Builds the messages about a rollout for receivers such as Slack. They come from the rollout's Reload object, which is its history. */
+/** Builds the messages about a rollout from its Reload object, and formats them for receivers such as Slack. */
 
 import type { Reload } from '../../../crds/reload.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { Outcome } from '../../../crds/rollout.ts';
 import { rolloutOf } from '../../../lib/policy/policy-reloads.ts';
 import { oneLine } from '../../../lib/text/one-line.ts';
+import { z } from 'zod';
+import { readReceiverKeys } from '../../../lib/http/auth-headers.ts';
+import { parseJsonFlag } from '../../../lib/text/json.ts';
 
 /** The subject of a message. The last message of a rollout has its outcome as the kind. */
 export type MessageKind = (typeof MESSAGE_KINDS)[number];
@@ -134,4 +137,146 @@ function messageOf(
         return `ended early: ${because}`;
     }
   }
+}
+
+type Body = { readonly type: string; readonly body: string };
+
+/** The body for each kind of receiver. A new kind needs a line here, and a paragraph in docs/operations/messages.md. */
+export const FORMATS = {
+  CloudEvents: cloudEvent,
+  Slack: slack,
+  Teams: teams,
+  Webhook: fillTemplate,
+} as const satisfies Record<string, (message: Message, template: string) => Body>;
+
+/** The fields that a template may use. */
+export const TEMPLATE_FIELDS: readonly string[] = [
+  'id',
+  'kind',
+  'time',
+  'cluster',
+  'namespace',
+  'policy',
+  'rollout',
+  'revision',
+  'from',
+  'change',
+  'changedBy',
+  'because',
+  'wave',
+  'command',
+  'digest',
+  'text',
+] satisfies readonly (keyof Message)[];
+
+const PLACEHOLDER = /\{\{\s*([^{}]*?)\s*\}\}/g;
+
+/** Names in the template that no message has. */
+export function unknownFields(template: string): readonly string[] {
+  return [...template.matchAll(PLACEHOLDER)].flatMap(([, name = '']) => (TEMPLATE_FIELDS.includes(name) ? [] : [name]));
+}
+
+function cloudEvent({ id, time, ...data }: Message): Body {
+  const { cluster, namespace, policy, kind, rollout } = data;
+  const event = {
+    specversion: '1.0',
+    id,
+    source: `${cluster === undefined ? '' : `//${encodeURIComponent(cluster)}`}/apis/fleetreload.dev/namespaces/${namespace}/reloadpolicies/${policy}`,
+    type: `dev.fleetreload.rollout.${kind.toLowerCase()}`,
+    subject: `${policy}-${rollout}`,
+    ...(time !== undefined && { time }),
+    datacontenttype: 'application/json',
+    data,
+  };
+  return { type: 'application/cloudevents+json; charset=utf-8', body: JSON.stringify(event) };
+}
+
+/** The text is escaped, so that a user or an app cannot post a link or notify the whole channel. */
+function slack({ text }: Message): Body {
+  const escaped = text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;');
+  return json({ text: escaped, mrkdwn: false });
+}
+
+/** Teams shows a TextRun without Markdown, so a user or an app cannot post a link. */
+function teams({ text }: Message): Body {
+  const content = {
+    $schema: 'http://adaptivecards.io/schemas/adaptive-card.json',
+    type: 'AdaptiveCard',
+    version: '1.4',
+    body: [{ type: 'RichTextBlock', inlines: [{ type: 'TextRun', text }] }],
+  };
+  return json({ type: 'message', attachments: [{ contentType: 'application/vnd.microsoft.card.adaptive', content }] });
+}
+
+/** Replaces `{{policy}}` with that field, escaped for a JSON string. A missing field becomes empty. */
+function fillTemplate(message: Message, template: string): Body {
+  if (template === '') return json(message);
+  const fields: Readonly<Record<string, string | number | undefined>> = message;
+  return {
+    type: 'application/json',
+    body: template.replace(PLACEHOLDER, (_, name: string) => JSON.stringify(String(fields[name] ?? '')).slice(1, -1)),
+  };
+}
+
+function json(value: object): Body {
+  return { type: 'application/json', body: JSON.stringify(value) };
+}
+
+/** The receivers of rollout messages, from the chart's value `messages`. */
+export type Messages = z.output<typeof Messages>;
+const Messages = z.strictObject({
+  cluster: z.string().max(100).default(''),
+  receivers: z
+    .array(
+      z.strictObject({
+        name: z.string().regex(/^[a-z]([-a-z0-9]{0,30}[a-z0-9])?$/),
+        kind: z.enum(Object.keys(FORMATS) as (keyof typeof FORMATS)[]),
+        only: z.array(z.enum(MESSAGE_KINDS)).optional(),
+        namespaces: z.array(z.string()).min(1).optional(),
+        template: z.string().max(16_384).default(''),
+        /** The URL at which the program in external/ takes messages for a broker. */
+        relay: z.url().optional(),
+      }),
+    )
+    .max(48)
+    .default([]),
+});
+export type Receiver = Messages['receivers'][number];
+
+/** Whether the receiver gets messages about rollouts in that namespace. `team-a-*` stands for all names that begin with `team-a-`. */
+export function follows({ namespaces }: Pick<Receiver, 'namespaces'>, namespace: string): boolean {
+  return namespaces?.some((it) => (it.endsWith('*') ? namespace.startsWith(it.slice(0, -1)) : it === namespace)) ?? true;
+}
+
+/** Parses the JSON of `--messages`. Throws an error that says what is wrong. */
+export function parseMessages(text: string): Messages {
+  const messages = parseJsonFlag(Messages, text || '{}');
+  const { receivers } = messages;
+  const duplicate = receivers.find(({ name }, index) => receivers.findIndex((it) => it.name === name) !== index);
+  if (duplicate !== undefined) throw new Error(`two receivers are named ${duplicate.name}`);
+  const unknown = receivers.flatMap(({ name, template }) => unknownFields(template).map((field) => `${name}: no message has {{${field}}}`));
+  if (unknown.length > 0) throw new Error(unknown.join('; '));
+  return messages;
+}
+
+export type Address = {
+  readonly url: URL;
+  /** The key that signs messages. With null, they are not signed. */
+  readonly key: string | null;
+  /** The CA of the receiver's certificate, in PEM. With null, the public CAs are trusted. */
+  readonly ca: string | null;
+};
+
+/** Reads the receiver's address from its mounted Secret, or returns an error message. */
+export async function readAddress({ name, relay }: Pick<Receiver, 'name' | 'relay'>, folder?: string): Promise<Address | string> {
+  const [address, key, ca] = await readReceiverKeys(name, ['url', 'key', 'ca.crt'], folder);
+  if (relay !== undefined)
+    return key
+      ? { url: new URL(relay), key, ca: null }
+      : 'its Secret is not there, or has no entry named key: messages to a broker must be signed';
+  if (!address) return 'its Secret is not there, or has no key url';
+  const url = URL.parse(address);
+  // The message does not quote the URL, because anybody who has it can write to the channel.
+  if (url === null || !/^https?:$/.test(url.protocol)) return 'the key url of its Secret is no http:// or https:// address';
+  return { url, key: key || null, ca: ca || null };
 }

@@ -7,7 +7,7 @@ import type { CallOptions } from '../../../lib/kube/client.ts';
 import { passingTime } from '../../../lib/kube/testing/passing-time.ts';
 import { aReload } from '../history/testing/a-shop.ts';
 import { createMessenger } from './messenger.ts';
-import { parseMessages } from './receivers.ts';
+import { parseMessages } from './message.ts';
 
 const ENDED: ReloadStatus = { outcome: 'Succeeded', message: 'every wave passed', messages: { team: 'Due', pager: 'Due' } };
 

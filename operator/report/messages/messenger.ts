@@ -7,14 +7,12 @@ import { createQueue, type Time } from '../../../lib/kube/queue.ts';
 import { inBatches } from '../../../lib/limits/limiters.ts';
 import type { Reload } from '../../../crds/reload.ts';
 import type { Ask } from '../../../lib/http/ask.ts';
-import type { Kube } from '../../../lib/kube/client.ts';
+import { type Kube, reloadsAt } from '../../../lib/kube/client.ts';
 import { backoffMs, nullIf } from '../../../lib/kube/errors.ts';
-import { reloadsAt } from '../../../lib/kube/paths.ts';
 import type { Context } from '../../runtime/context.ts';
 import { byAge } from '../../../lib/policy/policy-reloads.ts';
 import { firstLine } from '../../../lib/text/one-line.ts';
-import { type Address, follows, FORMATS, type Messages, type Receiver } from './receivers.ts';
-import { dueMessages, type Message } from './message.ts';
+import { type Address, follows, FORMATS, type Messages, type Receiver, dueMessages, type Message } from './message.ts';
 import { signWebhook } from '../../../lib/http/auth-headers.ts';
 
 /** Changes within this time share one delivery. */

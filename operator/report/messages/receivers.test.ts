@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { parseMessages, readAddress } from './receivers.ts';
+import { parseMessages, readAddress } from './message.ts';
 
 const team = { name: 'team', kind: 'Slack' };
 for (const [receivers, says] of [

@@ -1,14 +1,13 @@
 import type { ReloadPolicyStatus } from '../../../crds/reload-policy-status.ts';
-import type { GateVerdict, Millis, Outcome, Plan, Progress, Revision, Situation, TargetPod } from '../../plan/situation.ts';
+import type { GateVerdict, Millis, Outcome, Plan, Progress, Revision, Situation, TargetPod, Acknowledged } from '../../plan/situation.ts';
 import type { ObservedEdit } from '../../plan/progress.ts';
 import { startedPods } from '../../plan/pods/state.ts';
 import { createView } from '../../plan/view.ts';
 import { progressDeadline } from '../../plan/steps/wave.ts';
 import type { Counter } from 'prom-client';
 import { Outcome as OutcomeField } from '../../../crds/rollout.ts';
-import type { Acknowledged } from '../../plan/situation.ts';
 import type { Proof } from '../../../lib/protocol/protocol.ts';
-import type { Metered } from '../../../lib/http/prometheus-registry.ts';
+import type { Metered } from '../../../lib/http/endpoints.ts';
 
 /** The values of one policy's metrics after a reconcile. */
 export type Standing = {

@@ -2,7 +2,7 @@ import { policyMetrics } from './policy-metrics.ts';
 import { X509Certificate } from 'node:crypto';
 import { type Counters, type Refusal, REFUSALS } from '../../link/counters.ts';
 import type { ReviewResult } from '../../webhook/webhook.ts';
-import { createRegistry, type Metered, watchMetrics } from '../../../lib/http/prometheus-registry.ts';
+import { createRegistry, type Metered, watchMetrics } from '../../../lib/http/endpoints.ts';
 
 export type Metrics = ReturnType<typeof createMetrics>;
 

@@ -4,7 +4,7 @@ import type { Ack } from '../../../lib/protocol/protocol.ts';
 import { INITIAL_PROGRESS } from '../../plan/progress.ts';
 import type { TargetPod, Pin, Progress, Situation } from '../../plan/situation.ts';
 import { noteReplaced, reloadSpans, type Replaced, replaceSpans, traceparentOf } from './pod-spans.ts';
-import type { Span } from './span.ts';
+import type { Span } from './traces.ts';
 
 const ack = (changes: Partial<Ack>): Ack => ({
   type: 'ack',

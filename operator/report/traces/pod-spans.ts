@@ -2,10 +2,10 @@
 
 import { hash } from 'node:crypto';
 import { type Ack, type Attempt, STEPS, type StepsMs } from '../../../lib/protocol/protocol.ts';
-import { shareOf } from '../../../lib/policy/stored-progress.ts';
+import { shareOf } from '../../../lib/policy/policy-status.ts';
 import { countReached } from '../../plan/pods/limits.ts';
 import type { TargetPod, Millis, Plan, Progress, Replacement, Situation } from '../../plan/situation.ts';
-import { idsOf, type Named, NAMESPACE, type Rollout, type Span } from './span.ts';
+import { idsOf, type Named, NAMESPACE, type Rollout, type Span } from './traces.ts';
 
 /** OpenTelemetry's standard attribute. The pod is not in the span's name, because trace stores index every name. */
 const POD = 'k8s.pod.name';

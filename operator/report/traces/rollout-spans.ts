@@ -5,7 +5,7 @@ import { codeOf, sayReasons } from '../../plan/reasons.ts';
 import type { Millis, Progress, Situation } from '../../plan/situation.ts';
 import { createView } from '../../plan/view.ts';
 import { replaceSpans, type Replacing } from './pod-spans.ts';
-import { idsOf, NAMESPACE, type Part, type Rollout, type Span } from './span.ts';
+import { idsOf, NAMESPACE, type Part, type Rollout, type Span } from './traces.ts';
 
 /** `stage` is the result of `stageOf` in the previous reconcile. */
 type SpanInput = Replacing & { readonly after: Progress; readonly stage: Stage | null; readonly change?: string | undefined };

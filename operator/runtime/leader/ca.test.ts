@@ -2,9 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createCa, createCaPublisher } from './ca.ts';
 import { KubeError } from '../../../lib/kube/errors.ts';
-import type { CaClient } from '../../../lib/pki/authority.ts';
+import { type CaClient, OVERLAP_MS } from '../../../lib/pki/authority.ts';
 import { certificatesIn } from '../../../lib/pki/certificates.ts';
-import { OVERLAP_MS } from '../../../lib/pki/ca-secret.ts';
 import { until } from '../../link/testing/a-link.ts';
 import { turnedClock } from '../../link/testing/turned-clock.ts';
 

@@ -4,7 +4,8 @@
  */
 
 import { KubeError } from '../../../lib/kube/errors.ts';
-import { keepAuthority, keepServing, type CaClient, publishCa, type RenewOptions, type Trusted } from '../../../lib/pki/authority.ts';
+import { keepAuthority, type CaClient, publishCa } from '../../../lib/pki/authority.ts';
+import { keepServing, type RenewOptions, type Trusted } from '../../../lib/pki/certificates.ts';
 import type { Log } from '../../../lib/process/process.ts';
 
 type CaOptions = Omit<RenewOptions, 'authority'> & {

@@ -5,8 +5,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Ack } from '../../../lib/protocol/protocol.ts';
-import type { Kube } from '../../../lib/kube/client.ts';
-import { pathOf, PODS } from '../../../lib/kube/paths.ts';
+import { type Kube, pathOf, PODS } from '../../../lib/kube/client.ts';
 import { CA_CONFIG_MAP } from '../../../lib/pki/authority.ts';
 import type { LinkPod } from '../../link/authenticate.ts';
 import type { Listener } from '../watches/watch-objects.ts';

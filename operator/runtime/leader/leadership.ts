@@ -13,7 +13,7 @@ import type { LinkPod } from '../../link/authenticate.ts';
 import { type Log, machineClock } from '../../../lib/process/process.ts';
 import type { Link } from '../../link/link.ts';
 import { createMessenger } from '../../report/messages/messenger.ts';
-import { follows, type Messages, readAddress } from '../../report/messages/receivers.ts';
+import { follows, type Messages, readAddress } from '../../report/messages/message.ts';
 import type { Metrics } from '../../report/metrics/registry.ts';
 import { sidecarsIn } from '../../observe/selected-pods.ts';
 import type { Context } from '../context.ts';

@@ -4,8 +4,7 @@
  */
 
 import { writeFileSync } from 'node:fs';
-import type { Kube } from '../../../lib/kube/client.ts';
-import { pathOf, PODS } from '../../../lib/kube/paths.ts';
+import { type Kube, pathOf, PODS } from '../../../lib/kube/client.ts';
 import { reflect } from '../../../lib/kube/reflector.ts';
 import type { KubeObject } from '../../../lib/kube/watch-events.ts';
 import type { Log } from '../../../lib/process/process.ts';

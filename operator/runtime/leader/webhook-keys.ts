@@ -4,12 +4,10 @@
 
 import { X509Certificate } from 'node:crypto';
 import { CA, type Secret, SECRETS, servingIn, type SecretTexts, decodeSecret, TOKEN } from '../../webhook/keys.ts';
-import type { Kube } from '../../../lib/kube/client.ts';
-import { pathIn, pathOf } from '../../../lib/kube/paths.ts';
+import { type Kube, pathIn, pathOf } from '../../../lib/kube/client.ts';
 import { createQueue } from '../../../lib/kube/queue.ts';
-import type { Trusted } from '../../../lib/pki/authority.ts';
-import { EARLY_MS, issue } from '../../../lib/pki/certificates.ts';
-import { LABELS } from '../../../lib/pki/ca-secret.ts';
+import { LABELS } from '../../../lib/pki/authority.ts';
+import { type Trusted, EARLY_MS, issue } from '../../../lib/pki/certificates.ts';
 import type { Clock, Log } from '../../../lib/process/process.ts';
 import { reflect } from '../../../lib/kube/reflector.ts';
 import type { KubeObject } from '../../../lib/kube/watch-events.ts';

@@ -7,7 +7,7 @@ import { CA_CONFIG_MAP } from '../../../lib/pki/authority.ts';
 import { isPinOf, isStableOf } from '../../../lib/sources/revisions.ts';
 import { objectFor } from '../../../lib/sources/names.ts';
 import type { PolicyEntry } from '../../../lib/policy/read-policy.ts';
-import type { Copy } from '../../../lib/kube/reflectors.ts';
+import type { Copy } from '../../../lib/kube/reflector-group.ts';
 
 type PolicyKeys = readonly string[];
 

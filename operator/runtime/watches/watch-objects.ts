@@ -14,7 +14,7 @@ import {
   stripBudget,
   stripLimitRange,
 } from '../../../lib/kube/namespace-limits.ts';
-import { NAMESPACES, pathIn, PODS, POLICIES, RELOADS, type Resource } from '../../../lib/kube/paths.ts';
+import { NAMESPACES, pathIn, PODS, POLICIES, RELOADS, type Resource } from '../../../lib/kube/client.ts';
 import { INJECT_LABEL, PROTECT_LABEL } from '../../../lib/kube/pod-marks.ts';
 import { type Pod, type RawPod, stripPod, withScheduledAt } from '../../../lib/kube/pods.ts';
 import { selects } from '../../../lib/kube/selector.ts';
@@ -31,14 +31,13 @@ import {
 } from '../../../lib/kube/workloads.ts';
 import type { Log } from '../../../lib/process/process.ts';
 import { classOfNamespace, type Protectable, type RawProtectable, readProtectable } from '../../../lib/policy/protection.ts';
-import { freezeIn } from '../../../lib/policy/windows.ts';
+import { freezeIn } from '../../../lib/policy/planned-policy.ts';
 import { stripReload } from '../../observe/actions-and-requests.ts';
 import { KEPT_LABEL } from '../../../lib/sources/revisions.ts';
 import { kinds } from '../../../lib/sources/source-kinds.ts';
 import type { ConcernedPolicies } from './concerned-policies.ts';
-import { CLASS_WATCH, type ClassEntry } from '../../../lib/policy/classes.ts';
-import { inheritAgain, type PolicyEntry, readPolicy } from '../../../lib/policy/read-policy.ts';
-import type { Scope, Reflectors, Copy } from '../../../lib/kube/reflectors.ts';
+import { CLASS_WATCH, type ClassEntry, inheritAgain, type PolicyEntry, readPolicy } from '../../../lib/policy/read-policy.ts';
+import type { Scope, Reflectors, Copy } from '../../../lib/kube/reflector-group.ts';
 import { watchedNamespaces, type Rights } from '../../observe/rights.ts';
 
 /** The leader's callbacks for changes in the cluster. `key` is `namespace/name`. */

@@ -1,9 +1,8 @@
 import type { Reload } from '../../../crds/reload.ts';
 import type { Source } from '../../../crds/source.ts';
 import { createInterner } from '../../../lib/kube/cache.ts';
-import type { Kube } from '../../../lib/kube/client.ts';
+import { type Kube, POLICIES } from '../../../lib/kube/client.ts';
 import type { DisruptionBudget, LimitRange } from '../../../lib/kube/namespace-limits.ts';
-import { POLICIES } from '../../../lib/kube/paths.ts';
 import type { Pod } from '../../../lib/kube/pods.ts';
 import type { Template, Workload } from '../../../lib/kube/workloads.ts';
 import type { Protection } from '../../act/generate-policies.ts';
@@ -12,7 +11,7 @@ import type { Log } from '../../../lib/process/process.ts';
 import { kinds } from '../../../lib/sources/source-kinds.ts';
 import { createConcernedPolicies } from './concerned-policies.ts';
 import type { PolicyEntry } from '../../../lib/policy/read-policy.ts';
-import { createReflectors, type Copy } from '../../../lib/kube/reflectors.ts';
+import { createReflectors, type Copy } from '../../../lib/kube/reflector-group.ts';
 import type { Rights, Sees } from '../../observe/rights.ts';
 import {
   type Labels,

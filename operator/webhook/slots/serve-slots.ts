@@ -10,8 +10,7 @@ import type { z } from 'zod';
 import { HOLD_PATH, HoldQuestion, SLOT_PATH, SlotQuestion } from './ask-slot.ts';
 import type { Serving } from '../../../lib/pki/certificates.ts';
 import type { Clock } from '../../../lib/process/process.ts';
-import { createListener, type Limits } from '../../../lib/http/listener.ts';
-import { readHead, sendAnswer } from '../../../lib/http/request-head.ts';
+import { createListener, type Limits, readHead, sendAnswer } from '../../../lib/http/listener.ts';
 import { createBuckets, createExpiring, createLimiter } from '../../../lib/limits/limiters.ts';
 import type { Slots } from './slots.ts';
 

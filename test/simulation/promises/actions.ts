@@ -3,7 +3,7 @@ import type { Reload } from '../../../crds/reload.ts';
 import type { ReloadPolicyStatus } from '../../../crds/reload-policy-status.ts';
 import type { Hooks } from './hooks.ts';
 import type { Judge } from './judge.ts';
-import { progressOf, rememberedIn } from '../../../lib/policy/stored-progress.ts';
+import { progressOf, rememberedIn } from '../../../lib/policy/policy-status.ts';
 import type { Acknowledged } from '../../../operator/plan/situation.ts';
 
 /** An action that is heard was said; one that is refused has no effect, and one that is taken up has its own. */

@@ -2,7 +2,7 @@ import { allowedUnavailable } from '../../../operator/plan/pods/limits.ts';
 import { REPORT_MS } from '../../../operator/plan/pods/state.ts';
 import type { Pod as KubePod } from '../../../lib/kube/pods.ts';
 import type { Assign } from '../../../lib/protocol/protocol.ts';
-import { rememberedIn } from '../../../lib/policy/stored-progress.ts';
+import { rememberedIn } from '../../../lib/policy/policy-status.ts';
 import type { Operator } from '../operator.ts';
 import type { Pod } from '../pod.ts';
 import { type Frame, frameOf, holds, isAllReady, isLive, openReach, timeoutOf } from './facts.ts';

@@ -7,7 +7,7 @@ import { accepted, frameOf, holds, isAllReady, isLate, isLive } from './facts.ts
 import type { Hooks } from './hooks.ts';
 import type { Judge } from './judge.ts';
 import { wrongGates } from './measured.ts';
-import { rememberedIn } from '../../../lib/policy/stored-progress.ts';
+import { rememberedIn } from '../../../lib/policy/policy-status.ts';
 
 /** Apps neither take them nor start with them. */
 const NEVER_PASS = ['bad', 'crash'];

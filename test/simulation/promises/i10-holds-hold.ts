@@ -1,10 +1,10 @@
 import type { ReloadPolicyStatus } from '../../../crds/reload-policy-status.ts';
-import { windowOf } from '../../../lib/policy/windows.ts';
+import { windowOf } from '../../../lib/policy/planned-policy.ts';
 import type { Observed } from '../observed.ts';
 import { accepted, frameOf } from './facts.ts';
 import type { Hooks } from './hooks.ts';
 import type { Judge } from './judge.ts';
-import { rememberedIn } from '../../../lib/policy/stored-progress.ts';
+import { rememberedIn } from '../../../lib/policy/policy-status.ts';
 
 /**
  * I10: after a freeze, no new forward signal anywhere; nor while the policy or a person holds it, outside of its windows, where its source is gone, or while it waits for a

@@ -2,7 +2,7 @@ import { requestName } from '../../../operator/observe/actions-and-requests.ts';
 import { policyIn, sourceText } from '../api.ts';
 import type { Hooks } from './hooks.ts';
 import type { Judge } from './judge.ts';
-import { rememberedIn } from '../../../lib/policy/stored-progress.ts';
+import { rememberedIn } from '../../../lib/policy/policy-status.ts';
 
 /** A request, or a retry, begins at most one rollout, and is answered in the end. */
 export function requestsAreAnswered({ context: contextOf, check }: Judge): Partial<Hooks> {
