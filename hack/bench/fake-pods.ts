@@ -1,10 +1,15 @@
 // Creates Pod objects on a real API server that look Ready, but never run. Benchmarks use them to simulate a large cluster.
 
+import { execFile } from 'node:child_process';
+import { hash, randomUUID } from 'node:crypto';
+import { promisify } from 'node:util';
 import pLimit from 'p-limit';
+import { keyOf } from '../../lib/kube/cache.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import { isKube } from '../../lib/kube/errors.ts';
 import { SIDECAR_CONTAINER } from '../../lib/kube/pod-marks.ts';
 import { AUDIENCE } from '../../lib/protocol/protocol.ts';
+import type { Dial } from './fake-sidecar.ts';
 import { waitUntil } from './measure.ts';
 
 export type FakePod = { readonly metadata: { readonly namespace: string; readonly name: string; readonly uid: string } };
@@ -23,39 +28,88 @@ export async function makeNamespace(kube: Kube, name: string): Promise<void> {
   );
 }
 
-/** Creates a pod with a sidecar and an app, and sets its status to Ready. The object is as large as a small real pod. */
-export async function makePod(kube: Kube, namespace: string, name: string, labels: Readonly<Record<string, string>>): Promise<FakePod> {
-  const path = `/api/v1/namespaces/${namespace}/pods`;
-  const container = (containerName: string) => ({
-    name: containerName,
-    image: 'localhost/none:1',
-    resources: { requests: { cpu: '50m', memory: '64Mi' } },
-  });
-  const pod = await kube.create<FakePod>(path, {
-    apiVersion: 'v1',
-    kind: 'Pod',
-    metadata: { name, labels },
-    spec: {
-      nodeName: NODE,
-      terminationGracePeriodSeconds: 0,
-      initContainers: [{ ...container(SIDECAR_CONTAINER), restartPolicy: 'Always' }],
-      containers: [container('app')],
-    },
-  });
-  await kube.patch(`${path}/${name}/status`, { status: readyStatus(container(SIDECAR_CONTAINER), container('app')) }, 'merge');
-  return pod;
+/** Creates Ready pods with a sidecar and an app. */
+export async function makePods(namespace: string, names: readonly string[], labels: object): Promise<readonly FakePod[]> {
+  const initContainers = [{ ...containerNamed(SIDECAR_CONTAINER), restartPolicy: 'Always' }];
+  const pods = names.map((name) =>
+    readyPod(metadataFor(namespace, name, { labels }), { initContainers, containers: [containerNamed('app')] }),
+  );
+  await store(pods);
+  return pods;
 }
 
-/** The token that the kubelet would mount into the pod. */
-export async function tokenOf(kube: Kube, { metadata: { namespace, name, uid } }: FakePod): Promise<string> {
-  const boundObjectRef = { kind: 'Pod', apiVersion: 'v1', name, uid };
-  const body = {
-    apiVersion: 'authentication.k8s.io/v1',
-    kind: 'TokenRequest',
-    spec: { audiences: [AUDIENCE], expirationSeconds: 3607, boundObjectRef },
+export function metadataFor(namespace: string, name: string, more: object = {}): FakePod['metadata'] {
+  return { namespace, name, uid: randomUUID(), ...{ creationTimestamp: timestamp(), generation: 1, ...more } };
+}
+
+export function containerNamed(name: string) {
+  return { name, image: 'localhost/none:1', resources: { requests: { cpu: '50m', memory: '64Mi' } } };
+}
+
+type Containers = readonly { readonly name: string; readonly image: string }[];
+
+/** The object is as large as a small real pod without its managedFields. */
+export function readyPod(metadata: FakePod['metadata'], spec: { readonly initContainers?: Containers; readonly containers: Containers }) {
+  const now = timestamp();
+  const statusOf = ({ name, image }: Containers[number]) => ({
+    name,
+    image,
+    containerID: `containerd://${hash('sha256', metadata.uid + name)}`,
+    ready: true,
+    started: true,
+    state: { running: { startedAt: now } },
+  });
+  const conditions = ['Initialized', 'Ready', 'ContainersReady', 'PodScheduled'].map((type) => ({
+    type,
+    status: 'True',
+    lastTransitionTime: now,
+  }));
+  const statuses = { initContainerStatuses: spec.initContainers?.map(statusOf), containerStatuses: spec.containers.map(statusOf) };
+  return {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata,
+    spec: { ...spec, nodeName: NODE, serviceAccountName: 'default', terminationGracePeriodSeconds: 0 },
+    status: { phase: 'Running', podIP: '172.16.0.1', startTime: now, conditions, ...statuses },
   };
-  const path = `/api/v1/namespaces/${namespace}/serviceaccounts/default/token`;
-  return (await kube.create<{ readonly status: { readonly token: string } }>(path, body)).status.token;
+}
+
+function timestamp(): string {
+  return `${new Date().toISOString().slice(0, 19)}Z`;
+}
+
+/** etcd allows 128 operations in a transaction. */
+const OBJECTS_PER_TRANSACTION = 125;
+
+/** Writes objects of built-in kinds straight into etcd, with their status. That takes a tenth of the CPU time of the API. */
+export async function store(objects: readonly (FakePod & { readonly kind: string })[]): Promise<void> {
+  const base64 = (text: string) => Buffer.from(text).toString('base64');
+  for (let from = 0; from < objects.length; from += OBJECTS_PER_TRANSACTION) {
+    const success = objects.slice(from, from + OBJECTS_PER_TRANSACTION).map((object) => {
+      const key = `/registry/${object.kind.toLowerCase()}s/${keyOf(object)}`;
+      return { requestPut: { key: base64(key), value: base64(JSON.stringify(object)) } };
+    });
+    // etcd listens only inside the node's network.
+    const curl = promisify(execFile)('test/cluster/cluster', ['in', 'curl', '-sSf', '-d', '@-', 'http://127.0.0.1:2379/v3/kv/txn']);
+    curl.child.stdin?.end(JSON.stringify({ success }));
+    await curl;
+  }
+}
+
+/** Returns the address, the CA and the token that the kubelet would give to the sidecar of each pod. */
+export async function dialsFor(kube: Kube, pods: readonly FakePod[], operator: string): Promise<readonly Dial[]> {
+  const path = `/api/v1/namespaces/${pods[0]?.metadata.namespace}`;
+  let ca = '';
+  await waitUntil('the CA is published', async () => {
+    ca = (await kube.get<{ readonly data: Readonly<Record<string, string>> }>(`${path}/configmaps/fleetreload-ca`))?.data['ca.crt'] ?? '';
+    return ca !== '';
+  });
+  return await mapConcurrently(pods, async ({ metadata: { name, uid } }) => {
+    const spec = { audiences: [AUDIENCE], expirationSeconds: 3607, boundObjectRef: { kind: 'Pod', apiVersion: 'v1', name, uid } };
+    const body = { apiVersion: 'authentication.k8s.io/v1', kind: 'TokenRequest', spec };
+    const { status } = await kube.create<{ readonly status: { readonly token: string } }>(`${path}/serviceaccounts/default/token`, body);
+    return { operator, ca, token: status.token };
+  });
 }
 
 /** Runs `work` for all items with limited concurrency. The results keep the order of the items. */
@@ -63,29 +117,14 @@ export async function mapConcurrently<A, B>(items: readonly A[], work: (item: A,
   return await pLimit(MAX_CONCURRENT_REQUESTS).map(items, work);
 }
 
-function readyStatus(...containers: readonly { readonly name: string; readonly image: string }[]): object {
-  const now = `${new Date().toISOString().slice(0, 19)}Z`;
-  const statuses = containers.map(({ name, image }) => ({
-    name,
-    image,
-    imageID: '',
-    containerID: `containerd://${name.padEnd(64, '0')}`,
-    ready: true,
-    started: true,
-    restartCount: 0,
-    state: { running: { startedAt: now } },
-  }));
+/** A policy `name` for the ConfigMap and the pods of that name, whose sidecars reload. `spec` has further fields. */
+export function sidecarPolicy(name: string, spec: object): object {
+  const handle = { signal: { signal: 'SIGHUP', process: 'nginx' }, timeout: '5m' };
   return {
-    phase: 'Running',
-    podIP: '172.16.0.1',
-    startTime: now,
-    conditions: ['Initialized', 'Ready', 'ContainersReady', 'PodScheduled'].map((type) => ({
-      type,
-      status: 'True',
-      lastTransitionTime: now,
-    })),
-    initContainerStatuses: statuses.slice(0, 1),
-    containerStatuses: statuses.slice(1),
+    apiVersion: 'fleetreload.dev/v1alpha1',
+    kind: 'ReloadPolicy',
+    metadata: { name },
+    spec: { sources: [{ configMap: { name } }], targets: { selector: { matchLabels: { app: name } } }, handle, ...spec },
   };
 }
 

@@ -21,7 +21,7 @@ export type Dial = { readonly operator: string; readonly token: string; readonly
 export const REFUSED_KEY = 'refuse-me';
 
 /** The delay from an assignment to its ack. It is random, so that acks arrive one by one, as from real pods. */
-const ACK_DELAY_MS: Range = { least: 20, most: 600 };
+export const ACK_DELAY_MS: Range = { least: 20, most: 600 };
 
 export type Range = { readonly least: number; readonly most: number };
 
@@ -38,7 +38,7 @@ type Running = { readonly content: string; readonly revision: string; readonly p
 type Refused = { readonly assign: Assign; readonly because: string; readonly at: number };
 
 /** Starts a fake sidecar. It speaks the real protocol over a real session, but has no files and no app. */
-export function startFakeSidecar({ operator, token, ca }: Dial, watch?: Watch, ackDelayMs: Range = ACK_DELAY_MS): Session {
+export function startFakeSidecar({ operator, token, ca }: Dial, watch: Watch, ackDelayMs: Range): Session {
   let epoch: Epoch | null = null;
   let running: Running | null = null;
   /** The previous revision. A real sidecar still has its files, so a rollback sends no bytes. */
@@ -63,11 +63,11 @@ export function startFakeSidecar({ operator, token, ca }: Dial, watch?: Watch, a
     },
     onLost: () => {
       trying = null;
-      watch?.lost();
+      watch.lost();
     },
     log: (level) => {
       // The session logs only one message at this level: that it has connected.
-      if (level === 'info') watch?.connected();
+      if (level === 'info') watch.connected();
     },
     random: Math.random,
   });
@@ -76,7 +76,7 @@ export function startFakeSidecar({ operator, token, ca }: Dial, watch?: Watch, a
   function handleFrame(frame: FromOperator): void {
     if (frame.type === 'ca') trusts = hash('sha256', frame.pem);
     if (frame.type !== 'assign') return;
-    watch?.assigned();
+    watch.assigned();
     epoch = frame.epoch;
     trying = null;
     if (frame.content === running?.content) return sendAck(frame, applied(running), null);
@@ -115,7 +115,7 @@ export function startFakeSidecar({ operator, token, ca }: Dial, watch?: Watch, a
     const fields = { epoch, revision, content, attempt, outcome, running: running?.content ?? null };
     const ack: Ack = { type: 'ack', ...fields, firedAt, tookMs: firedAt === null ? null : 5 };
     stream.send(ack);
-    watch?.acked(firedAt !== null);
+    watch.acked(firedAt !== null);
   }
 }
 

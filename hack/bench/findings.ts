@@ -22,6 +22,16 @@ export function renderTable({ title, description, columns, rows }: Table): strin
   return [`### ${title}`, '', description, '', line(head), rule, ...body.map(line)].join('\n');
 }
 
+/** One measured value, with its name and its target. */
+export type Figure = readonly [what: string, target: string, value: number];
+
+/** Returns the cells of a table with a row for each figure, and a column for each size at which the figures were measured. */
+export function bySize(measured: ReadonlyMap<string, readonly Figure[]>): Pick<Table, 'columns' | 'rows'> {
+  const columns = [...measured.values()];
+  const rows = columns[0]?.map(([what, target], i) => [what, target, ...columns.map((figures) => +(figures[i]?.[2] ?? 0).toFixed(2))]);
+  return { columns: ['', 'target', ...measured.keys()], rows: rows ?? [] };
+}
+
 /** Returns NaN for an empty list. */
 export function median(values: readonly number[]): number {
   return (quantile(values, 0.5, Math.floor) + quantile(values, 0.5, Math.ceil)) / 2;

@@ -2,10 +2,10 @@
 
 import tls from 'node:tls';
 import type { Session } from '../../sidecar/link/operator-stream.ts';
-import { type Dial, startFakeSidecar } from './fake-sidecar.ts';
+import { type Dial, type Range, startFakeSidecar } from './fake-sidecar.ts';
 
 export type CrowdCommand =
-  | { readonly kind: 'dial'; readonly dials: readonly Dial[]; readonly betweenMs: number }
+  | { readonly kind: 'dial'; readonly dials: readonly Dial[]; readonly ackDelayMs: Range }
   | { readonly kind: 'count' }
   /** Resets all counts except `connected`. */
   | { readonly kind: 'begin anew' };
@@ -21,6 +21,8 @@ export type Count = {
   readonly lastAckedAt: number;
 };
 
+/** The pause keeps the dials below the operator's rate limit. */
+const BETWEEN_DIALS_MS = 20;
 const PODS_PER_NODE = 100;
 const ZERO_COUNT: Count = { connected: 0, assigned: 0, acked: 0, fired: 0, firstAssignedAt: Number.POSITIVE_INFINITY, lastAckedAt: 0 };
 
@@ -30,7 +32,7 @@ let count: { -readonly [field in keyof Count]: Count[field] } = { ...ZERO_COUNT 
 process.on('message', (command: CrowdCommand) => {
   switch (command.kind) {
     case 'dial':
-      return void dialAll(command.dials, command.betweenMs);
+      return void dialAll(command.dials, command.ackDelayMs);
     case 'count':
       return void process.send?.(count);
     case 'begin anew':
@@ -42,15 +44,14 @@ process.on('disconnect', () => {
 });
 spreadSourceAddresses();
 
-async function dialAll(dials: readonly Dial[], betweenMs: number): Promise<void> {
+async function dialAll(dials: readonly Dial[], ackDelayMs: Range): Promise<void> {
   for (const dial of dials) {
-    sessions.push(startCountedSidecar(dial));
-    await new Promise((resolve) => setTimeout(resolve, betweenMs));
+    sessions.push(startCountedSidecar(dial, ackDelayMs));
+    await new Promise((resolve) => setTimeout(resolve, BETWEEN_DIALS_MS));
   }
 }
 
-/** The sidecar acks at once, because the time of the app is not measured here. */
-function startCountedSidecar(dial: Dial): Session {
+function startCountedSidecar(dial: Dial, ackDelayMs: Range): Session {
   let isConnected = false;
   const setConnected = (isConnectedNow: boolean) => {
     if (isConnectedNow !== isConnected) count.connected += isConnectedNow ? 1 : -1;
@@ -71,7 +72,7 @@ function startCountedSidecar(dial: Dial): Session {
         count.lastAckedAt = monotonicMs();
       },
     },
-    { least: 0, most: 0 },
+    ackDelayMs,
   );
 }
 

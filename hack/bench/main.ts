@@ -1,27 +1,24 @@
 /**
  * Runs the benchmarks, and prints each result beside the promised value.
  *
- *     node hack/bench/main.ts [plan] [inject] [errors] [sidecar] [writes] [memory] [tenants] [link] [floor] [alone] [rollout] [releases] [failover] [webhook] [external]
+ *     node hack/bench/main.ts [plan] [errors] [sidecar] [writes] [scale] [tenants] [link] [rollout] [releases] [failover] [webhook] [external]
  *
- * Variables: ROUNDS=1, SIZES='10 100' (`writes`), LINK_SIZES='200 1000' (`link`), POLICIES=100 EDITS=10 (`tenants`),
+ * Variables: ROUNDS=1, SIZES='10 100' (`writes`), WORKLOADS='500 5000' (`scale`), LINK_SIZES='1000 10000' (`link`), POLICIES=100 EDITS=10 (`tenants`),
  * and NODE_FLAGS='--max-semi-space-size=2' for the operator.
- * `writes`, `memory`, `tenants` and `link` need their own control plane. `rollout`, `releases`, `failover`, `webhook` and `external` need a whole cluster.
+ * `writes`, `scale`, `tenants` and `link` need their own control plane. `rollout`, `releases`, `failover`, `webhook` and `external` need a whole cluster.
  * hack/make/bench.sh starts both. The exit code is 1 if a count exceeds its promised limit. Times never change the exit code.
  */
 
 import { cpus, release, totalmem } from 'node:os';
-import { aloneBench } from './alone.ts';
-import { injectBench } from './inject.ts';
 import { planBench } from './plan.ts';
 import { releasesBench } from './releases.ts';
 import { rolloutBench } from './rollout.ts';
 import { errorsBench } from './errors.ts';
 import { externalBench } from './external.ts';
 import { failoverBench } from './failover.ts';
-import { floorBench } from './floor.ts';
 import { linkBench } from './link.ts';
 import { podBench } from './pod.ts';
-import { memoryBench } from './memory.ts';
+import { scaleBench } from './scale.ts';
 import { tenantsBench } from './tenants.ts';
 import { webhookBench } from './webhook.ts';
 import { writesBench } from './writes.ts';
@@ -29,15 +26,12 @@ import { type Findings, renderTable } from './findings.ts';
 
 const BENCHES: Readonly<Record<string, () => Findings | Promise<Findings>>> = {
   plan: planBench,
-  inject: injectBench,
   errors: errorsBench,
   sidecar: podBench,
   writes: writesBench,
-  memory: memoryBench,
+  scale: scaleBench,
   tenants: tenantsBench,
   link: linkBench,
-  floor: floorBench,
-  alone: aloneBench,
   rollout: rolloutBench,
   releases: releasesBench,
   failover: failoverBench,

@@ -21,7 +21,7 @@ export type Operator = {
 };
 
 /** Pass the old ports to `startOperator` after a restart, so that the sidecars find the new process. */
-export type Ports = { readonly link: number; readonly http: number };
+export type Ports = { readonly link: number; readonly http: number; readonly metrics: number };
 
 const FOLDER = 'dist/bench';
 const NAMESPACE = 'fleet-reload-system';
@@ -43,22 +43,14 @@ export async function startOperator(kube: Kube, ports?: Ports): Promise<Operator
   mkdirSync(`${FOLDER}/serviceaccount`, { recursive: true });
   writeFileSync(`${FOLDER}/operator.mjs`, await bundle('operator/main.ts', 'esm'));
   await writeAccount(kube);
-  const { link, http } = ports ?? { link: await freePort(), http: await freePort() };
+  const { link, http, metrics } = ports ?? { link: await freePort(), http: await freePort(), metrics: await freePort() };
   // The Lease is long, so that the operator keeps it on a busy machine.
-  const lease = ['--lease-duration', '120s', '--renew-deadline', '100s'];
+  const lease = '--lease-duration 120s --renew-deadline 100s';
+  const flags = `--link-port ${link} --http-port ${metrics} --probe-port ${http} --place-port 0 ${lease}`;
   const program = [
     process.execPath,
-    ...nodeFlags(),
-    `${FOLDER}/operator.mjs`,
-    '--link-port',
-    `${link}`,
-    '--http-port',
-    '0',
-    '--probe-port',
-    `${http}`,
-    '--place-port',
-    '0',
-    ...lease,
+    ...IMAGE_FLAGS,
+    ...`${process.env.NODE_FLAGS ?? ''} ${FOLDER}/operator.mjs ${flags}`.trim().split(/ +/),
   ];
   const startedAt = performance.now();
   const child = spawn('unshare', ['--mount', 'sh', '-c', POD_SETUP_SCRIPT, 'sh', ...program], {
@@ -74,13 +66,7 @@ export async function startOperator(kube: Kube, ports?: Ports): Promise<Operator
   process.once('exit', () => child.kill('SIGKILL'));
   await waitUntil('the operator is ready', () => child.exitCode !== null || isReady(http));
   if (child.exitCode !== null) throw new Error(`the operator ended with ${child.exitCode}: see ${FOLDER}/operator.log`);
-  return { pid: child.pid ?? 0, link: `localhost:${link}`, ports: { link, http }, syncMs: performance.now() - startedAt, stop };
-}
-
-/** Returns Node's flags for the operator. Add flags with NODE_FLAGS='--max-semi-space-size=2'. */
-export function nodeFlags(): readonly string[] {
-  const extraFlags = process.env.NODE_FLAGS;
-  return extraFlags ? [...IMAGE_FLAGS, ...extraFlags.split(' ')] : IMAGE_FLAGS;
+  return { pid: child.pid ?? 0, link: `localhost:${link}`, ports: { link, http, metrics }, syncMs: performance.now() - startedAt, stop };
 }
 
 /** Writes a token of the operator's ServiceAccount, so that RBAC applies and the audit log shows that user. */

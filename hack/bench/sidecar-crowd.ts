@@ -1,7 +1,7 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import type { Count, CrowdCommand } from './link-sidecars.ts';
-import type { Dial } from './fake-sidecar.ts';
+import type { Dial, Range } from './fake-sidecar.ts';
 import { waitUntil } from './measure.ts';
 
 /** Thousands of fake sidecars. They run in child processes, so that their cost is not counted for the operator. */
@@ -16,10 +16,8 @@ export type Crowd = {
 
 /** A session takes about 60 KB in Node, and a process may have at most 20,000 open files. */
 const SESSIONS_PER_PROCESS = 2_500;
-/** Each process pauses between dials, to stay below the operator's rate limit. */
-const BETWEEN_DIALS_MS = 20;
 
-export function createCrowd(): Crowd {
+export function createCrowd(ackDelayMs: Range): Crowd {
   const processes: ChildProcess[] = [];
   let dialled = 0;
   const send = (child: ChildProcess, command: CrowdCommand) => void child.send(command);
@@ -30,7 +28,7 @@ export function createCrowd(): Crowd {
       for (let from = 0; from < dials.length; from += SESSIONS_PER_PROCESS) {
         const child = fork(`${import.meta.dirname}/link-sidecars.ts`);
         processes.push(child);
-        send(child, { kind: 'dial', dials: dials.slice(from, from + SESSIONS_PER_PROCESS), betweenMs: BETWEEN_DIALS_MS });
+        send(child, { kind: 'dial', dials: dials.slice(from, from + SESSIONS_PER_PROCESS), ackDelayMs });
       }
       dialled += dials.length;
       await waitUntil(`${dialled} sidecars are connected`, async () => (await count()).connected === dialled);

@@ -1,9 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Kube } from '../../lib/kube/client.ts';
-import type { Session } from '../../sidecar/link/operator-stream.ts';
 import { type Cluster, createCluster } from '../../test/support/cluster.ts';
-import { mapConcurrently, makeNamespace, makePod, tokenOf, ignoreAlreadyExists } from './fake-pods.ts';
+import { dialsFor, ignoreAlreadyExists, makeNamespace, makePods, mapConcurrently, sidecarPolicy } from './fake-pods.ts';
 import { type Findings, median } from './findings.ts';
 import { startOperator } from './operator.ts';
 import { memoryOf, waitUntil } from './measure.ts';
@@ -19,6 +18,7 @@ const LONG_TIMEOUT = { timeoutMs: 120_000 };
 const LARGE_EVERY = 50;
 const LARGE_BYTES = 1024 * 1024;
 const ROLLOUTS = Number(process.env.ROUNDS ?? 20);
+const WAVES = [1, '100%'].map((upTo) => ({ upTo, bake: '0s' }));
 const PROMISED_SLOWDOWN = 1.5;
 
 /** Measures the time until a rollout reaches its first pod, while another namespace causes heavy load. */
@@ -40,7 +40,7 @@ export async function tenantsBench(): Promise<Findings> {
     await mapConcurrently(names, (name, i) => ignoreAlreadyExists(kube.create(NOISY_SOURCES_PATH, sourceOf(name, i % LARGE_EVERY === 0))));
     // The API server, etcd and this benchmark share the cores. This phase measures their load without the operator's work.
     await whileEditing(kube, names, (rate) => measure('edits that no policy sees', rate));
-    await mapConcurrently(names, (name) => ignoreAlreadyExists(kube.create(NOISY_POLICIES_PATH, policyOf(name))));
+    await mapConcurrently(names, (name) => ignoreAlreadyExists(kube.create(NOISY_POLICIES_PATH, sidecarPolicy(name, { waves: WAVES }))));
     await waitUntil('the policies have been looked at', async () => (await countUnreconciled(kube)) === 0);
     await whileEditing(kube, names, (rate) => measure(`the same edits, and ${POLICIES.toLocaleString('en')} policies`, rate));
     quiet.close();
@@ -123,21 +123,14 @@ async function createQuietTenant({ kube, follow }: Cluster, link: string) {
   const sources = `/api/v1/namespaces/${QUIET_NAMESPACE}/configmaps`;
   const policies = `/apis/fleetreload.dev/v1alpha1/namespaces/${QUIET_NAMESPACE}/reloadpolicies`;
   await kube.create(sources, sourceOf('web', false));
-  await kube.create(policies, policyOf('web'));
+  await kube.create(policies, sidecarPolicy('web', { waves: WAVES }));
   const store = await follow<ReloadPolicy>(policies);
   const status = () => store.get(`${QUIET_NAMESPACE}/web`)?.status ?? {};
   await waitUntil('the source is adopted', () => status().stableRevision !== undefined);
-  const pods = await mapConcurrently(['web-0', 'web-1', 'web-2'], (name) => makePod(kube, QUIET_NAMESPACE, name, { app: 'web' }));
-  let ca = '';
-  await waitUntil('the CA is there', async () => {
-    ca = (await kube.get<{ readonly data: Readonly<Record<string, string>> }>(`${sources}/fleetreload-ca`))?.data['ca.crt'] ?? '';
-    return ca !== '';
-  });
+  const pods = await makePods(QUIET_NAMESPACE, ['web-0', 'web-1', 'web-2'], { app: 'web' });
   let firstAssignment = Promise.withResolvers<void>();
   const watch = { connected() {}, lost() {}, acked() {}, assigned: () => firstAssignment.resolve() };
-  const sessions: Session[] = [];
-  for (const pod of pods)
-    sessions.push(startFakeSidecar({ operator: link, token: await tokenOf(kube, pod), ca }, watch, { least: 5, most: 20 }));
+  const sessions = (await dialsFor(kube, pods, link)).map((dial) => startFakeSidecar(dial, watch, { least: 5, most: 20 }));
   await waitUntil('its sidecars are connected, and counted', () => status().pods?.applied === pods.length);
   let edits = 0;
   return {
@@ -159,21 +152,4 @@ async function createQuietTenant({ kube, follow }: Cluster, link: string) {
 function sourceOf(name: string, isLarge: boolean): object {
   const data = { app: 'first', ...(isLarge && { more: 'x'.repeat(LARGE_BYTES - 1024) }) };
   return { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data };
-}
-
-function policyOf(name: string): object {
-  return {
-    apiVersion: 'fleetreload.dev/v1alpha1',
-    kind: 'ReloadPolicy',
-    metadata: { name },
-    spec: {
-      sources: [{ configMap: { name } }],
-      targets: { selector: { matchLabels: { app: name } } },
-      handle: { signal: { signal: 'SIGHUP', process: 'nginx' } },
-      waves: [
-        { upTo: 1, bake: '0s' },
-        { upTo: '100%', bake: '0s' },
-      ],
-    },
-  };
 }

@@ -1,17 +1,16 @@
-import { type ChildProcess, fork } from 'node:child_process';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Reload } from '../../crds/reload.ts';
 import { type Cluster, createCluster } from '../../test/support/cluster.ts';
-import { mapConcurrently, makeNamespace, makePod, tokenOf } from './fake-pods.ts';
+import { dialsFor, makeNamespace, makePods, sidecarPolicy } from './fake-pods.ts';
 import { type Findings, median } from './findings.ts';
 import { type ApiRequest, operatorsWrites, startOperator } from './operator.ts';
-import { type Dial, REFUSED_KEY } from './fake-sidecar.ts';
+import { ACK_DELAY_MS, REFUSED_KEY } from './fake-sidecar.ts';
+import { createCrowd } from './sidecar-crowd.ts';
 import { waitUntil } from './measure.ts';
 
 const SIZES = (process.env.SIZES ?? '10 100 1000').split(' ').map(Number);
-const WAVES = ['1', '50%', '100%'];
+const WAVES = [1, '50%', '100%'].map((upTo) => ({ upTo, bake: '2s' }));
 const ROUNDS = Number(process.env.ROUNDS ?? 3);
-const SESSIONS_PER_PROCESS = 400;
 /** The operator refreshes pod counts at least 10 s after a rollout's last write. That write counts as part of the rollout. */
 const QUIET_MS = 13_000;
 
@@ -97,7 +96,7 @@ function findings(counted: readonly RolloutWrites[]): Findings {
     const isReload = ({ resource }: ApiRequest) => resource === 'reloads';
     const isEvent = ({ resource }: ApiRequest) => resource === 'events';
     const isContent = ({ resource }: ApiRequest) => resource === 'configmaps';
-    const counts = {
+    return {
       pods: first?.size ?? 0,
       kind: first?.kind ?? 'good',
       waves: Math.min(...rounds.map(({ waves }) => waves)),
@@ -110,7 +109,6 @@ function findings(counted: readonly RolloutWrites[]): Findings {
       other: max((write) => !isPolicy(write) && !isReload(write) && !isEvent(write) && !isContent(write)),
       seconds: (median(rounds.map(({ ms }) => ms)) / 1000).toFixed(1),
     };
-    return counts;
   });
   const broken = rows.flatMap(({ pods, kind, waves, both, events, other }) => [
     ...(both > 2 * waves + 4 ? [`${both} writes in a ${kind} rollout of ${pods} pods in ${waves} waves`] : []),
@@ -122,34 +120,8 @@ function findings(counted: readonly RolloutWrites[]): Findings {
       {
         title: 'Writes to the API server',
         description: `The most of ${ROUNDS} rollouts each, by the API server's audit log, up to ${QUIET_MS / 1000} s of silence. Waves are those that opened. Promised: at most 2 per wave + 4 to policies and Reloads, Events at most 1 per wave + 2, at any size.`,
-        columns: [
-          'pods',
-          'rollout',
-          'waves',
-          'policy',
-          'Reload',
-          'both',
-          'allowed',
-          'Events',
-          'allowed',
-          'ConfigMaps',
-          'other',
-          'median s',
-        ],
-        rows: rows.map((it) => [
-          it.pods,
-          it.kind,
-          it.waves,
-          it.policy,
-          it.reload,
-          it.both,
-          2 * it.waves + 4,
-          it.events,
-          it.waves + 2,
-          it.contents,
-          it.other,
-          it.seconds,
-        ]),
+        columns: Object.keys(rows[0] ?? {}),
+        rows: rows.map((row) => Object.values(row)),
       },
     ],
     broken,
@@ -162,17 +134,15 @@ async function createFleet(size: number, link: string, { kube, follow }: Cluster
   const source = `/api/v1/namespaces/${namespace}/configmaps`;
   await kube.create(source, { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'web' }, data: { app: 'first' } });
   const policies = `/apis/fleetreload.dev/v1alpha1/namespaces/${namespace}/reloadpolicies`;
-  await kube.create(policies, policyOf(namespace));
+  await kube.create(policies, sidecarPolicy('web', { waves: WAVES }));
   const store = await follow<ReloadPolicy>(policies);
   const reloads = await follow<Reload>(`/apis/fleetreload.dev/v1alpha1/namespaces/${namespace}/reloads`);
   const status = () => store.get(`${namespace}/web`)?.status ?? {};
   await waitUntil('the source is adopted', () => status().stableRevision !== undefined);
 
   const names = Array.from({ length: size }, (_, i) => `web-${i}`);
-  const pods = await mapConcurrently(names, (name) => makePod(kube, namespace, name, { app: 'web' }));
-  const ca = (await kube.get<{ readonly data: Readonly<Record<string, string>> }>(`${source}/fleetreload-ca`))?.data['ca.crt'] ?? '';
-  const dials = await mapConcurrently(pods, async (pod) => ({ operator: link, token: await tokenOf(kube, pod), ca }));
-  const processes = startSidecarProcesses(dials);
+  const crowd = createCrowd(ACK_DELAY_MS);
+  await crowd.connect(await dialsFor(kube, await makePods(namespace, names, { app: 'web' }), link));
   await waitUntil(`${size} sidecars are connected, and counted`, () => status().pods?.applied === size);
   return {
     size,
@@ -181,31 +151,8 @@ async function createFleet(size: number, link: string, { kube, follow }: Cluster
     edit: (data) => kube.patch(`${source}/web`, { data: { [REFUSED_KEY]: null, ...data } }, 'merge'),
     reload: (rollout) => reloads.get(`${namespace}/web-${rollout}`),
     close: async () => {
-      for (const child of processes) child.disconnect();
+      crowd.close();
       await kube.remove(`/api/v1/namespaces/${namespace}`);
-    },
-  };
-}
-
-function startSidecarProcesses(dials: readonly Dial[]): readonly ChildProcess[] {
-  const count = Math.ceil(dials.length / SESSIONS_PER_PROCESS);
-  return Array.from({ length: count }, (_, i) => {
-    const child = fork(`${import.meta.dirname}/sidecars.ts`);
-    child.send(dials.filter((_dial, k) => k % count === i));
-    return child;
-  });
-}
-
-function policyOf(namespace: string): object {
-  return {
-    apiVersion: 'fleetreload.dev/v1alpha1',
-    kind: 'ReloadPolicy',
-    metadata: { name: 'web', namespace },
-    spec: {
-      sources: [{ configMap: { name: 'web' } }],
-      targets: { selector: { matchLabels: { app: 'web' } } },
-      handle: { signal: { signal: 'SIGHUP', process: 'nginx' }, timeout: '5m' },
-      waves: WAVES.map((upTo) => ({ upTo: upTo.endsWith('%') ? upTo : Number(upTo), bake: '2s' })),
     },
   };
 }

@@ -1,21 +1,23 @@
 #!/bin/bash
-# bench.sh: sizes, counts, times and memory that docs/operations/limits.md promises, as tables. ONLY="plan inject errors sidecar writes memory tenants link floor alone rollout releases failover webhook external" picks.
-# `writes`, `memory`, `tenants` and `link` run beside a control plane of their own, without a kubelet, `rollout`, `releases`, `failover`, `webhook` and `external` on a whole one (KEEP=1 keeps the last).
+# bench.sh: sizes, counts, times and memory that docs/operations/limits.md promises, as tables. ONLY="plan errors sidecar writes scale tenants link rollout releases failover webhook external" picks.
+# `writes`, `scale`, `tenants` and `link` run beside a control plane of their own, without a kubelet, `rollout`, `releases`, `failover`, `webhook` and `external` on a whole one (KEEP=1 keeps the last).
 . "$(dirname "$0")/lib.sh"
-read -ra only <<<"${ONLY:-plan inject errors sidecar writes memory tenants link floor alone rollout releases failover webhook external}"
+read -ra only <<<"${ONLY:-plan errors sidecar writes scale tenants link rollout releases failover webhook external}"
 picks() { [[ " ${only[*]} " =~ \ ($1)\  ]]; }
-if picks 'writes|memory|tenants|link|rollout|releases|failover|webhook|external'; then needs cluster; alone bench; packages; binaries; else needs packages; packages; fi
+if picks 'writes|scale|tenants|link|rollout|releases|failover|webhook|external'; then needs cluster; alone bench; packages; binaries; else needs packages; packages; fi
 cd "$ROOT"
 audit="--audit-policy-file=$ROOT/hack/bench/audit-policy.yaml --audit-log-path=$ROOT/dist/bench/audit.log --audit-log-maxsize=1000"
-if picks 'writes|memory|tenants|link'; then
+if picks 'writes|scale|tenants|link'; then
   mkdir -p dist/bench; rm -f dist/bench/*.log
   cluster_down bench
   on_exit 'cluster_end bench'
   export APISERVER_FLAGS=$audit
-  progress 'starting a control plane' test/cluster/up.sh --name bench --control-plane
+  # The pods are made up, and so are their ReplicaSets: these controllers would replace both.
+  KCM_FLAGS=--controllers=-deployment-controller,-replicaset-controller progress 'starting a control plane' test/cluster/up.sh --name bench --control-plane
   cluster_env bench
   # There is no node to run it on: the benches start it as a process of its own, with the rights of the release. It asks for Secrets, too.
-  "$HELM" install fleet-reload charts/fleet-reload -n fleet-reload-system --create-namespace --set replicas=0,injection.replicas=0 --set secrets.enabled=true --wait >/dev/null
+  "$HELM" install fleet-reload charts/fleet-reload -n fleet-reload-system --create-namespace --set replicas=0,injection.replicas=0 --set secrets.enabled=true >/dev/null
+  "$KUBECTL" delete mutatingwebhookconfiguration fleet-reload >/dev/null # no webhook runs
 fi
 before=()
 for one in "${only[@]}"; do [[ $one =~ ^(rollout|releases|failover|webhook|external)$ ]] || before+=("$one"); done

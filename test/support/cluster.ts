@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { connect, type Kube } from '../../lib/kube/client.ts';
-import type { CallOptions } from '../../lib/kube/transport.ts';
+import type { CallOptions, Query } from '../../lib/kube/transport.ts';
 import { reflect, type Store } from '../../lib/kube/reflector.ts';
 import type { KubeObject } from '../../lib/kube/watch-events.ts';
 
@@ -9,7 +9,7 @@ export type Cluster = {
   readonly kube: Kube;
   readonly signal: AbortSignal;
   /** A live copy of a collection, synced; each change is told to `onChange`. */
-  readonly follow: <T extends KubeObject>(path: string, onChange?: (object: T) => void) => Promise<Store<T>>;
+  readonly follow: <T extends KubeObject>(path: string, onChange?: (object: T) => void, query?: Query) => Promise<Store<T>>;
   readonly close: () => Promise<void>;
 };
 
@@ -21,10 +21,11 @@ export async function createCluster(): Promise<Cluster> {
   return {
     kube,
     signal: end.signal,
-    follow: async <T extends KubeObject>(path: string, onChange?: (object: T) => void) => {
+    follow: async <T extends KubeObject>(path: string, onChange?: (object: T) => void, query?: Query) => {
       const store = reflect<T, T>({
         kube,
         path,
+        ...(query && { query }),
         strip: (object: T) => object,
         onChange: ({ object }) => onChange?.(object),
         signal: end.signal,

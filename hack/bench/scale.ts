@@ -1,0 +1,178 @@
+// Benchmarks one operator in a large cluster: protected namespaces whose Deployments have a generated policy each, and pinned fake pods.
+
+import { loadavg } from 'node:os';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { type Kube, pathIn, PODS, policiesAt } from '../../lib/kube/client.ts';
+import { DETACHED, PROTECT_LABEL, SLOT_ANNOTATION, TEMPLATE_HASH } from '../../lib/kube/pod-marks.ts';
+import { SET_ANNOTATIONS } from '../../lib/kube/replica-sets.ts';
+import type { KubeObject } from '../../lib/kube/watch-events.ts';
+import { digestKeyOf, digestOf } from '../../lib/sources/content.ts';
+import { KEPT_LABEL, keptName, SOURCE_ANNOTATION } from '../../lib/sources/revisions.ts';
+import { type Cluster, createCluster } from '../../test/support/cluster.ts';
+import { containerNamed, type FakePod, makeNamespace, makePods, mapConcurrently, metadataFor, readyPod, store } from './fake-pods.ts';
+import { bySize, type Figure, type Findings, median, p99 } from './findings.ts';
+import { cpuMsOf, memoryOf, untilIdle, waitUntil } from './measure.ts';
+import { operatorsWrites, startOperator } from './operator.ts';
+
+const SIZES = (process.env.WORKLOADS ?? '500 5000').split(' ').map(Number);
+const WORKLOADS_PER_NAMESPACE = 50;
+const REPLICAS = 10;
+const EDITS = 100;
+const IDLE_MS = 60_000;
+const SYSTEM = 'fleet-reload-system';
+const HASH = '7d4b9c6f58';
+/** About 1 KB of config, like that of a small app. */
+const CONTENT = 'key: value\n'.repeat(90);
+
+export async function scaleBench(): Promise<Findings> {
+  const cluster = await createCluster();
+  const measured = new Map<string, readonly Figure[]>();
+  try {
+    // The operator replaces no pod while the webhook is away.
+    await makePods(SYSTEM, ['webhook'], { 'app.kubernetes.io/name': 'fleet-reload-webhook' });
+    for (const size of SIZES) {
+      await grow(cluster.kube, size);
+      measured.set(`${size} workloads`, await measure(cluster, size));
+    }
+  } finally {
+    await cluster.close();
+  }
+  const table = {
+    title: 'Scale',
+    description: `Deployments of ${REPLICAS} pods, ${WORKLOADS_PER_NAMESPACE} in a namespace. The first action of an edit is the detached canary pod.`,
+    ...bySize(measured),
+  };
+  const hasWritten = [...measured.values()].flat().some(([what, , value]) => what === 'writes at rest' && value > 0);
+  return { tables: [table], broken: hasWritten ? ['the operator writes at rest'] : [] };
+}
+
+async function measure({ kube, follow }: Cluster, size: number): Promise<readonly Figure[]> {
+  const leader = await startOperator(kube);
+  await untilIdle(leader.pid);
+  const startCpuMs = cpuMsOf(leader.pid);
+  const countWrites = () => operatorsWrites().filter(({ resource }) => resource !== 'leases').length;
+  const writesBefore = countWrites();
+  await sleep(IDLE_MS);
+  const [restCpuMs, restMb, writes] = [cpuMsOf(leader.pid), memoryOf(leader.pid).rssMb, countWrites() - writesBefore];
+  const page = await (await fetch(`http://127.0.0.1:${leader.ports.metrics}/metrics`)).text();
+  await untilIdle(leader.pid);
+  const scrapedCpuMs = cpuMsOf(leader.pid);
+
+  let onDetached = () => {};
+  const query = { labelSelector: `${TEMPLATE_HASH}=${DETACHED}${HASH}` };
+  const detached = await follow<KubeObject>(pathIn(PODS, null), () => onDetached(), query);
+  const edited: string[] = [];
+  /** Returns the ms from the API server's answer to the edit until the canary is detached. */
+  const edit = async (workload: number) => {
+    const path = `/api/v1/namespaces/${namespaceOf(workload)}/configmaps/${nameOf(workload)}`;
+    const acted = new Promise<void>((resolve) => (onDetached = resolve));
+    edited.push(path);
+    await kube.patch(path, { data: { edited: `${Date.now()}` } }, 'merge');
+    const editedAt = performance.now();
+    await acted;
+    return performance.now() - editedAt;
+  };
+  const editMs: number[] = [];
+  for (let i = 0; i < EDITS; i++) editMs.push(await edit(Math.floor((i * size) / EDITS)));
+  const [editCpuMs, { peakMb }] = [cpuMsOf(leader.pid) - scrapedCpuMs, memoryOf(leader.pid)];
+
+  const standby = await startOperator(kube);
+  await untilIdle(standby.pid);
+  const [stoppedAt, standbyCpuMs] = [performance.now(), cpuMsOf(standby.pid)];
+  await leader.stop();
+  // A new leader that went through the policies in order would come to this one last.
+  await edit(size - 1);
+  const [takeoverMs, takeoverCpuMs] = [performance.now() - stoppedAt, cpuMsOf(standby.pid) - standbyCpuMs];
+  await untilIdle(standby.pid);
+  const [sweepMs, sweepCpuMs] = [performance.now() - stoppedAt, cpuMsOf(standby.pid) - standbyCpuMs];
+
+  // No controller makes successors here, so the edits are taken back.
+  await mapConcurrently(edited, (path) => kube.patch(path, { data: { edited: null } }, 'merge'));
+  await untilIdle(standby.pid);
+  await mapConcurrently(detached.list(), ({ metadata: { namespace, name } }) =>
+    kube.patch(`/api/v1/namespaces/${namespace}/pods/${name}`, { metadata: { labels: { [TEMPLATE_HASH]: HASH } } }, 'merge'),
+  );
+  await untilIdle(standby.pid);
+  await standby.stop();
+  return [
+    ['from the start until ready, s', '', leader.syncMs / 1000],
+    ['CPU from the start until idle, s', '', startCpuMs / 1000],
+    ['RSS at rest, MB', '500', restMb],
+    ['highest RSS, MB', '500', peakMb],
+    ['CPU at rest, % of a core', '2', ((restCpuMs - startCpuMs) * 100) / IDLE_MS],
+    ['writes at rest', '0', writes],
+    ['a scrape of /metrics, series', '', page.split('\n').filter((line) => /^\w/.test(line)).length],
+    ['… CPU, s', '', (scrapedCpuMs - restCpuMs) / 1000],
+    ['edit to first action, median, ms', '', median(editMs)],
+    ['… p99, ms', '1000', p99(editMs)],
+    ['… CPU for each edit, ms', '', editCpuMs / EDITS],
+    ['from the end of the leader until the next one acts, s', '10', takeoverMs / 1000],
+    ['… its CPU, s', '', takeoverCpuMs / 1000],
+    ['… until it is idle, s', '', sweepMs / 1000],
+    ['… its CPU, s', '', sweepCpuMs / 1000],
+    ['load average', '', loadavg()[1] ?? 0],
+  ];
+}
+
+const namespaceOf = (workload: number) => `scale-${`${Math.floor(workload / WORKLOADS_PER_NAMESPACE)}`.padStart(3, '0')}`;
+const nameOf = (workload: number) => `app-${`${workload}`.padStart(5, '0')}`;
+
+/** Adds workloads until there are `size`. The operator generates their policies. */
+async function grow(kube: Kube, size: number): Promise<void> {
+  const isThere = async (workload: number) =>
+    (await kube.get(`/api/v1/namespaces/${namespaceOf(workload)}/pods/${nameOf(workload)}-${HASH}-0`)) !== null;
+  let first = 0;
+  while (first < size && (await isThere(first))) first += WORKLOADS_PER_NAMESPACE;
+  const workloads = Array.from({ length: Math.max(0, size - first) }, (_, i) => first + i);
+  if (workloads.length === 0) return;
+  await mapConcurrently([...new Set(workloads.map(namespaceOf))], async (namespace) => {
+    await makeNamespace(kube, namespace);
+    await kube.patch(`/api/v1/namespaces/${namespace}`, { metadata: { labels: { [PROTECT_LABEL]: 'true' } } }, 'merge');
+  });
+  const digestKey = await digestKeyOf(kube, SYSTEM);
+  await store(workloads.flatMap((workload) => objectsOf(namespaceOf(workload), nameOf(workload), digestKey)));
+  const operator = await startOperator(kube);
+  for (const workload of workloads) {
+    const path = policiesAt(namespaceOf(workload), `deployment-${nameOf(workload)}`);
+    await waitUntil(`${path} protects its pods`, async () => (await kube.get<ReloadPolicy>(path))?.status?.pods?.applied === REPLICAS);
+  }
+  await untilIdle(operator.pid);
+  await operator.stop();
+}
+
+/** A ConfigMap, a Deployment that mounts it, its ReplicaSet, and pods that are pinned to a copy of the ConfigMap. */
+function objectsOf(namespace: string, name: string, digestKey: Buffer) {
+  const labels = { app: name, 'app.kubernetes.io/managed-by': 'Helm' };
+  const hashed = { ...labels, [TEMPLATE_HASH]: HASH };
+  const specWith = (configMap: string) => ({
+    containers: [{ ...containerNamed('app'), volumeMounts: [{ name: 'config', mountPath: '/etc/app' }] }],
+    volumes: [{ name: 'config', configMap: { name: configMap } }],
+  });
+  const controller = (kind: string, metadata: FakePod['metadata'], matchLabels: object) => ({
+    apiVersion: 'apps/v1',
+    kind,
+    metadata,
+    spec: { replicas: REPLICAS, selector: { matchLabels }, template: { metadata: { labels: matchLabels }, spec: specWith(name) } },
+    status: { observedGeneration: 1, replicas: REPLICAS, readyReplicas: REPLICAS, availableReplicas: REPLICAS },
+  });
+  const ownedBy = ({ apiVersion, kind, metadata }: ReturnType<typeof controller>) => ({
+    labels: hashed,
+    ownerReferences: [{ apiVersion, kind, name: metadata.name, uid: metadata.uid, controller: true }],
+  });
+  const deployment = controller('Deployment', metadataFor(namespace, name), labels);
+  const annotations = { [SET_ANNOTATIONS.revision]: '1', [SET_ANNOTATIONS.desired]: `${REPLICAS}` };
+  const set = controller('ReplicaSet', metadataFor(namespace, `${name}-${HASH}`, { ...ownedBy(deployment), annotations }), hashed);
+  const source = { apiVersion: 'v1', kind: 'ConfigMap', metadata: metadataFor(namespace, name), data: { app: `# ${name}\n${CONTENT}` } };
+  const copyName = keptName(name, digestOf([{ key: 'app', bytes: Buffer.from(source.data.app) }], digestKey));
+  const marks = { labels: { [KEPT_LABEL]: 'revision' }, annotations: { [SOURCE_ANNOTATION]: name } };
+  const copy = { ...source, immutable: true, metadata: metadataFor(namespace, copyName, marks) };
+  const pods = Array.from({ length: REPLICAS }, (_, i) => {
+    const metadata = metadataFor(namespace, `${name}-${HASH}-${i}`, {
+      ...ownedBy(set),
+      annotations: { [SLOT_ANNOTATION]: `${name}-${i}` },
+    });
+    return readyPod(metadata, specWith(copyName));
+  });
+  return [source, copy, deployment, set, ...pods];
+}
