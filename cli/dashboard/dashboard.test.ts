@@ -10,6 +10,7 @@ import type { Outcome } from '../terminal/outcome.ts';
 import type { OfferedAction } from './offered-actions.ts';
 import { type PageUpdate, createDashboard } from './dashboard.ts';
 import { aLog, aPod, type Api, apiWith } from './testing/api.ts';
+import { aBakingShop } from './testing/shops.ts';
 
 const POLICY = '/apis/fleetreload.dev/v1alpha1/namespaces/shop/reloadpolicies/web';
 const RELOAD = '/apis/fleetreload.dev/v1alpha1/namespaces/shop/reloads/web-7';
@@ -61,6 +62,14 @@ test('the page hears which revision each pod runs', async (t) => {
   for await (const { policies } of linesOf(await open(t, shop()))) {
     const pods = policies[0]?.pods ?? [];
     if (typeof pods !== 'string' && pods.map(({ revision }) => revision).join(' ') === `${CANDIDATE} ${STABLE}`) return;
+  }
+  assert.fail('the stream has ended');
+});
+
+test('the page hears of 3,000 pods without a pause between their logs', { timeout: 30_000 }, async (t) => {
+  for await (const { policies } of linesOf(await open(t, aBakingShop(3000)))) {
+    const pods = policies.find(({ name }) => name === 'web')?.pods ?? '';
+    if (typeof pods !== 'string' && pods.filter(({ revision }) => revision !== '').length === 3000) return;
   }
   assert.fail('the stream has ended');
 });

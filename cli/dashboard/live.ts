@@ -1,6 +1,7 @@
 // Keeps the dashboard's data current. Policies, Reloads and pods are watched. Sidecar logs and the charts of gates are polled.
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import pLimit from 'p-limit';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Reload } from '../../crds/reload.ts';
 import { isReplacing, sidecarOf } from '../../lib/inject/claim.ts';
@@ -62,9 +63,11 @@ export function watchCluster(kube: Kube, namespace: string | null, signal: Abort
   const pollLogsAndCharts = async () => {
     while (!signal.aborted) {
       if (isPageOpen() && pods.isSynced()) {
-        const hasNewReport = await logs.read(targets());
+        const { hasNewReport, hasOutdated } = await logs.read(targets());
+        if (hasNewReport) onChange();
+        if (hasOutdated) continue;
         const observed = targets().map(({ policy, pods: selectedPods }) => ({ policy, pods: logs.pods(policy, selectedPods) }));
-        if ((await charts.read(observed, Date.now())) || hasNewReport) onChange();
+        if (await charts.read(observed, Date.now())) onChange();
       }
       await sleep(POLL_INTERVAL_MS, null, { signal }).catch(() => {});
     }
@@ -100,17 +103,19 @@ function watchFailure(store: Pick<Store<unknown>, 'health'>): string | null {
 /** A cache of the pods' reports. */
 export type ReportCache = {
   readonly pods: (policy: ReloadPolicy, pods: readonly Pod[]) => readonly ObservedPod[];
-  /** Reads the next batch of logs. Returns true if a report changed. */
-  readonly read: (targets: readonly PolicyPods[]) => Promise<boolean>;
+  /** Reads the next batch of logs. `hasOutdated`: more logs are outdated, so the next batch should follow at once. */
+  readonly read: (targets: readonly PolicyPods[]) => Promise<{ readonly hasNewReport: boolean; readonly hasOutdated: boolean }>;
 };
 
 export type PolicyPods = { readonly policy: ReloadPolicy; readonly pods: readonly Pod[] };
 
 /** Each log costs one request, so many pods are read in turns. */
 const MAX_LOGS_AT_ONCE = 50;
+/** Outdated logs are read without a pause. The page is updated after each batch of this size. */
+const MAX_OUTDATED_LOGS = 1000;
 
-/** `turn` is the number of the batch that read the log. `version` is the policy's resourceVersion at that time. */
-type CachedReport = { readonly report: ObservedPod['report']; readonly turn: number; readonly version: string };
+/** `turn` is the number of the batch that read the log. `version` and `stage` describe the policy at that time. */
+type CachedReport = { readonly report: ObservedPod['report']; readonly turn: number; readonly version: string; readonly stage: string };
 
 function createReportCache(kube: Kube): ReportCache {
   let cache = new Map<string, CachedReport>();
@@ -133,26 +138,32 @@ function createReportCache(kube: Kube): ReportCache {
         // No log is needed if the pods have no sidecar, or if the status says that all pods run stable.
         if (isReplacing(policy) || stableIfAllPodsRunIt(policy.status ?? {}) !== null) return [];
         const [sidecarIn, version] = [sidecarOf(policy), policy.metadata.resourceVersion];
+        const { rollout, candidateRevision, stableRevision, pods: counts } = policy.status ?? {};
+        const stage = `${rollout} ${candidateRevision} ${counts?.applied}`;
         return pods.flatMap((pod) => {
           const key = keyOf(policy, pod);
           const last = cache.get(key);
           // During a rollout, a log is always due. Between rollouts, it is due only after the policy has changed.
-          const isDue = sidecarIn(pod) !== null && (policy.status?.candidateRevision !== undefined || last?.version !== version);
-          return isDue ? [{ key, pod, sidecar: sidecarIn(pod), version, turn: last?.turn ?? 0 }] : [];
+          const isDue = sidecarIn(pod) !== null && (candidateRevision !== undefined || last?.version !== version);
+          // The status says that pods have moved, and this pod may be one of them.
+          const hasArrived = typeof last?.report === 'object' && last.report?.running?.revision === (candidateRevision ?? stableRevision);
+          const isOutdated = last?.stage !== stage && !hasArrived;
+          return isDue ? [{ key, pod, sidecar: sidecarIn(pod), version, stage, isOutdated, turn: last?.turn ?? 0 }] : [];
         });
       });
-      // Logs that were never read come first, then those that were read longest ago.
-      const batch = due.toSorted((a, b) => a.turn - b.turn).slice(0, MAX_LOGS_AT_ONCE);
-      const results = await Promise.all(
-        batch.map(async ({ key, pod, sidecar, version }) => {
-          const report = await readSidecarReport(kube, pod.namespace, pod.name, sidecar);
-          return [key, { report, turn, version }] as const;
-        }),
-      );
+      // Outdated logs come first, then those that were read longest ago.
+      const outdated = due.filter(({ isOutdated }) => isOutdated).length;
+      const batch = due
+        .toSorted((a, b) => Number(b.isOutdated) - Number(a.isOutdated) || a.turn - b.turn)
+        .slice(0, Math.max(MAX_LOGS_AT_ONCE, Math.min(outdated, MAX_OUTDATED_LOGS)));
+      const results = await pLimit(MAX_LOGS_AT_ONCE).map(batch, async ({ key, pod, sidecar, version, stage }) => {
+        const report = await readSidecarReport(kube, pod.namespace, pod.name, sidecar);
+        return [key, { report, turn, version, stage }] as const;
+      });
       const hasNewReport = results.some(([key, { report }]) => JSON.stringify(cache.get(key)?.report) !== JSON.stringify(report));
       const existingKeys = new Set(targets.flatMap(({ policy, pods }) => pods.map((pod) => keyOf(policy, pod))));
       cache = new Map([...cache, ...results].filter(([key]) => existingKeys.has(key)));
-      return hasNewReport;
+      return { hasNewReport, hasOutdated: outdated > batch.length };
     },
   };
 }
