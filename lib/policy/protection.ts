@@ -67,7 +67,9 @@ export function isGeneratedName(name: string): boolean {
 }
 
 /** Returns a function that finds the policies of a workload. A namespace may have thousands of policies that each name one workload. */
-export function indexPolicies(policies: readonly ReloadPolicy[]): (workload: Protectable) => readonly ReloadPolicy[] {
+export function indexPolicies(
+  policies: readonly ReloadPolicy[],
+): (workload: Pick<Protectable, 'owner' | 'labels'>) => readonly ReloadPolicy[] {
   const byOwner = Map.groupBy(policies, ({ spec: { targets } }) => targets.workload && `${targets.workload.kind} ${targets.workload.name}`);
   const withSelector = byOwner.get(undefined) ?? [];
   return (workload) => [...(byOwner.get(workload.owner) ?? []), ...withSelector.filter(({ spec }) => selects(spec.targets, workload))];

@@ -16,6 +16,7 @@ import {
   UNATTENDED_MS,
 } from '../../lib/kube/replica-sets.ts';
 import { type Template, templateName, type Workload } from '../../lib/kube/workloads.ts';
+import { indexPolicies } from '../../lib/policy/protection.ts';
 import { newestTemplates } from '../observe/observe-workloads.ts';
 import type { Observed } from '../observe/observe.ts';
 import type { Millis, Plan, SetChange } from '../plan/situation.ts';
@@ -106,7 +107,7 @@ export function sweepBounds(allTemplates: () => readonly Template[], context: Sw
     workers: 1,
     work: async (key) => {
       const bounded = allTemplates().filter(({ bound }) => bound !== undefined);
-      for (const sets of Map.groupBy(bounded, ({ namespace, owner }) => `${namespace}/${owner}`).values()) await sweep(sets);
+      for (const [namespace, inNamespace] of Map.groupBy(bounded, (set) => set.namespace)) await sweep(namespace, inNamespace);
       queue.addAfter(key, RETRY_MS);
     },
     onError: (_, error) => warn(error),
@@ -114,14 +115,17 @@ export function sweepBounds(allTemplates: () => readonly Template[], context: Sw
   queue.add('bounds');
   return queue;
 
-  async function sweep(sets: readonly Template[]): Promise<void> {
+  async function sweep(namespace: string, sets: readonly Template[]): Promise<void> {
+    const indexNow = () => indexPolicies(policies.list(namespace).flatMap((entry) => (entry.kind === 'policy' ? entry.policy : [])));
+    let policiesOf = indexNow();
+    const byOwner = Map.groupBy(sets, ({ owner }) => owner);
     for (const set of sets) {
-      const known = policies.list(set.namespace).flatMap((entry) => (entry.kind === 'policy' ? entry.policy : []));
-      const policy = boundingPolicy(set, known, isLabelled(set.namespace));
-      if ((policy !== null && staysBounded(policy, sets)) || !lead.isLeading()) continue;
-      log.info({ namespace: set.namespace, replicaSet: set.name }, 'no rollout looks after the ReplicaSet: it loses its bound');
+      const policy = boundingPolicy(set, policiesOf(set), isLabelled(namespace));
+      if ((policy !== null && staysBounded(policy, byOwner.get(set.owner) ?? [])) || !lead.isLeading()) continue;
+      log.info({ namespace, replicaSet: set.name }, 'no rollout looks after the ReplicaSet: it loses its bound');
       // A refusal for one set does not stop the others.
       await removeBound(kube, set).catch(warn);
+      policiesOf = indexNow();
     }
   }
 
