@@ -67,7 +67,7 @@ export function createCache<R extends KubeObject, T>(strip: (object: R, before?:
 }
 
 /** The namespace in a key; '' for a cluster-wide object. */
-function namespaceOf(key: string): string {
+export function namespaceOf(key: string): string {
   return key.slice(0, Math.max(0, key.indexOf('/')));
 }
 

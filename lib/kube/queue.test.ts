@@ -51,6 +51,15 @@ test('no more keys than workers are worked on at once', async () => {
   assert.deepEqual(started, ['a', 'b', 'c']);
 });
 
+test('a key does not wait for the keys in the background, and its turn counts for the background, too', async () => {
+  const { queue, started, finish } = open({ workers: 1 });
+  for (const key of ['a', 'b', 'c', 'd', 'b']) queue.addInBackground(key);
+  await turn();
+  queue.add('c');
+  for (const key of ['a', 'c', 'b', 'd']) await finish(key);
+  assert.deepEqual(started, ['a', 'c', 'b', 'd']);
+});
+
 test('one namespace never has all workers: a key of another one begins at once', async () => {
   const { queue, started } = open({ workers: 4, perNamespace: 3 });
   for (let i = 0; i < 1_000; i++) queue.add(`a/${i}`);

@@ -2,6 +2,7 @@
 
 import { setImmediate } from 'node:timers/promises';
 import { createLimiter } from '../limits/limiters.ts';
+import { namespaceOf } from './cache.ts';
 import { backoffMs, KubeError } from './errors.ts';
 
 export type QueueOptions = {
@@ -39,6 +40,8 @@ export type Queue = {
   readonly add: (key: string) => void;
   /** The same after `ms`. The earliest of several calls wins. */
   readonly addAfter: (key: string, ms: number) => void;
+  /** For many keys that are not urgent. Only a few of them are in line at once, so a key from `add` does not wait for them all. */
+  readonly addInBackground: (key: string) => void;
   /** Keys that are due, and wait for a worker. */
   readonly depth: () => number;
   /** Takes no more keys. Resolves when the work under way has ended. */
@@ -53,7 +56,11 @@ const MAX_TIMEOUT_MS = 2 ** 31 - 1;
 
 export function createQueue(options: QueueOptions): Queue {
   const { work, onError, restMs = () => 0, onStart = () => {}, workers, time = REAL_TIME, random = Math.random } = options;
-  const limiter = createLimiter({ perNamespace: options.perNamespace ?? workers, total: workers });
+  const perNamespace = options.perNamespace ?? workers;
+  const limiter = createLimiter({ perNamespace, total: workers });
+  const backgroundLimiter = createLimiter({ perNamespace, total: workers });
+  /** Keys from `addInBackground` that have had no turn since then. */
+  const background = new Set<string>();
   /** Keys that are due, and since when. */
   const ready = new Map<string, number>();
   /** Keys that wait in the limiter, or are being worked on. */
@@ -81,6 +88,15 @@ export function createQueue(options: QueueOptions): Queue {
     setTimer(key, at);
   };
 
+  const addInBackground = (key: string): void => {
+    if (background.has(key)) return;
+    background.add(key);
+    void backgroundLimiter.run(namespaceOf(key), async () => {
+      if (background.delete(key)) add(key);
+      await running.get(key);
+    });
+  };
+
   const setTimer = (key: string, at: number): void => {
     const due = () => {
       if (time.now() < at) return setTimer(key, at);
@@ -96,8 +112,7 @@ export function createQueue(options: QueueOptions): Queue {
   };
 
   const start = (key: string): void => {
-    const namespace = key.slice(0, key.indexOf('/') + 1);
-    const turn = limiter.run(namespace, () => runKey(key));
+    const turn = limiter.run(namespaceOf(key), () => runKey(key));
     const ended = turn.finally(() => (ready.has(key) ? start(key) : running.delete(key)));
     running.set(key, ended);
   };
@@ -108,6 +123,7 @@ export function createQueue(options: QueueOptions): Queue {
     const since = ready.get(key);
     if (since === undefined) return;
     ready.delete(key);
+    background.delete(key);
     onStart(time.now() - since);
     try {
       await work(key);
@@ -143,6 +159,7 @@ export function createQueue(options: QueueOptions): Queue {
   return {
     add,
     addAfter,
+    addInBackground,
     depth: () => ready.size,
     stop: async () => {
       stopped = true;

@@ -91,7 +91,8 @@ export function joined<T>(stores: readonly Copy<T>[]): Copy<T> {
   synced.catch(() => {});
   return {
     get: (key) => stores.find((store) => store.get(key) !== undefined)?.get(key),
-    list: (namespace) => stores.flatMap((store) => store.list(namespace)),
+    // `flatMap` copies item by item, and takes many times as long as `concat`.
+    list: (namespace) => ([] as T[]).concat(...stores.map((store) => store.list(namespace))),
     synced,
     isSynced: () => stores.every((store) => store.isSynced()),
     health: () => joinHealth(stores.map((store) => store.health())),

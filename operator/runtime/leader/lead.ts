@@ -6,6 +6,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Ack } from '../../../lib/protocol/protocol.ts';
 import { type Kube, pathOf, PODS } from '../../../lib/kube/client.ts';
+import { namespaceOf } from '../../../lib/kube/cache.ts';
 import { CA_CONFIG_MAP } from '../../../lib/pki/authority.ts';
 import type { LinkPod } from '../../link/authenticate.ts';
 import type { Listener } from '../watches/watch-objects.ts';
@@ -43,7 +44,7 @@ export function createLead({ podName, publishCa, ...options }: LeadOptions) {
   return {
     listener: {
       policyTouched: (key) => leadership?.enqueue(key),
-      policySelects: (key) => leadership?.rematchPods(namespaceIn(key)),
+      policySelects: (key) => leadership?.rematchPods(namespaceOf(key)),
       policyGone: (key, uid) => {
         const [namespace = '', policy = ''] = key.split('/');
         metrics.gone(namespace, policy);
@@ -116,10 +117,6 @@ export function createLead({ podName, publishCa, ...options }: LeadOptions) {
   function hasLeaderLabel(name: string): boolean {
     return watches?.pods.get(`${operatorNamespace}/${name}`)?.labels[LEADER_LABEL] !== undefined;
   }
-}
-
-function namespaceIn(key: string): string {
-  return key.slice(0, key.indexOf('/'));
 }
 
 /** The Service that sidecars dial selects the pod with this label. */

@@ -1,3 +1,4 @@
+import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import type { Ack } from '../../../lib/protocol/protocol.ts';
 import { createAsk } from '../../../lib/http/ask.ts';
 import { createGates } from '../../gates/measuring.ts';
@@ -123,6 +124,7 @@ export function createLeadership(options: LeadershipOptions) {
   // The link needs the epoch before the first reconcile sends an assignment.
   link.lead(options.transitions);
   const loop = createLoop(context, forgetPolicy);
+  enqueueAll(null);
   const podChanged = createChangedPods((pod) => watches.policiesOf(pod).forEach((key) => enqueue(key)));
   const rematchQueue = createRematchQueue();
   const policyGenerator = createPolicyGenerator(watches.protection, context);
@@ -216,9 +218,16 @@ export function createLeadership(options: LeadershipOptions) {
     options.traces.add(reloadSpans({ ...policyInfo, askedAt, pod, now: Date.now() }, ack));
   }
 
-  /** Queues a reconcile of all policies of a namespace. Null means all namespaces. */
+  /** Queues a reconcile of all policies of a namespace. Null means all namespaces. Rollouts and edits do not wait for idle policies. */
   function enqueueAll(namespace: string | null): void {
-    for (const entry of watches.policies.list(namespace ?? undefined)) if (entry.kind === 'policy') enqueue(keyOf(entry.policy));
+    for (const entry of watches.policies.list(namespace ?? undefined))
+      if (entry.kind === 'policy') (isIdle(entry.policy) ? loop.enqueueInBackground : enqueue)(keyOf(entry.policy));
+  }
+
+  /** The policy is Healthy, and its status has seen its spec and its sources as they are. */
+  function isIdle({ metadata: { namespace, generation }, status }: ReloadPolicy): boolean {
+    if (status?.phase !== 'Healthy' || status.observedGeneration !== generation) return false;
+    return (status.observedSources ?? []).every((it) => (watches.versionOf(it.kind, namespace, it.name) ?? '') === it.resourceVersion);
   }
 
   /** The queue of namespaces whose pods must be matched to policies again. Edits in a row share one run, because a run is expensive. */

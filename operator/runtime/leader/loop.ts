@@ -5,7 +5,6 @@ import { inBatches } from '../../../lib/limits/limiters.ts';
 import { reconcile } from '../reconcile.ts';
 import type { Context } from '../context.ts';
 import type { Pod } from '../../../lib/kube/pods.ts';
-import { keyOf } from '../../../lib/kube/cache.ts';
 
 /** The pause in ms after a reconcile of a policy with that many pods. `leadershipMs` is how long this replica has led. */
 export function restMs(pods: number, leadershipMs: number): number {
@@ -71,8 +70,7 @@ export function createLoop(context: Context, forgetPolicy: (key: string, uid: st
     },
   });
   metrics.queue(queue.depth);
-  for (const entry of context.policies.list()) if (entry.kind === 'policy') queue.add(keyOf(entry.policy));
-  return { enqueue: (key: string) => queue.addAfter(key, DEBOUNCE_MS), stop: queue.stop };
+  return { enqueue: (key: string) => queue.addAfter(key, DEBOUNCE_MS), enqueueInBackground: queue.addInBackground, stop: queue.stop };
 }
 
 /**
