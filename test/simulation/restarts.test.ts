@@ -52,7 +52,9 @@ const WAVES = [
   [wave(1), wave(2), wave(3), wave('100%')],
 ];
 
-const seeds = only === undefined ? Array.from({ length: SEEDS }, (_, i) => i + 1) : [Number(only)];
+/** These once found a fault. 66: a detached pod had the candidate from an earlier rollout. 95: an edit and a renewal waited for each other. */
+const KNOWN_SEEDS = [66, 95];
+const seeds = only === undefined ? new Set([...Array.from({ length: SEEDS }, (_, i) => i + 1), ...KNOWN_SEEDS]) : [Number(only)];
 
 for (const kind of KINDS)
   test(`pods of a ${kind} that restart in waves keep every promise, in ${SEEDS} random stories`, async () => {
@@ -111,6 +113,7 @@ async function tell(seed: number, kind: Kind, reached: Reached | null): Promise<
   /** Somebody but us takes pods away. */
   let isDisturbed = false;
   let isWebhookAway = false;
+  let wentAtOnce = false;
   let isScaling = false;
   const given = new Map<string, string>();
   fleet.check = () => {
@@ -128,7 +131,9 @@ async function tell(seed: number, kind: Kind, reached: Reached | null): Promise<
       );
     const bad = [...fleet.contents.values()].filter(({ text }) => text.startsWith('bad')).map(({ text }) => fleet.with(text));
     // Without the webhook new pods have no pin, and read the edit itself.
-    if (!isWebhookAway) promise(Math.max(0, ...bad) <= 1, 'a revision that every pod refuses reaches one (I1)');
+    // If no pod has ever been Ready, an edit goes to all at once.
+    wentAtOnce ||= progress.noWaves === 'NeverReady';
+    if (!isWebhookAway && !wentAtOnce) promise(Math.max(0, ...bad) <= 1, 'a revision that every pod refuses reaches one (I1)');
     const startedWith = fleet.pods.flatMap(({ uid, terminating }) => (terminating ? [] : [fleet.startedWith.get(uid) ?? '']));
     const spoilt = Object.groupBy(
       startedWith.filter((secret) => secret.includes('rubbish')),
@@ -267,6 +272,11 @@ async function tell(seed: number, kind: Kind, reached: Reached | null): Promise<
   // To save time, a story with actions goes on when the status and the pods have not changed for two minutes.
   const restedAt = fleet.now;
   await fleet.runs(600, () => actions !== null && fleet.now > Math.max(restedAt, fleet.told.at(-1)?.at ?? 0) + 120_000);
+  // A rollout that has lost its canaries, or has no way back, says that it waits for a person. The person mends the config.
+  if (fleet.progress?.candidate != null && fleet.progress.phase === 'Degraded' && /waits for a person|after a fix/.test(fleet.message)) {
+    fleet.text = 'good again';
+    await fleet.runs(900);
+  }
   promise(fleet.requests.length === 0, 'every request is answered');
   const { progress } = fleet;
   promise(

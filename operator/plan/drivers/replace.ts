@@ -6,10 +6,12 @@
 import { currentRestart } from '../causes.ts';
 import { limitReplacements, detachedToDelete } from '../pods/limits.ts';
 import { hasSlot, waveSize } from '../pods/order.ts';
+import { isDue } from '../pods/renewed.ts';
 import {
   byOwner,
   failedUnpinned,
   graceEndsAt,
+  hasFailed,
   isServing,
   isYoung,
   MIN_POD_AGE_MS,
@@ -19,6 +21,7 @@ import {
   runsStable,
   unpinnedSince,
 } from '../pods/state.ts';
+import { isLastWave } from '../progress.ts';
 import { isUnbounded } from '../releases.ts';
 import type { Assignment, TargetPod, Millis, Owner, Progress, Restarts, Revision, Snapshot } from '../situation.ts';
 import { currentHold } from '../steps/holds.ts';
@@ -48,13 +51,14 @@ export function replacePods(view: View, assignments: readonly Assignment[]): Res
   const toCandidate = reached.filter((pod) => assigned.get(pod.uid) === candidate && !runsCandidate(pod, progress) && !isYoung(view, pod));
   const toStable = pods.filter(({ uid, running }) => assigned.get(uid) === stable && running?.revision !== stable);
   const unpinned = candidate === null || progress.startedAt === null ? null : unpinnedSince(pods, progress.startedAt);
-  // In order of priority: pods that the webhook missed, pods that go back to stable, failed pods that start again for a comparison, and pods that go to
-  // the candidate. Pods that are yet to be made may take slots, too.
+  // In order of priority: pods that the webhook missed, pods that go back to stable, failed pods that start again for a comparison or with renewed
+  // content, and pods that go to the candidate. Pods that are yet to be made may take slots, too.
   const wanted = new Set([
     ...failedUnpinned(view),
     ...(unpinned === null ? [] : podToTry(unpinned, now)),
     ...toStable.toSorted(highestOrdinalFirst),
     ...(trial?.restart ?? []),
+    ...blockingForRenewal(view),
     ...toCandidate.slice(0, Math.max(0, slots - missing)),
   ]);
   const forReleases = replaceForReleases(view);
@@ -62,6 +66,13 @@ export function replacePods(view: View, assignments: readonly Assignment[]): Res
   const rolling = new Set(rollingOwners(view).map(({ name }) => name));
   const free = [...wanted].filter((pod) => !busy.has(pod.owner) && !(rolling.has(pod.owner ?? '') && isServing(pod)));
   return { ...idle, slots: isSettled(view) || missing <= slots ? slots : 0, replace: [...forReleases, ...limitReplacements(view, free)] };
+}
+
+/** Pods on stable that fail with content that has been renewed since. An edit would wait for them, and their renewal for the edit. */
+function blockingForRenewal(view: View): readonly TargetPod[] {
+  const { pods, progress } = view;
+  if (progress.candidate === null || currentRestart(progress) || currentHold(view) !== null) return [];
+  return pods.filter((pod) => runsStable(pod, progress) && hasFailed(pod, view) && isDue(view, pod));
 }
 
 /** Pods of a release start with the content of their template. */
@@ -162,7 +173,10 @@ function slotsLeft(view: View): number {
   if (!currentRestart(progress) && !progress.uncured.every(isBack) && pods.some(({ ready }) => !ready)) return 0;
   const slotHolders = pods.filter((pod) => pod.role === undefined && hasSlot(view, pod));
   const isProved = progress.noWaves !== null || slotHolders.some(({ ready, pin }) => ready || pin?.firstReadyAt != null);
-  const size = waveSize(view) - (trial?.stableWanted ?? 0);
+  // A detached pod may have the candidate from an earlier rollout. It still serves.
+  const hasCandidate = ({ on }: View['departed'][number]) => on.includes(progress.candidate ?? '') && !on.includes(progress.stable ?? '');
+  const earlier = view.departed.filter((pod) => hasCandidate(pod) && view.owners.some(({ detached }) => detached.includes(pod.uid)));
+  const size = waveSize(view) - (trial?.stableWanted ?? 0) - (isLastWave(progress) ? 0 : earlier.length);
   return Math.max(0, (isProved ? size : Math.min(1, size)) - slotHolders.length);
 }
 
