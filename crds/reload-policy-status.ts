@@ -185,3 +185,8 @@ export const ReloadPolicyStatus = z.object({
   offenders: z.array(Offender).max(OFFENDERS_MAX).optional().describe('Up to 20 pods that refused or failed.'),
   memory: Memory.optional().describe('What the operator remembers between reconciles. It is no API: any version may change it.'),
 });
+
+/** The stable revision with its sources. Undefined if the policy has none yet. */
+export function stableIn(status: ReloadPolicyStatus | undefined) {
+  return status?.revisions?.find(({ name }) => name === status.stableRevision);
+}

@@ -22,25 +22,15 @@ const together = z
   .optional()
   .describe('All pods need the same content, such as a token by which they know each other. An edit of this source has no waves.');
 
-const ConfigMapSource = z.object({
-  name: objectName('name').describe("The ConfigMap's name. It also matches this name with a hash of kustomize."),
-  keys,
-  optional,
-  live,
-  together,
-});
-const SecretSource = z.object({
-  name: objectName('name').describe("The Secret's name. It also matches this name with a hash of kustomize."),
-  keys,
-  optional,
-  live,
-  together,
-});
+function sourceOfKind(kind: 'ConfigMap' | 'Secret') {
+  const name = objectName('name').describe(`The ${kind}'s name. It also matches this name with a hash of kustomize.`);
+  return z.object({ name, keys, optional, live, together });
+}
 
 type SourceEntry = z.output<typeof SourceEntry>;
 const SourceEntry = z.object({
-  configMap: ConfigMapSource.optional().describe('A ConfigMap to watch.'),
-  secret: SecretSource.optional().describe('A Secret to watch. Its bytes never appear in a status, log, event or metric.'),
+  configMap: sourceOfKind('ConfigMap').optional().describe('A ConfigMap to watch.'),
+  secret: sourceOfKind('Secret').optional().describe('A Secret to watch. Its bytes never appear in a status, log, event or metric.'),
 });
 
 /** One ConfigMap or Secret that a policy watches. */

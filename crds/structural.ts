@@ -118,20 +118,8 @@ function withoutDefaults(schema: Structural, fields: readonly string[], prefix =
 }
 
 /** The CustomResourceDefinition of a kind. */
-export function definition({
-  kind,
-  plural,
-  singular,
-  shortName,
-  scope,
-  description,
-  nameMax,
-  rules,
-  spec,
-  inherited,
-  status,
-  columns,
-}: Kind) {
+export function definition({ kind, plural, singular, shortName, scope, ...fields }: Kind) {
+  const { description, nameMax, rules, spec, inherited, status, columns } = fields;
   return {
     apiVersion: 'apiextensions.k8s.io/v1',
     kind: 'CustomResourceDefinition',

@@ -6,10 +6,9 @@
 
 import { ExternalConfig } from '../crds/external-config.ts';
 import { createAsk } from '../lib/http/ask.ts';
-import { type Kube, pathIn } from '../lib/kube/client.ts';
-import type { KubeObject } from '../lib/kube/watch-events.ts';
+import { type Kube, pathIn, type KubeObject } from '../lib/kube/client.ts';
 import { type Log, machineClock } from '../lib/process/process.ts';
-import { createReflectors, type Copy } from '../lib/kube/reflector-group.ts';
+import { createReflectors, type WatchCache } from '../lib/kube/reflector-group.ts';
 import { createAssumeRole } from './client/aws-roles.ts';
 import { MAX_CONCURRENT_POLLS, type Copying, createCopying } from './copy/copying.ts';
 import { createListening } from './events/listening.ts';
@@ -30,7 +29,7 @@ type Options = {
 
 export type External = {
   /** The cache of the watched ExternalConfigs, by `namespace/name`. */
-  readonly store: Copy<ExternalConfig>;
+  readonly store: WatchCache<ExternalConfig>;
   /** Lists the watches that have not synced yet, such as `externalconfigs in shop`. */
   readonly missing: () => readonly string[];
   /** Polls the server of one ExternalConfig as soon as possible. */

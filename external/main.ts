@@ -22,7 +22,7 @@ import { createExternal } from './external.ts';
 import { serveHints } from './endpoints/hints.ts';
 import { serveMonitoring, createRegistry, watchMetrics } from '../lib/http/endpoints.ts';
 import type { ExternalConfig } from '../crds/external-config.ts';
-import type { Copy } from '../lib/kube/reflector-group.ts';
+import type { WatchCache } from '../lib/kube/reflector-group.ts';
 
 const FLAGS = {
   namespaces: flag('--namespaces', '', namespacesOrAll, 'the namespaces with ExternalConfigs, such as shop,web; default: all'),
@@ -57,7 +57,7 @@ async function run(flags: FlagValues<typeof FLAGS>, signal: AbortSignal): Promis
   log.info({}, 'the program for ExternalConfigs ended');
 }
 
-function createMetrics(store: Copy<ExternalConfig>): Registry {
+function createMetrics(store: WatchCache<ExternalConfig>): Registry {
   const metered = createRegistry();
   watchMetrics(metered)({ externalconfigs: store });
   const help = 'Whether the ConfigMap or Secret has what the server has: 0 while the last content stays.';

@@ -1,3 +1,5 @@
+/** The operator's entry point. It creates the parts that every replica runs, and takes part in the leader election. */
+
 import { createCa } from './runtime/leader/ca.ts';
 import { keepCaBundle, keepWebhookKeys, type Syncer } from './runtime/leader/webhook-keys.ts';
 import { connect, MAX_LIST_SIZE } from '../lib/kube/client.ts';
@@ -40,26 +42,11 @@ async function run(options: Options, signal: AbortSignal): Promise<void> {
   const endpoint = endpointIn(process.env);
   if (typeof endpoint === 'string') log.warn({ message: endpoint }, 'there are no traces');
   const traces = endpoint instanceof URL ? await createTraces(endpoint, machineClock, log) : null;
-  const lead = createLead({
-    log,
-    metrics,
-    kube,
-    namespace,
-    rights: options.rights,
-    messages: options.messages,
-    traces,
-    podName: options.podName,
-    publishCa: (policyNamespace, labels) => ca.publish(policyNamespace, labels),
-  });
-  const watches = createWatches({
-    kube,
-    rights: options.rights,
-    namespace,
-    listener: lead.listener,
-    log,
-    signal,
-    isTraced: traces !== null,
-  });
+  const { rights, messages, podName } = options;
+  const publishCa = (policyNamespace: string, labels?: object) => ca.publish(policyNamespace, labels);
+  // `lead` passes events on to the leader's parts, and drops them while another replica leads.
+  const lead = createLead({ log, metrics, kube, namespace, rights, messages, traces, podName, publishCa });
+  const watches = createWatches({ kube, rights, namespace, listener: lead.listener, log, signal, isTraced: traces !== null });
   let caBundle: Syncer | null = null;
   let webhookKeys: Syncer | null = null;
   // The callbacks run on later renewals, when `link` and `slotPort` exist.
@@ -123,10 +110,7 @@ async function run(options: Options, signal: AbortSignal): Promise<void> {
 
   await watchesSynced;
   const sources = sourceReader(kube, watches.versionOf, digestKey, options.copyLabels);
-  const revisions = {
-    ...createRevisions(kube, digestKey, watches.isMarked),
-    ...createStables(kube, digestKey, watches.versionOf),
-  };
+  const revisions = { ...createRevisions(kube, digestKey, watches.isMarked), ...createStables(kube, digestKey, watches.versionOf) };
   const endedProcesses = watchEndedProcesses({ kube, namespace, onChange: () => election.poll(), signal, log });
   const election = elect({
     kube: leaseKube,

@@ -7,13 +7,20 @@ import { createHolding } from './webhook/hold-workloads.ts';
 import { CA, followSecret, servingIn, type SecretTexts, TOKEN } from './webhook/keys.ts';
 import { createPinning, createWebhook } from './webhook/webhook.ts';
 import { PATHS, type WebhookServer, serveWebhook } from './webhook/serve.ts';
-import { connect, pathIn, POLICIES } from '../lib/kube/client.ts';
-import type { KubeObject } from '../lib/kube/watch-events.ts';
+import { connect, pathIn, POLICIES, type KubeObject } from '../lib/kube/client.ts';
 import type { Serving } from '../lib/pki/certificates.ts';
 import { machineClock, createLog, VERSION, runProgram } from '../lib/process/process.ts';
 import { createWebhookMetrics } from './report/metrics/registry.ts';
-import { CLASS_WATCH, type ClassEntry, inheritAgain, listPolicies, type PolicyEntry, readPolicy } from '../lib/policy/read-policy.ts';
-import { createReflectors, type Copy } from '../lib/kube/reflector-group.ts';
+import {
+  CLASS_WATCH,
+  type ClassEntry,
+  inheritAgain,
+  listPolicies,
+  type PolicyEntry,
+  readPolicy,
+  policiesIn,
+} from '../lib/policy/read-policy.ts';
+import { createReflectors, type WatchCache } from '../lib/kube/reflector-group.ts';
 import { serveMonitoring } from '../lib/http/endpoints.ts';
 import { parseWebhookOptions, type WebhookOptions } from './options.ts';
 
@@ -40,7 +47,7 @@ async function run(options: WebhookOptions, signal: AbortSignal): Promise<void> 
   log.info({ version: VERSION, namespace }, 'the webhook starts');
 
   const reflectors = createReflectors({ kube, log, signal });
-  const classes: Copy<ClassEntry> = reflectors.watch({
+  const classes: WatchCache<ClassEntry> = reflectors.watch({
     ...CLASS_WATCH,
     onChange: ({ key }) => inheritAgain(policies.list(), key, classes.get),
   });
@@ -60,20 +67,13 @@ async function run(options: WebhookOptions, signal: AbortSignal): Promise<void> 
   let webhook: WebhookServer | null = null;
   const firstCertificate = Promise.withResolvers<Serving>();
   const secretNames = [options.keys, ...(options.certificate === null ? [] : [options.certificate])];
-  for (const name of secretNames)
-    followSecret({
-      kube,
-      namespace,
-      name,
-      log,
-      signal,
-      onTexts: (texts) => (name === options.keys ? handleKeysSecret(texts) : useCertificate(name, texts)),
-    });
+  for (const name of secretNames) {
+    const onTexts = (texts: SecretTexts) => (name === options.keys ? handleKeysSecret(texts) : useCertificate(name, texts));
+    followSecret({ kube, namespace, name, log, signal, onTexts });
+  }
   const whyUnready = () => {
-    const missing = [
-      ...(webhook === null ? [`Secret ${secretNames.at(-1)}`] : []),
-      ...reflectors.missing().map((it) => `the first list of ${it}`),
-    ];
+    const missingLists = reflectors.missing().map((it) => `the first list of ${it}`);
+    const missing = webhook === null ? [`Secret ${secretNames.at(-1)}`, ...missingLists] : missingLists;
     return missing.length === 0 ? null : `waiting for ${missing.join(', ')}`;
   };
   const servers = await serveMonitoring(options, metrics.registry, whyUnready);
@@ -86,8 +86,7 @@ async function run(options: WebhookOptions, signal: AbortSignal): Promise<void> 
     access: () => access,
     timeoutMs: LEADER_TIMEOUT_MS,
   });
-  const knownPolicies = (policyNamespace?: string) =>
-    policies.list(policyNamespace).flatMap((entry) => (entry.kind === 'policy' ? entry.policy : []));
+  const knownPolicies = (policyNamespace?: string) => policiesIn(policies.list(policyNamespace));
   const holding = createHolding({ askHold, policies: knownPolicies, scopes: options.namespaces ?? [null], kube, log, now: clock.now });
   const answerPod = createWebhook({
     inject: (pod, selecting) => injectEach(pod, selecting, sidecarOptions),

@@ -4,7 +4,7 @@ import { API_VERSION } from '../../crds/kind.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { type Kube, pathIn, pathOf, POLICIES, type Resource, PODS } from '../../lib/kube/client.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
-import { DETACHED, SAFE_TO_EVICT, TEMPLATE_HASH } from '../../lib/kube/pod-marks.ts';
+import { DETACHED_PREFIX, SAFE_TO_EVICT, TEMPLATE_HASH } from '../../lib/kube/pod-marks.ts';
 import { type Referring, referencesIn } from '../../lib/kube/pod-spec.ts';
 import { BOUND_LABEL, REPLICA_SETS, removeBound } from '../../lib/kube/replica-sets.ts';
 import { type RawTemplate, stripTemplate } from '../../lib/kube/workloads.ts';
@@ -123,13 +123,13 @@ async function deleteOperators(kube: Kube): Promise<readonly RemovalStep[]> {
  */
 async function reattachPods(kube: Kube): Promise<readonly RemovalStep[]> {
   const pods = (await listObjects<Pod>(kube, PODS, { labelSelector: TEMPLATE_HASH })).filter(({ metadata }) =>
-    metadata.labels?.[TEMPLATE_HASH]?.startsWith(DETACHED),
+    metadata.labels?.[TEMPLATE_HASH]?.startsWith(DETACHED_PREFIX),
   );
   if (pods.length === 0) return [];
   const replicaSets = await listObjects<Listed & { readonly spec: { readonly replicas?: number } }>(kube, REPLICA_SETS);
   return pods.map(({ metadata }) => {
     const { name, namespace, uid, labels = {} } = metadata;
-    const hash = labels[TEMPLATE_HASH]?.slice(DETACHED.length) ?? '';
+    const hash = labels[TEMPLATE_HASH]?.slice(DETACHED_PREFIX.length) ?? '';
     // A ReplicaSet of an older template wants no pods, and would delete this one before its successor serves.
     const isWanted = replicaSets.some(
       (set) => set.metadata.namespace === namespace && set.metadata.labels?.[TEMPLATE_HASH] === hash && (set.spec.replicas ?? 1) > 0,

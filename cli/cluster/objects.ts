@@ -3,14 +3,13 @@
 import { API_VERSION } from '../../crds/kind.ts';
 import type { Reload } from '../../crds/reload.ts';
 import { type ReloadPolicy, ReloadPolicySpec } from '../../crds/reload-policy.ts';
-import { pathOf, POLICIES, policiesAt, RELOADS, reloadsAt, CLASSES } from '../../lib/kube/client.ts';
+import { pathOf, POLICIES, policiesAt, RELOADS, reloadsAt, CLASSES, type KubeObject } from '../../lib/kube/client.ts';
 import type { Cluster, ContextCluster } from './cluster.ts';
 import { type SourceRef, keptName } from '../../lib/sources/revisions.ts';
 import { keptRevisions } from '../../lib/policy/policy-reloads.ts';
 import type { SourceContent } from '../../lib/sources/content.ts';
 import { kinds, type SourceData } from '../../lib/sources/source-kinds.ts';
 import { describeError, suggestName } from '../terminal/outcome.ts';
-import type { KubeObject } from '../../lib/kube/watch-events.ts';
 import { type ClassLookup, inherit, overlay, readClass, splitOwnSpec } from '../../lib/policy/read-policy.ts';
 
 /** The API server fills in no defaults for `handle`, and for fields that a class may give. */

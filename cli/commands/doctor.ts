@@ -1,9 +1,8 @@
 import { Option } from 'commander';
 import { allContainers, type PodManifest } from '../../lib/kube/pod-spec.ts';
 import { isKube } from '../../lib/kube/errors.ts';
-import { pathOf, PODS } from '../../lib/kube/client.ts';
+import { pathOf, PODS, type KubeObject } from '../../lib/kube/client.ts';
 import { INJECT_LABEL, isSidecar, PROTECT_LABEL } from '../../lib/kube/pod-marks.ts';
-import type { KubeObject } from '../../lib/kube/watch-events.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { listPolicies } from '../cluster/objects.ts';
 import { readSidecarReport } from '../cluster/pods.ts';

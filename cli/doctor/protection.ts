@@ -3,7 +3,8 @@
 import { gatesIn } from '../../crds/gates/gates.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { sourcesOfPolicy } from '../../crds/source.ts';
-import { type PodManifest, sourcesIn } from '../../lib/gates/errors/errors-gate.ts';
+import { sourcesIn } from '../../lib/gates/errors/errors-gate.ts';
+import type { PodManifest } from '../../lib/kube/pod-spec.ts';
 import { isGenerated, isReplacing, ownedBy, takesNoPods } from '../../lib/inject/claim.ts';
 import { listInPages, pathIn, pathOf, type Resource } from '../../lib/kube/client.ts';
 import { INJECT_LABEL, PROTECT_LABEL } from '../../lib/kube/pod-marks.ts';

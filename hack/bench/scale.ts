@@ -3,10 +3,9 @@
 import { loadavg } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { type Kube, pathIn, PODS, policiesAt } from '../../lib/kube/client.ts';
-import { DETACHED, PROTECT_LABEL, SLOT_ANNOTATION, TEMPLATE_HASH } from '../../lib/kube/pod-marks.ts';
+import { type Kube, pathIn, PODS, policiesAt, type KubeObject } from '../../lib/kube/client.ts';
+import { DETACHED_PREFIX, PROTECT_LABEL, SLOT_ANNOTATION, TEMPLATE_HASH } from '../../lib/kube/pod-marks.ts';
 import { SET_ANNOTATIONS } from '../../lib/kube/replica-sets.ts';
-import type { KubeObject } from '../../lib/kube/watch-events.ts';
 import { digestKeyOf, digestOf } from '../../lib/sources/content.ts';
 import { KEPT_LABEL, keptName, SOURCE_ANNOTATION } from '../../lib/sources/revisions.ts';
 import { type Cluster, createCluster } from '../../test/support/cluster.ts';
@@ -60,7 +59,7 @@ async function measure({ kube, follow }: Cluster, size: number): Promise<readonl
   const scrapedCpuMs = cpuMsOf(leader.pid);
 
   let onDetached = () => {};
-  const query = { labelSelector: `${TEMPLATE_HASH}=${DETACHED}${HASH}` };
+  const query = { labelSelector: `${TEMPLATE_HASH}=${DETACHED_PREFIX}${HASH}` };
   const detached = await follow<KubeObject>(pathIn(PODS, null), () => onDetached(), query);
   const edited: string[] = [];
   /** Returns the ms from the API server's answer to the edit until the canary is detached. */

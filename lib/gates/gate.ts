@@ -50,7 +50,7 @@ export type GatedPolicy = {
   readonly status?: (QuotedStatus & { readonly stableRevision?: string | undefined }) | undefined;
 };
 
-/** The current bake, from the last reconcile. */
+/** The current bake, from the last reconcile. `measure` has the uids of the pods on the candidate (`canary`) and on stable (`control`). */
 export type Bake = { readonly policy: GatedPolicy; readonly measure: Measure };
 
 /** A measurement without its time. */
@@ -76,11 +76,10 @@ export type PodOf = (
 /** A Job or an HTTP gate gets at most this many pods: the first ones in the order of the rollout. */
 const MAX_PODS = 256;
 
+export type ReachablePod = { readonly uid: string; readonly name: string; readonly ip: string };
+
 /** Pods of the canary that have an address. */
-export function reachable(
-  { canary }: Measure,
-  podOf: PodOf,
-): readonly { readonly uid: string; readonly name: string; readonly ip: string }[] {
+export function reachable({ canary }: Measure, podOf: PodOf): readonly ReachablePod[] {
   const found = canary.flatMap((uid) => {
     const pod = podOf(uid);
     return pod && pod.ip !== null ? [{ uid, name: pod.name, ip: pod.ip }] : [];
@@ -88,6 +87,7 @@ export function reachable(
   return found.slice(0, MAX_PODS);
 }
 
+/** An outcome that neither passes nor fails the gate: nothing could be measured. */
 export function unknown(message: string): Outcome {
   return { kind: 'unknown', message, mistake: false };
 }

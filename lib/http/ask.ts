@@ -68,9 +68,7 @@ export const TOO_SLOW = 'ERR_TOO_SLOW';
 /** The most requests at once, over all policies. Each answer takes memory. */
 const MAX_CONCURRENT_REQUESTS = 32;
 
-/**
- * Creates an HTTP client for untrusted servers. Each request has its own connection, follows no redirect, and is limited in time and size.
- */
+/** Creates a client for untrusted servers. Each request has its own connection, follows no redirect, and is limited in time and size. */
 export function createAsk(clock: Clock, mayAsk: MayAsk = isAllowedAddress, maxConcurrent = MAX_CONCURRENT_REQUESTS): Ask {
   const inSlot = slots(maxConcurrent);
   return (request, signal) =>
@@ -101,23 +99,12 @@ async function sendRequest(
   signal: AbortSignal,
 ): Promise<HttpAnswer> {
   assertMayAsk(origin, mayAsk);
-  const connect = buildConnector({
-    ...tls,
-    allowH2: false,
-    timeout: Math.min(timeoutMs, CONNECT_TIMEOUT_MS),
-    lookup: lookupOf(mayAsk),
-  });
+  const connect = buildConnector({ ...tls, allowH2: false, timeout: Math.min(timeoutMs, CONNECT_TIMEOUT_MS), lookup: lookupOf(mayAsk) });
   // A chunked body takes more bytes on the wire, so half of `maxBytes` is allowed on top.
   const client = new Client(origin, { allowH2: false, connect: limitBytesRead(connect, 1.5 * maxBytes + FRAMING_BYTES) });
   try {
-    const response = await client.request({
-      path,
-      method,
-      headers: { 'user-agent': 'fleet-reload', ...headers },
-      body: body ?? null,
-      reset: true,
-      signal,
-    });
+    const allHeaders = { 'user-agent': 'fleet-reload', ...headers };
+    const response = await client.request({ path, method, headers: allHeaders, body: body ?? null, reset: true, signal });
     onHeaders?.(response.headers);
     // Copy into one buffer. In a list of chunks, a chunk of one byte would keep a whole read of 64 KiB in memory.
     let received = Buffer.alloc(0);
@@ -220,9 +207,7 @@ export function assertMayAsk(origin: string, mayAsk: MayAsk): void {
   if (isIP(host) !== 0 && !mayAsk(host)) throw neverAsked(host);
 }
 
-/**
- * Returns a DNS lookup that refuses blocked addresses. The connection uses the checked address, so DNS rebinding cannot bypass the check.
- */
+/** A DNS lookup that refuses blocked addresses. The connection uses the checked address, so DNS rebinding cannot bypass the check. */
 export function lookupOf(mayAsk: MayAsk): LookupFunction {
   return (name, options, done) =>
     dns.lookup(name, { ...options, all: true }, (error, found) => {

@@ -22,7 +22,7 @@ for (const [what, path, endpoints, limits] of [
 
   test(`${what}: strangers of ten addresses who fill it all make room for one who has no connection`, async (t) => {
     // None of them is cut because it takes too long.
-    const { ask, crowd } = await served(t, endpoints, { ...limits, withinMs: 3_600_000 }, machineClock);
+    const { ask, crowd } = await served(t, endpoints, { ...limits, timeoutMs: 3_600_000 }, machineClock);
     for (let i = 10; i < 20; i++) await crowd(`127.0.0.${i}`, 40);
     assert.equal(await ask(path), 200);
   });
@@ -35,7 +35,7 @@ test('who takes the metrics and does not read them is cut off, and what was kept
   const reader = connect({ port, host: '127.0.0.1' }).on('error', () => {});
   reader.write('GET /metrics HTTP/1.1\r\nhost: a\r\n\r\n');
   await once(reader, 'readable');
-  clock.turn(METRICS_LIMITS.withinMs);
+  clock.turn(METRICS_LIMITS.timeoutMs);
   const closed = once(reader, 'close');
   reader.resume();
   await closed;

@@ -18,24 +18,24 @@ export type OpenPort = Pick<Listener, 'port' | 'close'>;
 export const METRICS_LIMITS: Limits = {
   perSecond: 50,
   burst: 100,
-  atOnce: 32,
-  atOnceFromOne: 8,
-  waiting: 512,
-  waitingFromOne: 32,
-  withinMs: 10_000,
-  unhurriedMs: 1_000,
+  maxHandshakes: 32,
+  maxHandshakesPerAddress: 8,
+  maxWaiting: 512,
+  maxWaitingPerAddress: 32,
+  timeoutMs: 10_000,
+  slowAfterMs: 1_000,
 };
 
 /** A probe has few bytes, and the kubelet waits only a few seconds. */
 export const PROBE_LIMITS: Limits = {
   perSecond: 500,
   burst: 1000,
-  atOnce: 64,
-  atOnceFromOne: 16,
-  waiting: 1024,
-  waitingFromOne: 64,
-  withinMs: 1_000,
-  unhurriedMs: 100,
+  maxHandshakes: 64,
+  maxHandshakesPerAddress: 16,
+  maxWaiting: 1024,
+  maxWaitingPerAddress: 64,
+  timeoutMs: 1_000,
+  slowAfterMs: 100,
 };
 
 /**
@@ -68,18 +68,14 @@ export function metricsEndpoints(registry: MetricsSource, now: () => number, tok
 }
 
 /** Compares digests in constant time, so that the timing reveals nothing about the token. */
-function isSameSecret(a: string, b: string): boolean {
+export function isSameSecret(a: string, b: string): boolean {
   return timingSafeEqual(hash('sha256', a, 'buffer'), hash('sha256', b, 'buffer'));
 }
 
 type MonitoringOptions = { readonly httpPort: number; readonly probePort: number; readonly metricsToken: string | null };
 
 /** Serves /metrics and the probes of a program, each on its own port. */
-export async function serveMonitoring(
-  options: MonitoringOptions,
-  registry: MetricsSource,
-  unready: () => string | null,
-): Promise<OpenPort[]> {
+export async function serveMonitoring(options: MonitoringOptions, registry: MetricsSource, unready: () => string | null) {
   const metrics = metricsEndpoints(registry, () => performance.now(), options.metricsToken);
   return [
     await serveHttp(options.httpPort, metrics, METRICS_LIMITS, machineClock),
@@ -132,6 +128,7 @@ export async function serveRequests(port: number, clock: Clock, reply: (request:
   return await createListener({ port, limits: METRICS_LIMITS, clock, enter });
 }
 
+/** A registry, with a function to register each type of metric. */
 export type Metered = ReturnType<typeof createRegistry>;
 
 /**

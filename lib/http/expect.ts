@@ -19,11 +19,8 @@ export type JudgeOptions = {
 export type MatchResult = 'matches' | 'differs' | 'too long';
 
 /** Returns what is wrong with an answer, such as `answered 500: out of memory`. Returns null if it is as expected. */
-export async function checkAnswer(
-  { status, body }: Answered,
-  expect: Expect,
-  { quote, login, match }: JudgeOptions,
-): Promise<string | null> {
+export async function checkAnswer({ status, body }: Answered, expect: Expect, options: JudgeOptions): Promise<string | null> {
+  const { quote, login, match } = options;
   const isExpected = expect.status === null ? status >= 200 && status < 300 : expect.status.includes(status);
   if (!isExpected) {
     if (status === 401 && login !== null) return `answered 401 to the login in Secret ${login}: correct the Secret`;

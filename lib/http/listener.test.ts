@@ -13,20 +13,20 @@ function aSocket(remoteAddress: string, remotePort: number) {
 
 test('a handshake under way is not cut to make room: only one that had a second for it is', () => {
   const clock = turnedClock();
-  const gate = createAdmission(clock, { ...LISTENER_LIMITS, atOnce: 3 });
-  const entered: string[] = [];
+  const gate = createAdmission(clock, { ...LISTENER_LIMITS, maxHandshakes: 3 });
+  const completeHandshake: string[] = [];
   const many = [1, 2, 3].map((port) => aSocket('10.0.0.1', port));
-  for (const socket of many) gate.admit(socket, () => entered.push('one of many'));
-  gate.admit(aSocket('10.0.0.2', 1), () => entered.push('another'));
+  for (const socket of many) gate.admit(socket, () => completeHandshake.push('one of many'));
+  gate.admit(aSocket('10.0.0.2', 1), () => completeHandshake.push('another'));
   clock.turn(980);
-  assert.deepEqual([entered.length, many.map(({ cut }) => cut)], [3, [false, false, false]]);
+  assert.deepEqual([completeHandshake.length, many.map(({ cut }) => cut)], [3, [false, false, false]]);
   clock.turn(20);
-  assert.deepEqual([entered.at(-1), many.map(({ cut }) => cut)], ['another', [true, false, false]]);
+  assert.deepEqual([completeHandshake.at(-1), many.map(({ cut }) => cut)], ['another', [true, false, false]]);
 });
 
 test('who has a place already waits for one that is slow, and no longer', () => {
   const clock = turnedClock();
-  const gate = createAdmission(clock, { ...LISTENER_LIMITS, atOnce: 4 });
+  const gate = createAdmission(clock, { ...LISTENER_LIMITS, maxHandshakes: 4 });
   const enter = (address: string, port: number) => {
     let isIn = false;
     gate.admit(aSocket(address, port), () => (isIn = true));

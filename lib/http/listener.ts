@@ -21,15 +21,7 @@ export type ListenerOptions = {
   readonly onBusy?: (() => void) | undefined;
 };
 
-export type Listener = {
-  readonly port: number;
-  /** Marks a connection's handshake as complete, which stops its timeout. */
-  readonly entered: Admission['entered'];
-  /** Accepts no more connections, and cuts those that have not completed their handshake. */
-  readonly shut: () => void;
-  /** Like `shut`, but cuts all connections. */
-  readonly close: () => Promise<void>;
-};
+export type Listener = Awaited<ReturnType<typeof createListener>>;
 
 /** The kernel's backlog. The default of 511 is too small when all sidecars dial at once, and a refused dial costs a second. */
 const BACKLOG = 4096;
@@ -43,7 +35,7 @@ const TCP = { noDelay: true, keepAlive: true, keepAliveInitialDelay: KEEPALIVE_M
  * Listens on a port that untrusted clients can reach, and hands connections to a server. Every port of the operator has a listener.
  * Connections are limited before TLS, so a refused connection costs no handshake.
  */
-export async function createListener({ host, port, limits, clock, enter, onBusy }: ListenerOptions): Promise<Listener> {
+export async function createListener({ host, port, limits, clock, enter, onBusy }: ListenerOptions) {
   const admission = createAdmission(clock, limits);
   const open = new Set<Socket>();
   const listener = createServer(TCP, (socket) => {
@@ -64,8 +56,10 @@ export async function createListener({ host, port, limits, clock, enter, onBusy 
   };
   return {
     port: (listener.address() as AddressInfo).port,
-    entered: admission.entered,
+    completeHandshake: admission.completeHandshake,
+    /** Accepts no more connections, and cuts those that have not completed their handshake. */
     shut,
+    /** Like `shut`, but cuts all connections. */
     close: () => {
       shut();
       for (const socket of open) socket.destroy();
@@ -74,34 +68,20 @@ export async function createListener({ host, port, limits, clock, enter, onBusy 
   };
 }
 
-/**
- * A queue of connections that wait for their handshake. When all pods dial at once, waiting is cheaper than refusing and redialling.
- * Addresses take turns, so many connections from one address do not delay the others.
- * The queue limits connections per second, and handshakes under way. One address gets only a part of the handshakes.
- */
-export type Admission = {
-  /** Calls `enter` when the connection has its turn, now or later. False: too many wait already, and the caller destroys the socket. */
-  readonly admit: (socket: Socket, enter: () => void) => boolean;
-  /** Marks a connection's handshake as complete, which stops its timeout. */
-  readonly entered: (socket: Address) => void;
-  /** Cuts all connections that wait or are in a handshake, and admits no more. */
-  readonly shut: () => void;
-};
-
 /** The TCP connection and the TLS socket on top of it are different objects: their address is the same. */
 type Address = { readonly remoteAddress?: string | undefined; readonly remotePort?: number | undefined };
 
 export type Limits = Rate & {
   /** The most handshakes under way: in all, and from one address. */
-  readonly atOnce: number;
-  readonly atOnceFromOne: number;
+  readonly maxHandshakes: number;
+  readonly maxHandshakesPerAddress: number;
   /** The most connections in the queue: in all, and from one address. */
-  readonly waiting: number;
-  readonly waitingFromOne: number;
+  readonly maxWaiting: number;
+  readonly maxWaitingPerAddress: number;
   /** A handshake that takes longer is cut. */
-  readonly withinMs: number;
+  readonly timeoutMs: number;
   /** A younger handshake is not cut to free a slot for another address. */
-  readonly unhurriedMs: number;
+  readonly slowAfterMs: number;
 };
 
 /**
@@ -111,19 +91,24 @@ export type Limits = Rate & {
 export const LISTENER_LIMITS: Limits = {
   perSecond: 400,
   burst: 800,
-  atOnce: 128,
-  atOnceFromOne: 64,
-  waiting: 12_000,
-  waitingFromOne: 500,
-  withinMs: 5_000,
+  maxHandshakes: 128,
+  maxHandshakesPerAddress: 64,
+  maxWaiting: 12_000,
+  maxWaitingPerAddress: 500,
+  timeoutMs: 5_000,
   /** Most handshakes are faster, even when all pods dial. A handshake that is cut has to be repeated. */
-  unhurriedMs: 1_000,
+  slowAfterMs: 1_000,
 };
 
 /** While a limit is reached, the queue is checked at this interval. */
 const RETRY_MS = 20;
 
-export function createAdmission(clock: Clock, limits: Limits = LISTENER_LIMITS): Admission {
+/**
+ * A queue of connections that wait for their handshake. When all pods dial at once, waiting is cheaper than refusing and redialling.
+ * Addresses take turns, so many connections from one address do not delay the others.
+ * The queue limits connections per second, and handshakes under way. One address gets only a part of the handshakes.
+ */
+export function createAdmission(clock: Clock, limits: Limits = LISTENER_LIMITS) {
   const takeToken = createBucket(limits, clock);
   const handshakes = createHandshakes(clock, limits, () => admitWaiting());
   /** The waiting connections and their callbacks, by address. The first address is served next. */
@@ -144,7 +129,7 @@ export function createAdmission(clock: Clock, limits: Limits = LISTENER_LIMITS):
     if (isShut) return;
     for (const [from, queue] of queues) {
       const underWay = handshakes.countFrom(from);
-      if (underWay >= limits.atOnceFromOne) continue;
+      if (underWay >= limits.maxHandshakesPerAddress) continue;
       // All slots are taken. A slow handshake of a busier address may be cut to free one.
       if (handshakes.isFull()) {
         if (!handshakes.hasSlow()) return retryLater();
@@ -170,10 +155,11 @@ export function createAdmission(clock: Clock, limits: Limits = LISTENER_LIMITS):
   }
 
   return {
-    admit: (socket, enter) => {
+    /** Calls `enter` when the connection has its turn, now or later. False: too many wait already, and the caller destroys the socket. */
+    admit: (socket: Socket, enter: () => void): boolean => {
       const from = socket.remoteAddress ?? '';
       const queue = queues.get(from) ?? new Map<Socket, () => void>();
-      if (waiting >= limits.waiting || queue.size >= limits.waitingFromOne) return false;
+      if (waiting >= limits.maxWaiting || queue.size >= limits.maxWaitingPerAddress) return false;
       const removeFromQueue = () => {
         if (queue.delete(socket)) waiting -= 1;
         if (queue.size === 0 && queues.get(from) === queue) queues.delete(from);
@@ -189,8 +175,10 @@ export function createAdmission(clock: Clock, limits: Limits = LISTENER_LIMITS):
       admitWaiting();
       return true;
     },
-    entered: handshakes.end,
-    shut: () => {
+    /** Marks a connection's handshake as complete, which stops its timeout. */
+    completeHandshake: handshakes.end,
+    /** Cuts all connections that wait or are in a handshake, and admits no more. */
+    shut: (): void => {
       isShut = true;
       for (const queue of queues.values()) for (const socket of queue.keys()) socket.destroy();
       handshakes.cutAll();
@@ -207,7 +195,7 @@ function createHandshakes(clock: Clock, limits: Limits, onEnd: () => void) {
   /** By address, the oldest first. */
   const byAddress = new Map<string, Set<Socket>>();
 
-  const isSlow = (handshake: Handshake | undefined) => handshake !== undefined && clock.now() - handshake.since >= limits.unhurriedMs;
+  const isSlow = (handshake: Handshake | undefined) => handshake !== undefined && clock.now() - handshake.since >= limits.slowAfterMs;
   const forget = (name: string): void => {
     const handshake = underWay.get(name);
     if (handshake === undefined) return;
@@ -225,11 +213,11 @@ function createHandshakes(clock: Clock, limits: Limits, onEnd: () => void) {
   return {
     end: (socket: Address): void => end(addressKey(socket)),
     countFrom: (address: string): number => byAddress.get(address)?.size ?? 0,
-    isFull: (): boolean => underWay.size >= limits.atOnce,
+    isFull: (): boolean => underWay.size >= limits.maxHandshakes,
     hasSlow: (): boolean => isSlow(underWay.values().next().value),
     begin: (socket: Socket, from: string): void => {
       const name = addressKey(socket);
-      const cancelTimeout = clock.after(limits.withinMs, () => socket.destroy());
+      const cancelTimeout = clock.after(limits.timeoutMs, () => socket.destroy());
       const onClose = () => {
         if (underWay.get(name) === handshake) end(name);
       };

@@ -7,12 +7,13 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { type Source, sourcesOf, sourcesOfPolicy } from '../../crds/source.ts';
 import { ownerOf, type Pod } from '../kube/pods.ts';
 import { type Selectable, selects } from '../kube/selector.ts';
-import { GENERATED_LABEL, INJECT_LABEL, SIDECAR_CONTAINER, sidecarNameFor } from '../kube/pod-marks.ts';
+import { GENERATED_LABEL, SIDECAR_CONTAINER, sidecarNameFor, hasOptedIn } from '../kube/pod-marks.ts';
 import { indexReferences, stableName, stableNameFor } from '../sources/revisions.ts';
+import type { Metadata } from '../kube/client.ts';
 
 /** Returns the labels and the workload of a pod that is being created. */
-export function identify(metadata: OwnerMetadata = {}): Selectable {
-  return { labels: metadata.labels ?? {}, owner: ownerOf(metadata as Parameters<typeof ownerOf>[0]).owner };
+export function identify(metadata: Metadata = {}): Selectable {
+  return { labels: metadata.labels ?? {}, owner: ownerOf(metadata).owner };
 }
 
 /** The policies that select the pod, the oldest first. */
@@ -28,28 +29,24 @@ export function replacingPolicy(pod: Selectable, policies: readonly ReloadPolicy
 }
 
 /**
- * The one policy that holds a workload's new templates to its waves: the policy that replaces the pods, or else the oldest. A `Template` fits
- * the first argument. `isLabelled`: the namespace has our label, so the webhook also gets pods that have none.
+ * The one policy that rolls out a workload's new pod templates in waves: the policy that replaces the pods, or else the oldest.
+ * Null if that policy is not ready for it, or has turned it off. `isLabelled`: the namespace has our label.
  */
 export function boundingPolicy({ labels, owner }: Selectable, policies: readonly ReloadPolicy[], isLabelled: boolean): ReloadPolicy | null {
   const selecting = policiesSelecting({ labels, owner }, policies);
   const policy = selecting.find(replacesPods) ?? selecting[0];
-  if (policy === undefined || !(labels[INJECT_LABEL] === 'true' || (isLabelled && labels[INJECT_LABEL] !== 'false'))) return null;
+  if (policy === undefined || !hasOptedIn(labels, isLabelled)) return null;
   const { spec, status } = policy;
-  const hasConflict = status?.reasons?.some(({ reason }) => reason === 'PolicyConflict') === true;
+  const hasConflict = hasReason(policy, 'PolicyConflict');
   return spec.releases === 'None' || spec.leave === true || status?.stableRevision === undefined || hasConflict ? null : policy;
 }
-
-type OwnerMetadata = {
-  readonly [Field in 'labels' | 'ownerReferences' | 'generateName']?: Parameters<typeof ownerOf>[0][Field] | undefined;
-};
 
 /**
  * Whether a controller replaces the pod when it ends. Only then may the pod be pinned: a pod of a Job or a game server would keep its revision for ever.
  * For controllers of other kinds, the policy's status has the answer.
  */
-export function isRecreatedByController(metadata: OwnerMetadata | undefined, { status }: ReloadPolicy): boolean {
-  const { owner, controller } = ownerOf((metadata ?? {}) as Parameters<typeof ownerOf>[0]);
+export function isRecreatedByController(metadata: Metadata | undefined, { status }: ReloadPolicy): boolean {
+  const { owner, controller } = ownerOf(metadata);
   if (owner !== null) return true;
   return controller !== undefined && (status?.memory?.otherWorkloads ?? []).includes(`${controller.kind} ${controller.name}`);
 }
@@ -68,13 +65,17 @@ export function isReplacing({ spec }: ReloadPolicy): boolean {
  * Whether the policy has begun to leave: its pods are being replaced by pods without a sidecar or a pin.
  * Until then, new pods still get them. Leaving does not begin while a bad edit is in quarantine.
  */
-export function isLeaving({ spec, status }: ReloadPolicy): boolean {
-  return spec.leave === true && (status?.reasons ?? []).some(({ reason }) => reason === 'Leaving' || reason === 'Left');
+export function isLeaving(policy: ReloadPolicy): boolean {
+  return policy.spec.leave === true && hasReason(policy, 'Leaving', 'Left');
 }
 
 /** Whether the policy has left: no pod has its sidecar or its pin any more. */
-export function hasLeft({ spec, status }: ReloadPolicy): boolean {
-  return spec.leave === true && (status?.reasons ?? []).some(({ reason }) => reason === 'Left');
+export function hasLeft(policy: ReloadPolicy): boolean {
+  return policy.spec.leave === true && hasReason(policy, 'Left');
+}
+
+export function hasReason({ status }: ReloadPolicy, ...codes: readonly string[]): boolean {
+  return status?.reasons?.some(({ reason }) => codes.includes(reason)) ?? false;
 }
 
 /** Whether the operator made the policy for a workload. The label has the policy's name, so a person's copy with another name is not generated. */
@@ -100,7 +101,7 @@ export function sourcesOfOlder(policy: ReloadPolicy, policies: readonly ReloadPo
 }
 
 /**
- * Returns the name of the object that a new pod reads in place of a source, until the operator answers its sidecar.
+ * Returns a function that names the `<source>-stable` object on which a new sidecar starts, until the operator answers it.
  * A policy without a stable revision has written no object of its own, and may be waiting for these very pods. They start on the older
  * policy's object.
  */

@@ -10,6 +10,7 @@ import { pathOfSource } from '../sources/content.ts';
 import { appsOf } from './identity.ts';
 import { allContainers, type PodManifest, type Volume } from '../kube/pod-spec.ts';
 import { describeSource } from './eligibility.ts';
+import { byName } from '../kube/containers.ts';
 
 /** Volumes that show sources of this policy and belong to another one: the volume's name, and the other policy's. */
 export type Contested = ReadonlyMap<string, string>;
@@ -59,12 +60,8 @@ const MAX_SIDECARS = 64;
 /** By volume: the containers of the app that mount it. */
 function containersByVolume(pod: PodManifest): ReadonlyMap<string, ReadonlySet<string>> {
   const users = new Map<string, Set<string>>();
-  for (const app of appsOf(pod)) {
-    for (const { name } of app.volumeMounts ?? []) {
-      const containers = users.get(name) ?? new Set();
-      users.set(name, containers.add(app.name));
-    }
-  }
+  for (const app of appsOf(pod))
+    for (const { name } of app.volumeMounts ?? []) users.set(name, (users.get(name) ?? new Set()).add(app.name));
   return users;
 }
 
@@ -82,31 +79,22 @@ export function checkContested(pod: PodManifest, sources: readonly Source[], con
 }
 
 /** The pod with these volumes emptied, and a function that fills them again. */
-export function withoutVolumes(
-  pod: PodManifest,
-  contested: Contested,
-): { readonly pod: PodManifest; readonly restore: (pod: PodManifest) => PodManifest } {
-  if (contested.size === 0) return { pod, restore: (same) => same };
-  const hidden = new Map(
-    (pod.spec.volumes ?? []).flatMap((volume) => (contested.has(volume.name) ? [[volume.name, volume] as const] : [])),
-  );
+export function withoutVolumes(pod: PodManifest, contested: Contested) {
+  if (contested.size === 0) return { pod, restore: (same: PodManifest) => same };
+  const hidden = byName(pod.spec.volumes?.filter(({ name }) => contested.has(name)));
   const withVolumes = (before: PodManifest, volumeOf: (volume: Volume) => Volume): PodManifest => ({
     ...before,
     spec: { ...before.spec, volumes: (before.spec.volumes ?? []).map(volumeOf) },
   });
   return {
     pod: withVolumes(pod, (volume) => (hidden.has(volume.name) ? { name: volume.name } : volume)),
-    restore: (changed) => withVolumes(changed, (volume) => hidden.get(volume.name) ?? volume),
+    restore: (changed: PodManifest) => withVolumes(changed, (volume) => hidden.get(volume.name) ?? volume),
   };
 }
 
 function sourcesByVolume(pod: PodManifest): SourcesByVolume {
   const shown = new Map<string, SourcePath[]>();
-  const add = (volume: string, path: SourcePath) => {
-    const paths = shown.get(volume);
-    if (paths === undefined) shown.set(volume, [path]);
-    else paths.push(path);
-  };
+  const add = (volume: string, path: SourcePath) => shown.get(volume)?.push(path) ?? shown.set(volume, [path]);
   for (const volume of pod.spec.volumes ?? []) for (const it of shownBy(volume)) if (it !== null) add(volume.name, pathOfSource(it));
   const sidecars = new Set(allContainers(pod).flatMap(({ name }) => (isSidecar(name) ? name : [])));
   for (const name of [...sidecars].slice(0, MAX_SIDECARS)) {

@@ -1,11 +1,14 @@
-/** Decides whether a pod can get the sidecar. Each `check…` function returns a message for the user, or null if the pod passes. */
+/**
+ * Decides whether a pod can get the sidecar, which fills the volumes of the policy's ConfigMaps and Secrets (its sources) with files.
+ * Each `check…` function returns a message for the user, or null if the pod passes.
+ */
 
 import { posix } from 'node:path';
 import { handleKindIn, signalTarget } from '../../crds/handles/handle.ts';
 import { isSidecar } from '../kube/pod-marks.ts';
 import {
   singlePathOf,
-  FILLED_KIB,
+  MAX_VARIABLE_KIB,
   filledBy,
   type FoundSidecar,
   type Shown,
@@ -120,15 +123,16 @@ function checkVariableSize({ pod, sources, found }: InjectionInput): string | nu
   const before = found.kind === 'injected' ? found.filled : [];
   const all = withMountPoints([...before, ...filledBy(sources, pod)], pod);
   const kib = Math.ceil(Buffer.byteLength(filledVariable(withSinglePaths(all, pod, new Set(before.map(({ name }) => name))))) / 1024);
-  return kib <= FILLED_KIB
+  return kib <= MAX_VARIABLE_KIB
     ? null
-    : `the sidecar's list of the pod's volumes is ${kib} KiB, and an environment variable holds at most ${FILLED_KIB} KiB: mount whole folders, without items`;
+    : `the sidecar's list of the pod's volumes is ${kib} KiB, and an environment variable holds at most ${MAX_VARIABLE_KIB} KiB: mount whole folders, without items`;
 }
 
 /** A pod, and the sidecar that it would get. */
 export type InjectionInput = SidecarConfig & {
   readonly pod: PodManifest;
   readonly handle: ReloadPolicy['spec']['handle'];
+  /** The container that already has the sidecar's name, if there is one. */
   readonly found: FoundSidecar;
   /** HOST:PORT */
   readonly operator: string;
@@ -147,7 +151,7 @@ function checkInitOnlyReaders(input: InjectionInput): string | null {
 
 /** Refuses a pod with a container that reads a source only as it starts. */
 function checkReadOnce({ pod, sources, handle, found }: InjectionInput): string | null {
-  const sourceVolumes = (pod.spec.volumes ?? []).filter((volume) => shownBy(volume).some((shown) => sourceIn(sources, shown)));
+  const sourceVolumes = volumesWithSources(pod, sources);
   const filled = new Set(found.kind === 'injected' ? found.filled.map(({ name }) => name) : []);
   const names = new Set([...sourceVolumes.map(({ name }) => name), ...filled]);
   for (const { name, volumeMounts = [], ...container } of allContainers(pod)) {
@@ -168,9 +172,13 @@ function checkReadOnce({ pod, sources, handle, found }: InjectionInput): string 
   return null;
 }
 
+function volumesWithSources({ spec: { volumes = [] } }: PodManifest, sources: readonly Source[]): readonly Volume[] {
+  return volumes.filter((volume) => shownBy(volume).some((shown) => sourceIn(sources, shown)));
+}
+
 /** The containers that mount a source, or take a variable from one. */
 function readersIn({ pod, sources }: InjectionInput): readonly Container[] {
-  const sourceVolumes = (pod.spec.volumes ?? []).filter((volume) => shownBy(volume).some((shown) => sourceIn(sources, shown)));
+  const sourceVolumes = volumesWithSources(pod, sources);
   const names = new Set(sourceVolumes.map(({ name }) => name));
   return allContainers(pod).filter(
     (container) => container.volumeMounts?.some(({ name }) => names.has(name)) || checkVariables(container, sources) !== null,
@@ -204,8 +212,8 @@ function describeFixedVariable(what: string, source: Source): string {
 }
 
 /** Refuses a pod without a volume for the sources, or with a volume that shows more than the sidecar can fill in. */
-function checkVolumes({ pod: { spec }, sources, found }: InjectionInput): string | null {
-  const volumes = (spec.volumes ?? []).filter((volume) => shownBy(volume).some((shown) => sourceIn(sources, shown)));
+function checkVolumes({ pod, sources, found }: InjectionInput): string | null {
+  const volumes = volumesWithSources(pod, sources);
   if (volumes.length === 0 && found.kind !== 'injected')
     return `no volume of the pod shows a source of its policy (${sources.map(describeSource).join(', ')}): mount one, or let the policy not select the pod`;
   for (const volume of volumes) {
@@ -248,9 +256,7 @@ function missingKeys({ items = [] }: Shown, keys: readonly string[]): string | n
   return missing ? `the key ${missing.key}` : null;
 }
 
-/**
- * Returns why pods of this template get no sidecar or pin, or null. The reason is that the first such pod did not start, or was refused.
- */
+/** Returns why pods of this template get no sidecar or pin, or null. An earlier pod did not start with it, or was refused. */
 export function exemptedBy({ status }: ReloadPolicy, { metadata = {} }: PodManifest, part: 'sidecar' | 'pin'): string | null {
   const template = templateOf(metadata);
   const exemption = status?.memory?.exemptions?.find((it) => it.template === template && it.verdict !== 'Cleared');

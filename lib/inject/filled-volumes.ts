@@ -7,14 +7,14 @@ import { posix } from 'node:path';
 import type { Source } from '../../crds/source.ts';
 import type { SourcePath } from '../protocol/protocol.ts';
 import { isSidecar } from '../kube/pod-marks.ts';
-import { allContainers, type Container, type Item, type KeysOf, type Mount, type PodManifest, type Volume } from '../kube/pod-spec.ts';
+import { allContainers, type Container, type Item, type ShownKeys, type Mount, type PodManifest, type Volume } from '../kube/pod-spec.ts';
 import { pathOfSource } from '../sources/content.ts';
 
 /** The sidecar's environment variable with the volumes that it fills, as JSON. */
-export const FILLED = 'FLEETRELOAD_VOLUMES';
+export const VOLUMES_VARIABLE = 'FLEETRELOAD_VOLUMES';
 
 /** Linux starts no program with a variable of 128 KiB or more, its name included. */
-export const FILLED_KIB = 127;
+export const MAX_VARIABLE_KIB = 127;
 
 /** A volume of the app that the sidecar fills. */
 export type FilledVolume = {
@@ -36,7 +36,7 @@ type ShownSource = {
 };
 
 /** A ConfigMap or Secret that a volume shows, with the keys that it shows. */
-export type Shown = KeysOf & { readonly kind: Source['kind']; readonly name: string };
+export type Shown = ShownKeys & { readonly kind: Source['kind']; readonly name: string };
 
 /** The ConfigMaps and Secrets that a volume shows, in order. Null stands for anything else in a projected volume, such as a token. */
 export function shownBy({ configMap, secret, projected }: Volume): readonly (Shown | null)[] {
@@ -60,12 +60,8 @@ export function filledBy(sources: readonly Source[], pod: PodManifest, owner?: n
     if (shown.length === 0) return [];
     const modeOf = modeFor(pod.spec.securityContext?.fsGroup, isReadByOwnerAlone(volume.name));
     const mode = modeOf((volume.configMap ?? volume.secret ?? volume.projected)?.defaultMode ?? 0o644);
-    return [
-      {
-        name: volume.name,
-        sources: shown.map((each) => ({ source: pathOfSource(each), optional: each.optional ?? false, mode, ...itemsOf(each, modeOf) })),
-      },
-    ];
+    const describe = (it: Shown) => ({ source: pathOfSource(it), optional: it.optional ?? false, mode, ...itemsOf(it, modeOf) });
+    return [{ name: volume.name, sources: shown.map(describe) }];
   });
 }
 
@@ -113,7 +109,7 @@ export type FoundSidecar =
 export function findSidecar(pod: PodManifest, container: string): FoundSidecar {
   const sidecar = allContainers(pod).find(({ name }) => name === container);
   if (!sidecar) return { kind: 'nothing' };
-  const text = sidecar.env?.find(({ name }) => name === FILLED)?.value;
+  const text = sidecar.env?.find(({ name }) => name === VOLUMES_VARIABLE)?.value;
   if (text === undefined)
     return { kind: sidecar.volumeMounts?.some(({ mountPath }) => mountPath === '/fleet/state') ? 'byHand' : 'stranger' };
   const filled = filledVolumesIn(text);
@@ -122,9 +118,10 @@ export function findSidecar(pod: PodManifest, container: string): FoundSidecar {
 
 /** The volumes in a sidecar's variable; null where the text is no such list. */
 export function filledVolumesIn(text: string): readonly FilledVolume[] | null {
-  // We never write a longer text. The weight limit of a review does not cover JSON inside a string.
-  if (text.length > FILLED_KIB * 1024) return null;
+  // We never write a longer text. The size limit of an admission review does not cover JSON inside a string.
+  if (text.length > MAX_VARIABLE_KIB * 1024) return null;
   try {
+    // A malformed entry makes `isFilledVolume` throw, too.
     const filled: unknown = JSON.parse(text);
     return Array.isArray(filled) && filled.every(isFilledVolume) ? filled : null;
   } catch {

@@ -5,7 +5,7 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Memory } from '../../crds/reload-policy-status.ts';
 import { isSidecar } from '../kube/pod-marks.ts';
 import { type Container, type PodManifest, type User, referencesIn } from '../kube/pod-spec.ts';
-import { ownerOf, type Pod as RunningPod, type RawPod } from '../kube/pods.ts';
+import { ownerOf, type Pod as RunningPod } from '../kube/pods.ts';
 
 /** An annotation with the app's user, for pods whose spec does not have it: `101`, or `101:101` with the group. */
 export const RUN_AS_USER = 'fleetreload.dev/run-as-user';
@@ -22,11 +22,7 @@ export type ReportedUser = (container: string) => string | undefined;
  * The sidecar runs as the app's user, where the pod says which one that is: so its signals reach the app, and the app can read files that only their owner may
  * read. Else it runs as root, where the pod allows root.
  */
-export function identityOf(
-  pod: PodManifest,
-  handle: ReloadPolicy['spec']['handle'],
-  reportedUser: ReportedUser = () => undefined,
-): Identity {
+export function identityOf(pod: PodManifest, handle: ReloadPolicy['spec']['handle'], reportedUser?: ReportedUser): Identity {
   const apps = appsOf(pod);
   const target = signalTarget(handle);
   const targets = target?.container === undefined ? apps : apps.filter(({ name }) => name === target.container);
@@ -47,8 +43,8 @@ export function identityOf(
 }
 
 /** The user that running pods report, where only the images say it. Null where there are several users, or one is not known. */
-function reportedIdentity(targets: readonly Container[], users: readonly User[], reportedUser: ReportedUser): Identity | null {
-  const all = new Set(users.map(({ runAsUser }, i) => (runAsUser === undefined ? reportedUser(targets[i]?.name ?? '') : undefined)));
+function reportedIdentity(targets: readonly Container[], users: readonly User[], reportedUser?: ReportedUser): Identity | null {
+  const all = new Set(users.map(({ runAsUser }, i) => (runAsUser === undefined ? reportedUser?.(targets[i]?.name ?? '') : undefined)));
   const [first] = all;
   return all.size === 1 && first !== undefined ? parseUser(first) : null;
 }
@@ -122,7 +118,7 @@ export function usersOf({ spec }: ReloadPolicy, pods: readonly RunningPod[]): Co
 
 /** The user of that container in earlier pods of the same owner. */
 export function userSeen({ status }: ReloadPolicy, { metadata }: PodManifest, container: string): string | undefined {
-  const { owner } = ownerOf((metadata ?? {}) as RawPod['metadata']);
+  const { owner } = ownerOf(metadata);
   return status?.memory?.users?.find((it) => it.owner === owner && it.container === container)?.user;
 }
 

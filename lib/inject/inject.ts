@@ -1,22 +1,24 @@
+/** Adds sidecars to a new pod. Each volume of a policy's ConfigMaps and Secrets (its sources) becomes an emptyDir that the sidecar fills. */
+
 import { handleKeys, signalTarget, writtenVolume } from '../../crds/handles/handle.ts';
 import type { ReloadPolicy, ReloadPolicySpec } from '../../crds/reload-policy.ts';
 import { sourcesOf } from '../../crds/source.ts';
 import { MAX_REVISION_FILES, type MountedKey } from '../protocol/protocol.ts';
 import { isJob } from '../kube/pods.ts';
-import { referencesIn, allContainers, type Container, type PodManifest, type User } from '../kube/pod-spec.ts';
+import { referencesIn, allContainers, type Container, type PodManifest } from '../kube/pod-spec.ts';
 import { INJECT_LABEL, isSidecar, SIDECAR_CONTAINER, sidecarNameFor } from '../kube/pod-marks.ts';
-import { identify, policiesSelecting, isReplacing, sidecarOf, type SidecarOf, startsOn as stableOf } from './claim.ts';
+import { identify, policiesSelecting, isReplacing, sidecarOf, startsOn as stableOf } from './claim.ts';
 import { type Contested, contestedIn, checkContested, withoutVolumes } from './contested-volumes.ts';
 import { filledBy, type FoundSidecar, findSidecar, withReadOnlyMounts, withSinglePaths, withMountPoints } from './filled-volumes.ts';
 import { identityOf, checkProcessSharing, userSeen } from './identity.ts';
 import {
   inMemory,
-  type SidecarConfig,
   ownVolumes,
   type StartsOn,
   withMoreVolumes,
   type InjectOptions,
   sidecarFor,
+  type SidecarInput,
 } from './sidecar-container.ts';
 import { withoutHashes } from './pin.ts';
 import { exemptedBy, checkEligibility } from './eligibility.ts';
@@ -58,26 +60,15 @@ export function injectEach(
 
   if (isJob(pod.spec)) return [{ kind: 'none', message: JOB_POD_MESSAGE }];
 
-  const { pod: plainPod, restore } = withoutHashes(
-    pod,
-    selecting.flatMap(({ spec }) => sourcesOf(spec.sources)),
-  );
-  const contestedFor = contestedIn(
-    plainPod,
-    selecting.filter((policy) => policy === replacing || policy === oldest || others.includes(policy)),
-  );
+  const allSources = selecting.flatMap(({ spec }) => sourcesOf(spec.sources));
+  // References lose kustomize's hash while the sidecars are added, so that they match the sources.
+  const { pod: plainPod, restore } = withoutHashes(pod, allSources);
+  const acting = selecting.filter((policy) => policy === replacing || policy === oldest || others.includes(policy));
+  const contestedFor = contestedIn(plainPod, acting);
   let injected = plainPod;
   const injectNext = (policy: ReloadPolicy): Injection => {
-    const injection = injectFor(
-      {
-        policy,
-        contested: contestedFor(policy),
-        startsOn: stableOf(policy, policies),
-        isAlone: others.length === 0,
-        options,
-      },
-      injected,
-    );
+    const claim = { policy, contested: contestedFor(policy), startsOn: stableOf(policy, policies), isAlone: others.length === 0, options };
+    const injection = injectFor(claim, injected);
     if (injection.kind !== 'injected') return injection;
     injected = injection.pod;
     return { ...injection, pod: restore(injected) };
@@ -91,6 +82,7 @@ export function inject(pod: PodManifest, policies: readonly ReloadPolicy[], opti
   return results.findLast(({ kind }) => kind === 'injected') ?? results.find(({ kind }) => kind === 'refused') ?? results[0];
 }
 
+/** One policy's claim on a pod. `contested`: the volumes with its sources that another policy owns. */
 type Claim = {
   readonly policy: ReloadPolicy;
   readonly contested: Contested;
@@ -110,7 +102,7 @@ type Claim = {
 function injectFor({ policy, contested, startsOn, isAlone, options }: Claim, pod: PodManifest): Injection {
   const { handle } = policy.spec;
   const { name } = policy.metadata;
-  const container = sidecarOf(policy)(sidecarsOf(pod)) ?? (isAlone ? SIDECAR_CONTAINER : sidecarNameFor(name));
+  const container = findSidecarName(policy, pod) ?? (isAlone ? SIDECAR_CONTAINER : sidecarNameFor(name));
   const found = findSidecar(pod, container);
   if (found.kind === 'byHand') return { kind: 'none', message: `the manifest has the container ${container} already, written by hand` };
 
@@ -137,15 +129,17 @@ function injectFor({ policy, contested, startsOn, isAlone, options }: Claim, pod
   const sharingRefusal = checkProcessSharing(uncontestedPod, handle);
   if (sharingRefusal !== null) return refused(sharingRefusal);
   const signals = signalTarget(handle) !== null;
-  return {
-    kind: 'injected',
-    policy: name,
-    pod: restore(withSidecar({ pod: uncontestedPod, own, found, user: identity.user, signals, options })),
-  };
+  const injected = withSidecar({ pod: uncontestedPod, own, found, user: identity.user, signals, options });
+  return { kind: 'injected', policy: name, pod: restore(injected) };
 }
 
 export function hasSidecarOf(policy: ReloadPolicy, pod: PodManifest): boolean {
-  return sidecarOf(policy)(sidecarsOf(pod)) !== null;
+  return findSidecarName(policy, pod) !== null;
+}
+
+function findSidecarName(policy: ReloadPolicy, { spec }: PodManifest): string | null {
+  const names = allContainers({ spec }).flatMap(({ name }) => (isSidecar(name) ? name : []));
+  return sidecarOf(policy)({ managed: names.includes(SIDECAR_CONTAINER), sidecars: names, refersTo: referencesIn(spec) });
 }
 
 /** How many files the largest revision has. Until the policy has a stable revision, this number is unknown. A volume never grows, so assume the maximum. */
@@ -161,24 +155,7 @@ function whyNoRevision({ status }: ReloadPolicy): string | null {
   return why === undefined ? null : `it starts on the live objects, since no revision can be made of them: ${why.text}`;
 }
 
-/** The pod's sidecars, as the operator will see them once the pod exists. */
-function sidecarsOf({ spec }: PodManifest): Parameters<SidecarOf>[0] {
-  const names = allContainers({ spec }).flatMap(({ name }) => (isSidecar(name) ? name : []));
-  return {
-    managed: names.includes(SIDECAR_CONTAINER),
-    sidecars: names.filter((name) => name !== SIDECAR_CONTAINER),
-    refersTo: referencesIn(spec),
-  };
-}
-
-type SidecarInjection = {
-  readonly pod: PodManifest;
-  readonly own: SidecarConfig;
-  readonly found: FoundSidecar;
-  readonly user: User;
-  readonly signals: boolean;
-  readonly options: InjectOptions;
-};
+type SidecarInjection = Omit<SidecarInput, 'filled'> & { readonly found: FoundSidecar };
 
 function withSidecar({ pod, own, found, user, signals, options }: SidecarInjection): PodManifest {
   const { spec } = pod;

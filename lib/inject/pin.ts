@@ -1,14 +1,6 @@
-import {
-  allContainers,
-  type Container,
-  type EnvFrom,
-  type EnvVar,
-  type PodManifest,
-  type Projection,
-  type Volume,
-  optionalIn,
-  referencesIn,
-} from '../kube/pod-spec.ts';
+/** Pins a pod: its references to ConfigMaps and Secrets are renamed to the immutable copies of one revision, `<source>-<digest>`. */
+
+import { allContainers, type Container, type EnvVar, type PodManifest, type Volume, optionalIn, referencesIn } from '../kube/pod-spec.ts';
 import type { SourceKind } from '../sources/content.ts';
 import { isPin, pinnedName, type SourceRef, stableName, stableNameFor, withoutDigest } from '../sources/revisions.ts';
 import { SLOT_ANNOTATION, RENEWED_ANNOTATION } from '../kube/pod-marks.ts';
@@ -80,57 +72,41 @@ export function pinPod(
  */
 export function withRenamedSources(pod: PodManifest, newNameFor: (kind: SourceKind, name: string) => string | null): PodManifest | null {
   let hasRenamed = false;
-  const resolveName = (kind: SourceKind, name: string | undefined) => {
+  /** Returns `holder` with a new name in its reference `field`. A volume calls the name of a Secret `secretName`. */
+  const renameIn = <T extends object>(holder: T, field: keyof T, kind: SourceKind, nameField = 'name'): T => {
+    const ref = holder[field] as Readonly<Record<string, string | undefined>> | undefined;
+    const name = ref?.[nameField];
     const newName = name === undefined ? null : newNameFor(kind, name);
-    if (newName === null) return name;
+    if (newName === null) return holder;
     hasRenamed = true;
-    return newName;
+    return { ...holder, [field]: { ...ref, [nameField]: newName } };
   };
-  /** The reference with its new name. */
-  const renamed = <T extends { readonly name?: string | undefined }>(kind: SourceKind, ref: T): T => {
-    const name = resolveName(kind, ref.name);
-    return name === ref.name ? ref : { ...ref, name };
+  const renameInEnv = (variable: EnvVar): EnvVar => {
+    const { valueFrom } = variable;
+    return valueFrom
+      ? { ...variable, valueFrom: renameIn(renameIn(valueFrom, 'configMapKeyRef', 'ConfigMap'), 'secretKeyRef', 'Secret') }
+      : variable;
   };
-  const { spec } = pod;
   const renameInContainer = (before: Container): Container => ({
     ...before,
     ...(before.env && { env: before.env.map(renameInEnv) }),
-    ...(before.envFrom && { envFrom: before.envFrom.map(renameInEnvFrom) }),
+    ...(before.envFrom && {
+      envFrom: before.envFrom.map((it) => renameIn(renameIn(it, 'configMapRef', 'ConfigMap'), 'secretRef', 'Secret')),
+    }),
   });
-  const result: PodManifest = {
-    ...pod,
-    spec: {
-      ...spec,
-      ...(spec.initContainers && { initContainers: spec.initContainers.map(renameInContainer) }),
-      containers: spec.containers.map(renameInContainer),
-      ...(spec.volumes && { volumes: spec.volumes.map(renameInVolume) }),
-    },
+  const renameInVolume = (volume: Volume): Volume => {
+    const sources = volume.projected?.sources?.map((it) => renameIn(renameIn(it, 'configMap', 'ConfigMap'), 'secret', 'Secret'));
+    if (sources) return { ...volume, projected: { ...volume.projected, sources } };
+    return renameIn(renameIn(volume, 'configMap', 'ConfigMap'), 'secret', 'Secret', 'secretName');
   };
-  return hasRenamed ? result : null;
-
-  function renameInEnv(ref: EnvVar): EnvVar {
-    const { configMapKeyRef, secretKeyRef } = ref.valueFrom ?? {};
-    if (configMapKeyRef) return { ...ref, valueFrom: { ...ref.valueFrom, configMapKeyRef: renamed('ConfigMap', configMapKeyRef) } };
-    return secretKeyRef ? { ...ref, valueFrom: { ...ref.valueFrom, secretKeyRef: renamed('Secret', secretKeyRef) } } : ref;
-  }
-
-  function renameInEnvFrom(ref: EnvFrom): EnvFrom {
-    if (ref.configMapRef) return { ...ref, configMapRef: renamed('ConfigMap', ref.configMapRef) };
-    return ref.secretRef ? { ...ref, secretRef: renamed('Secret', ref.secretRef) } : ref;
-  }
-
-  function renameInVolume(ref: Volume): Volume {
-    if (ref.configMap) return { ...ref, configMap: renamed('ConfigMap', ref.configMap) };
-    if (ref.secret) return { ...ref, secret: { ...ref.secret, ...withSecretName(resolveName('Secret', ref.secret.secretName)) } };
-    return ref.projected?.sources
-      ? { ...ref, projected: { ...ref.projected, sources: ref.projected.sources.map(renameInProjection) } }
-      : ref;
-  }
-
-  function renameInProjection(ref: Projection): Projection {
-    if (ref.configMap) return { ...ref, configMap: renamed('ConfigMap', ref.configMap) };
-    return ref.secret ? { ...ref, secret: renamed('Secret', ref.secret) } : ref;
-  }
+  const { initContainers, containers, volumes } = pod.spec;
+  const spec = {
+    ...pod.spec,
+    ...(initContainers && { initContainers: initContainers.map(renameInContainer) }),
+    containers: containers.map(renameInContainer),
+    ...(volumes && { volumes: volumes.map(renameInVolume) }),
+  };
+  return hasRenamed ? { ...pod, spec } : null;
 }
 
 /** Gives references with kustomize's hash the names of their sources. `restore` gives the references that are left their names back. */
@@ -149,22 +125,14 @@ export function withoutHashes(pod: PodManifest, sources: readonly Source[]) {
   return { pod: renamed ?? pod, restore };
 }
 
-function withSecretName(secretName: string | undefined): { readonly secretName?: string } {
-  return secretName === undefined ? {} : { secretName };
-}
-
 /** Why a pod cannot be pinned; null where it can. A source with `keys` is kept with these keys only, and the pod must read no others. */
 export function checkPinnable(manifest: PodManifest, sources: readonly Source[]): string | null {
   const { pod } = withoutHashes(manifest, sources);
-  for (const volume of pod.spec.volumes ?? []) {
-    const message = checkVolumeKeys(volume, sources);
-    if (message !== null) return message;
-  }
-  for (const container of allContainers(pod)) {
-    const message = checkVariableKeys(container, sources);
-    if (message !== null) return message;
-  }
-  return null;
+  const faults = [
+    ...(pod.spec.volumes ?? []).map((volume) => checkVolumeKeys(volume, sources)),
+    ...allContainers(pod).map((container) => checkVariableKeys(container, sources)),
+  ];
+  return faults.find((message) => message !== null) ?? null;
 }
 
 function checkVariableKeys({ name, env = [], envFrom = [] }: Container, sources: readonly Source[]): string | null {

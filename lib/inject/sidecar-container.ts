@@ -1,13 +1,23 @@
 /** Builds the sidecar's container (environment, startup probe, resources, securityContext), and the volumes that the sidecar needs for itself. */
 
-import { FILLED, type FilledVolume } from './filled-volumes.ts';
-import { allContainers, type Container, type PodManifest, type Resources, type User, type Mount, type Volume } from '../kube/pod-spec.ts';
-import { SIDECAR_CONTAINER } from '../kube/pod-marks.ts';
+import { VOLUMES_VARIABLE, type FilledVolume } from './filled-volumes.ts';
+import {
+  allContainers,
+  type Container,
+  type PodManifest,
+  type Resources,
+  type User,
+  type Mount,
+  type Volume,
+  type Projection,
+  type ShownKeys,
+} from '../kube/pod-spec.ts';
+import { SIDECAR_CONTAINER, shortHash } from '../kube/pod-marks.ts';
 import type { Bounds, ContainerBounds } from '../kube/namespace-limits.ts';
-import { createHash } from 'node:crypto';
 import type { Source } from '../../crds/source.ts';
 import { MAX_REVISION_BYTES, type MountedKey } from '../protocol/protocol.ts';
 import { FEW_FILES, pathOfSource } from '../sources/content.ts';
+import type { SourcePath } from '../../crds/access.ts';
 
 export type InjectOptions = {
   /** The sidecar's image. */
@@ -47,7 +57,7 @@ export function sidecarFor({ own, pod, filled, user, signals, options }: Sidecar
     env: [
       { name: 'FLEETRELOAD_OPERATOR', value: options.operator },
       { name: 'FLEETRELOAD_HEALTH_PORT', value: 'none' },
-      { name: FILLED, value: filledVariable(filled) },
+      { name: VOLUMES_VARIABLE, value: filledVariable(filled) },
       // The operator knows several sidecars of one pod by this name.
       ...(name === SIDECAR_CONTAINER ? [] : [{ name: 'FLEETRELOAD_CONTAINER', value: name }]),
     ],
@@ -72,7 +82,7 @@ export function withMoreVolumes({ sidecar, filled }: Injected, all: readonly Fil
   if (filledVariable(all) === filledVariable(filled)) return sidecar;
   return {
     ...sidecar,
-    env: sidecar.env?.map((each) => (each.name === FILLED ? { ...each, value: filledVariable(all) } : each)),
+    env: sidecar.env?.map((each) => (each.name === VOLUMES_VARIABLE ? { ...each, value: filledVariable(all) } : each)),
     volumeMounts: [...(sidecar.volumeMounts ?? []), ...all.slice(filled.length).map(fileMount)],
   };
 }
@@ -126,15 +136,11 @@ function withinBounds(
 
 /** Returns the most volumes that show one source. Each volume has its own copy, which counts as the sidecar's memory. */
 function maxCopiesOfSource(filled: readonly FilledVolume[]): number {
-  const times = new Map<string, number>();
-  let max = 0;
-  for (const { sources } of filled)
-    for (const { source } of sources) {
-      const count = (times.get(source) ?? 0) + 1;
-      times.set(source, count);
-      max = Math.max(max, count);
-    }
-  return max;
+  const bySource = Map.groupBy(
+    filled.flatMap(({ sources }) => sources),
+    ({ source }) => source,
+  );
+  return bySource.values().reduce((max, { length }) => Math.max(max, length), 0);
 }
 
 function hasCpuLimits(pod: PodManifest): boolean {
@@ -183,11 +189,8 @@ export function ownVolumes({ container, sources, files, startsOn, logins }: Side
   ];
 }
 
-export function ownMounts(
-  { spec }: PodManifest,
-  filled: readonly FilledVolume[],
-  { container, sources, logins, writes }: SidecarConfig,
-): readonly Mount[] {
+function ownMounts({ spec }: PodManifest, filled: readonly FilledVolume[], own: SidecarConfig): readonly Mount[] {
+  const { container, sources, logins, writes } = own;
   return [
     ...filled.map(fileMount),
     ...sources.map((source) => ({
@@ -205,11 +208,11 @@ export function ownMounts(
 }
 
 export function fileMount({ name }: FilledVolume): Mount {
-  return { name, mountPath: `${VOLUMES}${name}` };
+  return { name, mountPath: `${VOLUMES_FOLDER}${name}` };
 }
 
 /** The sidecar's folder with a mount for each volume that it fills. In a sidecar that was written by hand, there is one for each source. */
-export const VOLUMES = '/fleet/volumes/';
+export const VOLUMES_FOLDER = '/fleet/volumes/';
 
 /** All sidecars of a pod share these volumes. */
 const SHARED_VOLUMES: readonly Volume[] = [
@@ -222,12 +225,14 @@ const SHARED_VOLUMES: readonly Volume[] = [
 
 /** A volume with the needed keys only. It is optional: a missing login refuses a reload, but must not keep a pod from its start. */
 function loginVolume(name: string, keys: readonly MountedKey[]): Volume {
-  const sources = keys.map(({ source, key }) => {
-    const [kind, object = ''] = source.split('/');
-    const shown = { name: object, optional: true, items: [{ key, path: `${source}/${key}` }] };
-    return kind === 'secrets' ? { secret: shown } : { configMap: shown };
-  });
+  const sources = keys.map(({ source, key }) => projectionOf(source, { optional: true, items: [{ key, path: `${source}/${key}` }] }));
   return { name, projected: { sources } };
+}
+
+/** The part of a projected volume that shows these keys of a source. */
+export function projectionOf(source: SourcePath, keys: ShownKeys): Projection {
+  const [kind, name = ''] = source.split('/');
+  return kind === 'secrets' ? { secret: { name, ...keys } } : { configMap: { name, ...keys } };
 }
 
 const API_TOKEN_PATH = '/var/run/secrets/kubernetes.io/serviceaccount';
@@ -246,7 +251,7 @@ function bootstrapVolume(name: string, source: Source, stable: string): Volume {
 
 /** A volume's name, such as `fleet-state`. It has a digest where the pod has several sidecars. */
 function ownVolumeName(container: string, use: 'state' | 'logins'): string {
-  return container === SIDECAR_CONTAINER ? `fleet-${use}` : `fleet-${digestOf(container)}-${use}`;
+  return container === SIDECAR_CONTAINER ? `fleet-${use}` : `fleet-${shortHash(container, 8)}-${use}`;
 }
 
 /** A volume's name, such as `web-config-stable`. It has a digest where that is no valid name, or where two sources or sidecars would have the same. */
@@ -255,12 +260,8 @@ function bootstrapVolumeName(source: Source, sources: readonly Source[], contain
   const isOnlySidecar = container === SIDECAR_CONTAINER;
   const isNameAmbiguous = sources.some(({ kind, name }) => name === source.name && kind !== source.kind);
   if (isOnlySidecar && !isNameAmbiguous && plain.length <= 63 && !plain.includes('.')) return plain;
-  const digest = digestOf(isOnlySidecar ? pathOfSource(source) : `${container}/${pathOfSource(source)}`);
+  const digest = shortHash(isOnlySidecar ? pathOfSource(source) : `${container}/${pathOfSource(source)}`, 8);
   return `${source.name.replaceAll('.', '-').slice(0, 40)}-${digest}-stable`;
-}
-
-function digestOf(text: string): string {
-  return createHash('sha256').update(text).digest('hex').slice(0, 8);
 }
 
 /** A filled volume has up to five revisions: the present one, the last one, the next one, and two that the app sees. */

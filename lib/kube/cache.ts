@@ -1,6 +1,6 @@
 /** The in-memory store behind a watch, like client-go's, and two helpers for caches. */
 
-import type { KubeObject } from './watch-events.ts';
+import type { KubeObject } from './client.ts';
 
 /** A change of one object. If another object takes the same name (it has another uid), the old one is removed, then the new one added. */
 export type Change<T> =

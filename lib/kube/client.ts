@@ -15,6 +15,40 @@ import { API_VERSION } from '../../crds/kind.ts';
 
 export type { CallOptions, Query } from './transport.ts';
 
+/** Labels, or annotations. */
+export type Labels = Readonly<Record<string, string>>;
+
+export type OwnerReference = {
+  readonly apiVersion?: string;
+  readonly kind: string;
+  readonly name: string;
+  readonly uid?: string;
+  readonly controller?: boolean;
+};
+
+/** The metadata that we read. Each field may be absent in a manifest, in a pod template, and in a pod that is being created. */
+export type Metadata = {
+  readonly name?: string | undefined;
+  readonly generateName?: string | undefined;
+  readonly namespace?: string | undefined;
+  readonly generation?: number | undefined;
+  readonly creationTimestamp?: string | undefined;
+  readonly deletionTimestamp?: string | undefined;
+  readonly labels?: Labels | undefined;
+  readonly annotations?: Labels | undefined;
+  readonly ownerReferences?: readonly OwnerReference[] | undefined;
+};
+
+/** An object that the API server has stored. */
+export type KubeObject = { readonly metadata: Metadata & Readonly<Record<'name' | 'uid' | 'resourceVersion', string>> };
+
+export type Condition = Readonly<Record<'type' | 'status', string> & Partial<Record<'reason' | 'message' | 'lastTransitionTime', string>>>;
+
+/** The condition of that type, if its status is True. */
+export function findTrueCondition(type: string, conditions: readonly Condition[] = []): Condition | undefined {
+  return conditions.find((it) => it.type === type && it.status === 'True');
+}
+
 export type ConnectOptions = {
   /** Our version, for the user agent `fleet-reload/<version>`. The API server derives the default fieldManager from it. */
   readonly version: string;
@@ -50,15 +84,11 @@ export type Kube = {
   readonly close: () => Promise<void>;
 };
 
-export type List<T> = {
-  readonly metadata: { readonly resourceVersion: string; readonly continue?: string; readonly remainingItemCount?: number };
-  readonly items: readonly T[];
-};
+export type List<T> = { readonly metadata: { readonly resourceVersion: string; readonly continue?: string }; readonly items: readonly T[] };
 
 const FIELD_MANAGER = 'fleet-reload';
 const PATCHES = {
   merge: 'application/merge-patch+json',
-  strategic: 'application/strategic-merge-patch+json',
   json: 'application/json-patch+json',
   apply: 'application/apply-patch+yaml',
 } as const;
@@ -82,11 +112,8 @@ export function connectAs(credentials: Credentials, options: ConnectOptions): Ku
     namespace: credentials.namespace,
     get: (path, callOptions) => call<never>('GET', path, callOptions).catch(nullIf('NotFound')),
     list: async <T>(path: string, callOptions?: CallOptions) => {
-      const list = await requestJson<List<T>>(transport, withTimeout({ maxSize: options.maxListSize, ...callOptions }), {
-        method: 'GET',
-        path,
-        as: 'PartialObjectMetadataList',
-      });
+      const request = { method: 'GET', path, as: 'PartialObjectMetadataList' } as const;
+      const list = await requestJson<List<T>>(transport, withTimeout({ maxSize: options.maxListSize, ...callOptions }), request);
       // An empty PartialObjectMetadataList has `items: null`.
       return { ...list, items: list.items ?? [] };
     },
@@ -100,6 +127,11 @@ export function connectAs(credentials: Credentials, options: ConnectOptions): Ku
     watch: (path, callOptions) => openWatch(transport, path, callOptions),
     close: transport.close,
   };
+}
+
+/** Reads one object of the collection by a list. The operator may list what it watches, but it has no right to get those objects. */
+export async function findByName<T>(kube: Pick<Kube, 'list'>, path: string, name: string, options?: CallOptions): Promise<T | undefined> {
+  return (await kube.list<T>(path, { ...options, query: { fieldSelector: `metadata.name=${name}` } })).items[0];
 }
 
 /** The size cap of one list, in bytes by `sizeOfJson`. 500 usual pods fit. 50 objects of a hostile tenant can take a gigabyte. */
@@ -160,6 +192,7 @@ function segment(what: string, text: string): string {
 
 export const PODS = { apiVersion: 'v1', plural: 'pods' };
 export const NAMESPACES = { apiVersion: 'v1', plural: 'namespaces' };
+export const SECRETS = { apiVersion: 'v1', plural: 'secrets' };
 
 export const POLICIES = { apiVersion: API_VERSION, plural: 'reloadpolicies' };
 export const CLASSES = { apiVersion: API_VERSION, plural: 'reloadclasses' };

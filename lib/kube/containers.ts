@@ -2,6 +2,7 @@
 
 import { cut } from '../text/cut.ts';
 import { isSidecar } from './pod-marks.ts';
+import type { Condition } from './client.ts';
 
 export type Container = {
   readonly name: string;
@@ -21,7 +22,7 @@ const MAX_STARTS = 101;
 
 export type ContainerStatus = {
   readonly name: string;
-  readonly ready: boolean;
+  readonly ready?: boolean;
   readonly user?: { readonly linux?: { readonly uid: number; readonly gid: number } };
   readonly containerID?: string;
   readonly restartCount?: number;
@@ -30,14 +31,32 @@ export type ContainerStatus = {
 };
 
 /** A container that waits for a restart has its last start time only in `lastState`. */
-type ContainerState = State & {
+export type ContainerState = {
+  readonly waiting?: { readonly reason?: string; readonly message?: string };
   readonly running?: { readonly startedAt?: string };
-  readonly terminated?: { readonly startedAt?: string; readonly finishedAt?: string };
+  readonly terminated?: { readonly exitCode?: number } & Readonly<
+    Partial<Record<'reason' | 'message' | 'startedAt' | 'finishedAt', string>>
+  >;
 };
+
+export type PodStatus = {
+  readonly phase?: string;
+  readonly reason?: string;
+  readonly message?: string;
+  readonly podIP?: string;
+  readonly conditions?: readonly Condition[];
+  readonly initContainerStatuses?: readonly ContainerStatus[];
+  readonly containerStatuses?: readonly ContainerStatus[];
+};
+
+/** The statuses of the init containers, and then of the others. */
+export function allStatuses({ initContainerStatuses = [], containerStatuses = [] }: PodStatus = {}): readonly ContainerStatus[] {
+  return [...initContainerStatuses, ...containerStatuses];
+}
 
 /** Returns the cached form of a container. `before` has the pod's containers from the cache, by name. */
 export function containerOf(
-  { name, ready, containerID, restartCount = 0, state, lastState }: ContainerStatus,
+  { name, ready = false, containerID, restartCount = 0, state, lastState }: ContainerStatus,
   before: ReadonlyMap<string, Container>,
 ): Container {
   const lastRunMs = Date.parse(lastState?.terminated?.finishedAt ?? '') - Date.parse(lastState?.terminated?.startedAt ?? '');
@@ -87,18 +106,6 @@ export type Trouble = {
   readonly isUnschedulable?: true;
 };
 
-export type Troubled = {
-  readonly conditions?: readonly { readonly type: string; readonly status: string; readonly reason?: string; readonly message?: string }[];
-  readonly initContainerStatuses?: readonly Status[];
-  readonly containerStatuses?: readonly Status[];
-};
-
-type Status = { readonly name: string; readonly state?: State; readonly lastState?: State };
-export type State = {
-  readonly waiting?: { readonly reason?: string; readonly message?: string };
-  readonly terminated?: { readonly exitCode?: number; readonly reason?: string; readonly message?: string };
-};
-
 const IMAGE_REASONS = new Set([
   'ErrImagePull',
   'ImagePullBackOff',
@@ -114,21 +121,18 @@ const SLOW_CACHE_MESSAGE = /^failed to sync (configmap|secret) cache: /;
 const MAX_MESSAGE_LENGTH = 120;
 
 /** Returns why a pod does not run. Returns null while it runs or starts normally. */
-export function troubleOf({ conditions = [], initContainerStatuses = [], containerStatuses = [] }: Troubled): Trouble | null {
-  const unscheduled = conditions.find(({ type, status }) => type === 'PodScheduled' && status === 'False');
-  if (unscheduled)
-    return {
-      cause: 'outside',
-      message: `no node takes it (${unscheduled.reason})`,
-      words: cleanMessage(unscheduled.message),
-      isUnschedulable: true,
-    };
-  const troubles = [...initContainerStatuses, ...containerStatuses].flatMap((status) => containerTrouble(status) ?? []);
+export function troubleOf(podStatus: PodStatus): Trouble | null {
+  const unscheduled = podStatus.conditions?.find(({ type, status }) => type === 'PodScheduled' && status === 'False');
+  if (unscheduled) {
+    const message = `no node takes it (${unscheduled.reason})`;
+    return { cause: 'outside', message, words: cleanMessage(unscheduled.message), isUnschedulable: true };
+  }
+  const troubles = allStatuses(podStatus).flatMap((status) => containerTrouble(status) ?? []);
   // A problem that the config may have caused counts first.
   return troubles.find(({ cause }) => cause !== 'outside') ?? troubles[0] ?? null;
 }
 
-function containerTrouble({ name, state, lastState }: Status): Trouble | null {
+function containerTrouble({ name, state, lastState }: ContainerStatus): Trouble | null {
   const { waiting } = state ?? {};
   if (waiting && IMAGE_REASONS.has(waiting.reason ?? ''))
     return {
@@ -139,12 +143,9 @@ function containerTrouble({ name, state, lastState }: Status): Trouble | null {
     };
   const ended = state?.terminated ?? (waiting ? lastState?.terminated : undefined);
   if (ended && ended.exitCode !== 0) {
-    const why = ended.reason === undefined || ended.reason === 'Error' ? '' : ` (${ended.reason})`;
-    return {
-      cause: 'ended',
-      message: `container ${name} ended with exit code ${ended.exitCode}${why}`,
-      words: cleanMessage(ended.message),
-    };
+    const reason = ended.reason === undefined || ended.reason === 'Error' ? '' : ` (${ended.reason})`;
+    const message = `container ${name} ended with exit code ${ended.exitCode}${reason}`;
+    return { cause: 'ended', message, words: cleanMessage(ended.message) };
   }
   if (!waiting || STARTING_REASONS.has(waiting.reason) || SLOW_CACHE_MESSAGE.test(waiting.message ?? '')) return null;
   return { cause: 'config', message: `container ${name} does not start (${waiting.reason})`, words: cleanMessage(waiting.message) };

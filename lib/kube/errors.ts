@@ -1,3 +1,5 @@
+/** The errors of requests to the API server, and the backoff after them. */
+
 /** Why a request failed. These are the API server's reasons that callers look at. There are others, and codes of the network, such as ECONNREFUSED. */
 export type ErrorReason =
   | 'NotFound'
@@ -60,15 +62,15 @@ export class KubeError extends Error {
   }
 }
 
-/** Whether this is a KubeError with that reason. */
-export function isKube(error: unknown, reason: ErrorReason): error is KubeError {
-  return error instanceof KubeError && error.reason === reason;
+/** Whether this is a KubeError with one of these reasons. */
+export function isKube(error: unknown, ...reasons: readonly ErrorReason[]): error is KubeError {
+  return error instanceof KubeError && reasons.includes(error.reason);
 }
 
-/** For `.catch`: turns a KubeError with that reason into null, and throws all other errors again. */
-export function nullIf(reason: ErrorReason): (error: unknown) => null {
+/** For `.catch`: turns a KubeError with one of these reasons into null, and throws all other errors again. */
+export function nullIf(...reasons: readonly ErrorReason[]): (error: unknown) => null {
   return (error) => {
-    if (isKube(error, reason)) return null;
+    if (isKube(error, ...reasons)) return null;
     throw error;
   };
 }
@@ -108,11 +110,8 @@ function reasonOf(code: number, status: ApiStatus | null): ErrorReason {
 /** The network failed: refused, reset, timed out, or a wrong certificate. */
 export function outageOf(request: string, error: unknown): KubeError {
   const { code, message } = error as { code?: string; message?: string };
-  return new KubeError(`${request}: no answer: ${message || code || String(error)}`, {
-    status: null,
-    reason: code ?? 'NoAnswer',
-    cause: error,
-  });
+  const details = { status: null, reason: code ?? 'NoAnswer', cause: error };
+  return new KubeError(`${request}: no answer: ${message || code || String(error)}`, details);
 }
 
 /** The part of a denial that names the webhook or policy. The rest may quote the object. */

@@ -1,72 +1,62 @@
 /** What the Jobs of gates and of preflight checks have in common: labels, names, and how a failure is read. */
 
-import { createHash } from 'node:crypto';
 import { cut } from '../text/cut.ts';
-import { type Kube, pathOf, PODS } from './client.ts';
+import { type Kube, pathOf, PODS, type Condition, type Metadata } from './client.ts';
 import { escaped, firstLine } from '../text/one-line.ts';
 import type { KubeError } from './errors.ts';
+import { type PodStatus, allStatuses } from './containers.ts';
+import { shortHash } from './pod-marks.ts';
+import { millis } from '../../crds/duration.ts';
 
 /** What the operator reads of a Job. */
 export type Job = {
-  readonly metadata: {
-    readonly name: string;
-    readonly namespace: string;
-    readonly uid: string;
-    readonly labels?: Readonly<Record<string, string>>;
-    readonly annotations?: Readonly<Record<string, string>>;
-    readonly ownerReferences?: readonly { readonly uid: string }[];
-    readonly deletionTimestamp?: string;
-  };
+  readonly metadata: Metadata & { readonly uid: string };
   readonly status?: { readonly conditions?: readonly Condition[] };
 };
-
-type Condition = { readonly type: string; readonly status: string; readonly reason?: string; readonly message?: string };
 
 export const JOBS = { apiVersion: 'batch/v1', plural: 'jobs' };
 
 /** This annotation identifies the content and template that a Job was created for. A Job with another value is replaced. */
-export const MADE_FOR = 'fleetreload.dev/made-for';
-export const POLICY = 'fleetreload.dev/policy';
-export const MANAGED_BY = 'app.kubernetes.io/managed-by';
+export const MADE_FOR_ANNOTATION = 'fleetreload.dev/made-for';
 
 /** Returns the Job's final condition, or null while it runs. */
 export function finalCondition({ status }: Job): Condition | null {
   return status?.conditions?.find((it) => it.status === 'True' && (it.type === 'Complete' || it.type === 'Failed')) ?? null;
 }
 
-/** A failed test is not retried. A pod that is disrupted, for example by a drain, does not count as a failure and runs again. */
-export const ONE_TRY = {
-  backoffLimit: 0,
-  podFailurePolicy: { rules: [{ action: 'Ignore', onPodConditions: [{ type: 'DisruptionTarget', status: 'True' }] }] },
-};
+/** A finished Job is kept for this time, so that people can read its log. */
+const JOB_TTL_SECONDS = 3600;
+
+/** The spec of a Job that runs once. A pod that is disrupted, for example by a drain, does not count as a failure and runs again. */
+export function buildJobSpec(timeout: string, template: object): object {
+  return {
+    backoffLimit: 0,
+    podFailurePolicy: { rules: [{ action: 'Ignore', onPodConditions: [{ type: 'DisruptionTarget', status: 'True' }] }] },
+    activeDeadlineSeconds: Math.ceil(millis(timeout) / 1000),
+    ttlSecondsAfterFinished: JOB_TTL_SECONDS,
+    template,
+  };
+}
 
 /** Shortens a policy's name to 40 characters, for the start of a Job's name. A Job's name becomes a label, which has at most 63. */
 export function shortPolicyName(policy: string): string {
   // Two long names may begin alike.
-  return policy.length <= 40 ? policy : `${policy.slice(0, 31).replace(/[-.]+$/, '')}-${digest(policy).slice(0, 8)}`;
-}
-
-/** 64 hex digits. */
-export function digest(text: string): string {
-  return createHash('sha256').update(text).digest('hex');
+  return policy.length <= 40 ? policy : `${policy.slice(0, 31).replace(/[-.]+$/, '')}-${shortHash(policy, 8)}`;
 }
 
 const MAX_LINES = 3;
 const MAX_MESSAGE_LENGTH = 160;
 
-type Pod = {
-  readonly status?: { readonly initContainerStatuses?: readonly Status[]; readonly containerStatuses?: readonly Status[] };
-};
-type Status = { readonly name: string; readonly state?: { readonly terminated?: Terminated } };
-type Terminated = { readonly exitCode: number; readonly reason?: string; readonly message?: string };
+/** Returns the status of each pod of the Job. */
+export async function listJobPods(kube: Pick<Kube, 'list'>, { metadata: { namespace = '', uid } }: Job): Promise<readonly PodStatus[]> {
+  const query = { labelSelector: `batch.kubernetes.io/controller-uid=${uid}` };
+  return (await kube.list<{ readonly status?: PodStatus }>(pathOf(PODS, { namespace }), { query })).items.map(({ status = {} }) => status);
+}
 
 /** Returns the last output of a failed Job's container if `mayQuoteOutput`, else its exit code. Returns null if no failed pod is left. */
-export async function readLastOutput(kube: Pick<Kube, 'list'>, { metadata }: Job, mayQuoteOutput: boolean): Promise<string | null> {
-  const { items } = await kube.list<Pod>(pathOf(PODS, { namespace: metadata.namespace }), {
-    query: { labelSelector: `batch.kubernetes.io/controller-uid=${metadata.uid}` },
-  });
-  const failed = items
-    .flatMap(({ status }) => [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])])
+export async function readLastOutput(kube: Pick<Kube, 'list'>, job: Job, mayQuoteOutput: boolean): Promise<string | null> {
+  const failed = (await listJobPods(kube, job))
+    .flatMap((status) => allStatuses(status))
     .flatMap(({ name, state }) => (state?.terminated && state.terminated.exitCode !== 0 ? [{ name, ...state.terminated }] : []))
     .at(-1);
   if (failed === undefined) return null;

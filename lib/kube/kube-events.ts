@@ -1,6 +1,6 @@
 /** Writes Events, and reads FailedCreate Events to learn why a workload has too few pods. */
 
-import { type Kube, pathOf } from './client.ts';
+import { type Kube, pathIn } from './client.ts';
 import { KubeError } from './errors.ts';
 import type { Pod } from './pods.ts';
 import { stuckFor, type Workload } from './workloads.ts';
@@ -9,19 +9,11 @@ import { stuckFor, type Workload } from './workloads.ts';
  * Finds out why the API server refuses a workload's new pods, for example because of a quota.
  * A Deployment has the reason in its status. For a StatefulSet or DaemonSet, only FailedCreate Events have it.
  */
-export type Refusals = {
-  /**
-   * Returns the workload, with `stuck` and `stuckSince` set if a recent Event is newer than all of its `pods`.
-   * It asks the API server at most every 10 s for each workload.
-   */
-  readonly withStuckReason: (workload: Workload, pods: readonly Pod[]) => Promise<Workload>;
-};
+export type Refusals = ReturnType<typeof createRefusals>;
 
-type FailedCreateEvent = {
-  readonly message?: string;
-  readonly firstTimestamp?: string;
-  readonly lastTimestamp?: string;
-};
+type FailedCreateEvent = { readonly message?: string; readonly firstTimestamp?: string; readonly lastTimestamp?: string };
+
+const EVENTS = { apiVersion: 'v1', plural: 'events' };
 
 /** The time and the reason of the newest Event. */
 type NewestEvent = { readonly at: number; readonly why: ReturnType<typeof stuckFor> };
@@ -39,10 +31,14 @@ export function lacksPods({ owner, wanted }: Workload, pods: readonly Pod[]): bo
   return hasNoFailureCondition && pods.length < wanted && pods.every(({ readySince }) => readySince !== undefined);
 }
 
-export function createRefusals(kube: Pick<Kube, 'list'>, now: () => number = Date.now): Refusals {
+export function createRefusals(kube: Pick<Kube, 'list'>, now: () => number = Date.now) {
   const cache = new Map<string, { readonly at: number; readonly newest: NewestEvent | null }>();
   return {
-    withStuckReason: async (workload, pods) => {
+    /**
+     * Returns the workload, with `stuck` and `stuckSince` set if a recent Event is newer than all of its `pods`.
+     * It asks the API server at most every 10 s for each workload.
+     */
+    withStuckReason: async (workload: Workload, pods: readonly Pod[]): Promise<Workload> => {
       const key = `${workload.namespace}/${workload.owner}`;
       const last = cache.get(key);
       const isFresh = last !== undefined && now() < last.at + EVENT_POLL_MS;
@@ -60,7 +56,7 @@ export function createRefusals(kube: Pick<Kube, 'list'>, now: () => number = Dat
     const [kind, name] = owner.split(' ');
     const fieldSelector = `involvedObject.kind=${kind},involvedObject.name=${name},reason=FailedCreate`;
     try {
-      const { items } = await kube.list<FailedCreateEvent>(pathOf({ apiVersion: 'v1', plural: 'events' }, { namespace }), {
+      const { items } = await kube.list<FailedCreateEvent>(pathIn(EVENTS, namespace), {
         query: { fieldSelector, limit: LIST_LIMITS.limit },
         maxSize: LIST_LIMITS.maxSize,
       });
@@ -92,7 +88,7 @@ export async function emitEvent(
 ): Promise<void> {
   const { name, namespace, uid } = metadata;
   const at = new Date(now).toISOString();
-  await kube.create(pathOf({ apiVersion: 'v1', plural: 'events' }, { namespace }), {
+  await kube.create(pathIn(EVENTS, namespace), {
     apiVersion: 'v1',
     kind: 'Event',
     metadata: { generateName: `${name.slice(0, 200)}.` },

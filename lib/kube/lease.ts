@@ -1,3 +1,5 @@
+/** Leader election by a Lease. One period in which this process leads is a leadership, and the Lease's `leaseTransitions` numbers it. */
+
 import { randomUUID } from 'node:crypto';
 import { type Kube, pathOf } from './client.ts';
 import type { Log } from '../process/process.ts';
@@ -90,7 +92,7 @@ export function elect(options: ElectOptions) {
           return createLeadership(await take(lease), heldUntil);
       } catch (error) {
         if (signal.aborted) return null;
-        if (isKube(error, 'Conflict') || isKube(error, 'AlreadyExists')) log.debug({ path, err: error }, 'another took the Lease first');
+        if (isKube(error, 'Conflict', 'AlreadyExists')) log.debug({ path, err: error }, 'another took the Lease first');
         else log.warn({ path, err: error }, 'the Lease could not be read or taken');
       }
       await waitForRetry(signal);
@@ -153,7 +155,7 @@ export function elect(options: ElectOptions) {
       leadership.transitions = leadership.lease.spec?.leaseTransitions ?? leadership.transitions;
       leadership.heldUntil = heldUntil;
     } catch (error) {
-      if (triesLeft === 1 || !(isKube(error, 'Conflict') || isKube(error, 'NotFound'))) throw error;
+      if (triesLeft === 1 || !isKube(error, 'Conflict', 'NotFound')) throw error;
       leadership.lease = await readAgain(leadership);
       await renew(leadership, minTransitions, triesLeft - 1);
     }
@@ -263,14 +265,8 @@ export function isFree({ spec = {} }: Lease, identity: string, observed: LeaseOb
 export function taken(lease: Lease, identity: string, leaseMs: number, wallClockMs: number): Lease {
   const leaseTransitions = (lease.spec?.leaseTransitions ?? 0) + 1;
   const time = microTime(wallClockMs);
-  const spec = {
-    holderIdentity: identity,
-    leaseDurationSeconds: Math.ceil(leaseMs / 1000),
-    acquireTime: time,
-    renewTime: time,
-    leaseTransitions,
-  };
-  return { ...lease, spec: { ...lease.spec, ...spec } };
+  const times = { leaseDurationSeconds: Math.ceil(leaseMs / 1000), acquireTime: time, renewTime: time };
+  return { ...lease, spec: { ...lease.spec, holderIdentity: identity, ...times, leaseTransitions } };
 }
 
 /** The Lease, renewed. `transitions` is never lowered. */

@@ -1,6 +1,6 @@
 /** LimitRanges and PodDisruptionBudgets: the limits that a namespace sets for its pods. */
 
-import type { KubeObject } from './watch-events.ts';
+import type { KubeObject } from './client.ts';
 import { conditionsIn, matches, type Selector } from './selector.ts';
 
 /** What a LimitRange demands of a container's CPU in thousandths, or of its memory in MiB. `ratio`: the limit is at most so many times the request. */
@@ -11,15 +11,9 @@ export type ContainerBounds = { readonly cpu?: Bounds | undefined; readonly memo
 export type LimitRange = { readonly namespace: string; readonly bounds: ContainerBounds };
 
 type Quantities = Readonly<Record<string, string | number>>;
+type LimitRangeItem = { readonly type: string } & Readonly<Partial<Record<'min' | 'max' | 'maxLimitRequestRatio', Quantities>>>;
 export type RawLimitRange = KubeObject & {
-  readonly spec?: {
-    readonly limits?: readonly {
-      readonly type: string;
-      readonly min?: Quantities;
-      readonly max?: Quantities;
-      readonly maxLimitRequestRatio?: Quantities;
-    }[];
-  };
+  readonly spec?: { readonly limits?: readonly LimitRangeItem[] };
 };
 
 /** The units of `Bounds`: a millicore in cores, and a MiB in bytes. */
@@ -60,17 +54,8 @@ function withoutEmpty(bounds: { readonly cpu: Bounds; readonly memory: Bounds })
   return Object.fromEntries(Object.entries(bounds).filter(([, limits]) => Object.keys(limits).length > 0));
 }
 
-const UNITS: Readonly<Record<string, number>> = {
-  m: 1e-3,
-  k: 1e3,
-  M: 1e6,
-  G: 1e9,
-  T: 1e12,
-  Ki: 2 ** 10,
-  Mi: 2 ** 20,
-  Gi: 2 ** 30,
-  Ti: 2 ** 40,
-};
+const DECIMAL_UNITS = { m: 1e-3, k: 1e3, M: 1e6, G: 1e9, T: 1e12 };
+const UNITS: Readonly<Record<string, number>> = { ...DECIMAL_UNITS, Ki: 2 ** 10, Mi: 2 ** 20, Gi: 2 ** 30, Ti: 2 ** 40 };
 
 /** Parses a quantity such as `50m` or `64Mi`. Returns 0 if it is absent or invalid. */
 function parseQuantity(quantity: string | number = 0): number {
@@ -88,7 +73,6 @@ export type DisruptionBudget = {
 };
 
 export type RawBudget = KubeObject & {
-  readonly metadata: { readonly generation?: number };
   readonly spec?: { readonly selector?: Selector | null };
   readonly status?: { readonly disruptionsAllowed?: number; readonly observedGeneration?: number };
 };
@@ -98,16 +82,11 @@ const MAX_CONDITIONS = 100;
 
 /** A budget whose selector is too large counts as one that covers all pods, and lets none be disrupted. */
 export function stripBudget({ metadata, spec, status }: RawBudget): DisruptionBudget {
-  if (conditionsIn(spec?.selector ?? {}) > MAX_CONDITIONS)
-    return { name: metadata.name, namespace: metadata.namespace ?? '', selector: {}, left: 0 };
+  const { name, namespace = '' } = metadata;
+  if (conditionsIn(spec?.selector ?? {}) > MAX_CONDITIONS) return { name, namespace, selector: {}, left: 0 };
   // The controller's count is of no use until it is for the present spec.
   const isStatusCurrent = (status?.observedGeneration ?? 0) >= (metadata.generation ?? 0);
-  return {
-    name: metadata.name,
-    namespace: metadata.namespace ?? '',
-    selector: spec?.selector ?? null,
-    left: isStatusCurrent ? (status?.disruptionsAllowed ?? 0) : 0,
-  };
+  return { name, namespace, selector: spec?.selector ?? null, left: isStatusCurrent ? (status?.disruptionsAllowed ?? 0) : 0 };
 }
 
 /** Whether the budget covers a pod with these labels. As in policy/v1, no selector covers no pod, and an empty one covers all. */

@@ -1,6 +1,7 @@
-/** The container names, labels and annotations that we put on pods, and the limits on what is cached of a pod. */
+/** The container names, labels and annotations that we put on pods and other objects, and the limits on what is cached of a pod. */
 
-import { createHash } from 'node:crypto';
+import type { OwnerReference, Labels } from './client.ts';
+import { hash } from 'node:crypto';
 
 /** The name of the sidecar's container, in every pod that has one. */
 export const SIDECAR_CONTAINER = 'fleet-reload';
@@ -17,16 +18,29 @@ export function isSidecar(container: string): boolean {
 export function sidecarNameFor(policy: string): string {
   const plain = `${NAMED_SIDECAR_PREFIX}${policy}`;
   if (plain.length <= MAX_CONTAINER_NAME && !policy.includes('.')) return plain;
-  const digest = createHash('sha256').update(policy).digest('hex').slice(0, 8);
-  return `${plain.replaceAll('.', '-').slice(0, MAX_CONTAINER_NAME - 9)}-${digest}`;
+  return `${plain.replaceAll('.', '-').slice(0, MAX_CONTAINER_NAME - 9)}-${shortHash(policy, 8)}`;
+}
+
+/** The first hex digits of the text's SHA-256. */
+export function shortHash(text: string, digits: number): string {
+  return hash('sha256', text).slice(0, digits);
 }
 
 /** A label of a pod, or of a Namespace for all its pods. `true`: pods take part. `false` on a pod: it stays as it is. */
 export const INJECT_LABEL = 'fleetreload.dev/inject';
+
+/** Whether the webhook is asked about a pod with these labels. `isNamespaceLabelled`: its Namespace has the inject or protect label. */
+export function hasOptedIn(labels: Labels, isNamespaceLabelled: boolean): boolean {
+  return labels[INJECT_LABEL] === 'true' || (isNamespaceLabelled && labels[INJECT_LABEL] !== 'false');
+}
+
 /** As a label of a Namespace, `true` gives each workload a policy. As an annotation of a workload, `false` leaves that workload out. */
 export const PROTECT_LABEL = 'fleetreload.dev/protect';
 /** This annotation of a workload, or else of its Namespace, names the ReloadClass of the generated policy. */
 export const CLASS_ANNOTATION = 'fleetreload.dev/class';
+/** This label names the policy for which the operator created a Job or a `<source>-stable` object. */
+export const POLICY_LABEL = 'fleetreload.dev/policy';
+export const MANAGED_BY = 'app.kubernetes.io/managed-by';
 /** This label is on the policies that the operator generates. */
 export const GENERATED_LABEL = 'fleetreload.dev/generated';
 /** A pinned pod refers to immutable copies of its config. This annotation has its slot: the leader's permission to start on them. */
@@ -40,8 +54,8 @@ export const RENEWED_ANNOTATION = 'fleetreload.dev/renewed';
 export const UNPINNABLE_ANNOTATION = 'fleetreload.dev/unpinnable';
 /** An annotation that says why a pod got no sidecar, with a line for each policy. */
 export const LEFT_OUT_ANNOTATION = 'fleetreload.dev/left-out';
-/** The prefix that takes a pod from its ReplicaSet. It is put before the hash in the label `pod-template-hash`. */
-export const DETACHED = 'released-';
+/** To detach a pod from its ReplicaSet, this prefix is put before the hash in its label `pod-template-hash`. */
+export const DETACHED_PREFIX = 'released-';
 export const TEMPLATE_HASH = 'pod-template-hash';
 
 /** Without it, a cluster autoscaler keeps a node for a pod that no ReplicaSet has. */
@@ -53,9 +67,9 @@ export const SAFE_TO_EVICT = 'cluster-autoscaler.kubernetes.io/safe-to-evict';
  */
 
 /** No object of Kubernetes has a longer name. */
-export const LONGEST_NAME = 253;
+export const MAX_NAME_LENGTH = 253;
 /** The longest reason that is read from the webhook's annotations. */
-export const LONGEST_REASON = 2_048;
+export const MAX_REASON_LENGTH = 2_048;
 /** The most app containers that are cached. */
 export const MAX_CONTAINERS = 64;
 /** This limit holds for our sidecars, and separately for the user's native sidecars. */
@@ -67,19 +81,16 @@ const LABEL_LIMIT: ListLimit = { items: 100, bytes: 4_096 };
 /** 64 sources with names of 100 characters fit. */
 const REFERENCE_LIMIT: ListLimit = { items: 256, bytes: 8_192 };
 
-type Owner = { readonly apiVersion?: string; readonly kind: string; readonly name: string; readonly controller?: boolean };
-
 /** Returns the owner that is the controller. An owner with an overlong name is ignored: it cannot exist, but the API server accepts it. */
-export function controllerIn<T extends Owner>(owners: readonly T[]): T | undefined {
-  const isShort = ({ apiVersion = '', kind, name }: T) => Math.max(apiVersion.length, kind.length, name.length) <= LONGEST_NAME;
+export function controllerIn(owners: readonly OwnerReference[]): OwnerReference | undefined {
+  const isShort = ({ apiVersion = '', kind, name }: OwnerReference) =>
+    Math.max(apiVersion.length, kind.length, name.length) <= MAX_NAME_LENGTH;
   return owners.find((it) => it.controller === true && isShort(it));
 }
 
 /** The uid of the object's controller. The API server lets in a uid of any length. */
-export function controllerUid(
-  owners: readonly { readonly uid?: string | undefined; readonly controller?: boolean | undefined }[] = [],
-): string | undefined {
-  return owners.find(({ controller, uid = '' }) => controller === true && uid.length <= LONGEST_NAME)?.uid;
+export function controllerUid(owners: readonly OwnerReference[] = []): string | undefined {
+  return owners.find(({ controller, uid = '' }) => controller === true && uid.length <= MAX_NAME_LENGTH)?.uid;
 }
 
 /** Returns all labels if they fit. Otherwise it returns the shortest ones, because selectors usually name short labels. */

@@ -1,24 +1,15 @@
 /** The fields of a pod's manifest that we read, and the search for the ConfigMaps and Secrets that a pod refers to. */
 
 import { SOURCES_MAX } from '../../crds/source.ts';
-import { LONGEST_NAME } from './pod-marks.ts';
+import { MAX_NAME_LENGTH } from './pod-marks.ts';
+import type { Metadata } from './client.ts';
 
-/** The part of a pod that injection reads. All other fields are kept as they are. */
-export type PodManifest = {
-  readonly metadata?: Metadata;
-  readonly spec: PodSpec;
-};
-
-type Metadata = {
-  readonly name?: string | undefined;
-  readonly generateName?: string | undefined;
-  readonly labels?: Readonly<Record<string, string>> | undefined;
-  readonly annotations?: Readonly<Record<string, string>> | undefined;
-  readonly ownerReferences?: readonly { readonly kind: string; readonly name: string; readonly controller?: boolean }[] | undefined;
-};
+/** The part of a pod that we read. All other fields are kept as they are. */
+export type PodManifest = { readonly metadata?: Metadata; readonly spec: PodSpec };
 
 export type PodSpec = {
   readonly restartPolicy?: string | undefined;
+  readonly activeDeadlineSeconds?: number | undefined;
   readonly initContainers?: readonly Container[] | undefined;
   readonly containers: readonly Container[];
   readonly volumes?: readonly Volume[] | undefined;
@@ -47,9 +38,12 @@ export type Container = {
   readonly restartPolicy?: string | undefined;
   readonly env?: readonly EnvVar[] | undefined;
   readonly envFrom?: readonly EnvFrom[] | undefined;
-  readonly ports?: readonly { readonly containerPort: number }[] | undefined;
+  readonly ports?: readonly { readonly name?: string; readonly containerPort: number }[] | undefined;
   readonly resources?: Resources | undefined;
   readonly securityContext?: User;
+  readonly startupProbe?: Readonly<
+    Partial<Record<'initialDelaySeconds' | 'periodSeconds' | 'failureThreshold' | 'timeoutSeconds', number>>
+  >;
   readonly volumeMounts?: readonly Mount[] | undefined;
 };
 
@@ -76,21 +70,21 @@ export type Mount = {
 
 export type Volume = {
   readonly name: string;
-  readonly configMap?: KeysOf & { readonly name?: string; readonly defaultMode?: number };
-  readonly secret?: KeysOf & { readonly secretName?: string; readonly defaultMode?: number };
+  readonly configMap?: ShownKeys & { readonly name?: string; readonly defaultMode?: number };
+  readonly secret?: ShownKeys & { readonly secretName?: string; readonly defaultMode?: number };
   readonly projected?: { readonly defaultMode?: number; readonly sources?: readonly Projection[] };
   readonly emptyDir?: { readonly medium?: string; readonly sizeLimit?: string };
 };
 
 /** A part of a projected volume. We look at ConfigMaps and Secrets only. */
 export type Projection = {
-  readonly configMap?: KeysOf & { readonly name?: string };
-  readonly secret?: KeysOf & { readonly name?: string };
+  readonly configMap?: ShownKeys & { readonly name?: string };
+  readonly secret?: ShownKeys & { readonly name?: string };
   readonly serviceAccountToken?: object;
 };
 
 /** The keys that a volume shows, and their paths. Without `items` it shows all keys under their own names. */
-export type KeysOf = { readonly items?: readonly Item[] | undefined; readonly optional?: boolean | undefined };
+export type ShownKeys = { readonly items?: readonly Item[] | undefined; readonly optional?: boolean | undefined };
 export type Item = { readonly key: string; readonly path: string; readonly mode?: number };
 
 export function allContainers({ spec }: PodManifest): readonly Container[] {
@@ -145,11 +139,14 @@ function optionalByReference(spec: Referring): ReadonlyMap<string, boolean> {
   return found;
 }
 
-/** By `ConfigMap/NAME`: the first volume, envFrom entry or variable that refers to it. A policy has no more than SOURCES_MAX sources. */
+/**
+ * By `ConfigMap/NAME`: an id of the first volume, envFrom entry or variable that refers to it, such as `C config/0`.
+ * Another object at the same id in a later template is probably the same source under a new name. At most SOURCES_MAX are kept.
+ */
 export function placesIn(spec: Referring): Readonly<Record<string, string>> {
   const places = new Map<string, string>();
   forEachReference(spec, (name, _, place) => {
-    const fits = name.length + place.length <= 2 * LONGEST_NAME && places.size < SOURCES_MAX;
+    const fits = name.length + place.length <= 2 * MAX_NAME_LENGTH && places.size < SOURCES_MAX;
     if (fits && !places.has(name)) places.set(name, `${name[0]} ${place}`);
   });
   return Object.fromEntries(places);

@@ -8,12 +8,12 @@ import {
   controllerIn,
   isSidecar,
   LEFT_OUT_ANNOTATION,
-  LONGEST_NAME,
-  LONGEST_REASON,
+  MAX_NAME_LENGTH,
+  MAX_REASON_LENGTH,
   MAX_CONTAINERS,
   MAX_SIDECARS,
   SLOT_ANNOTATION,
-  DETACHED,
+  DETACHED_PREFIX,
   RENEWED_ANNOTATION,
   SAFE_TO_EVICT,
   SIDECAR_CONTAINER,
@@ -21,18 +21,9 @@ import {
   TEMPLATE_HASH,
   UNPINNABLE_ANNOTATION,
 } from './pod-marks.ts';
-import { optionalIn, readOnceIn, type Referring, referencesIn, variablesIn } from './pod-spec.ts';
-import {
-  byName,
-  type Container,
-  containerOf,
-  type ContainerStatus,
-  startsOf,
-  type Trouble,
-  type Troubled,
-  troubleOf,
-} from './containers.ts';
-import type { KubeObject } from './watch-events.ts';
+import { optionalIn, readOnceIn, referencesIn, variablesIn, type PodSpec } from './pod-spec.ts';
+import { byName, type Container, containerOf, startsOf, type Trouble, troubleOf, type PodStatus, allStatuses } from './containers.ts';
+import type { KubeObject, Metadata } from './client.ts';
 
 /** What the operator keeps of a pod: usually about half a kilobyte. pod-marks.ts has the limits. */
 export type Pod = {
@@ -53,7 +44,7 @@ export type Pod = {
   readonly ip: string | null;
   /** The Deployment, StatefulSet or DaemonSet of the pod, such as `Deployment web`. Null for any other pod. */
   readonly owner: string | null;
-  /** Which template of its owner it was made from. */
+  /** The hash of the owner's pod template that the pod was created from. */
   readonly templateHash: string | null;
   /** The controller of a pod without such an owner. Absent where the pod has an owner, or no controller at all. */
   readonly controller?: Controller;
@@ -89,10 +80,10 @@ export type Pod = {
   readonly isDetached?: true;
   /** The pod is detached and has no controller: its ReplicaSet has let go, and its Deployment does not own it yet. */
   readonly isOrphan?: true;
-  /** The pod had the annotation SAFE_TO_EVICT when we first saw it. */
-  readonly saysEviction?: true;
-  /** The pod has activeDeadlineSeconds set already. */
-  readonly endsItself?: true;
+  /** The pod had the annotation SAFE_TO_EVICT when we first saw it. So its user set that, and we leave it alone. */
+  readonly hadSafeToEvict?: true;
+  /** The pod has `activeDeadlineSeconds`. */
+  readonly hasDeadline?: true;
   /** Since when it is Ready; absent while it is not. */
   readonly readySince?: number;
   /** When it was Ready for the first time, as far as we saw. Absent where it never was. */
@@ -113,49 +104,9 @@ export type Pod = {
 export type Controller = { readonly apiVersion: string; readonly kind: string; readonly name: string };
 
 export type RawPod = KubeObject & {
-  readonly metadata: {
-    readonly labels?: Readonly<Record<string, string>>;
-    readonly creationTimestamp?: string;
-    readonly deletionTimestamp?: string;
-    readonly generateName?: string;
-    readonly annotations?: Readonly<Record<string, string>>;
-    readonly ownerReferences?: readonly {
-      readonly apiVersion?: string;
-      readonly kind: string;
-      readonly name: string;
-      readonly controller?: boolean;
-    }[];
-  };
-  readonly spec?: Omit<Referring, 'initContainers' | 'containers'> & {
-    readonly nodeName?: string;
-    readonly restartPolicy?: string;
-    readonly activeDeadlineSeconds?: number;
-    readonly securityContext?: { readonly runAsUser?: number };
-    readonly initContainers?: readonly RawContainer[];
-    readonly containers?: readonly RawContainer[];
-  };
-  readonly status?: {
-    readonly phase?: string;
-    readonly reason?: string;
-    readonly message?: string;
-    readonly podIP?: string;
-    readonly conditions?: readonly (Condition & { readonly lastTransitionTime?: string })[];
-    readonly initContainerStatuses?: readonly ContainerStatus[];
-    readonly containerStatuses?: readonly ContainerStatus[];
-  };
+  readonly spec?: Partial<PodSpec>;
+  readonly status?: PodStatus;
 };
-
-type RawContainer = NonNullable<Referring['containers']>[number] & {
-  readonly name: string;
-  readonly restartPolicy?: string;
-  readonly startupProbe?: {
-    readonly initialDelaySeconds?: number;
-    readonly periodSeconds?: number;
-    readonly failureThreshold?: number;
-    readonly timeoutSeconds?: number;
-  };
-};
-type Condition = NonNullable<Troubled['conditions']>[number];
 
 /** Returns the part of a pod that the operator caches. `before` is the cached state of the same pod. */
 export function stripPod({ metadata, spec, status }: RawPod, before?: Pod): Pod {
@@ -180,7 +131,7 @@ export function stripPod({ metadata, spec, status }: RawPod, before?: Pod): Pod 
       .slice(0, MAX_CONTAINERS)
       .map((container) => containerOf(container, known)),
     ...nativeSidecarsOf(spec, status, before?.nativeSidecars),
-    ...configOf(metadata, spec, sidecars, before),
+    ...configOf(metadata, spec, sidecars.managed || sidecars.sidecars !== undefined, before),
     ...healthOf(status, before),
     // Under pressure on the node, the message begins with "The node".
     ...(status?.reason === 'Evicted' && /exceed(s|ed) .*limit/.test(status.message ?? '') && { isEvicted: true }),
@@ -195,7 +146,7 @@ export function withScheduledAt(pod: Pod, { status }: RawPod): Pod {
   return scheduledAt > 0 ? { ...pod, scheduledAt } : pod;
 }
 
-function sidecarsIn({ initContainers = [], containers = [] }: NonNullable<RawPod['spec']> = {}): Pick<Pod, 'managed' | 'sidecars'> {
+function sidecarsIn({ initContainers = [], containers = [] }: Partial<PodSpec> = {}): Pick<Pod, 'managed' | 'sidecars'> {
   const names = [...initContainers, ...containers].flatMap(({ name }) => (isSidecar(name) ? name : []));
   const sidecars = names.filter((name) => name !== SIDECAR_CONTAINER);
   return { managed: names.length > sidecars.length, ...(sidecars.length > 0 && { sidecars: sidecars.slice(0, MAX_SIDECARS) }) };
@@ -214,40 +165,17 @@ function usersIn(spec: RawPod['spec'], { containerStatuses = [], initContainerSt
 /** The digests of 64 sources with long names fit. The webhook never writes a longer annotation. */
 const MAX_RENEWED_BYTES = 8_192;
 
-/** A pod's references never change, so they are taken from `before` if possible. */
-function configOf(
-  { annotations = {} }: RawPod['metadata'],
-  spec: RawPod['spec'],
-  { managed, sidecars = [] }: Pick<Pod, 'managed' | 'sidecars'>,
-  before?: Pod,
-): Pick<
-  Pod,
-  | 'refersTo'
-  | 'startsOn'
-  | 'optional'
-  | 'startupMs'
-  | 'variables'
-  | 'slot'
-  | 'renewed'
-  | 'unpinnable'
-  | 'leftOut'
-  | 'saysEviction'
-  | 'isJob'
-  | 'endsItself'
-> {
-  const refersTo = before?.refersTo ?? boundReferences(referencesIn(spec ?? {}));
-  const startsOn = before?.startsOn ?? intersect(refersTo, readOnceIn(spec ?? {}));
-  const optional = before?.optional ?? intersect(refersTo, optionalIn(spec ?? {}));
+/** Returns the fields that come from a pod's spec and annotations. References never change, so they are taken from `before` if possible. */
+function configOf({ annotations = {} }: Metadata, spec: Partial<PodSpec> = {}, hasSidecar: boolean, before?: Pod): Partial<Pod> {
+  const refersTo = before?.refersTo ?? boundReferences(referencesIn(spec));
+  const startsOn = before?.startsOn ?? intersect(refersTo, readOnceIn(spec));
+  const optional = before?.optional ?? intersect(refersTo, optionalIn(spec));
   const startupMs = startupMsIn(spec);
-  const variables = before?.variables ?? (managed || sidecars.length > 0 ? boundVariables(variablesIn(spec ?? {})) : []);
-  const {
-    [SLOT_ANNOTATION]: slotText,
-    [UNPINNABLE_ANNOTATION]: unpinnable,
-    [LEFT_OUT_ANNOTATION]: leftOut,
-    [RENEWED_ANNOTATION]: renewed,
-  } = annotations;
+  const variables = before?.variables ?? (hasSidecar ? boundVariables(variablesIn(spec)) : []);
+  const { [SLOT_ANNOTATION]: slotText, [RENEWED_ANNOTATION]: renewed } = annotations;
+  const { [UNPINNABLE_ANNOTATION]: unpinnable, [LEFT_OUT_ANNOTATION]: leftOut } = annotations;
   // The leader's slots are short, so a long value is forged.
-  const slot = slotText !== undefined && slotText.length <= LONGEST_NAME ? slotText : undefined;
+  const slot = slotText !== undefined && slotText.length <= MAX_NAME_LENGTH ? slotText : undefined;
   return {
     ...(refersTo.length > 0 && { refersTo }),
     ...(startsOn.length > 0 && { startsOn }),
@@ -256,12 +184,12 @@ function configOf(
     ...(variables.length > 0 && { variables }),
     ...(slot !== undefined && { slot }),
     ...(renewed !== undefined && sizeOfText(renewed) <= MAX_RENEWED_BYTES && { renewed }),
-    ...(unpinnable !== undefined && slot === undefined && { unpinnable: cut(unpinnable, LONGEST_REASON) }),
-    ...(leftOut !== undefined && { leftOut: cut(leftOut, LONGEST_REASON) }),
+    ...(unpinnable !== undefined && slot === undefined && { unpinnable: cut(unpinnable, MAX_REASON_LENGTH) }),
+    ...(leftOut !== undefined && { leftOut: cut(leftOut, MAX_REASON_LENGTH) }),
     // Only the first state counts: the operator sets this annotation itself when it detaches a pod.
-    ...((before?.saysEviction ?? (before === undefined && annotations[SAFE_TO_EVICT] !== undefined)) && { saysEviction: true }),
+    ...((before?.hadSafeToEvict ?? (before === undefined && annotations[SAFE_TO_EVICT] !== undefined)) && { hadSafeToEvict: true }),
     ...(isJob(spec) && { isJob: true }),
-    ...(spec?.activeDeadlineSeconds !== undefined && { endsItself: true }),
+    ...(spec?.activeDeadlineSeconds !== undefined && { hasDeadline: true }),
   };
 }
 
@@ -272,8 +200,8 @@ function intersect(kept: readonly string[], others: readonly string[]): readonly
 }
 
 /** The longest time that a startup probe allows, with the defaults of Kubernetes. Native sidecars start one after another. */
-function startupMsIn({ initContainers = [], containers = [] }: NonNullable<RawPod['spec']> = {}): number {
-  const allowedMs = (container: RawContainer) => {
+function startupMsIn({ initContainers = [], containers = [] }: Partial<PodSpec> = {}): number {
+  const allowedMs = (container: PodSpec['containers'][number]) => {
     const { startupProbe } = container;
     if (startupProbe === undefined || isSidecar(container.name)) return 0;
     const { initialDelaySeconds = 0, periodSeconds = 10, failureThreshold = 3, timeoutSeconds = 1 } = startupProbe;
@@ -290,10 +218,7 @@ export function isJob(spec: { readonly restartPolicy?: string | undefined } = {}
 function healthOf(status: RawPod['status'], before?: Pod): Pick<Pod, 'readySince' | 'firstReadyAt' | 'begunAt' | 'trouble'> {
   const ready = status?.conditions?.find(({ type }) => type === 'Ready');
   const readySince = ready?.status === 'True' ? Date.parse(ready.lastTransitionTime ?? '') : Number.NaN;
-  const states = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])].flatMap(({ state, lastState }) => [
-    state,
-    lastState,
-  ]);
+  const states = allStatuses(status).flatMap(({ state, lastState }) => [state, lastState]);
   const begunAt = before?.begunAt ?? startsOf(states)[0];
   const trouble = readySince > 0 ? null : troubleOf(status ?? {});
   const firstReadyAt = before?.firstReadyAt ?? (readySince > 0 ? readySince : undefined);
@@ -321,12 +246,9 @@ function unreadySince(status: RawPod['status']): number | null {
 }
 
 /** Returns the pod's workload, such as `Deployment web`, and the hash of the template that the pod was created from. */
-export function ownerOf({
-  labels = {},
-  ownerReferences = [],
-  generateName = '',
-}: RawPod['metadata']): Pick<Pod, 'owner' | 'templateHash' | 'isDetached' | 'isOrphan' | 'controller'> {
-  const detachedHash = labels[TEMPLATE_HASH]?.startsWith(DETACHED) ? labels[TEMPLATE_HASH].slice(DETACHED.length) : null;
+export function ownerOf(metadata: Metadata = {}): Pick<Pod, 'owner' | 'templateHash' | 'isDetached' | 'isOrphan' | 'controller'> {
+  const { labels = {}, ownerReferences = [], generateName = '' } = metadata;
+  const detachedHash = labels[TEMPLATE_HASH]?.startsWith(DETACHED_PREFIX) ? labels[TEMPLATE_HASH].slice(DETACHED_PREFIX.length) : null;
   const controller = controllerIn(ownerReferences);
   // A detached pod changes its controller. So its generateName tells which Deployment it belongs to.
   if (detachedHash !== null && generateName.endsWith(`-${detachedHash}-`)) {

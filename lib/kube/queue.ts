@@ -18,7 +18,7 @@ export type QueueOptions = {
   readonly workers: number;
   /** For keys of the form `namespace/name`: the most workers for one namespace. Default: all. */
   readonly perNamespace?: number;
-  readonly time?: Time;
+  readonly time?: Time | undefined;
   readonly random?: () => number;
 };
 

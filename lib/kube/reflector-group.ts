@@ -1,5 +1,7 @@
+/** Runs many reflectors (local caches that follow the API server), one for each collection and namespace, and tracks which are synced. */
+
 import { reflect, type ReflectOptions, type Store, type Health } from './reflector.ts';
-import type { KubeObject } from './watch-events.ts';
+import type { KubeObject } from './client.ts';
 
 /** A namespace, or null for the whole cluster. */
 export type Scope = string | null;
@@ -13,7 +15,7 @@ type Watched<R, T> = Pick<ReflectOptions<R, T>, 'strip' | 'onChange' | 'metadata
    * What happens if RBAC forbids the list in a namespace: wait for it, ignore the whole namespace, or go on without this collection.
    * A tenant can delete our Role, and that must not block other namespaces. A cluster-wide list is always waited for.
    */
-  readonly ifRefused?: 'wait' | 'leave the namespace' | 'do without';
+  readonly ifRefused?: 'wait' | 'skip namespace' | 'do without';
 };
 
 export type Reflectors = ReturnType<typeof createReflectors>;
@@ -29,18 +31,17 @@ type StartedReflector = {
   readonly givenUp: Promise<unknown>;
 };
 
-/** Runs a reflector for each collection and scope, and tells when enough is synced to begin. */
 export function createReflectors(base: Pick<ReflectOptions<never, never>, 'kube' | 'signal' | 'log'>) {
   const started: StartedReflector[] = [];
   const missing = new Map<Promise<unknown>, string>();
 
   return {
-    watch: <R extends KubeObject, T>(watched: Watched<R, T>) => joined(watched.in.map((scope) => start(watched, scope, []))),
+    watch: <R extends KubeObject, T>(watched: Watched<R, T>) => joinCaches(watched.in.map((scope) => start(watched, scope, []))),
     /** Like `watch`, but starts in a scope only after its other collections are synced. So a policy is never seen before its pods. */
     watchLast: <R extends KubeObject, T>(watched: Watched<R, T>) => {
       const prerequisites = [...started];
       const startedIn = (scope: Scope) => prerequisites.filter((it) => scope === null || it.scope === scope);
-      return joined(watched.in.map((scope) => start(watched, scope, startedIn(scope))));
+      return joinCaches(watched.in.map((scope) => start(watched, scope, startedIn(scope))));
     },
     /** Since when the collection is synced for the namespace, in ms since 1970. Null before that. */
     seesSince: (name: string, namespace: string) =>
@@ -52,7 +53,7 @@ export function createReflectors(base: Pick<ReflectOptions<never, never>, 'kube'
   };
 
   function start<R extends KubeObject, T>(watched: Watched<R, T>, scope: Scope, prerequisites: readonly StartedReflector[]) {
-    const { name, at, ifRefused = 'leave the namespace', strip, onChange, metadataOnly = false } = watched;
+    const { name, at, ifRefused = 'skip namespace', strip, onChange, metadataOnly = false } = watched;
     const label = scope === null ? name : `${name} in ${scope}`;
     const refused = Promise.withResolvers<void>();
     // A refusal is handled once. It is ignored if the collection must be waited for.
@@ -82,10 +83,10 @@ export function createReflectors(base: Pick<ReflectOptions<never, never>, 'kube'
 const NEVER_RESOLVES = new Promise<never>(() => {});
 
 /** The part of a store that several stores can offer as one. */
-export type Copy<T> = Pick<Store<T>, 'get' | 'list' | 'synced' | 'isSynced' | 'health'>;
+export type WatchCache<T> = Pick<Store<T>, 'get' | 'list' | 'synced' | 'isSynced' | 'health'>;
 
 /** Joins stores that have no object in common, such as the pods of several namespaces. */
-export function joined<T>(stores: readonly Copy<T>[]): Copy<T> {
+export function joinCaches<T>(stores: readonly WatchCache<T>[]): WatchCache<T> {
   const synced = Promise.all(stores.map((store) => store.synced)).then(() => {});
   // Nobody has to await `synced`, so its rejection must not count as unhandled.
   synced.catch(() => {});

@@ -6,7 +6,7 @@ import type { CallOptions, Kube, List } from './client.ts';
 import { KubeError, refusalOf } from './errors.ts';
 import { type Health, reflect, type Tuning } from './reflector.ts';
 import { MAX_LINE_BYTES } from './watch-events.ts';
-import { type Copy, joined } from './reflector-group.ts';
+import { type WatchCache, joinCaches } from './reflector-group.ts';
 
 test('a stream tells the list first; what it did not name is gone when it says that it is whole', async (t) => {
   const { server, store, told } = start(t);
@@ -309,24 +309,24 @@ function scriptedServer(streaming: boolean, refusals: KubeError[]) {
 const FINE: Health = { lastHeardAt: 9, failing: null, relists: 0, reconnects: 0, stalls: 0, garbled: 0, handlerErrors: 0 };
 
 test('of no collection there is nothing, and nothing to wait for', async () => {
-  const none = joined([]);
+  const none = joinCaches([]);
   await none.synced;
   assert.deepEqual([none.isSynced(), none.list(), none.get('shop/a'), none.health().lastHeardAt], [true, [], undefined, null]);
 });
 
 test('several are whole when each is', () => {
-  assert.equal(joined([aStore({}), aStore({}, FINE, false)]).isSynced(), false);
-  assert.equal(joined([aStore({}), aStore({})]).isSynced(), true);
+  assert.equal(joinCaches([aStore({}), aStore({}, FINE, false)]).isSynced(), false);
+  assert.equal(joinCaches([aStore({}), aStore({})]).isSynced(), true);
 });
 
 test('an object that is null is found, too: a Namespace that is not frozen', () => {
-  assert.equal(joined<string | null>([aStore({}), aStore({ shop: null })]).get('shop'), null);
+  assert.equal(joinCaches<string | null>([aStore({}), aStore({ shop: null })]).get('shop'), null);
 });
 
 test('together they have the oldest word, the first complaint, and the sum of what went wrong', () => {
   const away = { ...FINE, lastHeardAt: 5, failing: 'no answer', stalls: 2 };
   const never = { ...FINE, lastHeardAt: null, reconnects: 1, stalls: 1 };
-  assert.deepEqual(joined([aStore({}, FINE), aStore({}, away), aStore({}, never)]).health(), {
+  assert.deepEqual(joinCaches([aStore({}, FINE), aStore({}, away), aStore({}, never)]).health(), {
     ...FINE,
     lastHeardAt: 5,
     failing: 'no answer',
@@ -335,7 +335,7 @@ test('together they have the oldest word, the first complaint, and the sum of wh
   });
 });
 
-function aStore<T>(objects: Readonly<Record<string, T>>, health = FINE, isSynced = true): Copy<T> {
+function aStore<T>(objects: Readonly<Record<string, T>>, health = FINE, isSynced = true): WatchCache<T> {
   return {
     get: (key) => objects[key],
     list: () => Object.values(objects),

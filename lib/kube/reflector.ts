@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { backoffMs, isExpired, KubeError } from './errors.ts';
 import { type Change, createCache, keyOf } from './cache.ts';
-import { type KubeObject, eventsOf, MAX_LINE_BYTES, type WatchEvent } from './watch-events.ts';
-import { type Kube, type Query, listInPages } from './client.ts';
+import { eventsOf, MAX_LINE_BYTES, type WatchEvent } from './watch-events.ts';
+import { type KubeObject, type Kube, type Query, listInPages } from './client.ts';
 import type { Log } from '../process/process.ts';
 
 export type ReflectOptions<R, T> = {

@@ -50,7 +50,7 @@ test('without a right to its Secrets a namespace is known all the same', async (
 });
 
 for (const [what, place, ifRefused] of [
-  ['all namespaces at once', null, 'leave the namespace'],
+  ['all namespaces at once', null, 'skip namespace'],
   ['what tells of a freeze', 'shop', 'wait'],
 ] as const)
   test(`the right to see ${what} is waited for, and told at /readyz`, async (t) => {
@@ -99,7 +99,7 @@ function open(t: TestContext, objects: Readonly<Record<string, readonly string[]
     asked,
     said,
     grant: (what: string) => void refusing.delete(what),
-    watch: (name: string, where: readonly Scope[], ifRefused: 'wait' | 'leave the namespace' | 'do without' = 'leave the namespace') =>
+    watch: (name: string, where: readonly Scope[], ifRefused: 'wait' | 'skip namespace' | 'do without' = 'skip namespace') =>
       watch<Raw, string>({ ...of(name, where), ifRefused }),
     watchLast: (name: string, where: readonly Scope[]) => watchLast<Raw, string>(of(name, where)),
   };

@@ -1,17 +1,14 @@
 /**
- * Controllers that Kubernetes does not bring itself: Argo Rollouts, CloneSets, OpenShift's DeploymentConfigs and others. One that has a `scale` subresource, whose
- * selector selects its pods, makes a pod again when it is gone. So its pods can be replaced, one after the other.
+ * Reads workloads of custom kinds, such as Argo Rollouts, CloneSets and DeploymentConfigs, through their `scale` subresource.
+ * If the selector in that subresource selects a pod, the controller recreates the pod. So the operator may replace such pods, one by one.
  */
 
 import { type Kube, pathOf } from './client.ts';
-import { isKube } from './errors.ts';
 import type { Controller, Pod } from './pods.ts';
 import type { Workload } from './workloads.ts';
+import { nullIf } from './errors.ts';
 
-export type Scales = {
-  /** The workload that makes the pod; null where its controller has no such scale, and would not make it again. Asks the API server at most every 30 s. */
-  readonly workloadFor: (pod: Pick<Pod, 'namespace' | 'labels'>, controller: Controller) => Promise<Workload | null>;
-};
+export type Scales = ReturnType<typeof createScales>;
 
 type Scale = { readonly spec?: { readonly replicas?: number }; readonly status?: { readonly selector?: string } };
 type Resources = { readonly resources?: readonly { readonly name: string; readonly kind: string }[] };
@@ -21,16 +18,17 @@ const SCALE_CACHE_MS = 30_000;
 const RESOURCES_CACHE_MS = 600_000;
 const MAX_CACHED = 1_000;
 /** A selector is kept, and compared with each pod in each reconcile. Pods of a controller with a longer one are left alone. */
-const LONGEST_SELECTOR = 1_024;
+const MAX_SELECTOR_LENGTH = 1_024;
 /** A pod's author chooses its owner's apiVersion, which becomes a part of a path. `v1%2Fconfigmaps` would list a whole cluster. */
 const API_VERSION = /^([a-z0-9][-.a-z0-9]*\/)?v[0-9][a-z0-9]*$/;
 
-export function createScales(kube: Pick<Kube, 'get'>, now: () => number = Date.now): Scales {
+export function createScales(kube: Pick<Kube, 'get'>, now: () => number = Date.now) {
   const scales = new Map<string, Cached<Scale | null>>();
   const plurals = new Map<string, Cached<ReadonlyMap<string, string>>>();
 
   return {
-    workloadFor: async ({ namespace, labels }, controller) => {
+    /** The workload that makes the pod; null where its controller has no such scale, and would not make it again. Asks the API server at most every 30 s. */
+    workloadFor: async ({ namespace, labels }: Pick<Pod, 'namespace' | 'labels'>, controller: Controller): Promise<Workload | null> => {
       const { kind, name } = controller;
       if (!API_VERSION.test(controller.apiVersion)) return null;
       const key = `${namespace}/${controller.apiVersion}/${kind}/${name}`;
@@ -45,7 +43,7 @@ export function createScales(kube: Pick<Kube, 'get'>, now: () => number = Date.n
     const plural = (await readCached(plurals, apiVersion, RESOURCES_CACHE_MS, () => readPlurals(apiVersion))).get(kind);
     if (plural === undefined) return null;
     const scale = await nullIfRefused(kube.get<Scale>(pathOf({ apiVersion, plural }, { namespace, name, subresource: 'scale' })));
-    return (scale?.status?.selector ?? '').length > LONGEST_SELECTOR ? null : scale;
+    return (scale?.status?.selector ?? '').length > MAX_SELECTOR_LENGTH ? null : scale;
   }
 
   /** The plural names of kinds that have a `scale`. */
@@ -71,13 +69,8 @@ export function createScales(kube: Pick<Kube, 'get'>, now: () => number = Date.n
 }
 
 /** Null where there is no such object, or we may not see it: then its pods are left alone. */
-async function nullIfRefused<T>(reading: Promise<T>): Promise<T | null> {
-  try {
-    return await reading;
-  } catch (error) {
-    if (isKube(error, 'NotFound') || isKube(error, 'Forbidden')) return null;
-    throw error;
-  }
+function nullIfRefused<T>(reading: Promise<T>): Promise<T | null> {
+  return reading.catch(nullIf('NotFound', 'Forbidden'));
 }
 
 /** Whether a selector as `kubectl get -l` takes it selects these labels. An empty one selects nothing here: it names no pod as the controller's own. */

@@ -1,17 +1,14 @@
 /** Reads the tokens, logins and CA certificates that policies name, from Secrets and ConfigMaps. */
 
 import type { MountedKey } from '../protocol/protocol.ts';
-import { type Kube, pathOf } from './client.ts';
+import { type Kube, pathOf, SECRETS, type Metadata } from './client.ts';
 import { isKube } from './errors.ts';
 
 /** This annotation of a Secret names the origin that its content may be sent to. Without it, a policy's author could read any Secret. */
 const PROMETHEUS_ANNOTATION = 'fleetreload.dev/prometheus';
 
 type SecretKeyRef = { readonly secret: { readonly name: string; readonly key: string } };
-type Secret = {
-  readonly metadata: { readonly annotations?: Readonly<Record<string, string>> };
-  readonly data?: Readonly<Record<string, string>>;
-};
+type Secret = { readonly metadata: Metadata; readonly data?: Readonly<Record<string, string>> };
 /** The trimmed value, or a message that says why it cannot be read. */
 type ValueOrMessage = { readonly value: string } | string;
 
@@ -70,7 +67,7 @@ async function readSecretKey(
   if (ref === undefined) return null;
   const { name, key } = ref.secret;
   try {
-    const secret = await kube.get<Secret>(pathOf({ apiVersion: 'v1', plural: 'secrets' }, { namespace, name }));
+    const secret = await kube.get<Secret>(pathOf(SECRETS, { namespace, name }));
     if (secret === null) return `Secret ${name} is not there: make it, with the key ${key}`;
     const message = checkAllowed(secret);
     if (message !== null) return message;

@@ -1,15 +1,16 @@
-type Labels = Readonly<Record<string, string>>;
+/** Decides which pods a policy or a PodDisruptionBudget selects. */
+
+import type { Labels } from './client.ts';
 
 /** A LabelSelector of Kubernetes. All its conditions must hold. */
 export type Selector = {
   readonly matchLabels?: Labels | undefined;
-  readonly matchExpressions?:
-    | readonly {
-        readonly key: string;
-        readonly operator: 'In' | 'NotIn' | 'Exists' | 'DoesNotExist';
-        readonly values?: readonly string[] | undefined;
-      }[]
-    | undefined;
+  readonly matchExpressions?: readonly Expression[] | undefined;
+};
+type Expression = {
+  readonly key: string;
+  readonly operator: 'In' | 'NotIn' | 'Exists' | 'DoesNotExist';
+  readonly values?: readonly string[] | undefined;
 };
 
 /** A pod, or the pods of a template. `owner` is the workload, such as `Deployment web`. */
@@ -24,6 +25,7 @@ export type Targets = {
 /** A workload's pods are found by their owner, not by its selector: the selectors of two workloads may overlap. */
 export function selects({ workload, selector }: Targets, { labels, owner }: Selectable): boolean {
   if (workload === undefined) return selector !== undefined && matches(selector, labels);
+  // `endsWith` is a shortcut: most pods fail it, and then no string is built.
   return owner !== null && owner.endsWith(workload.name) && owner === `${workload.kind} ${workload.name}`;
 }
 

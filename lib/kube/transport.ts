@@ -23,11 +23,7 @@ export type RawRequest = {
 };
 
 /** Requests to one API server over few connections that stay open, with credentials that are read anew. */
-export type Transport = {
-  readonly send: (sent: RawRequest) => Promise<Dispatcher.ResponseData>;
-  /** Waits for running calls, and cuts the watches. */
-  readonly close: () => Promise<void>;
-};
+export type Transport = ReturnType<typeof createTransport>;
 
 /** As client-go does: a token that was renewed is noticed within a minute. */
 const REREAD_CREDENTIALS_MS = 60_000;
@@ -35,7 +31,7 @@ const CONNECTIONS = 8;
 /** The timeout for the TLS handshake, and for the headers of a watch. */
 const TIMEOUT_MS = 10_000;
 
-export function createTransport(credentials: Credentials, userAgent: string): Transport {
+export function createTransport(credentials: Credentials, userAgent: string) {
   let session: Session | null = null;
   let renewing: Promise<Session> | null = null;
   let closed = false;
@@ -50,7 +46,7 @@ export function createTransport(credentials: Credentials, userAgent: string): Tr
   };
 
   return {
-    send: async ({ method, path, headers, body, over, signal }) => {
+    send: async ({ method, path, headers, body, over, signal }: RawRequest): Promise<Dispatcher.ResponseData> => {
       const usedSession = await currentSession();
       const agent = over === 'watch' ? usedSession.watches : usedSession.calls;
       const response = await agent.request({
@@ -65,7 +61,8 @@ export function createTransport(credentials: Credentials, userAgent: string): Tr
       if (response.statusCode === 401 && session === usedSession) session = { ...usedSession, readAt: Number.NEGATIVE_INFINITY };
       return response;
     },
-    close: async () => {
+    /** Waits for running calls, and cuts the watches. */
+    close: async (): Promise<void> => {
       if (closed) return;
       closed = true;
       await renewing?.catch(() => {});
@@ -153,11 +150,7 @@ async function readUpTo(maxSize: number, body: AsyncIterable<Buffer>, label: str
 }
 
 /** Opens a watch, and returns its body when the headers have come. Throws KubeError. */
-export async function openWatch(
-  transport: Transport,
-  path: string,
-  options: CallOptions & { readonly signal: AbortSignal },
-): Promise<Readable> {
+export async function openWatch(transport: Transport, path: string, options: CallOptions & { signal: AbortSignal }): Promise<Readable> {
   const full = withQuery(path, { watch: true, ...options.query });
   const label = `WATCH ${full}`;
   try {
@@ -236,17 +229,15 @@ const ACCOUNT = '/var/run/secrets/kubernetes.io/serviceaccount';
 export async function findCredentials(kubeconfig: string | undefined, env: NodeJS.ProcessEnv): Promise<Credentials> {
   const named = kubeconfig || env['KUBECONFIG'];
   if (!named && env['KUBERNETES_SERVICE_HOST']) return serviceAccount(env);
-  if (!named && !existsSync(`${homedir()}/.kube/config`)) {
+  if (!named && !existsSync(`${homedir()}/.kube/config`))
     throw new Error('no API server found: set KUBECONFIG to a kubeconfig file, or run in a pod with a ServiceAccount token');
-  }
   return loadKubeconfig(kubeconfig);
 }
 
 /** `folder` has the kubelet's files token, ca.crt and namespace. */
 export async function serviceAccount(env: NodeJS.ProcessEnv, folder = ACCOUNT): Promise<Credentials> {
-  const host = env['KUBERNETES_SERVICE_HOST'] ?? '';
   return {
-    server: new URL(`https://${isIPv6(host) ? `[${host}]` : host}:${env['KUBERNETES_SERVICE_PORT'] ?? '443'}`),
+    server: new URL(originAt('https', env['KUBERNETES_SERVICE_HOST'] ?? '', env['KUBERNETES_SERVICE_PORT'] ?? '443')),
     namespace: (await readFile(`${folder}/namespace`, 'utf8')).trim(),
     read: async () => {
       const [token, ca] = await Promise.all([readFile(`${folder}/token`, 'utf8'), readFile(`${folder}/ca.crt`)]);
@@ -301,4 +292,9 @@ async function readCredential(config: KubeConfig): Promise<Credential> {
       ...(rejectUnauthorized !== undefined && { rejectUnauthorized }),
     },
   };
+}
+
+/** `http://10.0.0.7:80`, or `http://[fd00::7]:80`. */
+export function originAt(scheme: string, host: string, port: number | string): string {
+  return `${scheme}://${isIPv6(host) ? `[${host}]` : host}:${port}`;
 }

@@ -3,17 +3,7 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import { KubeError, refusalOf, type ApiStatus } from './errors.ts';
 import { parseJson, isObject } from '../text/json.ts';
-
-/** The metadata that every object has. */
-export type KubeObject = {
-  readonly metadata: {
-    readonly name: string;
-    readonly namespace?: string;
-    readonly uid: string;
-    readonly resourceVersion: string;
-    readonly labels?: Readonly<Record<string, string>> | undefined;
-  };
-};
+import type { KubeObject } from './client.ts';
 
 export type WatchEvent<R> =
   | { readonly kind: 'put'; readonly object: R; readonly version: string }
@@ -35,13 +25,7 @@ export async function* eventsOf<R extends KubeObject>(
   }
 }
 
-type Line = { readonly type?: string; readonly object?: { readonly metadata?: Meta } };
-type Meta = {
-  readonly name?: string;
-  readonly uid?: string;
-  readonly resourceVersion?: string;
-  readonly annotations?: Readonly<Record<string, string>>;
-};
+type Line = { readonly type?: string; readonly object?: { readonly metadata?: Partial<KubeObject['metadata']> } };
 
 function eventOf<R extends KubeObject>(requestLabel: string, text: string): WatchEvent<R> {
   const line = parseJson(text);

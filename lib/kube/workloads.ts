@@ -1,13 +1,12 @@
 /** Reduces workloads and their pod templates (ReplicaSets, ControllerRevisions) to the fields that the operator needs. */
 
-import { createHash } from 'node:crypto';
 import type { Bound } from '../../operator/plan/situation.ts';
 import { withoutHash } from '../../crds/source.ts';
 import { cut } from '../text/cut.ts';
-import { boundLabels, controllerIn, controllerUid, SIDECAR_CONTAINER, TEMPLATE_HASH } from './pod-marks.ts';
-import { placesIn } from './pod-spec.ts';
+import { boundLabels, controllerIn, controllerUid, SIDECAR_CONTAINER, TEMPLATE_HASH, shortHash } from './pod-marks.ts';
+import { placesIn, type Referring } from './pod-spec.ts';
 import { BOUND_LABEL, parseBound, SET_ANNOTATIONS } from './replica-sets.ts';
-import type { KubeObject } from './watch-events.ts';
+import { type KubeObject, findTrueCondition, type Metadata, type Condition } from './client.ts';
 
 /** What the operator keeps of a Deployment, StatefulSet or DaemonSet. */
 export type Workload = {
@@ -53,6 +52,8 @@ export const WORKLOADS = [
   { kind: 'DaemonSet', plural: 'daemonsets' },
 ] as const;
 
+type WorkloadKind = (typeof WORKLOADS)[number]['kind'];
+
 /** `updateRevision`: the template of new pods; null where only the ControllerRevisions tell. Pods with a number below `partition` get `currentRevision`. */
 export type KeepsPods = { readonly updateRevision: string | null; readonly currentRevision: string | null; readonly partition: number };
 
@@ -61,11 +62,6 @@ const MAX_MESSAGE_LENGTH = 120;
 type IntOrPercent = number | string;
 
 export type RawWorkload = KubeObject & {
-  readonly metadata: {
-    readonly generation?: number;
-    readonly annotations?: Readonly<Record<string, string>>;
-    readonly ownerReferences?: readonly { readonly apiVersion?: string; readonly uid?: string; readonly controller?: boolean }[];
-  };
   readonly spec?: {
     readonly replicas?: number;
     readonly progressDeadlineSeconds?: number;
@@ -74,19 +70,14 @@ export type RawWorkload = KubeObject & {
     readonly strategy?: RawStrategy;
     readonly updateStrategy?: RawStrategy;
     readonly ordinals?: { readonly start?: number };
-    readonly template?: PodTemplate & { readonly spec?: { readonly initContainers?: readonly { readonly name: string }[] } };
+    readonly template?: PodTemplate;
   };
   readonly status?: {
     readonly observedGeneration?: number;
     readonly desiredNumberScheduled?: number;
     readonly currentRevision?: string;
     readonly updateRevision?: string;
-    readonly conditions?: readonly {
-      readonly type: string;
-      readonly status: string;
-      readonly message?: string;
-      readonly lastTransitionTime?: string;
-    }[];
+    readonly conditions?: readonly Condition[];
   };
 };
 
@@ -95,10 +86,10 @@ type RawStrategy = {
   readonly rollingUpdate?: { readonly maxSurge?: IntOrPercent; readonly maxUnavailable?: IntOrPercent; readonly partition?: number };
 };
 
-export function stripWorkload(kind: (typeof WORKLOADS)[number]['kind'], { metadata, spec, status }: RawWorkload): Workload {
+export function stripWorkload(kind: WorkloadKind, { metadata, spec, status }: RawWorkload): Workload {
   const wanted = kind === 'DaemonSet' ? (status?.desiredNumberScheduled ?? 0) : (spec?.replicas ?? 1);
   const keepsPods = keepsPodsOf(kind, spec, status);
-  const failure = status?.conditions?.find((it) => it.type === 'ReplicaFailure' && it.status === 'True');
+  const failure = findTrueCondition('ReplicaFailure', status?.conditions);
   const controller = controllerUid(metadata.ownerReferences);
   const isDriven =
     metadata.ownerReferences?.some(({ apiVersion }) => apiVersion?.startsWith('flagger.app/')) ||
@@ -131,11 +122,7 @@ export function stuckFor(message: string | undefined, since: string | undefined)
 }
 
 /** What the workload's own strategy allows while it replaces pods, with the defaults and the rounding of Kubernetes. */
-function strategyLimits(
-  kind: (typeof WORKLOADS)[number]['kind'],
-  spec: RawWorkload['spec'],
-  wanted: number,
-): Pick<Workload, 'surge' | 'unavailable'> {
+function strategyLimits(kind: WorkloadKind, spec: RawWorkload['spec'], wanted: number): Pick<Workload, 'surge' | 'unavailable'> {
   const { rollingUpdate = {}, type } = (kind === 'Deployment' ? spec?.strategy : spec?.updateStrategy) ?? {};
   const { maxSurge, maxUnavailable } = rollingUpdate;
   switch (kind) {
@@ -158,7 +145,7 @@ function countOf(value: IntOrPercent, total: number, round: (count: number) => n
 }
 
 /** Null where the controller replaces pods of older templates by itself. */
-function keepsPodsOf(kind: (typeof WORKLOADS)[number]['kind'], spec: RawWorkload['spec'], status: RawWorkload['status']): KeepsPods | null {
+function keepsPodsOf(kind: WorkloadKind, spec: RawWorkload['spec'], status: RawWorkload['status']): KeepsPods | null {
   const { type, rollingUpdate } = spec?.updateStrategy ?? {};
   const partition = kind === 'StatefulSet' && type !== 'OnDelete' ? (rollingUpdate?.partition ?? 0) : 0;
   if (kind === 'Deployment' || (type !== 'OnDelete' && partition === 0)) return null;
@@ -180,7 +167,7 @@ export type Template = {
   readonly labels: Readonly<Record<string, string>>;
   /** The owner's newest template has the highest number. One that it goes back to gets a new number. */
   readonly number: number;
-  /** Equal for templates that differ only in annotations, labels and hashes of config. */
+  /** A digest of the pod's spec. It is equal for templates that differ only in annotations, labels and hashes of config. */
   readonly spec: string;
   /** By ConfigMap or Secret, such as `ConfigMap/web`: the first place in which its pods use it. */
   readonly places?: Readonly<Record<string, string>>;
@@ -194,6 +181,7 @@ export type Template = {
   readonly desired?: number;
   /** Of a ReplicaSet: a digest of its whole pod template. */
   readonly digest?: string;
+  /** Of a ReplicaSet: the limit on its size, by which a rollout holds it to the open wave. */
   readonly bound?: Bound;
 };
 
@@ -202,22 +190,14 @@ export const TEMPLATES = [
   { kind: 'ControllerRevision', plural: 'controllerrevisions' },
 ] as const;
 
-type PodMetadata = {
-  readonly labels?: Readonly<Record<string, string>> | undefined;
-  readonly ownerReferences?: readonly { readonly kind: string; readonly name: string; readonly controller?: boolean }[] | undefined;
+export type PodTemplate = { readonly metadata?: Metadata; readonly spec?: Referring };
+export type RawTemplate = KubeObject & {
+  /** A ReplicaSet has its template here. */
+  readonly spec?: { readonly template?: PodTemplate; readonly replicas?: number };
+  /** A ControllerRevision has its template here. */
+  readonly data?: { readonly spec?: { readonly template?: PodTemplate } };
+  readonly revision?: number;
 };
-type Owned = {
-  readonly metadata: PodMetadata & { readonly creationTimestamp?: string; readonly annotations?: Readonly<Record<string, string>> };
-};
-type PodTemplate = { readonly metadata?: { readonly labels?: Readonly<Record<string, string>> }; readonly spec?: object };
-export type RawTemplate = KubeObject &
-  Owned & {
-    /** A ReplicaSet has its template here. */
-    readonly spec?: { readonly template?: PodTemplate; readonly replicas?: number };
-    /** A ControllerRevision has its template here. */
-    readonly data?: { readonly spec?: { readonly template?: PodTemplate } };
-    readonly revision?: number;
-  };
 
 /** `before` is what was kept of the same object. */
 export function stripTemplate({ metadata, spec, data, revision }: RawTemplate, before?: Template, now: () => number = Date.now): Template {
@@ -255,7 +235,7 @@ export function templateName(owner: string, hash: string): string {
 }
 
 /** Like `templateName`, for a pod that is being created. Returns null if no workload creates it. */
-export function templateOf({ labels = {}, ownerReferences = [] }: PodMetadata): string | null {
+export function templateOf({ labels = {}, ownerReferences = [] }: Metadata): string | null {
   const controller = ownerReferences.find((it) => it.controller === true);
   if (controller?.kind === 'ReplicaSet') return controller.name;
   const { 'controller-revision-hash': hash } = labels;
@@ -272,11 +252,11 @@ function digestSpec(spec: object): string {
     if (key === 'name' || key === 'secretName') return withoutHash(value);
     return key === 'value' && DIGEST.test(value) ? '' : value;
   });
-  return createHash('sha256').update(text).digest('hex').slice(0, 16);
+  return shortHash(text, 16);
 }
 
 /** Equal for a Deployment's template and for the ReplicaSet that was made from it, which has one label more. */
 function digestTemplate({ metadata, spec }: PodTemplate = {}): string {
   const text = JSON.stringify([{ ...metadata, labels: { ...metadata?.labels, [TEMPLATE_HASH]: undefined } }, spec]);
-  return createHash('sha256').update(text).digest('hex').slice(0, 16);
+  return shortHash(text, 16);
 }

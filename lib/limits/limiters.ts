@@ -1,4 +1,4 @@
-/** The limiter for the work of each namespace, the size of JSON input, and limits on the rate of events. */
+/** Tools that bound what one tenant can use: a fair limiter for namespaces, a size for JSON input, token buckets, and a bounded cache. */
 
 import { setImmediate } from 'node:timers/promises';
 import pLimit from 'p-limit';
@@ -135,17 +135,10 @@ export const ALLOWED: { readonly pod: Rates; readonly namespace: Rates } = {
 
 type Sender = { readonly uid: string; readonly namespace: string };
 
-export type Allowance = {
-  /** Whether the pod may have a stream now. */
-  readonly mayDial: (pod: Sender) => boolean;
-  /**
-   * Counts a frame, and returns the limit that the pod is over, or null. All streams of a pod count together, so a new dial gains nothing.
-   */
-  readonly countFrame: (pod: Sender, bytes: number) => 'too_many_frames' | 'too_many_bytes' | null;
-};
+export type Allowance = ReturnType<typeof createAllowance>;
 
 /** A pod that is over its own limit uses up nothing of its namespace's. */
-export function createAllowance(clock: Pick<Clock, 'now'>, allowed: typeof ALLOWED = ALLOWED): Allowance {
+export function createAllowance(clock: Pick<Clock, 'now'>, allowed: typeof ALLOWED = ALLOWED) {
   const bucketsFor = ({ dials, frames, bytes }: Rates) => ({
     dials: createBuckets(dials, clock),
     frames: createBuckets(frames, clock),
@@ -153,8 +146,12 @@ export function createAllowance(clock: Pick<Clock, 'now'>, allowed: typeof ALLOW
   });
   const [pods, namespaces] = [bucketsFor(allowed.pod), bucketsFor(allowed.namespace)];
   return {
-    mayDial: ({ uid, namespace }) => pods.dials(uid) && namespaces.dials(namespace),
-    countFrame: ({ uid, namespace }, bytes) => {
+    /** Whether the pod may have a stream now. */
+    mayDial: ({ uid, namespace }: Sender): boolean => pods.dials(uid) && namespaces.dials(namespace),
+    /**
+     * Counts a frame, and returns the limit that the pod is over, or null. All streams of a pod count together, so a new dial gains nothing.
+     */
+    countFrame: ({ uid, namespace }: Sender, bytes: number): 'too_many_frames' | 'too_many_bytes' | null => {
       if (!pods.frames(uid) || !namespaces.frames(namespace)) return 'too_many_frames';
       return pods.bytes(uid, bytes) && namespaces.bytes(namespace, bytes) ? null : 'too_many_bytes';
     },
@@ -198,15 +195,9 @@ export function createBuckets(rate: Rate, clock: Pick<Clock, 'now'>): (key: stri
 }
 
 /** A cache whose values expire. Above `max` entries the oldest are dropped, so that an attacker cannot fill the memory. */
-export type Expiring<T> = {
-  readonly get: (key: string) => T | undefined;
-  readonly set: (key: string, value: T, until: number) => void;
-  /** Changes when an existing value expires. This costs a tenth of `set`. */
-  readonly extend: (key: string, until: number) => void;
-  readonly size: number;
-};
+export type Expiring<T> = ReturnType<typeof createExpiring<T>>;
 
-export function createExpiring<T>(max: number, now: () => number): Expiring<T> {
+export function createExpiring<T>(max: number, now: () => number) {
   const entries = new Map<string, { readonly value: T; until: number; isExtended: boolean }>();
 
   /** Deletes expired entries. Most live equally long, so expired ones are in front. An extended entry is moved to the end first. */
@@ -221,16 +212,17 @@ export function createExpiring<T>(max: number, now: () => number): Expiring<T> {
     }
   };
   return {
-    get: (key) => {
+    get: (key: string): T | undefined => {
       const found = entries.get(key);
       return found && found.until > now() ? found.value : undefined;
     },
-    set: (key, value, until) => {
+    set: (key: string, value: T, until: number): void => {
       entries.delete(key);
       entries.set(key, { value, until, isExtended: false });
       deleteExpired();
     },
-    extend: (key, until) => {
+    /** Changes when an existing value expires. This costs a tenth of `set`. */
+    extend: (key: string, until: number): void => {
       const found = entries.get(key);
       if (found === undefined) return;
       found.until = until;

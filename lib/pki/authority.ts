@@ -1,15 +1,12 @@
 /** Keeps the operator's own CA in a Secret, replaces the CA before it expires, and publishes the CA bundle to the namespaces of pods. */
 
 import { isKube, isRefused } from '../kube/errors.ts';
-import { type Authority, faultOf, makeAuthority, certificatesIn, EARLY_MS, type Trusted } from './certificates.ts';
+import { type Authority, faultOf, makeAuthority, certificatesIn, BACKDATE_MS, type Trusted } from './certificates.ts';
 import { X509Certificate } from 'node:crypto';
+import { MANAGED_BY } from '../kube/pod-marks.ts';
+import type { Kube, Metadata } from '../kube/client.ts';
 
-/** The methods of `lib/kube/client.ts` that this file needs. */
-export type CaClient = {
-  readonly get: <T>(path: string) => Promise<T | null>;
-  readonly create: <T>(path: string, body: object) => Promise<T>;
-  readonly replace: <T>(path: string, body: object) => Promise<T>;
-};
+export type CaClient = Pick<Kube, 'get' | 'create' | 'replace'>;
 
 export const CA_CONFIG_MAP = 'fleetreload-ca';
 
@@ -98,20 +95,12 @@ async function writeCa(kube: CaClient, namespace: string, bundle: string, labels
   const path = `/api/v1/namespaces/${namespace}/configmaps`;
   const found = await kube.get<ConfigMap>(`${path}/${CA_CONFIG_MAP}`);
   if (found?.data?.[CA_KEY] === bundle) return;
-  const body = {
-    apiVersion: 'v1',
-    kind: 'ConfigMap',
-    metadata: { name: CA_CONFIG_MAP, namespace, labels: { ...labels, ...LABELS } },
-    data: { [CA_KEY]: bundle },
-  };
+  const body = { apiVersion: 'v1', kind: 'ConfigMap', data: { [CA_KEY]: bundle } };
+  // A replace has the ConfigMap's resourceVersion. After a conflict, the next reconcile tries again.
+  const before = found?.metadata ?? { name: CA_CONFIG_MAP, namespace, labels };
+  const metadata = { ...before, labels: { ...before.labels, ...LABELS } };
   try {
-    if (!found) await kube.create(path, body);
-    // The write has the ConfigMap's resourceVersion. After a conflict, the next reconcile tries again.
-    else
-      await kube.replace(`${path}/${CA_CONFIG_MAP}`, {
-        ...body,
-        metadata: { ...found.metadata, labels: { ...found.metadata.labels, ...LABELS } },
-      });
+    await (found ? kube.replace(`${path}/${CA_CONFIG_MAP}`, { ...body, metadata }) : kube.create(path, { ...body, metadata }));
   } catch (error) {
     if (!isKube(error, 'AlreadyExists')) throw error;
     await writeCa(kube, namespace, bundle, labels);
@@ -165,19 +154,11 @@ export type CaState = {
   readonly ours: boolean;
 };
 
-export type CaSecret = {
-  readonly metadata: {
-    readonly name: string;
-    readonly namespace: string;
-    readonly labels?: Readonly<Record<string, string>>;
-    readonly annotations?: Readonly<Record<string, string>>;
-  };
-  readonly data?: Readonly<Record<string, string>>;
-};
+export type CaSecret = { readonly metadata: Metadata; readonly data?: Readonly<Record<string, string>> };
 
 export const CA_SECRET = 'fleet-reload-ca';
 export const CA_KEY = 'ca.crt';
-export const LABELS = { 'app.kubernetes.io/managed-by': 'fleet-reload' };
+export const LABELS = { [MANAGED_BY]: 'fleet-reload' };
 /** When the next CA was made, in ISO 8601. */
 const NEXT_SINCE_ANNOTATION = 'fleetreload.dev/next-ca-since';
 
@@ -191,7 +172,7 @@ export function readCaSecret({ metadata, data = {} }: CaSecret): CaState {
     // Without a readable date, the overlap counts from when pods were told.
     next: next === undefined ? null : { cert: next, key: text('next.key'), since: Number.isNaN(since) ? 0 : since },
     others: certificatesIn(text('tls.crt') + text(CA_KEY)).filter((pem) => pem !== cert && pem !== next),
-    ours: metadata.labels?.['app.kubernetes.io/managed-by'] === LABELS['app.kubernetes.io/managed-by'],
+    ours: metadata.labels?.[MANAGED_BY] === LABELS[MANAGED_BY],
   };
 }
 
@@ -226,19 +207,15 @@ export function unexpired(certificates: readonly string[], now: number): readonl
 }
 
 export function rotationOf({ authority, next, others }: CaState): Rotation {
-  return {
-    signing: lifeOf(authority.cert),
-    next: next && { ...lifeOf(next.cert), since: next.since },
-    others: others.map(lifeOf),
-  };
+  return { signing: lifeOf(authority.cert), next: next && { ...lifeOf(next.cert), since: next.since }, others: others.map(lifeOf) };
 }
 
 /** A text that is no certificate counts as expired. */
 function lifeOf(pem: string): Life {
   try {
     const { validFromDate, validToDate } = new X509Certificate(pem);
-    // Our certificates are backdated by EARLY_MS, for clocks that are behind. That time does not count as their life.
-    return { from: validFromDate.getTime() + EARLY_MS, until: validToDate.getTime() };
+    // Our certificates are backdated by BACKDATE_MS, for clocks that are behind. That time does not count as their life.
+    return { from: validFromDate.getTime() + BACKDATE_MS, until: validToDate.getTime() };
   } catch {
     return { from: 0, until: 0 };
   }

@@ -18,7 +18,7 @@ const AUTHORITY_LIFE_MS = 3650 * DAY;
 /** The life of a serving certificate. */
 export const SERVING_MS = 30 * DAY;
 /** A certificate is valid from an hour before it was made, for pods whose clock is behind ours. */
-export const EARLY_MS = 60 * MINUTE;
+export const BACKDATE_MS = 60 * MINUTE;
 const P256 = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as const;
 
 /** Makes a CA that signs servers and no other CAs. Its key is of P-256. */
@@ -38,29 +38,17 @@ export async function makeAuthority(now: number, lifeMs = AUTHORITY_LIFE_MS): Pr
   return { cert: pemOf(certificate), key: await keyOf(keys) };
 }
 
-/**
- * Makes a key, and a certificate for these DNS names or IP addresses. It never outlives its CA. `renewAt`: when a third of its life is left.
- */
-export async function issue(
-  authority: Authority,
-  names: readonly string[],
-  now: number,
-  lifeMs = SERVING_MS,
-): Promise<Serving & { renewAt: number }> {
+/** Makes a key, and a certificate for these DNS names or IP addresses. It never outlives its CA. `renewAt`: a third of its life is left. */
+export async function issue(authority: Authority, names: readonly string[], now: number, lifeMs = SERVING_MS) {
   const issuer = new x509.X509Certificate(authority.cert);
+  const caKey = createPrivateKey(authority.key).export({ type: 'pkcs8', format: 'der' });
   const validMs = Math.min(lifeMs, issuer.notAfter.getTime() - now);
   const keys = await crypto.subtle.generateKey(P256, true, ['sign', 'verify']);
   const certificate = await x509.X509CertificateGenerator.create({
     subject: `CN=${names[0]}`,
     issuer: issuer.subject,
     publicKey: keys.publicKey,
-    signingKey: await crypto.subtle.importKey(
-      'pkcs8',
-      createPrivateKey(authority.key).export({ type: 'pkcs8', format: 'der' }),
-      P256,
-      false,
-      ['sign'],
-    ),
+    signingKey: await crypto.subtle.importKey('pkcs8', caKey, P256, false, ['sign']),
     signingAlgorithm: P256,
     ...validity(now, validMs),
     extensions: [
@@ -96,7 +84,7 @@ export function faultOf({ cert, key }: Authority, now: number): string | null {
 }
 
 function validity(now: number, ms: number) {
-  return { notBefore: new Date(now - EARLY_MS), notAfter: new Date(now + ms) };
+  return { notBefore: new Date(now - BACKDATE_MS), notAfter: new Date(now + ms) };
 }
 
 /** The PEM ends with a newline, so that PEMs can be joined. */
@@ -125,23 +113,13 @@ export type RenewOptions = {
   readonly onBundle: (bundle: string) => void;
 };
 
-export type Renewal = {
-  /** The first certificate. The next ones come by `onServing`. */
-  readonly serving: Serving;
-  /** The present CA and bundle. */
-  readonly trusted: Trusted;
-  /** Reads the CA now: a new leader must not publish a bundle that is an hour old. Throws where that fails. */
-  readonly refresh: () => Promise<void>;
-  readonly stop: () => void;
-};
-
 const REFRESH_INTERVAL_MS = 3_600_000;
 
 /**
  * Issues a serving certificate, and checks it each hour, or more often if its life is short.
  * The certificate is renewed when a third of its life is left, or when the CA has changed.
  */
-export async function keepServing(options: RenewOptions): Promise<Renewal> {
+export async function keepServing(options: RenewOptions) {
   const { authority, dnsNames, clock, log, lifeMs = SERVING_MS, onServing, onBundle } = options;
   let trusted = await authority(null);
   let publishedSince = clock.now();
@@ -173,10 +151,13 @@ export async function keepServing(options: RenewOptions): Promise<Renewal> {
     refresh().catch((error: unknown) => log.warn({ error: String(error) }, 'serving certificate could not be renewed yet'));
   });
   return {
+    /** The first certificate. The next ones come by `onServing`. */
     serving,
+    /** The present CA and bundle. */
     get trusted() {
       return trusted;
     },
+    /** Reads the CA now: a new leader must not publish a bundle that is an hour old. Throws where that fails. */
     refresh,
     stop,
   };

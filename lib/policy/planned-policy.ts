@@ -14,9 +14,7 @@ import { oneLine } from '../text/one-line.ts';
 /** The time that a sidecar needs to write one file on a busy node. */
 const FILE_MS = 2;
 
-/**
- * Converts a spec to the planner's policy: durations in ms, and no absent fields. `files`: the file count of the largest revision in use.
- */
+/** The planner's policy has durations in ms, and no absent fields. `files`: the file count of the largest revision in use. */
 export function toPlannerPolicy(spec: ReloadPolicySpec, files = 0): Policy {
   return {
     waves: spec.waves.map(({ upTo, bake, approval, spread }) => ({

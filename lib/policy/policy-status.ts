@@ -9,7 +9,7 @@ import { cut } from '../text/cut.ts';
 import { type Memory, OFFENDERS_MAX, type ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import type { Verdict } from '../../operator/plan/status.ts';
 import type { Assignment, GateVerdict, Millis, Progress, TargetPod, Share } from '../../operator/plan/situation.ts';
-import type { Observed } from '../sources/read.ts';
+import type { ObservedSource } from '../sources/read.ts';
 import type { SourceRef } from '../sources/revisions.ts';
 import { isDeepStrictEqual } from 'node:util';
 import { WAVES_MAX, APPROVED_BY_MAX } from '../../crds/rollout.ts';
@@ -34,11 +34,12 @@ export type StatusFacts = {
   readonly memory: Memory;
   /** What stable and candidate are made of. */
   readonly revisions: readonly { readonly name: string; readonly sources: readonly SourceRef[] }[];
-  readonly observed: readonly Observed[];
+  readonly observed: readonly ObservedSource[];
   readonly sourceRevision?: string | undefined;
   readonly pods: readonly TargetPod[];
   /** Pods that still serve, and are no targets any more. */
   readonly departing: number;
+  /** The phase, conditions and findings to show. A finding is a problem outside of a rollout, such as failing pods. */
   readonly verdict: Verdict;
   readonly assignments: readonly Assignment[];
   /** The verdicts of the measured gates. */
@@ -51,9 +52,10 @@ export function buildStatus(facts: StatusFacts, before: ReloadPolicyStatus | und
   const { progress, verdict, generation, gates = [], now } = facts;
   const stored = storeProgress(progress);
   const { phase, reasons = [] } = stored;
-  const isChanged = verdict.phase !== phase || verdict.findings.length > 0;
+  // The public phase and reasons then differ from the planner's own, which go into the memory.
+  const hasFindings = verdict.phase !== phase || verdict.findings.length > 0;
   const pods = countPods(facts);
-  const filled = Object.entries(facts.memory).filter(([, value]) => typeof value !== 'object' || Object.keys(value).length > 0);
+  const nonEmptyMemory = Object.entries(facts.memory).filter(([, value]) => typeof value !== 'object' || Object.keys(value).length > 0);
   return {
     observedGeneration: generation,
     ...(facts.change !== undefined && { change: facts.change }),
@@ -83,7 +85,10 @@ export function buildStatus(facts: StatusFacts, before: ReloadPolicyStatus | und
       const lastTransitionTime = last?.lastTransitionTime ?? timeOf(now);
       return { ...it, message: cut(it.message, MESSAGE_MAX), observedGeneration: generation, lastTransitionTime };
     }),
-    memory: { progress: { ...stored.memory?.progress, ...(isChanged && { phase, reasons }) }, ...cutTexts(Object.fromEntries(filled)) },
+    memory: {
+      progress: { ...stored.memory?.progress, ...(hasFindings && { phase, reasons }) },
+      ...cutTexts(Object.fromEntries(nonEmptyMemory)),
+    },
   };
 }
 

@@ -3,18 +3,15 @@
  * unless it opts out or a person wrote a policy for it. The operator and `kubectl reload status` share this file.
  */
 
-import { hash } from 'node:crypto';
 import { API_VERSION } from '../../crds/kind.ts';
 import type { ReloadPolicy, WorkloadRef } from '../../crds/reload-policy.ts';
 import { hasLeft, isGenerated, replacesPods, takesNoPods } from '../inject/claim.ts';
-import { boundLabels, CLASS_ANNOTATION, GENERATED_LABEL, INJECT_LABEL, PROTECT_LABEL } from '../kube/pod-marks.ts';
-import { configIn, type Referring } from '../kube/pod-spec.ts';
+import { boundLabels, CLASS_ANNOTATION, GENERATED_LABEL, INJECT_LABEL, PROTECT_LABEL, shortHash } from '../kube/pod-marks.ts';
+import { configIn } from '../kube/pod-spec.ts';
 import { type Selectable, selects } from '../kube/selector.ts';
-import type { KubeObject } from '../kube/watch-events.ts';
+import type { KubeObject, Metadata } from '../kube/client.ts';
 import { cut } from '../text/cut.ts';
-
-type Texts = Readonly<Record<string, string>>;
-type Metadata = { readonly labels?: Texts; readonly annotations?: Texts; readonly deletionTimestamp?: string };
+import type { PodTemplate } from '../kube/workloads.ts';
 
 /** The facts about a workload that decide its protection. `labels` are those of its pod template. */
 export type Protectable = Selectable & {
@@ -28,8 +25,7 @@ export type Protectable = Selectable & {
 };
 
 export type RawProtectable = KubeObject & {
-  readonly metadata: Metadata;
-  readonly spec?: { readonly template?: { readonly metadata?: Metadata; readonly spec?: Referring } };
+  readonly spec?: { readonly template?: PodTemplate };
 };
 
 export function readProtectable(kind: WorkloadRef['kind'], { metadata, spec }: RawProtectable): Protectable {
@@ -58,7 +54,7 @@ function classIn({ annotations }: Metadata): string | null {
 /** `deployment-web`. A policy's name has at most 63 characters, so a long name ends in a hash. */
 export function generatedName({ kind, name }: WorkloadRef): string {
   const whole = `${kind.toLowerCase()}-${name}`;
-  return whole.length <= 63 ? whole : `${whole.slice(0, 53).replaceAll('.', '-')}-${hash('sha256', whole).slice(0, 8)}`;
+  return whole.length <= 63 ? whole : `${whole.slice(0, 53).replaceAll('.', '-')}-${shortHash(whole, 8)}`;
 }
 
 /** For a policy that is gone, only its name says that it was generated. */

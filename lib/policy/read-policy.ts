@@ -7,12 +7,12 @@ import { ReloadPolicy, ReloadPolicySpec, MERGED_FIELDS, ReloadClassSpec } from '
 import { isGenerated } from '../inject/claim.ts';
 import { GENERATED_LABEL } from '../kube/pod-marks.ts';
 import { conditionsIn } from '../kube/selector.ts';
-import type { KubeObject } from '../kube/watch-events.ts';
+import { type KubeObject, type Kube, pathIn, POLICIES, CLASSES } from '../kube/client.ts';
 import { API_VERSION } from '../../crds/kind.ts';
-import { type Kube, pathIn, POLICIES, CLASSES } from '../kube/client.ts';
-import { isKube } from '../kube/errors.ts';
 import { sizeOfJson } from '../limits/limiters.ts';
 import { Gates } from '../../crds/gates/gates.ts';
+import { nullIf } from '../kube/errors.ts';
+import { describeIssues } from '../text/json.ts';
 
 /** A parsed policy, or the reason why it cannot be parsed. A newer version may have written it, for example. */
 export type PolicyEntry =
@@ -29,6 +29,11 @@ export type PolicyEntry =
       readonly classFault?: string | undefined;
     }
   | { readonly kind: 'unreadable'; readonly message: string };
+
+/** The policies that could be parsed. */
+export function policiesIn(entries: readonly PolicyEntry[]): readonly ReloadPolicy[] {
+  return entries.flatMap((entry) => (entry.kind === 'policy' ? entry.policy : []));
+}
 
 export function policyWithUid(entries: readonly PolicyEntry[], uid: string): ReloadPolicy | undefined {
   const entry = entries.find((it) => it.kind === 'policy' && it.policy.metadata.uid === uid);
@@ -55,21 +60,14 @@ export function readPolicy(
   cachedIn: (namespace: string) => readonly PolicyEntry[] = () => [],
   classOf: ClassLookup = () => undefined,
 ): PolicyEntry {
-  const { spec, metadata } = raw as KubeObject & { readonly spec?: unknown; readonly metadata: { readonly generation?: number } };
+  const { spec, metadata } = raw as KubeObject & { readonly spec?: unknown };
   const isSpecUnchanged =
     before?.kind === 'policy' && metadata.generation !== undefined && before.policy.metadata.generation === metadata.generation;
-  const { refused, size = 0 } = isSpecUnchanged
-    ? before
-    : admitSpec(
-        spec,
-        cachedIn(metadata.namespace ?? '').filter((entry) => entry !== before),
-      );
+  const otherEntries = () => cachedIn(metadata.namespace ?? '').filter((entry) => entry !== before);
+  const { refused, size = 0 } = isSpecUnchanged ? before : admitSpec(spec, otherEntries());
   // EMPTY_SPEC skips the parsing of the spec. An unchanged spec is put back below.
   const parsed = ReloadPolicy.safeParse(isSpecUnchanged || refused !== undefined ? { ...raw, spec: EMPTY_SPEC } : raw);
-  if (!parsed.success) {
-    const message = parsed.error.issues.map(({ path, message }) => `${path.join('.')}: ${message}`).join('; ');
-    return { kind: 'unreadable', message };
-  }
+  if (!parsed.success) return { kind: 'unreadable', message: describeIssues(parsed.error) };
   const policy = stripPolicy(isSpecUnchanged ? { ...parsed.data, spec: before.policy.spec } : parsed.data);
   if (isSpecUnchanged) return { ...before, policy };
   if (policy.spec.className === undefined) return { kind: 'policy', policy, size, ...(refused !== undefined && { refused }) };
@@ -127,18 +125,10 @@ export async function listPolicies(
   timeoutMs: number,
   classOf?: ClassLookup,
 ): Promise<readonly ReloadPolicy[] | null> {
-  try {
-    const { items, metadata } = await kube.list<KubeObject>(pathIn(POLICIES, namespace), { ...LIST_OPTIONS, timeoutMs });
-    if (metadata.continue) return null;
-    return items.flatMap((item) => {
-      const raw = { apiVersion: API_VERSION, kind: 'ReloadPolicy', ...item };
-      const entry = readPolicy(raw, undefined, undefined, classOf);
-      return entry.kind === 'policy' ? entry.policy : [];
-    });
-  } catch (error) {
-    if (isKube(error, 'AnswerTooLarge')) return null;
-    throw error;
-  }
+  const page = await kube.list<KubeObject>(pathIn(POLICIES, namespace), { ...LIST_OPTIONS, timeoutMs }).catch(nullIf('AnswerTooLarge'));
+  if (page === null || page.metadata.continue) return null;
+  const objects = page.items.map((item) => ({ apiVersion: API_VERSION, kind: 'ReloadPolicy', ...item }));
+  return policiesIn(objects.map((raw) => readPolicy(raw, undefined, undefined, classOf)));
 }
 
 /** Drops the metadata that the operator does not need. managedFields and kubectl's last-applied annotation are as large as the policy. */
@@ -172,7 +162,7 @@ export const CLASS_WATCH = { name: CLASSES.plural, in: [null], at: () => ({ path
 
 export function readClass(raw: KubeObject): ClassEntry {
   const { data, error } = ReloadClassSpec.safeParse((raw as { readonly spec?: unknown }).spec);
-  return data ?? error.issues.map(({ path, message }) => `spec.${path.join('.')}: ${message}`).join('; ');
+  return data ?? describeIssues(error, 'spec.');
 }
 
 type Fields = Readonly<Record<string, unknown>>;

@@ -3,16 +3,17 @@
 import { randomBytes } from 'node:crypto';
 import { millis } from '../../crds/duration.ts';
 import type { Checker } from '../../crds/preflight.ts';
-import { type PodManifest, referencesIn } from '../kube/pod-spec.ts';
+import { type PodManifest, referencesIn, hasSecret } from '../kube/pod-spec.ts';
 import { checkerPod, CHECKER_LABELS, withoutSidecars } from './checker-pod.ts';
-import { digest, finalCondition, type Job, JOBS, MADE_FOR, MANAGED_BY, ONE_TRY, readLastOutput } from '../kube/jobs.ts';
-import { type Kube, pathOf, PODS } from '../kube/client.ts';
+import { finalCondition, type Job, JOBS, MADE_FOR_ANNOTATION, readLastOutput, buildJobSpec, listJobPods } from '../kube/jobs.ts';
+import { MANAGED_BY, shortHash } from '../kube/pod-marks.ts';
+import { type Kube, pathOf, findByName, pathIn } from '../kube/client.ts';
 import { isKube } from '../kube/errors.ts';
-import { troubleOf, type Troubled } from '../kube/containers.ts';
+import { troubleOf } from '../kube/containers.ts';
 import { WORKLOADS } from '../kube/workloads.ts';
 import { withRenamedSources } from '../inject/pin.ts';
-import type { SourceContent } from '../sources/content.ts';
-import { kinds, type SourceData } from '../sources/source-kinds.ts';
+import type { SourceContent, SourceKind } from '../sources/content.ts';
+import { kinds, type SourceData, sourcePath } from '../sources/source-kinds.ts';
 
 /** The content to check, and the workload whose config it is. */
 export type CheckInput = {
@@ -39,28 +40,18 @@ export type CheckVerdict =
   /** `message` is for the user. */
   | { readonly kind: 'failed'; readonly message: string };
 
-export type Check = {
-  /** Returns the current verdict. The first call starts the check. The state is in the cluster, so the next leader continues the check. */
-  readonly poll: () => Promise<CheckVerdict>;
-  /** Deletes the Job, and with it the pod and the source copies. */
-  readonly end: () => Promise<void>;
-};
+export type Check = ReturnType<typeof createCheck>;
 
-/** A finished Job is kept for this time, so that people can read its log. */
-const JOB_TTL_SECONDS = 3600;
 const RUNNING: CheckVerdict = { kind: 'running' };
 
 /** This annotation of the Job has a random part for the names of its source copies. An earlier Job's copies may still exist. */
 const COPY_SUFFIX_ANNOTATION = 'fleetreload.dev/try';
 
-type JobPod = { readonly status?: Troubled & { readonly phase?: string } };
-
-/** Runs the app's own checker, or the app itself, on content that no pod has yet. */
-export function createCheck(
-  kube: Pick<Kube, 'get' | 'list' | 'create' | 'remove'>,
-  input: CheckInput,
-  now: () => number = Date.now,
-): Check {
+/**
+ * Runs the app's own checker, or the app itself, on content that no pod has yet. The first `poll` starts the check. The state is in the
+ * cluster, so the next leader continues the check. `end` deletes the Job, and with it the pod and the source copies.
+ */
+export function createCheck(kube: Pick<Kube, 'get' | 'list' | 'create' | 'remove'>, input: CheckInput, now: () => number = Date.now) {
   const { namespace, name, checker, sources, copyLabels = {} } = input;
   const path = pathOf(JOBS, { namespace, name });
   /** The uid of the Job whose source copies all exist. */
@@ -77,12 +68,12 @@ export function createCheck(
     if (template === null) return failed('no Deployment, StatefulSet or DaemonSet makes the pods, which would say what to run');
     const spec = buildPodSpec(template, '');
     if (typeof spec === 'string') return failed(spec);
-    const fingerprint = digest(JSON.stringify([input.revision, checker, spec])).slice(0, 16);
+    const fingerprint = shortHash(JSON.stringify([input.revision, checker, spec]), 16);
     const job = await kube.get<Job>(path);
     if (job === null) return await createJob(template, fingerprint);
     if (job.metadata.deletionTimestamp !== undefined) return RUNNING;
     if (job.metadata.labels?.[MANAGED_BY] !== 'fleet-reload') return failed(`a Job ${name} is there that is not ours: delete it`);
-    if (job.metadata.annotations?.[MADE_FOR] !== fingerprint) {
+    if (job.metadata.annotations?.[MADE_FOR_ANNOTATION] !== fingerprint) {
       await kube.remove(path, { propagationPolicy: 'Background', preconditions: { uid: job.metadata.uid } });
       return RUNNING;
     }
@@ -90,10 +81,7 @@ export function createCheck(
       const copied = await createSourceCopies(job);
       if (copied.kind === 'failed') return copied;
     }
-    return await judge(
-      job,
-      referencesIn(spec).every((ref) => !ref.startsWith('Secret/')),
-    );
+    return await judge(job, !hasSecret({ refersTo: referencesIn(spec) }));
   }
 
   /** A command passes if it exits with 0. With `staysUp`, the app passes if it keeps running for that time. */
@@ -109,10 +97,9 @@ export function createCheck(
         mayQuoteOutput ? detail : `${detail}; its pod reads a Secret, so only kubectl logs -n ${namespace} job/${name} says more`,
       );
     }
-    const [pod] = await listPods(job);
-    podProblem =
-      pod === undefined ? 'no pod was made for it, which kubectl describe job explains' : (troubleOf(pod.status ?? {})?.message ?? null);
-    if (checker.staysUp === undefined || pod?.status?.phase !== 'Running') return RUNNING;
+    const [pod] = await listJobPods(kube, job);
+    podProblem = pod === undefined ? 'no pod was made for it, which kubectl describe job explains' : (troubleOf(pod)?.message ?? null);
+    if (checker.staysUp === undefined || pod?.phase !== 'Running') return RUNNING;
     podRunningSince ??= now();
     return now() - podRunningSince < millis(checker.staysUp) ? RUNNING : { kind: 'passed' };
   }
@@ -126,15 +113,10 @@ export function createCheck(
       metadata: {
         name,
         labels: { [MANAGED_BY]: 'fleet-reload', ...labels },
-        annotations: { [MADE_FOR]: fingerprint, [COPY_SUFFIX_ANNOTATION]: copySuffix },
+        annotations: { [MADE_FOR_ANNOTATION]: fingerprint, [COPY_SUFFIX_ANNOTATION]: copySuffix },
         ownerReferences,
       },
-      spec: {
-        ...ONE_TRY,
-        activeDeadlineSeconds: Math.ceil(millis(checker.timeout) / 1000),
-        ttlSecondsAfterFinished: JOB_TTL_SECONDS,
-        template: { metadata: { labels: CHECKER_LABELS }, spec: buildPodSpec(template, copySuffix) },
-      },
+      spec: buildJobSpec(checker.timeout, { metadata: { labels: CHECKER_LABELS }, spec: buildPodSpec(template, copySuffix) }),
     });
     podRunningSince = null;
     return await createSourceCopies(job);
@@ -146,18 +128,17 @@ export function createCheck(
     const ownerReferences = [{ apiVersion: 'batch/v1', kind: 'Job', name, uid: metadata.uid, controller: true }];
     for (const [i, source] of sources.entries()) {
       if (source.digest === null && source.files.length === 0) continue;
-      const { plural, bodyOf } = kinds[source.kind];
       const object = {
-        ...bodyOf(source.files),
+        ...kinds[source.kind].bodyOf(source.files),
         immutable: true,
-        metadata: { name: copyName(copySuffix, i), labels: { ...sources[i]?.labels, ...copyLabels }, ownerReferences },
+        metadata: { name: copyName(copySuffix, i), labels: { ...source.labels, ...copyLabels }, ownerReferences },
       };
       try {
-        await kube.create(pathOf({ apiVersion: 'v1', plural }, { namespace }), object);
+        await kube.create(sourcePath(source.kind, namespace), object);
       } catch (error) {
         if (!isKube(error, 'AlreadyExists')) throw error;
         // The previous leader created the copy, or a user who wants the check to read other content. The next Job uses other names.
-        if (await hasOurLabels(plural, copyName(copySuffix, i))) continue;
+        if (await hasOurLabels(source.kind, copyName(copySuffix, i))) continue;
         await kube.remove(path, { propagationPolicy: 'Background', preconditions: { uid: metadata.uid } });
         return failed(`somebody else made ${source.kind} ${copyName(copySuffix, i)}, which the check would read`);
       }
@@ -166,8 +147,8 @@ export function createCheck(
     return RUNNING;
   }
 
-  async function hasOurLabels(plural: string, object: string): Promise<boolean> {
-    const found = await kube.get<SourceData>(pathOf({ apiVersion: 'v1', plural }, { namespace, name: object }));
+  async function hasOurLabels(kind: SourceKind, object: string): Promise<boolean> {
+    const found = await kube.get<SourceData>(sourcePath(kind, namespace, object));
     return Object.entries(copyLabels).every(([label, value]) => found?.metadata.labels?.[label] === value);
   }
 
@@ -192,19 +173,8 @@ export function createCheck(
     const [kind, workloadName = ''] = owner.split(' ');
     const plural = WORKLOADS.find((it) => it.kind === kind)?.plural;
     if (plural === undefined) return null;
-    // The operator may list workloads, because it watches them. It may not get them.
-    const { items } = await kube.list<{ readonly spec: { readonly template: PodManifest } }>(
-      pathOf({ apiVersion: 'apps/v1', plural }, { namespace }),
-      {
-        query: { fieldSelector: `metadata.name=${workloadName}` },
-      },
-    );
-    return items[0]?.spec.template ?? null;
-  }
-
-  async function listPods({ metadata: { uid } }: Job): Promise<readonly JobPod[]> {
-    const query = { labelSelector: `batch.kubernetes.io/controller-uid=${uid}` };
-    return (await kube.list<JobPod>(pathOf(PODS, { namespace }), { query })).items;
+    type Workload = { readonly spec: { readonly template: PodManifest } };
+    return (await findByName<Workload>(kube, pathIn({ apiVersion: 'apps/v1', plural }, namespace), workloadName))?.spec.template ?? null;
   }
 
   function failed(detail: string): CheckVerdict {

@@ -9,15 +9,14 @@ import {
   type Container,
   type Mount,
   type PodManifest,
-  type Projection,
   type Volume,
   referencesIn,
   type Referring,
 } from '../kube/pod-spec.ts';
 import type { SourcePath } from '../protocol/protocol.ts';
 import { isSidecar } from '../kube/pod-marks.ts';
-import { singlePathOf, FILLED, type FilledVolume, filledVolumesIn } from '../inject/filled-volumes.ts';
-import { VOLUMES } from '../inject/sidecar-container.ts';
+import { singlePathOf, VOLUMES_VARIABLE, type FilledVolume, filledVolumesIn } from '../inject/filled-volumes.ts';
+import { VOLUMES_FOLDER, projectionOf } from '../inject/sidecar-container.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -99,11 +98,8 @@ function readsConfigIn({ spec: { volumes = [] } }: PodManifest): (container: Con
 function safeVolume(volume: { readonly name: string }): Fields {
   const fields = volume as Fields;
   const projected = fields['projected'] as { readonly sources?: readonly Fields[] } | undefined;
-  if (projected)
-    return {
-      name: volume.name,
-      projected: { ...projected, sources: projected.sources?.filter((it) => !('serviceAccountToken' in it)) ?? [] },
-    };
+  const sources = projected?.sources?.filter((it) => !('serviceAccountToken' in it)) ?? [];
+  if (projected) return { name: volume.name, projected: { ...projected, sources } };
   return SAFE_VOLUME_TYPES.some((kind) => kind in fields) ? fields : { name: volume.name, emptyDir: {} };
 }
 
@@ -140,7 +136,7 @@ export function withoutSidecars(pod: PodManifest): PodManifest | null {
     if (!filled.has(before.name)) return before;
     const { subPath: _, ...whole } = before;
     const subPath = singlePathOf(before, true);
-    return subPath === null ? whole : { ...whole, subPath: subPath };
+    return subPath === null ? whole : { ...whole, subPath };
   };
   const appContainers = (all: readonly Container[]) =>
     all
@@ -161,11 +157,11 @@ export function withoutSidecars(pod: PodManifest): PodManifest | null {
 /** A sidecar that was written by hand has a folder for each source, and no list. */
 function volumesFilledBy({ env = [], volumeMounts = [] }: Container): readonly FilledVolume[] {
   const valueOf = (variable: string) => env.find(({ name }) => name === variable)?.value;
-  const text = valueOf(FILLED);
+  const text = valueOf(VOLUMES_VARIABLE);
   if (text !== undefined) return filledVolumesIn(text) ?? [];
   const optional = (valueOf('FLEETRELOAD_OPTIONAL') ?? '').split(',');
   return volumeMounts.flatMap(({ name, mountPath }) => {
-    const path = mountPath.replace(VOLUMES, '');
+    const path = mountPath.replace(VOLUMES_FOLDER, '');
     return isSourcePath(path) ? [{ name, sources: [{ source: path, optional: optional.includes(path), mode: 0o644 }] }] : [];
   });
 }
@@ -177,10 +173,6 @@ function isSourcePath(path: string): path is SourcePath {
 function restoreVolume(filled: FilledVolume | undefined): Volume | undefined {
   const [first] = filled?.sources ?? [];
   if (filled === undefined || first === undefined) return undefined;
-  const sources = filled.sources.map(({ source, optional, items }): Projection => {
-    const [kind, name = ''] = source.split('/');
-    const shown = { name, optional, ...(items && { items }) };
-    return kind === 'secrets' ? { secret: shown } : { configMap: shown };
-  });
+  const sources = filled.sources.map(({ source, optional, items }) => projectionOf(source, { optional, ...(items && { items }) }));
   return { name: filled.name, projected: { defaultMode: first.mode, sources } };
 }

@@ -64,26 +64,25 @@ function isBlank({ bytes }: SourceFile): boolean {
 }
 
 /**
- * Names the parts of the change from `base` to `undone`, if `next` has all of them. Otherwise null. Keys are compared line by line, and JSON
- * member by member, so other edits of the same key hide nothing. A Secret's lines are never quoted.
+ * Detects that an edit brings back a change that a person has undone. That change went from `base` to `undone`.
+ * Returns the names of its parts if `next` has all of them, and otherwise null. Keys are compared line by line, and JSON member by
+ * member, so other edits of the same key hide nothing. A Secret's lines are never quoted.
  */
 export function findUndoneChange(base: readonly Source[], undone: readonly Source[], next: readonly Source[]): string | null {
   const names: string[] = [];
   for (const source of undone) {
-    const [before, after, now] = [filesOf(base, source), filesOf(undone, source), filesOf(next, source)];
-    for (const key of new Set([...before.keys(), ...after.keys()])) {
-      if (before.get(key) === after.get(key)) continue;
-      const [was, became, is] = [countLines(before.get(key)), countLines(after.get(key)), countLines(now.get(key))];
-      const change = (counts: ReadonlyMap<string, number>, line: string) => Math.sign((counts.get(line) ?? 0) - (was.get(line) ?? 0));
-      const changed = [...new Set([...became.keys(), ...was.keys()])].filter((line) => change(became, line) !== 0);
-      const isBack =
-        changed.length === 0 ? now.get(key) === after.get(key) : changed.every((line) => change(is, line) === change(became, line));
-      if (!isBack) return null;
-      const lines =
-        source.kind === 'Secret'
-          ? []
-          : changed.slice(0, 2).map((line) => ` ${change(became, line) > 0 ? '+' : '-'}"${firstLine(line, 40)}"`);
-      names.push(`${source.kind} ${source.name}, key ${key}${lines.join('')}`);
+    const [baseFiles, undoneFiles, nextFiles] = [filesOf(base, source), filesOf(undone, source), filesOf(next, source)];
+    for (const key of new Set([...baseFiles.keys(), ...undoneFiles.keys()])) {
+      const [baseText, undoneText, nextText] = [baseFiles.get(key), undoneFiles.get(key), nextFiles.get(key)];
+      if (baseText === undoneText) continue;
+      const [baseLines, undoneLines, nextLines] = [countLines(baseText), countLines(undoneText), countLines(nextText)];
+      /** 1 if the line was added since `base`, -1 if it was removed, and 0 otherwise. */
+      const change = (counts: ReadonlyMap<string, number>, line: string) => Math.sign((counts.get(line) ?? 0) - (baseLines.get(line) ?? 0));
+      const changed = [...new Set([...undoneLines.keys(), ...baseLines.keys()])].filter((line) => change(undoneLines, line) !== 0);
+      const hasSameChange = (line: string) => change(nextLines, line) === change(undoneLines, line);
+      if (changed.length === 0 ? nextText !== undoneText : !changed.every(hasSameChange)) return null;
+      const quote = (line: string) => ` ${change(undoneLines, line) > 0 ? '+' : '-'}"${firstLine(line, 40)}"`;
+      names.push(`${source.kind} ${source.name}, key ${key}${source.kind === 'Secret' ? '' : changed.slice(0, 2).map(quote).join('')}`);
     }
   }
   return names.length === 0 ? null : sentence(names);

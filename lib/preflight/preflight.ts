@@ -1,6 +1,9 @@
+/** Preflight checks an edit of a ConfigMap or Secret before any pod gets it. This file runs the slow checks in the background. */
+
 import { isDeepStrictEqual } from 'node:util';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { POLICY, refusalIn, shortPolicyName } from '../kube/jobs.ts';
+import { refusalIn, shortPolicyName } from '../kube/jobs.ts';
+import { POLICY_LABEL } from '../kube/pod-marks.ts';
 import type { Kube } from '../kube/client.ts';
 import { KubeError } from '../kube/errors.ts';
 import type { Log } from '../process/process.ts';
@@ -62,10 +65,9 @@ export function createChecks({ kube, onNews, log, judgeSchemas = validateInChild
     const { namespace, name } = entryAt(key)?.policy.metadata ?? {};
     log.warn({ namespace, policy: name, err: error }, 'a preflight check could not be polled; trying again');
   };
-  const queueOptions = { onError, ...(time !== undefined && { time }) };
   // A schema check takes much CPU and memory, so only one runs at a time.
-  const schemaQueue = createQueue({ ...queueOptions, workers: 1, work: checkSchemas });
-  const jobQueue = createQueue({ ...queueOptions, workers: WORKERS, perNamespace: WORKERS_PER_NAMESPACE, work: pollJob });
+  const schemaQueue = createQueue({ onError, time, workers: 1, work: checkSchemas });
+  const jobQueue = createQueue({ onError, time, workers: WORKERS, perNamespace: WORKERS_PER_NAMESPACE, work: pollJob });
 
   return {
     verdictOn,
@@ -162,7 +164,7 @@ export function buildCheckInput(
     owner,
     isSelected: selects(spec.targets, { labels: CHECKER_LABELS, owner: null }),
     // The Job is deleted with its policy.
-    metadata: { labels: { [POLICY]: name }, ownerReferences: [{ apiVersion, kind, name, uid }] },
+    metadata: { labels: { [POLICY_LABEL]: name }, ownerReferences: [{ apiVersion, kind, name, uid }] },
     copyLabels: { [KEPT_LABEL]: 'check' },
   };
 }

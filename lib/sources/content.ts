@@ -3,11 +3,12 @@
  * A revision is the content of all sources at one moment.
  */
 
-import { createHash, createHmac, randomBytes } from 'node:crypto';
+import { createHash, createHmac, randomBytes, hash } from 'node:crypto';
 import { type Assign, contentOf, type FileEntry, type SourcePath } from '../protocol/protocol.ts';
 import type { Revision } from '../../operator/plan/situation.ts';
-import { type Kube, pathOf } from '../kube/client.ts';
+import { type Kube, pathOf, SECRETS } from '../kube/client.ts';
 import { isKube } from '../kube/errors.ts';
+import { MANAGED_BY, shortHash } from '../kube/pod-marks.ts';
 
 export type SourceKind = 'ConfigMap' | 'Secret';
 
@@ -48,7 +49,7 @@ export function revisionOf(sources: readonly SourceContent[]): RevisionContent {
     source.files.map(({ key, bytes }): FileEntry => {
       const path = pathOfSource(source);
       bytesOf.set(`${path}/${key}`, bytes);
-      return { source: path, key, sha256: sha256(bytes), bytes: bytes.length, mode: FILE_MODE };
+      return { source: path, key, sha256: hash('sha256', bytes), bytes: bytes.length, mode: FILE_MODE };
     }),
   );
   return {
@@ -65,7 +66,7 @@ type Named = Pick<SourceContent, 'kind' | 'name'> & { readonly digest?: string |
 /** Returns a digest of the sources' digests. Their order does not matter, so equal content gives an equal revision. */
 export function revisionName(sources: readonly Named[]): Revision {
   const lines = sources.map(({ kind, name, digest }) => `${kind}/${name} ${digest ?? '-'}\n`).toSorted();
-  return sha256(lines.join('')).slice(0, 16);
+  return shortHash(lines.join(''), 16);
 }
 
 export function sizeOf({ files }: RevisionContent): number {
@@ -79,10 +80,6 @@ export function maxFilesIn(contents: readonly RevisionContent[]): number {
 
 export function pathOfSource({ kind, name }: { readonly kind: SourceKind; readonly name: string }): SourcePath {
   return kind === 'ConfigMap' ? `configmaps/${name}` : `secrets/${name}`;
-}
-
-function sha256(bytes: Buffer | string): string {
-  return createHash('sha256').update(bytes).digest('hex');
 }
 
 /** A revision up to this size is sent inside its assignment. That is cheaper than a `want` from each of ten thousand pods. */
@@ -99,12 +96,12 @@ export function enclosedOf(content: RevisionContent): Assign['enclosed'] | null 
  * Without a key, anybody could test passwords against it, or search for two contents with the same digest.
  */
 export function digestOf(files: readonly SourceFile[], key: Buffer): string {
-  const hash = createHmac('sha256', key);
+  const hmac = createHmac('sha256', key);
   // The lengths come first, so that two different sets of files never give the same input.
   for (const file of files.toSorted((a, b) => (a.key < b.key ? -1 : 1))) {
-    hash.update(`${file.key.length}:${file.key}${file.bytes.length}:`).update(file.bytes);
+    hmac.update(`${file.key.length}:${file.key}${file.bytes.length}:`).update(file.bytes);
   }
-  return hash.digest('hex').slice(0, 16);
+  return hmac.digest('hex').slice(0, 16);
 }
 
 /** Returns a fingerprint that identifies the digest key without revealing it. */
@@ -114,23 +111,20 @@ export function keyPrint(key: Buffer): string {
 
 const DIGEST_KEY_SECRET = 'fleet-reload-digest-key';
 
-/**
- * Reads the digest key from the operator's namespace, or creates it. The key is never rotated, because every revision's name would change.
- */
+/** Reads the digest key from the operator's namespace, or creates it. It is never rotated: every revision's name would change. */
 export async function digestKeyOf(kube: Pick<Kube, 'get' | 'create'>, namespace: string): Promise<Buffer> {
-  const secrets = { apiVersion: 'v1', plural: 'secrets' };
   const read = async () => {
-    const secret = await kube.get<{ data?: { key?: string } }>(pathOf(secrets, { namespace, name: DIGEST_KEY_SECRET }));
+    const secret = await kube.get<{ data?: { key?: string } }>(pathOf(SECRETS, { namespace, name: DIGEST_KEY_SECRET }));
     return secret === null ? null : Buffer.from(secret.data?.key ?? '', 'base64');
   };
   const existingKey = await read();
   if (existingKey !== null) return validKey(existingKey);
   try {
     const key = randomBytes(32);
-    await kube.create(pathOf(secrets, { namespace }), {
+    await kube.create(pathOf(SECRETS, { namespace }), {
       apiVersion: 'v1',
       kind: 'Secret',
-      metadata: { name: DIGEST_KEY_SECRET, labels: { 'app.kubernetes.io/managed-by': 'fleet-reload' } },
+      metadata: { name: DIGEST_KEY_SECRET, labels: { [MANAGED_BY]: 'fleet-reload' } },
       immutable: true,
       data: { key: key.toString('base64') },
     });

@@ -10,7 +10,7 @@ import type { Template } from '../kube/workloads.ts';
 /** By source, such as `ConfigMap/web`: its objects, such as `ConfigMap/web-7c8d9bk4t2`. The first one is read. A source with only its own name has no entry. */
 export type Names = NonNullable<Memory['names']>;
 
-type Named = Sourced & { readonly status?: { readonly memory?: Pick<Memory, 'names'> | undefined } | undefined };
+type PolicyWithNames = Sourced & { readonly status?: { readonly memory?: Pick<Memory, 'names'> | undefined } | undefined };
 
 /** Kubernetes keeps ten old templates by default. */
 const MAX_OBJECTS = 12;
@@ -18,15 +18,20 @@ const MAX_OBJECTS = 12;
 /** One object of a workload's newest template, and the objects that its older templates have in that place. */
 type Lineage = { readonly objects: readonly [string, ...string[]]; readonly since: number };
 
-/** Follows each source to the object that the newest template uses. `templates`: those of the policy's workloads. */
-export function followNames(policy: Named, templates: readonly Template[]): Names {
-  const isNamed = policy.spec.sources.length > 0;
-  const before = isNamed ? {} : (policy.status?.memory?.names ?? {});
+/**
+ * Follows each source to the object that the newest pod template uses. `templates`: those of the policy's workloads.
+ * 1. Each source begins with the objects that it olderPlaces before.
+ * 2. Each object of a newest template is traced through the older templates (its lineage), which tells its source.
+ * 3. That source then has the object in use first, and the older objects after it.
+ */
+export function followNames(policy: PolicyWithNames, templates: readonly Template[]): Names {
+  const namesItsSources = policy.spec.sources.length > 0;
+  const before = namesItsSources ? {} : (policy.status?.memory?.names ?? {});
   const sources = sourcesOfPolicy(policy);
   const known = new Set(sources.map(({ kind, name }) => `${kind}/${name}`));
-  // Pods read a renewed source by its own name. A policy that names its sources means these names, whatever else a volume had before.
+  // Pods read a renewed source by its own name. A policy that names its sources means these names, whatever else a volume olderPlaces before.
   const renewed = new Set(policy.status?.memory?.progress?.renewed?.map(({ source }) => source));
-  const lineages = [...Map.groupBy(templates, ({ owner }) => owner).values()].flatMap((own) => findLineages(own, !isNamed));
+  const lineages = [...Map.groupBy(templates, ({ owner }) => owner).values()].flatMap((own) => findLineages(own, !namesItsSources));
   const sourceOf = ({ objects }: Lineage) =>
     objects.flatMap((object) => [object, sourceFor(before, object), withoutHash(object)]).find((it) => known.has(it)) ??
     withoutHash(objects[0]);
@@ -38,12 +43,12 @@ export function followNames(policy: Named, templates: readonly Template[]): Name
   }
   const inUse = new Set(lineages.map(({ objects }) => objects[0]));
   for (const [source, all] of Map.groupBy(lineages, sourceOf)) {
-    if ((isNamed && !known.has(source)) || renewed.has(source)) continue;
+    if ((namesItsSources && !known.has(source)) || renewed.has(source)) continue;
     const newestFirst = all.toSorted((a, b) => b.since - a.since).map(({ objects }) => objects);
     // Two workloads may use different objects on purpose. Unless the policy says that they are one source, it keeps its object, and the other is a new source.
-    const kept = [source, before[source]?.[0]].find((object) => object !== undefined && inUse.has(object) && !isNamed);
+    const kept = [source, before[source]?.[0]].find((object) => object !== undefined && inUse.has(object) && !namesItsSources);
     const [current = source] = kept === undefined ? (newestFirst[0] ?? []) : [kept];
-    const others = newestFirst.flat().filter((object) => !known.has(object) && (isNamed || !inUse.has(object)));
+    const others = newestFirst.flat().filter((object) => !known.has(object) && (namesItsSources || !inUse.has(object)));
     const objects = [...new Set([current, ...others])].slice(0, MAX_OBJECTS);
     if (objects.some((object) => object !== source)) names[source] = objects;
     else delete names[source];
@@ -58,10 +63,10 @@ function findLineages(templates: readonly Template[], byPlace: boolean): readonl
   const stems = new Set(places.map(([object]) => withoutHash(object)));
   return places.map(([object, place]) => {
     const predecessors = older.flatMap((template) => {
-      const had = Object.entries(template.places ?? {});
+      const olderPlaces = Object.entries(template.places ?? {});
       const found =
-        had.find(([other]) => withoutHash(other) === withoutHash(object)) ??
-        had.find(([other, otherPlace]) => byPlace && otherPlace === place && !stems.has(withoutHash(other)));
+        olderPlaces.find(([other]) => withoutHash(other) === withoutHash(object)) ??
+        olderPlaces.find(([other, otherPlace]) => byPlace && otherPlace === place && !stems.has(withoutHash(other)));
       return found?.[0] ?? [];
     });
     return { objects: [object, ...predecessors], since: newest?.since ?? 0 };

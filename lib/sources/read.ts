@@ -29,7 +29,7 @@ export type Reading = { readonly renewed?: readonly Renewed[] } & (
   | {
       readonly kind: 'present';
       readonly revision: RevisionContent;
-      readonly observed: readonly Observed[];
+      readonly observed: readonly ObservedSource[];
       readonly changedBy: string | null;
       /** The different values of the sources' annotation `fleetreload.dev/change`. */
       readonly changes?: readonly string[];
@@ -37,13 +37,13 @@ export type Reading = { readonly renewed?: readonly Renewed[] } & (
       readonly editedAt: ReadonlyMap<string, number>;
     }
   | { readonly kind: 'unknown'; readonly message: string }
-  | { readonly kind: 'held'; readonly reason: SourceFault; readonly message: string; readonly observed: readonly Observed[] }
+  | { readonly kind: 'held'; readonly reason: SourceFault; readonly message: string; readonly observed: readonly ObservedSource[] }
 );
 
 /** `source`: as pods refer to it, such as `Secret/app-tls`. */
 export type Renewed = { readonly source: string; readonly digest: string };
 
-export type Observed = { readonly kind: 'ConfigMap' | 'Secret'; readonly name: string; readonly resourceVersion: string };
+export type ObservedSource = { readonly kind: 'ConfigMap' | 'Secret'; readonly name: string; readonly resourceVersion: string };
 
 type ReadOptions = {
   /** Leaves the sources that a controller renews out of the revision. */
@@ -53,11 +53,7 @@ type ReadOptions = {
 };
 
 /** Reads sources. `policy` is the policy's key, `NAMESPACE/NAME`. */
-export type SourceReader = {
-  readonly read: (policy: string, sources: readonly Source[], how?: ReadOptions) => Promise<Reading>;
-  /** Drops the cached objects that only this policy names. */
-  readonly forget: (policy: string) => void;
-};
+export type SourceReader = ReturnType<typeof sourceReader>;
 
 /** One entry for each source. Null means that the object does not exist. */
 type SourceObjects = readonly (ReadObject | null)[];
@@ -68,20 +64,22 @@ export function sourceReader(
   versionOf: (kind: Source['kind'], namespace: string, name: string) => string | null,
   digestKey: Buffer,
   labelRules: readonly string[] = [],
-): SourceReader {
+) {
   const objects = createSourceCache(kube, versionOf, labelRules);
   /** This cache keeps no revision alive. A revision stays in it while the leader keeps it for a policy, and there it counts against the namespace's limit. */
   const revisions = createWeakCache<RevisionContent>();
 
   return {
+    /** Drops the cached objects that only this policy names. */
     forget: objects.forget,
-    read: async (policy, sources, { isRenewedApart = false, isFresh = false } = {}) => {
+    read: async (
+      policy: string,
+      sources: readonly Source[],
+      { isRenewedApart = false, isFresh = false }: ReadOptions = {},
+    ): Promise<Reading> => {
       try {
-        const found = await objects.read(
-          policy,
-          sources.map(({ object, ...source }) => ({ ...source, name: object ?? source.name })),
-          isFresh,
-        );
+        const byObjectName = sources.map(({ object, ...source }) => ({ ...source, name: object ?? source.name }));
+        const found = await objects.read(policy, byObjectName, isFresh);
         return await (isRenewedApart ? withoutRenewed : readCached)(namespaceOf(policy), sources, found);
       } catch (error) {
         // A read error is never a change.
@@ -107,12 +105,8 @@ export function sourceReader(
 
   /** The same objects are digested once, however many reconciles and policies look at them. */
   function readCached(namespace: string, sources: readonly Source[], found: SourceObjects): Promise<Reading> {
-    return buildReading(sources, found, () => {
-      const versions = found.map((object) => object?.resourceVersion);
-      return revisions(hash('sha256', JSON.stringify([namespace, sources, versions])), async () =>
-        buildRevision(sources, found, digestKey),
-      );
-    });
+    const key = () => hash('sha256', JSON.stringify([namespace, sources, found.map((object) => object?.resourceVersion)]));
+    return buildReading(sources, found, () => revisions(key(), async () => buildRevision(sources, found, digestKey)));
   }
 }
 
@@ -125,33 +119,25 @@ async function buildReading(
   const observed = found.flatMap(({ source, object }) =>
     object === null ? [] : [{ kind: source.kind, name: source.object ?? source.name, resourceVersion: object.resourceVersion }],
   );
+  const held = (reason: SourceFault, message: string): Reading => ({ kind: 'held', reason, message, observed });
   const missing = found
     .filter(({ source, object }) => object === null && !source.optional)
     .map(({ source }) => `${source.kind} ${source.object ?? source.name}`);
-  if (missing.length > 0)
-    return {
-      kind: 'held',
-      reason: 'SourceMissing',
-      message: `${missing.toSorted().join(', ')} is not there: the pods keep their config`,
-      observed,
-    };
+  if (missing.length > 0) return held('SourceMissing', `${missing.toSorted().join(', ')} is not there: the pods keep their config`);
 
   const overMemoryLimit = found.find(({ object }) => object?.isLeftOut)?.source;
   if (overMemoryLimit !== undefined) {
     const message = `there is no room for ${overMemoryLimit.kind} ${overMemoryLimit.name}: the sources of a namespace have at most ${MAX_NAMESPACE_BYTES} bytes together`;
-    return { kind: 'held', reason: 'SourceTooLarge', message, observed };
+    return held('SourceTooLarge', message);
   }
   const withTooManyKeys = found.find(({ object }) => object !== null && object.files.length > MAX_KEYS)?.source;
-  if (withTooManyKeys !== undefined)
-    return {
-      kind: 'held',
-      reason: 'SourceTooLarge',
-      message: `${withTooManyKeys.kind} ${withTooManyKeys.name} has more than ${MAX_KEYS} keys, the limit for all sources of a policy together: remove keys`,
-      observed,
-    };
+  if (withTooManyKeys !== undefined) {
+    const message = `${withTooManyKeys.kind} ${withTooManyKeys.name} has more than ${MAX_KEYS} keys, the limit for all sources of a policy together: remove keys`;
+    return held('SourceTooLarge', message);
+  }
 
   const revision = await makeRevision();
-  if (typeof revision === 'string') return { kind: 'held', reason: 'SourceTooLarge', message: revision, observed };
+  if (typeof revision === 'string') return held('SourceTooLarge', revision);
   const changes = [...new Set(objects.flatMap((object) => object?.change || []))];
   return { kind: 'present', revision, observed, changes, changedBy: changedBy(objects), editedAt: editTimes(sources, objects) };
 }
@@ -178,9 +164,7 @@ function selectFiles(files: readonly SourceFile[], keys: Source['keys']): readon
   return files.filter(({ key }) => wanted.has(key));
 }
 
-/**
- * Returns who last edited the sources, if they still give this revision. Otherwise nobody edited them to get it, and the result is null.
- */
+/** Returns who last edited the sources, if they still give this revision. Otherwise nobody edited them to get it: null. */
 export function editorOfRevision(reading: Reading, revision: string | null): string | null {
   return reading.kind === 'present' && reading.revision.name === revision ? reading.changedBy : null;
 }

@@ -3,13 +3,13 @@
  * A pod that refers to such a copy is pinned, and the copy's name is its pin. This file also builds and recognizes these names.
  */
 
-import { createHash } from 'node:crypto';
-import { type Kube, pathOf } from '../kube/client.ts';
+import type { Kube } from '../kube/client.ts';
 import { isKube, KubeError } from '../kube/errors.ts';
 import { createRecentlyCreated } from '../kube/cache.ts';
 import { createExpiring } from '../limits/limiters.ts';
 import { createWeakCache, digestOf, keyPrint, type RevisionContent, revisionOf, type SourceContent, type SourceKind } from './content.ts';
-import { kinds, type SourceData } from './source-kinds.ts';
+import { kinds, type SourceData, sourcePath } from './source-kinds.ts';
+import { MANAGED_BY, shortHash } from '../kube/pod-marks.ts';
 
 /** This label is on every object that the operator stores. An object without it is never rewritten or collected. */
 export const KEPT_LABEL = 'fleetreload.dev/kept';
@@ -23,23 +23,10 @@ const KEY_ANNOTATION = 'fleetreload.dev/digest-key';
 /** One source of a revision, as the status lists it. */
 export type SourceRef = { readonly kind: SourceKind; readonly name: string; readonly digest?: string | null | undefined };
 
+type CopyRef = SourceRef & { readonly digest: string };
+
 /** Revisions, content-addressed: an immutable object of the source's own kind for each source and digest. */
-export type Revisions = {
-  /** Stores the copies, and recreates deleted ones. Returns null, or a message if a copy is refused or exists with other content. */
-  readonly store: (namespace: string, revision: Pick<RevisionContent, 'sources'>) => Promise<string | null>;
-  /** Loads the copies and checks their digests. Returns a message if a copy is gone or has other content. */
-  readonly load: (namespace: string, sources: readonly SourceRef[]) => Promise<RevisionContent | string>;
-  /** Loads the copy that pods are pinned to, whichever digest key named it. The result has our own digest. Null if there is no such copy. */
-  readonly loadPin: (namespace: string, source: SourceRef) => Promise<SourceContent | null>;
-  /** Returns a reference such as `ConfigMap/web-0123456789abcdef` with our own digest of the copy's content. */
-  readonly withOwnDigest: (namespace: string, pin: string) => Promise<string>;
-  /**
-   * Whether the operator created the object. The label alone can be forged, so the object must also be immutable and have the right digest.
-   */
-  readonly isKept: (kind: SourceKind, object: SourceData) => boolean;
-  /** The fingerprint of the digest key. The status stores it with the revisions' names. */
-  readonly digestKey: string;
-};
+export type Revisions = ReturnType<typeof createRevisions>;
 
 /** `web-config` with digest 3f2a… is stored in `web-config-3f2a…`. A long name is cut, so that the digest fits. */
 export function keptName(source: string, digest: string): string {
@@ -62,7 +49,7 @@ export function stableName(source: string): string {
 export function stableNameFor(source: string, policy: string): string {
   const name = `${source}${POLICY_INFIX}${policy}`;
   if (name.length <= 246) return stableName(name);
-  return stableName(`${ownStablePrefix(source)}${createHash('sha256').update(name).digest('hex').slice(0, 16)}`);
+  return stableName(`${ownStablePrefix(source)}${shortHash(name, 16)}`);
 }
 
 /** Whether pods of any policy start on that object in place of the source. */
@@ -83,7 +70,7 @@ export function createRevisions(
   digestKey: Buffer,
   hasOurLabel: (kind: SourceKind, namespace: string, name: string) => boolean,
   now: () => number = Date.now,
-): Revisions {
+) {
   const recentlyCreated = createRecentlyCreated();
   const keyFingerprint = keyPrint(digestKey);
   /** Policies with the same sources share one loaded revision. */
@@ -92,25 +79,29 @@ export function createRevisions(
   const ownDigests = createExpiring<string>(10_000, now);
 
   return {
-    store: async (namespace, { sources }) => {
+    /** Stores the copies, and recreates deleted ones. Returns null, or a message if a copy is refused or exists with other content. */
+    store: async (namespace: string, { sources }: Pick<RevisionContent, 'sources'>): Promise<string | null> => {
       for (const source of sources) {
         const message = await storeSource(namespace, source);
         if (message !== null) return message;
       }
       return null;
     },
-    load: (namespace, refs) =>
+    /** Loads the copies and checks their digests. Returns a message if a copy is gone or has other content. */
+    load: (namespace: string, refs: readonly SourceRef[]): Promise<RevisionContent | string> =>
       loadShared(`${namespace} ${JSON.stringify(refs.map(({ kind, name, digest }) => [kind, name, digest]))}`, async () => {
         const loaded = await Promise.all(refs.map((ref) => loadSource(namespace, ref)));
         const failures = loaded.filter((it) => typeof it === 'string');
         return failures.length > 0 ? failures.join('; ') : revisionOf(loaded.filter((it) => typeof it !== 'string'));
       }),
-    loadPin: async (namespace, { kind, name, digest }) => {
+    /** Loads the copy that pods are pinned to, whichever digest key named it. The result has our own digest. Null if there is no such copy. */
+    loadPin: async (namespace: string, { kind, name, digest }: SourceRef): Promise<SourceContent | null> => {
       if (digest == null) return { kind, name, digest: null, files: [] };
       const copy = await readPin(namespace, kind, keptName(name, digest));
       return copy && { kind, name, ...copy };
     },
-    withOwnDigest: async (namespace, pin) => {
+    /** Returns a reference such as `ConfigMap/web-0123456789abcdef` with our own digest of the copy's content. */
+    withOwnDigest: async (namespace: string, pin: string): Promise<string> => {
       const [kind, name] = pin.split('/') as [SourceKind, string];
       if (!hasOurLabel(kind, namespace, name)) return pin;
       const digest =
@@ -118,20 +109,21 @@ export function createRevisions(
       ownDigests.set(`${namespace}/${pin}`, digest, Number.POSITIVE_INFINITY);
       return `${withoutDigest(pin)}${digest}`;
     },
-    isKept: (kind, object) => {
+    /**
+     * Whether the operator created the object. The label alone can be forged, so the object must also be immutable and have the right digest.
+     */
+    isKept: (kind: SourceKind, object: SourceData): boolean => {
       const { name, labels } = object.metadata;
-      return (
-        labels?.[KEPT_LABEL] === 'revision' &&
-        object.immutable === true &&
-        name.endsWith(`-${digestOf(kinds[kind].filesOf(object), digestKey)}`)
-      );
+      if (labels?.[KEPT_LABEL] !== 'revision' || object.immutable !== true) return false;
+      return name.endsWith(`-${digestOf(kinds[kind].filesOf(object), digestKey)}`);
     },
+    /** The fingerprint of the digest key. The status stores it with the revisions' names. */
     digestKey: keyFingerprint,
   };
 
   /** Only accounts that may write a policy's status can set KEPT_LABEL, so the label is trusted as the status is. */
   async function readPin(namespace: string, kind: SourceKind, name: string) {
-    const object = await kube.get<SourceData>(pathOf({ apiVersion: 'v1', plural: kinds[kind].plural }, { namespace, name }));
+    const object = await kube.get<SourceData>(sourcePath(kind, namespace, name));
     if (object?.metadata.labels?.[KEPT_LABEL] !== 'revision') return null;
     const files = kinds[kind].filesOf(object);
     return { digest: digestOf(files, digestKey), files, labels: object.metadata.labels };
@@ -140,7 +132,6 @@ export function createRevisions(
   async function storeSource(namespace: string, { kind, name, digest, files, labels }: SourceContent): Promise<string | null> {
     if (digest === null) return null;
     const copyName = keptName(name, digest);
-    const { plural, bodyOf } = kinds[kind];
     const cacheKey = `${kind}/${namespace}/${copyName}`;
     if (hasOurLabel(kind, namespace, copyName)) {
       recentlyCreated.delete(cacheKey);
@@ -148,26 +139,19 @@ export function createRevisions(
     }
     if (recentlyCreated.isRecent(cacheKey, now())) return null;
     try {
-      await kube.create(pathOf({ apiVersion: 'v1', plural }, { namespace }), {
-        ...bodyOf(files),
-        immutable: true,
-        metadata: {
-          ...metadataOf(copyName, 'revision', labels),
-          annotations: { [SOURCE_ANNOTATION]: name, [KEY_ANNOTATION]: keyFingerprint },
-        },
-      });
+      const annotations = { [SOURCE_ANNOTATION]: name, [KEY_ANNOTATION]: keyFingerprint };
+      const metadata = { ...metadataOf(copyName, 'revision', labels), annotations };
+      await kube.create(sourcePath(kind, namespace), { ...kinds[kind].bodyOf(files), immutable: true, metadata });
       recentlyCreated.add(cacheKey, now());
       return null;
     } catch (error) {
-      if (isKube(error, 'AlreadyExists')) return await checkExistingCopy(namespace, { kind, name, digest });
+      if (isKube(error, 'AlreadyExists')) {
+        const existing = await readSource(namespace, { kind, name, digest });
+        return typeof existing === 'string' ? `${existing}: delete it, and it is made anew` : null;
+      }
       if (error instanceof KubeError && error.kind === 'refusal') return `${kind} ${copyName} could not be kept: ${error.message}`;
       throw error;
     }
-  }
-
-  async function checkExistingCopy(namespace: string, ref: SourceRef & { digest: string }): Promise<string | null> {
-    const copy = await readSource(namespace, ref);
-    return typeof copy === 'string' ? `${copy}: delete it, and it is made anew` : null;
   }
 
   async function loadSource(namespace: string, ref: SourceRef): Promise<SourceContent | string> {
@@ -178,17 +162,13 @@ export function createRevisions(
   }
 
   /** Returns null if the copy does not exist, and a message if it is not ours or does not match its digest. */
-  async function readSource(
-    namespace: string,
-    { kind, name, digest }: SourceRef & { digest: string },
-  ): Promise<SourceContent | string | null> {
-    const { plural, filesOf } = kinds[kind];
+  async function readSource(namespace: string, { kind, name, digest }: CopyRef): Promise<SourceContent | string | null> {
     const copyName = keptName(name, digest);
-    const object = await kube.get<SourceData>(pathOf({ apiVersion: 'v1', plural }, { namespace, name: copyName }));
+    const object = await kube.get<SourceData>(sourcePath(kind, namespace, copyName));
     if (object === null) return null;
     // The user who created the object could replace it later, while pods run on it.
     if (object.metadata.labels?.[KEPT_LABEL] === undefined) return `${kind} ${copyName} is not ours, and has the name of a revision`;
-    const files = filesOf(object);
+    const files = kinds[kind].filesOf(object);
     if (digestOf(files, digestKey) === digest) return { kind, name, digest, files, labels: object.metadata.labels };
     const copyKeyFingerprint = object.metadata.annotations?.[KEY_ANNOTATION];
     return copyKeyFingerprint === undefined || copyKeyFingerprint === keyFingerprint
@@ -198,7 +178,7 @@ export function createRevisions(
 }
 
 export function metadataOf(name: string, role: 'revision' | 'stable', labels: SourceContent['labels'] = {}) {
-  return { name, labels: { ...labels, [KEPT_LABEL]: role, 'app.kubernetes.io/managed-by': 'fleet-reload' } };
+  return { name, labels: { ...labels, [KEPT_LABEL]: role, [MANAGED_BY]: 'fleet-reload' } };
 }
 
 /** The digest of an optional source that is absent. No object with this digest is ever created. */

@@ -1,8 +1,10 @@
+/** Caches the content of the ConfigMaps and Secrets that policies name. The watch has only their metadata, and says when to read again. */
+
 import { CHANGE, CHANGE_MAX } from '../../crds/names.ts';
 import type { Source } from '../../crds/source.ts';
-import { type Kube, pathOf } from '../kube/client.ts';
+import type { Kube, Labels } from '../kube/client.ts';
 import type { SourceFile } from './content.ts';
-import { editorOf, isRenewed, kinds, type Labels, labelsForCopy, type SourceData } from './source-kinds.ts';
+import { editorOf, isRenewed, kinds, labelsForCopy, type SourceData, sourcePath } from './source-kinds.ts';
 import { cut } from '../text/cut.ts';
 
 /** The cached part of a ConfigMap or Secret. */
@@ -19,17 +21,7 @@ export type ReadObject = {
   /** The labels for the object's copies. */
   readonly labels: Labels;
 };
-type Edit = { readonly manager?: string; readonly time?: string };
-
-type SourceCache = {
-  /**
-   * Returns the object of each source, or null if it does not exist. `policy` is `NAMESPACE/NAME`.
-   * An object is read once for each resourceVersion, unless `isFresh` is set.
-   */
-  readonly read: (policy: string, sources: readonly Source[], isFresh: boolean) => Promise<readonly (ReadObject | null)[]>;
-  /** Drops the objects that only this policy names. */
-  readonly forget: (policy: string) => void;
-};
+type Edit = { readonly manager?: string | undefined; readonly time?: string | undefined };
 
 /** The memory for all sources of one namespace. Stable revisions and candidates can take as much again. */
 export const MAX_NAMESPACE_BYTES = 64 * 1024 * 1024;
@@ -43,17 +35,21 @@ type NamespaceCache = {
   readonly readers: Map<string, number>;
 };
 
-/** Caches the ConfigMaps and Secrets that policies name. Each object is kept once, for as long as a policy names it. */
+/** Each object is kept once, for as long as a policy names it. */
 export function createSourceCache(
   kube: Pick<Kube, 'get'>,
   versionOf: (kind: Source['kind'], namespace: string, name: string) => string | null,
   labelRules: readonly string[],
-): SourceCache {
+) {
   const caches = new Map<string, NamespaceCache>();
   const inFlight = new Map<string, Promise<ReadObject | null>>();
 
   return {
-    read: async (policy, sources, isFresh) => {
+    /**
+     * Returns the object of each source, or null if it does not exist. `policy` is `NAMESPACE/NAME`.
+     * An object is read once for each resourceVersion, unless `isFresh` is set.
+     */
+    read: async (policy: string, sources: readonly Source[], isFresh: boolean): Promise<readonly (ReadObject | null)[]> => {
       const namespace = namespaceOf(policy);
       const cache: NamespaceCache = caches.get(namespace) ?? { objects: new Map(), named: new Map(), readers: new Map() };
       caches.set(namespace, cache);
@@ -65,7 +61,8 @@ export function createSourceCache(
       if (before.some((sourceKey) => !sourceKeys.includes(sourceKey))) dropUnused(cache);
       return await Promise.all(sources.map((source) => readIfChanged(namespace, cache, source, isFresh)));
     },
-    forget: (policy) => {
+    /** Drops the objects that only this policy names. */
+    forget: (policy: string): void => {
       const namespace = namespaceOf(policy);
       const cache = caches.get(namespace);
       const sourceKeys = cache?.named.get(policy);
@@ -94,13 +91,12 @@ export function createSourceCache(
 
   /** Reads the object from the API server. The watch has only metadata. */
   async function fetchObject(namespace: string, { objects }: NamespaceCache, { kind, name }: Source): Promise<ReadObject | null> {
-    const { plural, filesOf } = kinds[kind];
-    const raw = await kube.get<SourceData>(pathOf({ apiVersion: 'v1', plural }, { namespace, name }));
+    const raw = await kube.get<SourceData>(sourcePath(kind, namespace, name));
     const sourceKey = keyOfSource({ kind, name });
     objects.delete(sourceKey);
     if (raw === null) return null;
     const { resourceVersion, managedFields = [], annotations = {} } = raw.metadata;
-    const files = filesOf(raw);
+    const files = kinds[kind].filesOf(raw);
     const isLeftOut = [...objects.values()].reduce((sum, object) => sum + bytesOf(object.files), bytesOf(files)) > MAX_NAMESPACE_BYTES;
     const object = {
       resourceVersion,
@@ -134,9 +130,7 @@ function dropUnused({ objects, readers }: NamespaceCache): void {
 /** Returns the newest of an object's managedFields entries. */
 export function latestEdit(edits: readonly Edit[]): Edit | null {
   const [last] = edits.toSorted((a, b) => ((a.time ?? '') < (b.time ?? '') ? 1 : -1));
-  return last === undefined
-    ? null
-    : { ...(last.manager !== undefined && { manager: last.manager }), ...(last.time !== undefined && { time: last.time }) };
+  return last === undefined ? null : { manager: last.manager, time: last.time };
 }
 
 /** Estimates the memory of these files. With many small values, the keys take more than the values. */

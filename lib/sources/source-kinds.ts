@@ -5,6 +5,7 @@ import { MAX_REVISION_FILES } from '../protocol/protocol.ts';
 import type { SourceFile, SourceKind } from './content.ts';
 import { GROUP, CHANGED_BY, COPIER, COPIED_VERSION } from '../../crds/kind.ts';
 import { firstLine } from '../text/one-line.ts';
+import { type KubeObject, type Metadata, pathOf, type Labels } from '../kube/client.ts';
 
 /** One kind of source: how its object is read, and how its content is kept in an object of the same kind. */
 type SourceObject = {
@@ -14,16 +15,11 @@ type SourceObject = {
 };
 
 export type SourceData = {
-  readonly metadata: {
-    readonly name: string;
+  readonly metadata: KubeObject['metadata'] & {
     readonly namespace: string;
-    readonly uid: string;
-    readonly resourceVersion: string;
-    readonly labels?: Readonly<Record<string, string>>;
-    readonly annotations?: Readonly<Record<string, string>>;
-    readonly ownerReferences?: NonNullable<Marked['ownerReferences']>;
     readonly managedFields?: readonly { readonly manager?: string; readonly time?: string }[];
   };
+  readonly type?: string;
   readonly immutable?: boolean;
   readonly data?: Readonly<Record<string, string>>;
   readonly binaryData?: Readonly<Record<string, string>>;
@@ -71,25 +67,16 @@ export const secret: SourceObject = {
 
 export const kinds: Readonly<Record<SourceKind, SourceObject>> = { ConfigMap: configMap, Secret: secret };
 
+/** The path of a ConfigMap or Secret. Without a name, it is the path of all of that kind in the namespace. */
+export function sourcePath(kind: SourceKind, namespace: string, name?: string): string {
+  return pathOf({ apiVersion: 'v1', plural: kinds[kind].plural }, { namespace, ...(name !== undefined && { name }) });
+}
+
 /** Decodes a text into a buffer with its own memory. A small buffer from `Buffer.from` keeps a shared pool of some KiB alive. */
 export function ownBytes(text: string, encoding: 'utf8' | 'base64'): Buffer {
   const bytes = Buffer.allocUnsafeSlow(Buffer.byteLength(text, encoding));
   return bytes.subarray(0, bytes.write(text, encoding));
 }
-
-type Owner = {
-  readonly apiVersion?: string;
-  readonly kind?: string;
-  readonly name?: string;
-  readonly uid?: string;
-  readonly controller?: boolean;
-};
-
-export type Marked = {
-  readonly labels?: Readonly<Record<string, string>>;
-  readonly annotations?: Readonly<Record<string, string>>;
-  readonly ownerReferences?: readonly Owner[];
-};
 
 /** `owner`: the API group of the object that owns the Secret. `mark`: an annotation or a label of the Secret. */
 type Writer = { readonly by: 'people' | 'machine'; readonly owner?: string; readonly mark?: string };
@@ -108,7 +95,7 @@ const WRITERS: readonly Writer[] = [
 ];
 
 /** Whether a machine renews the object, so that its old content may have expired. An object of an unknown controller counts as renewed. */
-export function isRenewed(object: Marked): boolean {
+export function isRenewed(object: Metadata): boolean {
   const { labels = {}, annotations = {}, ownerReferences = [] } = object;
   const groups = ownerReferences.map(({ apiVersion = '' }) => apiVersion.split('/')[0]);
   const writer = WRITERS.find(
@@ -118,15 +105,13 @@ export function isRenewed(object: Marked): boolean {
 }
 
 /** Returns the editor to show to people. For a copy by an ExternalConfig, the annotations name the original editor and version. */
-export function editorOf(manager: string, { annotations = {} }: Marked): string {
+export function editorOf(manager: string, { annotations = {} }: Metadata): string {
   if (manager !== COPIER) return manager;
   const { [CHANGED_BY]: by = manager, [COPIED_VERSION]: version } = annotations;
   return firstLine(version === undefined ? by : `${by} (${version})`, MAX_EDITOR_LENGTH);
 }
 
 const MAX_EDITOR_LENGTH = 253;
-
-export type Labels = Readonly<Record<string, string>>;
 
 /** With these labels a tool would take the copy for an object of its own, and prune it or load it a second time. */
 const TOOL_KEYS = [

@@ -1,12 +1,16 @@
+/**
+ * Writes and reads the objects `<source>-stable`. Each is a copy of a ConfigMap or Secret with the last content that passed all waves.
+ * Sidecars start on these objects while the operator does not answer. A policy that has lost its status finds its stable revision there.
+ */
+
 import type { Source } from '../../crds/source.ts';
-import { type Kube, pathOf } from '../kube/client.ts';
+import type { Kube, Labels } from '../kube/client.ts';
 import { isRefused } from '../kube/errors.ts';
 import { digestOf, type RevisionContent, revisionOf, type SourceContent, type SourceFile, type SourceKind } from './content.ts';
-import { kinds, type Labels, type SourceData } from './source-kinds.ts';
+import { kinds, type SourceData, sourcePath } from './source-kinds.ts';
 import { KEPT_LABEL, metadataOf, SOURCE_ANNOTATION, stableName, stableNameFor } from './revisions.ts';
+import { POLICY_LABEL } from '../kube/pod-marks.ts';
 
-/** This label names the policy that wrote a stable object. */
-export const POLICY_LABEL = 'fleetreload.dev/policy';
 /** This annotation has a keyed digest of the policy's name and all its sources. Users cannot forge it, or copy it from another policy. */
 const SIGNATURE_ANNOTATION = 'fleetreload.dev/together';
 /** The source does not exist. An empty object takes the name, so that nobody else can make it. */
@@ -14,20 +18,7 @@ const ABSENT_ANNOTATION = 'fleetreload.dev/absent';
 /** `<digest of this content> <digest of the live content>`, and `refused` if the live content is in quarantine. A backup has it, unlike the status. */
 const RECORD_ANNOTATION = 'fleetreload.dev/record';
 
-/**
- * Writes and reads the objects `<source>-stable`, on which pods start while the operator does not answer. They change when a revision
- * becomes stable.
- */
-export type Stables = {
-  /** Whether all stable objects exist and are unchanged since we wrote them, as far as the watch knows. */
-  readonly isStableWritten: (owner: StableOwner, revision: RevisionContent) => boolean;
-  /** Returns null, or a message if an object belongs to a user or the API server refuses the write. */
-  readonly writeStable: (owner: StableOwner, revision: RevisionContent, live?: LiveContent) => Promise<string | null>;
-  /** Returns null if a required source has no stable object, or if the objects belong to another policy or to different revisions. */
-  readonly loadStable: (owner: StableOwner, sources: readonly Source[]) => Promise<StoredStable | null>;
-  /** Forgets a deleted policy. `policy` is `NAMESPACE/NAME`. */
-  readonly forgetStable: (policy: string) => void;
-};
+export type Stables = ReturnType<typeof createStables>;
 
 /** One revision that the operator wrote for pods to start on, and the policy for which it wrote it. */
 export type StoredStable = {
@@ -40,6 +31,7 @@ export type StoredStable = {
   readonly hasOtherKey: boolean;
 };
 
+/** The sources as they are in the cluster now. `isRefused`: that content is in quarantine. */
 type LiveContent = { readonly sources: readonly SourceContent[]; readonly isRefused: boolean };
 
 export type StableOwner = {
@@ -56,14 +48,15 @@ export function createStables(
   kube: Pick<Kube, 'get' | 'create' | 'replace'>,
   digestKey: Buffer,
   versionOf: (kind: SourceKind, namespace: string, name: string) => string | null,
-): Stables {
+) {
   /** By the policy's key: the revision that was found, and the objects and versions that were read. This cache keeps no content alive. */
-  const loaded = new Map<string, { readonly asked: string; readonly policy: string | null; readonly found?: WeakRef<StoredStable> }>();
+  const loaded = new Map<string, { readonly requestKey: string; readonly policy: string | null; readonly found?: WeakRef<StoredStable> }>();
   /** By the policy's key, then by kind and name: the resourceVersion of each object that we wrote, or found as we would write it. */
   const writtenVersions = new Map<string, Map<string, string>>();
 
   return {
-    isStableWritten: (owner, { sources }) =>
+    /** Whether all stable objects exist and are unchanged since we wrote them, as far as the watch knows. */
+    isStableWritten: (owner: StableOwner, { sources }: RevisionContent): boolean =>
       sources.every((source) =>
         namesFor(owner, source).every((stable) => {
           const version = versionOf(source.kind, owner.namespace, stable);
@@ -72,7 +65,12 @@ export function createStables(
           return version !== null && last !== undefined && BigInt(version) <= BigInt(last);
         }),
       ),
-    writeStable: async (owner, { sources }, live = { sources, isRefused: false }) => {
+    /** Returns null, or a message if an object belongs to a user or the API server refuses the write. */
+    writeStable: async (
+      owner: StableOwner,
+      { sources }: RevisionContent,
+      live: LiveContent = { sources, isRefused: false },
+    ): Promise<string | null> => {
       const signature = signSources(owner, sources, digestKey);
       // A policy that writes its stable knows it, and does not read it again.
       loaded.delete(keyOf(owner));
@@ -83,12 +81,19 @@ export function createStables(
         const { digest, labels = source.labels ?? {} } =
           live.sources.find((it) => it.kind === source.kind && it.name === source.name) ?? {};
         const record = `${source.digest ?? '-'} ${digest ?? '-'}${live.isRefused ? ' refused' : ''}`;
-        const marks = { [SIGNATURE_ANNOTATION]: signature, [RECORD_ANNOTATION]: record, [SOURCE_ANNOTATION]: source.name };
-        for (const stable of namesFor(owner, source)) refused = (await tryToWrite(owner, { ...source, labels }, stable, marks)) ?? refused;
+        const ownAnnotations = { [SIGNATURE_ANNOTATION]: signature, [RECORD_ANNOTATION]: record, [SOURCE_ANNOTATION]: source.name };
+        for (const stable of namesFor(owner, source))
+          try {
+            refused = (await write(owner, { ...source, labels }, stable, ownAnnotations)) ?? refused;
+          } catch (error) {
+            if (!isRefused(error)) throw error;
+            refused = `${source.kind} ${stable} could not be written: ${error.message}`;
+          }
       }
       return refused;
     },
-    loadStable: async (owner, sources) => {
+    /** Returns null if a required source has no stable object, or if the objects belong to another policy or to different revisions. */
+    loadStable: async (owner: StableOwner, sources: readonly Source[]): Promise<StoredStable | null> => {
       const stables = sources.map((source) => {
         const [stable] = namesFor(owner, source);
         return { source, stable, version: versionOf(source.kind, owner.namespace, stable) };
@@ -99,16 +104,17 @@ export function createStables(
       );
       const last = loaded.get(keyOf(owner));
       const isOwn = (policy: string | null) => policy !== null && (policy === owner.policy || owner.isGone?.(policy) === true);
-      if (last?.asked === requestKey) {
+      if (last?.requestKey === requestKey) {
         // Null: the objects are not this policy's. Undefined: the content was garbage-collected, and is read again.
         const known = isOwn(last.policy) ? last.found?.deref() : null;
         if (known !== undefined) return known;
       }
       const found = await readStables(owner.namespace, stables);
-      loaded.set(keyOf(owner), { asked: requestKey, policy: found?.policy ?? null, ...(found && { found: new WeakRef(found) }) });
+      loaded.set(keyOf(owner), { requestKey, policy: found?.policy ?? null, ...(found && { found: new WeakRef(found) }) });
       return found !== null && isOwn(found.policy) ? found : null;
     },
-    forgetStable: (policy) => {
+    /** Forgets a deleted policy. `policy` is `NAMESPACE/NAME`. */
+    forgetStable: (policy: string): void => {
       loaded.delete(policy);
       writtenVersions.delete(policy);
     },
@@ -121,38 +127,29 @@ export function createStables(
     return versionOf(source.kind, owner.namespace, own) === null ? [stableName(source.name)] : [stableName(source.name), own];
   }
 
-  async function tryToWrite(owner: StableOwner, source: SourceContent, stable: string, marks: Labels): Promise<string | null> {
-    try {
-      return await write(owner, source, stable, marks);
-    } catch (error) {
-      if (isRefused(error)) return `${source.kind} ${stable} could not be written: ${error.message}`;
-      throw error;
-    }
-  }
-
   async function write(
     { namespace, policy }: StableOwner,
     { kind, digest, files, labels: copied }: SourceContent,
     stable: string,
-    marks: Labels,
+    ownAnnotations: Labels,
   ): Promise<string | null> {
-    const { plural, bodyOf, filesOf } = kinds[kind];
+    const { bodyOf, filesOf } = kinds[kind];
     const rememberVersion = ({ metadata }: SourceData) =>
       writtenVersions.get(keyOf({ namespace, policy }))?.set(`${kind}/${stable}`, metadata.resourceVersion);
-    const path = pathOf({ apiVersion: 'v1', plural }, { namespace, name: stable });
+    const path = sourcePath(kind, namespace, stable);
     const existing = await kube.get<SourceData>(path);
     const { labels } = metadataOf(stable, 'stable', copied);
-    const annotations = { ...marks, ...(digest === null && { [ABSENT_ANNOTATION]: 'true' }) };
+    const annotations = { ...ownAnnotations, ...(digest === null && { [ABSENT_ANNOTATION]: 'true' }) };
     const body = { ...bodyOf(files), metadata: { name: stable, labels: { ...labels, [POLICY_LABEL]: policy }, annotations } };
     if (existing === null) {
-      rememberVersion(await kube.create<SourceData>(pathOf({ apiVersion: 'v1', plural }, { namespace }), body));
+      rememberVersion(await kube.create<SourceData>(sourcePath(kind, namespace), body));
       return null;
     }
     if (!isOurs(existing)) return `${kind} ${stable} is not ours, and pods may start on it: delete it`;
     const writtenFor = existing.metadata.labels?.[POLICY_LABEL];
     const isUpToDate =
       writtenFor === policy &&
-      Object.entries(marks).every(([key, value]) => existing.metadata.annotations?.[key] === value) &&
+      Object.entries(ownAnnotations).every(([key, value]) => existing.metadata.annotations?.[key] === value) &&
       isAbsent(existing) === (digest === null) &&
       digestOf(filesOf(existing), digestKey) === digestOf(files, digestKey);
     const { resourceVersion } = existing.metadata;
@@ -170,25 +167,27 @@ export function createStables(
     const contents: SourceContent[] = [];
     const live = new Map<string, string | null>();
     let [hasOtherKey, isLiveRefused] = [true, false];
-    let first: { readonly policy: string; readonly together: string | undefined } | undefined;
+    let first: { readonly policy: string; readonly signature: string | undefined } | undefined;
     for (const { source, stable, version } of stables) {
-      const path = pathOf({ apiVersion: 'v1', plural: kinds[source.kind].plural }, { namespace, name: stable });
+      const path = sourcePath(source.kind, namespace, stable);
       const object = version === null ? null : await kube.get<SourceData>(path);
       if (object !== null) {
         const { labels, annotations } = object.metadata;
-        const origin = { policy: labels?.[POLICY_LABEL] ?? '', together: annotations?.[SIGNATURE_ANNOTATION] };
+        const origin = { policy: labels?.[POLICY_LABEL] ?? '', signature: annotations?.[SIGNATURE_ANNOTATION] };
         first ??= origin;
-        if (!isOurs(object) || origin.policy !== first.policy || origin.together !== first.together) return null;
+        if (!isOurs(object) || origin.policy !== first.policy || origin.signature !== first.signature) return null;
       }
       const content = contentOf(source.kind, source.name, object);
       if (content.digest === null && !source.optional) return null;
       contents.push(content);
+      // If no object's recorded digest matches its content, another installation's key made those digests.
       const [written, liveDigest = '-', refused] = object?.metadata.annotations?.[RECORD_ANNOTATION]?.split(' ') ?? [];
       live.set(`${source.kind}/${source.name}`, liveDigest === '-' ? null : liveDigest);
       hasOtherKey &&= written !== content.digest;
       isLiveRefused ||= refused !== undefined;
     }
-    if (first === undefined || (!hasOtherKey && first.together !== signSources(first, contents, digestKey))) return null;
+    // Objects of our own installation must have a valid signature.
+    if (first === undefined || (!hasOtherKey && first.signature !== signSources(first, contents, digestKey))) return null;
     return { policy: first.policy, content: revisionOf(contents), live, isLiveRefused, hasOtherKey };
   }
 

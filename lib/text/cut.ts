@@ -1,4 +1,4 @@
-/** This file imports nothing, so that the planner and the sidecar can use it. */
+/** Shortens text. This file imports nothing, so that the planner and the sidecar can use it. */
 
 /**
  * Returns a copy of the text, or of as much as fits into `max` with … at its end. Never cuts through an emoji: half of one is not valid UTF-8.

@@ -22,7 +22,12 @@ export function parseJsonFlag<Schema extends z.ZodType>(schema: Schema, text: st
   if (json === undefined) throw new Error('is no JSON');
   const parsed = schema.safeParse(json);
   if (parsed.success) return parsed.data;
-  throw new Error(parsed.error.issues.map(({ path, message }) => `${path.join('.')}: ${message}`).join('; '));
+  throw new Error(describeIssues(parsed.error));
+}
+
+/** `waves.0.bake: …; paused: …`. `prefix` is put before each path. */
+export function describeIssues({ issues }: z.ZodError, prefix = ''): string {
+  return issues.map(({ path, message }) => `${prefix}${path.join('.')}: ${message}`).join('; ');
 }
 
 /** Returns a string as it is, and any other value as JSON. Null if the value is nested too deeply for JSON.stringify. */

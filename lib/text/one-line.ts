@@ -1,3 +1,5 @@
+/** Makes text from apps, servers and users safe for a log, a status or a terminal, and decides whether such text may be quoted at all. */
+
 import type { z } from 'zod';
 import { copyOf, cut } from './cut.ts';
 import type { Sources } from '../../crds/source.ts';

@@ -3,11 +3,9 @@
  * starting. This file prepares the input for that decision, and deletes the failed pods.
  */
 
-import { createHash } from 'node:crypto';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { isReplacing, ownedBy } from '../../lib/inject/claim.ts';
 import { pathOf, PODS } from '../../lib/kube/client.ts';
-import { INJECT_LABEL } from '../../lib/kube/pod-marks.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { lacksPods, EVENT_POLL_MS } from '../../lib/kube/kube-events.ts';
 import { templateName, type Workload } from '../../lib/kube/workloads.ts';
@@ -18,6 +16,8 @@ import type { Plan } from '../plan/situation.ts';
 import { earliest } from '../plan/words.ts';
 import { tryTo } from './restart.ts';
 import type { Context } from '../runtime/context.ts';
+import { hasOptedIn, shortHash } from '../../lib/kube/pod-marks.ts';
+import { isThere } from '../observe/selected-pods.ts';
 
 const EMPTY_PLAN: ExemptionPlan = { exemptions: [], remove: [], wakeAt: null };
 
@@ -27,26 +27,21 @@ const UNRELATED_REFUSALS = /error looking up|failed calling webhook/;
 const REFUSALS_UNRELATED_TO_PIN = /exceeded quota|failed quota|violates PodSecurity/;
 
 /** Decides which templates get pods without the sidecar or the pin. It converts the observed pods for `decideExemptions`. */
-export function planExemptions(
-  { policy, templates, selected, situation, workloadOf }: Observed,
-  { progress }: Plan,
-  context: Context,
-): ExemptionPlan {
+export function planExemptions(observed: Observed, { progress }: Plan, context: Context): ExemptionPlan {
+  const { policy, templates, selected, situation, workloadOf } = observed;
   const { now, source } = situation;
   if (situation.isLeaving === true || situation.isObserving === true) return EMPTY_PLAN;
   const isPinning = isReplacing(policy);
   const isNamespaceLabelled = context.isLabelled(policy.metadata.namespace);
-  const activePods = selected.filter(({ phase, terminating, isJob }) => phase !== 'ended' && !terminating && isJob !== true);
+  const activePods = selected.filter((pod) => isThere(pod) && pod.isJob !== true);
   const pollTimes: number[] = [];
   const podsByOwner = Map.groupBy(activePods, ({ owner }) => owner);
   const workloads = [...newestTemplates(templates)].flatMap(([owner, { name: template, labels }]): readonly StartingWorkload[] => {
-    const label = labels[INJECT_LABEL];
-    if (owner === '' || !(label === 'true' || (isNamespaceLabelled && label !== 'false'))) return [];
+    if (owner === '' || !hasOptedIn(labels, isNamespaceLabelled)) return [];
     const ownerPods = podsByOwner.get(owner) ?? [];
     // The sidecar depends on the template. A pin is the same for all.
-    const pods = isPinning
-      ? ownerPods
-      : ownerPods.filter((pod) => templateName(owner, pod.templateHash ?? '') === template && !pod.isDetached);
+    const isOfTemplate = (pod: Pod) => templateName(owner, pod.templateHash ?? '') === template && !pod.isDetached;
+    const pods = isPinning ? ownerPods : ownerPods.filter(isOfTemplate);
     const workload = workloadOf(owner);
     // The reason for missing pods may be only in an Event, so the policy polls.
     if (workload !== undefined && lacksPods(workload, ownerPods)) pollTimes.push(now + EVENT_POLL_MS);
@@ -54,7 +49,7 @@ export function planExemptions(
   });
   const decided = decideExemptions({
     before: policy.status?.memory?.exemptions ?? [],
-    handle: createHash('sha256').update(JSON.stringify(policy.spec.handle)).digest('hex').slice(0, 8),
+    handle: shortHash(JSON.stringify(policy.spec.handle), 8),
     workloads,
     isPinning,
     progress,

@@ -1,11 +1,15 @@
-/** Creates, changes and deletes the generated policies of protected namespaces. Only changes in the cluster start this: it has no timer. */
+/**
+ * In a namespace with the label `fleetreload.dev/protect`, the operator generates a ReloadPolicy for each workload.
+ * This file creates, changes and deletes those policies. Only changes in the cluster start it: it has no timer.
+ */
 
 import { isKube } from '../../lib/kube/errors.ts';
 import { pathIn, POLICIES, policiesAt } from '../../lib/kube/client.ts';
 import { createQueue, type Queue } from '../../lib/kube/queue.ts';
-import type { ClassLookup } from '../../lib/policy/read-policy.ts';
+import { type ClassLookup, policiesIn } from '../../lib/policy/read-policy.ts';
 import { countUnprotected, planGeneratedPolicies, type PolicyWrite, type Protectable } from '../../lib/policy/protection.ts';
 import type { Context } from '../runtime/context.ts';
+import { isThere } from '../observe/selected-pods.ts';
 
 /** The part of the watches that decides about generated policies. */
 export type Protection = {
@@ -26,15 +30,14 @@ const REST_MS_PER_WORKLOAD = 0.2;
 /** Returns the queue of namespaces. It also gives the metrics their count of unprotected workloads. */
 export function createPolicyGenerator({ classNameIn, isOptedOut, classOf, workloadsIn }: Protection, context: GeneratorContext): Queue {
   const { kube, log } = context;
-  const policiesIn = (namespace: string) =>
-    context.policies.list(namespace).flatMap((entry) => (entry.kind === 'policy' ? entry.policy : []));
+  const listPolicies = (namespace: string) => policiesIn(context.policies.list(namespace));
   // The webhook is never asked about pods of these two namespaces.
   const isServed = (namespace: string) =>
     !['kube-system', context.namespace].includes(namespace) && context.sees.policiesSince(namespace) !== null;
   context.metrics.unprotected(() =>
     [...Map.groupBy(workloadsIn(), ({ namespace }) => namespace)]
       .filter(([namespace]) => isServed(namespace) && !isOptedOut(namespace))
-      .map(([namespace, workloads]) => [namespace, countUnprotected(workloads, policiesIn(namespace))]),
+      .map(([namespace, workloads]) => [namespace, countUnprotected(workloads, listPolicies(namespace))]),
   );
   const queue = createQueue({
     workers: 2,
@@ -43,18 +46,17 @@ export function createPolicyGenerator({ classNameIn, isOptedOut, classOf, worklo
     onError: (namespace, error) => log.warn({ namespace, message: String(error) }, 'a generated policy could not be written: trying again'),
   });
   for (const { namespace } of workloadsIn()) queue.add(namespace);
-  for (const entry of context.policies.list()) if (entry.kind === 'policy') queue.add(entry.policy.metadata.namespace);
+  for (const { metadata } of policiesIn(context.policies.list())) queue.add(metadata.namespace);
   return queue;
 
   async function updateNamespace(namespace: string): Promise<void> {
     if (!isServed(namespace)) return;
     let pinnedOwners: ReadonlySet<string | null> | undefined;
-    const pinnedPods = () =>
-      context.pods.list(namespace).filter((pod) => pod.slot !== undefined && !pod.terminating && pod.phase !== 'ended');
+    const pinnedPods = () => context.pods.list(namespace).filter((pod) => pod.slot !== undefined && isThere(pod));
     const writes = planGeneratedPolicies({
       className: classNameIn(namespace),
       workloads: workloadsIn(namespace),
-      policies: policiesIn(namespace),
+      policies: listPolicies(namespace),
       isObserving: (className) => {
         const found = classOf(className);
         return typeof found === 'object' && found.mode === 'Observe';
@@ -67,8 +69,7 @@ export function createPolicyGenerator({ classNameIn, isOptedOut, classOf, worklo
       if (!context.lead.isLeading()) return;
       await carryOut(namespace, write).catch((error: unknown) => {
         // The watch is behind the cluster. Its next event starts another run.
-        const isOutdated = (['AlreadyExists', 'NotFound', 'Conflict', 'NamespaceTerminating'] as const).some((it) => isKube(error, it));
-        if (!isOutdated) errors.push(error);
+        if (!isKube(error, 'AlreadyExists', 'NotFound', 'Conflict', 'NamespaceTerminating')) errors.push(error);
       });
     }
     if (errors.length > 0) throw errors[0];

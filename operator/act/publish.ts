@@ -8,7 +8,7 @@ import { signalTarget, handleToWire } from '../../crds/handles/handle.ts';
 import { accessToWire } from '../../crds/access.ts';
 import type { ReloadPolicySpec } from '../../crds/reload-policy.ts';
 import { sourcesOf } from '../../crds/source.ts';
-import type { Attempt, Handle, Verify } from '../../lib/protocol/protocol.ts';
+import type { Attempt, Handle, Verify, Assign } from '../../lib/protocol/protocol.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import type { Observed } from '../observe/observe.ts';
 import type { Plan } from '../plan/situation.ts';
@@ -34,19 +34,16 @@ export async function publish(
   // A disconnected pod must not get an old assignment when it returns. The next reconcile decides its revision.
   for (const [uid, address] of addresses) if (!assigned.has(uid)) link.withdraw(address);
   const policyHandle = handleOf(spec);
-  const handleFor = (pod: Pod, attempt: Attempt) =>
-    traces === null || spec.handle.http === undefined
-      ? policyHandle
-      : withHeader(
-          policyHandle,
-          'traceparent',
-          traceparentOf({ uid: policy.metadata.uid, pods: pods.size, waves: progress.waves, pod }, attempt),
-        );
+  const handleFor = (pod: Pod, attempt: Attempt) => {
+    if (traces === null || spec.handle.http === undefined) return policyHandle;
+    const traceparent = traceparentOf({ uid: policy.metadata.uid, pods: pods.size, waves: progress.waves, pod }, attempt);
+    return withHeader(policyHandle, 'traceparent', traceparent);
+  };
   const timeoutMs = millis(spec.handle.timeout);
   const policySources = sourcesOf(spec.sources).map(pathOfSource);
   // A source that was removed from the policy is still part of the stable revision.
   const sourcesIn = (content: RevisionContent) => [...new Set([...policySources, ...content.sources.map(pathOfSource)])];
-  // Only the candidate's files are enclosed. A pod that goes back to stable has those files on its disk.
+  // Small files travel inside the assignment, but only the candidate's. A pod that goes back to stable has those files on its disk.
   const enclosedIn = (content: RevisionContent) => (content.name === progress.candidate ? (enclosedOf(content) ?? undefined) : undefined);
   // This is computed once for each revision, because there may be thousands of pods.
   const payloads = new Map(
@@ -62,22 +59,13 @@ export async function publish(
     const payload = payloads.get(revision);
     const pod = pods.get(uid);
     const address = addresses.get(uid);
-    if (
-      payload === undefined ||
-      pod === undefined ||
-      address === undefined ||
-      !isUnchanged(pod, currentPods.get(`${pod.namespace}/${pod.name}`))
-    )
-      continue;
+    if (payload === undefined || pod === undefined || address === undefined) continue;
+    if (!isUnchanged(pod, currentPods.get(`${pod.namespace}/${pod.name}`))) continue;
     const { content, sources, enclosed } = payload;
-    const { containerId, appRuns } = appOf(pod, spec);
     const handle = handleFor(pod, attempt);
     bytesWritten += ASSIGNMENT_BYTES + (enclosed === undefined ? 0 : sizeOf(content));
-    link.assign(
-      address,
-      { revision, content: content.content, attempt, sources, files: content.files, enclosed, handle, timeoutMs, containerId, appRuns },
-      content.bytes,
-    );
+    const assignment = { revision, content: content.content, attempt, sources, files: content.files, enclosed, handle, timeoutMs };
+    link.assign(address, { ...assignment, ...appOf(pod, spec) }, content.bytes);
   }
 }
 
@@ -87,10 +75,7 @@ function isUnchanged({ uid, labels }: Pod, current: Pod | undefined): boolean {
 }
 
 /** Finds the container that the handle names. Without a name, `appRuns` is true if any app container runs. */
-export function appOf(
-  { containers, nativeSidecars = [] }: Pod,
-  { handle }: ReloadPolicySpec,
-): { readonly containerId: string | null; readonly appRuns: boolean } {
+export function appOf({ containers, nativeSidecars = [] }: Pod, { handle }: ReloadPolicySpec): Pick<Assign, 'containerId' | 'appRuns'> {
   const name = signalTarget(handle)?.container;
   if (name === undefined) return { containerId: null, appRuns: containers.some(({ id }) => id !== null) };
   const isMatch = (container: Container) => container.name === name;
@@ -116,13 +101,7 @@ function verifyToWire(verify: ReloadPolicySpec['handle']['verify'], sources: Rel
   if (!verify?.http) return null;
   const { port, path, jsonPath, equals } = verify.http;
   const source = sourcesOf(sources).find(({ name, object = name }) => object === equals?.source);
-  return {
-    kind: 'http',
-    port,
-    path,
-    jsonPath: jsonPath ?? null,
-    equals:
-      equals === undefined ? null : source && equals.key !== undefined ? { source: pathOfSource(source), key: equals.key } : 'Revision',
-    access: accessToWire(verify.http),
-  };
+  const expected = source && equals?.key !== undefined ? { source: pathOfSource(source), key: equals.key } : 'Revision';
+  const access = accessToWire(verify.http);
+  return { kind: 'http', port, path, jsonPath: jsonPath ?? null, equals: equals === undefined ? null : expected, access };
 }

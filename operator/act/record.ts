@@ -1,3 +1,5 @@
+/** Writes the result of a reconcile to the policy's status. The status is the operator's only memory, so this comes before any action. */
+
 import { isDeepStrictEqual } from 'node:util';
 import { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
@@ -77,7 +79,7 @@ export async function record(
   };
   const status = buildStatus(facts, before);
   const { changesAt } = verdict;
-  // The comparison is by value, because the API server orders keys differently.
+  // A change of counts alone is written at most every 10 s. The comparison is by value,: the API server reorders keys.
   if (isDeepStrictEqual(urgentFields(before), urgentFields(status))) {
     if (isDeepStrictEqual(countsOf(before), countsOf(status))) return { policy, status, requeueAt: changesAt };
     const due = (context.cache.wroteAt(policy.metadata.uid) ?? 0) + COUNTS_INTERVAL_MS;
@@ -88,11 +90,8 @@ export async function record(
   async function write(next: ReloadPolicyStatus): Promise<ReloadPolicy> {
     const { metadata } = policy;
     const { namespace, name, uid, generation } = metadata;
-    const tests = Object.entries({
-      '/metadata/uid': uid,
-      '/metadata/generation': generation,
-      ...statusPreconditions(observed.statusRead),
-    }).map(([path, value]) => ({ op: 'test', path, value }));
+    const expected = { '/metadata/uid': uid, '/metadata/generation': generation, ...statusPreconditions(observed.statusRead) };
+    const tests = Object.entries(expected).map(([path, value]) => ({ op: 'test', path, value }));
     const operations = [...tests, { op: 'add', path: '/status', value: next }];
     const answer = await context.kube.patch<PatchedPolicy>(policiesAt(namespace, name, 'status'), operations, 'json');
     const { resourceVersion } = answer.metadata;
@@ -115,6 +114,7 @@ function statusPreconditions(status: ReloadPolicyStatus | undefined): Readonly<R
   return Object.fromEntries(Object.entries({ ...testedFields, ...epoch }).map(([field, value]) => [`/status/${field}`, value ?? null]));
 }
 
+/** Collects what the status says beside the rollout: which pods serve, which of them the policy protects (`guarded`), and why not the others. */
 function sightOf(observed: Observed, { sees }: Context): Sight {
   const { policy, situation, selected, addresses, references, restless } = observed;
   const targets = new Map(situation.pods.map((pod) => [pod.uid, pod]));

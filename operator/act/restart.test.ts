@@ -172,7 +172,7 @@ function open() {
     managed: false,
     containers: [],
     isDetached: true,
-    endsItself: true,
+    hasDeadline: true,
     readySince: 1,
   };
   const { isDetached: _, readySince: __, ...successor } = { ...old, uid: 'new', name: 'new' };

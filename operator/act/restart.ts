@@ -4,18 +4,19 @@
  */
 
 import { isKube, KubeError } from '../../lib/kube/errors.ts';
-import { pathOf, PODS } from '../../lib/kube/client.ts';
+import { pathOf, PODS, findByName, pathIn } from '../../lib/kube/client.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { messageForUser } from '../../lib/kube/jobs.ts';
 import type { Observed } from '../observe/observe.ts';
 import type { Millis, Plan, Replacement, Restarts } from '../plan/situation.ts';
 import { fateOfDetached } from '../plan/drivers/replace.ts';
 import type { Context } from '../runtime/context.ts';
-import { DETACHED, SAFE_TO_EVICT, TEMPLATE_HASH } from '../../lib/kube/pod-marks.ts';
-import { isLeaving, replacingPolicy } from '../../lib/inject/claim.ts';
+import { DETACHED_PREFIX, SAFE_TO_EVICT, TEMPLATE_HASH } from '../../lib/kube/pod-marks.ts';
+import { isLeaving, replacingPolicy, hasReason } from '../../lib/inject/claim.ts';
 import { selects } from '../../lib/kube/selector.ts';
 import { createQueue, type Time } from '../../lib/kube/queue.ts';
-import { isTargetPod } from '../observe/selected-pods.ts';
+import { isTargetPod, isThere } from '../observe/selected-pods.ts';
+import { policiesIn } from '../../lib/policy/read-policy.ts';
 
 /** A pod whose successor serves ends after this time, also if the operator is gone and cannot evict it. */
 const DETACHED_DEADLINE_S = 600;
@@ -31,7 +32,7 @@ function isCatchingUp({ isCaughtUp = false, leaderSince, now }: Observed['situat
   return !isCaughtUp && now < leaderSince + CATCH_UP_MS;
 }
 
-/** Tells the webhook which revisions new pods start with. */
+/** Tells the webhook which revisions new pods start with, and how many of them may start on the candidate (the slots). */
 function offer(
   { policy, contents, selected, references, names, situation, templates }: Observed,
   { progress }: Pick<Plan, 'progress'>,
@@ -101,35 +102,34 @@ async function replacePod(pod: Pod, { way }: Replacement, { kube }: RestartConte
  * reference is left for the ReplicaSet to remove. The ReplicaSet may be deleting this very pod, and then waits to see its own pod go. If the pod had another owner
  * by then, the ReplicaSet would create and delete no pod for at least five minutes.
  */
-export async function detachPod({ namespace, name, uid, templateHash, saysEviction }: Pod, kube: RestartContext['kube']): Promise<void> {
-  const labels = { [TEMPLATE_HASH]: `${DETACHED}${templateHash}` };
-  const metadata = { uid, labels, ...(!saysEviction && { annotations: { [SAFE_TO_EVICT]: 'true' } }) };
+export async function detachPod({ namespace, name, uid, templateHash, hadSafeToEvict }: Pod, kube: RestartContext['kube']): Promise<void> {
+  const labels = { [TEMPLATE_HASH]: `${DETACHED_PREFIX}${templateHash}` };
+  const metadata = { uid, labels, ...(!hadSafeToEvict && { annotations: { [SAFE_TO_EVICT]: 'true' } }) };
   await kube.patch(pathOf(PODS, { namespace, name }), { metadata }, 'merge');
 }
 
 /** `kubectl drain` refuses a node with a pod that has no controller, and a cluster autoscaler keeps it. So the Deployment itself controls the pod now. */
 async function adopt({ namespace, name, uid, owner, templateHash }: Pod, ownerUid: string, kube: RestartContext['kube']): Promise<void> {
-  const deployment = {
-    apiVersion: 'apps/v1',
-    kind: 'Deployment',
-    name: owner?.replace('Deployment ', ''),
-    uid: ownerUid,
-    controller: true,
-  };
+  const deployment = { apiVersion: 'apps/v1', kind: 'Deployment', name: deploymentName(owner), uid: ownerUid, controller: true };
   const patch = [
     { op: 'test', path: '/metadata/uid', value: uid },
     // The pod may have been given back to its ReplicaSet in the meantime.
-    { op: 'test', path: `/metadata/labels/${TEMPLATE_HASH}`, value: `${DETACHED}${templateHash}` },
+    { op: 'test', path: `/metadata/labels/${TEMPLATE_HASH}`, value: `${DETACHED_PREFIX}${templateHash}` },
     { op: 'add', path: '/metadata/ownerReferences', value: [deployment] },
   ];
   await kube.patch(pathOf(PODS, { namespace, name }), patch, 'json');
+}
+
+function deploymentName(owner: Pod['owner']): string {
+  return (owner ?? '').replace('Deployment ', '');
 }
 
 /** Ends a pod whose successor serves. Its activeDeadlineSeconds ends it also if the eviction fails. */
 async function endDetachedPod(pod: Pod, { kube, now }: Pick<RestartContext, 'kube' | 'now'>): Promise<void> {
   const { namespace, name, uid, bornAt } = pod;
   const activeDeadlineSeconds = Math.ceil((now() - bornAt) / 1000) + DETACHED_DEADLINE_S;
-  if (!pod.endsItself) await kube.patch(pathOf(PODS, { namespace, name }), { metadata: { uid }, spec: { activeDeadlineSeconds } }, 'merge');
+  if (!pod.hasDeadline)
+    await kube.patch(pathOf(PODS, { namespace, name }), { metadata: { uid }, spec: { activeDeadlineSeconds } }, 'merge');
   await evictPod(pod, kube);
 }
 
@@ -146,7 +146,7 @@ export async function tryTo(
   what: string,
   { namespace, name }: Pod,
   run: () => Promise<void>,
-  { log }: Pick<RestartContext, 'log'>,
+  { log }: Pick<Context, 'log'>,
 ): Promise<Tried> {
   const fields = { namespace, pod: name, what };
   try {
@@ -157,18 +157,12 @@ export async function tryTo(
     if (!(error instanceof KubeError) || error.status === null) throw error;
     const message = messageForUser(error);
     log.info({ ...fields, message }, 'pod could not be replaced yet');
-    const isTransient = isKube(error, 'NotFound') || isKube(error, 'Conflict') || isKube(error, 'TooManyRequests');
+    const isTransient = isKube(error, 'NotFound', 'Conflict', 'TooManyRequests');
     return isTransient ? { kind: 'not yet' } : { kind: 'refused', message };
   }
 }
 
 export type DetachedContext = Pick<Context, 'kube' | 'pods' | 'policies' | 'workloadOf' | 'lead' | 'log' | 'now'>;
-
-export type Detached = {
-  /** Queues a pod by its `namespace/name`. */
-  readonly touch: (key: string) => void;
-  readonly stop: () => Promise<void>;
-};
 
 const POLL_MS = 10_000;
 
@@ -176,11 +170,11 @@ const POLL_MS = 10_000;
  * Polls each detached pod until it is gone, and gives it a controller. Normally the pod's policy ends it. This queue ends it if the policy was deleted, has
  * another handle or selector, or conflicts with an older policy.
  */
-export function createDetached(context: DetachedContext, time?: Time): Detached {
+export function createDetached(context: DetachedContext, time?: Time) {
   const { pods, log, lead } = context;
   const queue = createQueue({
     workers: 1,
-    ...(time !== undefined && { time }),
+    time,
     work: async (key) => {
       const pod = pods.get(key);
       if (pod === undefined || !isActiveDetached(pod) || !lead.isLeading()) return;
@@ -196,6 +190,7 @@ export function createDetached(context: DetachedContext, time?: Time): Detached 
     onError: (pod, error, retryMs) =>
       log.warn({ pod, message: String(error), retryInMs: Math.round(retryMs) }, 'a pod without its ReplicaSet could not be ended yet'),
   });
+  /** Queues a pod by its `namespace/name`. */
   const touch = (key: string) => queue.addAfter(key, adopterUid(pods.get(key), context) === undefined ? POLL_MS : 0);
   for (const pod of pods.list()) if (isActiveDetached(pod)) touch(`${pod.namespace}/${pod.name}`);
   return { touch, stop: queue.stop };
@@ -206,17 +201,16 @@ function adopterUid(pod: Pod | undefined, { workloadOf }: DetachedContext): stri
   return pod?.isOrphan ? workloadOf(pod.namespace, pod.owner ?? '')?.uid : undefined;
 }
 
-function isActiveDetached({ isDetached, terminating, phase }: Pod): boolean {
-  return isDetached === true && !terminating && phase !== 'ended';
+function isActiveDetached(pod: Pod): boolean {
+  return pod.isDetached === true && isThere(pod);
 }
 
 /** A policy's reconcile will end this detached pod. */
 function isReplacedByPolicy(pod: Pod, { policies }: DetachedContext): boolean {
-  const all = policies.list(pod.namespace).flatMap((entry) => (entry.kind === 'policy' ? entry.policy : []));
+  const all = policiesIn(policies.list(pod.namespace));
   if (all.some((policy) => isLeaving(policy) && selects(policy.spec.targets, pod))) return true;
   const policy = replacingPolicy(pod, all);
-  const isInConflict = policy?.status?.reasons?.some(({ reason }) => reason === 'PolicyConflict') ?? false;
-  return policy !== null && !isInConflict;
+  return policy !== null && !hasReason(policy, 'PolicyConflict');
 }
 
 /** Collects the facts about a detached pod that no policy handles. The pod leaves if its Deployment is gone. */
@@ -227,11 +221,8 @@ async function nextAction(
   const workload = workloadOf(namespace, owner ?? '');
   if (workload === undefined) {
     // Without a right to see Deployments, this list is refused too, and the pod stays.
-    const fieldSelector = `metadata.name=${owner?.replace('Deployment ', '')}`;
-    const { items } = await kube.list(pathOf({ apiVersion: 'apps/v1', plural: 'deployments' }, { namespace }), {
-      query: { fieldSelector },
-    });
-    return items.length === 0 ? 'delete' : 'wait';
+    const deployments = pathIn({ apiVersion: 'apps/v1', plural: 'deployments' }, namespace);
+    return (await findByName(kube, deployments, deploymentName(owner))) === undefined ? 'delete' : 'wait';
   }
   const attachedPods = pods.list(namespace).filter((pod) => pod.owner === owner && isTargetPod(pod));
   const attached = attachedPods.map((pod) => ({
@@ -242,17 +233,8 @@ async function nextAction(
 }
 
 /** Gives the pod its old label back, so that its ReplicaSet owns it again. The ReplicaSet then deletes one pod, and prefers one that is not Ready. */
-async function returnToReplicaSet({ namespace, name, uid, templateHash, saysEviction }: Pod, { kube }: DetachedContext): Promise<void> {
-  await kube.patch(
-    pathOf(PODS, { namespace, name }),
-    {
-      metadata: {
-        uid,
-        labels: { [TEMPLATE_HASH]: templateHash },
-        ownerReferences: null,
-        ...(!saysEviction && { annotations: { [SAFE_TO_EVICT]: null } }),
-      },
-    },
-    'merge',
-  );
+async function returnToReplicaSet({ namespace, name, uid, templateHash, hadSafeToEvict }: Pod, { kube }: DetachedContext): Promise<void> {
+  const annotations = !hadSafeToEvict && { annotations: { [SAFE_TO_EVICT]: null } };
+  const metadata = { uid, labels: { [TEMPLATE_HASH]: templateHash }, ownerReferences: null, ...annotations };
+  await kube.patch(pathOf(PODS, { namespace, name }), { metadata }, 'merge');
 }

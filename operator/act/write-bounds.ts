@@ -1,4 +1,8 @@
-/** Holds workloads to the waves: sizes and bounds the ReplicaSets of Deployments, and says which pods a StatefulSet or DaemonSet must keep. */
+/**
+ * Keeps a new pod template from reaching more pods than the open wave allows.
+ * - For a Deployment, the operator sizes the ReplicaSets, and labels each with a bound on its size. The webhook enforces the bound.
+ * - For a StatefulSet or DaemonSet, the operator says which pods the controller must not delete. The webhook refuses those deletes.
+ */
 
 import jsonPatch from 'fast-json-patch';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
@@ -22,6 +26,8 @@ import type { Observed } from '../observe/observe.ts';
 import type { Millis, Plan, SetChange } from '../plan/situation.ts';
 import type { Context } from '../runtime/context.ts';
 import type { Deletion } from '../webhook/slots/slots.ts';
+import { policiesIn } from '../../lib/policy/read-policy.ts';
+import { isThere } from '../observe/selected-pods.ts';
 
 const RETRY_MS: Millis = 2_000;
 
@@ -76,7 +82,7 @@ export function judgeDeletions(
 ): ReadonlyMap<string, Deletion> {
   const newest = newestTemplates(templates);
   const deletions = new Map<string, Deletion>();
-  const living = selected.filter(({ terminating, phase }) => !terminating && phase !== 'ended');
+  const living = selected.filter(isThere);
   for (const [owner, pods] of Map.groupBy(living, (pod) => pod.owner)) {
     if (owner === null || !/^(Stateful|Daemon)Set /.test(owner)) continue;
     const { wanted = 0, firstOrdinal = 0 } = workloadOf(owner) ?? {};
@@ -116,7 +122,7 @@ export function sweepBounds(allTemplates: () => readonly Template[], context: Sw
   return queue;
 
   async function sweep(namespace: string, sets: readonly Template[]): Promise<void> {
-    const indexNow = () => indexPolicies(policies.list(namespace).flatMap((entry) => (entry.kind === 'policy' ? entry.policy : [])));
+    const indexNow = () => indexPolicies(policiesIn(policies.list(namespace)));
     let policiesOf = indexNow();
     const byOwner = Map.groupBy(sets, ({ owner }) => owner);
     for (const set of sets) {

@@ -13,13 +13,9 @@ import { reasonOf } from '../../lib/text/one-line.ts';
 import { mapGates } from '../../lib/gates/table.ts';
 import { setImmediate } from 'node:timers/promises';
 import { createLimiter } from '../../lib/limits/limiters.ts';
+import { keyOf } from '../../lib/kube/cache.ts';
 
-type GatesOptions = Pick<GateContext, 'kube' | 'podOf' | 'askPod'> & {
-  /** Called when the policy `namespace/name` has a new measurement, and needs a reconcile. */
-  readonly onNews: (key: string) => void;
-  readonly clock: Clock;
-  readonly log: Pick<Log, 'warn'>;
-};
+type GatesOptions = Pick<GateContext, 'kube' | 'podOf' | 'askPod'> & Omit<MeasuringOptions, 'gatesOf'>;
 
 /** The most measurements in flight. Each may keep 4 MB. There is no total: a measurement of silent pods holds its slot for a minute. */
 const MEASUREMENTS = { perNamespace: 16, total: Infinity };
@@ -31,11 +27,8 @@ const MAX_OBJECT_SIZE = 2 << 20;
 /** Runs the measurements of gates for one leadership. Only plan/ judges them. The next leader measures from the start. */
 export function createGates(options: GatesOptions): Gates {
   const ask = createAsk(options.clock, isAllowedAddress, REQUESTS.total);
-  const [measurements, requests, cpu] = [
-    createLimiter(MEASUREMENTS),
-    createLimiter(REQUESTS),
-    createLimiter({ perNamespace: 1, total: 1 }),
-  ];
+  const [measurements, requests] = [createLimiter(MEASUREMENTS), createLimiter(REQUESTS)];
+  const cpu = createLimiter({ perNamespace: 1, total: 1 });
   const contextOf = (namespace: string): GateContext => ({
     ...options,
     kube: { ...options.kube, get: (path, callOptions) => options.kube.get(path, { maxSize: MAX_OBJECT_SIZE, ...callOptions }) },
@@ -57,19 +50,11 @@ export function createGates(options: GatesOptions): Gates {
   });
 }
 
-export type Gates = {
-  /** Sets the bake to measure. The same bake continues, and another bake or null ends it. Each reconcile calls this. */
-  readonly keep: (policy: ReloadPolicy, measure: Measure | null) => void;
-  /** The measurements so far. Null if nothing is measured for the policy, or if its gates were edited since. */
-  readonly measured: (policy: ReloadPolicy) => Measured | null;
-  /** The policy is gone. */
-  readonly forget: (uid: string) => void;
-  /** Stops all measurements when the leadership ends. Jobs are left for the next leader. */
-  readonly stop: () => void;
-};
+export type Gates = ReturnType<typeof keepMeasuring>;
 
 type MeasuringOptions = {
   readonly gatesOf: (spec: GatesSpec, namespace: string) => readonly Gate[];
+  /** Called when the policy `namespace/name` has a new measurement, and needs a reconcile. */
   readonly onNews: (key: string) => void;
   readonly clock: Clock;
   readonly log: Pick<Log, 'warn'>;
@@ -79,12 +64,13 @@ type MeasuringOptions = {
 type Measuring = { bake: Bake; spec: string; readonly gates: Map<string, RunningGate> };
 type RunningGate = { readonly gate: Gate; readonly rounds: Rounds };
 
-export function keepMeasuring({ gatesOf, onNews, clock, log }: MeasuringOptions): Gates {
+export function keepMeasuring({ gatesOf, onNews, clock, log }: MeasuringOptions) {
   const byUid = new Map<string, Measuring>();
   let isStopped = false;
 
   return {
-    keep: (policy, measure) => {
+    /** Sets the bake to measure. The same bake continues, and another bake or null ends it. Each reconcile calls this. */
+    keep: (policy: ReloadPolicy, measure: Measure | null): void => {
       const { uid } = policy.metadata;
       const before = byUid.get(uid);
       if (before && (measure === null || !isSameBake(before.bake.measure, measure))) forget(uid);
@@ -98,19 +84,18 @@ export function keepMeasuring({ gatesOf, onNews, clock, log }: MeasuringOptions)
       measuring.spec = spec;
       syncGates(measuring, gatesOf(policy.spec.gates, policy.metadata.namespace));
     },
-    measured: ({ metadata, spec }) => {
+    /** The measurements so far. Null if nothing is measured for the policy, or if its gates were edited since. */
+    measured: ({ metadata, spec }: ReloadPolicy): Measured | null => {
       const measuring = byUid.get(metadata.uid);
       if (measuring?.spec !== JSON.stringify(spec.gates)) return null;
       const { rollout, wave, since } = measuring.bake.measure;
-      return {
-        rollout,
-        wave,
-        since,
-        measurements: new Map([...measuring.gates].map(([name, { rounds }]) => [name, rounds.measurements()])),
-      };
+      const measurements = new Map([...measuring.gates].map(([name, { rounds }]) => [name, rounds.measurements()]));
+      return { rollout, wave, since, measurements };
     },
+    /** The policy is gone. */
     forget,
-    stop: () => {
+    /** Stops all measurements when the leadership ends. Jobs are left for the next leader. */
+    stop: (): void => {
       // A running reconcile may still call `keep`.
       isStopped = true;
       for (const { gates } of byUid.values()) for (const { rounds } of gates.values()) rounds.end();
@@ -129,14 +114,8 @@ export function keepMeasuring({ gatesOf, onNews, clock, log }: MeasuringOptions)
     }
     for (const gate of wanted) {
       if (gates.has(gate.name)) continue;
-      const { namespace, name } = measuring.bake.policy.metadata;
-      const rounds = measureInRounds(
-        gate,
-        () => measuring.bake,
-        clock,
-        () => onNews(`${namespace}/${name}`),
-      );
-      gates.set(gate.name, { gate, rounds });
+      const notify = () => onNews(keyOf(measuring.bake.policy));
+      gates.set(gate.name, { gate, rounds: measureInRounds(gate, () => measuring.bake, clock, notify) });
     }
   }
 
@@ -160,11 +139,7 @@ function isSameBake(a: Measure, b: Measure): boolean {
   return a.rollout === b.rollout && a.wave === b.wave && a.since === b.since && a.candidate === b.candidate;
 }
 
-type Rounds = {
-  /** The latest measurements, oldest first. */
-  readonly measurements: () => readonly Measurement[];
-  readonly end: () => void;
-};
+type Rounds = ReturnType<typeof measureInRounds>;
 
 /** A gate's `failures` can refer to at most this many measurements. */
 const MAX_MEASUREMENTS = 10;
@@ -172,15 +147,16 @@ const MAX_MEASUREMENTS = 10;
 const MIN_PAUSE_AFTER_UNKNOWN_MS = 10_000;
 
 /** Measures at the gate's interval until `end`, or until its Job has ended. Rounds never overlap. An error counts as `unknown`. */
-function measureInRounds(gate: Gate, bakeOf: () => Bake, clock: Clock, onNews: () => void): Rounds {
+function measureInRounds(gate: Gate, bakeOf: () => Bake, clock: Clock, onNews: () => void) {
   const abortController = new AbortController();
   let measurements: readonly Measurement[] = [];
   const { since } = bakeOf().measure;
   let cancel: Cancel = clock.after(clampDelay(since + gate.firstMs - clock.now(), gate.firstMs), runRound);
 
   return {
-    measurements: () => measurements,
-    end: () => {
+    /** The latest measurements, oldest first. */
+    measurements: (): readonly Measurement[] => measurements,
+    end: (): void => {
       cancel();
       abortController.abort(new Error('the bake is over'));
     },

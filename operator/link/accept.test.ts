@@ -304,10 +304,10 @@ for (const [groups, agreed] of [
   });
 
 /** Nobody is slowed down by the rate. */
-const WIDE = { ...LISTENER_LIMITS, perSecond: 100, burst: 100, atOnce: 10, atOnceFromOne: 10, withinMs: 5_000 };
+const WIDE = { ...LISTENER_LIMITS, perSecond: 100, burst: 100, maxHandshakes: 10, maxHandshakesPerAddress: 10, timeoutMs: 5_000 };
 
 test('connections that become no stream are bounded in number and in time, and so are those that wait for their place', async () => {
-  const { link, clock, counted, join } = await leading({ limits: { ...WIDE, atOnce: 1, waiting: 1 } });
+  const { link, clock, counted, join } = await leading({ limits: { ...WIDE, maxHandshakes: 1, maxWaiting: 1 } });
   const idle = await strangerOf(link.port);
   const waits = join('1');
   await strangerOf(link.port).then(cut);
@@ -319,7 +319,7 @@ test('connections that become no stream are bounded in number and in time, and s
 });
 
 test('one address cannot fill the entrance, and has its place back when a connection goes or becomes a stream', async () => {
-  const { link, clock, join, dial, counted } = await leading({ limits: { ...WIDE, atOnceFromOne: 2 } });
+  const { link, clock, join, dial, counted } = await leading({ limits: { ...WIDE, maxHandshakesPerAddress: 2 } });
   const idle = [await strangerOf(link.port), await strangerOf(link.port)];
   const itsThird = join('1');
   // It came later, and is in sooner.
@@ -333,7 +333,7 @@ test('one address cannot fill the entrance, and has its place back when a connec
 });
 
 test('addresses take turns, however many of one wait, and so many of one may wait', async () => {
-  const { link, clock, counted, join } = await leading({ limits: { ...WIDE, perSecond: 1, burst: 1, waitingFromOne: 5 } });
+  const { link, clock, counted, join } = await leading({ limits: { ...WIDE, perSecond: 1, burst: 1, maxWaitingPerAddress: 5 } });
   const greedy = [];
   for (let i = 0; i < 8; i++) greedy.push(await strangerOf(link.port, '127.0.0.2'));
   // The first one is in, five wait.
@@ -348,7 +348,7 @@ test('addresses take turns, however many of one wait, and so many of one may wai
 });
 
 test('where the entrance is full, the address that holds most of it makes room for another', async () => {
-  const { link, clock, counted, join } = await leading({ limits: { ...WIDE, atOnce: 3 } });
+  const { link, clock, counted, join } = await leading({ limits: { ...WIDE, maxHandshakes: 3 } });
   const idle = [];
   for (let i = 0; i < 3; i++) idle.push(await strangerOf(link.port, '127.0.0.2'));
   clock.turn(1_000);
@@ -361,7 +361,7 @@ test('where the entrance is full, the address that holds most of it makes room f
 });
 
 test('a stream holds no place in the entrance, and is not timed by it', async () => {
-  const { link, clock, join, counted } = await leading({ limits: { ...WIDE, atOnce: 1, waiting: 1 } });
+  const { link, clock, join, counted } = await leading({ limits: { ...WIDE, maxHandshakes: 1, maxWaiting: 1 } });
   const first = await join('1');
   await until(() => link.report('1') !== undefined);
   await join('2');
@@ -387,7 +387,7 @@ test('more connections than the rate wait for their turn, and no TLS is spoken w
 });
 
 test('who gives up while it waits holds up nobody', async () => {
-  const { link, clock, join } = await leading({ limits: { ...WIDE, perSecond: 1, burst: 1, waiting: 2 } });
+  const { link, clock, join } = await leading({ limits: { ...WIDE, perSecond: 1, burst: 1, maxWaiting: 2 } });
   await join('1');
   const gone = await strangerOf(link.port, '127.0.0.2');
   const own = join('2');

@@ -73,7 +73,7 @@ export async function accept(options: AcceptOptions) {
     // A sidecar sends nothing before our answer, so the bytes so far are only its request.
     socket.read();
     webSocketServer.handleUpgrade(Object.assign(new IncomingMessage(socket), request), socket, Buffer.alloc(0), (stream) => {
-      listener.entered(socket);
+      listener.completeHandshake(socket);
       options.onStream(stream, pod, from);
       socket.resume();
     });

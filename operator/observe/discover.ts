@@ -5,14 +5,14 @@
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { type Source, sourcesOfPolicy } from '../../crds/source.ts';
-import { type Kube, pathOf } from '../../lib/kube/client.ts';
-import { controllerUid, LONGEST_NAME } from '../../lib/kube/pod-marks.ts';
+import type { Kube } from '../../lib/kube/client.ts';
+import { controllerUid, MAX_NAME_LENGTH } from '../../lib/kube/pod-marks.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { CLUSTER_CONFIG_MAPS } from '../../lib/kube/pod-spec.ts';
 import { createExpiring, inBatches } from '../../lib/limits/limiters.ts';
 import type { Sees } from './rights.ts';
 import { type Names, objectFor, sourceFor } from '../../lib/sources/names.ts';
-import { isRenewed, kinds, type Marked } from '../../lib/sources/source-kinds.ts';
+import { isRenewed, type SourceData, sourcePath } from '../../lib/sources/source-kinds.ts';
 import { absentIn, isPin, isPinOf, KEPT_LABEL, pinPrefixOf, SOURCE_ANNOTATION, withoutDigest } from '../../lib/sources/revisions.ts';
 
 /** Finds the sources of a policy that names none: the ConfigMaps and Secrets that its pods refer to. */
@@ -29,15 +29,6 @@ export type Discovery = {
 
 /** A `certificate` is a source only if an app reads it at startup. Otherwise the kubelet delivers the next certificate to running pods. */
 type Category = 'config' | 'certificate' | 'none of it';
-
-type SourceObject = {
-  readonly type?: string;
-  readonly metadata: {
-    readonly labels?: Readonly<Record<string, string>>;
-    readonly annotations?: Readonly<Record<string, string>>;
-    readonly ownerReferences?: NonNullable<Marked['ownerReferences']>;
-  };
-};
 
 const TRUST_BUNDLE_LABEL = 'trust.cert-manager.io/bundle';
 const LEADER_LOCK_ANNOTATION = 'control-plane.alpha.kubernetes.io/leader';
@@ -119,10 +110,10 @@ export function createDiscovery(
     const last = sourceNamesByCopy.get(key);
     if (last !== undefined) return last || null;
     if (versionOf(kind, namespace, pin) === null) return null;
-    const object = await kube.get<SourceObject>(pathOf({ apiVersion: 'v1', plural: kinds[kind].plural }, { namespace, name: pin }));
+    const object = await kube.get<SourceData>(sourcePath(kind, namespace, pin));
     const { labels = {}, annotations = {} } = object?.metadata ?? {};
     const annotated = labels[KEPT_LABEL] === 'revision' ? (annotations[SOURCE_ANNOTATION] ?? '') : '';
-    const name = annotated.length <= LONGEST_NAME ? annotated : '';
+    const name = annotated.length <= MAX_NAME_LENGTH ? annotated : '';
     sourceNamesByCopy.set(key, name, now() + CACHE.forMs);
     return name || null;
   }
@@ -141,7 +132,7 @@ export function createDiscovery(
       workloadUids.has(controller) ? 'none of it' : category;
     const last = categories.get(key);
     if (last !== undefined) return effectiveCategory(last);
-    const object = await kube.get<SourceObject>(pathOf({ apiVersion: 'v1', plural: kinds[kind].plural }, { namespace, name }));
+    const object = await kube.get<SourceData>(sourcePath(kind, namespace, name));
     if (object === null) return null;
     const controller = controllerUid(object.metadata.ownerReferences);
     const found = { category: categorize(object), controller };
@@ -150,7 +141,7 @@ export function createDiscovery(
   }
 }
 
-function categorize({ type = '', metadata }: SourceObject): Category {
+function categorize({ type = '', metadata }: SourceData): Category {
   const { labels = {}, annotations = {} } = metadata;
   if (CREDENTIAL_TYPES.has(type) || KEPT_LABEL in labels || TRUST_BUNDLE_LABEL in labels || LEADER_LOCK_ANNOTATION in annotations)
     return 'none of it';

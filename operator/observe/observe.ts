@@ -15,7 +15,7 @@ import type { Situation } from '../plan/situation.ts';
 import { lastReloadOf } from '../../lib/policy/policy-reloads.ts';
 import { readActions } from './actions-and-requests.ts';
 import { maxFilesIn, type RevisionContent } from '../../lib/sources/content.ts';
-import type { Observed as ObservedSource, Reading } from '../../lib/sources/read.ts';
+import type { ObservedSource, Reading } from '../../lib/sources/read.ts';
 import { followNames, type Names, namesOfSources, objectFor } from '../../lib/sources/names.ts';
 import { missingRight } from './rights.ts';
 import { findConflict, waitForTurn } from './other-policies.ts';

@@ -14,12 +14,11 @@ import { withoutHash } from '../../crds/source.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { isTargetPod, whyWithoutSidecar } from '../observe/selected-pods.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
-import { pathOf } from '../../lib/kube/client.ts';
-import type { KubeObject } from '../../lib/kube/watch-events.ts';
-import { kinds } from '../../lib/sources/source-kinds.ts';
+import type { KubeObject } from '../../lib/kube/client.ts';
 import type { Observed } from '../observe/observe.ts';
 import type { Context } from '../runtime/context.ts';
-import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
+import { type ReloadPolicyStatus, stableIn } from '../../crds/reload-policy-status.ts';
+import { sourcePath } from '../../lib/sources/source-kinds.ts';
 
 /**
  * The most important change of one reconcile, as a list of at most one Event.
@@ -45,7 +44,7 @@ export async function emitOnEditedSources(
   event: Event,
   { kube, now, lead }: Pick<Context, 'kube' | 'now' | 'lead'>,
 ): Promise<void> {
-  const stable = status?.revisions?.find(({ name }) => name === status.stableRevision);
+  const stable = stableIn(status);
   const isStart = event.reason === 'RolloutStarted';
   if (reading.kind !== 'present' || stable === undefined || !(isStart || event.type === 'Warning')) return;
   const { namespace, name: policy } = metadata;
@@ -54,9 +53,7 @@ export async function emitOnEditedSources(
     if (digest === null || stable.sources.some((it) => it.kind === kind && it.name === sourceName && it.digest === digest)) continue;
     const name = reading.observed.find((it) => it.kind === kind && withoutHash(it.name) === sourceName)?.name ?? sourceName;
     // `kubectl describe` finds Events by the object's uid.
-    const source = await kube.get<KubeObject>(pathOf({ apiVersion: 'v1', plural: kinds[kind].plural }, { namespace, name }), {
-      metadataOnly: true,
-    });
+    const source = await kube.get<KubeObject>(sourcePath(kind, namespace, name), { metadataOnly: true });
     if (source === null) continue;
     const involved = { apiVersion: 'v1', kind, metadata: { namespace, name, uid: source.metadata.uid } };
     await emitEvent(kube, involved, { ...event, message }, now(), `epoch-${lead.transitions()}`);
@@ -105,32 +102,30 @@ function actionEvent(before: Progress, after: Progress, answer: Plan['answer']):
     before.rollout === after.rollout
       ? before.heard.find(({ verb }) => verb !== 'pause' && !after.heard.some((it) => it.verb === verb))
       : undefined;
-  if (removed !== undefined && removed.refused === null)
-    return normal(
-      'TakenBack',
-      `rollout ${after.rollout}: ${sayAction(removed.wave === null ? removed.verb : `${removed.verb} wave ${removed.wave}`, removed)} is taken back`,
-    );
+  if (removed?.refused === null)
+    return normal('TakenBack', `rollout ${after.rollout}: ${sayAction(actionName(removed), removed)} is taken back`);
   if (answer === null || before.request === answer.reload) return null;
   return normal('RequestTaken', `${sayRequest(answer.reload)} is taken up: ${describeRequestEffect(before, after)}`);
 }
 
 function acknowledgedEvent({ rollout, phase }: Progress, acknowledged: Acknowledged): Event | null {
   const { verb, wave, refused } = acknowledged;
-  const action = wave === null ? verb : `${verb} wave ${wave}`;
-  if (refused !== null) return warning('VerbRefused', `rollout ${rollout}: ${sayAction(action, acknowledged)} is refused: ${refused}`);
+  const say = (action: string) => `rollout ${rollout}: ${sayAction(action, acknowledged)}`;
+  if (refused !== null) return warning('VerbRefused', `${say(actionName(acknowledged))} is refused: ${refused}`);
   switch (verb) {
     case 'abort':
-      return warning('Aborted', `rollout ${rollout}: ${sayAction('aborted', acknowledged)}`);
+      return warning('Aborted', say('aborted'));
     case 'approve':
-      return normal('Approved', `rollout ${rollout}: ${sayAction(`wave ${wave} approved`, acknowledged)}`);
+      return normal('Approved', say(`wave ${wave} approved`));
     case 'promote':
-      return normal(
-        'Promoted',
-        `rollout ${rollout}: ${sayAction(wave === null ? 'promoted fully' : `promoted to wave ${wave}`, acknowledged)}`,
-      );
+      return normal('Promoted', say(wave === null ? 'promoted fully' : `promoted to wave ${wave}`));
     case 'pause':
-      return phase !== 'Progressing' ? normal('Paused', `rollout ${rollout}: ${sayAction('paused', acknowledged)}`) : null;
+      return phase !== 'Progressing' ? normal('Paused', say('paused')) : null;
   }
+}
+
+function actionName({ verb, wave }: Acknowledged): string {
+  return wave === null ? verb : `${verb} wave ${wave}`;
 }
 
 /** The effect of an accepted request, in words. */
@@ -150,7 +145,7 @@ function failedEvent(before: Progress, after: Progress): Event | null {
     return warning(newlyQuarantined.reason, `rollout ${rollout}: ${refused} goes to nobody any more: ${message}`);
   }
   if (failed !== null && before.failed === null) return warning(failed.reason, `rollout ${rollout}: ${message}`);
-  // A trial, or a failure on the way back: neither is recorded in `failed`.
+  // A failure that waits for a second try, or a failure during the rollback: neither is recorded in `failed`.
   if (candidate !== null && after.phase === 'Degraded' && before.phase !== 'Degraded')
     return warning(codeOf(reasons), `rollout ${rollout}: ${message}`);
   if (before.candidate !== null && candidate === null) return normal('CalledBack', `rollout ${rollout}: ${message}`);

@@ -74,7 +74,7 @@ test('the policies of a namespace share their memory: a thousand usual ones fit,
 });
 
 test('a Deployment whose owner has a uid of a megabyte is kept without it', () => {
-  const ownerReferences = [{ controller: true, uid: 'x'.repeat(1_000_000) }];
+  const ownerReferences = [{ kind: 'Prometheus', name: 'web', controller: true, uid: 'x'.repeat(1_000_000) }];
   assert.ok(JSON.stringify(stripWorkload('Deployment', { metadata: { ...metadata, ownerReferences } })).length < 1_000);
 });
 

@@ -4,7 +4,7 @@ import { type RecentlyCreated, createRecentlyCreated } from '../../lib/kube/cach
 import type { Burst, Changes } from '../observe/edits.ts';
 import type { KnownWindows } from '../../lib/policy/planned-policy.ts';
 import type { Millis } from '../plan/situation.ts';
-import type { FailedLog, TurnedPods } from '../report/history/reload-status.ts';
+import type { FailedLog, PodsOnCandidate } from '../report/history/reload-status.ts';
 import type { RevisionContent } from '../../lib/sources/content.ts';
 import type { Replaced } from '../report/traces/pod-spans.ts';
 import type { Stage } from '../report/traces/rollout-spans.ts';
@@ -48,7 +48,7 @@ export type LeaderCache = {
   /** For each reason why a pod has no sidecar: the time of the last Event. */
   readonly leftOutEvents: Map<string, ReadonlyMap<string, Millis>>;
   /** The pods that had the candidate when the last rollout ended or began to roll back, for the rollout's history. */
-  readonly turnedPods: Map<string, TurnedPods>;
+  readonly turnedPods: Map<string, PodsOnCandidate>;
   /** The log of a container that failed in the last failed rollout, for the rollout's history. */
   readonly failedLogs: Map<string, FailedLog>;
   /** The current stage of the rollout, for its trace. */
@@ -84,7 +84,7 @@ export function createLeaderCache(): LeaderCache {
     appLogs: new Map<string, ReadonlyMap<string, string>>(),
     unreplaced: new Map<string, ReadonlyMap<string, string>>(),
     leftOutEvents: new Map<string, ReadonlyMap<string, Millis>>(),
-    turnedPods: new Map<string, TurnedPods>(),
+    turnedPods: new Map<string, PodsOnCandidate>(),
     failedLogs: new Map<string, FailedLog>(),
     stages: new Map<string, Stage | null>(),
     replaced: new Map<string, Replaced | null>(),

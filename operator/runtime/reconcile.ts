@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { earliest } from '../plan/words.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { type Source, sourcesOfPolicy } from '../../crds/source.ts';
-import { standingOf } from '../report/metrics/policy-metrics.ts';
+import { takeSnapshot } from '../report/metrics/policy-metrics.ts';
 import { forgetKept } from '../report/history/collect.ts';
 import { keepHistory } from '../report/history/history.ts';
 import { emitEvent } from '../../lib/kube/kube-events.ts';
@@ -169,7 +169,7 @@ function updateMetrics({ policy, situation }: Observed, planned: Plan, status: R
   const { namespace, name } = policy.metadata;
   const before = situation.progress;
   const { progress } = planned;
-  metrics.setPolicy(namespace, name, standingOf(situation, planned, status));
+  metrics.setPolicy(namespace, name, takeSnapshot(situation, planned, status));
   if (before !== null && before.candidate !== null && progress.rollout > before.rollout) metrics.rolledOut(namespace, name, 'Superseded');
   if (progress.outcome !== null && before?.outcome === null && before.rollout === progress.rollout)
     metrics.rolledOut(namespace, name, progress.outcome);

@@ -1,7 +1,10 @@
+/** Parses the AdmissionReview of a new pod, and builds the response with its JSON Patch. */
+
 import { isDeepStrictEqual } from 'node:util';
 import jsonPatch, { type Operation } from 'fast-json-patch';
 import { z } from 'zod';
 import { cut } from '../../lib/text/cut.ts';
+import { parseJson } from '../../lib/text/json.ts';
 
 /** The fields of an AdmissionReview that the webhook uses. The pod is as it was sent. */
 export type PodReview = {
@@ -60,14 +63,6 @@ export function buildResponse(
     ...(warning !== null && { warnings: [cut(warning, MAX_WARNING_LENGTH)] }),
   };
   return JSON.stringify({ apiVersion: API_VERSION, kind: KIND, response });
-}
-
-export function parseJson(body: string): unknown {
-  try {
-    return JSON.parse(body);
-  } catch {
-    return null;
-  }
 }
 
 /** Each operation repeats its path, so a small pod could make a patch of 100 MB. */

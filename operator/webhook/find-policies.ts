@@ -1,3 +1,5 @@
+/** Finds the policies that the webhook applies to a new pod, also those that were created a moment ago. */
+
 import { copyOf } from '../../lib/text/cut.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { isJob } from '../../lib/kube/pods.ts';
@@ -102,10 +104,7 @@ function oneAtATime<T>(read: (key: string) => Promise<T>): (key: string) => Prom
   const queuedReads = new Map<string, Promise<T>>();
   const startRead = (key: string): Promise<T> => {
     const result = read(key);
-    const settled = result.then(
-      () => {},
-      () => {},
-    );
+    const settled = Promise.allSettled([result]);
     runningReads.set(key, settled);
     void settled.then(() => runningReads.get(key) === settled && runningReads.delete(key));
     return result;
@@ -113,12 +112,11 @@ function oneAtATime<T>(read: (key: string) => Promise<T>): (key: string) => Prom
   return (key) => {
     const current = runningReads.get(key);
     if (current === undefined) return startRead(key);
-    const shared =
-      queuedReads.get(key) ??
-      current.then(() => {
-        queuedReads.delete(key);
-        return startRead(key);
-      });
+    const startQueued = () => {
+      queuedReads.delete(key);
+      return startRead(key);
+    };
+    const shared = queuedReads.get(key) ?? current.then(startQueued);
     queuedReads.set(key, shared);
     return shared;
   };
@@ -133,20 +131,20 @@ export type BoundedWait = (namespace: string, subject: string, deadline: number,
 const POLL_MS = 50;
 /** Each wait blocks one of the API server's connections, and other reviews need some too. */
 const MAX_CONCURRENT_WAITS = { perNamespace: 32, total: 64 };
-const TIMEOUT_CACHE = { most: 10_000, forMs: 3_600_000 };
+const TIMEOUT_CACHE = { max: 10_000, ttlMs: 3_600_000 };
 /** A real namespace and name fit in this length. Only a forged review has longer ones. */
 const MAX_KEY_LENGTH = 512;
 
 export function createBoundedWait(clock: Pick<Clock, 'now' | 'after'>): BoundedWait {
-  const timedOut = createExpiring<true>(TIMEOUT_CACHE.most, clock.now);
+  const timedOut = createExpiring<true>(TIMEOUT_CACHE.max, clock.now);
   const limiter = createLimiter(MAX_CONCURRENT_WAITS);
   return async (namespace, subject, deadline, isDone) => {
     const key = `${namespace}/${subject}`;
-    const slot = limiter.reserve(namespace);
-    if (isDone() || key.length > MAX_KEY_LENGTH || timedOut.get(key) || !slot.fits(1)) return;
+    const reservation = limiter.reserve(namespace);
+    if (isDone() || key.length > MAX_KEY_LENGTH || timedOut.get(key) || !reservation.fits(1)) return;
     while (clock.now() < deadline && !isDone()) await new Promise<void>((resolve) => clock.after(POLL_MS, resolve));
-    slot.release();
+    reservation.release();
     // `subject` may be a slice of a long string. Without a copy, the whole string would stay in memory.
-    if (!isDone()) timedOut.set(copyOf(key), true, clock.now() + TIMEOUT_CACHE.forMs);
+    if (!isDone()) timedOut.set(copyOf(key), true, clock.now() + TIMEOUT_CACHE.ttlMs);
   };
 }

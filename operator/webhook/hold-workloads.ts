@@ -2,13 +2,14 @@
  * Keeps a workload's own controller from rolling a new template out beyond the open wave.
  * - A Deployment's controller writes the sizes of ReplicaSets. The webhook keeps each size within the set's bound, and bounds a new set at 0.
  * - A StatefulSet's or DaemonSet's controller deletes pods. The webhook refuses that for a healthy pod, if the leader says so.
+ * A bound is a label on the ReplicaSet. For the role `candidate` or `refused` it is a maximum size, and for `stable` or `rest` a minimum.
  * Only a leader lifts a bound. So without a leader nothing new is held, and old holds end after ten minutes.
  */
 
 import { z } from 'zod';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { boundingPolicy, identify } from '../../lib/inject/claim.ts';
-import { type Kube, pathIn, pathOf } from '../../lib/kube/client.ts';
+import { type Kube, pathIn, pathOf, type KubeObject, findTrueCondition } from '../../lib/kube/client.ts';
 import { createQueue, type Time } from '../../lib/kube/queue.ts';
 import {
   BOUND_LABEL,
@@ -24,9 +25,11 @@ import { type RawTemplate, stripTemplate, type Template } from '../../lib/kube/w
 import { createExpiring } from '../../lib/limits/limiters.ts';
 import type { Log } from '../../lib/process/process.ts';
 import type { Bound } from '../plan/situation.ts';
-import { buildResponse, parseJson, patchOf } from './admission-review.ts';
+import { buildResponse, patchOf } from './admission-review.ts';
+import { parseJson } from '../../lib/text/json.ts';
 import type { AskHold } from './slots/ask-slot.ts';
 import type { ReviewReply } from './webhook.ts';
+import type { RawPod } from '../../lib/kube/pods.ts';
 
 type HoldingOptions = {
   readonly askHold: AskHold;
@@ -51,25 +54,21 @@ const Review = z.object({
   }),
 });
 type Request = z.output<typeof Review>['request'];
-type DeletedPod = {
-  readonly metadata: NonNullable<Parameters<typeof identify>[0]> & { readonly name: string };
-  readonly status?: { readonly conditions?: readonly { readonly type: string; readonly status: string }[] };
-};
 
 const POLL_MS = 10_000;
 /** The API server waits 10 s for the whole review. */
-const CALL = { timeoutMs: 2_000 };
-const REMEMBERED = { most: 10_000, forMs: 7 * 24 * 3_600_000 };
+const REQUEST_OPTIONS = { timeoutMs: 2_000 };
+const GENERATION_CACHE = { max: 10_000, ttlMs: 7 * 24 * 3_600_000 };
 
 /** `answer` handles the body of an AdmissionReview. It rejects if it cannot decide, and the API server then allows the write. */
 export function createHolding({ askHold, policies, scopes, kube, log, now, time }: HoldingOptions) {
   let leaderSeenAt = now();
   /** The generation of each workload when the leader last refused its delete. A later generation may be a scaling, or the fix. */
-  const heldGenerations = createExpiring<number | undefined>(REMEMBERED.most, now);
+  const heldGenerations = createExpiring<number | undefined>(GENERATION_CACHE.max, now);
   const isLongAway = () => now() >= leaderSeenAt + UNATTENDED_MS;
   const queue = createQueue({
     workers: 1,
-    ...(time !== undefined && { time }),
+    time,
     work: async (key) => {
       if (!(await hasLeader()) && isLongAway()) for (const scope of scopes) await endOldBounds(scope);
       queue.addAfter(key, POLL_MS);
@@ -120,12 +119,15 @@ export function createHolding({ askHold, policies, scopes, kube, log, now, time 
     return withBound(isAtRest || (await listSiblings()).every((it) => it.size === 0) ? null : set.bound);
   }
 
-  /** Returns why the pod's controller may not delete it, or null. */
+  /**
+   * Returns why the pod's controller may not delete it, or null. The leader decides.
+   * Without a leader, its last refusal stands for as long as the workload's generation is the same.
+   */
   async function refuseDelete({ namespace, oldObject }: Request, isHurried: boolean): Promise<string | null> {
-    const { metadata, status } = oldObject as unknown as DeletedPod;
+    const { metadata, status } = oldObject as unknown as RawPod;
     const pod = identify(metadata);
     const [kind = '', name = ''] = pod.owner?.split(' ') ?? [];
-    const isReady = status?.conditions?.some((it) => it.type === 'Ready' && it.status === 'True');
+    const isReady = findTrueCondition('Ready', status?.conditions) !== undefined;
     const policy = isReady && (kind === 'StatefulSet' || kind === 'DaemonSet') ? boundingPolicy(pod, policies(namespace), true) : null;
     if (policy === null) return null;
     const key = `${namespace}/${pod.owner}`;
@@ -133,10 +135,10 @@ export function createHolding({ askHold, policies, scopes, kube, log, now, time 
     if (isHeld === false) heldGenerations.set(key, undefined, now());
     if (isHeld === false || (isHeld === 'away' && isLongAway() && !staysHeld(policy))) return null;
     const path = pathOf({ apiVersion: 'apps/v1', plural: `${kind.toLowerCase()}s` }, { namespace, name });
-    const read = kube.get<{ readonly metadata: { readonly generation: number } }>(path, { ...CALL, metadataOnly: true });
+    const read = kube.get<KubeObject>(path, { ...REQUEST_OPTIONS, metadataOnly: true });
     // The leader's refusal holds also if the API server is slow. The generation is needed only for a later time without a leader.
     const generation = (await read.catch(() => null))?.metadata.generation;
-    if (generation !== undefined && isHeld === true) heldGenerations.set(key, generation, now() + REMEMBERED.forMs);
+    if (generation !== undefined && isHeld === true) heldGenerations.set(key, generation, now() + GENERATION_CACHE.ttlMs);
     if (isHeld !== true && (generation === undefined || heldGenerations.get(key) !== generation)) return null;
     return `this pod waits for its wave: see kubectl reload get ${policy.metadata.name} -n ${namespace}`;
   }
@@ -148,7 +150,10 @@ export function createHolding({ askHold, policies, scopes, kube, log, now, time 
   }
 
   async function listBounded(namespace: string | null): Promise<readonly Template[]> {
-    const { items } = await kube.list<RawTemplate>(pathIn(REPLICA_SETS, namespace), { ...CALL, query: { labelSelector: BOUND_LABEL } });
+    const { items } = await kube.list<RawTemplate>(pathIn(REPLICA_SETS, namespace), {
+      ...REQUEST_OPTIONS,
+      query: { labelSelector: BOUND_LABEL },
+    });
     return items.map((it) => stripTemplate(it));
   }
 

@@ -1,17 +1,14 @@
 /** The Secret through which the leader gives the webhook its certificate, our CA, and the token for calls to the leader. */
 
 import { createHmac, createPrivateKey, X509Certificate } from 'node:crypto';
-import { type Kube, pathIn } from '../../lib/kube/client.ts';
-import { reflect, type Store } from '../../lib/kube/reflector.ts';
-import type { KubeObject } from '../../lib/kube/watch-events.ts';
+import { type Kube, pathIn, type KubeObject, SECRETS } from '../../lib/kube/client.ts';
+import { reflect } from '../../lib/kube/reflector.ts';
 import type { Serving } from '../../lib/pki/certificates.ts';
 import type { Log } from '../../lib/process/process.ts';
 
 /** The decoded values of a Secret, by key. */
 export type SecretTexts = Readonly<Record<string, string | undefined>>;
 export type Secret = KubeObject & { readonly data?: Readonly<Record<string, string>> };
-
-export const SECRETS = { apiVersion: 'v1', plural: 'secrets' };
 
 /** The keys that the leader writes beside `tls.crt` and `tls.key`: the CA of the leader's certificate, and the webhook's bearer token. */
 export const CA = 'ca.crt';
@@ -46,8 +43,8 @@ type FollowOptions = {
 };
 
 /** Watches one Secret, so that a renewed certificate is served at once. A deletion of the Secret is ignored. */
-export function followSecret({ kube, namespace, name, onTexts, log, signal }: FollowOptions): Pick<Store<SecretTexts>, 'health'> {
-  return reflect<Secret, SecretTexts>({
+export function followSecret({ kube, namespace, name, onTexts, log, signal }: FollowOptions): void {
+  reflect<Secret, SecretTexts>({
     kube,
     path: pathIn(SECRETS, namespace),
     query: { fieldSelector: `metadata.name=${name}` },

@@ -1,3 +1,5 @@
+/** The webhook's HTTPS server. Any client may reach it, so connections and request bodies are limited. */
+
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createServer } from 'node:https';
 import type { Socket } from 'node:net';
@@ -5,7 +7,7 @@ import type { TLSSocket } from 'node:tls';
 import { sizeOfJson } from '../../lib/limits/limiters.ts';
 import type { Serving } from '../../lib/pki/certificates.ts';
 import type { Clock } from '../../lib/process/process.ts';
-import { type Limits, createListener } from '../../lib/http/listener.ts';
+import { type Limits, createListener, type HttpReply } from '../../lib/http/listener.ts';
 import type { ReviewReply } from './webhook.ts';
 
 export type ServeOptions = {
@@ -21,13 +23,7 @@ export type ServeOptions = {
   readonly clock: Clock;
 };
 
-export type WebhookServer = {
-  readonly port: number;
-  /** Uses another certificate for new connections. */
-  readonly serve: (serving: Serving) => void;
-  /** Keeps answering for 3 s, until the Service has stopped routing to this pod. Then it closes the port. */
-  readonly close: () => Promise<void>;
-};
+export type WebhookServer = Awaited<ReturnType<typeof serveWebhook>>;
 
 /** The path for new pods, and the path for the writes of workloads' controllers. */
 export const PATHS = { inject: '/inject', hold: '/hold' };
@@ -38,15 +34,15 @@ export const PATHS = { inject: '/inject', hold: '/hold' };
 export const WEBHOOK_LIMITS: Limits = {
   perSecond: 400,
   burst: 800,
-  atOnce: 256,
-  atOnceFromOne: 128,
-  waiting: 4096,
-  waitingFromOne: 1024,
-  withinMs: 5_000,
-  unhurriedMs: 500,
+  maxHandshakes: 256,
+  maxHandshakesPerAddress: 128,
+  maxWaiting: 4096,
+  maxWaitingPerAddress: 1024,
+  timeoutMs: 5_000,
+  slowAfterMs: 500,
 };
 /** The most keep-alive connections, in all and from one address. An API server keeps 25, and reconnects if we close one. */
-const KEEP_ALIVE_LIMITS = { most: 300, fromOne: 100 };
+const MAX_KEPT_ALIVE = { total: 300, perAddress: 100 };
 /** The API server keeps an unused connection for 90 s. If we closed it sooner, a review could be lost. */
 const TIMEOUTS = { headersTimeout: 5_000, requestTimeout: 5_000, connectionsCheckingInterval: 1_000, keepAliveTimeout: 120_000 };
 const TLS = { minVersion: 'TLSv1.2', handshakeTimeout: 5_000 } as const;
@@ -57,7 +53,7 @@ const LINGER_MS = 3_000;
  * Serves `POST /inject` and `POST /hold` for the API server. A review that cannot be answered gets an HTTP error, so that the webhook's failurePolicy decides. With `Fail`, no pod
  * gets in without a sidecar while the policies are not read yet.
  */
-export async function serveWebhook({ port, serving, clientCa, answer, unready, clock }: ServeOptions): Promise<WebhookServer> {
+export async function serveWebhook({ port, serving, clientCa, answer, unready, clock }: ServeOptions) {
   const withBody = createBodyReader();
   let isShuttingDown = false;
   const tls = { ...TLS, ...(clientCa !== null && { ca: clientCa, requestCert: true, rejectUnauthorized: false }) };
@@ -72,12 +68,14 @@ export async function serveWebhook({ port, serving, clientCa, answer, unready, c
   server.on('tlsClientError', (_error, socket) => socket.destroy());
   // The server does not listen itself, and only this event starts its timers.
   server.emit('listening');
-  const mayKeepAlive = createKeepAlive(KEEP_ALIVE_LIMITS);
+  const mayKeepAlive = createKeepAlive();
   const listener = await createListener({ port, limits: WEBHOOK_LIMITS, clock, enter: (socket) => server.emit('connection', socket) });
   return {
     port: listener.port,
-    serve: (next) => server.setSecureContext({ ...tls, ...next }),
-    close: async () => {
+    /** Uses another certificate for new connections. */
+    serve: (next: Serving): void => server.setSecureContext({ ...tls, ...next }),
+    /** Keeps answering for 3 s, until the Service has stopped routing to this pod. Then it closes the port. */
+    close: async (): Promise<void> => {
       isShuttingDown = true;
       await new Promise<void>((resolve) => clock.after(LINGER_MS, resolve));
       server.close();
@@ -85,7 +83,7 @@ export async function serveWebhook({ port, serving, clientCa, answer, unready, c
     },
   };
 
-  async function respond(request: IncomingMessage): Promise<{ readonly status: number; readonly body: string }> {
+  async function respond(request: IncomingMessage): Promise<HttpReply> {
     const path = request.url?.replace(/\?.*/, '');
     if (path !== PATHS.inject && path !== PATHS.hold) return { status: 404, body: `there is ${PATHS.inject} and ${PATHS.hold}\n` };
     if (request.method !== 'POST') return { status: 405, body: 'a review is POSTed\n' };
@@ -97,25 +95,22 @@ export async function serveWebhook({ port, serving, clientCa, answer, unready, c
   }
 
   /** Sends the answer. The connection is kept for the next review, unless there was an error, we are ending, or too many are kept. */
-  function send(
-    { socket }: IncomingMessage,
-    response: ServerResponse,
-    { status, body }: { readonly status: number; readonly body: string },
-  ) {
+  function send({ socket }: IncomingMessage, response: ServerResponse, { status, body }: HttpReply) {
     const keepsConnection = status === 200 && !isShuttingDown && mayKeepAlive(socket);
-    if (keepsConnection) response.once('finish', () => listener.entered(socket));
+    if (keepsConnection) response.once('finish', () => listener.completeHandshake(socket));
     const close = keepsConnection ? {} : { connection: 'close' };
     response.writeHead(status, { 'content-type': status === 200 ? 'application/json' : 'text/plain', ...close }).end(body);
   }
 }
 
 /** Returns a function that says whether a connection may stay open, and counts it until it closes. */
-function createKeepAlive({ most: maxTotal, fromOne: maxPerAddress }: typeof KEEP_ALIVE_LIMITS): (socket: Socket) => boolean {
+function createKeepAlive(): (socket: Socket) => boolean {
   const keptAlive = new Map<Socket, string>();
   return (socket) => {
     if (keptAlive.has(socket)) return true;
     const from = socket.remoteAddress ?? '';
-    if (keptAlive.size >= maxTotal || [...keptAlive.values()].filter((other) => other === from).length >= maxPerAddress) return false;
+    const fromSameAddress = [...keptAlive.values()].filter((other) => other === from).length;
+    if (keptAlive.size >= MAX_KEPT_ALIVE.total || fromSameAddress >= MAX_KEPT_ALIVE.perAddress) return false;
     keptAlive.set(socket, from);
     socket.once('close', () => keptAlive.delete(socket));
     return true;

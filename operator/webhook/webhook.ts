@@ -10,7 +10,7 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { escaped, firstLine } from '../../lib/text/one-line.ts';
 import type { Log } from '../../lib/process/process.ts';
 import { REVISION_ANNOTATION, pinPod, type PinOptions, checkPinnable } from '../../lib/inject/pin.ts';
-import { identify, isRecreatedByController, isReplacing, replacingPolicy } from '../../lib/inject/claim.ts';
+import { identify, isRecreatedByController, isReplacing, replacingPolicy, hasReason } from '../../lib/inject/claim.ts';
 import type { FindPolicies } from './find-policies.ts';
 import { hasSidecarOf, type Injection } from '../../lib/inject/inject.ts';
 import { buildResponse, type PodReview, parseReview, patchOf } from './admission-review.ts';
@@ -21,6 +21,7 @@ import { type Source, sourcesOf } from '../../crds/source.ts';
 import { templateOf } from '../../lib/kube/workloads.ts';
 import { exemptedBy } from '../../lib/inject/eligibility.ts';
 import { type AskSlot, MAX_REFERENCES, SlotQuestion } from './slots/ask-slot.ts';
+import { stableIn } from '../../crds/reload-policy-status.ts';
 
 export type ReviewOptions = {
   readonly inject: (pod: PodManifest, policies: readonly ReloadPolicy[]) => readonly Injection[];
@@ -79,12 +80,8 @@ async function reviewBody(body: string, isHurried: boolean, options: ReviewOptio
   }
 }
 
-async function reviewPod(
-  review: PodReview,
-  isHurried: boolean,
-  fields: object,
-  { inject, pin, policiesFor }: ReviewOptions,
-): Promise<Verdict> {
+async function reviewPod(review: PodReview, isHurried: boolean, fields: object, options: ReviewOptions): Promise<Verdict> {
+  const { inject, pin, policiesFor } = options;
   const newPod = review.pod as PodManifest;
   const labels = newPod.metadata?.labels ?? {};
   const policies = await policiesFor(review.namespace, newPod, isHurried);
@@ -101,8 +98,8 @@ async function reviewPod(
 
   // Collect the result of each policy, for the pod's annotations, the warning and the log.
   const results = [
-    ...(pinningPolicy && pinning ? [toPinResult(pinningPolicy, pinning)] : []),
-    ...injections.filter(isPolicyInjection).map(toInjectionResult),
+    ...(pinningPolicy && pinning ? [toResult(pinningPolicy.metadata.name, pinning, false)] : []),
+    ...injections.flatMap((it) => (it.kind === 'none' ? [] : toResult(it.policy, it, true))),
   ];
   const refusals = results.filter(({ result }) => result === 'refused');
   const firstSuccess = results.find(({ result }) => result === 'pinned' || result === 'injected');
@@ -138,20 +135,9 @@ type PolicyResult = {
   readonly message?: string;
 };
 
-function toPinResult({ metadata: { name: policy } }: ReloadPolicy, pinning: Pinning): PolicyResult {
-  const base = { policy, reloads: false, result: pinning.kind };
-  return pinning.kind === 'pinned' ? base : { ...base, message: cut(escaped(pinning.message), MAX_REASON_LENGTH) };
-}
-
-type PolicyInjection = Exclude<Injection, { kind: 'none' }>;
-
-function isPolicyInjection(injection: Injection): injection is PolicyInjection {
-  return injection.kind !== 'none';
-}
-
-function toInjectionResult(injection: PolicyInjection): PolicyResult {
-  const base = { policy: injection.policy, reloads: true, result: injection.kind };
-  return injection.kind === 'injected' ? base : { ...base, message: cut(escaped(injection.message), MAX_REASON_LENGTH) };
+function toResult(policy: string, outcome: Pinning | Injection, reloads: boolean): PolicyResult {
+  const message = 'message' in outcome && { message: cut(escaped(outcome.message), MAX_REASON_LENGTH) };
+  return { policy, reloads, result: outcome.kind, ...message };
 }
 
 /** Warnings about a pod that gets a sidecar or a pin. */
@@ -246,16 +232,9 @@ function questionFor({ metadata, spec }: ReloadPolicy, pod: PodManifest, isDryRu
 }
 
 /** The stable revision in the policy's status. Null if there is none yet, or if its copies may be gone. */
-function stableOf({ status }: ReloadPolicy, newSlot: () => string): PinOptions | null {
-  if (status?.reasons?.some(({ reason }) => reason === 'RevisionGone')) return null;
-  const stable = status?.revisions?.find(({ name }) => name === status.stableRevision);
-  return stable === undefined
-    ? null
-    : {
-        revision: stable.name,
-        sources: stable.sources,
-        slot: newSlot(),
-        names: status?.memory?.names,
-        renewed: status?.memory?.progress?.renewed,
-      };
+function stableOf(policy: ReloadPolicy, newSlot: () => string): PinOptions | null {
+  const stable = stableIn(policy.status);
+  if (stable === undefined || hasReason(policy, 'RevisionGone')) return null;
+  const { names, progress } = policy.status?.memory ?? {};
+  return { revision: stable.name, sources: stable.sources, slot: newSlot(), names, renewed: progress?.renewed };
 }

@@ -174,7 +174,7 @@ function dial(token: string, more: ClientOptions = {}): WebSocket {
 
 /** What the operator's /metrics say of it. */
 async function counted(metric: string, reason: string): Promise<number> {
-  return Number(new RegExp(`^${metric}\\{reason="${reason}"\\} (\\d+)$`, 'm').exec(await metrics.text())?.[1] ?? 0);
+  return Number(new RegExp(`^${metric}\\{reason="${reason}"\\} (\\d+)$`, 'm').exec(await metrics.registry.metrics())?.[1] ?? 0);
 }
 
 /** For so many seconds; the API server allows for a minute of difference between clocks. */

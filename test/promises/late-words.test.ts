@@ -72,7 +72,7 @@ test('a leader of before that a pod of the next one dials says nothing to it, co
   proxy.reset();
   await until('the leader of before has heard of it', () => old.link.report(UID)?.running?.revision === 'one');
   assert.deepEqual(old.link.outrankedBy(), [6, 1]);
-  assert.match(await old.metrics.text(), /^link_outranked_total\{by="hello"\} 1$/m);
+  assert.match(await old.metrics.registry.metrics(), /^link_outranked_total\{by="hello"\} 1$/m);
   assert.deepEqual([old.link.report(UID)?.asked, app.told()], [null, ['one']]);
 
   old.link.lead(7);

@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import type { KubeObject } from '../../lib/kube/watch-events.ts';
+import type { KubeObject } from '../../lib/kube/client.ts';
 import { createCluster } from '../support/cluster.ts';
 import { isReady, linesOf, type Pod } from '../support/containers.ts';
 import { makeAnew } from '../support/fleet.ts';

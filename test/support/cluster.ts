@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
-import { connect, type Kube } from '../../lib/kube/client.ts';
+import { connect, type Kube, type KubeObject } from '../../lib/kube/client.ts';
 import type { CallOptions, Query } from '../../lib/kube/transport.ts';
 import { reflect, type Store } from '../../lib/kube/reflector.ts';
-import type { KubeObject } from '../../lib/kube/watch-events.ts';
 
 /** The real cluster that KUBECONFIG names, with our images and CRDs in it. Once a test file; its end ends the watches. */
 export type Cluster = {

@@ -1,5 +1,6 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import type { OwnerReference } from '../../lib/kube/client.ts';
 
 /** A pod as these tests look at it. */
 export type Pod = {
@@ -11,7 +12,7 @@ export type Pod = {
     readonly labels?: Readonly<Record<string, string>>;
     readonly annotations?: Readonly<Record<string, string>>;
     readonly deletionTimestamp?: string;
-    readonly ownerReferences?: readonly { readonly kind: string; readonly controller?: boolean }[];
+    readonly ownerReferences?: readonly OwnerReference[];
   };
   readonly status?: {
     readonly podIP?: string;

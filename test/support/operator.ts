@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { KubeObject } from '../../lib/kube/watch-events.ts';
+import type { KubeObject } from '../../lib/kube/client.ts';
 import type { Cluster } from './cluster.ts';
 import { isReady, linesOf, pidOf, type Pod, restartsOf } from './containers.ts';
 import { assertOwnCluster, isShared, kubectl, onCluster } from './kubectl.ts';

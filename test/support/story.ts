@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto';
 import { basename } from 'node:path';
 import { test, type TestContext } from 'node:test';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import type { KubeObject } from '../../lib/kube/watch-events.ts';
+import type { KubeObject } from '../../lib/kube/client.ts';
 import { type Cluster, createCluster } from './cluster.ts';
 import { linesOf } from './containers.ts';
 import { type Fleet, type Kind, createFleet } from './fleet.ts';

@@ -38,11 +38,13 @@ export const NO_COUNT: Count = { errors: 0, requests: 0, seconds: 0 };
 
 /** Healthy pods differ. A canary with twice the error rate of stable is still healthy. */
 const TOLERATED_FACTOR = 2;
+/** The hypotheses: the canary fails this many times as often as stable. The evidence is the mean of their likelihood ratios. */
 const FACTORS = [4, 16, 256];
 /** Errors come in bursts, so one interval proves little. A suspicion needs four intervals: 6 × 6 × 6 × 6 > 1,000. */
 const MAX_RATIO_OF_INTERVAL = 6;
 /** Without this floor, one outage of all pods would hide every later error of the canary. */
 const MIN_RATIO = 0.01;
+/** At this evidence the canary is `suspect`, and the gate fails. */
 const SUSPECT_EVIDENCE = 1000;
 /** One stray error stays below this. */
 const RISING_EVIDENCE = 4;
@@ -77,14 +79,8 @@ export function addInterval(before: Comparison | undefined, signal: Signal, cana
   const evidence = ratios.reduce((sum, ratio) => sum + ratio) / ratios.length;
   const interval = { evidence, canary: rateOf(signal, canary), stable: rateOf(signal, stable) };
   const intervals = [...test.intervals, interval].slice(-MAX_INTERVALS);
-  return {
-    signal,
-    canary: addCounts(test.canary, canary),
-    stable: addCounts(test.stable, stable),
-    fresh: addCounts(test.fresh, fresh),
-    ratios,
-    intervals,
-  };
+  const totals = { canary: addCounts(test.canary, canary), stable: addCounts(test.stable, stable), fresh: addCounts(test.fresh, fresh) };
+  return { signal, ...totals, ratios, intervals };
 }
 
 /** The names of the pods that were compared. */
@@ -115,6 +111,7 @@ function hasEnoughData({ signal, canary, stable }: Comparison): boolean {
   return signal.per === 'seconds' ? canary.seconds > 0 : Math.min(canary.requests, stable.requests) >= MIN_REQUESTS;
 }
 
+/** The canary is `suspect` or `rising` only if the evidence says so, and its error rate leads by a margin that no warm-up explains. */
 function judge(test: Comparison, sides: Sides): Verdict {
   const { signal, canary, stable, fresh, intervals } = test;
   const evidence = intervals.at(-1)?.evidence ?? 1;
@@ -134,14 +131,14 @@ function judge(test: Comparison, sides: Sides): Verdict {
 function describe({ signal, canary, stable }: Comparison, sides: Sides): string {
   const who = sides.canary.length === 1 ? sides.canary[0] : `${sides.canary.length} pods with the edit`;
   const others = `${sides.stable.length} ${sides.stable.length === 1 ? 'pod' : 'pods'} on stable`;
-  const [a, n, b, m] = [canary.errors, canary.requests, stable.errors, stable.requests].map((it) =>
+  const [errors, requests, stableErrors, stableRequests] = [canary.errors, canary.requests, stable.errors, stable.requests].map((it) =>
     it.toFixed(0).replace(/\B(?=(\d{3})+$)/g, ','),
   );
   const [rate, stableRate] = [rateOf(signal, canary), rateOf(signal, stable)];
   if (signal.per === 'seconds')
-    return `${who} had ${a} errors (${rate} per pod and minute); ${others} had ${b} (${stableRate}), by ${signal.name}`;
+    return `${who} had ${errors} errors (${rate} per pod and minute); ${others} had ${stableErrors} (${stableRate}), by ${signal.name}`;
   const verb = signal.isRejections ? 'answered 401 or 404 to' : 'failed';
-  return `${who} ${verb} ${a} of ${n} requests (${rate} %); ${others} ${verb} ${b} of ${m}, by ${signal.name}`;
+  return `${who} ${verb} ${errors} of ${requests} requests (${rate} %); ${others} ${verb} ${stableErrors} of ${stableRequests}, by ${signal.name}`;
 }
 
 /** Percent of the requests, or errors per pod and minute. Two digits. */

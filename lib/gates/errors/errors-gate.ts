@@ -1,4 +1,7 @@
-/** The gate `errors` compares the error rates of pods on the candidate and on stable. It needs no query. Log lines are counted, and never kept. */
+/**
+ * The gate `errors` compares the error rates of pods on the candidate (the canary) and on stable. It needs no query.
+ * In each round it reads the pods' metrics pages and the ends of their logs. Log lines are counted, and never kept.
+ */
 
 import { RE2JS } from 're2js';
 import type { ErrorsSpec } from '../../../crds/gates/errors.ts';
@@ -7,11 +10,13 @@ import type { Comparison as Verdict, Measure } from '../../../operator/plan/situ
 import type { Gate, GateContext, GateRunner, PodOf } from '../gate.ts';
 import { addCounts, addInterval, type Comparison, judgeComparisons, NO_COUNT, notJudged, worstVerdict } from './comparison.ts';
 import { type Counted, countLog, countOwnCounter, countPage } from './signals.ts';
-import { isIPv6 } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { isKube } from '../../kube/errors.ts';
-import { pathOf, PODS } from '../../kube/client.ts';
+import { pathOf, PODS, findByName, pathIn } from '../../kube/client.ts';
 import { isSidecar } from '../../kube/pod-marks.ts';
+import type { PodManifest } from '../../kube/pod-spec.ts';
+import { originAt } from '../../kube/transport.ts';
+import type { Ask } from '../../http/ask.ts';
 
 /** Errors of a pod that warms up are not counted. With 18 s and not 20 s, the first result comes before a bake of 30 s ends. */
 const WARM_UP_MS = 18_000;
@@ -28,17 +33,18 @@ export const errors: GateRunner<Entry> = {
   measure: errorsGate,
 };
 
+/** `isFresh`: a pod on stable that is as new as the canary. It shows which errors come from a warm-up. */
 type ChosenPod = { readonly uid: string; readonly name: string; readonly ip: string | null; readonly isFresh: boolean };
 type Workload = { readonly owner: string; readonly canary: readonly ChosenPod[]; readonly stable: readonly ChosenPod[] };
 
-/** What is remembered of a pod between two rounds. `totals`: its counters in the last round, if they could be read. */
-type Followed = { readonly sources: PodSources; isWarm: boolean; totals: readonly Counted[] | null; pageFailures: number };
+/** What is remembered of a pod between two rounds. `isWarm`: it has had its first round. `totals`: its counters in the last round, if they could be read. */
+type PodState = { readonly sources: PodSources; isWarm: boolean; totals: readonly Counted[] | null; pageFailures: number };
 
 /** Each round reads at most 10 pods. A pod's first round only notes its counters, so nothing from before the bake is counted. */
 export function errorsGate(spec: Entry, { kube, ask, inTurn, podOf }: Pick<GateContext, 'kube' | 'ask' | 'inTurn' | 'podOf'>): Gate {
   const { counter, pattern } = spec;
   const testsByOwner = new Map<string, Map<string, Comparison>>();
-  const followed = new Map<string, Followed>();
+  const podStates = new Map<string, PodState>();
   let isLogForbidden = false;
   let compiled: RE2JS | undefined;
 
@@ -52,10 +58,10 @@ export function errorsGate(spec: Entry, { kube, ask, inTurn, podOf }: Pick<GateC
       const workloads = chooseWorkloads(measure, podOf);
       const chosen = workloads.flatMap(({ canary, stable }) => [...canary, ...stable]);
       const { namespace } = policy.metadata;
-      for (const uid of followed.keys()) if (!chosen.some((pod) => pod.uid === uid)) followed.delete(uid);
+      for (const uid of podStates.keys()) if (!chosen.some((pod) => pod.uid === uid)) podStates.delete(uid);
       for (const { uid, name } of chosen) {
-        const sources = followed.has(uid) ? null : await findSources(kube, { namespace, name }, counter);
-        if (sources !== null) followed.set(uid, { sources, isWarm: false, totals: null, pageFailures: 0 });
+        const sources = podStates.has(uid) ? null : await findSources(kube, { namespace, name }, counter);
+        if (sources !== null) podStates.set(uid, { sources, isWarm: false, totals: null, pageFailures: 0 });
       }
       const verdicts = await Promise.all(workloads.map((workload) => compareWorkload(workload, namespace, signal)));
       return worstVerdict(verdicts, 'no Ready pod is on stable');
@@ -66,7 +72,7 @@ export function errorsGate(spec: Entry, { kube, ask, inTurn, podOf }: Pick<GateC
     const pods = [...workload.canary, ...workload.stable];
     // A new template may have other containers. Only those that all pods have are compared.
     const containers = pods
-      .map(({ uid }) => followed.get(uid)?.sources.containers ?? [])
+      .map(({ uid }) => podStates.get(uid)?.sources.containers ?? [])
       .reduce((common, names) => common.filter((name) => names.includes(name)));
     const read = async (side: readonly ChosenPod[]) =>
       (await Promise.all(side.map((pod) => readPod({ ...pod, namespace }, containers, signal)))).flat();
@@ -83,7 +89,7 @@ export function errorsGate(spec: Entry, { kube, ask, inTurn, podOf }: Pick<GateC
   }
 
   async function readPod(pod: ChosenPod & { readonly namespace: string }, containers: readonly string[], signal: AbortSignal) {
-    const state = followed.get(pod.uid);
+    const state = podStates.get(pod.uid);
     if (state === undefined) return [];
     const readsLogs = state.isWarm && !isLogForbidden && (pattern !== undefined || counter === undefined);
     state.isWarm = true;
@@ -98,7 +104,7 @@ export function errorsGate(spec: Entry, { kube, ask, inTurn, podOf }: Pick<GateC
     return (await Promise.all([readCounters(pod, state, signal), ...logs])).flat();
   }
 
-  async function readCounters({ ip }: ChosenPod, state: Followed, signal: AbortSignal): Promise<readonly Counted[]> {
+  async function readCounters({ ip }: ChosenPod, state: PodState, signal: AbortSignal): Promise<readonly Counted[]> {
     const { sources, totals: before } = state;
     const isWanted = counter !== undefined || pattern === undefined;
     if (!isWanted || ip === null || sources.page === null || state.pageFailures >= MAX_PAGE_FAILURES) return [];
@@ -129,13 +135,10 @@ function chooseWorkloads({ canary, control, fresh = [], warm = [] }: Measure, po
   return comparable.map(([owner, pods]) => ({ owner, canary: pods.slice(0, max), stable: onStable.get(owner)?.slice(0, max) ?? [] }));
 }
 
+type Counts = readonly Counted[];
+
 /** Adds the counts of one interval to the test of each signal. */
-export function addRound(
-  tests: Map<string, Comparison>,
-  canary: readonly Counted[],
-  stable: readonly Counted[],
-  fresh: readonly Counted[],
-): void {
+export function addRound(tests: Map<string, Comparison>, canary: Counts, stable: Counts, fresh: Counts): void {
   for (const [key, { signal }] of new Map(canary.map((it) => [keyOf(it), it]))) {
     const sum = (side: readonly Counted[]) => side.filter((it) => keyOf(it) === key).reduce(addCounts, NO_COUNT);
     tests.set(key, addInterval(tests.get(key), signal, sum(canary), sum(stable), sum(fresh)));
@@ -171,28 +174,14 @@ const MESH_CONTAINERS = ['istio-proxy', 'linkerd-proxy'];
 const METRICS_PORT = /(^|-)metrics$|^prometheus$|^linkerd-admin$/;
 
 /** Where a pod's signals are. `page` is null if the pod names no metrics page. */
-export type PodSources = {
-  readonly containers: readonly string[];
-  readonly page: { readonly scheme: string; readonly port: number; readonly path: string } | null;
-};
+export type PodSources = { readonly containers: readonly string[]; readonly page: MetricsPage | null };
+type MetricsPage = { readonly scheme: string; readonly port: number; readonly path: string };
 
 export type PodName = { readonly namespace: string; readonly name: string };
 
-export type PodManifest = {
-  readonly metadata?: { readonly annotations?: Readonly<Record<string, string>> };
-  readonly spec: {
-    readonly containers: readonly {
-      readonly name: string;
-      readonly ports?: readonly { readonly name?: string; readonly containerPort: number }[];
-    }[];
-  };
-};
-
 /** Asks the API server, because the operator's cache of pods has neither annotations nor ports. Null if the pod is gone. Throws KubeError. */
 export async function findSources(kube: GateContext['kube'], pod: PodName, counter: ErrorsSpec['counter']): Promise<PodSources | null> {
-  // The operator may list pods, but not get them.
-  const query = { fieldSelector: `metadata.name=${pod.name}` };
-  const [manifest] = (await kube.list<PodManifest>(pathOf(PODS, { namespace: pod.namespace }), { query })).items;
+  const manifest = await findByName<PodManifest>(kube, pathIn(PODS, pod.namespace), pod.name);
   return manifest === undefined ? null : sourcesIn(manifest, counter);
 }
 
@@ -212,13 +201,8 @@ export function sourcesIn(manifest: PodManifest, counter: ErrorsSpec['counter'])
 }
 
 /** Null if the page does not answer, is too large or does not end. As in a kubelet's probe, a certificate is not checked. */
-export async function readPage(
-  ask: GateContext['ask'],
-  ip: string,
-  { scheme, port, path }: NonNullable<PodSources['page']>,
-  signal: AbortSignal,
-): Promise<string | null> {
-  const origin = `${scheme}://${isIPv6(ip) ? `[${ip}]` : ip}:${port}`;
+async function readPage(ask: Ask, ip: string, { scheme, port, path }: MetricsPage, signal: AbortSignal): Promise<string | null> {
+  const origin = originAt(scheme, ip, port);
   const limits = { timeoutMs: TIMEOUT_MS, maxBytes: MAX_PAGE_BYTES };
   const answer = await ask({ origin, path, method: 'GET', tls: { rejectUnauthorized: false }, ...limits }, signal);
   return answer.kind === 'answer' && answer.status === 200 ? answer.body : null;

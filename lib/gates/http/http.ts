@@ -1,4 +1,5 @@
-import { isIPv6 } from 'node:net';
+/** The gate `http` sends a request to each pod on the candidate (the canary). If they fail, pods on stable (the control) are asked too. */
+
 import pLimit from 'p-limit';
 import { RE2JS } from 're2js';
 import type { HttpSpec } from '../../../crds/gates/http.ts';
@@ -11,8 +12,9 @@ import { type JudgeOptions, type MatchResult, matchExpression, checkAnswer } fro
 import { hasSecret } from '../../kube/pod-spec.ts';
 import { mayQuote, reasonOf } from '../../text/one-line.ts';
 import { type InTurn, type HttpRequest, loadCa } from '../../http/ask.ts';
-import { type GateContext, type Gate, type GateRunner, type GatedPolicy, mistake, reachable, unknown } from '../gate.ts';
+import { type GateContext, type Gate, type GateRunner, type GatedPolicy, mistake, reachable, unknown, type ReachablePod } from '../gate.ts';
 import { readKeys } from '../../kube/secret-keys.ts';
+import { originAt } from '../../kube/transport.ts';
 
 const TIMEOUT_MS = 5_000;
 const MAX_BODY_BYTES = 64 * 1024;
@@ -27,7 +29,6 @@ export const http: GateRunner<HttpSpec> = {
 };
 
 type HttpGateContext = Pick<GateContext, 'kube' | 'ask' | 'podOf' | 'inTurn' | 'askPod'>;
-type ReachablePod = ReturnType<typeof reachable>[number];
 /** Sends the request to one pod. Resolves to what is wrong with the answer, or null. */
 type Probe = (pod: ReachablePod, signal: AbortSignal) => Promise<Fault | null>;
 /** `isBlocked`: the request timed out or was reset, as behind a NetworkPolicy or a strict mesh. */
@@ -51,28 +52,19 @@ export function httpGate(spec: HttpSpec, context: HttpGateContext): Gate {
       if (measure.canary.length === 0) return unknown('there is no pod to ask');
       const hasSidecars = policy.spec.handle.restart === undefined;
       const throughSidecar = probeThroughSidecar(spec, expect, context);
-      const first =
+      const probe =
         hasSidecars && keysOf(spec).length > 0 ? throughSidecar : await probeDirectly(spec, { policy, expect, expression }, context);
-      if (typeof first === 'string') return mistake(first);
-      const askAll = async (pods: readonly ReachablePod[]) => {
-        const faults = await pLimit(MAX_CONCURRENT_REQUESTS).map(pods, async (pod) => {
-          let fault = await first(pod, signal);
-          // A mesh may keep the operator out, or answer in the app's place. The sidecar asks from inside the pod.
-          if (fault !== null && hasSidecars && first !== throughSidecar) {
-            const inside = await throughSidecar(pod, signal);
-            if (inside === null || fault.isBlocked) fault = inside;
-          }
-          return fault === null ? [] : [{ ...fault, pod: pod.name, message: cut(`${pod.name}${fault.message}`, MAX_MESSAGE_LENGTH) }];
-        });
-        return faults.flat();
-      };
+      if (typeof probe === 'string') return mistake(probe);
+      const askAll = (pods: readonly ReachablePod[]) =>
+        probeAll(pods, probe, hasSidecars && probe !== throughSidecar ? throughSidecar : null, signal);
       const pods = reachable(measure, context.podOf);
       const wrong = await askAll(pods);
       const control =
         wrong.length === 0 ? [] : reachable({ ...measure, canary: measure.control }, context.podOf).slice(0, MAX_CONTROL_PODS);
       const isBlocked = wrong.length === pods.length && wrong.every((it) => it.isBlocked);
-      const [example] = await askAll(control).then((faults) => (faults.length === control.length ? faults : []));
-      if (example !== undefined) {
+      const controlFaults = await askAll(control);
+      const [example] = controlFaults;
+      if (example !== undefined && controlFaults.length === control.length) {
         const message = `${isBlocked ? 'the pods cannot be reached' : 'the gate proves nothing'}: pods on stable fail it, too: ${example.message}`;
         return { kind: 'unknown', message, mistake: true, ...(!isBlocked && { isOutage: true }) };
       }
@@ -82,6 +74,19 @@ export function httpGate(spec: HttpSpec, context: HttpGateContext): Gate {
       return { kind: 'answers', asked: pods.map(({ uid }) => uid), wrong: wrong.map(({ pod, message }) => ({ pod, message })) };
     },
   };
+}
+
+/** Returns the faults of the pods. `fallback` asks from inside a pod: a mesh may keep the operator out, or answer in the app's place. */
+async function probeAll(pods: readonly ReachablePod[], probe: Probe, fallback: Probe | null, signal: AbortSignal) {
+  const faults = await pLimit(MAX_CONCURRENT_REQUESTS).map(pods, async (pod) => {
+    let fault = await probe(pod, signal);
+    if (fault !== null && fallback !== null) {
+      const inside = await fallback(pod, signal);
+      if (inside === null || fault.isBlocked) fault = inside;
+    }
+    return fault === null ? [] : [{ ...fault, pod: pod.name, message: cut(`${pod.name}${fault.message}`, MAX_MESSAGE_LENGTH) }];
+  });
+  return faults.flat();
 }
 
 /** The sidecar has the login and the CA: the operator needs no right to Secrets, and no password crosses the network. */
@@ -114,16 +119,13 @@ async function probeDirectly(
   // Messages name the port and path, because an app may have several endpoints.
   const endpoint = cut(`:${spec.port}${spec.path}`, MAX_ENDPOINT_LENGTH);
   return async ({ uid, ip }, signal) => {
-    const answer = await ask({ ...requestTarget(spec, ip), ...credentials, timeoutMs: TIMEOUT_MS, maxBytes: MAX_BODY_BYTES }, signal);
+    const [origin, path] = [originAt(spec.scheme.toLowerCase(), ip, spec.port), spec.path];
+    const answer = await ask({ origin, path, method: 'GET', ...credentials, timeoutMs: TIMEOUT_MS, maxBytes: MAX_BODY_BYTES }, signal);
     const message = answer.kind === 'answer' ? await checkAnswer(answer, expect, judgeOptionsFor(uid)) : answer.message;
     return message === null
       ? null
       : { message: `${endpoint} ${message}`, isBlocked: answer.kind === 'no answer' && BLOCKED_CODES.test(answer.code ?? '') };
   };
-}
-
-function requestTarget({ scheme, port, path }: HttpSpec, ip: string) {
-  return { origin: `${scheme.toLowerCase()}://${isIPv6(ip) ? `[${ip}]` : ip}:${port}`, path, method: 'GET' } as const;
 }
 
 /** Returns the TLS options and the login header, or a message if the CA or the login cannot be read. */

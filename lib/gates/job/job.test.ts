@@ -160,8 +160,8 @@ test('a Job of that name that is not ours is left alone', async () => {
   for (const metadata of [
     theirs,
     { ...theirs, labels: ours },
-    { ...theirs, ownerReferences: [{ uid: 'policy-1' }] },
-    { ...theirs, labels: ours, ownerReferences: [{ uid: 'policy-0' }] },
+    { ...theirs, ownerReferences: [{ kind: 'ReloadPolicy', name: 'web', uid: 'policy-1' }] },
+    { ...theirs, labels: ours, ownerReferences: [{ kind: 'ReloadPolicy', name: 'web', uid: 'policy-0' }] },
   ]) {
     const { look, leave, kube } = aGate();
     kube.job = { metadata };

@@ -2,21 +2,19 @@
 
 import type { JobSpec } from '../../../crds/gates/job.ts';
 import {
-  digest,
   finalCondition,
   type Job,
   JOBS,
   readLastOutput,
-  MADE_FOR,
-  MANAGED_BY,
-  ONE_TRY,
-  POLICY,
+  MADE_FOR_ANNOTATION,
   refusalIn,
   shortPolicyName,
   messageForUser,
+  buildJobSpec,
 } from '../../kube/jobs.ts';
+import { MANAGED_BY, POLICY_LABEL, shortHash } from '../../kube/pod-marks.ts';
 import { KubeError } from '../../kube/errors.ts';
-import { pathOf } from '../../kube/client.ts';
+import { pathOf, pathIn, type Labels } from '../../kube/client.ts';
 import { hasSecret, referencesIn } from '../../kube/pod-spec.ts';
 import { selects } from '../../kube/selector.ts';
 import { firstLine, mayQuote } from '../../text/one-line.ts';
@@ -31,18 +29,12 @@ import {
   reachable,
   unknown,
 } from '../gate.ts';
-import { millis } from '../../../crds/duration.ts';
 
 const REVISION_ANNOTATION = 'fleetreload.dev/revision';
-/** A finished Job is kept for this time, so that people can read its log. */
-const JOB_TTL_SECONDS = 3600;
 const POLL_MS = 2_000;
 const MAX_MESSAGE_LENGTH = 160;
 
-export const job: GateRunner<JobSpec> = {
-  plan: () => ({ kind: 'job', name: 'job' }),
-  measure: jobGate,
-};
+export const job: GateRunner<JobSpec> = { plan: () => ({ kind: 'job', name: 'job' }), measure: jobGate };
 
 /** Runs one Job in each bake. The Job's name has the rollout and the wave, so the next leader finds it and creates no second Job. */
 export function jobGate(spec: JobSpec, { kube, podOf }: Pick<GateContext, 'kube' | 'podOf'>): Gate {
@@ -57,7 +49,7 @@ export function jobGate(spec: JobSpec, { kube, podOf }: Pick<GateContext, 'kube'
     everyMs: POLL_MS,
     measure: async (bake) => {
       const labels = spec.template.metadata?.['labels'];
-      if (selects(bake.policy.spec.targets, { labels: (labels ?? {}) as Readonly<Record<string, string>>, owner: null }))
+      if (selects(bake.policy.spec.targets, { labels: (labels ?? {}) as Labels, owner: null }))
         return mistake("the Job's pod would be selected by the policy: take the labels of spec.targets out of gates.job.template");
       try {
         const outcome = await poll(bake);
@@ -75,12 +67,12 @@ export function jobGate(spec: JobSpec, { kube, podOf }: Pick<GateContext, 'kube'
   };
 
   async function poll(bake: Bake): Promise<Outcome> {
-    const job = await kube.get<Job>(pathOf(JOBS, { ...inNamespace(bake), name: jobName(bake) }));
+    const job = await kube.get<Job>(jobPath(bake));
     if (job === null) return await createJob(bake);
     if (!isOwnedByPolicy(job, bake.policy)) return mistake(`a Job ${jobName(bake)} is there that is not ours: delete it`);
     if (job.metadata.deletionTimestamp !== undefined) return RUNNING;
     // The Job is from an earlier bake of this wave, or from another template. The next poll creates a new one.
-    if (job.metadata.annotations?.[MADE_FOR] !== fingerprint(spec, bake)) {
+    if (job.metadata.annotations?.[MADE_FOR_ANNOTATION] !== fingerprint(spec, bake)) {
       await remove(bake, job.metadata.uid);
       return RUNNING;
     }
@@ -98,21 +90,20 @@ export function jobGate(spec: JobSpec, { kube, podOf }: Pick<GateContext, 'kube'
 
   async function createJob(bake: Bake): Promise<Outcome> {
     const manifest = buildJob(spec, bake, reachable(bake.measure, podOf));
-    const { metadata } = await kube.create<Job>(pathOf(JOBS, inNamespace(bake)), manifest);
+    const { metadata } = await kube.create<Job>(pathIn(JOBS, bake.policy.metadata.namespace), manifest);
     runningJobUid = metadata.uid;
     return RUNNING;
   }
 
   async function remove(bake: Bake, uid: string): Promise<void> {
-    const path = pathOf(JOBS, { ...inNamespace(bake), name: jobName(bake) });
-    await kube.remove(path, { propagationPolicy: 'Background', preconditions: { uid } });
+    await kube.remove(jobPath(bake), { propagationPolicy: 'Background', preconditions: { uid } });
   }
 }
 
 const RUNNING: Outcome = { kind: 'job', state: 'running', words: '' };
 
-function inNamespace({ policy }: Bake) {
-  return { namespace: policy.metadata.namespace };
+function jobPath(bake: Bake): string {
+  return pathOf(JOBS, { namespace: bake.policy.metadata.namespace, name: jobName(bake) });
 }
 
 function outcomeOfError(error: unknown): Outcome {
@@ -137,7 +128,7 @@ function isOwnedByPolicy({ metadata }: Job, policy: GatedPolicy): boolean {
 }
 
 function fingerprint({ template, timeout }: JobSpec, { measure }: Bake): string {
-  return digest(JSON.stringify([measure.candidate, measure.since, template, timeout])).slice(0, 16);
+  return shortHash(JSON.stringify([measure.candidate, measure.since, template, timeout]), 16);
 }
 
 function buildJob(spec: JobSpec, bake: Bake, canary: readonly { readonly name: string; readonly ip: string }[]): object {
@@ -151,30 +142,19 @@ function buildJob(spec: JobSpec, bake: Bake, canary: readonly { readonly name: s
     { name: 'FLEET_RELOAD_CANARIES', value: canary.map(({ name }) => name).join(',') },
     { name: 'FLEET_RELOAD_CANARY_IPS', value: canary.map(({ ip }) => ip).join(',') },
   ];
+  const podSpec = spec.template.spec;
+  const containers = { ...withEnv(podSpec, 'containers', env), ...withEnv(podSpec, 'initContainers', env) };
   return {
     apiVersion: 'batch/v1',
     kind: 'Job',
     metadata: {
       name: jobName(bake),
-      labels: { [MANAGED_BY]: 'fleet-reload', [POLICY]: metadata.name },
-      annotations: { [REVISION_ANNOTATION]: measure.candidate, [MADE_FOR]: fingerprint(spec, bake) },
+      labels: { [MANAGED_BY]: 'fleet-reload', [POLICY_LABEL]: metadata.name },
+      annotations: { [REVISION_ANNOTATION]: measure.candidate, [MADE_FOR_ANNOTATION]: fingerprint(spec, bake) },
       // The Job is deleted with its policy.
       ownerReferences: [{ apiVersion, kind, name: metadata.name, uid: metadata.uid }],
     },
-    spec: {
-      ...ONE_TRY,
-      activeDeadlineSeconds: Math.ceil(millis(spec.timeout) / 1000),
-      ttlSecondsAfterFinished: JOB_TTL_SECONDS,
-      template: {
-        ...spec.template,
-        spec: {
-          ...spec.template.spec,
-          restartPolicy: 'Never',
-          ...withEnv(spec.template.spec, 'containers', env),
-          ...withEnv(spec.template.spec, 'initContainers', env),
-        },
-      },
-    },
+    spec: buildJobSpec(spec.timeout, { ...spec.template, spec: { ...podSpec, restartPolicy: 'Never', ...containers } }),
   };
 }
 

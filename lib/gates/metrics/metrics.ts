@@ -1,4 +1,7 @@
-/** The metrics gate asks Prometheus, or any URL that answers JSON. */
+/**
+ * The gate `metrics` asks Prometheus, or any URL that answers JSON. In a query, `{{canary}}` stands for the pods on the candidate,
+ * and `{{control}}` for pods on stable.
+ */
 
 import type { MetricsSpec, ServerAccess } from '../../../crds/gates/metrics.ts';
 import { millis } from '../../../crds/duration.ts';
@@ -19,10 +22,10 @@ const MAX_QUERY_LENGTH = 256 * 1024;
 /** Matches no pod. An empty expression would match every series without the label. */
 const NO_POD = '-';
 
-/** This placeholder becomes the names of pods on stable, for comparison. */
 const CONTROL = '{{control}}';
 
 type PrometheusSpec = NonNullable<MetricsSpec['prometheus']>;
+type JsonSpec = NonNullable<MetricsSpec['json']>;
 type Reader = (server: MetricsServer, measure: Measure) => Promise<Outcome>;
 
 export const metrics: GateRunner<MetricsSpec> = {
@@ -49,11 +52,8 @@ export function metricsGate(spec: MetricsSpec, context: Pick<GateContext, 'kube'
     firstMs: prometheus?.errors === undefined ? millis(spec.interval) : 0,
     everyMs: millis(spec.interval),
     measure: async ({ policy, measure }, signal) => {
-      const server = await connectToServer(
-        address,
-        { ...prometheus, ...json },
-        { ...context, namespace: policy.metadata.namespace, signal },
-      );
+      const { namespace } = policy.metadata;
+      const server = await connectToServer(address, { ...prometheus, ...json }, { ...context, namespace, signal });
       return typeof server === 'string' ? mistake(server) : await read(server, measure);
     },
   };
@@ -75,6 +75,7 @@ function compareCounters({ errors = '', requests }: PrometheusSpec, podOf: PodOf
   return async (server, measure) => {
     const sides = { canary: podNames(measure.canary, podOf), stable: podNames(measure.control, podOf) };
     const queries = [errors, requests ?? []].flat().flatMap((it) => ['{{canary}}', CONTROL].map((side) => it.replaceAll('{{pods}}', side)));
+    // In this order: the errors of the canary and of stable, and then the requests of the canary and of stable.
     const totals: number[] = [];
     for (const query of queries) {
       const outcome = await askPrometheus(server, expandQuery(query, measure, podOf));
@@ -84,28 +85,23 @@ function compareCounters({ errors = '', requests }: PrometheusSpec, podOf: PodOf
       if (outcome.values.length === 0 && totals.length === 3) return outcome;
       totals.push(outcome.values[0] ?? 0);
     }
-    const now = { pods: JSON.stringify(sides), at: Date.now(), totals };
+    const current = { pods: JSON.stringify(sides), at: Date.now(), totals };
     const rises = totals.map((total, i) => total - (last?.totals[i] ?? 0));
     // Other pods, or a counter that was reset: the totals cannot be compared with the last ones.
-    if (last?.pods !== now.pods || !rises.every((rise) => rise >= 0 && Number.isFinite(rise))) last = now;
+    if (last?.pods !== current.pods || !rises.every((rise) => rise >= 0 && Number.isFinite(rise))) last = current;
     // Prometheus may not have scraped both sides since the last round. Their rise then counts in a later round.
     else if (rises.slice(2).every((rise) => rise > 0)) {
-      const seconds = (now.at - last.at) / 1000;
+      const seconds = (current.at - last.at) / 1000;
       const count = (i: number, pods: number): Count => ({ errors: rises[i] ?? 0, requests: rises[i + 2] ?? 0, seconds: seconds * pods });
       test = addInterval(test, signal, count(0, sides.canary.length), count(1, sides.stable.length));
-      last = now;
+      last = current;
     }
     return test === undefined ? notJudged('no pods were compared yet') : judgeComparisons([test], sides);
   };
 }
 
 /** Only a number leaves this function, and all failures get one message. Otherwise a policy's author could read servers through the operator. */
-async function askJson(
-  server: MetricsServer,
-  { url, jsonPath }: NonNullable<MetricsSpec['json']>,
-  measure: Measure,
-  podOf: PodOf,
-): Promise<Outcome> {
+async function askJson(server: MetricsServer, { url, jsonPath }: JsonSpec, measure: Measure, podOf: PodOf): Promise<Outcome> {
   const [from, to] = [new Date(measure.since), new Date()];
   const values: Readonly<Record<string, string | number>> = {
     canary: podNames(measure.canary, podOf).join(',') || NO_POD,
@@ -133,9 +129,7 @@ function podNames(uids: readonly string[], podOf: PodOf): readonly string[] {
   return uids.flatMap((uid) => podOf(uid)?.name ?? []).slice(0, MAX_NAMES);
 }
 
-/**
- * Replaces `{{canary}}` and `{{control}}` by an expression such as `(?:web-1|web-2[.]a)`. Unlike a backslash, `[.]` works in any quotes.
- */
+/** Replaces both placeholders by an expression such as `(?:web-1|web-2[.]a)`. Unlike a backslash, `[.]` works in any quotes. */
 export function expandQuery(query: string, { canary, control }: Measure, podOf: PodOf): string {
   const namesOf = (uids: readonly string[]) => {
     const names = podNames(uids, podOf);

@@ -5,10 +5,10 @@
 
 import { createQueue, type Time } from '../../../lib/kube/queue.ts';
 import { isRefused } from '../../../lib/kube/errors.ts';
-import { listInPages, pathIn, pathOf, reloadsAt } from '../../../lib/kube/client.ts';
+import { listInPages, pathIn, reloadsAt, PODS } from '../../../lib/kube/client.ts';
 import { watchedNamespaces } from '../../observe/rights.ts';
 import type { SourceFile, SourceKind } from '../../../lib/sources/content.ts';
-import { kinds, type SourceData } from '../../../lib/sources/source-kinds.ts';
+import { kinds, type SourceData, sourcePath } from '../../../lib/sources/source-kinds.ts';
 import {
   isStableOf,
   KEPT_LABEL,
@@ -19,7 +19,7 @@ import {
   stableNameFor,
 } from '../../../lib/sources/revisions.ts';
 import type { Context } from '../../runtime/context.ts';
-import { referencesIn, type Referring } from '../../../lib/kube/pod-spec.ts';
+import { referencesIn } from '../../../lib/kube/pod-spec.ts';
 import type { Reload } from '../../../crds/reload.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import type { Observed } from '../../observe/observe.ts';
@@ -28,40 +28,36 @@ import { isGeneratedName } from '../../../lib/policy/protection.ts';
 import { sourcesOfPolicy } from '../../../crds/source.ts';
 import { isLeaving } from '../../../lib/inject/claim.ts';
 import { CA_CONFIG_MAP } from '../../../lib/pki/authority.ts';
-import { POLICY_LABEL } from '../../../lib/sources/stable.ts';
-
-export type Collector = {
-  /** Schedules a collection. Call this when a policy is deleted. */
-  readonly schedule: () => void;
-  readonly stop: () => Promise<void>;
-};
+import { POLICY_LABEL } from '../../../lib/kube/pod-marks.ts';
+import { policiesIn } from '../../../lib/policy/read-policy.ts';
+import type { RawPod } from '../../../lib/kube/pods.ts';
 
 const INTERVAL_MS = 600_000;
 /** Policies that are deleted within this time share one collection. */
 const DEBOUNCE_MS = 30_000;
 const QUEUE_KEY = 'revisions';
 
-/** Collects unused revisions when the leadership begins, when a policy is deleted, and every ten minutes. */
-export function createCollector(context: Collecting, time?: Time): Collector {
+/** Collects unused revisions when the leadership begins, and every ten minutes. Call `schedule` when a policy is deleted. */
+export function createCollector(context: Collecting, time?: Time) {
   const queue = createQueue({
     workers: 1,
-    ...(time !== undefined && { time }),
+    time,
     work: async () => {
       await collectRevisions(context);
       queue.addAfter(QUEUE_KEY, INTERVAL_MS);
     },
-    onError: (_, error, awayMs) =>
-      context.log.warn({ message: String(error), retryInMs: Math.round(awayMs) }, 'unused revisions could not be deleted yet'),
+    onError: (_, error, retryMs) =>
+      context.log.warn({ message: String(error), retryInMs: Math.round(retryMs) }, 'unused revisions could not be deleted yet'),
   });
   queue.addAfter(QUEUE_KEY, DEBOUNCE_MS);
-  return { schedule: () => queue.addAfter(QUEUE_KEY, DEBOUNCE_MS), stop: queue.stop };
+  return { schedule: (): void => queue.addAfter(QUEUE_KEY, DEBOUNCE_MS), stop: queue.stop };
 }
 
 export type Collecting = Pick<Context, 'kube' | 'rights' | 'sees' | 'policies' | 'reloads' | 'cache' | 'lead' | 'log' | 'now'> & {
   readonly revisions: Pick<Context['revisions'], 'isKept'>;
 };
 
-type StoredCopy = { readonly metadata: SourceData['metadata'] & { readonly creationTimestamp: string } };
+type StoredCopy = Pick<SourceData, 'metadata'>;
 
 const PAGE_SIZE = 500;
 /** A younger revision is never deleted, because a status may be about to name it. Endless edits can pile up revisions for this long. */
@@ -77,7 +73,7 @@ export async function collectRevisions(context: Collecting): Promise<void> {
   for (const kind of ['ConfigMap', 'Secret'] as const) {
     for (const scope of watchedNamespaces(context.rights, kind)) {
       try {
-        await collectFrom(pathIn(resourceOf(kind), scope), kind, context);
+        await collectFrom(pathIn({ apiVersion: 'v1', plural: kinds[kind].plural }, scope), kind, context);
       } catch (error) {
         // A namespace whose Role is gone does not stop the others.
         if (scope === null || !isRefused(error)) throw error;
@@ -90,7 +86,7 @@ export async function collectRevisions(context: Collecting): Promise<void> {
 async function collectFrom(path: string, kind: SourceKind, context: Collecting): Promise<void> {
   const options = { query: { labelSelector: `${KEPT_LABEL} in (revision,stable)` }, metadataOnly: true };
   for await (const page of listInPages<StoredCopy>(context.kube, path, PAGE_SIZE, options)) {
-    const old = page.items.filter(({ metadata }) => Date.parse(metadata.creationTimestamp) + MIN_AGE_MS <= context.now());
+    const old = page.items.filter(({ metadata }) => Date.parse(metadata.creationTimestamp ?? '') + MIN_AGE_MS <= context.now());
     for (const [namespace, copies] of Map.groupBy(old, ({ metadata }) => metadata.namespace))
       await collectIn(namespace, kind, copies, context);
     if (!context.lead.isLeading()) return;
@@ -113,7 +109,7 @@ async function collectIn(namespace: string, kind: SourceKind, copies: readonly S
   );
   const orphans: SourceData['metadata'][] = [];
   for (const { metadata } of unreferenced) {
-    const object = await context.kube.get<SourceData>(pathOf(resourceOf(kind), { namespace, name: metadata.name }));
+    const object = await context.kube.get<SourceData>(sourcePath(kind, namespace, metadata.name));
     if (object === null) continue;
     const isOrphan = context.revisions.isKept(kind, object)
       ? !(await matchesStableCopy(kind, namespace, object, context))
@@ -127,7 +123,7 @@ async function collectIn(namespace: string, kind: SourceKind, copies: readonly S
     if (mounted.has(`${kind}/${name}`)) continue;
     // A reconcile may have started to use the revision meanwhile, or the leadership may have ended.
     if (isReferencedNow(name) || !context.lead.isLeading()) continue;
-    await context.kube.remove(pathOf(resourceOf(kind), { namespace, name }), { preconditions: { uid, resourceVersion } });
+    await context.kube.remove(sourcePath(kind, namespace, name), { preconditions: { uid, resourceVersion } });
     context.log.info({ namespace, kind, name }, 'an unused revision was deleted');
   }
 }
@@ -140,25 +136,25 @@ function referencedIn(namespace: string, { sees, policies, reloads, cache }: Col
   if (sees.policiesSince(namespace) === null) return null;
   const entries = policies.list(namespace);
   if (entries.some(({ kind }) => kind === 'unreadable')) return null;
-  const ofPolicies = entries.flatMap((entry) => (entry.kind === 'policy' ? (entry.policy.status?.revisions ?? []) : []));
-  const ofReloads = reloads.list(namespace).flatMap(({ spec }) => [...(spec.sources ?? []), ...(spec.fromSources ?? [])]);
   const ofReconciles = cache.contents().flatMap(({ sources }): readonly SourceRef[] => sources);
-  return new Set(
-    [...ofPolicies.flatMap(({ sources }) => sources), ...ofReloads, ...ofReconciles].flatMap(({ kind, name, digest }) =>
-      digest ? [`${kind}/${keptName(name, digest)}`] : [],
-    ),
-  );
+  return new Set(copyNames([...sourcesNamedBy(policiesIn(entries), reloads.list(namespace)), ...ofReconciles]));
 }
 
-function resourceOf(kind: SourceKind) {
-  return { apiVersion: 'v1', plural: kinds[kind].plural };
+/** The sources of all revisions in the policies' statuses and in the Reloads. */
+function sourcesNamedBy(policies: readonly ReloadPolicy[], reloads: readonly Reload[]): readonly SourceRef[] {
+  const inStatuses = policies.flatMap(({ status }) => status?.revisions ?? []).flatMap(({ sources }) => sources);
+  return [...inStatuses, ...reloads.flatMap(({ spec }) => [...(spec.sources ?? []), ...(spec.fromSources ?? [])])];
+}
+
+function copyNames(sources: readonly SourceRef[]): readonly string[] {
+  return sources.flatMap(({ kind, name, digest }) => (digest ? `${kind}/${keptName(name, digest)}` : []));
 }
 
 /** Whether `<source>-stable` has the same content. Its policy may have been deleted, and may be created again. */
 async function matchesStableCopy(kind: SourceKind, namespace: string, copy: SourceData, { kube }: Pick<Context, 'kube'>): Promise<boolean> {
   const source = copy.metadata.name.replace(/-[0-9a-f]{16}$/, '');
-  const { plural, filesOf } = kinds[kind];
-  const stable = await kube.get<SourceData>(pathOf({ apiVersion: 'v1', plural }, { namespace, name: stableName(source) }));
+  const { filesOf } = kinds[kind];
+  const stable = await kube.get<SourceData>(sourcePath(kind, namespace, stableName(source)));
   return stable !== null && isSame(filesOf(stable), filesOf(copy));
 }
 
@@ -173,7 +169,7 @@ async function isLeftover(kind: SourceKind, { metadata }: SourceData, context: C
   const name = annotations?.[SOURCE_ANNOTATION];
   if (labels?.[KEPT_LABEL] !== 'stable' || name === undefined || !isStableOf(name, metadata.name) || hasPolicy(metadata, context))
     return false;
-  return isGeneratedName(labels[POLICY_LABEL] ?? '') || (await context.kube.get(pathOf(resourceOf(kind), { namespace, name }))) === null;
+  return isGeneratedName(labels[POLICY_LABEL] ?? '') || (await context.kube.get(sourcePath(kind, namespace, name))) === null;
 }
 
 function isSame(a: readonly SourceFile[], b: readonly SourceFile[]): boolean {
@@ -184,19 +180,13 @@ function isSame(a: readonly SourceFile[], b: readonly SourceFile[]): boolean {
 /** The page is small, because a pod can have 1.5 MB. */
 const PODS_PER_PAGE = 50;
 
-type ListedPod = { readonly spec?: Referring; readonly status?: { readonly phase?: string } };
-
 /**
  * The objects of `among`, such as `ConfigMap/NAME`, that a pod of the namespace mounts or takes its environment from. A pod that has ended does not count.
  * Other references are not kept: pods may have millions.
  */
-export async function mountedIn(
-  namespace: string,
-  among: ReadonlySet<string>,
-  { kube }: Pick<Context, 'kube'>,
-): Promise<ReadonlySet<string>> {
+export async function mountedIn(namespace: string, among: ReadonlySet<string>, { kube }: Pick<Context, 'kube'>) {
   const mounted = new Set<string>();
-  for await (const page of listInPages<ListedPod>(kube, `/api/v1/namespaces/${namespace}/pods`, PODS_PER_PAGE)) {
+  for await (const page of listInPages<RawPod>(kube, pathIn(PODS, namespace), PODS_PER_PAGE)) {
     const alive = page.items.filter(({ status }) => status?.phase !== 'Succeeded' && status?.phase !== 'Failed');
     for (const { spec } of alive) for (const name of referencesIn(spec ?? {})) if (among.has(name)) mounted.add(name);
   }
@@ -243,9 +233,7 @@ export async function forgetKept(policy: ReloadPolicy, context: CleanupContext):
   // A policy that this version cannot read may name anything.
   if (entries.some(({ kind }) => kind === 'unreadable')) return true;
   // Other policies that are leaving do not count. Objects that their pods refer to are protected below.
-  const otherPolicies = entries.flatMap((entry) =>
-    entry.kind === 'policy' && entry.policy.metadata.uid !== uid && !isLeaving(entry.policy) ? [entry.policy] : [],
-  );
+  const otherPolicies = policiesIn(entries).filter((other) => other.metadata.uid !== uid && !isLeaving(other));
   const isLastPolicy = otherPolicies.length === 0;
   const usedByOthers = new Set(otherPolicies.flatMap((other) => keptFor(other, context)));
   const ownObjects = new Set(keptFor(policy, context));
@@ -261,7 +249,7 @@ export async function forgetKept(policy: ReloadPolicy, context: CleanupContext):
   for (const ref of new Set(candidates)) {
     const [kind, object] = ref.split('/') as [SourceKind, string];
     if (usedByOthers.has(ref) || (kind === 'Secret' && !context.sees.secrets(namespace))) continue;
-    const path = pathOf({ apiVersion: 'v1', plural: kinds[kind].plural }, { namespace, name: object });
+    const path = sourcePath(kind, namespace, object);
     const found = await context.kube.get<SourceData>(path);
     if (found === null || !isOurs(kind, found)) continue;
     if (!context.lead.isLeading()) return false;
@@ -271,8 +259,7 @@ export async function forgetKept(policy: ReloadPolicy, context: CleanupContext):
     else await context.kube.remove(path, { preconditions: { uid: found.metadata.uid } });
   }
   if (!areOwnObjectsGone) return false;
-  const isStaying = (other: string) =>
-    other !== name && entries.some((entry) => entry.kind === 'policy' && entry.policy.metadata.name === other);
+  const isStaying = (other: string) => policiesIn(entries).some(({ metadata }) => metadata.name === other);
   for (const { metadata, spec, status } of context.reloads.list(namespace)) {
     if (spec.policy !== name && (!isLastPolicy || isStaying(spec.policy))) continue;
     // The operator may delete only Reloads that have ended. A policy can leave in the middle of a rollout.
@@ -286,37 +273,26 @@ export async function forgetKept(policy: ReloadPolicy, context: CleanupContext):
   /** The name is not enough, because a user may have created an object with such a name. */
   function isOurs(kind: SourceKind, object: SourceData): boolean {
     const { name: objectName, labels } = object.metadata;
-    if (objectName === CA_CONFIG_MAP) return true;
-    return (
-      context.revisions.isKept(kind, object) ||
-      (labels?.[KEPT_LABEL] === 'stable' && POLICY_LABEL in labels && objectName.endsWith('-stable'))
-    );
+    if (objectName === CA_CONFIG_MAP || context.revisions.isKept(kind, object)) return true;
+    return labels?.[KEPT_LABEL] === 'stable' && POLICY_LABEL in labels && objectName.endsWith('-stable');
   }
 }
 
 /** All objects of the namespace that have KEPT_LABEL, as `Kind/name`. */
 async function listLabelledObjects(namespace: string, { kube, sees }: CleanupContext): Promise<readonly string[]> {
-  const readableKinds = (['ConfigMap', 'Secret'] as const).filter((kind) => kind === 'ConfigMap' || sees.secrets(namespace));
-  const lists = readableKinds.map(async (kind) => {
-    const path = pathOf({ apiVersion: 'v1', plural: kinds[kind].plural }, { namespace });
-    const options = { query: { labelSelector: KEPT_LABEL }, metadataOnly: true };
-    const names: string[] = [];
-    for await (const { items } of listInPages<Pick<SourceData, 'metadata'>>(kube, path, 500, options))
+  const names: string[] = [];
+  const options = { query: { labelSelector: KEPT_LABEL }, metadataOnly: true };
+  for (const kind of sees.secrets(namespace) ? (['ConfigMap', 'Secret'] as const) : (['ConfigMap'] as const))
+    for await (const { items } of listInPages<StoredCopy>(kube, sourcePath(kind, namespace), PAGE_SIZE, options))
       names.push(...items.map(({ metadata }) => `${kind}/${metadata.name}`));
-    return names;
-  });
-  return (await Promise.all(lists)).flat();
+  return names;
 }
 
 /** The objects that are kept for the policy, such as `ConfigMap/web-config-3f2a9c01d2e4b6a8`. */
 function keptFor(policy: ReloadPolicy, { reloads }: Pick<Context, 'reloads'>): readonly string[] {
-  const recorded = reloadsOf(policy, reloads.list(policy.metadata.namespace)).flatMap(({ spec }) => [
-    ...(spec.sources ?? []),
-    ...(spec.fromSources ?? []),
-  ]);
-  const revisions = [...(policy.status?.revisions ?? []).flatMap(({ sources }) => sources), ...recorded];
+  const revisions = sourcesNamedBy([policy], reloadsOf(policy, reloads.list(policy.metadata.namespace)));
   return [
-    ...revisions.flatMap(({ kind, name, digest }) => (digest ? [`${kind}/${keptName(name, digest)}`] : [])),
+    ...copyNames(revisions),
     ...[...revisions, ...sourcesOfPolicy(policy)].flatMap(({ kind, name }) =>
       [stableName(name), stableNameFor(name, policy.metadata.name)].map((stable) => `${kind}/${stable}`),
     ),

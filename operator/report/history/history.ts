@@ -1,21 +1,23 @@
+/** Writes the history of a policy's rollouts: one Reload object for each rollout, named `<policy>-<n>`. */
+
 import { isDeepStrictEqual } from 'node:util';
 import { API_VERSION, MESSAGE_MAX } from '../../../crds/kind.ts';
 import type { Reload, ReloadSpec, ReloadStatus } from '../../../crds/reload.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { isGenerated } from '../../../lib/inject/claim.ts';
-import { isKube } from '../../../lib/kube/errors.ts';
-import { pathOf, reloadsAt, type Kube } from '../../../lib/kube/client.ts';
+import { pathOf, reloadsAt, type Kube, findByName, type OwnerReference, type KubeObject, NAMESPACES } from '../../../lib/kube/client.ts';
 import type { Observed } from '../../observe/observe.ts';
 import type { Acknowledged, Plan, Progress, Revision } from '../../plan/situation.ts';
 import type { LeaderCache } from '../../runtime/leader-cache.ts';
 import type { Context } from '../../runtime/context.ts';
 import { collectReloads } from './collect.ts';
-import { dueStatus, podsAtTurn, type Transition } from './reload-status.ts';
+import { buildReloadStatus, findPodsOnCandidate, type Transition } from './reload-status.ts';
 import { knownStatus, reloadsOf, rolloutOf } from '../../../lib/policy/policy-reloads.ts';
 import { cut } from '../../../lib/text/cut.ts';
 import { currentRestart } from '../../plan/causes.ts';
 import { sayStart } from '../../plan/words.ts';
 import { editorOfRevision } from '../../../lib/sources/read.ts';
+import { nullIf } from '../../../lib/kube/errors.ts';
 
 /**
  * Keeps one Reload for each rollout, derived from the policy's status, and answers people's requests on Reloads.
@@ -27,11 +29,10 @@ export async function keepHistory(
   { progress: after, answer }: Pick<Plan, 'progress' | 'answer'>,
   context: Context,
 ): Promise<void> {
-  const { namespace } = policy.metadata;
+  const { namespace, uid } = policy.metadata;
   const { pods: targetPods, progress: before } = observed.situation;
   const reloads = reloadsOf(policy, context.reloads.list(namespace));
-  const { uid } = policy.metadata;
-  const podsWithCandidate = podsAtTurn(before, after, targetPods);
+  const podsWithCandidate = findPodsOnCandidate(before, after, targetPods);
   if (podsWithCandidate !== null) context.cache.turnedPods.set(uid, podsWithCandidate);
   const reloadSpec = reloadSpecOf(observed, policy, after);
   if (reloadSpec !== null) await createReload(policy, reloadSpec, context);
@@ -41,9 +42,6 @@ export async function keepHistory(
     const reload = reloads.find((it) => rolloutOf(it) === rollout);
     return reload === undefined ? null : statusOf(reload);
   };
-  const outcomeOf = (rollout: number) => statusOfRollout(rollout)?.outcome ?? null;
-  const digestOf = (rollout: number) => statusOfRollout(rollout)?.digest ?? null;
-  const pods = context.cache.turnedPods.get(uid) ?? null;
   const transition: Transition = {
     policy,
     before,
@@ -51,30 +49,24 @@ export async function keepHistory(
     answer,
     targetPods,
     now: context.now(),
-    outcomeOf,
-    digestOf,
-    pods,
+    statusOfRollout,
+    pods: context.cache.turnedPods.get(uid) ?? null,
     failedLog: context.cache.failedLogs.get(uid) ?? null,
     receivers: context.receiversFor(namespace),
   };
   // The oldest comes first, because the status of an ended rollout contains the digest of the previous one.
   for (const reload of reloads.toSorted((a, b) => (rolloutOf(a) ?? 0) - (rolloutOf(b) ?? 0))) {
     const currentStatus = statusOf(reload);
-    const desiredStatus = dueStatus(reload, currentStatus, transition);
+    const desiredStatus = buildReloadStatus(reload, currentStatus, transition);
     if (!isDeepStrictEqual(currentStatus, desiredStatus)) await writeStatus(reload, desiredStatus);
     else forgetWritten(reload, context.cache);
   }
   await collectReloads(observed, policy, context);
 
   async function writeStatus({ metadata }: Reload, status: ReloadStatus): Promise<void> {
-    try {
-      // The resourceVersion prevents overwriting a newer status.
-      const body = { metadata: { resourceVersion: metadata.resourceVersion }, status };
-      await context.kube.patch(reloadsAt(namespace, metadata.name, 'status'), body, 'merge');
-    } catch (error) {
-      // Somebody deleted the Reload.
-      if (!isKube(error, 'NotFound')) throw error;
-    }
+    // The resourceVersion prevents overwriting a newer status. A deleted Reload needs no status.
+    const body = { metadata: { resourceVersion: metadata.resourceVersion }, status };
+    await context.kube.patch(reloadsAt(namespace, metadata.name, 'status'), body, 'merge').catch(nullIf('NotFound'));
     context.cache.reloads.written.set(metadata.uid, cachedFields(status));
   }
 }
@@ -93,18 +85,12 @@ async function createReload(policy: ReloadPolicy, spec: ReloadSpec, { kube, relo
   const name = `${spec.policy}-${spec.rollout}`;
   const key = `${namespace}/${name}`;
   const { made: recentlyCreated } = cache.reloads;
-  if (reloads.get(key)) {
-    recentlyCreated.delete(key);
-    return;
-  }
+  if (reloads.get(key)) return recentlyCreated.delete(key);
   if (recentlyCreated.isRecent(key, now())) return;
   const ownerReferences = await ownersOf(policy, kube);
-  try {
-    await kube.create(reloadsAt(namespace), { apiVersion: API_VERSION, kind: 'Reload', metadata: { name, ownerReferences }, spec });
-  } catch (error) {
-    // The Reload exists, and the watch does not show it yet.
-    if (!isKube(error, 'AlreadyExists')) throw error;
-  }
+  const reload = { apiVersion: API_VERSION, kind: 'Reload', metadata: { name, ownerReferences }, spec };
+  // The Reload may exist already, while the watch does not show it yet.
+  await kube.create(reloadsAt(namespace), reload).catch(nullIf('AlreadyExists'));
   recentlyCreated.add(key, now());
 }
 
@@ -155,9 +141,6 @@ function toAction({ by, reason, wave }: Acknowledged) {
   return { by, ...(reason !== null && { reason }), ...(wave !== null && { wave }) };
 }
 
-const NAMESPACES = pathOf({ apiVersion: 'v1', plural: 'namespaces' });
-
-type Owner = { readonly apiVersion: string; readonly kind: string; readonly name: string; readonly uid: string };
 type Owned = Pick<ReloadPolicy, 'apiVersion' | 'kind' | 'metadata'>;
 
 /**
@@ -166,19 +149,12 @@ type Owned = Pick<ReloadPolicy, 'apiVersion' | 'kind' | 'metadata'>;
  * If the Namespace cannot be read, there are no owners: otherwise the history would be deleted with the policy.
  * For a generated policy the workload is the other owner. The Reloads go with the workload, and then the copies that they name are collected.
  */
-export async function ownersOf({ apiVersion, kind, metadata }: Owned, kube: Pick<Kube, 'list'>): Promise<readonly Owner[]> {
+export async function ownersOf({ apiVersion, kind, metadata }: Owned, kube: Pick<Kube, 'list'>): Promise<readonly OwnerReference[]> {
   const { name, namespace, uid, ownerReferences = [] } = metadata;
   if (isGenerated({ metadata })) return [{ apiVersion, kind, name, uid }, ...ownerReferences];
-  // A list by name needs only the right to list, which the watch of freezes already has.
-  const query = { fieldSelector: `metadata.name=${namespace}` };
-  const found = await kube
-    .list<{ readonly metadata: { readonly uid: string } }>(NAMESPACES, { metadataOnly: true, query })
-    .catch((error: unknown) => {
-      if (isKube(error, 'Forbidden')) return { items: [] };
-      throw error;
-    });
-  const [namespaceObject] = found.items;
-  if (namespaceObject === undefined) return [];
+  const found = findByName<KubeObject>(kube, pathOf(NAMESPACES), namespace, { metadataOnly: true });
+  const namespaceObject = await found.catch(nullIf('Forbidden'));
+  if (!namespaceObject) return [];
   return [
     { apiVersion, kind, name, uid },
     { apiVersion: 'v1', kind: 'Namespace', name: namespace, uid: namespaceObject.metadata.uid },

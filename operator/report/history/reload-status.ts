@@ -18,7 +18,7 @@ import { rolloutOf, sealOf } from '../../../lib/policy/policy-reloads.ts';
 import { requestName, readAttribution } from '../../observe/actions-and-requests.ts';
 
 /** The pods that had the candidate when a rollout ended or began to roll back. */
-export type TurnedPods = { readonly rollout: number; readonly pods: NonNullable<ReloadStatus['pods']> };
+export type PodsOnCandidate = { readonly rollout: number; readonly pods: NonNullable<ReloadStatus['pods']> };
 
 export type FailedLog = { readonly rollout: number; readonly log: NonNullable<ReloadStatus['log']> };
 
@@ -30,12 +30,10 @@ export type Transition = {
   readonly answer: Plan['answer'];
   readonly targetPods: readonly TargetPod[];
   readonly now: Millis;
-  /** The outcome in the Reload of an earlier rollout. Null if that Reload is gone. */
-  readonly outcomeOf: (rollout: number) => ReloadStatus['outcome'] | null;
-  /** The digest of an earlier record; null where it has none, or is gone. */
-  readonly digestOf: (rollout: number) => string | null;
+  /** The status of the Reload of an earlier rollout. Null if that Reload is gone. */
+  readonly statusOfRollout: (rollout: number) => ReloadStatus | null;
   /** The pods that had the candidate when a rollout ended or began to roll back. */
-  readonly pods: TurnedPods | null;
+  readonly pods: PodsOnCandidate | null;
   /** The log of a container that failed, if this leader has read one. */
   readonly failedLog: FailedLog | null;
   /** The names of the receivers of rollout messages. */
@@ -43,7 +41,7 @@ export type Transition = {
 };
 
 /** The status that the Reload should have now. Each reconcile derives it from the progress, so a write that a crash skipped is repeated. */
-export function dueStatus(reload: Reload, currentStatus: ReloadStatus, transition: Transition): ReloadStatus {
+export function buildReloadStatus(reload: Reload, currentStatus: ReloadStatus, transition: Transition): ReloadStatus {
   const rollout = rolloutOf(reload);
   const answered = { ...currentStatus, ...answerTo(reload, transition) };
   if (rollout === null) return { ...answered, ...(currentStatus.outcome === undefined && endOfRequest(answered, transition)) };
@@ -83,11 +81,11 @@ function endOfRequest({ answer }: ReloadStatus, transition: Transition): ReloadS
   if (answer === undefined) return {};
   const finishedAt = timeOf(transition.now);
   if (answer.refused !== undefined) return { outcome: 'Aborted', message: cut(`refused: ${answer.refused}`, MESSAGE_MAX), finishedAt };
-  const { policy, after, outcomeOf } = transition;
+  const { policy, after, statusOfRollout } = transition;
   const { rollout } = answer;
   if (rollout === undefined) return { outcome: 'Succeeded', message: 'the fleet stays on what is stable', finishedAt };
   if (rollout === after.rollout) return outcomeFields(after, transition);
-  const outcome = outcomeOf(rollout) ?? 'Superseded';
+  const outcome = statusOfRollout(rollout)?.outcome ?? 'Superseded';
   return { outcome, message: `it ended as Reload ${policy.metadata.name}-${rollout} says`, finishedAt };
 }
 
@@ -99,19 +97,15 @@ function finalRecordFields(reload: Reload, rollout: number, { heard }: ReloadSta
   if (rollout > after.rollout) return {};
   // The progress of this record's rollout. Null if the policy had moved on before this reconcile.
   const ownProgress = rollout === after.rollout ? after : rollout === before?.rollout ? before : null;
-  const end =
-    ownProgress?.outcome != null || ownProgress === after
-      ? outcomeFields(ownProgress, transition)
-      : supersededFields(after, ownProgress, transition);
+  const isSuperseded = ownProgress === null || (ownProgress !== after && ownProgress.outcome === null);
+  const end = isSuperseded ? supersededFields(after, ownProgress, transition) : outcomeFields(ownProgress, transition);
   if (end.outcome === undefined) return {};
-  const times =
-    ownProgress === null
-      ? {}
-      : { waves: wavesOf(ownProgress), ...(ownProgress.startedAt !== null && { startedAt: timeOf(ownProgress.startedAt) }) };
+  const startedAt = ownProgress?.startedAt ?? null;
+  const times = ownProgress && { waves: wavesOf(ownProgress), ...(startedAt !== null && { startedAt: timeOf(startedAt) }) };
   // The receivers are recorded together with the outcome. So a receiver that is added later gets no messages about old rollouts.
   const initialMarks = Object.fromEntries(receivers.map((name) => [name, DUE]));
   const messages = receivers.length === 0 ? {} : { messages: { ...initialMarks, ...status?.messages } };
-  const previousDigest = transition.digestOf(rollout - 1);
+  const previousDigest = transition.statusOfRollout(rollout - 1)?.digest;
   const record = {
     ...end,
     ...times,
@@ -120,7 +114,7 @@ function finalRecordFields(reload: Reload, rollout: number, { heard }: ReloadSta
     ...(transition.failedLog?.rollout === rollout && { log: transition.failedLog.log }),
     ...(heard !== undefined && { heard }),
     historyLimit: transition.policy.spec.revisionHistoryLimit,
-    ...(previousDigest !== null && { previous: previousDigest }),
+    ...(previousDigest !== undefined && { previous: previousDigest }),
   };
   return { ...record, digest: sealOf(reload, record), ...messages };
 }
@@ -154,7 +148,7 @@ function countPods(targetPods: readonly TargetPod[], progress: Progress | null, 
 }
 
 /** The pods that have the candidate, in the reconcile in which its rollout ends or begins to roll back. Null in other reconciles. */
-export function podsAtTurn(before: Progress | null, after: Progress, targetPods: readonly TargetPod[]): TurnedPods | null {
+export function findPodsOnCandidate(before: Progress | null, after: Progress, targetPods: readonly TargetPod[]): PodsOnCandidate | null {
   const revision = before?.candidate ?? null;
   if (before === null || revision === null || (after.rollout === before.rollout && after.candidate === revision)) return null;
   const concerned = revision === before.stable ? replacedPods(targetPods, before) : targetPods;

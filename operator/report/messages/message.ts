@@ -30,6 +30,7 @@ export type Message = {
   /** The name of the edit, from `spec.change`. It is the same in all clusters. */
   readonly change?: string;
   readonly changedBy?: string;
+  /** Why the rollout began, or why it ended with this outcome. */
   readonly because: string;
   /** For AwaitingApproval: the wave, and the command that approves it. */
   readonly wave?: number;
@@ -54,12 +55,7 @@ type ReceiverFilter = { readonly name: string; readonly only?: readonly MessageK
  * The messages of a rollout that the receiver has not accepted yet, in order.
  * A rollout that ended before the receiver was configured has no mark, and no messages. A wave that was approved meanwhile has no message.
  */
-export function dueMessages(
-  reload: Reload,
-  policy: ReloadPolicy | undefined,
-  { name, only }: ReceiverFilter,
-  cluster = '',
-): readonly DueMessage[] {
+export function dueMessages(reload: Reload, policy: ReloadPolicy | undefined, { name, only }: ReceiverFilter, cluster = ''): DueMessage[] {
   const rollout = rolloutOf(reload);
   const { outcome, messages } = reload.status ?? {};
   const mark = messages?.[name];
@@ -86,13 +82,8 @@ function waveToApprove(policy: ReloadPolicy | undefined, rollout: number): numbe
   return policy.status.reasons?.find(({ reason }) => reason === 'AwaitingApproval')?.wave ?? null;
 }
 
-function messageOf(
-  { metadata, spec, status = {} }: Reload,
-  rollout: number,
-  kind: MessageKind,
-  wave: number | null,
-  cluster: string,
-): Message {
+function messageOf(reload: Reload, rollout: number, kind: MessageKind, wave: number | null, cluster: string): Message {
+  const { metadata, spec, status = {} } = reload;
   const { namespace, uid, creationTimestamp } = metadata;
   const { policy, revision, from, change, changedBy } = spec;
   const isApproval = kind === 'AwaitingApproval' && wave !== null;

@@ -6,8 +6,8 @@
 import { createQueue, type Time } from '../../../lib/kube/queue.ts';
 import { inBatches } from '../../../lib/limits/limiters.ts';
 import type { Reload } from '../../../crds/reload.ts';
-import type { Ask } from '../../../lib/http/ask.ts';
-import { type Kube, reloadsAt } from '../../../lib/kube/client.ts';
+import type { Ask, HttpRequest } from '../../../lib/http/ask.ts';
+import { type Kube, reloadsAt, findByName } from '../../../lib/kube/client.ts';
 import { backoffMs, nullIf } from '../../../lib/kube/errors.ts';
 import type { Context } from '../../runtime/context.ts';
 import { byAge } from '../../../lib/policy/policy-reloads.ts';
@@ -33,7 +33,7 @@ export function createMessenger(context: MessengerContext, time?: Time) {
   const refusalsByReceiver = new Map<string, Map<string, Refusal>>();
   const queue = createQueue({
     workers: Math.max(1, messages.receivers.length),
-    ...(time !== undefined && { time }),
+    time,
     work: async (name) => {
       const receiver = messages.receivers.find((it) => it.name === name);
       if (receiver === undefined) return;
@@ -50,15 +50,12 @@ export function createMessenger(context: MessengerContext, time?: Time) {
       const retryDelayMs = Math.min(MAX_RETRY_MS, Math.max(outage.retryAfterMs ?? 0, retryMs(times + 1)));
       outages.set(name, { times: times + 1, until: now() + retryDelayMs });
       queue.addAfter(name, retryDelayMs);
-      log.warn({ receiver: name, message: outage.because, retryInMs: retryDelayMs }, 'a message did not arrive: trying again');
+      log.warn({ receiver: name, message: outage.reason, retryInMs: retryDelayMs }, 'a message did not arrive: trying again');
     },
     restMs: () => PAUSE_MS,
     onError: (receiver, error, retryDelayMs) => {
-      if (!abortController.signal.aborted)
-        log.warn(
-          { receiver, message: String(error), retryInMs: Math.round(retryDelayMs) },
-          'the Reloads with due messages could not be read or updated',
-        );
+      const fields = { receiver, message: String(error), retryInMs: Math.round(retryDelayMs) };
+      if (!abortController.signal.aborted) log.warn(fields, 'the Reloads with due messages could not be read or updated');
     },
   });
   /** Schedules a delivery. Call this when a rollout may have a new message. */
@@ -87,8 +84,8 @@ export type MessengerContext = Pick<Context, 'reloads' | 'policies' | 'now' | 'l
 /** The result of sending one message. `refused` applies to this message only. `away` means that the receiver takes no messages now. */
 export type Delivery =
   | { readonly kind: 'accepted' }
-  | { readonly kind: 'refused'; readonly because: string }
-  | { readonly kind: 'away'; readonly because: string; readonly retryAfterMs: number | null };
+  | { readonly kind: 'refused'; readonly reason: string }
+  | { readonly kind: 'away'; readonly reason: string; readonly retryAfterMs: number | null };
 type Away = Extract<Delivery, { readonly kind: 'away' }>;
 
 /**
@@ -141,8 +138,8 @@ async function deliver(
     const refused = new Set<string>();
     for (;;) {
       // The Reload is read again, because the watch may be late and its copy lacks some fields of a message.
-      const found = await kube.list<Reload>(reloadsAt(namespace), { query: { fieldSelector: `metadata.name=${name}` } });
-      const next = found.items.flatMap(messagesOf).find(({ message }) => !refused.has(message.id));
+      const reload = await findByName<Reload>(kube, reloadsAt(namespace), name);
+      const next = reload && messagesOf(reload).find(({ message }) => !refused.has(message.id));
       if (next === undefined || signal.aborted || !lead.isLeading()) return null;
       const { id } = next.message;
       const delivery = await send(receiver, next.message, context, signal);
@@ -151,7 +148,7 @@ async function deliver(
       if (delivery.kind === 'refused') {
         refused.add(id);
         refusals.set(uid, { lastId: id, times, until: now() + retryMs(times) });
-        log.warn({ receiver: receiver.name, id, message: delivery.because }, 'a message did not arrive: the receiver refused it');
+        log.warn({ receiver: receiver.name, id, message: delivery.reason }, 'a message did not arrive: the receiver refused it');
         continue;
       }
       refusals.delete(uid);
@@ -171,38 +168,36 @@ async function deliver(
 async function send(
   receiver: Receiver,
   message: Message,
-  { ask, addressOf, now }: Pick<MessengerContext, 'ask' | 'addressOf' | 'now'>,
+  { ask, addressOf, now }: MessengerContext,
   signal: AbortSignal,
 ): Promise<Delivery> {
   const { kind, template, relay } = receiver;
   const address = await addressOf(receiver);
-  if (typeof address === 'string') return { kind: 'away', because: address, retryAfterMs: null };
+  if (typeof address === 'string') return { kind: 'away', reason: address, retryAfterMs: null };
   const { url, key, ca } = address;
   const { type, body } = FORMATS[kind](message, template);
   let retryAfterMs: number | null = null;
-  const answer = await ask(
-    {
-      origin: url.origin,
-      path: `${url.pathname}${url.search}`,
-      method: 'POST',
-      headers: { 'content-type': type, 'webhook-id': message.id, ...(key !== null && signWebhook(key, message.id, body, now())) },
-      body,
-      tls: ca === null ? {} : { ca },
-      timeoutMs: TIMEOUT_MS,
-      maxBytes: MAX_ANSWER_BYTES,
-      onHeaders: (headers) => {
-        const seconds = Number(headers['retry-after']);
-        if (seconds > 0) retryAfterMs = seconds * 1000;
-      },
+  const request: HttpRequest = {
+    origin: url.origin,
+    path: `${url.pathname}${url.search}`,
+    method: 'POST',
+    headers: { 'content-type': type, 'webhook-id': message.id, ...(key !== null && signWebhook(key, message.id, body, now())) },
+    body,
+    tls: ca === null ? {} : { ca },
+    timeoutMs: TIMEOUT_MS,
+    maxBytes: MAX_ANSWER_BYTES,
+    onHeaders: (headers) => {
+      const seconds = Number(headers['retry-after']);
+      if (seconds > 0) retryAfterMs = seconds * 1000;
     },
-    signal,
-  );
-  if (answer.kind !== 'answer') return { kind: 'away', because: answer.message, retryAfterMs };
+  };
+  const answer = await ask(request, signal);
+  if (answer.kind !== 'answer') return { kind: 'away', reason: answer.message, retryAfterMs };
   const { status } = answer;
   if (status >= 200 && status < 300) return { kind: 'accepted' };
   // Only our own relay is quoted: another server may repeat its secret address.
-  const because = `answered ${status}${relay === undefined ? '' : `: ${firstLine(answer.body, 200)}`}`;
+  const reason = `answered ${status}${relay === undefined ? '' : `: ${firstLine(answer.body, 200)}`}`;
   // 408, 425 and 429 ask for a retry.
   const isRefused = status >= 300 && status < 500 && ![408, 425, 429].includes(status);
-  return isRefused ? { kind: 'refused', because } : { kind: 'away', because, retryAfterMs };
+  return isRefused ? { kind: 'refused', reason } : { kind: 'away', reason, retryAfterMs };
 }

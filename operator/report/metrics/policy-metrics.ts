@@ -1,3 +1,5 @@
+/** The Prometheus metrics that have a series for each policy. */
+
 import type { ReloadPolicyStatus } from '../../../crds/reload-policy-status.ts';
 import type { GateVerdict, Millis, Outcome, Plan, Progress, Revision, Situation, TargetPod, Acknowledged } from '../../plan/situation.ts';
 import type { ObservedEdit } from '../../plan/progress.ts';
@@ -10,7 +12,7 @@ import type { Proof } from '../../../lib/protocol/protocol.ts';
 import type { Metered } from '../../../lib/http/endpoints.ts';
 
 /** The values of one policy's metrics after a reconcile. */
-export type Standing = {
+export type PolicySnapshot = {
   readonly stable: Revision | null;
   readonly phase: Progress['phase'];
   readonly reason: string;
@@ -27,7 +29,7 @@ export type Standing = {
   readonly isRefusalLive: boolean;
 };
 
-export function standingOf(situation: Situation, { progress, gates }: Plan, status: ReloadPolicyStatus): Standing {
+export function takeSnapshot(situation: Situation, { progress, gates }: Plan, status: ReloadPolicyStatus): PolicySnapshot {
   const { revisions, since } = skewOf(situation.pods);
   const { phase = 'Progressing', conditions = [], pods = {} } = status;
   const { stable, reasons, outcome } = progress;
@@ -88,47 +90,56 @@ const MAX_GATE_NAMES = 32;
 const RESULTS = ['stopped', 'passed', 'unknown'] as const;
 
 /** Classifies an edit that a policy with `mode: Observe` saw: a wave would have stopped it, its pods got Ready, or nobody can tell. */
-function resultOf({ wave, message, ready }: Standing['edits'][number]): (typeof RESULTS)[number] {
+function resultOf({ wave, message, ready }: PolicySnapshot['edits'][number]): (typeof RESULTS)[number] {
   if (wave !== null) return 'stopped';
   return message === null && ready > 0 ? 'passed' : 'unknown';
 }
 
 /** The metrics of each policy. Gauges show its last reconcile. Only the leader has any series. */
 export function policyMetrics(metered: Metered, now: () => number) {
-  const standings = new Map<string, Standing & { readonly labels: Policy }>();
-  policyGauges(metered, () => standings.values(), now);
+  const snapshots = new Map<string, PolicySnapshot & { readonly labels: Policy }>();
+  policyGauges(metered, () => snapshots.values(), now);
   const counters = policyCounters(metered);
   return {
     reloaded: counters.reloaded,
     rolledOut: counters.rolledOut,
     acknowledged: counters.acknowledged,
-    setPolicy: (namespace: string, policy: string, standing: Standing) => {
+    setPolicy: (namespace: string, policy: string, snapshot: PolicySnapshot) => {
       const labels = { namespace, policy };
-      const before = standings.get(`${namespace}/${policy}`);
+      const before = snapshots.get(`${namespace}/${policy}`);
       if (before === undefined) counters.beginAtZero(labels);
       // A verdict counts each time it changes. Nothing is measured between two bakes, so the next bake counts again.
-      for (const verdict of standing.gates)
+      for (const verdict of snapshot.gates)
         if (!before?.gates.some(({ gate, kind }) => gate === verdict.gate && kind === verdict.kind)) counters.judged(labels, verdict);
-      standings.set(`${namespace}/${policy}`, { ...standing, labels });
+      snapshots.set(`${namespace}/${policy}`, { ...snapshot, labels });
     },
     /** Removes the series of a deleted policy. Otherwise they would pile up in a cluster that creates and deletes policies all day. */
     gone: (namespace: string, policy: string) => {
-      standings.delete(`${namespace}/${policy}`);
+      snapshots.delete(`${namespace}/${policy}`);
       counters.remove({ namespace, policy });
     },
     /** Removes the gauges when the leadership ends. Counters stay. */
-    forget: () => standings.clear(),
+    forget: () => snapshots.clear(),
   };
 }
 
 /** One series of a policy's gauge: its value, and its labels beside the policy's. A null value has no series. */
 type Sample = readonly [value: number | null, labels?: Readonly<Record<string, string>>];
 
-function policyGauges({ gauge }: Metered, standings: () => Iterable<Standing & { readonly labels: Policy }>, now: () => number): void {
-  const register = (name: string, labelNames: readonly string[], help: string, samplesOf: (standing: Standing) => readonly Sample[]) =>
+function policyGauges(
+  { gauge }: Metered,
+  snapshots: () => Iterable<PolicySnapshot & { readonly labels: Policy }>,
+  now: () => number,
+): void {
+  const register = (
+    name: string,
+    labelNames: readonly string[],
+    help: string,
+    samplesOf: (snapshot: PolicySnapshot) => readonly Sample[],
+  ) =>
     gauge(name, [...LABELS, ...labelNames], `${help} Leader only.`, (metric) => {
-      for (const standing of standings())
-        for (const [value, labels] of samplesOf(standing)) if (value !== null) metric.set({ ...standing.labels, ...labels }, value);
+      for (const snapshot of snapshots())
+        for (const [value, labels] of samplesOf(snapshot)) if (value !== null) metric.set({ ...snapshot.labels, ...labels }, value);
     });
 
   register('current_config_version', ['version'], 'The stable revision of a policy, as a label; always 1.', ({ stable }) =>

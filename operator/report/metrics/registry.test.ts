@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Standing } from './policy-metrics.ts';
+import type { PolicySnapshot } from './policy-metrics.ts';
 import { createMetrics, createWebhookMetrics } from './registry.ts';
 
 test('the article’s metrics are there, with namespace, policy and reason', async () => {
   const metrics = createMetrics();
   metrics.reloaded('shop', 'web', true, 'Confirmed', 40);
   metrics.reloaded('shop', 'web', false, 'refused', null);
-  const text = await metrics.text();
+  const text = await metrics.registry.metrics();
   assert.match(text, /reload_total\{namespace="shop",policy="web",reason="Confirmed"\} 1/);
   assert.match(text, /reload_success_total\{namespace="shop",policy="web",reason="Confirmed"\} 1/);
   assert.match(text, /reload_failure_total\{namespace="shop",policy="web",reason="refused"\} 1/);
@@ -16,7 +16,7 @@ test('the article’s metrics are there, with namespace, policy and reason', asy
 
 test('a policy has one current_config_version and one policy_phase, and nothing at all when it is gone', async () => {
   const metrics = createMetrics();
-  const series = async () => (await metrics.text()).split('\n').filter((line) => line.includes('policy="web"'));
+  const series = async () => (await metrics.registry.metrics()).split('\n').filter((line) => line.includes('policy="web"'));
   const told = async (name: string) => (await series()).filter((line) => line.startsWith(name));
   metrics.setPolicy('shop', 'web', standing({ stable: 'r1', phase: 'Progressing', reason: 'Baking' }));
   metrics.setPolicy('shop', 'web', standing({ stable: 'r2', phase: 'Healthy', outcome: 'Succeeded' }));
@@ -35,7 +35,7 @@ test('a policy has one current_config_version and one policy_phase, and nothing 
   metrics.setPolicy('shop', 'other', standing());
   metrics.gone('shop', 'web');
   assert.deepEqual(await series(), []);
-  assert.match(await metrics.text(), /config_revisions_running\{namespace="shop",policy="other"\} 1/);
+  assert.match(await metrics.registry.metrics(), /config_revisions_running\{namespace="shop",policy="other"\} 1/);
 });
 
 test('when a policy goes, the series of the others are not looked through: a namespace may go with a thousand', () => {
@@ -52,9 +52,9 @@ test('who leads no more says nothing of what runs, and what it counted stays', a
   metrics.setPolicy('shop', 'web', standing({ skewedSince: 1 }));
   metrics.queue(() => 3);
   metrics.rolledOut('shop', 'web', 'RolledBack');
-  assert.match(await metrics.text(), /^queue_depth 3$/m);
+  assert.match(await metrics.registry.metrics(), /^queue_depth 3$/m);
   metrics.forget();
-  const text = await metrics.text();
+  const text = await metrics.registry.metrics();
   assert.match(text, /^queue_depth 0$/m);
   assert.deepEqual(
     [...text.matchAll(/^(\w+)\{.*policy="web".*\} [1-9]/gm)].map(([, name]) => name),
@@ -65,7 +65,7 @@ test('who leads no more says nothing of what runs, and what it counted stays', a
 test('the skew grows while pods are on different revisions, and is 0 when they are on one', async () => {
   let now = 60_000;
   const metrics = createMetrics(() => now);
-  const skew = async () => /^config_skew_seconds\{.*\} (\d+)$/m.exec(await metrics.text())?.[1];
+  const skew = async () => /^config_skew_seconds\{.*\} (\d+)$/m.exec(await metrics.registry.metrics())?.[1];
   metrics.setPolicy('shop', 'web', standing({ skewedSince: 50_000 }));
   assert.equal(await skew(), '10');
   now += 5000;
@@ -78,7 +78,7 @@ test('a gate’s verdict is counted as it comes, and anew in the next bake', asy
   const metrics = createMetrics();
   const gate = (kind: 'wait' | 'fail') => standing({ gates: [{ gate: 'errors', kind, message: '' }] });
   for (const it of [gate('wait'), gate('wait'), gate('fail'), standing(), gate('fail')]) metrics.setPolicy('shop', 'web', it);
-  const counts = [...(await metrics.text()).matchAll(/^gate_verdicts_total\{.*gate="errors",verdict="(\w+)"\} (\d)/gm)];
+  const counts = [...(await metrics.registry.metrics()).matchAll(/^gate_verdicts_total\{.*gate="errors",verdict="(\w+)"\} (\d)/gm)];
   assert.deepEqual(
     counts.map(([, verdict, count]) => [verdict, count]),
     [
@@ -91,14 +91,14 @@ test('a gate’s verdict is counted as it comes, and anew in the next bake', asy
 test('a policy that is new has its outcomes at 0, so that the first one is a rise', async () => {
   const metrics = createMetrics();
   metrics.setPolicy('shop', 'web', standing());
-  assert.match(await metrics.text(), /rollouts_total\{namespace="shop",policy="web",outcome="RolledBack"\} 0/);
+  assert.match(await metrics.registry.metrics(), /rollouts_total\{namespace="shop",policy="web",outcome="RolledBack"\} 0/);
 });
 
 test('pods that had seen a higher epoch are counted by how they said so', async () => {
   const metrics = createMetrics();
   metrics.counters.outranked('hello');
   metrics.counters.outranked('ack');
-  assert.match(await metrics.text(), /link_outranked_total\{by="hello"\} 1\n.*by="ack"\} 1/);
+  assert.match(await metrics.registry.metrics(), /link_outranked_total\{by="hello"\} 1\n.*by="ack"\} 1/);
 });
 
 test('each watch says when it heard of the API server last, and whether it fails', async () => {
@@ -108,8 +108,8 @@ test('each watch says when it heard of the API server last, and whether it fails
     pods: { health: () => health },
     secrets: { health: () => ({ ...health, lastHeardAt: null, failing: 'the connection was reset' }) },
   });
-  await metrics.text();
-  const text = await metrics.text();
+  await metrics.registry.metrics();
+  const text = await metrics.registry.metrics();
   assert.match(text, /watch_heard_timestamp_seconds\{resource="pods"\} 1700000000\n/);
   assert.doesNotMatch(text, /watch_heard_timestamp_seconds\{resource="secrets"\}/);
   assert.match(text, /watch_failing\{resource="pods"\} 0\n.*"secrets"\} 1\n/);
@@ -120,7 +120,7 @@ test('reviews of pods are counted by what came of them, and timed', async () => 
   const metrics = createWebhookMetrics();
   metrics.reviewed('injected', 3);
   metrics.reviewed('refused', 0.2);
-  const text = await metrics.text();
+  const text = await metrics.registry.metrics();
   assert.match(text, /injections_total\{result="injected"\} 1\n.*result="refused"\} 1/);
   assert.match(text, /injection_duration_seconds_bucket\{le="0.0005"\} 1\n/);
   assert.match(text, /injection_duration_seconds_bucket\{le="0.005"\} 2\n/);
@@ -128,7 +128,7 @@ test('reviews of pods are counted by what came of them, and timed', async () => 
 
 const PAUSE = { verb: 'pause', by: 'alice', reason: null, wave: null, at: 1000 } as const;
 
-function standing(its: Partial<Standing> = {}): Standing {
+function standing(its: Partial<PolicySnapshot> = {}): PolicySnapshot {
   const pods = { total: 3, managed: 3, connected: 3, assigned: 3, applied: 3, confirmed: 3, refused: 0, ready: 3 };
   const rest = {
     stable: 'r1',
@@ -147,6 +147,6 @@ function standing(its: Partial<Standing> = {}): Standing {
 test('a gate that is renamed again and again leaves series of its last 32 names', async () => {
   const metrics = createMetrics();
   for (let i = 0; i < 100; i++) metrics.setPolicy('shop', 'web', standing({ gates: [{ gate: `name-${i}`, kind: 'wait', message: '' }] }));
-  const names = [...(await metrics.text()).matchAll(/^gate_verdicts_total\{.*gate="([\w-]+)"/gm)].map(([, name]) => name);
+  const names = [...(await metrics.registry.metrics()).matchAll(/^gate_verdicts_total\{.*gate="([\w-]+)"/gm)].map(([, name]) => name);
   assert.deepEqual([names.length, names[0], names.at(-1)], [32, 'name-68', 'name-99']);
 });

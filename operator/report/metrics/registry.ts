@@ -1,3 +1,5 @@
+/** The Prometheus metrics of the operator and of the webhook. */
+
 import { policyMetrics } from './policy-metrics.ts';
 import { X509Certificate } from 'node:crypto';
 import { type Counters, type Refusal, REFUSALS } from '../../link/counters.ts';
@@ -45,7 +47,6 @@ export function createMetrics(now: () => number = Date.now) {
 
   return {
     registry,
-    text: () => registry.metrics(),
     ...policies,
     counters: linkMetrics(metered),
     watches: watchMetrics(metered),
@@ -89,7 +90,6 @@ export function createWebhookMetrics() {
   const recordCertificate = certificateMetrics(metered);
   return {
     registry,
-    text: () => registry.metrics(),
     watches: watchMetrics(metered),
     webhookServes: (cert: string) => recordCertificate('webhook', cert),
     reviewed: (result: ReviewResult, tookMs: number) => {

@@ -12,7 +12,7 @@ test('what is served, and the CA that signed it, say when they expire: another C
   const serving = await issue(signer, ['localhost'], NOW, 10 * HOUR_MS);
   const metrics = createMetrics();
   metrics.serves(serving.cert, `${other.cert}\n${signer.cert}\n`);
-  const text = await metrics.text();
+  const text = await metrics.registry.metrics();
   const expires = (certificate: string) =>
     Number(new RegExp(`^certificate_expiry_timestamp_seconds\\{certificate="${certificate}"\\} (\\d+)$`, 'm').exec(text)?.[1]) * 1000;
   assert.equal(expires('serving'), NOW + 10 * HOUR_MS);

@@ -1,4 +1,4 @@
-/** The spans of pods. A reload has the steps that its sidecar measured. A replacement has the steps that Kubernetes reports. */
+/** The trace spans of single pods. A reload has the steps that its sidecar measured. A replacement has the steps that Kubernetes reports. */
 
 import { hash } from 'node:crypto';
 import { type Ack, type Attempt, STEPS, type StepsMs } from '../../../lib/protocol/protocol.ts';
@@ -173,25 +173,13 @@ type PodStep = { readonly name: string; readonly end: Millis };
  * Each step begins where the one before ended, and stays inside `parent`, whatever a sidecar or a node's clock says.
  * `failedStep` gets the parent's error.
  */
-function stepSpans(
-  rolloutRef: Rollout,
-  spanKey: string,
-  parent: Span,
-  steps: readonly PodStep[],
-  failedStep: string | undefined,
-): readonly Span[] {
+function stepSpans(rolloutRef: Rollout, spanKey: string, parent: Span, steps: readonly PodStep[], failedStep?: string): readonly Span[] {
   const spans: Span[] = [];
   for (const { name, end } of steps) {
     const start = spans.at(-1)?.end ?? parent.start;
-    spans.push({
-      ...idsOf(rolloutRef, `${spanKey} ${name}`, null),
-      parentId: parent.spanId,
-      name,
-      start,
-      end: Math.max(start, Math.min(end, parent.end)),
-      fields: {},
-      error: name === failedStep ? parent.error : null,
-    });
+    const ids = { ...idsOf(rolloutRef, `${spanKey} ${name}`, null), parentId: parent.spanId };
+    const error = name === failedStep ? parent.error : null;
+    spans.push({ ...ids, name, start, end: Math.max(start, Math.min(end, parent.end)), fields: {}, error });
   }
   return spans;
 }

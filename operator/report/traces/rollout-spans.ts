@@ -33,14 +33,11 @@ export function rolloutSpans(input: SpanInput): readonly Span[] {
   const hasPassed = candidate === before.stable ? after.outcome === 'Succeeded' : after.stable === candidate;
   const isCandidateDropped = candidate !== null && after.candidate !== candidate && !hasPassed;
   const error = isCandidateDropped && after.rollout === before.rollout ? sayReasons(after.reasons) : null;
-  const wave = before.waves.at(-1);
   const isWaveOver = candidate !== null && (isRolloutOver || isCandidateDropped || after.waves.length > before.waves.length);
   const quarantineEntry = before.quarantined.findLast(({ rollout }) => rollout === before.rollout);
   return [
     ...(stage !== null && stageOf(after, stage, now) !== stage ? [stageSpan(rolloutRef, stage, before, now)] : []),
-    ...(wave !== undefined && isWaveOver
-      ? [...waveSpans(rolloutRef, situation, before, { openedAt: wave.openedAt, error }), ...replaceSpans(input, before)]
-      : []),
+    ...(before.waves.length > 0 && isWaveOver ? [...waveSpans(rolloutRef, situation, before, error), ...replaceSpans(input, before)] : []),
     ...(isRolloutOver && candidate === null && quarantineEntry !== undefined
       ? [{ ...idsOf(rolloutRef, 'way back', 'rollout'), name: 'way back', start: quarantineEntry.at, end: now, fields: {}, error: null }]
       : []),
@@ -50,14 +47,8 @@ export function rolloutSpans(input: SpanInput): readonly Span[] {
 
 function stageSpan(rolloutRef: Rollout, { wave, reason, since }: Stage, { reasons }: Progress, now: Millis): Span {
   const fields = { 'fleetreload.because': sayReasons(reasons) };
-  return {
-    ...idsOf(rolloutRef, `${reason} ${since}`, wave === 0 ? 'rollout' : `wave ${wave}`),
-    name: reason,
-    start: since,
-    end: now,
-    fields,
-    error: null,
-  };
+  const ids = idsOf(rolloutRef, `${reason} ${since}`, wave === 0 ? 'rollout' : `wave ${wave}`);
+  return { ...ids, name: reason, start: since, end: now, fields, error: null };
 }
 
 function rolloutSpan(rolloutRef: Rollout, { policy, after, change }: SpanInput, before: Progress, now: Millis): Span {
@@ -85,12 +76,7 @@ function rolloutSpan(rolloutRef: Rollout, { policy, after, change }: SpanInput, 
   };
 }
 
-function waveSpans(
-  rolloutRef: Rollout,
-  situation: Situation,
-  before: Progress,
-  { openedAt, error }: { readonly openedAt: Millis; readonly error: string | null },
-): readonly Span[] {
+function waveSpans(rolloutRef: Rollout, situation: Situation, before: Progress, error: string | null): readonly Span[] {
   const { now } = situation;
   const part: Part = `wave ${before.waves.length}`;
   const { candidate, bakeStartedAt } = before;
@@ -99,7 +85,7 @@ function waveSpans(
     {
       ...idsOf(rolloutRef, part, 'rollout'),
       name: part,
-      start: openedAt,
+      start: before.waves.at(-1)?.openedAt ?? now,
       end: now,
       fields: { 'fleetreload.revision': candidate ?? undefined, 'fleetreload.approved_by': before.waves.at(-1)?.approvedBy ?? undefined },
       error,

@@ -79,9 +79,7 @@ export async function createTraces(url: URL, clock: Clock, log: Log): Promise<Tr
   let sending: Promise<void> | null = null;
   let lastLoggedError: string | undefined;
   const cancel = clock.every(SEND_INTERVAL_MS, () => {
-    sending ??= sendAll(send).finally(() => {
-      sending = null;
-    });
+    sending ??= sendAll(send).finally(() => (sending = null));
   });
   return {
     add: (spans) => {

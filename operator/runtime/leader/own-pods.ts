@@ -4,9 +4,8 @@
  */
 
 import { writeFileSync } from 'node:fs';
-import { type Kube, pathOf, PODS } from '../../../lib/kube/client.ts';
+import { type Kube, pathOf, PODS, type KubeObject } from '../../../lib/kube/client.ts';
 import { reflect } from '../../../lib/kube/reflector.ts';
-import type { KubeObject } from '../../../lib/kube/watch-events.ts';
 import type { Log } from '../../../lib/process/process.ts';
 import { createQueue, type Time } from '../../../lib/kube/queue.ts';
 
@@ -85,7 +84,7 @@ export function createWebhookPods({ kube, namespace, onChange, log, time }: Webh
   const areDown = () => failedPolls >= 2;
   const queue = createQueue({
     workers: 1,
-    ...(time !== undefined && { time }),
+    time,
     work: async (key) => {
       const wasDown = areDown();
       const { items } = await kube.list<PodConditions>(pathOf(PODS, { namespace }), {

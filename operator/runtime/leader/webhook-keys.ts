@@ -3,14 +3,13 @@
  */
 
 import { X509Certificate } from 'node:crypto';
-import { CA, type Secret, SECRETS, servingIn, type SecretTexts, decodeSecret, TOKEN } from '../../webhook/keys.ts';
-import { type Kube, pathIn, pathOf } from '../../../lib/kube/client.ts';
+import { CA, type Secret, servingIn, type SecretTexts, decodeSecret, TOKEN } from '../../webhook/keys.ts';
+import { SECRETS, type Kube, pathIn, pathOf, type KubeObject } from '../../../lib/kube/client.ts';
 import { createQueue } from '../../../lib/kube/queue.ts';
 import { LABELS } from '../../../lib/pki/authority.ts';
-import { type Trusted, EARLY_MS, issue } from '../../../lib/pki/certificates.ts';
+import { type Trusted, BACKDATE_MS, issue } from '../../../lib/pki/certificates.ts';
 import type { Clock, Log } from '../../../lib/process/process.ts';
 import { reflect } from '../../../lib/kube/reflector.ts';
-import type { KubeObject } from '../../../lib/kube/watch-events.ts';
 
 export type WebhookKeysOptions = {
   readonly kube: Pick<Kube, 'get' | 'create' | 'replace'>;
@@ -86,8 +85,8 @@ function isCurrent(texts: SecretTexts, { authority, bundle, token, now }: Expect
   const serving = servingIn(texts);
   if (serving === null || texts[CA] !== bundle || texts[TOKEN] !== token) return false;
   const certificate = new X509Certificate(serving.cert);
-  // A certificate is backdated by EARLY_MS, for clocks that are behind. That time does not count as life.
-  const [issuedAt, expiresAt] = [certificate.validFromDate.getTime() + EARLY_MS, certificate.validToDate.getTime()];
+  // A certificate is backdated by BACKDATE_MS, for clocks that are behind. That time does not count as life.
+  const [issuedAt, expiresAt] = [certificate.validFromDate.getTime() + BACKDATE_MS, certificate.validToDate.getTime()];
   return now < issuedAt + ((expiresAt - issuedAt) * 2) / 3 && certificate.verify(new X509Certificate(authority.cert).publicKey);
 }
 

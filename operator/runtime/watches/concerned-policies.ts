@@ -7,7 +7,7 @@ import { CA_CONFIG_MAP } from '../../../lib/pki/authority.ts';
 import { isPinOf, isStableOf } from '../../../lib/sources/revisions.ts';
 import { objectFor } from '../../../lib/sources/names.ts';
 import type { PolicyEntry } from '../../../lib/policy/read-policy.ts';
-import type { Copy } from '../../../lib/kube/reflector-group.ts';
+import type { WatchCache } from '../../../lib/kube/reflector-group.ts';
 
 type PolicyKeys = readonly string[];
 
@@ -27,7 +27,7 @@ export type ConcernedPolicies = {
 const MAX_PAIRS = 10_000;
 
 /** `policies` is a function, because the watch of policies starts last. */
-export function createConcernedPolicies(policies: () => Pick<Copy<PolicyEntry>, 'list'>): ConcernedPolicies {
+export function createConcernedPolicies(policies: () => Pick<WatchCache<PolicyEntry>, 'list'>): ConcernedPolicies {
   const matching = (namespace: string | undefined, isConcerned: (policy: ReloadPolicy) => boolean): PolicyKeys => {
     const keys: string[] = [];
     for (const entry of policies().list(namespace))

@@ -14,11 +14,10 @@ import {
   stripBudget,
   stripLimitRange,
 } from '../../../lib/kube/namespace-limits.ts';
-import { NAMESPACES, pathIn, PODS, POLICIES, RELOADS, type Resource } from '../../../lib/kube/client.ts';
+import { NAMESPACES, pathIn, PODS, POLICIES, RELOADS, type Resource, type KubeObject } from '../../../lib/kube/client.ts';
 import { INJECT_LABEL, PROTECT_LABEL } from '../../../lib/kube/pod-marks.ts';
 import { type Pod, type RawPod, stripPod, withScheduledAt } from '../../../lib/kube/pods.ts';
 import { selects } from '../../../lib/kube/selector.ts';
-import type { KubeObject } from '../../../lib/kube/watch-events.ts';
 import {
   type RawTemplate,
   type RawWorkload,
@@ -37,7 +36,7 @@ import { KEPT_LABEL } from '../../../lib/sources/revisions.ts';
 import { kinds } from '../../../lib/sources/source-kinds.ts';
 import type { ConcernedPolicies } from './concerned-policies.ts';
 import { CLASS_WATCH, type ClassEntry, inheritAgain, type PolicyEntry, readPolicy } from '../../../lib/policy/read-policy.ts';
-import type { Scope, Reflectors, Copy } from '../../../lib/kube/reflector-group.ts';
+import type { Scope, Reflectors, WatchCache } from '../../../lib/kube/reflector-group.ts';
 import { watchedNamespaces, type Rights } from '../../observe/rights.ts';
 
 /** The leader's callbacks for changes in the cluster. `key` is `namespace/name`. */
@@ -71,7 +70,7 @@ export type Watching = {
 export type Labels = Readonly<Record<string, string>>;
 type Metadata = KubeObject & { readonly metadata: { readonly annotations?: Labels; readonly labels?: Labels } };
 
-export function watchReloads({ reflectors, listener, rights, once: intern }: Watching): Copy<Reload> {
+export function watchReloads({ reflectors, listener, rights, once: intern }: Watching): WatchCache<Reload> {
   return reflectors.watch<KubeObject, Reload>({
     ...watchOptionsFor(RELOADS, watchedNamespaces(rights)),
     strip: (raw) => {
@@ -102,7 +101,7 @@ export function watchPods(
   { reflectors, concerned, listener, rights, once: intern }: Watching,
   byUid: Map<string, Pod>,
   isTraced: boolean,
-): Copy<Pod> {
+): WatchCache<Pod> {
   return reflectors.watch<RawPod, Pod>({
     ...watchOptionsFor(PODS, watchedNamespaces(rights)),
     strip: (raw, before) => intern(isTraced ? withScheduledAt(stripPod(raw, before), raw) : stripPod(raw, before), ...SHARED_FIELDS),
@@ -131,7 +130,7 @@ type Namespace = {
 const DEFAULT_NAMESPACE_STATE: Namespace = { freeze: null, isLabelled: false, className: null, isOptedOut: false };
 
 /** `operatorNamespace` is the operator's namespace. It is always watched, because a freeze on it applies to the whole cluster. */
-export function watchNamespaces({ reflectors, listener, rights }: Watching, operatorNamespace: string): Copy<Namespace> {
+export function watchNamespaces({ reflectors, listener, rights }: Watching, operatorNamespace: string): WatchCache<Namespace> {
   return reflectors.watch<Metadata, Namespace>({
     name: NAMESPACES.plural,
     in: rights.namespaces === null ? [null] : [...new Set([operatorNamespace, ...rights.namespaces])],
@@ -156,7 +155,7 @@ export function watchNamespaces({ reflectors, listener, rights }: Watching, oper
 }
 
 /** Nodes are cluster-scoped, so an operator that is limited to some namespaces sees none. */
-export function watchNodes({ reflectors, concerned, listener, rights }: Watching): Copy<Labels> {
+export function watchNodes({ reflectors, concerned, listener, rights }: Watching): WatchCache<Labels> {
   return reflectors.watch<Metadata, Labels>({
     ...watchOptionsFor({ apiVersion: 'v1', plural: 'nodes' }, rights.namespaces === null ? [null] : []),
     metadataOnly: true,
@@ -170,7 +169,7 @@ export function watchNodes({ reflectors, concerned, listener, rights }: Watching
   });
 }
 
-export function watchBudgets({ reflectors, concerned, listener, rights }: Watching, pods: Copy<Pod>): Copy<DisruptionBudget> {
+export function watchBudgets({ reflectors, concerned, listener, rights }: Watching, pods: WatchCache<Pod>): WatchCache<DisruptionBudget> {
   return reflectors.watch<RawBudget, DisruptionBudget>({
     ...watchOptionsFor({ apiVersion: 'policy/v1', plural: 'poddisruptionbudgets' }, watchedNamespaces(rights)),
     strip: stripBudget,
@@ -185,7 +184,7 @@ export function watchBudgets({ reflectors, concerned, listener, rights }: Watchi
 }
 
 /** New sidecars must fit the LimitRanges of their namespace, so a change concerns all its policies. */
-export function watchLimitRanges({ reflectors, concerned, listener, rights }: Watching): Copy<LimitRange> {
+export function watchLimitRanges({ reflectors, concerned, listener, rights }: Watching): WatchCache<LimitRange> {
   return reflectors.watch<RawLimitRange, LimitRange>({
     ...watchOptionsFor({ apiVersion: 'v1', plural: 'limitranges' }, watchedNamespaces(rights)),
     ifRefused: 'do without',
@@ -200,7 +199,7 @@ export function watchLimitRanges({ reflectors, concerned, listener, rights }: Wa
 export type WatchedWorkload = Workload & { readonly protectable: Protectable & { readonly namespace: string } };
 
 /** Returns one watch for each kind, such as `Deployment`. */
-export function watchWorkloads({ reflectors, concerned, listener, rights }: Watching): ReadonlyMap<string, Copy<WatchedWorkload>> {
+export function watchWorkloads({ reflectors, concerned, listener, rights }: Watching): ReadonlyMap<string, WatchCache<WatchedWorkload>> {
   return new Map(
     WORKLOADS.map(({ kind, plural }) => [
       kind as string,
@@ -225,7 +224,7 @@ export function watchWorkloads({ reflectors, concerned, listener, rights }: Watc
   );
 }
 
-export function watchTemplates({ reflectors, concerned, listener, rights, once: intern }: Watching): readonly Copy<Template>[] {
+export function watchTemplates({ reflectors, concerned, listener, rights, once: intern }: Watching): readonly WatchCache<Template>[] {
   return TEMPLATES.map(({ plural }) =>
     reflectors.watch<RawTemplate, Template>({
       ...watchOptionsFor({ apiVersion: 'apps/v1', plural }, watchedNamespaces(rights)),
@@ -245,7 +244,7 @@ export function watchTemplates({ reflectors, concerned, listener, rights, once: 
 const KEPT_PREFIX = '+';
 
 export type Versions = {
-  readonly copy: Copy<string>;
+  readonly copy: WatchCache<string>;
   /** The object's resourceVersion, or null if it does not exist. */
   readonly versionOf: (namespace: string, name: string) => string | null;
   /** Whether the object exists and has KEPT_LABEL. */
@@ -273,10 +272,10 @@ export function watchVersions({ reflectors, concerned, listener, rights }: Watch
 
 /** This watch starts last, so that a policy's pods and its class are known before the policy is. */
 export function watchPolicies({ reflectors, listener, rights, once: intern, log }: Watching): {
-  readonly policies: Copy<PolicyEntry>;
-  readonly classes: Copy<ClassEntry>;
+  readonly policies: WatchCache<PolicyEntry>;
+  readonly classes: WatchCache<ClassEntry>;
 } {
-  const classes: Copy<ClassEntry> = reflectors.watch({
+  const classes: WatchCache<ClassEntry> = reflectors.watch({
     ...CLASS_WATCH,
     onChange: ({ key }) => {
       for (const policy of inheritAgain(policies.list(), key, classes.get)) {
@@ -285,7 +284,7 @@ export function watchPolicies({ reflectors, listener, rights, once: intern, log 
       }
     },
   });
-  const policies: Copy<PolicyEntry> = reflectors.watchLast<KubeObject, PolicyEntry & { readonly uid: string }>({
+  const policies: WatchCache<PolicyEntry> = reflectors.watchLast<KubeObject, PolicyEntry & { readonly uid: string }>({
     ...watchOptionsFor(POLICIES, watchedNamespaces(rights)),
     strip: (raw, before) => {
       const entry = readPolicy(raw, before, policies.list, classes.get);

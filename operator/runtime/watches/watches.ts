@@ -11,7 +11,7 @@ import type { Log } from '../../../lib/process/process.ts';
 import { kinds } from '../../../lib/sources/source-kinds.ts';
 import { createConcernedPolicies } from './concerned-policies.ts';
 import type { PolicyEntry } from '../../../lib/policy/read-policy.ts';
-import { createReflectors, type Copy } from '../../../lib/kube/reflector-group.ts';
+import { createReflectors, type WatchCache } from '../../../lib/kube/reflector-group.ts';
 import type { Rights, Sees } from '../../observe/rights.ts';
 import {
   type Labels,
@@ -29,20 +29,20 @@ import {
   watchWorkloads,
 } from './watch-objects.ts';
 
-/** The operator's local view of the cluster. A `Copy` is the cache of one watch, like an informer's store: reading it makes no request. */
+/** The operator's local view of the cluster. A `WatchCache` is the cache of one watch, like an informer's store: reading it makes no request. */
 export type Watches = {
-  readonly policies: Copy<PolicyEntry>;
-  readonly reloads: Copy<Reload>;
-  readonly pods: Copy<Pod>;
+  readonly policies: WatchCache<PolicyEntry>;
+  readonly reloads: WatchCache<Reload>;
+  readonly pods: WatchCache<Pod>;
   /** The reason for a namespace's freeze, or null, by the namespace's name. */
-  readonly freezes: Pick<Copy<string | null>, 'get'>;
+  readonly freezes: Pick<WatchCache<string | null>, 'get'>;
   /** Whether the Namespace has the inject label or the protect label, which apply to all its pods. */
   readonly isLabelled: (namespace: string) => boolean;
   readonly protection: Protection;
   /** The labels of each node, by its name. */
-  readonly nodes: Copy<Labels>;
-  readonly budgets: Copy<DisruptionBudget>;
-  readonly limitRanges: Copy<LimitRange>;
+  readonly nodes: WatchCache<Labels>;
+  readonly budgets: WatchCache<DisruptionBudget>;
+  readonly limitRanges: WatchCache<LimitRange>;
   readonly podOf: (uid: string) => Pod | undefined;
   /** The pod of a sidecar. `address` is the pod's uid, followed by `/container` if the pod has several sidecars. */
   readonly podAt: (address: string) => Pod | undefined;
@@ -57,7 +57,7 @@ export type Watches = {
   /** The policies that select the pod, as `namespace/name`. */
   readonly policiesOf: (pod: Pod) => readonly string[];
   /** The health of the watches, for metrics. */
-  readonly stores: Readonly<Record<string, Pick<Copy<unknown>, 'health'>>>;
+  readonly stores: Readonly<Record<string, Pick<WatchCache<unknown>, 'health'>>>;
   /** What the watches can really read. RBAC may refuse some of them. */
   readonly sees: Sees;
   /** Resolves when every permitted watch has its first list. */

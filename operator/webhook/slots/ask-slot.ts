@@ -95,16 +95,13 @@ type Call<T> = {
 type Pool = { readonly ca: string; readonly agent: Agent };
 
 /** The webhook's HTTPS client for the leader. Only the leader counts slots, and knows which workloads are held. */
-export function createLeaderClient({ origin, servername, access, timeoutMs }: LeaderClientOptions): {
-  readonly askSlot: AskSlot;
-  readonly askHold: AskHold;
-} {
+export function createLeaderClient({ origin, servername, access, timeoutMs }: LeaderClientOptions) {
   let pool: Pool | null = null;
   let unreachableSince: number | null = null;
   return {
-    askSlot: (question, isForRollout = false) =>
+    askSlot: (question: SlotQuestion, isForRollout = false) =>
       askLeader({ path: SLOT_PATH, question, schema: SlotAnswer, ...timing(SLOT_TIMEOUT_FACTOR, isForRollout) }),
-    askHold: (question) => askLeader({ path: HOLD_PATH, question, schema: HoldAnswer, ...timing(HOLD_TIMEOUT_FACTOR, true) }),
+    askHold: (question: HoldQuestion) => askLeader({ path: HOLD_PATH, question, schema: HoldAnswer, ...timing(HOLD_TIMEOUT_FACTOR, true) }),
   };
 
   /** While the leader is known to be unreachable, a call that does not wait for a new leader gets only the base timeout. */
@@ -135,12 +132,8 @@ export function createLeaderClient({ origin, servername, access, timeoutMs }: Le
   }
 
   /** Makes one request. `busy` means that the leader is up, but the policy's namespace is over its rate limit. */
-  async function post<T>(
-    { agent }: Pool,
-    token: string,
-    { path, question, schema }: Call<T>,
-    signal: AbortSignal,
-  ): Promise<T | 'away' | 'busy'> {
+  async function post<T>({ agent }: Pool, token: string, call: Call<T>, signal: AbortSignal): Promise<T | 'away' | 'busy'> {
+    const { path, question, schema } = call;
     const { statusCode, body } = await request(`${origin}${path}`, {
       method: 'POST',
       headers: { 'content-type': 'application/json', authorization: `Bearer ${token}` },

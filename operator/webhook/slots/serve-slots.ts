@@ -3,16 +3,16 @@
  * question), or whether a controller must keep a pod (a hold question).
  */
 
-import { timingSafeEqual } from 'node:crypto';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { createServer as createTlsServer } from 'node:tls';
-import type { z } from 'zod';
 import { HOLD_PATH, HoldQuestion, SLOT_PATH, SlotQuestion } from './ask-slot.ts';
 import type { Serving } from '../../../lib/pki/certificates.ts';
 import type { Clock } from '../../../lib/process/process.ts';
-import { createListener, type Limits, readHead, sendAnswer } from '../../../lib/http/listener.ts';
+import { createListener, type Limits, readHead, sendAnswer, type HttpReply } from '../../../lib/http/listener.ts';
 import { createBuckets, createExpiring, createLimiter } from '../../../lib/limits/limiters.ts';
 import type { Slots } from './slots.ts';
+import { parseJson } from '../../../lib/text/json.ts';
+import { isSameSecret } from '../../../lib/http/endpoints.ts';
 
 type SlotPortOptions = {
   /** Port 0 picks a free port. */
@@ -27,41 +27,32 @@ type SlotPortOptions = {
   readonly clock: Clock;
 };
 
-type SlotPort = {
-  readonly port: number;
-  /** Uses another certificate for new connections. */
-  readonly serve: (serving: Serving) => void;
-  readonly close: () => Promise<void>;
-};
-
 /** These limits apply to a connection until its first answer. The webhook's replicas then keep their connections open. */
 const LIMITS: Limits = {
   perSecond: 100,
   burst: 200,
-  atOnce: 128,
-  atOnceFromOne: 64,
-  waiting: 512,
-  waitingFromOne: 128,
-  withinMs: 2_000,
-  unhurriedMs: 500,
+  maxHandshakes: 128,
+  maxHandshakesPerAddress: 64,
+  maxWaiting: 512,
+  maxWaitingPerAddress: 128,
+  timeoutMs: 2_000,
+  slowAfterMs: 500,
 };
 /** The rate of questions for each namespace. A controller creates about 20 pods a second, so only a flood reaches this limit. */
 const QUESTION_RATE = { perSecond: 200, burst: 2_000 };
 /** The most questions of one namespace that may wait for a reconcile. Each one blocks one of the webhook's 64 connections. */
 const MAX_WAITING = { perNamespace: 32, total: Infinity };
 /** The namespace of a policy is cached, because a lookup searches all policies. */
-const NAMESPACE_CACHE = { most: 10_000, forMs: 60_000 };
+const NAMESPACE_CACHE = { max: 10_000, ttlMs: 60_000 };
 /** The largest valid question has 18 KB. */
 const MAX_BYTES = 32 * 1024;
 const TIMEOUTS = { headersTimeout: 2_000, requestTimeout: 2_000, connectionsCheckingInterval: 1_000, keepAliveTimeout: 60_000 };
 
-type Reply = { readonly status: number; readonly body: string };
-
 /** Serves the leader's side of `POST /place` (a SlotQuestion) and `POST /hold` (a HoldQuestion). Only the webhook may call them. */
-export async function serveSlots({ port, serving, token, slots, namespaceOf, clock }: SlotPortOptions): Promise<SlotPort> {
+export async function serveSlots({ port, serving, token, slots, namespaceOf, clock }: SlotPortOptions) {
   const mayAsk = createBuckets(QUESTION_RATE, clock);
   const waiting = createLimiter(MAX_WAITING);
-  const namespaceByPolicy = createExpiring<string>(NAMESPACE_CACHE.most, clock.now);
+  const namespaceByPolicy = createExpiring<string>(NAMESPACE_CACHE.max, clock.now);
   const tls = { minVersion: 'TLSv1.2', handshakeTimeout: 2_000 } as const;
   const server = createServer(TIMEOUTS, (request, response) => {
     answer(request).then(
@@ -72,7 +63,7 @@ export async function serveSlots({ port, serving, token, slots, namespaceOf, clo
   });
   const tlsServer = createTlsServer({ ...tls, ...serving }, (socket) =>
     readHead(socket, (head) => {
-      if (typeof head === 'string' || !isEqualInConstantTime(head.headers.authorization, `Bearer ${token}`))
+      if (typeof head === 'string' || !isSameSecret(head.headers.authorization ?? '', `Bearer ${token}`))
         return sendAnswer(socket, { status: 401, body: 'the token is not that of the webhook' });
       // The connection is the webhook's, so the HTTP server gets it with all its requests.
       server.emit('connection', socket);
@@ -85,29 +76,30 @@ export async function serveSlots({ port, serving, token, slots, namespaceOf, clo
   const listener = await createListener({ port, limits: LIMITS, clock, enter: (socket) => tlsServer.emit('connection', socket) });
   return {
     port: listener.port,
-    serve: (next) => tlsServer.setSecureContext({ ...tls, ...next }),
-    close: async () => {
+    /** Uses another certificate for new connections. */
+    serve: (next: Serving): void => tlsServer.setSecureContext({ ...tls, ...next }),
+    close: async (): Promise<void> => {
       server.close();
       await listener.close();
     },
   };
 
-  async function answer(request: IncomingMessage): Promise<Reply> {
+  async function answer(request: IncomingMessage): Promise<HttpReply> {
     const isHold = request.url === HOLD_PATH;
     if (request.method !== 'POST' || (!isHold && request.url !== SLOT_PATH))
       return { status: 404, body: `there is POST ${SLOT_PATH} and POST ${HOLD_PATH}` };
     const leaderSlots = slots();
     // The webhook connects again, and the Service routes the new connection to the leader.
     if (leaderSlots === null) return { status: 503, body: 'this replica does not lead' };
-    const text = await readBody(request);
+    const json = parseJson((await readBody(request)) ?? '');
     if (isHold) {
-      const question = parseQuestion(text, HoldQuestion);
-      if (question === null) return { status: 400, body: 'the body is not a valid hold question' };
+      const question = HoldQuestion.safeParse(json).data;
+      if (question === undefined) return { status: 400, body: 'the body is not a valid hold question' };
       const { policy, pod } = question;
       return await withinLimits(question, async (isHurried) => pod !== null && (await leaderSlots.keeps(policy, pod, isHurried)));
     }
-    const question = parseQuestion(text, SlotQuestion);
-    if (question === null) return { status: 400, body: 'the body is not a valid slot question' };
+    const question = SlotQuestion.safeParse(json).data;
+    if (question === undefined) return { status: 400, body: 'the body is not a valid slot question' };
     const { policy, ...slotRequest } = question;
     return await withinLimits(question, (isHurried) =>
       leaderSlots.take(policy, { ...slotRequest, isHurried, isGivenUp: () => request.socket.destroyed }),
@@ -116,7 +108,7 @@ export async function serveSlots({ port, serving, token, slots, namespaceOf, clo
 
   function findNamespace(policy: string): string {
     const namespace = namespaceOf(policy);
-    if (namespace !== undefined) namespaceByPolicy.set(policy, namespace, clock.now() + NAMESPACE_CACHE.forMs);
+    if (namespace !== undefined) namespaceByPolicy.set(policy, namespace, clock.now() + NAMESPACE_CACHE.ttlMs);
     return namespace ?? '';
   }
 
@@ -124,31 +116,23 @@ export async function serveSlots({ port, serving, token, slots, namespaceOf, clo
   async function withinLimits(
     { policy, isHurried = false }: Omit<HoldQuestion, 'pod'>,
     decide: (isHurried: boolean) => Promise<unknown>,
-  ): Promise<Reply> {
+  ): Promise<HttpReply> {
     const namespace = namespaceByPolicy.get(policy) ?? findNamespace(policy);
     if (!mayAsk(namespace)) return { status: 429, body: 'too many questions of this namespace' };
-    const slot = waiting.reserve(namespace);
+    const reservation = waiting.reserve(namespace);
     try {
-      return { status: 200, body: JSON.stringify(await decide(isHurried || !slot.fits(1))) };
+      return { status: 200, body: JSON.stringify(await decide(isHurried || !reservation.fits(1))) };
     } finally {
-      slot.release();
+      reservation.release();
     }
   }
 
   /** Sends the reply. The connection stays open after a 429 too, because questions of other namespaces share it. */
-  function respond({ socket }: IncomingMessage, response: ServerResponse, { status, body }: Reply): void {
+  function respond({ socket }: IncomingMessage, response: ServerResponse, { status, body }: HttpReply): void {
     const keepsConnection = status === 200 || status === 429;
-    if (keepsConnection) listener.entered(socket);
+    if (keepsConnection) listener.completeHandshake(socket);
     const type = status === 200 ? 'application/json' : 'text/plain';
     response.writeHead(status, { 'content-type': type, ...(!keepsConnection && { connection: 'close' }) }).end(body);
-  }
-}
-
-function parseQuestion<T>(text: string | null, schema: z.ZodType<T>): T | null {
-  try {
-    return text === null ? null : schema.parse(JSON.parse(text));
-  } catch {
-    return null;
   }
 }
 
@@ -161,9 +145,4 @@ async function readBody(request: IncomingMessage): Promise<string | null> {
     chunks.push(chunk);
   }
   return Buffer.concat(chunks).toString('utf8');
-}
-
-function isEqualInConstantTime(actual: string | undefined, expected: string): boolean {
-  const [a, b] = [Buffer.from(actual ?? ''), Buffer.from(expected)];
-  return a.length === b.length && timingSafeEqual(a, b);
 }

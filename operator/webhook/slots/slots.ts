@@ -44,18 +44,7 @@ export type Grant = OfferedRevision & {
 export type Deletion = 'allowed' | 'surplus' | 'deciding' | 'refused';
 
 /** The leader gives each new pod a slot. So a hundred pods that are created at once cannot get the candidate beyond the wave's size. */
-export type Slots = {
-  readonly offer: (policyUid: string, offer: Offer) => void;
-  /** Gives a new pod its revision. It may wait up to 3 s for a reconcile. Null if the policy is unknown or has no stable revision yet. */
-  readonly take: (policyUid: string, asking?: SlotRequest) => Promise<Grant | null>;
-  /** Sets the `Deletion` of each pod, by its name. Each reconcile calls this. */
-  readonly hold: (policyUid: string, deletions: ReadonlyMap<string, Deletion>) => void;
-  /** Whether the pod's controller must keep it. It waits up to 4 s for a decision, because a controller backs off for minutes after refusals. */
-  readonly keeps: (policyUid: string, pod: string, isHurried?: boolean) => Promise<boolean>;
-  /** The references of pods that are being created. The next reconcile examines them as possible sources. */
-  readonly expected: (policyUid: string) => ReadonlySet<string>;
-  readonly forget: (policyUid: string) => void;
-};
+export type Slots = ReturnType<typeof createSlots>;
 
 type SlotRequest = {
   /** The slot that this pod was given before. */
@@ -93,7 +82,9 @@ const FIRST_STABLE_MS = 800;
 const NEW_TEMPLATE_MS = 3_000;
 /** A controller can act on a change before our watches have it. They almost always have it after this time. */
 const WATCH_LAG_MS = 250;
+/** A delete is refused for at most this time while no reconcile answers. */
 const LATE_RECONCILE_MS = 30_000;
+/** How long a question about a delete waits for the reconcile's decision. */
 const DECISION_MS = 3_750;
 /** The limit for each policy. A later reconcile finds further references in the pods themselves. */
 const MAX_EXPECTED = 100;
@@ -105,7 +96,7 @@ export type SlotsOptions = {
   readonly newSlot?: () => string;
 };
 
-export function createSlots({ now, requestReconcile = () => true, newSlot = randomUUID }: SlotsOptions): Slots {
+export function createSlots({ now, requestReconcile = () => true, newSlot = randomUUID }: SlotsOptions) {
   const stateByPolicy = new Map<string, PolicySlots>();
   const stateOf = (uid: string): PolicySlots => {
     const state = stateByPolicy.get(uid) ?? {
@@ -121,17 +112,23 @@ export function createSlots({ now, requestReconcile = () => true, newSlot = rand
   };
 
   return {
-    offer: (uid, offer) => {
+    offer: (uid: string, offer: Offer): void => {
       const state = stateOf(uid);
       state.offer = offer;
       for (const [slot, { at }] of state.taken) if (offer.seen.has(slot) || now() >= at + SLOT_EXPIRY_MS) state.taken.delete(slot);
       for (const ref of offer.known ?? state.expected) state.expected.delete(ref);
       for (const onOffer of state.offered) onOffer();
     },
-    take: async (
-      uid,
-      { slot = null, isTrial: isDryRun = false, isHurried = false, isGivenUp = () => false, refersTo = [], template = null } = {},
-    ) => {
+    /** Gives a new pod its revision. It may wait up to 3 s for a reconcile. Null if the policy is unknown or has no stable revision yet. */
+    take: async (uid: string, request: SlotRequest = {}): Promise<Grant | null> => {
+      const {
+        slot = null,
+        isTrial: isDryRun = false,
+        isHurried = false,
+        isGivenUp = () => false,
+        refersTo = [],
+        template = null,
+      } = request;
       if (!stateByPolicy.has(uid) && !requestReconcile(uid)) return null;
       const state = stateOf(uid);
       const isTemplateKnown = () => template === null || !state.offer?.templates.size || state.offer.templates.has(template);
@@ -145,9 +142,9 @@ export function createSlots({ now, requestReconcile = () => true, newSlot = rand
         if (!isDryRun) for (const ref of refersTo) if (state.expected.size < MAX_EXPECTED) state.expected.add(ref);
         requestReconcile(uid);
         // A reconcile will surely answer these questions, but ten new workloads at once have to take turns.
-        const isNews =
+        const isSurelyAnswered =
           !isTemplateKnown() || state.offer === null || refersTo.some((ref) => state.expected.has(ref) && !state.offer?.known?.has(ref));
-        if (!isHurried) await waitUntil(isReconciled, state.offered, isNews ? NEW_TEMPLATE_MS : FIRST_STABLE_MS);
+        if (!isHurried) await waitUntil(isReconciled, state.offered, isSurelyAnswered ? NEW_TEMPLATE_MS : FIRST_STABLE_MS);
       }
       const { offer, taken } = state;
       if (offer === null || offer.stable === null) return null;
@@ -171,13 +168,15 @@ export function createSlots({ now, requestReconcile = () => true, newSlot = rand
       if (choice === 'slot' && candidate !== null) taken.set(slotId, { content, at: now(), wasAskedAgain: false });
       return { ...content, slot: slotId, renewed: offer.renewed, ...(offer.names && { names: offer.names }) };
     },
-    hold: (uid, deletions) => {
+    /** Sets the `Deletion` of each pod, by its name. Each reconcile calls this. */
+    hold: (uid: string, deletions: ReadonlyMap<string, Deletion>): void => {
       const state = stateOf(uid);
       state.deletions = deletions;
       state.askedAt = null;
       for (const onOffer of state.offered) onOffer();
     },
-    keeps: async (uid, pod, isHurried = false) => {
+    /** Whether the pod's controller must keep it. It waits up to 4 s for a decision, because a controller backs off for minutes after refusals. */
+    keeps: async (uid: string, pod: string, isHurried: boolean = false): Promise<boolean> => {
       if (!stateByPolicy.has(uid) && !requestReconcile(uid)) return false;
       const state = stateOf(uid);
       const deletion = () => state.deletions.get(pod);
@@ -191,8 +190,9 @@ export function createSlots({ now, requestReconcile = () => true, newSlot = rand
       const isLate = deletion() !== 'allowed' && state.askedAt !== null && now() < state.askedAt + LATE_RECONCILE_MS;
       return isLate || deletion() === 'refused' || deletion() === 'deciding';
     },
-    expected: (uid) => stateByPolicy.get(uid)?.expected ?? new Set(),
-    forget: (uid) => void stateByPolicy.delete(uid),
+    /** The references of pods that are being created. The next reconcile examines them as possible sources. */
+    expected: (uid: string): ReadonlySet<string> => stateByPolicy.get(uid)?.expected ?? new Set(),
+    forget: (uid: string): void => void stateByPolicy.delete(uid),
   };
 }
 
