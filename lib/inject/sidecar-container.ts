@@ -207,7 +207,7 @@ function ownMounts({ spec }: PodManifest, filled: readonly FilledVolume[], own: 
   ];
 }
 
-export function fileMount({ name }: FilledVolume): Mount {
+function fileMount({ name }: FilledVolume): Mount {
   return { name, mountPath: `${VOLUMES_FOLDER}${name}` };
 }
 
@@ -271,7 +271,7 @@ const BASE_SIZE_MIB = ((REVISIONS_PER_VOLUME + 1) * MAX_REVISION_BYTES) / 2 ** 2
 const PAGE_BYTES = 4096;
 
 /** Returns the size of a filled volume. `files` is the file count of the largest revision in use. Each file takes at least a page. */
-export function volumeSizeMib(files: number): number {
+function volumeSizeMib(files: number): number {
   return BASE_SIZE_MIB + mibOf(REVISIONS_PER_VOLUME * countIfMany(files) * PAGE_BYTES);
 }
 

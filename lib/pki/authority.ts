@@ -156,13 +156,13 @@ export type CaState = {
 
 export type CaSecret = { readonly metadata: Metadata; readonly data?: Readonly<Record<string, string>> };
 
-export const CA_SECRET = 'fleet-reload-ca';
-export const CA_KEY = 'ca.crt';
+const CA_SECRET = 'fleet-reload-ca';
+const CA_KEY = 'ca.crt';
 export const LABELS = { [MANAGED_BY]: 'fleet-reload' };
 /** When the next CA was made, in ISO 8601. */
 const NEXT_SINCE_ANNOTATION = 'fleetreload.dev/next-ca-since';
 
-export function readCaSecret({ metadata, data = {} }: CaSecret): CaState {
+function readCaSecret({ metadata, data = {} }: CaSecret): CaState {
   const text = (key: string) => Buffer.from(data[key] ?? '', 'base64').toString('utf8');
   const [cert = ''] = certificatesIn(text('tls.crt'));
   const [next] = certificatesIn(text('next.crt'));
@@ -177,7 +177,7 @@ export function readCaSecret({ metadata, data = {} }: CaSecret): CaState {
 }
 
 /** The Secret with this content. It has the metadata of `before`, and so its resourceVersion. */
-export function buildCaSecret({ authority, next, others }: Omit<CaState, 'ours'>, namespace: string, before?: CaSecret): object {
+function buildCaSecret({ authority, next, others }: Omit<CaState, 'ours'>, namespace: string, before?: CaSecret): object {
   const { [NEXT_SINCE_ANNOTATION]: _, ...annotations } = before?.metadata.annotations ?? {};
   const texts = {
     'tls.crt': authority.cert,
@@ -198,15 +198,15 @@ export function buildCaSecret({ authority, next, others }: Omit<CaState, 'ours'>
 }
 
 /** The CAs that pods are told to trust: all that have not expired. */
-export function bundleOf({ authority, next, others }: CaState, now: number): string {
+function bundleOf({ authority, next, others }: CaState, now: number): string {
   return [authority.cert, ...(next ? [next.cert] : []), ...unexpired(others, now)].join('');
 }
 
-export function unexpired(certificates: readonly string[], now: number): readonly string[] {
+function unexpired(certificates: readonly string[], now: number): readonly string[] {
   return certificates.filter((pem) => !isOver(lifeOf(pem), now));
 }
 
-export function rotationOf({ authority, next, others }: CaState): Rotation {
+function rotationOf({ authority, next, others }: CaState): Rotation {
   return { signing: lifeOf(authority.cert), next: next && { ...lifeOf(next.cert), since: next.since }, others: others.map(lifeOf) };
 }
 

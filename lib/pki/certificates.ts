@@ -16,7 +16,7 @@ const MINUTE = 60_000;
 const DAY = 24 * 60 * MINUTE;
 const AUTHORITY_LIFE_MS = 3650 * DAY;
 /** The life of a serving certificate. */
-export const SERVING_MS = 30 * DAY;
+const SERVING_MS = 30 * DAY;
 /** A certificate is valid from an hour before it was made, for pods whose clock is behind ours. */
 export const BACKDATE_MS = 60 * MINUTE;
 const P256 = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as const;

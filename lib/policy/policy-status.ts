@@ -145,7 +145,7 @@ function listOffenders({ pods, progress, verdict }: StatusFacts): NonNullable<Re
 }
 
 /** A reconcile has fewer reasons than this. */
-export const REASONS_MAX = 8;
+const REASONS_MAX = 8;
 
 /** The fields of `Progress` that are not public. */
 export function rememberedIn(status: ReloadPolicyStatus | undefined): Omit<Progress, Public> {
@@ -188,7 +188,7 @@ export function progressOf(status: ReloadPolicyStatus | undefined): Progress | n
 }
 
 /** The inverse of `progressOf`. */
-export function storeProgress(progress: Progress): ReloadPolicyStatus {
+function storeProgress(progress: Progress): ReloadPolicyStatus {
   const { rollout, stable, candidate, wave, startedAt, bakeStartedAt, waves, quarantined, undone, outcome, phase, reasons, ...rest } =
     progress;
   const changed = Object.entries(rest).filter(([field, value]) => !isDeepStrictEqual(value, INITIAL_PROGRESS[field as keyof Progress]));
@@ -216,7 +216,7 @@ export function storeProgress(progress: Progress): ReloadPolicyStatus {
 }
 
 /** Returns a copy as JSON gives it back, with each text cut to MESSAGE_MAX: texts quote apps and people. */
-export function cutTexts<T>(value: T): T {
+function cutTexts<T>(value: T): T {
   return JSON.parse(JSON.stringify(value, (_, it: unknown) => (typeof it === 'string' ? cut(it, MESSAGE_MAX) : it))) as T;
 }
 

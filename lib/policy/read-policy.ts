@@ -32,7 +32,7 @@ export type PolicyEntry =
 
 /** The policies that could be parsed. */
 export function policiesIn(entries: readonly PolicyEntry[]): readonly ReloadPolicy[] {
-  return entries.flatMap((entry) => (entry.kind === 'policy' ? entry.policy : []));
+  return entries.filter((entry) => entry.kind === 'policy').map(({ policy }) => policy);
 }
 
 export function policyWithUid(entries: readonly PolicyEntry[], uid: string): ReloadPolicy | undefined {

@@ -78,6 +78,11 @@ export function maxFilesIn(contents: readonly RevisionContent[]): number {
   return Math.max(0, ...contents.map(({ files }) => files.length));
 }
 
+/** The entry for the same ConfigMap or Secret. */
+export function findSource<T extends Named>(sources: readonly T[] | undefined, { kind, name }: Named): T | undefined {
+  return sources?.find((it) => it.kind === kind && it.name === name);
+}
+
 export function pathOfSource({ kind, name }: { readonly kind: SourceKind; readonly name: string }): SourcePath {
   return kind === 'ConfigMap' ? `configmaps/${name}` : `secrets/${name}`;
 }

@@ -8,15 +8,8 @@ import type { SourceFault } from '../../operator/plan/reasons.ts';
 import { KubeError } from '../kube/errors.ts';
 import { createWeakCache, digestOf, type RevisionContent, revisionOf, type SourceContent, type SourceFile } from './content.ts';
 import { MAX_KEYS } from './source-kinds.ts';
-import {
-  createSourceCache,
-  latestEdit,
-  MAX_NAMESPACE_BYTES,
-  namespaceOf,
-  keyOfSource,
-  type ReadObject,
-  sizeOfValues,
-} from './source-cache.ts';
+import { createSourceCache, latestEdit, MAX_NAMESPACE_BYTES, keyOfSource, type ReadObject, sizeOfValues } from './source-cache.ts';
+import { namespaceOf } from '../kube/cache.ts';
 
 /**
  * The current content of a policy's sources.

@@ -6,6 +6,7 @@ import type { Kube, Labels } from '../kube/client.ts';
 import type { SourceFile } from './content.ts';
 import { editorOf, isRenewed, kinds, labelsForCopy, type SourceData, sourcePath } from './source-kinds.ts';
 import { cut } from '../text/cut.ts';
+import { namespaceOf } from '../kube/cache.ts';
 
 /** The cached part of a ConfigMap or Secret. */
 export type ReadObject = {
@@ -147,8 +148,4 @@ export const KEY_BYTES = 512;
 
 export function keyOfSource({ kind, name }: Pick<Source, 'kind' | 'name'>): string {
   return `${kind}/${name}`;
-}
-
-export function namespaceOf(policy: string): string {
-  return policy.slice(0, policy.indexOf('/'));
 }

@@ -17,7 +17,7 @@ import { earliest } from '../plan/words.ts';
 import { tryTo } from './restart.ts';
 import type { Context } from '../runtime/context.ts';
 import { hasOptedIn, shortHash } from '../../lib/kube/pod-marks.ts';
-import { isThere } from '../observe/selected-pods.ts';
+import { isAlive } from '../observe/selected-pods.ts';
 
 const EMPTY_PLAN: ExemptionPlan = { exemptions: [], remove: [], wakeAt: null };
 
@@ -33,7 +33,7 @@ export function planExemptions(observed: Observed, { progress }: Plan, context: 
   if (situation.isLeaving === true || situation.isObserving === true) return EMPTY_PLAN;
   const isPinning = isReplacing(policy);
   const isNamespaceLabelled = context.isLabelled(policy.metadata.namespace);
-  const activePods = selected.filter((pod) => isThere(pod) && pod.isJob !== true);
+  const activePods = selected.filter((pod) => isAlive(pod) && pod.isJob !== true);
   const pollTimes: number[] = [];
   const podsByOwner = Map.groupBy(activePods, ({ owner }) => owner);
   const workloads = [...newestTemplates(templates)].flatMap(([owner, { name: template, labels }]): readonly StartingWorkload[] => {

@@ -9,7 +9,7 @@ import { createQueue, type Queue } from '../../lib/kube/queue.ts';
 import { type ClassLookup, policiesIn } from '../../lib/policy/read-policy.ts';
 import { countUnprotected, planGeneratedPolicies, type PolicyWrite, type Protectable } from '../../lib/policy/protection.ts';
 import type { Context } from '../runtime/context.ts';
-import { isThere } from '../observe/selected-pods.ts';
+import { isAlive } from '../observe/selected-pods.ts';
 
 /** The part of the watches that decides about generated policies. */
 export type Protection = {
@@ -52,7 +52,7 @@ export function createPolicyGenerator({ classNameIn, isOptedOut, classOf, worklo
   async function updateNamespace(namespace: string): Promise<void> {
     if (!isServed(namespace)) return;
     let pinnedOwners: ReadonlySet<string | null> | undefined;
-    const pinnedPods = () => context.pods.list(namespace).filter((pod) => pod.slot !== undefined && isThere(pod));
+    const pinnedPods = () => context.pods.list(namespace).filter((pod) => pod.slot !== undefined && isAlive(pod));
     const writes = planGeneratedPolicies({
       className: classNameIn(namespace),
       workloads: workloadsIn(namespace),

@@ -15,7 +15,7 @@ import { DETACHED_PREFIX, SAFE_TO_EVICT, TEMPLATE_HASH } from '../../lib/kube/po
 import { isLeaving, replacingPolicy, hasReason } from '../../lib/inject/claim.ts';
 import { selects } from '../../lib/kube/selector.ts';
 import { createQueue, type Time } from '../../lib/kube/queue.ts';
-import { isTargetPod, isThere } from '../observe/selected-pods.ts';
+import { isTargetPod, isAlive } from '../observe/selected-pods.ts';
 import { policiesIn } from '../../lib/policy/read-policy.ts';
 
 /** A pod whose successor serves ends after this time, also if the operator is gone and cannot evict it. */
@@ -202,7 +202,7 @@ function adopterUid(pod: Pod | undefined, { workloadOf }: DetachedContext): stri
 }
 
 function isActiveDetached(pod: Pod): boolean {
-  return pod.isDetached === true && isThere(pod);
+  return pod.isDetached === true && isAlive(pod);
 }
 
 /** A policy's reconcile will end this detached pod. */

@@ -27,7 +27,7 @@ import type { Millis, Plan, SetChange } from '../plan/situation.ts';
 import type { Context } from '../runtime/context.ts';
 import type { Deletion } from '../webhook/slots/slots.ts';
 import { policiesIn } from '../../lib/policy/read-policy.ts';
-import { isThere } from '../observe/selected-pods.ts';
+import { isAlive } from '../observe/selected-pods.ts';
 
 const RETRY_MS: Millis = 2_000;
 
@@ -82,7 +82,7 @@ export function judgeDeletions(
 ): ReadonlyMap<string, Deletion> {
   const newest = newestTemplates(templates);
   const deletions = new Map<string, Deletion>();
-  const living = selected.filter(isThere);
+  const living = selected.filter(isAlive);
   for (const [owner, pods] of Map.groupBy(living, (pod) => pod.owner)) {
     if (owner === null || !/^(Stateful|Daemon)Set /.test(owner)) continue;
     const { wanted = 0, firstOrdinal = 0 } = workloadOf(owner) ?? {};

@@ -1,3 +1,5 @@
+/** Accepts the connections of sidecars: TLS, the HTTP request, authentication, and the upgrade to a WebSocket. */
+
 import { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import { createServer } from 'node:tls';

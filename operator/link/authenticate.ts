@@ -1,6 +1,6 @@
 /** Finds out which pod a connecting sidecar belongs to, from its ServiceAccount token. */
 
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { z } from 'zod';
 import { createBucket, type Expiring, createExpiring } from '../../lib/limits/limiters.ts';
 import type { Clock } from '../../lib/process/process.ts';
@@ -47,22 +47,22 @@ export function createAuthenticator({ review, podOf, clock, counters }: Authenti
   const refused: Expiring<Reviewed> = createExpiring(MAX_REFUSED, clock.now);
   const inFlight = new Map<string, Promise<Reviewed>>();
 
-  const reviewAndCache = async (token: string, hash: string, { expiresAt }: Claims): Promise<Reviewed> => {
+  const reviewAndCache = async (token: string, tokenHash: string, { expiresAt }: Claims): Promise<Reviewed> => {
     counters.reviewed();
     const answer = await review(token);
-    if (answer.kind !== 'pod') refused.set(hash, answer, clock.now() + REFUSAL_CACHE_MS);
-    else accepted.set(hash, answer, expiresAt - CACHE_EXPIRY_MARGIN_MS);
+    if (answer.kind !== 'pod') refused.set(tokenHash, answer, clock.now() + REFUSAL_CACHE_MS);
+    else accepted.set(tokenHash, answer, expiresAt - CACHE_EXPIRY_MARGIN_MS);
     return answer;
   };
 
   const lookUp = async (token: string, claims: Claims, isPodKnown: boolean): Promise<Reviewed | { kind: 'refused'; reason: Refusal }> => {
-    const hash = createHash('sha256').update(token).digest('base64');
-    const cached = accepted.get(hash) ?? refused.get(hash) ?? inFlight.get(hash);
+    const tokenHash = hash('sha256', token, 'base64');
+    const cached = accepted.get(tokenHash) ?? refused.get(tokenHash) ?? inFlight.get(tokenHash);
     if (cached) return cached;
     if (!isPodKnown && !mayReviewUnknownPod()) return { kind: 'refused', reason: 'unknown_pod' };
     if (!mayReview()) return { kind: 'refused', reason: 'busy' };
-    const answer = reviewAndCache(token, hash, claims).finally(() => inFlight.delete(hash));
-    inFlight.set(hash, answer);
+    const answer = reviewAndCache(token, tokenHash, claims).finally(() => inFlight.delete(tokenHash));
+    inFlight.set(tokenHash, answer);
     return answer;
   };
 

@@ -1,3 +1,8 @@
+/**
+ * The link is the leader's WebSocket server for sidecars. Each sidecar keeps one WebSocket open: its stream.
+ * This file connects the link's parts, and keeps the streams alive with pings.
+ */
+
 import { once } from 'node:events';
 import type { WebSocket } from 'ws';
 import { accept, type AcceptOptions } from './accept.ts';
@@ -6,10 +11,9 @@ import { createAuthenticator, type LinkPod, type Review } from './authenticate.t
 import { type Clock, machineClock } from '../../lib/process/process.ts';
 import { type Counters, NO_COUNTERS, type Refusal } from './counters.ts';
 import { createFileLists, createTransferTurns } from './send-files.ts';
-import { createHeartbeat } from './heartbeat.ts';
 import { createRoster, type RosterOptions, type Roster } from './roster.ts';
-import { createSession, GOODBYE_MS } from './pod-stream.ts';
-import type { GateQuestion, GateAnswer } from '../../lib/protocol/protocol.ts';
+import { createSession, GOODBYE_MS, MAX_WAITING_BYTES } from './pod-stream.ts';
+import { type GateQuestion, type GateAnswer, PING_MS } from '../../lib/protocol/protocol.ts';
 
 export type Link = Awaited<ReturnType<typeof createLink>>;
 
@@ -28,7 +32,6 @@ export type SeenPod = Omit<LinkPod, 'uid'> & { readonly managed: boolean; readon
 const MAX_CONCURRENT_TRANSFERS = { total: 256, perNamespace: 64 };
 
 /**
- * The link is the leader's server for sidecars. Each sidecar keeps one WebSocket open: its stream.
  * `assign` sets the revision that a pod should run, and `report` returns the result: see roster.ts.
  * It listens at once, and accepts no stream until `lead`.
  */
@@ -68,6 +71,7 @@ export async function createLink(options: LinkOptions) {
       counters.streams(openStreams.size);
     });
     welcome(pod, (events) => {
+      const answer = (frame: GateAnswer) => questions.receive(pod.uid, frame);
       const session = createSession({
         pod,
         stream,
@@ -78,7 +82,7 @@ export async function createLink(options: LinkOptions) {
         countFrame: rateLimits.countFrame,
         log,
         ...events,
-        answer: (answer) => questions.receive(pod.uid, answer),
+        answer,
       });
       heartbeat.watch(stream, session.end);
       return session;
@@ -135,6 +139,64 @@ function createQuestions(send: Roster['ask'], clock: Pick<Clock, 'after'>) {
       const request = pending.get(id);
       // A pod cannot answer for another pod.
       if (request?.uid === uid) request.settle(errorMessage);
+    },
+  };
+}
+
+/** `isPinged`: a ping was sent, and nothing has arrived since. */
+type Watched = { readonly batch: number; isPinged: boolean; readonly lost: (why: 'silent' | 'slow') => void };
+
+const BATCHES = 10;
+
+/**
+ * Pings every stream every 30 s. A sidecar sends no pings: ours tell it that the operator is alive.
+ * A ping finds a sidecar that hangs. TCP keepalives find a lost machine or network sooner.
+ * A tenth of the streams is pinged at a time, because pings in a batch cost half as much.
+ */
+function createHeartbeat(clock: Clock) {
+  const watched = new Map<WebSocket, Watched>();
+  let currentBatch = 0;
+  let lastAssignedBatch = 0;
+
+  const stop = clock.every(PING_MS / BATCHES, () => {
+    currentBatch = (currentBatch + 1) % BATCHES;
+    // The batch that was pinged half a cycle (15 s) ago.
+    const overdueBatch = (currentBatch + BATCHES / 2) % BATCHES;
+    for (const [stream, state] of watched) {
+      if (state.batch === overdueBatch && state.isPinged) reportLost(stream, state, 'silent');
+      if (state.batch === currentBatch) ping(stream, state);
+    }
+  });
+
+  function ping(stream: WebSocket, state: Watched): void {
+    if (stream.bufferedAmount > MAX_WAITING_BYTES) return reportLost(stream, state, 'slow');
+    if (stream.readyState !== stream.OPEN) return;
+    stream.ping();
+    state.isPinged = true;
+  }
+
+  function reportLost(stream: WebSocket, { lost }: Watched, why: 'silent' | 'slow'): void {
+    watched.delete(stream);
+    lost(why);
+  }
+
+  // One function serves all streams, since there are thousands.
+  function onActivity(this: WebSocket): void {
+    const state = watched.get(this);
+    if (state) state.isPinged = false;
+  }
+  function onClose(this: WebSocket): void {
+    watched.delete(this);
+  }
+
+  return {
+    stop,
+    /** Calls `lost` once if the stream does not answer a ping within 15 s, or has too many unread bytes. */
+    watch: (stream: WebSocket, lost: Watched['lost']): void => {
+      lastAssignedBatch = (lastAssignedBatch + 1) % BATCHES;
+      watched.set(stream, { batch: lastAssignedBatch, isPinged: false, lost });
+      // Any message counts as an answer: behind a long file, a pong comes late.
+      stream.on('pong', onActivity).on('message', onActivity).on('close', onClose);
     },
   };
 }

@@ -51,7 +51,7 @@ export type SessionOptions = {
 };
 
 /** The pod must say hello within this time. */
-export const HELLO_MS = 5_000;
+const HELLO_MS = 5_000;
 /** A stream that we end is cut after this time, also if the sidecar does not answer the close frame. */
 export const GOODBYE_MS = 1_000;
 /** The most bytes that may wait for a slow sidecar. Above that its stream is cut, and it gets its assignment when it reconnects. */
@@ -95,10 +95,8 @@ export function createSession(options: SessionOptions) {
     else {
       stream.close(ENDINGS[ending].code, closeText);
       // ws would wait for 30 s. A sidecar that reads nothing would keep its turn to be sent files for so long.
-      stream.once(
-        'close',
-        clock.after(GOODBYE_MS, () => stream.terminate()),
-      );
+      const cancelCut = clock.after(GOODBYE_MS, () => stream.terminate());
+      stream.once('close', cancelCut);
     }
     reportEnd();
   }

@@ -19,7 +19,7 @@ import type { LinkPod } from './authenticate.ts';
 import { type Counters, type Ending, NO_COUNTERS } from './counters.ts';
 import type { Session } from './pod-stream.ts';
 import { isSameTry, type Report, afterDisconnect, type Try, afterAssign, afterHello, isNews, afterAck } from './report.ts';
-import { createSeenEpochs, type SeenEpochs } from './seen-epochs.ts';
+import { createSeenEpochs, type SeenEpochs } from './epochs.ts';
 import { type BytesOf, isLong } from './send-files.ts';
 
 export type RosterOptions = {
@@ -182,12 +182,8 @@ function assignPod(pod: PodState, epochs: SeenEpochs, now: number): boolean {
   const { assignment } = assigned;
   const lastSent = session.lastAssign();
   // Nothing is sent if this leader has sent the same attempt on this stream, or if the pod already runs that content.
-  if (
-    lastSent &&
-    epochs.isOfThisLeadership(lastSent.epoch) &&
-    (isSameTry(lastSent, assignment) || alreadyRunsContent(report, lastSent, assignment))
-  )
-    return false;
+  const isSentByUs = lastSent !== null && epochs.isOfThisLeadership(lastSent.epoch);
+  if (isSentByUs && (isSameTry(lastSent, assignment) || alreadyRunsContent(report, lastSent, assignment))) return false;
 
   // The sidecar would refuse it: nothing is sent until the Lease is raised.
   if (epochs.isAboveOurs(pod.seen)) return false;
@@ -240,11 +236,8 @@ function handleHello(pod: LinkPod, state: PodState, frame: Hello, sendCa: (trust
   state.report = afterHello(before, hello, clock.now());
   state.seen = hello.epoch;
   const isChanged = isNews(before, state.report);
-  if (isChanged)
-    log.info(
-      { namespace: pod.namespace, pod: pod.name, revision: hello.running?.revision ?? null, sidecar: hello.sidecar },
-      'pod connected',
-    );
+  const revision = hello.running?.revision ?? null;
+  if (isChanged) log.info({ namespace: pod.namespace, pod: pod.name, revision, sidecar: hello.sidecar }, 'pod connected');
   const hasSeenHigherEpoch = epochs.record(pod, hello.epoch, 'hello');
   sendCa(hello.trusts);
   if (assignPod(state, epochs, clock.now()) || isChanged || hasSeenHigherEpoch) onChange(pod.uid);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { higherEpoch, isBelievable } from './seen-epochs.ts';
+import { higherEpoch, isBelievable } from './epochs.ts';
 
 test('the highest epoch is by transitions first', () => {
   assert.deepEqual(higherEpoch(null, [2, 9]), [2, 9]);

@@ -1,3 +1,5 @@
+/** Validates the JSON frames that sidecars send. lib/protocol/protocol.ts explains each field. */
+
 import { z } from 'zod';
 import {
   type Ack,

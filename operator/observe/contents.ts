@@ -15,6 +15,7 @@ import { progressOf } from '../../lib/policy/policy-status.ts';
 import { earlierOfTemplates } from '../plan/releases.ts';
 import type { RevisionRequest, Revision } from '../plan/situation.ts';
 import type { Context } from '../runtime/context.ts';
+import { policiesIn } from '../../lib/policy/read-policy.ts';
 
 type Contents = {
   readonly reading: Reading;
@@ -24,6 +25,7 @@ type Contents = {
   readonly gone: string | null;
   /** The revision that pods start on, for a policy without a stable revision. */
   readonly bootable: Revision | null;
+  /** What was stable before the policy lost its status, or null. */
   readonly earlier: EarlierStable | null;
   /** For each revision that cannot be loaded: the reason. */
   readonly missing: ReadonlyMap<Revision, string>;
@@ -56,12 +58,8 @@ export async function loadContents(policy: ReloadPolicy, read: Reading, wanted: 
     }
   }
 
-  const found = await findEarlierStable(
-    policy,
-    read,
-    loaded.find(({ name }) => name === status?.stableRevision),
-    context,
-  );
+  const stable = loaded.find(({ name }) => name === status?.stableRevision);
+  const found = await findEarlierStable(policy, read, stable, context);
   const [earlier, unreadable] = typeof found === 'string' ? [null, [found]] : [found, []];
   const bootable = status?.stableRevision === undefined ? (earlier?.content ?? null) : null;
   const liveAndBootable = [...(liveRevision ? [liveRevision] : []), ...(bootable ? [bootable] : [])];
@@ -95,10 +93,8 @@ async function loadRevision(policy: ReloadPolicy, name: Revision, wanted: Wanted
   const content = await context.revisions.load(metadata.namespace, sources);
   if (typeof content === 'string') {
     // Somebody deleted a copy. If `<source>-stable` has the same content, the reconcile stores the copy again.
-    const spare = await context.revisions.loadStable(
-      ownerOf(policy, context),
-      sources.map((it) => ({ ...it, keys: null, optional: true })),
-    );
+    const optionalSources = sources.map((it) => ({ ...it, keys: null, optional: true }));
+    const spare = await context.revisions.loadStable(ownerOf(policy, context), optionalSources);
     return spare?.content.name === name ? spare.content : content;
   }
   // The operator wrote the names in the status. A name from a Reload may be forged, so it is verified.
@@ -176,11 +172,8 @@ function fitsBudget(
   { policies, cache }: Pick<Context, 'policies' | 'cache'>,
 ): boolean {
   if ([...beside, ...cache.contentsOf(metadata.uid)].some(({ content }) => content === revision.content)) return true;
-  const otherPoliciesRevisions = policies
-    .list(metadata.namespace)
-    .flatMap((entry) =>
-      entry.kind === 'policy' && entry.policy.metadata.uid !== metadata.uid ? cache.contentsOf(entry.policy.metadata.uid) : [],
-    );
+  const otherPolicies = policiesIn(policies.list(metadata.namespace)).filter((it) => it.metadata.uid !== metadata.uid);
+  const otherPoliciesRevisions = otherPolicies.flatMap((it) => cache.contentsOf(it.metadata.uid));
   const counted = new Set<Buffer>();
   let total = 0;
   for (const sources of new Set([revision, ...beside, ...otherPoliciesRevisions].map((it) => it.sources))) {

@@ -6,7 +6,7 @@
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Reload } from '../../crds/reload.ts';
 import { keptRevisions } from '../../lib/policy/policy-reloads.ts';
-import { type RevisionContent, revisionName, revisionOf, type SourceContent } from '../../lib/sources/content.ts';
+import { type RevisionContent, revisionName, revisionOf, type SourceContent, findSource } from '../../lib/sources/content.ts';
 import type { Reading } from '../../lib/sources/read.ts';
 import type { SourceRef } from '../../lib/sources/revisions.ts';
 import { type ContentParts, nextContent } from '../plan/pods/renewed.ts';
@@ -64,10 +64,6 @@ export function withKnownContent(sources: readonly SourceContent[], known: reado
   return sources.map((source) => findSource(known, source) ?? source);
 }
 
-function findSource(sources: readonly SourceContent[], { kind, name }: SourceContent): SourceContent | undefined {
-  return sources.find((it) => it.kind === kind && it.name === name);
-}
-
 type Next = {
   readonly reading: Reading;
   readonly contents: readonly RevisionContent[];
@@ -96,7 +92,7 @@ export function renewalFirst(
   const renewedSources = read.revision.sources.filter(({ isRenewed }) => isRenewed);
   if (renewedSources.length === 0 || revision.name === stable.name) return result(reading);
 
-  const isWrittenByPeople = (source: SourceRef) => !renewedSources.some((it) => isSame(it, source));
+  const isWrittenByPeople = (source: SourceRef) => findSource(renewedSources, source) === undefined;
   const splitContent = (sources: readonly SourceRef[]): ContentParts => ({
     written: revisionName(sources.filter(isWrittenByPeople)),
     renewed: revisionName(sources.filter((source) => !isWrittenByPeople(source))),
@@ -116,8 +112,4 @@ export function renewalFirst(
   }
   const renewal = revisionOf([...stable.sources.filter(isWrittenByPeople), ...renewedSources]);
   return { ...result({ ...reading, revision: renewal }, [renewal]), hidesEdit: live.written !== next.written };
-}
-
-function isSame(a: SourceRef, b: SourceRef): boolean {
-  return a.kind === b.kind && a.name === b.name;
 }

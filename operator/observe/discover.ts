@@ -14,21 +14,13 @@ import type { Sees } from './rights.ts';
 import { type Names, objectFor, sourceFor } from '../../lib/sources/names.ts';
 import { isRenewed, type SourceData, sourcePath } from '../../lib/sources/source-kinds.ts';
 import { absentIn, isPin, isPinOf, KEPT_LABEL, pinPrefixOf, SOURCE_ANNOTATION, withoutDigest } from '../../lib/sources/revisions.ts';
+import { type SourceKind, findSource } from '../../lib/sources/content.ts';
 
 /** Finds the sources of a policy that names none: the ConfigMaps and Secrets that its pods refer to. */
-export type Discovery = {
-  /** `expected`: the references of pods that are being created. `workloadUids`: the uids of the pods' workloads and of their controllers. */
-  readonly sourcesFor: (
-    policy: ReloadPolicy,
-    pods: readonly Pod[],
-    expected: ReadonlySet<string>,
-    workloadUids?: ReadonlySet<string>,
-    names?: Names,
-  ) => Promise<readonly Source[]>;
-};
+export type Discovery = ReturnType<typeof createDiscovery>;
 
 /** A `certificate` is a source only if an app reads it at startup. Otherwise the kubelet delivers the next certificate to running pods. */
-type Category = 'config' | 'certificate' | 'none of it';
+type Category = 'config' | 'certificate' | 'ignored';
 
 const TRUST_BUNDLE_LABEL = 'trust.cert-manager.io/bundle';
 const LEADER_LOCK_ANNOTATION = 'control-plane.alpha.kubernetes.io/leader';
@@ -43,21 +35,28 @@ const CREDENTIAL_TYPES = new Set([
 ]);
 
 /** An object keeps its category until it is recreated. Only the category is cached, because annotations may hold the whole content. */
-const CACHE = { most: 10_000, forMs: 600_000 };
+const CACHE = { max: 10_000, ttlMs: 600_000 };
 
 export function createDiscovery(
   kube: Pick<Kube, 'get'>,
   versionOf: (kind: Source['kind'], namespace: string, name: string) => string | null,
   sees: Pick<Sees, 'secrets'>,
   now: () => number = Date.now,
-): Discovery {
+) {
   /** The key is `kind/namespace/name`. */
-  const categories = createExpiring<{ readonly category: Category; readonly controller: string | undefined }>(CACHE.most, now);
+  const categories = createExpiring<{ readonly category: Category; readonly controller: string | undefined }>(CACHE.max, now);
   /** The source's name for each pinned copy, or '' if the object is no copy. */
-  const sourceNamesByCopy = createExpiring<string>(CACHE.most, now);
+  const sourceNamesByCopy = createExpiring<string>(CACHE.max, now);
 
   return {
-    sourcesFor: async (policy, pods, expected, workloadUids = new Set(), names = {}) => {
+    /** `expected`: the references of pods that are being created. `workloadUids`: the uids of the pods' workloads and of their controllers. */
+    sourcesFor: async (
+      policy: ReloadPolicy,
+      pods: readonly Pod[],
+      expected: ReadonlySet<string>,
+      workloadUids: ReadonlySet<string> = new Set(),
+      names: Names = {},
+    ): Promise<readonly Source[]> => {
       const { namespace } = policy.metadata;
       const previousSources = sourcesOfPolicy(policy);
       const pinned = new Map(previousSources.toReversed().map((source) => [pinPrefixOf(source), `${source.kind}/${source.name}`]));
@@ -65,6 +64,7 @@ export function createDiscovery(
         await addPinnedEarlier(pinned, namespace, references);
       /** The source behind a reference: a pinned pod refers to a copy with another name. */
       const sourceIn = (ref: string) => sourceFor(names, (isPin(ref) ? pinned.get(withoutDigest(ref)) : undefined) ?? ref);
+      // 1. Collect what the pods refer to, what they read only at startup, and what they cannot start without.
       const required = new Set([...expected].map(sourceIn));
       const [refs, readAtStartup] = [new Set(required), new Set<string>()];
       for await (const { refersTo = [], startsOn = [], optional = [] } of inBatches(pods)) {
@@ -74,11 +74,12 @@ export function createDiscovery(
       }
       // A workload that is scaled to zero keeps its sources.
       if (pods.length === 0) for (const { kind, name } of previousSources) refs.add(`${kind}/${name}`);
+      // 2. Keep the objects that are config.
       const sources: Source[] = [];
       for await (const ref of inBatches([...refs].toSorted())) {
         const [kind, name] = ref.split('/') as [Source['kind'], string];
         if (CLUSTER_CONFIG_MAPS.has(name) || (kind === 'Secret' && !sees.secrets(namespace))) continue;
-        const last = previousSources.find((it) => it.kind === kind && it.name === name);
+        const last = findSource(previousSources, { kind, name });
         const isOptional = pods.length > 0 && !required.has(ref);
         const category = await findCategory(kind, namespace, objectFor(names, { kind, name }), workloadUids);
         // A deleted renewed source is skipped, because a machine will create it again.
@@ -114,13 +115,13 @@ export function createDiscovery(
     const { labels = {}, annotations = {} } = object?.metadata ?? {};
     const annotated = labels[KEPT_LABEL] === 'revision' ? (annotations[SOURCE_ANNOTATION] ?? '') : '';
     const name = annotated.length <= MAX_NAME_LENGTH ? annotated : '';
-    sourceNamesByCopy.set(key, name, now() + CACHE.forMs);
+    sourceNamesByCopy.set(key, name, now() + CACHE.ttlMs);
     return name || null;
   }
 
   /** Null where there is no such object. */
   async function findCategory(
-    kind: Source['kind'],
+    kind: SourceKind,
     namespace: string,
     name: string,
     workloadUids: ReadonlySet<string>,
@@ -129,14 +130,14 @@ export function createDiscovery(
     if (versionOf(kind, namespace, name) === null) return null;
     // An object that the pods' own controller writes is no source. That controller delivers its changes itself.
     const effectiveCategory = ({ category, controller = '' }: { readonly category: Category; readonly controller: string | undefined }) =>
-      workloadUids.has(controller) ? 'none of it' : category;
+      workloadUids.has(controller) ? 'ignored' : category;
     const last = categories.get(key);
     if (last !== undefined) return effectiveCategory(last);
     const object = await kube.get<SourceData>(sourcePath(kind, namespace, name));
     if (object === null) return null;
     const controller = controllerUid(object.metadata.ownerReferences);
     const found = { category: categorize(object), controller };
-    categories.set(key, found, now() + CACHE.forMs);
+    categories.set(key, found, now() + CACHE.ttlMs);
     return effectiveCategory(found);
   }
 }
@@ -144,6 +145,6 @@ export function createDiscovery(
 function categorize({ type = '', metadata }: SourceData): Category {
   const { labels = {}, annotations = {} } = metadata;
   if (CREDENTIAL_TYPES.has(type) || KEPT_LABEL in labels || TRUST_BUNDLE_LABEL in labels || LEADER_LOCK_ANNOTATION in annotations)
-    return 'none of it';
+    return 'ignored';
   return type === TLS_SECRET_TYPE && !isRenewed(metadata) ? 'certificate' : 'config';
 }

@@ -7,7 +7,7 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { type Source, sourcesOf } from '../../crds/source.ts';
 import { sourcesOfOlder } from '../../lib/inject/claim.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
-import { type RevisionContent, revisionOf, type SourceContent } from '../../lib/sources/content.ts';
+import { type RevisionContent, revisionOf, type SourceContent, findSource } from '../../lib/sources/content.ts';
 import type { Reading } from '../../lib/sources/read.ts';
 import { digestIn, indexReferences, isPin, pinnedName } from '../../lib/sources/revisions.ts';
 import type { StableOwner, StoredStable } from '../../lib/sources/stable.ts';
@@ -15,7 +15,8 @@ import type { Millis } from '../plan/policy.ts';
 import { INITIAL_PROGRESS, isQuarantined, type Progress } from '../plan/progress.ts';
 import type { Context } from '../runtime/context.ts';
 import { withKnownContent } from './derived-revisions.ts';
-import { isThere, selectedPods } from './selected-pods.ts';
+import { isAlive, selectedPods } from './selected-pods.ts';
+import { policiesIn } from '../../lib/policy/read-policy.ts';
 
 /** `isLiveRefused`: the live content was in quarantine. */
 export type EarlierStable = { readonly content: RevisionContent; readonly isLiveRefused: boolean };
@@ -33,16 +34,17 @@ export async function findEarlierStable(
   const { namespace, creationTimestamp = '' } = policy.metadata;
   const isPinning = policy.spec.handle.restart !== undefined;
   const live = read.kind === 'present' ? read.revision.sources : [];
-  const added = live.filter(({ kind, name }) => !stable?.sources.some((it) => it.kind === kind && it.name === name));
+  const added = live.filter((source) => findSource(stable?.sources, source) === undefined);
   if (policy.status?.stableRevision !== undefined && (!isPinning || stable === undefined || added.length === 0)) return null;
 
-  const pods = selectedPods(policy, context.pods.list(namespace)).filter(isThere);
+  const pods = selectedPods(policy, context.pods.list(namespace)).filter(isAlive);
   const pinned = isPinning ? await loadPinned(namespace, added, pods, context) : [];
   const isNotRenewed = ({ kind, name }: Source) => !read.renewed?.some(({ source }) => source === `${kind}/${name}`);
   const stored = await context.revisions.loadStable(ownerOf(policy, context), sourcesOf(policy.spec.sources).filter(isNotRenewed));
   const hasOurSidecar = ({ managed, sidecars, phase, bornAt }: Pod) =>
     (managed || sidecars !== undefined) && (phase === 'Running' || bornAt <= Date.parse(creationTimestamp));
   const isInUse = isPinning ? pinned.length > 0 : pods.some(hasOurSidecar);
+  // `<source>-stable` records the live content of its time. If that is still the live content, nothing was edited since.
   const isLiveAsRecorded = stored !== null && (await matchesRecord(namespace, live, stored, context));
   // An app that was deleted and made again has no pod to protect, and has newer content. Then `<source>-stable` is only a leftover.
   if (stored !== null && (isInUse || isLiveAsRecorded || stored.hasOtherKey)) {
@@ -113,7 +115,7 @@ export async function withOwnDigests(namespace: string, pods: readonly Pod[], { 
 /** Describes the policy as the owner of its `<source>-stable` objects. */
 export function ownerOf(policy: ReloadPolicy, { policies }: Pick<Context, 'policies'>): StableOwner {
   const { namespace, name } = policy.metadata;
-  const others = policies.list(namespace).flatMap((entry) => (entry.kind === 'policy' ? entry.policy : []));
+  const others = policiesIn(policies.list(namespace));
   const isGone = (policyName: string) => !others.some(({ metadata }) => metadata.name === policyName);
   let olderPoliciesSources: ReadonlySet<string> | undefined;
   const isSecondOn: StableOwner['isSecondOn'] = (source) =>

@@ -12,13 +12,13 @@ import {
   departedPods,
   leavingPod,
   type PodInput,
-  releasedPod,
+  podOfRelease,
   reloadedPod,
   restartingPod,
   systemPod,
   withOwner,
 } from './restarting-pods.ts';
-import { addressesIn, budgetsOver, isTargetPod, type Naming, spreadLabels, sidecarPod, topologyOf } from './selected-pods.ts';
+import { addressesIn, budgetsOver, isTargetPod, type Naming, spreadLabels, sidecarPod, topologyOf, isAlive } from './selected-pods.ts';
 import { replacesNow } from '../plan/drivers/replace.ts';
 import { isQuarantined } from '../plan/progress.ts';
 import { isReleased } from '../plan/releases.ts';
@@ -69,11 +69,8 @@ export function observePods(
   const isOurs = ownedBy(policy);
   // Without its label, the namespace gets no pins, so a pending edit cannot roll out. The pods get that edit by leaving, unless it was refused.
   const awaitsDecision = progress?.failed != null && progress.candidate !== progress.stable;
-  const isRefused =
-    isHeldByPreflight ||
-    awaitsDecision ||
-    reading.kind !== 'present' ||
-    (progress !== null && isQuarantined(progress, reading.revision.name));
+  const isLiveUnusable = reading.kind !== 'present' || (progress !== null && isQuarantined(progress, reading.revision.name));
+  const isRefused = isHeldByPreflight || awaitsDecision || isLiveUnusable;
   const mustLeaveNow = isGenerated(policy) && !context.isLabelled(namespace) && !isRefused;
   const isLeaving = policy.spec.leave === true && (!pods.some(isOurs) || mayLeave(reading, progress) || mustLeaveNow);
   const running = pods.flatMap((pod) => runningOf(pod) ?? []);
@@ -101,6 +98,7 @@ export function observePods(
     now,
   };
   const signalledContainer = signalTarget(policy.spec.handle)?.container;
+  /** The first case that fits decides: observed, in a system namespace, leaving, replaced, part of a release, or else reloaded. */
   const convertPod = (pod: Pod): TargetPod => {
     // Pods need no label to be observed.
     if (isObserving) return { ...restartingPod(pod, input), managed: true };
@@ -110,7 +108,7 @@ export function observePods(
     const reloaded = () => ({ hasSidecar, running: runningOf(pod), startedAt: progress?.startedAt ?? null });
     if (isReplacing) return reloadedPod(pod, reloaded(), input);
     if (usesReplacement) return restartingPod(pod, input);
-    if (isReleased(progress, templateOfPod(pod))) return releasedPod(pod, reloaded(), input);
+    if (isReleased(progress, templateOfPod(pod))) return podOfRelease(pod, reloaded(), input);
     return sidecarPod(pod, hasSidecar, reportOf(pod), topologyIn(pod), revisionNameOf, signalledContainer);
   };
   return {
@@ -131,11 +129,8 @@ export function observePods(
 
 /** Pods that leave read the live objects, so the live objects have to equal stable. */
 function mayLeave(reading: Reading, progress: Progress | null): boolean {
-  return (
-    reading.kind === 'present' &&
-    progress?.stable === reading.revision.name &&
-    (progress.candidate === null || progress.startedBy?.kind === 'Leave')
-  );
+  if (reading.kind !== 'present' || progress?.stable !== reading.revision.name) return false;
+  return progress.candidate === null || progress.startedBy?.kind === 'Leave';
 }
 
 type RestartInput = {
@@ -149,7 +144,6 @@ type RestartInput = {
 /** For `handle.restartOn`: true if pods are replaced now, false if they reload. */
 export function isReplacedNow(restartOn: RestartOn, { contents, progress, selected, running }: RestartInput): boolean {
   const startupKeysOf = startReader(restartOn, selected);
-  const activePods = selected.filter(({ terminating, phase }) => !terminating && phase !== 'ended');
   return replacesNow({
     startOf: (revision) => {
       const content = contents.find(({ name }) => name === revision);
@@ -157,7 +151,7 @@ export function isReplacedNow(restartOn: RestartOn, { contents, progress, select
     },
     progress,
     running,
-    hasDetached: activePods.some(({ isDetached }) => isDetached),
+    hasDetached: selected.some((pod) => pod.isDetached && isAlive(pod)),
   });
 }
 

@@ -40,6 +40,7 @@ import {
   withSourceNames,
   withSources,
 } from './source-state.ts';
+import { hasReason } from '../../lib/inject/claim.ts';
 
 /** The whole input of a reconcile, collected before any decision. */
 export type Observed = {
@@ -79,21 +80,23 @@ export async function observe(key: string, context: Context): Promise<Observed |
   if (entry?.kind !== 'policy' || entry.policy.metadata.deletionTimestamp !== undefined) return null;
   const newest = context.cache.newest(entry.policy);
   const ownPolicy = resetStaleStatus(newest, context);
+
+  // 1. The workloads, and the list of sources.
   const seen = await observeWorkloads(ownPolicy, context);
   const allNames = followNames(ownPolicy, seen.templates);
   const workloads = {
     ...seen,
     selected: withSourceNames(await withOwnDigests(ownPolicy.metadata.namespace, seen.selected, context), allNames),
   };
-  const { policy, found, crowded: tooManySources } = await withSources(ownPolicy, seen.templates, allNames, context);
+  const { policy, found, tooManyMessage } = await withSources(ownPolicy, seen.templates, allNames, context);
   const sources = sourcesOf(policy.spec.sources).map((source) => ({ ...source, object: objectFor(allNames, source) }));
   const names = namesOfSources(allNames, sources);
   const { uid, name, namespace, creationTimestamp } = policy.metadata;
 
-  // A problem that keeps the sources from being read at all, or null.
+  // 2. The live content of the sources, unless a problem keeps them from being read.
   const holdBeforeRead =
     heldBy('PolicyTooLarge', entry.refused ?? null) ??
-    heldBy('SourceTooLarge', tooManySources) ??
+    heldBy('SourceTooLarge', tooManyMessage) ??
     heldBy('RightMissing', missingRight(policy, context.sees));
   const changing = workloads.owners.filter(isChangingTemplate);
   // Config is applied before a new template or a new spec.change, but the watch of the sources may lag. So the sources are read fresh.
@@ -103,6 +106,8 @@ export async function observe(key: string, context: Context): Promise<Observed |
     changing.some(({ templates }) => context.now() < (templates[0]?.since ?? 0) + FRESH_MS);
   const readOptions = { isRenewedApart: policy.spec.handle.restart !== undefined, isFresh: needsFreshRead };
   const read = holdBeforeRead === null ? await context.sources.read(key, sources, readOptions) : skippedReading(holdBeforeRead, policy);
+
+  // 3. The stored revisions, and the revision that would roll out next.
   const reloads = context.reloads.list(namespace);
   const { requests, wanted } = observeRequests(policy, reloads, context);
   const neededByWorkloads = wantedByWorkloads(policy, workloads, reloads, read, context);
@@ -112,7 +117,9 @@ export async function observe(key: string, context: Context): Promise<Observed |
   const { gone, bootable, missing } = loaded;
   const regroupedPolicy = regrouped?.policy ?? policy;
   const progress = withEarlierRefusal(progressOf(regroupedPolicy.status), loaded.earlier, reading, context.now());
-  // The search for conflicts yields to the event loop. The code after it is synchronous, so it sees one consistent state.
+
+  // 4. The problems that hold a rollout. The search for conflicts yields to the event loop.
+  // The code after it is synchronous, so it sees one consistent state.
   const isObserving = policy.spec.mode === 'Observe';
   const conflict = isObserving
     ? null
@@ -137,6 +144,8 @@ export async function observe(key: string, context: Context): Promise<Observed |
   const restless = restlessSources(context.cache.changes, policy, reading, now);
   // Restless sources are left out, because each of their changes would replace all pods.
   const renewed = reading.renewed?.filter(({ source }) => !restless.includes(source.replace('/', ' ')));
+
+  // 5. The pods, as the planner sees them.
   const hasConflict = conflict !== null;
   const isHeldByPreflight = runsPreflight && held !== null;
   const podInput = { policy, planned: plannerPolicy, progress, workloads, reading, contents, hasConflict, isHeldByPreflight, now };
@@ -191,7 +200,7 @@ function resetStaleStatus(policy: ReloadPolicy, { revisions, log }: Pick<Context
   const { status, spec, metadata } = policy;
   const hasOtherKey = status !== undefined && hasOtherDigestKey(status, revisions.digestKey);
   // The kept revisions of a policy are deleted when it has left.
-  const isBack = spec.leave !== true && (status?.reasons ?? []).some(({ reason }) => reason === 'Left');
+  const isBack = spec.leave !== true && hasReason(policy, 'Left');
   if (!hasOtherKey && !isBack) return policy;
   const why = hasOtherKey ? 'the revisions of the policy were named with another digest key' : 'the policy had left and is active again';
   log.warn({ namespace: metadata.namespace, policy: metadata.name }, `${why}: the operator resets the status of the policy`);

@@ -14,6 +14,8 @@ import { INITIAL_PROGRESS } from '../plan/progress.ts';
 import type { Millis, Situation } from '../plan/situation.ts';
 import { type OtherPolicy, whoseTurn } from '../plan/turns.ts';
 import type { Context } from '../runtime/context.ts';
+import { stableIn } from '../../crds/reload-policy-status.ts';
+import { policiesIn } from '../../lib/policy/read-policy.ts';
 
 /**
  * Returns the conflict with an older policy, or null. Several policies may select one pod if they claim different volumes. In a conflict the older policy wins,
@@ -82,16 +84,13 @@ export function waitForTurn(
   now: Millis,
 ): Situation['turn'] {
   const { uid, namespace } = policy.metadata;
-  const { stableRevision, revisions = [] } = policy.status ?? {};
-  const stable = revisions.find(({ name }) => name === stableRevision);
-  if (reading.kind !== 'present' || stable === undefined || reading.revision.name === stableRevision) return null;
+  const stable = stableIn(policy.status);
+  if (reading.kind !== 'present' || stable === undefined || reading.revision.name === stable.name) return null;
   const edited = reading.revision.sources.filter((source) => source.digest !== null && !stable.sources.some((it) => isSame(it, source)));
   if (edited.length === 0) return null;
 
   const reloads = context.reloads.list(namespace);
-  const others = context.policies
-    .list(namespace)
-    .flatMap((entry) => (entry.kind === 'policy' && entry.policy.metadata.uid !== uid ? [context.cache.newest(entry.policy)] : []));
+  const others = policiesIn(context.policies.list(namespace)).flatMap((it) => (it.metadata.uid === uid ? [] : context.cache.newest(it)));
   const { turns } = context.cache;
   const keys = edited.map(({ kind, name, digest }) => `${kind}/${name}/${digest}`);
   const claimants = keys.flatMap((key) => turns.get(key) ?? []).flatMap((claim) => (now < claim.until ? claim.uid : []));
@@ -117,6 +116,6 @@ export function waitForTurn(
   return null;
 }
 
-function isSame(a: Pick<SourceRef, 'kind' | 'name'> & { readonly digest?: string | null | undefined }, b: SourceRef): boolean {
+function isSame(a: SourceRef, b: SourceRef): boolean {
   return a.kind === b.kind && a.name === b.name && a.digest === b.digest;
 }

@@ -14,7 +14,7 @@ import { templateOfPod } from './observe-workloads.ts';
 import type { RevisionContent, SourceKind } from '../../lib/sources/content.ts';
 import type { Renewed } from '../../lib/sources/read.ts';
 import { digestIn, indexReferences, pinnedName, type SourceRef } from '../../lib/sources/revisions.ts';
-import { INJECT_LABEL } from '../../lib/kube/pod-marks.ts';
+import { hasOptedIn } from '../../lib/kube/pod-marks.ts';
 
 export type PodInput = {
   readonly contents: readonly RevisionContent[];
@@ -44,7 +44,7 @@ export function restartingPod(pod: Pod, input: PodInput): TargetPod {
     uid: pod.uid,
     name: pod.name,
     bornAt: pod.bornAt,
-    managed: workload !== undefined && (slot !== undefined || (unpinnable === undefined && hasOptedIn(pod, input))),
+    managed: workload !== undefined && (slot !== undefined || (unpinnable === undefined && hasOptedIn(pod.labels, input.isLabelled))),
     // Such a pod has its revision from its creation on, so it is never `booting`.
     phase: 'running',
     ready: readyAt !== null && readyAt <= input.now,
@@ -100,7 +100,7 @@ export function reloadedPod(pod: Pod, { hasSidecar, running, startedAt }: Reload
 const RELEASE_STARTUP_MS: Millis = 300_000;
 
 /** Converts a pod of a release under a policy that reloads. It gets the candidate by starting with it. Its sidecar stands for the pin. */
-export function releasedPod(pod: Pod, reloaded: Reloaded, input: PodInput): TargetPod {
+export function podOfRelease(pod: Pod, reloaded: Reloaded, input: PodInput): TargetPod {
   const { pin, ...converted } = reloadedPod(pod, reloaded, input);
   const startupMs = Math.max(pin?.startupMs ?? 0, RELEASE_STARTUP_MS);
   return { ...converted, ...(pin && { pin: { ...pin, isPinned: reloaded.hasSidecar, mayBeOlder: false, startupMs } }) };
@@ -131,7 +131,8 @@ export function departedPods(
 ): readonly DepartedPod[] {
   return selected.flatMap((pod): readonly DepartedPod[] => {
     const { uid, name, bornAt, phase, terminating, isDetached, isEvicted, readySince, slot } = pod;
-    if (!isEvicted && !(phase !== 'ended' && (terminating || isDetached) && readySince !== undefined)) return [];
+    const stillServes = phase !== 'ended' && (terminating || isDetached) && readySince !== undefined;
+    if (!isEvicted && !stillServes) return [];
     const running = runningOf(pod);
     const on = running !== undefined ? [running] : ((slot === undefined ? null : podRevisions(pod, input)) ?? [input.stable ?? '']);
     return [{ uid, name, bornAt, template: templateOfPod(pod), state: isEvicted ? 'evicted' : 'serving', on }];
@@ -150,10 +151,6 @@ function readsNoSource({ refersTo = [] }: Pod, { contents, renewed = [] }: PodIn
   return (
     contents.length > 0 && !contents.some(({ sources }) => sources.some(isLive)) && !renewed.some(({ source }) => refersTo.includes(source))
   );
-}
-
-function hasOptedIn({ labels }: Pod, { isLabelled }: PodInput): boolean {
-  return labels[INJECT_LABEL] === 'true' || (isLabelled && labels[INJECT_LABEL] !== 'false');
 }
 
 /** An app's last output may quote its Secrets, so it is left out for a pod with Secrets. With the cause `outside`, the text is not from the app. */
@@ -177,7 +174,7 @@ function renewedIn({ refersTo = [], renewed: recordedDigests = '' }: Pod, { rene
 }
 
 /** The revisions whose objects the pod refers to. A source that the pod reads live counts with its content in stable. Null if the pod has no pin and stable is unknown. */
-export function podRevisions(
+function podRevisions(
   { refersTo = [], slot }: Pod,
   { contents, stable }: Pick<PodInput, 'contents' | 'stable'>,
 ): readonly Revision[] | null {

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createLeaderCache } from '../runtime/leader-cache.ts';
-import type { Context } from '../runtime/context.ts';
+import { createLeaderCache, type Context } from '../runtime/context.ts';
 import { aPolicy } from '../report/history/testing/a-shop.ts';
 import type { RevisionContent } from '../../lib/sources/content.ts';
 import type { Reading } from '../../lib/sources/read.ts';

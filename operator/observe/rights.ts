@@ -1,3 +1,5 @@
+/** What the operator may read in the cluster: by its options (`Rights`), and by what RBAC really allows (`Sees`). */
+
 import { type Source, sourcesOf } from '../../crds/source.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { HOSTNAME } from '../observe/selected-pods.ts';

@@ -14,6 +14,7 @@ import { covers, type DisruptionBudget } from '../../lib/kube/namespace-limits.t
 import { sidecarOf } from '../../lib/inject/claim.ts';
 import { SIDECAR_CONTAINER } from '../../lib/kube/pod-marks.ts';
 import { linkAddress } from '../link/authenticate.ts';
+import type { Labels } from '../../lib/kube/client.ts';
 
 /** The pods that the policy selects, including terminating and ended ones. `pods` must be from the policy's namespace. */
 export function selectedPods({ spec }: ReloadPolicy, pods: readonly Pod[]): readonly Pod[] {
@@ -40,12 +41,12 @@ export async function withOtherWorkloads(pods: readonly Pod[], { workloadFor }: 
 
 /** The pod counts in rollouts: it has not ended, and is not terminating or detached from its ReplicaSet. A Job's pod has nothing to reload. */
 export function isTargetPod(pod: Pod): boolean {
-  return isThere(pod) && pod.isDetached !== true && pod.isJob !== true;
+  return isAlive(pod) && pod.isDetached !== true && pod.isJob !== true;
 }
 
 /** Counts the active pods of Jobs. The operator does not change them. */
 export function countJobPods(pods: readonly Pod[]): number {
-  return pods.filter((pod) => isThere(pod) && pod.isJob).length;
+  return pods.filter((pod) => isAlive(pod) && pod.isJob).length;
 }
 
 /** The reason that the webhook wrote on the pod. Null for pods that are older than the policy, and for pods with the sidecar. */
@@ -65,7 +66,7 @@ export function whyLeftOut(
 }
 
 /** The pod has not ended, and is not terminating. */
-export function isThere({ terminating, phase }: Pod): boolean {
+export function isAlive({ terminating, phase }: Pod): boolean {
   return !terminating && phase !== 'ended';
 }
 
@@ -129,8 +130,6 @@ function runningRevision({ running }: Report, revisionNameOf: Naming): Revision 
   return running === null ? null : (revisionNameOf(running.content) ?? 'other');
 }
 
-type Labels = Readonly<Record<string, string>>;
-
 export const HOSTNAME = 'kubernetes.io/hostname';
 
 /** The labels of nodes that the policy's waves are spread over. */
@@ -153,14 +152,10 @@ const MAX_BUDGETS = 200;
 
 /** The PodDisruptionBudgets that cover one of the pods. Above `MAX_BUDGETS`, none is checked, and no pod may be disrupted. */
 export function budgetsOver(pods: readonly Pod[], budgets: readonly DisruptionBudget[]): readonly Budget[] {
-  if (budgets.length > MAX_BUDGETS && pods.length > 0)
-    return [
-      {
-        name: `(not checked: the namespace has ${budgets.length} budgets, and the limit is ${MAX_BUDGETS})`,
-        left: 0,
-        uids: new Set(pods.map(({ uid }) => uid)),
-      },
-    ];
+  if (budgets.length > MAX_BUDGETS && pods.length > 0) {
+    const name = `(not checked: the namespace has ${budgets.length} budgets, and the limit is ${MAX_BUDGETS})`;
+    return [{ name, left: 0, uids: new Set(pods.map(({ uid }) => uid)) }];
+  }
   return budgets.flatMap((budget) => {
     const uids = new Set(pods.filter((pod) => covers(budget, pod.labels)).map(({ uid }) => uid));
     return uids.size === 0 ? [] : [{ name: budget.name, left: budget.left, uids }];

@@ -15,6 +15,7 @@ import type { Reading } from '../../lib/sources/read.ts';
 import { newestTemplates } from './observe-workloads.ts';
 import { reloadedIn, sourcesOfYounger } from './other-policies.ts';
 import { selectedPods, withOtherWorkloads } from './selected-pods.ts';
+import { stableIn } from '../../crds/reload-policy-status.ts';
 
 type Held = Source & { readonly kind: 'held' };
 
@@ -23,8 +24,8 @@ export function heldBy(reason: SourceFault, message: string | null): Held | null
   return message === null ? null : { kind: 'held', reason, message };
 }
 
-/** `found`: the objects that the pods refer to, or null if the policy names its sources. `crowded`: a message if there are too many, or null. */
-type WithSources = { readonly policy: ReloadPolicy; readonly found: ReadonlySet<string> | null; readonly crowded: string | null };
+/** `found`: the objects that the pods refer to, or null if the policy names its sources. `tooManyMessage`: a message if there are too many, or null. */
+type WithSources = { readonly policy: ReloadPolicy; readonly found: ReadonlySet<string> | null; readonly tooManyMessage: string | null };
 
 /**
  * Completes the sources of a policy that replaces pods. Without named sources, it gets the objects that its pods refer to. With named sources, it also gets those
@@ -38,7 +39,7 @@ export async function withSources(
 ): Promise<WithSources> {
   const { metadata, spec } = policy;
   const withSourceList = (list: readonly SourceSpec[]) => ({ ...policy, spec: { ...spec, sources: entriesOf(list) } });
-  if (spec.handle.restart === undefined) return { policy, found: null, crowded: null };
+  if (spec.handle.restart === undefined) return { policy, found: null, tooManyMessage: null };
   if (spec.sources.length > 0) {
     const own = sourcesOf(spec.sources);
     const younger = await sourcesOfYounger(policy, selectedPods(policy, context.pods.list(metadata.namespace)), context);
@@ -46,12 +47,10 @@ export async function withSources(
     const readable = younger.filter(({ kind }) => kind !== 'Secret' || context.sees.secrets(metadata.namespace));
     const all = new Map([...readable.map((it) => ({ ...it, optional: true })), ...own].map((it) => [`${it.kind}/${it.name}`, it]));
     const followed = (all.size <= SOURCES_MAX ? [...all.values()] : own).filter(({ live }) => live !== true);
-    return {
-      policy: followed.every((it) => own.includes(it)) && followed.length === own.length ? policy : withSourceList(followed),
-      found: null,
-      crowded: null,
-    };
+    const isUnchanged = followed.length === own.length && followed.every((it) => own.includes(it));
+    return { policy: isUnchanged ? policy : withSourceList(followed), found: null, tooManyMessage: null };
   }
+  // The policy names no sources, so they are discovered in its pods.
   const { pods: selected } = await withOtherWorkloads(selectedPods(policy, context.pods.list(metadata.namespace)), context.scales);
   const pods = selected.filter(({ phase, owner }) => phase !== 'ended' && owner !== null);
   const expected = new Set(context.slots.expected(metadata.uid));
@@ -60,7 +59,7 @@ export async function withSources(
     // The policy keeps the sources that it had: the API server refuses a status with more.
     policy: withSourceList(sourcesOfPolicy(policy)),
     found,
-    crowded: `its pods refer to ${count} ConfigMaps and Secrets, and a policy has at most ${SOURCES_MAX} sources: name those that matter in spec.sources, or make a policy for each app`,
+    tooManyMessage: `its pods refer to ${count} ConfigMaps and Secrets, and a policy has at most ${SOURCES_MAX} sources: name those that matter in spec.sources, or make a policy for each app`,
   });
   if (found.size > MAX_REFERENCES) return tooManySources(`more than ${MAX_REFERENCES}`);
   const workloads = [...new Set(pods.map(({ owner }) => owner ?? ''))].flatMap(
@@ -76,7 +75,9 @@ export async function withSources(
   const sources = referred
     .filter(({ kind, name }) => !reloaded.has(`${kind}/${name}`))
     .map((source) => (templates.length === 0 || used.has(`${source.kind}/${source.name}`) ? source : { ...source, optional: true }));
-  return sources.length <= SOURCES_MAX ? { policy: withSourceList(sources), found, crowded: null } : tooManySources(`${sources.length}`);
+  return sources.length <= SOURCES_MAX
+    ? { policy: withSourceList(sources), found, tooManyMessage: null }
+    : tooManySources(`${sources.length}`);
 }
 
 /** Lets pods refer to their sources by the sources' names. A pod without a pin has the name of an object there. */
@@ -109,6 +110,7 @@ export function skippedReading({ reason, message }: Held, { status }: ReloadPoli
   return { kind: 'held', reason, message, observed: status?.observedSources ?? [] };
 }
 
+/** The spec that the status describes: its `observedGeneration` and its `change`. */
 export type Judged = { readonly generation: number; readonly change: string | undefined };
 
 export function isNewChange({ spec, status }: ReloadPolicy): boolean {
@@ -129,7 +131,7 @@ export function judgedSpec(policy: ReloadPolicy, reading: Reading): Judged {
 
 /** Whether a source with `together: true` differs from stable. */
 export function changesTogether({ spec, status }: ReloadPolicy, reading: Reading): boolean {
-  const stable = status?.revisions?.find(({ name }) => name === status.stableRevision);
+  const stable = stableIn(status);
   if (reading.kind !== 'present' || stable === undefined) return false;
   return sourcesOf(spec.sources).some(({ kind, name, together }) => {
     const [before, after] = [stable, reading.revision].map(({ sources }) => sources.find((it) => it.kind === kind && it.name === name));

@@ -1,3 +1,5 @@
+/** Quotes an app's log in a policy's status and in a Reload, to show why an edit failed. Text that could contain a Secret is never quoted. */
+
 import { text as textOf } from 'node:stream/consumers';
 import { handleKindIn, handleKeys, signalTarget } from '../../crds/handles/handle.ts';
 import { firstLine, mayQuote, withoutQuotes } from '../../lib/text/one-line.ts';

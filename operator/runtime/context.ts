@@ -1,4 +1,4 @@
-import type { Reload } from '../../crds/reload.ts';
+import type { Reload, ReloadStatus } from '../../crds/reload.ts';
 import type { DisruptionBudget, LimitRange } from '../../lib/kube/namespace-limits.ts';
 import type { Gates } from '../gates/measuring.ts';
 import type { Kube } from '../../lib/kube/client.ts';
@@ -16,12 +16,19 @@ import type { SourceReader } from '../../lib/sources/read.ts';
 import type { Revisions } from '../../lib/sources/revisions.ts';
 import type { Stables } from '../../lib/sources/stable.ts';
 import type { WebhookPods } from './leader/own-pods.ts';
-import type { LeaderCache } from './leader-cache.ts';
 import type { Discovery } from '../observe/discover.ts';
 import type { Slots } from '../webhook/slots/slots.ts';
 import type { Traces } from '../report/traces/traces.ts';
 import type { PolicyEntry } from '../../lib/policy/read-policy.ts';
 import type { Rights, Sees } from '../observe/rights.ts';
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { createRecentlyCreated } from '../../lib/kube/cache.ts';
+import type { Burst, Changes } from '../observe/edits.ts';
+import type { KnownWindows } from '../../lib/policy/planned-policy.ts';
+import type { FailedLog, PodsOnCandidate } from '../report/history/reload-status.ts';
+import type { RevisionContent } from '../../lib/sources/content.ts';
+import type { Replaced } from '../report/traces/pod-spans.ts';
+import type { Stage } from '../report/traces/rollout-spans.ts';
 
 /**
  * The dependencies of a reconcile. `createLeadership` builds a new Context each time this replica becomes the leader.
@@ -86,3 +93,78 @@ export type Context = {
     readonly raiseAbove: (epoch: number) => Promise<void>;
   };
 };
+
+/**
+ * The leader's memory between reconciles. Losing it is safe: the policy's status has all that a rollout needs.
+ * The maps are keyed by the policy's uid, unless their comment says otherwise.
+ */
+export type LeaderCache = ReturnType<typeof createLeaderCache>;
+
+export function createLeaderCache() {
+  const contents = new Map<string, ReadonlyMap<string, RevisionContent>>();
+  const writtenPolicies = new Map<string, ReloadPolicy>();
+  const writeTimes = new Map<string, Millis>();
+  const byPolicy = {
+    /** Edits for which no rollout has started yet. */
+    bursts: new Map<string, Burst>(),
+    /** How often the sources changed. */
+    changes: new Map<string, Changes>(),
+    /** Whether the policy's windows are open, and until when that answer holds. */
+    windows: new Map<string, KnownWindows>(),
+    /** What this leader has last written to the `<source>-stable` objects. */
+    writtenStables: new Map<string, string>(),
+    /** Why the last write of `<source>-stable` was refused. */
+    stableRefusals: new Map<string, string>(),
+    /** Since when each reconcile has failed before it could size ReplicaSets. */
+    failingSince: new Map<string, number>(),
+    /** For each pod and attempt: the text about the app's log that is added to the refusal. */
+    appLogs: new Map<string, ReadonlyMap<string, string>>(),
+    /** For each pod's uid: why the API server refused the last try to replace the pod. */
+    unreplaced: new Map<string, ReadonlyMap<string, string>>(),
+    /** For each reason why a pod has no sidecar: the time of the last Event. */
+    leftOutEvents: new Map<string, ReadonlyMap<string, Millis>>(),
+    /** The pods that had the candidate when the last rollout ended or began to roll back, for the rollout's history. */
+    podsOnCandidate: new Map<string, PodsOnCandidate>(),
+    /** The log of a container that failed in the last failed rollout, for the rollout's history. */
+    failedLogs: new Map<string, FailedLog>(),
+    /** The current stage of the rollout, for its trace. */
+    stages: new Map<string, Stage | null>(),
+    /** The pods that the open wave has replaced, for its trace. */
+    replaced: new Map<string, Replaced | null>(),
+  };
+  return {
+    /** The files of one revision of a policy. */
+    content: (uid: string, revision: string): RevisionContent | undefined => contents.get(uid)?.get(revision),
+    contentsOf: (uid: string): readonly RevisionContent[] => [...(contents.get(uid)?.values() ?? [])],
+    /** The contents of all policies. */
+    contents: (): readonly RevisionContent[] => [...contents.values()].flatMap((ofPolicy) => [...ofPolicy.values()]),
+    /** Replaces the policy's contents: stable, the candidate, and the revision of the live sources. */
+    keep: (uid: string, revisions: readonly RevisionContent[]): void =>
+      void contents.set(uid, new Map(revisions.map((revision) => [revision.name, revision]))),
+    /** The newer of the watched policy and the one that this leader wrote last. The watch may lag behind a write. */
+    newest: (watched: ReloadPolicy): ReloadPolicy => {
+      const lastWritten = writtenPolicies.get(watched.metadata.uid);
+      if (lastWritten === undefined) return watched;
+      // Since Kubernetes 1.35, the resourceVersions of one kind can be compared as numbers.
+      // The spec comes from the watch: the written spec may contain discovered sources, which each reconcile must find again.
+      if (BigInt(watched.metadata.resourceVersion) < BigInt(lastWritten.metadata.resourceVersion))
+        return { ...lastWritten, spec: watched.spec };
+      writtenPolicies.delete(watched.metadata.uid);
+      return watched;
+    },
+    /** Remembers the policy as this leader has just written it, and the time of the write. */
+    wrote: (policy: ReloadPolicy, at: Millis): void => {
+      writtenPolicies.set(policy.metadata.uid, policy);
+      writeTimes.set(policy.metadata.uid, at);
+    },
+    wroteAt: (uid: string): Millis | null => writeTimes.get(uid) ?? null,
+    /** Writes that the watch may not show yet: new Reloads by `namespace/name`, and the last status by the Reload's uid. */
+    reloads: { made: createRecentlyCreated(), written: new Map<string, ReloadStatus>() },
+    ...byPolicy,
+    /** By source and digest: the policy that is about to roll that edit out. Other policies with the same source wait for it. */
+    turns: new Map<string, { readonly uid: string; readonly until: Millis }>(),
+    forget: (uid: string): void => {
+      for (const map of [contents, writtenPolicies, writeTimes, ...Object.values(byPolicy)]) map.delete(uid);
+    },
+  };
+}

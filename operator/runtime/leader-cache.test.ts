@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { createLeaderCache } from './leader-cache.ts';
+import { createLeaderCache } from './context.ts';
 
 const policy = (resourceVersion: string) => ({ metadata: { uid: 'u', resourceVersion } }) as ReloadPolicy;
 

@@ -3,14 +3,13 @@ import { test } from 'node:test';
 import jsonPatch from 'fast-json-patch';
 import { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
-import { createLeaderCache } from './leader-cache.ts';
+import { createLeaderCache, type Context } from './context.ts';
 import { reconcile } from './reconcile.ts';
 import { ALL_RIGHTS, SEES_ALL } from '../observe/rights.ts';
 import type { RevisionContent } from '../../lib/sources/content.ts';
 import { contentOf } from '../../lib/sources/testing/a-store.ts';
 import { type Pod, stripPod } from '../../lib/kube/pods.ts';
 import { createLoop } from './leader/loop.ts';
-import type { Context } from './context.ts';
 import { rememberedIn } from '../../lib/policy/policy-status.ts';
 
 const NOW = Date.parse('2026-02-01T00:00:00Z');

@@ -97,8 +97,8 @@ async function assign(observed: Observed, planned: Plan, context: Context): Prom
   // With `restartOn`, whether an edit replaces pods is known only for revisions that this reconcile has observed. A new revision waits for the
   // next reconcile, which comes at once.
   const { stable = null, candidate = null } = situation.progress ?? {};
-  const isTurning = restartOn !== undefined && (progress.stable !== stable || progress.candidate !== candidate);
-  if (isTurning) return null;
+  const hasNewRevision = restartOn !== undefined && (progress.stable !== stable || progress.candidate !== candidate);
+  if (hasNewRevision) return null;
   context.slots.hold(policy.metadata.uid, judgeDeletions(observed, planned.held));
   if (restarts === null) return null;
   const tryAgainAt = await restart(observed, planned, restarts, context);
@@ -177,12 +177,8 @@ function updateMetrics({ policy, situation }: Observed, planned: Plan, status: R
 }
 
 /** Writes the changes of this reconcile to the log, and as Events. */
-async function reportChange(
-  observed: Observed,
-  { progress, answer }: Plan,
-  status: ReloadPolicyStatus,
-  { kube, log, now, lead }: Context,
-): Promise<void> {
+async function reportChange(observed: Observed, { progress, answer }: Plan, status: ReloadPolicyStatus, context: Context): Promise<void> {
+  const { kube, log, now, lead } = context;
   const { policy, reading, situation } = observed;
   const { namespace, name } = policy.metadata;
   const before = situation.progress;
@@ -197,16 +193,13 @@ async function reportChange(
   for (const event of events) {
     log.info({ ...fields, event: event.reason }, event.message);
     await emitEvent(kube, policy, event, now(), `epoch-${lead.transitions()}`);
-    await emitOnEditedSources(observed, rollout, event, { kube, now, lead });
+    await emitOnEditedSources(observed, rollout, event, context);
   }
 }
 
 /** Writes `<source>-stable`, on which pods start while no operator answers. It also records the live content, for a restore without the status. */
-async function writeStableCopies(
-  { policy, contents, reading }: Observed,
-  { stable, quarantined }: Progress,
-  context: Context,
-): Promise<void> {
+async function writeStableCopies(observed: Observed, { stable, quarantined }: Progress, context: Context): Promise<void> {
+  const { policy, contents, reading } = observed;
   const { revisions, cache, log } = context;
   const { uid, namespace, name } = policy.metadata;
   const revision = contents.find((it) => it.name === stable);
@@ -215,13 +208,13 @@ async function writeStableCopies(
   const live = reading.kind === 'present' ? reading.revision : revision;
   const isRefused = live !== revision && quarantined.some((it) => it.revision === live?.name && !isUnproved(it.reason));
   const version = `${stable} ${live?.name} ${isRefused}`;
-  if (content === undefined || (cache.bootable(uid) === version && revisions.isStableWritten(owner, content))) return;
+  if (content === undefined || (cache.writtenStables.get(uid) === version && revisions.isStableWritten(owner, content))) return;
   const message = await revisions.writeStable(owner, content, { sources: live?.sources ?? [], isRefused });
   // The next reconcile tries a refused write again. The log has each reason once.
-  if (message === null) cache.madeBootable(uid, version);
-  else if (cache.unbootable.get(uid) !== message) log.error({ namespace, policy: name, stable, message }, 'pods cannot boot on stable');
-  if (message === null) cache.unbootable.delete(uid);
-  else cache.unbootable.set(uid, message);
+  if (message === null) cache.writtenStables.set(uid, version);
+  else if (cache.stableRefusals.get(uid) !== message) log.error({ namespace, policy: name, stable, message }, 'pods cannot boot on stable');
+  if (message === null) cache.stableRefusals.delete(uid);
+  else cache.stableRefusals.set(uid, message);
 }
 
 /** Sources that the policy names and the revision lacks. Each gets an empty `<source>-stable`, so that nobody else can take the name. */

@@ -88,3 +88,5 @@ function blankChangedFields(before: unknown, after: unknown, depth: number): unk
 function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
+
+export type ReviewReply = { readonly status: 200 | 400 | 500; readonly body: string };

@@ -25,10 +25,9 @@ import { type RawTemplate, stripTemplate, type Template } from '../../lib/kube/w
 import { createExpiring } from '../../lib/limits/limiters.ts';
 import type { Log } from '../../lib/process/process.ts';
 import type { Bound } from '../plan/situation.ts';
-import { buildResponse, patchOf } from './admission-review.ts';
+import { buildResponse, patchOf, type ReviewReply } from './admission-review.ts';
 import { parseJson } from '../../lib/text/json.ts';
 import type { AskHold } from './slots/ask-slot.ts';
-import type { ReviewReply } from './webhook.ts';
 import type { RawPod } from '../../lib/kube/pods.ts';
 
 type HoldingOptions = {

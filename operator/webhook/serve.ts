@@ -8,7 +8,7 @@ import { sizeOfJson } from '../../lib/limits/limiters.ts';
 import type { Serving } from '../../lib/pki/certificates.ts';
 import type { Clock } from '../../lib/process/process.ts';
 import { type Limits, createListener, type HttpReply } from '../../lib/http/listener.ts';
-import type { ReviewReply } from './webhook.ts';
+import type { ReviewReply } from './admission-review.ts';
 
 export type ServeOptions = {
   /** Port 0 picks a free port. */
@@ -31,7 +31,7 @@ export const PATHS = { inject: '/inject', hold: '/hold' };
  * These limits apply to a connection until its first review is answered.
  * An API server that creates hundreds of pods at once opens as many connections, and waits 5 s for each answer.
  */
-export const WEBHOOK_LIMITS: Limits = {
+const WEBHOOK_LIMITS: Limits = {
   perSecond: 400,
   burst: 800,
   maxHandshakes: 256,

@@ -13,7 +13,7 @@ import { REVISION_ANNOTATION, pinPod, type PinOptions, checkPinnable } from '../
 import { identify, isRecreatedByController, isReplacing, replacingPolicy, hasReason } from '../../lib/inject/claim.ts';
 import type { FindPolicies } from './find-policies.ts';
 import { hasSidecarOf, type Injection } from '../../lib/inject/inject.ts';
-import { buildResponse, type PodReview, parseReview, patchOf } from './admission-review.ts';
+import { buildResponse, type PodReview, parseReview, patchOf, type ReviewReply } from './admission-review.ts';
 import { type PodManifest, referencesIn } from '../../lib/kube/pod-spec.ts';
 import { SHARED_PROCESSES } from '../../lib/inject/identity.ts';
 import { INJECT_LABEL, LEFT_OUT_ANNOTATION, UNPINNABLE_ANNOTATION, SLOT_ANNOTATION } from '../../lib/kube/pod-marks.ts';
@@ -43,8 +43,6 @@ export type ReviewOptions = {
  * - `failed`: the webhook threw an error.
  */
 export type ReviewResult = 'injected' | 'pinned' | 'unchanged' | 'refused' | 'none' | 'malformed' | 'failed';
-
-export type ReviewReply = { readonly status: 200 | 400 | 500; readonly body: string };
 
 /** Returns the handler for the body of an AdmissionReview. The answer has a patch for the pod, or the reason why the pod stays as it is. */
 export function createWebhook(options: ReviewOptions): (body: string, isHurried?: boolean) => Promise<ReviewReply> {

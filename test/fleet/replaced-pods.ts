@@ -12,7 +12,7 @@ import {
   departedPods,
   leavingPod,
   type PodInput,
-  releasedPod,
+  podOfRelease,
   reloadedPod,
   restartingPod,
   withOwner,
@@ -97,7 +97,7 @@ function asReplaced(fleet: Fleet, pod: Pod, looking: PodInput): TargetPod {
   if (fleet.isLeaving) return leavingPod(pod, pod.slot !== undefined, looking);
   if (!fleet.hasRestartOn) return restartingPod(pod, looking);
   const startedAt = fleet.progress?.startedAt ?? null;
-  return (fleet.onlyReloads ? releasedPod : reloadedPod)(
+  return (fleet.onlyReloads ? podOfRelease : reloadedPod)(
     pod,
     { hasSidecar: true, running: reportedFiles(fleet, pod)?.revision, startedAt },
     looking,

@@ -180,7 +180,7 @@ type MetricsPage = { readonly scheme: string; readonly port: number; readonly pa
 export type PodName = { readonly namespace: string; readonly name: string };
 
 /** Asks the API server, because the operator's cache of pods has neither annotations nor ports. Null if the pod is gone. Throws KubeError. */
-export async function findSources(kube: GateContext['kube'], pod: PodName, counter: ErrorsSpec['counter']): Promise<PodSources | null> {
+async function findSources(kube: GateContext['kube'], pod: PodName, counter: ErrorsSpec['counter']): Promise<PodSources | null> {
   const manifest = await findByName<PodManifest>(kube, pathIn(PODS, pod.namespace), pod.name);
   return manifest === undefined ? null : sourcesIn(manifest, counter);
 }

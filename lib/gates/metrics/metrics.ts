@@ -217,7 +217,7 @@ export type MetricsServer = {
 type ServerContext = Pick<GateContext, 'kube' | 'ask' | 'inTurn'> & { readonly namespace: string; readonly signal: AbortSignal };
 
 /** Reads the Secrets for one round. Returns a message if one cannot be read, or may not be sent to this server. */
-export async function connectToServer(address: string, access: ServerAccess, context: ServerContext): Promise<MetricsServer | string> {
+async function connectToServer(address: string, access: ServerAccess, context: ServerContext): Promise<MetricsServer | string> {
   const { kube, ask, inTurn, namespace, signal } = context;
   const url = new URL(address);
   const headers = await readHeaders(access, (secret) => readSecretFor(url.origin, kube, namespace, { secret }));

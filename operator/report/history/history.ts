@@ -8,8 +8,7 @@ import { isGenerated } from '../../../lib/inject/claim.ts';
 import { pathOf, reloadsAt, type Kube, findByName, type OwnerReference, type KubeObject, NAMESPACES } from '../../../lib/kube/client.ts';
 import type { Observed } from '../../observe/observe.ts';
 import type { Acknowledged, Plan, Progress, Revision } from '../../plan/situation.ts';
-import type { LeaderCache } from '../../runtime/leader-cache.ts';
-import type { Context } from '../../runtime/context.ts';
+import type { LeaderCache, Context } from '../../runtime/context.ts';
 import { collectReloads } from './collect.ts';
 import { buildReloadStatus, findPodsOnCandidate, type Transition } from './reload-status.ts';
 import { knownStatus, reloadsOf, rolloutOf } from '../../../lib/policy/policy-reloads.ts';
@@ -33,7 +32,7 @@ export async function keepHistory(
   const { pods: targetPods, progress: before } = observed.situation;
   const reloads = reloadsOf(policy, context.reloads.list(namespace));
   const podsWithCandidate = findPodsOnCandidate(before, after, targetPods);
-  if (podsWithCandidate !== null) context.cache.turnedPods.set(uid, podsWithCandidate);
+  if (podsWithCandidate !== null) context.cache.podsOnCandidate.set(uid, podsWithCandidate);
   const reloadSpec = reloadSpecOf(observed, policy, after);
   if (reloadSpec !== null) await createReload(policy, reloadSpec, context);
 
@@ -50,7 +49,7 @@ export async function keepHistory(
     targetPods,
     now: context.now(),
     statusOfRollout,
-    pods: context.cache.turnedPods.get(uid) ?? null,
+    pods: context.cache.podsOnCandidate.get(uid) ?? null,
     failedLog: context.cache.failedLogs.get(uid) ?? null,
     receivers: context.receiversFor(namespace),
   };

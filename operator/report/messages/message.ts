@@ -11,7 +11,7 @@ import { parseJsonFlag } from '../../../lib/text/json.ts';
 
 /** The subject of a message. The last message of a rollout has its outcome as the kind. */
 export type MessageKind = (typeof MESSAGE_KINDS)[number];
-export const MESSAGE_KINDS = ['Started', 'AwaitingApproval', ...Outcome.options] as const;
+const MESSAGE_KINDS = ['Started', 'AwaitingApproval', ...Outcome.options] as const;
 
 /** A message to a receiver. It is derived only from stored objects, so a repeated message has the same content and id. */
 export type Message = {
@@ -141,7 +141,7 @@ export const FORMATS = {
 } as const satisfies Record<string, (message: Message, template: string) => Body>;
 
 /** The fields that a template may use. */
-export const TEMPLATE_FIELDS: readonly string[] = [
+const TEMPLATE_FIELDS: readonly string[] = [
   'id',
   'kind',
   'time',

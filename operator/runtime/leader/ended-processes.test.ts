@@ -10,10 +10,10 @@ const podWith = (...containerStatuses: NonNullable<NonNullable<Parameters<typeof
   endedIn({ metadata, status: { containerStatuses } });
 
 test('a process has ended when the kubelet says so of its container, started again or not', () => {
-  assert.deepEqual(podWith({ state: { terminated: { message: 'a' } }, lastState: {} }), ['a']);
-  assert.deepEqual(podWith({ state: {}, lastState: { terminated: { message: 'a' } } }), ['a']);
-  assert.deepEqual(podWith({ state: {} }), [], 'it runs');
-  assert.deepEqual(podWith({ state: { terminated: {} } }), [], 'nobody knows which process it was');
+  assert.deepEqual(podWith({ name: 'operator', state: { terminated: { message: 'a' } }, lastState: {} }), ['a']);
+  assert.deepEqual(podWith({ name: 'operator', state: {}, lastState: { terminated: { message: 'a' } } }), ['a']);
+  assert.deepEqual(podWith({ name: 'operator', state: {} }), [], 'it runs');
+  assert.deepEqual(podWith({ name: 'operator', state: { terminated: {} } }), [], 'nobody knows which process it was');
   assert.deepEqual(endedIn({ metadata }), []);
 });
 

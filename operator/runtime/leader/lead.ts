@@ -5,7 +5,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Ack } from '../../../lib/protocol/protocol.ts';
-import { type Kube, pathOf, PODS } from '../../../lib/kube/client.ts';
+import { type Kube, pathOf, PODS, type KubeObject } from '../../../lib/kube/client.ts';
 import { namespaceOf } from '../../../lib/kube/cache.ts';
 import { CA_CONFIG_MAP } from '../../../lib/pki/authority.ts';
 import type { LinkPod } from '../../link/authenticate.ts';
@@ -126,7 +126,7 @@ const LEADER_LABEL = 'fleetreload.dev/leader';
 async function takeLeaderLabel(kube: Pick<Kube, 'list' | 'patch'>, namespace: string, podName: string): Promise<void> {
   const query = { labelSelector: LEADER_LABEL };
   const unlabelOtherPods = async () => {
-    const { items } = await kube.list<{ metadata: { name: string } }>(pathOf(PODS, { namespace }), { query });
+    const { items } = await kube.list<KubeObject>(pathOf(PODS, { namespace }), { query });
     const others = items.filter(({ metadata }) => metadata.name !== podName);
     await Promise.all(others.map(({ metadata }) => labelPod(kube, namespace, metadata.name, null).catch(nullIf('NotFound'))));
   };

@@ -1,23 +1,23 @@
+/** Creates and connects all that runs only in the leader: the queue of reconciles, its context, and the background workers. */
+
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import type { Ack } from '../../../lib/protocol/protocol.ts';
 import { createAsk } from '../../../lib/http/ask.ts';
 import { createGates } from '../../gates/measuring.ts';
 import { sidecarOf } from '../../../lib/inject/claim.ts';
 import { keyOf } from '../../../lib/kube/cache.ts';
-import type { Kube } from '../../../lib/kube/client.ts';
 import type { Election } from '../../../lib/kube/lease.ts';
 import { SIDECAR_CONTAINER } from '../../../lib/kube/pod-marks.ts';
 import type { Pod } from '../../../lib/kube/pods.ts';
 import { createQueue, type Queue } from '../../../lib/kube/queue.ts';
 import { inBatches } from '../../../lib/limits/limiters.ts';
 import type { LinkPod } from '../../link/authenticate.ts';
-import { type Log, machineClock } from '../../../lib/process/process.ts';
+import { machineClock } from '../../../lib/process/process.ts';
 import type { Link } from '../../link/link.ts';
 import { createMessenger } from '../../report/messages/messenger.ts';
 import { follows, type Messages, readAddress } from '../../report/messages/message.ts';
-import type { Metrics } from '../../report/metrics/registry.ts';
 import { sidecarsIn } from '../../observe/selected-pods.ts';
-import type { Context } from '../context.ts';
+import { type Context, createLeaderCache } from '../context.ts';
 import { createChecks } from '../../../lib/preflight/preflight.ts';
 import { createCollector } from '../../report/history/collect.ts';
 import { createDiscovery } from '../../observe/discover.ts';
@@ -28,33 +28,23 @@ import { createDetached } from '../../act/restart.ts';
 import { createRefusals } from '../../../lib/kube/kube-events.ts';
 import { createScales } from '../../../lib/kube/scales.ts';
 import type { SourceReader } from '../../../lib/sources/read.ts';
-import type { Revisions } from '../../../lib/sources/revisions.ts';
-import type { Stables } from '../../../lib/sources/stable.ts';
 import { reloadSpans } from '../../report/traces/pod-spans.ts';
-import { policyWithUid } from '../../../lib/policy/read-policy.ts';
-import type { Rights } from '../../observe/rights.ts';
+import { policyWithUid, policiesIn } from '../../../lib/policy/read-policy.ts';
 import type { Watches } from '../watches/watches.ts';
-import { createEpoch } from './epoch.ts';
+import { createEpoch } from '../../link/epochs.ts';
 import { createChangedPods, createLoop } from './loop.ts';
-import { createLeaderCache } from '../leader-cache.ts';
 import { createWebhookPods } from './own-pods.ts';
 
-export type LeadershipOptions = {
-  readonly kube: Kube;
-  /** The operator's own namespace. */
-  readonly namespace: string;
-  readonly rights: Rights;
-  readonly metrics: Metrics;
-  readonly log: Log;
-  readonly publishCa: Context['publishCa'];
+export type LeadershipOptions = Pick<
+  Context,
+  'kube' | 'namespace' | 'rights' | 'metrics' | 'log' | 'publishCa' | 'traces' | 'revisions'
+> & {
   readonly messages: Messages;
-  readonly traces: Context['traces'];
   /** How often the Lease had changed hands when this leadership began. */
   readonly transitions: number;
   readonly watches: Watches;
   readonly link: Link;
   readonly sources: SourceReader;
-  readonly revisions: Revisions & Stables;
   readonly election: Pick<Election, 'isLeading' | 'raise'>;
 };
 
@@ -82,36 +72,17 @@ export function createLeadership(options: LeadershipOptions) {
   });
   const webhookPods = createWebhookPods({ kube, namespace: options.namespace, onChange: () => enqueueAll(null), log });
   const context: Context = {
+    ...options,
+    ...watches,
     webhookPods,
-    kube,
-    namespace: options.namespace,
-    rights: options.rights,
-    sees: watches.sees,
-    policies: watches.policies,
-    reloads: watches.reloads,
-    pods: watches.pods,
-    freezes: watches.freezes,
-    nodes: watches.nodes,
-    budgets: watches.budgets,
-    limitRanges: watches.limitRanges,
-    workloadOf: watches.workloadOf,
-    templatesOf: watches.templatesOf,
-    isLabelled: watches.isLabelled,
     scales: createScales(kube),
     refusals: createRefusals(kube),
     discovery: createDiscovery(kube, watches.versionOf, watches.sees),
     slots,
     gates,
     checks,
-    link,
-    sources,
-    revisions: options.revisions,
     cache,
     receiversFor: (namespace) => options.messages.receivers.flatMap((it) => (follows(it, namespace) ? it.name : [])),
-    publishCa: options.publishCa,
-    metrics,
-    traces: options.traces,
-    log,
     now: Date.now,
     lead: {
       transitions: epoch.value,
@@ -188,12 +159,9 @@ export function createLeadership(options: LeadershipOptions) {
       epoch.stop();
       link.follow();
       gates.stop();
-      const keys = watches.policies.list().flatMap((entry) => (entry.kind === 'policy' ? keyOf(entry.policy) : []));
-      await Promise.all(
-        [loop, rematchQueue, policyGenerator, revisionCollector, detachedPods, boundSweeper, checks, webhookPods, messenger].map((part) =>
-          part.stop(),
-        ),
-      );
+      const keys = policiesIn(watches.policies.list()).map(keyOf);
+      const parts = [loop, rematchQueue, policyGenerator, revisionCollector, detachedPods, boundSweeper, checks, webhookPods, messenger];
+      await Promise.all(parts.map((part) => part.stop()));
       // A follower does not handle deleted policies, so their sources would stay in memory.
       for (const key of keys) forgetSources(key);
     },

@@ -4,10 +4,11 @@
  */
 
 import { writeFileSync } from 'node:fs';
-import { type Kube, pathOf, PODS, type KubeObject } from '../../../lib/kube/client.ts';
+import { type Kube, pathOf, PODS, findTrueCondition } from '../../../lib/kube/client.ts';
 import { reflect } from '../../../lib/kube/reflector.ts';
 import type { Log } from '../../../lib/process/process.ts';
 import { createQueue, type Time } from '../../../lib/kube/queue.ts';
+import type { RawPod } from '../../../lib/kube/pods.ts';
 
 /** When a container has ended, the kubelet copies this file into the pod's status: the termination message. */
 const TERMINATION_LOG = '/dev/termination-log';
@@ -25,11 +26,6 @@ export function writeTerminationMessage(identity: string, file: string = TERMINA
   }
 }
 
-type ContainerState = { readonly terminated?: { readonly message?: string } };
-type RawPod = KubeObject & {
-  readonly status?: { readonly containerStatuses?: readonly { readonly state?: ContainerState; readonly lastState?: ContainerState }[] };
-};
-
 type EndedProcessesOptions = {
   readonly kube: Pick<Kube, 'list' | 'watch'>;
   /** The operator's own namespace. */
@@ -43,12 +39,7 @@ const OPERATOR_PODS = { labelSelector: 'app.kubernetes.io/name=fleet-reload' };
 
 /** Watches the operator's own pods, to learn early that the leader's process has ended. */
 export function watchEndedProcesses({ namespace, ...options }: EndedProcessesOptions) {
-  const pods = reflect<RawPod, readonly string[]>({
-    ...options,
-    path: pathOf(PODS, { namespace }),
-    query: OPERATOR_PODS,
-    strip: endedIn,
-  });
+  const pods = reflect<RawPod, readonly string[]>({ ...options, path: pathOf(PODS, { namespace }), query: OPERATOR_PODS, strip: endedIn });
   return {
     /** Whether the kubelet reports that the container of this process has ended. False for a pod that is cut off, frozen or deleted by force. */
     has: (identity: string) => pods.list().some((identities) => identities.includes(identity)),
@@ -60,8 +51,6 @@ export function endedIn({ status }: RawPod): readonly string[] {
   const states = (status?.containerStatuses ?? []).flatMap(({ state, lastState }) => [state, lastState]);
   return states.flatMap((state) => state?.terminated?.message ?? []);
 }
-
-type PodConditions = { readonly status?: { readonly conditions?: readonly { readonly type: string; readonly status: string }[] } };
 
 type WebhookPodsOptions = {
   readonly kube: Pick<Kube, 'list'>;
@@ -87,10 +76,8 @@ export function createWebhookPods({ kube, namespace, onChange, log, time }: Webh
     time,
     work: async (key) => {
       const wasDown = areDown();
-      const { items } = await kube.list<PodConditions>(pathOf(PODS, { namespace }), {
-        query: WEBHOOK_PODS,
-      });
-      failedPolls = items.some(isReady) ? 0 : failedPolls + 1;
+      const { items } = await kube.list<RawPod>(pathOf(PODS, { namespace }), { query: WEBHOOK_PODS });
+      failedPolls = items.some(({ status }) => findTrueCondition('Ready', status?.conditions)) ? 0 : failedPolls + 1;
       queue.addAfter(key, POLL_MS);
       if (areDown() === wasDown) return;
       log.info({ namespace }, areDown() ? 'no pod of the webhook is Ready: new pods read the live objects' : 'the webhook is back');
@@ -100,8 +87,4 @@ export function createWebhookPods({ kube, namespace, onChange, log, time }: Webh
   });
   queue.add('webhook');
   return { areDown, stop: queue.stop };
-}
-
-function isReady({ status }: PodConditions): boolean {
-  return status?.conditions?.some((it) => it.type === 'Ready' && it.status === 'True') ?? false;
 }

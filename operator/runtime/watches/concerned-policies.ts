@@ -1,3 +1,5 @@
+/** Finds the policies that a change in the cluster concerns, so that only those are reconciled. Results are keys: `namespace/name`. */
+
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { type Source, sourcesOfPolicy, withoutHash } from '../../../crds/source.ts';
 import { keyOf } from '../../../lib/kube/cache.ts';
@@ -11,23 +13,14 @@ import type { WatchCache } from '../../../lib/kube/reflector-group.ts';
 
 type PolicyKeys = readonly string[];
 
-/** Which policies a change in the cluster concerns, as `namespace/name`. */
-export type ConcernedPolicies = {
-  /** Without a namespace, policies of all namespaces are tried. */
-  readonly matching: (namespace: string | undefined, isConcerned: (policy: ReloadPolicy) => boolean) => PolicyKeys;
-  /** Policies that select the pod. */
-  readonly selecting: (pod: Pod) => PolicyKeys;
-  /** Policies that select at least one of these pods of the namespace. */
-  readonly selectingAny: (namespace: string, pods: readonly Pod[]) => Iterable<string>;
-  /** Policies that have the object as a source, or as a copy of a source. `key` is the object's `namespace/name`. */
-  readonly reading: (kind: Source['kind'], key: string) => PolicyKeys;
-};
+export type ConcernedPolicies = ReturnType<typeof createConcernedPolicies>;
 
 /** Above this number of pairs of a policy and a pod, all policies of the namespace are reconciled. That costs less than the comparisons. */
 const MAX_PAIRS = 10_000;
 
 /** `policies` is a function, because the watch of policies starts last. */
-export function createConcernedPolicies(policies: () => Pick<WatchCache<PolicyEntry>, 'list'>): ConcernedPolicies {
+export function createConcernedPolicies(policies: () => Pick<WatchCache<PolicyEntry>, 'list'>) {
+  /** Without a namespace, policies of all namespaces are tried. */
   const matching = (namespace: string | undefined, isConcerned: (policy: ReloadPolicy) => boolean): PolicyKeys => {
     const keys: string[] = [];
     for (const entry of policies().list(namespace))
@@ -39,7 +32,8 @@ export function createConcernedPolicies(policies: () => Pick<WatchCache<PolicyEn
   return {
     matching,
     selecting,
-    selectingAny: (namespace, pods) => {
+    /** Policies that select at least one of these pods of the namespace. */
+    selectingAny: (namespace: string, pods: readonly Pod[]): Iterable<string> => {
       // Pods with the same owner and labels are selected by the same policies.
       const distinctPods = [...Map.groupBy(pods, ({ owner }) => owner).values()].flatMap((ofOwner) => [
         ...new Map(ofOwner.map((pod) => [pod.labels, pod])).values(),
@@ -47,7 +41,8 @@ export function createConcernedPolicies(policies: () => Pick<WatchCache<PolicyEn
       if (distinctPods.length * policies().list(namespace).length > MAX_PAIRS) return matching(namespace, () => true);
       return new Set(distinctPods.flatMap(selecting));
     },
-    reading: (kind, key) => {
+    /** Policies that have the object as a source, or as a copy of a source. `key` is the object's `namespace/name`. */
+    reading: (kind: Source['kind'], key: string): PolicyKeys => {
       const [namespace, objectName = ''] = key.split('/');
       // A namespace has one CA ConfigMap, so a reconcile of any one policy repairs it.
       if (kind === 'ConfigMap' && objectName === CA_CONFIG_MAP) return matching(namespace, () => true).slice(0, 1);

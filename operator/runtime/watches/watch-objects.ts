@@ -14,7 +14,7 @@ import {
   stripBudget,
   stripLimitRange,
 } from '../../../lib/kube/namespace-limits.ts';
-import { NAMESPACES, pathIn, PODS, POLICIES, RELOADS, type Resource, type KubeObject } from '../../../lib/kube/client.ts';
+import { NAMESPACES, pathIn, PODS, POLICIES, RELOADS, type Resource, type KubeObject, type Labels } from '../../../lib/kube/client.ts';
 import { INJECT_LABEL, PROTECT_LABEL } from '../../../lib/kube/pod-marks.ts';
 import { type Pod, type RawPod, stripPod, withScheduledAt } from '../../../lib/kube/pods.ts';
 import { selects } from '../../../lib/kube/selector.ts';
@@ -63,14 +63,11 @@ export type Watching = {
   readonly listener: Listener;
   readonly rights: Rights;
   /** Interns the named fields of an object: equal values share one copy in memory. */
-  readonly once: Interner;
+  readonly intern: Interner;
   readonly log: Log;
 };
 
-export type Labels = Readonly<Record<string, string>>;
-type Metadata = KubeObject & { readonly metadata: { readonly annotations?: Labels; readonly labels?: Labels } };
-
-export function watchReloads({ reflectors, listener, rights, once: intern }: Watching): WatchCache<Reload> {
+export function watchReloads({ reflectors, listener, rights, intern }: Watching): WatchCache<Reload> {
   return reflectors.watch<KubeObject, Reload>({
     ...watchOptionsFor(RELOADS, watchedNamespaces(rights)),
     strip: (raw) => {
@@ -98,7 +95,7 @@ const SHARED_FIELDS = [
 
 /** Watches pods, and keeps the index `byUid` up to date. */
 export function watchPods(
-  { reflectors, concerned, listener, rights, once: intern }: Watching,
+  { reflectors, concerned, listener, rights, intern }: Watching,
   byUid: Map<string, Pod>,
   isTraced: boolean,
 ): WatchCache<Pod> {
@@ -131,7 +128,7 @@ const DEFAULT_NAMESPACE_STATE: Namespace = { freeze: null, isLabelled: false, cl
 
 /** `operatorNamespace` is the operator's namespace. It is always watched, because a freeze on it applies to the whole cluster. */
 export function watchNamespaces({ reflectors, listener, rights }: Watching, operatorNamespace: string): WatchCache<Namespace> {
-  return reflectors.watch<Metadata, Namespace>({
+  return reflectors.watch<KubeObject, Namespace>({
     name: NAMESPACES.plural,
     in: rights.namespaces === null ? [null] : [...new Set([operatorNamespace, ...rights.namespaces])],
     at: (name) => ({ path: pathIn(NAMESPACES, null), ...(name !== null && { query: { fieldSelector: `metadata.name=${name}` } }) }),
@@ -156,7 +153,7 @@ export function watchNamespaces({ reflectors, listener, rights }: Watching, oper
 
 /** Nodes are cluster-scoped, so an operator that is limited to some namespaces sees none. */
 export function watchNodes({ reflectors, concerned, listener, rights }: Watching): WatchCache<Labels> {
-  return reflectors.watch<Metadata, Labels>({
+  return reflectors.watch<KubeObject, Labels>({
     ...watchOptionsFor({ apiVersion: 'v1', plural: 'nodes' }, rights.namespaces === null ? [null] : []),
     metadataOnly: true,
     strip: ({ metadata }) => metadata.labels ?? {},
@@ -224,7 +221,7 @@ export function watchWorkloads({ reflectors, concerned, listener, rights }: Watc
   );
 }
 
-export function watchTemplates({ reflectors, concerned, listener, rights, once: intern }: Watching): readonly WatchCache<Template>[] {
+export function watchTemplates({ reflectors, concerned, listener, rights, intern }: Watching): readonly WatchCache<Template>[] {
   return TEMPLATES.map(({ plural }) =>
     reflectors.watch<RawTemplate, Template>({
       ...watchOptionsFor({ apiVersion: 'apps/v1', plural }, watchedNamespaces(rights)),
@@ -271,10 +268,7 @@ export function watchVersions({ reflectors, concerned, listener, rights }: Watch
 }
 
 /** This watch starts last, so that a policy's pods and its class are known before the policy is. */
-export function watchPolicies({ reflectors, listener, rights, once: intern, log }: Watching): {
-  readonly policies: WatchCache<PolicyEntry>;
-  readonly classes: WatchCache<ClassEntry>;
-} {
+export function watchPolicies({ reflectors, listener, rights, intern, log }: Watching) {
   const classes: WatchCache<ClassEntry> = reflectors.watch({
     ...CLASS_WATCH,
     onChange: ({ key }) => {
@@ -299,7 +293,8 @@ export function watchPolicies({ reflectors, listener, rights, once: intern, log 
     },
     onChange: (change) => {
       const { kind, key, object } = change;
-      if (kind !== 'changed' || stageOf(change.before) !== stageOf(object)) listener.protectionChanged(key.slice(0, key.indexOf('/')));
+      if (kind !== 'changed' || protectionInputOf(change.before) !== protectionInputOf(object))
+        listener.protectionChanged(key.slice(0, key.indexOf('/')));
       if (kind === 'removed') return listener.policyGone(key, object.uid);
       if (kind === 'added' || !isSame(targetsOf(change.before), targetsOf(object))) listener.policySelects(key);
       listener.policyTouched(key);
@@ -322,7 +317,7 @@ function isSelectedAlike(a: Pod, b: Pod): boolean {
 }
 
 /** The parts of a policy that decide about generated policies. Most writes of the status change none of them. */
-function stageOf(entry: PolicyEntry): string {
+function protectionInputOf(entry: PolicyEntry): string {
   if (entry.kind !== 'policy') return '';
   const { generation, ownerReferences } = entry.policy.metadata;
   return `${generation} ${ownerReferences?.[0]?.uid} ${hasLeft(entry.policy)}`;

@@ -1,20 +1,16 @@
-import type { Reload } from '../../../crds/reload.ts';
 import type { Source } from '../../../crds/source.ts';
 import { createInterner } from '../../../lib/kube/cache.ts';
 import { type Kube, POLICIES } from '../../../lib/kube/client.ts';
-import type { DisruptionBudget, LimitRange } from '../../../lib/kube/namespace-limits.ts';
 import type { Pod } from '../../../lib/kube/pods.ts';
-import type { Template, Workload } from '../../../lib/kube/workloads.ts';
+import type { Workload } from '../../../lib/kube/workloads.ts';
 import type { Protection } from '../../act/generate-policies.ts';
 import { partsOf } from '../../link/authenticate.ts';
 import type { Log } from '../../../lib/process/process.ts';
 import { kinds } from '../../../lib/sources/source-kinds.ts';
 import { createConcernedPolicies } from './concerned-policies.ts';
-import type { PolicyEntry } from '../../../lib/policy/read-policy.ts';
-import { createReflectors, type WatchCache } from '../../../lib/kube/reflector-group.ts';
+import { createReflectors } from '../../../lib/kube/reflector-group.ts';
 import type { Rights, Sees } from '../../observe/rights.ts';
 import {
-  type Labels,
   type Listener,
   watchBudgets,
   watchLimitRanges,
@@ -30,41 +26,7 @@ import {
 } from './watch-objects.ts';
 
 /** The operator's local view of the cluster. A `WatchCache` is the cache of one watch, like an informer's store: reading it makes no request. */
-export type Watches = {
-  readonly policies: WatchCache<PolicyEntry>;
-  readonly reloads: WatchCache<Reload>;
-  readonly pods: WatchCache<Pod>;
-  /** The reason for a namespace's freeze, or null, by the namespace's name. */
-  readonly freezes: Pick<WatchCache<string | null>, 'get'>;
-  /** Whether the Namespace has the inject label or the protect label, which apply to all its pods. */
-  readonly isLabelled: (namespace: string) => boolean;
-  readonly protection: Protection;
-  /** The labels of each node, by its name. */
-  readonly nodes: WatchCache<Labels>;
-  readonly budgets: WatchCache<DisruptionBudget>;
-  readonly limitRanges: WatchCache<LimitRange>;
-  readonly podOf: (uid: string) => Pod | undefined;
-  /** The pod of a sidecar. `address` is the pod's uid, followed by `/container` if the pod has several sidecars. */
-  readonly podAt: (address: string) => Pod | undefined;
-  /** Finds a workload such as `Deployment web`. Undefined if it does not exist, or the operator may not list its kind. */
-  readonly workloadOf: (namespace: string, owner: string) => Workload | undefined;
-  /** The ReplicaSets and ControllerRevisions of a namespace: its current and earlier pod templates. */
-  readonly templatesOf: (namespace?: string) => readonly Template[];
-  /** The object's resourceVersion, or null if it does not exist. */
-  readonly versionOf: (kind: Source['kind'], namespace: string, name: string) => string | null;
-  /** Whether the object exists and has KEPT_LABEL, which is on every ConfigMap and Secret that the operator stores. */
-  readonly isMarked: (kind: Source['kind'], namespace: string, name: string) => boolean;
-  /** The policies that select the pod, as `namespace/name`. */
-  readonly policiesOf: (pod: Pod) => readonly string[];
-  /** The health of the watches, for metrics. */
-  readonly stores: Readonly<Record<string, Pick<WatchCache<unknown>, 'health'>>>;
-  /** What the watches can really read. RBAC may refuse some of them. */
-  readonly sees: Sees;
-  /** Resolves when every permitted watch has its first list. */
-  readonly known: () => Promise<void>;
-  /** The watches that still wait for their first list, such as `pods in shop`. */
-  readonly missing: () => readonly string[];
-};
+export type Watches = ReturnType<typeof createWatches>;
 
 type WatchOptions = {
   readonly kube: Kube;
@@ -79,18 +41,10 @@ type WatchOptions = {
 };
 
 /** Starts the watches that reconciles read. For ConfigMaps and Secrets only metadata is watched: their content is read by name. */
-export function createWatches({
-  kube,
-  rights,
-  namespace: operatorNamespace,
-  listener,
-  log,
-  signal,
-  isTraced = false,
-}: WatchOptions): Watches {
+export function createWatches({ kube, rights, namespace: operatorNamespace, listener, log, signal, isTraced = false }: WatchOptions) {
   const reflectors = createReflectors({ kube, log, signal });
   const concernedPolicies = createConcernedPolicies(() => policies);
-  const watching: Watching = { reflectors, concerned: concernedPolicies, listener, rights, once: createInterner(), log };
+  const watching: Watching = { reflectors, concerned: concernedPolicies, listener, rights, intern: createInterner(), log };
   const podsByUid = new Map<string, Pod>();
 
   const reloads = watchReloads(watching);
@@ -109,24 +63,29 @@ export function createWatches({
     policies,
     reloads,
     pods,
-    freezes: { get: (name) => namespaces.get(name)?.freeze },
-    isLabelled: (name) => namespaces.get(name)?.isLabelled ?? false,
+    /** The reason for a namespace's freeze, or null, by the namespace's name. */
+    freezes: { get: (name: string) => namespaces.get(name)?.freeze },
+    /** Whether the Namespace has the inject label or the protect label, which apply to all its pods. */
+    isLabelled: (name: string): boolean => namespaces.get(name)?.isLabelled ?? false,
     protection: {
       classNameIn: (name) => namespaces.get(name)?.className ?? null,
       isOptedOut: (name) => namespaces.get(name)?.isOptedOut ?? false,
       classOf: classes.get,
       workloadsIn: (namespace) => [...workloads.values()].flatMap((copy) => copy.list(namespace).map(({ protectable }) => protectable)),
-    },
+    } satisfies Protection,
+    /** The labels of each node, by its name. */
     nodes,
     budgets,
     limitRanges,
-    podOf: (uid) => podsByUid.get(uid),
-    podAt: (address) => {
+    podOf: (uid: string): Pod | undefined => podsByUid.get(uid),
+    /** The pod of a sidecar. `address` is the pod's uid, followed by `/container` if the pod has several sidecars. */
+    podAt: (address: string): Pod | undefined => {
       const { podUid, container } = partsOf(address);
       const pod = podsByUid.get(podUid);
       return container === null || pod?.sidecars?.includes(container) ? pod : undefined;
     },
-    workloadOf: (namespace, owner) => {
+    /** Finds a workload such as `Deployment web`. Undefined if it does not exist, or the operator may not list its kind. */
+    workloadOf: (namespace: string, owner: string): Workload | undefined => {
       const [kind = '', name = ''] = owner.split(' ');
       const workload = workloads.get(kind)?.get(`${namespace}/${name}`);
       // Flagger owns the Deployment `<name>-primary`, and scales the user's Deployment, too.
@@ -137,10 +96,15 @@ export function createWatches({
       const hasSet = templatesOf(namespace).some((it) => it.owner === owner && it.digest === workload.digest);
       return hasSet ? workload : { ...workload, isChanging: true };
     },
+    /** The ReplicaSets and ControllerRevisions of a namespace: its current and earlier pod templates. */
     templatesOf,
-    versionOf: (kind, namespace, name) => versions[kind].versionOf(namespace, name),
-    isMarked: (kind, namespace, name) => versions[kind].isMarked(namespace, name),
+    /** The object's resourceVersion, or null if it does not exist. */
+    versionOf: (kind: Source['kind'], namespace: string, name: string): string | null => versions[kind].versionOf(namespace, name),
+    /** Whether the object exists and has KEPT_LABEL, which is on every ConfigMap and Secret that the operator stores. */
+    isMarked: (kind: Source['kind'], namespace: string, name: string): boolean => versions[kind].isMarked(namespace, name),
+    /** The policies that select the pod, as `namespace/name`. */
     policiesOf: concernedPolicies.selecting,
+    /** The health of the watches, for metrics. */
     stores: {
       policies,
       reloads,
@@ -152,12 +116,15 @@ export function createWatches({
       configmaps: versions.ConfigMap.copy,
       secrets: versions.Secret.copy,
     },
+    /** What the watches can really read. RBAC may refuse some of them. */
     sees: {
       policiesSince: (namespace) => reflectors.seesSince(POLICIES.plural, namespace),
       secrets: (namespace) => reflectors.seesSince(kinds.Secret.plural, namespace) !== null,
       nodes: rights.namespaces === null,
-    },
+    } satisfies Sees,
+    /** Resolves when every permitted watch has its first list. */
     known: reflectors.known,
+    /** The watches that still wait for their first list, such as `pods in shop`. */
     missing: reflectors.missing,
   };
 }

@@ -45,7 +45,7 @@ export const SlotAnswer = z
 /** Asks whether the pod of that name must stay. With `pod: null`, it only tests that a leader answers. */
 export type HoldQuestion = z.output<typeof HoldQuestion>;
 export const HoldQuestion = SlotQuestion.pick({ policy: true, isHurried: true }).extend({ pod: z.string().max(253).nullable() });
-export const HoldAnswer = z.boolean();
+const HoldAnswer = z.boolean();
 
 /** The paths on the leader's slot port. */
 export const SLOT_PATH = '/place';

@@ -119,7 +119,7 @@ test('of one namespace only 32 questions wait for a pass: the others leave the c
   const { port, state } = await aReplica('r1', turnedClock());
   const pass = Promise.withResolvers<null>();
   const asked: string[] = [];
-  const take: Slots['take'] = (policy, { isHurried } = {}) => (asked.push(`${policy} ${isHurried ? 'is hurried' : 'waits'}`), pass.promise);
+  const take: Slots['take'] = (policy, request) => (asked.push(`${policy} ${request?.isHurried ? 'is hurried' : 'waits'}`), pass.promise);
   state.slots = { ...createSlots({ now: () => 0 }), take };
   const ask = asking(port);
   const questions = [];

@@ -3,8 +3,7 @@ import type { ReloadPolicy } from '../../../../crds/reload-policy.ts';
 import { KubeError } from '../../../../lib/kube/errors.ts';
 import type { Observed } from '../../../observe/observe.ts';
 import type { Plan, Progress } from '../../../plan/situation.ts';
-import { createLeaderCache, type LeaderCache } from '../../../runtime/leader-cache.ts';
-import type { Context } from '../../../runtime/context.ts';
+import { createLeaderCache, type LeaderCache, type Context } from '../../../runtime/context.ts';
 import { keepHistory } from '../history.ts';
 import { revisionName } from '../../../../lib/sources/content.ts';
 
