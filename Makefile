@@ -69,7 +69,7 @@ attack: ## what tenants, apps and strangers try against the operator, on a real 
 matrix: ## does a bad change stop at one pod, however it arrives? 36 cells on a real Kubernetes; ONLY="kustomize crashes" picks some
 	@hack/make/matrix.sh
 
-soak: ## fifty apps that read one ConfigMap, and ten random minutes, on a real Kubernetes; ONLY=ten-minutes picks one, SEED=… repeats it
+soak: ## fifty apps that read one ConfigMap, fifty harmless edits, and ten random minutes, on a real Kubernetes; ONLY=ten-minutes picks one, SEED=… repeats it
 	@hack/make/soak.sh
 
 generate: ## the CRDs and docs/reference from the types in crds/ and the metrics, the chart's README from its values, two pictures
