@@ -2,9 +2,10 @@
 /** The entry point of `kubectl reload`. kubectl finds the plugin as a file `kubectl-reload` on the PATH. */
 
 import { CommanderError } from 'commander';
-import { nodeTooOld } from './node-version.ts';
 
 const USAGE_EXIT_CODE = 2;
+/** This version must equal `engines` in package.json. */
+const OLDEST_NODE = { major: 22, minor: 19 };
 
 process.stdout.on('error', ({ code, message }: NodeJS.ErrnoException) => {
   // A reader that closes the pipe early, such as `head`, is no error.
@@ -15,9 +16,10 @@ process.stdout.on('error', ({ code, message }: NodeJS.ErrnoException) => {
 
 const [command, ...args] = process.argv.slice(2);
 
-const tooOld = nodeTooOld(process.versions.node);
-if (tooOld !== null) {
-  console.error(tooOld);
+const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
+if (major < OLDEST_NODE.major || (major === OLDEST_NODE.major && minor < OLDEST_NODE.minor)) {
+  const needed = `${OLDEST_NODE.major}.${OLDEST_NODE.minor}`;
+  console.error(`kubectl reload needs Node ${needed} or newer, and the node on the PATH is ${process.versions.node}`);
   process.exit(USAGE_EXIT_CODE);
 }
 

@@ -1,7 +1,14 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { nodeTooOld } from './node-version.ts';
+import { spawnSync } from 'node:child_process';
+
+/** What the plugin prints on stderr if Node has this version, or null. */
+function nodeTooOld(version: string): string | null {
+  const fake = `data:text/javascript,Object.defineProperty(process.versions, 'node', { value: '${version}' })`;
+  const { status, stderr } = spawnSync(process.execPath, ['--import', fake, 'cli/main.ts', '--help'], { encoding: 'utf8' });
+  return status === 0 ? null : stderr.trimEnd();
+}
 
 test('a Node that is too old is told so in a sentence', () => {
   assert.equal(nodeTooOld('20.20.2'), 'kubectl reload needs Node 22.19 or newer, and the node on the PATH is 20.20.2');

@@ -1,15 +1,15 @@
+/** Builds the command line of `kubectl reload` from its commands, and completes words for the shell. */
+
 import { Command, type Option } from 'commander';
 import { createCluster, type ClusterFlags } from './cluster/cluster.ts';
 import type { CommandEntry, CommandContext } from './commands/command.ts';
-import { doctor } from './commands/doctor.ts';
+import { doctor, version } from './commands/doctor.ts';
 import { diff, history } from './commands/history-diff.ts';
-import { init, version } from './commands/init.ts';
+import { init, inject, lint, migrate } from './commands/manifests.ts';
 import { get, list, status } from './commands/list-get.ts';
-import { inject, lint, migrate } from './commands/manifests.ts';
 import { leave, pin, uninstall } from './commands/pin-leave.ts';
 import { plan } from './commands/plan.ts';
-import { abort, approve, pause, promote, resume, freeze, unfreeze } from './commands/steer.ts';
-import { retry, undo } from './commands/undo-retry.ts';
+import { abort, approve, pause, promote, resume, freeze, unfreeze, retry, undo } from './commands/steer.ts';
 import { wait } from './commands/wait.ts';
 import { dashboard } from './dashboard/dashboard-command.ts';
 import type { Outcome } from './terminal/outcome.ts';
@@ -65,10 +65,8 @@ const NO_FILES = ':4\n';
 
 /** The output of `kubectl_complete-reload`: one candidate a line, then a directive for the shell. Errors of the cluster give no candidates. */
 export async function completeForKubectl(words: readonly string[]): Promise<string> {
-  const found = await completions(createProgram(), {
-    words,
-    names: (argument) => listNames(argument, parseFlags(words)).catch(() => null),
-  });
+  const names = (argument: string) => listNames(argument, parseFlags(words)).catch(() => null);
+  const found = await completions(createProgram(), { words, names });
   return found.map((it) => `${it}\n`).join('') + NO_FILES;
 }
 
@@ -97,24 +95,17 @@ export type CompletionInput = {
 };
 
 /** The candidates for the last word, which may be empty. */
-export async function completions(program: Command, { words, names }: CompletionInput): Promise<readonly string[]> {
-  const prefix = words.at(-1) ?? '';
-  const previousWords = words.slice(0, -1);
-  const all = await candidates(program, previousWords, prefix, names);
-  return all.filter((candidate) => candidate.startsWith(prefix));
+export async function completions(program: Command, input: CompletionInput): Promise<readonly string[]> {
+  return (await findCandidates(program, input)).filter((candidate) => candidate.startsWith(input.words.at(-1) ?? ''));
 }
 
-async function candidates(
-  program: Command,
-  previousWords: readonly string[],
-  prefix: string,
-  names: CompletionInput['names'],
-): Promise<readonly string[]> {
+async function findCandidates(program: Command, { words, names }: CompletionInput): Promise<readonly string[]> {
+  const previousWords = words.slice(0, -1);
   const command = program.commands.find((it) => it.name() === previousWords[0]);
   if (!command) return previousWords.length === 0 ? program.commands.map((it) => it.name()) : [];
   const option = optionWithValue(command, previousWords.at(-1));
   if (option) return option.argChoices ?? [];
-  if (prefix.startsWith('-')) return command.options.flatMap(({ long }) => long ?? []);
+  if (words.at(-1)?.startsWith('-')) return command.options.flatMap(({ long }) => long ?? []);
   const [argument] = command.registeredArguments;
   // True if each word after the command is an option or an option's value. `previousWords[i]` is the word before `word`.
   const isFirstArgument = previousWords.slice(1).every((word, i) => word.startsWith('-') || optionWithValue(command, previousWords[i]));

@@ -5,7 +5,7 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { ReloadStatus, Reload } from '../../crds/reload.ts';
 import { readReason, type ReasonCode, sayReasons } from '../../operator/plan/reasons.ts';
 import { readUserField, type Cluster, MANAGER, poll } from '../cluster/cluster.ts';
-import { getPolicy, findReload } from '../cluster/objects.ts';
+import { getPolicy, findReload, rolloutsOf } from '../cluster/objects.ts';
 import { done, type Outcome, refused } from '../terminal/outcome.ts';
 import { reloadsAt } from '../../lib/kube/client.ts';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
@@ -13,7 +13,6 @@ import { rememberedIn } from '../../lib/policy/policy-status.ts';
 import type { Acknowledged } from '../../operator/plan/situation.ts';
 
 export type ActionFields = { readonly wave?: number; readonly reason?: string };
-type Status = NonNullable<ReloadPolicy['status']>;
 
 /** A running operator acknowledges an action at once. */
 const ACK_TIMEOUT_MS = 10_000;
@@ -35,11 +34,9 @@ export async function requestAction(
   const request = { ...fields, ...(await readUserField(cluster)) };
   // The patch replaces the whole field. A merge would keep parts of the previous request.
   await patchReload(cluster, reloadName, [{ op: 'add', path: `/spec/${action}`, value: request }]);
-  const acknowledgement = await poll(async () => findAcknowledgement(action, request, await readStatus(cluster, policy)), timeoutMs);
-  if (acknowledgement === null)
-    return refused(
-      `${reloadName} has your request, but no operator answered within ${timeoutMs / 1000}s: the operator handles the request when it has a leader`,
-    );
+  const readStatus = async () => (await getPolicy(cluster, policy.metadata.name)).status ?? {};
+  const acknowledgement = await poll(async () => findAcknowledgement(action, request, await readStatus()), timeoutMs);
+  if (acknowledgement === null) return notAnswered(reloadName, timeoutMs);
   return acknowledgement.refused === null
     ? done(`${reloadName} ${successText}`)
     : refused(`${reloadName} refuses to ${action}: ${acknowledgement.refused}; once that is mended, say it again with another --reason`);
@@ -61,10 +58,6 @@ export async function patchReload({ kube, namespace }: Cluster, reloadName: stri
   await kube.patch(reloadsAt(namespace, reloadName), operations, 'json', { query: MANAGER });
 }
 
-async function readStatus(cluster: Cluster, { metadata }: ReloadPolicy): Promise<Status> {
-  return (await getPolicy(cluster, metadata.name)).status ?? {};
-}
-
 /**
  * Finds the acknowledgement with the same action, wave, reason and user (`by`). Requests have no ID, so a repeated request finds the
  * acknowledgement of the first one.
@@ -72,10 +65,11 @@ async function readStatus(cluster: Cluster, { metadata }: ReloadPolicy): Promise
 function findAcknowledgement(
   action: Acknowledged['verb'],
   { wave, reason, by }: ActionFields & { by?: string },
-  status: Status,
+  status: ReloadPolicyStatus,
 ): Acknowledged | null {
   const isMatch = (it: Acknowledged) =>
     it.verb === action && it.wave === (wave ?? null) && it.reason === (reason ?? null) && (by === undefined || it.by === by);
+  // `heard` lists the actions that the operator has acknowledged.
   return rememberedIn(status).heard.find(isMatch) ?? null;
 }
 
@@ -94,12 +88,14 @@ export async function awaitAnswer(
     const latest = (await findReload(cluster, reloadName))?.status?.answer;
     return latest !== undefined && isOwnAnswer(latest) ? latest : null;
   }, ACK_TIMEOUT_MS);
-  if (answer === null)
-    return refused(
-      `${reloadName} has your request, but no operator answered within 10s: the operator handles the request when it has a leader`,
-    );
+  if (answer === null) return notAnswered(reloadName, ACK_TIMEOUT_MS);
   if (answer.refused !== undefined) return refused(`${reloadName} is refused: ${answer.refused}`);
   return done(answer.rollout === undefined ? `${reloadName} was taken up` : `${reloadName} was taken up: rollout ${answer.rollout}`);
+}
+
+function notAnswered(reloadName: string, timeoutMs: number): Outcome {
+  const advice = 'the operator handles the request when it has a leader';
+  return refused(`${reloadName} has your request, but no operator answered within ${timeoutMs / 1000}s: ${advice}`);
 }
 
 /** A hold is a reason for a rollout to wait. These holds stay after an approval. */
@@ -113,13 +109,8 @@ export function describeRemainingHolds({ status }: ReloadPolicy): string | null 
 
 /** The revision that the pods ran before the current stable one. Null if no Reload records it. `reloads` is oldest first. */
 export function previousStable({ metadata, status }: ReloadPolicy, reloads: readonly Reload[]): string | null {
-  const rolloutOfStable = reloads.findLast(
-    ({ spec, status: reloadStatus }) =>
-      spec.policy === metadata.name &&
-      spec.revision === status?.stableRevision &&
-      spec.revision !== spec.from &&
-      spec.rollout !== undefined &&
-      reloadStatus?.outcome === 'Succeeded',
+  const rolloutOfStable = rolloutsOf(metadata.name, reloads).findLast(
+    (it) => it.spec.revision === status?.stableRevision && it.spec.revision !== it.spec.from && it.status?.outcome === 'Succeeded',
   );
   return rolloutOfStable?.spec.from ?? null;
 }
@@ -129,11 +120,12 @@ function isRestart({ spec, status }: Reload): boolean {
   return spec.revision === spec.from && status?.templates === undefined;
 }
 
-/** Why `undo` must not go to the previous stable revision, or null: that would take a good config away. `reloads` is oldest first. */
+/** Says why the last rollout left nothing to undo, or returns null. An undo would then remove a good config. `reloads` is oldest first. */
 export function whyNothingToUndo({ metadata: { name }, status = {} }: ReloadPolicy, reloads: readonly Reload[]): string | null {
-  const own = reloads.filter(({ spec }) => spec.policy === name && spec.rollout !== undefined);
-  const current = own.find(({ spec }) => spec.rollout === status.rollout);
-  const last = current !== undefined && isRestart(current) ? own.findLast((it) => !isRestart(it)) : current;
+  const rollouts = rolloutsOf(name, reloads);
+  const current = rollouts.find(({ spec }) => spec.rollout === status.rollout);
+  // A restart changes no content, so the rollout before it counts.
+  const last = current !== undefined && isRestart(current) ? rollouts.findLast((it) => !isRestart(it)) : current;
   const { rollout = 0, outcome } = last === current ? status : { rollout: last?.spec.rollout, outcome: last?.status?.outcome };
   if (rollout === 0) return null;
   if (outcome !== 'Succeeded') return `${name}-${rollout} did not succeed, so its revision never became stable`;

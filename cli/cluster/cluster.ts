@@ -1,3 +1,5 @@
+/** The connection of `kubectl reload` to a cluster, and two helpers that many commands use: the name of the user, and polling. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { BY_MAX } from '../../crds/rollout.ts';
 import { connectAs, type Kube } from '../../lib/kube/client.ts';
@@ -36,7 +38,7 @@ function shortenYamlError(error: Error): never {
 const SELF_REVIEWS_PATH = '/apis/authentication.k8s.io/v1/selfsubjectreviews';
 
 /**
- * The `by` field of an action: the user's name at the API server. If the name is unknown or too long, the result is empty, and the operator
+ * The `by` field of a request such as `approve`: the user's name at the API server. If the name is unknown or too long, the result is empty, and the operator
  * records the field manager.
  */
 export async function readUserField({ kube }: Cluster): Promise<{ readonly by?: string }> {
@@ -48,13 +50,13 @@ export async function readUserField({ kube }: Cluster): Promise<{ readonly by?: 
   return by === '' || by.length > BY_MAX ? {} : { by };
 }
 
-const DEFAULT_INTERVAL_MS = 500;
+const POLL_INTERVAL_MS = 500;
 
 /**
  * Calls `attempt` until it returns a value other than null. Returns null after `timeoutMs`. An outage of the API server is retried,
  * and thrown if it lasts until then. Unlike a watch, polling needs no extra right.
  */
-export async function poll<T>(attempt: () => Promise<T | null>, timeoutMs: number, intervalMs = DEFAULT_INTERVAL_MS): Promise<T | null> {
+export async function poll<T>(attempt: () => Promise<T | null>, timeoutMs: number, intervalMs = POLL_INTERVAL_MS): Promise<T | null> {
   const deadline = performance.now() + timeoutMs;
   const isOver = () => performance.now() >= deadline;
   for (;;) {

@@ -1,9 +1,12 @@
-// Reads ReloadPolicies, Reloads, and the immutable copies in which the operator keeps the content of revisions.
+/**
+ * Reads ReloadPolicies, Reloads, and the immutable copies in which the operator keeps the content of revisions.
+ * At the end are the warnings about a policy that several commands show.
+ */
 
 import { API_VERSION } from '../../crds/kind.ts';
 import type { Reload } from '../../crds/reload.ts';
 import { type ReloadPolicy, ReloadPolicySpec } from '../../crds/reload-policy.ts';
-import { pathOf, POLICIES, policiesAt, RELOADS, reloadsAt, CLASSES, type KubeObject } from '../../lib/kube/client.ts';
+import { pathOf, POLICIES, policiesAt, RELOADS, reloadsAt, CLASSES, pathIn, type KubeObject } from '../../lib/kube/client.ts';
 import type { Cluster, ContextCluster } from './cluster.ts';
 import { type SourceRef, keptName } from '../../lib/sources/revisions.ts';
 import { keptRevisions } from '../../lib/policy/policy-reloads.ts';
@@ -11,17 +14,19 @@ import type { SourceContent } from '../../lib/sources/content.ts';
 import { kinds, type SourceData } from '../../lib/sources/source-kinds.ts';
 import { describeError, suggestName } from '../terminal/outcome.ts';
 import { type ClassLookup, inherit, overlay, readClass, splitOwnSpec } from '../../lib/policy/read-policy.ts';
+import { gatesIn } from '../../crds/gates/gates.ts';
+import { oneLine } from '../../lib/text/one-line.ts';
 
 /** The API server fills in no defaults for `handle`, and for fields that a class may give. */
 const DEFAULTS = ReloadPolicySpec.parse({ targets: { selector: { matchLabels: { app: 'any' } } } });
 
 export async function listPolicies({ kube, namespace }: Cluster, { everywhere = false } = {}): Promise<readonly ReloadPolicy[]> {
-  const { items } = await kube.list<ReloadPolicy>(pathOf(POLICIES, everywhere ? {} : { namespace }));
+  const { items } = await kube.list<ReloadPolicy>(pathIn(POLICIES, everywhere ? null : namespace));
   const classOf = await readClasses(kube, items);
   return items.map((item) => withEffectiveSpec({ ...item, apiVersion: API_VERSION, kind: 'ReloadPolicy' as const }, classOf));
 }
 
-/** `failing` says why the policies of the context are unknown. */
+/** The policies in one context of the kubeconfig. `failing` is the error message if they cannot be listed. */
 export type ContextPolicies = { readonly context: string; readonly policies: readonly ReloadPolicy[]; readonly failing: string | null };
 
 /** Never throws. */
@@ -63,17 +68,19 @@ export async function readClasses(kube: Cluster['kube'], policies: readonly Relo
 /** The Reloads of the namespace, oldest first. This includes a user's requests, such as an undo, which have no rollout number. */
 export async function listReloads({ kube, namespace }: Cluster): Promise<readonly Reload[]> {
   const { items } = await kube.list<Reload>(pathOf(RELOADS, { namespace }));
+  const creationTime = ({ metadata }: Reload) => metadata.creationTimestamp ?? '';
   return items
     .map((item) => ({ ...item, apiVersion: API_VERSION, kind: 'Reload' as const }))
     .toSorted((a, b) => creationTime(a).localeCompare(creationTime(b)) || (a.spec.rollout ?? 0) - (b.spec.rollout ?? 0));
 }
 
-export function findReload({ kube, namespace }: Cluster, name: string): Promise<Reload | null> {
-  return kube.get<Reload>(reloadsAt(namespace, name));
+/** The Reloads that record a rollout of this policy. */
+export function rolloutsOf(policyName: string, reloads: readonly Reload[]): readonly Reload[] {
+  return reloads.filter(({ spec }) => spec.policy === policyName && spec.rollout !== undefined);
 }
 
-function creationTime({ metadata }: Reload): string {
-  return metadata.creationTimestamp ?? '';
+export function findReload({ kube, namespace }: Cluster, name: string): Promise<Reload | null> {
+  return kube.get<Reload>(reloadsAt(namespace, name));
 }
 
 /** The sources of each kept revision in the namespace, by revision name. */
@@ -105,4 +112,26 @@ export function readContents({ kube, namespace }: Cluster, sources: readonly Sou
 export function expandRevision(typed: string, revisions: Iterable<string>): string {
   const [only, another] = new Set([...revisions].filter((revision) => typed.length >= 4 && revision.startsWith(typed)));
   return only !== undefined && another === undefined ? only : typed;
+}
+
+/** Whether `handle.verify` or a gate checks the apps after an edit. An app may answer 200 to a reload and still ignore the edit. */
+export function provesEdits({ handle, gates }: Pick<ReloadPolicy['spec'], 'handle' | 'gates'>): boolean {
+  return handle.verify !== undefined || gatesIn(gates, (_kind, _entry, name) => name).some((name) => name !== 'errors');
+}
+
+/**
+ * A warning such as `3 told, 0 proved: set handle.verify`: three apps were told to reload, and nothing checked that they did.
+ * Null if edits are checked, or if no pod is unconfirmed.
+ */
+export function describeUnproved({ spec, status }: Pick<ReloadPolicy, 'spec' | 'status'>): string | null {
+  // A restarted pod always runs the edit. There, an unconfirmed pod is only not Ready yet.
+  if (spec.handle.restart !== undefined) return null;
+  const { applied = 0, confirmed = 0 } = status?.pods ?? {};
+  return provesEdits(spec) || applied <= confirmed ? null : `${applied} told, ${confirmed} proved: set handle.verify`;
+}
+
+/** Why a bad edit would not be stopped, and whether nothing checks that the apps load an edit. */
+export function describeWarnings(policy: Pick<ReloadPolicy, 'spec' | 'status'>): readonly string[] {
+  const gap = policy.status?.conditions?.find(({ type, status }) => type === 'Protected' && status === 'False');
+  return [gap && `not protected: ${oneLine(gap.message)}`, describeUnproved(policy)].filter((it) => it != null);
 }

@@ -1,13 +1,22 @@
-import { isKube } from '../../lib/kube/errors.ts';
-import { pathOf, NAMESPACES } from '../../lib/kube/client.ts';
+/**
+ * Finds the installed operators by their Deployments. Also sets and reads freezes, which depend on the operator's namespace.
+ * A freeze is an annotation on a Namespace that makes its rollouts wait. A freeze of the operator's namespace applies to all namespaces.
+ */
+
+import { nullIf } from '../../lib/kube/errors.ts';
+import { pathOf, NAMESPACES, pathIn } from '../../lib/kube/client.ts';
 import { type Cluster, MANAGER } from './cluster.ts';
 import { FREEZE_ANNOTATION, freezeIn, freezeOf } from '../../lib/policy/planned-policy.ts';
 
 /** The operator is searched here if the user may not list Deployments in all namespaces. */
 const DEFAULT_NAMESPACE = 'fleet-reload-system';
 
-const LABELS = 'app.kubernetes.io/name=fleet-reload';
-const DEPLOYMENTS = { apiVersion: 'apps/v1', plural: 'deployments' };
+/** The chart puts this label on the objects that it installs. */
+export const CHART_LABEL = 'app.kubernetes.io/name=fleet-reload';
+export const DEPLOYMENTS = { apiVersion: 'apps/v1', plural: 'deployments' };
+export const LEASES = { apiVersion: 'coordination.k8s.io/v1', plural: 'leases' };
+export const WEBHOOKS = { apiVersion: 'admissionregistration.k8s.io/v1', plural: 'mutatingwebhookconfigurations' };
+export const CRDS = { apiVersion: 'apiextensions.k8s.io/v1', plural: 'customresourcedefinitions' };
 
 /** An installed operator, read from its Deployment. */
 export type Operator = {
@@ -31,18 +40,12 @@ export type Operator = {
 
 /** Finds operators by the labels of their Deployments: in `operatorNamespace` if given, else in all namespaces, else in the default one. */
 export async function findOperators({ kube }: Cluster, operatorNamespace?: string): Promise<readonly Operator[]> {
-  const listOperators = async (namespace?: string) => {
-    const path = pathOf(DEPLOYMENTS, namespace === undefined ? {} : { namespace });
-    const { items } = await kube.list<Deployment>(path, { query: { labelSelector: LABELS } });
+  const listOperators = async (namespace: string | null) => {
+    const { items } = await kube.list<Deployment>(pathIn(DEPLOYMENTS, namespace), { query: { labelSelector: CHART_LABEL } });
     return items.flatMap((it) => parseOperator(it, items) ?? []);
   };
   if (operatorNamespace !== undefined) return await listOperators(operatorNamespace);
-  try {
-    return await listOperators();
-  } catch (error) {
-    if (!isKube(error, 'Forbidden')) throw error;
-    return await listOperators(DEFAULT_NAMESPACE);
-  }
+  return (await listOperators(null).catch(nullIf('Forbidden'))) ?? (await listOperators(DEFAULT_NAMESPACE));
 }
 
 /** The operator's namespace, or the default one if no operator is found. A freeze of this namespace freezes all namespaces. */
@@ -54,12 +57,7 @@ export async function findOperatorNamespace(cluster: Cluster): Promise<string> {
 type Container = { readonly name: string; readonly image?: string; readonly args?: readonly string[] };
 export type Deployment = {
   readonly metadata: { readonly name: string; readonly namespace: string; readonly labels?: Readonly<Record<string, string>> };
-  readonly spec: {
-    readonly replicas?: number;
-    readonly template: {
-      readonly spec: { readonly containers: readonly Container[] };
-    };
-  };
+  readonly spec: { readonly replicas?: number; readonly template: { readonly spec: { readonly containers: readonly Container[] } } };
   readonly status?: { readonly readyReplicas?: number };
 };
 
@@ -67,7 +65,6 @@ export type Deployment = {
 export function parseOperator({ metadata, spec, status }: Deployment, deployments: readonly Deployment[] = []): Operator | null {
   const container = findContainer(spec, 'operator');
   if (!container) return null;
-  const flagValue = (flag: string) => readFlag(container, flag);
   const webhook = deployments.find((it) => it.metadata.namespace === metadata.namespace && it.metadata.name === `${metadata.name}-webhook`);
   return {
     namespace: metadata.namespace,
@@ -75,11 +72,11 @@ export function parseOperator({ metadata, spec, status }: Deployment, deployment
     version: metadata.labels?.['app.kubernetes.io/version'] ?? null,
     image: container.image ?? '',
     sidecarImage: readFlag(webhook && findContainer(webhook.spec, 'webhook'), 'sidecar-image') ?? null,
-    lease: flagValue('lease') ?? 'fleet-reload',
-    webhook: flagValue('webhook-configuration') || metadata.name,
+    lease: readFlag(container, 'lease') ?? 'fleet-reload',
+    webhook: readFlag(container, 'webhook-configuration') || metadata.name,
     webhookReady: webhook?.status?.readyReplicas ?? 0,
-    namespaces: parseNamespaces(flagValue('namespaces') || '*'),
-    secretsIn: parseNamespaces(flagValue('secrets-in') ?? '*'),
+    namespaces: parseNamespaces(readFlag(container, 'namespaces') || '*'),
+    secretsIn: parseNamespaces(readFlag(container, 'secrets-in') ?? '*'),
     ready: status?.readyReplicas ?? 0,
     replicas: spec.replicas ?? 1,
   };
@@ -97,26 +94,30 @@ function parseNamespaces(text: string): readonly string[] | null {
   return text === '*' ? null : text.split(',').filter((name) => name !== '');
 }
 
-type Namespace = { readonly metadata: { readonly annotations?: Readonly<Record<string, string>> } };
+type Strings = Readonly<Record<string, string>>;
+export type Namespace = { readonly metadata: { readonly labels?: Strings; readonly annotations?: Strings } };
 
-// A freeze is an annotation on a Namespace that makes its rollouts wait. A freeze of the operator's namespace applies to all namespaces.
+export function getNamespace({ kube }: Cluster, name: string): Promise<Namespace | null> {
+  return kube.get<Namespace>(pathOf(NAMESPACES, { name }));
+}
 
 /**
  * Sets the freeze annotation of a Namespace, or removes it if `reason` is null. Returns the previous value. Throws if the Namespace does
  * not exist.
  */
-export async function annotateFreeze({ kube }: Cluster, name: string, reason: string | null): Promise<string | undefined> {
-  const path = pathOf(NAMESPACES, { name });
-  const found = await kube.get<Namespace>(path);
+export async function annotateFreeze(cluster: Cluster, name: string, reason: string | null): Promise<string | undefined> {
+  const found = await getNamespace(cluster, name);
   if (found === null) throw new Error(`there is no namespace ${name}`);
-  await kube.patch(path, { metadata: { annotations: { [FREEZE_ANNOTATION]: reason } } }, 'merge', { query: MANAGER });
+  const metadata = { annotations: { [FREEZE_ANNOTATION]: reason } };
+  await cluster.kube.patch(pathOf(NAMESPACES, { name }), { metadata }, 'merge', { query: MANAGER });
   return found.metadata.annotations?.[FREEZE_ANNOTATION];
 }
 
 /** The message for a freeze of this namespace or of the operator's. Null if neither is frozen, or if the user may not read Namespaces. */
-export async function readFreeze({ kube, namespace }: Cluster, operatorNamespace: string): Promise<string | null> {
-  const reasonOf = async (name: string) =>
-    freezeIn((await kube.get<Namespace>(pathOf(NAMESPACES, { name })).catch(() => null))?.metadata.annotations);
+export async function readFreeze(cluster: Cluster): Promise<string | null> {
+  const { namespace } = cluster;
+  const operatorNamespace = await findOperatorNamespace(cluster);
+  const reasonOf = async (name: string) => freezeIn((await getNamespace(cluster, name).catch(() => null))?.metadata.annotations);
   const reasons = new Map(await Promise.all([namespace, operatorNamespace].map(async (name) => [name, await reasonOf(name)] as const)));
   return freezeOf(namespace, operatorNamespace, (name) => reasons.get(name));
 }

@@ -51,16 +51,16 @@ test('a pod that refused and went back runs stable, and what it refused is still
   const report = parseSidecarLog(log(ASKED, REFUSED, ...BACK));
   assert.deepEqual(report.running, { revision: 'r1', proof: 'Confirmed' });
   assert.deepEqual(report.refused, { attempt: '7.1', revision: 'r2', message: 'nginx kept its workers' });
-  assert.equal(report.answered, true);
+  assert.equal(report.isAcknowledged, true);
 });
 
 test('one that was asked and has not answered is on it', () => {
-  assert.equal(parseSidecarLog(log(...BACK, ASKED)).answered, false);
+  assert.equal(parseSidecarLog(log(...BACK, ASKED)).isAcknowledged, false);
 });
 
 test('what is stated again to a pod that answered is no new question', () => {
   const report = parseSidecarLog(log(ASKED, REFUSED, { ...ASKED, ts: '2026-11-02T11:00:00.000Z' }));
-  assert.deepEqual([report.answered, report.asked?.at], [true, Date.parse(ASKED.ts)]);
+  assert.deepEqual([report.isAcknowledged, report.assignment?.at], [true, Date.parse(ASKED.ts)]);
 });
 
 test('a trouble is over when it is connected again', () => {
@@ -70,6 +70,6 @@ test('a trouble is over when it is connected again', () => {
 });
 
 test('half a line, what is no JSON and an event of another kind say nothing', () => {
-  assert.equal(parseSidecarLog(log({ ...ASKED, event: 'Forgotten' })).asked, null);
+  assert.equal(parseSidecarLog(log({ ...ASKED, event: 'Forgotten' })).assignment, null);
   assert.equal(parseSidecarLog(`led","revision":"r9"}\nSegmentation fault\n42\n${log(...BACK)}`).running?.revision, 'r1');
 });

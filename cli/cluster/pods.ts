@@ -11,6 +11,7 @@ import { selects } from '../../lib/kube/selector.ts';
 import { isPinOf, pinnedName } from '../../lib/sources/revisions.ts';
 import { describeError } from '../terminal/outcome.ts';
 import type { Cluster } from './cluster.ts';
+import { isObject, parseJson } from '../../lib/text/json.ts';
 
 export type ObservedPod = {
   readonly name: string;
@@ -28,14 +29,10 @@ const MAX_LOG_BYTES = 256 * 1024;
 /** Lists the policy's pods, as `selectPods` filters and sorts them. */
 export async function listPods({ kube }: Cluster, { metadata: { namespace }, spec }: ReloadPolicy): Promise<readonly Pod[]> {
   const { matchLabels = {} } = spec.targets.selector ?? {};
-  const labelSelector = Object.entries(matchLabels)
-    .map(([key, value]) => `${key}=${value}`)
-    .join(',');
-  const { items } = await kube.list<RawPod>(pathOf(PODS, { namespace }), { query: { labelSelector } });
-  return selectPods(
-    items.map((pod) => stripPod(pod)),
-    spec,
-  );
+  const labels = Object.entries(matchLabels).map((pair) => pair.join('='));
+  const { items } = await kube.list<RawPod>(pathOf(PODS, { namespace }), { query: { labelSelector: labels.join(',') } });
+  const pods = items.map((pod) => stripPod(pod));
+  return selectPods(pods, spec);
 }
 
 /** The pods that the policy selects, sorted by name. Ended, terminating and Job pods are left out. */
@@ -49,24 +46,14 @@ export function selectPods(pods: readonly Pod[], { targets }: ReloadPolicy['spec
 export async function observePods(cluster: Cluster, policy: ReloadPolicy): Promise<readonly ObservedPod[]> {
   const pods = await listPods(cluster, policy);
   const isManaged = managedBy(policy);
-  if (isReplacing(policy))
-    return pods.map((pod) => ({ name: pod.name, managed: isManaged(pod), ready: isReady(pod), report: reportFromPin(pod, policy) }));
   const sidecarName = sidecarOf(policy);
-  const podsToRead = new Set(
-    pods
-      .filter((pod) => sidecarName(pod) !== null)
-      .slice(0, MAX_LOGS)
-      .map(({ name }) => name),
-  );
+  const podsToRead = new Set(pods.filter((pod) => sidecarName(pod) !== null).slice(0, MAX_LOGS));
+  const readReport = async (pod: Pod) => {
+    if (isReplacing(policy)) return reportFromPin(pod, policy);
+    return podsToRead.has(pod) ? await readSidecarReport(cluster.kube, policy.metadata.namespace, pod.name, sidecarName(pod)) : null;
+  };
   return await Promise.all(
-    pods.map(async (pod) => ({
-      name: pod.name,
-      managed: isManaged(pod),
-      ready: isReady(pod),
-      report: podsToRead.has(pod.name)
-        ? await readSidecarReport(cluster.kube, policy.metadata.namespace, pod.name, sidecarName(pod))
-        : null,
-    })),
+    pods.map(async (pod) => ({ name: pod.name, managed: isManaged(pod), ready: isReady(pod), report: await readReport(pod) })),
   );
 }
 
@@ -83,27 +70,19 @@ export function managedBy(policy: ReloadPolicy): (pod: Pod) => boolean {
 /** The report of a pod without a sidecar. The pod runs the revision whose copies it refers to. A pod without `slot` has no pin. */
 export function reportFromPin({ slot, refersTo = [], bornAt }: Pod, { status = {} }: ReloadPolicy): PodReport {
   const { candidateRevision, stableRevision, revisions = [], rollout = 0, startedAt = '' } = status;
-  const runsRevision = (revision: string | undefined) =>
-    revisions
-      .find(({ name }) => name === revision)
-      ?.sources.every(({ kind, name, digest }) =>
-        refersTo.every((ref) => {
-          const object = ref.slice(kind.length + 1);
-          return !ref.startsWith(`${kind}/`) || !isPinOf(name, object) || object === pinnedName(name, digest);
-        }),
-      ) === true;
+  // The pod runs a revision if each of its references to a copy of a source names the copy of that revision.
+  const refersOnlyTo = ({ kind, name, digest }: (typeof revisions)[number]['sources'][number]) =>
+    refersTo.every((ref) => {
+      const object = ref.slice(kind.length + 1);
+      return !ref.startsWith(`${kind}/`) || !isPinOf(name, object) || object === pinnedName(name, digest);
+    });
+  const runsRevision = (revision: string | undefined) => revisions.find(({ name }) => name === revision)?.sources.every(refersOnlyTo);
   const revision = [candidateRevision, stableRevision].find(runsRevision) ?? '';
   const running = slot === undefined ? { revision: '', proof: 'reads the live objects' } : { revision, proof: 'Booted' };
   // If the content stays the same, only a pod's age shows that the rollout has replaced it. Ages are in whole seconds.
   const isOld = candidateRevision === stableRevision && bornAt + 1000 <= Date.parse(startedAt);
   const runsCandidate = slot !== undefined && revision !== '' && revision === candidateRevision && !isOld;
-  return {
-    running,
-    asked: runsCandidate ? { attempt: `${rollout}.1`, revision, at: bornAt } : null,
-    answered: true,
-    refused: null,
-    trouble: null,
-  };
+  return { ...EMPTY_REPORT, running, assignment: runsCandidate ? { attempt: `${rollout}.1`, revision, at: bornAt } : null };
 }
 
 export function isReady({ unreadySince, containers }: Pod): boolean {
@@ -122,14 +101,19 @@ export async function readSidecarReport(kube: Kube, namespace: string, name: str
   }
 }
 
+/** The revision that a pod runs. Null if its log was not read, and '' if the report names none. */
+export function runningRevision({ report }: ObservedPod): string | null {
+  return report === null || typeof report === 'string' ? null : (report.running?.revision ?? '');
+}
+
 /** The latest state of a pod, as its sidecar logged it. */
 export type PodReport = {
   /** The last revision that the sidecar applied. `proof` says how the sidecar knows that the app has it. */
   readonly running: { readonly revision: string; readonly proof: string } | null;
   /** The last revision that the operator assigned, or null. `attempt` is such as `7.1` (rollout 7, first try). `at` is in ms since 1970. */
-  readonly asked: { readonly attempt: string; readonly revision: string; readonly at: number } | null;
+  readonly assignment: { readonly attempt: string; readonly revision: string; readonly at: number } | null;
   /** True if the sidecar has acknowledged the last assignment. */
-  readonly answered: boolean;
+  readonly isAcknowledged: boolean;
   readonly refused: { readonly attempt: string; readonly revision: string; readonly message: string } | null;
   /** Why the app waits for its files, or why the sidecar is disconnected. */
   readonly trouble: string | null;
@@ -137,7 +121,7 @@ export type PodReport = {
 
 type Line = Readonly<Partial<Record<'ts' | 'event' | 'msg' | 'revision' | 'attempt' | 'proof' | 'because', string>>>;
 
-const EMPTY_REPORT: PodReport = { running: null, asked: null, answered: true, refused: null, trouble: null };
+const EMPTY_REPORT: PodReport = { running: null, assignment: null, isAcknowledged: true, refused: null, trouble: null };
 
 /** The CLI has no connection to the sidecars. It learns their state from the JSON lines in their logs. */
 export function parseSidecarLog(log: string): PodReport {
@@ -155,22 +139,18 @@ function applyLine(report: PodReport, line: Line): PodReport {
       return { ...report, trouble: null };
     case 'Assigned':
       // The operator repeats the assignment on each reconnect. The first time counts.
-      if (report.asked?.attempt === attempt && report.asked.revision === revision) return report;
-      return { ...report, asked: { attempt, revision, at: Date.parse(ts) }, answered: false };
+      if (report.assignment?.attempt === attempt && report.assignment.revision === revision) return report;
+      return { ...report, assignment: { attempt, revision, at: Date.parse(ts) }, isAcknowledged: false };
     case 'Applied':
-      return { ...report, running: { revision, proof }, answered: true, trouble: null };
+      return { ...report, running: { revision, proof }, isAcknowledged: true, trouble: null };
     case 'Refused':
-      return { ...report, refused: { attempt, revision, message: because }, answered: true };
+      return { ...report, refused: { attempt, revision, message: because }, isAcknowledged: true };
   }
   return report;
 }
 
 /** A line that is no JSON object counts as empty. The first line may be cut, and a container may print other text. */
 function parseLine(line: string): Line {
-  try {
-    const value: unknown = JSON.parse(line);
-    return typeof value === 'object' && value !== null ? (value as Line) : {};
-  } catch {
-    return {};
-  }
+  const value = parseJson(line);
+  return isObject(value) ? (value as Line) : {};
 }

@@ -1,3 +1,5 @@
+/** HTTP clients that reach pods and Services through the API server's proxy, because the CLI runs outside of the cluster. */
+
 import type { HttpAnswer, Ask, HttpRequest } from '../../lib/http/ask.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import { KubeError } from '../../lib/kube/errors.ts';

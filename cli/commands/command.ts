@@ -4,8 +4,6 @@ import { type Command, Option, InvalidArgumentError } from 'commander';
 import { allContexts, type Cluster, type ClusterFlags, type ContextCluster } from '../cluster/cluster.ts';
 import { type Screen, createScreen } from '../show/screen.ts';
 import { done, Misuse, misused, type Outcome, refused, describeError } from '../terminal/outcome.ts';
-import { oneLine } from '../../lib/text/one-line.ts';
-import { WAVES_MAX } from '../../crds/rollout.ts';
 import { DURATION } from '../../crds/duration.ts';
 
 export type Help = {
@@ -35,13 +33,13 @@ const CLUSTER_FLAGS = [
 ];
 
 /** A command that needs no cluster. */
-export function offline<O extends object>(help: Help, run: (input: CommandInput<O>) => Outcome): CommandEntry {
+export function offlineCommand<O extends object>(help: Help, run: (input: CommandInput<O>) => Outcome): CommandEntry {
   return defineCommand(help, [], (command) => run({ args: command.args, options: command.opts<O>() }));
 }
 
 /** A command that needs the cluster. The connection is closed when `run` ends. */
-export function onCluster<O extends object = object>(help: Help, run: (call: ClusterCall<O>) => Promise<Outcome>): CommandEntry {
-  return inFilesOrCluster(help, () => null, run);
+export function clusterCommand<O extends object = object>(help: Help, run: (call: ClusterCall<O>) => Promise<Outcome>): CommandEntry {
+  return filesOrClusterCommand(help, () => null, run);
 }
 
 export type ContextsCall<O> = CommandInput<O> & {
@@ -57,8 +55,8 @@ const CONTEXTS_FLAGS = [
   new Option('--all-contexts', 'in all contexts of the kubeconfig').conflicts(['context', 'contexts']),
 ];
 
-/** A command for one cluster, or with `--contexts` for several. Without `inContexts`, `run` runs in each of them. */
-export function onClusters<O extends object>(
+/** A command for one cluster, or with `--contexts` for several. `inContexts` handles several. By default it calls `run` for each. */
+export function multiClusterCommand<O extends object>(
   ownHelp: Help,
   run: (call: ClusterCall<O>) => Promise<Outcome>,
   inContexts = (call: ContextsCall<O>) => runInEach(call, run),
@@ -66,8 +64,8 @@ export function onClusters<O extends object>(
   const help = { ...ownHelp, options: [...(ownHelp.options ?? []), ...CONTEXTS_FLAGS] };
   return defineCommand(help, CLUSTER_FLAGS, (command, context) => {
     const flags = command.opts<ContextsFlags>();
-    const isOne = flags.contexts === undefined && !flags.allContexts;
-    return isOne ? runOnCluster(command, context.open, run) : runOnContexts(command, context, inContexts);
+    const isOneCluster = flags.contexts === undefined && !flags.allContexts;
+    return isOneCluster ? runOnCluster(command, context.open, run) : runOnContexts(command, context, inContexts);
   });
 }
 
@@ -81,6 +79,7 @@ async function runOnContexts<O extends object>(
   // An empty name would mean the current context, and no context at all would be a success.
   if (names.length === 0 || names.includes(''))
     return misused('a context has no name: write --contexts staging,eu, or check the kubeconfig');
+  // Each context has its cluster, or the error message if it cannot be opened.
   const opened = await Promise.all(
     names.map(async (context) => [context, await open({ ...flags, context }).catch(describeError)] as const),
   );
@@ -101,7 +100,10 @@ async function runOnContexts<O extends object>(
   }
 }
 
-/** Runs a command in all contexts side by side, and prints each outcome as it comes. The command succeeds only if it did in all of them. Otherwise the lowest code of a failure counts. */
+/**
+ * Runs a command in all contexts side by side, and prints each outcome as it comes.
+ * The command succeeds only if it did in all of them. Otherwise the lowest exit code of a failure counts.
+ */
 export async function runInEach<O>(
   { clusters, print, ...call }: ContextsCall<O>,
   run: (call: ClusterCall<O>) => Promise<Outcome>,
@@ -114,6 +116,7 @@ export async function runInEach<O>(
       return exitCode;
     }),
   );
+  // Exit code 3 is a success with a warning.
   const failures = exitCodes.filter((code) => code !== 0 && code !== 3).toSorted((a, b) => a - b);
   if (failures.length === 0) return { ...done(''), exitCode: exitCodes.includes(3) ? 3 : 0 };
   const failed = clusters.filter((_, i) => failures.some((code) => code === exitCodes[i])).map(({ context }) => context);
@@ -121,7 +124,7 @@ export async function runInEach<O>(
 }
 
 /** A command that reads files, or else the cluster. `inFiles` returns null if no file is named. Only then is the cluster opened. */
-export function inFilesOrCluster<O extends object>(
+export function filesOrClusterCommand<O extends object>(
   help: Help,
   inFiles: (input: CommandInput<O>) => Outcome | null,
   inCluster: (call: ClusterCall<O>) => Promise<Outcome>,
@@ -168,28 +171,10 @@ function defineCommand(
   return { help, add };
 }
 
-/** The reason is shown next to the action in the Reload, in Events and in the policy's status. */
-export function reasonOption(): Option {
-  return new Option('--reason <text>', 'your reason, as free text; it is saved for other users to read');
-}
-
-export type WithReason = { readonly reason?: string };
-
-/** The reason on one line, as the operator acknowledges it. The result is empty if no reason was given. */
-export function reasonField({ reason }: WithReason): { readonly reason?: string } {
-  return reason ? { reason: oneLine(reason) } : {};
-}
-
-export function waveOption(description: string): Option {
-  return new Option('--wave <number>', description).argParser((text: string) => {
-    const wave = /^[0-9]{1,2}$/.test(text) ? Number(text) : 0;
-    if (wave < 1 || wave > WAVES_MAX) throw new InvalidArgumentError(`Waves are 1 to ${WAVES_MAX}.`);
-    return wave;
+/** `fallback` is the default, such as `10m`. */
+export function timeoutOption(description: string, fallback: string): Option {
+  return new Option('--timeout <duration>', description).default(fallback).argParser((text) => {
+    if (!DURATION.test(text)) throw new InvalidArgumentError('A duration is such as 30s or 1h30m.');
+    return text;
   });
-}
-
-/** Checks the value of a duration option, and returns it unchanged. */
-export function parseDuration(text: string): string {
-  if (!DURATION.test(text)) throw new InvalidArgumentError('A duration is such as 30s or 1h30m.');
-  return text;
 }

@@ -1,20 +1,23 @@
+/** The commands `doctor` and `version`. The checks of `doctor` are in cli/doctor/. */
+
 import { Option } from 'commander';
 import { allContainers, type PodManifest } from '../../lib/kube/pod-spec.ts';
-import { isKube } from '../../lib/kube/errors.ts';
-import { pathOf, PODS, type KubeObject } from '../../lib/kube/client.ts';
+import { nullIf } from '../../lib/kube/errors.ts';
+import { pathOf, PODS } from '../../lib/kube/client.ts';
 import { INJECT_LABEL, isSidecar, PROTECT_LABEL } from '../../lib/kube/pod-marks.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { listPolicies } from '../cluster/objects.ts';
 import { readSidecarReport } from '../cluster/pods.ts';
-import { type Finding, renderFinding } from '../doctor/finding.ts';
+import { type Finding, renderFinding, checkOtherTools, checkPolicies, checkRights } from '../doctor/checks.ts';
 import { checkInstallation } from '../doctor/installation.ts';
 import { checkPod } from '../doctor/pod.ts';
-import { checkOtherTools, checkPolicies } from '../doctor/policy.ts';
 import { checkProtection } from '../doctor/protection.ts';
-import { checkRights } from '../doctor/rights.ts';
-import { onCluster } from './command.ts';
+import { clusterCommand } from './command.ts';
+import { VERSION } from '../../lib/process/process.ts';
+import { findOperators, getNamespace, type Namespace } from '../cluster/operators.ts';
+import { describeError, done } from '../terminal/outcome.ts';
 
-export const doctor = onCluster<{ readonly system?: string }>(
+export const doctor = clusterCommand<{ readonly system?: string }>(
   {
     usage: 'doctor [pod]',
     description: 'find out what is wrong in the cluster, or with a pod, and what to change',
@@ -26,7 +29,7 @@ export const doctor = onCluster<{ readonly system?: string }>(
   },
   async ({ cluster, args: [pod], options: { system } }) => {
     const findings = [
-      ...(await checkRights(cluster)),
+      await checkRights(cluster),
       ...(await checkInstallation(cluster, system)),
       ...(await (pod ? checkNamedPod(cluster, pod) : checkPolicies(cluster))),
       ...(pod ? [] : [await checkProtection(cluster), ...(await checkOtherTools(cluster))]),
@@ -42,23 +45,19 @@ async function checkNamedPod(cluster: Cluster, name: string): Promise<readonly F
   if (pod === null) throw new Error(`there is no pod ${name} in the namespace ${namespace}`);
   const sidecars = allContainers(pod).flatMap((it) => (isSidecar(it.name) ? it.name : []));
   const reports = new Map(await Promise.all(sidecars.map(async (it) => [it, await readSidecarReport(kube, namespace, name, it)] as const)));
-  return checkPod(
-    pod,
-    await listPolicies(cluster),
-    (sidecar) => reports.get(sidecar) ?? 'its log was not read',
-    await isNamespaceLabelled(cluster),
-  );
+  const getReport = (sidecar: string) => reports.get(sidecar) ?? 'its log was not read';
+  const hasLabel = (it: Namespace | null) => [INJECT_LABEL, PROTECT_LABEL].some((label) => it?.metadata.labels?.[label] === 'true');
+  const policies = await listPolicies(cluster);
+  return checkPod(pod, policies, getReport, await getNamespace(cluster, namespace).then(hasLabel, nullIf('Forbidden')));
 }
 
-/** Whether the Namespace has the inject label or the protect label. Null if the user may not read the Namespace. */
-async function isNamespaceLabelled({ kube, namespace }: Cluster): Promise<boolean | null> {
-  try {
-    const found = await kube.get<KubeObject & { readonly metadata: { readonly labels?: Readonly<Record<string, string>> } }>(
-      pathOf({ apiVersion: 'v1', plural: 'namespaces' }, { name: namespace }),
+export const version = clusterCommand(
+  { usage: 'version', description: 'print the versions of this plugin and of the operator', example: 'kubectl reload version' },
+  async ({ cluster }) => {
+    const operators = await findOperators(cluster).then(
+      (found) => found.map(({ namespace, version }) => `${version ?? 'unknown'} in ${namespace}`).join(', ') || 'not installed',
+      (error: unknown) => `unknown: ${describeError(error)}`,
     );
-    return [INJECT_LABEL, PROTECT_LABEL].some((label) => found?.metadata.labels?.[label] === 'true');
-  } catch (error) {
-    if (isKube(error, 'Forbidden')) return null;
-    throw error;
-  }
-}
+    return done(`plugin: ${VERSION}\noperator: ${operators}`);
+  },
+);

@@ -1,15 +1,17 @@
+/** The commands `history` and `diff`. A Reload is the object that records one rollout. */
+
 import { Option } from 'commander';
-import { getPolicy, expandRevision, listReloads, readContents, readRevisions } from '../cluster/objects.ts';
+import { getPolicy, expandRevision, listReloads, readContents, readRevisions, rolloutsOf } from '../cluster/objects.ts';
 import { auditReloads, auditTable } from '../show/audit.ts';
 import { renderChanges } from '../show/changes.ts';
 import { renderObservedEdits, renderRollouts } from '../show/history.ts';
 import { done, refused } from '../terminal/outcome.ts';
-import { onCluster } from './command.ts';
+import { clusterCommand } from './command.ts';
 import { type Format, asList, outputOption, renderStructured } from '../show/screen.ts';
 import { rememberedIn } from '../../lib/policy/policy-status.ts';
 import { timeOf } from '../../crds/kind.ts';
 
-export const history = onCluster<{ readonly output?: Format; readonly observed?: true; readonly audit?: true }>(
+export const history = clusterCommand<{ readonly output?: Format; readonly observed?: true; readonly audit?: true }>(
   {
     usage: 'history <name>',
     description: 'list the rollouts of a policy, newest first. `undo --to` can go back to their revisions',
@@ -30,16 +32,11 @@ export const history = onCluster<{ readonly output?: Format; readonly observed?:
     const policy = await getPolicy(cluster, name);
     if (observed) {
       const { edits } = rememberedIn(policy.status);
-      const shown =
-        renderStructured(
-          edits.map((it) => ({ ...it, at: timeOf(it.at) })),
-          output,
-        ) ?? renderObservedEdits(edits, Date.now());
-      return edits.length > 0 ? done(shown) : { ...done(''), stderr: [`${name} has observed no edit: set spec.mode to Observe`] };
+      if (edits.length === 0) return done('', `${name} has observed no edit: set spec.mode to Observe`);
+      const withTimes = edits.map((it) => ({ ...it, at: timeOf(it.at) }));
+      return done(renderStructured(withTimes, output) ?? renderObservedEdits(edits, Date.now()));
     }
-    const rollouts = (await listReloads(cluster))
-      .filter(({ spec }) => spec.policy === policy.metadata.name && spec.rollout !== undefined)
-      .toSorted((a, b) => (a.spec.rollout ?? 0) - (b.spec.rollout ?? 0));
+    const rollouts = rolloutsOf(name, await listReloads(cluster)).toSorted((a, b) => (a.spec.rollout ?? 0) - (b.spec.rollout ?? 0));
     if (audit) {
       const { rollout = 0, outcome } = policy.status ?? {};
       const lastEndedRollout = outcome === undefined ? rollout - 1 : rollout;
@@ -50,11 +47,11 @@ export const history = onCluster<{ readonly output?: Format; readonly observed?:
     const text = renderStructured(asList(rollouts), output);
     if (text !== null) return done(text);
     if (rollouts.length > 0) return done(renderRollouts(rollouts, { wide: output === 'wide', now: Date.now() }));
-    return { ...done(''), stderr: [`no record of a rollout of ${name} is kept`] };
+    return done('', `no record of a rollout of ${name} is kept`);
   },
 );
 
-export const diff = onCluster(
+export const diff = clusterCommand(
   {
     usage: 'diff <from> <to>',
     description: 'show the difference between two revisions: lines of ConfigMaps, and for Secrets only key names and sizes',

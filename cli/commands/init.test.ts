@@ -3,7 +3,7 @@ import { globSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parse, parseAllDocuments } from 'yaml';
 import type { PodManifest } from '../../lib/kube/pod-spec.ts';
-import { HANDLES_BY_IMAGE, proposePolicy } from './init.ts';
+import { HANDLES_BY_IMAGE, proposePolicy } from './manifests.ts';
 
 type Spec = { readonly handle?: Readonly<Record<string, unknown>>; readonly sources?: readonly object[] };
 

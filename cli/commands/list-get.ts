@@ -1,3 +1,5 @@
+/** The commands that show the state of policies: `list`, `status` and `get`. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Option } from 'commander';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
@@ -6,8 +8,7 @@ import type { Cluster } from '../cluster/cluster.ts';
 import { type ContextPolicies, listPolicies, listPoliciesIn, getPolicy, findReload } from '../cluster/objects.ts';
 import { readProtection } from '../doctor/protection.ts';
 import { observePods } from '../cluster/pods.ts';
-import { renderContexts, renderPolicies, renderSummary } from '../show/policies.ts';
-import { type PolicySnapshot, buildPolicyTree } from '../show/policy-tree.ts';
+import { buildPolicyTree } from '../show/policy-tree.ts';
 import {
   createRedrawer,
   createLineWriter,
@@ -17,29 +18,29 @@ import {
   outputOption,
   renderStructured,
   renderTable,
+  renderTree,
+  formatDuration,
 } from '../show/screen.ts';
-import { renderTree } from '../show/tree.ts';
 import { done, type Outcome, describeError } from '../terminal/outcome.ts';
-import { type ContextsCall, onCluster, onClusters } from './command.ts';
+import { type ContextsCall, clusterCommand, multiClusterCommand } from './command.ts';
+import { oneLine } from '../../lib/text/one-line.ts';
 
 type ListOptions = { readonly allNamespaces?: true; readonly output?: Format };
+const LIST_OPTIONS = [new Option('-A, --all-namespaces', 'of all namespaces'), outputOption()];
 
-export const list = onClusters<ListOptions>(
+export const list = multiClusterCommand<ListOptions>(
   {
     usage: 'list',
     description: 'list the policies of a namespace, and how far each rollout is',
     example: 'kubectl reload list -A -o wide',
-    options: [new Option('-A, --all-namespaces', 'of all namespaces'), outputOption()],
+    options: LIST_OPTIONS,
   },
   async ({ cluster, options: { allNamespaces: everywhere = false, output } }) => {
-    const policies: readonly ReloadPolicy[] = await listPolicies(cluster, { everywhere });
+    const policies = await listPolicies(cluster, { everywhere });
     const text = renderStructured(asList(policies), output);
     if (text !== null) return done(text);
     if (policies.length > 0) return done(renderPolicies(policies, { everywhere, wide: output === 'wide', now: Date.now() }));
-    return {
-      ...done(''),
-      stderr: [everywhere ? 'there is no ReloadPolicy' : `there is no ReloadPolicy in the namespace ${cluster.namespace}`],
-    };
+    return done('', everywhere ? 'there is no ReloadPolicy' : `there is no ReloadPolicy in the namespace ${cluster.namespace}`);
   },
   listInContexts,
 );
@@ -47,6 +48,7 @@ export const list = onClusters<ListOptions>(
 /** A cluster that takes longer is printed later, in a table of its own. */
 const FIRST_TABLE_MS = 2000;
 
+/** `list` for several contexts of the kubeconfig. */
 async function listInContexts({ clusters, options, print }: ContextsCall<ListOptions>): Promise<Outcome> {
   const { allNamespaces: everywhere = false, output } = options;
   const arrived = new Set<ContextPolicies>();
@@ -62,36 +64,29 @@ async function listInContexts({ clusters, options, print }: ContextsCall<ListOpt
   return { exitCode: stderr.length > 0 ? 1 : 0, stdout, stderr };
 }
 
-export const status = onCluster<ListOptions>(
+export const status = clusterCommand<ListOptions>(
   {
     usage: 'status',
     description: 'show what is protected: each workload that reads config, what would judge an edit, and the command that closes a gap',
     example: 'kubectl reload status -A',
-    options: [new Option('-A, --all-namespaces', 'of all namespaces'), outputOption()],
+    options: LIST_OPTIONS,
   },
   async ({ cluster, options: { allNamespaces: everywhere = false, output } }) => {
     const rows = await readProtection(cluster, everywhere);
     const heads = ['NAMESPACE', 'WORKLOAD', 'POLICY', 'PROTECTED', 'JUDGED BY', 'GAP'];
-    const cells = rows.map(({ namespace, workload, policies, protectedPods, pods, judgedBy, gap }) =>
-      [
-        namespace,
-        workload,
-        policies.join(),
-        `${protectedPods}/${pods}`,
-        judgedBy.join(', '),
-        gap ? `${gap.message}: ${gap.command}` : '',
-      ].slice(everywhere ? 0 : 1),
-    );
-    const text = renderStructured(rows, output) ?? (rows.length > 0 ? renderTable(heads.slice(everywhere ? 0 : 1), cells) : null);
-    return text === null
-      ? { ...done(''), stderr: [`no workload${everywhere ? '' : ` in ${cluster.namespace}`} reads a ConfigMap or Secret`] }
-      : done(text);
+    const cells = rows.map(({ namespace, workload, policies, protectedPods, pods, judgedBy, gap }) => {
+      const gapText = gap ? `${gap.message}: ${gap.command}` : '';
+      return [namespace, workload, policies.join(), `${protectedPods}/${pods}`, judgedBy.join(', '), gapText];
+    });
+    const columnsOf = (row: readonly string[]) => (everywhere ? row : row.slice(1));
+    const text = renderStructured(rows, output) ?? (rows.length > 0 ? renderTable(columnsOf(heads), cells.map(columnsOf)) : null);
+    return text === null ? done('', `no workload${everywhere ? '' : ` in ${cluster.namespace}`} reads a ConfigMap or Secret`) : done(text);
   },
 );
 
 type GetOptions = { readonly watch?: true; readonly output?: Format };
 
-export const get = onCluster<GetOptions>(
+export const get = clusterCommand<GetOptions>(
   {
     usage: 'get <name>',
     description: 'show a policy as a tree: its rollout, its waves, and which pod runs which revision, and why',
@@ -104,7 +99,7 @@ export const get = onCluster<GetOptions>(
   async ({ cluster, args: [name = ''], options: { watch: shouldWatch, output }, screen }) => {
     if (shouldWatch) return await watch(cluster, name, screen);
     const text = output && renderStructured(await getPolicy(cluster, name), output);
-    return done(text ?? renderTree(buildPolicyTree(await readPolicySnapshot(cluster, name)), screen));
+    return done(text ?? (await renderPolicyTree(cluster, name, screen)));
   },
 );
 
@@ -117,29 +112,75 @@ async function watch(cluster: Cluster, name: string, screen: Screen): Promise<Ou
   // `rows` is null if stdout is no terminal.
   const draw = screen.rows === null ? createLineWriter(screen.write) : createRedrawer(screen.write, screen.rows);
   while (!interrupted.signal.aborted) {
-    draw(
-      screen.rows === null
-        ? renderSummary(await getPolicy(cluster, name))
-        : renderTree(buildPolicyTree(await readPolicySnapshot(cluster, name)), screen),
-    );
+    draw(screen.rows === null ? renderSummary(await getPolicy(cluster, name)) : await renderPolicyTree(cluster, name, screen));
     await sleep(REDRAW_INTERVAL_MS, null, { signal: interrupted.signal }).catch(() => {});
   }
   return done('');
 }
 
-/** Reads a policy, its current or last rollout, and its pods. */
-async function readPolicySnapshot(cluster: Cluster, name: string): Promise<PolicySnapshot> {
+/** Reads a policy, its current or last rollout, and its pods, and renders them as a tree. */
+async function renderPolicyTree(cluster: Cluster, name: string, screen: Screen): Promise<string> {
   const policy = await getPolicy(cluster, name);
   const { rollout = 0 } = policy.status ?? {};
   const [reload, pods] = await Promise.all([
     rollout === 0 ? null : findReload(cluster, `${name}-${rollout}`),
     observePods(cluster, policy).catch(describeForbidden),
   ]);
-  return { policy, reload, pods };
+  return renderTree(buildPolicyTree({ policy, reload, pods }), screen);
 }
 
 /** An approver may have the right to read the policy, but not its pods. */
 function describeForbidden(error: unknown): string {
   if (isKube(error, 'Forbidden')) return describeError(error);
   throw error;
+}
+
+type TableOptions = { readonly everywhere: boolean; readonly wide: boolean; readonly now: number };
+
+/** Renders one line for each policy. `UP-TO-DATE` counts the pods on the candidate, or on stable between rollouts. */
+export function renderPolicies(policies: readonly ReloadPolicy[], options: TableOptions): string {
+  const { heads, rows } = tableOf(policies, options);
+  return renderTable(heads, rows);
+}
+
+/** The same for several contexts. A context that cannot be read has a line with the phase Unknown. */
+export function renderContexts(contexts: readonly ContextPolicies[], options: TableOptions): string {
+  const { heads } = tableOf([], options);
+  const rows = contexts.flatMap(({ context, policies, failing }) => {
+    const policyRows = tableOf(policies, options).rows.map((row, i) => [context, policies[i]?.status?.change ?? '', ...row]);
+    return policyRows.length > 0
+      ? policyRows
+      : [[context, '', ...heads.map((head) => (head === 'PHASE' && failing !== null ? 'Unknown' : ''))]];
+  });
+  return renderTable(['CONTEXT', 'CHANGE', ...heads], rows);
+}
+
+function tableOf(policies: readonly ReloadPolicy[], { everywhere, wide, now }: TableOptions) {
+  const heads = ['NAME', 'PHASE', 'REASON', 'STABLE', 'CANDIDATE', 'WAVE', 'UP-TO-DATE', 'PROTECTED', 'AGE'];
+  const rows = policies.map(({ metadata, spec, status = {} }) => {
+    const { phase = '', stableRevision = '', candidateRevision = '', wave, pods, message = '', conditions = [] } = status;
+    return [
+      ...(everywhere ? [metadata.namespace] : []),
+      metadata.name,
+      phase,
+      conditions.find(({ type }) => type === 'Ready')?.reason ?? '',
+      stableRevision,
+      candidateRevision,
+      candidateRevision && wave ? `${wave}/${spec.waves.length}` : '',
+      pods ? `${pods.applied}/${pods.total}` : '',
+      status.protected ?? '',
+      metadata.creationTimestamp ? formatDuration(now - Date.parse(metadata.creationTimestamp)) : '',
+      ...(wide ? [message] : []),
+    ];
+  });
+  return { heads: [...(everywhere ? ['NAMESPACE'] : []), ...heads, ...(wide ? ['MESSAGE'] : [])], rows };
+}
+
+/** The state of a policy in one line: `web Progressing, wave 2 of 3, 1 of 4 applied: wave 2 of 3 bakes`. */
+export function renderSummary({ metadata, spec, status = {} }: ReloadPolicy): string {
+  const { phase, message, wave, candidateRevision, pods } = status;
+  if (!phase) return `${metadata.name} was looked at by no operator yet\n`;
+  const waveText = candidateRevision && wave ? `, wave ${wave} of ${spec.waves.length}` : '';
+  const applied = pods ? `, ${pods.applied} of ${pods.total} applied` : '';
+  return `${metadata.name} ${phase}${waveText}${applied}${message ? `: ${oneLine(message)}` : ''}\n`;
 }

@@ -1,23 +1,27 @@
-// The commands `pin`, `leave` and `uninstall`. Each of the first two sets a field in the policy's spec, and waits while the operator replaces the pods.
-// A pod with a pin refers to immutable copies of one revision in place of the sources.
+/**
+ * The commands `pin`, `leave` and `uninstall`. A pod with a pin refers to immutable copies of one revision in place of the sources.
+ * `pin` and `leave` set a field in the policy's spec, and wait while the operator replaces the pods.
+ */
 
 import { Option } from 'commander';
 import { millis } from '../../crds/duration.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { hasLeft, isGenerated, isReplacing, takesNoPods } from '../../lib/inject/claim.ts';
-import { judgeProgress, readSourceVersions } from '../actions/progress.ts';
+import { judgeProgress, readSourceVersions } from './wait.ts';
 import { type Cluster, poll } from '../cluster/cluster.ts';
 import { findPolicy, listPolicies, getPolicy } from '../cluster/objects.ts';
 import { done, Misuse, refused, describeError } from '../terminal/outcome.ts';
-import { onCluster, parseDuration } from './command.ts';
+import { clusterCommand, timeoutOption } from './command.ts';
 import { selects } from '../../lib/kube/selector.ts';
 import { policiesAt } from '../../lib/kube/client.ts';
-import { phases, type RemovalStep, warnOfRefusedTemplates } from '../actions/removal.ts';
+import { phases, warnOfRefusedTemplates } from '../actions/removal.ts';
 import { progressOf } from '../../lib/policy/policy-status.ts';
 
-type PinOptions = { readonly all?: boolean; readonly timeout: string };
+type Options = { readonly all?: boolean; readonly timeout: string };
 
-export const pin = onCluster<PinOptions>(
+const TIMEOUT_ADVICE = 'The operator goes on. Say the same again to wait for it';
+
+export const pin = clusterCommand<Options>(
   {
     usage: 'pin [name]',
     description:
@@ -25,14 +29,13 @@ export const pin = onCluster<PinOptions>(
     example: 'kubectl reload pin --all -n shop',
     options: [
       new Option('--all', 'every policy of the namespace that replaces pods, one after the other'),
-      new Option('--timeout <duration>', 'how long to wait for each policy; a timeout does not stop the operator')
-        .default('1h')
-        .argParser(parseDuration),
+      timeoutOption('how long to wait for each policy; a timeout does not stop the operator', '1h'),
     ],
     exitCodes:
       '0 every pod has a pin; 1 --timeout has passed (run the command again), or the policy reloads its pods and needs no pins; 2 the command line is wrong.',
   },
   async ({ cluster, args: [name], options: { all = false, timeout } }) => {
+    // Exactly one of the name and --all is needed.
     if (all === (name !== undefined)) throw new Misuse('say which policy pins its pods, or --all for every one of the namespace');
     const policies =
       name === undefined
@@ -45,10 +48,10 @@ export const pin = onCluster<PinOptions>(
     for (const { metadata } of policies) {
       if (all) console.error(`pinning the pods of ${metadata.name}`);
       const problem = await pinPods(cluster, metadata.name, timeout);
-      if (problem !== null) return { exitCode: 1, stdout, stderr: [problem, 'The operator goes on. Say the same again to wait for it'] };
+      if (problem !== null) return { exitCode: 1, stdout, stderr: [problem, TIMEOUT_ADVICE] };
       stdout += `every pod of ${metadata.name} that takes part has a pin\n`;
     }
-    return { exitCode: 0, stdout, stderr: [] };
+    return done(stdout);
   },
 );
 
@@ -61,7 +64,7 @@ async function pinPods(cluster: Cluster, name: string, timeout: string): Promise
     const { metadata, status } = await getPolicy(cluster, name);
     const currentStatus = status?.observedGeneration === metadata.generation ? status : undefined;
     message = currentStatus?.message ?? 'the operator has not seen the policy yet';
-    // The public phase also depends on pods that take no part, or that fail.
+    // This is the planner's phase. `status.phase` would also depend on pods that are not managed, or that fail.
     return progressOf(currentStatus)?.phase === 'Healthy' ? true : null;
   }, millis(timeout));
   if (!isHealthy) return `${name} has pods without a pin after ${timeout}: ${message}`;
@@ -69,9 +72,7 @@ async function pinPods(cluster: Cluster, name: string, timeout: string): Promise
   return null;
 }
 
-type LeaveOptions = { readonly all?: boolean; readonly timeout: string };
-
-export const leave = onCluster<LeaveOptions>(
+export const leave = clusterCommand<Options>(
   {
     usage: 'leave [name]',
     description:
@@ -79,13 +80,12 @@ export const leave = onCluster<LeaveOptions>(
     example: 'kubectl reload leave web -n shop',
     options: [
       new Option('--all', 'every policy of the namespace'),
-      new Option('--timeout <duration>', 'how long to wait; a timeout does not stop the operator').default('1h').argParser(parseDuration),
+      timeoutOption('how long to wait; a timeout does not stop the operator', '1h'),
     ],
     exitCodes:
       '0 done; 1 --timeout has passed, or the sources contain an edit that failed; 2 the command line is wrong. After a timeout, run the command again. After a failed edit, the command changes nothing, because new pods would start with that edit: fix the sources first.',
   },
   async ({ cluster, args: [name], options: { all = false, timeout } }) => {
-    // Exactly one of the name and --all is needed.
     if (all === (name !== undefined)) throw new Misuse('say which policy leaves, or --all for every one of the namespace');
     const policies = name === undefined ? await listPolicies(cluster) : [await getPolicy(cluster, name)];
     if (policies.length === 0) return refused(`there is no ReloadPolicy in the namespace ${cluster.namespace}`);
@@ -99,23 +99,22 @@ export const leave = onCluster<LeaveOptions>(
     const warnings = (await Promise.all(policies.map((policy) => warnOfFailedSources(cluster, policy)))).flat();
     for (const { set, message } of await warnOfRefusedTemplates(cluster.kube, cluster.namespace))
       if (policies.some(({ spec }) => selects(spec.targets, set))) warnings.push(message);
-    if (warnings.length > 0) return { exitCode: 1, stdout: '', stderr: warnings };
+    if (warnings.length > 0) return refused(warnings);
 
     for (const { metadata } of policies)
       await cluster.kube.patch(policiesAt(cluster.namespace, metadata.name), { spec: { leave: true } }, 'merge');
     let staying: readonly ReloadPolicy[] = policies;
     await poll(async () => {
       const found = await Promise.all(staying.map(({ metadata }) => findPolicy(cluster, metadata.name)));
-      for (const policy of found) {
-        if (policy !== null && hasLeft(policy)) await cluster.kube.remove(policiesAt(cluster.namespace, policy.metadata.name));
-      }
-      staying = found.filter((policy) => policy !== null && !hasLeft(policy)) as readonly ReloadPolicy[];
+      const existing = found.filter((policy) => policy !== null);
+      for (const { metadata } of existing.filter(hasLeft)) await cluster.kube.remove(policiesAt(cluster.namespace, metadata.name));
+      staying = existing.filter((policy) => !hasLeft(policy));
       return staying.length === 0 ? true : null;
     }, millis(timeout));
     if (staying.length === 0)
       return done(policies.map(({ metadata }) => `${metadata.name} has left: its pods read the live objects`).join('\n'));
     const timeoutMessages = staying.map(({ metadata, status }) => `${metadata.name} has not left within ${timeout}: ${status?.message}`);
-    return { exitCode: 1, stdout: '', stderr: [...timeoutMessages, 'The operator goes on. Say the same again to wait for it'] };
+    return refused([...timeoutMessages, TIMEOUT_ADVICE]);
   },
 );
 
@@ -129,7 +128,7 @@ async function warnOfFailedSources(cluster: Cluster, policy: ReloadPolicy): Prom
   ];
 }
 
-export const uninstall = onCluster<{ readonly yes?: boolean }>(
+export const uninstall = clusterCommand<{ readonly yes?: boolean }>(
   {
     usage: 'uninstall',
     description:
@@ -142,34 +141,18 @@ export const uninstall = onCluster<{ readonly yes?: boolean }>(
     const counts = new Map<string, number>();
     const todo: string[] = [];
     const errors: string[] = [];
+    // A failed phase or step does not stop the others.
+    const recordError = (error: unknown) => void errors.push(describeError(error));
     for (const phase of phases) {
-      const steps = await phase(cluster.kube).catch((error: unknown) => {
-        errors.push(describeError(error));
-        return [];
-      });
+      const steps = (await phase(cluster.kube).catch(recordError)) ?? [];
       for (const { description, run } of steps) {
-        if (run === undefined) todo.push(description);
+        if (run === undefined) todo.push(`To do: ${description}`);
         // Without --yes, the step is only counted.
-        else if (!yes || (await tryStep(run, errors))) counts.set(description, (counts.get(description) ?? 0) + 1);
+        else if (!yes || (await run().then(() => true, recordError))) counts.set(description, (counts.get(description) ?? 0) + 1);
       }
     }
     const summary = [...counts].map(([description, count]) => `${yes ? '✓' : '○'} ${count} × ${description}\n`);
     const dryRunNote = yes ? [] : ['Nothing was changed. To do it: kubectl reload uninstall --yes'];
-    return {
-      exitCode: errors.length > 0 ? 1 : 0,
-      stdout: summary.join(''),
-      stderr: [...todo.map((it) => `To do: ${it}`), ...errors, ...dryRunNote],
-    };
+    return { exitCode: errors.length > 0 ? 1 : 0, stdout: summary.join(''), stderr: [...todo, ...errors, ...dryRunNote] };
   },
 );
-
-/** A failed step does not stop the other steps. */
-async function tryStep(run: NonNullable<RemovalStep['run']>, errors: string[]): Promise<boolean> {
-  try {
-    await run();
-    return true;
-  } catch (error) {
-    errors.push(describeError(error));
-    return false;
-  }
-}

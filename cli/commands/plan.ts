@@ -11,27 +11,22 @@ import { faultsBySchema, buildSchemaInput } from '../../lib/preflight/schema-fau
 import type { SourceContent } from '../../lib/sources/content.ts';
 import type { SourceRef } from '../../lib/sources/revisions.ts';
 import type { Cluster } from '../cluster/cluster.ts';
-import { listPolicies, listReloads, readContents, indexRevisions } from '../cluster/objects.ts';
-import { findOperatorNamespace, readFreeze } from '../cluster/operators.ts';
+import { listPolicies, listReloads, readContents, indexRevisions, rolloutsOf } from '../cluster/objects.ts';
+import { readFreeze } from '../cluster/operators.ts';
 import { isReady, managedBy, listPods } from '../cluster/pods.ts';
-import { appended, fileOption } from '../manifests/files.ts';
+import { collectValues, fileOption } from '../manifests/files.ts';
 import { previewGates } from '../preview/gates.ts';
-import { readProposal, runChecker, readComparison } from '../preview/proposal.ts';
+import { readProposal, runChecker, readComparison, type ProposalArguments } from '../preview/proposal.ts';
 import { renderChanges, type Comparable } from '../show/changes.ts';
 import { renderPlan } from '../show/plan.ts';
 import { plain } from '../show/screen.ts';
 import { done, Misuse } from '../terminal/outcome.ts';
-import { onCluster } from './command.ts';
+import { clusterCommand } from './command.ts';
 import { nullIf } from '../../lib/kube/errors.ts';
 
-type Options = {
-  readonly filename?: readonly string[];
-  readonly with?: readonly string[];
-  readonly namespace?: string;
-  readonly check?: true;
-};
+type Options = Omit<ProposalArguments, 'name'> & { readonly check?: true };
 
-export const plan = onCluster<Options>(
+export const plan = clusterCommand<Options>(
   {
     usage: 'plan [name]',
     description: 'show what a rollout would do, with the sources in the cluster or with edited files. No pod is changed',
@@ -40,57 +35,49 @@ export const plan = onCluster<Options>(
     options: [
       fileOption('a file with a policy, and perhaps its sources, to use in place of those in the cluster; - for stdin; repeatable'),
       new Option('--with <file>', 'a file with edited sources, to use in place of those in the cluster; - for stdin; repeatable').argParser(
-        appended,
+        collectValues,
       ),
       new Option('--check', "also run the policy's own checker (preflight.command), in a separate pod"),
     ],
   },
   async ({ cluster: defaultCluster, args: [name], options, screen }) => {
-    const { policy, present: policyInCluster, edits } = await readProposal(defaultCluster, { name, ...options });
+    const { policy, policyInCluster, edits } = await readProposal(defaultCluster, { name, ...options });
     // A policy from a file may name another namespace than the kubeconfig's context.
     const cluster = { ...defaultCluster, namespace: policy.metadata.namespace };
     const [pods, freeze, policies, reloads] = await Promise.all([
       listPods(cluster, policy),
-      findOperatorNamespace(cluster).then((operatorNamespace) => readFreeze(cluster, operatorNamespace)),
+      readFreeze(cluster),
       listPolicies(cluster),
       listReloads(cluster),
     ]);
     const sourcesByRevision = indexRevisions([...policies, policy], reloads);
     const stableSources = sourcesByRevision.get(policy.status?.stableRevision ?? '') ?? [];
     // `forbiddenSources` are the sources that the user may not read. Its keys are such as `Secret web`.
-    const {
-      from: stableContents,
-      to: proposedContents,
-      unread: forbiddenSources,
-    } = await readComparison(cluster, policy, stableSources, edits);
+    const { stableContents, proposedContents, forbiddenSources } = await readComparison(cluster, policy, stableSources, edits);
     const managed = pods.filter(managedBy(policy));
     const { jsonSchema, command } = policy.spec.preflight;
     if (options.check && command === undefined)
       throw new Misuse(`${policy.metadata.name} has no preflight.command, which --check would run`);
     if (options.check && forbiddenSources.size > 0)
       throw new Misuse(`--check needs all sources, and these may not be read: ${[...forbiddenSources.keys()].join(', ')}`);
-    // The first failure counts: of the comparison with stable, of the JSON Schemas of readable sources, or of the policy's own checker.
+    const readableSchemas = jsonSchema.filter(({ source }) => ![...forbiddenSources.keys()].some((label) => label.endsWith(` ${source}`)));
+    // The first failure counts: of the comparison with stable, of the JSON Schemas, or of the policy's own checker.
     const preflightFailure =
       compareWithStable(stableContents, proposedContents, policy.spec.preflight) ??
-      faultsBySchema(
-        buildSchemaInput(
-          proposedContents,
-          jsonSchema.filter(({ source }) => ![...forbiddenSources.keys()].some((label) => label.endsWith(` ${source}`))),
-        ),
-      ) ??
+      faultsBySchema(buildSchemaInput(proposedContents, readableSchemas)) ??
       (options.check ? await runChecker(cluster, policy, pods, proposedContents) : null);
     const stderr = preflightFailure === null ? [] : [`preflight would hold this edit: ${preflightFailure}`];
     const text = renderPlan({
       policy,
-      edited: policyInCluster && renderChanges([specAsFile(policyInCluster)], [specAsFile(policy)], screen.paint),
+      specDiff: policyInCluster && renderChanges([specAsFile(policyInCluster)], [specAsFile(policy)], screen.paint),
       pods: { total: pods.length, managed: managed.length, unready: managed.filter((pod) => !isReady(pod)).map((pod) => pod.name) },
       freeze,
-      changes: renderChanges(stableContents, proposedContents, screen.paint),
-      unread: forbiddenSources,
-      quarantined: await findQuarantineMessage(cluster, policy, sourcesByRevision, proposedContents),
+      sourceDiff: renderChanges(stableContents, proposedContents, screen.paint),
+      forbiddenSources,
+      quarantineMessage: await findQuarantineMessage(cluster, policy, sourcesByRevision, proposedContents),
       isCandidate: await hasSameContent(cluster, sourcesByRevision.get(policy.status?.candidateRevision ?? ''), proposedContents),
-      older: findOlderPolicy(policy, pods, policies),
-      reloads: reloads.filter(({ spec }) => spec.policy === policy.metadata.name && spec.rollout !== undefined),
+      olderPolicy: findOlderPolicy(policy, pods, policies),
+      reloads: rolloutsOf(policy.metadata.name, reloads),
       gates: await previewGates(cluster.kube, policy, pods),
       now: Date.now(),
     });

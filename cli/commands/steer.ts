@@ -1,18 +1,58 @@
-// The commands that steer rollouts. `freeze` and `unfreeze` annotate a Namespace. The others change the spec of the open rollout's Reload.
+/**
+ * The commands that steer rollouts. A Reload is the object that records one rollout, and takes the requests of users.
+ * `freeze` and `unfreeze` annotate a Namespace. `undo` may create a Reload. The others change the spec of a Reload.
+ */
 
-import { Option } from 'commander';
-import { describeNoRollout, patchReload, requestAction, describeRemainingHolds, openReloadName } from '../actions/request.ts';
-import { getPolicy, findReload } from '../cluster/objects.ts';
-import { done, refused } from '../terminal/outcome.ts';
-import { onCluster, onClusters, reasonField, reasonOption, waveOption, type WithReason } from './command.ts';
+import { Option, InvalidArgumentError } from 'commander';
+import {
+  describeNoRollout,
+  patchReload,
+  requestAction,
+  describeRemainingHolds,
+  openReloadName,
+  awaitAnswer,
+  previousStable,
+  retryableRevisions,
+  whyNothingToUndo,
+} from '../actions/request.ts';
+import { getPolicy, findReload, expandRevision, listPolicies, listReloads, readRevisions } from '../cluster/objects.ts';
+import { done, refused, type Outcome } from '../terminal/outcome.ts';
+import { clusterCommand, multiClusterCommand } from './command.ts';
 import { annotateFreeze } from '../cluster/operators.ts';
+import { API_VERSION } from '../../crds/kind.ts';
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import type { Reload } from '../../crds/reload.ts';
+import { toPlannerPolicy } from '../../lib/policy/planned-policy.ts';
+import { readUserField, type Cluster, MANAGER } from '../cluster/cluster.ts';
+import { reloadsAt } from '../../lib/kube/client.ts';
+import { estimateRollout } from '../show/history.ts';
+import { progressOf, rememberedIn } from '../../lib/policy/policy-status.ts';
+import { currentRestart } from '../../operator/plan/causes.ts';
+import { WAVES_MAX } from '../../crds/rollout.ts';
+import { oneLine } from '../../lib/text/one-line.ts';
 
-export const approve = onCluster<WithReason & { readonly wave?: number }>(
+/** The reason is shown next to the action in the Reload, in Events and in the policy's status. */
+const REASON = new Option('--reason <text>', 'your reason, as free text; it is saved for other users to read');
+
+type WithReason = { readonly reason?: string };
+
+/** The reason on one line, as the operator acknowledges it. The result is empty if no reason was given. */
+function reasonField({ reason }: WithReason): { readonly reason?: string } {
+  return reason ? { reason: oneLine(reason) } : {};
+}
+
+function parseWave(text: string): number {
+  const wave = /^[0-9]{1,2}$/.test(text) ? Number(text) : 0;
+  if (wave < 1 || wave > WAVES_MAX) throw new InvalidArgumentError(`Waves are 1 to ${WAVES_MAX}.`);
+  return wave;
+}
+
+export const approve = clusterCommand<WithReason & { readonly wave?: number }>(
   {
     usage: 'approve <name>',
     description: 'approve a wave that waits for approval',
     example: "kubectl reload approve web --reason 'the canary looks good'",
-    options: [waveOption('the wave; without it, the next one'), reasonOption()],
+    options: [new Option('--wave <number>', 'the wave; without it, the next one').argParser(parseWave), REASON],
   },
   async ({ cluster, args: [name = ''], options }) => {
     const policy = await getPolicy(cluster, name);
@@ -23,23 +63,19 @@ export const approve = onCluster<WithReason & { readonly wave?: number }>(
   },
 );
 
-export const pause = onCluster<WithReason>(
+export const pause = clusterCommand<WithReason>(
   {
     usage: 'pause <name>',
     description: 'pause the rollout until you run resume. Pods that have the edit keep it, and no other pod gets it',
     example: "kubectl reload pause web --reason 'we look at errors'",
-    options: [reasonOption()],
+    options: [REASON],
   },
   async ({ cluster, args: [name = ''], options }) =>
     requestAction(cluster, await getPolicy(cluster, name), 'pause', reasonField(options), 'is paused'),
 );
 
-export const resume = onCluster(
-  {
-    usage: 'resume <name>',
-    description: 'end a pause: the rollout goes on',
-    example: 'kubectl reload resume web',
-  },
+export const resume = clusterCommand(
+  { usage: 'resume <name>', description: 'end a pause: the rollout goes on', example: 'kubectl reload resume web' },
   async ({ cluster, args: [name = ''] }) => {
     const policy = await getPolicy(cluster, name);
     const reload = openReloadName(policy);
@@ -51,47 +87,45 @@ export const resume = onCluster(
   },
 );
 
-export const promote = onCluster<WithReason & { readonly full?: true }>(
+export const promote = clusterCommand<WithReason & { readonly full?: true }>(
   {
     usage: 'promote <name>',
     description:
       'open the next wave now, without waiting for bake, gates or approval. If the last wave is open, the rollout ends when all pods have the edit. A pause, a freeze or a closed window still makes the rollout wait',
     example: "kubectl reload promote web --full --reason 'this edit fixes the outage'",
-    options: [new Option('--full', "open all waves, as fast as the policy's maxUnavailable allows"), reasonOption()],
+    options: [new Option('--full', "open all waves, as fast as the policy's maxUnavailable allows"), REASON],
   },
   async ({ cluster, args: [name = ''], options }) => {
     const policy = await getPolicy(cluster, name);
     const wave = (policy.status?.wave ?? 0) + 1;
     // A promotion without a wave number applies to all waves.
     const isFull = options.full || wave > policy.spec.waves.length;
-    return await requestAction(
-      cluster,
-      policy,
-      'promote',
-      { ...(isFull ? {} : { wave }), ...reasonField(options) },
-      isFull ? 'waits for no wave any more' : `opens wave ${wave} now`,
-    );
+    if (isFull) return await requestAction(cluster, policy, 'promote', reasonField(options), 'waits for no wave any more');
+    return await requestAction(cluster, policy, 'promote', { wave, ...reasonField(options) }, `opens wave ${wave} now`);
   },
 );
 
-export const abort = onCluster<WithReason>(
+export const abort = clusterCommand<WithReason>(
   {
     usage: 'abort <name>',
     description: 'end the rollout: pods with the edit go back to the last good config, and the edit is in quarantine',
     example: "kubectl reload abort web --reason 'wrong cluster'",
-    options: [reasonOption()],
+    options: [REASON],
   },
-  async ({ cluster, args: [name = ''], options }) =>
-    requestAction(cluster, await getPolicy(cluster, name), 'abort', reasonField(options), 'is aborted: its pods go back to stable'),
+  async ({ cluster, args: [name = ''], options }) => abortRollout(cluster, await getPolicy(cluster, name), options),
 );
 
-export const freeze = onClusters<WithReason>(
+function abortRollout(cluster: Cluster, policy: ReloadPolicy, options: WithReason): Promise<Outcome> {
+  return requestAction(cluster, policy, 'abort', reasonField(options), 'is aborted: its pods go back to stable');
+}
+
+export const freeze = multiClusterCommand<WithReason>(
   {
     usage: 'freeze <namespace>',
     description:
       "make all rollouts of a namespace wait until you run unfreeze. For the whole cluster, name the operator's namespace. Automatic rollback and abort still work",
     example: "kubectl reload freeze shop --reason 'the audit is on'",
-    options: [reasonOption()],
+    options: [REASON],
   },
   async ({ cluster, args: [namespace = ''], options: { reason = '' } }) => {
     const before = await annotateFreeze(cluster, namespace, reason);
@@ -99,7 +133,7 @@ export const freeze = onClusters<WithReason>(
   },
 );
 
-export const unfreeze = onClusters(
+export const unfreeze = multiClusterCommand(
   {
     usage: 'unfreeze <namespace>',
     description: 'end a freeze: rollouts go on, if their windows are open',
@@ -108,5 +142,99 @@ export const unfreeze = onClusters(
   async ({ cluster, args: [namespace = ''] }) => {
     const before = await annotateFreeze(cluster, namespace, null);
     return done(before === undefined ? `${namespace} was not frozen` : `${namespace} is frozen no more`);
+  },
+);
+
+export const undo = clusterCommand<WithReason & { readonly to?: string; readonly now?: true }>(
+  {
+    usage: 'undo <name>',
+    description:
+      'take back an edit. If the edit is still rolling out, undo is the same as abort, and needs no --now. Otherwise the pods go back to the previous stable revision, without bakes and gates. Your sources are not reverted: their content stays in quarantine until you edit them or run retry',
+    example: "kubectl reload undo web --reason 'v7 takes the shop down'",
+    options: [
+      new Option('--now', 'skip bakes, gates and approvals also for a revision that needs them, such as one that was stable long ago'),
+      new Option('--to <revision>', 'roll out this revision, which `history` lists. This also works while an edit is rolling out'),
+      REASON,
+    ],
+  },
+  async ({ cluster, args: [name = ''], options: { to: typedRevision, now: skipWaits, reason = 'undone' } }) => {
+    const policy = await getPolicy(cluster, name);
+    const to = typedRevision && expandRevision(typedRevision, (await readRevisions(cluster)).keys());
+    const progress = progressOf(policy.status);
+    // A renewal, a pin or a leave changes no content, so undo looks at the rollout before it.
+    const candidate = progress === null || currentRestart(progress) ? null : progress.candidate;
+    const isGoingBack = progress?.startedBy?.kind === 'Undo' || progress?.noWaves === 'GoingBack';
+    // The way back to this revision is rolling out already. --now speeds it up.
+    if (candidate !== null && isGoingBack && (to ?? candidate) === candidate) {
+      const message = `${name}-${progress.rollout} goes back to ${candidate} already`;
+      if (!hasWaves(policy)) return done(`${message}, without waves`);
+      return skipWaits ? await promoteFully(cluster, policy, reason) : done(`${message}. ${nowHint(name)}`);
+    }
+    // An edit is still rolling out, so undo aborts it.
+    if (candidate !== null && to === undefined) return await abortRollout(cluster, policy, { reason });
+    const reloads = await listReloads(cluster);
+    const whyNothing = to === undefined ? whyNothingToUndo(policy, reloads) : null;
+    if (whyNothing !== null) return refused(`${whyNothing}: undo changes nothing without --to`);
+    // No rollout is in the way: a new Reload asks the operator to roll out the earlier revision.
+    const revision = to ?? previousStable(policy, reloads);
+    if (revision === null) return refused(`no record says what ${name} ran before: say where to go with --to`);
+    // After an undo, the revision before stable is the one that was undone. The operator's refusal would advise a retry of it.
+    if (to === undefined && policy.status?.quarantined?.some((it) => it.revision === revision))
+      return refused(
+        `${name} is undone already: ${revision} was taken back. To go back further, pick a revision from \`kubectl reload history ${name}\`, and give it to --to`,
+      );
+    const spec = { policy: name, revision, because: reason, ...(await readUserField(cluster)) };
+    const request = { apiVersion: API_VERSION, kind: 'Reload', metadata: { generateName: `${name}-undo-` }, spec };
+    const { metadata } = await cluster.kube.create<Reload>(reloadsAt(cluster.namespace), request, { query: MANAGER });
+    const outcome = await awaitAnswer(cluster, metadata.name);
+    if (outcome.exitCode !== 0) return outcome;
+    const policyAfterUndo = await getPolicy(cluster, name);
+    if (!hasWaves(policyAfterUndo)) return outcome;
+    if (skipWaits) return await promoteFully(cluster, policyAfterUndo, reason);
+    const history = reloads.filter((it) => it.spec.policy === name);
+    const { message } = estimateRollout(toPlannerPolicy(policy.spec).waves, history, policy.status?.pods?.managed);
+    return { ...outcome, stderr: [`${message} ${nowHint(name)}`] };
+  },
+);
+
+/** A rollout is under way, and waits for bakes. The way back to a recent stable revision does not. */
+function hasWaves({ status }: ReloadPolicy): boolean {
+  return status?.candidateRevision !== undefined && rememberedIn(status).noWaves === null;
+}
+
+function promoteFully(cluster: Cluster, policy: ReloadPolicy, reason: string): Promise<Outcome> {
+  const successText = `goes back to ${policy.status?.candidateRevision} without waiting for waves`;
+  return requestAction(cluster, policy, 'promote', reasonField({ reason }), successText);
+}
+
+function nowHint(name: string): string {
+  return `If that is too slow: kubectl reload undo ${name} --now`;
+}
+
+type RetryOptions = { readonly reason: string; readonly policy?: string };
+
+export const retry = clusterCommand<RetryOptions>(
+  {
+    usage: 'retry <revision>',
+    description: 'take a revision out of quarantine. If the sources still have this content, it rolls out again',
+    example: "kubectl reload retry 9c01d2e4b6a83f2a --reason 'the disk is empty again'",
+    options: [
+      new Option('--reason <text>', 'required: why the revision should succeed now').makeOptionMandatory(),
+      new Option('--policy <name>', 'the policy; needed only if several policies have the revision in quarantine'),
+    ],
+  },
+  async ({ cluster, args: [revision = ''], options: { reason, policy } }) => {
+    const reloadNames = (await listPolicies(cluster)).flatMap(({ metadata: { name }, status }) => {
+      const retryable = retryableRevisions(status);
+      const revisions = retryable.map((it) => it.revision);
+      const fullRevision = expandRevision(revision, revisions);
+      const rollout = retryable.findLast((it) => it.revision === fullRevision)?.rollout;
+      return rollout !== undefined && (policy ?? name) === name ? [`${name}-${rollout}`] : [];
+    });
+    const [reload, another] = reloadNames;
+    if (reload === undefined) return refused(`no policy of ${cluster.namespace} has ${revision} in quarantine`);
+    if (another !== undefined) return refused(`${reloadNames.join(' and ')} both failed with ${revision}: say which with --policy`);
+    await patchReload(cluster, reload, [{ op: 'add', path: '/spec/retry', value: { reason, ...(await readUserField(cluster)) } }]);
+    return await awaitAnswer(cluster, reload, (answer) => answer.reason === reason);
   },
 );

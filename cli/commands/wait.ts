@@ -1,14 +1,21 @@
+/** `kubectl reload wait`: waits until the last edit of a policy's sources has reached all pods, or has failed. */
+
 import { Option } from 'commander';
 import { millis } from '../../crds/duration.ts';
-import { type Progress, judgeProgress, readSourceVersions, type SourceVersions } from '../actions/progress.ts';
-import { findPolicy, getPolicy } from '../cluster/objects.ts';
+import { findPolicy, getPolicy, describeUnproved } from '../cluster/objects.ts';
 import { done, type Outcome, refused } from '../terminal/outcome.ts';
-import { type ClusterCall, onClusters, parseDuration, runInEach } from './command.ts';
-import { poll } from '../cluster/cluster.ts';
+import { type ClusterCall, multiClusterCommand, runInEach, timeoutOption } from './command.ts';
+import { poll, type Cluster } from '../cluster/cluster.ts';
+import { CHANGE } from '../../crds/names.ts';
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { sourcesOf } from '../../crds/source.ts';
+import { KubeError } from '../../lib/kube/errors.ts';
+import { pathOf } from '../../lib/kube/client.ts';
+import { objectFor } from '../../lib/sources/names.ts';
 
 type Options = { readonly for: 'succeeded'; readonly timeout: string; readonly change?: string };
 
-export const wait = onClusters<Options>(
+export const wait = multiClusterCommand<Options>(
   {
     usage: 'wait <name>',
     description: 'wait until all pods have the current content of the sources. If the rollout fails, the command ends at once',
@@ -16,7 +23,7 @@ export const wait = onClusters<Options>(
     options: [
       new Option('--for <what>', 'what to wait for').choices(['succeeded']).default('succeeded'),
       new Option('--change <name>', "first wait until the policy's spec.change has this value, for a commit that is still on its way"),
-      new Option('--timeout <duration>', 'how long to wait at most').default('10m').argParser(parseDuration),
+      timeoutOption('how long to wait at most', '10m'),
     ],
     exitCodes:
       '0 all pods run the edit; 1 the edit failed or was undone, or pods fail; 2 the command line is wrong; 3 all pods have the new files, but nothing checked that the apps loaded them (add handle.verify or a gate); 4 a later edit has replaced this one; 5 the pods are not protected, so nothing has judged the edit on them; 6 --timeout has passed (this does not stop the rollout).',
@@ -31,46 +38,104 @@ export const wait = onClusters<Options>(
 /** `failure` is aborted when the edit has failed in any cluster. Later clusters will never get that edit, so waiting for them ends, too. */
 async function waitInCluster({ cluster, args: [name = ''], options }: ClusterCall<Options>, failure: AbortController): Promise<Outcome> {
   const { timeout, change } = options;
-  let last = { kind: 'unseen', message: '' } as Progress;
+  let progress = { kind: 'unseen', message: '' } as Progress;
   // The edit to wait for: the sources as they are now, and their revision once the operator has seen them.
-  let [awaitedVersions, awaitedRevision]: [SourceVersions?, (string | undefined)?] = [];
+  let awaitedVersions: SourceVersions | undefined;
+  let awaitedRevision: string | undefined;
+  // The callback returns null to go on waiting, true if a later edit has replaced the awaited one, and false for any other end.
   const isSuperseded = await poll(async () => {
     if (failure.signal.aborted) return false;
-    // The change may bring the policy itself.
+    // With --change, the awaited commit may also create the policy.
     const policy = await (change === undefined ? getPolicy : findPolicy)(cluster, name);
     if (policy === null || (change !== undefined && policy.spec.change !== change)) {
-      last = {
-        kind: 'unseen',
-        message: policy === null ? 'there is no such policy' : `its spec.change is ${policy.spec.change ?? 'not set'}`,
-      };
+      const message = policy === null ? 'there is no such policy' : `its spec.change is ${policy.spec.change ?? 'not set'}`;
+      progress = { kind: 'unseen', message };
       return awaitedVersions === undefined ? null : true;
     }
     const versions = await readSourceVersions(cluster, policy);
     awaitedVersions ??= versions;
-    last = judgeProgress(policy, versions);
-    if (last.kind === 'unseen') return null;
+    progress = judgeProgress(policy, versions);
+    if (progress.kind === 'unseen') return null;
     const revision = policy.status?.sourceRevision;
     // A new resourceVersion alone is no edit: somebody may have changed an annotation. The sources of a change may come after its policy.
     const isRewritten =
       change === undefined && [...awaitedVersions].some(([source, version]) => (versions.get(source) ?? version) !== version);
     if (!isRewritten) awaitedRevision = revision;
     else if (revision !== awaitedRevision) return true;
-    return last.kind === 'waits' ? null : false;
+    return progress.kind === 'waits' ? null : false;
   }, millis(timeout));
-  if (isSuperseded) return refused(`${name}: a later edit has replaced the one that was waited for: ${last.message}`, 4);
-  switch (last.kind) {
+  if (isSuperseded) return refused(`${name}: a later edit has replaced the one that was waited for: ${progress.message}`, 4);
+  switch (progress.kind) {
     case 'succeeded':
-      return last.unproved === null
-        ? done(`${name} runs what its sources say: ${last.message}`)
-        : { ...done(`${name} has the files that its sources say: ${last.message}`), exitCode: 3, stderr: [`${name}: ${last.unproved}`] };
+      return progress.unproved === null
+        ? done(`${name} runs what its sources say: ${progress.message}`)
+        : {
+            ...done(`${name} has the files that its sources say: ${progress.message}`),
+            exitCode: 3,
+            stderr: [`${name}: ${progress.unproved}`],
+          };
     case 'failed':
       failure.abort();
-      return refused(`${name} failed: ${last.message}`);
+      return refused(`${name} failed: ${progress.message}`);
     case 'unprotected':
-      return refused(`${name} is not protected: ${last.message}`, 5);
+      return refused(`${name} is not protected: ${progress.message}`, 5);
     case 'unseen':
     case 'waits':
       if (failure.signal.aborted) return refused(`${name} is not waited for any more, since the edit failed in another context`);
-      return refused(`${name} does not run what its sources say after ${timeout}: ${last.message}`, 6);
+      return refused(`${name} does not run what its sources say after ${timeout}: ${progress.message}`, 6);
   }
+}
+
+/** The current resourceVersion of each source, by `kind/name`. */
+export type SourceVersions = ReadonlyMap<string, string>;
+
+export type Progress =
+  /** `unproved` is a warning if nothing checked that the apps loaded the edit. */
+  | { readonly kind: 'succeeded'; readonly message: string; readonly unproved: string | null }
+  /** `unseen`: the status is about older sources or an older spec. A pipeline asks right after its edit, maybe before the operator has seen it. */
+  | { readonly kind: 'unseen' | 'waits' | 'failed' | 'unprotected'; readonly message: string };
+
+/** Reads from the conditions whether the pods run the current content of the sources. */
+export function judgeProgress(policy: ReloadPolicy, versions: SourceVersions): Progress {
+  const { metadata, status = {} } = policy;
+  const { observedGeneration, observedSources = [], conditions = [], message = '' } = status;
+  const { change } = policy.spec;
+  const notSeen = (what: string): Progress => ({ kind: 'unseen', message: `the operator has not seen ${what}` });
+  if (change !== undefined && change !== status.change)
+    return notSeen(`change ${change} yet, or a source has another one in its annotation ${CHANGE}`);
+  if (observedGeneration !== metadata.generation) return notSeen('the policy yet');
+  const seen = new Map(observedSources.map(({ kind, name, resourceVersion }) => [`${kind}/${name}`, resourceVersion]));
+  const unseen = [...versions].flatMap(([source, version]) => (seen.get(source) === version ? [] : source.replace('/', ' ')));
+  if (unseen.length > 0) return notSeen(`the last edit of ${unseen.join(', ')} yet`);
+  const [ready, stalled, protection] = ['Ready', 'Stalled', 'Protected'].map((type) => conditions.find((it) => it.type === type));
+  // After an undo the pods are healthy, but they do not run the content of the sources.
+  if (stalled?.status === 'True' || status.reasons?.some(({ reason }) => reason === 'HeldByUndo')) return { kind: 'failed', message };
+  // If Ready is Unknown, nothing changes until a person acts.
+  const hasSettled = ready?.status === 'True' || ready?.status === 'Unknown';
+  if (hasSettled && protection?.status === 'False') return { kind: 'unprotected', message: protection.message };
+  return ready?.status === 'True' ? { kind: 'succeeded', message, unproved: describeUnproved(policy) } : { kind: 'waits', message };
+}
+
+/** Reads only the metadata of the sources. Missing and forbidden sources are left out. */
+export async function readSourceVersions({ kube, namespace }: Cluster, { spec, status }: ReloadPolicy): Promise<SourceVersions> {
+  // If the policy names no sources, the operator has found them in the pods.
+  const sources =
+    spec.sources.length > 0
+      ? sourcesOf(spec.sources).map((source) => ({ ...source, name: objectFor(status?.memory?.names, source) }))
+      : (status?.observedSources ?? []);
+  const found = await Promise.all(
+    sources.map(async ({ kind, name }) => {
+      const plural = kind === 'Secret' ? 'secrets' : 'configmaps';
+      const object = await kube
+        .get<{ metadata: { resourceVersion: string } }>(pathOf({ apiVersion: 'v1', plural }, { namespace, name }), { metadataOnly: true })
+        .catch(nullIfApiRefused);
+      return object === null ? [] : [[`${kind}/${name}`, object.metadata.resourceVersion] as const];
+    }),
+  );
+  return new Map(found.flat());
+}
+
+function nullIfApiRefused(error: unknown): null {
+  if (error instanceof KubeError && error.kind === 'refusal') return null;
+  throw error;
 }

@@ -9,8 +9,7 @@ import { type CallOptions, type Kube, pathOf, policiesAt } from '../../lib/kube/
 import { freezeIn } from '../../lib/policy/planned-policy.ts';
 import { MANAGER } from '../cluster/cluster.ts';
 import { getPolicy } from '../cluster/objects.ts';
-import { abort, approve, pause, promote, resume, freeze, unfreeze } from '../commands/steer.ts';
-import { retry, undo } from '../commands/undo-retry.ts';
+import { abort, approve, pause, promote, resume, freeze, unfreeze, retry, undo } from '../commands/steer.ts';
 import { type Outcome, refused } from '../terminal/outcome.ts';
 import { type OfferedAction, offeredActions, type Right } from './offered-actions.ts';
 

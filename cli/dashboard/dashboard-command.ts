@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { InvalidArgumentError, Option } from 'commander';
 import { listPolicies, listPoliciesIn, listReloads } from '../cluster/objects.ts';
 import { observePods } from '../cluster/pods.ts';
-import { onClusters } from '../commands/command.ts';
+import { multiClusterCommand } from '../commands/command.ts';
 import type { Screen } from '../show/screen.ts';
 import { done, describeError, type Outcome } from '../terminal/outcome.ts';
 import { createDashboard, type Dashboard } from './dashboard.ts';
@@ -11,7 +11,7 @@ import { policyView } from './view.ts';
 
 type Options = { readonly allNamespaces?: true; readonly port: number; readonly actions?: true; readonly output?: 'json' };
 
-export const dashboard = onClusters<Options>(
+export const dashboard = multiClusterCommand<Options>(
   {
     usage: 'dashboard',
     description:

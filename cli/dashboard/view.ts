@@ -12,7 +12,7 @@ import { rememberedIn } from '../../lib/policy/policy-status.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
 import { sayStart, sayVerdict } from '../../operator/plan/words.ts';
 import type { ObservedPod } from '../cluster/pods.ts';
-import { describeWarnings } from '../cluster/proof.ts';
+import { describeWarnings } from '../cluster/objects.ts';
 import { withEditor } from '../show/history.ts';
 import { describePod } from '../show/policy-tree.ts';
 import type { GateLine } from './gate-lines.ts';
@@ -153,7 +153,7 @@ function podView(pod: ObservedPod, status: Status): PodView {
 /** A report in place of the sidecar's log, if the status says that all pods run stable. Else null. */
 function reportFromCounts(status: Status): ObservedPod['report'] {
   const revision = stableIfAllPodsRunIt(status);
-  return revision && { running: { revision, proof: 'on stable' }, asked: null, answered: true, refused: null, trouble: null };
+  return revision && { running: { revision, proof: 'on stable' }, assignment: null, isAcknowledged: true, refused: null, trouble: null };
 }
 
 /** The stable revision, if the status counts all pods on it. Else null. */

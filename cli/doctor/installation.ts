@@ -10,8 +10,8 @@ import { CA_CONFIG_MAP } from '../../lib/pki/authority.ts';
 import { VERSION } from '../../lib/process/process.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { listPolicies } from '../cluster/objects.ts';
-import { type Operator, findOperators } from '../cluster/operators.ts';
-import { type Finding, runCheck } from './finding.ts';
+import { type Operator, findOperators, CRDS, LEASES, WEBHOOKS } from '../cluster/operators.ts';
+import { type Finding, runCheck } from './checks.ts';
 
 /** A Lease counts as abandoned after this many lease durations without a renewal. */
 const MAX_LEASE_DURATIONS = 3;
@@ -57,15 +57,13 @@ async function checkCoverage(cluster: Cluster, operators: readonly Operator[]): 
 
 async function checkOperator({ kube }: Cluster, operator: Operator): Promise<readonly Finding[]> {
   const { namespace, name, lease, webhook } = operator;
-  const leases = { apiVersion: 'coordination.k8s.io/v1', plural: 'leases' };
-  const webhooks = { apiVersion: 'admissionregistration.k8s.io/v1', plural: 'mutatingwebhookconfigurations' };
   return [
     { title: `the replicas of ${name} in ${namespace} are Ready`, problem: replicasMissing(operator) },
     await runCheck('an operator leads', async () =>
-      leaderMissing(await kube.get<Lease>(pathOf(leases, { namespace, name: lease })), operator, Date.now()),
+      leaderMissing(await kube.get<Lease>(pathOf(LEASES, { namespace, name: lease })), operator, Date.now()),
     ),
     await runCheck('the webhook gives pods the sidecar', async () =>
-      webhookMissing(await kube.get<Webhooks>(pathOf(webhooks, { name: webhook })), operator),
+      webhookMissing(await kube.get<Webhooks>(pathOf(WEBHOOKS, { name: webhook })), operator),
     ),
     { title: 'plugin and operator are of one version', problem: versionSkew(VERSION, operator) },
   ];
@@ -108,31 +106,21 @@ export function leaderMissing(lease: Lease | null, { namespace, lease: name }: O
   return `${holderIdentity} has not renewed the Lease in ${namespace} since ${renewTime}: look at the pods there, kubectl get pods -n ${namespace}`;
 }
 
-export function webhookMissing(
-  found: Webhooks | null,
-  { namespace, name: operator, webhook: name, webhookReady }: Operator,
-): string | null {
+export function webhookMissing(found: Webhooks | null, { namespace, name, webhook, webhookReady }: Operator): string | null {
   if (found === null)
-    return `there is no MutatingWebhookConfiguration ${name}: upgrade the release, which makes it, or write the sidecar into manifests by \`inject\``;
-  const hasCaBundle = found.webhooks?.every(({ clientConfig }) => clientConfig.caBundle);
-  if (hasCaBundle && webhookReady === 0)
-    return `no replica of it is Ready, so that pods start without a sidecar: kubectl describe deployment -n ${namespace} ${operator}-webhook`;
-  return hasCaBundle
-    ? null
-    : 'it has no caBundle yet, so that pods start without a sidecar: an operator that leads fills it in, so look at its log';
+    return `there is no MutatingWebhookConfiguration ${webhook}: upgrade the release, which makes it, or write the sidecar into manifests by \`inject\``;
+  if (!found.webhooks?.every(({ clientConfig }) => clientConfig.caBundle))
+    return 'it has no caBundle yet, so that pods start without a sidecar: an operator that leads fills it in, so look at its log';
+  if (webhookReady !== 0) return null;
+  return `no replica of it is Ready, so that pods start without a sidecar: kubectl describe deployment -n ${namespace} ${name}-webhook`;
 }
 
-const CRDS = { apiVersion: 'apiextensions.k8s.io/v1', plural: 'customresourcedefinitions' };
 const CRD_NAMES = ['reloadpolicies.fleetreload.dev', 'reloads.fleetreload.dev'];
 const VERSION_LABEL = 'app.kubernetes.io/version';
 
 type Labelled = { readonly metadata: { readonly name: string; readonly labels?: Readonly<Record<string, string>> } };
-type WithImages = RawPod & {
-  readonly spec?: {
-    readonly initContainers?: readonly { readonly name: string; readonly image?: string }[];
-    readonly containers?: readonly { readonly name: string; readonly image?: string }[];
-  };
-};
+type Containers = readonly { readonly name: string; readonly image?: string }[];
+type WithImages = RawPod & { readonly spec?: { readonly initContainers?: Containers; readonly containers?: Containers } };
 
 export function versionSkew(pluginVersion: string, { namespace, version }: Operator): string | null {
   if (version === null || version === pluginVersion) return null;

@@ -6,7 +6,13 @@ import { checkPod } from './pod.ts';
 import type { PodReport } from '../cluster/pods.ts';
 
 const POLICY = aPolicy(healthy);
-const WORDS: PodReport = { running: { revision: STABLE, proof: 'Confirmed' }, asked: null, answered: true, refused: null, trouble: null };
+const WORDS: PodReport = {
+  running: { revision: STABLE, proof: 'Confirmed' },
+  assignment: null,
+  isAcknowledged: true,
+  refused: null,
+  trouble: null,
+};
 const SIDECAR = { name: 'fleet-reload', restartPolicy: 'Always' };
 const POD: PodManifest = {
   metadata: { labels: { app: 'web' } },
@@ -109,7 +115,7 @@ for (const [pod, policies, report, says, message] of [
   [
     POD,
     [POLICY],
-    { ...WORDS, running: null, asked: { ...REFUSED, at: 0 } },
+    { ...WORDS, running: null, assignment: { ...REFUSED, at: 0 } },
     /^the end of its log does not say which they are/,
     'its log is too long',
   ],
@@ -118,7 +124,7 @@ for (const [pod, policies, report, says, message] of [
   [
     POD,
     [POLICY],
-    { ...WORDS, asked: { ...REFUSED, at: 0 }, refused: REFUSED },
+    { ...WORDS, assignment: { ...REFUSED, at: 0 }, refused: REFUSED },
     /^it refused 9c01d2e4b6a83f2a: nginx kept/,
     'its app refused',
   ],
@@ -131,7 +137,7 @@ for (const [pod, policies, report, says, message] of [
   });
 
 test('what it refused before is told where it is well again', () => {
-  const report = { ...WORDS, asked: { attempt: '7.r1', revision: STABLE, at: 0 }, refused: REFUSED };
+  const report = { ...WORDS, assignment: { attempt: '7.r1', revision: STABLE, at: 0 }, refused: REFUSED };
   const told = checkPod(POD, [POLICY], () => report).map(({ title }) => title);
   assert.ok(told.includes('it applied what it was asked last; before that it refused 9c01d2e4b6a83f2a: nginx kept its workers'));
   assert.ok(told.includes(`its files are those that it should run: ${STABLE}, which is stable`));

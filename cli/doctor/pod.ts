@@ -11,8 +11,9 @@ import { REVISION_ANNOTATION } from '../../lib/inject/pin.ts';
 import { INJECT_LABEL, SLOT_ANNOTATION, UNPINNABLE_ANNOTATION } from '../../lib/kube/pod-marks.ts';
 import { type RawPod, stripPod } from '../../lib/kube/pods.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
-import type { Finding } from './finding.ts';
+import type { Finding } from './checks.ts';
 import type { PodReport } from '../cluster/pods.ts';
+import { DRY_RUN_INJECTION } from '../manifests/files.ts';
 
 const HAS_SIDECAR_TITLE = 'it has the sidecar';
 
@@ -31,52 +32,32 @@ export function checkPod(
   if (selectingPolicies.length === 0)
     return [{ title: selectedTitle, problem: `none does: see spec.targets of the policies, and kubectl reload status` }];
   const strippedPod = stripPod(pod as unknown as RawPod);
+  // A policy either replaces pods (`handle.restart`) or reloads them through a sidecar. A reload by signal needs three more checks.
+  const checkForPolicy = (policy: ReloadPolicy): readonly Finding[] => {
+    if (policy.spec.handle.restart !== undefined) return checkRestartedPod(pod as unknown as RawPod, isNamespaceLabelled);
+    const sidecar = sidecarOf(policy)(strippedPod);
+    if (sidecar === null) return [explainMissingSidecar(pod, policy, selectingPolicies)];
+    const target = signalTarget(policy.spec.handle);
+    return [
+      { title: HAS_SIDECAR_TITLE, problem: null },
+      ...(target === null ? [] : [checkTargetContainer(pod, target), checkProcessNamespace(pod), checkUsers(pod, sidecar, target)]),
+      ...checkReport(getReport(sidecar), policy, sidecar),
+    ];
+  };
   const policyFindings = selectingPolicies.flatMap((policy, i) => {
     const { name } = policy.metadata;
     // The policies are sorted oldest first. In a conflict, the older policy wins.
     const conflict = selectingPolicies.slice(0, i).flatMap((older) => conflictWith(older, policy, [strippedPod]) ?? [])[0];
     if (conflict !== undefined) return [{ title: `policy ${name} has its own part of the pod`, problem: conflict }];
-    const findings = checkPodForPolicy({
-      pod,
-      policy,
-      claims: selectingPolicies,
-      sidecar: sidecarOf(policy)(strippedPod),
-      report: getReport,
-      isLabelled: isNamespaceLabelled,
-    });
+    const findings = checkForPolicy(policy);
     return selectingPolicies.length === 1 ? findings : findings.map((it) => ({ ...it, title: `${name}: ${it.title}` }));
   });
   return [{ title: selectedTitle, problem: null }, ...policyFindings];
 }
 
-type PodCheckInput = {
-  readonly pod: PodManifest;
-  readonly policy: ReloadPolicy;
-  /** All policies that select the pod. */
-  readonly claims: readonly ReloadPolicy[];
-  /** The container name of the policy's sidecar. Null if the pod has no such sidecar. */
-  readonly sidecar: string | null;
-  readonly report: (sidecar: string) => PodReport | string;
-  readonly isLabelled: boolean | null;
-};
-
-/** A policy either replaces pods (`handle.restart`) or reloads them through a sidecar. A reload by signal needs three more checks. */
-function checkPodForPolicy(input: PodCheckInput): readonly Finding[] {
-  const { pod, policy, claims: selectingPolicies, sidecar, report: getReport, isLabelled: isNamespaceLabelled } = input;
-  if (policy.spec.handle.restart !== undefined) return checkRestartedPod(pod as unknown as RawPod, isNamespaceLabelled);
-  // The other checks need the sidecar.
-  if (sidecar === null) return [explainMissingSidecar(pod, policy, selectingPolicies)];
-  const target = signalTarget(policy.spec.handle);
-  return [
-    { title: HAS_SIDECAR_TITLE, problem: null },
-    ...(target === null ? [] : [checkTargetContainer(pod, target), checkProcessNamespace(pod), checkUsers(pod, sidecar, target)]),
-    ...checkReport(getReport(sidecar), policy, sidecar),
-  ];
-}
-
 /** Tries the injection on a copy of the pod, with placeholder options, to learn whether the webhook would refuse the pod now. */
 function explainMissingSidecar(pod: PodManifest, policy: ReloadPolicy, selectingPolicies: readonly ReloadPolicy[]): Finding {
-  const injections = injectEach(pod, selectingPolicies, { image: 'sidecar', operator: 'fleet-reload:8443' });
+  const injections = injectEach(pod, selectingPolicies, DRY_RUN_INJECTION);
   const injection = injections.find((it) => it.kind !== 'none' && it.policy === policy.metadata.name) ?? injections[0];
   if (injection.kind !== 'injected') return { title: HAS_SIDECAR_TITLE, problem: injection.message };
   const problem =
@@ -114,11 +95,8 @@ function checkUsers(pod: PodManifest, sidecarName: string, { container }: Signal
   const appUser = declaredAppUser ?? annotatedUser(pod);
   if (appUser === undefined)
     return { title, problem: "only the app's image says which that is: set runAsUser in the pod's securityContext", unknown: true };
-  if (sidecarUser === appUser) return { title, problem: null };
-  return {
-    title,
-    problem: `the sidecar runs as ${sidecarUser ?? "its image's user"}, the app as ${appUser}: set one runAsUser in the pod's securityContext`,
-  };
+  const mismatch = `the sidecar runs as ${sidecarUser ?? "its image's user"}, the app as ${appUser}`;
+  return { title, problem: sidecarUser === appUser ? null : `${mismatch}: set one runAsUser in the pod's securityContext` };
 }
 
 function annotatedUser({ metadata }: PodManifest): number | undefined {
@@ -128,40 +106,31 @@ function annotatedUser({ metadata }: PodManifest): number | undefined {
 
 /**
  * Makes up to three findings from the sidecar's log: the connection to the operator, the result of the last assignment, and the running
- * revision. `asked` is the last assignment, and `trouble` says why the sidecar is disconnected or waits for files.
+ * revision. `trouble` says why the sidecar is disconnected or waits for files.
  */
 function checkReport(report: PodReport | string, policy: ReloadPolicy, sidecar: string): readonly Finding[] {
-  const [connectedTitle, appliedTitle, filesTitle] = [
-    'its sidecar is connected',
-    'it applied what it was asked last',
-    'its files are those that it should run',
-  ];
-  if (typeof report === 'string') return [{ title: connectedTitle, problem: report, unknown: true }];
-  const { running, trouble, refused, answered, asked } = report;
-  if ([running, asked, refused, trouble].every((it) => it === null))
-    return [
-      {
-        title: connectedTitle,
-        problem: 'its sidecar has said nothing of late: see whether it runs by kubectl describe pod',
-        unknown: true,
-      },
-    ];
-  const isRefused = refused !== null && refused.attempt === asked?.attempt;
+  const title = 'its sidecar is connected';
+  if (typeof report === 'string') return [{ title, problem: report, unknown: true }];
+  const { running, trouble, refused, isAcknowledged, assignment } = report;
+  if ([running, assignment, refused, trouble].every((it) => it === null))
+    return [{ title, problem: 'its sidecar has said nothing of late: see whether it runs by kubectl describe pod', unknown: true }];
+  const isRefused = refused !== null && refused.attempt === assignment?.attempt;
   const earlierRefusal = refused !== null && !isRefused ? `; before that it refused ${refused.revision}: ${oneLine(refused.message)}` : '';
   const assignmentFinding: Finding = {
-    title: appliedTitle + earlierRefusal,
-    problem: isRefused ? `it refused ${refused.revision}: ${refused.message}` : answered ? null : `${asked?.revision} is under way`,
+    title: `it applied what it was asked last${earlierRefusal}`,
+    problem: isRefused
+      ? `it refused ${refused.revision}: ${refused.message}`
+      : isAcknowledged
+        ? null
+        : `${assignment?.revision} is under way`,
   };
-  const hasAssignment = asked !== null || refused !== null;
-  return [
-    { title: connectedTitle, problem: trouble },
-    ...(hasAssignment ? [assignmentFinding] : []),
-    checkFiles(filesTitle, report, policy, sidecar),
-  ];
+  const hasAssignment = assignment !== null || refused !== null;
+  return [{ title, problem: trouble }, ...(hasAssignment ? [assignmentFinding] : []), checkFiles(report, policy, sidecar)];
 }
 
 /** Compares the revision in the sidecar's log with the policy's status. The files themselves are not read. */
-function checkFiles(title: string, { running, asked }: PodReport, { metadata, status = {} }: ReloadPolicy, sidecar: string): Finding {
+function checkFiles({ running, assignment }: PodReport, { metadata, status = {} }: ReloadPolicy, sidecar: string): Finding {
+  const title = 'its files are those that it should run';
   const { stableRevision, candidateRevision } = status;
   if (running === null)
     return { title, problem: `the end of its log does not say which they are: see all of it by kubectl logs -c ${sidecar}`, unknown: true };
@@ -170,9 +139,9 @@ function checkFiles(title: string, { running, asked }: PodReport, { metadata, st
   if (revision === candidateRevision) return { title: `${title}: ${revision}, the candidate`, problem: null };
   if (stableRevision === undefined)
     return { title: `${title}: ${revision}`, problem: `${metadata.name} has no stable yet: see why by get ${metadata.name}` };
-  const isAssignedCurrentRevision = asked !== null && [stableRevision, candidateRevision].includes(asked.revision);
+  const isAssignedCurrentRevision = assignment !== null && [stableRevision, candidateRevision].includes(assignment.revision);
   const nextStep = isAssignedCurrentRevision
-    ? `it is asked for ${asked.revision}`
+    ? `it is asked for ${assignment.revision}`
     : `it is not asked yet: see what holds it by get ${metadata.name}`;
   return { title, problem: `they are ${revision}, and stable is ${stableRevision}; ${nextStep}` };
 }
@@ -207,10 +176,8 @@ function checkOwner(pod: RawPod): Finding {
   const controller = pod.metadata.ownerReferences?.find((it) => it.controller === true);
   if (controller === undefined) return { title, problem: 'no controller makes it again: let a Deployment make it' };
   const name = pod.metadata.labels?.[ARGO_ROLLOUT_LABEL] === undefined ? `${controller.kind} ${controller.name}` : 'an Argo Rollout';
-  return {
-    title,
-    problem: `it is of ${name}, and only pods of a Deployment, a StatefulSet or a DaemonSet are replaced: it keeps its config until it ends`,
-  };
+  const rule = 'only pods of a Deployment, a StatefulSet or a DaemonSet are replaced';
+  return { title, problem: `it is of ${name}, and ${rule}: it keeps its config until it ends` };
 }
 
 /** The inject label of the pod wins over the label of its Namespace. */
@@ -220,8 +187,6 @@ function checkLabel({ metadata }: RawPod, isNamespaceLabelled: boolean | null): 
   if (podLabel === 'true' || isNamespaceLabelled === true) return { title: LABEL_TITLE, problem: null };
   if (isNamespaceLabelled === null)
     return { title: LABEL_TITLE, problem: 'you may not read the labels of its namespace, and the pod has none', unknown: true };
-  return {
-    title: LABEL_TITLE,
-    problem: `neither the pod nor its namespace has it: kubectl label namespace ${metadata.namespace} ${INJECT_LABEL}=true`,
-  };
+  const command = `kubectl label namespace ${metadata.namespace} ${INJECT_LABEL}=true`;
+  return { title: LABEL_TITLE, problem: `neither the pod nor its namespace has it: ${command}` };
 }

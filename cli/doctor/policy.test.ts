@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import { aPolicy, counts, healthy, rolling } from '../testing/objects.ts';
-import { checkPolicy, findOtherRestarts } from './policy.ts';
+import { checkPolicy, findOtherRestarts } from './checks.ts';
 import type { AnnotatedObject } from '../migrate/tools.ts';
 
 const all = { ...counts, total: 4 };

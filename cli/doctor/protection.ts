@@ -1,4 +1,7 @@
-// What is protected? One row for each workload that reads config. `kubectl reload status` prints the rows, and `doctor` sums them up.
+/**
+ * A workload is protected if a bad edit of its config would be stopped before it reaches all pods. This file makes one row for each
+ * workload that reads config. `kubectl reload status` prints the rows, and `doctor` sums them up.
+ */
 
 import { gatesIn } from '../../crds/gates/gates.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
@@ -6,7 +9,7 @@ import { sourcesOfPolicy } from '../../crds/source.ts';
 import { sourcesIn } from '../../lib/gates/errors/errors-gate.ts';
 import type { PodManifest } from '../../lib/kube/pod-spec.ts';
 import { isGenerated, isReplacing, ownedBy, takesNoPods } from '../../lib/inject/claim.ts';
-import { listInPages, pathIn, pathOf, type Resource } from '../../lib/kube/client.ts';
+import { listInPages, pathIn, type Resource, PODS } from '../../lib/kube/client.ts';
 import { INJECT_LABEL, PROTECT_LABEL } from '../../lib/kube/pod-marks.ts';
 import { type Pod, type RawPod, stripPod } from '../../lib/kube/pods.ts';
 import { WORKLOADS } from '../../lib/kube/workloads.ts';
@@ -14,10 +17,10 @@ import { indexPolicies, type Protectable, type RawProtectable, readProtectable, 
 import { isPin, pinPrefixOf, withoutDigest } from '../../lib/sources/revisions.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { listPolicies } from '../cluster/objects.ts';
-import { findOperatorNamespace } from '../cluster/operators.ts';
-import { type Finding, runCheck } from './finding.ts';
+import { findOperatorNamespace, getNamespace } from '../cluster/operators.ts';
+import { type Finding, runCheck } from './checks.ts';
 
-/** `gap` is null if a bad edit would be stopped. A gap with `isChosen` is somebody's decision, and no fault. */
+/** `gap` says what is missing, and the command that adds it. A gap with `isChosen` is somebody's decision, and no fault. */
 export type ProtectionRow = {
   readonly namespace: string;
   /** As kubectl names it: `deployment/web`. */
@@ -25,6 +28,7 @@ export type ProtectionRow = {
   readonly policies: readonly string[];
   readonly pods: number;
   readonly protectedPods: number;
+  /** What would detect a bad edit, such as `readiness` or `http gate`. */
   readonly judgedBy: readonly string[];
   readonly gap: { readonly message: string; readonly command: string; readonly isChosen?: true } | null;
 };
@@ -58,41 +62,31 @@ export async function readProtection(cluster: Cluster, everywhere = false): Prom
       template: raw.spec?.template as PodManifest,
     })),
   );
-  const [pods, system, ...workloads] = await Promise.all([
-    listAll({ apiVersion: 'v1', plural: 'pods' }, (raw: RawPod) => stripPod(raw)),
+  const [pods, operatorNamespace, ...workloads] = await Promise.all([
+    listAll(PODS, (raw: RawPod) => stripPod(raw)),
     findOperatorNamespace(cluster),
     ...workloadLists,
   ]);
-  const podsByOwner = Map.groupBy(
-    pods.filter(({ terminating, phase }) => !terminating && phase !== 'ended'),
-    (pod) => `${pod.namespace} ${pod.owner}`,
-  );
+  const livePods = pods.filter(({ terminating, phase }) => !terminating && phase !== 'ended');
+  const podsByOwner = Map.groupBy(livePods, (pod) => `${pod.namespace} ${pod.owner}`);
+  const configReaders = workloads.flat().filter(({ workload }) => workload.readsConfig);
   const rows: ProtectionRow[] = [];
-  for (const [namespace, found] of Map.groupBy(
-    workloads.flat().filter(({ workload }) => workload.readsConfig),
-    (it) => it.namespace,
-  )) {
-    if (namespace === 'kube-system' || namespace === system) continue;
-    const object = await kube
-      .get<RawProtectable>(pathOf({ apiVersion: 'v1', plural: 'namespaces' }, { name: namespace }))
-      .catch(() => null);
+  for (const [namespace, found] of Map.groupBy(configReaders, (it) => it.namespace)) {
+    if (namespace === 'kube-system' || namespace === operatorNamespace) continue;
+    const namespaceObject = await getNamespace(cluster, namespace).catch(() => null);
+    const namespaceLabels = namespaceObject && (namespaceObject.metadata.labels ?? {});
     const policiesOf = indexPolicies(policies.filter(({ metadata }) => metadata.namespace === namespace));
-    const namespaceLabels = object && (object.metadata.labels ?? {});
-    for (const it of found)
-      rows.push(
-        describeWorkload({
-          ...it,
-          namespaceLabels,
-          policies: policiesOf(it.workload),
-          pods: podsByOwner.get(`${namespace} ${it.workload.owner}`) ?? [],
-        }),
-      );
+    for (const it of found) {
+      const ownPods = podsByOwner.get(`${namespace} ${it.workload.owner}`) ?? [];
+      rows.push(describeWorkload({ ...it, namespaceLabels, policies: policiesOf(it.workload), pods: ownPods }));
+    }
   }
   return rows.toSorted((a, b) => a.namespace.localeCompare(b.namespace) || a.workload.localeCompare(b.workload));
 }
 
 export function describeWorkload(state: WorkloadState): ProtectionRow {
   const { namespace, workload, template, policies, pods } = state;
+  // The other policies only observe, or are leaving.
   const enforcing = policies.filter((policy) => !takesNoPods(policy));
   const isOwnedByEach = enforcing.map(ownedBy);
   const name = `${workload.ref.kind.toLowerCase()}/${workload.ref.name}`;
@@ -121,21 +115,19 @@ function judgesOf({ spec: { gates, handle } }: ReloadPolicy, template: PodManife
 }
 
 /** The first thing that is missing. The checks are in the order in which a user must mend them. */
-function findGap(
-  { namespace, namespaceLabels, workload, policies, pods }: WorkloadState,
-  name: string,
-  enforcing: readonly ReloadPolicy[],
-): ProtectionRow['gap'] {
+function findGap(state: WorkloadState, name: string, enforcing: readonly ReloadPolicy[]): ProtectionRow['gap'] {
+  const { namespace, namespaceLabels, workload, policies, pods } = state;
   const gap = (message: string, command: string) => ({
     message,
     command: `kubectl ${command}${command.startsWith('label') ? '' : ` -n ${namespace}`}`,
   });
   const restart = `rollout restart ${name}`;
+  // A pinned pod refers to immutable copies of its sources. If no policy follows such a source, the pod never gets an edit of it.
   const followed = new Set(policies.filter((it) => it.spec.mode !== 'Observe').flatMap((it) => sourcesOfPolicy(it).map(pinPrefixOf)));
-  const isStale = ({ slot, refersTo = [] }: Pod) =>
+  const hasOrphanedPin = ({ slot, refersTo = [] }: Pod) =>
     slot !== undefined && refersTo.some((ref) => isPin(ref) && !followed.has(withoutDigest(ref)));
   const protect = `label namespace ${namespace} ${PROTECT_LABEL}=true --overwrite`;
-  if (policies.every(({ status }) => status?.stableRevision !== undefined) && pods.some(isStale))
+  if (policies.every(({ status }) => status?.stableRevision !== undefined) && pods.some(hasOrphanedPin))
     return gap('pods are pinned to config that no policy follows', restart);
 
   const [first] = policies;

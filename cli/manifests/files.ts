@@ -4,11 +4,12 @@ import { z } from 'zod';
 import { readFileSync } from 'node:fs';
 import { Option } from 'commander';
 import { Misuse, describeError } from '../terminal/outcome.ts';
-import { parseManifests } from './yaml-documents.ts';
+import { parseManifests, type Manifest } from './yaml-documents.ts';
 import { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { checkExpressions } from '../../crds/re2.ts';
 import { tooLarge } from '../../lib/policy/read-policy.ts';
 import type { PodManifest } from '../../lib/kube/pod-spec.ts';
+import { isObject } from '../../lib/text/json.ts';
 
 export type ManifestFile = { readonly name: string; readonly text: string };
 
@@ -27,27 +28,53 @@ function withFileName<T>(name: string, read: () => T): T {
 }
 
 export function fileOption(description = 'a file of manifests, or - for stdin; repeatable'): Option {
-  return new Option('-f, --filename <file>', description).argParser(appended);
+  return new Option('-f, --filename <file>', description).argParser(collectValues);
 }
 
 /** The parser of a repeatable option: it collects the values in a list. */
-export function appended(value: string, before: readonly string[] | undefined): readonly string[] {
+export function collectValues(value: string, before: readonly string[] | undefined): readonly string[] {
   return [...(before ?? []), value];
 }
 
 /** An object from a file. `location` is such as `web.yaml, document 2`. */
 export type LocatedObject = { readonly location: string; readonly value: unknown };
 
+/** Splits a file into its YAML documents. Throws `Misuse` for invalid YAML. */
+export function parseDocuments({ name, text }: ManifestFile): readonly (Manifest & LocatedObject)[] {
+  return withFileName(name, () => parseManifests(text)).map((manifest, i) => ({ ...manifest, location: `${name}, document ${i + 1}` }));
+}
+
 /** Parses the objects of all files, and unpacks each `List`. Throws `Misuse` for invalid YAML. */
 export function parseObjects(files: readonly ManifestFile[]): readonly LocatedObject[] {
-  return files.flatMap(({ name, text }) =>
-    withFileName(name, () => parseManifests(text)).flatMap(({ value }, i): readonly LocatedObject[] => {
-      const location = `${name}, document ${i + 1}`;
-      const { kind, items } = (value ?? {}) as { kind?: unknown; items?: unknown };
-      return kind === 'List' && Array.isArray(items) ? items.map((it: unknown) => ({ location, value: it })) : [{ location, value }];
-    }),
-  );
+  return files.flatMap(parseDocuments).flatMap(unpackList);
 }
+
+/** Like `parseDocuments`, but adds the error of an invalid file to `problems`, so that a command can report all files. */
+export function parseOrReport(file: ManifestFile, problems: string[]): ReturnType<typeof parseDocuments> {
+  try {
+    return parseDocuments(file);
+  } catch (error) {
+    problems.push(describeError(error));
+    return [];
+  }
+}
+
+/** `kubectl get -o yaml` wraps several objects in a `List`. */
+export function isList(object: unknown): object is { readonly items: readonly unknown[] } {
+  return isObject(object) && object['kind'] === 'List' && Array.isArray(object['items']);
+}
+
+export function unpackList({ location, value }: LocatedObject): readonly LocatedObject[] {
+  return (isList(value) ? value.items : [value]).map((item) => ({ location, value: item }));
+}
+
+/** An object in a file may have no namespace. Then it matches every namespace. */
+export function sameNamespace({ metadata }: ReloadPolicy, namespace: string | undefined): boolean {
+  return metadata.namespace === '' || namespace === undefined || metadata.namespace === namespace;
+}
+
+/** The options for an injection whose pod is not used: the caller only asks whether the webhook would refuse the pod. */
+export const DRY_RUN_INJECTION = { image: 'sidecar', operator: 'fleet-reload:8443' };
 
 /** `policy` is null if the schema rejects the object. `problems` has one sentence for each error. */
 type ParsedPolicy = { readonly policy: ReloadPolicy | null; readonly problems: readonly string[] };
@@ -106,7 +133,7 @@ export type PodTemplateRef = {
   /** A Deployment's `progressDeadlineSeconds`. */
   readonly deadlineSeconds?: number | undefined;
   /** Returns a copy of the object with another pod template. */
-  readonly with: (pod: PodManifest) => unknown;
+  readonly withPod: (pod: PodManifest) => unknown;
 };
 
 const TEMPLATE_PATHS: Readonly<Record<string, readonly string[]>> = {
@@ -152,13 +179,8 @@ export function findPodTemplate(object: unknown): PodTemplateRef | string | null
   const issue = PodShape.safeParse(pod).error?.issues[0];
   if (issue) return `${label}: ${[...path, ...issue.path].join('.')}: ${issue.message}`;
   const deadlineSeconds = Number(valueAt(object, ['spec', 'progressDeadlineSeconds'])) || undefined;
-  return {
-    label,
-    namespace: metadata.namespace,
-    deadlineSeconds,
-    pod: pod as PodManifest,
-    with: (other) => replaceAt(object, path, other),
-  };
+  const withPod = (other: PodManifest) => replaceAt(object, path, other);
+  return { label, namespace: metadata.namespace, deadlineSeconds, pod: pod as PodManifest, withPod };
 }
 
 function replaceAt(object: unknown, [key, ...path]: readonly string[], value: unknown): unknown {

@@ -1,3 +1,8 @@
+/**
+ * `kubectl reload lint` checks the ReloadPolicies in files, alone and against the workloads and sources in the same files.
+ * An object that is in no file is no mistake: it may be in the cluster.
+ */
+
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { sourcesOf, withoutHash } from '../../crds/source.ts';
 import { isReplacing, replacesPods } from '../../lib/inject/claim.ts';
@@ -5,9 +10,18 @@ import { injectEach } from '../../lib/inject/inject.ts';
 import { warnOfDeadline } from '../../lib/kube/replica-sets.ts';
 import { selects } from '../../lib/kube/selector.ts';
 import { windowOf } from '../../lib/policy/planned-policy.ts';
-import { provesEdits } from '../cluster/proof.ts';
-import { type Outcome, describeError } from '../terminal/outcome.ts';
-import { type ManifestFile, parseObjects, type LocatedObject, parsePolicy, type PodTemplateRef, findPodTemplate } from './files.ts';
+import { provesEdits } from '../cluster/objects.ts';
+import { type Outcome, done, misused, refused } from '../terminal/outcome.ts';
+import {
+  type ManifestFile,
+  parsePolicy,
+  type PodTemplateRef,
+  findPodTemplate,
+  DRY_RUN_INJECTION,
+  parseOrReport,
+  sameNamespace,
+  unpackList,
+} from './files.ts';
 
 /**
  * Finds invalid policies, and valid policies with likely mistakes. Exit codes: 1 a mistake; 2 a file is wrong or has no policy; 3 nothing
@@ -15,46 +29,43 @@ import { type ManifestFile, parseObjects, type LocatedObject, parsePolicy, type 
  */
 export function lintFiles(files: readonly ManifestFile[]): Outcome {
   const problems: string[] = [];
-  const objects = files.flatMap((file) => parseFile(file, problems));
-  const policies = objects.flatMap(({ location, value }) => {
+  const objects = files.flatMap((file) => parseOrReport(file, problems)).flatMap(unpackList);
+  if (problems.length > 0) return misused(problems);
+  const parsedPolicies = objects.flatMap(({ location, value }) => {
     const parsed = parsePolicy(value);
     return parsed === null ? [] : [{ location, ...parsed }];
   });
+  if (parsedPolicies.length === 0) return misused('there is no ReloadPolicy in the files');
+  const policies = parsedPolicies.flatMap(({ location, policy }) => (policy ? [{ ...policy, location }] : []));
   const templates = objects.flatMap(({ location, value }) => {
     const template = findPodTemplate(value);
-    return template === null || typeof template === 'string' ? [] : [{ location, template }];
+    return template === null || typeof template === 'string' ? [] : [{ ...template, location }];
   });
+  const sources = objects.map(({ value }) => (value ?? {}) as Source);
+  const checkEachPolicy = (check: (policy: ReloadPolicy) => readonly string[]) =>
+    policies.flatMap((policy) => check(policy).map((message) => `${policy.location}: ReloadPolicy ${policy.metadata.name}: ${message}`));
+
   const mistakes = [
-    ...problems,
-    ...policies.flatMap((it) => it.problems.map((message) => `${it.location}: ${message}`)),
-    ...findMistakes({
-      policies: policies.flatMap(({ location, policy }) => (policy ? [{ location, policy }] : [])),
-      templates,
-      sources: objects.filter(({ value }) => ['ConfigMap', 'Secret'].includes(kindOf(value))),
-    }),
+    ...parsedPolicies.flatMap((it) => it.problems.map((message) => `${it.location}: ${message}`)),
+    // The API server would accept the following mistakes.
+    ...checkEachPolicy((policy) => [...windowMistakes(policy), ...selectorMistakes(policy, templates), ...sourceMistakes(policy, sources)]),
+    ...templates.flatMap((it) => templateMistakes(it, policies).map((message) => `${it.location}: ${it.label} ${message}`)),
   ];
-  if (problems.length > 0) return { exitCode: 2, stdout: '', stderr: problems };
-  if (policies.length === 0) return { exitCode: 2, stdout: '', stderr: ['there is no ReloadPolicy in the files'] };
-  if (mistakes.length > 0) return { exitCode: 1, stdout: '', stderr: mistakes };
-  const warnings = policies.flatMap(({ location, policy }) =>
-    policy === null
-      ? []
-      : [...findWarnings(policy, templates), ...findShortDeadlines(policy, templates)].map(
-          (it) => `${location}: ReloadPolicy ${policy.metadata.name}: ${it}\n`,
-        ),
-  );
-  const summary = `${policies.length === 1 ? '1 policy' : `${policies.length} policies`}: nothing to mend\n`;
-  return { exitCode: warnings.length > 0 ? 3 : 0, stdout: summary + warnings.join(''), stderr: [] };
+  if (mistakes.length > 0) return refused(mistakes);
+  const warnings = checkEachPolicy((policy) => {
+    const selected = templates.filter((template) => selectsTemplate(policy, template));
+    return [...findWeakChecks(policy, selected), ...findShortDeadlines(policy, selected)];
+  });
+  const summary = `${policies.length === 1 ? '1 policy' : `${policies.length} policies`}: nothing to mend`;
+  return { ...done([summary, ...warnings].join('\n')), exitCode: warnings.length > 0 ? 3 : 0 };
 }
 
 type Probed = { readonly readinessProbe?: { readonly httpGet?: { readonly path?: string } } };
 
 /** A reloaded app needs `handle.verify`. A replaced pod always runs the edit, so it needs a gate that sees more than its probe. */
-function findWarnings(policy: ReloadPolicy, templates: readonly LocatedTemplate[]): readonly string[] {
+function findWeakChecks(policy: ReloadPolicy, templates: readonly PodTemplateRef[]): readonly string[] {
   const { errors, http = [] } = policy.spec.gates;
-  const probedPaths = selectedBy(policy, templates).flatMap(({ template }) =>
-    template.pod.spec.containers.map((it) => (it as Probed).readinessProbe?.httpGet?.path),
-  );
+  const probedPaths = templates.flatMap(({ pod }) => pod.spec.containers.map((it) => (it as Probed).readinessProbe?.httpGet?.path));
   const repeatedProbes = http
     .filter(({ path, expect }) => expect === undefined && probedPaths.includes(path))
     .map(({ name, path }) => `gate ${name} asks ${path}, as the readiness probe does: ask a path that uses the config, or remove the gate`);
@@ -65,82 +76,43 @@ function findWarnings(policy: ReloadPolicy, templates: readonly LocatedTemplate[
     : ['without a gate, an edit that leaves the probes green reaches all pods: set gates.errors.mode to Enforce, or add another gate'];
 }
 
-function findShortDeadlines(policy: ReloadPolicy, templates: readonly LocatedTemplate[]): readonly string[] {
-  return selectedBy(policy, templates).flatMap(({ template: { label, deadlineSeconds = 600 } }) =>
-    label.startsWith('Deployment ') ? warnOfDeadline(policy.spec, label, deadlineSeconds) : [],
-  );
-}
-
-function selectedBy(policy: ReloadPolicy, templates: readonly LocatedTemplate[]): readonly LocatedTemplate[] {
-  return templates.filter(({ template }) => sameNamespace(policy, template.namespace) && selectsTemplate(policy, template));
-}
-
-function parseFile(file: ManifestFile, problems: string[]): readonly LocatedObject[] {
-  try {
-    return parseObjects([file]);
-  } catch (error) {
-    problems.push(describeError(error));
-    return [];
-  }
-}
-
-function kindOf(value: unknown): string {
-  const { kind } = (value ?? {}) as { kind?: unknown };
-  return typeof kind === 'string' ? kind : '';
-}
-
-type LocatedPolicy = { readonly location: string; readonly policy: ReloadPolicy };
-type LocatedTemplate = { readonly location: string; readonly template: PodTemplateRef };
-type Files = {
-  readonly policies: readonly LocatedPolicy[];
-  readonly templates: readonly LocatedTemplate[];
-  readonly sources: readonly LocatedObject[];
-};
-
-/** These values are placeholders: lint ignores the injected pod. */
-const PLACEHOLDER_OPTIONS = { image: 'sidecar', operator: 'fleet-reload:8443' };
-
-/** Finds mistakes that the API server would accept. An object that is in no file is no mistake: it may be in the cluster. */
-function findMistakes(files: Files): readonly string[] {
-  return [
-    ...files.policies.flatMap((it) => [...windowMistakes(it), ...selectorMistakes(it, files), ...sourceMistakes(it, files)]),
-    ...files.templates.flatMap((it) => templateMistakes(it, files)),
-  ];
+function findShortDeadlines({ spec }: ReloadPolicy, templates: readonly PodTemplateRef[]): readonly string[] {
+  const deployments = templates.filter(({ label }) => label.startsWith('Deployment '));
+  return deployments.flatMap(({ label, deadlineSeconds = 600 }) => warnOfDeadline(spec, label, deadlineSeconds));
 }
 
 /** The API server cannot validate a cron expression or a time zone. */
-function windowMistakes({ location, policy }: LocatedPolicy): readonly string[] {
-  const windows = windowOf(policy.spec.windows, 0);
-  return windows.kind === 'mistake' ? [`${location}: ReloadPolicy ${policy.metadata.name}: ${windows.message}`] : [];
+function windowMistakes({ spec }: ReloadPolicy): readonly string[] {
+  const windows = windowOf(spec.windows, 0);
+  return windows.kind === 'mistake' ? [windows.message] : [];
 }
 
-function selectorMistakes({ location, policy }: LocatedPolicy, { templates }: Files): readonly string[] {
-  const templatesInNamespace = templates.filter(({ template }) => sameNamespace(policy, template.namespace));
-  if (templatesInNamespace.length === 0 || templatesInNamespace.some(({ template }) => selectsTemplate(policy, template))) return [];
-  const mistake = policy.spec.targets.selector
-    ? 'spec.targets.selector selects none of the pods in the files: give it labels of a pod template'
-    : `spec.targets.workload is none of the workloads in the files: they have ${templatesInNamespace.map(({ template }) => template.label).join(', ')}`;
-  return [`${location}: ReloadPolicy ${policy.metadata.name}: ${mistake}`];
+function selectorMistakes(policy: ReloadPolicy, templates: readonly PodTemplateRef[]): readonly string[] {
+  const inNamespace = templates.filter(({ namespace }) => sameNamespace(policy, namespace));
+  if (inNamespace.length === 0 || inNamespace.some((template) => selectsTemplate(policy, template))) return [];
+  if (policy.spec.targets.selector)
+    return ['spec.targets.selector selects none of the pods in the files: give it labels of a pod template'];
+  return [`spec.targets.workload is none of the workloads in the files: they have ${inNamespace.map(({ label }) => label).join(', ')}`];
 }
 
-function sourceMistakes({ location, policy }: LocatedPolicy, { sources }: Files): readonly string[] {
+function sourceMistakes(policy: ReloadPolicy, sources: readonly Source[]): readonly string[] {
   return sourcesOf(policy.spec.sources).flatMap(({ kind, name, keys }) => {
-    const source = sources
-      .map(({ value }) => value as Source)
-      .find((it) => it.kind === kind && withoutHash(it.metadata?.name ?? '') === name && sameNamespace(policy, it.metadata?.namespace));
+    const source = sources.find(
+      (it) => it.kind === kind && withoutHash(it.metadata?.name ?? '') === name && sameNamespace(policy, it.metadata?.namespace),
+    );
     if (source === undefined) return [];
     const existingKeys = new Set([source.data, source.stringData, source.binaryData].flatMap((data) => Object.keys(data ?? {})));
     const missing = (keys ?? []).filter((key) => !existingKeys.has(key));
-    const label = `${location}: ReloadPolicy ${policy.metadata.name}: ${kind} ${name}`;
+    // A source with a hash in its name, as from Kustomize, may be immutable: each edit is a new object.
+    const isImmutable = source.immutable === true && source.metadata?.name === name;
     return [
-      ...missing.map((key) => `${label} has no key ${key}: it has ${[...existingKeys].join(', ') || 'none'}`),
-      ...(source.immutable === true && source.metadata?.name === name
-        ? [`${label} is immutable: no edit of it can ever be rolled out`]
-        : []),
+      ...missing.map((key) => `${kind} ${name} has no key ${key}: it has ${[...existingKeys].join(', ') || 'none'}`),
+      ...(isImmutable ? [`${kind} ${name} is immutable: no edit of it can ever be rolled out`] : []),
     ];
   });
 }
 
+/** Any object from a file. The fields are those of a ConfigMap or Secret. */
 type Source = {
   readonly kind: string;
   readonly metadata?: { readonly name?: string; readonly namespace?: string };
@@ -150,25 +122,16 @@ type Source = {
   readonly immutable?: boolean;
 };
 
-function templateMistakes({ location, template }: LocatedTemplate, { policies }: Files): readonly string[] {
-  const selectingPolicies = policies
-    .map(({ policy }) => policy)
-    .filter((policy) => sameNamespace(policy, template.namespace) && selectsTemplate(policy, template));
+function templateMistakes(template: PodTemplateRef, policies: readonly ReloadPolicy[]): readonly string[] {
+  const selectingPolicies = policies.filter((policy) => selectsTemplate(policy, template));
   if (selectingPolicies.length === 0) return [];
   const replacing = selectingPolicies.filter(replacesPods).map(({ metadata }) => metadata.name);
-  const refused = injectEach(template.pod, selectingPolicies, PLACEHOLDER_OPTIONS, template.label).flatMap((it) =>
-    it.kind === 'refused' ? [`${location}: ${template.label} is refused by policy ${it.policy}: ${it.message}`] : [],
+  const refusals = injectEach(template.pod, selectingPolicies, DRY_RUN_INJECTION, template.label).flatMap((it) =>
+    it.kind === 'refused' ? [`is refused by policy ${it.policy}: ${it.message}`] : [],
   );
-  return replacing.length > 1
-    ? [`${location}: ${template.label} is restarted by ${replacing.join(' and ')}: only the oldest of them does it`, ...refused]
-    : refused;
+  return replacing.length > 1 ? [`is restarted by ${replacing.join(' and ')}: only the oldest of them does it`, ...refusals] : refusals;
 }
 
-function selectsTemplate({ spec }: ReloadPolicy, { pod, label }: PodTemplateRef): boolean {
-  return selects(spec.targets, { labels: pod.metadata?.labels ?? {}, owner: label });
-}
-
-/** An object without a namespace matches every namespace. */
-function sameNamespace({ metadata }: ReloadPolicy, namespace: string | undefined): boolean {
-  return metadata.namespace === '' || namespace === undefined || metadata.namespace === namespace;
+function selectsTemplate(policy: ReloadPolicy, { pod, label, namespace }: PodTemplateRef): boolean {
+  return sameNamespace(policy, namespace) && selects(policy.spec.targets, { labels: pod.metadata?.labels ?? {}, owner: label });
 }

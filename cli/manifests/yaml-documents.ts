@@ -15,6 +15,7 @@ import {
   type YAMLMap,
   type YAMLSeq,
 } from 'yaml';
+import { parseJson } from '../../lib/text/json.ts';
 
 /** One document of a file. `text` is its part of the file, with the comments before it. */
 export type Manifest = { readonly document: Document.Parsed; readonly text: string; readonly value: unknown };
@@ -47,7 +48,7 @@ export function parseManifests(text: string): readonly Manifest[] {
 export function editDocument({ document, text, value }: Manifest, wanted: unknown): string {
   if (isDeepStrictEqual(value, wanted)) return text;
   const start = /^---\s+/.exec(text)?.[0] ?? '';
-  if (isJson(text.slice(start.length))) return `${start}${JSON.stringify(wanted, null, 2)}\n`;
+  if (parseJson(text.slice(start.length)) !== undefined) return `${start}${JSON.stringify(wanted, null, 2)}\n`;
   document.contents = changeNode(document, document.contents, wanted) as typeof document.contents;
   const written = document.toString({
     lineWidth: 0,
@@ -56,15 +57,6 @@ export function editDocument({ document, text, value }: Manifest, wanted: unknow
     indentSeq: !/^( *)[^\s#-].*\n(?: *(?:#.*)?\r?\n)*\1- /m.test(text),
   });
   return text.includes('\r\n') ? written.replaceAll('\n', '\r\n') : written;
-}
-
-function isJson(text: string): boolean {
-  try {
-    JSON.parse(text);
-    return true;
-  } catch {
-    return false;
-  }
 }
 
 /** Kubernetes treats a null field as absent. */

@@ -4,25 +4,16 @@ import { stringify } from 'yaml';
 import { API_VERSION } from '../../crds/kind.ts';
 import { SOURCES_MAX } from '../../crds/source.ts';
 import { referencesIn } from '../../lib/kube/pod-spec.ts';
-import type { Outcome } from '../terminal/outcome.ts';
+import { type Outcome, refused } from '../terminal/outcome.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { pathOf } from '../../lib/kube/client.ts';
 import { isKube } from '../../lib/kube/errors.ts';
 import { type ToolSetup, type AnnotatedObject, readReloader, readSpring, readWave } from './tools.ts';
+import { WORKLOADS } from '../../lib/kube/workloads.ts';
 
-/** To support another tool, add its reader to tools.ts, and an entry here. */
-const TOOL_READERS: readonly ((workload: AnnotatedObject, objects: readonly AnnotatedObject[]) => ToolSetup | null)[] = [
-  readReloader,
-  readWave,
-  readSpring,
-];
-
-/** These kinds recreate their pods, so a policy can replace the pods in waves. */
-const REPLACEABLE_KINDS = ['Deployment', 'StatefulSet', 'DaemonSet'];
-
-/** The setup of each tool that acts on this workload, in the order of `TOOL_READERS`. */
+/** The setup of each tool that acts on this workload. To support another tool, add its reader to tools.ts, and to this list. */
 export function findToolSetups(workload: AnnotatedObject, objects: readonly AnnotatedObject[]): readonly ToolSetup[] {
-  return TOOL_READERS.flatMap((read) => read(workload, objects) ?? []);
+  return [readReloader, readWave, readSpring].flatMap((read) => read(workload, objects) ?? []);
 }
 
 /** Prints policies that replace the other tools, as YAML. stderr lists settings without an equivalent. The exit code is 1 if no tool is found. */
@@ -34,11 +25,7 @@ export function migrateObjects(objects: readonly AnnotatedObject[]): Outcome {
     return setup === undefined ? [] : [{ setup, others }];
   });
   if (found.length === 0)
-    return {
-      exitCode: 1,
-      stdout: '',
-      stderr: ['no workload has annotations of Stakater Reloader or wave, and no source those of the Spring watcher'],
-    };
+    return refused('no workload has annotations of Stakater Reloader or wave, and no source those of the Spring watcher');
   const policies: object[] = [];
   const stderr: string[] = [];
   for (const { setup, others } of found) {
@@ -56,7 +43,8 @@ export function migrateObjects(objects: readonly AnnotatedObject[]): Outcome {
 }
 
 function explainNoPolicy({ workload, sources }: ToolSetup): string | null {
-  if (!REPLACEABLE_KINDS.includes(workload.kind)) return `each pod of a ${workload.kind} reads its config as it starts`;
+  // A policy replaces pods in waves, so their workload must recreate them.
+  if (!WORKLOADS.some(({ kind }) => kind === workload.kind)) return `each pod of a ${workload.kind} reads its config as it starts`;
   if (workload.spec?.selector === undefined) return 'it has no spec.selector';
   if (sources.length === 0) return 'its pods refer to none of the ConfigMaps and Secrets that it is restarted for';
   return sources.length > SOURCES_MAX ? `it has ${sources.length} sources, and a policy takes ${SOURCES_MAX}: write two` : null;
@@ -98,9 +86,7 @@ export function nameOf({ kind, metadata }: AnnotatedObject): string {
 }
 
 const KINDS = [
-  { kind: 'Deployment', apiVersion: 'apps/v1', plural: 'deployments' },
-  { kind: 'StatefulSet', apiVersion: 'apps/v1', plural: 'statefulsets' },
-  { kind: 'DaemonSet', apiVersion: 'apps/v1', plural: 'daemonsets' },
+  ...WORKLOADS.map((workload) => ({ ...workload, apiVersion: 'apps/v1' })),
   { kind: 'Service', apiVersion: 'v1', plural: 'services' },
   { kind: 'ConfigMap', apiVersion: 'v1', plural: 'configmaps' },
   { kind: 'Secret', apiVersion: 'v1', plural: 'secrets' },

@@ -46,6 +46,10 @@ function isTrue(text: string | undefined): boolean {
   return text?.toLowerCase() === 'true';
 }
 
+function describeUnusedSource(source: string): string {
+  return `it restarts for ${source}, which its pods neither mount nor take variables from: a policy restarts pods for what they refer to`;
+}
+
 const RELOADER = 'reloader.stakater.com';
 
 /** Reloader's word for each kind, as in `configmap.reloader.stakater.com/reload` and `configmaps.exclude.reloader.stakater.com/reload`. */
@@ -72,10 +76,7 @@ export function readReloader(workload: AnnotatedObject, objects: readonly Annota
     const patterns = list(annotations[`${word}.${RELOADER}/reload`] ?? '');
     const ofKind = references.filter((source) => source.startsWith(`${kind}/`));
     for (const pattern of patterns)
-      if (!ofKind.some((source) => matchesName(source, pattern)))
-        gaps.push(
-          `it restarts for ${kind} ${pattern}, which its pods neither mount nor take variables from: a policy restarts pods for what they refer to`,
-        );
+      if (!ofKind.some((source) => matchesName(source, pattern))) gaps.push(describeUnusedSource(`${kind} ${pattern}`));
     // The first rule that applies decides: `ignore` on the source, a name in `reload`, a name in `exclude`, then `auto` or `search`.
     return ofKind.filter((source) => {
       if (isTrue(annotationsOf(source)[`${RELOADER}/ignore`])) return false;
@@ -116,11 +117,7 @@ export function readWave(workload: AnnotatedObject): ToolSetup | null {
     ...list(annotations[`${WAVE}/extra-configmaps`] ?? '').map((name) => `ConfigMap ${name}`),
     ...list(annotations[`${WAVE}/extra-secrets`] ?? '').map((name) => `Secret ${name}`),
   ].filter((name) => !sources.includes(name.replace(' ', '/')));
-  const gaps = extra.map(
-    (name) =>
-      `it restarts for ${name}, which its pods neither mount nor take variables from: a policy restarts pods for what they refer to`,
-  );
-  return { tool: 'wave', workload, sources, handle: { restart: {} }, gaps };
+  return { tool: 'wave', workload, sources, handle: { restart: {} }, gaps: extra.map(describeUnusedSource) };
 }
 
 /** `word` names the kind in annotations. `mark` is the label that tells the watcher to watch a source. */

@@ -78,7 +78,7 @@ for (const [gates, answers, says, message] of [
     const policy = aPolicy({ ...healthy, gates: [{ name: 'errors', verdict: 'Pass', message: 'holds' }] }, 'web', { gates });
     const [gate, ...more] = await previewGates(api(answers), policy, [pod('a'), pod('b'), pod('no-sidecar', false)]);
     assert.deepEqual(
-      [gate?.now, more.map(({ now }) => now)],
+      [gate?.result, more.map(({ result }) => result)],
       [says, ['pods with the edit must not fail more requests than pods on stable']],
     );
   });
@@ -86,12 +86,12 @@ for (const [gates, answers, says, message] of [
 test('where no pod has an address yet, nobody is asked', async () => {
   const policy = aPolicy(healthy, 'web', { gates: { http: [health], errors: { mode: 'Disabled' } } });
   assert.deepEqual(await previewGates(api({}), policy, [{ ...pod('a'), ip: null }]), [
-    { name: 'health', now: 'there is no pod to ask now' },
+    { name: 'health', result: 'there is no pod to ask now' },
   ]);
 });
 
 test('pods without a sidecar are asked where the policy replaces pods', async () => {
   const policy = aPolicy(healthy, 'web', { handle: { restart: {} }, gates: { http: [health] } });
   const previews = await previewGates(api({ [`${PODS}/a:8080/proxy/healthz?full`]: 'ok' }), policy, [pod('a', false)]);
-  assert.equal(previews.find(({ name }) => name === 'health')?.now, 'holds now, of 1 pod asked');
+  assert.equal(previews.find(({ name }) => name === 'health')?.result, 'holds now, of 1 pod asked');
 });

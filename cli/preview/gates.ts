@@ -1,6 +1,6 @@
 // Measures a policy's gates once, from the CLI, so that `kubectl reload plan` can show whether they would pass now.
 
-import type { GateName, GatesSpec } from '../../crds/gates/gates.ts';
+import type { GatesSpec } from '../../crds/gates/gates.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Gate as Measurable } from '../../lib/gates/gate.ts';
 import { httpGate } from '../../lib/gates/http/http.ts';
@@ -16,8 +16,8 @@ import { faultIn } from '../../operator/plan/steps/measured-gates.ts';
 import { parseServiceHost, createPodProxy, createServiceProxy } from '../cluster/proxy.ts';
 import { describeError } from '../terminal/outcome.ts';
 
-/** A measured gate. `now` is a sentence about its current result, or says why the CLI cannot measure it. */
-export type GatePreview = { readonly name: string; readonly now: string };
+/** A measured gate. `result` is a sentence about its current result, or says why the CLI cannot measure it. */
+export type GatePreview = { readonly name: string; readonly result: string };
 
 type HttpSpec = NonNullable<GatesSpec['http']>[number];
 type MetricsSpec = NonNullable<GatesSpec['metrics']>[number];
@@ -33,38 +33,26 @@ export async function previewGates(kube: Kube, policy: ReloadPolicy, pods: reado
   return await Promise.all(
     mapGates(policy.spec.gates, async (gate, entry, kind) => {
       const { name } = gate.plan(entry);
-      const measureFromCli = MEASURE_BY_KIND[kind];
-      const result =
-        measureFromCli === undefined
-          ? `it is measured in each bake and no sooner${describeLastBake(policy, name)}`
-          : measureFromCli(kube, policy, entry, samplePods);
-      return { name, now: await result };
+      const describe = async () => {
+        // The CLI can measure two kinds, through the API server's proxy.
+        if (kind === 'http') return await measureHttp(kube, policy, entry as HttpSpec, samplePods);
+        if (kind === 'metrics') return await measureMetrics(kube, policy, entry as MetricsSpec, samplePods);
+        if (kind === 'errors') return 'pods with the edit must not fail more requests than pods on stable';
+        return `it is measured in each bake and no sooner${describeLastBake(policy, name)}`;
+      };
+      return { name, result: await describe() };
     }),
   );
 }
-
-type Measure = (kube: Kube, policy: ReloadPolicy, entry: unknown, pods: readonly Pod[]) => Promise<string>;
-
-/** The CLI can measure these kinds through the API server's proxy. */
-const MEASURE_BY_KIND: Readonly<Partial<Record<GateName, Measure>>> = {
-  http: (kube, policy, entry, pods) => measureHttp(kube, policy, entry as HttpSpec, pods),
-  errors: async () => 'pods with the edit must not fail more requests than pods on stable',
-  metrics: (kube, policy, entry, pods) => measureMetrics(kube, policy, entry as MetricsSpec, pods),
-};
 
 async function measureHttp(kube: Kube, policy: ReloadPolicy, spec: HttpSpec, pods: readonly Pod[]): Promise<string> {
   if (pods.length === 0) return 'there is no pod to ask now';
   if (spec.auth !== undefined || spec.ca !== undefined) return describeOperatorOnly(policy, spec.name, 'the pods have its login or its CA');
   const ask = createPodProxy(kube, policy.metadata.namespace);
   // `inTurn` limits concurrent requests. `askPod` would go through a sidecar, which the CLI cannot reach.
-  const gate = httpGate(spec, {
-    kube,
-    ask,
-    podOf: podOf(pods),
-    inTurn: slots(1),
-    askPod: () => Promise.resolve('it does not answer through the API server'),
-  });
-  return await measureAndJudge(gate, policy, pods, `holds now, of ${pods.length} ${pods.length === 1 ? 'pod' : 'pods'} asked`);
+  const askPod = () => Promise.resolve('it does not answer through the API server');
+  const gate = httpGate(spec, { kube, ask, podOf: createPodLookup(pods), inTurn: slots(1), askPod });
+  return await measureAndJudge(gate, policy, pods, () => `holds now, of ${pods.length} ${pods.length === 1 ? 'pod' : 'pods'} asked`);
 }
 
 async function measureMetrics(kube: Kube, policy: ReloadPolicy, spec: MetricsSpec, pods: readonly Pod[]): Promise<string> {
@@ -77,7 +65,7 @@ async function measureMetrics(kube: Kube, policy: ReloadPolicy, spec: MetricsSpe
   // The CA is left out: the API server's proxy accepts any certificate of a Service.
   const gate = metricsGate(
     { ...spec, prometheus: { address, query } },
-    { kube, ask: createServiceProxy(kube), inTurn: (work) => work(), podOf: podOf(pods) },
+    { kube, ask: createServiceProxy(kube), inTurn: (work) => work(), podOf: createPodLookup(pods) },
   );
   const bounds = [spec.min === undefined ? [] : `at least ${spec.min}`, spec.max === undefined ? [] : `at most ${spec.max}`].flat();
   return await measureAndJudge(gate, policy, pods, (values) => `${values} now, where ${bounds.join(' and ')} is asked`);
@@ -87,9 +75,8 @@ function describeOperatorOnly(policy: ReloadPolicy, name: string, message: strin
   return `the operator alone measures it: ${message}${describeLastBake(policy, name)}`;
 }
 
-type PassMessage = string | ((values: string) => string);
-
-async function measureAndJudge(gate: Measurable, policy: ReloadPolicy, pods: readonly Pod[], passMessage: PassMessage): Promise<string> {
+/** `describePass` gets the measured values, and returns the sentence for a gate that passes. */
+async function measureAndJudge(gate: Measurable, policy: ReloadPolicy, pods: readonly Pod[], describePass: (values: string) => string) {
   const uids = pods.map(({ uid }) => uid);
   const measure = { rollout: 0, wave: 0, since: 0, candidate: '', canary: uids, control: uids };
   try {
@@ -100,9 +87,7 @@ async function measureAndJudge(gate: Measurable, policy: ReloadPolicy, pods: rea
     const plannedGate = plan.gates.find(({ name }) => name === gate.name);
     const failure = plannedGate ? faultIn(plannedGate, measurement, { policy: plan }) : null;
     if (failure !== null) return `does not hold now: ${failure}`;
-    return typeof passMessage === 'string'
-      ? passMessage
-      : passMessage(measurement.kind === 'values' ? measurement.values.join(', ') || 'no data' : '');
+    return describePass(measurement.kind === 'values' ? measurement.values.join(', ') || 'no data' : '');
   } catch (error) {
     return `cannot be measured from here: ${describeError(error)}${describeLastBake(policy, gate.name)}`;
   }
@@ -115,7 +100,7 @@ function describeLastBake({ status }: ReloadPolicy, name: string): string {
 }
 
 /** The proxy finds a pod by its name, so the name replaces the IP address. */
-function podOf(pods: readonly Pod[]) {
+function createPodLookup(pods: readonly Pod[]) {
   const byUid = new Map(pods.map(({ uid, name }) => [uid, { name, ip: name }]));
   return (uid: string) => byUid.get(uid);
 }

@@ -41,7 +41,7 @@ spec:
 const config = (name: string, data = '{ a: b }') => `kind: ConfigMap\nmetadata: { name: ${name} }\ndata: ${data}\n`;
 
 test('a name means the policy that the cluster has', async () => {
-  const { policy: it, present, edits } = await readProposal(cluster, { name: 'web' });
+  const { policy: it, policyInCluster: present, edits } = await readProposal(cluster, { name: 'web' });
   assert.deepEqual([it.spec.paused, present === it, edits], [false, true, []]);
 });
 
@@ -59,7 +59,7 @@ test('a file may have another source of a policy that names none: one that its p
 
 test('a file means the policy in it, with the status that the cluster has of it, and the sources beside it', async () => {
   const both = file('both.yaml', policy('web'), config('web-config'), config('another'), 'kind: Deployment\n');
-  const { policy: it, present, edits } = await readProposal(cluster, { name: undefined, filename: [both] });
+  const { policy: it, policyInCluster: present, edits } = await readProposal(cluster, { name: undefined, filename: [both] });
   assert.deepEqual([it.spec.paused, it.status?.stableRevision, present?.spec.paused], [true, STABLE, false]);
   assert.deepEqual(
     edits.map(({ metadata, data }) => [metadata.name, data]),
@@ -68,7 +68,7 @@ test('a file means the policy in it, with the status that the cluster has of it,
 });
 
 test('a policy that is not in the cluster yet has no status, whatever its file says', async () => {
-  const { policy: it, present } = await readProposal(cluster, {
+  const { policy: it, policyInCluster: present } = await readProposal(cluster, {
     name: undefined,
     filename: [file('new.yaml', `${policy('new')}status: { phase: Healthy }\n`)],
   });

@@ -20,10 +20,15 @@ import { shortPolicyName, isJobForbidden, refusalIn } from '../../lib/kube/jobs.
 import { createCheck } from '../../lib/preflight/checker-job.ts';
 import { inherit, splitOwnSpec } from '../../lib/policy/read-policy.ts';
 
-/** The input of `plan`. `present` is the policy in the cluster, or null if the policy is new. */
-export type Proposal = { readonly policy: ReloadPolicy; readonly present: ReloadPolicy | null; readonly edits: readonly EditedSource[] };
+/** The input of `plan`. `policyInCluster` is the policy in the cluster, or null if the policy is new. */
+export type Proposal = {
+  readonly policy: ReloadPolicy;
+  readonly policyInCluster: ReloadPolicy | null;
+  readonly edits: readonly EditedSource[];
+};
 
-type ProposalArguments = {
+/** The command line of `plan`. `filename` has files with a policy, and `with` has files with edited sources. */
+export type ProposalArguments = {
   readonly name: string | undefined;
   readonly filename?: readonly string[];
   readonly with?: readonly string[];
@@ -38,7 +43,7 @@ export async function readProposal(
   if (filename.length === 0) {
     if (name === undefined) throw new Misuse('say which policy: its name, or -f and a file that has it');
     const policy = await getPolicy(cluster, name);
-    return { policy, present: policy, edits: requireSourceEdits(parseObjects(readFiles(editedFiles)), policy) };
+    return { policy, policyInCluster: policy, edits: requireSourceEdits(parseObjects(readFiles(editedFiles)), policy) };
   }
   const objects = parseObjects(readFiles(filename));
   const policyInFile = choosePolicy(await policiesAmong(objects, cluster), name);
@@ -47,11 +52,8 @@ export async function readProposal(
     throw new Misuse(`${policyInFile.metadata.name} is of the namespace ${policyNamespace}, and --namespace says ${namespace}`);
   const policyInCluster = await findPolicy({ ...cluster, namespace: policyNamespace }, policyInFile.metadata.name);
   const policy = asAdmitted(policyInFile, policyNamespace, policyInCluster);
-  return {
-    policy,
-    present: policyInCluster,
-    edits: [...pickSourceEdits(objects, policy), ...requireSourceEdits(parseObjects(readFiles(editedFiles)), policy)],
-  };
+  const edits = [...pickSourceEdits(objects, policy), ...requireSourceEdits(parseObjects(readFiles(editedFiles)), policy)];
+  return { policy, policyInCluster, edits };
 }
 
 /** Each policy has the fields of its class in the cluster. */
@@ -134,14 +136,11 @@ function parseEdit({ location, value }: LocatedObject, policy: ReloadPolicy): Ed
   throw new Misuse(`${location}: ${String(kind)} ${String(objectMetadata?.name)}: ${issue?.path.join('.')}: ${issue?.message}`);
 }
 
-/**
- * `from` is the stable revision, and `to` is the proposed content. A forbidden source is in neither: `unread` maps `ConfigMap web` to the
- * error.
- */
+/** A source that the user may not read is in neither list. `forbiddenSources` maps its name, such as `ConfigMap web`, to the error. */
 export type Comparison = {
-  readonly from: readonly SourceContent[];
-  readonly to: readonly SourceContent[];
-  readonly unread: ReadonlyMap<string, string>;
+  readonly stableContents: readonly SourceContent[];
+  readonly proposedContents: readonly SourceContent[];
+  readonly forbiddenSources: ReadonlyMap<string, string>;
 };
 
 /** Reads the stable revision and the live sources. `edits` replace live sources. Throws if a required source is missing. */
@@ -151,36 +150,29 @@ export async function readComparison(
   stable: readonly SourceRef[],
   edits: readonly EditedSource[],
 ): Promise<Comparison> {
-  const unread = new Map<string, string>();
+  const forbiddenSources = new Map<string, string>();
   const readUnlessForbidden = async <T>({ kind, name }: SourceRef | Source, read: () => Promise<T>): Promise<readonly T[]> => {
     try {
       return [await read()];
     } catch (error) {
       if (!isKube(error, 'Forbidden')) throw error;
-      unread.set(`${kind} ${name}`, describeError(error));
+      forbiddenSources.set(`${kind} ${name}`, describeError(error));
       return [];
     }
   };
   const [from, to] = await Promise.all([
     Promise.all(stable.map((ref) => readUnlessForbidden(ref, () => readContents(cluster, [ref])))),
-    Promise.all(
-      sourcesOfPolicy(policy).map((source) =>
-        readUnlessForbidden(source, () =>
-          readSource(cluster, policy.metadata.namespace, { ...source, object: objectFor(policy.status?.memory?.names, source) }, edits),
-        ),
-      ),
-    ),
+    Promise.all(sourcesOfPolicy(policy).map((source) => readUnlessForbidden(source, () => readSource(cluster, policy, source, edits)))),
   ]);
-  const isReadable = ({ kind, name }: SourceContent) => !unread.has(`${kind} ${name}`);
-  return { from: from.flat(2).filter(isReadable), to: to.flat().filter(isReadable), unread };
+  const isReadable = ({ kind, name }: SourceContent) => !forbiddenSources.has(`${kind} ${name}`);
+  return { stableContents: from.flat(2).filter(isReadable), proposedContents: to.flat().filter(isReadable), forbiddenSources };
 }
 
-async function readSource({ kube }: Cluster, namespace: string, source: Source, edits: readonly EditedSource[]): Promise<SourceContent> {
+async function readSource({ kube }: Cluster, policy: ReloadPolicy, source: Source, edits: readonly EditedSource[]): Promise<SourceContent> {
   const { kind, name, optional, keys } = source;
   const edited = edits.findLast((it) => it.kind === kind && withoutHash(it.metadata.name) === withoutHash(name));
-  const object = edited
-    ? asStored(edited)
-    : await kube.get<SourceData>(pathOf({ apiVersion: 'v1', plural: kinds[kind].plural }, { namespace, name: source.object ?? name }));
+  const at = { namespace: policy.metadata.namespace, name: objectFor(policy.status?.memory?.names, source) };
+  const object = edited ? asStored(edited) : await kube.get<SourceData>(pathOf({ apiVersion: 'v1', plural: kinds[kind].plural }, at));
   if (object === null && !optional)
     throw new Error(`${kind} ${name} is a source that is not there: the policy holds until it is, or a file says what it will be (--with)`);
   const files = object === null ? [] : kinds[kind].filesOf(object as SourceData);

@@ -19,9 +19,7 @@ export type AuditRecord = Pick<Reload['spec'], 'revision' | 'from' | 'changedBy'
 
 export type Audit = { readonly records: readonly AuditRecord[]; readonly problems: readonly string[] };
 
-/**
- * Finds changed and deleted Reloads of one policy. `reloads` is oldest first. `limit` is the policy's revisionHistoryLimit.
- */
+/** Finds changed and deleted Reloads of one policy. `reloads` is oldest first. `limit` is the policy's revisionHistoryLimit. */
 export function auditReloads(reloads: readonly Reload[], limit: number, lastEndedRollout: number): Audit {
   const records = reloads.map(toAuditRecord);
   const describeMissing = (numbers: readonly number[]) =>
@@ -54,25 +52,9 @@ function toAuditRecord(reload: Reload): AuditRecord {
   const approvals = waves.flatMap(({ approvedBy, openedAt }, index) =>
     approvedBy === undefined ? [] : [{ wave: index + 1, by: approvedBy, openedAt }],
   );
-  return {
-    rollout,
-    revision,
-    from,
-    changedBy,
-    because,
-    startedAt,
-    finishedAt,
-    outcome,
-    ended: status.message,
-    approvals,
-    heard,
-    podCounts,
-    pods,
-    historyLimit,
-    digest,
-    previous,
-    seal: checkSeal(reload, status),
-  };
+  const cause = { rollout, revision, from, changedBy, because };
+  const result = { startedAt, finishedAt, outcome, ended: status.message, approvals, heard, podCounts, pods };
+  return { ...cause, ...result, historyLimit, digest, previous, seal: checkSeal(reload, status) };
 }
 
 function checkSeal(reload: Reload, status: ReloadStatus): Seal {
@@ -100,17 +82,10 @@ function isRemovedByLimit(number: number, records: readonly AuditRecord[], limit
 /** Renders one line for each rollout, newest first. */
 export function auditTable(records: readonly AuditRecord[]): string {
   const heads = ['ROLLOUT', 'REVISION', 'CHANGED BY', 'APPROVED BY', 'PODS', 'ENDED', 'OUTCOME', 'RECORD'];
-  const rows = records
-    .toReversed()
-    .map(({ rollout, revision, changedBy = '', approvals, pods, finishedAt = '', outcome = 'under way', seal }) => [
-      String(rollout),
-      revision,
-      changedBy,
-      [...new Set(approvals.map(({ by }) => by))].join(', '),
-      pods === undefined ? '' : String(pods.applied.length + pods.refused.length + (pods.others ?? 0)),
-      finishedAt,
-      outcome,
-      seal,
-    ]);
+  const rows = records.toReversed().map(({ rollout, revision, changedBy = '', approvals, pods, finishedAt = '', outcome, seal }) => {
+    const approvers = [...new Set(approvals.map(({ by }) => by))].join(', ');
+    const podCount = pods === undefined ? '' : String(pods.applied.length + pods.refused.length + (pods.others ?? 0));
+    return [String(rollout), revision, changedBy, approvers, podCount, finishedAt, outcome ?? 'under way', seal];
+  });
   return renderTable(heads, rows);
 }

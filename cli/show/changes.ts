@@ -1,3 +1,5 @@
+/** Renders the differences between two versions of ConfigMaps and Secrets, for `kubectl reload diff` and `plan`. */
+
 // An older Node has no `util.diff`. A named import would fail before the version check can explain why.
 import * as util from 'node:util';
 import type { SourceFile } from '../../lib/sources/content.ts';
@@ -13,20 +15,18 @@ export type Comparable = { readonly kind: string; readonly name: string; readonl
 
 /** Renders the differences by source and key. The text is empty if there are none. Secrets show only key names and sizes. */
 export function renderChanges(from: readonly Comparable[], to: readonly Comparable[], paint: Paint): string {
-  const names = [...new Set([...from, ...to].map(nameOf))];
-  return names
-    .flatMap((name) => {
-      const [before, after] = [from, to].map((all) => all.find((it) => nameOf(it) === name)?.files ?? []);
-      const keys = [...new Set([...(before ?? []), ...(after ?? [])].map(({ key }) => key))].toSorted();
-      return keys.flatMap((key) => {
-        const [a, b] = [before, after].map((files) => files?.find((file) => file.key === key));
-        if (a && b && a.bytes.equals(b.bytes)) return [];
-        const head = paint('bold', `${name}, ${key}: ${describeSizes(a, b)}`);
-        return name.startsWith('Secret ') ? [head] : [head, ...diffLines(a, b, paint)];
-      });
-    })
-    .map((line) => `${line}\n`)
-    .join('');
+  const filesOf = (sources: readonly Comparable[], name: string) => sources.find((it) => nameOf(it) === name)?.files ?? [];
+  const lines = [...new Set([...from, ...to].map(nameOf))].flatMap((name) => {
+    const [oldFiles, newFiles] = [filesOf(from, name), filesOf(to, name)];
+    const keys = [...new Set([...oldFiles, ...newFiles].map(({ key }) => key))].toSorted();
+    return keys.flatMap((key) => {
+      const [before, after] = [oldFiles, newFiles].map((files) => files.find((file) => file.key === key));
+      if (before && after && before.bytes.equals(after.bytes)) return [];
+      const head = paint('bold', `${name}, ${key}: ${describeSizes(before, after)}`);
+      return name.startsWith('Secret ') ? [head] : [head, ...diffLines(before, after, paint)];
+    });
+  });
+  return lines.map((line) => `${line}\n`).join('');
 }
 
 function nameOf({ kind, name }: Comparable): string {

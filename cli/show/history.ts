@@ -31,17 +31,12 @@ export function withEditor(message: string, changedBy: string | undefined): stri
   return changedBy ? `${message} (edited by ${changedBy})` : message;
 }
 
-/** Renders one line for each edit, newest first. `READY` counts the pods that started on that edit. */
+/** For a policy with `mode: Observe`: one line for each edit, newest first. `READY` counts the pods that started on that edit. */
 export function renderObservedEdits(edits: readonly ObservedEdit[], now: number): string {
-  const rows = edits
-    .toReversed()
-    .map((edit, i) => [
-      formatDuration(now - edit.at),
-      edit.revision,
-      `${edit.ready}/${edit.pods}`,
-      edit.wave === null ? '' : `wave ${edit.wave}`,
-      describeResult(edit, i === 0),
-    ]);
+  const rows = edits.toReversed().map((edit, i) => {
+    const stoppedBy = edit.wave === null ? '' : `wave ${edit.wave}`;
+    return [formatDuration(now - edit.at), edit.revision, `${edit.ready}/${edit.pods}`, stoppedBy, describeResult(edit, i === 0)];
+  });
   return renderTable(['AGE', 'REVISION', 'READY', 'STOPPED BY', 'WHAT IT DID'], rows);
 }
 
@@ -68,11 +63,9 @@ export function estimateRollout(waves: readonly Wave[], reloads: readonly Reload
   const recentRollouts = reloads.filter(({ status }) => status?.outcome === 'Succeeded').slice(-RECENT_ROLLOUTS);
   const overheads = recentRollouts.flatMap((reload) => waveOverheads(waves, reload));
   const approvalNote = waves.some(({ approval }) => approval) ? ', without what approvals take' : '';
+  const bakes = `${formatDuration(bakesMs)} of bakes`;
   if (overheads.length === 0)
-    return {
-      ms: bakesMs,
-      message: `It takes ${formatDuration(bakesMs)} of bakes at least${approvalNote}: no rollout has succeeded yet that tells the rest.`,
-    };
+    return { ms: bakesMs, message: `It takes ${bakes} at least${approvalNote}: no rollout has succeeded yet that tells the rest.` };
   const medianOverheadMs = median(overheads.map(({ ms }) => ms));
   const overheadMsByWave = waves.map(({ upTo }) => {
     const sameWave = overheads.filter((it) => it.upTo === String(upTo));
@@ -81,10 +74,7 @@ export function estimateRollout(waves: readonly Wave[], reloads: readonly Reload
   const ms = bakesMs + overheadMsByWave.reduce((sum, it) => sum + it, 0);
   const basis =
     recentRollouts.length === 1 ? 'the last rollout that succeeded' : `the last ${recentRollouts.length} rollouts that succeeded`;
-  return {
-    ms,
-    message: `It takes about ${formatDuration(ms)}${approvalNote}: ${formatDuration(bakesMs)} of bakes, and the rest as in ${basis}.`,
-  };
+  return { ms, message: `It takes about ${formatDuration(ms)}${approvalNote}: ${bakes}, and the rest as in ${basis}.` };
 }
 
 /** Waves that reach the same pods bake together, so only the longest bake counts. */

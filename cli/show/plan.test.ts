@@ -5,13 +5,13 @@ import { renderPlan, type PlanFacts } from './plan.ts';
 
 const ASKED: PlanFacts = {
   policy: aPolicy(healthy),
-  edited: '',
+  specDiff: '',
   pods: { total: 10, managed: 10, unready: [] },
   freeze: null,
-  changes: 'ConfigMap web-config, a: new, 1 byte\n',
-  unread: new Map(),
-  quarantined: null,
-  older: null,
+  sourceDiff: 'ConfigMap web-config, a: new, 1 byte\n',
+  forbiddenSources: new Map(),
+  quarantineMessage: null,
+  olderPolicy: null,
   isCandidate: false,
   reloads: [],
   gates: [],
@@ -32,28 +32,28 @@ Gates, in each bake:
 `;
 
 test('a plan has what changes, whom each wave reaches, how long it takes, and its gates', () => {
-  assert.equal(renderPlan(ASKED), `${ASKED.changes}${WAVES}`);
+  assert.equal(renderPlan(ASKED), `${ASKED.sourceDiff}${WAVES}`);
 });
 
 test('where nothing changes there is no plan', () => {
-  assert.match(renderPlan({ ...ASKED, changes: '' }), /^web: nothing would be rolled out/);
+  assert.match(renderPlan({ ...ASKED, sourceDiff: '' }), /^web: nothing would be rolled out/);
 });
 
 test('of a policy that is not there yet everything is shown but what changes', () => {
   const text = 'web is not in the cluster yet: pods that have these files already are adopted, and the others get them so:\n';
-  assert.equal(renderPlan({ ...ASKED, edited: null }), `${text}${WAVES}`);
+  assert.equal(renderPlan({ ...ASKED, specDiff: null }), `${text}${WAVES}`);
 });
 
 test('of a policy that is edited it is shown how the next edit of its sources would go', () => {
   const edited = 'ReloadPolicy web, spec: changed, 5 bytes\n';
   const nothing = 'web: nothing would be rolled out: the sources say what stable is\nThe next edit of them would go so:\n';
-  assert.equal(renderPlan({ ...ASKED, edited, changes: '' }), `${edited}\n${nothing}${WAVES}`);
+  assert.equal(renderPlan({ ...ASKED, specDiff: edited, sourceDiff: '' }), `${edited}\n${nothing}${WAVES}`);
 });
 
 test('what may not be read is no change, and no sameness', () => {
   const unread = new Map([['Secret web-tls', 'secrets "web-tls" is forbidden']]);
   assert.equal(
-    renderPlan({ ...ASKED, changes: '', unread }),
+    renderPlan({ ...ASKED, sourceDiff: '', forbiddenSources: unread }),
     `Whether Secret web-tls changed is not known: secrets "web-tls" is forbidden\n${WAVES}`,
   );
 });
@@ -62,7 +62,7 @@ const window = (cron: string) => ({ windows: [{ cron, duration: '1h' }] });
 const pods = (total: number, managed: number, unready: readonly string[] = []) => ({ pods: { total, managed, unready } });
 
 for (const [asked, says, message] of [
-  [{ quarantined: 'web-b refused it' }, 'It would be passed over: it is in quarantine, web-b refused it.', 'it failed before'],
+  [{ quarantineMessage: 'web-b refused it' }, 'It would be passed over: it is in quarantine, web-b refused it.', 'it failed before'],
   [{ freeze: 'the namespace shop is frozen: the audit' }, 'It would wait: the namespace shop is frozen: the audit.', 'a freeze'],
   [{ policy: aPolicy(healthy, 'web', { paused: true }) }, 'It would wait: the policy is paused.', 'the policy is paused'],
   [
@@ -89,7 +89,7 @@ for (const [asked, says, message] of [
   [{ policy: aPolicy(rolling), isCandidate: true }, 'web-7 rolls it out already.', 'it is the one that is under way'],
   [{ policy: aPolicy(rolling, 'web', { onNewRevision: 'Finish' }) }, 'web-7 is under way: it would end first.', 'that one is to finish'],
   [
-    { older: 'all' },
+    { olderPolicy: 'all' },
     'It would send nothing: all is older and has some of these pods. Make their selectors exclude each other.',
     'another policy has them',
   ],
@@ -100,7 +100,7 @@ for (const [asked, says, message] of [
     '  readiness: every pod asked is Ready, and none of its containers starts again; now 1 of 5 are Ready, and not a, b, c and more',
     'pods are not Ready',
   ],
-  [{ gates: [{ name: 'errors', now: '0.5 is\nabove 0.01' }] }, '  errors: 0.5 is above 0.01', 'a gate that is measured now, in a line'],
+  [{ gates: [{ name: 'errors', result: '0.5 is\nabove 0.01' }] }, '  errors: 0.5 is above 0.01', 'a gate that is measured now, in a line'],
 ] as const)
   test(`what stands in the way, or will be asked, is said: ${message}`, () => {
     const lines = renderPlan({ ...ASKED, ...asked }).split('\n');

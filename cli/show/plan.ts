@@ -1,3 +1,5 @@
+/** Renders the output of `kubectl reload plan`: what would change, the waves, what would delay the rollout, and the gates. */
+
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Reload } from '../../crds/reload.ts';
 import { sourcesOfPolicy } from '../../crds/source.ts';
@@ -12,21 +14,21 @@ import { formatDuration, renderTable } from './screen.ts';
 
 export type PlanFacts = HoldFacts & {
   /** The diff of the policy's spec. Null if the policy is not in the cluster yet. */
-  readonly edited: string | null;
+  readonly specDiff: string | null;
   /** `unready` has the names of the managed pods that are not Ready. */
   readonly pods: { readonly total: number; readonly managed: number; readonly unready: readonly string[] };
   /** The diff of the sources against stable. */
-  readonly changes: string;
+  readonly sourceDiff: string;
   /** The error for each source that the user may not read. */
-  readonly unread: ReadonlyMap<string, string>;
+  readonly forbiddenSources: ReadonlyMap<string, string>;
   /** The policy's rollouts, oldest first. */
   readonly reloads: readonly Reload[];
   readonly gates: readonly GatePreview[];
 };
 
-/** Renders the output of `kubectl reload plan`. The planner's own functions compute the sizes of the waves. */
+/** The planner's own functions compute the sizes of the waves. */
 export function renderPlan(facts: PlanFacts): string {
-  const { policy, edited: specDiff, pods, changes: sourceDiff, unread: forbiddenSources, reloads } = facts;
+  const { policy, specDiff, pods, sourceDiff, forbiddenSources, reloads } = facts;
   const { name } = policy.metadata;
   const hasNoSourceChange = sourceDiff === '' && forbiddenSources.size === 0 && specDiff !== null;
   const noChangeMessage =
@@ -35,13 +37,11 @@ export function renderPlan(facts: PlanFacts): string {
       : `${name}: nothing would be rolled out: the sources say what stable is\n`;
   if (hasNoSourceChange && specDiff === '') return noChangeMessage;
   const { waves, maxUnavailable } = toPlannerPolicy(policy.spec);
-  const rows = waves.map(({ upTo, bakeMs, approval }, i) => [
-    String(i + 1),
-    String(upTo),
-    String(countReached(upTo, pods.managed)),
-    formatDuration(bakeMs),
-    approval ? 'Required' : '',
-  ]);
+  const rows = waves.map(({ upTo, bakeMs, approval }, i) =>
+    [i + 1, upTo, countReached(upTo, pods.managed), formatDuration(bakeMs), approval ? 'Required' : ''].map(String),
+  );
+  const maxUnavailableLine = `At most ${allowedUnavailable(maxUnavailable, pods.managed)} of ${pods.managed} pods are unavailable at once.`;
+  const gateLines = [describeReadinessGate(facts), ...facts.gates.map((gate) => `${gate.name}: ${oneLine(gate.result)}`)];
   const { ms, message: duration } = estimateRollout(waves, reloads, pods.managed || undefined);
   const paragraphs = [
     specDiff ?? `${name} is not in the cluster yet: pods that have these files already are adopted, and the others get them so:\n`,
@@ -49,19 +49,8 @@ export function renderPlan(facts: PlanFacts): string {
     hasNoSourceChange ? `${noChangeMessage}The next edit of them would go so:\n` : '',
     [...forbiddenSources].map(([source, message]) => `Whether ${source} changed is not known: ${message}\n`).join(''),
     renderTable(['WAVE', 'UP TO', 'PODS', 'BAKE', 'APPROVAL'], rows),
-    lines([
-      ...describeUnmanaged(pods),
-      ...(pods.managed === 0
-        ? []
-        : [`At most ${allowedUnavailable(maxUnavailable, pods.managed)} of ${pods.managed} pods are unavailable at once.`]),
-      duration,
-      ...describeHolds(facts, ms),
-    ]),
-    lines([
-      'Gates, in each bake:',
-      `  ${describeReadinessGate(facts)}`,
-      ...facts.gates.map((gate) => `  ${gate.name}: ${oneLine(gate.now)}`),
-    ]),
+    lines([...describeUnmanaged(pods), ...(pods.managed === 0 ? [] : [maxUnavailableLine]), duration, ...describeHolds(facts, ms)]),
+    lines(['Gates, in each bake:', ...gateLines.map((line) => `  ${line}`)]),
   ];
   return paragraphs.filter((it) => it !== '').join('\n');
 }
@@ -87,32 +76,35 @@ function lines(all: readonly string[]): string {
   return all.map((it) => `${it}\n`).join('');
 }
 
-export type HoldFacts = {
+/** What could make the rollout wait. */
+type HoldFacts = {
   readonly policy: ReloadPolicy;
   /** The message of the freeze, or null if the namespace is not frozen. */
   readonly freeze: string | null;
   /** The quarantine message of this content, or null if the content is not in quarantine. */
-  readonly quarantined: string | null;
+  readonly quarantineMessage: string | null;
   /** True if this content is rolling out already. */
   readonly isCandidate: boolean;
   /** The name of an older policy that has some of the pods, or null. */
-  readonly older: string | null;
+  readonly olderPolicy: string | null;
   readonly now: Millis;
 };
 
 /** One sentence for each thing that would delay the rollout. `durationMs` is the rollout's estimated duration. */
-function describeHolds({ policy, freeze, quarantined, isCandidate, older, now }: HoldFacts, durationMs: Millis): readonly string[] {
+function describeHolds(
+  { policy, freeze, quarantineMessage, isCandidate, olderPolicy, now }: HoldFacts,
+  durationMs: Millis,
+): readonly string[] {
   const { metadata, spec, status } = policy;
   return [
-    ...(older === null
-      ? []
-      : [`It would send nothing: ${older} is older and has some of these pods. Make their selectors exclude each other.`]),
-    ...(quarantined === null ? [] : [`It would be passed over: it is in quarantine, ${quarantined}.`]),
-    ...(spec.paused ? ['It would wait: the policy is paused.'] : []),
-    ...(freeze === null ? [] : [`It would wait: ${freeze}.`]),
-    ...(status?.candidateRevision ? [describeOpenRollout(`${metadata.name}-${status.rollout}`, isCandidate, spec.onNewRevision)] : []),
+    olderPolicy !== null &&
+      `It would send nothing: ${olderPolicy} is older and has some of these pods. Make their selectors exclude each other.`,
+    quarantineMessage !== null && `It would be passed over: it is in quarantine, ${quarantineMessage}.`,
+    spec.paused && 'It would wait: the policy is paused.',
+    freeze !== null && `It would wait: ${freeze}.`,
+    Boolean(status?.candidateRevision) && describeOpenRollout(`${metadata.name}-${status?.rollout}`, isCandidate, spec.onNewRevision),
     ...describeWindows(spec.windows, now, durationMs),
-  ];
+  ].filter((sentence) => typeof sentence === 'string');
 }
 
 function describeOpenRollout(rollout: string, isCandidate: boolean, onNewRevision: ReloadPolicy['spec']['onNewRevision']): string {

@@ -3,10 +3,15 @@ import { test } from 'node:test';
 import type { ObservedPod, PodReport } from '../cluster/pods.ts';
 import { aPolicy, aReload, CANDIDATE, healthy, remembering, rolling, STABLE } from '../testing/objects.ts';
 import { buildPolicyTree } from './policy-tree.ts';
-import { plain } from './screen.ts';
-import { renderTree } from './tree.ts';
+import { plain, renderTree } from './screen.ts';
 
-const WORDS: PodReport = { running: { revision: STABLE, proof: 'Confirmed' }, asked: null, answered: true, refused: null, trouble: null };
+const WORDS: PodReport = {
+  running: { revision: STABLE, proof: 'Confirmed' },
+  assignment: null,
+  isAcknowledged: true,
+  refused: null,
+  trouble: null,
+};
 
 function pod(name: string, report: Partial<PodReport>, more: Partial<ObservedPod> = {}): ObservedPod {
   return { name, ready: true, managed: true, report: { ...WORDS, ...report }, ...more };
@@ -15,9 +20,9 @@ function pod(name: string, report: Partial<PodReport>, more: Partial<ObservedPod
 const asked = (at: string) => ({ attempt: '7.1', revision: CANDIDATE, at: Date.parse(at) });
 
 const PODS = [
-  pod('web-a', { running: { revision: CANDIDATE, proof: 'Confirmed' }, asked: asked('2026-11-02T10:42:01Z') }),
+  pod('web-a', { running: { revision: CANDIDATE, proof: 'Confirmed' }, assignment: asked('2026-11-02T10:42:01Z') }),
   pod('web-b', {
-    asked: asked('2026-11-02T10:43:01Z'),
+    assignment: asked('2026-11-02T10:43:01Z'),
     refused: { attempt: '7.1', revision: CANDIDATE, message: 'nginx master 7 kept its workers 12, 13 for 3s after SIGHUP' },
   }),
   pod('web-c', {}),
@@ -55,7 +60,7 @@ web  Progressing
 });
 
 test('who was born in a rollout and told to run stable was not asked in it', () => {
-  const born = pod('web-e', { asked: { attempt: '7.1', revision: STABLE, at: Date.parse('2026-11-02T10:43:01Z') } });
+  const born = pod('web-e', { assignment: { attempt: '7.1', revision: STABLE, at: Date.parse('2026-11-02T10:43:01Z') } });
   const shown = renderTree(buildPolicyTree({ policy: aPolicy(rolling), reload: aReload(7), pods: [born] }), {
     columns: null,
     paint: plain,
@@ -125,7 +130,7 @@ test('where pods may not be read, the rollout is shown by what the policy counts
 test('a renewal counts the pods that it has replaced, and a rollout without waves shows none to come', () => {
   const show = (status: typeof rolling, pods: readonly ObservedPod[]) =>
     renderTree(buildPolicyTree({ policy: aPolicy(status), reload: null, pods }), { columns: 100, paint: plain });
-  const replaced = pod('web-a', { asked: { ...asked('2026-11-02T10:42:01Z'), revision: STABLE } });
+  const replaced = pod('web-a', { assignment: { ...asked('2026-11-02T10:42:01Z'), revision: STABLE } });
   const renewal = show({ ...rolling, candidateRevision: STABLE }, [replaced, pod('web-b', {})]);
   assert.match(renewal, /1 of 2 replaced/);
   assert.doesNotMatch(renewal, /candidate/);

@@ -1,4 +1,4 @@
-/** Output that all commands share: colours, redrawing, tables, JSON and YAML. */
+/** Output that all commands share: colours, redrawing, tables, JSON, YAML and trees. */
 
 import { Option } from 'commander';
 import { stringify } from 'yaml';
@@ -62,15 +62,8 @@ export function outputOption(): Option {
 
 /** The object as JSON or YAML. Null if the format is a table. */
 export function renderStructured(object: unknown, format: Format | undefined): string | null {
-  switch (format) {
-    case 'json':
-      return `${JSON.stringify(object, null, 4)}\n`;
-    case 'yaml':
-      return stringify(object);
-    case 'wide':
-    case undefined:
-      return null;
-  }
+  if (format === 'json') return `${JSON.stringify(object, null, 4)}\n`;
+  return format === 'yaml' ? stringify(object) : null;
 }
 
 /** Wraps objects in a `List`, as kubectl does. */
@@ -98,4 +91,67 @@ export function formatDuration(ms: number): string {
   // A unit above seconds is used from 2 on: 90 seconds are `90s`, and 120 seconds are `2m`.
   const [unit, length] = UNITS.find(([, length]) => ms >= length * (length > 1000 ? 2 : 1)) ?? ['s', 1000];
   return `${Math.max(0, Math.floor(ms / length))}${unit}`;
+}
+
+/** A part of a line: plain text, or [colour, text]. */
+export type Piece = string | readonly [Colour, string];
+
+/** A node of the tree: its line, a message below the line, and its children. */
+export type Branch = { readonly line: readonly Piece[]; readonly message?: string | undefined; readonly branches?: readonly Branch[] };
+
+/** Lines are cut at `columns`, and messages are wrapped there. Null means no limit. */
+type RenderOptions = Pick<Screen, 'columns' | 'paint'>;
+
+/** A message gets at least this width, even deep in the tree. */
+const MIN_MESSAGE_COLUMNS = 20;
+
+export function renderTree(root: Branch, options: RenderOptions): string {
+  return renderBranch(root, '', '', options)
+    .map((line) => `${line.trimEnd()}\n`)
+    .join('');
+}
+
+/** Returns the lines of a branch and of its children. `firstPrefix` begins its own line, and `prefix` begins all other lines. */
+function renderBranch({ line, message, branches = [] }: Branch, firstPrefix: string, prefix: string, options: RenderOptions): string[] {
+  const columns = options.columns ?? Infinity;
+  const indent = `${prefix}${branches.length > 0 ? '│  ' : '   '}`;
+  const messageLines = message ? wrapText(oneLine(message), Math.max(MIN_MESSAGE_COLUMNS, columns - indent.length)) : [];
+  const childLines = branches.flatMap((branch, i) => {
+    const [connector, below] = i === branches.length - 1 ? ['└─ ', '   '] : ['├─ ', '│  '];
+    return renderBranch(branch, prefix + connector, prefix + below, options);
+  });
+  return [
+    firstPrefix + paintLine(line, columns - firstPrefix.length, options.paint),
+    ...messageLines.map((it) => indent + it),
+    ...childLines,
+  ];
+}
+
+function paintLine(line: readonly Piece[], columns: number, paint: Paint): string {
+  let columnsLeft = columns;
+  return line
+    .map((piece) => {
+      const text = typeof piece === 'string' ? piece : piece[1];
+      const shown = text.length <= columnsLeft ? text : text.slice(0, Math.max(0, columnsLeft));
+      columnsLeft -= shown.length;
+      return typeof piece === 'string' ? shown : paint(piece[0], shown);
+    })
+    .join('');
+}
+
+/** Wraps between words. A word that is longer than a line is split. */
+function wrapText(text: string, columns: number): readonly string[] {
+  if (text.length <= columns) return [text];
+  const space = text.lastIndexOf(' ', columns);
+  const end = space > 0 ? space : columns;
+  return [text.slice(0, end), ...wrapText(text.slice(end).trimStart(), columns)];
+}
+
+const BAR_CELLS = 20;
+
+/** A bar such as `[██████████░░░░░░░░░░] 2 of 4`. Rounding never makes it full or empty. */
+export function progressBar(count: number, total: number): readonly Piece[] {
+  const rounded = Math.min(BAR_CELLS - 1, Math.max(count > 0 ? 1 : 0, Math.round((count / total) * BAR_CELLS)));
+  const filled = total === 0 ? 0 : count >= total ? BAR_CELLS : rounded;
+  return ['[', ['green', '█'.repeat(filled)], ['dim', '░'.repeat(BAR_CELLS - filled)], `] ${count} of ${total}`];
 }

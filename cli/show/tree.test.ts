@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { coloured, plain } from './screen.ts';
-import { progressBar, type Branch, renderTree } from './tree.ts';
+import { coloured, plain, progressBar, type Branch, renderTree } from './screen.ts';
 
 const ROOT: Branch = {
   line: [['bold', 'web'], '  Progressing'],

@@ -1,29 +1,27 @@
+/** The result of a command (exit code, stdout and stderr), and the words for its errors. */
+
 import { KubeError } from '../../lib/kube/errors.ts';
 
 /**
  * The result of a command. Exit codes: 0 done; 1 failed or refused; 2 the files or the command line are wrong; 3 done, but nothing checks
- * that the apps load an edit. `stderr` has one message an entry.
+ * that the apps load an edit. Only `wait` uses 4 to 6. Each entry of `stderr` is one message.
  */
 export type Outcome = { readonly exitCode: 0 | 1 | 2 | 3 | 4 | 5 | 6; readonly stdout: string; readonly stderr: readonly string[] };
 
-export function done(stdout: string): Outcome {
-  return { exitCode: 0, stdout: withNewline(stdout), stderr: [] };
+export function done(stdout: string, ...stderr: readonly string[]): Outcome {
+  return { exitCode: 0, stdout: stdout === '' || stdout.endsWith('\n') ? stdout : `${stdout}\n`, stderr };
 }
 
-export function refused(message: string, exitCode: Outcome['exitCode'] = 1): Outcome {
-  return { exitCode, stdout: '', stderr: [message] };
+export function refused(message: string | readonly string[], exitCode: Outcome['exitCode'] = 1): Outcome {
+  return { exitCode, stdout: '', stderr: [message].flat() };
 }
 
-export function misused(message: string): Outcome {
-  return { exitCode: 2, stdout: '', stderr: [message] };
+export function misused(message: string | readonly string[]): Outcome {
+  return refused(message, 2);
 }
 
 /** The command line is wrong, or a file that it names. The command prints the message and exits with 2. */
 export class Misuse extends Error {}
-
-function withNewline(text: string): string {
-  return text === '' || text.endsWith('\n') ? text : `${text}\n`;
-}
 
 /** One sentence about an error, for the user. */
 export function describeError(error: unknown): string {
@@ -47,14 +45,14 @@ const MAX_DISTANCE = 3;
 export function suggestName(typed: string, names: readonly string[]): string {
   const max = Math.min(MAX_DISTANCE, Math.ceil(typed.length / 3));
   const [nearest] = names
-    .map((name) => ({ name, away: distance(typed, name) }))
-    .filter(({ away }) => away <= max)
-    .toSorted((a, b) => a.away - b.away || a.name.localeCompare(b.name));
+    .map((name) => ({ name, edits: editDistance(typed, name) }))
+    .filter(({ edits }) => edits <= max)
+    .toSorted((a, b) => a.edits - b.edits || a.name.localeCompare(b.name));
   return nearest ? `: did you mean ${nearest.name}?` : '';
 }
 
 /** The edit distance: the number of insertions, deletions, replacements and swaps of neighbours. */
-function distance(a: string, b: string): number {
+function editDistance(a: string, b: string): number {
   const rows: number[][] = [Array.from({ length: b.length + 1 }, (_, j) => j)];
   const at = (i: number, j: number) => rows[i]?.[j] ?? Number.POSITIVE_INFINITY;
   for (let i = 1; i <= a.length; i++) {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aPolicy, healthy, NOW, rolling } from '../testing/objects.ts';
-import { renderPolicies, renderSummary } from './policies.ts';
+import { renderPolicies, renderSummary } from './list-get.ts';
 
 const baking = { type: 'Ready', status: 'False', reason: 'Baking', message: '', lastTransitionTime: '2026-11-02T10:43:00Z' } as const;
 const found = [aPolicy(healthy, 'checkout'), aPolicy({ ...rolling, conditions: [baking] }), { ...aPolicy({}, 'new'), status: undefined }];

@@ -4,7 +4,7 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { aPolicy, counts, healthy } from '../testing/objects.ts';
-import { judgeProgress, readSourceVersions } from './progress.ts';
+import { judgeProgress, readSourceVersions } from './wait.ts';
 
 const SEEN = new Map([['ConfigMap/web-config', '8']]);
 const condition = (type: 'Ready' | 'Reconciling' | 'Stalled', status: 'True' | 'False' = 'True') => ({
