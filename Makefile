@@ -74,11 +74,9 @@ soak: ## fifty apps that read one ConfigMap, fifty harmless edits, and ten rando
 
 generate: ## the CRDs and docs/reference from the types in crds/ and the metrics, the chart's README from its values, two pictures
 	@hack/make/npm.sh node hack/generate/crds.ts
-	@hack/make/npm.sh node hack/generate/chart-readme.ts
-	@hack/make/npm.sh node hack/generate/metrics-reference.ts
-	@hack/make/npm.sh node hack/generate/conditions-reference.ts
+	@hack/make/npm.sh node hack/generate/charts.ts
+	@hack/make/npm.sh node hack/generate/reference-pages.ts
 	@hack/make/npm.sh node hack/demo/picture.ts
-	@hack/make/npm.sh node hack/demo/trace-picture.ts
 
 docs: ## the documentation as a site with search, in dist/site; a broken link fails it
 	@hack/make/docs.sh
@@ -97,7 +95,7 @@ release: ## images for amd64 and arm64, chart, install.yaml and plugin, with SBO
 	@hack/make/release.sh
 
 cli: ## the kubectl plugin as one file, dist/kubectl-reload
-	@hack/make/npm.sh node hack/release/build-plugin.ts
+	@hack/make/npm.sh node hack/release/packages.ts
 
 cluster: ## a one-node Kubernetes with our images to develop on; again: the new images
 	@hack/make/cluster-up.sh

@@ -1,7 +1,7 @@
 /**
  * An ExternalConfig names config on a server outside Kubernetes, such as Consul or S3, and a ConfigMap or Secret to copy it into.
- * This file connects the parts: a watch of the ExternalConfigs, the polls of their servers (`copying`), and the listeners for message
- * brokers (`listening`), whose messages start a poll early.
+ * This file connects the parts: a watch of the ExternalConfigs, the polls of their servers, and the listeners for message
+ * brokers, whose messages start a poll early.
  */
 
 import { ExternalConfig } from '../crds/external-config.ts';
@@ -10,8 +10,8 @@ import { type Kube, pathIn, type KubeObject } from '../lib/kube/client.ts';
 import { type Log, machineClock } from '../lib/process/process.ts';
 import { createReflectors, type WatchCache } from '../lib/kube/reflector-group.ts';
 import { createAssumeRole } from './client/aws-roles.ts';
-import { MAX_CONCURRENT_POLLS, type Copying, createCopying } from './copy/copying.ts';
-import { createListening } from './events/listening.ts';
+import { MAX_CONCURRENT_POLLS, type Poller, createPoller } from './copy/copying.ts';
+import { createBrokerListeners } from './events/listening.ts';
 import { type Locate, createLocate } from './client/locate.ts';
 import { EXTERNAL_CONFIGS } from './copy/poll.ts';
 
@@ -33,16 +33,16 @@ export type External = {
   /** Lists the watches that have not synced yet, such as `externalconfigs in shop`. */
   readonly missing: () => readonly string[];
   /** Polls the server of one ExternalConfig as soon as possible. */
-  readonly pollNow: Copying['pollNow'];
+  readonly pollNow: Poller['pollNow'];
   readonly stop: () => Promise<void>;
 };
 
 /** Starts the watch, and returns before it has synced. */
 export function createExternal({ kube, log, signal, namespaces, allow, locate = createLocate(kube, allow) }: Options): External {
-  const httpClient = createAsk(machineClock, undefined, MAX_CONCURRENT_POLLS);
-  const assumeRole = createAssumeRole({ kube, ask: httpClient, locate });
-  const copying: Copying = createCopying({ kube, log, ask: httpClient, locate, assumeRole, configs: (key) => store.get(key) });
-  const listening = createListening({ kube, log, ask: httpClient, locate, assumeRole, clock: machineClock, pollNow: copying.pollNow });
+  const ask = createAsk(machineClock, undefined, MAX_CONCURRENT_POLLS);
+  const dependencies = { kube, log, ask, locate, assumeRole: createAssumeRole({ kube, ask, locate }) };
+  const poller: Poller = createPoller({ ...dependencies, configs: (key) => store.get(key) });
+  const listeners = createBrokerListeners({ ...dependencies, clock: machineClock, pollNow: poller.pollNow });
   const reflectors = createReflectors({ kube, log, signal });
   const store = reflectors.watch<KubeObject, ExternalConfig>({
     name: EXTERNAL_CONFIGS.plural,
@@ -50,17 +50,17 @@ export function createExternal({ kube, log, signal, namespaces, allow, locate = 
     at: (namespace) => ({ path: pathIn(EXTERNAL_CONFIGS, namespace) }),
     strip: readConfig,
     onChange: (change) => {
-      copying.onChange(change);
-      listening.onChange(change);
+      poller.onChange(change);
+      listeners.onChange(change);
     },
   });
   // Nothing waits for the first sync, so its error is ignored here. The readiness probe reports unsynced watches through `missing`.
   reflectors.known().catch(() => {});
-  return { store, missing: reflectors.missing, pollNow: copying.pollNow, stop };
+  return { store, missing: reflectors.missing, pollNow: poller.pollNow, stop };
 
   function stop(): Promise<void> {
-    listening.stop();
-    return copying.stop();
+    listeners.stop();
+    return poller.stop();
   }
 }
 

@@ -62,11 +62,10 @@ function createMetrics(store: WatchCache<ExternalConfig>): Registry {
   watchMetrics(metered)({ externalconfigs: store });
   const help = 'Whether the ConfigMap or Secret has what the server has: 0 while the last content stays.';
   metered.gauge('external_config_ready', ['namespace', 'name'], help, (ready) => {
-    for (const {
-      metadata: { namespace, name },
-      status,
-    } of store.list())
-      ready.set({ namespace, name }, status?.conditions?.some((condition) => condition.status === 'True') ? 1 : 0);
+    for (const { metadata, status } of store.list()) {
+      const isReady = status?.conditions?.some((condition) => condition.status === 'True');
+      ready.set({ namespace: metadata.namespace, name: metadata.name }, isReady ? 1 : 0);
+    }
   });
   return metered.registry;
 }

@@ -9,7 +9,7 @@ import path from 'node:path';
 import { after, before, describe, test, type TestContext } from 'node:test';
 import { build } from 'esbuild';
 import { until } from '../test/support/until.ts';
-import { bundle } from '../hack/images/bundle.ts';
+import { bundle } from '../hack/images/programs.ts';
 import type { Ack, Assign, Handle } from '../lib/protocol/protocol.ts';
 import { anAssignment, type Bytes, HUP } from './testing/operator-double.ts';
 import { aPod, type Pod } from './testing/pod.ts';

@@ -1,25 +1,24 @@
 import fs from 'node:fs';
 import path from 'node:path';
-import { awaitFiles, recover } from './runtime/boot.ts';
-import { drive, dyingAt } from './runtime/drive.ts';
-import { createStopwatch, effects } from './runtime/effects.ts';
-import { createFolders, makeMountPoints, deleteOld, readText } from './files/volume-folders.ts';
-import { ask } from './handles/loopback.ts';
+import { awaitFiles, recoverJournal } from './runtime/boot.ts';
+import { createDriver, withFailpoint } from './runtime/drive.ts';
+import { createStopwatch, createEffectRunner } from './runtime/effects.ts';
+import { createFolders, makeMountPoints, deleteReplacedFiles, readText } from './files/volume-folders.ts';
+import { askApp } from './handles/loopback.ts';
 import { freeMemoryWhenIdle, createKeeper } from './runtime/idle-tasks.ts';
-import { health } from './runtime/health.ts';
-import { hello, keepCa, keptCa, trusted } from './link/hello.ts';
-import { jsonLog } from './log/json-log.ts';
+import { serveHealth } from './runtime/health.ts';
+import { storeCa, readStoredCaDigest, readTrustedCas, type OperatorStream, createStream } from './link/operator-stream.ts';
+import { buildHello, createFileListReceiver } from './link/operator-frames.ts';
+import { createJsonLog, type Log } from './log/json-log.ts';
 import { mayStart, resume } from './decide/decide.ts';
-import { optionsFrom } from './options.ts';
+import { readOptions } from './options.ts';
 import type { Ack, GateAnswer, Assign, FromOperator, GateQuestion, Want } from '../lib/protocol/protocol.ts';
 import { errorSummary } from '../lib/text/one-line.ts';
-import { type Session, session } from './link/operator-stream.ts';
 import { answerStartup } from './runtime/startup-probe.ts';
 import { volumesByHand } from './files/read-volumes.ts';
 import type { PodContext } from './handles/kind.ts';
 import { storedRevisions, readJournal, writeJournal } from './state/journal.ts';
-import { inVolume } from './files/folder.ts';
-import { fileLists } from './link/operator-frames.ts';
+import { withVolumeErrors } from './files/folder.ts';
 
 /**
  * The sidecar owns the files that the app reads, and reloads the app when they change. It starts in this order:
@@ -29,8 +28,8 @@ import { fileLists } from './link/operator-frames.ts';
  * 4. Wait for the first files, and answer the startup probe.
  */
 function main(): void {
-  const log = jsonLog((line) => process.stdout.write(line));
-  const options = optionsFrom(process.env);
+  const log = createJsonLog((line) => process.stdout.write(line));
+  const options = readOptions(process.env);
   fs.mkdirSync(options.state, { recursive: true });
   const findMountedVolumes = () => ['volumes', 'files'].flatMap((below) => volumesByHand(path.join(options.root, below), options.optional));
   const folders = createFolders(options.root, options.volumes ?? findMountedVolumes());
@@ -39,14 +38,15 @@ function main(): void {
 
   makeMountPoints(folders, (because) => log('error', because));
 
-  let stream: Session | null = null;
+  // The driver is the event loop of the state machine, and the runner does its I/O.
+  let stream: OperatorStream | null = null;
   const context: PodContext = {
     proc: '/proc',
     self: process.pid,
     now: monotonic,
     wallClock: Date.now,
     kill: (pid, signal) => void process.kill(pid, signal),
-    known: () => storedRevisions(driver.pod().journal),
+    known: () => storedRevisions(driver.state().journal),
     read: (placed, source, key) => readText(folders, placed, source, key),
     logins: options.logins,
     models: options.models,
@@ -54,26 +54,22 @@ function main(): void {
   const freeMemory = freeMemoryWhenIdle();
   const send = (frame: Want | Ack): boolean => {
     if (frame.type === 'ack') {
-      logAck(frame);
+      logAck(frame, log);
       freeMemory();
     }
     return stream?.send(frame) ?? false;
   };
-  const logAck = ({ revision, attempt, outcome, tookMs }: Ack): void => {
-    if (outcome.kind === 'applied') log('info', 'applied', { event: 'Applied', revision, attempt, proof: outcome.proof, tookMs });
-    else log('warn', 'refused', { event: 'Refused', revision, attempt, because: outcome.because });
-  };
-  const runner = effects({ folders, context, send, ended: (ticket, result) => driver.post({ kind: 'done', ticket, result }) });
+  const runner = createEffectRunner({ folders, context, send, ended: (ticket, result) => driver.post({ kind: 'done', ticket, result }) });
   const addStepTimes = createStopwatch(monotonic);
   // Between reloads, the keeper loads the model again into a model server that has restarted.
-  const keeper = createKeeper({ pod: () => driver.pod(), context, log });
-  const journal = recover(readJournal(options.state), folders, (because) => log('warn', because));
-  deleteOld(folders);
+  const keeper = createKeeper({ state: () => driver.state(), context, log });
+  const journal = recoverJournal(readJournal(options.state), folders, (because) => log('warn', because));
+  deleteReplacedFiles(folders);
   // Tests use a failpoint to kill the sidecar at a chosen step. The release build sets this variable to ''.
-  const createDriver = process.env['FLEETRELOAD_FAILPOINT'] ? dyingAt(process.env['FLEETRELOAD_FAILPOINT']) : drive;
-  const driver = createDriver(resume(journal, monotonic()), {
+  const startDriver = process.env['FLEETRELOAD_FAILPOINT'] ? withFailpoint(process.env['FLEETRELOAD_FAILPOINT']) : createDriver;
+  const driver = startDriver(resume(journal, monotonic()), {
     now: monotonic,
-    write: (durableJournal) => inVolume(options.state, () => writeJournal(options.state, durableJournal)),
+    write: (durableJournal) => withVolumeErrors(options.state, () => writeJournal(options.state, durableJournal)),
     run: (effect) => {
       if (effect.do === 'work') keeper.stop();
       runner.run(addStepTimes(effect));
@@ -82,9 +78,9 @@ function main(): void {
   });
   keeper.start();
 
-  const buildHello = () => hello(driver.pod().journal, monotonic(), keptCa(options.state));
-  const lists = fileLists(
-    () => driver.pod().journal,
+  const currentHello = () => buildHello(driver.state().journal, monotonic(), readStoredCaDigest(options.state));
+  const fileListReceiver = createFileListReceiver(
+    () => driver.state().journal,
     ({ epoch }) => send({ type: 'want', epoch, files: 'list' }),
   );
   const onAssign = (frame: Assign | null): void => {
@@ -98,12 +94,12 @@ function main(): void {
     switch (frame.type) {
       case 'assign':
         log('info', 'assigned', { event: 'Assigned', revision: frame.revision, attempt: frame.attempt });
-        return onAssign(lists.complete(frame));
+        return onAssign(fileListReceiver.complete(frame));
       case 'question':
         return void answerGateQuestion(frame).then((answer) => stream?.send(answer));
       case 'ca':
         try {
-          return keepCa(options.state, frame.pem);
+          return storeCa(options.state, frame.pem);
         } catch (error) {
           // The CA can still arrive through the mounted ConfigMap.
           return log('error', `the operator's next CA could not be kept: ${errorSummary(error)}`);
@@ -113,19 +109,19 @@ function main(): void {
   /** Sends a gate's request, because only the sidecar has the login. The app's answer may contain the login, so it is never quoted. */
   const answerGateQuestion = async ({ id, port, path: urlPath, access, timeoutMs }: GateQuestion): Promise<GateAnswer> => {
     const request = { port, path: urlPath, method: 'GET', headers: [], access };
-    const answer = await ask(request, timeoutMs, new AbortController().signal, { quote: () => null, logins: options.logins });
+    const answer = await askApp(request, timeoutMs, new AbortController().signal, { quote: () => null, logins: options.logins });
     return { type: 'answer', id, wrong: answer.kind === 'failed' ? answer.because : null };
   };
-  stream = session({
+  stream = createStream({
     operator: options.operator,
     container: options.container,
     token: () => fs.readFileSync(options.token, 'utf8').trim(),
-    ca: () => trusted(options.ca, options.state),
-    hello: buildHello,
+    ca: () => readTrustedCas(options.ca, options.state),
+    hello: currentHello,
     onFrame,
-    onBytes: (piece) => (lists.isWaiting() ? onAssign(lists.take(piece)) : runner.take(piece)),
+    onBytes: (piece) => (fileListReceiver.isWaiting() ? onAssign(fileListReceiver.take(piece)) : runner.take(piece)),
     onLost: () => {
-      lists.drop();
+      fileListReceiver.drop();
       driver.post({ kind: 'linkLost' });
     },
     log,
@@ -135,24 +131,24 @@ function main(): void {
   const firstFiles = awaitFiles({
     folders,
     bootstrapRoot: options.bootstrap,
-    pod: () => driver.pod(),
+    state: () => driver.state(),
     post: (event) => {
       driver.post(event);
       // The pod now has the bootstrap files. The last hello reported no files, so the operator needs a new one.
-      stream?.send(buildHello());
+      stream?.send(currentHello());
     },
     log,
   });
   const checkStartup = () => {
-    if (!driver.pod().journal.booted && mayStart(driver.pod().journal)) driver.post({ kind: 'started' });
-    const { booted, good: lastGood } = driver.pod().journal;
+    if (!driver.state().journal.booted && mayStart(driver.state().journal)) driver.post({ kind: 'started' });
+    const { booted, good: lastGood } = driver.state().journal;
     return { ready: booted && lastGood !== null, because: firstFiles.because() };
   };
   const logStarted = (port?: number) => log('info', 'started', { volumes: [...folders.keys()], healthPort: port });
   const { healthPort } = options;
   answerStartup(path.join(options.state, 'startup.sock'), checkStartup, () => healthPort === null && logStarted());
   if (healthPort !== null)
-    health(healthPort, checkStartup, logStarted, (error) =>
+    serveHealth(healthPort, checkStartup, logStarted, (error) =>
       log('error', `the health port cannot be listened on yet: ${errorSummary(error)}`),
     );
 
@@ -164,6 +160,12 @@ function main(): void {
   process.on('SIGINT', stop);
 }
 
+/** `kubectl reload get` reads these lines. An ack is the result of an assignment. */
+function logAck({ revision, attempt, outcome, tookMs }: Ack, log: Log): void {
+  if (outcome.kind === 'applied') log('info', 'applied', { event: 'Applied', revision, attempt, proof: outcome.proof, tookMs });
+  else log('warn', 'refused', { event: 'Refused', revision, attempt, because: outcome.because });
+}
+
 /** A clock in ms that never jumps, and keeps running while the sidecar restarts. */
 function monotonic(): number {
   const [s, ns] = process.hrtime();
@@ -173,6 +175,6 @@ function monotonic(): number {
 try {
   main();
 } catch (error) {
-  jsonLog((line) => process.stderr.write(line))('error', errorSummary(error));
+  createJsonLog((line) => process.stderr.write(line))('error', errorSummary(error));
   process.exitCode = 1;
 }

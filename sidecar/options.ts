@@ -1,8 +1,8 @@
 import path from 'node:path';
-import { volumesFrom } from './files/read-volumes.ts';
+import { parseVolumes } from './files/read-volumes.ts';
 
 /** The sidecar's settings. They come from environment variables in the pod's manifest. Throws if one is invalid. */
-export function optionsFrom(env: Readonly<Record<string, string | undefined>>) {
+export function readOptions(env: Readonly<Record<string, string | undefined>>) {
   const root = env['FLEETRELOAD_ROOT'] ?? '/fleet';
   const operator = env['FLEETRELOAD_OPERATOR'] ?? 'fleet-reload.fleet-reload-system.svc:8443';
   const port = env['FLEETRELOAD_HEALTH_PORT'] ?? '9902';
@@ -16,7 +16,7 @@ export function optionsFrom(env: Readonly<Record<string, string | undefined>>) {
     /** The name of this container, in a pod with several sidecars. Null if the pod has only one. */
     container: env['FLEETRELOAD_CONTAINER'] ?? null,
     /** The webhook sets this variable. Null: the volumes are found from the mounted folders. */
-    volumes: env['FLEETRELOAD_VOLUMES'] === undefined ? null : volumesFrom(env['FLEETRELOAD_VOLUMES']),
+    volumes: env['FLEETRELOAD_VOLUMES'] === undefined ? null : parseVolumes(env['FLEETRELOAD_VOLUMES']),
     /** The parent folder of the volumes, and of all paths below. */
     root,
     /** The folder where the kubelet mounts the stable copy of each source. The pod starts with it if the operator does not answer. */

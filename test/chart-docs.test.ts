@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { README, readme, values } from '../hack/generate/chart-readme.ts';
+import { README, readme, values } from '../hack/generate/charts.ts';
 
 test('every value of the chart says what it is', () => {
   assert.deepEqual(

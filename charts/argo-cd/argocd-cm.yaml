@@ -1,4 +1,4 @@
-# Made by hack/generate/argo-cd.ts from the scripts beside it: change those.
+# Made by hack/generate/charts.ts from the scripts beside it: change those.
 data:
   resource.customizations.health.fleetreload.dev_Reload: |
     -- The record of one rollout, or a person's request for one. What was aborted, or went back, stays Degraded: it did not arrive.

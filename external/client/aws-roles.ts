@@ -1,6 +1,6 @@
 /**
- * Credentials of an AWS role, for a ServiceAccount of the ExternalConfig's namespace: a TokenRequest, and then AssumeRoleWithWebIdentity. The SDK's default chain of
- * providers is never used, because it would find the identity of our own pod or node.
+ * Gets the credentials of an AWS role for a ServiceAccount of the ExternalConfig's namespace: a TokenRequest, and then
+ * AssumeRoleWithWebIdentity at AWS STS. The SDK's default providers are never used: they would find the identity of our own pod or node.
  */
 
 import { z } from 'zod';
@@ -97,10 +97,8 @@ export function createAssumeRole({ kube, ask, locate, now = Date.now }: Options)
     const limits = { timeoutMs: STS_TIMEOUT_MS, maxBytes: MAX_ANSWER_BYTES };
     // Other ExternalConfigs may wait for the same answer, so no caller can abort it.
     const answer = await ask({ ...destination, ...request, ...limits, tls: { servername } }, new AbortController().signal);
-    if (answer.kind === 'never asked')
-      throw new StsUnreachable(
-        refused('AddressRefused', `${hostname} has a private address: list it in the chart's value externalConfig.allow`),
-      );
+    const advice = "list it in the chart's value externalConfig.allow";
+    if (answer.kind === 'never asked') throw new StsUnreachable(refused('AddressRefused', `${hostname} has a private address: ${advice}`));
     if (answer.kind !== 'answer') throw new StsUnreachable(refused('Unreachable', `${hostname} ${answer.message}`));
     return { response: { statusCode: answer.status, headers: {}, body: Buffer.from(answer.body) } };
   }

@@ -9,10 +9,13 @@ import { assertMayAsk, isAllowedAddress, lookupOf, type MayAsk, type HttpRequest
 import { type Kube, pathOf } from '../../lib/kube/client.ts';
 
 /** The destination of a request, in the form that `ask` needs. */
-export type Located = Pick<HttpRequest, 'origin' | 'mayAsk'> & { readonly headers: { readonly host: string }; readonly servername: string };
+export type Destination = Pick<HttpRequest, 'origin' | 'mayAsk'> & {
+  readonly headers: { readonly host: string };
+  readonly servername: string;
+};
 
 /** Returns an error message if the address is not allowed, or if its Service has no address. */
-export type Locate = (url: URL, namespace: string) => Promise<Located | string>;
+export type Locate = (url: URL, namespace: string) => Promise<Destination | string>;
 
 /**
  * Requests come from this program's pod, so an ExternalConfig must not reach more than its author's pods can.
@@ -24,15 +27,15 @@ export function createLocate(kube: Pick<Kube, 'get' | 'list'>, allowed: readonly
   return async (url, namespace) => {
     const service = serviceIn(url.hostname, namespace);
     const address = service === null ? null : await findServiceIp(kube, namespace, service);
-    if (address !== null) return 'ip' in address ? located(url, isAllowedAddress, address.ip) : address.message;
-    // `isElsewhere` rejects loopback, link-local and cloud metadata addresses, even if they are listed.
+    if (address !== null) return 'ip' in address ? toDestination(url, isAllowedAddress, address.ip) : address.message;
+    // `isAllowedAddress` rejects loopback, link-local and cloud metadata addresses, even if they are listed.
     const isListed = allowed.includes(url.hostname);
-    return located(url, (ip) => isAllowedAddress(ip) && (isListed || !isIn(PRIVATE_NETWORKS, ip) || isIn(nets, ip)));
+    return toDestination(url, (ip) => isAllowedAddress(ip) && (isListed || !isIn(PRIVATE_NETWORKS, ip) || isIn(nets, ip)));
   };
 }
 
 /** Without an `ip`, the name is resolved for the connection. */
-export function located(url: URL, mayAsk: MayAsk, ip?: string): Located {
+export function toDestination(url: URL, mayAsk: MayAsk, ip?: string): Destination {
   const host = ip === undefined ? url.hostname : isIP(ip) === 6 ? `[${ip}]` : ip;
   return {
     origin: `${url.protocol}//${host}${url.port === '' ? '' : `:${url.port}`}`,
@@ -45,10 +48,8 @@ export function located(url: URL, mayAsk: MayAsk, ip?: string): Located {
 /** Recognizes a Service of the namespace: `consul`, `consul.shop` or `consul.shop.svc`. `kafka-0.kafka.shop.svc` names one pod of a Service. */
 function serviceIn(host: string, namespace: string): { readonly name: string; readonly pod?: string } | null {
   const suffix = [`.${namespace}.svc.cluster.local`, `.${namespace}.svc`, `.${namespace}`].find((each) => host.endsWith(each)) ?? '';
-  const [name = '', ...otherLabels] = host
-    .slice(0, host.length - suffix.length)
-    .split('.')
-    .toReversed();
+  const labels = host.slice(0, host.length - suffix.length).split('.');
+  const [name = '', ...otherLabels] = labels.toReversed();
   const [pod] = otherLabels;
   // An IPv6 address has no dot, either.
   if (name === '' || host.startsWith('[') || otherLabels.length > (suffix.includes('.svc') ? 1 : 0)) return null;
@@ -111,7 +112,7 @@ function isIn(nets: BlockList, address: string): boolean {
 }
 
 /** Returns the socket options for a protocol other than HTTP. The same rules for addresses apply. Throws if the address is not allowed. */
-export function toSocketAddress({ origin, servername, mayAsk = isAllowedAddress }: Located, tls: HttpRequest['tls']) {
+export function toSocketAddress({ origin, servername, mayAsk = isAllowedAddress }: Destination, tls: HttpRequest['tls']) {
   assertMayAsk(origin, mayAsk);
   const { protocol, hostname, port } = new URL(origin);
   const where = { host: hostname.replace(/^\[|\]$/g, ''), port: Number(port), lookup: lookupOf(mayAsk) };
@@ -129,15 +130,15 @@ function openSocket({ isPlain, ...where }: SocketAddress, signal: AbortSignal): 
 }
 
 /** Runs `converse` on a new connection, for at most `withinMs`. */
-export async function talk<T>(
-  located: Located,
+export async function withConnection<T>(
+  toDestination: Destination,
   tls: HttpRequest['tls'],
   withinMs: number,
   signal: AbortSignal,
   converse: (socket: Socket, signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
   const abortedOrTimedOut = AbortSignal.any([signal, AbortSignal.timeout(withinMs)]);
-  const socket = openSocket(toSocketAddress(located, tls), abortedOrTimedOut);
+  const socket = openSocket(toSocketAddress(toDestination, tls), abortedOrTimedOut);
   try {
     return await converse(socket, abortedOrTimedOut);
   } catch (error) {

@@ -8,8 +8,17 @@ import { readKeys, readSecretFor } from '../../lib/kube/secret-keys.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import { keysOf } from '../../crds/access.ts';
 import type { AssumeRole } from './aws-roles.ts';
-import { type Locate, talk } from './locate.ts';
-import { originOf, type Reached, type Read, type Refused, refused, SEND_TO, type Server, TooManyValues } from '../presets/preset.ts';
+import { type Locate, withConnection } from './locate.ts';
+import {
+  originOf,
+  type ServerAccess,
+  type ReadResult,
+  type Refused,
+  refused,
+  SEND_TO,
+  type Server,
+  TooManyValues,
+} from '../presets/preset.ts';
 import { createLimiter, type Reservation } from '../../lib/limits/limiters.ts';
 
 export type ReadDependencies = {
@@ -27,7 +36,7 @@ const UNCOUNTED_BYTES = 64 * 1024;
 export const OVER_BUDGET = 'too much is read at this moment';
 
 /** Returns a function that reserves memory for one poll or one listener. The reservation counts bytes. */
-export function createBudget(): (namespace: string) => Reservation {
+export function createMemoryBudget(): (namespace: string) => Reservation {
   const limiter = createLimiter(BYTES_IN_MEMORY);
   return (namespace) => {
     const { fits, release } = limiter.reserve(namespace);
@@ -40,10 +49,10 @@ const TIMEOUT_MS = 10_000;
 const MAX_ANSWER_BYTES = 2 * 1024 * 1024;
 
 /** The server answered "not modified" to a request that was not conditional. */
-export const NOT_ASKED = refused('Unreadable', 'the server answered that nothing has changed, and was not asked that');
+export const UNEXPECTED_NOT_MODIFIED = refused('Unreadable', 'the server answered that nothing has changed, and was not asked that');
 
 /** Finds a server's address and credentials. It uses only the Secrets and ServiceAccounts of this namespace. */
-export async function reach(server: Reached, namespace: string, dependencies: Omit<ReadDependencies, 'ask'>) {
+export async function resolveServer(server: ServerAccess, namespace: string, dependencies: Omit<ReadDependencies, 'ask'>) {
   const url = new URL(server.address);
   const credentials = await readCredentials(server, originOf(url), namespace, dependencies.kube);
   if ('reason' in credentials) return credentials;
@@ -60,8 +69,8 @@ export async function readServer(
   namespace: string,
   dependencies: ReadDependencies,
   signal: AbortSignal,
-): Promise<Read> {
-  const reached = await reach(server, namespace, dependencies);
+): Promise<ReadResult> {
+  const reached = await resolveServer(server, namespace, dependencies);
   if ('reason' in reached) return reached;
   const { url, credentials, located } = reached;
   // This server has its own protocol and not HTTP, as ZooKeeper does.
@@ -71,7 +80,7 @@ export async function readServer(
       socket.on('data', () => dependencies.fits?.(socket.bytesRead) === false && socket.destroy(new Error(OVER_BUDGET)));
       return server.talk(socket, since, credentials.login, abortedOrTimedOut);
     };
-    return talk(located, credentials.tls, withinMs, signal, converse).catch((error: unknown) => {
+    return withConnection(located, credentials.tls, withinMs, signal, converse).catch((error: unknown) => {
       signal.throwIfAborted();
       return refuseUnanswered(failureOf(error), url);
     });
@@ -100,7 +109,7 @@ export async function readServer(
   const refusal = refuseAnswer(answer, url, responseHeaders);
   if (refusal !== null) return refusal;
   // 304 is valid only as the answer to a conditional request.
-  if (answer.kind !== 'answer' || answer.status === 304) return 'if-none-match' in headers ? { kind: 'same' } : NOT_ASKED;
+  if (answer.kind !== 'answer' || answer.status === 304) return 'if-none-match' in headers ? { kind: 'same' } : UNEXPECTED_NOT_MODIFIED;
   if (!isText) return refused('Unreadable', `${url.host} answered what is no text in UTF-8, or is compressed`);
   try {
     return server.read({ headers: responseHeaders, body: answer.body }, since);
@@ -117,8 +126,9 @@ function onlyFirst(headers: IncomingHttpHeaders): IncomingHttpHeaders {
 
 export type Credentials = { readonly login: readonly string[]; readonly tls: HttpRequest['tls'] };
 
+/** Reads the client certificate, the login and the CA. A Secret is used only if its annotation allows this `origin`. */
 async function readCredentials(
-  server: Reached,
+  server: ServerAccess,
   origin: string,
   namespace: string,
   kube: Pick<Kube, 'get'>,
@@ -139,10 +149,8 @@ async function readCredentials(
   const fault = caFault(ca ?? '');
   if (fault !== null) return refused('LoginMissing', fault);
   const [cert = '', key = ''] = values;
-  return {
-    login: values.slice(certificateKeys.length),
-    tls: { ...(ca !== undefined && { ca }), ...(secret !== undefined && { cert, key }) },
-  };
+  const tls = { ...(ca !== undefined && { ca }), ...(secret !== undefined && { cert, key }) };
+  return { login: values.slice(certificateKeys.length), tls };
 }
 
 /** Returns null if the answer has content, or reports no change. */
@@ -182,7 +190,7 @@ function refuseUnanswered(answer: Unanswered, { host }: URL): Refused {
     case 'no answer':
       return {
         ...refused('Unreachable', `${host} ${answer.message}`),
-        ...(SERVER_DOWN_CODES.includes(answer.code ?? '') && { isAway: true }),
+        ...(SERVER_DOWN_CODES.includes(answer.code ?? '') && { isServerDown: true }),
         ...(answer.code === TOO_SLOW && { isFailing: true }),
       };
     case 'too large':

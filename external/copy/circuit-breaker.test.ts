@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createCircuitBreaker } from './circuit-breaker.ts';
+import { createCircuitBreaker } from './copying.ts';
 import { refused } from '../presets/preset.ts';
 
-const AWAY = { ...refused('Unreachable', 'consul:8500 does not answer: ECONNREFUSED'), isAway: true } as const;
+const AWAY = { ...refused('Unreachable', 'consul:8500 does not answer: ECONNREFUSED'), isServerDown: true } as const;
 const SERVER = 'shop http://consul:8500';
 
 test('where nobody answers, one goes on asking, and the others wait for it', () => {

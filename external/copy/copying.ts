@@ -4,7 +4,6 @@
  * Some servers support a long poll: the request names the last version (`since`), and the server answers when there is a newer one.
  */
 
-import { isDeepStrictEqual } from 'node:util';
 import { millis } from '../../crds/duration.ts';
 import type { ExternalConfig } from '../../crds/external-config.ts';
 import type { Change } from '../../lib/kube/cache.ts';
@@ -13,15 +12,12 @@ import { backoffMs } from '../../lib/kube/errors.ts';
 import { createQueue } from '../../lib/kube/queue.ts';
 import { createLimiter } from '../../lib/limits/limiters.ts';
 import type { Log } from '../../lib/process/process.ts';
-import { type Copied, type PollDependencies, poll, type LastPoll, configAt, targetOf } from './poll.ts';
-import { createCircuitBreaker } from './circuit-breaker.ts';
-import { originOf, type Refused, refused } from '../presets/preset.ts';
-import { isWatched, openServer } from '../presets/table.ts';
-import { createBudget } from '../client/read-server.ts';
-import { MESSAGE_MAX, timeOf } from '../../crds/kind.ts';
-import { cut } from '../../lib/text/cut.ts';
+import { type Copied, type PollDependencies, poll, type LastPoll, configAt, targetOf, statusAfter } from './poll.ts';
+import { originOf, type Refused, refused, type Reason } from '../presets/preset.ts';
+import { supportsLongPoll, openServer } from '../presets/table.ts';
+import { createMemoryBudget } from '../client/read-server.ts';
 
-export type Copying = {
+export type Poller = {
   readonly onChange: (change: Change<ExternalConfig>) => void;
   /** Polls the server of this ExternalConfig as soon as possible. */
   readonly pollNow: (key: string) => void;
@@ -50,7 +46,7 @@ const LONG_POLLS = { perNamespace: 0.8 * MAX_POLLS_PER_NAMESPACE, total: 0.8 * M
 const MAX_WRITES_PER_NAMESPACE = 4;
 
 /** Polls the server of each ExternalConfig repeatedly, and writes the status. */
-export function createCopying({ configs, log, ...dependencies }: Options): Copying {
+export function createPoller({ configs, log, ...dependencies }: Options): Poller {
   /**
    * `lastPoll`: the last successful poll. `failures`: failed polls in a row.
    * `quietUntil`: the server asked for no request before this time.
@@ -58,7 +54,7 @@ export function createCopying({ configs, log, ...dependencies }: Options): Copyi
   const states = new Map<string, { readonly lastPoll: LastPoll | null; readonly failures: number; readonly quietUntil: number }>();
   const runningPolls = new Map<string, AbortController>();
   const breaker = createCircuitBreaker();
-  const budget = createBudget();
+  const reserveMemory = createMemoryBudget();
   const writes = createLimiter({ perNamespace: MAX_WRITES_PER_NAMESPACE, total: Infinity });
   const lastStartedAt = new Map<string, number>();
   const longPolls = createLimiter(LONG_POLLS);
@@ -97,11 +93,12 @@ export function createCopying({ configs, log, ...dependencies }: Options): Copyi
     const { lastPoll, failures, quietUntil } = states.get(key) ?? { lastPoll: null, failures: 0, quietUntil: 0 };
     if (quietUntil > performance.now()) return queue.addAfter(key, quietUntil - performance.now());
     const abortController = new AbortController();
-    const reservation = budget(config.metadata.namespace);
+    // The poll reserves memory for the answer, and one of the slots for long polls.
+    const reservation = reserveMemory(config.metadata.namespace);
     const longPoll = longPolls.reserve(config.metadata.namespace);
-    const mayLongPoll = isWatched(config.spec.from) && longPoll.fits(1);
+    const mayLongPoll = supportsLongPoll(config.spec.from) && longPoll.fits(1);
     // Without `since`, a server that can be watched answers at once.
-    const pollFrom = lastPoll !== null && isWatched(config.spec.from) && !mayLongPoll ? { ...lastPoll, since: null } : lastPoll;
+    const pollFrom = lastPoll !== null && supportsLongPoll(config.spec.from) && !mayLongPoll ? { ...lastPoll, since: null } : lastPoll;
     runningPolls.set(key, abortController);
     lastStartedAt.set(key, performance.now());
     try {
@@ -113,6 +110,7 @@ export function createCopying({ configs, log, ...dependencies }: Options): Copyi
       if (abortController.signal.aborted) return;
       if (server !== null && lastFailure === null)
         for (const other of breaker.record(server, key, result)) queue.addAfter(other, Math.random() * RECOVERY_SPREAD_MS);
+      // The next poll comes at once after `again`, after `spec.refresh` after a success, and with backoff after a failure.
       if (result.kind === 'again') {
         states.set(key, { lastPoll: result.lastPoll, failures, quietUntil: 0 });
         return queue.addAfter(key, 0);
@@ -173,25 +171,59 @@ function refreshMs({ spec: { refresh } }: ExternalConfig): number {
   return millis(refresh) * (0.9 + Math.random() / 5);
 }
 
-/** Returns the merge patch for the status after a poll, or null if the status stays the same. */
-export function statusAfter(config: ExternalConfig, result: Copied | Refused, now: number): object | null {
-  const before: Readonly<Record<string, unknown>> = config.status ?? {};
-  const last = config.status?.conditions?.find(({ type }) => type === 'Ready');
-  const status = result.kind === 'copied' ? 'True' : 'False';
-  const ready = {
-    type: 'Ready',
-    status,
-    observedGeneration: config.metadata.generation,
-    lastTransitionTime: last?.status === status ? last.lastTransitionTime : timeOf(now),
-    reason: result.kind === 'copied' ? 'Copied' : result.reason,
-    message: cut(result.kind === 'copied' ? `${targetOf(config).label} has what the server has` : result.message, MESSAGE_MAX),
+/**
+ * If several ExternalConfigs of a namespace use a dead server, only one keeps polling. The others wait for its result.
+ * If the server accepts no connections, all others wait. A 503 or a timeout may concern only one path. Then only those that also failed
+ * wait, and they take turns.
+ */
+export type CircuitBreaker = {
+  /** Returns the failure to report in place of a poll. Null: this ExternalConfig should poll. */
+  readonly lastFailure: (server: string, key: string) => Refused | null;
+  /** Records the result of a poll. If the server answers again, returns the keys that were waiting. */
+  readonly record: (server: string, key: string, result: Refused | { readonly kind: 'copied' | 'again' }) => readonly string[];
+  /** Forgets an ExternalConfig that was deleted or changed. If it was the one that polled, another one takes over. */
+  readonly leave: (key: string) => void;
+};
+
+export function createCircuitBreaker(): CircuitBreaker {
+  /** By server: the one ExternalConfig that still polls (`key`), the last failure, and the ExternalConfigs that wait. */
+  const deadServers = new Map<string, { readonly key: string; readonly result: Refused; readonly waiting: Set<string> }>();
+  return {
+    lastFailure: (server, key) => {
+      const outage = deadServers.get(server);
+      if (outage === undefined || outage.key === key) return null;
+      // `isServerDown`: the server accepts no connections. `isFailing`: it timed out, or answered 502, 503 or 504.
+      if (!outage.result.isServerDown && !outage.waiting.has(key)) return null;
+      outage.waiting.add(key);
+      return outage.result;
+    },
+    record: (server, key, result) => {
+      const outage = deadServers.get(server);
+      if (result.kind === 'refused' && LOCAL_REASONS.includes(result.reason)) leave(key);
+      else if (result.kind === 'refused' && (result.isServerDown || result.isFailing)) {
+        const waiting = outage?.waiting ?? new Set<string>();
+        waiting.add(key);
+        if (outage !== undefined && outage.key !== key) return [];
+        // If only some paths may be failing, the ExternalConfig that has waited longest polls next.
+        const [nextToPoll = key] = result.isServerDown ? [key] : waiting;
+        waiting.delete(nextToPoll);
+        deadServers.set(server, { key: nextToPoll, result, waiting });
+      } else {
+        deadServers.delete(server);
+        return [...(outage?.waiting ?? [])];
+      }
+      return [];
+    },
+    leave,
   };
-  const patch = { conditions: [ready], ...(result.kind === 'copied' && contentStatus(result, now)) };
-  const hasChanged = Object.entries(patch).some(([field, value]) => !isDeepStrictEqual(value, before[field] ?? null));
-  return hasChanged ? patch : null;
+
+  function leave(key: string): void {
+    for (const [server, { key: pollingKey, waiting }] of deadServers) {
+      waiting.delete(key);
+      if (pollingKey === key) deadServers.delete(server);
+    }
+  }
 }
 
-function contentStatus({ content, isWritten }: Copied, now: number) {
-  if (content === null) return {};
-  return { version: content.version, changedBy: content.changedBy, ...(isWritten && { changedAt: timeOf(now) }) };
-}
+/** These reasons say nothing about the server's health. */
+const LOCAL_REASONS: readonly Reason[] = ['TargetTaken', 'LoginMissing', 'AddressRefused', 'NotWritten'];

@@ -1,4 +1,7 @@
-/** One poll of an ExternalConfig. The target is the ConfigMap or Secret that gets the server's content. */
+/**
+ * One poll of an ExternalConfig, and the status after it. An ExternalConfig names config on a server outside Kubernetes.
+ * Its target is the ConfigMap or Secret that gets the server's content.
+ */
 
 import { isDeepStrictEqual } from 'node:util';
 import type { ExternalConfig } from '../../crds/external-config.ts';
@@ -7,10 +10,11 @@ import { type Kube, pathOf } from '../../lib/kube/client.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
 import { slots } from '../../lib/limits/limiters.ts';
 import { firstLine } from '../../lib/text/one-line.ts';
-import { type ReadDependencies, NOT_ASKED, readServer } from '../client/read-server.ts';
+import { type ReadDependencies, UNEXPECTED_NOT_MODIFIED, readServer } from '../client/read-server.ts';
 import { type Content, type Refused, refused, refuseIfTooLarge } from '../presets/preset.ts';
 import { openServer } from '../presets/table.ts';
-import { API_VERSION, COPIED_VERSION, CHANGED_BY, COPIER } from '../../crds/kind.ts';
+import { API_VERSION, COPIED_VERSION, CHANGED_BY, COPIER, MESSAGE_MAX, timeOf } from '../../crds/kind.ts';
+import { cut } from '../../lib/text/cut.ts';
 
 export type PollDependencies = ReadDependencies & {
   readonly kube: Pick<Kube, 'get' | 'list' | 'create' | 'replace'>;
@@ -51,11 +55,8 @@ export async function poll(
   const { name, namespace, generation } = config.metadata;
   try {
     const target = await readTargetVersion(path, config, dependencies.kube);
-    if (target?.isOwned === false)
-      return refused(
-        'TargetTaken',
-        `${targetName} is there already, and ${name} did not make it: delete it, or name another one in spec.to`,
-      );
+    const advice = 'delete it, or name another one in spec.to';
+    if (target?.isOwned === false) return refused('TargetTaken', `${targetName} is there already, and ${name} did not make it: ${advice}`);
     const validLastPoll = lastPoll?.resourceVersion === target?.resourceVersion && lastPoll?.generation === generation ? lastPoll : null;
     const response = await readServer(openServer(config.spec.from), validLastPoll?.since ?? null, namespace, dependencies, signal);
     if (response.kind === 'refused') return response;
@@ -65,7 +66,7 @@ export async function poll(
     const { restMs = 0 } = response;
     if (response.kind === 'same') {
       const since = response.since ?? validLastPoll?.since ?? null;
-      if (since === null || target === null) return NOT_ASKED;
+      if (since === null || target === null) return UNEXPECTED_NOT_MODIFIED;
       return { kind: 'copied', lastPoll: { ...versions, since }, content: null, isWritten: false, restMs };
     }
     const fault = refuseInvalidData(response.content.data);
@@ -121,12 +122,9 @@ function refuseInvalidData(data: Content['data']): Refused | null {
   const bytes = keys.reduce((sum, key) => sum + key.length + Buffer.byteLength(data[key] ?? ''), 0);
   const invalidKey = keys.find((key) => !Key.safeParse(key).success);
   if (keys.length === 0) return refused('Empty', 'the server has no keys there');
-  if (invalidKey !== undefined)
-    return refused(
-      'Unreadable',
-      `${JSON.stringify(invalidKey.slice(0, 60))} cannot be a key of a ConfigMap or Secret: letters, digits, -, _ and . can`,
-    );
-  return refuseIfTooLarge(bytes);
+  if (invalidKey === undefined) return refuseIfTooLarge(bytes);
+  const quotedKey = JSON.stringify(invalidKey.slice(0, 60));
+  return refused('Unreadable', `${quotedKey} cannot be a key of a ConfigMap or Secret: letters, digits, -, _ and . can`);
 }
 
 export const EXTERNAL_CONFIGS = { apiVersion: API_VERSION, plural: 'externalconfigs' };
@@ -193,4 +191,27 @@ async function writeTarget(
 
 function ownerReference({ metadata: { name, uid } }: ExternalConfig) {
   return { apiVersion: API_VERSION, kind: 'ExternalConfig', name, uid, controller: true };
+}
+
+/** Returns the merge patch for the status after a poll, or null if the status stays the same. */
+export function statusAfter(config: ExternalConfig, result: Copied | Refused, now: number): object | null {
+  const before: Readonly<Record<string, unknown>> = config.status ?? {};
+  const last = config.status?.conditions?.find(({ type }) => type === 'Ready');
+  const status = result.kind === 'copied' ? 'True' : 'False';
+  const ready = {
+    type: 'Ready',
+    status,
+    observedGeneration: config.metadata.generation,
+    lastTransitionTime: last?.status === status ? last.lastTransitionTime : timeOf(now),
+    reason: result.kind === 'copied' ? 'Copied' : result.reason,
+    message: cut(result.kind === 'copied' ? `${targetOf(config).label} has what the server has` : result.message, MESSAGE_MAX),
+  };
+  const patch = { conditions: [ready], ...(result.kind === 'copied' && contentStatus(result, now)) };
+  const hasChanged = Object.entries(patch).some(([field, value]) => !isDeepStrictEqual(value, before[field] ?? null));
+  return hasChanged ? patch : null;
+}
+
+function contentStatus({ content, isWritten }: Copied, now: number) {
+  if (content === null) return {};
+  return { version: content.version, changedBy: content.changedBy, ...(isWritten && { changedAt: timeOf(now) }) };
 }

@@ -23,7 +23,7 @@ type Options = {
 };
 
 /** The key in a webhook's Secret. The name is fixed, so that this endpoint cannot be used to guess the values of other Secrets. */
-export const HINT_KEY = 'webhookSecret';
+const HINT_KEY = 'webhookSecret';
 /** A Secret is cached for this long. */
 const SECRET_CACHE_MS = 5_000;
 const MAX_SECRETS = 1_000;
@@ -42,6 +42,7 @@ export async function serveHints({ port, kube, configs, onHint, clock }: Options
     const signature = signatureIn(request.headers);
     const config = configs(key);
     if (request.method !== 'POST' || signature === null || config === undefined) return UNSIGNED;
+    // One check for each webhook of the ExternalConfig. The body is streamed through all of them, and never kept whole.
     const checks: { readonly mac: ReturnType<typeof createHmac>; readonly contains: string; isFound: boolean }[] = [];
     for (const { secret, contains = '' } of (config.spec.refreshOn ?? []).flatMap(({ webhook }) => webhook ?? [])) {
       const value = await getSecret(config.metadata.namespace, secret.name);

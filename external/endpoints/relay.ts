@@ -9,9 +9,9 @@ import { readReceiverKeys, signWebhook } from '../../lib/http/auth-headers.ts';
 import type { Clock } from '../../lib/process/process.ts';
 import { reasonOf } from '../../lib/text/one-line.ts';
 import { createBrokerWorker } from '../events/broker-worker.ts';
-import { MessageRefused, type Outgoing, type Publisher } from '../events/event.ts';
-import { EVENTS } from '../events/table.ts';
-import { located, toSocketAddress } from '../client/locate.ts';
+import { MessageRefused, type OutgoingMessage, type Publisher } from '../events/event.ts';
+import { BROKER_KINDS } from '../events/brokers.ts';
+import { toDestination, toSocketAddress } from '../client/locate.ts';
 import { serveRequests, type Reply, type OpenPort } from '../../lib/http/endpoints.ts';
 import { parseJsonFlag } from '../../lib/text/json.ts';
 
@@ -51,7 +51,7 @@ export function serveRelay({ port, brokers, clock, readKeys = readReceiverKeys, 
     return await publish(receiver, publisher, message);
   });
 
-  async function publish(receiver: string, publisher: Publisher, message: Outgoing): Promise<Reply> {
+  async function publish(receiver: string, publisher: Publisher, message: OutgoingMessage): Promise<Reply> {
     const [ca, cert, key, ...login] = await readKeys(receiver, ['ca.crt', 'tls.crt', 'tls.key', ...publisher.loginKeys]);
     const tls = { ...(ca && { ca }), ...(cert && key && { cert, key }) };
     const abortController = new AbortController();
@@ -60,7 +60,7 @@ export function serveRelay({ port, brokers, clock, readKeys = readReceiverKeys, 
     try {
       await publisher.publish(message, {
         login: login.some(Boolean) ? login : [],
-        findAddress: async (address) => toSocketAddress(located(new URL(address), mayAsk), tls),
+        findAddress: async (address) => toSocketAddress(toDestination(new URL(address), mayAsk), tls),
         post: (request) => ask({ ...request, method: 'POST', tls, timeoutMs: PUBLISH_TIMEOUT_MS, maxBytes: MAX_BYTES }, signal),
         runJob,
         signal,
@@ -78,7 +78,7 @@ export function serveRelay({ port, brokers, clock, readKeys = readReceiverKeys, 
 }
 
 /** Null if the request is too large, too old, or not signed by that key. */
-async function readSigned(request: IncomingMessage, key: string): Promise<Outgoing | null> {
+async function readSigned(request: IncomingMessage, key: string): Promise<OutgoingMessage | null> {
   const header = (name: string) => String(request.headers[name] ?? '');
   const signedAt = Number(header('webhook-timestamp')) * 1000;
   const isFresh = Math.abs(Date.now() - signedAt) <= MAX_SIGNATURE_AGE_MS;
@@ -93,9 +93,9 @@ async function readSigned(request: IncomingMessage, key: string): Promise<Outgoi
 }
 
 const Broker = z
-  .strictObject(Object.fromEntries(Object.entries(EVENTS).map(([kind, { publisher }]) => [kind, publisher.optional()])))
+  .strictObject(Object.fromEntries(Object.entries(BROKER_KINDS).map(([kind, { publisher }]) => [kind, publisher.optional()])))
   .transform((kinds) => Object.values(kinds).filter((publisher) => publisher !== undefined))
-  .refine(({ length }) => length === 1, `needs exactly one of ${Object.keys(EVENTS).join(', ')}`);
+  .refine(({ length }) => length === 1, `needs exactly one of ${Object.keys(BROKER_KINDS).join(', ')}`);
 
 /** Parses `{"bus": {"kafka": {"address": …, "topic": …}}}`. Throws an error that says what is wrong. */
 export function parseBrokers(json: string): Brokers {

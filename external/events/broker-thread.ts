@@ -1,10 +1,13 @@
-/** The worker thread that runs the Kafka and RabbitMQ libraries. A job listens to a broker, or publishes one message. */
+/**
+ * The worker thread that runs the Kafka and RabbitMQ libraries. A job listens to a broker, or publishes one message.
+ * Each job has its own port, on which it sends reports to the main thread (broker-worker.ts).
+ */
 
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { once, setMaxListeners } from 'node:events';
 import { parentPort } from 'node:worker_threads';
 import { reasonOf } from '../../lib/text/one-line.ts';
-import { type Endpoint, type Job, type JobContext, MAX_BYTES, MessageRefused, type Report, type Start, weigh } from './event.ts';
+import { type Endpoint, type Job, type JobContext, MAX_BYTES, MessageRefused, type JobReport, type JobStart, memoryOf } from './event.ts';
 
 const currentJob = new AsyncLocalStorage<JobContext>();
 
@@ -15,14 +18,14 @@ process.on('uncaughtException', (error) => {
   context.fail(error);
 });
 
-parentPort?.on('message', (message: Start | 'ping') => (message === 'ping' ? parentPort?.postMessage('pong') : start(message)));
+parentPort?.on('message', (message: JobStart | 'ping') => (message === 'ping' ? parentPort?.postMessage('pong') : start(message)));
 
-function start({ job, login, port, unread: unreadBytes }: Start): void {
+function start({ job, login, port, unreadBytes }: JobStart): void {
   const abortController = new AbortController();
   const { signal } = abortController;
   setMaxListeners(0, signal);
-  const report = (outgoing: Report) => signal.aborted || port.postMessage(outgoing);
-  const end = (outgoing: Report) => {
+  const report = (outgoing: JobReport) => signal.aborted || port.postMessage(outgoing);
+  const end = (outgoing: JobReport) => {
     report(outgoing);
     abortController.abort();
   };
@@ -42,7 +45,7 @@ function start({ job, login, port, unread: unreadBytes }: Start): void {
       if (isBehind && isDropping) return;
       isDropping = isBehind;
       const kept = isBehind ? null : text;
-      Atomics.add(unreadBytes, 0, weigh(kept));
+      Atomics.add(unreadBytes, 0, memoryOf(kept));
       report({ kind: 'message', text: kept });
     },
     onBuffered: (bytes) => report({ kind: 'buffered', bytes: (buffered += bytes) }),

@@ -10,7 +10,7 @@ import { MessageChannel, Worker } from 'node:worker_threads';
 import { reasonOf } from '../../lib/text/one-line.ts';
 import { OVER_BUDGET } from '../client/read-server.ts';
 import type { SocketAddress } from '../client/locate.ts';
-import { type Endpoint, MessageRefused, type Report, type RunJob, type Start, weigh } from './event.ts';
+import { type Endpoint, MessageRefused, type JobReport, type RunJob, type JobStart, memoryOf } from './event.ts';
 
 /** A .ts file in a checkout, and an .mjs file in the image. */
 const THREAD = new URL(`broker-thread${extname(import.meta.url)}`, import.meta.url);
@@ -31,12 +31,12 @@ export function createBrokerWorker(checkMs = CHECK_MS): RunJob {
     // Both threads share this counter. The worker drops messages while too many are unread.
     const unreadBytes = new Int32Array(new SharedArrayBuffer(4));
     const answer = (endpoint: Endpoint) => port.postMessage(endpoint);
-    port.on('message', (report: Report) => {
+    port.on('message', (report: JobReport) => {
       switch (report.kind) {
         case 'locate':
           return void findAddress(report.address).then(resolveName).then(answer, reject);
         case 'message':
-          Atomics.sub(unreadBytes, 0, weigh(report.text));
+          Atomics.sub(unreadBytes, 0, memoryOf(report.text));
           return onMessage(report.text);
         case 'buffered':
           return fits(report.bytes) ? undefined : reject(new Error(OVER_BUDGET));
@@ -50,7 +50,7 @@ export function createBrokerWorker(checkMs = CHECK_MS): RunJob {
     signal.addEventListener('abort', onAbort);
     jobs.add(reject);
     thread.isIdle = false;
-    worker.postMessage({ job, login, port: port2, unread: unreadBytes } satisfies Start, [port2]);
+    worker.postMessage({ job, login, port: port2, unreadBytes } satisfies JobStart, [port2]);
     try {
       await promise;
     } finally {

@@ -6,7 +6,7 @@ import { gzipSync, zstdCompressSync } from 'node:zlib';
 import { aBatch, aForgedBatch, aKafka } from '../testing/a-kafka.ts';
 import { ANSWERS, deliver, frame, header, heardOf } from '../testing/a-rabbit.ts';
 import { aContext } from '../testing/a-context.ts';
-import { kafka } from './table.ts';
+import { kafka } from './brokers.ts';
 
 const MAX_GROWTH_MB = 60;
 const peakMb = () => process.resourceUsage().maxRSS / 1024;

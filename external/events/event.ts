@@ -8,13 +8,13 @@ import type { ConnectionOptions } from 'node:tls';
 import type { MessagePort } from 'node:worker_threads';
 import type { z } from 'zod';
 import type { HttpAnswer, HttpRequest } from '../../lib/http/ask.ts';
-import type { HttpServer, Read, Reached } from '../presets/preset.ts';
+import type { HttpServer, ReadResult, ServerAccess } from '../presets/preset.ts';
 import type { SocketAddress } from '../client/locate.ts';
 import type { MECHANISMS } from '../../crds/external/servers.ts';
 
-/** A kind of broker whose messages start a poll, such as Kafka. Each kind has an entry in table.ts. */
+/** A kind of broker whose messages start a poll, such as Kafka. Each kind has an entry in brokers.ts. */
 export type EventKind<Schema extends z.ZodType = z.ZodType> = {
-  readonly open: (spec: z.output<Schema>) => Reached & {
+  readonly open: (spec: z.output<Schema>) => ServerAccess & {
     /** Listens until the signal aborts. Throws if the connection fails. */
     readonly listen: (context: ListenContext) => Promise<void>;
   };
@@ -26,7 +26,7 @@ export type Publisher = {
   /** The keys of the receiver's Secret that make the login, in the order in which `publish` gets their values. */
   readonly loginKeys: readonly string[];
   /** Resolves when the broker has confirmed the message. Throws otherwise. */
-  readonly publish: (message: Outgoing, context: Publishing) => Promise<void>;
+  readonly publish: (message: OutgoingMessage, context: PublishContext) => Promise<void>;
 };
 
 /** The broker refuses this one message, for its size or content. It may take the next one. */
@@ -39,7 +39,7 @@ export type RunJob = (
 ) => Promise<void>;
 
 /** The signal ends all connections of one message. */
-export type Publishing = Pick<ListenContext, 'login' | 'findAddress' | 'runJob' | 'signal'> & {
+export type PublishContext = Pick<ListenContext, 'login' | 'findAddress' | 'runJob' | 'signal'> & {
   readonly post: (request: Pick<HttpRequest, 'origin' | 'path' | 'headers' | 'body'>) => Promise<HttpAnswer>;
 };
 
@@ -51,7 +51,7 @@ export type ListenContext = {
   readonly fits?: (bytes: number) => boolean;
   readonly runJob: RunJob;
   /** Sends one HTTP request. */
-  readonly read: (server: HttpServer, since: string | null) => Promise<Read>;
+  readonly read: (server: HttpServer, since: string | null) => Promise<ReadResult>;
   /** Reports a message. Null means that its content is unknown, or that earlier messages may have been missed. */
   readonly onMessage: (message: string | null) => void;
   readonly signal: AbortSignal;
@@ -65,15 +65,15 @@ export async function pause(signal: AbortSignal): Promise<void> {
   await setTimeout(1_000, undefined, { signal }).catch(() => {});
 }
 
-/** Only checks the type of `kind`. */
+/** Returns `kind` unchanged. The compiler infers the type of `spec` from `Schema`. */
 export function eventKind<Schema extends z.ZodType>(kind: EventKind<Schema>): EventKind<Schema> {
   return kind;
 }
 
-/** The types below are the protocol between the program and its thread for brokers. */
+// The types below are the protocol between the program and the worker thread that runs the clients for Kafka and RabbitMQ.
 
 /** A message about a rollout. `headers` has its id and its signature. */
-export type Outgoing = {
+export type OutgoingMessage = {
   readonly id: string;
   readonly contentType: string;
   readonly headers: Readonly<Record<string, string>>;
@@ -84,13 +84,18 @@ export type Topic = { readonly address: string; readonly topic: string; readonly
 export type Exchange = { readonly address: string; readonly vhost: string; readonly exchange: string; readonly routingKey: string };
 
 /** A job with a `message` publishes it. A job without one listens. */
-export type Job = ({ readonly kafka: Topic } | { readonly rabbitmq: Exchange }) & { readonly message?: Outgoing };
+export type Job = ({ readonly kafka: Topic } | { readonly rabbitmq: Exchange }) & { readonly message?: OutgoingMessage };
 
-/** `unread`: the weight of the messages that the thread has reported, and the program has not read yet. */
-export type Start = { readonly job: Job; readonly login: readonly string[]; readonly port: MessagePort; readonly unread: Int32Array };
+/** The message that starts a job. `unreadBytes` counts the messages that the thread has reported, and the program has not read yet. */
+export type JobStart = {
+  readonly job: Job;
+  readonly login: readonly string[];
+  readonly port: MessagePort;
+  readonly unreadBytes: Int32Array;
+};
 
 /** A message from the thread. The program answers `locate` with an Endpoint, or ends the job. */
-export type Report =
+export type JobReport =
   | { readonly kind: 'locate'; readonly address: string }
   | { readonly kind: 'message'; readonly text: string | null }
   | { readonly kind: 'buffered'; readonly bytes: number }
@@ -116,6 +121,6 @@ export type JobContext = {
 };
 
 /** Estimates the memory of a text or a Buffer, in bytes. Even an empty one uses some. */
-export function weigh(data: { readonly length: number } | null): number {
+export function memoryOf(data: { readonly length: number } | null): number {
   return (data?.length ?? 0) + 256;
 }

@@ -1,6 +1,7 @@
 /**
- * Kafka by @platformatic/kafka. Runs in the thread for brokers. The library's Consumer and Producer connect wherever a broker sends them, so this file uses the
- * layer below them: its connections and requests, in the oldest versions that Kafka 4 takes.
+ * Listens and publishes to Kafka with @platformatic/kafka. This code runs in a worker thread, and a job is one listener or one message.
+ * The library's Consumer and Producer connect wherever a broker sends them, but each address must pass our check (`context.locate`).
+ * So this file uses the layer below them: connections and requests, in the oldest versions that Kafka 4 takes.
  */
 
 import { gunzipSync, zstdDecompressSync } from 'node:zlib';
@@ -18,7 +19,7 @@ import {
   compressionsAlgorithms,
 } from '@platformatic/kafka';
 import { slots } from '../../lib/limits/limiters.ts';
-import { type JobContext, MAX_BYTES, MessageRefused, type Outgoing, pause, type Topic, weigh } from './event.ts';
+import { type JobContext, MAX_BYTES, MessageRefused, type OutgoingMessage, pause, type Topic, memoryOf } from './event.ts';
 
 /** Each broker needs a connection, and the server chooses their number. */
 const MAX_BROKERS = 50;
@@ -46,7 +47,7 @@ export async function listen(spec: Topic, context: JobContext): Promise<void> {
       const offsets = await findEnds(broker, topic, partitions);
       // Messages arrive from here on. Earlier ones are unknown.
       onMessage(null);
-      while (await fetchOnce(broker, topic, offsets, onMessage)) await pause(signal);
+      while (await fetchOnce(broker, topic, offsets, context)) await pause(signal);
       await pause(signal);
     }
   });
@@ -59,7 +60,7 @@ export async function listen(spec: Topic, context: JobContext): Promise<void> {
 }
 
 /** Resolves when all replicas that are in sync have the message. */
-export async function publish(spec: Topic, { id, contentType, headers, body }: Outgoing, context: JobContext): Promise<void> {
+export async function publish(spec: Topic, { id, contentType, headers, body }: OutgoingMessage, context: JobContext): Promise<void> {
   const { topic } = spec;
   const { leaders } = await findLeaders(await openBroker(spec, context), spec);
   const leader = leaders.find(({ partitions }) => partitions.includes(FIRST_PARTITION));
@@ -99,8 +100,8 @@ export async function openBroker({ address, topic, mechanism }: Topic, context: 
   // The library collects an answer of any size.
   let buffered = 0;
   socket.on('data', (piece: Buffer) => {
-    buffered += weigh(piece);
-    context.onBuffered(weigh(piece));
+    buffered += memoryOf(piece);
+    context.onBuffered(memoryOf(piece));
     if (buffered > MAX_BYTES) context.fail(new Error(`an answer has more than ${MAX_BYTES / 1024} KiB`));
   });
   const broker: Broker = async (request) => {
@@ -171,15 +172,14 @@ export async function findEnds(broker: Broker, name: string, indexes: readonly n
   return new Map(ends.map(({ partitionIndex, offset }) => [partitionIndex, offset]));
 }
 
-/** Waits for batches, reports each as one text of its keys, values and headers, and moves the offsets behind them. False if they are too large to unpack. */
-async function fetchOnce(
-  broker: Broker,
-  topic: string,
-  offsets: Map<number, bigint>,
-  onMessage: JobContext['onMessage'],
-): Promise<boolean> {
+/**
+ * Waits for batches, reports each as one text of its keys, values and headers, and moves the offsets behind them.
+ * Returns false if the batches are too large to unpack. The caller then skips to the end of the partitions.
+ */
+async function fetchOnce(broker: Broker, topic: string, offsets: Map<number, bigint>, { onMessage }: JobContext): Promise<boolean> {
   const limits = { currentLeaderEpoch: NO_EPOCH, lastFetchedEpoch: NO_EPOCH, partitionMaxBytes: FETCH_BYTES };
   const topics = [{ topicId: topic, partitions: [...offsets].map(([partition, fetchOffset]) => ({ partition, fetchOffset, ...limits })) }];
+  // The numbers are: minimum bytes 1, maximum bytes, isolation level 0, and no fetch session.
   const answer = await broker((connection) =>
     boundedFetch.async(connection, WAIT_MS, 1, FETCH_BYTES, 0, 0, NO_EPOCH, topics, [], ''),
   ).catch((error: unknown) => (error instanceof TooLargeToUnpack ? null : Promise.reject(error)));

@@ -4,15 +4,15 @@ import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { until } from '../../test/support/until.ts';
-import { framed, int } from '../presets/zookeeper-client.ts';
-import { located, toSocketAddress } from '../client/locate.ts';
+import { framed, int } from '../presets/zookeeper.ts';
+import { toDestination, toSocketAddress } from '../client/locate.ts';
 import { aBatch, aForgedBatch, aKafka } from '../testing/a-kafka.ts';
 import { aRelay } from '../testing/a-relay.ts';
 import { aContext } from '../testing/a-context.ts';
 import { createBrokerWorker } from './broker-worker.ts';
 import type { ListenContext } from './event.ts';
 import { findEnds, openBroker } from './kafka-client.ts';
-import { kafka } from './table.ts';
+import { kafka } from './brokers.ts';
 
 test('what is written from now on is heard, and the server is asked once before that', async (t) => {
   const { address, offsets } = await aKafka(t, [aBatch(7, '{"changed":"shop/app.yaml"}'), aBatch(8, 'next')]);
@@ -152,7 +152,7 @@ for (const advertised of ['127.0.0.2', 'localhost'])
     const { address, offsets } = await aKafka(t, [], { advertised });
     const onlyFirst = async (url: string) =>
       toSocketAddress(
-        located(new URL(url), () => url === address),
+        toDestination(new URL(url), () => url === address),
         {},
       );
     const listening = kafka.open({ address, topic: 'config', mechanism: 'PLAIN' }).listen(aContext({ findAddress: onlyFirst }));

@@ -1,3 +1,8 @@
+/**
+ * An ExternalConfig may name message brokers in `spec.refreshOn`. This file keeps a connection to each of them.
+ * A message only says that the config may have changed, so it starts a poll of the ExternalConfig's server.
+ */
+
 import { addAbortListener } from 'node:events';
 import type { ExternalConfig } from '../../crds/external-config.ts';
 import type { Change } from '../../lib/kube/cache.ts';
@@ -6,11 +11,11 @@ import type { Clock, Log } from '../../lib/process/process.ts';
 import { reasonOf } from '../../lib/text/one-line.ts';
 import { createBrokerWorker } from './broker-worker.ts';
 import type { EventKind } from './event.ts';
-import { findBroker } from './table.ts';
-import { createBudget, type ReadDependencies, reach, readServer } from '../client/read-server.ts';
+import { findBroker } from './brokers.ts';
+import { createMemoryBudget, type ReadDependencies, resolveServer, readServer } from '../client/read-server.ts';
 import { toSocketAddress } from '../client/locate.ts';
 
-export type Listening = { readonly onChange: (change: Change<ExternalConfig>) => void; readonly stop: () => void };
+export type BrokerListeners = { readonly onChange: (change: Change<ExternalConfig>) => void; readonly stop: () => void };
 
 type Options = ReadDependencies & { readonly log: Log; readonly clock: Clock; readonly pollNow: (key: string) => void };
 
@@ -26,13 +31,12 @@ type Listener = {
 };
 
 /**
- * Listens to brokers, and starts a poll for each matching message. ExternalConfigs with the same queue share a listener, because a queue
- * delivers each message only once.
+ * ExternalConfigs with the same queue share a listener, because a queue delivers each message only once.
  * A lost, repeated or forged message changes only the time of a poll.
  */
-export function createListening({ log, clock, pollNow, ...dependencies }: Options): Listening {
+export function createBrokerListeners({ log, clock, pollNow, ...dependencies }: Options): BrokerListeners {
   const listeners = new Map<string, Listener>();
-  const budget = createBudget();
+  const reserveMemory = createMemoryBudget();
   const runJob = createBrokerWorker();
   return {
     onChange: ({ kind, key, object }) => {
@@ -54,7 +58,7 @@ export function createListening({ log, clock, pollNow, ...dependencies }: Option
     },
   };
 
-  function startListener(id: string, namespace: string, broker: Pick<WantedListener, 'kind' | 'spec'>): Listener | null {
+  function startListener(id: string, namespace: string, broker: Broker): Listener | null {
     if ([...listeners.values()].filter((each) => each.namespace === namespace).length >= MAX_LISTENERS) {
       const message = 'there are too many different entries of refreshOn in this namespace: this one is ignored';
       log.warn({ namespace, most: MAX_LISTENERS }, message);
@@ -77,20 +81,17 @@ export function createListening({ log, clock, pollNow, ...dependencies }: Option
   }
 
   /** Connects to the broker, and reconnects with backoff until the listener is stopped. */
-  async function listen(
-    { namespace, abortController: { signal }, subscribers }: Listener,
-    { kind, spec }: Pick<WantedListener, 'kind' | 'spec'>,
-  ): Promise<void> {
+  async function listen({ namespace, abortController: { signal }, subscribers }: Listener, { kind, spec }: Broker): Promise<void> {
     const onMessage = createMessageFilter(subscribers, pollNow);
     for (let failures = 0; !signal.aborted; failures += 1) {
       const startedAt = clock.now();
       let address: string | null = null;
-      const bufferReservation = budget(namespace);
+      const bufferReservation = reserveMemory(namespace);
       try {
         // `open` throws for an invalid address. The API server checks only its characters.
         const { listen: listenToBroker, ...server } = kind.open(spec);
         ({ address } = server);
-        const reached = await reach(server, namespace, dependencies);
+        const reached = await resolveServer(server, namespace, dependencies);
         if ('reason' in reached) throw new Error(reached.message);
         const { credentials } = reached;
         await listenToBroker({
@@ -100,11 +101,9 @@ export function createListening({ log, clock, pollNow, ...dependencies }: Option
             if (typeof located === 'string') throw new Error(located);
             return toSocketAddress(located, credentials.tls);
           },
-          read: async (httpServer, last) => {
-            const reservation = budget(namespace);
-            return readServer(httpServer, last, namespace, { ...dependencies, fits: reservation.fits }, signal).finally(
-              reservation.release,
-            );
+          read: (httpServer, since) => {
+            const { fits, release } = reserveMemory(namespace);
+            return readServer(httpServer, since, namespace, { ...dependencies, fits }, signal).finally(release);
           },
           runJob,
           onMessage,
@@ -135,10 +134,7 @@ const SEARCH_CHARACTERS = 64;
  * Each subscriber polls at most once per turn of the event loop, because one read of a socket may bring 3,000 messages. If there is too
  * much to search, all subscribers poll.
  */
-export function createMessageFilter(
-  subscribers: Listener['subscribers'],
-  pollNow: (key: string) => void,
-): (message: string | null) => void {
+export function createMessageFilter(subscribers: Listener['subscribers'], pollNow: Options['pollNow']): (message: string | null) => void {
   /** The subscribers that have not polled in this turn. Null before the first message of a turn. */
   let notYetPolled: Listener['subscribers'] | null = null;
   let searched = 0;
@@ -155,7 +151,8 @@ export function createMessageFilter(
   };
 }
 
-type WantedListener = { readonly kind: EventKind; readonly spec: object; readonly texts: readonly (string | undefined)[] };
+type Broker = { readonly kind: EventKind; readonly spec: object };
+type WantedListener = Broker & { readonly texts: readonly (string | undefined)[] };
 
 /** Returns the listeners that an ExternalConfig needs. Entries that differ only in `contains` share one. */
 function wantedBy({ metadata: { namespace }, spec: { refreshOn = [] } }: ExternalConfig): ReadonlyMap<string, WantedListener> {

@@ -1,9 +1,9 @@
-/** RabbitMQ by amqplib. Runs in the thread for brokers. */
+/** Listens and publishes to RabbitMQ with amqplib. This code runs in a worker thread, and a job is one listener or one message. */
 
 import { once } from 'node:events';
 import type { Socket } from 'node:net';
 import { type ChannelModel, connect } from 'amqplib';
-import { type Exchange, type JobContext, MAX_BYTES, MessageRefused, type Outgoing } from './event.ts';
+import { type Exchange, type JobContext, MAX_BYTES, MessageRefused, type OutgoingMessage } from './event.ts';
 
 const HEARTBEAT_S = 20;
 const OPEN_MS = 30_000;
@@ -33,18 +33,13 @@ export async function listen(spec: Exchange, context: JobContext): Promise<void>
 }
 
 /** Resolves when RabbitMQ confirms that a queue has the message. */
-export async function publish(spec: Exchange, { id, contentType, headers, body }: Outgoing, context: JobContext): Promise<void> {
+export async function publish(spec: Exchange, { id, contentType, headers, body }: OutgoingMessage, context: JobContext): Promise<void> {
   const { connection } = await open(spec, context);
   const channel = await connection.createConfirmChannel();
   channel.on('error', (error: Error) => context.fail(explain(error)));
   channel.on('return', () => context.fail(new Error('RabbitMQ has no queue for this routing key: bind one to the exchange')));
-  channel.publish(spec.exchange, spec.routingKey, Buffer.from(body), {
-    messageId: id,
-    contentType,
-    headers,
-    persistent: true,
-    mandatory: true,
-  });
+  const options = { messageId: id, contentType, headers, persistent: true, mandatory: true };
+  channel.publish(spec.exchange, spec.routingKey, Buffer.from(body), options);
   await channel.waitForConfirms().catch(() => {
     throw new Error('RabbitMQ did not take the message: is a queue full?');
   });
@@ -59,11 +54,8 @@ async function open({ address, vhost }: Exchange, { login, locate, fail, signal 
   const [username = 'guest', password = 'guest'] = login;
   const server = { protocol: tls === null ? 'amqp' : 'amqps', hostname: ip, port, vhost: encodeURIComponent(vhost), username, password };
   const socketOptions = { ...tls, signal, timeout: OPEN_MS, clientProperties: { product: 'fleet-reload' } };
-  const connection = await connect({ ...server, heartbeat: HEARTBEAT_S, maxFrameSize: MAX_FRAME_BYTES }, socketOptions).catch(
-    (error: Error) => {
-      throw explain(error);
-    },
-  );
+  const limits = { heartbeat: HEARTBEAT_S, maxFrameSize: MAX_FRAME_BYTES };
+  const connection = await connect({ ...server, ...limits }, socketOptions).catch((error: Error) => Promise.reject(explain(error)));
   connection.on('error', (error: Error) => fail(explain(error)));
   connection.on('close', (error?: Error) => fail(explain(error ?? new Error('the server ended the connection'))));
   let [bytes, since] = [0, performance.now()];

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { int } from '../presets/zookeeper-client.ts';
+import { int } from '../presets/zookeeper.ts';
 import { ANSWERS, aRabbit, close, deliver, frame, header, heardOf, message, method, short, word } from '../testing/a-rabbit.ts';
 import { aRelay } from '../testing/a-relay.ts';
 

@@ -3,12 +3,12 @@
 import { z } from 'zod';
 import { SIGNING_KEYS } from '../../crds/access.ts';
 import type { AwsCredentials, Model } from '../../crds/external/fields.ts';
-import { type Reached, preset, type Server, refused, type Answered, type Refused, parseAnswer } from './preset.ts';
+import { type ServerAccess, preset, type Server, refused, type ServerAnswer, type Refused, parseAnswer } from './preset.ts';
 import type { SERVERS } from '../../crds/external/servers.ts';
 import { escapeForAws } from '../../lib/http/auth-headers.ts';
 
 /** Names the source of the AWS credentials: the keys of a Secret, in the order that `sign` expects, or the role of a ServiceAccount. */
-export function awsLogin(spec: { readonly credentials: AwsCredentials; readonly region: string }): Pick<Reached, 'login' | 'role'> {
+export function awsLogin(spec: { readonly credentials: AwsCredentials; readonly region: string }): Pick<ServerAccess, 'login' | 'role'> {
   const { secret, serviceAccount } = spec.credentials;
   return {
     login: secret === undefined ? [] : SIGNING_KEYS.map((key) => ({ secret: { name: secret.name, key } })),
@@ -55,12 +55,9 @@ function objectServer(spec: z.output<typeof SERVERS.s3.schema>): Server {
     ca: spec.ca,
     ...awsLogin(spec),
     request: async (since, login) => {
-      const headers = await sign(url, { service: 's3', region, login, method: model === undefined ? 'GET' : 'HEAD' });
-      return {
-        path,
-        ...(model !== undefined && { method: 'HEAD' }),
-        headers: { ...headers, ...(since !== null && { 'if-none-match': since }) },
-      };
+      const signed = await sign(url, { service: 's3', region, login, method: model === undefined ? 'GET' : 'HEAD' });
+      const headers = { ...signed, ...(since !== null && { 'if-none-match': since }) };
+      return { path, ...(model !== undefined && { method: 'HEAD' }), headers };
     },
     read: (answer) => {
       const { etag = null } = answer.headers;
@@ -78,14 +75,14 @@ function objectServer(spec: z.output<typeof SERVERS.s3.schema>): Server {
 }
 
 /** Returns the object's version, if the bucket keeps versions. `field` is the query parameter that selects it. */
-function versionIn({ headers }: Answered): { readonly field: string; readonly id: string } | null {
+function versionIn({ headers }: ServerAnswer): { readonly field: string; readonly id: string } | null {
   const ids = { versionId: headers['x-amz-version-id'], generation: headers['x-goog-generation'] };
   const [found] = Object.entries(ids).filter(([, id]) => typeof id === 'string' && id !== 'null');
   return found === undefined ? null : { field: found[0], id: String(found[1]) };
 }
 
 /** Builds `model.json`. The version has the date and the digest, so equal bytes that are uploaded twice on one day are one version. */
-function createManifest(answer: Answered, { name, path }: z.output<typeof Model>, { href }: URL): string | Refused {
+function createManifest(answer: ServerAnswer, { name, path }: z.output<typeof Model>, { href }: URL): string | Refused {
   const { headers } = answer;
   const sha256 = headers['x-amz-meta-sha256'] ?? headers['x-goog-meta-sha256'];
   if (typeof sha256 !== 'string' || !/^[0-9a-f]{64}$/.test(sha256))

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { Socket } from 'node:net';
 import { test } from 'node:test';
 import { heldBytes } from '../../test/support/held-bytes.ts';
-import { int, onEachMessage } from './zookeeper-client.ts';
+import { int, onEachMessage } from './zookeeper.ts';
 
 test('a message that comes byte by byte takes little more memory than its size', () => {
   const socket = new Socket();

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { Socket } from 'node:net';
 import { test } from 'node:test';
-import { onEachMessage, text } from './zookeeper-client.ts';
+import { onEachMessage, text } from './zookeeper.ts';
 
 function aReader() {
   const socket = new Socket();

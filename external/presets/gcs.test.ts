@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { readPointer } from '../../sidecar/handles/model/pointer.ts';
+import { parseModel } from '../../sidecar/handles/model/pointer.ts';
 import { aConfig, aLooker, aShop, aSource } from '../testing/a-shop.ts';
 
 const SHA256 = '9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08';
@@ -30,6 +30,6 @@ for (const [title, digest] of [
     const files = [{ path: '1/model.onnx', uri, sha256: SHA256, size: 5_000_000_000 }];
     const text = made?.data?.['model.json'] ?? '';
     assert.deepEqual(JSON.parse(text), { name: 'fraud', version: '20261222.9f86d081', files });
-    assert.equal(readPointer(text.replace('http:', 'https:'), 'model.json').version, '20261222.9f86d081');
+    assert.equal(parseModel(text.replace('http:', 'https:'), 'model.json').version, '20261222.9f86d081');
     assert.equal(made?.metadata.annotations?.['fleetreload.dev/version'], '1766390000123456');
   });

@@ -1,9 +1,14 @@
+/**
+ * Reads config from servers that take a plain GET with an optional login: any web server, MLflow, and Spring Cloud Config Server.
+ * `request` builds the HTTP request, and `read` parses its answer.
+ */
+
 import { z } from 'zod';
 import type { ResponseField, SERVERS } from '../../crds/external/servers.ts';
 import { loginKeys } from '../../crds/access.ts';
 import { authorization } from '../../lib/http/auth-headers.ts';
 import type { auth } from '../../crds/external/fields.ts';
-import { type Answered, preset, refused, parseAnswer } from './preset.ts';
+import { type ServerAnswer, preset, refused, parseAnswer, refuseIfTooLarge } from './preset.ts';
 import { atPath, parseJson } from '../../lib/text/json.ts';
 
 /** Reads one file from a web server. `since` is the ETag of the last answer. */
@@ -14,10 +19,8 @@ export const http = preset<typeof SERVERS.http.schema>({
     login: authKeys(spec.auth),
     request: (since, login) => {
       const { pathname, search } = new URL(spec.address);
-      return {
-        path: `${pathname}${search}`,
-        headers: { ...authHeaders(spec.auth, login), ...(since !== null && { 'if-none-match': since }) },
-      };
+      const headers = { ...authHeaders(spec.auth, login), ...(since !== null && { 'if-none-match': since }) };
+      return { path: `${pathname}${search}`, headers };
     },
     read: (answer) => {
       const { headers, body } = answer;
@@ -41,20 +44,20 @@ export const http = preset<typeof SERVERS.http.schema>({
 type Auth = z.output<ReturnType<typeof auth>>;
 
 /** Lists the Secret's keys that a login needs. */
-export function authKeys(authSpec: Auth) {
+function authKeys(authSpec: Auth) {
   if (authSpec === undefined) return [];
   const { name } = authSpec.secret;
   return loginKeys({ type: authSpec.type, secret: name }).map(({ key }) => ({ secret: { name, key } }));
 }
 
-export function authHeaders(authSpec: Auth, login: readonly string[]): Readonly<Record<string, string>> {
+function authHeaders(authSpec: Auth, login: readonly string[]): Readonly<Record<string, string>> {
   return authSpec === undefined ? {} : { authorization: authorization(authSpec.type, login) };
 }
 
 /** The memory limit for the parsed JSON. It is higher than the default, because no schema checks the values of the user's own document. */
 const MAX_PARSED_BYTES = 12 << 20;
 
-function findValue({ headers, body }: Answered, { header, jsonPath: path = '$' }: z.output<typeof ResponseField>): string | null {
+function findValue({ headers, body }: ServerAnswer, { header, jsonPath: path = '$' }: z.output<typeof ResponseField>): string | null {
   if (header !== undefined) return String(headers[header.toLowerCase()] ?? '') || null;
   const value = atPath(parseAnswer(z.unknown(), body, MAX_PARSED_BYTES), path);
   return typeof value === 'string' ? value : null;
@@ -83,3 +86,88 @@ export const mlflow = preset<typeof SERVERS.mlflow.schema>({
     },
   }),
 });
+
+/** Reads from a Spring Cloud Config Server, and merges its property sources into one .properties file. */
+export const springCloudConfig = preset<typeof SERVERS.springCloudConfig.schema>({
+  open: (spec) => ({
+    address: spec.address,
+    ca: spec.ca,
+    login: authKeys(spec.auth),
+    request: (_since, login) => {
+      // The server reads (_) as the / of a branch such as release/1.
+      const parts = [spec.application, spec.profile, ...(spec.label === undefined ? [] : [spec.label])];
+      const path = parts.map((text) => encodeURIComponent(text.replaceAll('/', '(_)'))).join('/');
+      return { path: `/${path}`, headers: { accept: 'application/json', ...authHeaders(spec.auth, login) } };
+    },
+    read: ({ body }) => {
+      const environment = parseAnswer(Environment, body);
+      if (environment === null) return refused('Unreadable', 'the answer has no propertySources: is this a Spring Cloud Config Server?');
+      const properties = mergeSources(environment.propertySources);
+      if (properties.size === 0)
+        return refused('Empty', `the server has no properties of ${spec.application} in the profile ${spec.profile}`);
+      // For a value that it cannot decrypt, the server returns invalid.db.password=<n/a> in place of db.password.
+      if ([...properties].some(([name, value]) => name.startsWith('invalid.') && value === '<n/a>')) return NOT_DECRYPTED;
+      const minBytes = [...properties].reduce((sum, [name, value]) => sum + minEscapedLength(name) + minEscapedLength(value), 0);
+      const tooLarge = refuseIfTooLarge(minBytes);
+      if (tooLarge !== null) return tooLarge;
+      const lines = [...properties].map(([name, value]) => `${escaped(name, true)}=${escaped(value, false)}\n`);
+      const data = { [spec.file]: lines.toSorted().join('') };
+      return { kind: 'content', content: { data, version: environment.version ?? null, changedBy: null }, since: null };
+    },
+  }),
+});
+
+const NOT_DECRYPTED = refused(
+  'Unreadable',
+  'the server cannot decrypt all properties, and leaves some out: give it the key, or correct their {cipher}',
+);
+const Value = z.union([z.string(), z.boolean(), z.null()]);
+const Environment = z.object({
+  version: z.string().nullish(),
+  propertySources: z.array(z.object({ source: z.record(z.string(), Value) })),
+});
+
+/** The first source that has a property wins. A list counts as one property, as in Spring: `hosts[0]` hides `hosts[1]` and `hosts` of later sources. */
+function mergeSources(sources: z.output<typeof Environment>['propertySources']): ReadonlyMap<string, string> {
+  const properties = new Map<string, string>();
+  const hiddenRoots = new Set<string>();
+  for (const { source } of sources) {
+    const newProperties = Object.entries(source).filter(([name]) => !properties.has(name) && !hiddenRoots.has(splitAtIndex(name).root));
+    for (const [name, value] of newProperties) {
+      properties.set(name, value === null ? '' : String(value));
+      const { root, index } = splitAtIndex(name);
+      // A list begins at 0. `page[404]` is a key of a map, and Spring merges maps.
+      if (index === null || index === '0') hiddenRoots.add(root);
+    }
+  }
+  return properties;
+}
+
+/** `db[1].url` has the root `db` and the index 1. */
+function splitAtIndex(name: string): { readonly root: string; readonly index: string | null } {
+  const found = /\[(\d+)\]/.exec(name);
+  return { root: name.slice(0, found?.index), index: found?.[1] ?? null };
+}
+
+/** Returns a lower bound for the escaped length. Escaping 2 MB would take a second. */
+function minEscapedLength(text: string): number {
+  let length = 0;
+  for (let at = 0; at < text.length; at++) {
+    const code = text.charCodeAt(at);
+    // Tabs and line breaks, 9 to 13, have short escapes.
+    length += code > 0x7e || (code < 0x20 && (code < 9 || code > 13)) ? 6 : 1;
+  }
+  return length;
+}
+
+/** Escapes for java.util.Properties, which reads bytes outside ASCII as Latin-1. */
+function escaped(text: string, isName: boolean): string {
+  return text
+    .replaceAll('\\', '\\\\')
+    .replaceAll('\n', '\\n')
+    .replaceAll('\r', '\\r')
+    .replaceAll('\t', '\\t')
+    .replaceAll('\f', '\\f')
+    .replace(isName ? /[ :=#!]/g : /^ /, (char) => `\\${char}`)
+    .replace(/[^\x20-\x7e]/g, (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`);
+}

@@ -14,20 +14,20 @@ import { sizeOfJson } from '../../lib/limits/limiters.ts';
 /** A kind of server that config is copied from. Each kind has an entry in table.ts. */
 export type Preset<Schema extends z.ZodType = z.ZodType> = {
   /** True if the server holds a request until there is a change (a long poll). Then `spec.refresh` is not used. */
-  readonly isWatched?: true;
+  readonly supportsLongPoll?: true;
   readonly open: (spec: z.output<Schema>) => Server;
 };
 
-/** Only checks the type of `kind`. */
+/** Returns `kind` unchanged. The compiler infers the type of `spec` from `Schema`. */
 export function preset<Schema extends z.ZodType>(kind: Preset<Schema>): Preset<Schema> {
   return kind;
 }
 
 /** The server of one ExternalConfig. It speaks HTTP, or its own protocol. */
-export type Server = HttpServer | TalkingServer;
+export type Server = HttpServer | SocketServer;
 
 /** The address of a server, and the references to its credentials. */
-export type Reached = {
+export type ServerAccess = {
   /** Such as `https://consul:8501`. It may have a path. */
   readonly address: string;
   readonly ca?: z.output<ReturnType<typeof caIn>> | undefined;
@@ -45,18 +45,19 @@ export type Role = { readonly serviceAccount: string; readonly region: string };
 /** The annotation of a Secret or ServiceAccount that lists the origins that may get its login. */
 export const SEND_TO = 'fleetreload.dev/send-to';
 
-export type HttpServer = Reached & {
-  /** Builds a request. `since` comes from the last `Read`. Null asks for the whole content. */
+export type HttpServer = ServerAccess & {
+  /** Builds a request. `since` comes from the last `ReadResult`. Null asks for the whole content. */
   readonly request: (since: string | null, login: readonly string[]) => Request | Promise<Request>;
   /** Parses an answer with the status 200 or 201. */
-  readonly read: (answer: Answered, since: string | null) => Read;
+  readonly read: (answer: ServerAnswer, since: string | null) => ReadResult;
 };
 
-export type TalkingServer = Reached & {
+/** A server with a protocol other than HTTP, such as ZooKeeper. */
+export type SocketServer = ServerAccess & {
   /** The longest time that `talk` waits for a change. */
   readonly waitMs: number;
   /** Reads over a new connection, which is closed afterwards. Throws if the answer is invalid, or the connection breaks. */
-  readonly talk: (socket: Socket, since: string | null, login: readonly string[], signal: AbortSignal) => Promise<Read>;
+  readonly talk: (socket: Socket, since: string | null, login: readonly string[], signal: AbortSignal) => Promise<ReadResult>;
 };
 
 type KeyIn = { readonly secret: { readonly name: string; readonly key: string } };
@@ -75,10 +76,10 @@ export type Request = {
   readonly waitMs?: number;
 };
 
-export type Answered = { readonly headers: IncomingHttpHeaders; readonly body: string };
+export type ServerAnswer = { readonly headers: IncomingHttpHeaders; readonly body: string };
 
 /** The result of one request. `restMs` is the pause that the server asks for before the next request. */
-export type Read =
+export type ReadResult =
   | { readonly kind: 'content'; readonly content: Content; readonly since: string | null; readonly restMs?: number }
   /** Nothing has changed since the last answer. Without `since`, the next request asks with the same one. */
   | { readonly kind: 'same'; readonly since?: string; readonly restMs?: number }
@@ -93,7 +94,7 @@ export type Refused = {
   readonly reason: Reason;
   readonly message: string;
   /** The server accepts no connections. */
-  readonly isAway?: true;
+  readonly isServerDown?: true;
   /** The answer was 502, 503 or 504, or did not come in time. The cause may be the whole server, or only this path. */
   readonly isFailing?: true;
   /** The server asks for this pause before the next request. */
@@ -151,7 +152,7 @@ export const REASONS = {
 export type Reason = keyof typeof REASONS;
 
 /** Converts the paths and values of a key-value store into the data of a ConfigMap. `a/b` becomes the key `a.b`. */
-export function valuesIn(
+export function toConfigData(
   { prefix }: Tree,
   pairs: readonly { readonly path: string; readonly base64: string }[],
 ): Refused | { readonly kind: 'values'; readonly data: Readonly<Record<string, string>> } {

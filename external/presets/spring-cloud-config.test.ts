@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SERVERS } from '../../crds/external/servers.ts';
 import { aConfig, aLooker, aShop, aSource } from '../testing/a-shop.ts';
-import { springCloudConfig as preset } from './spring-cloud-config.ts';
+import { springCloudConfig as preset } from './http.ts';
 
 test('the properties of an application become one file, and the version is the Git commit', async (t) => {
   const shop = aShop();

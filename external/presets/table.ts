@@ -1,20 +1,17 @@
+/** Finds the code for the server that an ExternalConfig names in `spec.from`. A preset is the code for one kind of server. */
+
 import type { z } from 'zod';
 import type { SERVERS } from '../../crds/external/servers.ts';
-import { consul } from './consul.ts';
-import { etcd } from './etcd.ts';
-import { http, mlflow } from './http.ts';
+import { consul, etcd } from './key-value-stores.ts';
+import { http, mlflow, springCloudConfig } from './http.ts';
 import type { Preset, Server } from './preset.ts';
-import { springCloudConfig } from './spring-cloud-config.ts';
 import { zookeeper } from './zookeeper.ts';
 import { appConfig, gcs, s3 } from './aws.ts';
 
 /** The kinds of servers. A new one needs its code in this folder, an entry here, and its fields in crds/external/servers.ts. */
-export const PRESETS = { http, consul, etcd, zookeeper, springCloudConfig, s3, gcs, appConfig, mlflow } satisfies Record<
-  keyof typeof SERVERS,
-  unknown
->;
+const PRESETS: Record<keyof typeof SERVERS, object> = { http, consul, etcd, zookeeper, springCloudConfig, s3, gcs, appConfig, mlflow };
 
-type From = { readonly [Name in keyof typeof PRESETS]?: z.output<(typeof SERVERS)[Name]['schema']> | undefined };
+type From = { readonly [Name in keyof typeof SERVERS]?: z.output<(typeof SERVERS)[Name]['schema']> | undefined };
 
 export function openServer(from: From): Server {
   const [name, preset] = presetIn(from);
@@ -22,8 +19,8 @@ export function openServer(from: From): Server {
 }
 
 /** True if the server supports long polls. */
-export function isWatched(from: From): boolean {
-  return presetIn(from)[1].isWatched === true;
+export function supportsLongPoll(from: From): boolean {
+  return presetIn(from)[1].supportsLongPoll === true;
 }
 
 function presetIn(from: From): readonly [keyof From, Preset] {

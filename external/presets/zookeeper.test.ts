@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
-import { located, createLocate } from '../client/locate.ts';
+import { toDestination, createLocate } from '../client/locate.ts';
 import { readServer } from '../client/read-server.ts';
 import { aConfig, aLooker, aShop, noRoles } from '../testing/a-shop.ts';
 import { zookeeper } from './zookeeper.ts';
@@ -146,7 +146,7 @@ test('a server cannot fill the memory with paths: each child repeats the long na
 
 test('a large node waits if its namespace has no room for it', async (t) => {
   const { address } = await aZooKeeper(t, { '/a': { data: 'x'.repeat(200_000), at: 1 } });
-  const locate = async (url: URL) => located(url, () => true);
+  const locate = async (url: URL) => toDestination(url, () => true);
   const edge = {
     kube: aShop().kube,
     ask: () => assert.fail('no HTTP'),

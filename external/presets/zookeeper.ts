@@ -1,15 +1,21 @@
+/**
+ * Reads config from ZooKeeper, which speaks its own binary protocol over TCP. The preset comes first, and then the client.
+ * `since` is a digest of the nodes in the last poll, and is null in the first one.
+ */
+
 import { createHash } from 'node:crypto';
 import type { Socket } from 'node:net';
 import type { SERVERS } from '../../crds/external/servers.ts';
-import { passwordKeys, preset, type Read, refused, valuesIn } from './preset.ts';
-import { type Node, openZooKeeper, SESSION_MS, ZooKeeperError } from './zookeeper-client.ts';
+import { passwordKeys, preset, type ReadResult, refused, toConfigData, type Reason } from './preset.ts';
 import type { Tree } from '../../crds/external/fields.ts';
 
 const MAX_NODES = 2_000;
+/** The longest session timeout that a server grants by default. */
+const SESSION_MS = 40_000;
 
 /** Each poll opens a session, and reads the nodes. If they have not changed, it waits for one of their watches. */
 export const zookeeper = preset<typeof SERVERS.zookeeper.schema>({
-  isWatched: true,
+  supportsLongPoll: true,
   open: (spec) => ({
     address: spec.address,
     ca: spec.ca,
@@ -19,7 +25,13 @@ export const zookeeper = preset<typeof SERVERS.zookeeper.schema>({
   }),
 });
 
-async function readTree(tree: Tree, socket: Socket, since: string | null, login: readonly string[], signal: AbortSignal): Promise<Read> {
+async function readTree(
+  tree: Tree,
+  socket: Socket,
+  since: string | null,
+  login: readonly string[],
+  signal: AbortSignal,
+): Promise<ReadResult> {
   const client = openZooKeeper(socket);
   try {
     await client.begin(login.length === 0 ? null : login.join(':'));
@@ -42,7 +54,7 @@ async function readTree(tree: Tree, socket: Socket, since: string | null, login:
     const pairs = nodes
       .filter(({ path, data, hasChildren }) => (path === rootPath ? tree.key !== undefined : data.length > 0 || !hasChildren))
       .map(({ path, data }) => ({ path: path.slice(1), base64: data.toString('base64') }));
-    const found = valuesIn({ ...(tree.prefix !== undefined && { prefix: `${rootPath.slice(1)}/` }) }, pairs);
+    const found = toConfigData({ ...(tree.prefix !== undefined && { prefix: `${rootPath.slice(1)}/` }) }, pairs);
     if (found.kind === 'refused') return found;
     // The version has the format of zkCli.sh.
     const version = `0x${nodes.reduce((last, { changed }) => (changed > last ? changed : last), 0n).toString(16)}`;
@@ -54,4 +66,192 @@ async function readTree(tree: Tree, socket: Socket, since: string | null, login:
   } finally {
     client.end();
   }
+}
+
+type Node = {
+  readonly path: string;
+  readonly data: Buffer;
+  readonly hasChildren: boolean;
+  /** mzxid and pzxid: the last transactions that changed the data, and the list of children. */
+  readonly changed: bigint;
+  readonly childrenChanged: bigint;
+};
+
+class ZooKeeperError extends Error {
+  readonly reason: Reason;
+  constructor(reason: Reason, message: string) {
+    super(message);
+    this.reason = reason;
+  }
+}
+
+/** ZooKeeper's operation codes. */
+const GET_DATA = 4;
+const GET_CHILDREN = 8;
+const AUTH = 100;
+const CLOSE_SESSION = -11;
+/** Special request ids: for a watch event, and for a login. */
+const WATCH = -1;
+const LOGIN = -4;
+const ERRORS: Readonly<Record<number, readonly [Reason, string]>> = {
+  [-101]: ['NotFound', 'there is no such node'],
+  [-102]: ['LoginRefused', 'the login may not read this'],
+  [-115]: ['LoginRefused', 'the login was refused'],
+};
+/** The size of a Stat, and the offsets of its fields. */
+const STAT = { bytes: 68, mzxid: 8, children: 56, pzxid: 60 };
+/** The memory that a string takes beside its characters. */
+const STRING_BYTES = 64;
+
+/**
+ * A minimal read-only client for ZooKeeper. Answers come in the order of the requests. `read` and `childrenOf` both set a watch.
+ * The npm packages for ZooKeeper have no TLS, and cannot follow the rules for addresses.
+ */
+function openZooKeeper(socket: Socket) {
+  const pendingRequests: { readonly resolve: (body: Buffer) => void; readonly reject: (error: Error) => void }[] = [];
+  const watch = Promise.withResolvers<boolean>();
+  let bytes = 0;
+  let pathBytes = 0;
+  let hasSession = false;
+  let lastRequestId = 0;
+  let sessionMs = SESSION_MS;
+
+  const fail = (error: Error) => {
+    for (const { reject } of pendingRequests.splice(0)) reject(error);
+    watch.reject(error);
+  };
+  watch.promise.catch(() => {});
+  onEachMessage(socket, onMessage, fail);
+
+  return {
+    /** Starts the session. `login` is user:password, or null. */
+    begin: async (login: string | null) => {
+      // A ConnectRequest: protocol version, last zxid, timeout, session id, password, read-only flag.
+      const session = [int(0), long(0n), int(SESSION_MS), long(0n), text(Buffer.alloc(16)), Buffer.of(0)];
+      sessionMs = Math.min(SESSION_MS, (await sendRequest(session)).readInt32BE(4));
+      hasSession = true;
+      if (login !== null) await sendRequest([int(LOGIN), int(AUTH), int(0), text('digest'), text(login)]);
+    },
+    read: async (path: string): Promise<Node> => {
+      const body = await ask(GET_DATA, path);
+      const length = Math.max(0, body.readInt32BE());
+      const stat = body.subarray(4 + length);
+      if (stat.length < STAT.bytes) throw new RangeError('a Stat is cut off');
+      return {
+        path,
+        data: body.subarray(4, 4 + length),
+        hasChildren: stat.readInt32BE(STAT.children) > 0,
+        changed: stat.readBigInt64BE(STAT.mzxid),
+        childrenChanged: stat.readBigInt64BE(STAT.pzxid),
+      };
+    },
+    childrenOf: async (path: string) => {
+      const body = await ask(GET_CHILDREN, path);
+      const names: string[] = [];
+      let at = 4;
+      for (let left = body.readInt32BE(); left > 0; left--) {
+        const end = at + 4 + body.readUInt32BE(at);
+        const child = `${path === '/' ? '' : path}/${body.toString('utf8', at + 4, end)}`;
+        // Each child repeats the path of its parent, so a small answer can make gigabytes of paths.
+        pathBytes += child.length + STRING_BYTES;
+        if (pathBytes > MAX_BYTES) throw new ZooKeeperError('TooLarge', `the paths of the nodes take more than ${MAX_BYTES / 1024} KiB`);
+        names.push(child);
+        at = end;
+      }
+      return names;
+    },
+    /** Resolves with true if a watch fires, and with false shortly before the session would expire. */
+    waitForChange: async (signal: AbortSignal) => {
+      // This client sends no pings, so the wait must end before the session expires.
+      const abortedOrTimedOut = AbortSignal.any([signal, AbortSignal.timeout(Math.floor(Math.max(1, sessionMs) * 0.7))]);
+      abortedOrTimedOut.addEventListener('abort', () => watch.resolve(false), { once: true });
+      return watch.promise;
+    },
+    end: () => {
+      if (socket.writable) socket.end(framed([int(0), int(CLOSE_SESSION)]));
+    },
+  };
+
+  function ask(type: number, path: string): Promise<Buffer> {
+    lastRequestId += 1;
+    return sendRequest([int(lastRequestId), int(type), text(path), Buffer.of(1)]);
+  }
+
+  function sendRequest(parts: readonly Buffer[]): Promise<Buffer> {
+    return new Promise((resolve, reject) => {
+      if (socket.destroyed) return reject(new Error('the server ended the connection'));
+      pendingRequests.push({ resolve, reject });
+      socket.write(framed(parts));
+    });
+  }
+
+  function onMessage(message: Buffer): void {
+    bytes += message.length;
+    if (bytes > MAX_BYTES) return fail(new ZooKeeperError('TooLarge', `the server answered more than ${MAX_BYTES / 1024} KiB`));
+    // After the handshake, each message has a header: request id (4 bytes), zxid (8), error code (4).
+    if (hasSession && message.length < 16) return fail(new RangeError('a message has no header'));
+    if (hasSession && message.readInt32BE() === WATCH) return watch.resolve(true);
+    const request = pendingRequests.shift();
+    if (request === undefined) return;
+    const code = hasSession ? message.readInt32BE(12) : 0;
+    if (code === 0) return request.resolve(hasSession ? message.subarray(16) : message);
+    request.reject(new ZooKeeperError(...(ERRORS[code] ?? (['Unreadable', `the server answered the error ${code}`] as const))));
+  }
+}
+
+/** The limit for one message, and for all answers of a session. */
+export const MAX_BYTES = 2 * 1024 * 1024;
+
+const HEAD_BYTES = 4;
+
+/**
+ * ZooKeeper writes the length of each message before it. If `onMessage` throws, the connection ends.
+ * `fail` may be called more than once.
+ */
+export function onEachMessage(socket: Socket, onMessage: (message: Buffer) => void, fail: (error: Error) => void): void {
+  // One buffer, and no list of pieces: a server may send a message byte by byte, and each piece takes some 200 bytes.
+  let buffer = Buffer.alloc(0);
+  let filled = 0;
+  socket.on('error', fail);
+  socket.on('close', () => fail(new Error('the server ended the connection')));
+  socket.on('data', (piece: Buffer) => {
+    if (filled + piece.length > buffer.length) buffer = Buffer.concat([buffer.subarray(0, filled)], 2 * filled + piece.length);
+    filled += piece.copy(buffer, filled);
+    while (filled >= HEAD_BYTES) {
+      const length = buffer.readUInt32BE();
+      if (length > MAX_BYTES) return void socket.destroy(new RangeError(`a message of ${length} bytes`));
+      const size = HEAD_BYTES + length;
+      if (filled < size) return;
+      try {
+        onMessage(buffer.subarray(HEAD_BYTES, size));
+      } catch (error) {
+        return void socket.destroy(error as Error);
+      }
+      filled -= size;
+      buffer = filled === 0 ? Buffer.alloc(0) : buffer.subarray(size);
+    }
+  });
+}
+
+export function framed(parts: readonly Buffer[]): Buffer {
+  const body = Buffer.concat(parts);
+  return Buffer.concat([int(body.length), body]);
+}
+
+export function int(value: number): Buffer {
+  const bytes = Buffer.alloc(4);
+  bytes.writeInt32BE(value);
+  return bytes;
+}
+
+export function long(value: bigint): Buffer {
+  const bytes = Buffer.alloc(8);
+  bytes.writeBigInt64BE(value);
+  return bytes;
+}
+
+/** Encodes a string or bytes, with the length first. */
+export function text(value: string | Buffer): Buffer {
+  const bytes = Buffer.from(value as string);
+  return Buffer.concat([int(bytes.length), bytes]);
 }

@@ -1,6 +1,6 @@
 import { createBrokerWorker } from '../events/broker-worker.ts';
 import type { ListenContext } from '../events/event.ts';
-import { located, toSocketAddress } from '../client/locate.ts';
+import { toDestination, toSocketAddress } from '../client/locate.ts';
 
 /** One thread for all tests, as the program has one for all listeners. */
 const runJob = createBrokerWorker();
@@ -11,7 +11,7 @@ export function aContext(traits: Partial<ListenContext> = {}): ListenContext {
     login: [],
     findAddress: async (address) =>
       toSocketAddress(
-        located(new URL(address), () => true),
+        toDestination(new URL(address), () => true),
         {},
       ),
     runJob,

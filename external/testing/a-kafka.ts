@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import type { TestContext } from 'node:test';
 import { type CompressionAlgorithmValue, createRecordsBatch } from '@platformatic/kafka';
-import { framed, int, long, onEachMessage, text } from '../presets/zookeeper-client.ts';
+import { framed, int, long, onEachMessage, text } from '../presets/zookeeper.ts';
 
 const short = (value: number) => int(value).subarray(2);
 const word = (value: string) => Buffer.concat([short(value.length), Buffer.from(value)]);

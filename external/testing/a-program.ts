@@ -3,8 +3,8 @@ import type { ExternalConfig } from '../../crds/external-config.ts';
 import { createAsk } from '../../lib/http/ask.ts';
 import { machineClock } from '../../lib/process/process.ts';
 import { originOf } from '../presets/preset.ts';
-import { MAX_CONCURRENT_POLLS, createCopying } from '../copy/copying.ts';
-import { createListening } from '../events/listening.ts';
+import { MAX_CONCURRENT_POLLS, createPoller } from '../copy/copying.ts';
+import { createBrokerListeners } from '../events/listening.ts';
 import { aShop, noRoles } from './a-shop.ts';
 
 /** The program beside an API server in memory, with the ExternalConfigs that are applied. It asks servers on the loopback, too. */
@@ -25,8 +25,8 @@ export function aProgram(t: TestContext, assumeRole = noRoles) {
     assumeRole,
     log: { debug: silent, info: silent, warn: (fields: object, says: string) => warnings.push({ ...fields, says }), error: silent },
   };
-  const copying = createCopying({ ...edge, configs: (key) => applied.get(key) });
-  const listening = createListening({ ...edge, clock: machineClock, pollNow: copying.pollNow });
+  const copying = createPoller({ ...edge, configs: (key) => applied.get(key) });
+  const listening = createBrokerListeners({ ...edge, clock: machineClock, pollNow: copying.pollNow });
   t.after(() => {
     listening.stop();
     return copying.stop();

@@ -1,9 +1,9 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import type { TestContext } from 'node:test';
-import { int } from '../presets/zookeeper-client.ts';
+import { int } from '../presets/zookeeper.ts';
 import { aContext } from './a-context.ts';
-import { rabbitmq } from '../events/table.ts';
+import { rabbitmq } from '../events/brokers.ts';
 
 export const short = (value: number) => int(value).subarray(2);
 export const word = (value: string) => Buffer.concat([Buffer.of(value.length), Buffer.from(value)]);

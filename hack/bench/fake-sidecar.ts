@@ -12,7 +12,7 @@ import {
   PROTOCOL_VERSION,
   type Want,
 } from '../../lib/protocol/protocol.ts';
-import { type Session, session } from '../../sidecar/link/operator-stream.ts';
+import { type OperatorStream, createStream } from '../../sidecar/link/operator-stream.ts';
 
 /** What a sidecar needs to connect: the operator's HOST:PORT, the pod's token, and the CA certificate. */
 export type Dial = { readonly operator: string; readonly token: string; readonly ca: string };
@@ -38,7 +38,7 @@ type Running = { readonly content: string; readonly revision: string; readonly p
 type Refused = { readonly assign: Assign; readonly because: string; readonly at: number };
 
 /** Starts a fake sidecar. It speaks the real protocol over a real session, but has no files and no app. */
-export function startFakeSidecar({ operator, token, ca }: Dial, watch: Watch, ackDelayMs: Range): Session {
+export function startFakeSidecar({ operator, token, ca }: Dial, watch: Watch, ackDelayMs: Range): OperatorStream {
   let epoch: Epoch | null = null;
   let running: Running | null = null;
   /** The previous revision. A real sidecar still has its files, so a rollback sends no bytes. */
@@ -49,7 +49,7 @@ export function startFakeSidecar({ operator, token, ca }: Dial, watch: Watch, ac
   /** The SHA-256 of the last CA bundle that the operator sent. */
   let trusts: string | null = null;
 
-  const stream = session({
+  const stream = createStream({
     operator,
     container: null,
     token: () => token,

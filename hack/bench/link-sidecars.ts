@@ -1,7 +1,7 @@
 /** The child process of sidecar-crowd.ts. It runs many fake sidecars and counts their events. It ends when its parent disconnects. */
 
 import tls from 'node:tls';
-import type { Session } from '../../sidecar/link/operator-stream.ts';
+import type { OperatorStream } from '../../sidecar/link/operator-stream.ts';
 import { type Dial, type Range, startFakeSidecar } from './fake-sidecar.ts';
 
 export type CrowdCommand =
@@ -26,7 +26,7 @@ const BETWEEN_DIALS_MS = 20;
 const PODS_PER_NODE = 100;
 const ZERO_COUNT: Count = { connected: 0, assigned: 0, acked: 0, fired: 0, firstAssignedAt: Number.POSITIVE_INFINITY, lastAckedAt: 0 };
 
-const sessions: Session[] = [];
+const sessions: OperatorStream[] = [];
 let count: { -readonly [field in keyof Count]: Count[field] } = { ...ZERO_COUNT };
 
 process.on('message', (command: CrowdCommand) => {
@@ -51,7 +51,7 @@ async function dialAll(dials: readonly Dial[], ackDelayMs: Range): Promise<void>
   }
 }
 
-function startCountedSidecar(dial: Dial, ackDelayMs: Range): Session {
+function startCountedSidecar(dial: Dial, ackDelayMs: Range): OperatorStream {
   let isConnected = false;
   const setConnected = (isConnectedNow: boolean) => {
     if (isConnectedNow !== isConnected) count.connected += isConnectedNow ? 1 : -1;

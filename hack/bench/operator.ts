@@ -5,9 +5,8 @@ import { once } from 'node:events';
 import { createWriteStream, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import type { Kube } from '../../lib/kube/client.ts';
-import { bundle } from '../images/bundle.ts';
+import { bundle, MALLOC_ENV, OPERATOR_FLAGS } from '../images/programs.ts';
 import { waitUntil } from './measure.ts';
-import { MALLOC_ENV, OPERATOR_FLAGS } from '../images/programs.ts';
 
 /** A running operator. It has the bundle, flags and variables of its image, and uses the chart's ServiceAccount. */
 export type Operator = {

@@ -1,11 +1,13 @@
-/** The demo's six acts. Each act edits one ConfigMap, collects facts about the rollout, and checks promises against them. */
+/**
+ * The acts of the demo. Each act edits the config of nginx, collects facts about the rollout, and checks promises against them.
+ * A promise is a claim that the demo prints, such as "no request failed".
+ */
 
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import type { Reload } from '../../crds/reload.ts';
-import type { LoggedAck, Observer } from './observer.ts';
-import { type Applied, apply, kubectl } from './kubectl.ts';
-import type { Load } from './load.ts';
-import { until } from './until.ts';
+import { type LoggedAck, type Observer, installCheckout, podUrls } from './cluster.ts';
+import { type Applied, apply, until, follow, readPolicyStatus, patchPolicy } from './kubectl.ts';
+import { type Load, fetchOnce } from './load.ts';
 
 export type Act = {
   readonly title: string;
@@ -46,12 +48,8 @@ export type Facts = {
 const ACT_TIMEOUT_S = 90;
 
 export async function perform(act: Act, observer: Observer, load: Load, showProgress: (text: string) => void): Promise<Facts> {
-  const before = {
-    rollout: observer.status().rollout ?? 0,
-    requests: load.requests(),
-    failed: load.failed(),
-  };
-  if (act.checker) await setPreflightCommand(act.checker);
+  const before = { rollout: observer.status().rollout ?? 0, requests: load.requests(), failed: load.failed() };
+  if (act.checker) await patchPolicy('web', 'shop', { preflight: { command: { command: act.checker } } });
   const applied = await apply(act.edit);
   const hasSeen = () =>
     (observer.status().observedSources ?? []).some(({ resourceVersion }) => resourceVersion === applied.resourceVersion);
@@ -80,11 +78,6 @@ export async function perform(act: Act, observer: Observer, load: Load, showProg
     requests: load.requests() - before.requests,
     failed: load.failed() - before.failed,
   };
-}
-
-async function setPreflightCommand(command: readonly string[]): Promise<void> {
-  const spec = { preflight: { command: { command } } };
-  await kubectl('patch', 'reloadpolicy', 'web', '-n', 'shop', '--type=merge', '-p', JSON.stringify({ spec }));
 }
 
 /** Waits for the Reload to finish. The operator writes it after the policy's status. */
@@ -144,27 +137,23 @@ function promisesOfSuccess(facts: Facts, version: string): readonly Promised[] {
 }
 
 function promisesOfRollback(facts: Facts, stable: string): readonly Promised[] {
+  const isQuarantined = facts.quarantined.some(({ revision }) => revision === facts.reload?.spec.revision);
   return [
     promise('it was rolled back', facts.reload?.status?.outcome === 'RolledBack'),
     promise('one pod was asked', facts.reached === 1),
-    promise(
-      'it is in quarantine',
-      facts.quarantined.some(({ revision }) => revision === facts.reload?.spec.revision),
-    ),
+    promise('it is in quarantine', isQuarantined),
     ...commonPromises(facts, stable),
   ];
 }
 
 function promisesOfQuarantine(facts: Facts): readonly Promised[] {
+  // The quarantine keeps only the beginning of a long message.
+  const hasQuarantineMessage = facts.quarantined.some(({ message }) => facts.message.includes(message.replace(/…$/, '')));
   return [
     promise('the operator saw it', facts.seen),
     promise('no rollout began', facts.reload === null),
     promise('no pod was asked', facts.fired === 0 && facts.servedBy === 0),
-    promise(
-      'the status says why',
-      // The quarantine keeps only the beginning of a long message.
-      facts.quarantined.some(({ message }) => facts.message.includes(message.replace(/…$/, ''))),
-    ),
+    promise('the status says why', hasQuarantineMessage),
     ...commonPromises(facts, 'v2'),
   ];
 }
@@ -184,4 +173,29 @@ function commonPromises(facts: Facts, version: string): readonly Promised[] {
 
 function promise(says: string, kept: boolean): Promised {
   return { says, kept };
+}
+
+/**
+ * The demo's last act, which runs beside the others: a `helm upgrade` with a mistake, of a chart with the usual checksum annotation.
+ * Returns the policy's message and the promises when the upgrade has been rolled back.
+ */
+export async function releaseBadly(signal: AbortSignal): Promise<{ readonly message: string; readonly promises: readonly Promised[] }> {
+  const seenPods = new Set<string>();
+  const watch = ['--watch', '-o', 'jsonpath={.metadata.name} {.metadata.annotations.fleetreload\\.dev/revision}{"\\n"}'];
+  follow(['get', 'pods', '-n', 'shop', '-l', 'app=checkout', ...watch], (line) => seenPods.add(line), signal);
+  const hasHelmFailed = await installCheckout('version=v2,more=keepalive_timeot 65;', '45s').then(
+    () => false,
+    () => true,
+  );
+  await until(async () => (await readPolicyStatus('checkout')).outcome ?? null, 90);
+  const { outcome, message = '', quarantined = [] } = await readPolicyStatus('checkout');
+  const reached = [...seenPods].filter((line) => line.endsWith(` ${quarantined[0]?.revision}`));
+  const answers = await Promise.all((await podUrls('checkout')).map((url) => fetchOnce(url).catch(() => '')));
+  const promises = [
+    { says: 'one pod got it', kept: reached.length === 1 },
+    { says: 'it was rolled back', kept: outcome === 'RolledBack' },
+    { says: 'helm failed', kept: hasHelmFailed },
+    { says: 'all four serve v1', kept: answers.filter((it) => it === 'v1').length === 4 },
+  ];
+  return { message, promises };
 }

@@ -1,14 +1,14 @@
 /**
- * Installs the demo, and finds the addresses of its pods. By default the cluster runs on this machine and has the images.
- * For another cluster, hack/make/demo-there.sh sets DEMO_REGISTRY (has the images) and DEMO_PROXY (a `kubectl proxy`).
+ * Installs the demo in a cluster, and observes its rollouts: the policy's status, the operator's log, the Reloads, and each pod.
+ * By default the cluster runs on this machine and has the images. For another cluster, hack/make/demo-there.sh sets DEMO_REGISTRY
+ * (has the images) and DEMO_PROXY (a `kubectl proxy`).
  */
 
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { readFileSync } from 'node:fs';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
-import { helm, kubectl } from './kubectl.ts';
-import { until } from './until.ts';
+import { helm, kubectl, until, applyText, installOperator, readPolicyStatus, follow } from './kubectl.ts';
+import type { Reload } from '../../crds/reload.ts';
+import { fetchOnce } from './load.ts';
 
 const { DEMO_REGISTRY: registry = 'localhost', DEMO_PROXY: proxy } = process.env;
 const PROXIED_NAMESPACE_URL = `${proxy}/api/v1/namespaces/shop`;
@@ -16,22 +16,12 @@ const PROXIED_NAMESPACE_URL = `${proxy}/api/v1/namespaces/shop`;
 /** With a proxy, each request goes through the user's API server, so the rate is lower. */
 export const REQUESTS_A_SECOND = proxy === undefined ? 100 : 20;
 
-/** Helm arguments that set the registry. The chart's default is `localhost`. */
-const IMAGE_VALUES: readonly string[] = [
-  '--set',
-  `image.repository=${registry}/fleet-reload-operator,sidecar.image.repository=${registry}/fleet-reload-sidecar`,
-];
+/** Helm values that set the registry. The chart's default is `localhost`. */
+const IMAGE_VALUES = `image.repository=${registry}/fleet-reload-operator,sidecar.image.repository=${registry}/fleet-reload-sidecar`;
 
 /** Runs `kubectl apply`, after it has replaced the registry of the images in the files. */
 async function applyFiles(...files: readonly string[]): Promise<void> {
-  const folder = mkdtempSync(join(tmpdir(), 'fleet-reload-demo-'));
-  try {
-    const file = join(folder, 'all.yaml');
-    writeFileSync(file, files.map((it) => readFileSync(it, 'utf8').replaceAll('image: localhost/', `image: ${registry}/`)).join('\n---\n'));
-    await kubectl('apply', '-f', file);
-  } finally {
-    rmSync(folder, { recursive: true });
-  }
+  await applyText(files.map((it) => readFileSync(it, 'utf8').replaceAll('image: localhost/', `image: ${registry}/`)).join('\n---\n'));
 }
 
 export async function serviceUrl(): Promise<string> {
@@ -55,9 +45,8 @@ export async function install(showProgress: (text: string) => void): Promise<voi
   const rolledOut = (namespace: string, name: string) =>
     kubectl('rollout', 'status', `deployment/${name}`, '-n', namespace, '--timeout=120s');
   showProgress('the operator');
-  const values = ['--set', 'jobGate=true', '--set', 'crds.keep=false', ...IMAGE_VALUES]; // nginx -t runs in a Job
-  const options = ['-n', 'fleet-reload-system', '--create-namespace', '--wait', '--timeout=2m'];
-  await helm('install', 'fleet-reload', 'charts/fleet-reload', ...values, ...options);
+  // `nginx -t` runs in a Job.
+  await installOperator('--set', 'jobGate=true', '--set', 'crds.keep=false', '--set', IMAGE_VALUES);
   await applyFiles(...manifests('1-namespace', '2-config', '3-policy'), 'hack/demo/checkout-policy.yaml');
   // Wait for the CA first. If an optional ConfigMap is missing when a pod starts, the kubelet retries only after a minute or more.
   await kubectl('wait', '--for=create', 'configmap/fleetreload-ca', '-n', 'shop', '--timeout=60s');
@@ -80,8 +69,51 @@ function manifests(...names: readonly string[]): readonly string[] {
 }
 
 async function isAdopted(): Promise<true | null> {
-  const status = JSON.parse(
-    (await kubectl('get', 'reloadpolicy', 'web', '-n', 'shop', '-o', 'jsonpath={.status}')) || '{}',
-  ) as ReloadPolicyStatus;
+  const status = await readPolicyStatus('web');
   return status.phase === 'Healthy' && status.stableRevision !== undefined ? true : null;
+}
+
+export type Observer = {
+  readonly status: () => ReloadPolicyStatus;
+  /** The acks of the pods in the operator's log, oldest first. */
+  readonly answers: () => readonly LoggedAck[];
+  readonly reload: (rollout: number) => Promise<Reload>;
+  /** Asks each pod, and returns the number of pods for each version, such as `v2 → 10`. */
+  readonly serving: () => Promise<ReadonlyMap<string, number>>;
+};
+
+/** A line in the operator's log with the answer of a pod to an edit. */
+export type LoggedAck = {
+  readonly msg: 'pod applied' | 'pod refused';
+  readonly pod: string;
+  readonly revision: string;
+  readonly attempt: string;
+  /** When the sidecar told the app to reload, in ms since 1970. Null if it did not. */
+  readonly firedAt: number | null;
+  /** The time from `firedAt` until the reload was verified. */
+  readonly tookMs: number | null;
+};
+
+export function createObserver(signal: AbortSignal): Observer {
+  let status: ReloadPolicyStatus = {};
+  const answers = new Map<string, LoggedAck>();
+  const onStatus = (line: string) => line && (status = JSON.parse(line) as ReloadPolicyStatus);
+  const onLogLine = (line: string) => {
+    const ack = /"pod (applied|refused)"/.test(line) ? (JSON.parse(line) as LoggedAck) : null;
+    if (ack) answers.set(`${ack.msg} ${ack.pod} ${ack.revision} ${ack.attempt}`, ack);
+  };
+  const operatorPods = ['-n', 'fleet-reload-system', '-l', 'app.kubernetes.io/name=fleet-reload'];
+  follow(['get', 'reloadpolicy', 'web', '-n', 'shop', '--watch', '-o', 'jsonpath={.status}{"\\n"}'], onStatus, signal);
+  follow(['logs', ...operatorPods, '--tail=-1', '--follow', '--max-log-requests=10'], onLogLine, signal);
+  return { status: () => status, answers: () => [...answers.values()], reload, serving };
+}
+
+async function reload(rollout: number): Promise<Reload> {
+  return JSON.parse(await kubectl('get', 'reload', `web-${rollout}`, '-n', 'shop', '-o', 'json')) as Reload;
+}
+
+async function serving(): Promise<ReadonlyMap<string, number>> {
+  const versionAt = async (url: string) => (await fetchOnce(url)).split(' ')[0] ?? '';
+  const versions = await Promise.all((await podUrls('web')).map((url) => versionAt(url).catch(() => 'no answer')));
+  return new Map([...new Set(versions)].toSorted().map((version) => [version, versions.filter((other) => other === version).length]));
 }

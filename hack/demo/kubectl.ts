@@ -1,9 +1,11 @@
-/** Runs kubectl and Helm. The variables KUBECTL and HELM have their paths, and KUBECONFIG selects the cluster. */
+/** Runs kubectl and Helm for the demos, and waits for results. The variables KUBECTL and HELM have their paths, and KUBECONFIG selects the cluster. */
 
 import { execFile, spawn } from 'node:child_process';
 import { basename } from 'node:path';
 import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 
 const KUBECTL = process.env.KUBECTL ?? 'kubectl';
 // kubectl logs local times without a time zone.
@@ -16,6 +18,28 @@ export async function kubectl(...args: readonly string[]): Promise<string> {
 
 export async function helm(...args: readonly string[]): Promise<void> {
   await run(process.env.HELM ?? 'helm', args);
+}
+
+/** The status is empty until the operator has seen the policy. */
+export async function readPolicyStatus(name: string, namespace = 'shop'): Promise<ReloadPolicyStatus> {
+  return JSON.parse(
+    (await kubectl('get', 'reloadpolicy', name, '-n', namespace, '-o', 'jsonpath={.status}')) || '{}',
+  ) as ReloadPolicyStatus;
+}
+
+export async function patchPolicy(name: string, namespace: string, spec: object): Promise<void> {
+  await kubectl('patch', 'reloadpolicy', name, '-n', namespace, '--type=merge', '-p', JSON.stringify({ spec }));
+}
+
+/** `kubectl apply` of manifests that are in no file. */
+export async function applyText(manifests: string): Promise<void> {
+  await run(KUBECTL, ['apply', '-f', '-'], manifests);
+}
+
+/** Installs the chart, and waits for the operator. `values` are more arguments for Helm. */
+export async function installOperator(...values: readonly string[]): Promise<void> {
+  const options = ['-n', 'fleet-reload-system', '--create-namespace', '--wait', '--timeout=2m'];
+  await helm('install', 'fleet-reload', 'charts/fleet-reload', ...values, ...options);
 }
 
 /** `answeredAt` is when the API server responded to the PATCH, in ms since 1970. It comes from kubectl's log. */
@@ -42,11 +66,23 @@ export function follow(args: readonly string[], onLine: (line: string) => void, 
   createInterface(child.stdout).on('line', onLine);
 }
 
-async function run(program: string, args: readonly string[]): Promise<{ readonly stdout: string; readonly stderr: string }> {
+async function run(program: string, args: readonly string[], stdin = '') {
   try {
-    return await promisify(execFile)(program, args, { env: ENV, maxBuffer: 64 << 20 });
+    const running = promisify(execFile)(program, args, { env: ENV, maxBuffer: 64 << 20 });
+    // If the program ends before it has read its input, its exit code reports the failure.
+    running.child.stdin?.on('error', () => {}).end(stdin);
+    return await running;
   } catch (cause) {
     const stderr = (cause as { stderr?: string }).stderr?.trim().split('\n').slice(-8).join('\n') ?? String(cause);
     throw new Error(`${basename(program)} ${args.join(' ')}: ${stderr}`, { cause });
   }
+}
+
+/** Polls until `ask` returns a value other than null or undefined, and returns that value. Returns null after the timeout. */
+export async function until<T>(ask: () => T | null | undefined | Promise<T | null | undefined>, seconds: number): Promise<T | null> {
+  for (const end = Date.now() + seconds * 1000; Date.now() < end; await sleep(50)) {
+    const answer = await ask();
+    if (answer !== null && answer !== undefined) return answer;
+  }
+  return null;
 }

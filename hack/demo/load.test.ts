@@ -3,8 +3,8 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { test } from 'node:test';
-import { load } from './load.ts';
-import { until } from './until.ts';
+import { startLoad } from './load.ts';
+import { until } from './kubectl.ts';
 
 test('every request has a connection of its own, and what is not answered 200 is a failed one', async () => {
   let connections = 0;
@@ -17,7 +17,7 @@ test('every request has a connection of its own, and what is not answered 200 is
   server.on('connection', () => (connections += 1)).listen(0, '127.0.0.1');
   await once(server, 'listening');
   const end = new AbortController();
-  const running = load(`http://127.0.0.1:${(server.address() as AddressInfo).port}/`, 100, end.signal);
+  const running = startLoad(`http://127.0.0.1:${(server.address() as AddressInfo).port}/`, 100, end.signal);
   assert.ok(await until(() => running.failed() >= 3 || null, 20));
   end.abort();
   assert.ok(await until(() => answered === running.requests() || null, 20));

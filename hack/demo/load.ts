@@ -1,59 +1,53 @@
 /** A load generator with a steady rate. Each request opens a connection, so a reload that drops connections causes failures. */
 
-import { get } from 'node:http';
+import { type IncomingMessage, request } from 'node:http';
+import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-export type Load = {
-  readonly requests: () => number;
-  /** Counts responses other than 200, timeouts after 2 s, and broken connections. */
-  readonly failed: () => number;
-  readonly lastFailure: () => string | null;
-  /** Which pods have answered with that version, such as `v3`. */
-  readonly servedBy: (version: string) => ReadonlySet<string>;
-};
+export type Load = ReturnType<typeof startLoad>;
 
 const TIMEOUT_MS = 2000;
 /** The load stops after this time, even if the demo hangs. */
 const MAX_DURATION_MS = 15 * 60_000;
 
 /** Sends requests until the signal aborts. Each response has the version and the pod's name, such as `v2 web-abc`. */
-export function load(url: string, perSecond: number, signal: AbortSignal): Load {
+export function startLoad(url: string, perSecond: number, signal: AbortSignal) {
   const podsByVersion = new Map<string, Set<string>>();
+  const failures: string[] = [];
   let requests = 0;
-  let failed = 0;
-  let lastFailure: string | null = null;
-  const fail = (message: string) => {
-    failed += 1;
-    lastFailure = message;
-  };
   const recordResponse = (body: string) => {
     const [version = '', pod = ''] = body.trim().split(' ');
     podsByVersion.set(version, (podsByVersion.get(version) ?? new Set()).add(pod));
   };
   void callAtFixedRate(perSecond, AbortSignal.any([signal, AbortSignal.timeout(MAX_DURATION_MS)]), () => {
     requests += 1;
-    fetchOnce(url).then(recordResponse, (error: Error) => fail(error.message));
+    fetchOnce(url).then(recordResponse, (error: Error) => failures.push(error.message));
   });
   return {
     requests: () => requests,
-    failed: () => failed,
-    lastFailure: () => lastFailure,
-    servedBy: (version) => podsByVersion.get(version) ?? new Set(),
+    /** Counts responses other than 200, timeouts, and broken connections. */
+    failed: () => failures.length,
+    lastFailure: () => failures.at(-1) ?? null,
+    /** The pods that have answered with this version, such as `v3`. */
+    servedBy: (version: string): ReadonlySet<string> => podsByVersion.get(version) ?? new Set(),
   };
 }
 
 /** Sends a GET on a new connection, and returns the body. Rejects unless the status is 200. */
-export function fetchOnce(url: string): Promise<string> {
-  return new Promise((resolve, reject) => {
-    const request = get(url, { agent: false, timeout: TIMEOUT_MS }, (response) => {
-      let body = '';
-      response.setEncoding('utf8').on('data', (part: string) => (body += part));
-      response
-        .on('error', reject)
-        .on('end', () => (response.statusCode === 200 ? resolve(body) : reject(new Error(`status ${response.statusCode}`))));
-    });
-    request.on('error', reject).on('timeout', () => request.destroy(new Error(`no answer within ${TIMEOUT_MS} ms`)));
+export async function fetchOnce(url: string): Promise<string> {
+  const { status, body } = await sendOnce(url, TIMEOUT_MS);
+  if (status !== 200) throw new Error(`status ${status}`);
+  return body;
+}
+
+/** Sends a GET, or a POST if there is a `body`, on a new connection. */
+export async function sendOnce(url: string, timeoutMs: number, body?: string) {
+  const response = await new Promise<IncomingMessage>((resolve, reject) => {
+    const sent = request(url, { method: body === undefined ? 'GET' : 'POST', agent: false, timeout: timeoutMs }, resolve);
+    sent.on('error', reject).on('timeout', () => sent.destroy(new Error(`no answer within ${timeoutMs} ms`)));
+    sent.end(body);
   });
+  return { status: response.statusCode, body: await text(response) };
 }
 
 /** Calls `call` at a fixed rate. Calls that a busy machine delayed are dropped, so there is no burst. */

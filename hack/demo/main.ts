@@ -3,38 +3,27 @@
  * It needs KUBECONFIG, KUBECTL, HELM and a cluster with our images. `make demo` provides them.
  */
 
-import { ACTS, perform, type Promised } from './acts.ts';
-import { releaseBadly } from './bad-release.ts';
-import { createObserver } from './observer.ts';
-import { install, REQUESTS_A_SECOND, serviceUrl } from './cluster.ts';
-import { load } from './load.ts';
-import { compare, contrast, firstMs, report, seconds, sentences } from './report.ts';
-import { screen } from './screen.ts';
-import { until } from './until.ts';
+import { ACTS, perform, type Promised, releaseBadly, type Act, type Facts } from './acts.ts';
+import { createObserver, install, REQUESTS_A_SECOND, serviceUrl, podUrls } from './cluster.ts';
+import { startLoad, fetchOnce } from './load.ts';
+import { seconds, createScreen, type Screen, runAsMain } from './screen.ts';
+import { until, apply } from './kubectl.ts';
+import { setTimeout as sleep } from 'node:timers/promises';
 
-process.chdir(`${import.meta.dirname}/../..`);
-const stop = new AbortController();
-const view = screen(process.stdout);
-try {
-  process.exitCode = (await runDemo(stop.signal)) ? 0 : 1;
-} catch (error) {
-  view.say(view.paint('red', `The demo could not go on: ${(error as Error).message}`));
-  process.exitCode = 1;
-} finally {
-  stop.abort();
-}
+const view = createScreen(process.stdout);
+await runAsMain(view, runDemo);
 
 /** Returns true if every promise was kept. */
 async function runDemo(signal: AbortSignal): Promise<boolean> {
   const { say, line, live, paint } = view;
   const startedAt = Date.now();
   await install(live);
-  const requests = load(await serviceUrl(), REQUESTS_A_SECOND, signal);
+  const requests = startLoad(await serviceUrl(), REQUESTS_A_SECOND, signal);
   const observer = createObserver(signal);
   if (!(await until(() => observer.status().phase, 20))) throw new Error("the policy's status cannot be watched");
   say(paint('bold', 'Fleet Reload: ten nginx pods, six edits of the ConfigMap that they read'));
   say(`   Ready after ${seconds(Date.now() - startedAt)}. ${REQUESTS_A_SECOND} requests a second; +t counts from the PATCH's answer.`);
-  const plainPods = await contrast('hack/demo/plain-edit.yaml', signal);
+  const reportPlainPods = await editPlainPods(signal);
 
   const badRelease = releaseBadly(signal);
   // An error is reported where the result is awaited.
@@ -46,9 +35,9 @@ async function runDemo(signal: AbortSignal): Promise<boolean> {
     say(paint('bold', `${index + 1}  ${act.title}`) + paint('grey', `   kubectl apply -f ${act.edit}`));
     const facts = await perform(act, observer, requests, live);
     const promises = act.promises(facts);
-    report(act, facts, promises, view);
+    reportAct(act, facts, promises, view);
     broken.push(...promises.filter(({ kept }) => !kept));
-    const first = firstMs(facts);
+    const first = msUntilFirstReload(facts);
     if (facts.reload?.status?.outcome === 'Succeeded' && first !== null) firstPodTimesMs.push(first);
   }
 
@@ -56,18 +45,16 @@ async function runDemo(signal: AbortSignal): Promise<boolean> {
   say(paint('bold', `${ACTS.length + 1}  Meanwhile, a bad release of another app`) + paint('grey', '   helm upgrade --wait'));
   const { message, promises } = await badRelease;
   line('message', message);
-  line('kept', sentences(promises.filter(({ kept }) => kept)));
+  line('kept', listPromises(promises.filter(({ kept }) => kept)));
   broken.push(...promises.filter(({ kept }) => !kept));
 
   say();
-  await compare(plainPods, view);
-  line(
-    'in all',
-    `${requests.requests()} requests, ${requests.failed()} failed; good edits' first pod +${median(firstPodTimesMs)} ms (median)`,
-  );
+  await reportPlainPods();
+  const firstPod = `good edits' first pod +${median(firstPodTimesMs)} ms (median)`;
+  line('in all', `${requests.requests()} requests, ${requests.failed()} failed; ${firstPod}`);
   if (requests.failed() > 0) line('', `the last failure: ${requests.lastFailure()}`);
   const allKept = broken.length === 0 && requests.failed() === 0;
-  say(allKept ? paint('green', 'Every promise was kept.') : paint('red', `Broken: ${sentences(broken) || 'no request fails'}.`));
+  say(allKept ? paint('green', 'Every promise was kept.') : paint('red', `Broken: ${listPromises(broken) || 'no request fails'}.`));
   return allKept;
 }
 
@@ -75,4 +62,67 @@ function median(values: readonly number[]): string {
   const sorted = values.toSorted((a, b) => a - b);
   const middle = (sorted.length - 1) / 2;
   return (((sorted[Math.floor(middle)] ?? Number.NaN) + (sorted[Math.ceil(middle)] ?? Number.NaN)) / 2).toFixed(0);
+}
+
+function reportAct(act: Act, facts: Facts, promises: readonly Promised[], { line, paint }: Screen): void {
+  const { reload } = facts;
+  const succeeded = reload?.status?.outcome === 'Succeeded';
+  const runs = [...facts.serving].map(([version, pods]) => `${version} on ${pods}`).join(', ');
+  line('runs', `${runs}; ${reload ? `${reload.status?.outcome ?? 'not ended'} after ${describeWaves(facts)}` : 'no rollout'}`);
+  line('message', facts.message);
+  const first = msUntilFirstReload(facts);
+  const requests = `${facts.failed}/${facts.requests} requests failed`;
+  const reach = `${facts.reached} of 10 got ${act.version}, ${facts.servedBy} served it`;
+  if (succeeded) line('times', `first pod +${first} ms, all ${allConfirmed(facts)}; ${requests}`);
+  else line('blast', `${reach}${first === null ? '' : `; first +${first} ms`}; ${requests}`);
+  line('kept', listPromises(promises.filter(({ kept }) => kept)));
+  for (const { says } of promises.filter(({ kept }) => !kept)) line(paint('red', 'BROKEN'), says);
+}
+
+function listPromises(promises: readonly Promised[]): string {
+  return promises.map(({ says }) => says).join('; ');
+}
+
+/** Returns the time from the response to the PATCH until the first reload, or null if no pod reloaded. */
+function msUntilFirstReload({ answers, applied }: Facts): number | null {
+  const firedAt = answers[0]?.firedAt;
+  return firedAt ? Math.round(firedAt - applied.answeredAt) : null;
+}
+
+/** Formats the number of pods, and the time until the last pod confirmed its reload. */
+function allConfirmed({ answers, applied }: Facts): string {
+  const last = Math.max(...answers.map(({ firedAt, tookMs }) => (firedAt ?? 0) + (tookMs ?? 0)));
+  return `${answers.length} +${seconds(last - applied.answeredAt)}`;
+}
+
+function describeWaves({ reload }: Facts): string {
+  const pods = (reload?.status?.waves ?? []).map(({ pods }) => pods);
+  return pods.length === 1 ? `a wave of ${pods[0]}` : `waves of ${pods.join(', ')}`;
+}
+
+/**
+ * For contrast, edits the ConfigMap of pods that mount it without Fleet Reload, and polls each pod twice a second in the background.
+ * Returns a function that waits for these pods, and prints when the kubelet updated them. That may take a minute more than the acts.
+ */
+async function editPlainPods(signal: AbortSignal): Promise<() => Promise<void>> {
+  const urls = await podUrls('plain');
+  const { answeredAt } = await apply('hack/demo/plain-edit.yaml');
+  const delaysSeconds: number[] = [];
+  const waitFor = async (url: string) => {
+    while (!signal.aborted) {
+      const version = await fetchOnce(`${url}version`).catch(() => '');
+      if (version === 'v2') return void delaysSeconds.push((Date.now() - answeredAt) / 1000);
+      await sleep(500, undefined, { signal }).catch(() => {});
+    }
+  };
+  for (const url of urls) void waitFor(url);
+  return async () => {
+    const isComplete = await until(() => {
+      view.live(`waiting for the kubelet: ${delaysSeconds.length} of ${urls.length} plainly mounted ConfigMaps are rewritten`);
+      return delaysSeconds.length === urls.length || null;
+    }, 150);
+    const range = `${Math.min(...delaysSeconds).toFixed(0)} to ${Math.max(...delaysSeconds).toFixed(0)} s`;
+    if (isComplete) view.line('contrast', `a plain mount: all ${urls.length} pods got its edit unchecked, after ${range}`);
+    else view.line('contrast', `a plain mount: ${delaysSeconds.length} of ${urls.length} pods were rewritten within the time`);
+  };
 }

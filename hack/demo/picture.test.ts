@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { picture } from './picture.ts';
-import { tracePicture } from './trace-picture.ts';
+import { picture, tracePicture } from './picture.ts';
 
 test('the terminal in README.md shows what the quickstart types and what a cluster answered', () => {
   assert.equal(readFileSync('docs/pictures/bad-edit.svg', 'utf8'), picture(), 'make generate draws it again');

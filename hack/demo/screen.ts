@@ -1,4 +1,4 @@
-/** Prints lines of at most 80 columns. On a terminal it also prints colours and a progress line. */
+/** The output of the demos: lines of at most 80 columns. On a terminal it also has colours and a progress line. */
 
 const WIDTH = 80;
 const COLOURS = { bold: 1, red: 31, green: 32, yellow: 33, grey: 90 };
@@ -12,7 +12,7 @@ export type Screen = {
   readonly paint: (colour: keyof typeof COLOURS, text: string) => string;
 };
 
-export function screen(out: NodeJS.WriteStream): Screen {
+export function createScreen(out: NodeJS.WriteStream): Screen {
   const tty = out.isTTY === true;
   const clear = tty ? '\r\x1b[K' : '';
   const paint: Screen['paint'] = (colour, text) => (tty && !process.env.NO_COLOR ? `\x1b[${COLOURS[colour]}m${text}\x1b[0m` : text);
@@ -45,4 +45,17 @@ export function wrap(text: string, width: number): readonly string[] {
     else lines[lines.length - 1] = line ? `${line} ${word}` : word;
   }
   return lines.length <= 3 ? lines : [...lines.slice(0, 2), `${lines[2]?.slice(0, width - 2)} …`];
+}
+
+export function seconds(ms: number): string {
+  return `${(ms / 1000).toFixed(1)} s`;
+}
+
+/** Runs a demo in the repository's root. The exit code is 1 if the demo throws, or returns false because a promise was broken. */
+export async function runAsMain({ say, paint }: Screen, runDemo: (signal: AbortSignal) => Promise<boolean>): Promise<void> {
+  process.chdir(`${import.meta.dirname}/../..`);
+  const stop = new AbortController();
+  const isKept = await runDemo(stop.signal).catch((error: Error) => say(paint('red', `The demo could not go on: ${error.message}`)));
+  stop.abort();
+  process.exitCode = isKept ? 0 : 1;
 }

@@ -2,15 +2,15 @@ import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { commands, createProgram } from '../../cli/program.ts';
-import { reference } from './cli-reference.ts';
+import { commandsReference } from './reference-pages.ts';
 
 const FILE = 'docs/reference/kubectl-reload.md';
 const MARK = '<!-- From here on made of the help: UPDATE=1 node --test hack/generate/cli-reference.test.ts -->\n';
 
 test('docs/reference/kubectl-reload.md says of each command what its help says', () => {
   const [byHand = '', made = ''] = readFileSync(FILE, 'utf8').split(MARK);
-  if (process.env['UPDATE']) writeFileSync(FILE, `${byHand}${MARK}\n${reference()}`);
-  else assert.equal(made, `\n${reference()}`);
+  if (process.env['UPDATE']) writeFileSync(FILE, `${byHand}${MARK}\n${commandsReference()}`);
+  else assert.equal(made, `\n${commandsReference()}`);
 });
 
 test('each command has an example that it takes', () => {

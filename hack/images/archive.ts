@@ -94,14 +94,18 @@ function json(value: unknown): Buffer {
 }
 
 /** One file in a tar. The path has at most 100 bytes. The file is owned by root and readable by all. `runs` makes it executable. */
-export type Entry = { readonly path: string; readonly bytes: Buffer; readonly runs?: boolean };
+export type Entry = { readonly path: string; readonly bytes: Buffer; readonly isExecutable?: boolean };
 
 const BLOCK = 512;
 
 /** Returns a ustar archive. Equal entries give equal bytes. */
 export function tar(entries: readonly Entry[]): Buffer {
   return Buffer.concat([
-    ...entries.flatMap(({ path, bytes, runs }) => [header(path, bytes.length, runs ? 0o755 : 0o644), bytes, padding(bytes.length)]),
+    ...entries.flatMap(({ path, bytes, isExecutable: runs }) => [
+      header(path, bytes.length, runs ? 0o755 : 0o644),
+      bytes,
+      padding(bytes.length),
+    ]),
     Buffer.alloc(2 * BLOCK),
   ]);
 }

@@ -12,8 +12,6 @@ import { parse } from 'yaml';
 import { type Base, type Image, archive, untar } from './archive.ts';
 import { bundledFiles, imageOf, PROGRAMS } from './programs.ts';
 
-type Name = keyof typeof PROGRAMS;
-
 const ROOT = join(import.meta.dirname, '../..');
 const includesBase = process.argv.includes('--whole');
 const { base, layer } = readBase(join(process.env.XDG_CACHE_HOME ?? join(homedir(), '.cache'), 'fleet-reload/images/node.tar'));
@@ -23,7 +21,7 @@ for (const name of ['operator', 'sidecar'] as const)
   await writeImage(name, imageOf(PROGRAMS[name], await bundledFiles(PROGRAMS[name]), refs[name], base));
 
 /** Returns the image names from the chart's default values. */
-function chartRefs(): Readonly<Record<Name, string>> {
+function chartRefs(): Readonly<Record<keyof typeof PROGRAMS, string>> {
   type ImageValues = { readonly repository: string; readonly tag: string };
   const { image, sidecar } = parse(readFileSync(join(ROOT, 'charts/fleet-reload/values.yaml'), 'utf8')) as {
     readonly image: ImageValues;

@@ -7,9 +7,8 @@ step() { echo "── $*"; "$@"; }
 generated() { find crds docs charts -type f -exec cksum {} + | sort; }
 before=$(generated)
 step node hack/generate/crds.ts
-step node hack/generate/chart-readme.ts
-step node hack/generate/metrics-reference.ts
-step node hack/generate/conditions-reference.ts
+step node hack/generate/charts.ts
+step node hack/generate/reference-pages.ts
 diff <(echo "$before") <(generated) || { echo 'The generated files are not those of the sources: commit what `make generate` wrote.' >&2; exit 1; }
 step tsc --noEmit
 step oxlint --type-aware

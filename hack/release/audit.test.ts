@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { faultsIn } from './audit.ts';
+import { listVulnerabilities } from './audit.ts';
 
 test('a known fault is named with what is known of it', () => {
   const via = [{ title: 'DoS by many headers', url: 'https://example.com/1' }, 'other'];
   const answer = { vulnerabilities: { ws: { severity: 'high', range: '<8.17.1', via } } };
-  assert.deepEqual(faultsIn(JSON.stringify(answer)), ['ws <8.17.1, high: DoS by many headers https://example.com/1; by other']);
-  assert.deepEqual(faultsIn('{"vulnerabilities":{}}'), []);
+  assert.deepEqual(listVulnerabilities(JSON.stringify(answer)), ['ws <8.17.1, high: DoS by many headers https://example.com/1; by other']);
+  assert.deepEqual(listVulnerabilities('{"vulnerabilities":{}}'), []);
 });
 
 test('a registry that does not answer, or refuses, tells of no fault and of no health', () => {
-  assert.equal(faultsIn(''), null);
-  assert.equal(faultsIn('{"message":"405 Method Not Allowed","statusCode":405}'), null);
-  assert.equal(faultsIn('<html>'), null);
+  assert.equal(listVulnerabilities(''), null);
+  assert.equal(listVulnerabilities('{"message":"405 Method Not Allowed","statusCode":405}'), null);
+  assert.equal(listVulnerabilities('<html>'), null);
 });

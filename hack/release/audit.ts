@@ -14,7 +14,7 @@ type AuditReport = {
 };
 
 /** Returns a line for each vulnerable package in the output of `npm audit --json`. Null if that output has no report. */
-export function faultsIn(answer: string): readonly string[] | null {
+export function listVulnerabilities(answer: string): readonly string[] | null {
   let vulnerabilities: AuditReport['vulnerabilities'];
   try {
     ({ vulnerabilities } = JSON.parse(answer) as AuditReport);
@@ -31,7 +31,7 @@ export function faultsIn(answer: string): readonly string[] | null {
 if (import.meta.main) {
   const options = ['--omit=dev', '--package-lock-only', '--json', '--fetch-retries=0', '--fetch-timeout=10000'];
   const { stdout } = spawnSync('npm', ['audit', ...options], { encoding: 'utf8', timeout: 30_000 });
-  const faults = faultsIn(stdout ?? '');
+  const faults = listVulnerabilities(stdout ?? '');
   if (faults === null) console.log('The registry does not tell of known faults here, so nothing is known of them.');
   else if (faults.length === 0) console.log('No known fault in what our programs ship with.');
   else {

@@ -10,11 +10,10 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { gzip as gzipWith } from 'node:zlib';
-import { COMPLETE, krewManifest, wholePlugin } from './build-plugin.ts';
+import { COMPLETE, krewManifest, bundlePlugin, packagedChart } from './packages.ts';
 import { archiveOfAll, type Base, digestOf, tar } from '../images/archive.ts';
 import { bundledFiles, imageOf, PROGRAMS } from '../images/programs.ts';
 import { type Component, fetchedComponent, notesOf, provenance, sbom } from './sbom.ts';
-import { packagedChart } from './chart.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 const OUT = join(ROOT, 'dist/release');
@@ -75,16 +74,16 @@ async function writeImages(): Promise<{ readonly operator: string; readonly side
 }
 
 async function writePlugins(): Promise<void> {
-  const { bytes: source, packages } = await wholePlugin();
+  const { bytes: source, packages } = await bundlePlugin();
   const file = join(workFolder, 'plugin.mjs');
   writeFileSync(file, source);
   const folder = join(workFolder, 'plugin');
   await runStep('the plugin', 'hack/release/plugin.sh', file, folder);
   const platforms = [];
   for (const [platform = '', name = '', packageVersion = '', sha256 = ''] of readPackageRows(folder)) {
-    const program = { path: 'kubectl-reload', bytes: readFileSync(join(folder, platform)), runs: true };
+    const program = { path: 'kubectl-reload', bytes: readFileSync(join(folder, platform)), isExecutable: true };
     const license = { path: 'LICENSE', bytes: Buffer.from(read('LICENSE')) };
-    const bytes = await gzip(tar([program, license, { path: COMPLETE.path, bytes: Buffer.from(COMPLETE.text), runs: true }]));
+    const bytes = await gzip(tar([program, license, { path: COMPLETE.path, bytes: Buffer.from(COMPLETE.text), isExecutable: true }]));
     const fetched = [fetchedComponent(name, packageVersion, sha256, platform)];
     const archive = `kubectl-reload-${version}-${platform}.tar.gz`;
     platforms.push({ platform, archive, sha256: writeArtifact(archive, bytes, [...fetched, ...lookUpNpmComponents(packages)], fetched) });

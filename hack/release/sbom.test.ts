@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { gunzipSync } from 'node:zlib';
 import { parse } from 'yaml';
-import { packagedChart } from './chart.ts';
+import { packagedChart } from './packages.ts';
 import { fetchedComponent, notesOf, provenance, sbom } from './sbom.ts';
 import { untar } from '../images/archive.ts';
 

@@ -13,7 +13,7 @@ const PLACES = {
   'charts/fleet-reload/Chart.yaml': /^version: (.*)$/m,
   'charts/fleet-reload/Chart.yaml ': /^appVersion: (.*)$/m,
   'lib/process/process.ts': /^export const VERSION = '(.*)'/m,
-  'sidecar/link/hello.ts': /^const VERSION = '(.*)'/m,
+  'sidecar/link/operator-frames.ts': /^const VERSION = '(.*)'/m,
 };
 
 for (const [place, line] of Object.entries(PLACES)) {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { jsonLog } from '../../sidecar/log/json-log.ts';
-import { optionsFrom } from '../../sidecar/options.ts';
+import { createJsonLog } from '../../sidecar/log/json-log.ts';
+import { readOptions } from '../../sidecar/options.ts';
 import { summaryLine, seconds } from './one-line.ts';
 
 for (const [text, line] of [
@@ -20,14 +20,14 @@ test('times are said in tenths of a second', () => assert.deepEqual([3000, 240, 
 
 test('a log line is one line of JSON that cannot speak to a terminal', () => {
   const lines: string[] = [];
-  jsonLog((line) => void lines.push(line))('warn', 'a\nb\u001b[2J\u009b\u2028', { message: 'c\rd' });
+  createJsonLog((line) => void lines.push(line))('warn', 'a\nb\u001b[2J\u009b\u2028', { message: 'c\rd' });
   assert.match(lines[0] ?? '', /^[\x20-\x7e]+\n$/);
   assert.equal(JSON.parse(lines[0] ?? '').msg, 'a\nb\u001b[2J\u009b\u2028');
 });
 
 test('options have defaults, and a wrong one says which', () => {
-  const { operator, root, healthPort } = optionsFrom({});
+  const { operator, root, healthPort } = readOptions({});
   assert.deepEqual([operator, root, healthPort], ['fleet-reload.fleet-reload-system.svc:8443', '/fleet', 9902]);
-  assert.throws(() => optionsFrom({ FLEETRELOAD_OPERATOR: 'https://x' }), /FLEETRELOAD_OPERATOR must be HOST:PORT/);
-  assert.throws(() => optionsFrom({ FLEETRELOAD_HEALTH_PORT: 'x' }), /FLEETRELOAD_HEALTH_PORT must be/);
+  assert.throws(() => readOptions({ FLEETRELOAD_OPERATOR: 'https://x' }), /FLEETRELOAD_OPERATOR must be HOST:PORT/);
+  assert.throws(() => readOptions({ FLEETRELOAD_HEALTH_PORT: 'x' }), /FLEETRELOAD_HEALTH_PORT must be/);
 });

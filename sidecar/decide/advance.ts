@@ -8,7 +8,15 @@
  */
 
 import { endAsApplied, endAsRefused, isReloadedBySwap, startNext } from './tries.ts';
-import { type Journal, type Placed, type Process, type Seen, type Try, type Staged, isSame } from '../state/journal.ts';
+import {
+  type Journal,
+  type DiskRevision,
+  type Process,
+  type AppProcesses,
+  type Try,
+  type StagedTry,
+  isSameProcess,
+} from '../state/journal.ts';
 import type { Assign } from '../../lib/protocol/protocol.ts';
 import { enter, type Decision, type WorkResult, stay, type SidecarState, withEffects } from '../state/work.ts';
 
@@ -25,8 +33,8 @@ export function advance(state: SidecarState, currentTry: Try, result: WorkResult
   switch (currentTry.step) {
     case 'stage':
       if (result.kind !== 'staged') return stay(state);
-      if (result.lacking.length === 0) return afterStaging(state, assign, result.placed, now);
-      return enter(state, { ...currentTry, step: 'receive', placed: result.placed, lacking: result.lacking }, now);
+      if (result.missingFiles.length === 0) return afterStaging(state, assign, result.placed, now);
+      return enter(state, { ...currentTry, step: 'receive', placed: result.placed, missingFiles: result.missingFiles }, now);
     case 'receive':
       return afterStaging(state, assign, currentTry.placed, now);
     case 'precheck': {
@@ -107,7 +115,7 @@ export function failTry(state: SidecarState, currentTry: Try, because: string, a
 }
 
 /** The sidecar checks the app before it changes any file. An app that has not started needs no check and no reload. */
-function afterStaging(state: SidecarState, assign: Assign, placed: Placed, now: number): Decision {
+function afterStaging(state: SidecarState, assign: Assign, placed: DiskRevision, now: number): Decision {
   if (!state.journal.booted) return enter(state, { step: 'swap', assign, placed, before: null }, now);
   return enter(state, { step: 'precheck', assign, placed, swapped: false, since: now }, now);
 }
@@ -131,7 +139,7 @@ function recordReload(state: SidecarState, { content, attempt }: Assign): Sideca
 type Refusal = { readonly because: string; readonly firedAt: number | null; readonly fired: boolean };
 
 /** Starts to restore the last good files. `refusal.fired`: the app may have loaded the refused files. */
-function goBack(state: SidecarState, { assign, placed }: Staged, refusal: Refusal, now: number): Decision {
+function goBack(state: SidecarState, { assign, placed }: StagedTry, refusal: Refusal, now: number): Decision {
   const { good: lastGood } = state.journal;
   const refusedTry = { ...refusal, assign };
   if (lastGood === null) return endAsRefused(state, refusedTry, 'there was nothing to go back to', refusal.fired, now);
@@ -165,9 +173,9 @@ export function describeLastGood({ good: lastGood }: Journal): string {
  */
 
 /** Moves the workers that the journal knows as draining from `workers` to `draining`. */
-export function separateDraining({ draining }: Journal, found: Seen | null): Seen | null {
+export function separateDraining({ draining }: Journal, found: AppProcesses | null): AppProcesses | null {
   if (found === null) return null;
-  const isDraining = (worker: Process) => draining.some((known) => isSame(known, worker));
+  const isDraining = (worker: Process) => draining.some((known) => isSameProcess(known, worker));
   return {
     ...found,
     workers: found.workers.filter((worker) => !isDraining(worker)),
@@ -176,7 +184,7 @@ export function separateDraining({ draining }: Journal, found: Seen | null): See
 }
 
 /** After a verified reload, all earlier workers count as draining. */
-export function markDraining(state: SidecarState, before: Seen | null): SidecarState {
+export function markDraining(state: SidecarState, before: AppProcesses | null): SidecarState {
   if (before === null) return state;
   return { ...state, journal: { ...state.journal, draining: [...before.workers, ...(before.draining ?? [])] } };
 }

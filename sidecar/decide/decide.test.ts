@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { WorkResult } from '../state/work.ts';
-import { hello } from '../link/hello.ts';
+import { buildHello } from '../link/operator-frames.ts';
 import { aRunningPod, assigned, fleetOfOne, type FleetOfOne } from '../testing/fleet-of-one.ts';
 import { finishUntil, outcomes, refuse } from '../testing/ending.ts';
 
@@ -147,7 +147,7 @@ describe('a refusal', () => {
     assert.deepEqual(outcomes(fleet), ['bad refused it was gone; going back to r1 failed: no process']);
     // Nothing is said to run, so that the operator asks for r1 and does not take the pod for back on it.
     assert.equal(fleet.acks.at(-1)?.running, null);
-    assert.equal(hello(fleet.journal(), 0, null).running, null);
+    assert.equal(buildHello(fleet.journal(), 0, null).running, null);
     fleet.restartApp();
     fleet.post(assigned('r1', '2.r1'));
     fleet.settle();
@@ -321,7 +321,7 @@ test('an app that started by itself on files that were never fired for is told o
 test('work that was abandoned ends unheard', () => {
   const fleet = aRunningPod();
   fleet.post(assigned('r2', '2.1'));
-  const { ticket } = fleet.pod();
+  const { ticket } = fleet.state();
   fleet.post(assigned('r3', '3.1'));
   fleet.post({ kind: 'done', ticket, result: refuse('too late') });
   fleet.settle();
@@ -351,9 +351,9 @@ test('a hello in the middle of a try says so, until it is left', () => {
   const fleet = aRunningPod();
   fleet.post(assigned('r2', '2.1'));
   finishUntil(fleet, 'verify');
-  assert.deepEqual(hello(fleet.journal(), 0, null).trying, { content: 'r2', revision: 'r2', attempt: '2.1' });
+  assert.deepEqual(buildHello(fleet.journal(), 0, null).trying, { content: 'r2', revision: 'r2', attempt: '2.1' });
   fleet.settle();
-  assert.equal(hello(fleet.journal(), 0, null).trying, null);
+  assert.equal(buildHello(fleet.journal(), 0, null).trying, null);
 });
 
 test('killed on its way back before the app was told, it does not say that the app runs the last good', () => {

@@ -6,7 +6,7 @@
 
 import { advance, failTry, leaveTry, describeLastGood } from './advance.ts';
 import { ack, endAsApplied, beginTry, isSameTry, endAsRefused, isReloadedBySwap } from './tries.ts';
-import { isUntouched, type Journal, type Placed } from '../state/journal.ts';
+import { isUntouched, type Journal, type DiskRevision } from '../state/journal.ts';
 import { type Assign, compareEpochs } from '../../lib/protocol/protocol.ts';
 import { enter, type Decision, type WorkResult, stay, type SidecarState, withEffects } from '../state/work.ts';
 
@@ -19,7 +19,7 @@ export type SidecarEvent =
   /** The startup probe has passed, so the app may be running from now on. */
   | { readonly kind: 'started' }
   /** No assignment came, so the files of the bootstrap volume were put in place. */
-  | { readonly kind: 'bootstrapped'; readonly placed: Placed }
+  | { readonly kind: 'bootstrapped'; readonly placed: DiskRevision }
   /** The journal could not be written, so the effects of the event `lost` were not run. */
   | { readonly kind: 'unwritable'; readonly because: string; readonly lost: SidecarEvent };
 
@@ -61,7 +61,7 @@ function onAssign(state: SidecarState, assign: Assign, now: number): Decision {
   const { epoch, try: currentTry } = state.journal;
   if (epoch !== null && compareEpochs(assign.epoch, epoch) < 0) {
     const because = `epoch ${assign.epoch.join('.')} is lower than ${epoch.join('.')}, which this pod has seen: the assignment is from a former leader`;
-    return { pod: state, effects: [ack(state.journal, assign, { kind: 'refused', because, agoMs: 0, seen: epoch })] };
+    return { state, effects: [ack(state.journal, assign, { kind: 'refused', because, agoMs: 0, seen: epoch })] };
   }
   const withNewEpoch: SidecarState = { ...state, next: null, journal: { ...state.journal, epoch: assign.epoch } };
   if (currentTry === null) return beginTry(withNewEpoch, assign, now);
@@ -81,7 +81,7 @@ function dropTry(state: SidecarState, next: Assign | null, now: number): Decisio
   return withEffects([{ do: 'abandon' }], next === null ? stay(idle) : beginTry(idle, next, now));
 }
 
-function onBootstrapped(state: SidecarState, placed: Placed, now: number): SidecarState {
+function onBootstrapped(state: SidecarState, placed: DiskRevision, now: number): SidecarState {
   const { journal } = state;
   if (journal.good !== null || journal.try !== null) return state;
   const lastGood = { ...placed, proof: 'Booted', at: now, attempt: null, firedAt: null, tookMs: null } as const;
@@ -91,7 +91,7 @@ function onBootstrapped(state: SidecarState, placed: Placed, now: number): Sidec
 function onUnwritable(state: SidecarState, because: string, lostEvent: SidecarEvent, now: number): Decision {
   const message = `the sidecar could not write its journal: ${because}`;
   if (lostEvent.kind === 'assign')
-    return { pod: state, effects: [ack(state.journal, lostEvent.assign, { kind: 'refused', because: message, agoMs: 0 })] };
+    return { state, effects: [ack(state.journal, lostEvent.assign, { kind: 'refused', because: message, agoMs: 0 })] };
   const currentTry = state.journal.try;
   if (lostEvent.kind !== 'done' || lostEvent.ticket !== state.ticket || currentTry === null) return stay(state);
   const { result } = lostEvent;
@@ -108,7 +108,7 @@ export function resume(journal: Journal, now: number): Decision {
   const state: SidecarState = { journal, next: null, ticket: 0 };
   // While the sidecar was down, the app may have started with the files that must be replaced.
   const unsureState: SidecarState = { ...state, journal: { ...journal, unsure: journal.unsure || journal.booted } };
-  const idle: Decision = { pod: { ...state, journal: { ...journal, try: null } }, effects: [] };
+  const idle: Decision = { state: { ...state, journal: { ...journal, try: null } }, effects: [] };
   if (currentTry === null) return idle;
   switch (currentTry.step) {
     case 'stage':

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { markDraining, separateDraining } from './advance.ts';
 import { findTarget } from '../handles/signal/signal.ts';
 import { checkWorkers } from '../handles/verify.ts';
-import { EMPTY_JOURNAL, type Seen } from '../state/journal.ts';
+import { EMPTY_JOURNAL, type AppProcesses } from '../state/journal.ts';
 import { addProcess, aProc } from '../testing/proc.ts';
 import type { SidecarState } from '../state/work.ts';
 
@@ -14,7 +14,7 @@ for (const [who, title] of [
   test(`the third reload is proved as the first was, though each left workers that drain: ${who}`, (t) => {
     const proc = aProc(t, [{ pid: 7, comm: 'app' }]);
     const worker = (pid: number, cmdline = 'worker') => addProcess(proc, { pid, comm: 'app', parent: 7, cmdline });
-    const verdict = (before: Seen) => checkWorkers(before, 'SIGHUP', 3000, proc).kind;
+    const verdict = (before: AppProcesses) => checkWorkers(before, 'SIGHUP', 3000, proc).kind;
     let pod: SidecarState = { journal: EMPTY_JOURNAL, next: null, ticket: 0 };
     let serving = [10, 11, 12];
     serving.forEach((pid) => worker(pid));

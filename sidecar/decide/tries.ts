@@ -6,8 +6,8 @@
 
 import type { Assign, Handle, Outcome, Proof } from '../../lib/protocol/protocol.ts';
 import { type Effect, enter, type Decision, stay, type SidecarState, withEffects } from '../state/work.ts';
-import { type Journal, type Placed, type Good, type Staged, type Returning, storedRevisions } from '../state/journal.ts';
-import { kindOf } from '../handles/index.ts';
+import { type Journal, type DiskRevision, type LastGood, type StagedTry, type FailedTry, storedRevisions } from '../state/journal.ts';
+import { runnerFor } from '../handles/index.ts';
 
 /** Handles an assignment while the sidecar is idle: repeats an earlier ack, adopts the current files, or starts a try. */
 export function beginTry(state: SidecarState, assign: Assign, now: number): Decision {
@@ -15,19 +15,19 @@ export function beginTry(state: SidecarState, assign: Assign, now: number): Deci
   const { good: lastGood, refused, unsure } = journal;
   if (refused !== null && isSameTry(refused, assign)) {
     const outcome = { kind: 'refused', because: refused.because, agoMs: now - refused.at } as const;
-    return { pod: state, effects: [ack(journal, assign, outcome, refused.firedAt)] };
+    return { state, effects: [ack(journal, assign, outcome, refused.firedAt)] };
   }
   if (lastGood !== null && lastGood.content === assign.content && !unsure) return adopt(state, lastGood, assign, now);
   // This try has reloaded the app before, and must not reload it twice.
   if (journal.fired.includes(`${assign.content} ${assign.attempt}`)) {
     const because = `attempt ${assign.attempt} of revision ${assign.revision} was made before, and it is not what runs: ask with a new attempt`;
-    return { pod: state, effects: [ack(journal, assign, { kind: 'refused', because, agoMs: 0 })] };
+    return { state, effects: [ack(journal, assign, { kind: 'refused', because, agoMs: 0 })] };
   }
   return enter(state, { step: 'stage', assign }, now);
 }
 
 /** The assigned files are already in place, so the app is not reloaded. Files from the bootstrap volume get their revision name. */
-function adopt(state: SidecarState, lastGood: Good, assign: Assign, now: number): Decision {
+function adopt(state: SidecarState, lastGood: LastGood, assign: Assign, now: number): Decision {
   const { handle: _oldHandle, ...withoutHandle } = lastGood;
   const withCurrentHandle = { ...withoutHandle, ...handleToKeep(assign) };
   const adopted =
@@ -35,7 +35,7 @@ function adopt(state: SidecarState, lastGood: Good, assign: Assign, now: number)
   const journal = { ...state.journal, good: adopted };
   const { firedAt, tookMs } = adopted.attempt === assign.attempt ? adopted : { firedAt: null, tookMs: null };
   const outcome = { kind: 'applied', proof: adopted.proof, agoMs: Math.max(0, now - adopted.at) } as const;
-  return { pod: { ...state, journal }, effects: [ack(journal, assign, outcome, firedAt, tookMs)] };
+  return { state: { ...state, journal }, effects: [ack(journal, assign, outcome, firedAt, tookMs)] };
 }
 
 type TryId = Pick<Assign, 'content' | 'attempt'>;
@@ -47,10 +47,10 @@ export function isSameTry(a: TryId, b: TryId): boolean {
 /** Ends a successful try. Its files become the last good files. `firedAt` and `tookMs` are null if the app was not reloaded. */
 export function endAsApplied(
   state: SidecarState,
-  { assign, placed }: Staged,
+  { assign, placed }: StagedTry,
   proof: Proof,
   now: number,
-  { firedAt, tookMs }: Pick<Good, 'firedAt' | 'tookMs'> = { firedAt: null, tookMs: null },
+  { firedAt, tookMs }: Pick<LastGood, 'firedAt' | 'tookMs'> = { firedAt: null, tookMs: null },
 ): Decision {
   const { good: lastGood, previous } = state.journal;
   const journal: Journal = {
@@ -65,7 +65,7 @@ export function endAsApplied(
 }
 
 /** Ends a try with a refusal. `after` describes what happened to the files and the app, or is null if nothing changed. */
-export function endAsRefused(state: SidecarState, currentTry: Returning, after: string | null, unsure: boolean, now: number): Decision {
+export function endAsRefused(state: SidecarState, currentTry: FailedTry, after: string | null, unsure: boolean, now: number): Decision {
   const { assign, firedAt } = currentTry;
   const because = after === null ? currentTry.because : `${currentTry.because}; ${after}`;
   const { content, revision, attempt } = assign;
@@ -73,6 +73,7 @@ export function endAsRefused(state: SidecarState, currentTry: Returning, after: 
   return endTry({ ...state, journal }, ack(journal, assign, { kind: 'refused', because, agoMs: 0 }, firedAt), now);
 }
 
+/** The effect that sends the result of an assignment to the operator. */
 export function ack(
   journal: Journal,
   assign: Assign,
@@ -96,7 +97,7 @@ export function startNext(state: SidecarState, now: number): Decision {
   return state.next === null ? stay(state) : beginTry({ ...state, next: null }, state.next, now);
 }
 
-function toPlaced({ content, revision, files, folders }: Placed): Placed {
+function toPlaced({ content, revision, files, folders }: DiskRevision): DiskRevision {
   return { content, revision, files, folders };
 }
 
@@ -105,10 +106,10 @@ function toPlaced({ content, revision, files, folders }: Placed): Placed {
  * So the journal must record the intent to fire before the swap.
  */
 export function isReloadedBySwap({ booted }: Journal, { handle }: Assign): boolean {
-  return booted && kindOf(handle).reloadsOnSwap === true;
+  return booted && runnerFor(handle).reloadsOnSwap === true;
 }
 
 /** The journal stores the handle only for kinds with `keep`, which need it after a restart of the app. */
-export function handleToKeep({ handle }: Assign): { readonly handle?: Handle } {
-  return kindOf(handle).keep === undefined ? {} : { handle };
+function handleToKeep({ handle }: Assign): { readonly handle?: Handle } {
+  return runnerFor(handle).keep === undefined ? {} : { handle };
 }

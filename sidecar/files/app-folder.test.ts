@@ -2,15 +2,15 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import { test, type TestContext } from 'node:test';
-import { recover } from '../runtime/boot.ts';
-import { EMPTY_JOURNAL, type Journal, type Placed } from '../state/journal.ts';
+import { recoverJournal } from '../runtime/boot.ts';
+import { EMPTY_JOURNAL, type Journal, type DiskRevision } from '../state/journal.ts';
 import { areInPlace, swap } from './swap.ts';
 import { aVolume } from '../testing/volume.ts';
 import { until } from '../../test/support/until.ts';
-import { collectGarbage, deleteOld } from './volume-folders.ts';
+import { collectGarbage, deleteReplacedFiles } from './volume-folders.ts';
 
 const web = (a: string) => ({ 'configmaps/web': { a, b: 'the same' } });
-const runs = (placed: Placed): Journal => ({
+const runs = (placed: DiskRevision): Journal => ({
   ...EMPTY_JOURNAL,
   booted: true,
   good: { ...placed, proof: 'Confirmed', at: 5, attempt: '1.1', firedAt: null, tookMs: null },
@@ -22,7 +22,7 @@ test('a program that walks the app’s folder finds each file once, though the l
   const [one, two] = [put('r1', web('1')), put('r2', web('2'))];
   swap(folders, one);
   swap(folders, two);
-  deleteOld(folders);
+  deleteReplacedFiles(folders);
   const walk = spawnSync('find', ['-L', at('configmaps/web'), '-name', 'a', '-not', '-path', '*/..*'], { encoding: 'utf8' });
   assert.deepEqual(walk.stdout.trim().split('\n'), [at('configmaps/web', 'a')]);
   assert.equal(fs.readdirSync(at('configmaps/web')).filter((name) => /^\.\.\d/.test(name)).length, 1);
@@ -40,7 +40,7 @@ test('who watches a file itself hears that it was deleted, as with the kubelet, 
     gone.map((isGone) => isGone()),
     [false, false],
   );
-  deleteOld(folders);
+  deleteReplacedFiles(folders);
   await until('both were heard of', () => gone.every((isGone) => isGone()));
 });
 
@@ -49,7 +49,7 @@ test('after a restart, an app’s file that was harmed is there again, from what
   const placed = put('r1', web('1'));
   swap(folders, placed);
   fs.writeFileSync(at('configmaps/web', 'a'), 'X');
-  const { good, unsure } = recover(runs(placed), folders, say);
+  const { good, unsure } = recoverJournal(runs(placed), folders, say);
   assert.deepEqual([good?.revision, unsure, read('configmaps/web', 'a'), areInPlace(folders, placed)], ['r1', true, '1', true]);
 });
 

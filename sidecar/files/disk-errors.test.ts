@@ -14,7 +14,7 @@ import { anAssignment } from '../testing/operator-double.ts';
 import { aPod } from '../testing/pod.ts';
 import { aVolume, put } from '../testing/volume.ts';
 import { volumesByHand } from './read-volumes.ts';
-import { inVolume } from './folder.ts';
+import { withVolumeErrors } from './folder.ts';
 
 const USED_UP = 'ENOSPC: no space left on device (its sizeLimit or its inodes are used up: restart the pod, or make it larger)';
 const IMMUTABLE = 'EPERM: operation not permitted (a file or folder in the volume may be immutable: remove that flag with chattr -i)';
@@ -57,7 +57,7 @@ describe('an assignment is refused, the old files stay and the app is told nothi
     ['the journal’s volume became read-only', 'state', NO_WRITES, READ_ONLY],
   ] as const) {
     test(title, async (t) => {
-      const { at, mount, pod, sidecar, assign, told, shown } = await aPodOnASmallDisk(t, on);
+      const { at, mount, state: pod, sidecar, assign, told, shown } = await aPodOnASmallDisk(t, on);
       assert.equal((await assign('1', 'one')).kind, 'applied');
       assert.equal((await sidecar.startup()).status, 200);
       const before = shown();
@@ -111,10 +111,10 @@ test('a quota that is used up, and what nobody knows, is told with its volume as
   const refuse = (code: string, words: string) => () => {
     throw Object.assign(new Error(`${code}: ${words}, write '/proc/self/fd/7/..data_tmp'`), { code, syscall: 'write' });
   };
-  assert.throws(() => inVolume('conf', refuse('EDQUOT', 'disk quota exceeded')), {
+  assert.throws(() => withVolumeErrors('conf', refuse('EDQUOT', 'disk quota exceeded')), {
     message: 'volume "conf": EDQUOT: disk quota exceeded (its quota is used up: make room in it, or raise the quota)',
   });
-  assert.throws(() => inVolume('conf', refuse('EIO', 'i/o error')), { message: 'volume "conf": EIO: i/o error' });
+  assert.throws(() => withVolumeErrors('conf', refuse('EIO', 'i/o error')), { message: 'volume "conf": EIO: i/o error' });
 });
 
 async function aPodOnASmallDisk(t: TestContext, on: string) {
@@ -149,5 +149,5 @@ async function aPodOnASmallDisk(t: TestContext, on: string) {
         if (stat.isDirectory()) return [it, ...shown(it)];
         return [`${it} ${stat.isSymbolicLink() ? fs.readlinkSync(it) : fs.readFileSync(it, 'utf8')}`];
       });
-  return { at, mount, pod, sidecar, assign, told: () => asked, shown };
+  return { at, mount, state: pod, sidecar, assign, told: () => asked, shown };
 }

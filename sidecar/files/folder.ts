@@ -24,21 +24,21 @@ export function pathIn(folder: Folder, name: string): string {
 }
 
 /** Opens a subfolder. Throws if it is a symlink. */
-export function openBelow(folder: Folder, name: string): Folder {
+export function openSubfolder(folder: Folder, name: string): Folder {
   return { fd: fs.openSync(pathIn(folder, name), O_RDONLY | O_DIRECTORY | O_NOFOLLOW) };
 }
 
 /** Runs `work` in a subfolder. */
-export function within<T>(folder: Folder, name: string, work: (inner: Folder) => T): T {
-  const inner = openBelow(folder, name);
-  return closing(inner.fd, () => work(inner));
+export function inSubfolder<T>(folder: Folder, name: string, work: (inner: Folder) => T): T {
+  const inner = openSubfolder(folder, name);
+  return closeAfter(inner.fd, () => work(inner));
 }
 
 /** Runs `work` with the parent folder and the last name of `path`. It follows no symlink on the way. */
-export function alongPath<T>(folder: Folder, path: string, work: (inner: Folder, name: string) => T): T {
+export function inParentFolder<T>(folder: Folder, path: string, work: (inner: Folder, name: string) => T): T {
   const slash = path.indexOf('/');
   if (slash < 0) return work(folder, path);
-  return within(folder, path.slice(0, slash), (inner) => alongPath(inner, path.slice(slash + 1), work));
+  return inSubfolder(folder, path.slice(0, slash), (inner) => inParentFolder(inner, path.slice(slash + 1), work));
 }
 
 /** Reads the names one by one, because the app may have created very many files. */
@@ -70,7 +70,7 @@ export function remove(folder: Folder, name: string): void {
 export function makeFolders(folder: Folder, [name, ...rest]: readonly string[]): void {
   if (name === undefined) return;
   nullIfCode(['EEXIST'], () => fs.mkdirSync(pathIn(folder, name), 0o755));
-  if (rest.length > 0) within(folder, name, (inner) => makeFolders(inner, rest));
+  if (rest.length > 0) inSubfolder(folder, name, (inner) => makeFolders(inner, rest));
 }
 
 /** Removes a file, a symlink, or a folder with all its content. */
@@ -82,7 +82,7 @@ export function removeAll(folder: Folder, name: string, depth = 0): void {
     if (!isCode(error, 'EISDIR', 'EPERM') || !isFolder(folder, name)) throw error;
   }
   if (depth > MAX_DEPTH) throw new Error(`${name} lies deeper than ${MAX_DEPTH} folders`);
-  within(folder, name, (inner) => eachName(inner, (each) => removeAll(inner, each, depth + 1)));
+  inSubfolder(folder, name, (inner) => eachName(inner, (each) => removeAll(inner, each, depth + 1)));
   fs.rmdirSync(pathIn(folder, name));
 }
 
@@ -115,7 +115,7 @@ export function readOrEmpty(file: string, encoding: 'utf8' | 'latin1' = 'utf8'):
 }
 
 /** Runs `work`, and then closes the file or folder. */
-export function closing<T>(fd: number, work: () => T): T {
+export function closeAfter<T>(fd: number, work: () => T): T {
   try {
     return work();
   } finally {
@@ -141,7 +141,7 @@ export function finishFile(fd: number, mode: number): void {
 /** Creates a file with the bytes that `fill` writes. */
 export function writeWhole(folder: Folder, name: string, mode: number, fill: (write: (piece: Uint8Array) => void) => void): void {
   const fd = createFile(folder, name);
-  closing(fd, () => {
+  closeAfter(fd, () => {
     fill((piece) => writePiece(fd, piece));
     finishFile(fd, mode);
   });
@@ -167,7 +167,7 @@ export function sizeOf(folder: Folder, name: string): number {
 /** Opens a regular file for reading. Throws for a symlink, and for a FIFO or a device, which could block. */
 function withFile<T>(folder: Folder, name: string, work: (fd: number, size: number) => T): T {
   const fd = fs.openSync(pathIn(folder, name), O_RDONLY | O_NOFOLLOW | O_NONBLOCK);
-  return closing(fd, () => {
+  return closeAfter(fd, () => {
     const stats = fs.fstatSync(fd);
     if (!stats.isFile()) throw new Error(`${name} is not a plain file`);
     return work(fd, stats.size);
@@ -204,7 +204,7 @@ const ADVICE: Readonly<Record<string, string>> = {
 };
 
 /** Runs `work`, and adds the volume's name and advice to a file system error. It drops the path below /proc/self/fd, which does not help a user. */
-export function inVolume<T>(volume: string, work: () => T): T {
+export function withVolumeErrors<T>(volume: string, work: () => T): T {
   try {
     return work();
   } catch (error) {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { describe, test } from 'node:test';
-import type { Placed } from '../state/journal.ts';
+import type { DiskRevision } from '../state/journal.ts';
 import { stage, receive } from './staging.ts';
 import { areInPlace, swap } from './swap.ts';
 import { injectedVolumes, wantedOf } from '../testing/volume.ts';
@@ -72,12 +72,12 @@ describe('of what several volumes show', () => {
 
   test('each file is fetched once', (t) => {
     const { folders, read } = injectedVolumes(t, two);
-    const { placed, lacking } = stage(folders, wantedOf('r1', { 'configmaps/web': { a: 'AA', b: 'B' } }), [], NOW);
+    const { placed, missingFiles } = stage(folders, wantedOf('r1', { 'configmaps/web': { a: 'AA', b: 'B' } }), [], NOW);
     assert.deepEqual(
-      lacking.map(({ key }) => key),
+      missingFiles.map(({ key }) => key),
       ['a', 'b'],
     );
-    const receiver = receive(folders, placed, lacking);
+    const receiver = receive(folders, placed, missingFiles);
     assert.deepEqual(
       ['A', 'A', 'B'].map((piece) => receiver.write(Buffer.from(piece))),
       [false, false, true],
@@ -90,12 +90,12 @@ describe('of what several volumes show', () => {
     const { put, folders, at, volume, read } = injectedVolumes(t, two);
     const one = put('r1', { 'configmaps/web': { a: 'A', b: 'B' } });
     swap(folders, one);
-    const kept = ({ folders: all }: Placed, name: string, path: string) =>
+    const kept = ({ folders: all }: DiskRevision, name: string, path: string) =>
       volume(name, `${all.find((each) => each.volume === name)?.name}/${path}`);
     fs.rmSync(kept(one, 'other', 'x/a'));
     fs.writeFileSync(kept(one, 'other', 'y'), 'X');
-    const { placed, lacking } = stage(folders, wantedOf('r2', { 'configmaps/web': { a: 'A', b: 'B', empty: '' } }), [one], NOW);
-    assert.deepEqual(lacking, []);
+    const { placed, missingFiles } = stage(folders, wantedOf('r2', { 'configmaps/web': { a: 'A', b: 'B', empty: '' } }), [one], NOW);
+    assert.deepEqual(missingFiles, []);
     assert.match(findDamage(folders, one) ?? '', /^volume "other": "x\/a" is missing$/);
     assert.equal(fs.statSync(kept(placed, 'conf', 'a')).ino, fs.statSync(kept(one, 'conf', 'a')).ino, 'linked');
     swap(folders, placed);
@@ -106,8 +106,8 @@ describe('of what several volumes show', () => {
   test('what no volume shows is neither fetched nor kept, though it counts in the content', (t) => {
     const { folders } = injectedVolumes(t, [conf(items(['a', 'a']))]);
     const wanted = wantedOf('r1', { 'configmaps/web': { a: 'A', hidden: 'H' }, 'secrets/tls': { key: 'K' } });
-    const { placed, lacking } = stage(folders, wanted, [], NOW);
-    assert.deepEqual([lacking.map(({ key }) => key), placed.content], [['a'], wanted.content]);
+    const { placed, missingFiles } = stage(folders, wanted, [], NOW);
+    assert.deepEqual([missingFiles.map(({ key }) => key), placed.content], [['a'], wanted.content]);
     assert.throws(() => readText(folders, placed, 'configmaps/web', 'hidden'), /configmaps\/web\/hidden is shown by no volume of this pod/);
   });
 });

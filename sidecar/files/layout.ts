@@ -76,12 +76,12 @@ export function isRequired(volumes: readonly Volume[], source: SourcePath): bool
 }
 
 /** Uses the kubelet's words: `configmap "web" not found`. */
-export function notFound(source: SourcePath): string {
+export function describeMissingSource(source: SourcePath): string {
   return `${describeSource(source)} not found`;
 }
 
 /** Uses the kubelet's words, with the object's name: `configmap "web" references non-existent config key: a.conf`. */
-export function noKey(source: SourcePath, key: string): string {
+function describeMissingKey(source: SourcePath, key: string): string {
   return `${describeSource(source)} references non-existent ${source.startsWith('secrets/') ? 'secret' : 'config'} key: ${key}`;
 }
 
@@ -111,7 +111,7 @@ export function findMismatch(volumes: readonly Volume[], changingVolumes: readon
 function findInvalidFile(volumes: readonly Volume[], { files, sources }: RevisionFiles): string | null {
   const seen = new Set<string>();
   for (const { source, key } of files) {
-    const wrong = wrongKey(key);
+    const wrong = findKeyError(key);
     if (wrong !== null) return `${source}: ${wrong}`;
     if (!sources.includes(source)) return `${source} has files, but is not among the sources`;
     // In a manifest written by hand, a source without a folder is a mistake. An injected pod may leave a source out.
@@ -128,9 +128,9 @@ function findMissing(volumes: readonly Volume[], { files, sources }: RevisionFil
   for (const volume of volumes.filter((each) => !isByHand(each))) {
     const prefix = `volume ${JSON.stringify(volume.name)}:`;
     for (const { source, items } of volume.sources.filter(({ optional }) => !optional)) {
-      if (!sources.includes(source)) return `${prefix} ${notFound(source)} among the sources of the policy`;
+      if (!sources.includes(source)) return `${prefix} ${describeMissingSource(source)} among the sources of the policy`;
       const missing = items?.find(({ key }) => !keys.has(`${source}/${key}`));
-      if (missing !== undefined) return `${prefix} ${noKey(source, missing.key)}`;
+      if (missing !== undefined) return `${prefix} ${describeMissingKey(source, missing.key)}`;
     }
   }
   return null;
@@ -156,7 +156,7 @@ function findUnmountedVerifyKey(locations: readonly FileLocation[], { files, han
 }
 
 /** Checks a key by the kubelet's rules for file names. Returns an error message, or null. */
-export function wrongKey(key: string): string | null {
+export function findKeyError(key: string): string | null {
   const quoted = JSON.stringify(key.slice(0, 80));
   if (key.length === 0 || key.length > 253) return `key ${quoted} must have 1 to 253 characters`;
   if (!/^[-._a-zA-Z0-9]+$/.test(key)) return `key ${quoted} must consist of letters, digits, '-', '_' and '.'`;

@@ -82,12 +82,12 @@ describe('what is on the disk already', () => {
     const one = put('r1', web({ a: 'A', b: 'B' }));
     const two = put('r2', web({ a: 'A', b: 'B2' }));
     swap(folders, two);
-    const { placed, lacking } = stage(folders, wantedOf('r3', web({ a: 'A', b: 'B', c: 'C', renamed: 'B2' })), [two, one], NOW);
+    const { placed, missingFiles } = stage(folders, wantedOf('r3', web({ a: 'A', b: 'B', c: 'C', renamed: 'B2' })), [two, one], NOW);
     assert.deepEqual(
-      lacking.map(({ key }) => key),
+      missingFiles.map(({ key }) => key),
       ['c'],
     );
-    const receiver = receive(folders, placed, lacking);
+    const receiver = receive(folders, placed, missingFiles);
     assert.equal(receiver.write(Buffer.from('C')), true);
     swap(folders, placed);
     assert.deepEqual(
@@ -104,9 +104,9 @@ describe('what is on the disk already', () => {
     fs.writeFileSync(volume('configmaps/web', `${folder}/a`), 'X');
     fs.rmSync(volume('configmaps/web', `${folder}/b`));
     fs.symlinkSync('/etc/hostname', volume('configmaps/web', `${folder}/b`));
-    const { lacking } = stage(folders, wantedOf('r1', web({ a: 'A', b: 'B', c: 'C' })), [one], NOW);
+    const { missingFiles } = stage(folders, wantedOf('r1', web({ a: 'A', b: 'B', c: 'C' })), [one], NOW);
     assert.deepEqual(
-      lacking.map(({ key }) => key),
+      missingFiles.map(({ key }) => key),
       ['a', 'b'],
     );
     assert.match(findDamage(folders, one) ?? '', /"a" has other bytes/);
@@ -117,8 +117,8 @@ describe('what is on the disk already', () => {
     const one = put('r1', { 'secrets/db': { password: 'hunter2' } });
     swap(folders, one);
     fs.truncateSync(volume('secrets/db', `${one.folders[0]?.name}/password`), 2 ** 43);
-    const { lacking } = stage(folders, wantedOf('r2', { 'secrets/db': { password: 'hunter2' } }), [one], NOW);
-    assert.equal(lacking.length, 1);
+    const { missingFiles } = stage(folders, wantedOf('r2', { 'secrets/db': { password: 'hunter2' } }), [one], NOW);
+    assert.equal(missingFiles.length, 1);
     assert.match(findDamage(folders, one) ?? '', /"password" has 8796093022208 bytes, and had 7$/);
     assert.throws(() => readText(folders, one, 'secrets/db', 'password'), /^Error: password is longer than a revision may be$/);
   });
@@ -164,8 +164,8 @@ describe('a file is refused', () => {
     const { folders } = aVolume(t);
     const wanted = wantedOf('r1', web({ a: 'AAAA', b: 'B' }));
     const begin = () => {
-      const { placed, lacking } = stage(folders, wanted, [], NOW);
-      return receive(folders, placed, lacking);
+      const { placed, missingFiles } = stage(folders, wanted, [], NOW);
+      return receive(folders, placed, missingFiles);
     };
     assert.throws(() => begin().write(Buffer.from('XXXX')), /configmaps\/web\/a came with other bytes than were announced/);
     assert.throws(() => begin().write(Buffer.from('AAAAB')), /came with more than its 4 bytes/);
@@ -186,11 +186,11 @@ describe('nothing leads out of the folder', () => {
     const outside = path.join(root, 'outside');
     fs.mkdirSync(outside);
     fs.writeFileSync(path.join(outside, 'precious'), 'x');
-    const { placed, lacking } = stage(folders, wantedOf('r1', web({ a: 'A' })), [], NOW);
+    const { placed, missingFiles } = stage(folders, wantedOf('r1', web({ a: 'A' })), [], NOW);
     const [folder = ''] = placed.folders.map(({ name }) => name);
     fs.rmSync(volume('configmaps/web', folder), { recursive: true });
     fs.symlinkSync(outside, volume('configmaps/web', folder));
-    const receiver = receive(folders, placed, lacking);
+    const receiver = receive(folders, placed, missingFiles);
     assert.throws(() => receiver.write(Buffer.from('A')), /ENOTDIR|ELOOP/);
     collectGarbage(folders, []);
     assert.deepEqual(fs.readdirSync(outside), ['precious']);

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { volumesFrom, wrongPath } from './read-volumes.ts';
+import { parseVolumes, findPathError } from './read-volumes.ts';
 
 test('what injection writes is read as it is meant', () => {
   const text = `[{"name":"conf","sources":[{"source":"configmaps/web-config","optional":false,"mode":420,
     "items":[{"key":"default.conf","path":"sites/default.conf","mode":256},{"key":"b","path":"./x//b/"}]}]},
     {"name":"all","mountPoints":["tls","./var//cache/"],"sources":[{"source":"secrets/tls","items":[]},{"source":"configmaps/web","optional":true}]}]`;
-  assert.deepEqual(volumesFrom(text), [
+  assert.deepEqual(parseVolumes(text), [
     {
       name: 'conf',
       sources: [
@@ -54,7 +54,7 @@ for (const [title, text, because] of [
   ['an item that leads elsewhere', source({ items: [{ key: 'a', path: 'x/../../y' }] }), /must not contain '\.\.'/],
 ] as const) {
   test(`FLEETRELOAD_VOLUMES is refused as ${title}`, () => {
-    assert.throws(() => volumesFrom(text), because);
+    assert.throws(() => parseVolumes(text), because);
   });
 }
 
@@ -80,7 +80,7 @@ for (const [path, because] of [
   [Array(65).fill('x').join('/'), /64 folders/],
 ] as const) {
   test(`an item’s path ${JSON.stringify(path.slice(0, 20))} of ${path.length} characters is ${because === null ? 'fine' : `refused: ${because}`}`, () => {
-    if (because === null) assert.equal(wrongPath(path), null);
-    else assert.match(wrongPath(path) ?? '', because);
+    if (because === null) assert.equal(findPathError(path), null);
+    else assert.match(findPathError(path) ?? '', because);
   });
 }

@@ -2,7 +2,7 @@
 
 import fs from 'node:fs';
 import path from 'node:path';
-import { type Item, type VolumeSource, type Volume, wrongKey } from './layout.ts';
+import { type Item, type VolumeSource, type Volume, findKeyError } from './layout.ts';
 import { parseJson, isObject } from '../../lib/text/json.ts';
 import { MAX_DEPTH } from './folder.ts';
 import type { SourcePath } from '../../lib/protocol/protocol.ts';
@@ -17,10 +17,10 @@ export function volumesByHand(root: string, optional: ReadonlySet<string>): Volu
 }
 
 /** Parses FLEETRELOAD_VOLUMES, which the webhook sets. Throws on any error, because a pod must not start with only some of its files. */
-export function volumesFrom(text: string): Volume[] {
+export function parseVolumes(text: string): Volume[] {
   const json = parseJson(text);
   if (json === undefined) throw invalidVolumes('it is no JSON');
-  const volumes = requireList(json, 'volumes').map(volumeFrom);
+  const volumes = requireList(json, 'volumes').map(parseVolume);
   const names = volumes.map(({ name }) => name);
   const duplicate = names.find((name, i) => names.indexOf(name) < i);
   if (duplicate !== undefined) throw invalidVolumes(`volume ${duplicate} is there twice`);
@@ -28,14 +28,14 @@ export function volumesFrom(text: string): Volume[] {
   return volumes;
 }
 
-function volumeFrom(value: unknown): Volume {
+function parseVolume(value: unknown): Volume {
   const { name, sources, mountPoints, alone } = requireObject(value, 'a volume');
   if (typeof name !== 'string' || !/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/.test(name))
     throw invalidVolumes(`a volume has the name ${describeValue(name)}`);
-  const parsedSources = requireList(sources, `the sources of volume ${name}`).map((each) => sourceFrom(each, name));
+  const parsedSources = requireList(sources, `the sources of volume ${name}`).map((each) => parseSource(each, name));
   if (parsedSources.length === 0) throw invalidVolumes(`volume ${name} has no sources`);
   const pathsFrom = (value: unknown, what: string) =>
-    requireList(value, `the ${what}s of volume ${name}`).map((each) => pathFrom(each, `volume ${name}: ${what}`));
+    requireList(value, `the ${what}s of volume ${name}`).map((each) => parsePath(each, `volume ${name}: ${what}`));
   return {
     name,
     sources: parsedSources,
@@ -44,31 +44,31 @@ function volumeFrom(value: unknown): Volume {
   };
 }
 
-function pathFrom(value: unknown, where: string): string {
-  const because = typeof value === 'string' ? wrongPath(value) : 'it is no path';
+function parsePath(value: unknown, where: string): string {
+  const because = typeof value === 'string' ? findPathError(value) : 'it is no path';
   if (typeof value !== 'string' || because !== null) throw invalidVolumes(`${where} ${describeValue(value)}: ${because}`);
   return cleanPath(value);
 }
 
-function sourceFrom(value: unknown, volume: string): VolumeSource {
+function parseSource(value: unknown, volume: string): VolumeSource {
   const { source, optional = false, mode, items } = requireObject(value, `a source of volume ${volume}`);
   const where = `volume ${volume}: source ${describeValue(source)}`;
   if (typeof source !== 'string' || !isSourcePath(source)) throw invalidVolumes(`${where} is no configmaps/NAME or secrets/NAME`);
   if (typeof optional !== 'boolean') throw invalidVolumes(`${where} has optional ${describeValue(optional)}`);
-  const itemList = requireList(items ?? [], `${where}: its items`).map((each) => itemFrom(each, where));
+  const itemList = requireList(items ?? [], `${where}: its items`).map((each) => parseItem(each, where));
   // An empty list of items means all keys, as it does for the kubelet.
-  return { source, optional, mode: modeFrom(mode, where) ?? 0o644, items: itemList.length === 0 ? null : itemList };
+  return { source, optional, mode: parseMode(mode, where) ?? 0o644, items: itemList.length === 0 ? null : itemList };
 }
 
-function itemFrom(value: unknown, where: string): Item {
+function parseItem(value: unknown, where: string): Item {
   const { key, path: itemPath, mode } = requireObject(value, `${where}: an item`);
   if (typeof key !== 'string' || typeof itemPath !== 'string') throw invalidVolumes(`${where}: an item needs a key and a path`);
-  const because = wrongKey(key) ?? wrongPath(itemPath);
+  const because = findKeyError(key) ?? findPathError(itemPath);
   if (because !== null) throw invalidVolumes(`${where}: ${because}`);
-  return { key, path: cleanPath(itemPath), mode: modeFrom(mode, where) };
+  return { key, path: cleanPath(itemPath), mode: parseMode(mode, where) };
 }
 
-function modeFrom(mode: unknown, where: string): number | null {
+function parseMode(mode: unknown, where: string): number | null {
   if (mode === undefined || mode === null) return null;
   if (typeof mode !== 'number' || !Number.isInteger(mode) || mode < 0 || mode > 0o777)
     throw invalidVolumes(`${where}: mode ${describeValue(mode)} must be 0 to 511`);
@@ -94,7 +94,7 @@ function invalidVolumes(because: string): Error {
 }
 
 /** Checks an item's path by the kubelet's rules. Returns an error message, or null. */
-export function wrongPath(path: string): string | null {
+export function findPathError(path: string): string | null {
   const quoted = JSON.stringify(path.slice(0, 80));
   const names = splitPath(path);
   if (path.startsWith('/')) return `path ${quoted} must be relative`;

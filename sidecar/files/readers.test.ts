@@ -6,7 +6,7 @@ import { Worker } from 'node:worker_threads';
 import { swap } from './swap.ts';
 import { POLLS, type Polled, STOP, TIMES } from '../testing/reader.ts';
 import { aVolume, IN_MEMORY } from '../testing/volume.ts';
-import { collectGarbage, deleteOld } from './volume-folders.ts';
+import { collectGarbage, deleteReplacedFiles } from './volume-folders.ts';
 
 const SWAPS = 1000;
 /** However busy the machine is, swaps go on until the reader had so many chances to see a mix. */
@@ -39,7 +39,7 @@ test('a reader who polls as fast as it can through 1,000 swaps sees each source 
     if (swaps % 20 !== 0) continue;
     // The sidecar waits some time before it deletes what the app saw; here, until the reader has read to its end.
     for (const since = polls(); polls() < since + 2; ) await setImmediate(null, { signal: t.signal });
-    deleteOld(folders);
+    deleteReplacedFiles(folders);
   }
   Atomics.store(shared, STOP, 1);
   const [polled]: readonly Polled[] = await once(reader, 'message');

@@ -6,7 +6,7 @@
 import { type Hash, createHash } from 'node:crypto';
 import fs from 'node:fs';
 import {
-  alongPath,
+  inParentFolder,
   digestOf,
   eachPiece,
   type Folder,
@@ -14,40 +14,42 @@ import {
   pathIn,
   remove,
   removeAll,
-  within,
+  inSubfolder,
   writeWhole,
   nullIfFails,
   isCode,
   createFile,
   writePiece,
   finishFile,
-  inVolume,
+  withVolumeErrors,
 } from './folder.ts';
 import { parentFolders, isByHand, type FileLocation, findMismatch, type Volume, type RevisionFiles } from './layout.ts';
-import { atLocation, DATA, type OpenVolume, getVolume, type Folders, inFolder, locatePlaced } from './volume-folders.ts';
-import type { Placed } from '../state/journal.ts';
+import { atLocation, DATA, type OpenVolume, getVolume, type Folders, inRevisionFolder, locateRevision } from './volume-folders.ts';
+import type { DiskRevision } from '../state/journal.ts';
 import type { FileEntry } from '../../lib/protocol/protocol.ts';
+
+type WantedRevision = Omit<DiskRevision, 'folders'> & RevisionFiles;
 
 /** This file contains the revision's name, for apps that report which revision they run. */
 export const REVISION_FILE = '..revision';
 
 /**
  * Creates a timestamped folder in each volume, and fills it with the files that `storedRevisions` already have.
- * The result's `lacking` has the files that must be fetched from the operator. On an error it removes the folders, and throws.
+ * The result's `missingFiles` has the files that must be fetched from the operator. On an error it removes the folders, and throws.
  */
-export function stage(folders: Folders, wanted: Omit<Placed, 'folders'> & RevisionFiles, storedRevisions: readonly Placed[], now: Date) {
+export function stage(folders: Folders, wanted: WantedRevision, storedRevisions: readonly DiskRevision[], now: Date) {
   const volumes = [...folders.values()].filter((volume) => isAffected(volume, wanted));
   const mismatch = findMismatch([...folders.values()], volumes, wanted);
   if (mismatch !== null) throw new Error(mismatch);
   const { content, revision, files } = wanted;
   const createdFolders: { volume: string; name: string }[] = [];
-  const placed: Placed = { content, revision, files, folders: createdFolders };
+  const placed: DiskRevision = { content, revision, files, folders: createdFolders };
   try {
     for (const volume of volumes) createdFolders.push({ volume: volume.name, name: makeFolder(volume, now) });
     for (const volume of volumes) prepareFolder(folders, placed, volume);
-    const lacking = reuseFiles(folders, placed, storedRevisions);
-    if (lacking.length === 0) syncFolders(folders, placed);
-    return { placed, lacking };
+    const missingFiles = reuseFiles(folders, placed, storedRevisions);
+    if (missingFiles.length === 0) syncFolders(folders, placed);
+    return { placed, missingFiles };
   } catch (error) {
     discard(folders, placed);
     throw error;
@@ -62,54 +64,54 @@ function isAffected(volume: OpenVolume, { sources }: RevisionFiles): boolean {
 
 function makeFolder(folder: Volume & Folder, now: Date): string {
   const timestamp = now.toISOString().slice(0, 19).replace(/[-T:]/g, '_');
-  return inVolume(folder.name, () => fs.mkdtempSync(pathIn(folder, `..${timestamp}.`))).slice(pathIn(folder, '').length);
+  return withVolumeErrors(folder.name, () => fs.mkdtempSync(pathIn(folder, `..${timestamp}.`))).slice(pathIn(folder, '').length);
 }
 
 /** Creates the subfolders and the revision file. */
-function prepareFolder(folders: Folders, placed: Placed, volume: Volume & Folder): void {
+function prepareFolder(folders: Folders, placed: DiskRevision, volume: Volume & Folder): void {
   const { revision } = placed;
   // The setgid bit passes the pod's fsGroup on to all files, as in a volume of the kubelet.
   const mode = 0o755 | (fs.fstatSync(volume.fd).mode & 0o2000);
-  inFolder(folders, placed, volume.name, (inner) => {
+  inRevisionFolder(folders, placed, volume.name, (inner) => {
     fs.fchmodSync(inner.fd, mode);
     if (revision !== null) writeWhole(inner, REVISION_FILE, 0o644, (write) => write(Buffer.from(revision)));
-    for (const path of parentFolders(locatePlaced(folders, placed, volume.name))) {
-      alongPath(inner, path, (into, name) => {
+    for (const path of parentFolders(locateRevision(folders, placed, volume.name))) {
+      inParentFolder(inner, path, (into, name) => {
         fs.mkdirSync(pathIn(into, name), 0o700);
-        within(into, name, (subfolder) => fs.fchmodSync(subfolder.fd, mode));
+        inSubfolder(into, name, (subfolder) => fs.fchmodSync(subfolder.fd, mode));
       });
     }
   });
 }
 
 /** Syncs the folders, so that their entries survive a power loss. */
-function syncFolders(folders: Folders, placed: Placed): void {
+function syncFolders(folders: Folders, placed: DiskRevision): void {
   for (const { volume } of placed.folders) {
-    inFolder(folders, placed, volume, (inner) => {
-      for (const path of parentFolders(locatePlaced(folders, placed, volume)))
-        alongPath(inner, path, (into, name) => within(into, name, ({ fd }) => fs.fsyncSync(fd)));
+    inRevisionFolder(folders, placed, volume, (inner) => {
+      for (const path of parentFolders(locateRevision(folders, placed, volume)))
+        inParentFolder(inner, path, (into, name) => inSubfolder(into, name, ({ fd }) => fs.fsyncSync(fd)));
       fs.fsyncSync(inner.fd);
     });
-    inVolume(volume, () => fs.fsyncSync(getVolume(folders, volume).fd));
+    withVolumeErrors(volume, () => fs.fsyncSync(getVolume(folders, volume).fd));
   }
 }
 
 /** Removes the staged folders. */
-export function discard(folders: Folders, placed: Placed): void {
+export function discard(folders: Folders, placed: DiskRevision): void {
   // The folder may be gone, or another container may have put something into it. `collectGarbage` tries again later.
   for (const { volume, name } of placed.folders) nullIfFails(() => removeAll(getVolume(folders, volume), name));
 }
 
 /** A file that is on the disk. */
-export type StoredFile = { readonly placed: Placed; readonly location: FileLocation };
+type StoredFile = { readonly placed: DiskRevision; readonly location: FileLocation };
 
 /** Fills each location from equal files that are already on the disk. Returns the files that must be fetched, each one once. */
-export function reuseFiles(folders: Folders, placed: Placed, storedRevisions: readonly Placed[]): FileEntry[] {
+function reuseFiles(folders: Folders, placed: DiskRevision, storedRevisions: readonly DiskRevision[]): FileEntry[] {
   const storedByDigest = Map.groupBy(
-    storedRevisions.flatMap((from) => locatePlaced(folders, from).map((location) => ({ placed: from, location }))),
+    storedRevisions.flatMap((from) => locateRevision(folders, from).map((location) => ({ placed: from, location }))),
     ({ location }) => location.file.sha256,
   );
-  const locations = Map.groupBy(locatePlaced(folders, placed), ({ file }) => file);
+  const locations = Map.groupBy(locateRevision(folders, placed), ({ file }) => file);
   return [...locations].flatMap(([file, fileLocations]) => {
     if (file.bytes === 0) {
       for (const location of fileLocations)
@@ -166,9 +168,9 @@ type OpenFile = { readonly file: FileEntry; readonly location: FileLocation; rea
  * Writes incoming bytes to the disk in the order of `missingFiles`, and checks their digests.
  * A file with several locations is copied to each.
  */
-export function receive(folders: Folders, placed: Placed, missingFiles: readonly FileEntry[]): Receiver {
+export function receive(folders: Folders, placed: DiskRevision, missingFiles: readonly FileEntry[]): Receiver {
   const remainingFiles = [...missingFiles];
-  const locations = Map.groupBy(locatePlaced(folders, placed), ({ file }) => nameOf(file));
+  const locations = Map.groupBy(locateRevision(folders, placed), ({ file }) => nameOf(file));
   let openFile: OpenFile | null = null;
   const close = () => {
     if (openFile !== null) fs.closeSync(openFile.fd);
@@ -192,7 +194,7 @@ export function receive(folders: Folders, placed: Placed, missingFiles: readonly
     if (piece.length === 0) return false;
     openFile ??= openNextFile();
     const current = openFile;
-    inVolume(current.location.volume, () => appendPiece(current, piece));
+    withVolumeErrors(current.location.volume, () => appendPiece(current, piece));
     if (current.rest > 0) return false;
     close();
     copyToOtherLocations(current);

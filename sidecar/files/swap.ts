@@ -1,5 +1,5 @@
 /**
- * A swap makes a staged revision (`Placed`) visible to the app. The root of each volume stores the revisions, and the app mounts only a
+ * A swap makes a staged revision (`DiskRevision`) visible to the app. The root of each volume stores the revisions, and the app mounts only a
  * subfolder. The swap copies the revision into that subfolder, and then renames symlinks, which is atomic.
  */
 
@@ -14,16 +14,16 @@ import {
   pathIn,
   remove,
   removeAll,
-  within,
+  inSubfolder,
   writeWhole,
   makeFolders,
-  alongPath,
+  inParentFolder,
   nullIfCode,
   digestOf,
   nullIfFails,
-  closing,
+  closeAfter,
   writePiece,
-  inVolume,
+  withVolumeErrors,
 } from './folder.ts';
 import {
   asAppSees,
@@ -32,11 +32,11 @@ import {
   type OpenVolume,
   getVolume,
   type Folders,
-  locatePlaced,
+  locateRevision,
   atLocation,
   findDamage,
 } from './volume-folders.ts';
-import type { Placed } from '../state/journal.ts';
+import type { DiskRevision } from '../state/journal.ts';
 import { topLevelNames, type Volume, type FileLocation } from './layout.ts';
 import { REVISION_FILE } from './staging.ts';
 
@@ -48,7 +48,7 @@ type Link = { readonly folder: Volume & Folder; readonly temporary: string; read
  * The layout is the kubelet's: `..data` → the timestamped folder, and `key` → `..data/key`.
  * A volume that already shows these files is not touched, because an app that watches it would reload twice.
  */
-export function swap(folders: Folders, placed: Placed): void {
+export function swap(folders: Folders, placed: DiskRevision): void {
   const appFolders = asAppSees(folders);
   const volumes = placed.folders.map((each) => ({
     timestamped: each.name,
@@ -58,36 +58,38 @@ export function swap(folders: Folders, placed: Placed): void {
     isShown: isShown(appFolders, placed, each),
   }));
   const outdated = volumes.filter(({ isShown }) => !isShown);
+  // First the links are planned: `..data` of each volume, and one link for each key.
   const dataLinks = volumes
     .filter(({ folder, timestamped }) => linkTarget(folder, DATA) !== timestamped)
     .map(({ folder, timestamped }) => ({ folder, temporary: DATA_TMP, name: DATA, target: timestamped }));
   // The keys come last, so that no key points at a missing file.
-  const links = [...dataLinks, ...volumes.flatMap(({ folder, linkNames }) => inVolume(folder.name, () => keyLinks(folder, linkNames)))];
+  const newKeyLinks = volumes.flatMap(({ folder, linkNames }) => withVolumeErrors(folder.name, () => keyLinks(folder, linkNames)));
+  const links = [...dataLinks, ...newKeyLinks];
   // Everything that can fail on a full disk happens before the first rename.
-  for (const { root, timestamped } of outdated) inVolume(root.name, () => copyForApp(root, timestamped));
+  for (const { root, timestamped } of outdated) withVolumeErrors(root.name, () => copyForApp(root, timestamped));
   createLinks(links);
-  for (const { root, timestamped } of outdated) inVolume(root.name, () => moveCopyToApp(root, timestamped));
+  for (const { root, timestamped } of outdated) withVolumeErrors(root.name, () => moveCopyToApp(root, timestamped));
   for (const { folder, temporary, name } of links)
-    inVolume(folder.name, () => fs.renameSync(pathIn(folder, temporary), pathIn(folder, name)));
-  for (const { folder, linkNames } of volumes) inVolume(folder.name, () => removeStaleLinks(folder, linkNames));
+    withVolumeErrors(folder.name, () => fs.renameSync(pathIn(folder, temporary), pathIn(folder, name)));
+  for (const { folder, linkNames } of volumes) withVolumeErrors(folder.name, () => removeStaleLinks(folder, linkNames));
   writeSubPathFiles(folders, placed);
 }
 
 /** True if every volume shows these files, undamaged. */
-export function areInPlace(folders: Folders, placed: Placed): boolean {
+export function areInPlace(folders: Folders, placed: DiskRevision): boolean {
   const appFolders = asAppSees(folders);
   return placed.folders.every((each) => isShown(appFolders, placed, each)) && areSubPathFilesCurrent(folders, placed);
 }
 
-function isShown(appFolders: Folders, placed: Placed, each: Placed['folders'][number]): boolean {
+function isShown(appFolders: Folders, placed: DiskRevision, each: DiskRevision['folders'][number]): boolean {
   const folder = appFolders.get(each.volume);
   if (folder === undefined) return false;
   const isIntact = () => findDamage(appFolders, { ...placed, folders: [each] }) === null;
-  return inVolume(each.volume, () => linkTarget(folder, DATA) === each.name && isIntact());
+  return withVolumeErrors(each.volume, () => linkTarget(folder, DATA) === each.name && isIntact());
 }
 
-function namesToLink(folders: Folders, placed: Placed, volume: string): ReadonlySet<string> {
-  const shown = topLevelNames(locatePlaced(folders, placed, volume).map(({ path }) => path));
+function namesToLink(folders: Folders, placed: DiskRevision, volume: string): ReadonlySet<string> {
+  const shown = topLevelNames(locateRevision(folders, placed, volume).map(({ path }) => path));
   // A mount point hides the file of the same name, as with the kubelet.
   const linkNames = shown.difference(topLevelNames(getVolume(folders, volume).mountPoints ?? []));
   return placed.revision === null ? linkNames : linkNames.add(REVISION_FILE);
@@ -106,7 +108,7 @@ function createLinks(links: readonly Link[]): void {
   const created: Link[] = [];
   try {
     for (const link of links) {
-      inVolume(link.folder.name, () => createLink(link));
+      withVolumeErrors(link.folder.name, () => createLink(link));
       created.push(link);
     }
   } catch (error) {
@@ -152,12 +154,12 @@ function removeStaleLinks(folder: Folder, linkNames: ReadonlySet<string>): void 
 const COPY_SUFFIX = '_copy';
 
 /** Copies the files, and makes no hard links: a watcher gets no delete event for a file that still has another link. */
-export function copyForApp(volume: OpenVolume, name: string): void {
+function copyForApp(volume: OpenVolume, name: string): void {
   const copy = name + COPY_SUFFIX;
   removeAll(volume, copy);
   try {
     fs.mkdirSync(pathIn(volume, copy), 0o700);
-    within(volume, name, (from) => within(volume, copy, (to) => copyAll(from, to)));
+    inSubfolder(volume, name, (from) => inSubfolder(volume, copy, (to) => copyAll(from, to)));
   } catch (error) {
     removeAll(volume, copy);
     throw error;
@@ -169,14 +171,14 @@ function copyAll(from: Folder, to: Folder): void {
     const stats = fs.lstatSync(pathIn(from, name));
     if (!stats.isDirectory()) return writeWhole(to, name, stats.mode, (write) => eachPiece(from, name, write));
     fs.mkdirSync(pathIn(to, name), 0o700);
-    within(from, name, (inner) => within(to, name, (copy) => copyAll(inner, copy)));
+    inSubfolder(from, name, (inner) => inSubfolder(to, name, (copy) => copyAll(inner, copy)));
   });
   fs.fchmodSync(to.fd, fs.fstatSync(from.fd).mode & 0o7777);
   fs.fsyncSync(to.fd);
 }
 
 /** Moves the copy into the app's folder. No symlink points at it yet, unless it replaces a damaged copy. */
-export function moveCopyToApp(volume: OpenVolume, name: string): void {
+function moveCopyToApp(volume: OpenVolume, name: string): void {
   removeAll(volume.app, name);
   fs.renameSync(pathIn(volume, name + COPY_SUFFIX), pathIn(volume.app, name));
 }
@@ -190,13 +192,13 @@ export function moveCopyToApp(volume: OpenVolume, name: string): void {
 const SUBPATH_FOLDER = 'alone';
 
 /** Writes the files that differ. The file of a removed key stays, because it cannot be unmounted from a running container. */
-function writeSubPathFiles(folders: Folders, placed: Placed): void {
+function writeSubPathFiles(folders: Folders, placed: DiskRevision): void {
   for (const location of subPathLocations(folders, placed)) {
     const volume = getVolume(folders, location.volume);
     const path = `${SUBPATH_FOLDER}/${location.path}`;
-    inVolume(location.volume, () => {
+    withVolumeErrors(location.volume, () => {
       makeFolders(volume, path.split('/').slice(0, -1));
-      alongPath(volume, path, (into, name) => {
+      inParentFolder(volume, path, (into, name) => {
         if (nullIfCode(['ENOENT'], () => digestOf(into, name)) === location.file.sha256) return;
         atLocation(folders, placed, location, (from, storedName) =>
           writeInPlace(into, name, location.mode, (write) => eachPiece(from, storedName, write)),
@@ -207,16 +209,16 @@ function writeSubPathFiles(folders: Folders, placed: Placed): void {
 }
 
 /** A file that cannot be read is not current, and must be written again. */
-function areSubPathFilesCurrent(folders: Folders, placed: Placed): boolean {
+function areSubPathFilesCurrent(folders: Folders, placed: DiskRevision): boolean {
   return subPathLocations(folders, placed).every(
     ({ volume, path, file }) =>
-      nullIfFails(() => alongPath(getVolume(folders, volume), `${SUBPATH_FOLDER}/${path}`, digestOf)) === file.sha256,
+      nullIfFails(() => inParentFolder(getVolume(folders, volume), `${SUBPATH_FOLDER}/${path}`, digestOf)) === file.sha256,
   );
 }
 
-function subPathLocations(folders: Folders, placed: Placed): FileLocation[] {
+function subPathLocations(folders: Folders, placed: DiskRevision): FileLocation[] {
   const isIn = (path: string, mounted: string) => path === mounted || path.startsWith(`${mounted}/`);
-  return locatePlaced(folders, placed).filter(({ volume, path }) => folders.get(volume)?.alone?.some((mounted) => isIn(path, mounted)));
+  return locateRevision(folders, placed).filter(({ volume, path }) => folders.get(volume)?.alone?.some((mounted) => isIn(path, mounted)));
 }
 
 /** Truncates only after the write. A program that maps the file gets SIGBUS if it reads beyond the end. */
@@ -226,7 +228,7 @@ function writeInPlace(folder: Folder, name: string, mode: number, fill: (write: 
   const { O_WRONLY, O_NOFOLLOW, O_NONBLOCK } = fs.constants;
   const fd = nullIfCode(['ENOENT'], () => fs.openSync(pathIn(folder, name), O_WRONLY | O_NOFOLLOW | O_NONBLOCK));
   if (fd === null) return writeWhole(folder, name, writable, fill);
-  closing(fd, () => {
+  closeAfter(fd, () => {
     let bytes = 0;
     fill((piece) => {
       writePiece(fd, piece);

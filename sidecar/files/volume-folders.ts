@@ -1,18 +1,18 @@
 /**
  * Opens the volumes that the sidecar fills, and reads, checks and deletes the revisions in them.
- * A revision on the disk (`Placed`) has a timestamped folder in each volume. The symlink `..data` points at the folder that the app sees.
+ * A revision on the disk (`DiskRevision`) has a timestamped folder in each volume. The symlink `..data` points at the folder that the app sees.
  */
 
 import fs from 'node:fs';
 import path from 'node:path';
 import {
-  alongPath,
+  inParentFolder,
   type Folder,
   isCode,
-  openBelow,
+  openSubfolder,
   openFolder,
   pathIn,
-  within,
+  inSubfolder,
   makeFolders,
   linkTarget,
   eachName,
@@ -21,9 +21,9 @@ import {
   readBytes,
   sizeOf,
   digestOf,
-  inVolume,
+  withVolumeErrors,
 } from './folder.ts';
-import type { Placed } from '../state/journal.ts';
+import type { DiskRevision } from '../state/journal.ts';
 import { type FileLocation, locateFiles, type Volume } from './layout.ts';
 import { errorSummary } from '../../lib/text/one-line.ts';
 import type { SourcePath } from '../../lib/protocol/protocol.ts';
@@ -55,7 +55,7 @@ function openVolume(name: string, root: string): Folder & { readonly app: Folder
   const mountPath = path.join(root, 'volumes', name);
   try {
     const folder = openFolder(mountPath);
-    return { ...folder, app: inVolume(name, () => appFolder(folder)) };
+    return { ...folder, app: withVolumeErrors(name, () => appFolder(folder)) };
   } catch (error) {
     if (isCode(error, 'ENOENT'))
       throw new Error(`volume ${name} is not mounted in the sidecar: it belongs at ${mountPath}`, { cause: error });
@@ -66,7 +66,7 @@ function openVolume(name: string, root: string): Folder & { readonly app: Folder
 /** The folder must exist before the app's container starts. Otherwise the kubelet creates it, with root as its owner. */
 function appFolder(volume: Folder): Folder {
   fs.mkdirSync(pathIn(volume, APP_FOLDER), { recursive: true });
-  const app = openBelow(volume, APP_FOLDER);
+  const app = openSubfolder(volume, APP_FOLDER);
   const { uid, mode } = fs.fstatSync(app.fd);
   if (uid === process.getuid?.()) fs.fchmodSync(app.fd, 0o755 | (mode & 0o2000));
   return app;
@@ -84,22 +84,22 @@ export function getVolume(folders: Folders, volume: string): OpenVolume {
 }
 
 /** Lists the locations of a revision's files, in all its volumes or in one. */
-export function locatePlaced(folders: Folders, placed: Placed, volume?: string): FileLocation[] {
+export function locateRevision(folders: Folders, placed: DiskRevision, volume?: string): FileLocation[] {
   const names = new Set(volume === undefined ? placed.folders.map((each) => each.volume) : [volume]);
   const volumes = [...folders.values()].filter(({ name }) => names.has(name));
   return locateFiles(volumes, placed.files);
 }
 
 /** Runs `work` in the revision's timestamped folder in this volume. */
-export function inFolder<T>(folders: Folders, placed: Placed, volume: string, work: (inner: Folder) => T): T {
+export function inRevisionFolder<T>(folders: Folders, placed: DiskRevision, volume: string, work: (inner: Folder) => T): T {
   const name = placed.folders.find((each) => each.volume === volume)?.name;
   if (name === undefined) throw new Error(`${volume} has no folder for ${placed.revision ?? 'these files'}`);
-  return inVolume(volume, () => within(getVolume(folders, volume), name, work));
+  return withVolumeErrors(volume, () => inSubfolder(getVolume(folders, volume), name, work));
 }
 
 /** Runs `work` with the parent folder and the name of a file. */
-export function atLocation<T>(folders: Folders, placed: Placed, location: FileLocation, work: (inner: Folder, name: string) => T): T {
-  return inFolder(folders, placed, location.volume, (inner) => alongPath(inner, location.path, work));
+export function atLocation<T>(folders: Folders, placed: DiskRevision, at: FileLocation, work: (inner: Folder, name: string) => T): T {
+  return inRevisionFolder(folders, placed, at.volume, (inner) => inParentFolder(inner, at.path, work));
 }
 
 /**
@@ -110,7 +110,7 @@ export function makeMountPoints(folders: Folders, warn: (because: string) => voi
   for (const folder of asAppSees(folders).values()) {
     for (const path of folder.mountPoints ?? []) {
       try {
-        inVolume(folder.name, () => makeFolders(folder, path.split('/')));
+        withVolumeErrors(folder.name, () => makeFolders(folder, path.split('/')));
       } catch (error) {
         warn(`nothing can be mounted at ${JSON.stringify(path)}: ${errorSummary(error)}`);
       }
@@ -124,7 +124,7 @@ export function hasFiles(folders: Folders): boolean {
 }
 
 /** Removes the timestamped folders that are neither in `keep` nor in use, and the leftovers of an interrupted swap. */
-export function collectGarbage(folders: Folders, keep: readonly Placed[]): void {
+export function collectGarbage(folders: Folders, keep: readonly DiskRevision[]): void {
   for (const [volume, folder] of folders) {
     const kept = keep.flatMap((placed) => placed.folders).filter((each) => each.volume === volume);
     const namesInUse = new Set([...kept.map(({ name }) => name), linkTarget(folder.app, DATA)]);
@@ -134,7 +134,7 @@ export function collectGarbage(folders: Folders, keep: readonly Placed[]): void 
 }
 
 /** Deletes the files that the app saw before the last swap. This sends the event to apps that watch a single file. */
-export function deleteOld(folders: Folders): void {
+export function deleteReplacedFiles(folders: Folders): void {
   for (const folder of folders.values()) {
     const currentFolder = linkTarget(folder.app, DATA);
     if (currentFolder !== null) removeMatching(folder.app, (name) => isTimestamped(name) && name !== currentFolder);
@@ -151,24 +151,24 @@ function removeMatching(folder: Folder, isGarbage: (name: string) => boolean): v
   eachName(folder, (name) => isGarbage(name) && nullIfFails(() => removeAll(folder, name)));
 }
 
-export function readText(folders: Folders, placed: Placed, source: SourcePath, key: string): string {
-  const location = locatePlaced(folders, placed).find(({ file }) => file.source === source && file.key === key);
+export function readText(folders: Folders, placed: DiskRevision, source: SourcePath, key: string): string {
+  const location = locateRevision(folders, placed).find(({ file }) => file.source === source && file.key === key);
   if (location === undefined) throw new Error(`${source}/${key} is shown by no volume of this pod`);
   return atLocation(folders, placed, location, readBytes).toString('utf8');
 }
 
 /** Describes the first file of a revision that is missing or changed on the disk. Returns null if all are intact. */
-export function findDamage(folders: Folders, placed: Placed): string | null {
+export function findDamage(folders: Folders, placed: DiskRevision): string | null {
   const missingVolume = placed.folders.find(({ volume }) => !folders.has(volume));
   if (missingVolume !== undefined) return `volume ${JSON.stringify(missingVolume.volume)} is not in this pod any more`;
-  for (const location of locatePlaced(folders, placed)) {
+  for (const location of locateRevision(folders, placed)) {
     const damage = damageAt(folders, placed, location);
     if (damage !== null) return `volume ${JSON.stringify(location.volume)}: ${JSON.stringify(location.path)} ${damage}`;
   }
   return null;
 }
 
-function damageAt(folders: Folders, placed: Placed, location: FileLocation): string | null {
+function damageAt(folders: Folders, placed: DiskRevision, location: FileLocation): string | null {
   const { bytes, sha256 } = location.file;
   try {
     const size = atLocation(folders, placed, location, sizeOf);

@@ -11,7 +11,7 @@ import path from 'node:path';
 import { test, type TestContext } from 'node:test';
 import { Handle, handleToWire } from '../../crds/handles/handle.ts';
 import { testCa } from '../testing/certificate.ts';
-import { kindOf, readHandle } from './index.ts';
+import { runnerFor, readHandle } from './index.ts';
 import type { HandleContext } from './kind.ts';
 
 const SECRETS = {
@@ -106,7 +106,7 @@ async function reload(t: TestContext, spec: object, more: Readonly<Record<string
   }
   const told = readHandle(handleToWire(Handle.parse({ http: { path: '/-/reload', ...spec } })), null);
   const context = { logins, quote: (text: string) => text, wallClock: () => 7 } as HandleContext;
-  const fired = await kindOf(told).fire(told, null, 30_000, new AbortController().signal, context);
+  const fired = await runnerFor(told).fire(told, null, 30_000, new AbortController().signal, context);
   return fired.kind === 'fired' ? 'fired' : fired.because;
 }
 

@@ -1,4 +1,7 @@
-/** Validators for the fields of a frame from the operator. Each one throws an error that names the invalid field, and never shows its value. */
+/**
+ * Validators for the fields of a frame, which is a JSON message from the operator.
+ * Each one throws an error that names the invalid field, and never shows its value.
+ */
 
 import type { SourcePath, Access, MountedKey } from '../../lib/protocol/protocol.ts';
 import { isObject } from '../../lib/text/json.ts';

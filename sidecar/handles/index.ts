@@ -31,13 +31,13 @@ const RUNNERS = {
 type AnyRunner = HandleRunner<object>;
 type RunnerActions = Pick<AnyRunner, 'name' | 'precheck' | 'fire' | 'reloadsOnSwap' | 'keep'>;
 
-/** Parses the `handle` of a frame. An unknown kind keeps only its name, and `kindOf` returns a runner that refuses it. */
+/** Parses the `handle` of a frame. An unknown kind keeps only its name, and `runnerFor` returns a runner that refuses it. */
 export function readHandle(frame: Fields, verify: Verify | null): Handle {
   const kind = String(frame['kind']).slice(0, 64);
   return { ...findRunner(kind)?.read(frame), kind, verify };
 }
 
-export function kindOf({ kind }: Handle): RunnerActions {
+export function runnerFor({ kind }: Handle): RunnerActions {
   return findRunner(kind) ?? UNKNOWN_KIND_RUNNER;
 }
 

@@ -4,7 +4,7 @@
  */
 
 import type { Fields } from './frame-fields.ts';
-import type { Placed, Seen } from '../state/journal.ts';
+import type { DiskRevision, AppProcesses } from '../state/journal.ts';
 import type { SourcePath, Verify } from '../../lib/protocol/protocol.ts';
 import type { Quote } from '../log/json-log.ts';
 import type { WorkResult } from '../state/work.ts';
@@ -21,13 +21,13 @@ export type HandleContext = {
   readonly wallClock: () => number;
   readonly kill: (pid: number, signal: string) => void;
   /** The files that the app should run. */
-  readonly placed: Placed;
+  readonly placed: DiskRevision;
   /** True if the app ran these files before. A rollback must not be blocked by optional checks. */
-  readonly isBack: boolean;
+  readonly isRollback: boolean;
   /** The current and the previous revision on the disk, newest first. */
-  readonly known: () => readonly Placed[];
+  readonly known: () => readonly DiskRevision[];
   /** Reads the text of one file of a revision. */
-  readonly read: (placed: Placed, source: SourcePath, key: string) => string;
+  readonly read: (placed: DiskRevision, source: SourcePath, key: string) => string;
   /** Filters text from the app before it goes into a message, because the text may contain a Secret. */
   readonly quote: Quote;
   /** The folder where logins and certificates are mounted. */
@@ -37,10 +37,10 @@ export type HandleContext = {
 };
 
 /** The part of the context that is the same for all tries. */
-export type PodContext = Omit<HandleContext, 'quote' | 'placed' | 'isBack'>;
+export type PodContext = Omit<HandleContext, 'quote' | 'placed' | 'isRollback'>;
 
-export type Found = Extract<WorkResult, { kind: 'seen' | 'failed' }>;
-export type Fired = Extract<WorkResult, { kind: 'fired' | 'failed' }>;
+export type PrecheckResult = Extract<WorkResult, { kind: 'seen' | 'failed' }>;
+export type FireResult = Extract<WorkResult, { kind: 'fired' | 'failed' }>;
 
 /** One way to make an app reload its files. The policy's fields for each kind are in crds/handles/. */
 export type HandleRunner<Spec extends object> = {
@@ -57,15 +57,15 @@ export type HandleRunner<Spec extends object> = {
     context: HandleContext,
     timeoutMs: number,
     signal: AbortSignal,
-  ) => Found | Promise<Found>;
+  ) => PrecheckResult | Promise<PrecheckResult>;
   /** Tells the app to reload. `before` has the processes that `precheck` found, or is null. */
   readonly fire: (
     handle: Spec,
-    before: Seen | null,
+    before: AppProcesses | null,
     timeoutMs: number,
     signal: AbortSignal,
     context: HandleContext,
-  ) => Fired | Promise<Fired>;
+  ) => FireResult | Promise<FireResult>;
   /**
    * For an app that loses its state when it restarts. The sidecar calls `keep` every few seconds while it is idle.
    * `keep` brings the app in line with its files. It returns a log message, or null if it did nothing. `sinceMs` is the time since these

@@ -4,7 +4,7 @@ import http from 'node:http';
 import net, { type AddressInfo } from 'node:net';
 import { test, type TestContext } from 'node:test';
 import type { Verify } from '../../lib/protocol/protocol.ts';
-import { ask, type AppRequest } from './loopback.ts';
+import { askApp, type AppRequest } from './loopback.ts';
 import { checkOverHttp } from './verify.ts';
 
 const WORLD = { quote: (text: string) => text, logins: '/nowhere' };
@@ -26,7 +26,7 @@ for (const [title, answer, because] of [
     const port = await serve(t, answer);
     const late = because.endsWith('within 0.2s');
     // Who answers has all the time that a busy machine needs.
-    const result = await ask(post(port), late ? 200 : 30_000, new AbortController().signal, WORLD);
+    const result = await askApp(post(port), late ? 200 : 30_000, new AbortController().signal, WORLD);
     assert.deepEqual(result, {
       kind: 'failed',
       because: `POST 127.0.0.1:${port}/-/reload ${because}`,
@@ -42,7 +42,7 @@ test('a port that nobody listens on was not told', async () => {
   const { port } = server.address() as AddressInfo;
   server.close();
   await once(server, 'close');
-  const result = await ask(post(port), 1000, new AbortController().signal, WORLD);
+  const result = await askApp(post(port), 1000, new AbortController().signal, WORLD);
   assert.deepEqual(result, {
     kind: 'failed',
     because: `POST 127.0.0.1:${port}/-/reload could not be connected: connect ECONNREFUSED 127.0.0.1:${port}`,
@@ -57,7 +57,7 @@ test('2xx is an answer; method, path, headers arrive as given', async (t) => {
     got = [request.method, request.url, request.headers['x-token'], request.headers.host];
     response.writeHead(202).end('ok');
   });
-  const result = await ask(
+  const result = await askApp(
     { ...post(port), method: 'PUT', headers: [{ name: 'X-Token', value: 'abc' }] },
     1000,
     new AbortController().signal,
@@ -69,14 +69,14 @@ test('2xx is an answer; method, path, headers arrive as given', async (t) => {
 
 test('a header that HTTP does not allow is refused before anybody is told', async (t) => {
   const port = await serve(t, () => undefined);
-  const result = await ask({ ...post(port), headers: [{ name: 'X', value: 'a\r\nb' }] }, 1000, new AbortController().signal, WORLD);
+  const result = await askApp({ ...post(port), headers: [{ name: 'X', value: 'a\r\nb' }] }, 1000, new AbortController().signal, WORLD);
   assert.equal(result.kind === 'failed' && !result.appReached && /cannot be asked/.test(result.because), true);
 });
 
 test('a question that is left ends at once', async (t) => {
   const port = await serve(t, () => undefined);
   const leaving = new AbortController();
-  const result = ask(post(port), 60_000, leaving.signal, WORLD);
+  const result = askApp(post(port), 60_000, leaving.signal, WORLD);
   leaving.abort();
   assert.equal((await result).kind, 'failed');
 });

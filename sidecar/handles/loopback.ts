@@ -37,13 +37,13 @@ export type AppAnswer =
  * Sends an HTTP request to the app on the pod's loopback. It uses no proxy, follows no redirect, and opens a new connection.
  * An unexpected answer is returned as a failure. The message includes the app's text only if `quote` allows it.
  */
-export async function ask(request: AppRequest, timeoutMs: number, signal: AbortSignal, { quote, logins }: AskContext): Promise<AppAnswer> {
+export async function askApp(request: AppRequest, timeoutMs: number, signal: AbortSignal, context: AskContext): Promise<AppAnswer> {
   const startedAt = performance.now();
   const { access = PLAIN_HTTP } = request;
-  const connectOptions = readConnectOptions(access, logins);
+  const connectOptions = readConnectOptions(access, context.logins);
   if (typeof connectOptions === 'string') return failed(`${describeRequest('127.0.0.1', request)} was not sent: ${connectOptions}`);
   const judgeOptions: JudgeOptions = {
-    quote: quotingFor(access, quote),
+    quote: quotingFor(access, context.quote),
     login: access.auth?.secret ?? null,
     // RE2 needs much memory, so it is loaded only if the policy has a regular expression.
     match: async (value) => matchExpression((await import('re2js')).RE2JS.compile(access.expect.matches ?? ''), value),

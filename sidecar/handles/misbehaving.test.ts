@@ -7,7 +7,7 @@ import { test, type TestContext } from 'node:test';
 import tls from 'node:tls';
 import { gzipSync } from 'node:zlib';
 import { testCa } from '../testing/certificate.ts';
-import { ask } from './loopback.ts';
+import { askApp } from './loopback.ts';
 import { checkOverHttp } from './verify.ts';
 
 const WORLD = { quote: (text: string) => text.replaceAll('hunter2', '…'), logins: '/nowhere' };
@@ -109,7 +109,7 @@ for (const [title, behaves, because] of REFUSED) {
   test(`a server that ${title} refuses the reload`, async (t) => {
     const { port, sent } = await listen(t, behaves);
     const hangs = because === 'did not answer within 0.3s';
-    const answer = await ask(post(port), hangs ? 300 : 30_000, new AbortController().signal, WORLD);
+    const answer = await askApp(post(port), hangs ? 300 : 30_000, new AbortController().signal, WORLD);
     assert.ok(answer.kind === 'failed' && answer.appReached, JSON.stringify(answer));
     const said = answer.because.replace(`POST 127.0.0.1:${port}/-/reload `, '');
     if (typeof because === 'string') assert.equal(said, because);
@@ -121,7 +121,7 @@ for (const [title, behaves, because] of REFUSED) {
 
 test('a server that resets at once may not have been told', async (t) => {
   const server = net.createServer((socket) => void socket.resetAndDestroy());
-  const answer = await ask(post(await portOf(t, server)), 30_000, new AbortController().signal, WORLD);
+  const answer = await askApp(post(await portOf(t, server)), 30_000, new AbortController().signal, WORLD);
   assert.ok(answer.kind === 'failed' && answer.absent !== true, JSON.stringify(answer));
   assert.match(answer.because, /(could not be connected: connect|broke off: read) ECONNRESET|broke off: socket hang up/);
 });
@@ -130,7 +130,7 @@ test('a server that speaks TLS is none that speaks HTTP', async (t) => {
   const ca = await testCa();
   const server = tls.createServer(await ca.issue(['127.0.0.1']));
   const port = await portOf(t, server);
-  const answer = await ask(post(port), 30_000, new AbortController().signal, WORLD);
+  const answer = await askApp(post(port), 30_000, new AbortController().signal, WORLD);
   assert.ok(answer.kind === 'failed', JSON.stringify(answer));
   assert.match(answer.because, /\/-\/reload (answered no HTTP: Parse Error: Expected HTTP\/.*|broke off: .*)$/);
 });

@@ -4,15 +4,15 @@ import fs from 'node:fs';
 import type { Process } from '../state/journal.ts';
 import { readOrEmpty, nullIfFails } from '../files/folder.ts';
 
-export type Running = Process & { readonly name: string; readonly parent: number };
+export type RunningProcess = Process & { readonly name: string; readonly parent: number };
 
 /** Lists the visible processes that have not ended. `proc` is `/proc` of the pod's PID namespace. */
-export function listProcesses(proc: string): Running[] {
+export function listProcesses(proc: string): RunningProcess[] {
   return fs.readdirSync(proc).flatMap((entry) => (/^\d+$/.test(entry) ? (readProcess(proc, Number(entry)) ?? []) : []));
 }
 
 /** Returns null if the process has ended, or is a zombie. */
-export function readProcess(proc: string, pid: number): Running | null {
+export function readProcess(proc: string, pid: number): RunningProcess | null {
   const stat = read(`${proc}/${pid}/stat`);
   // The name is in brackets, and may contain any character. Fields 3 and up of proc(5) follow the last bracket.
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
@@ -70,16 +70,10 @@ export function readContainerMemory(port: number, proc: string): Memory | null {
 
 /** The inactive file cache counts as free, as it does for the kubelet. The second entry is for cgroup v1. */
 function readCgroupMemory(cgroup: string): Memory | null {
-  const files = [
-    { folder: cgroup, limitFile: 'memory.max', usageFile: 'memory.current', inactiveField: 'inactive_file' },
-    {
-      folder: `${cgroup}/memory`,
-      limitFile: 'memory.limit_in_bytes',
-      usageFile: 'memory.usage_in_bytes',
-      inactiveField: 'total_inactive_file',
-    },
-  ];
-  for (const { folder, limitFile, usageFile, inactiveField } of files) {
+  for (const [folder, limitFile, usageFile, inactiveField] of [
+    [cgroup, 'memory.max', 'memory.current', 'inactive_file'],
+    [`${cgroup}/memory`, 'memory.limit_in_bytes', 'memory.usage_in_bytes', 'total_inactive_file'],
+  ]) {
     const [limit, used] = [numberIn(read(`${folder}/${limitFile}`)), numberIn(read(`${folder}/${usageFile}`))];
     const reclaimable = numberIn(new RegExp(`^${inactiveField} (\\d+)$`, 'm').exec(read(`${folder}/memory.stat`))?.[1] ?? '');
     if (limit !== null && used !== null && limit < NO_LIMIT) return { limit, free: Math.max(0, limit - used + (reclaimable ?? 0)) };

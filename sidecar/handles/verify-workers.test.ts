@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Seen } from '../state/journal.ts';
+import type { AppProcesses } from '../state/journal.ts';
 import { aProc, type MadeUp } from '../testing/proc.ts';
 import { checkWorkers, type Check } from './verify.ts';
 
 const master: MadeUp = { pid: 7, comm: 'nginx' };
 const worker = (pid: number, more: Partial<MadeUp> = {}): MadeUp => ({ pid, comm: 'nginx', parent: 7, ...more });
-const before: Seen = {
+const before: AppProcesses = {
   pid: 7,
   startTime: '7',
   name: 'nginx',

@@ -5,14 +5,14 @@
 
 import { isUtf8 } from 'node:buffer';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Placed, type Process, type Seen, isSame } from '../state/journal.ts';
+import { type Process, type AppProcesses, isSameProcess } from '../state/journal.ts';
 import type { Verify } from '../../lib/protocol/protocol.ts';
 import { seconds, summaryLine } from '../../lib/text/one-line.ts';
 import { type WorkResult, type Work, failed } from '../state/work.ts';
-import { kindOf } from './index.ts';
+import { runnerFor } from './index.ts';
 import { isQuitting, listProcesses, readProcess, readTitle } from './processes.ts';
 import type { Quote } from '../log/json-log.ts';
-import { type AppAnswer, ask, type AskContext, quotingFor } from './loopback.ts';
+import { type AppAnswer, askApp, type AskContext, quotingFor } from './loopback.ts';
 import { parseJson, toText, atPath } from '../../lib/text/json.ts';
 import type { HandleContext } from './kind.ts';
 
@@ -48,27 +48,19 @@ export async function verify(work: VerifyWork, context: HandleContext, signal: A
 }
 
 async function checkOnce(method: Verify, work: VerifyWork, tookMs: number, context: HandleContext, signal: AbortSignal): Promise<Check> {
-  switch (method.kind) {
-    case 'workers': {
-      if (work.before === null) return { kind: 'never', because: 'its workers before the reload are not known' };
-      return checkWorkers(work.before, kindOf(work.assign.handle).name(work.assign.handle), tookMs, context.proc);
-    }
-    case 'http': {
-      const { placed } = work;
-      const expected = expectedValue(method.equals, placed, context);
-      if (expected === null && method.equals !== null)
-        return { kind: 'never', because: 'the files it booted on have no name that it could answer with' };
-      // Near the deadline this may be the last answer, so its message shows the full timeout.
-      const reportedMs = isNearDeadline(work, tookMs) ? work.timeoutMs : tookMs;
-      return checkOverHttp(method, expected, reportedMs, Math.max(MAX_PAUSE_MS, work.timeoutMs - tookMs), signal, context);
-    }
+  const { before, placed, assign, timeoutMs } = work;
+  if (method.kind === 'workers') {
+    if (before === null) return { kind: 'never', because: 'its workers before the reload are not known' };
+    return checkWorkers(before, runnerFor(assign.handle).name(assign.handle), tookMs, context.proc);
   }
-}
-
-/** Returns the expected answer. Null if nothing is compared, or if the files have no revision name. */
-function expectedValue(equals: Extract<Verify, { kind: 'http' }>['equals'], placed: Placed, { read }: HandleContext): string | null {
-  if (equals === null) return null;
-  return equals === 'Revision' ? placed.revision : read(placed, equals.source, equals.key).trim();
+  // The app must answer with the revision's name, or with the value of a key. If `equals` is null, any successful answer counts.
+  const { equals } = method;
+  const expected = equals === 'Revision' ? placed.revision : equals && context.read(placed, equals.source, equals.key).trim();
+  if (expected === null && equals !== null)
+    return { kind: 'never', because: 'the files it booted on have no name that it could answer with' };
+  // Near the deadline this may be the last answer, so its message shows the full timeout.
+  const reportedMs = isNearDeadline(work, tookMs) ? timeoutMs : tookMs;
+  return checkOverHttp(method, expected, reportedMs, Math.max(MAX_PAUSE_MS, timeoutMs - tookMs), signal, context);
 }
 
 function isNearDeadline({ timeoutMs }: VerifyWork, tookMs: number): boolean {
@@ -91,16 +83,16 @@ const WORKER_START_MS = 1000;
  * crashed worker does not raise the total.
  * Old workers may drain for a long time. But no old worker may still serve, because it could accept a connection with the old config.
  */
-export function checkWorkers(before: Seen, reloadName: string, tookMs: number, proc: string): Check {
+export function checkWorkers(before: AppProcesses, reloadName: string, tookMs: number, proc: string): Check {
   const { name, pid } = before;
   const master = readProcess(proc, pid);
-  if (master === null || !isSame(master, before))
+  if (master === null || !isSameProcess(master, before))
     return { kind: 'never', because: `${name} ${pid} was gone ${seconds(tookMs)} after ${reloadName}` };
-  const isDraining = (child: Process) => before.draining.some((worker) => isSame(child, worker));
+  const isDraining = (child: Process) => before.draining.some((worker) => isSameProcess(child, worker));
   const children = listProcesses(proc).filter(
     (child) => child.parent === pid && (!before.sameName || child.name === name) && !isDraining(child),
   );
-  const isOld = (child: Process) => before.workers.some((worker) => isSame(child, worker));
+  const isOld = (child: Process) => before.workers.some((worker) => isSameProcess(child, worker));
   const oldWorkers = children.filter((child) => isOld(child) && !isQuitting(readTitle(proc, child.pid)));
   const newWorkers = children.filter((child) => !isOld(child));
   const newConfigHasFewerWorkers = tookMs >= WORKER_START_MS && oldWorkers.length + newWorkers.length > before.workers.length;
@@ -138,7 +130,7 @@ export async function checkOverHttp(
   context: AskContext,
 ): Promise<Check> {
   const { port, path, access, jsonPath, equals } = verify;
-  const answer = await ask({ port, path, method: 'GET', headers: [], access }, timeoutMs, signal, context);
+  const answer = await askApp({ port, path, method: 'GET', headers: [], access }, timeoutMs, signal, context);
   if (answer.kind === 'failed')
     return { kind: 'not yet', because: answer.because, absent: answer.absent === true, late: answer.late === true };
   if (expected === null) return { kind: 'proved' };

@@ -1,19 +1,19 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { pauseBefore, pauseForLeader } from './operator-stream.ts';
+import { reconnectDelayMs, notLeaderDelayMs } from './operator-stream.ts';
 
 test('the first five retries come within 2 s each, later ones within 10 s, and one for the leader within 0.5 s', () => {
   assert.deepEqual(
-    [0, 4, 5, 6, 7, 1000].map((tries) => pauseBefore(tries, 1)),
+    [0, 4, 5, 6, 7, 1000].map((tries) => reconnectDelayMs(tries, 1)),
     [2000, 2000, 4000, 8000, 10_000, 10_000],
   );
-  assert.deepEqual([0, 1].map(pauseForLeader), [100, 500]);
+  assert.deepEqual([0, 1].map(notLeaderDelayMs), [100, 500]);
 });
 
 test('of 10,000 pods that lose the operator at once, no more than 500 dial in any tenth of a second', () => {
   for (const triesInVain of [0, 1, 2, 3, 50]) {
-    const dials = Array.from({ length: 10_000 }, (_, i) => pauseBefore(triesInVain, i / 10_000));
+    const dials = Array.from({ length: 10_000 }, (_, i) => reconnectDelayMs(triesInVain, i / 10_000));
     const inTenths = Map.groupBy(dials, (ms) => Math.floor(ms / 100));
     for (const [tenth, those] of inTenths) assert.ok(those.length <= 500, `${those.length} after ${tenth / 10} s`);
   }
@@ -23,10 +23,10 @@ test('whatever was tried before, a pause is no longer than 10 s, and each part o
   const chance = fc.nat(2 ** 31 - 1).map((n) => n / 2 ** 31);
   fc.assert(
     fc.property(fc.nat(2_000), chance, (triesInVain, random) => {
-      const [pause, longest] = [pauseBefore(triesInVain, random), pauseBefore(triesInVain, 1)];
+      const [pause, longest] = [reconnectDelayMs(triesInVain, random), reconnectDelayMs(triesInVain, 1)];
       assert.ok(pause >= 0 && pause <= longest && longest <= 10_000);
       assert.ok(longest >= 2_000, 'never a blink only');
-      assert.equal(pauseBefore(triesInVain, random / 2), pause / 2);
+      assert.equal(reconnectDelayMs(triesInVain, random / 2), pause / 2);
     }),
   );
 });

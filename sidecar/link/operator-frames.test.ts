@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { fromOperator } from './operator-frames.ts';
-import { kindOf } from '../handles/index.ts';
+import { parseOperatorFrame } from './operator-frames.ts';
+import { runnerFor } from '../handles/index.ts';
 import { anAssignment } from '../testing/operator-double.ts';
 import type { HandleContext } from '../handles/kind.ts';
 
@@ -16,10 +16,10 @@ const http = {
 };
 
 test('an assignment comes through whole; its keys are judged where files are made', () => {
-  assert.deepEqual(fromOperator(JSON.stringify({ ...good, more: 'ignored' })), good);
-  assert.deepEqual(fromOperator(JSON.stringify({ ...good, handle: http })), { ...good, handle: http });
+  assert.deepEqual(parseOperatorFrame(JSON.stringify({ ...good, more: 'ignored' })), good);
+  assert.deepEqual(parseOperatorFrame(JSON.stringify({ ...good, handle: http })), { ...good, handle: http });
   const fileWatch = { kind: 'fileWatch', verify: http.verify };
-  assert.deepEqual(fromOperator(JSON.stringify({ ...good, handle: fileWatch })), { ...good, handle: fileWatch });
+  assert.deepEqual(parseOperatorFrame(JSON.stringify({ ...good, handle: fileWatch })), { ...good, handle: fileWatch });
 });
 
 for (const handle of [
@@ -28,17 +28,17 @@ for (const handle of [
   { ...http, verify: { kind: 'magic' } },
 ])
   test(`a handle of a newer operator is refused with what to do, and ends no stream: ${JSON.stringify(handle).slice(0, 40)}`, () => {
-    const frame = fromOperator(JSON.stringify({ ...good, handle }));
+    const frame = parseOperatorFrame(JSON.stringify({ ...good, handle }));
     assert.ok(frame?.type === 'assign');
     const because = 'this sidecar is too old for the handle of its policy: restart the pod';
-    assert.deepEqual(kindOf(frame.handle).precheck({ verify: null }, null, {} as HandleContext, 0, new AbortController().signal), {
+    assert.deepEqual(runnerFor(frame.handle).precheck({ verify: null }, null, {} as HandleContext, 0, new AbortController().signal), {
       kind: 'failed',
       because,
       appReached: false,
     });
   });
 
-test('a kind of frame that this version does not know is none', () => assert.equal(fromOperator('{"type":"from the future"}'), null));
+test('a kind of frame that this version does not know is none', () => assert.equal(parseOperatorFrame('{"type":"from the future"}'), null));
 
 for (const [broken, because] of [
   [{ epoch: [1] }, /epoch is no whole number/],
@@ -58,10 +58,10 @@ for (const [broken, because] of [
   [{ enclosed: { [good.files[0]?.sha256 ?? '']: 1 } }, /enclosed is no string/],
 ] as const) {
   test(`an assignment with ${JSON.stringify(broken).slice(0, 60)} is malformed`, () => {
-    assert.throws(() => fromOperator(JSON.stringify({ ...good, ...broken })), because);
+    assert.throws(() => parseOperatorFrame(JSON.stringify({ ...good, ...broken })), because);
   });
 }
 
 test('what is no JSON, no object, or too large is malformed', () => {
-  for (const text of ['', '[]', 'null', '"assign"', ' '.repeat(256 * 1024 + 1)]) assert.throws(() => fromOperator(text));
+  for (const text of ['', '[]', 'null', '"assign"', ' '.repeat(256 * 1024 + 1)]) assert.throws(() => parseOperatorFrame(text));
 });

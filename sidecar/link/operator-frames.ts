@@ -1,6 +1,6 @@
 /**
  * Validates the JSON frames that the operator sends to the sidecar: `assign` (the revision to run), `question` (an HTTP check of the app,
- * for a gate), and `ca` (the CA of the operator's next certificate).
+ * for a gate), and `ca` (the CA of the operator's next certificate). Also builds `hello`, the sidecar's first frame.
  */
 
 import { hash } from 'node:crypto';
@@ -30,6 +30,8 @@ import {
   MAX_TEXT_BYTES,
   type GateQuestion,
   type Verify,
+  type Hello,
+  PROTOCOL_VERSION,
 } from '../../lib/protocol/protocol.ts';
 import { parseJson } from '../../lib/text/json.ts';
 import { type Journal, revisionsIn } from '../state/journal.ts';
@@ -38,7 +40,7 @@ import { type Journal, revisionsIn } from '../state/journal.ts';
  * Parses a text frame of the operator. Returns null for an unknown type. Throws if it is malformed: the message goes into the close frame.
  * Keys are validated later, when files are staged. So an invalid key causes a refusal, and does not close the stream.
  */
-export function fromOperator(text: string): FromOperator | null {
+export function parseOperatorFrame(text: string): FromOperator | null {
   if (text.length > MAX_TEXT_BYTES) throw new Error(`a text frame of more than ${MAX_TEXT_BYTES} bytes`);
   const frame = object(requireJson(text), 'frame');
   switch (frame['type']) {
@@ -157,7 +159,7 @@ type PendingList = { readonly assign: Assign; readonly list: NonNullable<Assign[
  * Completes assignments whose list of files is too long for one frame. Such an assignment has only the size and the digest of the list.
  * The sidecar requests the list, and the operator sends it in binary frames.
  */
-export function fileLists(journal: () => Journal, requestList: (assign: Assign) => void) {
+export function createFileListReceiver(journal: () => Journal, requestList: (assign: Assign) => void) {
   let pending: PendingList | null = null;
   return {
     /** Returns the assignment with its files if they are known. Otherwise it requests the list, and returns null. */
@@ -188,5 +190,32 @@ export function fileLists(journal: () => Journal, requestList: (assign: Assign) 
     drop: () => {
       pending = null;
     },
+  };
+}
+
+const VERSION = '0.1.0';
+
+/**
+ * Builds the sidecar's first frame. It reports the journal (the persistent state), so that a new leader learns what this pod runs.
+ * `now` is monotonic, in ms.
+ * `storedCaDigest` is the sha256 of the last CA certificate that the operator sent, or null. The operator need not send that CA again.
+ */
+export function buildHello(journal: Journal, now: number, storedCaDigest: string | null): Hello {
+  const { epoch, good: lastGood, unsure, refused, booted, try: currentTry } = journal;
+  // `unsure`: the app may not run the last good files, so the sidecar reports none.
+  const running = unsure ? null : lastGood;
+  const msSince = (at: number) => Math.max(0, now - at);
+  const idOf = ({ content, revision, attempt }: NonNullable<Hello['trying']>) => ({ content, revision, attempt });
+  return {
+    type: 'hello',
+    protocol: PROTOCOL_VERSION,
+    sidecar: VERSION,
+    epoch,
+    running: running && { content: running.content, revision: running.revision, proof: running.proof, agoMs: msSince(running.at) },
+    refused: refused && { ...idOf(refused), because: refused.because, agoMs: msSince(refused.at) },
+    // The step `leave` undoes a try that a newer assignment has replaced. Such a try is not reported.
+    trying: currentTry === null || currentTry.step === 'leave' ? null : idOf(currentTry.assign),
+    booted,
+    trusts: storedCaDigest,
   };
 }

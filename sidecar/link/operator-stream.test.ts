@@ -5,10 +5,10 @@ import https from 'node:https';
 import { type AddressInfo, connect, type Socket } from 'node:net';
 import { test, type TestContext } from 'node:test';
 import { until } from '../../test/support/until.ts';
-import { hello } from './hello.ts';
+import { buildHello } from './operator-frames.ts';
 import { EMPTY_JOURNAL } from '../state/journal.ts';
 import type { FromOperator } from '../../lib/protocol/protocol.ts';
-import { type Link, session } from './operator-stream.ts';
+import { type StreamOptions, createStream } from './operator-stream.ts';
 import { testCa, type TestCa } from '../testing/certificate.ts';
 import { anAssignment, operatorDouble } from '../testing/operator-double.ts';
 
@@ -139,24 +139,24 @@ test('an operator that pings stays', async (t) => {
   assert.deepEqual(said, []);
 });
 
-async function anOperator(t: TestContext, more: Partial<Link> = {}) {
+async function anOperator(t: TestContext, more: Partial<StreamOptions> = {}) {
   const ca: TestCa = await testCa();
   const operator = await operatorDouble(ca);
   t.after(() => operator.close());
   return { operator, ...aSession(t, operator.address, () => [ca.ca], more) };
 }
 
-function aSession(t: TestContext, operator: string, ca: Link['ca'], more: Partial<Link> = {}) {
+function aSession(t: TestContext, operator: string, ca: StreamOptions['ca'], more: Partial<StreamOptions> = {}) {
   const frames: FromOperator[] = [];
   const bytes: Uint8Array[] = [];
   const said: string[] = [];
   const tokens = ['first'];
-  const link = session({
+  const link = createStream({
     operator,
     container: null,
     token: () => tokens.at(-1) ?? '',
     ca,
-    hello: () => hello(EMPTY_JOURNAL, 0, null),
+    hello: () => buildHello(EMPTY_JOURNAL, 0, null),
     onFrame: (frame) => void frames.push(frame),
     onBytes: (piece) => void bytes.push(piece),
     onLost: () => undefined,

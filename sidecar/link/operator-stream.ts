@@ -3,7 +3,7 @@
 import { isIP } from 'node:net';
 import { type ConnectionOptions, connect as connectByTls, type TLSSocket } from 'node:tls';
 import { type ClientOptions, WebSocket } from 'ws';
-import { fromOperator } from './operator-frames.ts';
+import { parseOperatorFrame } from './operator-frames.ts';
 import type { Log } from '../log/json-log.ts';
 import {
   CHUNK_BYTES,
@@ -17,14 +17,18 @@ import {
   SUBPROTOCOL,
 } from '../../lib/protocol/protocol.ts';
 import { summaryLine, errorSummary, seconds } from '../../lib/text/one-line.ts';
+import path from 'node:path';
+import { hash } from 'node:crypto';
+import { writeAtomically } from '../state/journal.ts';
+import { readOrEmpty } from '../files/folder.ts';
 
-export type Session = {
+export type OperatorStream = {
   /** Returns false if the stream is not connected. */
   send(frame: FromSidecar): boolean;
   close(): void;
 };
 
-export type Link = {
+export type StreamOptions = {
   /** HOST:PORT */
   readonly operator: string;
   /** The name of this sidecar's container. Null if the pod has only one sidecar. */
@@ -38,6 +42,7 @@ export type Link = {
   readonly onLost: () => void;
   readonly log: Log;
   readonly random: () => number;
+  /** Tests shorten these two timeouts. */
   readonly silenceMs?: number;
   readonly connectMs?: number;
 };
@@ -55,7 +60,7 @@ const SILENCE_MS = PING_MS + 20_000;
 const MIN_HEALTHY_STREAM_MS = 15_000;
 
 /** Keeps one stream to the operator open, and reconnects until `close` is called. */
-export function session(link: Link): Session {
+export function createStream(options: StreamOptions): OperatorStream {
   let socket: WebSocket | null = null;
   let reconnectTimer: NodeJS.Timeout | undefined;
   let failedTries = 0;
@@ -64,9 +69,9 @@ export function session(link: Link): Session {
 
   const dial = (): void => {
     try {
-      socket = connect(link);
+      socket = connect(options);
     } catch (error) {
-      return redialAfter(errorSummary(error), pauseBefore(failedTries++, link.random()));
+      return redialAfter(errorSummary(error), reconnectDelayMs(failedTries++, options.random()));
     }
     watchSocket(socket);
   };
@@ -74,13 +79,13 @@ export function session(link: Link): Session {
     let closeReason = '';
     let connected = false;
     let isNotLeader = false;
-    const silenceMs = link.silenceMs ?? SILENCE_MS;
+    const silenceMs = options.silenceMs ?? SILENCE_MS;
     const dialedAt = performance.now();
     let silenceTimer: NodeJS.Timeout | undefined;
     const markAlive = () => {
       silenceTimer?.refresh();
       lastLogged = '';
-      if (!connected) link.log('info', 'connected to the operator', { event: 'Connected', operator: link.operator });
+      if (!connected) options.log('info', 'connected to the operator', { event: 'Connected', operator: options.operator });
       connected = true;
     };
     current.on('open', () => {
@@ -88,7 +93,7 @@ export function session(link: Link): Session {
         closeReason = `the operator was silent for ${seconds(silenceMs)}`;
         current.terminate();
       }, silenceMs);
-      current.send(JSON.stringify(link.hello()));
+      current.send(JSON.stringify(options.hello()));
     });
     current.on('ping', markAlive);
     current.on('error', (error) => (closeReason ||= summaryLine(error.message)));
@@ -101,22 +106,22 @@ export function session(link: Link): Session {
     });
     current.on('message', (data: Buffer, isBinary) => {
       markAlive();
-      receive(link, current, data, isBinary);
+      receive(options, current, data, isBinary);
     });
     current.on('close', (code, reason) => {
       clearTimeout(silenceTimer);
       socket = null;
-      link.onLost();
+      options.onLost();
       if (performance.now() - dialedAt > MIN_HEALTHY_STREAM_MS) failedTries = 0;
       const because = summaryLine(reason.toString()) || closeReason || `closed with code ${code}`;
-      redialAfter(because, isNotLeader ? pauseForLeader(link.random()) : pauseBefore(failedTries++, link.random()));
+      redialAfter(because, isNotLeader ? notLeaderDelayMs(options.random()) : reconnectDelayMs(failedTries++, options.random()));
     });
   };
   const redialAfter = (because: string, ms: number): void => {
     if (closed) return;
     // Log each reason once, and not for each try.
     if (because !== lastLogged)
-      link.log('warn', `not connected to the operator: ${because}`, { event: 'Disconnected', operator: link.operator });
+      options.log('warn', `not connected to the operator: ${because}`, { event: 'Disconnected', operator: options.operator });
     lastLogged = because;
     reconnectTimer = setTimeout(dial, ms);
   };
@@ -136,11 +141,11 @@ export function session(link: Link): Session {
   };
 }
 
-function connect({ operator, container, token, ca, connectMs = CONNECT_MS }: Link): WebSocket {
-  const trusted = ca();
-  if (trusted.length === 0) throw new Error('no CA yet: the ConfigMap fleetreload-ca is not mounted, or not there');
+function connect({ operator, container, token, ca, connectMs = CONNECT_MS }: StreamOptions): WebSocket {
+  const trustedCas = ca();
+  if (trustedCas.length === 0) throw new Error('no CA yet: the ConfigMap fleetreload-ca is not mounted, or not there');
   return new WebSocket(`wss://${operator}${LINK_PATH}${container === null ? '' : `/${container}`}`, [SUBPROTOCOL], {
-    ca: [...trusted],
+    ca: [...trustedCas],
     headers: { authorization: `Bearer ${token()}` },
     maxPayload: Math.max(CHUNK_BYTES, MAX_TEXT_BYTES),
     maxFragments: 64,
@@ -148,7 +153,7 @@ function connect({ operator, container, token, ca, connectMs = CONNECT_MS }: Lin
     handshakeTimeout: HANDSHAKE_MS,
     minVersion: 'TLSv1.2',
     // ws always calls this function with an options object.
-    createConnection: ((options: ConnectionOptions) => connectWithin(connectMs, options)) as NonNullable<ClientOptions['createConnection']>,
+    createConnection: ((tls: ConnectionOptions) => connectWithin(connectMs, tls)) as NonNullable<ClientOptions['createConnection']>,
   });
 }
 
@@ -164,11 +169,11 @@ function connectWithin(ms: number, options: ConnectionOptions): TLSSocket {
   return socket;
 }
 
-function receive({ onFrame, onBytes, log }: Link, socket: WebSocket, data: Buffer, isBinary: boolean): void {
+function receive({ onFrame, onBytes, log }: StreamOptions, socket: WebSocket, data: Buffer, isBinary: boolean): void {
   let frame: FromOperator | null;
   try {
     if (isBinary) return onBytes(data);
-    frame = fromOperator(data.toString('utf8'));
+    frame = parseOperatorFrame(data.toString('utf8'));
   } catch (error) {
     const because = errorSummary(error);
     log('error', `a frame of the operator was not understood: ${because}`);
@@ -186,11 +191,30 @@ const EARLY_TRIES = 4;
 const NOT_LEADER_PAUSE_MS = 400;
 
 /** Exponential backoff with full jitter, in ms, so that the sidecars do not reconnect together. `random` is in [0, 1). */
-export function pauseBefore(failedTries: number, random: number): number {
+export function reconnectDelayMs(failedTries: number, random: number): number {
   return random * Math.min(MAX_BACKOFF_MS, MIN_BACKOFF_MS * 2 ** Math.max(0, failedTries - EARLY_TRIES));
 }
 
 /** The pause in ms after a connection to a replica that is not the leader. */
-export function pauseForLeader(random: number): number {
+export function notLeaderDelayMs(random: number): number {
   return NOT_LEADER_PAUSE_MS / 4 + random * NOT_LEADER_PAUSE_MS;
+}
+
+const STORED_CA_FILE = 'ca.pem';
+
+/** Returns the CAs that may sign the operator's certificate: the mounted one, and the one from an earlier stream. Either may be missing. */
+export function readTrustedCas(mountedCaFile: string, stateFolder: string): string[] {
+  const pems = [readOrEmpty(mountedCaFile), readOrEmpty(path.join(stateFolder, STORED_CA_FILE))];
+  return pems.filter((pem) => pem.includes('-----BEGIN CERTIFICATE-----'));
+}
+
+/** Stores the CA of the operator's next certificate. The kubelet may update the mounted CA too late. */
+export function storeCa(stateFolder: string, pem: string): void {
+  writeAtomically(path.join(stateFolder, STORED_CA_FILE), pem);
+}
+
+/** Returns the sha256 of the stored CA in hex, or null if there is none. */
+export function readStoredCaDigest(stateFolder: string): string | null {
+  const pem = readOrEmpty(path.join(stateFolder, STORED_CA_FILE));
+  return pem === '' ? null : hash('sha256', pem);
 }

@@ -1,3 +1,5 @@
+/** The sidecar's log. It uses no library, to keep the sidecar small. `Quote` keeps Secrets out of messages. */
+
 import type { SourcePath } from '../../lib/protocol/protocol.ts';
 
 export type Log = (
@@ -10,7 +12,7 @@ export type Log = (
 export type LogEvent = 'Connected' | 'Disconnected' | 'Assigned' | 'Applied' | 'Refused' | 'Held';
 
 /** Writes one JSON object per line. Control characters are escaped, so a message cannot add lines or control a terminal. */
-export function jsonLog(write: (line: string) => void): Log {
+export function createJsonLog(write: (line: string) => void): Log {
   return (level, msg, fields = {}) => {
     const line = JSON.stringify({ ts: new Date().toISOString(), level, msg, ...fields });
     write(`${line.replace(/[\u007f-\u009f\u2028\u2029]/g, (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`)}\n`);
@@ -24,7 +26,7 @@ export type Quote = (text: string) => string | null;
  * An app's error may contain a part of a Secret in any form, and no filter can find every form.
  * So the sidecar never quotes an app that has a Secret among its sources.
  */
-export function quoting(sources: Iterable<SourcePath>): Quote {
+export function createQuote(sources: Iterable<SourcePath>): Quote {
   const hasSecret = [...sources].some((source) => source.startsWith('secrets/'));
   return hasSecret ? () => null : (text) => text;
 }

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { quoting } from './json-log.ts';
+import { createQuote } from './json-log.ts';
 
 test('an app that has a Secret is not quoted, another one is', () => {
-  assert.equal(quoting(['configmaps/web'])('unknown key "timeot"'), 'unknown key "timeot"');
-  assert.equal(quoting(['configmaps/web', 'secrets/db'])('{"got":{"user":"x","password":"hunter2"}}'), null);
+  assert.equal(createQuote(['configmaps/web'])('unknown key "timeot"'), 'unknown key "timeot"');
+  assert.equal(createQuote(['configmaps/web', 'secrets/db'])('{"got":{"user":"x","password":"hunter2"}}'), null);
 });

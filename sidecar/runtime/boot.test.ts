@@ -3,12 +3,12 @@ import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
 import path from 'node:path';
 import { describe, test } from 'node:test';
-import { recover, bootstrap } from './boot.ts';
+import { recoverJournal, bootstrap } from './boot.ts';
 import { areInPlace, swap } from '../files/swap.ts';
-import { EMPTY_JOURNAL, type Journal, type Placed, readJournal, writeJournal } from '../state/journal.ts';
+import { EMPTY_JOURNAL, type Journal, type DiskRevision, readJournal, writeJournal } from '../state/journal.ts';
 import { aVolume, mountedSources } from '../testing/volume.ts';
 
-const journalOf = (placed: Placed): Journal => ({
+const journalOf = (placed: DiskRevision): Journal => ({
   ...EMPTY_JOURNAL,
   epoch: [3, 4],
   booted: true,
@@ -23,7 +23,7 @@ describe('after a restart', () => {
     const placed = put('r1', web('1'));
     swap(folders, placed);
     const journal = journalOf(placed);
-    assert.deepEqual(recover(journal, folders, say), journal);
+    assert.deepEqual(recoverJournal(journal, folders, say), journal);
   });
 
   for (const [title, harm, because] of [
@@ -42,7 +42,7 @@ describe('after a restart', () => {
       swap(folders, placed);
       harm(volume('configmaps/web', `${placed.folders[0]?.name}/a`));
       const said: string[] = [];
-      assert.equal(recover(journalOf(placed), folders, (line) => said.push(line)).good, null);
+      assert.equal(recoverJournal(journalOf(placed), folders, (line) => said.push(line)).good, null);
       assert.deepEqual(said, [`the last good files (r1) are not used: volume "configmaps/web": "a" ${because}`]);
       bootstrap(folders, mountedSources(t, web('stable')), new Date());
       assert.equal(read('configmaps/web', 'a'), 'stable');
@@ -53,17 +53,17 @@ describe('after a restart', () => {
     const { put, folders } = aVolume(t);
     const placed = put('r1', web('1'));
     swap(folders, put('r2', web('2')));
-    const { good, unsure } = recover(journalOf(placed), folders, say);
+    const { good, unsure } = recoverJournal(journalOf(placed), folders, say);
     assert.deepEqual([good?.revision, unsure, areInPlace(folders, placed)], ['r1', true, true]);
   });
 
   test('files without a journal may be what an app runs; a journal without files is that of a pod that ended', (t) => {
     const { put, folders } = aVolume(t);
     const placed = put('r1', web('1'));
-    assert.deepEqual(recover(journalOf(placed), folders, say), { ...EMPTY_JOURNAL, epoch: [3, 4] });
-    assert.equal(recover(null, folders, say).booted, false);
+    assert.deepEqual(recoverJournal(journalOf(placed), folders, say), { ...EMPTY_JOURNAL, epoch: [3, 4] });
+    assert.equal(recoverJournal(null, folders, say).booted, false);
     swap(folders, placed);
-    assert.equal(recover(null, folders, say).booted, true);
+    assert.equal(recoverJournal(null, folders, say).booted, true);
   });
 
   test('a journal is read as it was written, and one that is broken or of another version is none', (t) => {

@@ -6,13 +6,13 @@
 import fs from 'node:fs';
 import path from 'node:path';
 import { type Folders, findDamage, hasFiles } from '../files/volume-folders.ts';
-import { EMPTY_JOURNAL, type Journal, type Placed } from '../state/journal.ts';
+import { EMPTY_JOURNAL, type Journal, type DiskRevision } from '../state/journal.ts';
 import type { Log } from '../log/json-log.ts';
 import type { SidecarEvent } from '../decide/decide.ts';
 import { errorSummary } from '../../lib/text/one-line.ts';
 import { areInPlace, swap } from '../files/swap.ts';
 import type { SidecarState } from '../state/work.ts';
-import { isByHand, isRequired, notFound, wrongKey } from '../files/layout.ts';
+import { isByHand, isRequired, describeMissingSource, findKeyError } from '../files/layout.ts';
 import { volumesByHand } from '../files/read-volumes.ts';
 import { openFolder, eachPiece, type Folder, digestOf, sizeOf } from '../files/folder.ts';
 import { stage, discard, receive } from '../files/staging.ts';
@@ -27,7 +27,7 @@ const LOG_EVERY_MS = 60_000;
  * Compares the journal with the disk at the start, and returns the corrected journal.
  * It puts the last good files in place if no assignment was being applied. If they are damaged, it calls `warn` and forgets them.
  */
-export function recover(saved: Journal | null, folders: Folders, warn: (because: string) => void): Journal {
+export function recoverJournal(saved: Journal | null, folders: Folders, warn: (because: string) => void): Journal {
   // Files without a journal mean that a sidecar ran here before. So the app may be running.
   if (saved === null) return { ...EMPTY_JOURNAL, booted: hasFiles(folders) };
   // A journal without files means that the pod's sandbox was recreated. That emptied the in-memory volumes, and stopped the app.
@@ -47,7 +47,7 @@ export function recover(saved: Journal | null, folders: Folders, warn: (because:
 export type AwaitFilesOptions = {
   readonly folders: Folders;
   readonly bootstrapRoot: string;
-  readonly pod: () => SidecarState;
+  readonly state: () => SidecarState;
   readonly post: (event: SidecarEvent) => void;
   readonly log: Log;
 };
@@ -56,7 +56,7 @@ export type AwaitFilesOptions = {
  * Waits for the pod's first files: an assignment, or after TIMEOUT_MS the bootstrap volume.
  * The pod cannot start until one of them provides files. `because` returns the reason for the wait.
  */
-export function awaitFiles({ folders, bootstrapRoot, pod: getState, post, log }: AwaitFilesOptions): { because(): string } {
+export function awaitFiles({ folders, bootstrapRoot, state: getState, post, log }: AwaitFilesOptions): { because(): string } {
   let because = 'waiting for an assignment';
   let loggedAt = Number.NEGATIVE_INFINITY;
   const poll = (): void => {
@@ -86,7 +86,7 @@ export function awaitFiles({ folders, bootstrapRoot, pod: getState, post, log }:
  * The kubelet mounts the stable copy of each source (a ConfigMap or Secret) below `root`.
  * Throws in the kubelet's words if a required source is missing.
  */
-export function bootstrap(folders: Folders, root: string, now: Date): Placed {
+export function bootstrap(folders: Folders, root: string, now: Date): DiskRevision {
   const volumes = [...folders.values()];
   // An injected pod adds the policy's sources that no volume shows, because they count for the digest.
   const mounted = volumes.every(isByHand) ? [] : volumesByHand(root, new Set());
@@ -96,10 +96,10 @@ export function bootstrap(folders: Folders, root: string, now: Date): Placed {
   try {
     const folderByFile = new Map(opened.flatMap(({ source, folder, keys }) => keys.map((key) => [readEntry(source, folder, key), folder])));
     const files = [...folderByFile.keys()];
-    const { placed, lacking } = stage(folders, { content: contentOf(files), revision: null, files, sources }, [], now);
-    const receiver = receive(folders, placed, lacking);
+    const { placed, missingFiles } = stage(folders, { content: contentOf(files), revision: null, files, sources }, [], now);
+    const receiver = receive(folders, placed, missingFiles);
     try {
-      for (const file of lacking) eachPiece(folderByFile.get(file) as Folder, file.key, (piece) => void receiver.write(piece));
+      for (const file of missingFiles) eachPiece(folderByFile.get(file) as Folder, file.key, (piece) => void receiver.write(piece));
       swap(folders, placed);
       return placed;
     } catch (error) {
@@ -120,10 +120,10 @@ function findMount(source: SourcePath, root: string, required: boolean): Mount[]
   const data = path.join(mounted, '..data');
   // The kubelet may swap `..data` during the read, so the symlink is resolved only once.
   const resolvedPath = fs.existsSync(data) ? fs.realpathSync(data) : mounted;
-  const keys = fs.existsSync(resolvedPath) ? fs.readdirSync(resolvedPath).filter((key) => wrongKey(key) === null) : [];
+  const keys = fs.existsSync(resolvedPath) ? fs.readdirSync(resolvedPath).filter((key) => findKeyError(key) === null) : [];
   if (keys.length > 0) return [{ source, at: resolvedPath, keys }];
   if (!required) return [];
-  throw new Error(`${notFound(source)}: ${mounted} has no files`);
+  throw new Error(`${describeMissingSource(source)}: ${mounted} has no files`);
 }
 
 function readEntry(source: SourcePath, folder: Folder, key: string): FileEntry {

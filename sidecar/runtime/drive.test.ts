@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { drive } from './drive.ts';
+import { createDriver } from './drive.ts';
 import { EMPTY_JOURNAL } from '../state/journal.ts';
 import { assigned } from '../testing/fleet-of-one.ts';
 import type { Effect } from '../state/work.ts';
@@ -39,6 +39,6 @@ function aMachine() {
       did.push(`ack ${effect.ack.outcome.kind} ${effect.ack.outcome.kind === 'refused' ? effect.ack.outcome.because : ''}`);
     else did.push(effect.do === 'work' ? effect.work.kind : effect.do);
   };
-  const driver = drive({ pod: { journal: EMPTY_JOURNAL, next: null, ticket: 0 }, effects: [] }, { now: () => 0, write, run });
+  const driver = createDriver({ state: { journal: EMPTY_JOURNAL, next: null, ticket: 0 }, effects: [] }, { now: () => 0, write, run });
   return { driver, did, breaks: (now: boolean) => (broken = now) };
 }

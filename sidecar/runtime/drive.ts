@@ -3,7 +3,7 @@
  * This file saves the journal (the persistent part of the state) first, and then runs the effects. So a restarted sidecar can continue.
  */
 
-import { durable, type Journal, withoutLists } from '../state/journal.ts';
+import { toDurable, type Journal, withoutLists } from '../state/journal.ts';
 import { type SidecarEvent, step } from '../decide/decide.ts';
 import { errorSummary } from '../../lib/text/one-line.ts';
 import type { Effect, SidecarState, Decision } from '../state/work.ts';
@@ -13,7 +13,7 @@ export type Driver = {
   /** Handles the event. An event that an effect posts waits until the current event is handled. */
   post(event: SidecarEvent): void;
   /** Returns the current state. */
-  pod(): SidecarState;
+  state(): SidecarState;
 };
 
 type DriverDependencies = {
@@ -25,14 +25,14 @@ type DriverDependencies = {
 };
 
 /** Applies the initial decision, and then handles one event at a time. Throws if the first journal cannot be written. */
-export function drive(initialDecision: Decision, dependencies: DriverDependencies): Driver {
-  let state = initialDecision.pod;
+export function createDriver(initialDecision: Decision, dependencies: DriverDependencies): Driver {
+  let state = initialDecision.state;
   let lastWrittenText = '';
   let isHandlingEvents = false;
   const queue: SidecarEvent[] = [];
 
   const saveJournal = ({ journal }: SidecarState): void => {
-    const durableJournal = durable(journal);
+    const durableJournal = toDurable(journal);
     // The comparison skips the long lists of files, because the digests in the journal identify them.
     const text = withoutLists(durableJournal);
     if (text === lastWrittenText) return;
@@ -40,19 +40,19 @@ export function drive(initialDecision: Decision, dependencies: DriverDependencie
     lastWrittenText = text;
   };
   const applyDecision = (decision: Decision): void => {
-    state = decision.pod;
+    state = decision.state;
     for (const effect of decision.effects) dependencies.run(effect);
   };
   const handleEvent = (event: SidecarEvent): void => {
     const decision = step(state, event, dependencies.now());
     try {
-      saveJournal(decision.pod);
+      saveJournal(decision.state);
     } catch (error) {
       // The decision was not saved, so its effects must not run. The state machine gets the event `unwritable` instead.
       // The fallback only refuses the assignment and undoes changes, so it is safe even if it cannot be saved.
       const fallback = step(state, { kind: 'unwritable', because: errorSummary(error), lost: event }, dependencies.now());
       // The refusal that goes to the operator already reports the first write error.
-      nullIfFails(() => saveJournal(fallback.pod));
+      nullIfFails(() => saveJournal(fallback.state));
       return applyDecision(fallback);
     }
     applyDecision(decision);
@@ -67,23 +67,23 @@ export function drive(initialDecision: Decision, dependencies: DriverDependencie
 
   saveJournal(state);
   applyDecision(initialDecision);
-  return { post, pod: () => state };
+  return { post, state: () => state };
 }
 
 /**
- * For tests only: hack/images/bundle.ts removes it from releases. Kills the sidecar with SIGKILL at a failpoint.
+ * For tests only: hack/images/programs.ts removes it from releases. Kills the sidecar with SIGKILL at a failpoint.
  * A failpoint names a moment, a step and an attempt: `before swap of 2.1`, `in verify of 2.1`, `after fireBack of 2.1`, `before ack of
  * 2.1`.
  * `after` means that the work is done, but not yet in the journal.
  */
-export function dyingAt(failpoint: string): typeof drive {
+export function withFailpoint(failpoint: string): typeof createDriver {
   const killIfAt = (position: string): void => {
     if (position === failpoint) process.kill(process.pid, 'SIGKILL');
   };
   return (start: Decision, dependencies: DriverDependencies): Driver => {
     let driver: Driver | null = null;
     const describeStep = (): string => {
-      const currentTry = (driver?.pod() ?? start.pod).journal.try;
+      const currentTry = (driver?.state() ?? start.state).journal.try;
       return `${currentTry?.step} of ${currentTry?.assign.attempt}`;
     };
     const run = (effect: Effect): void => {
@@ -92,7 +92,7 @@ export function dyingAt(failpoint: string): typeof drive {
       dependencies.run(effect);
       killIfAt(`${effect.do === 'work' ? 'in' : 'after'} ${action}`);
     };
-    const inner = drive(start, { ...dependencies, run });
+    const inner = createDriver(start, { ...dependencies, run });
     driver = inner;
     const post: Driver['post'] = (event) => {
       if (event.kind === 'done') killIfAt(`after ${describeStep()}`);

@@ -4,12 +4,12 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Folders, collectGarbage, findDamage, deleteOld } from '../files/volume-folders.ts';
-import { kindOf } from '../handles/index.ts';
+import { type Folders, collectGarbage, findDamage, deleteReplacedFiles } from '../files/volume-folders.ts';
+import { runnerFor } from '../handles/index.ts';
 import { verify } from '../handles/verify.ts';
-import type { Placed, Staged } from '../state/journal.ts';
+import type { DiskRevision, StagedTry } from '../state/journal.ts';
 import { type Ack, type Assign, type FileEntry, inOrder, type AttemptStep, type StepsMs, type Want } from '../../lib/protocol/protocol.ts';
-import { quoting } from '../log/json-log.ts';
+import { createQuote } from '../log/json-log.ts';
 import { summaryLine, errorSummary, seconds } from '../../lib/text/one-line.ts';
 import { discard, stage, receive, type Receiver } from '../files/staging.ts';
 import { areInPlace, swap } from '../files/swap.ts';
@@ -34,24 +34,26 @@ export type EffectDependencies = {
 type Enclosed = NonNullable<Assign['enclosed']>;
 
 /** Runs the effects of the state machine. An error of a file or of the app becomes a failed result, and is never thrown. */
-export function effects(dependencies: EffectDependencies) {
+export function createEffectRunner(dependencies: EffectDependencies) {
   const { folders, context } = dependencies;
-  let staged: Placed | null = null;
+  /** The new files, from staging until the swap. */
+  let staged: DiskRevision | null = null;
+  /** Small files come inside the assignment, and need no transfer. */
   let enclosed: Enclosed = {};
   /** The running transfer. `isShared`: one binary frame may have bytes of several files. */
   let receiving: { readonly receiver: Receiver; readonly isShared: boolean; readonly ticket: number; silence: NodeJS.Timeout } | undefined;
   let abortController = new AbortController();
 
   const mountedSources = [...folders.values()].flatMap(({ sources }) => sources.map(({ source }) => source));
-  /** `quote` considers the sources of the volumes and of the assignment, because the app may know both. */
-  const contextFor = ({ assign, placed, isBack = false }: Staged & { readonly isBack?: boolean }): HandleContext => {
-    return { ...context, placed, isBack, quote: quoting([...mountedSources, ...assign.sources]) };
+  /** `quote` hides the app's text if any source is a Secret. The app may know the sources of the volumes and of the assignment. */
+  const contextFor = ({ assign, placed, isRollback = false }: StagedTry & { readonly isRollback?: boolean }): HandleContext => {
+    return { ...context, placed, isRollback, quote: createQuote([...mountedSources, ...assign.sources]) };
   };
-  const writeEnclosedFiles = (placed: Placed, lacking: readonly FileEntry[]): WorkResult => {
-    const receiver = receive(folders, placed, lacking);
+  const writeEnclosedFiles = (placed: DiskRevision, missingFiles: readonly FileEntry[]): WorkResult => {
+    const receiver = receive(folders, placed, missingFiles);
     try {
       let isComplete = false;
-      for (const { sha256 } of lacking) isComplete = receiver.write(Buffer.from(enclosed[sha256] ?? '', 'base64'));
+      for (const { sha256 } of missingFiles) isComplete = receiver.write(Buffer.from(enclosed[sha256] ?? '', 'base64'));
       return isComplete ? { kind: 'received' } : failed('the files in its assignment are not whole');
     } finally {
       enclosed = {};
@@ -71,49 +73,51 @@ export function effects(dependencies: EffectDependencies) {
   };
 
   /** Returns null if the work waits for files from the operator. Then `take` or the silence timer reports the result. */
-  const startWork = (ticket: number, task: Work): WorkResult | Promise<WorkResult> | null => {
-    switch (task.kind) {
+  const startWork = (ticket: number, work: Work): WorkResult | Promise<WorkResult> | null => {
+    switch (work.kind) {
       case 'stage': {
-        const { placed, lacking } = stage(folders, task.assign, task.reuse, new Date(context.wallClock()));
+        const { placed, missingFiles } = stage(folders, work.assign, work.reuse, new Date(context.wallClock()));
         staged = placed;
-        return { kind: 'staged', placed, lacking };
+        return { kind: 'staged', placed, missingFiles };
       }
       case 'receive': {
         if (staged === null) return failed('nothing is staged');
-        if (task.lacking.every(({ sha256 }) => sha256 in enclosed)) return writeEnclosedFiles(staged, task.lacking);
-        const receiver = receive(folders, staged, task.lacking);
-        receiving = { receiver, isShared: task.assign.list !== undefined, ticket, silence: startSilenceTimer() };
-        dependencies.send({ type: 'want', epoch: task.assign.epoch, files: filesToRequest(task.assign, task.lacking) });
+        if (work.missingFiles.every(({ sha256 }) => sha256 in enclosed)) return writeEnclosedFiles(staged, work.missingFiles);
+        const receiver = receive(folders, staged, work.missingFiles);
+        receiving = { receiver, isShared: work.assign.list !== undefined, ticket, silence: startSilenceTimer() };
+        dependencies.send({ type: 'want', epoch: work.assign.epoch, files: filesToRequest(work.assign, work.missingFiles) });
         return null;
       }
       case 'precheck': {
-        const { handle, containerId } = task.assign;
-        return kindOf(handle).precheck(handle, containerId, contextFor(task), task.timeoutMs, abortController.signal);
+        const { handle, containerId } = work.assign;
+        return runnerFor(handle).precheck(handle, containerId, contextFor(work), work.timeoutMs, abortController.signal);
       }
       case 'swap': {
-        const damage = task.checked ? null : findDamage(folders, task.to);
+        const damage = work.checked ? null : findDamage(folders, work.to);
         if (damage !== null) return failed(summaryLine(`its files were changed on the disk: ${damage}`, 400));
-        swap(folders, task.to);
+        swap(folders, work.to);
         staged = null;
         return sleep(DELETE_DELAY_MS).then(() => {
-          deleteOld(folders);
+          deleteReplacedFiles(folders);
           return { kind: 'swapped' } as const;
         });
       }
-      case 'fire':
-        return kindOf(task.assign.handle).fire(task.assign.handle, task.before, task.timeoutMs, abortController.signal, contextFor(task));
+      case 'fire': {
+        const { handle } = work.assign;
+        return runnerFor(handle).fire(handle, work.before, work.timeoutMs, abortController.signal, contextFor(work));
+      }
       case 'verify':
-        if (task.resumed && !areInPlace(folders, task.placed)) return failed('its files are not in place');
-        return verify(task, contextFor(task), abortController.signal);
+        if (work.resumed && !areInPlace(folders, work.placed)) return failed('its files are not in place');
+        return verify(work, contextFor(work), abortController.signal);
     }
   };
 
-  const runAndReport = async (ticket: number, task: Work): Promise<void> => {
+  const runAndReport = async (ticket: number, work: Work): Promise<void> => {
     let result: WorkResult | null;
     try {
-      result = await startWork(ticket, task);
+      result = await startWork(ticket, work);
     } catch (error) {
-      result = failed(describeFileError(error), task.kind === 'fire' || task.kind === 'verify');
+      result = failed(describeFileError(error), work.kind === 'fire' || work.kind === 'verify');
     }
     if (result !== null) dependencies.ended(ticket, result);
   };
@@ -158,10 +162,10 @@ export function effects(dependencies: EffectDependencies) {
 }
 
 /** Names the missing files. If the list of files was too long for one frame, it uses their indexes, which are shorter. */
-function filesToRequest({ list, files }: Assign, lacking: readonly FileEntry[]): Want['files'] {
-  if (list === undefined) return lacking.map(({ source, key }) => ({ source, key }));
+function filesToRequest({ list, files }: Assign, missingFiles: readonly FileEntry[]): Want['files'] {
+  if (list === undefined) return missingFiles.map(({ source, key }) => ({ source, key }));
   const indexes = new Map(inOrder(files).map((file, i) => [file, i]));
-  return lacking.flatMap((file) => indexes.get(file) ?? []);
+  return missingFiles.flatMap((file) => indexes.get(file) ?? []);
 }
 
 /** Returns `ENOSPC: no space left on device` without the rest of the message. A path below /proc/self/fd does not help a user. */

@@ -4,7 +4,7 @@ import type http from 'node:http';
 import net, { type AddressInfo } from 'node:net';
 import { test, type TestContext } from 'node:test';
 import { until } from '../../test/support/until.ts';
-import { health } from './health.ts';
+import { serveHealth } from './health.ts';
 
 const ready = () => ({ ready: true, because: '' });
 
@@ -14,7 +14,7 @@ test('a health port that is taken is said, and taken once it is free', async (t)
   const { port } = other.address() as AddressInfo;
   const { promise: listening, resolve } = Promise.withResolvers<number>();
   const because = await new Promise<string>((failed) => {
-    const server = health(port, ready, resolve, (error) => failed(error.message));
+    const server = serveHealth(port, ready, resolve, (error) => failed(error.message));
     t.after(() => server.close());
   });
   assert.match(because, /EADDRINUSE/);
@@ -41,7 +41,7 @@ test('of more than 32 connections at once the oldest is hung up on, so that the 
 
 function listen(t: TestContext): Promise<number> {
   return new Promise((resolve, reject) => {
-    const server: http.Server = health(0, ready, resolve, reject);
+    const server: http.Server = serveHealth(0, ready, resolve, reject);
     t.after(() => {
       server.closeAllConnections();
       server.close();

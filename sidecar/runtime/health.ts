@@ -3,7 +3,7 @@ import type { Socket, AddressInfo } from 'node:net';
 import type { Startup } from './startup-probe.ts';
 
 /** These limits are enough for the kubelet. They stop other clients from filling the sidecar's memory, or blocking the probe. */
-const REQUEST_TIMEOUT_MS = 2000;
+const TIMEOUT_MS = 2000;
 const MAX_CONNECTIONS = 32;
 const LISTEN_AGAIN_MS = 1000;
 
@@ -12,12 +12,8 @@ const LISTEN_AGAIN_MS = 1000;
  * GET /startup returns 200 once the app may start. Until then it returns 503 with the reason.
  * If the port is in use, the server calls `onError` and retries each second, so that the sidecar keeps running.
  */
-export function health(port: number, startup: Startup, onListening: (port: number) => void, onError: (error: Error) => void): http.Server {
-  const limits = {
-    headersTimeout: REQUEST_TIMEOUT_MS,
-    requestTimeout: REQUEST_TIMEOUT_MS,
-    connectionsCheckingInterval: REQUEST_TIMEOUT_MS / 2,
-  };
+export function serveHealth(port: number, startup: Startup, onListening: (port: number) => void, onError: (error: Error) => void) {
+  const limits = { headersTimeout: TIMEOUT_MS, requestTimeout: TIMEOUT_MS, connectionsCheckingInterval: TIMEOUT_MS / 2 };
   const server = http.createServer(limits, (request, response) => {
     const [status, text] = answer(request, startup);
     response.writeHead(status, { 'content-type': 'text/plain; charset=utf-8' }).end(`${text}\n`);

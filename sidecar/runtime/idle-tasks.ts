@@ -1,21 +1,21 @@
 /** Two tasks that run between reloads: one keeps the app in line with its files, and one frees memory. */
 
-import { kindOf } from '../handles/index.ts';
-import { type Log, quoting } from '../log/json-log.ts';
+import { runnerFor } from '../handles/index.ts';
+import { type Log, createQuote } from '../log/json-log.ts';
 import { errorSummary } from '../../lib/text/one-line.ts';
 import type { SidecarState } from '../state/work.ts';
 import type { PodContext } from '../handles/kind.ts';
 
 const KEEP_INTERVAL_MS = 2000;
 
-type KeeperOptions = { readonly pod: () => SidecarState; readonly context: PodContext; readonly log: Log };
+type KeeperOptions = { readonly state: () => SidecarState; readonly context: PodContext; readonly log: Log };
 
 /**
  * A handle is the way in which an app is reloaded. Some handles have a function `keep`, which restores state that the app has lost.
  * The keeper calls it regularly while no assignment is being applied. For example, a restarted model server must load its model again.
  * Call `start` after each ack: it sets a timer only if the handle has `keep`. `stop` cancels the current call.
  */
-export function createKeeper({ pod: getState, context, log }: KeeperOptions): { start(): void; stop(): void } {
+export function createKeeper({ state: getState, context, log }: KeeperOptions): { start(): void; stop(): void } {
   let timer: NodeJS.Timeout | undefined;
   let runningCall: AbortController | null = null;
   let lastLogged = '';
@@ -24,9 +24,10 @@ export function createKeeper({ pod: getState, context, log }: KeeperOptions): { 
     const { good: lastGood, booted, try: currentTry } = getState().journal;
     if (lastGood?.handle === undefined || !booted || currentTry !== null || runningCall !== null) return;
     const { signal } = (runningCall = new AbortController());
-    const handleContext = { ...context, placed: lastGood, isBack: true, quote: quoting(lastGood.files.map(({ source }) => source)) };
+    const quote = createQuote(lastGood.files.map(({ source }) => source));
+    const handleContext = { ...context, placed: lastGood, isRollback: true, quote };
     try {
-      const message = await kindOf(lastGood.handle).keep?.(lastGood.handle, context.now() - lastGood.at, handleContext, signal);
+      const message = await runnerFor(lastGood.handle).keep?.(lastGood.handle, context.now() - lastGood.at, handleContext, signal);
       if (message) log('info', message, { revision: lastGood.revision });
       lastLogged = '';
     } catch (error) {

@@ -1,6 +1,9 @@
+/** Both sides of the startup probe. The kubelet starts the app's container only after the probe passes, so the app always finds its files. */
+
 import fs from 'node:fs';
 import net from 'node:net';
 
+/** Says whether the app may start, and else why it must wait. */
 export type Startup = () => { readonly ready: boolean; readonly because: string };
 
 const READY = 'ready';

@@ -15,9 +15,9 @@ export type Journal = {
   /** True once the startup probe has passed. From then on the app may be running, and new files need a reload. */
   readonly booted: boolean;
   /** The last good files: the last revision that was applied. A refusal restores them. Null until the pod has files. */
-  readonly good: Good | null;
+  readonly good: LastGood | null;
   /** The good files before `good`. They stay on the disk, so a rollback needs no transfer. */
-  readonly previous: Placed | null;
+  readonly previous: DiskRevision | null;
   /** True if the app may be running other files than `good`. Then an assignment of these files reloads the app. */
   readonly unsure: boolean;
   /** The try that is running. */
@@ -31,7 +31,7 @@ export type Journal = {
 };
 
 /** One revision's files on the disk: a timestamped folder in each volume. */
-export type Placed = {
+export type DiskRevision = {
   /** The digest of all files. */
   readonly content: string;
   /** Null for files from the bootstrap volume. */
@@ -40,8 +40,8 @@ export type Placed = {
   readonly folders: readonly { readonly volume: string; readonly name: string }[];
 };
 
-/** `at` is in ms of the monotonic clock, which keeps running while the sidecar restarts. `firedAt` is wall-clock time. */
-export type Good = Placed & {
+/** The last good files. `at` is when they were applied, in ms of the monotonic clock. `firedAt` is the wall-clock time of the reload. */
+export type LastGood = DiskRevision & {
   /** How the sidecar knows that the app has these files. */
   readonly proof: Proof;
   readonly at: number;
@@ -64,32 +64,33 @@ export type Refused = {
 /** One try to apply an assignment, in its current step. Only one step runs at a time. */
 export type Try =
   | { readonly step: 'stage'; readonly assign: Assign }
-  | (Staged & { readonly step: 'receive'; readonly lacking: readonly FileEntry[] })
+  | (StagedTry & { readonly step: 'receive'; readonly missingFiles: readonly FileEntry[] })
   /** Checks that the app can be reloaded. `swapped`: the try resumed after a restart, so its files may already be in place. */
-  | (Staged & { readonly step: 'precheck'; readonly swapped: boolean; readonly since: number })
+  | (StagedTry & { readonly step: 'precheck'; readonly swapped: boolean; readonly since: number })
   /** Recorded before the swap, so the old or the new files may be in place. `absent`: the app is not running. */
-  | (Staged & { readonly step: 'swap'; readonly before: Seen | null; readonly absent?: boolean })
+  | (StagedTry & { readonly step: 'swap'; readonly before: AppProcesses | null; readonly absent?: boolean })
   /** The intent to reload the app. It is recorded before the reload. */
-  | (Staged & Reloading & { readonly step: 'fire' })
+  | (StagedTry & Reloading & { readonly step: 'fire' })
   /** `resumed`: the try resumed after a restart of the sidecar. Then it is unknown whether the app was reloaded. */
-  | (Staged & Reloading & { readonly step: 'verify'; readonly firedAt: number | null; readonly resumed: boolean })
+  | (StagedTry & Reloading & { readonly step: 'verify'; readonly firedAt: number | null; readonly resumed: boolean })
   /** After a refusal, restores the last good files. `fired`: the app must also be reloaded. */
-  | (Returning & { readonly step: 'back'; readonly fired: boolean })
-  | (Returning & { readonly step: 'precheckBack' })
+  | (FailedTry & { readonly step: 'back'; readonly fired: boolean })
+  | (FailedTry & { readonly step: 'precheckBack' })
   /** The intent to reload the app with the last good files. */
-  | (Returning & Reloading & { readonly step: 'fireBack' })
-  | (Returning & Reloading & { readonly step: 'verifyBack' })
+  | (FailedTry & Reloading & { readonly step: 'fireBack' })
+  | (FailedTry & Reloading & { readonly step: 'verifyBack' })
   /** A newer assignment came after the swap. Restores the last good files, and sends no ack. */
   | { readonly step: 'leave'; readonly assign: Assign; readonly fired: boolean };
 
-export type Staged = { readonly assign: Assign; readonly placed: Placed };
+export type StagedTry = { readonly assign: Assign; readonly placed: DiskRevision };
 /** `before`: the app's processes before the reload. `since`: when the reload began. */
-type Reloading = { readonly before: Seen | null; readonly since: number };
+type Reloading = { readonly before: AppProcesses | null; readonly since: number };
 
-export type Returning = { readonly assign: Assign; readonly because: string; readonly firedAt: number | null };
+/** A try that has failed, and returns to the last good files. `because` is the message for the operator. */
+export type FailedTry = { readonly assign: Assign; readonly because: string; readonly firedAt: number | null };
 
 /** The process that gets a signal, and its children before the signal. Pids are reused, so each has its start time too. */
-export type Seen = Process & {
+export type AppProcesses = Process & {
   readonly name: string;
   readonly workers: readonly Process[];
   /** The children that an earlier reload replaced. They may stay for days, and prove nothing about the next reload. */
@@ -112,11 +113,11 @@ export const EMPTY_JOURNAL: Journal = {
 };
 
 /** The revisions that are on the disk, newest first. */
-export function storedRevisions({ good, previous }: Journal): readonly Placed[] {
+export function storedRevisions({ good, previous }: Journal): readonly DiskRevision[] {
   return [good, previous].filter((placed) => placed !== null);
 }
 
-export function isSame(a: Process, b: Process): boolean {
+export function isSameProcess(a: Process, b: Process): boolean {
   return a.pid === b.pid && a.startTime === b.startTime;
 }
 
@@ -124,7 +125,7 @@ export function isSame(a: Process, b: Process): boolean {
  * Returns the part of the journal that must be on the disk. Steps before the swap are dropped, because the assignment comes again.
  * A step that changes nothing is stored as the step before it.
  */
-export function durable(journal: Journal): Journal {
+export function toDurable(journal: Journal): Journal {
   return { ...journal, try: journal.try === null ? null : durableTry(journal.try) };
 }
 
@@ -177,7 +178,7 @@ export function withoutLists(journal: Journal): string {
 }
 
 /** Every part of the journal that has a list of files. */
-export function revisionsIn({ good, previous, try: currentTry }: Journal): readonly Pick<Placed, 'content' | 'files'>[] {
+export function revisionsIn({ good, previous, try: currentTry }: Journal): readonly Pick<DiskRevision, 'content' | 'files'>[] {
   const staged = currentTry !== null && 'placed' in currentTry ? currentTry.placed : null;
   return [good, previous, currentTry?.assign, staged].filter((revision) => revision != null);
 }

@@ -4,7 +4,7 @@
  * Each step of a try is one piece of `Work`. To "fire" is to tell the app to reload, for example with a signal.
  */
 
-import { type Journal, type Placed, type Seen, type Try, storedRevisions } from './journal.ts';
+import { type Journal, type DiskRevision, type AppProcesses, type Try, storedRevisions, type StagedTry } from './journal.ts';
 import type { Ack, Assign, FileEntry } from '../../lib/protocol/protocol.ts';
 
 export type SidecarState = {
@@ -15,8 +15,8 @@ export type SidecarState = {
   readonly ticket: number;
 };
 
-/** The new state (`pod`), and the effects to run after that state is saved. */
-export type Decision = { readonly pod: SidecarState; readonly effects: readonly Effect[] };
+/** The new state, and the effects to run after that state is saved. */
+export type Decision = { readonly state: SidecarState; readonly effects: readonly Effect[] };
 
 export type Effect =
   | { readonly do: 'work'; readonly ticket: number; readonly work: Work }
@@ -24,24 +24,24 @@ export type Effect =
   | { readonly do: 'abandon' }
   | { readonly do: 'ack'; readonly ack: Ack }
   /** Removes the timestamped folders that are neither in `keep` nor the target of `..data`. */
-  | { readonly do: 'collect'; readonly keep: readonly Placed[] };
+  | { readonly do: 'collect'; readonly keep: readonly DiskRevision[] };
 
 /** Each piece of work ends with exactly one WorkResult, within its timeout. */
 export type Work =
-  | { readonly kind: 'stage'; readonly assign: Assign; readonly reuse: readonly Placed[] }
-  | { readonly kind: 'receive'; readonly assign: Assign; readonly lacking: readonly FileEntry[] }
-  | { readonly kind: 'precheck'; readonly assign: Assign; readonly placed: Placed; readonly isBack: boolean; readonly timeoutMs: number }
+  | { readonly kind: 'stage'; readonly assign: Assign; readonly reuse: readonly DiskRevision[] }
+  | { readonly kind: 'receive'; readonly assign: Assign; readonly missingFiles: readonly FileEntry[] }
+  | (StagedTry & { readonly kind: 'precheck'; readonly isRollback: boolean; readonly timeoutMs: number })
   /** `checked`: the digests of the files were just checked, during staging. */
-  | { readonly kind: 'swap'; readonly to: Placed; readonly checked: boolean }
+  | { readonly kind: 'swap'; readonly to: DiskRevision; readonly checked: boolean }
   | (AppWork & { readonly kind: 'fire' })
   /** `resumed` is true after a restart of the sidecar. Then the sidecar first checks that these files are in place. */
   | (AppWork & { readonly kind: 'verify'; readonly resumed: boolean });
 
 export type WorkResult =
-  | { readonly kind: 'staged'; readonly placed: Placed; readonly lacking: readonly FileEntry[] }
+  | { readonly kind: 'staged'; readonly placed: DiskRevision; readonly missingFiles: readonly FileEntry[] }
   | { readonly kind: 'received' }
   /** The precheck has passed. `before` has the processes of the app, if the reload uses a signal. */
-  | { readonly kind: 'seen'; readonly before: Seen | null }
+  | { readonly kind: 'seen'; readonly before: AppProcesses | null }
   | { readonly kind: 'swapped' }
   /** `at` is wall-clock time, for reports only. `proved`: the handle has confirmed the reload, so no `verify` is needed. */
   | { readonly kind: 'fired'; readonly at: number; readonly proved?: true }
@@ -60,7 +60,7 @@ const ROLLBACK_TIMEOUT_MS = 1500;
 
 /** A decision without effects. */
 export function stay(state: SidecarState): Decision {
-  return { pod: state, effects: [] };
+  return { state, effects: [] };
 }
 
 /** Adds effects that run before those of the decision. */
@@ -69,13 +69,13 @@ export function withEffects(first: readonly Effect[], decision: Decision): Decis
 }
 
 /** What a handle needs to reload the app, or to check it. `before` has the app's processes, if the reload uses a signal. */
-type AppWork = { readonly assign: Assign; readonly placed: Placed; readonly before: Seen | null; readonly timeoutMs: number };
+type AppWork = StagedTry & { readonly before: AppProcesses | null; readonly timeoutMs: number };
 
 /** Enters a step of a try. The work depends only on the step, so it can resume from the journal. */
 export function enter(state: SidecarState, currentTry: Try, now: number): Decision {
   const ticket = state.ticket + 1;
   const journal = { ...state.journal, try: currentTry };
-  return { pod: { ...state, ticket, journal }, effects: [{ do: 'work', ticket, work: workForStep(currentTry, journal, now) }] };
+  return { state: { ...state, ticket, journal }, effects: [{ do: 'work', ticket, work: workForStep(currentTry, journal, now) }] };
 }
 
 function workForStep(currentTry: Try, journal: Journal, now: number): Work {
@@ -85,13 +85,13 @@ function workForStep(currentTry: Try, journal: Journal, now: number): Work {
     case 'stage':
       return { kind: 'stage', assign, reuse: storedRevisions(journal) };
     case 'receive':
-      return { kind: 'receive', assign, lacking: currentTry.lacking };
+      return { kind: 'receive', assign, missingFiles: currentTry.missingFiles };
     case 'precheck': {
       const { placed } = currentTry;
-      return { kind: 'precheck', assign, placed, isBack: placed.content === journal.previous?.content, timeoutMs: assign.timeoutMs };
+      return { kind: 'precheck', assign, placed, isRollback: placed.content === journal.previous?.content, timeoutMs: assign.timeoutMs };
     }
     case 'precheckBack':
-      return { kind: 'precheck', assign, placed: lastGood, isBack: true, timeoutMs: assign.timeoutMs };
+      return { kind: 'precheck', assign, placed: lastGood, isRollback: true, timeoutMs: assign.timeoutMs };
     case 'swap':
       return { kind: 'swap', to: currentTry.placed, checked: true };
     case 'fire':
@@ -113,4 +113,4 @@ function workForStep(currentTry: Try, journal: Journal, now: number): Work {
 }
 
 /** A placeholder: the steps that go back run only if there are last good files. */
-const NO_FILES: Placed = { content: '', revision: null, files: [], folders: [] };
+const NO_FILES: DiskRevision = { content: '', revision: null, files: [], folders: [] };

@@ -1,4 +1,4 @@
-import { durable, EMPTY_JOURNAL, type Journal, type Placed } from '../state/journal.ts';
+import { toDurable, EMPTY_JOURNAL, type Journal, type DiskRevision } from '../state/journal.ts';
 import { type SidecarEvent, mayStart, resume, step } from '../decide/decide.ts';
 import type { Ack, Assign } from '../../lib/protocol/protocol.ts';
 import type { Effect, SidecarState, Decision, WorkResult, Work } from '../state/work.ts';
@@ -42,8 +42,8 @@ export function fleetOfOne(behaviour: (content: string) => Behaviour = () => 'ta
     }
   };
   const take = (next: Decision): void => {
-    pod = next.pod;
-    disk = structuredClone(durable(pod.journal));
+    pod = next.state;
+    disk = structuredClone(toDurable(pod.journal));
     for (const effect of next.effects) run(effect);
   };
   /** As boot.ts does: without a try under way, the last good is put in place. */
@@ -54,7 +54,7 @@ export function fleetOfOne(behaviour: (content: string) => Behaviour = () => 'ta
     stuck = false;
     return { ...disk, unsure: booted };
   };
-  const moveTo = ({ content, folders }: Placed, name: string | null = null): void => {
+  const moveTo = ({ content, folders }: DiskRevision, name: string | null = null): void => {
     const to = folders[0]?.name ?? '..boot';
     const isMoved = to !== folderInPlace;
     [inPlace, folderInPlace] = [content, to];
@@ -70,7 +70,7 @@ export function fleetOfOne(behaviour: (content: string) => Behaviour = () => 'ta
   const nameOf = ({ content, attempt }: Assign): string =>
     inPlace === content ? `${content} ${attempt}` : `${inPlace} after ${content} ${attempt}`;
   const post = (event: SidecarEvent): void => take(step(pod, event, now++));
-  const swapNameOf = ({ content }: Placed): string | null => {
+  const swapNameOf = ({ content }: DiskRevision): string | null => {
     const { try: t } = pod.journal;
     if (t === null) return null;
     const { assign } = t;
@@ -82,13 +82,13 @@ export function fleetOfOne(behaviour: (content: string) => Behaviour = () => 'ta
     switch (work.kind) {
       case 'stage': {
         const { assign, reuse } = work;
-        const placed: Placed = {
+        const placed: DiskRevision = {
           content: assign.content,
           revision: assign.revision,
           files: assign.files,
           folders: [{ volume: 'configmaps/web', name: `..${folder++}` }],
         };
-        return { kind: 'staged', placed, lacking: reuse.some(({ content }) => content === assign.content) ? [] : assign.files };
+        return { kind: 'staged', placed, missingFiles: reuse.some(({ content }) => content === assign.content) ? [] : assign.files };
       }
       case 'receive':
         return { kind: 'received' };
@@ -117,7 +117,7 @@ export function fleetOfOne(behaviour: (content: string) => Behaviour = () => 'ta
     fires,
     /** Kinds of work that were carried out. */
     done,
-    pod: () => pod,
+    state: () => pod,
     journal: () => pod.journal,
     inPlace: () => inPlace,
     /** The last swap failed, so the files may be others than the journal says. */

@@ -1,13 +1,13 @@
 import { Handle, handleToWire } from '../../crds/handles/handle.ts';
-import { kindOf, readHandle } from '../handles/index.ts';
-import type { Placed } from '../state/journal.ts';
+import { runnerFor, readHandle } from '../handles/index.ts';
+import type { DiskRevision } from '../state/journal.ts';
 import type { HandleContext } from '../handles/kind.ts';
 
 /** A request in the Open Inference Protocol, V2. */
 export const SAMPLE = '{"inputs":[{"name":"x","shape":[1],"datatype":"FP32","data":[0]}]}';
 
 type Around = {
-  readonly isBack?: boolean;
+  readonly isRollback?: boolean;
   readonly timeoutMs?: number;
   readonly pointer?: object;
   /** `/proc` of the pod. */
@@ -21,22 +21,22 @@ type Around = {
 export function appAt(
   port: number,
   more: object = {},
-  { isBack = false, timeoutMs = 5000, pointer = {}, proc = '/nowhere', models = '/nowhere', logins = '' }: Around = {},
+  { isRollback = false, timeoutMs = 5000, pointer = {}, proc = '/nowhere', models = '/nowhere', logins = '' }: Around = {},
 ) {
   const told = readHandle(handleToWire(Handle.parse({ model: { server: 'Triton', port, samples: [SAMPLE], ...more } })), null);
-  const kind = kindOf(told);
+  const kind = runnerFor(told);
   const { signal } = new AbortController();
-  const had: Placed[] = [];
-  const placedAt = (version: string): Placed => {
+  const had: DiskRevision[] = [];
+  const placedAt = (version: string): DiskRevision => {
     const file = { source: 'configmaps/fraud', key: 'model.json', sha256: '', bytes: 0, mode: 0o644 } as const;
     return { content: version, revision: version, files: [file], folders: [] };
   };
   const at = (version: string, text?: string): HandleContext => {
     const context = {
       placed: placedAt(version),
-      isBack,
+      isRollback,
       known: () => had,
-      read: ({ revision }: Placed) => text ?? JSON.stringify({ name: 'fraud', version: revision, ...pointer }),
+      read: ({ revision }: DiskRevision) => text ?? JSON.stringify({ name: 'fraud', version: revision, ...pointer }),
       now: () => performance.now(),
       wallClock: () => 7,
       quote: (said: string) => said,

@@ -4,11 +4,11 @@ import os from 'node:os';
 import path from 'node:path';
 import type { TestContext } from 'node:test';
 import { type Folders, createFolders } from '../files/volume-folders.ts';
-import type { Placed } from '../state/journal.ts';
+import type { DiskRevision } from '../state/journal.ts';
 import type { Volume } from '../files/layout.ts';
 import { contentOf, type FileEntry, type SourcePath } from '../../lib/protocol/protocol.ts';
 import { stage, receive } from '../files/staging.ts';
-import { volumesByHand, volumesFrom } from '../files/read-volumes.ts';
+import { volumesByHand, parseVolumes } from '../files/read-volumes.ts';
 
 export type Texts = { readonly [source in SourcePath]?: Readonly<Record<string, string | Buffer>> };
 
@@ -46,7 +46,7 @@ export function mountedSources(t: TestContext, texts: Texts): string {
 /** An injected pod's volumes; the text is FLEETRELOAD_VOLUMES. */
 export function injectedVolumes(t: TestContext, volumes: readonly object[]) {
   const root = fs.mkdtempSync(path.join(os.tmpdir(), 'sidecar-files-'));
-  const layout = volumesFrom(JSON.stringify(volumes));
+  const layout = parseVolumes(JSON.stringify(volumes));
   for (const { name } of layout) fs.mkdirSync(path.join(root, 'volumes', name), { recursive: true });
   return inVolumes(t, root, layout);
 }
@@ -68,8 +68,8 @@ function inVolumes(t: TestContext, root: string, volumes: readonly Volume[]) {
     mounts: path.join(root, 'volumes'),
     at,
     volume,
-    /** Stages, and writes what is lacking. */
-    put: (revision: string | null, texts: Texts, reuse: readonly Placed[] = []) => put(folders, revision, texts, reuse),
+    /** Stages, and writes what is missingFiles. */
+    put: (revision: string | null, texts: Texts, reuse: readonly DiskRevision[] = []) => put(folders, revision, texts, reuse),
     list: (source: string) => fs.readdirSync(at(source)).toSorted(),
     /** What the app sees of the volume, but for our names. */
     visible: (volume: string) =>
@@ -83,12 +83,12 @@ function inVolumes(t: TestContext, root: string, volumes: readonly Volume[]) {
   };
 }
 
-export function put(folders: Folders, revision: string | null, texts: Texts, reuse: readonly Placed[] = []): Placed {
+export function put(folders: Folders, revision: string | null, texts: Texts, reuse: readonly DiskRevision[] = []): DiskRevision {
   const wanted = wantedOf(revision, texts);
-  const { placed, lacking } = stage(folders, wanted, reuse, new Date('2026-11-24T22:48:33Z'));
-  const receiver = receive(folders, placed, lacking);
+  const { placed, missingFiles } = stage(folders, wanted, reuse, new Date('2026-11-24T22:48:33Z'));
+  const receiver = receive(folders, placed, missingFiles);
   try {
-    for (const { source, key } of lacking) receiver.write(Buffer.from(texts[source]?.[key] ?? ''));
+    for (const { source, key } of missingFiles) receiver.write(Buffer.from(texts[source]?.[key] ?? ''));
     return placed;
   } finally {
     receiver.close();

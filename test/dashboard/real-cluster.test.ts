@@ -10,7 +10,7 @@ import { delimiter, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { after, before } from 'node:test';
 import type { Browser, Page } from 'playwright-core';
-import { wholePlugin } from '../../hack/release/build-plugin.ts';
+import { bundlePlugin } from '../../hack/release/packages.ts';
 import { openBrowser, openTab, overflowPx, PHONE, type Tab } from '../support/browser.ts';
 import type { Fleet } from '../support/fleet.ts';
 import { kubectl, onCluster } from '../support/kubectl.ts';
@@ -29,7 +29,7 @@ const ended = new AbortController();
 let browser: Browser;
 
 before(async () => {
-  writeFileSync(join(FOLDER, 'kubectl-reload'), (await wholePlugin()).bytes, { mode: 0o755 });
+  writeFileSync(join(FOLDER, 'kubectl-reload'), (await bundlePlugin()).bytes, { mode: 0o755 });
   browser = await openBrowser();
 });
 after(async () => {

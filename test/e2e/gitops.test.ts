@@ -8,7 +8,7 @@ import { test } from 'node:test';
 import { parse, parseAllDocuments } from 'yaml';
 import type { Reload } from '../../crds/reload.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { FILE } from '../../hack/generate/argo-cd.ts';
+import { ARGO_CD_FILE } from '../../hack/generate/charts.ts';
 import { appConfig, appFleet } from '../support/app-fleet.ts';
 import { type Fleet, makeAnew } from '../support/fleet.ts';
 import { action, enabled, type Parameters, type Seen, seen } from '../support/gitops.ts';
@@ -217,9 +217,12 @@ function differences(rendered: unknown, stored: unknown, path: string): readonly
 story('argocd-cm takes the scripts up by the command of the docs', async ({ namespace }) => {
   await makeAnew(namespace);
   await kubectl(['create', 'configmap', 'argocd-cm', '-n', namespace, '--from-literal=url=https://argocd.example.com']);
-  await kubectl(['patch', 'configmap', 'argocd-cm', '-n', namespace, '--patch-file', FILE]);
+  await kubectl(['patch', 'configmap', 'argocd-cm', '-n', namespace, '--patch-file', ARGO_CD_FILE]);
   const { data } = JSON.parse(await kubectl(['get', 'configmap', 'argocd-cm', '-n', namespace, '-o', 'json'])) as { readonly data: object };
-  assert.deepEqual(data, { ...(parse(readFileSync(FILE, 'utf8')) as { readonly data: object }).data, url: 'https://argocd.example.com' });
+  assert.deepEqual(data, {
+    ...(parse(readFileSync(ARGO_CD_FILE, 'utf8')) as { readonly data: object }).data,
+    url: 'https://argocd.example.com',
+  });
 });
 
 withOnePod('when the policy goes, as a sync that prunes lets it go, its Reloads stay', async (fleet) => {

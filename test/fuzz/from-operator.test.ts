@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { fromOperator } from '../../sidecar/link/operator-frames.ts';
+import { parseOperatorFrame } from '../../sidecar/link/operator-frames.ts';
 import { EMPTY_JOURNAL } from '../../sidecar/state/journal.ts';
 import { step } from '../../sidecar/decide/decide.ts';
 import { type Assign, contentOf, type Epoch } from '../../lib/protocol/protocol.ts';
@@ -68,7 +68,7 @@ test(`of ${FRAMES} frames none crashes the sidecar, none that is malformed or la
       if (assign === null) continue;
       assertWhole(assign);
       const before = pod;
-      const { effects, pod: after } = step(pod, { kind: 'assign', assign }, 1);
+      const { effects, state: after } = step(pod, { kind: 'assign', assign }, 1);
       pod = after;
       if (isLate(assign.epoch, before.journal.epoch)) {
         assert.equal(after, before);
@@ -87,7 +87,7 @@ test(`of ${FRAMES} frames none crashes the sidecar, none that is malformed or la
 /** Null where it is no assignment. */
 function read(text: string): Assign | null {
   try {
-    const frame = fromOperator(text);
+    const frame = parseOperatorFrame(text);
     return frame?.type === 'assign' ? frame : null;
   } catch (error) {
     assert.ok(error instanceof Error);

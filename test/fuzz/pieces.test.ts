@@ -5,7 +5,7 @@ import fs from 'node:fs';
 import { test } from 'node:test';
 import { setImmediate as others } from 'node:timers/promises';
 import fc from 'fast-check';
-import { effects } from '../../sidecar/runtime/effects.ts';
+import { createEffectRunner } from '../../sidecar/runtime/effects.ts';
 import { swap } from '../../sidecar/files/swap.ts';
 import { anAssignment } from '../../sidecar/testing/operator-double.ts';
 import { aVolume } from '../../sidecar/testing/volume.ts';
@@ -48,13 +48,18 @@ test(`of ${ENOUGH} pieces of files none that is not as announced is taken, and n
       const texts = Object.fromEntries(files.map((pieces, i) => [KEYS[i] ?? '', Buffer.concat(pieces)]));
       const assign = anAssignment({ 'configmaps/web': texts });
       const results: WorkResult[] = [];
-      const does = effects({ folders: volume.folders, context: WORLD, send: () => true, ended: (_, result) => void results.push(result) });
+      const does = createEffectRunner({
+        folders: volume.folders,
+        context: WORLD,
+        send: () => true,
+        ended: (_, result) => void results.push(result),
+      });
       does.run({ do: 'work', ticket: 1, work: { kind: 'stage', assign, reuse: [] } });
       await others();
       const staged = results.pop();
       assert.ok(staged?.kind === 'staged');
-      const { placed, lacking } = staged;
-      if (lacking.length > 0) does.run({ do: 'work', ticket: 2, work: { kind: 'receive', assign, lacking } });
+      const { placed, missingFiles: lacking } = staged;
+      if (lacking.length > 0) does.run({ do: 'work', ticket: 2, work: { kind: 'receive', assign, missingFiles: lacking } });
       const sent = spoilt(
         lacking.flatMap(({ key }) => files[KEYS.findIndex((known) => known === key)] ?? []),
         wrong,
@@ -104,7 +109,7 @@ function spoilt(pieces: readonly Buffer[], wrong: Wrong): readonly Buffer[] {
 }
 
 /** Nothing here asks for it but the clock. */
-const WORLD: Omit<HandleContext, 'quote' | 'placed' | 'isBack'> = {
+const WORLD: Omit<HandleContext, 'quote' | 'placed' | 'isRollback'> = {
   proc: '/nowhere',
   self: 0,
   now: () => 0,

@@ -7,10 +7,10 @@ import https from 'node:https';
 import type { AddressInfo } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { test } from 'node:test';
-import { hello } from '../../sidecar/link/hello.ts';
+import { buildHello } from '../../sidecar/link/operator-frames.ts';
 import { EMPTY_JOURNAL } from '../../sidecar/state/journal.ts';
 import { MAX_TEXT_BYTES, SUBPROTOCOL } from '../../lib/protocol/protocol.ts';
-import { session } from '../../sidecar/link/operator-stream.ts';
+import { createStream } from '../../sidecar/link/operator-stream.ts';
 import { testCa } from '../../sidecar/testing/certificate.ts';
 import { until } from '../support/until.ts';
 import { converseOften, FRAMES } from './rounds.ts';
@@ -34,12 +34,12 @@ test(`of ${ENOUGH} frames on the wire none crashes the sidecar, what is broken e
   const heard: string[] = [];
   const said: string[] = [];
   let lost: () => unknown = () => {};
-  const its = session({
+  const its = createStream({
     operator: `127.0.0.1:${(server.address() as AddressInfo).port}`,
     container: null,
     token: () => 'token',
     ca: () => [ca.ca],
-    hello: () => hello(EMPTY_JOURNAL, 0, null),
+    hello: () => buildHello(EMPTY_JOURNAL, 0, null),
     onFrame: (frame) => void heard.push(JSON.stringify(frame)),
     onBytes: (piece) => void heard.push(Buffer.from(piece).toString()),
     onLost: () => lost(),

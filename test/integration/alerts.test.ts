@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parse, parseAllDocuments } from 'yaml';
-import { described } from '../../hack/generate/metrics-reference.ts';
+import { listMetrics } from '../../hack/generate/reference-pages.ts';
 import { onCluster } from '../support/kubectl.ts';
 import { promtool } from '../support/promtool.ts';
 import { CASES, type Case } from './alerts/cases.ts';
@@ -75,7 +75,7 @@ test('a release of another name asks for its own job, and points to where the pa
 /** Labels that Prometheus adds as it scrapes. */
 const SCRAPED = ['job', 'pod', 'instance', 'le'];
 const labelsOf = new Map(
-  described().flatMap(({ name, type, labelNames }) =>
+  listMetrics().flatMap(({ name, type, labelNames }) =>
     (type === 'histogram' ? ['_bucket', '_sum', '_count'] : ['']).map((ending) => [`${name}${ending}`, labelNames] as const),
   ),
 );

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { test } from 'node:test';
 import { createAssumeRole } from '../../external/client/aws-roles.ts';
-import { located } from '../../external/client/locate.ts';
+import { toDestination } from '../../external/client/locate.ts';
 import { aProgram } from '../../external/testing/a-program.ts';
 import { aConfig, aShop } from '../../external/testing/a-shop.ts';
 import { createAsk } from '../../lib/http/ask.ts';
@@ -55,7 +55,7 @@ test('an object of S3 is copied with the role of a ServiceAccount', async (t) =>
   const annotations = { 'eks.amazonaws.com/role-arn': 'arn:aws:iam::000000000000:role/shop', 'fleetreload.dev/send-to': AWS };
   accounts.put('serviceaccounts', 'reader', { metadata: { name: 'reader', annotations } });
   // The host of STS leads to ministack.
-  const locate = async () => located(new URL(AWS), () => true);
+  const locate = async () => toDestination(new URL(AWS), () => true);
   const { apply, shop, statuses } = aProgram(t, createAssumeRole({ kube: accounts.kube, ask: createAsk(machineClock), locate }));
   const object = { address: AWS, region: 'us-east-1', bucket: 'config', key: 'app.yaml', file: 'app.yaml' };
   apply(aConfig({ s3: { ...object, credentials: { serviceAccount: { name: 'reader' } } } }));

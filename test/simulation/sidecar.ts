@@ -1,9 +1,8 @@
 import { createHash } from 'node:crypto';
 import { STABLE } from './api.ts';
 import { revisionFor, textOfBytes } from './content.ts';
-import { type Driver, drive } from '../../sidecar/runtime/drive.ts';
-import { fromOperator } from '../../sidecar/link/operator-frames.ts';
-import { hello } from '../../sidecar/link/hello.ts';
+import { type Driver, createDriver } from '../../sidecar/runtime/drive.ts';
+import { parseOperatorFrame, buildHello } from '../../sidecar/link/operator-frames.ts';
 import { EMPTY_JOURNAL, type Journal } from '../../sidecar/state/journal.ts';
 import { mayStart, resume } from '../../sidecar/decide/decide.ts';
 import type { FromSidecar } from '../../lib/protocol/protocol.ts';
@@ -28,7 +27,7 @@ export function startSidecar(context: Context, pod: Pod): void {
   const journal = recover(context, pod);
   const sidecar: Sidecar = { startedAt: now, driver: UNBORN, inFlight: null, fate: 'lives' };
   pod.sidecar = sidecar;
-  sidecar.driver = drive(resume(journal, now), {
+  sidecar.driver = createDriver(resume(journal, now), {
     now: context.time.now,
     write: (kept) => {
       if (sidecar.fate === 'dead') return;
@@ -42,7 +41,7 @@ export function startSidecar(context: Context, pod: Pod): void {
         case 'work':
           sidecar.inFlight = { ticket: effect.ticket, work: effect.work, since: context.time.now(), answer: null };
           if (effect.work.kind === 'receive') {
-            const files = effect.work.lacking.map(({ source, key }) => ({ source, key }));
+            const files = effect.work.missingFiles.map(({ source, key }) => ({ source, key }));
             say(pod, { type: 'want', epoch: effect.work.assign.epoch, files });
           }
           return;
@@ -69,7 +68,7 @@ export function killSidecar(pod: Pod): void {
 
 export function sayHello(context: Context, pod: Pod): void {
   if (!pod.sidecar) return;
-  const frame = hello(pod.sidecar.driver.pod().journal, context.time.now(), null);
+  const frame = buildHello(pod.sidecar.driver.state().journal, context.time.now(), null);
   context.promises.greets(pod, frame);
   say(pod, frame);
 }
@@ -86,7 +85,7 @@ export function listen(context: Context, pod: Pod): void {
 
 /** A frame of the operator, be it one that was heard before. */
 export function assigned(context: Context, pod: Pod, text: string): void {
-  const frame = fromOperator(text);
+  const frame = parseOperatorFrame(text);
   if (frame?.type !== 'assign' || pod.sidecar === null) return;
   const before = pod.disk.journal;
   pod.sidecar.driver.post({ kind: 'assign', assign: frame });
@@ -102,7 +101,7 @@ function lose(pod: Pod): void {
 function take(context: Context, pod: Pod, piece: Uint8Array): void {
   const flight = pod.sidecar?.inFlight;
   if (flight?.work.kind !== 'receive') return;
-  context.promises.received(pod, createHash('sha256').update(piece).digest('hex') === flight.work.lacking[0]?.sha256);
+  context.promises.received(pod, createHash('sha256').update(piece).digest('hex') === flight.work.missingFiles[0]?.sha256);
   end(pod, { kind: 'received' });
 }
 
@@ -135,7 +134,7 @@ function recover(context: Context, pod: Pod): Journal {
 
 export function mayBootstrap(context: Context, { sidecar }: Pod): boolean {
   if (sidecar === null || context.time.now() < sidecar.startedAt + BOOT_TIMEOUT_MS) return false;
-  const { good, try: t } = sidecar.driver.pod().journal;
+  const { good, try: t } = sidecar.driver.state().journal;
   return good === null && t === null && context.api.tables.configmaps.has(STABLE);
 }
 
@@ -154,7 +153,7 @@ export function bootstrap(context: Context, pod: Pod): void {
 }
 
 export function mayBoot({ sidecar, app }: Pod): boolean {
-  return sidecar !== null && app.startedAt === null && mayStart(sidecar.driver.pod().journal);
+  return sidecar !== null && app.startedAt === null && mayStart(sidecar.driver.state().journal);
 }
 
 /** The startup probe passes, and the app's container starts. */
@@ -171,7 +170,7 @@ export function boot(context: Context, pod: Pod): void {
 export function mayRestart(context: Context, { app, disk, sidecar, managed }: Pod): boolean {
   if (app.alive || app.startedAt === null) return false;
   if (!managed) return true;
-  const journal = sidecar?.driver.pod().journal ?? (JSON.parse(disk.journal ?? '{"try":null}') as Pick<Journal, 'try'>);
+  const journal = sidecar?.driver.state().journal ?? (JSON.parse(disk.journal ?? '{"try":null}') as Pick<Journal, 'try'>);
   const step = journal.try?.step ?? 'stage';
   const isUnseen =
     sidecar === null ? ['back', 'leave'].includes(step) : !['stage', 'receive', 'precheck', 'verify', 'verifyBack'].includes(step);
@@ -182,7 +181,7 @@ const UNBORN: Driver = {
   post: () => {
     throw new Error('the sidecar has not started');
   },
-  pod: () => {
+  state: () => {
     throw new Error('the sidecar has not started');
   },
 };

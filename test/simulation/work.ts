@@ -1,4 +1,4 @@
-import type { Placed } from '../../sidecar/state/journal.ts';
+import type { DiskRevision } from '../../sidecar/state/journal.ts';
 import type { Assign } from '../../lib/protocol/protocol.ts';
 import type { WorkResult, Work } from '../../sidecar/state/work.ts';
 import { type Pod, tell } from './pod.ts';
@@ -39,8 +39,8 @@ export function resultOf(context: Context, pod: Pod): WorkResult | null {
     case 'stage': {
       const { content, revision, files } = each.assign;
       const isHere = each.reuse.some((placed) => placed.content === content);
-      const placed: Placed = { content, revision, files, folders: [{ volume: 'configmaps/web', name: `..${disk.staged++}` }] };
-      return { kind: 'staged', placed, lacking: isHere ? [] : files };
+      const placed: DiskRevision = { content, revision, files, folders: [{ volume: 'configmaps/web', name: `..${disk.staged++}` }] };
+      return { kind: 'staged', placed, missingFiles: isHere ? [] : files };
     }
     case 'receive':
       return { kind: 'failed', because: 'its files did not come within 30s', appReached: false };
@@ -91,7 +91,7 @@ function told(context: Context, pod: Pod, assign: Assign): ReturnType<typeof tel
 }
 
 /** An app that watches its files is told by what moves them, if it runs. */
-export function move(context: Context, pod: Pod, { content, folders }: Placed): void {
+export function move(context: Context, pod: Pod, { content, folders }: DiskRevision): void {
   const { disk, app } = pod;
   const folder = folders[0]?.name ?? '';
   const isMoved = disk.folder !== folder;

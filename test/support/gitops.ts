@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { parse } from 'yaml';
-import { FILE } from '../../hack/generate/argo-cd.ts';
+import { ARGO_CD_FILE } from '../../hack/generate/charts.ts';
 
 /** What GitOps tools make of an object: asked of test/cluster/go/gitops, which is built of their own libraries. */
 export type Seen = { readonly argoCd: string; readonly kstatus: string; readonly message: string };
@@ -47,7 +47,7 @@ function actionsOf(object: Thing): Actions {
 
 /** As Argo CD finds it in its ConfigMap. */
 function dataOf(what: 'health' | 'actions', { kind }: Thing): string {
-  const { data } = parse(readFileSync(FILE, 'utf8')) as { readonly data: Readonly<Record<string, string>> };
+  const { data } = parse(readFileSync(ARGO_CD_FILE, 'utf8')) as { readonly data: Readonly<Record<string, string>> };
   return data[`resource.customizations.${what}.fleetreload.dev_${kind}`] ?? '';
 }
 

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { bundle } from '../../hack/images/bundle.ts';
+import { bundle } from '../../hack/images/programs.ts';
 
 export type Ended = { readonly status: number | null; readonly stdout: string; readonly stderr: string };
 

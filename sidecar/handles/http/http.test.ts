@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { Handle, handleToWire } from '../../../crds/handles/handle.ts';
-import { kindOf, readHandle } from '../index.ts';
+import { runnerFor, readHandle } from '../index.ts';
 import type { HandleContext } from '../kind.ts';
 
 const { signal } = new AbortController();
@@ -30,7 +30,7 @@ test('an admin API that takes the config itself gets the file as the body', asyn
   t.after(() => server.close());
   const handle = aHandle((server.address() as AddressInfo).port);
 
-  assert.deepEqual(await kindOf(handle).fire(handle, null, 30_000, signal, aContext('configmaps/kong')), { kind: 'fired', at: 7 });
+  assert.deepEqual(await runnerFor(handle).fire(handle, null, 30_000, signal, aContext('configmaps/kong')), { kind: 'fired', at: 7 });
   assert.deepEqual(bodies, ['größer: configmaps/kong/kong.json']);
 });
 
@@ -40,6 +40,6 @@ for (const [sources, because] of [
 ] as const)
   test(`an edit is refused before any file is touched: ${because}`, async () => {
     const handle = aHandle(1);
-    const found = await kindOf(handle).precheck(handle, null, aContext(...sources), 1000, signal);
+    const found = await runnerFor(handle).precheck(handle, null, aContext(...sources), 1000, signal);
     assert.deepEqual(found, { kind: 'failed', because, appReached: false });
   });

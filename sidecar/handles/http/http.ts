@@ -1,11 +1,13 @@
+/** The handle `http` reloads the app with an HTTP request on the pod's loopback. */
+
 import { integer, list, object, oneOf, path, string, readAccess } from '../frame-fields.ts';
 import { errorSummary } from '../../../lib/text/one-line.ts';
 import { type HandleContext, handleRunner, readKeyText } from '../kind.ts';
-import { ask } from '../loopback.ts';
+import { askApp } from '../loopback.ts';
 import { METHODS } from '../../../crds/access.ts';
 import { failed } from '../../state/work.ts';
 
-/** Reloads the app with an HTTP request on the loopback. `precheck` runs before the files change, and `fire` sends the request. */
+/** `read` parses the operator's frame. `precheck` runs before the files change, and `fire` sends the request. */
 export const http = handleRunner({
   read: (fields) => ({
     port: integer(fields['port'], 'port', 1, 65535),
@@ -29,7 +31,7 @@ export const http = handleRunner({
     const firedAt = context.wallClock();
     const body = readBody(handle.bodyKey, context);
     if (typeof body !== 'string') return body;
-    const answer = await ask({ ...handle, body }, timeoutMs, signal, context);
+    const answer = await askApp({ ...handle, body }, timeoutMs, signal, context);
     return answer.kind === 'answer' ? { kind: 'fired', at: firedAt } : answer;
   },
 });

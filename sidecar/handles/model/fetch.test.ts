@@ -11,7 +11,7 @@ import { type TestContext, test } from 'node:test';
 import { testCa } from '../../testing/certificate.ts';
 import { appAt } from '../../testing/model-app.ts';
 import { modelServer } from '../../testing/model-server.ts';
-import { type Fetching, fetchModel, forgetModels } from './fetch.ts';
+import { type FetchSpec, fetchModel, deleteUnusedModels } from './fetch.ts';
 
 const WEIGHTS = Buffer.alloc(300_000, 'weights ');
 const CONFIG = Buffer.from('backend: "onnx"');
@@ -63,7 +63,7 @@ async function aHost(
   mkdirSync(models);
   const { port } = server.address() as AddressInfo;
   const at = `https://localhost:${port}`;
-  const fetching: Fetching = {
+  const fetching: FetchSpec = {
     volume: 'models',
     hosts: ['localhost'],
     most: 1_000_000,
@@ -71,10 +71,10 @@ async function aHost(
     auth: { type: 'Bearer', secret: 'hub' },
     bucket: null,
   };
-  const context = { models, logins, signal: new AbortController().signal, check: () => {} };
+  const context = { models, logins, signal: new AbortController().signal, throwIfStopped: () => {} };
   const has = (paths: Readonly<Record<string, string>>, bytes: Readonly<Record<string, Buffer>> = files) =>
     Object.entries(paths).map(([path, file]) => ({ path, uri: at + file, sha256: sha256(bytes[file] ?? Buffer.alloc(0)) }));
-  const fetchVersion = (version: string, paths: Readonly<Record<string, string>>, more: Partial<Fetching> = {}, bytes = files) =>
+  const fetchVersion = (version: string, paths: Readonly<Record<string, string>>, more: Partial<FetchSpec> = {}, bytes = files) =>
     fetchModel({ name: 'fraud', version, uri: null, memory: null, files: has(paths, bytes) }, { ...fetching, ...more }, context);
   return { port, at, models, logins, asked, has, fetchVersion, read: (path: string) => readFileSync(join(models, path)) };
 }
@@ -94,9 +94,9 @@ test('the files of a version come to their places, and what two versions share c
   assert.ok(host.read('fraud-2/1/model.onnx').equals(WEIGHTS));
 
   mkdirSync(join(host.models, 'fraud-0'));
-  forgetModels('fraud', ['fraud-2'], host);
+  deleteUnusedModels('fraud', ['fraud-2'], host);
   assert.deepEqual(readdirSync(host.models).toSorted(), ['.fleet-reload', 'fraud-0', 'fraud-2'], 'a folder that somebody else made stays');
-  forgetModels('fraud', [], host);
+  deleteUnusedModels('fraud', [], host);
   assert.deepEqual(readdirSync(join(host.models, '.fleet-reload')), []);
 });
 

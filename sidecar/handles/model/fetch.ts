@@ -9,17 +9,17 @@ import {
   eachName,
   type Folder,
   isFolder,
-  openBelow,
+  openSubfolder,
   openFolder,
   pathIn,
   remove,
   removeAll,
-  within,
+  inSubfolder,
   makeFolders,
-  closing,
-  alongPath,
+  closeAfter,
+  inParentFolder,
   writePiece,
-  inVolume,
+  withVolumeErrors,
 } from '../../files/folder.ts';
 import type { Access } from '../../../lib/protocol/protocol.ts';
 import { errorSummary, seconds } from '../../../lib/text/one-line.ts';
@@ -29,7 +29,7 @@ import { idOf, isVersionOf, type Model, type ModelFile } from './pointer.ts';
 import { readMountedKeys } from '../loopback.ts';
 
 /** `handle.model.fetch`, as it arrives in a frame. */
-export type Fetching = {
+export type FetchSpec = {
   /** The name of the pod's volume, for messages. */
   readonly volume: string;
   /** The hosts that files may come from, including the targets of redirects. */
@@ -45,10 +45,11 @@ export type Fetching = {
 export type FetchContext = {
   /** The folder where the volume is mounted. */
   readonly models: string;
+  /** The folder where logins and certificates are mounted. */
   readonly logins: string;
   readonly signal: AbortSignal;
   /** Throws after the timeout, or if the work was cancelled. */
-  readonly check: () => void;
+  readonly throwIfStopped: () => void;
 };
 
 /**
@@ -68,19 +69,19 @@ const { O_APPEND, O_CREAT, O_NOFOLLOW, O_NONBLOCK, O_RDWR } = fs.constants;
  * Downloads the files of a version into the volume, and returns their size in bytes. Earlier downloads are reused or resumed.
  * Nothing is written outside the volume, even if the app has created symlinks in it.
  */
-export async function fetchModel(model: Model, fetching: Fetching, context: FetchContext): Promise<number> {
-  const { volume, most: maxBytes } = fetching;
-  const root = onDisk(volume, () => openFolder(context.models));
-  onDisk(volume, () => makeFolders(root, [STORE]));
-  const store = onDisk(volume, () => openBelow(root, STORE));
+export async function fetchModel(model: Model, spec: FetchSpec, context: FetchContext): Promise<number> {
+  const { volume, most: maxBytes } = spec;
+  const root = diskOperation(volume, () => openFolder(context.models));
+  diskOperation(volume, () => makeFolders(root, [STORE]));
+  const store = diskOperation(volume, () => openSubfolder(root, STORE));
   try {
     let bytesLeft = maxBytes;
     for (const file of model.files) {
       const stored = fs.lstatSync(pathIn(store, file.sha256), { throwIfNoEntry: false });
-      const bytes = stored?.isFile() ? stored.size : await download(file, store, { ...fetching, most: bytesLeft }, context);
+      const bytes = stored?.isFile() ? stored.size : await download(file, store, { ...spec, most: bytesLeft }, context);
       bytesLeft -= bytes;
       if (bytesLeft < 0) throw new Error(`the files have more than ${maxBytes} bytes (handle.model.fetch.most)`);
-      onDisk(volume, () => link(root, store, `${idOf(model)}/${file.path}`, file.sha256));
+      diskOperation(volume, () => link(root, store, `${idOf(model)}/${file.path}`, file.sha256));
     }
     return maxBytes - bytesLeft;
   } finally {
@@ -90,11 +91,11 @@ export async function fetchModel(model: Model, fetching: Fetching, context: Fetc
 }
 
 /** Deletes the downloaded versions that are not in `keep`. Folders that the sidecar did not create stay. */
-export function forgetModels(name: string, keep: readonly string[], { models }: Pick<FetchContext, 'models'>): void {
+export function deleteUnusedModels(name: string, keep: readonly string[], { models }: Pick<FetchContext, 'models'>): void {
   const root = openFolder(models);
-  closing(root.fd, () => {
+  closeAfter(root.fd, () => {
     if (!isFolder(root, STORE)) return;
-    within(root, STORE, (store) => {
+    inSubfolder(root, STORE, (store) => {
       const names: string[] = [];
       eachName(store, (each) => names.push(each));
       for (const id of names.filter((each) => isVersionOf(name, each) && !keep.includes(each))) {
@@ -115,7 +116,7 @@ function link(root: Folder, store: Folder, path: string, sha256: string): void {
   // This marker file records that the sidecar created the version's folder, and may delete it.
   if (!isFolder(root, id)) fs.closeSync(fs.openSync(pathIn(store, id), O_RDWR | O_CREAT | O_NOFOLLOW, 0o600));
   makeFolders(root, folders);
-  alongPath(root, path, (folder, name) => {
+  inParentFolder(root, path, (folder, name) => {
     if (fs.lstatSync(pathIn(folder, name), { throwIfNoEntry: false })?.ino === fs.lstatSync(pathIn(store, sha256)).ino) return;
     remove(folder, name);
     fs.linkSync(pathIn(store, sha256), pathIn(folder, name));
@@ -123,13 +124,15 @@ function link(root: Folder, store: Folder, path: string, sha256: string): void {
 }
 
 /** Only a complete file gets its sha256 as its name. After a broken connection, the download resumes at the last byte. */
-async function download(file: ModelFile, store: Folder, fetching: Fetching, context: FetchContext): Promise<number> {
+async function download(file: ModelFile, store: Folder, spec: FetchSpec, context: FetchContext): Promise<number> {
   const part = `${file.sha256}.part`;
-  const fd = onDisk(fetching.volume, () => fs.openSync(pathIn(store, part), O_RDWR | O_CREAT | O_APPEND | O_NOFOLLOW | O_NONBLOCK, 0o644));
+  const fd = diskOperation(spec.volume, () =>
+    fs.openSync(pathIn(store, part), O_RDWR | O_CREAT | O_APPEND | O_NOFOLLOW | O_NONBLOCK, 0o644),
+  );
   try {
     const partial = await resumeDownload(fd);
-    for (let failures = 0; !(await receive(file, partial, fetching, context)); await sleep(PAUSE_MS)) {
-      context.check();
+    for (let failures = 0; !(await receive(file, partial, spec, context)); await sleep(PAUSE_MS)) {
+      context.throwIfStopped();
       failures = partial.hasProgressed ? 0 : failures + 1;
       if (failures >= MAX_FAILURES) throw new Error(`${file.path} could not be fetched: ${partial.because}`);
     }
@@ -138,7 +141,7 @@ async function download(file: ModelFile, store: Folder, fetching: Fetching, cont
       remove(store, part);
       throw new Error(`${file.path} has the sha256 ${actual} in place of ${file.sha256}: it was thrown away`);
     }
-    onDisk(fetching.volume, () => {
+    diskOperation(spec.volume, () => {
       fs.fsyncSync(fd);
       fs.renameSync(pathIn(store, part), pathIn(store, file.sha256));
     });
@@ -171,10 +174,10 @@ function restartDownload(partial: Download): void {
 }
 
 /** Returns true if the file is complete, and false if the connection failed. Throws PermanentError if a retry cannot help. */
-async function receive(file: ModelFile, partial: Download, fetching: Fetching, context: FetchContext): Promise<boolean> {
+async function receive(file: ModelFile, partial: Download, spec: FetchSpec, context: FetchContext): Promise<boolean> {
   partial.hasProgressed = false;
   try {
-    const response = await requestFile(new URL(file.uri), partial.bytes, fetching, context);
+    const response = await requestFile(new URL(file.uri), partial.bytes, spec, context);
     const { statusCode = 0, headers } = response;
     if (statusCode === 416 && partial.bytes > 0) {
       response.destroy();
@@ -188,18 +191,18 @@ async function receive(file: ModelFile, partial: Download, fetching: Fetching, c
       throw new PermanentError(`${file.path} could not be downloaded: ${hostOf(file.uri)} answered ${statusCode}`);
     }
     const isContinued = statusCode === 206 && headers['content-range']?.startsWith(`bytes ${partial.bytes}-`);
-    if (!isContinued) onDisk(fetching.volume, () => restartDownload(partial));
+    if (!isContinued) diskOperation(spec.volume, () => restartDownload(partial));
     const expected = headers['content-length'] === undefined ? null : partial.bytes + Number(headers['content-length']);
     const tooLarge = () =>
-      new PermanentError(`${file.path} is larger than the ${fetching.most} bytes that are left of handle.model.fetch.most`);
-    if (expected !== null && expected > fetching.most) {
+      new PermanentError(`${file.path} is larger than the ${spec.most} bytes that are left of handle.model.fetch.most`);
+    if (expected !== null && expected > spec.most) {
       response.destroy();
       throw tooLarge();
     }
     for await (const piece of response as AsyncIterable<Buffer>) {
-      context.check();
-      if (partial.bytes + piece.length > fetching.most) throw tooLarge();
-      onDisk(fetching.volume, () => writePiece(partial.fd, piece));
+      context.throwIfStopped();
+      if (partial.bytes + piece.length > spec.most) throw tooLarge();
+      diskOperation(spec.volume, () => writePiece(partial.fd, piece));
       partial.hash.update(piece);
       partial.bytes += piece.length;
       partial.hasProgressed = true;
@@ -207,7 +210,7 @@ async function receive(file: ModelFile, partial: Download, fetching: Fetching, c
     return expected === null || partial.bytes === expected;
   } catch (error) {
     if (error instanceof PermanentError) throw error;
-    context.check();
+    context.throwIfStopped();
     partial.because = errorSummary(error);
     return false;
   }
@@ -217,21 +220,17 @@ async function receive(file: ModelFile, partial: Download, fetching: Fetching, c
 class PermanentError extends Error {}
 
 /** Runs a file operation. A disk error is permanent, so the download is not retried. */
-function onDisk<T>(volume: string, work: () => T): T {
+function diskOperation<T>(volume: string, work: () => T): T {
   try {
-    return inVolume(volume, work);
+    return withVolumeErrors(volume, work);
   } catch (error) {
     throw new PermanentError(errorSummary(error), { cause: error });
   }
 }
 
 /** Follows redirects only to HTTPS, and only to the policy's hosts. Only the first host gets the login. */
-async function requestFile(
-  firstUrl: URL,
-  offset: number,
-  { hosts, ca, auth, bucket }: Fetching,
-  { logins, signal }: FetchContext,
-): Promise<IncomingMessage> {
+async function requestFile(firstUrl: URL, offset: number, spec: FetchSpec, { logins, signal }: FetchContext): Promise<IncomingMessage> {
+  const { hosts, ca, auth, bucket } = spec;
   const readValues = (keys: Parameters<typeof readMountedKeys>[1]) => {
     const mounted = readMountedKeys(logins, keys);
     if (typeof mounted === 'string') throw new PermanentError(mounted);

@@ -63,7 +63,7 @@ test('a version that answers otherwise than the one that serves is refused, with
 
 test('the way back asks no version to answer like the bad one', async (t) => {
   const server = await modelServer(t, { 'fraud-1': 1, 'fraud-2': 5 }, ['fraud-2']);
-  const app = appAt(server.port, { tolerance: 0 }, { isBack: true });
+  const app = appAt(server.port, { tolerance: 0 }, { isRollback: true });
   assert.deepEqual(await app.precheck('1'), { kind: 'seen', before: null });
 });
 

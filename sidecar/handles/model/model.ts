@@ -6,9 +6,9 @@
 import { boolean, type Fields, integer, list, object, oneOf, path, string, readKeyReference, readAuth } from '../frame-fields.ts';
 import { errorSummary } from '../../../lib/text/one-line.ts';
 import { handleRunner, type HandleContext } from '../kind.ts';
-import type { Fetching } from './fetch.ts';
+import type { FetchSpec } from './fetch.ts';
 import { StepError, createRun, type ModelHandle } from './run.ts';
-import { type HttpStep, type HttpSteps, STEP_NAMES, serves, stepsToProve, stepsToSwap, stepsToTidy } from './servers/server.ts';
+import { type HttpStep, type HttpSteps, STEP_NAMES, isServing, stepsToLoad, stepsToSwap, stepsToUnload } from './servers/server.ts';
 import { SERVER_NAMES } from '../../../crds/access.ts';
 import { failed } from '../../state/work.ts';
 
@@ -38,7 +38,7 @@ export const model = handleRunner({
   fire: async (handle, _before, timeoutMs, signal, context) => {
     try {
       const run = createRun(handle, timeoutMs, signal, context);
-      await run.take(stepsToSwap(run.id, await run.state()));
+      await run.runSteps(stepsToSwap(run.id, await run.state()));
       return { kind: 'fired', at: context.wallClock(), proved: true };
     } catch (error) {
       return failed(errorSummary(error), true);
@@ -48,14 +48,14 @@ export const model = handleRunner({
   keep: async (handle, sinceMs, context, signal) => {
     const run = createRun(handle, KEEP_TIMEOUT_MS, signal, context);
     const state = await run.state();
-    if (!serves(run.id, state)) {
+    if (!isServing(run.id, state)) {
       await loadAndTest(handle, KEEP_TIMEOUT_MS, signal, context);
-      await run.take(stepsToSwap(run.id, state));
+      await run.runSteps(stepsToSwap(run.id, state));
       return `serves ${run.id}`;
     }
-    const unloadSteps = sinceMs < handle.drainMs ? [] : stepsToTidy(run.id, state);
-    await run.take(unloadSteps);
-    if (unloadSteps.length > 0 && handle.fetch !== null) run.forget();
+    const unloadSteps = sinceMs < handle.drainMs ? [] : stepsToUnload(run.id, state);
+    await run.runSteps(unloadSteps);
+    if (unloadSteps.length > 0 && handle.fetch !== null) run.deleteUnusedFiles();
     return unloadSteps.length === 0 ? null : `unloaded ${unloadSteps.map(({ id }) => id).join(', ')}`;
   },
 });
@@ -74,14 +74,14 @@ async function loadAndTest(handle: ModelHandle, timeoutMs: number, signal: Abort
   const run = createRun(handle, timeoutMs, signal, context);
   const before = await run.state();
   try {
-    await run.take(stepsToProve(run.id, before, { unloadFirst: handle.unloadFirst, hasFiles: run.hasFiles }));
+    await run.runSteps(stepsToLoad(run.id, before, { unloadFirst: handle.unloadFirst, hasFiles: run.hasFiles }));
   } catch (error) {
     const others = before.loaded.filter((id) => id !== run.id);
     if (others.length === 0 || signal.aborted) throw error;
     // If this unload fails, `keep` unloads the version later.
     if (!before.loaded.includes(run.id))
       await createRun(handle, UNLOAD_TIMEOUT_MS, signal, context)
-        .take([{ do: 'unload', id: run.id }])
+        .runSteps([{ do: 'unload', id: run.id }])
         .catch(() => {});
     // The server's error comes last, because a long message is cut at its end.
     throw new StepError(`${others.join(', ')} ${handle.unloadFirst ? 'is loaded again' : 'serves on'}: ${errorSummary(error)}`);
@@ -98,7 +98,7 @@ function readSteps(fields: Fields): HttpSteps {
   return Object.fromEntries(STEP_NAMES.map((name) => [name, readStep(name)])) as HttpSteps;
 }
 
-function readFetch(fields: Fields): Fetching {
+function readFetch(fields: Fields): FetchSpec {
   return {
     volume: string(fields['volume'], 'volume', 63),
     hosts: list(fields['hosts'], 'hosts', 64).map((host) => string(host, 'host', 253)),
@@ -109,6 +109,6 @@ function readFetch(fields: Fields): Fetching {
   };
 }
 
-function readBucket({ region, secret }: Fields): Fetching['bucket'] {
+function readBucket({ region, secret }: Fields): FetchSpec['bucket'] {
   return { region: string(region, 'region', 64), secret: string(secret, 'secret', 253) };
 }

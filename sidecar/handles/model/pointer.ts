@@ -1,6 +1,8 @@
+/** Parses `model.json`, the file in the user's ConfigMap that says which version of an ML model the pods should serve. */
+
 import { parseJson, isObject } from '../../../lib/text/json.ts';
 
-/** The content of `model.json`: the model and the version that a pod should serve. */
+/** The content of `model.json`. */
 export type Model = {
   readonly name: string;
   readonly version: string;
@@ -34,16 +36,16 @@ export function isVersionOf(name: string, id: string): boolean {
 }
 
 /** Parses `model.json`. Throws an error that names the invalid field. */
-export function readPointer(text: string, key: string): Model {
+export function parseModel(text: string, key: string): Model {
   const json = parseJson(text);
   if (!isObject(json)) throw new Error(`${key} must be a JSON object such as {"name": "fraud", "version": "2"}`);
   const { name, version, uri = null, files = [], memory = null } = json;
-  const value = typeof version === 'number' ? String(version) : version;
+  const versionText = typeof version === 'number' ? String(version) : version;
   if (typeof name !== 'string' || !NAME.test(name)) throw new Error(`${key}: name must be a model's name, such as "fraud"`);
-  if (typeof value !== 'string' || !VERSION.test(value))
+  if (typeof versionText !== 'string' || !VERSION.test(versionText))
     throw new Error(`${key}: version must begin with a digit, and have only letters, digits, . and _, such as "2" or "v1.4"`);
   if (uri !== null && typeof uri !== 'string') throw new Error(`${key}: uri must be a text`);
-  return { name, version: value, uri, files: parseFiles(files, key), memory: parseMemory(memory, key) };
+  return { name, version: versionText, uri, files: parseFiles(files, key), memory: parseMemory(memory, key) };
 }
 
 const MAX_FILES = 256;

@@ -3,9 +3,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errorSummary, seconds } from '../../../lib/text/one-line.ts';
 import { type HandleContext, readKeyText } from '../kind.ts';
-import { ask } from '../loopback.ts';
-import { type Fetching, fetchModel, forgetModels } from './fetch.ts';
-import { idOf, type Model, readPointer } from './pointer.ts';
+import { askApp } from '../loopback.ts';
+import { type FetchSpec, fetchModel, deleteUnusedModels } from './fetch.ts';
+import { idOf, type Model, parseModel } from './pointer.ts';
 import { SERVERS } from './servers/index.ts';
 import type { Call, HttpSteps, Connection, Send, ServerState, ModelStep } from './servers/server.ts';
 import type { ServerName } from '../../../crds/access.ts';
@@ -19,6 +19,7 @@ import { readContainerMemory } from '../processes.ts';
 export type ModelHandle = {
   readonly server: ServerName;
   readonly port: number;
+  /** The key of the source that has `model.json`. */
   readonly key: string;
   readonly samples: readonly string[];
   /** Null: answers to samples are not compared. */
@@ -27,7 +28,7 @@ export type ModelHandle = {
   readonly unloadFirst: boolean;
   readonly grpcPort: number;
   /** Null: the server already has the files. */
-  readonly fetch: Fetching | null;
+  readonly fetch: FetchSpec | null;
   /** The requests for a server of the kind `HTTP`. */
   readonly steps: HttpSteps | null;
 };
@@ -50,9 +51,9 @@ export type Run = {
   readonly id: string;
   readonly hasFiles: boolean;
   readonly state: () => Promise<ServerState>;
-  readonly take: (steps: readonly ModelStep[]) => Promise<void>;
+  readonly runSteps: (steps: readonly ModelStep[]) => Promise<void>;
   /** Deletes the downloaded files of versions that the pod no longer uses. */
-  readonly forget: () => void;
+  readonly deleteUnusedFiles: () => void;
 };
 
 /** All requests of one run share `timeoutMs`. */
@@ -61,13 +62,15 @@ export function createRun(handle: ModelHandle, timeoutMs: number, signal: AbortS
   const model = readModel(handle.key, context);
   const id = idOf(model);
   const deadline = context.now() + timeoutMs;
+  /** The size of the downloaded files, in bytes. */
+  let fetchedBytes: number | null = null;
   const throwIfStopped = (): void => {
     if (signal.aborted) throw new StepError('cancelled: the operator sent another assignment');
     if (context.now() >= deadline) throw new StepError(`it was not done within ${seconds(timeoutMs)}`);
   };
   const send: Send = async (call) => {
     throwIfStopped();
-    const answer = await ask(toRequest(call, handle.port), deadline - context.now(), signal, context);
+    const answer = await askApp(toRequest(call, handle.port), deadline - context.now(), signal, context);
     if (answer.kind === 'answer') return parseJson(answer.body.toString('utf8')) ?? null;
     if (call.isQuestion && answer.appReached && !answer.late) return undefined;
     throw new StepError(answer.because, answer.absent);
@@ -104,7 +107,7 @@ export function createRun(handle: ModelHandle, timeoutMs: number, signal: AbortS
   /** Sends the same samples to both versions. A rollback skips the comparison, because that version has served before. */
   const compare = async (newId: string, servingId: string): Promise<void> => {
     const { samples, tolerance } = handle;
-    if (tolerance === null || context.isBack) return;
+    if (tolerance === null || context.isRollback) return;
     for (const [i, sample] of samples.entries()) {
       const oldAnswer = server.answer(await send(server.infer(servingId, sample, connection)));
       const newAnswer = server.answer(await send(server.infer(newId, sample, connection)));
@@ -123,20 +126,18 @@ export function createRun(handle: ModelHandle, timeoutMs: number, signal: AbortS
       `it takes ${needs}, and of the ${limit} of its container ${free} are free: raise the limit, or set handle.model.unloadFirst`,
     );
   };
-  const forget = () => forgetModels(model.name, [id, ...connection.known.map(idOf)], context);
-  /** The size of the downloaded files, in bytes. */
-  let fetchedBytes: number | null = null;
+  const forget = () => deleteUnusedModels(model.name, [id, ...connection.known.map(idOf)], context);
   const fetchFiles = async (): Promise<void> => {
     if (handle.fetch === null) throw new StepError(`${handle.key} has files, and the policy has no handle.model.fetch`);
     forget();
-    fetchedBytes = await fetchModel(model, handle.fetch, { ...context, signal, check: throwIfStopped });
+    fetchedBytes = await fetchModel(model, handle.fetch, { ...context, signal, throwIfStopped });
   };
   return {
     id,
     hasFiles: model.files.length > 0,
-    forget,
+    deleteUnusedFiles: forget,
     state: () => server.state(model, connection),
-    take: async (steps) => {
+    runSteps: async (steps) => {
       for (const step of steps) {
         try {
           await runStep(step);
@@ -149,7 +150,7 @@ export function createRun(handle: ModelHandle, timeoutMs: number, signal: AbortS
 }
 
 function readModel(key: string, context: Pick<HandleContext, 'placed' | 'read'>): Model {
-  return readPointer(readKeyText(key, context, 'handle.model.key'), key);
+  return parseModel(readKeyText(key, context, 'handle.model.key'), key);
 }
 
 /** Returns the models of the revisions on the disk, newest first. An unreadable file is skipped. */

@@ -8,7 +8,7 @@ import os from 'node:os';
 import path from 'node:path';
 import { before, after, test, type TestContext } from 'node:test';
 import { until } from '../../../test/support/until.ts';
-import type { Seen } from '../../state/journal.ts';
+import type { AppProcesses } from '../../state/journal.ts';
 import { listProcesses, readProcess } from '../processes.ts';
 import { findTarget, type Signal, sendSignal } from './signal.ts';
 
@@ -103,13 +103,13 @@ function look(name: string) {
   return findTarget(hup(name), null, '/proc', process.pid);
 }
 
-function seen(name: string): Seen {
+function seen(name: string): AppProcesses {
   const found = look(name);
   assert.ok(found.kind === 'seen' && found.before !== null, JSON.stringify(found));
   return found.before;
 }
 
-function send(name: string, to: Seen): string {
+function send(name: string, to: AppProcesses): string {
   const fired = sendSignal(hup(name), to, '/proc', (pid, signal) => void process.kill(pid, signal), Date.now);
   return fired.kind === 'fired' ? 'fired' : fired.because;
 }

@@ -1,8 +1,8 @@
 import { oneOf, string } from '../frame-fields.ts';
-import { type Fired, type Found, handleRunner, type HandleContext } from '../kind.ts';
+import { type FireResult, type PrecheckResult, handleRunner, type HandleContext } from '../kind.ts';
 import { isCode } from '../../files/folder.ts';
-import { type Seen, isSame } from '../../state/journal.ts';
-import { readCgroup, isQuitting, listProcesses, readProcess, type Running, readTitle } from '../processes.ts';
+import { type AppProcesses, isSameProcess } from '../../state/journal.ts';
+import { readCgroup, isQuitting, listProcesses, readProcess, type RunningProcess, readTitle } from '../processes.ts';
 import { SIGNALS } from '../../../crds/access.ts';
 import { failed } from '../../state/work.ts';
 
@@ -30,13 +30,18 @@ export type Signal = {
 };
 
 /** Finds the process that gets the signal, and its children. Without a container name, only the process name counts. */
-export function findTarget({ process: wanted, container }: Signal, containerId: string | null, proc: string, ownPid: number): Found {
+export function findTarget(
+  { process: wanted, container }: Signal,
+  containerId: string | null,
+  proc: string,
+  ownPid: number,
+): PrecheckResult {
   // A process with the same name in another container must not get the signal.
   if (container !== null && containerId === null) return failed(`container ${container} does not run`, false, true);
   const name = wanted.slice(0, COMM_LENGTH);
   const all = listProcesses(proc);
   const byPid = new Map(all.map((each) => [each.pid, each]));
-  const isInContainer = ({ pid }: Running) => containerId === null || readCgroup(proc, pid).includes(containerId);
+  const isInContainer = ({ pid }: RunningProcess) => containerId === null || readCgroup(proc, pid).includes(containerId);
   const matching = all.filter((each) => each.name === name && each.pid !== ownPid && isInContainer(each));
   // A master is a process whose parent has another name. Its children are its workers.
   const masters = matching.filter((each) => each.pid !== 1 && byPid.get(each.parent)?.name !== name);
@@ -55,6 +60,7 @@ export function findTarget({ process: wanted, container }: Signal, containerId: 
   // If some children have the master's name, the other children are helpers and not workers.
   const sameName = children.some((child) => child.name === name);
   const workerProcesses = children.filter((child) => !sameName || child.name === name);
+  // A worker that is shutting down after an earlier reload counts as draining.
   const [draining = [], workers = []] = [true, false].map((quitting) =>
     workerProcesses.filter(({ pid }) => isQuitting(readTitle(proc, pid)) === quitting).map(({ pid, startTime }) => ({ pid, startTime })),
   );
@@ -64,14 +70,14 @@ export function findTarget({ process: wanted, container }: Signal, containerId: 
 /** Sends the signal, if the process is still the one that `findTarget` found. `kill` is process.kill. */
 export function sendSignal(
   { signal, container }: Signal,
-  target: Seen,
+  target: AppProcesses,
   proc: string,
   kill: HandleContext['kill'],
   now: () => number,
-): Fired {
+): FireResult {
   const { pid, name } = target;
   const current = readProcess(proc, pid);
-  if (pid <= 1 || current === null || !isSame(current, target)) return failed(`${name} ${pid} was gone before ${signal} was sent`);
+  if (pid <= 1 || current === null || !isSameProcess(current, target)) return failed(`${name} ${pid} was gone before ${signal} was sent`);
   try {
     kill(pid, signal);
     return { kind: 'fired', at: now() };
@@ -89,6 +95,6 @@ export function sendSignal(
 const COMM_LENGTH = 15;
 const SHARE_ADVICE = 'set shareProcessNamespace: true in the pod';
 
-function byAge(a: Running, b: Running): number {
+function byAge(a: RunningProcess, b: RunningProcess): number {
   return Number(a.startTime) - Number(b.startTime) || a.pid - b.pid;
 }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { describe, test } from 'node:test';
-import type { Seen } from '../../state/journal.ts';
+import type { AppProcesses } from '../../state/journal.ts';
 import { addProcess, aProc, type MadeUp, removeProcess } from '../../testing/proc.ts';
 import { readProcess } from '../processes.ts';
 import { findTarget, type Signal, sendSignal } from './signal.ts';
@@ -134,7 +134,7 @@ describe('the process that a signal is for', () => {
 });
 
 describe('a signal', () => {
-  const seen: Seen = { pid: 7, startTime: '7', name: 'nginx', workers: [], draining: [], sameName: false };
+  const seen: AppProcesses = { pid: 7, startTime: '7', name: 'nginx', workers: [], draining: [], sameName: false };
   const failing = (code: string) => () => {
     throw Object.assign(new Error(code), { code });
   };
@@ -160,7 +160,7 @@ describe('a signal', () => {
   test('goes to nobody who took over the pid, and not to process 1', (t) => {
     const proc = aProc(t, [pause, { pid: 7, comm: 'nginx', start: 99 }]);
     const sent: number[] = [];
-    const send = (to: Seen) => sendSignal(hup('nginx'), to, proc, (pid) => void sent.push(pid), Date.now);
+    const send = (to: AppProcesses) => sendSignal(hup('nginx'), to, proc, (pid) => void sent.push(pid), Date.now);
     assert.deepEqual(send(seen), { kind: 'failed', because: 'nginx 7 was gone before SIGHUP was sent', appReached: false });
     assert.equal(send({ ...seen, pid: 1, startTime: '1' }).kind, 'failed');
     removeProcess(proc, 7);

@@ -69,7 +69,7 @@ function isForward(status: ReloadPolicyStatus, before: Report | undefined, { rev
 
 /** It is told of what it was asked for, and not on the way back: by the handle, or by the swap where it watches its files. */
 export function isToldForward({ sidecar }: Pod): boolean {
-  const step = sidecar?.driver.pod().journal.try?.step;
+  const step = sidecar?.driver.state().journal.try?.step;
   return step === 'fire' || step === 'swap';
 }
 

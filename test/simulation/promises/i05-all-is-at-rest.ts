@@ -32,7 +32,7 @@ export function allIsAtRest({ context: contextOf, broken, check, textOf, content
 
   function settled(pod: Pod, { stableRevision, candidateRevision, phase, message }: ReloadPolicyStatus): void {
     const { name, uid, disk, app, sidecar } = pod;
-    const journal = sidecar?.driver.pod().journal;
+    const journal = sidecar?.driver.state().journal;
     if (stableRevision === undefined || !journal) return;
     const wanted = [contentOf(stableRevision), contentOf(candidateRevision)];
     const report = contextOf().leader?.roster.report(uid);

@@ -8,7 +8,7 @@ export function appsRunOn({ context: contextOf, check, textOf }: Judge): Partial
     alone: () => {
       for (const { name, app, sidecar, disk, managed } of contextOf().pods.values()) {
         if (!managed || disk.inPlace === null) continue;
-        const { good, booted } = sidecar?.driver.pod().journal ?? { good: null, booted: false };
+        const { good, booted } = sidecar?.driver.state().journal ?? { good: null, booted: false };
         const text = textOf(disk.inPlace);
         check(
           'without an operator, pods start on the last good (I12)',

@@ -29,7 +29,7 @@ export function claimsAreProved({ context: contextOf, check, note, textOf, conte
       const { pods, leader, api } = contextOf();
       if (policyIn(api) === undefined) return;
       for (const { name, uid, app, sidecar, stopped, disk } of pods.values()) {
-        const journal = sidecar?.driver.pod().journal;
+        const journal = sidecar?.driver.state().journal;
         if (app.startedAt === null || journal === undefined || stopped) continue;
         const knows = leader?.roster.report(uid)?.running?.content ?? null;
         check(

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { listening } from '../../../testing/listening.ts';
 import { appAt } from '../../../testing/model-app.ts';
-import { filled } from './http.ts';
+import { fillPlaceholders } from './index.ts';
 
 const STEPS = {
   ready: { path: '/{{name}}/{{version}}' },
@@ -72,7 +72,7 @@ test('each step is the request that the policy says', async (t) => {
 
 test('what model.json says stays inside its place in a path and in a body', () => {
   const model = { name: 'fraud', version: '2', uri: '"}/../?x=1', files: [], memory: null };
-  const { path, body } = filled({ method: 'POST', path: '/load/{{uri}}', body: '{"from":"{{uri}}"}' }, model);
+  const { path, body } = fillPlaceholders({ method: 'POST', path: '/load/{{uri}}', body: '{"from":"{{uri}}"}' }, model);
   assert.equal(path, '/load/%22%7D%2F..%2F%3Fx%3D1');
   assert.deepEqual(JSON.parse(typeof body === 'string' ? body : ''), { from: '"}/../?x=1' });
 });

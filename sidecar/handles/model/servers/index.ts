@@ -1,9 +1,13 @@
-import { Http } from './http.ts';
-import { RayServe } from './ray-serve.ts';
+/**
+ * The requests for each kind of ML model server: how to list, load, swap and unload the versions of a model.
+ * An `id` names one version on the server, such as `fraud-2`. To swap is to send the clients to that version.
+ */
+
 import { TensorFlow } from './tensorflow.ts';
 import type { ServerName } from '../../../../crds/access.ts';
-import { type ModelServer, records, record } from './server.ts';
-import { isVersionOf } from '../pointer.ts';
+import { type ModelServer, records, record, type Call, type HttpStep, type Connection, type HttpSteps, textIn } from './server.ts';
+import { isVersionOf, idOf, type Model } from '../pointer.ts';
+import type { Fields } from '../../frame-fields.ts';
 
 /** The repository API of the Open Inference Protocol, V2: MLServer, KServe's runtimes, and Triton. */
 const V2: ModelServer = {
@@ -34,7 +38,7 @@ const Triton: ModelServer = {
   },
   swap: async (id, { name }, { send }) => {
     const config = record(await send({ method: 'GET', path: `/v2/models/${id}/config` }));
-    const alias = aliasOf(id, name, config);
+    const alias = buildEnsemble(id, name, config);
     // With a file in the request, Triton uses only this config, and does not search for a folder of that name.
     const parameters = { config: JSON.stringify(alias), 'file:1/alias': '' };
     return send({ method: 'POST', path: `/v2/repository/models/${name}/load`, body: { parameters } });
@@ -42,20 +46,14 @@ const Triton: ModelServer = {
 };
 
 /** Builds the config of an ensemble that forwards each request to the version `id`. */
-export function aliasOf(id: string, name: string, config: Readonly<Record<string, unknown>>) {
+function buildEnsemble(id: string, name: string, config: Readonly<Record<string, unknown>>) {
   const tensors = (kind: 'input' | 'output') =>
     records(config[kind]).map((each) => ({ name: String(each['name']), data_type: each['data_type'], dims: each['dims'] }));
   const [input, output] = [tensors('input'), tensors('output')];
   const identityMap = (each: typeof input) => Object.fromEntries(each.map((tensor) => [tensor.name, tensor.name]));
   const step = { model_name: id, model_version: -1, input_map: identityMap(input), output_map: identityMap(output) };
-  return {
-    name,
-    platform: 'ensemble',
-    max_batch_size: config['max_batch_size'] ?? 0,
-    input,
-    output,
-    ensemble_scheduling: { step: [step] },
-  };
+  const max_batch_size = config['max_batch_size'] ?? 0;
+  return { name, platform: 'ensemble', max_batch_size, input, output, ensemble_scheduling: { step: [step] } };
 }
 
 /**
@@ -80,5 +78,112 @@ const Vllm: ModelServer = {
   unload: (id, _model, { send }) => send({ method: 'POST', path: '/v1/unload_lora_adapter', body: { lora_name: id } }),
 };
 
+/** A custom server. The policy defines a request for each step, with the placeholders `{{name}}`, `{{version}}` and `{{uri}}`. */
+export const CustomHttp: ModelServer = {
+  state: async (model, connection) => {
+    const versions = [model, ...connection.known.filter(({ name }) => name === model.name)];
+    const loaded = new Set<string>();
+    for (const version of versions) if (!loaded.has(idOf(version)) && (await isReady(version, connection))) loaded.add(idOf(version));
+    // There is no request that tells which version is serving.
+    return { loaded: [...loaded], ...(connection.steps?.swap ? { serving: null, isSwapSilent: true } : { serving: undefined }) };
+  },
+  load: async (_id, model, connection) => {
+    await connection.send(createCall('load', model, connection));
+    while (!(await isReady(model, connection))) await connection.pause();
+  },
+  swap: async (_id, model, connection) => connection.send(createCall('swap', model, connection)),
+  infer: (id, sample, connection) => ({ ...createCall('infer', modelIn(id, connection), connection), body: sample }),
+  answer: (body) => body,
+  unload: async (id, _model, connection) =>
+    connection.steps?.unload ? await connection.send(createCall('unload', modelIn(id, connection), connection)) : null,
+};
+
+async function isReady(model: Model, connection: Connection): Promise<boolean> {
+  return (await connection.send({ ...createCall('ready', model, connection), isQuestion: true })) !== undefined;
+}
+
+/** Finds the model for an id such as `fraud-2`. For an unknown id, it takes the name and the version from the id. */
+function modelIn(id: string, { known }: Pick<Connection, 'known'>): Model {
+  const found = known.find((model) => idOf(model) === id);
+  if (found !== undefined) return found;
+  const dashIndex = id.lastIndexOf('-');
+  const name = id.slice(0, dashIndex);
+  return { name, version: isVersionOf(name, id) ? id.slice(dashIndex + 1) : '', uri: null, files: [], memory: null };
+}
+
+function createCall(step: keyof HttpSteps, model: Model, { steps }: Pick<Connection, 'steps'>): Call {
+  const template = steps?.[step];
+  if (!template) throw new Error(`the policy has no handle.model.steps.${step}`);
+  return fillPlaceholders(template, model);
+}
+
+/** Fills the placeholders. Values are URL-encoded in the path, and JSON-escaped in the body. */
+export function fillPlaceholders({ method, path, body }: HttpStep, { name, version, uri }: Model): Call {
+  const values: Readonly<Record<string, string>> = { name, version, uri: uri ?? '' };
+  const withValues = (template: string, escape: (value: string) => string) =>
+    template.replace(/\{\{(name|version|uri)\}\}/g, (_, field: string) => escape(values[field] ?? ''));
+  const text = body === null ? undefined : withValues(body, (value) => JSON.stringify(value).slice(1, -1));
+  return { method, path: withValues(path, encodeURIComponent), body: text };
+}
+
+const RAY_APPLICATIONS = '/api/serve/applications/';
+
+/**
+ * Ray Serve. The deployment with the model's name gets `version` and `uri` in its `user_config`, and its replicas `reconfigure` one after
+ * the other. So only one version is loaded at a time.
+ * All applications must have been deployed from a config.
+ */
+export const RayServe: ModelServer = {
+  state: async (model, connection) => {
+    const { deployment } = await fetchDeployment(model, connection);
+    const { version } = record(record(deployment['deployment_config'])['user_config']);
+    const serving = version === undefined ? null : idOf({ name: model.name, version: textIn(version) });
+    return { loaded: serving === null ? [] : [serving], serving, isOneAtATime: true };
+  },
+  // `swap` also loads the new version and drops the old one, so `load` and `unload` do nothing.
+  load: async () => {},
+  swap: async (id, model, connection) => {
+    const { details } = await fetchDeployment(model, connection);
+    await connection.send({ method: 'PUT', path: RAY_APPLICATIONS, body: withVersion(details, model) });
+    for (;;) {
+      const { application, deployment } = await fetchDeployment(model, connection);
+      const { version } = record(record(deployment['deployment_config'])['user_config']);
+      const failed = [application, deployment].find(({ status }) => status === 'DEPLOY_FAILED' || status === 'UNHEALTHY');
+      if (failed !== undefined) throw new Error(`Ray Serve says ${textIn(failed['status'])} of ${id}: ${textIn(failed['message'])}`);
+      if (application['status'] === 'RUNNING' && deployment['status'] === 'HEALTHY' && textIn(version) === model.version) return;
+      await connection.pause();
+    }
+  },
+  infer: () => ({ method: 'GET', path: '/' }),
+  answer: (details) => details,
+  unload: async () => {},
+};
+
+async function fetchDeployment({ name }: Model, { send }: Connection): Promise<Record<'details' | 'application' | 'deployment', Fields>> {
+  const details = record(await send({ method: 'GET', path: RAY_APPLICATIONS }));
+  for (const application of Object.values(record(details['applications'])).map(record)) {
+    const deployment = record(application['deployments'])[name];
+    if (deployment !== undefined) return { details, application, deployment: record(deployment) };
+  }
+  throw new Error(`Ray Serve has no deployment ${name}`);
+}
+
+/** Builds the complete config, because Ray Serve deletes whatever a PUT leaves out. */
+function withVersion(details: Fields, { name, version, uri }: Model): Fields {
+  const applications = Object.values(record(details['applications'])).map((each) => {
+    const application = record(each);
+    const config = application['deployed_app_config'];
+    if (!config) throw new Error(`application ${textIn(application['name'])} was not deployed from a config, and would be taken away`);
+    const others = records(record(config)['deployments']).filter((deployment) => deployment['name'] !== name);
+    if (record(application['deployments'])[name] === undefined) return config;
+    const modelDeployment = record(records(record(config)['deployments']).find((deployment) => deployment['name'] === name));
+    const user_config = { ...record(modelDeployment['user_config']), version, ...(uri !== null && { uri }) };
+    return { ...record(config), deployments: [...others, { ...modelDeployment, name, user_config }] };
+  });
+  // JSON leaves out the options that are undefined.
+  const { proxy_location, http_options, grpc_options } = details;
+  return { proxy_location, http_options, grpc_options, applications };
+}
+
 /** The protocols of model servers. A new one needs an entry here, and its name in crds/access.ts. */
-export const SERVERS = { Triton, V2, vLLM: Vllm, TensorFlow, RayServe, HTTP: Http } as const satisfies Record<ServerName, unknown>;
+export const SERVERS = { Triton, V2, vLLM: Vllm, TensorFlow, RayServe, HTTP: CustomHttp } as const satisfies Record<ServerName, unknown>;

@@ -87,22 +87,15 @@ type LoadOptions = {
 };
 
 /** The steps that load and test a version. Other versions keep serving, unless `unloadFirst` is set. */
-export function stepsToProve(
-  id: string,
-  { loaded, serving, isOneAtATime }: ServerState,
-  { unloadFirst, hasFiles }: LoadOptions,
-): readonly ModelStep[] {
+export function stepsToLoad(id: string, state: ServerState, { unloadFirst, hasFiles }: LoadOptions): readonly ModelStep[] {
+  const { loaded, serving, isOneAtATime } = state;
   if (loaded.includes(id)) return isOneAtATime ? [] : [{ do: 'warm up', id }];
   const fetchSteps: readonly ModelStep[] = hasFiles ? [{ do: 'fetch', id }] : [];
   if (isOneAtATime) return fetchSteps;
-  if (unloadFirst) return [...fetchSteps, ...stepsToTidy(id, { loaded }), { do: 'load', id }, { do: 'warm up', id }];
+  if (unloadFirst) return [...fetchSteps, ...stepsToUnload(id, { loaded }), { do: 'load', id }, { do: 'warm up', id }];
   const baseline = loaded.find((each) => each === serving) ?? loaded.at(-1);
-  const testSteps: readonly ModelStep[] = [
-    { do: 'load', id },
-    { do: 'warm up', id },
-    ...(baseline === undefined ? [] : [{ do: 'compare', id, to: baseline } as const]),
-  ];
-  return [...fetchSteps, { do: 'measure', id }, ...testSteps];
+  const compareSteps: readonly ModelStep[] = baseline === undefined ? [] : [{ do: 'compare', id, to: baseline }];
+  return [...fetchSteps, { do: 'measure', id }, { do: 'load', id }, { do: 'warm up', id }, ...compareSteps];
 }
 
 /** The steps that send the clients to this version. */
@@ -111,11 +104,11 @@ export function stepsToSwap(id: string, { serving }: ServerState): readonly Mode
 }
 
 /** The steps that unload all other versions. */
-export function stepsToTidy(id: string, { loaded }: Pick<ServerState, 'loaded'>): readonly ModelStep[] {
+export function stepsToUnload(id: string, { loaded }: Pick<ServerState, 'loaded'>): readonly ModelStep[] {
   return loaded.filter((each) => each !== id).map((each) => ({ do: 'unload', id: each }));
 }
 
 /** True if the version is loaded, and needs no swap. */
-export function serves(id: string, state: ServerState): boolean {
+export function isServing(id: string, state: ServerState): boolean {
   return state.loaded.includes(id) && (state.isSwapSilent === true || stepsToSwap(id, state).length === 0);
 }

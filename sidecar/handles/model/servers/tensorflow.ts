@@ -1,3 +1,8 @@
+/**
+ * The requests for TensorFlow Serving. Its config can be changed only by gRPC, so this file has a minimal gRPC client.
+ * An `id` names one version of a model, such as `fraud-2`.
+ */
+
 import { idOf, type Model } from '../pointer.ts';
 import { type Connection, record, records, type ModelServer, textIn } from './server.ts';
 import { seconds, errorSummary, summaryLine } from '../../../../lib/text/one-line.ts';

@@ -1,8 +1,14 @@
+/**
+ * What the model demo needs: the ConfigMap with `model.json`, its policy, the Triton servers, and a host for the models' files.
+ * Triton is mounted from this machine.
+ */
+
 import { readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import type { Host } from './files.ts';
-
-/** The demo's manifests: the ConfigMap with `model.json`, its policy, and the Triton servers. Triton is mounted from this machine. */
+import { createHash } from 'node:crypto';
+import { createServer } from 'node:https';
+import { testCa } from '../../../sidecar/testing/certificate.ts';
+import { tritonFiles } from '../../../test/models/servers.ts';
 
 export const NAMESPACE = 'scoring';
 export const PORT = 8000;
@@ -10,23 +16,21 @@ export const PORT = 8000;
 export const SAMPLE = '{"inputs":[{"name":"x","shape":[1],"datatype":"FP32","data":[0]}]}';
 const LABELS = { app: 'fraud' };
 
+const metadata = (name: string) => ({ name, namespace: NAMESPACE });
+
+/** The ConfigMap that names the version to serve. */
 export function pointerTo(version: string, { pointer }: Host): object {
-  return {
-    apiVersion: 'v1',
-    kind: 'ConfigMap',
-    metadata: { name: 'fraud-model', namespace: NAMESPACE },
-    data: { 'model.json': pointer(version) },
-  };
+  return { apiVersion: 'v1', kind: 'ConfigMap', metadata: metadata('fraud-model'), data: { 'model.json': pointer(version) } };
 }
 
 export function policyFor(address: string, { ca }: Host): readonly object[] {
   const fetch = { volume: 'models', hosts: [address], ca: { configMap: { name: 'models-ca' } } };
   return [
-    { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'models-ca', namespace: NAMESPACE }, data: { 'ca.crt': ca } },
+    { apiVersion: 'v1', kind: 'ConfigMap', metadata: metadata('models-ca'), data: { 'ca.crt': ca } },
     {
       apiVersion: 'fleetreload.dev/v1alpha1',
       kind: 'ReloadPolicy',
-      metadata: { name: 'fraud', namespace: NAMESPACE },
+      metadata: metadata('fraud'),
       spec: {
         sources: [{ configMap: { name: 'fraud-model' } }],
         targets: { selector: { matchLabels: LABELS } },
@@ -52,6 +56,7 @@ export function servers(tritonFolder: string, replicas: number): readonly object
   // The virtual environment may use another Python than the system's.
   const [, home = '/usr/bin'] = /^home = (.*)$/m.exec(readFileSync(join(tritonFolder, 'pyvenv.cfg'), 'utf8')) ?? [];
   const pythonPrefix = dirname(home);
+  // Each entry is [path on this machine, path in the container].
   const hostMounts = {
     usr: ['/usr', '/usr'],
     lib: ['/usr/lib', '/lib'],
@@ -59,10 +64,8 @@ export function servers(tritonFolder: string, replicas: number): readonly object
     triton: [tritonFolder, '/triton'],
     ...(pythonPrefix !== '/usr' && { python: [pythonPrefix, pythonPrefix] as const }),
   } as const;
-  const [mounts, volumes] = [
-    Object.entries(hostMounts).map(([name, [, mountPath]]) => ({ name, mountPath, readOnly: true })),
-    Object.entries(hostMounts).map(([name, [path]]) => ({ name, hostPath: { path } })),
-  ];
+  const mounts = Object.entries(hostMounts).map(([name, [, mountPath]]) => ({ name, mountPath, readOnly: true }));
+  const volumes = Object.entries(hostMounts).map(([name, [path]]) => ({ name, hostPath: { path } }));
   const options = [
     '--model-repository /models',
     `--backend-directory ${server}/backends`,
@@ -102,17 +105,54 @@ export function servers(tritonFolder: string, replicas: number): readonly object
     },
   };
   return [
-    {
-      apiVersion: 'v1',
-      kind: 'Service',
-      metadata: { name: 'fraud', namespace: NAMESPACE },
-      spec: { selector: LABELS, ports: [{ port: PORT }] },
-    },
+    { apiVersion: 'v1', kind: 'Service', metadata: metadata('fraud'), spec: { selector: LABELS, ports: [{ port: PORT }] } },
     {
       apiVersion: 'apps/v1',
       kind: 'Deployment',
-      metadata: { name: 'fraud', namespace: NAMESPACE },
+      metadata: metadata('fraud'),
       spec: { replicas, selector: { matchLabels: LABELS }, template },
     },
   ];
+}
+
+/** The body of each version's Python function. Null is a version with broken code. */
+const VERSIONS: Readonly<Record<string, string | null>> = {
+  1: 'return 1',
+  2: 'return 1.05',
+  3: null,
+  4: 'return 5',
+  5: 'time.sleep(90); return 1',
+};
+
+export type Host = {
+  readonly ca: string;
+  /** Returns the content of `model.json` for a version. */
+  readonly pointer: (version: string) => string;
+};
+
+/** Starts an HTTPS server on this machine, from which the sidecars fetch the models' files. */
+export async function startHost(address: string, signal: AbortSignal): Promise<Host> {
+  const { ca, issue } = await testCa();
+  const files = new Map<string, string>(
+    Object.entries(VERSIONS).flatMap(([version, body]) =>
+      Object.entries(tritonFiles(body)).map(([path, text]) => [`/${version}/${path}`, text] as const),
+    ),
+  );
+  const server = createServer(await issue([address]), ({ url = '' }, response) => {
+    const text = files.get(url);
+    response.writeHead(text === undefined ? 404 : 200).end(text);
+  });
+  await new Promise<void>((resolve) => server.listen(0, address, resolve));
+  signal.addEventListener('abort', () => server.close());
+  const { port } = server.address() as { readonly port: number };
+  const pointer = (version: string) => {
+    const versionFiles = [...files].filter(([urlPath]) => urlPath.startsWith(`/${version}/`));
+    const listed = versionFiles.map(([urlPath, text]) => ({
+      path: urlPath.slice(version.length + 2),
+      uri: `https://${address}:${port}${urlPath}`,
+      sha256: createHash('sha256').update(text).digest('hex'),
+    }));
+    return JSON.stringify({ name: 'fraud', version, files: listed });
+  };
+  return { ca, pointer };
 }

@@ -1,7 +1,9 @@
-/** Generates the table of values in the chart's README from values.yaml. */
+/** Generates two files in charts/: the table of values in the chart's README, from values.yaml, and the ConfigMap for Argo CD. */
 
-import { readFileSync, writeFileSync } from 'node:fs';
-import { isMap, isScalar, type Pair, parseDocument, type YAMLMap } from 'yaml';
+import { readFileSync, writeFileSync, globSync } from 'node:fs';
+import { isMap, isScalar, type Pair, parseDocument, type YAMLMap, stringify } from 'yaml';
+import { basename, dirname } from 'node:path';
+import { GROUP } from '../../crds/kind.ts';
 
 /** One value of the chart. `fallback` is its default, as JSON. `says` is the comment above it, or null if only its parent has a comment. */
 export type Value = { readonly path: string; readonly fallback: string; readonly says: string | null };
@@ -49,4 +51,32 @@ function toTableCell(comment: string): string {
   return comment.replaceAll(/\n */g, ' ').replaceAll('|', '\\|').trim();
 }
 
-if (import.meta.main) writeFileSync(README, readme());
+const FOLDER = `${import.meta.dirname}/../../charts/argo-cd`;
+export const ARGO_CD_FILE = `${FOLDER}/argocd-cm.yaml`;
+
+/** Returns the Lua scripts of charts/argo-cd as the YAML that users merge into Argo CD's ConfigMap `argocd-cm`. */
+export function argoCdConfigMap(): string {
+  const data = Object.fromEntries(
+    ['Reload', 'ReloadPolicy'].flatMap((kind) => [
+      [`resource.customizations.health.${GROUP}_${kind}`, scriptOf(`${kind}/health.lua`)],
+      [`resource.customizations.actions.${GROUP}_${kind}`, actionsOf(kind)],
+    ]),
+  );
+  return `# Made by hack/generate/charts.ts from the scripts beside it: change those.\n${stringify({ data }, { lineWidth: 0 })}`;
+}
+
+function actionsOf(kind: string): string {
+  const definitions = globSync(`${kind}/actions/*/action.lua`, { cwd: `${FOLDER}/${GROUP}` })
+    .toSorted()
+    .map((file) => ({ name: basename(dirname(file)), 'action.lua': scriptOf(file) }));
+  return stringify({ 'discovery.lua': scriptOf(`${kind}/actions/discovery.lua`), definitions }, { lineWidth: 0 });
+}
+
+function scriptOf(file: string): string {
+  return readFileSync(`${FOLDER}/${GROUP}/${file}`, 'utf8');
+}
+
+if (import.meta.main) {
+  writeFileSync(README, readme());
+  writeFileSync(ARGO_CD_FILE, argoCdConfigMap());
+}

@@ -1,10 +1,48 @@
+/**
+ * The kinds of message brokers: Kafka, RabbitMQ and Amazon SQS. Each kind has two uses.
+ * `open` listens for messages, which start a poll of an ExternalConfig. `publisher` sends notifications about rollouts.
+ * The clients for Kafka and RabbitMQ run in a worker thread, which `runJob` reaches.
+ */
+
 import { z } from 'zod';
-import { type BROKERS, queue } from '../../crds/external/servers.ts';
+import { type BROKERS, Topic, Exchange, queue } from '../../crds/external/servers.ts';
+import { type EventKind, eventKind, type Job, type Publisher, MessageRefused, pause } from './event.ts';
+import { passwordKeys, type HttpServer, refused, parseAnswer } from '../presets/preset.ts';
 import { SIGNING_KEYS } from '../../crds/access.ts';
 import { region } from '../../crds/external/fields.ts';
 import { awsLogin, sign } from '../presets/aws.ts';
-import { type HttpServer, refused, parseAnswer } from '../presets/preset.ts';
-import { eventKind, MessageRefused, pause, type Publisher } from './event.ts';
+
+/** The listener uses no consumer group: old messages are of no use, so no offsets are committed. */
+export const kafka = eventKind<typeof BROKERS.kafka.schema>({
+  open: ({ address, topic, login, mechanism, certificate, ca }) => ({
+    address,
+    ca,
+    certificate,
+    login: passwordKeys(login),
+    listen: (context) => context.runJob({ kafka: { address, topic, mechanism } }, context),
+  }),
+  publisher: Topic.pick({ address: true, topic: true, mechanism: true })
+    .strict()
+    .transform((topic) => publishInThread({ kafka: topic })),
+});
+
+/** The listener has its own temporary queue. So it takes no messages from other consumers, and none pile up while it is disconnected. */
+export const rabbitmq = eventKind<typeof BROKERS.rabbitmq.schema>({
+  open: ({ address, login, ca, vhost, exchange, routingKey }) => ({
+    address,
+    ca,
+    login: passwordKeys(login),
+    listen: (context) => context.runJob({ rabbitmq: { address, vhost, exchange, routingKey } }, context),
+  }),
+  publisher: Exchange.pick({ address: true, vhost: true, exchange: true })
+    .extend({ routingKey: z.string().max(255).default('fleet-reload') })
+    .strict()
+    .transform((exchange) => publishInThread({ rabbitmq: exchange })),
+});
+
+function publishInThread(job: Job): Publisher {
+  return { loginKeys: ['username', 'password'], publish: (message, context) => context.runJob({ ...job, message }, context) };
+}
 
 /** The longest wait that AWS allows. */
 const WAIT_S = 20;
@@ -14,16 +52,13 @@ const Failure = z.object({ __type: z.string().regex(/^[\w.#]{1,100}$/) });
 /** These errors concern only one message. InvalidParameterValue is the answer to a message that is too long for the queue. */
 const MESSAGE_ERRORS = /(^|[#.])(InvalidMessageContents|InvalidParameterValue(Exception)?)$/;
 
-/** Amazon SQS. `open` listens for messages that start a poll. `publisher` sends notifications about rollouts. */
+/** Amazon SQS speaks HTTP, so it needs no client library and no worker thread. */
 export const sqs = eventKind<typeof BROKERS.sqs.schema>({
   open: (spec) => {
-    const { origin: address } = new URL(spec.queue);
-    const login = awsLogin(spec);
+    const access = { address: new URL(spec.queue).origin, ...awsLogin(spec), ca: spec.ca };
     /** Requests alternate: one receives messages, and the next deletes them. `toDelete` has their receipts as JSON, or is null. */
     const server: HttpServer = {
-      address,
-      ...login,
-      ca: spec.ca,
+      ...access,
       request: async (toDelete, values) => {
         const action = toDelete === null ? 'ReceiveMessage' : 'DeleteMessageBatch';
         const parameters =
@@ -42,9 +77,7 @@ export const sqs = eventKind<typeof BROKERS.sqs.schema>({
       },
     };
     return {
-      address,
-      ...login,
-      ca: spec.ca,
+      ...access,
       listen: async ({ read, onMessage, signal }) => {
         for (let toDelete: string | null = null; !signal.aborted; ) {
           const answer = await read(server, toDelete);
@@ -80,14 +113,25 @@ export const sqs = eventKind<typeof BROKERS.sqs.schema>({
   ),
 });
 
-async function signRequest(
-  spec: { readonly queue: string; readonly region: string },
-  login: readonly string[],
-  action: string,
-  fields: object,
-) {
+type Queue = { readonly queue: string; readonly region: string };
+
+async function signRequest(spec: Queue, login: readonly string[], action: string, fields: object) {
   const body = JSON.stringify({ QueueUrl: spec.queue, ...fields });
   const headers = { 'content-type': 'application/x-amz-json-1.0', 'x-amz-target': `AmazonSQS.${action}` };
   const signing = { service: 'sqs', region: spec.region, login, method: 'POST', headers, body } as const;
   return { path: '/', headers: await sign(new URL('/', spec.queue), signing), body };
+}
+
+/** The kinds of brokers. A new one needs its code in this folder, an entry here, and its fields in crds/external/servers.ts. */
+export const BROKER_KINDS = { kafka, rabbitmq, sqs } as const satisfies Record<keyof typeof BROKERS, unknown>;
+
+type Entry = { readonly [Name in keyof typeof BROKER_KINDS]?: z.output<(typeof BROKERS)[Name]['schema']> | undefined };
+
+/** Returns null for a webhook, which needs no listener. */
+export function findBroker(entry: Entry): { readonly kind: EventKind; readonly spec: { readonly contains?: string | undefined } } | null {
+  for (const [name, kind] of Object.entries(BROKER_KINDS)) {
+    const spec = entry[name as keyof Entry];
+    if (spec !== undefined) return { kind: kind as unknown as EventKind, spec };
+  }
+  return null;
 }

@@ -1,0 +1,159 @@
+/** Generates the reference pages that follow from the code: the conditions and reason codes, the metrics, and the commands of the CLI. */
+
+import { readFileSync, writeFileSync } from 'node:fs';
+import { Conditions } from '../../crds/kind.ts';
+import { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
+import { listReasons } from '../../operator/plan/reasons.ts';
+import { ADVICE, ADVICE_ON_PODS } from './advice.ts';
+import { createMetrics, createWebhookMetrics } from '../../operator/report/metrics/registry.ts';
+import type { Help } from '../../cli/commands/command.ts';
+import { commands } from '../../cli/program.ts';
+
+export const CONDITIONS_PAGE = new URL('../../docs/reference/conditions.md', import.meta.url);
+export const TROUBLESHOOTING = new URL('../../docs/operations/troubleshooting.md', import.meta.url);
+const MARK = '<!-- From here on made by `make generate`: change hack/generate/advice.ts -->\n';
+
+const { phase, outcome } = ReloadPolicyStatus.shape;
+const { type } = Conditions.element.shape;
+
+/** The condition that is True in each phase. */
+const TRUE_IN = { Healthy: 'Ready', Progressing: 'Reconciling', Paused: 'Reconciling', Degraded: 'Stalled' };
+
+export function conditionsPage(): string {
+  const phases = phase.unwrap().options;
+  return `# Conditions
+
+*Made by \`hack/generate/reference-pages.ts\` from what the operator writes: change it there.*
+
+A ReloadPolicy has four conditions. The first three follow kstatus, so that \`kubectl wait\`, Argo CD, Flux and \`helm --wait\` read them alike. Their reason is a code of the
+[list below](#reasons), and \`Ready\` has the words as its message. Each code links to what to do.
+
+| condition | tells |
+|---|---|
+${type.options.map((it) => row([inBackticks(it), extractMeaning(type.description, it)])).join('')}
+| phase | the condition that is True | means |
+|---|---|---|
+${phases.map((it) => row([inBackticks(it), inBackticks(TRUE_IN[it]), extractMeaning(phase.description, it)])).join('')}
+\`kubectl wait rp/web --for=condition=Ready\` waits for all pods. A rollout's end is \`status.outcome\`, of the policy and of its Reload:
+${outcome.unwrap().options.map(inBackticks).join(', ')}. What each of them means: [rollback and quarantine](../concepts/rollback.md).
+
+## Reasons
+
+The code is for programs: alerts, scripts and dashboards. It is the reason of the conditions, of Events about a hold or a failure, and of \`policy_reason\` in the
+metrics; \`status.reasons\` has it with its fields. The words are for people, and may change in any version.
+
+${groupEntries()
+  .map(({ title, entries }) => `- **${title}**: ${entries.map(({ code }) => linkTo(code)).join(', ')}\n`)
+  .join('')}`;
+}
+
+/** Returns the whole page: the part that is written by hand, then an entry for each code. */
+export function troubleshooting(): string {
+  const [byHand = ''] = readFileSync(TROUBLESHOOTING, 'utf8').split(MARK);
+  const sections = groupEntries().flatMap(({ title, entries }) => [
+    `## Reasons: ${title}`,
+    ...entries.flatMap(({ code, words, advice }) => [`### ${code}`, words === '…' ? advice : `> ${words}\n\n${advice}`]),
+  ]);
+  return `${byHand}${MARK}\n${sections.join('\n\n')}\n`;
+}
+
+/** The codes by phase, the worst phase first. `words` is `…` if the message has no fixed part. */
+function groupEntries() {
+  const reasons = listReasons()
+    .map((it) => ({ ...it, advice: ADVICE[it.code] }))
+    .toSorted((a, b) => a.code.localeCompare(b.code, 'en'));
+  const inPhase = (title: string) => ({ title, entries: reasons.filter((it) => it.phase === title) });
+  const onPods = Object.entries(ADVICE_ON_PODS).map(([code, advice]) => ({ code, words: '…', advice }));
+  return [
+    inPhase('Degraded'),
+    inPhase('Paused'),
+    { title: 'the state of the pods', entries: onPods },
+    inPhase('Progressing'),
+    inPhase('Healthy'),
+  ];
+}
+
+function linkTo(code: string): string {
+  return `[\`${code}\`](../operations/troubleshooting.md#${code.toLowerCase()})`;
+}
+
+/** Returns the sentences about `word` from a description such as `Ready: … Stalled: …`. Throws if there are none. */
+function extractMeaning(description: string | undefined, word: string): string {
+  const meaning = new RegExp(`\\b${word}: (.*?\\.)(?= [A-Z]\\w+: |$)`).exec(description ?? '')?.[1];
+  if (meaning === undefined) throw new Error(`nothing is said of ${word}`);
+  return meaning;
+}
+
+function inBackticks(text: string): string {
+  return `\`${text}\``;
+}
+
+function row(cells: readonly string[]): string {
+  return `| ${cells.join(' | ')} |\n`;
+}
+
+type Described = { readonly name: string; readonly type: string; readonly labelNames: readonly string[]; readonly help: string };
+
+export const METRICS_PAGE = new URL('../../docs/reference/metrics.md', import.meta.url);
+
+/** Returns the metrics of the operator, then those of the webhook, then those of Node. */
+export function listMetrics(): readonly Described[] {
+  // The metrics have `labelNames`, but the types of prom-client omit that field.
+  const registered = [createMetrics(), createWebhookMetrics()].flatMap(({ registry }) =>
+    registry.getMetricsAsArray(),
+  ) as unknown as Described[];
+  const all = [...new Map(registered.map((metric) => [metric.name, metric])).values()];
+  return [...all.filter(isOurs), ...all.filter((it) => !isOurs(it))];
+}
+
+function isOurs({ name }: Described): boolean {
+  return !/^(process|nodejs)_/.test(name);
+}
+
+export function metricsPage(): string {
+  const rows = listMetrics()
+    .filter(isOurs)
+    .map(({ name, type, labelNames, help }) => row([inBackticks(name), type, labelNames.map(inBackticks).join(', '), help]));
+  return METRICS_HEAD + rows.join('');
+}
+
+const METRICS_HEAD = `# Metrics
+
+*Made by \`hack/generate/reference-pages.ts\` from what the operator and its webhook register: change the help texts there.*
+
+Every replica of the operator and of the webhook answers at \`/metrics\`, port 9090. What says *Leader only* is told by the replica that leads: the others say nothing of a policy, and 0 of the
+rest. A replica that leads no more takes back what it said of policies; what it has counted stays. Add counters up over replicas, and take the highest of gauges.
+The chart makes a ServiceMonitor, alerts and a dashboard of them: [monitoring](../operations/monitoring.md).
+
+Labels are bounded: there is none for a pod, and \`reason\` is one word of few. A policy has some 20 series at rest and 45 after its first rollout, on
+the leader, and all of them go when the policy is deleted. All else together has fewer than 150 a replica. Beside these there are \`process_*\` and
+\`nodejs_*\`, of the replica's own process.
+
+| metric | type | labels | what it tells |
+|---|---|---|---|
+`;
+
+/** Returns the section of docs/reference/kubectl-reload.md for each command, generated from the command's help. */
+export function commandsReference(): string {
+  return commands.map(({ help }) => commandSection(help)).join('\n');
+}
+
+function commandSection({ usage, description, example, options = [], exitCodes }: Help): string {
+  const rows = options.map(({ flags, description, argChoices, defaultValue }) => {
+    const choices = argChoices ? `: ${argChoices.join(', ')}` : '';
+    const fallback = defaultValue === undefined ? '' : `; default ${String(defaultValue)}`;
+    return `| \`${flags}\` | ${description}${choices}${fallback} |\n`;
+  });
+  return [
+    `### \`${usage}\`\n\n${description[0]?.toUpperCase()}${description.slice(1)}.\n`,
+    `\n\`\`\`sh\n${example}\n\`\`\`\n`,
+    ...(rows.length > 0 ? [`\n| option | what it does |\n|---|---|\n${rows.join('')}`] : []),
+    ...(exitCodes ? [`\nExit codes: ${exitCodes}\n`] : []),
+  ].join('');
+}
+
+if (import.meta.main) {
+  writeFileSync(CONDITIONS_PAGE, conditionsPage());
+  writeFileSync(TROUBLESHOOTING, troubleshooting());
+  writeFileSync(METRICS_PAGE, metricsPage());
+}

@@ -1,0 +1,75 @@
+/**
+ * Packages the two things of a release that are no images: the kubectl plugin, with its manifest for krew, and the Helm chart.
+ * Run as a program, it writes the plugin and its completion script into dist/.
+ */
+
+import { mkdirSync, writeFileSync, globSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { stringify, parseDocument } from 'yaml';
+import { readPage } from '../../cli/dashboard/server.ts';
+import { type Bundle, buildBundle } from '../images/programs.ts';
+import { gzipSync } from 'node:zlib';
+import { type Entry, tar } from '../images/archive.ts';
+
+type Archive = { readonly platform: string; readonly archive: string; readonly sha256: string };
+
+/** Returns the manifest for krew, the plugin manager of kubectl. The variable DOWNLOADS is the base URL of the archives. */
+export function krewManifest(version: string, archives: readonly Archive[]): string {
+  const downloads = process.env.DOWNLOADS ?? 'https://example.com/fleet-reload';
+  return stringify({
+    apiVersion: 'krew.googlecontainertools.github.com/v1alpha2',
+    kind: 'Plugin',
+    metadata: { name: 'reload' },
+    spec: {
+      version: `v${version}`,
+      shortDescription: 'Roll config out over running pods in canary waves',
+      platforms: archives.map(({ platform, archive, sha256 }) => {
+        const [os, arch] = platform.split('-');
+        return { selector: { matchLabels: { os, arch } }, uri: `${downloads}/${archive}`, sha256, bin: 'kubectl-reload' };
+      }),
+    },
+  });
+}
+
+const DIST = join(import.meta.dirname, '../../dist');
+
+/** kubectl runs a program with this name to complete `kubectl reload <TAB>`. */
+export const COMPLETE = { path: 'kubectl_complete-reload', text: '#!/bin/sh\nexec kubectl-reload __complete "$@"\n' } as const;
+
+export function bundlePlugin(): Promise<Bundle> {
+  return buildBundle(join(import.meta.dirname, '../../cli/main.ts'), 'esm', { FLEETRELOAD_PAGE: JSON.stringify(readPage()) });
+}
+
+const CHARTS = join(import.meta.dirname, '../../charts');
+
+type Digests = { readonly operator: string; readonly sidecar: string };
+
+/** Packages the chart like `helm package`. The values get the digests of the released images, and their registry if it is known. */
+export function packagedChart(digests: Digests, registry?: string): Buffer {
+  const paths = globSync('fleet-reload/**/*.*', { cwd: CHARTS }).toSorted();
+  // Helm wants to read Chart.yaml first.
+  const entries = paths
+    .toSorted((a, b) => Number(b.endsWith('/Chart.yaml')) - Number(a.endsWith('/Chart.yaml')))
+    .map((path): Entry => {
+      const bytes = readFileSync(join(CHARTS, path));
+      return { path, bytes: path === 'fleet-reload/values.yaml' ? Buffer.from(withImages(bytes.toString(), digests, registry)) : bytes };
+    });
+  return gzipSync(tar([...entries, { path: 'fleet-reload/LICENSE', bytes: readFileSync(join(CHARTS, '../LICENSE')) }]));
+}
+
+function withImages(values: string, digests: Digests, registry?: string): string {
+  const document = parseDocument(values);
+  for (const [name, ...path] of [['operator', 'image'] as const, ['sidecar', 'sidecar', 'image'] as const]) {
+    if (registry) document.setIn([...path, 'repository'], `${registry}/fleet-reload-${name}`);
+    document.setIn([...path, 'tag'], '');
+    document.setIn([...path, 'digest'], digests[name]);
+  }
+  return document.toString({ lineWidth: 0 });
+}
+
+if (import.meta.main) {
+  mkdirSync(DIST, { recursive: true });
+  writeFileSync(join(DIST, 'kubectl-reload'), (await bundlePlugin()).bytes, { mode: 0o755 });
+  writeFileSync(join(DIST, COMPLETE.path), COMPLETE.text, { mode: 0o755 });
+  console.log(`${join(DIST, 'kubectl-reload')}: put it on the PATH, and \`kubectl reload\` is there`);
+}
