@@ -136,11 +136,21 @@ function policyGauges(
     labelNames: readonly string[],
     help: string,
     samplesOf: (snapshot: PolicySnapshot) => readonly Sample[],
-  ) =>
-    gauge(name, [...LABELS, ...labelNames], `${help} Leader only.`, (metric) => {
-      for (const snapshot of snapshots())
-        for (const [value, labels] of samplesOf(snapshot)) if (value !== null) metric.set({ ...snapshot.labels, ...labels }, value);
+  ) => {
+    const metric = gauge(name, [...LABELS, ...labelNames], `${help} Leader only.`);
+    // prom-client caches this field by identity, and makes a new one for each series that lacks it.
+    const sharedLabels = {};
+    const getEmpty = metric.get.bind(metric);
+    // `set` would hash and keep each series, and 5,000 policies have 90,000.
+    metric.get = async () => ({
+      ...(await getEmpty()),
+      values: [...snapshots()].flatMap((snapshot) =>
+        samplesOf(snapshot).flatMap(([value, labels]) =>
+          value === null ? [] : { value, labels: { ...snapshot.labels, ...labels }, sharedLabels },
+        ),
+      ),
     });
+  };
 
   register('current_config_version', ['version'], 'The stable revision of a policy, as a label; always 1.', ({ stable }) =>
     stable === null ? [] : [[1, { version: stable }]],
