@@ -69,7 +69,14 @@ export function readyPod(metadata: FakePod['metadata'], spec: { readonly initCon
     apiVersion: 'v1',
     kind: 'Pod',
     metadata,
-    spec: { ...spec, nodeName: NODE, serviceAccountName: 'default', terminationGracePeriodSeconds: 0 },
+    // Without a toleration, the API server adds some at the first update. The chart forbids the operator such a change of the spec.
+    spec: {
+      ...spec,
+      nodeName: NODE,
+      serviceAccountName: 'default',
+      terminationGracePeriodSeconds: 0,
+      tolerations: [{ operator: 'Exists' }],
+    },
     status: { phase: 'Running', podIP: '172.16.0.1', startTime: now, conditions, ...statuses },
   };
 }
