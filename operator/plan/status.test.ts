@@ -136,3 +136,15 @@ test('Protected names all that is missing, each with its remedy', () => {
     assert.ok(protection.includes(part), `${protection} lacks ${part}`);
   assert.match(judge(['plain', 'plain'], { sight: { whyLeftOut: () => 'it has hostPID' } }).message, /\(web-1, web-2\): it has hostPID$/);
 });
+
+test('while pods return from a failed edit, the policy is Degraded only if the sources still have that edit', () => {
+  const failure = { reason: 'GateFailed', revision: 'r3' } as const;
+  const quarantined = [{ ...failure, message: '500', at: NOW, rollout: 1, specs: '' }];
+  const progress = { phase: 'Degraded', reasons: [{ ...failure, text: '500' }], quarantined } as const;
+  const say = (revision: string, outcome: Progress['outcome'] = null) => {
+    const situation = { source: { kind: 'present', revision } } as Partial<Situation>;
+    return judge(['pinned'], { progress: { ...progress, outcome }, situation }).summary.split(',')[0];
+  };
+  assert.deepEqual([say('r3'), say('r2', 'RollbackFailed')], Array(2).fill('Degraded Ready=False GateFailed'));
+  assert.deepEqual([say('r2'), say('r4'), say('r2', 'RolledBack')], Array(3).fill('Progressing Ready=False GoingBack'));
+});

@@ -4,7 +4,7 @@
  * - Healthy, and Ready: every pod is known to run the present content of all that it reads, and pods do not fail.
  * - Progressing: a rollout moves, or pods catch up. Pods that fail do not change this, because the rollout may be the fix.
  * - Paused: a person, a window or another policy has to act, and pods do not fail. Ready is Unknown if we cannot know what pods run.
- * - Degraded, and Stalled: an edit failed, or pods fail now.
+ * - Degraded, and Stalled: an edit failed and the sources still have it, or pods fail now.
  * - Protected: a bad edit would be stopped. All pods are pinned or have the sidecar, and the operator sees all their sources.
  * - The outcome is Succeeded after the last wave's bake (steps/wave.ts), and RolledBack when no pod serves the candidate (`awaitReturn`).
  *
@@ -134,8 +134,19 @@ const INACTIVE: readonly ReasonCode[] = [
   'ClassUnusable',
 ];
 
-export function judgeStatus(situation: Situation, progress: Progress, sight: Sight): Verdict {
+/** Pods return from a failed edit, or have just returned, and the sources have moved on. Degraded would make Flux and Helm fail the revert or the fix. */
+function afterRevert({ source }: Situation, progress: Progress): Progress {
+  const { candidate, outcome, stable, reasons, rollout, quarantined } = progress;
+  if (candidate !== null || outcome === 'RollbackFailed' || stable === null || source.kind !== 'present') return progress;
+  const [first] = reasons;
+  const isReported = quarantined.some((it) => it.rollout === rollout && first?.reason === it.reason && first.revision === it.revision);
+  const hasMovedOn = isReported && !isQuarantined(progress, source.revision);
+  return hasMovedOn ? { ...progress, phase: 'Progressing', reasons: [{ reason: 'GoingBack', revision: stable }, ...reasons] } : progress;
+}
+
+export function judgeStatus(situation: Situation, planned: Progress, sight: Sight): Verdict {
   const { pods, source, now } = situation;
+  const progress = afterRevert(situation, planned);
   const targets = new Set(pods.map(({ uid }) => uid));
   const { failing, changesAt } = judgeHealth(
     sight.serving.filter(({ uid }) => targets.has(uid)),
@@ -158,7 +169,7 @@ export function judgeStatus(situation: Situation, progress: Progress, sight: Sig
   const phase = failures.length > 0 ? 'Degraded' : doubts.length > 0 ? 'Paused' : rolloutPhase;
 
   const findings = failures.length > 0 ? failures : doubts;
-  const reason = findings[0]?.reason ?? codeOf(progress.reasons);
+  const reason = findings[0]?.reason ?? (progress === planned ? codeOf(progress.reasons) : 'GoingBack');
   // The reasons of a healthy rollout say that all is well, which a finding contradicts.
   const message = sayFindings(findings, findings.length > 0 && claimsAllIsWell ? [] : [sayReasons(progress.reasons)]);
   // kstatus reads these three. Reconciling and Stalled have a message only while they are True.
