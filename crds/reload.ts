@@ -130,6 +130,9 @@ export type ReloadStatus = z.output<typeof ReloadStatus>;
 export const ReloadStatus = z.object({
   outcome: Outcome.optional().describe('How the rollout ended. Absent while it runs, and while its pods return to stable.'),
   message: messageField(MESSAGE_MAX).optional().describe('Why it ended so, or what it waits for.'),
+  change: changeName()
+    .optional()
+    .describe('The name of the edit, if the policy got it only after the rollout began. It replaces spec.change.'),
   awaitsApproval: z.int().min(0).optional().describe('The wave that waits for approval. 0, or absent: none does.'),
   startedAt: time().optional().describe('When it began.'),
   finishedAt: time().optional().describe('When it ended.'),

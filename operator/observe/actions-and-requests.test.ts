@@ -174,5 +174,7 @@ test('of a Reload is kept who said what, and neither how its waves went nor whos
   assert.deepEqual(stripped.metadata.managedFields, [managedFields[1]]);
   assert.equal(stripped.status?.outcome, 'Succeeded');
   assert.equal(stripped.status?.pods, undefined);
+  const running = stripReload(aReload('web-4', { revision }, { change: 'c2', awaitsApproval: 2 })).status;
+  assert.deepEqual([running?.change, running?.awaitsApproval], ['c2', 2], 'the history compares these with what is due');
   assert.equal(stripReload(aReload('web-4', { revision }, undefined, { managedFields })).metadata.managedFields, undefined);
 });

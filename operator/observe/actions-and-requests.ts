@@ -145,6 +145,8 @@ export function stripReload(raw: unknown): Reload {
         heard: status.heard,
         answer: status.answer,
         templates: status.templates,
+        ...(status.change !== undefined && { change: status.change }),
+        ...(status.awaitsApproval !== undefined && { awaitsApproval: status.awaitsApproval }),
         ...(status.undoneIn !== undefined && { undoneIn: status.undoneIn }),
         ...(status.messages && { messages: status.messages }),
         ...(status.digest !== undefined && { digest: status.digest }),

@@ -81,7 +81,8 @@ export async function reconcile(key: string, context: Context): Promise<Millis |
 function trace({ policy, situation, pods }: Observed, planned: Plan, { traces, cache, reloads }: Context): void {
   if (traces === null) return;
   const { uid, namespace, name } = policy.metadata;
-  const change = reloads.get(`${namespace}/${name}-${situation.progress?.rollout}`)?.spec.change;
+  const reload = reloads.get(`${namespace}/${name}-${situation.progress?.rollout}`);
+  const change = reload?.status?.change ?? reload?.spec.change;
   const stage = cache.stages.get(uid) ?? null;
   const replaced = cache.replaced.get(uid) ?? null;
   traces.add(rolloutSpans({ policy: policy.metadata, situation, after: planned.progress, stage, replaced, pods, change }));

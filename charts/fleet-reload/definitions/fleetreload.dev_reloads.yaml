@@ -280,6 +280,11 @@ spec:
                   description: Why it ended so, or what it waits for.
                   type: string
                   maxLength: 512
+                change:
+                  description: The name of the edit, if the policy got it only after the rollout began. It replaces spec.change.
+                  type: string
+                  minLength: 1
+                  maxLength: 128
                 awaitsApproval:
                   description: "The wave that waits for approval. 0, or absent: none does."
                   type: integer

@@ -381,3 +381,18 @@ test('the record of a renewal says why pods were replaced, and its end has nothi
   assert.deepEqual([spec.revision, spec.from, spec.because], ['r1', 'r1', 'a machine renewed a source']);
   assert.equal(status?.message, 'r1 passed: 2 pods stayed Ready for 30s');
 });
+
+test("a rollout that begins before its policy is applied gets the policy's new change; the next edit's change does not rename it", async () => {
+  const shop = aShop();
+  const names = [];
+  for (const [change, revision] of [
+    ['old', 'r2'],
+    ['new', 'r2'],
+    ['next', 'r3'],
+  ]) {
+    const reading = { kind: 'present', revision: { name: revision }, observed: [], changedBy: null };
+    await shop.pass({ ...policy, spec: { ...policy.spec, change } }, rolling, { progress: rolling, observed: { reading } as never });
+    names.push([...shop.reloads.values()].map(({ spec, status }) => status?.change ?? spec.change).join());
+  }
+  assert.deepEqual(names, ['old', 'new', 'new']);
+});

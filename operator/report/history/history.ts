@@ -56,7 +56,10 @@ export async function keepHistory(
   // The oldest comes first, because the status of an ended rollout contains the digest of the previous one.
   for (const reload of reloads.toSorted((a, b) => (rolloutOf(a) ?? 0) - (rolloutOf(b) ?? 0))) {
     const currentStatus = statusOf(reload);
-    const desiredStatus = buildReloadStatus(reload, currentStatus, transition);
+    // Tools apply the sources before the policy, so a rollout can begin under the name of the edit before.
+    const change = rolloutOf(reload) === reloadSpec?.rollout && currentStatus.outcome === undefined ? reloadSpec.change : undefined;
+    const isRenamed = change !== undefined && change !== (currentStatus.change ?? reload.spec.change);
+    const desiredStatus = { ...buildReloadStatus(reload, currentStatus, transition), ...(isRenamed && { change }) };
     if (!isDeepStrictEqual(currentStatus, desiredStatus)) await writeStatus(reload, desiredStatus);
     else forgetWritten(reload, context.cache);
   }
@@ -75,8 +78,8 @@ function forgetWritten({ metadata, status = {} }: Reload, { reloads: { written }
   if (isDeepStrictEqual(written.get(metadata.uid), cachedFields(status))) written.delete(metadata.uid);
 }
 
-function cachedFields({ outcome, heard, answer, templates, digest, undoneIn }: ReloadStatus): ReloadStatus {
-  return { outcome, heard, answer, templates, digest, undoneIn };
+function cachedFields({ outcome, heard, answer, templates, digest, undoneIn, change, awaitsApproval }: ReloadStatus): ReloadStatus {
+  return { outcome, heard, answer, templates, digest, undoneIn, change, awaitsApproval };
 }
 
 async function createReload(policy: ReloadPolicy, spec: ReloadSpec, { kube, reloads, cache, now }: Context): Promise<void> {

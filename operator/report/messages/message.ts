@@ -85,7 +85,8 @@ function waveToApprove(policy: ReloadPolicy | undefined, rollout: number): numbe
 function messageOf(reload: Reload, rollout: number, kind: MessageKind, wave: number | null, cluster: string): Message {
   const { metadata, spec, status = {} } = reload;
   const { namespace, uid, creationTimestamp } = metadata;
-  const { policy, revision, from, change, changedBy } = spec;
+  const { policy, revision, from, changedBy } = spec;
+  const change = status.change ?? spec.change;
   const isApproval = kind === 'AwaitingApproval' && wave !== null;
   const time = kind === 'Started' ? creationTimestamp : isApproval ? undefined : status.finishedAt;
   const because = oneLine((kind === 'Started' || isApproval ? undefined : status.message) ?? spec.because);
