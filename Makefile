@@ -1,6 +1,6 @@
 # Each target is one script in hack/make/. What a machine needs is set up on the way.
 .DEFAULT_GOAL := help
-.PHONY: docs release picture outages judge coverage help demo demo-model test test-all compat models partners programs dashboard check unit simulate fuzz mutants attack soak matrix generate fmt images cli cluster cluster-down bench
+.PHONY: docs release picture outages judge coverage help demo demo-model demo-fleet test test-all compat models partners programs dashboard check unit simulate fuzz mutants attack soak matrix gitops generate fmt images cli cluster cluster-down bench
 
 help: ## this list
 	@echo 'Fleet Reload: a ConfigMap edit reaches a fleet in canary waves, and a bad one stops at the canary.'
@@ -14,6 +14,9 @@ demo: ## ten nginx pods, good and bad edits, on a real Kubernetes made for it (K
 
 demo-model: ## a model on Triton servers in pods: a good version, and three bad ones that never serve (KEEP=1 keeps it)
 	@hack/make/demo-model.sh
+
+demo-fleet: ## one Git repository, three real clusters, Flux and Argo CD: a bad commit stops at one pod of the first; needs Go
+	@hack/make/demo-fleet.sh
 
 outages: ## eight large outages that config caused, each played on twenty pods in memory: which ones would have been stopped
 	@hack/make/npm.sh node test/outages/main.ts
@@ -68,6 +71,9 @@ attack: ## what tenants, apps and strangers try against the operator, on a real 
 
 matrix: ## does a bad change stop at one pod, however it arrives? 36 cells on a real Kubernetes; ONLY="kustomize crashes" picks some
 	@hack/make/matrix.sh
+
+gitops: ## good commits, bad commits and reverts through a real Argo CD and a real Flux; needs Go; ONLY=commits picks one file
+	@hack/make/gitops.sh
 
 soak: ## fifty apps that read one ConfigMap, fifty harmless edits, and ten random minutes, on a real Kubernetes; ONLY=ten-minutes picks one, SEED=… repeats it
 	@hack/make/soak.sh

@@ -20,4 +20,5 @@ before(async () => {
   for (const image of ['haproxy', 'prometheus']) await importImage(image);
 });
 
-for (const page of PAGES) story(`${page} does as it says`, () => typePage(page));
+// `make gitops` plays examples/many-clusters.
+for (const page of PAGES.filter((it) => !it.includes('many-clusters'))) story(`${page} does as it says`, () => typePage(page));

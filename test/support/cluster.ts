@@ -12,10 +12,10 @@ export type Cluster = {
   readonly close: () => Promise<void>;
 };
 
-export async function createCluster(): Promise<Cluster> {
+export async function createCluster(kubeconfig = process.env.KUBECONFIG): Promise<Cluster> {
   // Without it we would go to whatever cluster the user has.
-  assert.ok(process.env.KUBECONFIG, 'set KUBECONFIG, KUBECTL and CLUSTER: see test/cluster/up.sh');
-  const kube = asStory(await connect({ version: 'e2e' }));
+  assert.ok(kubeconfig, 'set KUBECONFIG, KUBECTL and CLUSTER: see test/cluster/up.sh');
+  const kube = asStory(await connect({ version: 'e2e', kubeconfig }));
   const end = new AbortController();
   return {
     kube,

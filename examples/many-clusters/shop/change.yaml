@@ -1,0 +1,1 @@
+nameReference: [{ kind: ConfigMap, fieldSpecs: [{ kind: ReloadPolicy, path: spec/change }] }]

@@ -1,0 +1,19 @@
+/** Flux and Argo CD order three real clusters: staging, then eu and us. TRIES=20 tries more bad commits. */
+
+import { after, test } from 'node:test';
+import { createFleet } from './many-clusters.ts';
+
+const LEADERS = ['running', 'frozen', 'gone'] as const;
+
+const fleet = await createFleet(() => {});
+after(fleet.close);
+
+test('a good commit reaches staging, and then all clusters', fleet.tryGoodCommit);
+
+for (let tried = 0; tried < Number(process.env['TRIES'] ?? LEADERS.length); tried += 1) {
+  const leader = LEADERS[tried % LEADERS.length] ?? 'running';
+  test(`bad commit ${tried + 1} reaches one pod of staging, and no other cluster; the leader is ${leader}`, () =>
+    fleet.tryBadCommit(leader));
+}
+
+test('Argo CD syncs a later step first if that step sees the commit first; a bad commit stops at one pod there', fleet.tryWrongOrder);
