@@ -1,7 +1,8 @@
+{{- /* Helm reads Post-Delete as post-delete, and Argo CD skips it. Argo CD 3.2 never finishes a deletion if such a hook has a ClusterRole. */}}
 {{- define "fleet-reload.afterUninstall" }}
   labels: {{- include "fleet-reload.labels" . | nindent 4 }}
   annotations:
-    helm.sh/hook: post-delete
+    helm.sh/hook: Post-Delete
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded,hook-failed
 {{- end }}
 {{- if .Values.crds.keep }}

@@ -1617,7 +1617,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: fleet-reload-0.1.0
   annotations:
-    helm.sh/hook: post-delete
+    helm.sh/hook: Post-Delete
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded,hook-failed
 ---
 # Source: fleet-reload/templates/tests/rollout.yaml
@@ -1769,7 +1769,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: fleet-reload-0.1.0
   annotations:
-    helm.sh/hook: post-delete
+    helm.sh/hook: Post-Delete
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded,hook-failed
 rules:
   - { apiGroups: [fleetreload.dev], resources: [reloadpolicies], verbs: [list] }
@@ -1787,7 +1787,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: fleet-reload-0.1.0
   annotations:
-    helm.sh/hook: post-delete
+    helm.sh/hook: Post-Delete
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded,hook-failed
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: fleet-reload-gone }
 subjects:
@@ -1958,7 +1958,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: fleet-reload-0.1.0
   annotations:
-    helm.sh/hook: post-delete
+    helm.sh/hook: Post-Delete
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded,hook-failed
     helm.sh/hook-weight: "1"
     helm.sh/hook-output-log-policy: hook-succeeded,hook-failed
