@@ -39,7 +39,8 @@ export async function makePods(namespace: string, names: readonly string[], labe
 }
 
 export function metadataFor(namespace: string, name: string, more: object = {}): FakePod['metadata'] {
-  return { namespace, name, uid: randomUUID(), ...{ creationTimestamp: timestamp(), generation: 1, ...more } };
+  const metadata = { namespace, name, uid: randomUUID(), creationTimestamp: timestamp(), generation: 1, ...more };
+  return metadata;
 }
 
 export function containerNamed(name: string) {
