@@ -51,6 +51,9 @@ for (const [format, line, error, other] of [
   ['Log4j', '10:00:00.123 [main] LEVEL shop.Orders - no backend', 'FATAL', 'DEBUG'],
   ['Ruby', 'LEVEL, [2026-12-26T10:00:00.1 #1] -- : no backend', 'F', 'W'],
   ['.NET', 'LEVEL: Shop.Orders[0]', 'fail', 'info'],
+  ['.NET with a time', '10:00:00 LEVEL: Shop.Orders[0]', 'fail', 'info'],
+  ['winston with a time and a label', '2026-12-26T10:00:00.123Z [api] LEVEL: no backend', 'error', 'info'],
+  ['structlog', '2026-12-26 10:00:00 [LEVEL] no backend', 'error    ', 'info     '],
   ['nginx', '2026/12/26 10:00:00 [LEVEL] 7#7: *1 connect() failed', 'error', 'notice'],
   ['Apache', '[Sat Dec 26 10:00:00.123 2026] [proxy:LEVEL] [pid 7] no backend', 'error', 'warn'],
   ['Envoy', '[2026-12-26 10:00:00.123][7][LEVEL][router] no backend', 'critical', 'warning'],
@@ -64,6 +67,7 @@ const PYTHON = 'Traceback (most recent call last):\n  File "app.py", line 3\n   
 for (const [what, log, errors] of [
   ["Java's trace below its line", 'ERROR no\n\njava.io.IOException: no\n\tat shop.Orders\nCaused by: java.net.ConnectException: no\n', 1],
   ['a trace below a warning', 'WARN retrying\njava.io.IOException: no\n\tat shop.Orders\n', 0],
+  ['a trace below a debug line', `DEBUG:retry:the first try failed\n${PYTHON}`, 0],
   ["Python's trace below its line", `ERROR:root:no\n${PYTHON}`, 1],
   ["Python's trace alone", PYTHON, 1],
   ["Node's trace alone", 'Error: connect ECONNREFUSED\n    at connect (node:net:1:1)\n', 1],
@@ -71,8 +75,14 @@ for (const [what, log, errors] of [
 ] as const)
   test(`${what} counts ${errors}`, () => assert.equal(countLog(log.repeat(3).split('\n'), 10).at(-1)?.errors, 3 * errors));
 
+test("a debug line with another server's answer is no request", () => {
+  const lines = ['{"level":"debug","msg":"the cache answered","status":404}', 'DEBUG:urllib3:http://db "GET /a HTTP/1.1" 503 0'];
+  assert.deepEqual(brief(countLog(lines, 10)), ['0/0', '0/0', '0/0']);
+});
+
 test('probes and scrapes are no requests', () => {
   const lines = ['"GET / HTTP/1.1" 200 2 "-" "kube-probe/1.34"', '"GET /healthz HTTP/1.1" 200', '"GET /metrics HTTP/1.1" 200'];
+  lines.push(...['/api/health', '/api/v1/readiness', '/liveness', '/up', '/_health'].map((path) => `"GET ${path} HTTP/1.1" 200`));
   assert.equal(
     countLog(
       [...lines, '"GET /healthy-food HTTP/1.1" 200'].map((it) => `- ${it}`),
@@ -91,6 +101,9 @@ for (const [series, good, bad, expected] of [
   ['envoy_http_downstream_rq_xx{envoy_response_code_class="S",envoy_http_conn_manager_prefix="web"}', '2', '5', ['3/10']],
   ['envoy_http_downstream_rq_xx{envoy_response_code_class="S",envoy_http_conn_manager_prefix="admin"}', '2', '5', []],
   ['istio_requests_total{reporter="destination",response_code="S",grpc_response_status=""}', '200', '503', ['3/10', '0/10']],
+  ['istio_requests_total{reporter="destination",response_code="200",grpc_response_status="S"}', '5', '14', ['3/10', '0/10']],
+  ['istio_requests_total{reporter="destination",response_code="S"}', '0', '404', ['0/10', '3/10']],
+  ['response_total{direction="inbound",status_code="200",classification="S"}', 'success', 'failure', ['3/10', '0/10']],
   ['istio_requests_total{reporter="source",response_code="S"}', '200', '503', []],
   ['response_total{direction="inbound",status_code="S"}', '200', '503', ['3/10', '0/10']],
   ['db_client_http_requests_total{code="S"}', '200', '503', []],

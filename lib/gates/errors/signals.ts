@@ -25,6 +25,8 @@ const COUNTERS: readonly { readonly name: string; readonly series: RegExp; reado
 
 /** The label with the answer: `500`, `5xx`, `5`, or a code of gRPC. */
 const STATUS_LABEL = /[{,](?:\w{0,20}_)?(?:code|status|statusCode|code_class)="(\w{1,20})"/;
+/** A mesh sees a failed call of gRPC as an answer 200. Another label says that it failed. */
+const FAILED_IN_MESH = /grpc_response_status="(2|4|12|13|14|15)"|classification="failure"/;
 const GRPC_FAILURES = /^(Unknown|Internal|Unavailable|DataLoss|DeadlineExceeded|Unimplemented)$/;
 
 /** Formats of access logs. The group is the answer's status. The first row that matches counts. */
@@ -45,18 +47,22 @@ const LEVEL_IN_LINE: readonly RegExp[] = [
   /"(?:level|lvl|severity|severity_?text|level_?name|log[._]?level|@l|@level)": ?"?([a-z]+|[1-6]0\b)/i, // zap, slog, pino, bunyan, Logstash
   /(?:^| )(?:level|lvl|severity)="?([a-z]+)/i, // logfmt: logrus, slog, go-kit
   /^([IWEF])(?:\d{4} \d\d:|, \[\d)/, // klog, Ruby
-  /^(trce|dbug|debug|info|warn|fail|error|crit): /, // .NET, winston
-  /^.{0,80}?[[\t](?:\w{1,20}:)?(debug|info|notice|warn|warning|error|crit|critical|alert|emerg|fatal|panic)[\]\t]/i, // nginx, Apache, Envoy, zap
+  /^(?:[\d:.,+/TZ -]{8,35} )?(?:\[[^\]]{1,40}\] )?(trce|dbug|debug|info|warn|fail|error|crit): /, // .NET, winston
+  // nginx, Apache, Envoy, zap, structlog
+  /^.{0,80}?[[\t](?:\w{1,20}:)?(debug|info|notice|warn|warning|error|crit|critical|alert|emerg|fatal|panic) {0,8}[\]\t]/i,
   // Python, Logback, Log4j, Serilog, zerolog, PostgreSQL
   /^.{0,120}?\b(TRACE|DEBUG|DBG|INFO|INF|LOG|NOTICE|WARN|WARNING|WRN|ERROR|ERRO|ERR|SEVERE|CRITICAL|FATAL|FTL|PANIC)\b/,
 ];
 const ERROR_LEVEL = /^(e|f|[56]0|err|erro|error|eror|fail|severe|crit|critical|alert|emerg|emergency|fatal|ftl|d?panic)$/i;
 const WARNING_LEVEL = /^(w|40|wrn|warn|warning)$/i;
+/** An edit often switches these levels on. Their lines quote other servers' answers, and errors that the app has handled. */
+const DEBUG_LEVEL = /^([12]0|dbg|dbug|debug|trce|trace|verbose)$/i;
 /** The first line of a stack trace that was printed without a logger. */
 const TRACE_START = /^(?:Traceback \(most recent|Exception in thread |panic: |[\w.$]{0,120}(?:Error|Exception)(?::| \[|$))/;
 
 /** Probes and scrapes are no traffic. They would hide the error lines of an app that serves nothing else. */
-const PROBE = /kube-probe\/|[ "=]\/(?:-\/)?(?:actuator|health[zy]?|healthcheck|livez?|readyz?|ping|metrics)(?![\w-])|grpc\.health\./;
+const PROBE =
+  /kube-probe\/|[ "=]\/(?:-\/|_|api\/(?:v\d\/)?)?(?:actuator|health(?:[zy]|[_-]?check)?|live(?:z|ness)?|read(?:yz?|iness)|ping|up|metrics)(?![\w-])|grpc\.health\./;
 const COLOUR = new RegExp(`${String.fromCodePoint(0x1b)}\\[[0-9;]{0,32}m`, 'g');
 const MAX_LINE_LENGTH = 4096;
 
@@ -67,11 +73,12 @@ const ERROR_LINES: Signal = { name: 'log lines at error level', rank: COUNTERS.l
 export function countLog(lines: readonly string[], seconds: number): readonly Counted[] {
   const answers = new Map<string, number>();
   let errors = 0;
-  /** The next line that looks like the start of a trace belongs to an entry that was counted, or to a warning. */
+  /** The next line that looks like the start of a trace belongs to an entry that was counted, or to one that is no error. */
   let isTraceExpected = false;
   for (const raw of lines) {
     const line = raw.slice(0, MAX_LINE_LENGTH).replaceAll(COLOUR, '');
-    const status = firstMatch(STATUS_IN_LINE, line);
+    const level = firstMatch(LEVEL_IN_LINE, line) ?? '';
+    const status = DEBUG_LEVEL.test(level) ? undefined : firstMatch(STATUS_IN_LINE, line);
     if (status !== undefined && !PROBE.test(line)) answers.set(status, (answers.get(status) ?? 0) + 1);
     if (/^(\s|$|Caused by: )/.test(line)) continue;
     if (TRACE_START.test(line)) {
@@ -80,9 +87,8 @@ export function countLog(lines: readonly string[], seconds: number): readonly Co
       isTraceExpected = line.startsWith('Traceback');
       continue;
     }
-    const level = firstMatch(LEVEL_IN_LINE, line) ?? '';
     if (ERROR_LEVEL.test(level)) errors += 1;
-    isTraceExpected = ERROR_LEVEL.test(level) || WARNING_LEVEL.test(level);
+    isTraceExpected = [ERROR_LEVEL, WARNING_LEVEL, DEBUG_LEVEL].some((levels) => levels.test(level));
   }
   return [...countAnswers(ACCESS_LOG, answers, seconds), { signal: ERROR_LINES, errors, requests: 0, seconds }];
 }
@@ -92,7 +98,8 @@ export function countPage(page: string): readonly Counted[] {
   const answersByRank = new Map<number, Map<string, number>>();
   for (const { name, labels, value } of readSeries(page)) {
     const rank = COUNTERS.findIndex(({ series, only }) => series.test(name) && (only?.test(labels) ?? true));
-    const status = rank === -1 || PROBE.test(labels) ? undefined : STATUS_LABEL.exec(labels)?.[1];
+    if (rank === -1 || PROBE.test(labels)) continue;
+    const status = FAILED_IN_MESH.test(labels) ? '500' : STATUS_LABEL.exec(labels)?.[1];
     if (status === undefined) continue;
     const answers = answersByRank.get(rank) ?? new Map<string, number>();
     answersByRank.set(rank, answers.set(status, (answers.get(status) ?? 0) + value));
@@ -126,7 +133,7 @@ function countAnswers(signal: Signal, answers: ReadonlyMap<string, number>, seco
   const total = (isCounted: (status: string) => boolean) => [...answers].reduce((sum, [it, n]) => (isCounted(it) ? sum + n : sum), 0);
   const requests = total(() => true);
   const failures = { signal, errors: total((it) => /^5(\d\d|xx)?$/.test(it) || GRPC_FAILURES.test(it)), requests, seconds };
-  if ([...answers.keys()].some((it) => /^\d(xx)?$/.test(it))) return [failures];
+  if ([...answers.keys()].some((it) => /^[1-5](xx)?$/.test(it))) return [failures];
   const rejections = total((it) => ['401', '404', 'Unauthenticated'].includes(it));
   return [failures, { signal: { ...signal, isRejections: true }, errors: rejections, requests, seconds }];
 }
