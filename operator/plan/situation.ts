@@ -266,10 +266,10 @@ export type Measurement =
   /** The measurement itself failed, which is neither pass nor fail. `mistake`: it will fail until a person fixes the policy. `isOutage`: pods on stable answer, and fail, too. */
   | { readonly kind: 'unknown'; readonly at: Millis; readonly message: string; readonly mistake: boolean; readonly isOutage?: boolean };
 
-/** The errors of the canary beside those of pods on stable, over the whole bake so far. `rising`: more time may make the canary `suspect`. */
+/** The errors of the canary beside those of pods on stable, over the whole bake so far. As the evidence grows, the state is `rising`, `suspect`, `certain`. */
 export type Comparison = {
   readonly kind: 'compared';
-  readonly state: 'suspect' | 'rising' | 'alike' | 'not judged';
+  readonly state: 'certain' | 'suspect' | 'rising' | 'alike' | 'not judged';
   readonly message: string;
   /** The error rates of the last intervals, oldest first. */
   readonly rates?: { readonly unit: '%' | 'per pod and minute'; readonly canary: number[]; readonly stable: number[] };

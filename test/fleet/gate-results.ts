@@ -21,7 +21,7 @@ export function measureGates(fleet: Fleet, isWrong: (uid: string) => boolean = (
   const results: Record<Gate['kind'], Measurement> = {
     answers: { kind: 'answers', at, asked, wrong },
     values: { kind: 'values', at, values: [wrong.length > 0 ? wrongValue : 1] },
-    errors: { kind: 'compared', at, state: wrong.length > 0 ? 'suspect' : 'alike', message: `${wrong.length} pods fail requests` },
+    errors: { kind: 'compared', at, state: wrong.length > 0 ? 'certain' : 'alike', message: `${wrong.length} pods fail requests` },
     job: { kind: 'job', at, state: wrong.length > 0 ? 'failed' : 'succeeded', words: '' },
   };
   for (const { name, kind } of fleet.policy.gates) recordMeasurement(fleet, name, results[kind]);

@@ -33,14 +33,21 @@ const names = Object.keys(PROGRAMS).filter((name) => new RegExp(process.env['ONL
 const columns = (await Promise.all(names.map(loadColumns))).flat();
 
 const rowOf = (cells: readonly (string | number)[]) => console.log(`| ${cells.join(' | ')} |`);
-rowOf([`refused, of ${REPLAYS}`, ...columns.map(({ name }) => name), 'all: first suspicion', 'all: limit of 1 %', 'all: Mann-Whitney']);
-rowOf(['---', ...[...columns, 1, 2, 3].map(() => '--:')]);
+rowOf([
+  `refused, of ${REPLAYS}`,
+  ...columns.map(({ name }) => name),
+  'all: first suspicion',
+  'all: a release',
+  'all: limit of 1 %',
+  'all: Mann-Whitney',
+]);
+rowOf(['---', ...[...columns, 1, 2, 3, 4].map(() => '--:')]);
 for (const [name, given] of Object.entries({ ...HARMLESS, ...BAD })) {
   let seed = 1;
   const random = () => (seed = (seed * 48_271) % 2_147_483_647) / 2_147_483_647;
   const results = columns.map(({ counts }) => Array.from({ length: REPLAYS }, () => replay(counts, given, random)));
   const count = (some: readonly Result[], rule: keyof Result) => Math.round((REPLAYS * some.filter((it) => it[rule]).length) / some.length);
-  const overAll = (['suspected', 'fixedLimit', 'mannWhitney'] as const).map((rule) => count(results.flat(), rule));
+  const overAll = (['suspected', 'release', 'fixedLimit', 'mannWhitney'] as const).map((rule) => count(results.flat(), rule));
   rowOf([`${name in HARMLESS ? 'harmless' : 'bad'}: ${name}`, ...results.map((it) => count(it, 'refused')), ...overAll]);
 }
 

@@ -13,11 +13,13 @@ export type Random = () => number;
 /** `canary`: a pod of the recording. `coldFor`: new pods fail 30 % for up to so many intervals. `traffic`: the share of requests that is kept. */
 export type Case = { readonly canary?: string; readonly coldFor?: number; readonly hasOutage?: boolean; readonly traffic?: number };
 
-/** How each rule ends the rollout. `suspected`: the gate took the first canary back. */
-export type Result = Readonly<Record<'suspected' | 'refused' | 'fixedLimit' | 'mannWhitney', boolean>>;
+/** How each rule ends the rollout. `suspected`: the gate took the first canary back. `release`: it refused a rollout that has no second try. */
+export type Result = Readonly<Record<'suspected' | 'refused' | 'release' | 'fixedLimit' | 'mannWhitney', boolean>>;
 
 /** A bake of 2 minutes, without its warm-up. */
 const INTERVALS = 10;
+/** After how many intervals a bake ends in these states. */
+const LIMITS = { rising: 22, suspect: 31 };
 
 export function countRecording(recording: Recording, readsPages: boolean): Readonly<Record<string, readonly (readonly Counted[])[]>> {
   const count = (rounds: Recording[string]) => {
@@ -55,19 +57,18 @@ export function replay(counts: ReturnType<typeof countRecording>, given: Case, r
   const [again, wentBack] = canary === 'worse' || canary === first ? [second, canary] : [canary, first];
   const older = others.map((name) => pod(name, INTERVALS));
   const refused = suspected && isSuspect({ canary: started(again, INTERVALS, 0), stable: older, fresh: started(wentBack, INTERVALS, 1) });
-  return { suspected, refused, ...judgeSimply(wave) };
+  return { suspected, refused, release: isSuspect(wave, true), ...judgeSimply(wave) };
 }
 
-function isSuspect({ canary, stable, fresh }: Wave): boolean {
+function isSuspect({ canary, stable, fresh }: Wave, isOnlyTry = false): boolean {
   const tests = new Map<string, Comparison>();
-  for (let interval = 0; interval < 2 * INTERVALS + 2; interval += 1) {
+  for (let interval = 0; ; interval += 1) {
     const ofFresh = fresh?.(interval) ?? [];
     addRound(tests, canary(interval), [...stable.flatMap((pod) => pod(interval)), ...ofFresh], ofFresh);
     const { state } = judgeComparisons([...tests.values()], { canary: [], stable: [] });
-    if (state === 'suspect') return true;
-    if (interval + 1 >= INTERVALS && state !== 'rising') return false;
+    if (state === 'certain' || (state === 'suspect' && !(isOnlyTry && interval < LIMITS.suspect))) return true;
+    if (state !== 'suspect' && interval + 1 >= (state === 'rising' ? LIMITS.rising : INTERVALS)) return false;
   }
-  return false;
 }
 
 /** Both rules are read once, at the end of the bake. They get the best signal for 5xx or error lines. */

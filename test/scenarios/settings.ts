@@ -95,6 +95,7 @@ export function measurementOf(kind: string, words: readonly string[], at: number
     }
     case 'job':
       return { kind, at, state: words[0] as 'running' | 'succeeded' | 'failed', words: words.slice(1).join(' ') };
+    case 'certain':
     case 'suspect':
     case 'rising':
     case 'alike':

@@ -21,6 +21,8 @@ function compare(signal: Signal, intervals: readonly Interval[]): Comparison {
 
 for (const [why, signal, intervals, state] of [
   ['four intervals with many more errors', COUNTER, times(4, [50, 160, 1, 640]), 'suspect'],
+  ['eight such intervals', COUNTER, times(8, [50, 160, 1, 640]), 'certain'],
+  ['a long warm-up that has ended', COUNTER, [...times(7, [50, 160, 1, 640]), ...times(3, [0, 160, 0, 640])], 'alike'],
   ['three such intervals may be a burst', COUNTER, times(3, [160, 160, 0, 640]), 'rising'],
   ['a burst that has ended', COUNTER, [...times(3, [160, 160, 0, 640]), ...times(3, [0, 160, 0, 640])], 'alike'],
   ['one stray error does not lengthen a bake', COUNTER, [[1, 20, 0, 80]], 'alike'],
@@ -40,6 +42,12 @@ for (const [why, signal, intervals, state] of [
   ['error lines that all pods write', LINES, times(12, [5, 0, 20, 0]), 'alike'],
 ] as const)
   test(`${state}: ${why}`, () => assert.equal(judgeComparisons([compare(signal, intervals)], SIDES).state, state));
+
+test('a few requests, which may be probes, do not hide error lines', () => {
+  const stateWith = (requests: number) =>
+    judgeComparisons([compare(ACCESS, times(6, [0, requests, 0, 4 * requests])), compare(LINES, times(6, [5, 0, 0, 0]))], SIDES).state;
+  assert.deepEqual([stateWith(2), stateWith(20)], ['suspect', 'alike']);
+});
 
 test('the verdict has the numbers that a person can check, and the rates of each interval', () => {
   assert.deepEqual(judgeComparisons([compare(COUNTER, [...times(3, [53, 160, 0, 645]), [53, 160, 1, 645]])], SIDES), {

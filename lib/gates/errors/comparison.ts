@@ -44,8 +44,10 @@ const FACTORS = [4, 16, 256];
 const MAX_RATIO_OF_INTERVAL = 6;
 /** Without this floor, one outage of all pods would hide every later error of the canary. */
 const MIN_RATIO = 0.01;
-/** At this evidence the canary is `suspect`, and the gate fails. */
+/** At this evidence the canary is `suspect`. */
 const SUSPECT_EVIDENCE = 1000;
+/** As much evidence as two suspicions. That needs eight intervals, so a warm-up of 80 s does not reach it. */
+const CERTAIN_EVIDENCE = SUSPECT_EVIDENCE ** 2;
 /** One stray error stays below this. */
 const RISING_EVIDENCE = 4;
 /** Evidence that has not grown for this many intervals is not rising. */
@@ -54,6 +56,8 @@ const RISING_INTERVALS = 3;
 const FRESH_FACTOR = 10;
 const MIN_ERRORS = 5;
 const MIN_REQUESTS = 10;
+/** For each pod. Fewer requests may be only probes, on a path that we do not know. */
+const MIN_REQUESTS_PER_SECOND = 0.5;
 /** The least difference between the two error rates, as a share of the requests. */
 const MIN_LEAD = { errors: 0.01, rejections: 0.1 };
 const MAX_INTERVALS = 12;
@@ -86,10 +90,13 @@ export function addInterval(before: Comparison | undefined, signal: Signal, cana
 /** The names of the pods that were compared. */
 export type Sides = { readonly canary: readonly string[]; readonly stable: readonly string[] };
 
-/** Judges one workload. The best signal for errors and the best signal for rejections each have a say. Other signals have none. */
+/** Judges one workload. The best signal for errors and the best signal for rejections each have a say. With little traffic, error lines have one, too. */
 export function judgeComparisons(all: readonly Comparison[], sides: Sides): Verdict {
   const usable = all.filter(hasEnoughData).toSorted((a, b) => a.signal.rank - b.signal.rank);
-  const best = [usable.find(({ signal }) => !signal.isRejections), usable.find(({ signal }) => signal.isRejections)];
+  const failures = usable.find(({ signal }) => !signal.isRejections);
+  const isQuiet = failures !== undefined && failures.canary.requests < MIN_REQUESTS_PER_SECOND * failures.canary.seconds;
+  const lines = isQuiet ? usable.find(({ signal }) => signal.per === 'seconds') : undefined;
+  const best = [failures, usable.find(({ signal }) => signal.isRejections), lines];
   const requests = Math.max(0, ...all.map(({ canary }) => canary.requests));
   return worstVerdict(
     best.flatMap((test) => (test === undefined ? [] : [judge(test, sides)])),
@@ -99,7 +106,7 @@ export function judgeComparisons(all: readonly Comparison[], sides: Sides): Verd
 
 /** The first of the verdicts that say most against the canary. Without verdicts: not judged, for the reason `whyNone`. */
 export function worstVerdict(verdicts: readonly Verdict[], whyNone: string): Verdict {
-  const order: readonly Verdict['state'][] = ['suspect', 'rising', 'alike', 'not judged'];
+  const order: readonly Verdict['state'][] = ['certain', 'suspect', 'rising', 'alike', 'not judged'];
   return verdicts.toSorted((a, b) => order.indexOf(a.state) - order.indexOf(b.state))[0] ?? notJudged(whyNone);
 }
 
@@ -111,7 +118,7 @@ function hasEnoughData({ signal, canary, stable }: Comparison): boolean {
   return signal.per === 'seconds' ? canary.seconds > 0 : Math.min(canary.requests, stable.requests) >= MIN_REQUESTS;
 }
 
-/** The canary is `suspect` or `rising` only if the evidence says so, and its error rate leads by a margin that no warm-up explains. */
+/** The canary is `alike` unless the evidence against it is growing or certain, and its error rate leads by a margin that no warm-up explains. */
 function judge(test: Comparison, sides: Sides): Verdict {
   const { signal, canary, stable, fresh, intervals } = test;
   const evidence = intervals.at(-1)?.evidence ?? 1;
@@ -119,12 +126,16 @@ function judge(test: Comparison, sides: Sides): Verdict {
   const excess = (count: Count) => rateOf(signal, count) - rateOf(signal, stable);
   const isWarmUp = fresh.errors > 0 && FRESH_FACTOR * excess(fresh) > excess(canary);
   const hasLead = !isWarmUp && (signal.per === 'seconds' || lead >= MIN_LEAD[signal.isRejections ? 'rejections' : 'errors']);
-  const isSuspect = evidence >= SUSPECT_EVIDENCE && canary.errors >= MIN_ERRORS;
-  const isRising = evidence >= RISING_EVIDENCE && evidence > (intervals.at(-1 - RISING_INTERVALS)?.evidence ?? 1);
-  const state = hasLead && isSuspect ? 'suspect' : hasLead && isRising ? 'rising' : 'alike';
+  const isGrowing = evidence > (intervals.at(-1 - RISING_INTERVALS)?.evidence ?? 1);
+  const state = hasLead && (isGrowing || evidence >= CERTAIN_EVIDENCE) ? stateOf(evidence, canary.errors) : 'alike';
   const unit = signal.per === 'seconds' ? 'per pod and minute' : '%';
   const rates = { unit, canary: intervals.map((it) => it.canary), stable: intervals.map((it) => it.stable) } as const;
   return { kind: 'compared', state, message: describe(test, sides), rates };
+}
+
+function stateOf(evidence: number, errors: number): Verdict['state'] {
+  if (evidence >= SUSPECT_EVIDENCE && errors >= MIN_ERRORS) return evidence >= CERTAIN_EVIDENCE ? 'certain' : 'suspect';
+  return evidence >= RISING_EVIDENCE ? 'rising' : 'alike';
 }
 
 /** `web-7 failed 212 of 640 requests (33 %); 4 pods on stable failed 1 of 2,580 (access log)`. */

@@ -136,9 +136,9 @@ test("a container that only the new template has, a mesh's proxy and our sidecar
 test('in a second try, errors that a new pod on stable has too are a warm-up, and later waves compare only warm pods', async () => {
   const control = ['web-1', 'web-2', 'web-3', 'web-4', 'web-5', 'web-6'];
   const log = (pod: string) => failsOn('web-7')(pod) + failsOn('web-6')(pod).slice(0, 23 * 8);
-  assert.equal((await measure(9, { control, log })).state, 'suspect');
+  assert.equal((await measure(9, { control, log })).state, 'certain');
   assert.equal((await measure(9, { control, log, secondTry: { fresh: ['web-6'] } })).state, 'alike');
-  assert.equal((await measure(9, { control, log, secondTry: { fresh: ['web-5'] } })).state, 'suspect');
+  assert.equal((await measure(9, { control, log, secondTry: { fresh: ['web-5'] } })).state, 'certain');
   assert.equal((await measure(9, { canary: ['web-7', 'web-8'], log, secondTry: { warm: ['web-8'] } })).state, 'alike');
 });
 

@@ -13,6 +13,8 @@ import { sentence } from '../words.ts';
 
 /** In a larger wave, a sample of this many pods is enough. */
 const SAMPLE_SIZE = 256;
+/** Without a second try, a suspect canary gets this much more time to show that it only warms up. */
+const SUSPECT_MS = 90_000;
 
 /** Plans the measurement of the open wave, from the start of its bake until the wave closes. Null if there is nothing to measure. */
 export function planMeasurement(view: View, assignments: readonly Assignment[]): Measure | null {
@@ -35,16 +37,19 @@ function planSecondTry(view: View): Pick<Measure, 'fresh' | 'warm'> {
   return { warm: canaryPods(view).flatMap(({ uid, running }) => ((running?.at ?? 0) < (waves[0]?.passedAt ?? 0) ? [uid] : [])) };
 }
 
+export function reasonOfFailedGates(view: View, failed: readonly GateVerdict[]): 'Suspected' | 'GateFailed' {
+  const isSuspicion = failed.every(({ gate }) => view.policy.gates.some(({ kind, name }) => name === gate && kind === 'errors'));
+  return isSuspicion && hasSecondTry(view) ? 'Suspected' : 'GateFailed';
+}
+
 /**
  * A first suspicion of the gate `errors` is tried once more, beside the pod that went back. A release has no such pod: its ReplicaSet deletes the
  * newest pod first, and a StatefulSet cannot make one.
  */
-export function reasonOfFailedGates(view: View, failed: readonly GateVerdict[]): 'Suspected' | 'GateFailed' {
+function hasSecondTry(view: View): boolean {
   const { policy, progress, releases } = view;
-  const isSuspicion = failed.every(({ gate }) => policy.gates.some(({ kind, name }) => name === gate && kind === 'errors'));
   const isFirstTry = progress.startedBy?.kind === 'Edit' || progress.startedBy?.kind === 'Retry';
-  const goesBack = policy.onFailure === 'Rollback' && hasWayBack(view) && releases.every(({ state }) => state !== 'open');
-  return isSuspicion && isFirstTry && goesBack ? 'Suspected' : 'GateFailed';
+  return isFirstTry && policy.onFailure === 'Rollback' && hasWayBack(view) && releases.every(({ state }) => state !== 'open');
 }
 
 /** Judges each gate in the current bake. Unknown is neither pass nor fail. */
@@ -89,13 +94,20 @@ function judgeGate(view: View, gate: Gate, measurements: readonly Measurement[])
   return consecutiveFaults >= faultsToFail ? verdict('fail', fault) : verdict('wait', 'its last measurement did not hold');
 }
 
-/** A comparison without data passes. While its evidence is rising, the bake goes on for at most twice its time. */
-function judgeComparison({ policy, progress, now }: View, { name: gate }: Gate, measurements: readonly Measurement[]): GateVerdict {
+/**
+ * A comparison without data passes. While its evidence is rising, the bake goes on for at most twice its time. A rollout that has only one try
+ * fails when the errors are certain, or when a suspect canary has used up its time.
+ */
+function judgeComparison(view: View, { name: gate }: Gate, measurements: readonly Measurement[]): GateVerdict {
+  const { policy, progress, now } = view;
   const last = measurements.findLast((it) => it.kind === 'compared');
   const why = measurements.findLast((it) => it.kind === 'unknown')?.message ?? 'no pods were compared yet';
   if (last === undefined) return { gate, kind: 'pass', message: `not judged: ${why}` };
-  const until = (progress.bakeStartedAt ?? 0) + 2 * openBakeMs(policy, progress);
-  const kind = last.state === 'suspect' ? 'fail' : last.state === 'rising' && now < until ? 'wait' : 'pass';
+  const isOnlyTry = !hasSecondTry(view) && progress.startedBy?.kind !== 'SecondTry';
+  const isSuspect = last.state === 'suspect';
+  const until = (progress.bakeStartedAt ?? 0) + 2 * openBakeMs(policy, progress) + (isSuspect ? SUSPECT_MS : 0);
+  const waits = now < until && (last.state === 'rising' || (isSuspect && isOnlyTry));
+  const kind = waits ? 'wait' : isSuspect || last.state === 'certain' ? 'fail' : 'pass';
   return { gate, kind, message: last.message, ...(kind === 'wait' && { until }), ...(last.rates && { rates: last.rates }) };
 }
 
@@ -105,7 +117,7 @@ export function faultIn(gate: Gate, measurement: Measurement, { policy }: Pick<S
     case 'unknown':
       return null;
     case 'compared':
-      return measurement.state === 'suspect' ? measurement.message : null;
+      return ['suspect', 'certain'].includes(measurement.state) ? measurement.message : null;
     case 'job':
       return measurement.state === 'failed' ? `its Job failed: ${measurement.words}` : null;
     case 'answers': {
