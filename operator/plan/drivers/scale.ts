@@ -45,7 +45,9 @@ function inWave(view: View, release: Release): readonly Sized[] {
   const { owner, template, from, triedWith, state } = release;
   const { wanted, surge, unavailable, templates, ownPace, stuck } = owner;
   const pods = byOwner(view.pods)(owner);
-  const countReady = (set: Template) => Math.min(sizeOf(set), pods.filter((pod) => pod.ready && pod.template === set.name).length);
+  // An app may be ready while a readiness gate keeps its pod from serving.
+  const ready = pods.filter((pod) => pod.ready && pod.unreadySince === null);
+  const countReady = (set: Template) => Math.min(sizeOf(set), ready.filter((pod) => pod.template === set.name).length);
   const allowed = state === 'open' ? allowedInRelease(view, release) : 0;
   const reach = Math.max(Math.min(sizeOf(template), allowed), allowed - countOldCanaries(view, release));
 
