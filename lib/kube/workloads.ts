@@ -171,6 +171,8 @@ export type Template = {
   readonly spec: string;
   /** By ConfigMap or Secret, such as `ConfigMap/web`: the first place in which its pods use it. */
   readonly places?: Readonly<Record<string, string>>;
+  /** The annotation that `kubectl rollout restart` writes. */
+  readonly restartedAt?: string;
   /** The owner has gone back to it, as `kubectl rollout undo` does. */
   readonly isBack: boolean;
   /** When its owner began to make pods from it, as far as we saw. */
@@ -206,6 +208,7 @@ export function stripTemplate({ metadata, spec, data, revision }: RawTemplate, b
   const template = spec?.template ?? data?.spec?.template;
   const number = revision ?? (Number(annotations[SET_ANNOTATIONS.revision]) || 0);
   const isRenumbered = before !== undefined && before.number !== number;
+  const restartedAt = template?.metadata?.annotations?.['kubectl.kubernetes.io/restartedAt'];
   const bound = parseBound(metadata.labels?.[BOUND_LABEL]);
   return {
     namespace: metadata.namespace ?? '',
@@ -216,6 +219,7 @@ export function stripTemplate({ metadata, spec, data, revision }: RawTemplate, b
     labels: before?.labels ?? boundLabels(template?.metadata?.labels),
     spec: before?.spec ?? digestSpec(template?.spec ?? {}),
     places: before?.places ?? placesIn(template?.spec ?? {}),
+    ...(restartedAt !== undefined && { restartedAt: cut(restartedAt, 40) }),
     isBack: annotations[SET_ANNOTATIONS.history] !== undefined || before?.isBack === true || isRenumbered,
     since: isRenumbered ? now() : (before?.since ?? (Date.parse(metadata.creationTimestamp ?? '') || 0)),
     ...(spec !== undefined && {

@@ -6,7 +6,7 @@
 import { hash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { byOwner, isFailing } from './pods/state.ts';
-import type { EarlierTarget, ReleaseRecord } from './progress.ts';
+import { type EarlierTarget, isQuarantined, type ReleaseRecord } from './progress.ts';
 import type { SourceFault } from './reasons.ts';
 import type { Millis, Owner, Progress, Release, Revision, Situation, Snapshot, TargetPod, Template } from './situation.ts';
 
@@ -81,10 +81,13 @@ function isHeld({ bound }: Template): boolean {
 
 function needsRollout(input: Input, release: Omit<Release, 'state'>, pods: readonly TargetPod[], wayBack: EarlierTarget | null): boolean {
   const { source, progress, policy, edited, now, isLeaving = false } = input;
-  const { owner, template, triedWith, isSameSpec } = release;
+  const { owner, template, from, triedWith, isSameSpec } = release;
   if (isLeaving) return false;
   if (template.isBack && wayBack !== null) return wayBack.revision !== progress.stable;
   if (source.kind !== 'present') return source.kind === 'unknown' || !OUR_FAULTS.includes(source.reason);
+  // A person may need a restart while the sources still have a failed edit. The new pods start on stable.
+  if (isSameSpec && template.restartedAt !== from.restartedAt && isQuarantined(progress, source.revision))
+    return now < awaitsEditUntil(release);
   // A template that failed is tried again after any edit. With the same spec and the content of stable, it is no change.
   if (triedWith !== null) return source.revision !== progress.stable || !isSameSpec || now < (edited?.last ?? 0) + PAIR_MS;
   // An edit may be of a source that only other workloads read. A renewal goes before an edit, and hides it meanwhile.

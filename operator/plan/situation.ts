@@ -123,6 +123,8 @@ export type Template = {
   readonly since: Millis;
   /** The workload has had it before, as after `kubectl rollout undo`. */
   readonly isBack: boolean;
+  /** `kubectl rollout restart` changes only this. */
+  readonly restartedAt?: string;
   /** Terminating pods count, too. */
   readonly hasPods: boolean;
   /** The size and the bound of a ReplicaSet. */

@@ -26,8 +26,9 @@ export function aWorkload(kind: WorkloadKind, wanted: number): Workload {
 }
 
 export function aTemplate(owner: string, hash: string, number: number): Template {
-  const [spec = ''] = hash.split('#');
-  return { namespace: 'shop', name: templateName(owner, hash), owner, labels: {}, number, spec, isBack: false, since: 0 };
+  const [spec = '', annotation] = hash.split('#');
+  const restart = annotation === 'restarted' && { restartedAt: 'now' };
+  return { namespace: 'shop', name: templateName(owner, hash), owner, labels: {}, number, spec, isBack: false, since: 0, ...restart };
 }
 
 /** How Kubernetes behaves in `kubernetes.ts`. All is healthy until a test changes a field. */
