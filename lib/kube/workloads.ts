@@ -5,8 +5,9 @@ import { withoutHash } from '../../crds/source.ts';
 import { cut } from '../text/cut.ts';
 import { boundLabels, controllerIn, controllerUid, SIDECAR_CONTAINER, TEMPLATE_HASH, shortHash } from './pod-marks.ts';
 import { placesIn, type Referring } from './pod-spec.ts';
+import type { Selector } from './selector.ts';
 import { BOUND_LABEL, parseBound, SET_ANNOTATIONS } from './replica-sets.ts';
-import { type KubeObject, findTrueCondition, type Metadata, type Condition } from './client.ts';
+import { type KubeObject, findTrueCondition, type Metadata, type Condition, type Labels } from './client.ts';
 
 /** What the operator keeps of a Deployment, StatefulSet or DaemonSet. */
 export type Workload = {
@@ -26,6 +27,8 @@ export type Workload = {
   readonly firstOrdinal: number;
   /** Set if the controller leaves pods of older templates running (`OnDelete`, `partition`). It says which template a new pod gets. */
   readonly keepsPods?: KeepsPods;
+  /** Of a DaemonSet: its pods belong on a node whose labels match one of these. */
+  readonly nodes?: readonly Selector[];
   /** A pod counts as available after it has been Ready for this time. */
   readonly minReadyMs: number;
   /** Why the workload cannot create pods, such as a quota. Null if no reason is known. */
@@ -103,6 +106,7 @@ export function stripWorkload(kind: WorkloadKind, { metadata, spec, status }: Ra
     ...strategyLimits(kind, spec, wanted),
     firstOrdinal: spec?.ordinals?.start ?? 0,
     ...(keepsPods !== null && { keepsPods }),
+    ...(kind === 'DaemonSet' && { nodes: nodeSelectors(spec?.template?.spec as Placement | undefined) }),
     minReadyMs: (spec?.minReadySeconds ?? 0) * 1000,
     ...(failure === undefined ? { stuck: null } : stuckFor(failure.message, failure.lastTransitionTime)),
     ...((status?.observedGeneration ?? 0) < (metadata.generation ?? 0) && { isChanging: true }),
@@ -112,6 +116,20 @@ export function stripWorkload(kind: WorkloadKind, { metadata, spec, status }: Ra
     ...(isDriven && { ownPace: 'Driven' }),
     ...(spec?.template?.spec?.initContainers?.some(({ name }) => name === SIDECAR_CONTAINER) && { hasSidecar: true }),
   };
+}
+
+type Placement = {
+  readonly nodeSelector?: Labels;
+  readonly affinity?: {
+    readonly nodeAffinity?: {
+      readonly requiredDuringSchedulingIgnoredDuringExecution?: { readonly nodeSelectorTerms: readonly Selector[] };
+    };
+  };
+};
+
+function nodeSelectors({ nodeSelector: matchLabels, affinity }: Placement = {}): readonly Selector[] {
+  const terms = affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms ?? [{}];
+  return terms.map(({ matchExpressions }) => ({ matchLabels, matchExpressions }));
 }
 
 /** This prefix is cut from a message. The pod's name is of no use, because the pod was never created. */

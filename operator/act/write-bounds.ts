@@ -19,6 +19,7 @@ import {
   staysHeld,
   UNATTENDED_MS,
 } from '../../lib/kube/replica-sets.ts';
+import { matches } from '../../lib/kube/selector.ts';
 import { type Template, templateName, type Workload } from '../../lib/kube/workloads.ts';
 import { indexPolicies } from '../../lib/policy/protection.ts';
 import { newestTemplates } from '../observe/observe-workloads.ts';
@@ -79,20 +80,23 @@ function setPatch(set: Template, { bound, size }: SetChange, { wanted, surge }: 
 export function judgeDeletions(
   { selected, templates, workloadOf }: Pick<Observed, 'selected' | 'templates' | 'workloadOf'>,
   held: Plan['held'],
+  labelsOf: Context['nodes']['get'],
 ): ReadonlyMap<string, Deletion> {
   const newest = newestTemplates(templates);
   const deletions = new Map<string, Deletion>();
   const living = selected.filter(isAlive);
   for (const [owner, pods] of Map.groupBy(living, (pod) => pod.owner)) {
     if (owner === null || !/^(Stateful|Daemon)Set /.test(owner)) continue;
-    const { wanted = 0, firstOrdinal = 0 } = workloadOf(owner) ?? {};
+    const { wanted = 0, firstOrdinal = 0, nodes: selectors } = workloadOf(owner) ?? {};
     const hold = held.find((it) => it.owner === owner);
     // With a surge, a DaemonSet has two pods on a node for a while.
     const nodes = new Set(pods.flatMap(({ node }) => node ?? [])).size;
-    for (const { name, templateHash } of pods) {
+    for (const { name, templateHash, node } of pods) {
       const index = Number(name.slice(name.lastIndexOf('-') + 1)) - firstOrdinal;
-      // A DaemonSet deletes the pods of nodes that no longer fit before it replaces any.
-      if (owner.startsWith('DaemonSet') && nodes > wanted) deletions.set(name, 'surplus');
+      // A DaemonSet may leave a node whose labels no longer fit. It does not count a node with a NoSchedule taint either, but keeps its pod there.
+      const labels = labelsOf(node ?? '');
+      const isMisplaced = selectors?.every((selector) => labels === undefined || !matches(selector, labels));
+      if (isMisplaced === true && nodes > wanted) deletions.set(name, 'surplus');
       else if (owner.startsWith('StatefulSet') && (index < 0 || index >= wanted)) deletions.set(name, 'allowed');
       else if (templateName(owner, templateHash ?? '') !== newest.get(owner)?.name)
         deletions.set(name, hold === undefined ? 'allowed' : hold.isDeciding ? 'deciding' : 'refused');

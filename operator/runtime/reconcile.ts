@@ -100,7 +100,7 @@ async function assign(observed: Observed, planned: Plan, context: Context): Prom
   const { stable = null, candidate = null } = situation.progress ?? {};
   const hasNewRevision = restartOn !== undefined && (progress.stable !== stable || progress.candidate !== candidate);
   if (hasNewRevision) return null;
-  context.slots.hold(policy.metadata.uid, judgeDeletions(observed, planned.held));
+  context.slots.hold(policy.metadata.uid, judgeDeletions(observed, planned.held, context.nodes.get));
   if (restarts === null) return null;
   const tryAgainAt = await restart(observed, planned, restarts, context);
   // A ReplicaSet grows only after the webhook has the offer, which says what its pods start with.

@@ -98,31 +98,35 @@ story('the chart is uninstalled while a template is refused: Kubernetes goes on 
   await fleet.comesTo(...all(3, 'v2 wrong'));
 });
 
-story("a DaemonSet waits at the wave's edge, and still leaves a node that no longer fits", async ({ namespace, cluster, t }) => {
-  const nodes = [1, 2, 3, 4].map((n) => `${namespace}-${n}`);
-  t.after(await runMadeUpNodes(cluster, namespace, nodes));
-  const fleet = await createReleasedFleet('restart', namespace, { values: { kind: 'DaemonSet' }, policy: APPROVAL }, cluster);
-  const versions = () => fleet.pods().map((pod) => (isReady(pod) ? pod.metadata.labels?.['pod-template-generation'] : 'not Ready'));
-  const comesTo = (...wanted: readonly string[]) =>
-    until(`the pods have the templates ${wanted.join()}`, () => versions().map(String).toSorted().join() === wanted.join(), 120_000);
-  await comesTo(...all(4, '1'));
-  await fleet.upgrade({ version: 'v2', config: '2' }, { wait: false });
-  await fleet.awaitsApproval();
-  await staysHeld(fleet, 'daemonset/web');
-  await comesTo('1', '1', '1', '2');
-  const old = fleet.pods().find(({ metadata }) => metadata.labels?.['pod-template-generation'] === '1');
-  await kubectl([
-    'label',
-    'node',
-    await fleet.kubectl('get', 'pod', old?.metadata.name ?? '', '-o', 'jsonpath={.spec.nodeName}'),
-    'made-up-',
-  ]);
-  await comesTo('1', '1', '2');
-  await staysHeld(fleet, 'daemonset/web');
-  await fleet.approve();
-  await comesTo(...all(3, '2'));
-  assert.equal(fleet.started(), 7);
-});
+story(
+  "a DaemonSet waits at the wave's edge, also with a tainted node, and still leaves a node that no longer fits",
+  async ({ namespace, cluster, t }) => {
+    const nodes = [1, 2, 3, 4].map((n) => `${namespace}-${n}`);
+    t.after(await runMadeUpNodes(cluster, namespace, nodes));
+    const fleet = await createReleasedFleet('restart', namespace, { values: { kind: 'DaemonSet' }, policy: APPROVAL }, cluster);
+    const versions = () => fleet.pods().map((pod) => (isReady(pod) ? pod.metadata.labels?.['pod-template-generation'] : 'not Ready'));
+    const comesTo = (...wanted: readonly string[]) =>
+      until(`the pods have the templates ${wanted.join()}`, () => versions().map(String).toSorted().join() === wanted.join(), 120_000);
+    await comesTo(...all(4, '1'));
+    await fleet.upgrade({ version: 'v2', config: '2' }, { wait: false });
+    await fleet.awaitsApproval();
+    await staysHeld(fleet, 'daemonset/web');
+    await comesTo('1', '1', '1', '2');
+    const old = fleet.pods().find(({ metadata }) => metadata.labels?.['pod-template-generation'] === '1');
+    const node = await fleet.kubectl('get', 'pod', old?.metadata.name ?? '', '-o', 'jsonpath={.spec.nodeName}');
+    // The DaemonSet wants one pod less, but keeps all four.
+    await kubectl(['taint', 'node', node, 'leaving=soon:NoSchedule']);
+    await fleet.kubectl('wait', 'daemonset/web', '--for=jsonpath={.status.numberMisscheduled}=1');
+    await staysHeld(fleet, 'daemonset/web');
+    await comesTo('1', '1', '1', '2');
+    await kubectl(['label', 'node', node, 'made-up-']);
+    await comesTo('1', '1', '2');
+    await staysHeld(fleet, 'daemonset/web');
+    await fleet.approve();
+    await comesTo(...all(3, '2'));
+    assert.equal(fleet.started(), 7);
+  },
+);
 
 /** Nodes without a kubelet: the story reports them and their pods Ready. Returns the function that removes them. */
 async function runMadeUpNodes({ kube }: Cluster, namespace: string, names: readonly string[]): Promise<() => Promise<void>> {
