@@ -1,10 +1,6 @@
-import { execFileSync } from 'node:child_process';
 import { createHmac } from 'node:crypto';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { startServer } from '../../test/partners/servers.ts';
+import { consulAt, etcdAt, type Owner, startServer, startSpringConfig } from '../../test/partners/servers.ts';
 import { kubectl } from '../../test/support/kubectl.ts';
 import { machine } from '../../test/support/machine.ts';
 import { applyOperator, SYSTEM } from '../../test/support/operator.ts';
@@ -23,14 +19,14 @@ type ExternalSource = { readonly name: string; readonly promisedMs: number; read
 /** Measures the time from a change in etcd, Consul or Git (behind Spring Cloud Config) until the first pod serves it. */
 export async function externalBench(): Promise<Findings> {
   const cleanups: (() => unknown)[] = [];
-  // `startServer` expects a test context, and uses it to register its cleanup.
-  const test = { after: (cleanup: () => unknown) => void cleanups.push(cleanup) };
+  const bench: Owner = { after: (cleanup) => void cleanups.push(cleanup) };
   const hostIp = machine();
   try {
     await applyOperator(['externalConfig.enabled=true', `externalConfig.allow={${hostIp}}`]);
     const rows: (readonly (string | number)[])[] = [];
-    for (const createSource of [createEtcd, createConsul, createGit]) {
-      const { name, promisedMs, from, change } = await createSource(test, hostIp);
+    const starts = [() => startStore(bench, etcdAt(hostIp)), () => startStore(bench, consulAt(hostIp)), () => startGit(bench, hostIp)];
+    for (const start of starts) {
+      const { name, promisedMs, from, change } = await start();
       await change(0);
       await kubectl(['delete', 'namespace', NAMESPACE, '--ignore-not-found', '--timeout=120s']);
       await kubectl(['apply', '-f', '-'], manifests(from));
@@ -52,78 +48,19 @@ export async function externalBench(): Promise<Findings> {
   }
 }
 
-type CleanupRegistry = { readonly after: (cleanup: () => unknown) => void };
-
-async function createEtcd(test: CleanupRegistry, hostIp: string): Promise<ExternalSource> {
-  const address = `http://${hostIp}:12379`;
-  const peer = 'http://127.0.0.1:12380';
-  const options = {
-    'listen-client-urls': address,
-    'advertise-client-urls': address,
-    'listen-peer-urls': peer,
-    'initial-advertise-peer-urls': peer,
-    'initial-cluster': `default=${peer}`,
-  };
-  const args = (folder: string) => [
-    '--unsafe-no-fsync',
-    '--data-dir',
-    folder,
-    ...Object.entries(options).flatMap(([name, value]) => [`--${name}`, value]),
-  ];
-  await startServer(test as never, { name: 'etcd', ready: `${address}/health`, args });
-  const base64 = (text: string) => Buffer.from(text).toString('base64');
-  const change: Change = async (version) => {
-    const body = JSON.stringify({ key: base64(KEY), value: base64(textOf(version)) });
-    await fetch(`${address}/v3/kv/put`, { method: 'POST', body });
-  };
-  return { name: 'a key in etcd', promisedMs: 1_000, from: { etcd: { address, key: KEY } }, change };
+async function startStore(bench: Owner, store: ReturnType<typeof etcdAt>): Promise<ExternalSource> {
+  await startServer(bench, store);
+  const { name, address, put } = store;
+  const change: Change = (version) => put(KEY, textOf(version));
+  return { name: `a key in ${name}`, promisedMs: 1_000, from: { [name]: { address, key: KEY } }, change };
 }
 
-async function createConsul(test: CleanupRegistry, hostIp: string): Promise<ExternalSource> {
-  const address = `http://${hostIp}:18500`;
-  const ports = 'ports { http=18500 dns=-1 grpc=-1 grpc_tls=-1 server=18300 serf_lan=18301 serf_wan=18302 }';
-  const args = [
-    'agent',
-    '-dev',
-    '-bind',
-    '127.0.0.1',
-    '-client',
-    hostIp,
-    '-disable-host-node-id',
-    '-hcl',
-    'disable_update_check=true',
-    '-hcl',
-    ports,
-  ];
-  await startServer(test as never, { name: 'consul', ready: `${address}/v1/catalog/nodes?consistent`, args: () => args });
-  const change: Change = async (version) => {
-    await fetch(`${address}/v1/kv/${KEY}`, { method: 'PUT', body: textOf(version) });
-  };
-  return { name: 'a key in Consul', promisedMs: 1_000, from: { consul: { address, key: KEY } }, change };
-}
-
-async function createGit(test: CleanupRegistry, hostIp: string): Promise<ExternalSource> {
-  const address = `http://${hostIp}:18888`;
-  const folder = mkdtempSync(join(tmpdir(), 'bench-git-'));
-  test.after(() => rmSync(folder, { recursive: true }));
-  const git = (...args: readonly string[]) =>
-    execFileSync('git', ['-C', folder, '-c', 'user.name=alice', '-c', 'user.email=a@example.com', ...args]);
-  const commit = (version: number) => {
-    writeFileSync(join(folder, 'shop.properties'), textOf(version));
-    git('add', '.');
-    git('commit', '-qm', `version ${version}`);
-  };
-  git('init', '-q', '-b', 'main');
-  commit(-1);
-  const options = { 'server.address': hostIp, 'server.port': 18_888, 'spring.cloud.config.server.git.uri': `file://${folder}` };
-  const args = [...Object.entries(options), ['spring.cloud.config.server.git.default-label', 'main']].map(
-    ([name, value]) => `--${name}=${value}`,
-  );
-  await startServer(test as never, { name: 'spring-config', ready: `${address}/shop/default`, args: () => args });
+async function startGit(bench: Owner, hostIp: string): Promise<ExternalSource> {
+  const { address, commit } = await startSpringConfig(bench, hostIp, 'shop.properties', textOf(-1));
   const webhookServiceIp = await kubectl(['get', 'service', '-n', SYSTEM, 'fleet-reload-external', '-o', 'jsonpath={.spec.clusterIP}']);
   const headers = { 'x-hub-signature-256': `sha256=${createHmac('sha256', WEBHOOK_SECRET).update('{}').digest('hex')}` };
   const change: Change = async (version) => {
-    commit(version);
+    commit(textOf(version));
     await fetch(`http://${webhookServiceIp}/look/${NAMESPACE}/shop`, { method: 'POST', headers, body: '{}' });
   };
   return {

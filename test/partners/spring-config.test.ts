@@ -1,41 +1,17 @@
 /** From a commit to the ConfigMap, by way of a real Spring Cloud Config Server and a signed webhook. */
 
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
 import { createHmac } from 'node:crypto';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { test } from 'node:test';
 import { serveHints } from '../../external/endpoints/hints.ts';
 import { aProgram } from '../../external/testing/a-program.ts';
 import { aConfig } from '../../external/testing/a-shop.ts';
 import { machineClock } from '../../lib/process/process.ts';
 import { until } from '../support/until.ts';
-import { startServer } from './servers.ts';
-
-const address = 'http://127.0.0.1:18888';
+import { startSpringConfig } from './servers.ts';
 
 test('a push with a webhook is in the ConfigMap within two seconds, with its commit as the version', async (t) => {
-  const folder = mkdtempSync(join(tmpdir(), 'fleet-config-'));
-  t.after(() => rmSync(folder, { recursive: true }));
-  const git = (...args: readonly string[]) =>
-    execFileSync('git', ['-C', folder, '-c', 'user.name=alice', '-c', 'user.email=alice@example.com', ...args], {
-      encoding: 'utf8',
-    }).trim();
-  const commit = (limit: number) => {
-    writeFileSync(join(folder, 'shop.yml'), `pay: { limit: ${limit} }\n`);
-    git('add', '.');
-    git('commit', '-qm', `limit ${limit}`);
-    return git('rev-parse', 'HEAD');
-  };
-  git('init', '-q', '-b', 'main');
-  commit(5);
-  const options = { 'server.address': '127.0.0.1', 'server.port': '18888', 'spring.cloud.config.server.git.uri': `file://${folder}` };
-  const args = () =>
-    [...Object.entries(options), ['spring.cloud.config.server.git.default-label', 'main']].map(([name, value]) => `--${name}=${value}`);
-  await startServer(t, { name: 'spring-config', args, ready: `${address}/shop/default` });
-
+  const { address, commit } = await startSpringConfig(t, '127.0.0.1', 'shop.yml', 'pay: { limit: 5 }\n');
   const { apply, shop, configs, pollNow } = aProgram(t);
   shop.put('secrets', 'hook', { data: { webhookSecret: Buffer.from('s3cret').toString('base64') } });
   const hints = await serveHints({ port: 0, kube: shop.kube, configs, onHint: pollNow, clock: machineClock });
@@ -46,7 +22,7 @@ test('a push with a webhook is in the ConfigMap within two seconds, with its com
   const has = (limit: number) => until(`the limit is ${limit}`, () => made()?.data?.['application.properties'] === `pay.limit=${limit}\n`);
   await has(5);
 
-  const hash = commit(6);
+  const hash = commit('pay: { limit: 6 }\n');
   const since = performance.now();
   const headers = { 'x-hub-signature-256': `sha256=${createHmac('sha256', 's3cret').update('{}').digest('hex')}` };
   assert.equal((await fetch(`http://127.0.0.1:${hints.port}/look/shop/app`, { method: 'POST', headers, body: '{}' })).status, 202);

@@ -10,42 +10,10 @@ import { setTimeout } from 'node:timers/promises';
 import { aProgram } from '../../external/testing/a-program.ts';
 import { aConfig } from '../../external/testing/a-shop.ts';
 import { until } from '../support/until.ts';
-import { installed, startServer } from './servers.ts';
+import { consulAt, etcdAt, installed, startServer } from './servers.ts';
 
-const base64 = (text: string) => Buffer.from(text).toString('base64');
-const send = async (method: string, url: string, body?: string) => {
-  const { ok, status } = await fetch(url, { method, ...(body !== undefined && { body }) });
-  assert.ok(ok, `${url} answered ${status}`);
-};
-
-const CONSUL = 'http://127.0.0.1:18500';
-const consul = {
-  name: 'consul',
-  address: CONSUL,
-  ready: `${CONSUL}/v1/catalog/nodes?consistent`,
-  args: () => [
-    ...'agent -dev -bind 127.0.0.1 -client 127.0.0.1 -disable-host-node-id -hcl disable_update_check=true -hcl'.split(' '),
-    'ports { http=18500 dns=-1 grpc=-1 grpc_tls=-1 server=18300 serf_lan=18301 serf_wan=18302 }',
-  ],
-  put: (key: string, value: string) => send('PUT', `${CONSUL}/v1/kv/${key}`, value),
-  empty: () => send('DELETE', `${CONSUL}/v1/kv/shop/?recurse`),
-  says: 'NotFound',
-};
-
-const ETCD = 'http://127.0.0.1:12379';
-const PEER = 'http://127.0.0.1:12380';
-const etcd = {
-  name: 'etcd',
-  address: ETCD,
-  ready: `${ETCD}/health`,
-  args: (folder: string) => {
-    const peers = `--listen-peer-urls ${PEER} --initial-advertise-peer-urls ${PEER} --initial-cluster default=${PEER}`;
-    return `--data-dir ${folder} --unsafe-no-fsync --listen-client-urls ${ETCD} --advertise-client-urls ${ETCD} ${peers}`.split(' ');
-  },
-  put: (key: string, value: string) => send('POST', `${ETCD}/v3/kv/put`, JSON.stringify({ key: base64(key), value: base64(value) })),
-  empty: () => send('POST', `${ETCD}/v3/kv/deleterange`, JSON.stringify({ key: base64('shop/'), range_end: base64('shop0') })),
-  says: 'Empty',
-};
+const consul = { ...consulAt('127.0.0.1'), says: 'NotFound' };
+const etcd = { ...etcdAt('127.0.0.1'), says: 'Empty' };
 
 /** ZooKeeper's own, which takes a second to start. */
 let child: ChildProcess | undefined;
