@@ -1,16 +1,17 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { appConfig, appFleet } from '../../test/support/app-fleet.ts';
 import { createCluster } from '../../test/support/cluster.ts';
 import type { Pod } from '../../test/support/containers.ts';
 import { type Fleet, createFleet, since } from '../../test/support/fleet.ts';
 import { installOperator, type Operator, USUAL_LEASE } from '../../test/support/operator.ts';
 import { createStartingFleet, type StartingFleet } from '../../test/support/starting-fleet.ts';
+import { until } from '../../test/support/until.ts';
 import { type Findings, median } from './findings.ts';
 
 const ROUNDS = Number(process.env.ROUNDS ?? 5);
 const PODS = 8;
 /** The leader is killed when this number of pods has the edit. */
 const PODS_BEFORE_KILL = 3;
+const TIMEOUT_MS = 300_000;
 
 /**
  * `leadsMs` and `nextMs` are the times from the kill until another replica leads, and until the next pod gets the edit.
@@ -79,19 +80,15 @@ function isReplaced(pod: Pod | undefined): boolean {
 
 /** Kills the leader when `count` reaches PODS_BEFORE_KILL. */
 async function killWhen(operator: Operator, count: () => number): Promise<Pick<Round, 'leadsMs' | 'nextMs'>> {
-  await pollUntil(() => count() >= PODS_BEFORE_KILL);
+  await until('enough pods have the edit', () => count() >= PODS_BEFORE_KILL, TIMEOUT_MS);
   const leader = operator.identity();
   operator.killLeader();
   const killedAt = performance.now();
   const elapsedMs = () => performance.now() - killedAt;
-  await pollUntil(() => operator.identity() !== leader);
+  await until('another replica leads', () => operator.identity() !== leader, TIMEOUT_MS);
   const [leadsMs, countAtTakeover] = [elapsedMs(), count()];
-  await pollUntil(() => count() > countAtTakeover);
+  await until('the next pod has the edit', () => count() > countAtTakeover, TIMEOUT_MS);
   return { leadsMs, nextMs: elapsedMs() };
-}
-
-async function pollUntil(condition: () => boolean): Promise<void> {
-  while (!condition()) await sleep(25);
 }
 
 function findings(rounds: readonly Round[]): Findings {

@@ -1,6 +1,7 @@
 /** The child process of sidecar-crowd.ts. It runs many fake sidecars and counts their events. It ends when its parent disconnects. */
 
 import tls from 'node:tls';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { OperatorStream } from '../../sidecar/link/operator-stream.ts';
 import { type Dial, type Range, startFakeSidecar } from './fake-sidecar.ts';
 
@@ -12,7 +13,6 @@ export type CrowdCommand =
 
 export type Count = {
   readonly connected: number;
-  readonly assigned: number;
   readonly acked: number;
   /** The number of acks for which a real sidecar would have told its app to reload. */
   readonly fired: number;
@@ -24,7 +24,7 @@ export type Count = {
 /** The pause keeps the dials below the operator's rate limit. */
 const BETWEEN_DIALS_MS = 20;
 const PODS_PER_NODE = 100;
-const ZERO_COUNT: Count = { connected: 0, assigned: 0, acked: 0, fired: 0, firstAssignedAt: Number.POSITIVE_INFINITY, lastAckedAt: 0 };
+const ZERO_COUNT: Count = { connected: 0, acked: 0, fired: 0, firstAssignedAt: Number.POSITIVE_INFINITY, lastAckedAt: 0 };
 
 const sessions: OperatorStream[] = [];
 let count: { -readonly [field in keyof Count]: Count[field] } = { ...ZERO_COUNT };
@@ -47,7 +47,7 @@ spreadSourceAddresses();
 async function dialAll(dials: readonly Dial[], ackDelayMs: Range): Promise<void> {
   for (const dial of dials) {
     sessions.push(startCountedSidecar(dial, ackDelayMs));
-    await new Promise((resolve) => setTimeout(resolve, BETWEEN_DIALS_MS));
+    await sleep(BETWEEN_DIALS_MS);
   }
 }
 
@@ -63,7 +63,6 @@ function startCountedSidecar(dial: Dial, ackDelayMs: Range): OperatorStream {
       connected: () => setConnected(true),
       lost: () => setConnected(false),
       assigned: () => {
-        count.assigned += 1;
         count.firstAssignedAt = Math.min(count.firstAssignedAt, monotonicMs());
       },
       acked: (fired) => {

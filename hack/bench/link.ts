@@ -8,7 +8,7 @@ import { dialsFor, makeNamespace, makePods, sidecarPolicy } from './fake-pods.ts
 import { bySize, type Figure, type Findings, median } from './findings.ts';
 import { cpuMsOf, memoryOf, untilIdle, waitUntil } from './measure.ts';
 import { startOperator } from './operator.ts';
-import { createCrowd } from './sidecar-crowd.ts';
+import { connectCrowd } from './sidecar-crowd.ts';
 
 const SIZES = (process.env.LINK_SIZES ?? '1000 10000').split(' ').map(Number);
 const ROUNDS = Number(process.env.ROUNDS ?? 3);
@@ -47,8 +47,7 @@ async function measure(kube: Kube, size: number): Promise<readonly Figure[]> {
   await untilIdle(pid);
   const unconnectedMb = memoryOf(pid).rssMb;
   // The sidecars ack at once, because the time of the app is not measured here.
-  const crowd = createCrowd({ least: 0, most: 0 });
-  await crowd.connect(dials);
+  const crowd = await connectCrowd(dials, { least: 0, most: 0 });
   await waitUntil('all have their first files', async () => (await crowd.count()).acked >= size);
   await sleep(SETTLE_MS);
   const [connectedMb, settledCpuMs] = [memoryOf(pid).rssMb, cpuMsOf(pid)];

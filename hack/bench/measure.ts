@@ -1,6 +1,6 @@
 /** Reads the memory and CPU time of a process from /proc, and waits without disturbing that process. */
 
-import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 /** Resident memory of a process in MB (10^6 bytes); `peakMb` since its start. */
@@ -43,15 +43,6 @@ export function threadsCpuMs(pid: number): number {
     Number(readFileSync(`/proc/${pid}/task/${tid}/schedstat`, 'utf8').split(' ')[0]),
   );
   return ns.reduce((sum, each) => sum + each, 0) / 1e6;
-}
-
-/** TCP connections of the process that are established. */
-export function connectionsOf(pid: number): number {
-  const lines = ['tcp', 'tcp6'].flatMap((file) => readFileSync(`/proc/${pid}/net/${file}`, 'utf8').split('\n').slice(1));
-  const fields = lines.map((line) => line.trim().split(/\s+/));
-  // Column 3 is the state, where 01 means ESTABLISHED. Column 9 is the socket's inode.
-  const established = new Set(fields.filter((columns) => columns[3] === '01').map((columns) => `socket:[${columns[9]}]`));
-  return readdirSync(`/proc/${pid}/fd`).filter((fd) => established.has(readlinkSync(`/proc/${pid}/fd/${fd}`))).length;
 }
 
 const POLL_MS = 250;

@@ -16,28 +16,24 @@ type Moment = { readonly name: string; readonly situation: Situation };
 /** Measures `plan` for 10,000 pods, at each moment of a rollout. */
 export function planBench(): Findings {
   const rows = moments().map(({ name, situation }) => {
-    const times = measurePlan(situation);
-    const cpu = times.map((it) => it.cpuMs);
-    const wall = times.map((it) => it.wallMs);
-    return [name, times.length, ...[median(cpu), p99(cpu), median(wall), p99(wall)].map((ms) => ms.toFixed(1))];
+    const cpuMs = measurePlan(situation);
+    return [name, cpuMs.length, median(cpuMs).toFixed(1), p99(cpuMs).toFixed(1)];
   });
-  const description = `\`plan()\` over ${PODS} pods in waves 1, 50%, 100%, in ms: the thread's CPU time, and by the clock. Promised: ${PROMISED_MS} ms.`;
-  const columns = ['moment', 'rounds', 'median CPU', 'p99 CPU', 'median clock', 'p99 clock'];
+  const description = `\`plan()\` over ${PODS} pods in waves 1, 50%, 100%, in ms of the thread's CPU time. Promised: ${PROMISED_MS} ms.`;
+  const columns = ['moment', 'rounds', 'median CPU', 'p99 CPU'];
   return { tables: [{ title: 'Planning', description, columns, rows }], broken: [] };
 }
 
-type Timing = { readonly cpuMs: number; readonly wallMs: number };
-
-/** Measures both wall time and CPU time. Other load on the machine distorts only the wall time. */
-function measurePlan(situation: Situation): readonly Timing[] {
+/** Returns the CPU time of each round, in ms. Other load on the machine would distort the wall time. */
+function measurePlan(situation: Situation): readonly number[] {
   for (let i = 0; i < 5; i++) plan(situation);
-  const times: Timing[] = [];
+  const times: number[] = [];
   const end = performance.now() + TIMEOUT_MS;
   while (times.length < ROUNDS && performance.now() < end) {
-    const [cpu, start] = [process.threadCpuUsage(), performance.now()];
+    const cpu = process.threadCpuUsage();
     plan(situation);
     const { user, system } = process.threadCpuUsage(cpu);
-    times.push({ cpuMs: (user + system) / 1000, wallMs: performance.now() - start });
+    times.push((user + system) / 1000);
   }
   return times;
 }

@@ -2,7 +2,6 @@ import { createCluster } from '../../test/support/cluster.ts';
 import { kubectl } from '../../test/support/kubectl.ts';
 import { installOperator } from '../../test/support/operator.ts';
 import { createStartingFleet, type StartingFleet } from '../../test/support/starting-fleet.ts';
-import { operatorsRequests } from './operator.ts';
 import { type Findings, median } from './findings.ts';
 import { waitUntil } from './measure.ts';
 
@@ -13,7 +12,7 @@ const HANDLES = {
   restart: { restart: { timeout: '5m' } },
 };
 
-type Rollout = { readonly handle: string; readonly seconds: number; readonly requests: number };
+type Rollout = { readonly handle: string; readonly seconds: number };
 
 /** Compares a hot reload with a restart: the same edit, the same number of pods, one wave, on a real node. */
 export async function rolloutBench(): Promise<Findings> {
@@ -31,8 +30,8 @@ export async function rolloutBench(): Promise<Findings> {
     const rollouts: Rollout[] = [];
     for (let round = 1; round <= ROUNDS; round++)
       for (const [handle, fleet] of fleets) {
-        rollouts.push({ handle, ...(await rollOut(fleet, `${round + 1}`)) });
-        if (handle === 'restart') rollouts.push({ handle: 'kubectl rollout restart', ...(await restartByHand(fleet)) });
+        rollouts.push({ handle, seconds: await rollOut(fleet, `${round + 1}`) });
+        if (handle === 'restart') rollouts.push({ handle: 'kubectl rollout restart', seconds: await restartByHand(fleet) });
       }
     return findings(rollouts);
   } finally {
@@ -41,44 +40,39 @@ export async function rolloutBench(): Promise<Findings> {
   }
 }
 
-async function rollOut(fleet: StartingFleet, version: string): Promise<Omit<Rollout, 'handle'>> {
+/** Returns seconds. */
+async function rollOut(fleet: StartingFleet, version: string): Promise<number> {
   const { rollout = 0 } = fleet.status();
-  const before = requests(fleet.namespace);
   const start = performance.now();
   await fleet.edit(version);
   await waitUntil(`${fleet.namespace} has the edit`, () => fleet.status().rollout === rollout + 1 && fleet.status().outcome !== undefined);
   const seconds = (performance.now() - start) / 1000;
   const { outcome, message } = fleet.status();
   if (outcome !== 'Succeeded') throw new Error(`the rollout in ${fleet.namespace} ended ${outcome}: ${message}`);
-  return { seconds, requests: requests(fleet.namespace) - before };
+  return seconds;
 }
 
-/** The baseline: `kubectl rollout restart`, with the same strategy. */
-async function restartByHand({ namespace, whole }: StartingFleet): Promise<Omit<Rollout, 'handle'>> {
-  const before = requests(namespace);
+/** The baseline: `kubectl rollout restart`, with the same strategy. Returns seconds. */
+async function restartByHand({ namespace, whole }: StartingFleet): Promise<number> {
   const start = performance.now();
   await kubectl(['rollout', 'restart', 'deployment/web', '-n', namespace]);
   await kubectl(['rollout', 'status', 'deployment/web', '-n', namespace, '--timeout=5m']);
   const seconds = (performance.now() - start) / 1000;
   await whole(PODS);
-  return { seconds, requests: requests(namespace) - before };
-}
-
-function requests(namespace: string): number {
-  return operatorsRequests().filter((request) => request.namespace === namespace).length;
+  return seconds;
 }
 
 function findings(rollouts: readonly Rollout[]): Findings {
   const rows = [...Map.groupBy(rollouts, ({ handle }) => handle)].map(([handle, rounds]) => {
     const seconds = rounds.map((round) => round.seconds);
-    return [handle, median(seconds).toFixed(1), Math.max(...seconds).toFixed(1), median(rounds.map((round) => round.requests))];
+    return [handle, median(seconds).toFixed(1), Math.max(...seconds).toFixed(1)];
   });
   return {
     tables: [
       {
         title: `A rollout to ${PODS} pods in one wave`,
-        description: `On one node, ${ROUNDS} rounds, the two in turn. Seconds from kubectl apply until the rollout has succeeded. Requests are the operator's own to the API server for that namespace, by the server's log, without its watches.`,
-        columns: ['handle', 'median s', 'longest s', 'requests'],
+        description: `On one node, ${ROUNDS} rounds, the two in turn. Seconds from kubectl apply until the rollout has succeeded.`,
+        columns: ['handle', 'median s', 'longest s'],
         rows,
       },
     ],

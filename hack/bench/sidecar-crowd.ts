@@ -6,8 +6,6 @@ import { waitUntil } from './measure.ts';
 
 /** Thousands of fake sidecars. They run in child processes, so that their cost is not counted for the operator. */
 export type Crowd = {
-  /** Starts a sidecar for each dial, and waits until all are connected. */
-  readonly connect: (dials: readonly Dial[]) => Promise<void>;
   readonly count: () => Promise<Count>;
   /** Resets all counts except `connected`. */
   readonly resetCounts: () => void;
@@ -17,22 +15,18 @@ export type Crowd = {
 /** A session takes about 60 KB in Node, and a process may have at most 20,000 open files. */
 const SESSIONS_PER_PROCESS = 2_500;
 
-export function createCrowd(ackDelayMs: Range): Crowd {
+/** Starts a sidecar for each dial, and waits until all are connected. */
+export async function connectCrowd(dials: readonly Dial[], ackDelayMs: Range): Promise<Crowd> {
   const processes: ChildProcess[] = [];
-  let dialled = 0;
   const send = (child: ChildProcess, command: CrowdCommand) => void child.send(command);
   const count = async () => sum(await Promise.all(processes.map(countOf)));
-
+  for (let from = 0; from < dials.length; from += SESSIONS_PER_PROCESS) {
+    const child = fork(`${import.meta.dirname}/link-sidecars.ts`);
+    processes.push(child);
+    send(child, { kind: 'dial', dials: dials.slice(from, from + SESSIONS_PER_PROCESS), ackDelayMs });
+  }
+  await waitUntil(`${dials.length} sidecars are connected`, async () => (await count()).connected === dials.length);
   return {
-    connect: async (dials) => {
-      for (let from = 0; from < dials.length; from += SESSIONS_PER_PROCESS) {
-        const child = fork(`${import.meta.dirname}/link-sidecars.ts`);
-        processes.push(child);
-        send(child, { kind: 'dial', dials: dials.slice(from, from + SESSIONS_PER_PROCESS), ackDelayMs });
-      }
-      dialled += dials.length;
-      await waitUntil(`${dialled} sidecars are connected`, async () => (await count()).connected === dialled);
-    },
     count,
     resetCounts: () => {
       for (const child of processes) send(child, { kind: 'begin anew' });
@@ -50,10 +44,9 @@ async function countOf(child: ChildProcess): Promise<Count> {
 }
 
 function sum(counts: readonly Count[]): Count {
-  const sumOf = (field: 'connected' | 'assigned' | 'acked' | 'fired') => counts.reduce((total, count) => total + count[field], 0);
+  const sumOf = (field: 'connected' | 'acked' | 'fired') => counts.reduce((total, count) => total + count[field], 0);
   return {
     connected: sumOf('connected'),
-    assigned: sumOf('assigned'),
     acked: sumOf('acked'),
     fired: sumOf('fired'),
     firstAssignedAt: Math.min(...counts.map(({ firstAssignedAt }) => firstAssignedAt)),

@@ -1,7 +1,8 @@
 /** Collects the API server's own traces, which show how long it waited for our webhook. */
 
 import { rmSync } from 'node:fs';
-import { createServer, type ServerHttp2Stream } from 'node:http2';
+import { createServer } from 'node:http2';
+import { buffer } from 'node:stream/consumers';
 import { connectAs, type Kube } from '../../lib/kube/client.ts';
 import { findCredentials } from '../../lib/kube/transport.ts';
 
@@ -31,8 +32,8 @@ export async function collectSpans(socket: string, isWanted: (span: Span) => boo
   const spans: Span[] = [];
   const server = createServer();
   server.on('stream', (stream) => {
-    void messageOf(stream).then((message) => {
-      spans.push(...spansIn(message).filter(isWanted));
+    void buffer(stream).then((message) => {
+      spans.push(...spansIn(message.subarray(GRPC_PREFIX_BYTES)).filter(isWanted));
       stream.respond({ 'content-type': 'application/grpc' }, { waitForTrailers: true });
       stream.once('wantTrailers', () => stream.sendTrailers({ 'grpc-status': '0' }));
       stream.end(Buffer.alloc(GRPC_PREFIX_BYTES)); // An empty response accepts all spans.
@@ -41,12 +42,6 @@ export async function collectSpans(socket: string, isWanted: (span: Span) => boo
   rmSync(socket, { force: true }); // A killed run leaves its socket behind.
   await new Promise<void>((resolve, reject) => server.once('error', reject).listen(socket, resolve));
   return { spans, close: () => void server.close() };
-}
-
-async function messageOf(stream: ServerHttp2Stream): Promise<Buffer> {
-  const chunks: Buffer[] = [];
-  for await (const chunk of stream as AsyncIterable<Buffer>) chunks.push(chunk);
-  return Buffer.concat(chunks).subarray(GRPC_PREFIX_BYTES);
 }
 
 /** An OpenTelemetry span. Times are in ms since 1970, with a precision of 0.25 µs. */

@@ -5,7 +5,7 @@ import { type Cluster, createCluster } from '../../test/support/cluster.ts';
 import { dialsFor, ignoreAlreadyExists, makeNamespace, makePods, mapConcurrently, sidecarPolicy } from './fake-pods.ts';
 import { type Findings, median } from './findings.ts';
 import { startOperator } from './operator.ts';
-import { memoryOf, waitUntil } from './measure.ts';
+import { waitUntil } from './measure.ts';
 import { startFakeSidecar } from './fake-sidecar.ts';
 
 const QUIET_NAMESPACE = 'tenants-quiet';
@@ -32,7 +32,7 @@ export async function tenantsBench(): Promise<Findings> {
     const measure = async (beside: string, editsASecond = 0) => {
       const times: number[] = [];
       for (let i = 0; i < ROLLOUTS; i++) times.push(await quiet.reach());
-      phases.push({ beside, times, editsASecond, rssMb: memoryOf(operator.pid).rssMb });
+      phases.push({ beside, times, editsASecond });
     };
     await measure('nothing');
     await makeNamespace(kube, NOISY_NAMESPACE);
@@ -53,29 +53,21 @@ export async function tenantsBench(): Promise<Findings> {
 }
 
 /** `beside` describes the load in the other namespace. `times` are in ms. */
-type Phase = { readonly beside: string; readonly times: readonly number[]; readonly editsASecond: number; readonly rssMb: number };
+type Phase = { readonly beside: string; readonly times: readonly number[]; readonly editsASecond: number };
 
 function findings(phases: readonly Phase[]): Findings {
   const [aloneMs, withEditsMs] = phases.map(({ times }) => median(times));
   const ratio = (ms: number, baselineMs = Number.NaN) => `${(ms / baselineMs).toFixed(2)} ×`;
-  const rows = phases.map(({ beside: what, times: samples, editsASecond, rssMb }) => {
-    const ms = median(samples);
-    return [
-      what,
-      editsASecond.toFixed(0),
-      ms.toFixed(0),
-      Math.max(...samples).toFixed(0),
-      ratio(ms, aloneMs),
-      ratio(ms, withEditsMs),
-      rssMb.toFixed(0),
-    ];
+  const rows = phases.map(({ beside, times, editsASecond }) => {
+    const ms = median(times);
+    return [beside, editsASecond.toFixed(0), ms.toFixed(0), Math.max(...times).toFixed(0), ratio(ms, aloneMs), ratio(ms, withEditsMs)];
   });
   return {
     tables: [
       {
         title: 'A quiet tenant beside a noisy one',
         description: `From the edit of a source until the first of three pods is told, median of ${ROLLOUTS} rollouts. In another namespace ${EDITS_PER_SECOND} edits a second are tried, every ${LARGE_EVERY}th of a source of 1 MiB. Promised: ${PROMISED_SLOWDOWN} × at most.`,
-        columns: ['beside', 'edits a second', 'median ms', 'most ms', 'of nothing', 'of edits alone', 'RSS, MB'],
+        columns: ['beside', 'edits a second', 'median ms', 'most ms', 'of nothing', 'of edits alone'],
         rows,
       },
     ],

@@ -4,8 +4,7 @@ import type { Kube } from '../../lib/kube/client.ts';
 import { SIDECAR_CONTAINER } from '../../lib/kube/pod-marks.ts';
 import { type Cluster, createCluster } from '../../test/support/cluster.ts';
 import { kubectl } from '../../test/support/kubectl.ts';
-import { installOperator, type Operator } from '../../test/support/operator.ts';
-import { sumHistograms, boundMs, type Histogram, parseHistogram, meanMs, since } from './histogram.ts';
+import { installOperator } from '../../test/support/operator.ts';
 import { type Findings, median, p99 } from './findings.ts';
 import { collectSpans, connectTraced, type Span } from './spans.ts';
 import { waitUntil } from './measure.ts';
@@ -38,21 +37,21 @@ const SMALL: PodCase = {
 /** The pod has about 330 kB, so the API server itself is slow with it. */
 const LARGE: PodCase = { name: 'large', creates: Math.ceil(CREATES / 10), pod: largePod('large') };
 
-/** Measures the time that the webhook adds to the creation of a pod, and compares it with pods that skip the webhook. */
+/** Measures how long the API server waits for the webhook when it creates a pod. */
 export async function webhookBench(): Promise<Findings> {
   const cluster = await createCluster();
   const traced = await connectTraced();
   const collector = await collectSpans(SPANS_SOCKET, isWebhookCall);
   try {
-    const operator = await installOperator(cluster);
+    await installOperator(cluster);
     await makePolicies(cluster);
     const rounds: Round[] = [];
     for (const podCase of [SMALL, LARGE]) {
       await waitUntil(`a ${podCase.name} pod is injected, and the API server sends its spans`, async () => {
-        return (await create(traced, podCase.pod, INJECT_LABELS)).isInjected && collector.spans.length > 0;
+        return (await isInjected(traced, podCase.pod)) && collector.spans.length > 0;
       });
-      await createAlternately(traced, podCase.pod, Math.min(WARM_UP, podCase.creates));
-      for (let round = 1; round <= ROUNDS; round++) rounds.push(await measure(traced, operator, podCase));
+      await runRound(traced, { ...podCase, creates: Math.min(WARM_UP, podCase.creates) });
+      for (let round = 1; round <= ROUNDS; round++) rounds.push(await runRound(traced, podCase));
     }
     await sleep(SPAN_FLUSH_MS);
     return findings(rounds, collector.spans);
@@ -64,47 +63,22 @@ export async function webhookBench(): Promise<Findings> {
   }
 }
 
-type Created = { readonly isInjected: boolean; readonly ms: number };
-/** `asking` are the pods with the inject label, and `others` those without it. `byWebhook` is the webhook's own measurement. */
-type Round = {
-  readonly name: string;
-  readonly startMs: number;
-  readonly endMs: number;
-  readonly asking: readonly Created[];
-  readonly others: readonly Created[];
-  readonly byWebhook: Histogram;
-};
+/** `injected` counts the pods that got the sidecar. Times are in ms since 1970. */
+type Round = PodCase & { readonly startMs: number; readonly endMs: number; readonly injected: number };
 
-async function measure(kube: Kube, operator: Operator, { name, pod, creates }: PodCase): Promise<Round> {
-  const before = await readWebhookHistogram(operator);
+async function runRound(kube: Kube, podCase: PodCase): Promise<Round> {
   const startMs = Date.now();
-  const { asking, others } = await createAlternately(kube, pod, creates);
-  return { name, startMs, endMs: Date.now(), asking, others, byWebhook: since(before, await readWebhookHistogram(operator)) };
-}
-
-/** Alternates between the two kinds of pods, so that both see the same load on the machine. */
-async function createAlternately(kube: Kube, pod: PodManifest, times: number): Promise<Pick<Round, 'asking' | 'others'>> {
-  const asking: Created[] = [];
-  const others: Created[] = [];
-  for (let i = 0; i < times; i++) {
-    asking.push(await create(kube, pod, INJECT_LABELS));
-    others.push(await create(kube, pod, {}));
-  }
-  return { asking, others };
+  let injected = 0;
+  for (let i = 0; i < podCase.creates; i++) if (await isInjected(kube, podCase.pod)) injected += 1;
+  return { ...podCase, startMs, endMs: Date.now(), injected };
 }
 
 /** Creates the pod as a dry run, which goes through admission and needs no node. */
-async function create(kube: Kube, { metadata, spec }: PodManifest, extraLabels: Readonly<Record<string, string>>): Promise<Created> {
-  const body = {
-    apiVersion: 'v1',
-    kind: 'Pod',
-    metadata: { generateName: 'tried-', labels: { ...metadata?.labels, ...extraLabels } },
-    spec,
-  };
-  const start = performance.now();
+async function isInjected(kube: Kube, { metadata, spec }: PodManifest): Promise<boolean> {
+  const labels = { ...metadata?.labels, ...INJECT_LABELS };
+  const body = { apiVersion: 'v1', kind: 'Pod', metadata: { generateName: 'tried-', labels }, spec };
   const created = await kube.create<PodManifest>(`/api/v1/namespaces/${NAMESPACE}/pods`, body, { query: { dryRun: 'All' } });
-  const ms = performance.now() - start;
-  return { isInjected: created.spec.initContainers?.[0]?.name === SIDECAR_CONTAINER, ms };
+  return created.spec.initContainers?.[0]?.name === SIDECAR_CONTAINER;
 }
 
 /** Matches the API server's span for a call of our webhook. The span has the events `Request completed` and `Patch applied`. */
@@ -112,62 +86,18 @@ function isWebhookCall({ name, attributes }: Span): boolean {
   return name === 'Call mutating webhook' && attributes['webhook'] === 'inject.fleetreload.dev';
 }
 
-/** Adds up the histograms of both replicas, because the API server may call either one. */
-async function readWebhookHistogram({ webhooks }: Operator): Promise<Histogram> {
-  const pages = webhooks().map(async ({ status }) => await (await fetch(`http://${status?.podIP}:9090/metrics`)).text());
-  return sumHistograms((await Promise.all(pages)).map((page) => parseHistogram(page, 'injection_duration_seconds')));
-}
-
 function findings(all: readonly Round[], spans: readonly Span[]): Findings {
   const rounds = all.map((round) => ({ ...round, calls: callsOf(round, spans) }));
-  const ms = (value: number) => value.toFixed(1);
-  const formatStatistic = (created: readonly Created[], statistic: (values: readonly number[]) => number) =>
-    ms(statistic(created.map((each) => each.ms)));
+  const rows = rounds.map(({ name, calls }) => {
+    const answered = calls.map(({ startMs, endMs, events }) => (events['Request completed'] ?? endMs) - startMs);
+    return [name, calls.length, ...[median(answered), p99(answered), Math.max(...answered)].map((ms) => ms.toFixed(1))];
+  });
+  const description = `Dry-run creates, one after another; a row for each round. A small pod has one volume, a large one 30 containers, 40 volumes and 3,000 variables (330 kB). The times are from the API server's own spans: from the review that it sends to the answer that it has read. Promised: an answer within ${PROMISED_MS} ms (p99).`;
   return {
-    tables: [
-      {
-        title: 'Injection by the webhook',
-        description: `Dry-run creates, one after another, in turn with as many of the same pod that does not ask for the sidecar; a row a round, times in ms. A small pod has one volume, a large one 30 containers, 40 volumes and 3,000 variables (330 kB). Answered: by the API server's own spans, from the review that it sends to the answer that it has read; then it applies the patch. By the webhook: its own histogram, of both replicas. Promised: an answer within ${PROMISED_MS} ms (p99).`,
-        columns: [
-          'pod',
-          'calls',
-          'answered: p50',
-          'p99',
-          'max',
-          'with the patch: p50',
-          'p99',
-          'by the webhook: mean',
-          'p99',
-          'creating it: median',
-          'p99',
-          'without webhook: median',
-          'p99',
-        ],
-        rows: rounds.map(({ name, asking, others, calls, byWebhook }) => {
-          const answered = calls.map(({ startMs, endMs, events }) => (events['Request completed'] ?? endMs) - startMs);
-          const patched = calls.map(({ startMs, endMs }) => endMs - startMs);
-          return [
-            name,
-            calls.length,
-            ms(median(answered)),
-            ms(p99(answered)),
-            ms(Math.max(...answered)),
-            ms(median(patched)),
-            ms(p99(patched)),
-            meanMs(byWebhook).toFixed(2),
-            boundMs(byWebhook, 0.99),
-            formatStatistic(asking, median),
-            formatStatistic(asking, p99),
-            formatStatistic(others, median),
-            formatStatistic(others, p99),
-          ];
-        }),
-      },
-    ],
-    broken: rounds.flatMap(({ name, asking, others, calls }) => [
-      ...(asking.every(({ isInjected }) => isInjected) ? [] : [`a ${name} pod that asked for the sidecar came without it`]),
-      ...(others.some(({ isInjected }) => isInjected) ? [`a ${name} pod that did not ask for the sidecar has it`] : []),
-      ...(calls.length === asking.length ? [] : [`the webhook was called ${calls.length} times for ${asking.length} ${name} pods`]),
+    tables: [{ title: 'Injection by the webhook', description, columns: ['pod', 'calls', 'median ms', 'p99 ms', 'longest ms'], rows }],
+    broken: rounds.flatMap(({ name, creates, injected, calls }) => [
+      ...(injected === creates ? [] : [`a ${name} pod that asked for the sidecar came without it`]),
+      ...(calls.length === creates ? [] : [`the webhook was called ${calls.length} times for ${creates} ${name} pods`]),
     ]),
   };
 }

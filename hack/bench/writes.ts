@@ -2,10 +2,10 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Reload } from '../../crds/reload.ts';
 import { type Cluster, createCluster } from '../../test/support/cluster.ts';
 import { dialsFor, makeNamespace, makePods, sidecarPolicy } from './fake-pods.ts';
-import { type Findings, median } from './findings.ts';
+import type { Findings } from './findings.ts';
 import { type ApiRequest, operatorsWrites, startOperator } from './operator.ts';
 import { ACK_DELAY_MS, REFUSED_KEY } from './fake-sidecar.ts';
-import { createCrowd } from './sidecar-crowd.ts';
+import { connectCrowd } from './sidecar-crowd.ts';
 import { waitUntil } from './measure.ts';
 
 const SIZES = (process.env.SIZES ?? '10 100 1000').split(' ').map(Number);
@@ -49,7 +49,6 @@ type RolloutWrites = {
   readonly size: number;
   readonly kind: Kind;
   readonly waves: number;
-  readonly ms: number;
   readonly writes: readonly ApiRequest[];
 };
 
@@ -59,20 +58,19 @@ async function rollOut(fleets: readonly Fleet[], kind: Kind, round: number): Pro
   const rollouts = await Promise.all(
     fleets.map(async (fleet) => {
       const rollout = (fleet.status().rollout ?? 0) + 1;
-      const start = performance.now();
       await fleet.edit({ app: `${kind} ${round}`, ...(kind === 'refused' && { [REFUSED_KEY]: 'yes' }) });
       const ended = () => fleet.reload(rollout)?.status?.outcome !== undefined;
       await waitUntil(`rollout ${rollout} of ${fleet.size} pods ends`, ended);
-      return { fleet, ms: performance.now() - start, reload: fleet.reload(rollout) };
+      return { fleet, reload: fleet.reload(rollout) };
     }),
   );
   await waitUntilNoWrites();
   const writes = operatorsWrites().slice(before);
-  return rollouts.map(({ fleet: { size, namespace }, ms, reload }) => {
+  return rollouts.map(({ fleet: { size, namespace }, reload }) => {
     const outcome = reload?.status?.outcome;
     if (outcome !== (kind === 'good' ? 'Succeeded' : 'RolledBack')) throw new Error(`a ${kind} rollout of ${size} pods: ${outcome}`);
     const waves = reload?.status?.waves?.length ?? 0;
-    return { size, kind, waves, ms, writes: writes.filter((write) => write.namespace === namespace) };
+    return { size, kind, waves, writes: writes.filter((write) => write.namespace === namespace) };
   });
 }
 
@@ -107,7 +105,6 @@ function findings(counted: readonly RolloutWrites[]): Findings {
       events: max(isEvent),
       contents: max(isContent),
       other: max((write) => !isPolicy(write) && !isReload(write) && !isEvent(write) && !isContent(write)),
-      seconds: (median(rounds.map(({ ms }) => ms)) / 1000).toFixed(1),
     };
   });
   const broken = rows.flatMap(({ pods, kind, waves, both, events, other }) => [
@@ -141,8 +138,8 @@ async function createFleet(size: number, link: string, { kube, follow }: Cluster
   await waitUntil('the source is adopted', () => status().stableRevision !== undefined);
 
   const names = Array.from({ length: size }, (_, i) => `web-${i}`);
-  const crowd = createCrowd(ACK_DELAY_MS);
-  await crowd.connect(await dialsFor(kube, await makePods(namespace, names, { app: 'web' }), link));
+  const pods = await makePods(namespace, names, { app: 'web' });
+  const crowd = await connectCrowd(await dialsFor(kube, pods, link), ACK_DELAY_MS);
   await waitUntil(`${size} sidecars are connected, and counted`, () => status().pods?.applied === size);
   return {
     size,

@@ -3,6 +3,7 @@
  * It needs KUBECONFIG, KUBECTL, HELM and a cluster with our images. `make demo` provides them.
  */
 
+import { median } from '../bench/findings.ts';
 import { ACTS, perform, type Promised, releaseBadly, type Act, type Facts } from './acts.ts';
 import { createObserver, install, REQUESTS_A_SECOND, serviceUrl, podUrls } from './cluster.ts';
 import { startLoad, fetchOnce } from './load.ts';
@@ -50,18 +51,12 @@ async function runDemo(signal: AbortSignal): Promise<boolean> {
 
   say();
   await reportPlainPods();
-  const firstPod = `good edits' first pod +${median(firstPodTimesMs)} ms (median)`;
+  const firstPod = `good edits' first pod +${median(firstPodTimesMs).toFixed(0)} ms (median)`;
   line('in all', `${requests.requests()} requests, ${requests.failed()} failed; ${firstPod}`);
   if (requests.failed() > 0) line('', `the last failure: ${requests.lastFailure()}`);
   const allKept = broken.length === 0 && requests.failed() === 0;
   say(allKept ? paint('green', 'Every promise was kept.') : paint('red', `Broken: ${listPromises(broken) || 'no request fails'}.`));
   return allKept;
-}
-
-function median(values: readonly number[]): string {
-  const sorted = values.toSorted((a, b) => a - b);
-  const middle = (sorted.length - 1) / 2;
-  return (((sorted[Math.floor(middle)] ?? Number.NaN) + (sorted[Math.ceil(middle)] ?? Number.NaN)) / 2).toFixed(0);
 }
 
 function reportAct(act: Act, facts: Facts, promises: readonly Promised[], { line, paint }: Screen): void {
