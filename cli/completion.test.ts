@@ -16,4 +16,4 @@ for (const [words, says, message] of [
   [['nothing', ''], [], 'a command that is not there'],
 ] as const)
   test(`${words.join(' ')}| is completed by ${says.join(', ') || 'nothing'}: ${message}`, async () =>
-    assert.deepEqual(await completions(createProgram(), { words, names }), says));
+    assert.deepEqual(await completions(createProgram(), words, names), says));

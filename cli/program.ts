@@ -66,7 +66,7 @@ const NO_FILES = ':4\n';
 /** The output of `kubectl_complete-reload`: one candidate a line, then a directive for the shell. Errors of the cluster give no candidates. */
 export async function completeForKubectl(words: readonly string[]): Promise<string> {
   const names = (argument: string) => listNames(argument, parseFlags(words)).catch(() => null);
-  const found = await completions(createProgram(), { words, names });
+  const found = await completions(createProgram(), words, names);
   return found.map((it) => `${it}\n`).join('') + NO_FILES;
 }
 
@@ -88,18 +88,15 @@ function parseFlags(words: readonly string[]): ClusterFlags {
   return { ...(namespace && { namespace }), ...(context && { context }), ...(kubeconfig && { kubeconfig }) };
 }
 
-/** `names` lists the values for a command's first argument, or returns null if that argument names no object. */
-export type CompletionInput = {
-  readonly words: readonly string[];
-  readonly names: (argument: string) => Promise<readonly string[] | null>;
-};
+/** Lists the values for a command's first argument. Returns null if that argument names no object. */
+type ListNames = (argument: string) => Promise<readonly string[] | null>;
 
 /** The candidates for the last word, which may be empty. */
-export async function completions(program: Command, input: CompletionInput): Promise<readonly string[]> {
-  return (await findCandidates(program, input)).filter((candidate) => candidate.startsWith(input.words.at(-1) ?? ''));
+export async function completions(program: Command, words: readonly string[], names: ListNames): Promise<readonly string[]> {
+  return (await findCandidates(program, words, names)).filter((candidate) => candidate.startsWith(words.at(-1) ?? ''));
 }
 
-async function findCandidates(program: Command, { words, names }: CompletionInput): Promise<readonly string[]> {
+async function findCandidates(program: Command, words: readonly string[], names: ListNames): Promise<readonly string[]> {
   const previousWords = words.slice(0, -1);
   const command = program.commands.find((it) => it.name() === previousWords[0]);
   if (!command) return previousWords.length === 0 ? program.commands.map((it) => it.name()) : [];

@@ -5,7 +5,7 @@
 
 import { API_VERSION } from '../../crds/kind.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { type Kube, pathIn, pathOf, POLICIES, type Resource, PODS, NAMESPACES } from '../../lib/kube/client.ts';
+import { type Kube, type KubeObject, pathIn, pathOf, POLICIES, type Resource, PODS, NAMESPACES, SECRETS } from '../../lib/kube/client.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
 import { DETACHED_PREFIX, SAFE_TO_EVICT, TEMPLATE_HASH } from '../../lib/kube/pod-marks.ts';
 import { type Referring, referencesIn } from '../../lib/kube/pod-spec.ts';
@@ -18,15 +18,7 @@ import { CHART_LABEL, CRDS, DEPLOYMENTS, LEASES, WEBHOOKS } from '../cluster/ope
 /** Steps with the same description are counted together. A step without `run` is a task for the user. */
 export type RemovalStep = { readonly description: string; readonly run?: () => Promise<unknown> };
 
-type Metadata = {
-  readonly name: string;
-  readonly namespace?: string;
-  readonly uid?: string;
-  readonly labels?: Readonly<Record<string, string>>;
-  readonly annotations?: Readonly<Record<string, string>>;
-  readonly finalizers?: readonly string[];
-  readonly ownerReferences?: readonly { readonly uid: string }[];
-};
+type Metadata = KubeObject['metadata'] & { readonly finalizers?: readonly string[] };
 type Listed = { readonly metadata: Metadata };
 type Named = { readonly name: string };
 type ExternalConfig = Listed & { readonly spec: { readonly to: { readonly configMap?: Named; readonly secret?: Named } } };
@@ -36,7 +28,6 @@ type Pod = Listed & { readonly spec: Referring };
 const resourcesIn = (apiVersion: string, ...plurals: readonly string[]): readonly Resource[] =>
   plurals.map((plural) => ({ apiVersion, plural }));
 const CONFIG_MAPS = { apiVersion: 'v1', plural: 'configmaps' };
-const SECRETS = { apiVersion: 'v1', plural: 'secrets' };
 const ADMISSION_POLICY_KINDS = ['validatingadmissionpolicybindings', 'validatingadmissionpolicies'].map((plural) => ({
   ...WEBHOOKS,
   plural,

@@ -1,4 +1,4 @@
-/** The connection of `kubectl reload` to a cluster, and two helpers that many commands use: the name of the user, and polling. */
+/** The connection of `kubectl reload` to a cluster, and helpers that many commands use: the user's name and rights, and polling. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { BY_MAX } from '../../crds/rollout.ts';
@@ -48,6 +48,15 @@ export async function readUserField({ kube }: Cluster): Promise<{ readonly by?: 
     .catch(() => null);
   const by = answer?.status?.userInfo?.username ?? '';
   return by === '' || by.length > BY_MAX ? {} : { by };
+}
+
+const ACCESS_REVIEWS_PATH = '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews';
+
+/** Asks the API server whether the user has a right, such as `{ namespace, verb: 'list', group: '', resource: 'pods' }`. */
+export async function isAllowed(kube: Kube, resourceAttributes: object): Promise<boolean> {
+  const body = { apiVersion: 'authorization.k8s.io/v1', kind: 'SelfSubjectAccessReview', spec: { resourceAttributes } };
+  const { status } = await kube.create<{ status?: { allowed?: boolean } }>(ACCESS_REVIEWS_PATH, body, { query: MANAGER });
+  return status?.allowed === true;
 }
 
 const POLL_INTERVAL_MS = 500;

@@ -4,7 +4,7 @@
  */
 
 import { nullIf } from '../../lib/kube/errors.ts';
-import { pathOf, NAMESPACES, pathIn } from '../../lib/kube/client.ts';
+import { type Metadata, pathOf, NAMESPACES, pathIn } from '../../lib/kube/client.ts';
 import { type Cluster, MANAGER } from './cluster.ts';
 import { FREEZE_ANNOTATION, freezeIn, freezeOf } from '../../lib/policy/planned-policy.ts';
 
@@ -94,8 +94,7 @@ function parseNamespaces(text: string): readonly string[] | null {
   return text === '*' ? null : text.split(',').filter((name) => name !== '');
 }
 
-type Strings = Readonly<Record<string, string>>;
-export type Namespace = { readonly metadata: { readonly labels?: Strings; readonly annotations?: Strings } };
+export type Namespace = { readonly metadata: Metadata };
 
 export function getNamespace({ kube }: Cluster, name: string): Promise<Namespace | null> {
   return kube.get<Namespace>(pathOf(NAMESPACES, { name }));

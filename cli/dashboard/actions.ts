@@ -4,30 +4,24 @@ import { isDeepStrictEqual } from 'node:util';
 import { Command } from 'commander';
 import { z } from 'zod';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import type { Reload } from '../../crds/reload.ts';
-import { type CallOptions, type Kube, pathOf, policiesAt } from '../../lib/kube/client.ts';
+import { type CallOptions, type Kube, policiesAt } from '../../lib/kube/client.ts';
 import { freezeIn } from '../../lib/policy/planned-policy.ts';
-import { MANAGER } from '../cluster/cluster.ts';
+import { isAllowed } from '../cluster/cluster.ts';
 import { getPolicy } from '../cluster/objects.ts';
+import { getNamespace } from '../cluster/operators.ts';
 import { abort, approve, pause, promote, resume, freeze, unfreeze, retry, undo } from '../commands/steer.ts';
 import { type Outcome, refused } from '../terminal/outcome.ts';
+import type { Live } from './live.ts';
 import { type OfferedAction, offeredActions, type Right } from './offered-actions.ts';
 
 const COMMANDS = [approve, pause, resume, promote, abort, retry, undo, freeze, unfreeze];
-const ACCESS_REVIEWS_PATH = '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews';
 const RIGHTS: readonly (readonly [right: Right, attributes: object])[] = [
   ['patch reloads', { verb: 'patch', group: 'fleetreload.dev', resource: 'reloads' }],
   ['create reloads', { verb: 'create', group: 'fleetreload.dev', resource: 'reloads' }],
   ['patch namespaces', { verb: 'patch', group: '', resource: 'namespaces' }],
 ];
 
-type Caches = {
-  readonly policy: (namespace: string, name: string) => ReloadPolicy | undefined;
-  /** Oldest first. */
-  readonly reloads: (namespace: string) => readonly Reload[];
-};
-
-/** The body of a POST: the action, with the description (`does`) and the target that the user confirmed. `why` is the user's reason. */
+/** The body of a POST: the action, with the `effect` and the target that the user confirmed. `why` is the user's reason. */
 const ActionRequest = z.object({
   namespace: z.string(),
   policy: z.string(),
@@ -42,7 +36,7 @@ export type Actions = {
   readonly act: (request: unknown) => Promise<Outcome>;
 };
 
-export function createActions(kube: Kube, caches: Caches): Actions {
+export function createActions(kube: Kube, caches: Pick<Live, 'policies' | 'reloads'>): Actions {
   const rightsByNamespace = new Map<string, Promise<ReadonlySet<Right>>>();
 
   const listActions = async (policy: ReloadPolicy): Promise<readonly OfferedAction[]> => {
@@ -56,14 +50,14 @@ export function createActions(kube: Kube, caches: Caches): Actions {
   };
   return {
     offers: async (namespace, name) => {
-      const policy = caches.policy(namespace, name);
+      const policy = caches.policies().find(({ metadata }) => metadata.namespace === namespace && metadata.name === name);
       return policy === undefined ? [] : await listActions(policy);
     },
     act: async (body) => {
       const { namespace, policy: policyName, name, effect, target, why } = ActionRequest.parse(body);
       // The policy is read anew: the watch may be behind, and the next wave or another rollout may have begun.
       const policy = await getPolicy({ kube, namespace }, policyName);
-      // `lacks` is null if the action is available. The action runs only if it still does what the user confirmed.
+      // The action runs only if it still does what the user confirmed.
       const action = (await listActions(policy)).find((it) => it.name === name && it.whyUnavailable === null);
       if (action?.effect !== effect || !isDeepStrictEqual(action.target, target))
         return refused('The rollout has moved on since you looked. Nothing was done: look again.');
@@ -104,11 +98,7 @@ async function reviewRights(kube: Kube, namespace: string): Promise<ReadonlySet<
     RIGHTS.map(async ([right, attributes]) => {
       // The API server checks access to a Namespace inside that same namespace, so both fields have its name.
       const resourceAttributes = { namespace, ...attributes, ...(right === 'patch namespaces' && { name: namespace }) };
-      const body = { apiVersion: 'authorization.k8s.io/v1', kind: 'SelfSubjectAccessReview', spec: { resourceAttributes } };
-      const { status } = await kube.create<{ readonly status?: { readonly allowed?: boolean } }>(ACCESS_REVIEWS_PATH, body, {
-        query: MANAGER,
-      });
-      return status?.allowed ? [right] : [];
+      return (await isAllowed(kube, resourceAttributes)) ? [right] : [];
     }),
   );
   return new Set(allowed.flat());
@@ -116,7 +106,6 @@ async function reviewRights(kube: Kube, namespace: string): Promise<ReadonlySet<
 
 /** If the user may not read the Namespace, the page offers Freeze. The API server then decides. */
 async function isFrozenIn(kube: Kube, namespace: string): Promise<boolean> {
-  type Namespace = { readonly metadata: { readonly annotations?: Readonly<Record<string, string>> } };
-  const found = await kube.get<Namespace>(pathOf({ apiVersion: 'v1', plural: 'namespaces' }, { name: namespace })).catch(() => null);
+  const found = await getNamespace({ kube, namespace }, namespace).catch(() => null);
   return freezeIn(found?.metadata.annotations) !== null;
 }

@@ -72,11 +72,7 @@ export function createSite({ kube }: Pick<Cluster, 'kube'>, namespace: string | 
   const getHandlers = {
     '/diff': (query: URLSearchParams) => diffRevisions({ kube, live: clusterWatch, namespace: query.get('namespace') ?? '' }, query),
   };
-  const actions = createActions(kube, {
-    policy: (policyNamespace, name) =>
-      clusterWatch.policies().find(({ metadata }) => metadata.namespace === policyNamespace && metadata.name === name),
-    reloads: clusterWatch.reloads,
-  });
+  const actions = createActions(kube, clusterWatch);
   const listActions = async (query: URLSearchParams) => await actions.offers(query.get('namespace') ?? '', query.get('policy') ?? '');
   // `answers` are the GET handlers, and `offers` are the POST handlers. A read-only dashboard has no POST handler.
   return {

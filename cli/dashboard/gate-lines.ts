@@ -1,10 +1,11 @@
 // Fetches the dashboard's line charts: one chart for each metrics gate, from a range query to Prometheus.
 
-import { gatesIn, type GatesSpec } from '../../crds/gates/gates.ts';
+import type { GatesSpec } from '../../crds/gates/gates.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { expandQuery, sendsSecret } from '../../lib/gates/metrics/metrics.ts';
 import type { Kube } from '../../lib/kube/client.ts';
-import type { ObservedPod } from '../cluster/pods.ts';
+import { parseJson } from '../../lib/text/json.ts';
+import { type ObservedPod, runningRevision } from '../cluster/pods.ts';
 import { parseServiceHost, createServiceProxy } from '../cluster/proxy.ts';
 
 /**
@@ -51,9 +52,9 @@ export function createGateLines(kube: Kube): GateLines {
       const fetched = await Promise.all(
         due.map(async ({ policy, pods }) => {
           const lines = await Promise.all(
-            gatesIn(policy.spec.gates, async (_, entry, kind) => {
-              const line = kind === 'metrics' ? await queryLine(entry as MetricsSpec, policy, pods, now) : null;
-              return line === null ? [] : [[(entry as MetricsSpec).name, line] as const];
+            (policy.spec.gates.metrics ?? []).map(async (gate) => {
+              const line = await queryLine(gate, policy, pods, now);
+              return line === null ? [] : [[gate.name, line] as const];
             }),
           );
           return [policy.metadata.uid, { at: now, lines: new Map(lines.flat()) }] as const;
@@ -76,8 +77,7 @@ export function createGateLines(kube: Kube): GateLines {
     const { origin, hostname, pathname } = new URL(prometheus.address);
     // The CLI reads no Secret, and the API server's proxy reaches only Services.
     if (sendsSecret(prometheus) || prometheus.headers !== undefined || parseServiceHost(hostname) === null) return null;
-    const isOnCandidate = ({ report }: ObservedPod) =>
-      report !== null && typeof report !== 'string' && report.running?.revision === status?.candidateRevision;
+    const isOnCandidate = (pod: ObservedPod) => runningRevision(pod) === status?.candidateRevision;
     const podNames = (onCandidate: boolean) => pods.filter((pod) => isOnCandidate(pod) === onCandidate).map(({ name }) => name);
     const podGroups = { canary: podNames(true), control: podNames(false) };
     const start = Date.parse(status?.startedAt ?? status?.waves?.[0]?.openedAt ?? '') - TIME_BEFORE_ROLLOUT_MS;
@@ -107,20 +107,13 @@ export function createGateLines(kube: Kube): GateLines {
 type Matrix = { readonly data?: { readonly result?: readonly { readonly values?: readonly (readonly [number, string])[] }[] } };
 
 function parsePoints(body: string, hasUpperBound: boolean): GateLine['points'] {
+  const matrix = parseJson(body) as Matrix | undefined;
   const byTime = new Map<number, number>();
-  for (const { values = [] } of parseMatrix(body).data?.result ?? [])
+  for (const { values = [] } of matrix?.data?.result ?? [])
     for (const [time, text] of values) {
       const [value, other] = [Number(text), byTime.get(time)];
       if (Number.isFinite(value))
         byTime.set(time, other === undefined ? value : hasUpperBound ? Math.max(value, other) : Math.min(value, other));
     }
   return [...byTime].toSorted(([a], [b]) => a - b).map(([time, value]) => [time * 1000, value]);
-}
-
-function parseMatrix(body: string): Matrix {
-  try {
-    return JSON.parse(body) as Matrix;
-  } catch {
-    return {};
-  }
 }

@@ -11,8 +11,8 @@ import type { Comparison } from '../../operator/plan/situation.ts';
 import { rememberedIn } from '../../lib/policy/policy-status.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
 import { sayStart, sayVerdict } from '../../operator/plan/words.ts';
-import type { ObservedPod } from '../cluster/pods.ts';
-import { describeWarnings } from '../cluster/objects.ts';
+import { type ObservedPod, runningRevision } from '../cluster/pods.ts';
+import { describeWarnings, rolloutsOf } from '../cluster/objects.ts';
 import { withEditor } from '../show/history.ts';
 import { describePod } from '../show/policy-tree.ts';
 import type { GateLine } from './gate-lines.ts';
@@ -111,9 +111,7 @@ export type ViewInput = {
 export function policyView({ policy, reloads, pods, lines }: ViewInput): PolicyView {
   const { metadata, status = {} } = policy;
   const { phase = null, message = '', stableRevision = null, candidateRevision = null, rollout = 0 } = status;
-  const history = reloads
-    .filter(({ spec }) => spec.policy === metadata.name && spec.rollout !== undefined)
-    .toSorted((a, b) => (b.spec.rollout ?? 0) - (a.spec.rollout ?? 0));
+  const history = rolloutsOf(metadata.name, reloads).toSorted((a, b) => (b.spec.rollout ?? 0) - (a.spec.rollout ?? 0));
   const lastReload = history.find(({ spec }) => spec.rollout === rollout);
   return {
     namespace: metadata.namespace,
@@ -139,10 +137,9 @@ function podView(pod: ObservedPod, status: Status): PodView {
   // A null report means that the sidecar's log was not read.
   const podWithReport = pod.managed && pod.report === null ? { ...pod, report: reportFromCounts(status) } : pod;
   const { mark, state, message } = describePod(podWithReport, status);
-  const { report } = podWithReport;
   return {
     name: pod.name,
-    revision: report !== null && typeof report !== 'string' ? (report.running?.revision ?? '') : '',
+    revision: runningRevision(podWithReport) ?? '',
     // A coloured mark is [colour, symbol].
     mark: typeof mark === 'string' ? mark : mark[1],
     state,

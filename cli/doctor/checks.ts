@@ -2,7 +2,7 @@
 
 import { KubeError, isKube } from '../../lib/kube/errors.ts';
 import { describeError } from '../terminal/outcome.ts';
-import { type Cluster, MANAGER } from '../cluster/cluster.ts';
+import { type Cluster, isAllowed } from '../cluster/cluster.ts';
 import { GROUP } from '../../crds/kind.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { selects } from '../../lib/kube/selector.ts';
@@ -32,8 +32,6 @@ export function renderFinding({ title, problem, unknown }: Finding): string {
   return `${unknown ? '?' : '✗'} ${title}: ${problem}\n`;
 }
 
-const ACCESS_REVIEWS_PATH = '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews';
-
 /** The rights that the commands need. */
 const NEEDED_RIGHTS = [
   { verb: 'list', group: GROUP, resource: 'reloadpolicies', for: 'list' },
@@ -45,16 +43,11 @@ const NEEDED_RIGHTS = [
   { verb: 'get', group: '', resource: 'pods', subresource: 'log', for: 'what pods say of themselves in get' },
 ] as const;
 
-type Review = { readonly status?: { readonly allowed?: boolean } };
-
 /** Lists the rights that the user lacks. A missing right counts as unknown, not as a failure. */
 export async function checkRights({ kube, namespace }: Cluster): Promise<Finding> {
   const reviews = NEEDED_RIGHTS.map(async ({ for: commands, ...attributes }) => {
-    const spec = { resourceAttributes: { namespace, ...attributes } };
-    const body = { apiVersion: 'authorization.k8s.io/v1', kind: 'SelfSubjectAccessReview', spec };
-    const { status } = await kube.create<Review>(ACCESS_REVIEWS_PATH, body, { query: MANAGER });
     const resource = `${attributes.resource}${'subresource' in attributes ? `/${attributes.subresource}` : ''}`;
-    return status?.allowed ? [] : [`you may not ${attributes.verb} ${resource}, for ${commands}`];
+    return (await isAllowed(kube, { namespace, ...attributes })) ? [] : [`you may not ${attributes.verb} ${resource}, for ${commands}`];
   });
   const missingRights = (await Promise.all(reviews)).flat();
   const title = `you may do in ${namespace} what the commands do`;

@@ -1,32 +1,21 @@
 /** Reads how other reload tools are set up for a workload: Stakater Reloader, wave-k8s, and the Spring configuration watcher. */
 
-import { type Referring, referencesIn } from '../../lib/kube/pod-spec.ts';
+import type { Metadata } from '../../lib/kube/client.ts';
+import { referencesIn } from '../../lib/kube/pod-spec.ts';
+import type { PodTemplate } from '../../lib/kube/workloads.ts';
 import { list } from '../../lib/process/process.ts';
 import { DURATION } from '../../crds/duration.ts';
 
 /** The fields of a workload, ConfigMap, Secret or Service that the other tools read. */
 export type AnnotatedObject = {
   readonly kind: string;
-  readonly metadata: {
-    readonly name: string;
-    readonly namespace?: string;
-    readonly labels?: Readonly<Record<string, string>>;
-    readonly annotations?: Readonly<Record<string, string>>;
-  };
+  readonly metadata: Metadata & { readonly name: string };
   readonly spec?: {
     /** A workload has `matchLabels` and `matchExpressions` here. A Service has plain labels. */
     readonly selector?: Readonly<Record<string, unknown>>;
     readonly ports?: readonly { readonly port: number; readonly targetPort?: number | string }[];
-    readonly template?: WorkloadTemplate;
+    readonly template?: PodTemplate;
   };
-};
-
-type WorkloadTemplate = {
-  readonly metadata?: Partial<AnnotatedObject['metadata']>;
-  readonly spec?: Omit<Referring, 'containers'> & { readonly containers?: readonly Container[] };
-};
-type Container = NonNullable<Referring['containers']>[number] & {
-  readonly ports?: readonly { readonly name?: string; readonly containerPort: number }[];
 };
 
 /** Another tool's setup for one workload, in the terms of a ReloadPolicy. */
@@ -170,7 +159,7 @@ function isRefreshedBy({ kind, metadata }: AnnotatedObject, service: AnnotatedOb
   return isSpring && metadata.name === service.metadata.name;
 }
 
-function selectsTemplate({ spec }: AnnotatedObject, template: WorkloadTemplate | undefined): boolean {
+function selectsTemplate({ spec }: AnnotatedObject, template: PodTemplate | undefined): boolean {
   const wanted = Object.entries(spec?.selector ?? {});
   return wanted.length > 0 && wanted.every(([key, value]) => template?.metadata?.labels?.[key] === value);
 }
@@ -186,7 +175,7 @@ function hasLabels({ metadata }: AnnotatedObject, labels: string): boolean {
 /** The refresh endpoint comes from the Service's annotation, such as `http://:9090/myactuator`, or else from the Service's first port. */
 function refreshEndpoint(
   { metadata, spec }: AnnotatedObject,
-  template: WorkloadTemplate | undefined,
+  template: PodTemplate | undefined,
 ): { readonly port: number; readonly path: string } {
   const [, port, path] = /^\w+:\/\/[^:/]*(?::(\d+))?(\/.*)?$/.exec(metadata.annotations?.[ACTUATOR] ?? '') ?? [];
   const [first] = spec?.ports ?? [];

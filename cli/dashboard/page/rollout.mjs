@@ -215,7 +215,6 @@ export function history({ history: all, failed }, compared, now) {
 
 /** `diff` is an array of lines, an error message, or null during the fetch. */
 export function diff(rollout, lines) {
-  if (rollout === null) return [];
   return [
     h('h2', {}, 'What changed', h('span.count', {}, `rollout ${rollout.rollout}`)),
     h('p.muted', {}, h('code', {}, rollout.from), ' → ', h('code', {}, rollout.revision)),
