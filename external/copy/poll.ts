@@ -6,7 +6,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { ExternalConfig } from '../../crds/external-config.ts';
 import { dataKey } from '../../crds/names.ts';
-import { type Kube, pathOf } from '../../lib/kube/client.ts';
+import { type Kube, type KubeObject, pathOf } from '../../lib/kube/client.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
 import { slots } from '../../lib/limits/limiters.ts';
 import { firstLine } from '../../lib/text/one-line.ts';
@@ -135,11 +135,7 @@ export function configAt(namespace: string, name: string, subresource?: 'status'
 
 /** The ConfigMap or Secret that an ExternalConfig writes, as the API server has it. */
 export type Target = {
-  readonly metadata: {
-    readonly resourceVersion: string;
-    readonly annotations?: Readonly<Record<string, string>>;
-    readonly ownerReferences?: readonly { readonly uid: string; readonly controller?: boolean }[];
-  };
+  readonly metadata: KubeObject['metadata'];
   readonly data?: Readonly<Record<string, string>>;
   readonly binaryData?: object;
 };

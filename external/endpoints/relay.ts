@@ -1,6 +1,5 @@
 /** The relay publishes the operator's notifications about rollouts to Kafka, RabbitMQ or SQS. A receiver is one configured destination. */
 
-import { timingSafeEqual } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { z } from 'zod';
@@ -12,7 +11,7 @@ import { createBrokerWorker } from '../events/broker-worker.ts';
 import { MessageRefused, type OutgoingMessage, type Publisher } from '../events/event.ts';
 import { BROKER_KINDS } from '../events/brokers.ts';
 import { toDestination, toSocketAddress } from '../client/locate.ts';
-import { serveRequests, type Reply, type OpenPort } from '../../lib/http/endpoints.ts';
+import { isSameSecret, serveRequests, type Reply, type OpenPort } from '../../lib/http/endpoints.ts';
 import { parseJsonFlag } from '../../lib/text/json.ts';
 
 /** The publishers, by the name of the receiver. */
@@ -86,8 +85,7 @@ async function readSigned(request: IncomingMessage, key: string): Promise<Outgoi
   if (!isFresh || !isSmall) return null;
   const [id, body] = [header('webhook-id'), await text(request)];
   const signature = signWebhook(key, id, body, signedAt);
-  const [expected, found] = [Buffer.from(signature['webhook-signature']), Buffer.from(header('webhook-signature'))];
-  if (expected.length !== found.length || !timingSafeEqual(expected, found)) return null;
+  if (!isSameSecret(signature['webhook-signature'], header('webhook-signature'))) return null;
   // The content type is not signed, and AMQP has one byte for its length.
   return { id, contentType: header('content-type').slice(0, 100), headers: { 'webhook-id': id, ...signature }, body };
 }

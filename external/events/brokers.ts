@@ -6,14 +6,14 @@
 
 import { z } from 'zod';
 import { type BROKERS, Topic, Exchange, queue } from '../../crds/external/servers.ts';
-import { type EventKind, eventKind, type Job, type Publisher, MessageRefused, pause } from './event.ts';
+import { type EventKind, type Job, type Publisher, MessageRefused, pause } from './event.ts';
 import { passwordKeys, type HttpServer, refused, parseAnswer } from '../presets/preset.ts';
 import { SIGNING_KEYS } from '../../crds/access.ts';
 import { region } from '../../crds/external/fields.ts';
 import { awsLogin, sign } from '../presets/aws.ts';
 
 /** The listener uses no consumer group: old messages are of no use, so no offsets are committed. */
-export const kafka = eventKind<typeof BROKERS.kafka.schema>({
+export const kafka: EventKind<typeof BROKERS.kafka.schema> = {
   open: ({ address, topic, login, mechanism, certificate, ca }) => ({
     address,
     ca,
@@ -24,10 +24,10 @@ export const kafka = eventKind<typeof BROKERS.kafka.schema>({
   publisher: Topic.pick({ address: true, topic: true, mechanism: true })
     .strict()
     .transform((topic) => publishInThread({ kafka: topic })),
-});
+};
 
 /** The listener has its own temporary queue. So it takes no messages from other consumers, and none pile up while it is disconnected. */
-export const rabbitmq = eventKind<typeof BROKERS.rabbitmq.schema>({
+export const rabbitmq: EventKind<typeof BROKERS.rabbitmq.schema> = {
   open: ({ address, login, ca, vhost, exchange, routingKey }) => ({
     address,
     ca,
@@ -38,7 +38,7 @@ export const rabbitmq = eventKind<typeof BROKERS.rabbitmq.schema>({
     .extend({ routingKey: z.string().max(255).default('fleet-reload') })
     .strict()
     .transform((exchange) => publishInThread({ rabbitmq: exchange })),
-});
+};
 
 function publishInThread(job: Job): Publisher {
   return { loginKeys: ['username', 'password'], publish: (message, context) => context.runJob({ ...job, message }, context) };
@@ -53,7 +53,7 @@ const Failure = z.object({ __type: z.string().regex(/^[\w.#]{1,100}$/) });
 const MESSAGE_ERRORS = /(^|[#.])(InvalidMessageContents|InvalidParameterValue(Exception)?)$/;
 
 /** Amazon SQS speaks HTTP, so it needs no client library and no worker thread. */
-export const sqs = eventKind<typeof BROKERS.sqs.schema>({
+export const sqs: EventKind<typeof BROKERS.sqs.schema> = {
   open: (spec) => {
     const access = { address: new URL(spec.queue).origin, ...awsLogin(spec), ca: spec.ca };
     /** Requests alternate: one receives messages, and the next deletes them. `toDelete` has their receipts as JSON, or is null. */
@@ -111,7 +111,7 @@ export const sqs = eventKind<typeof BROKERS.sqs.schema>({
       },
     }),
   ),
-});
+};
 
 type Queue = { readonly queue: string; readonly region: string };
 

@@ -65,11 +65,6 @@ export async function pause(signal: AbortSignal): Promise<void> {
   await setTimeout(1_000, undefined, { signal }).catch(() => {});
 }
 
-/** Returns `kind` unchanged. The compiler infers the type of `spec` from `Schema`. */
-export function eventKind<Schema extends z.ZodType>(kind: EventKind<Schema>): EventKind<Schema> {
-  return kind;
-}
-
 // The types below are the protocol between the program and the worker thread that runs the clients for Kafka and RabbitMQ.
 
 /** A message about a rollout. `headers` has its id and its signature. */

@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import { SIGNING_KEYS } from '../../crds/access.ts';
 import type { AwsCredentials, Model } from '../../crds/external/fields.ts';
-import { type ServerAccess, preset, type Server, refused, type ServerAnswer, type Refused, parseAnswer } from './preset.ts';
+import { type ServerAccess, type Preset, type Server, refused, type ServerAnswer, type Refused, parseAnswer } from './preset.ts';
 import type { SERVERS } from '../../crds/external/servers.ts';
 import { escapeForAws } from '../../lib/http/auth-headers.ts';
 
@@ -37,10 +37,10 @@ export async function sign(url: URL, { service, region, login, method, headers, 
   return (await signer.sign(request, { signingDate })).headers;
 }
 
-export const s3 = preset<typeof SERVERS.s3.schema>({ open: objectServer });
+export const s3: Preset<typeof SERVERS.s3.schema> = { open: objectServer };
 
 /** Uses the XML API of Cloud Storage, which accepts S3 signatures. */
-export const gcs = preset<typeof SERVERS.gcs.schema>({ open: (spec) => objectServer({ ...spec, region: 'auto' }) });
+export const gcs: Preset<typeof SERVERS.gcs.schema> = { open: (spec) => objectServer({ ...spec, region: 'auto' }) };
 
 /**
  * Reads one object from S3 or Cloud Storage. `since` is the ETag of the last read.
@@ -104,7 +104,7 @@ const MIN_POLL_INTERVAL_S = 15;
 const MAX_TOKEN_AGE_MS = 23 * 60 * 60 * 1000;
 
 /** Reads from AWS AppConfig. A session begins with a token, and each answer has the token for the next request. */
-export const appConfig = preset<typeof SERVERS.appConfig.schema>({
+export const appConfig: Preset<typeof SERVERS.appConfig.schema> = {
   open: (spec) => ({
     address: spec.address,
     ca: spec.ca,
@@ -143,7 +143,7 @@ export const appConfig = preset<typeof SERVERS.appConfig.schema>({
       return { kind: 'content', content, since: next, restMs };
     },
   }),
-});
+};
 
 /** Returns null if a new session is needed. `since` has the time when the token arrived, and the token. */
 function tokenIn(since: string | null): string | null {

@@ -8,11 +8,11 @@ import type { ResponseField, SERVERS } from '../../crds/external/servers.ts';
 import { loginKeys } from '../../crds/access.ts';
 import { authorization } from '../../lib/http/auth-headers.ts';
 import type { auth } from '../../crds/external/fields.ts';
-import { type ServerAnswer, preset, refused, parseAnswer, refuseIfTooLarge } from './preset.ts';
+import { type ServerAnswer, type Preset, refused, parseAnswer, refuseIfTooLarge } from './preset.ts';
 import { atPath, parseJson } from '../../lib/text/json.ts';
 
 /** Reads one file from a web server. `since` is the ETag of the last answer. */
-export const http = preset<typeof SERVERS.http.schema>({
+export const http: Preset<typeof SERVERS.http.schema> = {
   open: (spec) => ({
     address: new URL(spec.address).origin,
     ca: spec.ca,
@@ -39,7 +39,7 @@ export const http = preset<typeof SERVERS.http.schema>({
       return { kind: 'content', content: { data: { [spec.file]: body }, ...versionFields, changedBy }, since: etag };
     },
   }),
-});
+};
 
 type Auth = z.output<ReturnType<typeof auth>>;
 
@@ -68,7 +68,7 @@ const ModelVersion = z.object({
 });
 
 /** Asks MLflow's model registry which version an alias points at. The result is the file that `handle.model` of a ReloadPolicy reads. */
-export const mlflow = preset<typeof SERVERS.mlflow.schema>({
+export const mlflow: Preset<typeof SERVERS.mlflow.schema> = {
   open: (spec) => ({
     address: spec.address,
     ca: spec.ca,
@@ -85,10 +85,10 @@ export const mlflow = preset<typeof SERVERS.mlflow.schema>({
       return { kind: 'content', content: { data: { [spec.file]: file }, version, changedBy: changedBy || null }, since: null };
     },
   }),
-});
+};
 
 /** Reads from a Spring Cloud Config Server, and merges its property sources into one .properties file. */
-export const springCloudConfig = preset<typeof SERVERS.springCloudConfig.schema>({
+export const springCloudConfig: Preset<typeof SERVERS.springCloudConfig.schema> = {
   open: (spec) => ({
     address: spec.address,
     ca: spec.ca,
@@ -115,7 +115,7 @@ export const springCloudConfig = preset<typeof SERVERS.springCloudConfig.schema>
       return { kind: 'content', content: { data, version: environment.version ?? null, changedBy: null }, since: null };
     },
   }),
-});
+};
 
 const NOT_DECRYPTED = refused(
   'Unreadable',

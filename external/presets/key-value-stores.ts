@@ -5,7 +5,7 @@
 
 import { z } from 'zod';
 import type { SERVERS } from '../../crds/external/servers.ts';
-import { preset, refused, parseAnswer, toConfigData, type ReadResult } from './preset.ts';
+import { type Preset, refused, parseAnswer, toConfigData, type ReadResult } from './preset.ts';
 
 /** The wait of a blocking query. Consul adds up to 1/16 as jitter. */
 const CONSUL_WAIT_S = 55;
@@ -13,7 +13,7 @@ const FILTERED_BY_ACL = 'the token may not read all keys there, and Consul leave
 const Pairs = z.array(z.object({ Key: z.string(), Value: z.string().nullable() }));
 
 /** Reads a key or a prefix from Consul's KV store, with blocking queries. `since` is the X-Consul-Index of the last answer. */
-export const consul = preset<typeof SERVERS.consul.schema>({
+export const consul: Preset<typeof SERVERS.consul.schema> = {
   supportsLongPoll: true,
   open: (spec) => ({
     address: spec.address,
@@ -44,7 +44,7 @@ export const consul = preset<typeof SERVERS.consul.schema>({
       return { kind: 'content', content: { data: values.data, version: index, changedBy: null }, since: index };
     },
   }),
-});
+};
 
 const ETCD_WAIT_MS = 50_000;
 /** The gateway writes numbers of 64 bits as texts. */
@@ -55,7 +55,7 @@ const Range = z.object({
 });
 
 /** Uses etcd's JSON gateway. A watch reports a change, and the next request reads the keys. `since` is the revision of the last read. */
-export const etcd = preset<typeof SERVERS.etcd.schema>({
+export const etcd: Preset<typeof SERVERS.etcd.schema> = {
   supportsLongPoll: true,
   open: (spec) => ({
     address: spec.address,
@@ -88,7 +88,7 @@ export const etcd = preset<typeof SERVERS.etcd.schema>({
       return { kind: 'content', content: { data: values.data, version, changedBy: null }, since: range.header.revision };
     },
   }),
-});
+};
 
 /** etcd confirms each watch at once. An answer without the confirmation comes from another server, such as a proxy. */
 function readWatch(body: string, since: string): ReadResult {

@@ -18,11 +18,6 @@ export type Preset<Schema extends z.ZodType = z.ZodType> = {
   readonly open: (spec: z.output<Schema>) => Server;
 };
 
-/** Returns `kind` unchanged. The compiler infers the type of `spec` from `Schema`. */
-export function preset<Schema extends z.ZodType>(kind: Preset<Schema>): Preset<Schema> {
-  return kind;
-}
-
 /** The server of one ExternalConfig. It speaks HTTP, or its own protocol. */
 export type Server = HttpServer | SocketServer;
 

@@ -6,7 +6,7 @@
 import { createHash } from 'node:crypto';
 import type { Socket } from 'node:net';
 import type { SERVERS } from '../../crds/external/servers.ts';
-import { passwordKeys, preset, type ReadResult, refused, toConfigData, type Reason } from './preset.ts';
+import { passwordKeys, type Preset, type ReadResult, refused, toConfigData, type Reason } from './preset.ts';
 import type { Tree } from '../../crds/external/fields.ts';
 
 const MAX_NODES = 2_000;
@@ -14,7 +14,7 @@ const MAX_NODES = 2_000;
 const SESSION_MS = 40_000;
 
 /** Each poll opens a session, and reads the nodes. If they have not changed, it waits for one of their watches. */
-export const zookeeper = preset<typeof SERVERS.zookeeper.schema>({
+export const zookeeper: Preset<typeof SERVERS.zookeeper.schema> = {
   supportsLongPoll: true,
   open: (spec) => ({
     address: spec.address,
@@ -23,7 +23,7 @@ export const zookeeper = preset<typeof SERVERS.zookeeper.schema>({
     waitMs: SESSION_MS,
     talk: (socket, since, login, signal) => readTree(spec, socket, since, login, signal),
   }),
-});
+};
 
 async function readTree(
   tree: Tree,
