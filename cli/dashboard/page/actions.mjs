@@ -43,7 +43,7 @@ const KEYS = { resume: 'pause', unfreeze: 'freeze' };
 /** Renders a button for each action. An unavailable button explains itself when pressed. Missing rights are also listed below the buttons. */
 export function buttons({ namespace, name }) {
   if (known.key !== `${namespace}/${name}`) return null;
-  const missingRights = new Set(known.offers.filter(({ hasRight }) => !hasRight).map(({ lacks }) => lacks));
+  const missingRights = new Set(known.offers.filter(({ hasRight }) => !hasRight).map((it) => it.whyUnavailable));
   return h(
     'div.deeds',
     { role: 'group', 'aria-label': 'Actions', 'data-key': 'deeds' },
