@@ -68,14 +68,16 @@ type Round = PodCase & { readonly startMs: number; readonly endMs: number; reado
 
 async function runRound(kube: Kube, podCase: PodCase): Promise<Round> {
   const startMs = Date.now();
+  // A pod without the label must not reach the webhook. Otherwise the round has one call too many.
+  if (await isInjected(kube, podCase.pod, {})) throw new Error(`a ${podCase.name} pod that did not ask for the sidecar has it`);
   let injected = 0;
   for (let i = 0; i < podCase.creates; i++) if (await isInjected(kube, podCase.pod)) injected += 1;
   return { ...podCase, startMs, endMs: Date.now(), injected };
 }
 
 /** Creates the pod as a dry run, which goes through admission and needs no node. */
-async function isInjected(kube: Kube, { metadata, spec }: PodManifest): Promise<boolean> {
-  const labels = { ...metadata?.labels, ...INJECT_LABELS };
+async function isInjected(kube: Kube, { metadata, spec }: PodManifest, extraLabels: object = INJECT_LABELS): Promise<boolean> {
+  const labels = { ...metadata?.labels, ...extraLabels };
   const body = { apiVersion: 'v1', kind: 'Pod', metadata: { generateName: 'tried-', labels }, spec };
   const created = await kube.create<PodManifest>(`/api/v1/namespaces/${NAMESPACE}/pods`, body, { query: { dryRun: 'All' } });
   return created.spec.initContainers?.[0]?.name === SIDECAR_CONTAINER;
