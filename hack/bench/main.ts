@@ -1,7 +1,7 @@
 /**
  * Runs the benchmarks, and prints each result beside the promised value.
  *
- *     node hack/bench/main.ts [plan] [sidecar] [writes] [scale] [tenants] [link] [rollout] [releases] [failover] [webhook] [external]
+ *     node hack/bench/main.ts [plan] [errors] [sidecar] [writes] [scale] [tenants] [link] [rollout] [releases] [failover] [webhook] [external]
  *
  * Variables: ROUNDS=1, SIZES='10 100' (`writes`), WORKLOADS='500 5000' (`scale`), LINK_SIZES='1000 10000' (`link`), POLICIES=100 EDITS=10 (`tenants`),
  * and NODE_FLAGS='--max-semi-space-size=2' for the operator.
@@ -13,6 +13,7 @@ import { cpus, release, totalmem } from 'node:os';
 import { planBench } from './plan.ts';
 import { releasesBench } from './releases.ts';
 import { rolloutBench } from './rollout.ts';
+import { errorsBench } from './errors.ts';
 import { externalBench } from './external.ts';
 import { failoverBench } from './failover.ts';
 import { linkBench } from './link.ts';
@@ -25,6 +26,7 @@ import { type Findings, renderTable } from './findings.ts';
 
 const BENCHES: Readonly<Record<string, () => Findings | Promise<Findings>>> = {
   plan: planBench,
+  errors: errorsBench,
   sidecar: podBench,
   writes: writesBench,
   scale: scaleBench,

@@ -1,8 +1,8 @@
 #!/bin/bash
-# bench.sh: sizes, counts, times and memory that docs/operations/limits.md promises, as tables. ONLY="plan sidecar writes scale tenants link rollout releases failover webhook external" picks.
+# bench.sh: sizes, counts, times and memory that docs/operations/limits.md promises, as tables. ONLY="plan errors sidecar writes scale tenants link rollout releases failover webhook external" picks.
 # `writes`, `scale`, `tenants` and `link` run beside a control plane of their own, without a kubelet, `rollout`, `releases`, `failover`, `webhook` and `external` on a whole one (KEEP=1 keeps the last).
 . "$(dirname "$0")/lib.sh"
-read -ra only <<<"${ONLY:-plan sidecar writes scale tenants link rollout releases failover webhook external}"
+read -ra only <<<"${ONLY:-plan errors sidecar writes scale tenants link rollout releases failover webhook external}"
 picks() { [[ " ${only[*]} " =~ \ ($1)\  ]]; }
 if picks 'writes|scale|tenants|link|rollout|releases|failover|webhook|external'; then needs cluster; alone bench; packages; binaries; else needs packages; packages; fi
 cd "$ROOT"
