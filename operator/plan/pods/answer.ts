@@ -25,8 +25,8 @@ const IMAGE_TIMEOUT_MS: Millis = 90_000;
 
 /** Kubernetes reports starts in whole seconds. A start in the second of the ack may have been before or after the ack. */
 const SECOND_MS: Millis = 1_000;
-/** A readiness probe may fail up to this long before the kubelet reports that the container ended. */
-const KUBELET_LAG_MS: Millis = 4_000;
+/** A readiness probe may fail up to this long before a busy kubelet reports that the container ended. */
+const KUBELET_LAG_MS: Millis = 10_000;
 
 export function readAnswer(snapshot: Snapshot, pod: TargetPod, revision: Revision): PodAnswer {
   const { pin } = pod;
