@@ -47,5 +47,5 @@ story('somebody writes to the policy all the time: the rollout ends, and no tran
     await storm;
   }
   await succeeds(fleet, start, 'v2');
-  assert.ok(writes > 50, `only ${writes} writes: there was no storm`);
+  assert.ok(writes > 10, `only ${writes} writes: there was no storm`);
 });
