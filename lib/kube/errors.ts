@@ -75,9 +75,9 @@ export function nullIf(...reasons: readonly ErrorReason[]): (error: unknown) => 
   };
 }
 
-/** The API server said no, and would say it again. A conflict (409) is no such refusal: it is tried again. */
+/** The API server said no, and would say it again. A conflict (409) is tried again, and a namespace that is being deleted is nobody's mistake. */
 export function isRefused(error: unknown): error is KubeError {
-  return error instanceof KubeError && error.kind === 'refusal' && error.status !== 409;
+  return error instanceof KubeError && error.kind === 'refusal' && error.status !== 409 && error.reason !== NAMESPACE_TERMINATING;
 }
 
 /** The resourceVersion is too old (410), or too new (etcd was restored from a backup). The caller must list again. */
