@@ -12,9 +12,9 @@ export function restMs(pods: number, leadershipMs: number): number {
 }
 
 /** The number of concurrent reconciles. A reconcile mostly waits for the API server. */
-const WORKERS = 8;
+const WORKERS = 16;
 /** The limit for one namespace, so that endless edits there cannot occupy all workers or the API server. */
-const WORKERS_PER_NAMESPACE = 2;
+const WORKERS_PER_NAMESPACE = 4;
 /** Changes within this time share one reconcile. */
 const DEBOUNCE_MS = 20;
 /** A reconcile of 10,000 pods takes about 100 ms. Without a pause, their acks would cause one reconcile after another. */
