@@ -80,9 +80,9 @@ function judgeEdit(situation: Situation, edit: ObservedEdit): { readonly edit: O
   switch (evidence.kind) {
     case 'undecided':
       return { edit: counted, wakeAt };
-    case 'alone':
+    case 'compare':
       return { edit: { ...counted, message: 'pods failed on it, and none on the content before is left to compare them with' }, wakeAt };
-    case 'refuse': {
+    case 'fail': {
       const lastedMs = readyDurationMs(failed.pod, situation.now);
       const wave = waveThatStops(situation.policy, {
         size: pods.length,

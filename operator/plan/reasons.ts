@@ -9,7 +9,6 @@ type Details = {
   /** Counts from 1. */
   readonly wave: number;
   readonly waves: number;
-  readonly rollout: number;
   readonly names: readonly string[];
   readonly by: string;
   /** The time as `formatTime` writes it. */
@@ -287,7 +286,7 @@ export function joinReasons(...groups: readonly (readonly Reason[] | undefined)[
 
 /** Lists every code with its phase and its message, with … in place of the fields. */
 export function listReasons(): readonly { readonly code: ReasonCode; readonly phase: string; readonly words: string }[] {
-  const details = { revision: '…', wave: '…', waves: '…', rollout: '…', names: ['…'], by: '…', at: '…', limit: '…', text: '…' };
+  const details = { revision: '…', wave: '…', waves: '…', names: ['…'], by: '…', at: '…', limit: '…', text: '…' };
   return Object.keys(REASONS)
     .filter(isCode)
     .map((code) => ({ ...details, reason: code }) as unknown as Reason)

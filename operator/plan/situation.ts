@@ -4,16 +4,7 @@ import type { Progress, Attribution, NoWaves } from './progress.ts';
 import type { SourceFault } from './reasons.ts';
 export type * from './policy.ts';
 export type * from './pod.ts';
-export type {
-  Acknowledged,
-  Outcome,
-  Progress,
-  Quarantined,
-  Renewed,
-  Attribution,
-  StartCause,
-  WaveRecord,
-} from './progress.ts';
+export type * from './progress.ts';
 export type { Failure, Reason } from './reasons.ts';
 
 /** The planner's whole input. A plan depends on nothing else. */

@@ -12,20 +12,21 @@ import { earliest, joinFailures } from '../words.ts';
 import type { AnsweredPod } from './answer.ts';
 import { hasStopped, isServing, isSince, runsCandidate, runsStable, startedPods, timeoutMs, UNREADY_MS } from './state.ts';
 
-/** `refuse`: the edit failed. `undecided`: pods on stable are unhealthy, too. `alone`: no pod is left on stable to compare with. */
-type Evidence =
-  | { readonly kind: 'refuse'; readonly failure: Failure }
-  | { readonly kind: 'undecided'; readonly failure: Failure }
-  | { readonly kind: 'alone' };
+/**
+ * - `fail`: the edit failed.
+ * - `undecided`: pods on stable are unhealthy, too. The pods go back, and the candidate is tried once more.
+ * - `compare`: no pod is left on stable, so a trial has to compare two pods.
+ */
+export type Evidence = { readonly kind: 'fail' | 'undecided' | 'compare'; readonly failure: Failure };
 
-/** Compares the pods that failed on the candidate with the same workloads' pods on stable. A second try is never undecided: it is refused instead. */
+/** Compares the pods that failed on the candidate with the same workloads' pods on stable. A second try is never undecided: it fails instead. */
 export function weighFailures(snapshot: Snapshot, answers: readonly AnsweredPod[]): Evidence {
   const { owners, progress, pods } = snapshot;
   const failures = answers.flatMap(({ answer }) => (answer.kind === 'failed' ? [answer.failure] : []));
   const failure = joinFailures(failures);
   const failed = answers.flatMap(({ pod, answer }) => (answer.kind === 'failed' ? pod : []));
   // With sidecars, the rollback comes first and the comparison later.
-  if (failed.every(({ pin }) => pin === undefined)) return { kind: 'refuse', failure };
+  if (failed.every(({ pin }) => pin === undefined)) return { kind: 'fail', failure };
   const isSecondTry = progress.startedBy?.kind === 'SecondTry';
   const failedOwnerNames = failed.map(({ owner }) => owner);
   const onStable = startedPods(pods).filter((pod) => runsStable(pod, progress) && failedOwnerNames.includes(pod.owner));
@@ -36,14 +37,14 @@ export function weighFailures(snapshot: Snapshot, answers: readonly AnsweredPod[
   // A detached pod was taken out of its ReplicaSet, and serves until its successor is Ready. It runs stable too.
   const stableCount = comparable.length + sumOverOwners(({ detached }) => detached.length);
   const wanted = sumOverOwners((owner) => owner.wanted);
-  // `alone` begins a trial, which needs two pods to replace, and other content to compare with.
+  // `compare` begins a trial, which needs two pods to replace, and other content to compare with.
   const canCompare = progress.candidate !== progress.stable && failed.every(({ role }) => role === undefined);
-  if (stableCount === 0 && wanted > 1 && answers.length > 1 && canCompare) return { kind: 'alone' };
+  if (stableCount === 0 && wanted > 1 && answers.length > 1 && canCompare) return { kind: 'compare', failure };
   // A second try would stop an only pod once more, or all pods if there are no waves.
   const hasNoWaves = progress.noWaves !== null || snapshot.releases.some(({ state, noWaves }) => state === 'open' && noWaves !== null);
   if (stableCount === 0)
     return {
-      kind: isSecondTry || wanted <= 1 || hasNoWaves ? 'refuse' : 'undecided',
+      kind: isSecondTry || wanted <= 1 || hasNoWaves ? 'fail' : 'undecided',
       failure: appendToMessage(failure, 'there is no other pod to compare it with'),
     };
   const unhealthyStableCount =
@@ -52,9 +53,9 @@ export function weighFailures(snapshot: Snapshot, answers: readonly AnsweredPod[
   const healthyOfAll = `${stableCount - unhealthyStableCount} of ${stableCount}`;
   // Undecided if the failure rate on stable is at least half of the rate on the candidate.
   const areBothUnhealthy = unhealthyStableCount / stableCount >= failures.length / answers.length / 2;
-  if (!areBothUnhealthy) return { kind: 'refuse', failure: appendToMessage(failure, `${healthyOfAll} pods on stable are healthy`) };
+  if (!areBothUnhealthy) return { kind: 'fail', failure: appendToMessage(failure, `${healthyOfAll} pods on stable are healthy`) };
   return {
-    kind: isSecondTry ? 'refuse' : 'undecided',
+    kind: isSecondTry ? 'fail' : 'undecided',
     failure: appendToMessage(failure, `but only ${healthyOfAll} pods on stable are healthy`),
   };
 }

@@ -4,7 +4,7 @@ import { currentRestart } from '../causes.ts';
 import { countUnreleased, nextInReleases } from '../drivers/release.ts';
 import { rollingOwners } from '../drivers/replace.ts';
 import { allowedFailures, whyBlocked, settleDeadlines, whyStuck } from '../pods/limits.ts';
-import { weighFailures } from '../pods/evidence.ts';
+import { type Evidence, weighFailures } from '../pods/evidence.ts';
 import { openBakeMs, isLate } from '../pods/order.ts';
 import { areAllUnmanaged, isSince, runsCandidate, startedPods, reportsDue, startsDue, unreportedPods } from '../pods/state.ts';
 import { isLastWave } from '../progress.ts';
@@ -14,14 +14,7 @@ import { awaitingPods, baking, countWave, earliest, firstNames, joinFailures, sa
 import { judgeGates, reasonOfFailedGates } from './measured-gates.ts';
 
 /** Whether the rollout may go beyond the open wave. */
-type WaveVerdict =
-  | { readonly kind: 'pass' }
-  | Wait
-  | { readonly kind: 'fail'; readonly failure: Failure }
-  /** Pods on stable are unhealthy, too: the pods go back, and the candidate is tried once more. */
-  | { readonly kind: 'undecided'; readonly failure: Failure }
-  /** No pod is left on stable: two pods have to be compared. */
-  | { readonly kind: 'compare'; readonly failure: Failure };
+type WaveVerdict = { readonly kind: 'pass' } | Wait | Evidence;
 
 type Wait = {
   readonly kind: 'wait';
@@ -91,13 +84,8 @@ function findEvicted({ departed, progress }: View, candidate: Revision): Failure
 /** Decides whether failed pods fail the wave. They are compared with pods on stable. If none is left, a trial replaces two pods and compares these. */
 function judgeFailures(view: View, candidate: Revision): WaveVerdict {
   const { answers, trial } = view;
+  if (trial === null) return weighFailures(view, answers);
   const failure = joinFailures(answers.flatMap(({ answer }) => (answer.kind === 'failed' ? [answer.failure] : [])));
-  if (trial === null) {
-    const evidence = weighFailures(view, answers);
-    return evidence.kind === 'alone'
-      ? { kind: 'compare', failure }
-      : { kind: evidence.kind === 'refuse' ? 'fail' : evidence.kind, failure: evidence.failure };
-  }
   if (trial.verdict === 'refuse') return { kind: 'fail', failure };
   return waitForPods(null, null, { reason: 'ComparingPods', revision: candidate, text: failure.message });
 }
