@@ -5,23 +5,17 @@ import { conditionOf, time, type Kind, objectOf } from './kind.ts';
 import { durationField } from './duration.ts';
 import { BROKERS, SERVERS } from './external/servers.ts';
 import { contains } from './external/fields.ts';
-import { objectName } from './names.ts';
-import { mapOf, ruled, exactlyOneOf } from './rule.ts';
+import { objectRef } from './names.ts';
+import { exactlyOneOf, fieldsOfKinds, mapOf, ruled } from './rule.ts';
 
 const serverNames = Object.keys(SERVERS) as readonly (keyof typeof SERVERS)[];
 
-type ServerSchemas = { readonly [Name in keyof typeof SERVERS]: z.ZodOptional<(typeof SERVERS)[Name]['schema']> };
-const serverSchemas = Object.fromEntries(
-  Object.entries(SERVERS).map(([name, { schema, describe }]) => [name, schema.optional().describe(describe)]),
-) as unknown as ServerSchemas;
-
-const From = ruled(z.object(serverSchemas), exactlyOne('from', serverNames));
+const From = ruled(z.object(fieldsOfKinds(SERVERS)), exactlyOne('from', serverNames));
 
 function exactlyOne<Kind extends string>(field: string, kinds: readonly Kind[]) {
   return exactlyOneOf(kinds, `${field} must be exactly one of ${kinds.join(', ')}`);
 }
 
-const objectRef = (kind: string) => z.object({ name: objectName('name').describe(`The ${kind}'s name.`) });
 const To = z.object({
   configMap: objectRef('ConfigMap').optional().describe('A ConfigMap of the same namespace.'),
   secret: objectRef('Secret').optional().describe('A Secret of the same namespace, of the type Opaque.'),
@@ -31,16 +25,12 @@ const Webhook = z.object({
   secret: objectRef('Secret').describe('A Secret of the same namespace, with the key webhookSecret.'),
   contains: contains(),
 });
-type BrokerSchemas = { readonly [Name in keyof typeof BROKERS]: z.ZodOptional<(typeof BROKERS)[Name]['schema']> };
-const brokerSchemas = Object.fromEntries(
-  Object.entries(BROKERS).map(([name, { schema, describe }]) => [name, schema.optional().describe(describe)]),
-) as unknown as BrokerSchemas;
 const triggerKinds = ['webhook', ...Object.keys(BROKERS)] as const;
 
 const RefreshOn = ruled(
   z.object({
     webhook: Webhook.optional().describe('POST /look/NAMESPACE/NAME, signed by that Secret as GitHub, Gitea and MLflow sign.'),
-    ...brokerSchemas,
+    ...fieldsOfKinds(BROKERS),
   }),
   exactlyOne('an entry of refreshOn', triggerKinds),
 );

@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import { LOGINS, SCHEMES } from './access.ts';
-import { dataKey, objectName } from './names.ts';
+import { dataKey, objectRef } from './names.ts';
 import { expression } from './re2.ts';
 import { matches, type Rule, ruled, setOf, exactlyOneOf } from './rule.ts';
 
@@ -19,10 +19,7 @@ export function httpPath(example: string) {
 }
 
 function caKeyRef(kind: string) {
-  return z.object({
-    name: objectName('name').describe(`The ${kind}'s name.`),
-    key: dataKey('key').default('ca.crt').describe('The key in it.'),
-  });
+  return objectRef(kind).extend({ key: dataKey('key').default('ca.crt').describe('The key in it.') });
 }
 
 /** The schema of a reference to a CA. `namespaceOwner` names the owner of the namespace in descriptions, such as "the policy's". */
@@ -39,9 +36,9 @@ export function caIn(namespaceOwner: string) {
 export function authIn(namespaceOwner: string) {
   return z.object({
     type: z.enum(LOGINS).describe('Basic: a user and a password. Bearer: a token.'),
-    secret: z
-      .object({ name: objectName('name').describe("The Secret's name.") })
-      .describe(`A Secret of ${namespaceOwner} namespace: with the keys username and password for Basic, and token for Bearer.`),
+    secret: objectRef('Secret').describe(
+      `A Secret of ${namespaceOwner} namespace: with the keys username and password for Basic, and token for Bearer.`,
+    ),
   });
 }
 

@@ -14,6 +14,16 @@ export function objectName(field: string) {
   return ruled(z.string().min(1).max(253), matches(DNS_NAME, `${field} must be an object's name: lower case letters, digits, - and .`));
 }
 
+/** A reference to an object of that kind, such as `{ name: web-tls }`. */
+export function objectRef(kind: string) {
+  return z.object({ name: objectName('name').describe(`The ${kind}'s name.`) });
+}
+
+/** A reference to one key of a Secret. */
+export function secretKeyRef() {
+  return objectRef('Secret').extend({ key: dataKey('key').describe('The key in it.') });
+}
+
 export function containerName(field: string) {
   return ruled(z.string().min(1).max(63), matches(DNS_LABEL, `${field} must be a container's name: lower case letters, digits and -`));
 }

@@ -32,6 +32,14 @@ export function exactlyOneOf<Field extends string>(fields: readonly Field[], mes
   };
 }
 
+type Choices = Readonly<Record<string, { readonly schema: z.ZodType; readonly describe: string }>>;
+
+/** An optional field for each row of a table of kinds, such as the kinds of handles. */
+export function fieldsOfKinds<Table extends Choices>(table: Table) {
+  const fields = Object.entries(table).map(([name, { schema, describe }]) => [name, schema.optional().describe(describe)]);
+  return Object.fromEntries(fields) as { -readonly [Name in keyof Table]: z.ZodOptional<Table[Name]['schema']> };
+}
+
 /** An expression as a CEL string: `/^a\/b$/` → `"^a/b$"`. */
 export function celText(pattern: RegExp): string {
   return JSON.stringify(pattern.source.replaceAll('\\/', '/'));
@@ -49,6 +57,6 @@ export function mapOf<K extends string, S extends z.ZodType<readonly Readonly<Re
     .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': [key] });
 }
 
-function isUnique(entries: readonly (string | number)[]): boolean {
+export function isUnique(entries: readonly (string | number)[]): boolean {
   return new Set(entries).size === entries.length;
 }

@@ -18,12 +18,6 @@ export const CEL_PERCENTS = JSON.stringify(PERCENTS);
 /** The largest count. A policy never has this many pods. */
 const MAX_COUNT = 100_000;
 
-/** Parses `10%` to `10%`, and `3` to 3. Returns null for other text. */
-export function shareOf(text: string): Share | null {
-  if (isPercent(text)) return text;
-  return /^(0|[1-9][0-9]{0,5})$/.test(text) && Number(text) <= MAX_COUNT ? Number(text) : null;
-}
-
 /** The schema of `3` or `10%`. `0%` is rejected: write the count 0, if `atLeast` allows it. */
 export function shareField(field: string, { atLeast }: { readonly atLeast: 0 | 1 }) {
   const share = z

@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import { dataKey, objectName } from './names.ts';
-import { type Rule, ruled, setOf, exactlyOneOf } from './rule.ts';
+import { exactlyOneOf, isUnique, type Rule, ruled, setOf } from './rule.ts';
 
 const keys = setOf(z.array(dataKey('an entry of keys')).min(1).max(64))
   .optional()
@@ -119,9 +119,6 @@ function uniqueNameRule(kind: 'configMap' | 'secret'): Rule<readonly SourceEntry
   return {
     cel: `self.filter(s, has(s.${kind})).all(a, self.exists_one(b, has(b.${kind}) && a.${kind}.name == b.${kind}.name))`,
     message: `sources: a ${kind} is named twice; put its keys into one entry`,
-    holds: (entries) => {
-      const names = entries.flatMap((entry) => entry[kind]?.name ?? []);
-      return new Set(names).size === names.length;
-    },
+    holds: (entries) => isUnique(entries.flatMap((entry) => entry[kind]?.name ?? [])),
   };
 }

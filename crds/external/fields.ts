@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import { SIGNING_KEYS } from '../access.ts';
 import { authIn, caIn } from '../http.ts';
-import { dataKey, objectName } from '../names.ts';
+import { dataKey, objectRef, secretKeyRef } from '../names.ts';
 import { matches, type Rule, ruled, exactlyOneOf } from '../rule.ts';
 
 const ADDRESS = /^https?:\/\/[-A-Za-z0-9._:[\]]+(\/[-A-Za-z0-9._~%/]*)?$/;
@@ -38,26 +38,22 @@ export function auth() {
 }
 
 export function token() {
-  const key = z.object({ name: objectName('name').describe("The Secret's name."), key: dataKey('key').describe('The key in it.') });
   return z
-    .object({ secret: key.describe(`A Secret of ${NAMESPACE_OWNER} namespace.`) })
+    .object({ secret: secretKeyRef().describe(`A Secret of ${NAMESPACE_OWNER} namespace.`) })
     .optional()
     .describe(`The token to send. ${SEND_TO_NOTE}`);
 }
 
 export function password() {
   return z
-    .object({
-      secret: z.object({ name: objectName('name').describe("The Secret's name.") }).describe('With the keys username and password.'),
-    })
+    .object({ secret: objectRef('Secret').describe('With the keys username and password.') })
     .optional()
     .describe(`The login. ${SEND_TO_NOTE}`);
 }
 
 export function certificate() {
-  const secret = z.object({ name: objectName('name').describe("The Secret's name.") });
   return z
-    .object({ secret: secret.describe(`A Secret of ${NAMESPACE_OWNER} namespace, with the keys tls.crt and tls.key.`) })
+    .object({ secret: objectRef('Secret').describe(`A Secret of ${NAMESPACE_OWNER} namespace, with the keys tls.crt and tls.key.`) })
     .optional()
     .describe(`The certificate to show, where the server asks for one. ${SEND_TO_NOTE}`);
 }
@@ -95,7 +91,7 @@ export function region() {
 }
 
 function secretWithKeys() {
-  return z.object({ name: objectName('name').describe("The Secret's name.") }).describe(`With the keys ${SIGNING_KEYS.join(' and ')}.`);
+  return objectRef('Secret').describe(`With the keys ${SIGNING_KEYS.join(' and ')}.`);
 }
 
 /** Credentials for servers that do not support AWS roles. */
@@ -104,11 +100,9 @@ export function accessKey() {
 }
 
 export function credentials() {
-  const serviceAccount = z
-    .object({ name: objectName('name').describe("The ServiceAccount's name.") })
-    .describe(
-      "A ServiceAccount of the same namespace. Its annotation eks.amazonaws.com/role-arn names the AWS role. The chart's value externalConfig.awsServiceAccounts has to list it.",
-    );
+  const serviceAccount = objectRef('ServiceAccount').describe(
+    "A ServiceAccount of the same namespace. Its annotation eks.amazonaws.com/role-arn names the AWS role. The chart's value externalConfig.awsServiceAccounts has to list it.",
+  );
   return ruled(
     z.object({ secret: secretWithKeys().optional(), serviceAccount: serviceAccount.optional() }),
     exactlyOneOf(['secret', 'serviceAccount'], 'credentials must be exactly one of secret, serviceAccount'),

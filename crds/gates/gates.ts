@@ -2,7 +2,7 @@
 // Readiness is always checked. The other kinds are "measured": the operator sends a request or runs a Job for them.
 
 import { z } from 'zod';
-import { type Rule, ruled } from '../rule.ts';
+import { fieldsOfKinds, type Rule, ruled } from '../rule.ts';
 import { errors } from './errors.ts';
 import type { GateKind } from './gate-kind.ts';
 import { http } from './http.ts';
@@ -30,13 +30,9 @@ type Kinds = typeof GATES;
 export type GateName = keyof Kinds;
 
 const kinds = Object.entries(GATES) as readonly (readonly [name: GateName, kind: Kinds[GateName]])[];
-const schemasByKind = Object.fromEntries(kinds.map(([name, { schema, describe }]) => [name, schema.optional().describe(describe)])) as {
-  -readonly [Name in GateName]: z.ZodOptional<Kinds[Name]['schema']>;
-};
-
 const GateFields = z.object({
   readiness: Readiness.prefault({}).describe('Every pod with the edit must stay Ready during the bake. Always on.'),
-  ...schemasByKind,
+  ...fieldsOfKinds(GATES),
 });
 
 type Named = readonly { readonly name: string }[];

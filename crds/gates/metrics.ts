@@ -1,18 +1,14 @@
 import { z } from 'zod';
 import { durationField } from '../duration.ts';
 import { jsonPath } from '../http.ts';
-import { dataKey, objectName } from '../names.ts';
-import { mapOf, matches, type Rule, ruled } from '../rule.ts';
+import { objectRef, secretKeyRef } from '../names.ts';
+import { exactlyOneOf, mapOf, matches, type Rule, ruled } from '../rule.ts';
 import { gateName, severalOf } from './gate-kind.ts';
 
 const ADDRESS = /^https?:\/\/[-A-Za-z0-9._:[\]]+(\/[-A-Za-z0-9._~%/]*)?$/;
 const JSON_URL = /^https?:\/\/[-A-Za-z0-9._:[\]]+\/[!-~]*$/;
 
-const SecretKeyRef = z.object({
-  secret: z
-    .object({ name: objectName('name').describe("The Secret's name."), key: dataKey('key').describe('The key in it.') })
-    .describe("A Secret of the policy's own namespace."),
-});
+const SecretKeyRef = z.object({ secret: secretKeyRef().describe("A Secret of the policy's own namespace.") });
 
 const Header = ruled(
   z.object({
@@ -24,11 +20,7 @@ const Header = ruled(
       .describe('A value that is no secret.'),
     secret: SecretKeyRef.shape.secret.optional().describe('The Secret that has the value. It needs the same annotation as for token.'),
   }),
-  {
-    cel: 'has(self.value) != has(self.secret)',
-    message: 'a header must have exactly one of value, secret',
-    holds: ({ value, secret }) => (value === undefined) !== (secret === undefined),
-  },
+  exactlyOneOf(['value', 'secret'], 'a header must have exactly one of value, secret'),
 );
 
 export type ServerAccess = z.output<typeof ServerAccess>;
@@ -37,9 +29,7 @@ const ServerAccess = z.object({
     "The bearer token to ask with. The Secret has to say so itself: its annotation fleetreload.dev/prometheus is the server's origin, such as http://prometheus.monitoring:9090.",
   ),
   basicAuth: z
-    .object({
-      secret: z.object({ name: objectName('name').describe("The Secret's name.") }).describe('It has the keys username and password.'),
-    })
+    .object({ secret: objectRef('Secret').describe('It has the keys username and password.') })
     .optional()
     .describe('A basic login, in place of token. Its Secret needs the same annotation.'),
   headers: mapOf('name', z.array(Header).max(4)).optional().describe("More headers, such as a tenant's id."),
@@ -111,11 +101,7 @@ const MetricsGate = z.object({
   dryRun: z.boolean().default(false).describe('To try a gate: its result is shown, and the rollout does not wait for it.'),
 });
 
-const hasOneServer: Rule<MetricsSpec> = {
-  cel: 'has(self.prometheus) != has(self.json)',
-  message: 'metrics: an entry needs exactly one of prometheus, json',
-  holds: ({ prometheus, json }) => (prometheus === undefined) !== (json === undefined),
-};
+const hasOneServer = exactlyOneOf(['prometheus', 'json'], 'metrics: an entry needs exactly one of prometheus, json');
 const hasMinOrMax: Rule<MetricsSpec> = {
   cel: '(has(self.min) || has(self.max)) != (has(self.prometheus) && has(self.prometheus.errors))',
   message: 'metrics: an entry needs min, max or both, but none with prometheus.errors',

@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import { keysOf, type MountedKey } from '../access.ts';
 import { durationField } from '../duration.ts';
-import { matches, ruled, setOf, exactlyOneOf } from '../rule.ts';
+import { exactlyOneOf, fieldsOfKinds, matches, ruled, setOf } from '../rule.ts';
 import { type HandleKind, type Target, handleKind } from './handle-kind.ts';
 import { http } from './http.ts';
 import { model } from './model.ts';
@@ -83,13 +83,7 @@ export const HANDLES = {
 export type HandleName = keyof typeof HANDLES;
 type AnyKind = HandleKind<z.ZodType, object>;
 
-type SchemasByKind = { -readonly [Name in HandleName]: z.ZodOptional<(typeof HANDLES)[Name]['schema']> };
-
 const kinds = Object.entries(HANDLES) as unknown as readonly (readonly [name: HandleName, kind: AnyKind])[];
-const schemasByKind = Object.fromEntries(
-  kinds.map(([name, kind]) => [name, kind.schema.optional().describe(kind.describe)]),
-) as SchemasByKind;
-
 const choices = ['restart' as const, ...kinds.map(([name]) => name)];
 const kindsWithWorkers = kindsWith('hasWorkers');
 const kindsThatAnswerAfterReload = kindsWith('respondsAfterReload');
@@ -133,7 +127,7 @@ export const Handle = ruled(
     restart: Restart.optional().describe(
       'The app reads its config only as it starts, from files or variables: pods are replaced in waves. Needs no sidecar.',
     ),
-    ...schemasByKind,
+    ...fieldsOfKinds(HANDLES),
     verify: Verify.optional().describe('How the app proves that it runs the revision. Without it an ack says Delivered, never Confirmed.'),
     timeout: durationField('timeout', { from: '1s', upTo: '10m' })
       .default('20s')

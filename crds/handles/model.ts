@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { type AccessSpec, keysOf, signingKeys, accessToWire, SERVER_NAMES } from '../access.ts';
 import { durationField, millis } from '../duration.ts';
 import { access, httpPath, port } from '../http.ts';
-import { dataKey, objectName } from '../names.ts';
+import { dataKey, objectRef } from '../names.ts';
 import { matches, ruled, setOf } from '../rule.ts';
 import { handleKind } from './handle-kind.ts';
 
@@ -78,9 +78,7 @@ const fields = z.object({
       bucket: z
         .object({
           region: z.string().min(1).max(64).default('auto').describe('The region, such as eu-central-1. For Google Cloud Storage: auto.'),
-          secret: z
-            .object({ name: objectName('name').describe("The Secret's name.") })
-            .describe("A Secret of the policy's namespace, with the keys accessKeyId and secretAccessKey."),
+          secret: objectRef('Secret').describe("A Secret of the policy's namespace, with the keys accessKeyId and secretAccessKey."),
         })
         .optional()
         .describe('For files in a private bucket of S3 or a compatible server: the key with which the sidecar signs each request.'),

@@ -2,7 +2,7 @@ import { phaseOf, readReason } from '../../../operator/plan/reasons.ts';
 import { millis } from '../../../crds/duration.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import type { ReloadPolicyStatus } from '../../../crds/reload-policy-status.ts';
-import { type Share, shareOf } from '../../../crds/schedule.ts';
+import type { Share } from '../../../crds/schedule.ts';
 import type { Pod as KubePod } from '../../../lib/kube/pods.ts';
 import { type Report, afterAssign } from '../../../operator/link/report.ts';
 import { ACK_GRACE_MS } from '../../../operator/plan/pods/state.ts';
@@ -11,7 +11,7 @@ import type { Assign } from '../../../lib/protocol/protocol.ts';
 import type { Operator } from '../operator.ts';
 import type { Pod } from '../pod.ts';
 import type { Judge } from './judge.ts';
-import { rememberedIn } from '../../../lib/policy/policy-status.ts';
+import { rememberedIn, shareOf } from '../../../lib/policy/policy-status.ts';
 
 /** What a frame to a pod means, by what its operator knows to be recorded and by what its reconcile looked at. */
 export type Frame = {
@@ -93,7 +93,7 @@ export function openReach({ waves = [] }: ReloadPolicyStatus, size: number): num
 }
 
 export function shareIn(upTo: string): Share {
-  return shareOf(upTo) ?? 1;
+  return shareOf(upTo);
 }
 
 /** It has a place in the wave: it is asked for the content, or has it and is not asked for another, or refused it in this rollout. */
