@@ -18,7 +18,7 @@ import {
   withMountPoints,
 } from './filled-volumes.ts';
 import { type SidecarConfig, ownVolumes, filledVariable } from './sidecar-container.ts';
-import { allContainers, type Container, type PodManifest, type Volume } from '../kube/pod-spec.ts';
+import { allContainers, type Container, type PodManifest, variableSources, type Volume } from '../kube/pod-spec.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { appsOf } from './identity.ts';
 import type { Source } from '../../crds/source.ts';
@@ -186,29 +186,14 @@ function readersIn({ pod, sources }: InjectionInput): readonly Container[] {
 }
 
 /** Refuses a container that takes an environment variable from a source. */
-function checkVariables({ name, env = [], envFrom = [] }: Container, sources: readonly Source[]): string | null {
-  for (const { name: variable, valueFrom } of env) {
-    for (const [kind, ref] of [
-      ['ConfigMap', valueFrom?.configMapKeyRef],
-      ['Secret', valueFrom?.secretKeyRef],
-    ] as const) {
-      const source = ref && sourceIn(sources, { kind, name: ref.name ?? '' });
-      // The policy does not roll out keys that it does not take.
-      if (source && (source.keys?.includes(ref.key) ?? true))
-        return describeFixedVariable(`container ${name} takes its variable ${variable}`, source);
-    }
-  }
-  for (const { configMapRef, secretRef } of envFrom) {
-    const source =
-      sourceIn(sources, { kind: 'ConfigMap', name: configMapRef?.name ?? '' }) ??
-      sourceIn(sources, { kind: 'Secret', name: secretRef?.name ?? '' });
-    if (source) return describeFixedVariable(`container ${name} takes its variables (envFrom)`, source);
+function checkVariables(container: Container, sources: readonly Source[]): string | null {
+  for (const { what, kind, name, key } of variableSources(container)) {
+    const source = sourceIn(sources, { kind, name });
+    // The policy does not roll out keys that it does not take.
+    if (source === undefined || (key !== undefined && source.keys?.includes(key) === false)) continue;
+    return `container ${container.name} takes its ${what} from ${describeSource(source)}, and variables never change in a running container: read a file instead, take it from an object that is no source, or set handle.restartOn.variables`;
   }
   return null;
-}
-
-function describeFixedVariable(what: string, source: Source): string {
-  return `${what} from ${describeSource(source)}, and variables never change in a running container: read a file instead, take it from an object that is no source, or set handle.restartOn.variables`;
 }
 
 /** Refuses a pod without a volume for the sources, or with a volume that shows more than the sidecar can fill in. */

@@ -1,6 +1,15 @@
 /** Pins a pod: its references to ConfigMaps and Secrets are renamed to the immutable copies of one revision, `<source>-<digest>`. */
 
-import { allContainers, type Container, type EnvVar, type PodManifest, type Volume, optionalIn, referencesIn } from '../kube/pod-spec.ts';
+import {
+  allContainers,
+  type Container,
+  type EnvVar,
+  optionalIn,
+  type PodManifest,
+  referencesIn,
+  variableSources,
+  type Volume,
+} from '../kube/pod-spec.ts';
 import type { SourceKind } from '../sources/content.ts';
 import { isPin, pinnedName, type SourceRef, stableName, stableNameFor, withoutDigest } from '../sources/revisions.ts';
 import { SLOT_ANNOTATION, RENEWED_ANNOTATION } from '../kube/pod-marks.ts';
@@ -135,20 +144,12 @@ export function checkPinnable(manifest: PodManifest, sources: readonly Source[])
   return faults.find((message) => message !== null) ?? null;
 }
 
-function checkVariableKeys({ name, env = [], envFrom = [] }: Container, sources: readonly Source[]): string | null {
-  const variables = env.flatMap(({ name: variable, valueFrom: { configMapKeyRef, secretKeyRef } = {} }) => [
-    { what: `variable ${variable}`, kind: 'ConfigMap', ref: configMapKeyRef, key: configMapKeyRef?.key },
-    { what: `variable ${variable}`, kind: 'Secret', ref: secretKeyRef, key: secretKeyRef?.key },
-  ]);
-  const groups = envFrom.flatMap(({ configMapRef, secretRef }) => [
-    { what: 'variables (envFrom)', kind: 'ConfigMap', ref: configMapRef, key: undefined },
-    { what: 'variables (envFrom)', kind: 'Secret', ref: secretRef, key: undefined },
-  ]);
-  for (const { what, kind, ref, key } of [...variables, ...groups]) {
-    const source = ref && sourceIn(sources, { kind, name: ref.name ?? '' });
+function checkVariableKeys(container: Container, sources: readonly Source[]): string | null {
+  for (const { what, kind, name, key } of variableSources(container)) {
+    const source = sourceIn(sources, { kind, name });
     if (!source?.keys || (key !== undefined && source.keys.includes(key))) continue;
     const read = key === undefined ? 'every key' : `the key ${key}`;
-    return `container ${name} takes its ${what} from ${read} of ${describeSource(source)}, and the policy takes only ${source.keys.join(', ')} of it: let the policy take more keys`;
+    return `container ${container.name} takes its ${what} from ${read} of ${describeSource(source)}, and the policy takes only ${source.keys.join(', ')} of it: let the policy take more keys`;
   }
   return null;
 }

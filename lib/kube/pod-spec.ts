@@ -106,20 +106,25 @@ export function readOnceIn({ volumes = [], initContainers = [], containers = [] 
 /** The keys that containers take variables from: `ConfigMap/NAME/KEY`, or `ConfigMap/NAME/*` for all keys. */
 export function variablesIn({ initContainers = [], containers = [] }: Referring): readonly string[] {
   const keys = new Set<string>();
-  const add = (kind: string, ref: Ref | undefined, key: string | undefined) => {
-    if (ref?.name !== undefined) keys.add(`${kind}/${ref.name}/${key}`);
-  };
-  for (const { env = [], envFrom = [] } of [...initContainers, ...containers]) {
-    for (const { configMapRef, secretRef } of envFrom) {
-      add('ConfigMap', configMapRef, '*');
-      add('Secret', secretRef, '*');
-    }
-    for (const { valueFrom } of env) {
-      add('ConfigMap', valueFrom?.configMapKeyRef, valueFrom?.configMapKeyRef?.key);
-      add('Secret', valueFrom?.secretKeyRef, valueFrom?.secretKeyRef?.key);
-    }
-  }
+  for (const container of [...initContainers, ...containers])
+    for (const { kind, name, key = '*' } of variableSources(container)) keys.add(`${kind}/${name}/${key}`);
   return [...keys].toSorted();
+}
+
+/** `what` names the variable for a message. Without a `key`, the container takes all keys. */
+type VariableSource = { readonly what: string; readonly kind: 'ConfigMap' | 'Secret'; readonly name: string; readonly key?: string };
+
+/** The ConfigMaps and Secrets that a container takes variables from: first those of `env`, and then those of `envFrom`. */
+export function* variableSources({ env = [], envFrom = [] }: Container): Generator<VariableSource> {
+  for (const { name, valueFrom } of env) {
+    const { configMapKeyRef: configMap, secretKeyRef: secret } = valueFrom ?? {};
+    if (configMap?.name) yield { what: `variable ${name}`, kind: 'ConfigMap', name: configMap.name, key: configMap.key };
+    if (secret?.name) yield { what: `variable ${name}`, kind: 'Secret', name: secret.name, key: secret.key };
+  }
+  for (const { configMapRef, secretRef } of envFrom) {
+    if (configMapRef?.name) yield { what: 'variables (envFrom)', kind: 'ConfigMap', name: configMapRef.name };
+    if (secretRef?.name) yield { what: 'variables (envFrom)', kind: 'Secret', name: secretRef.name };
+  }
 }
 
 /** All ConfigMaps and Secrets that a pod mounts or takes variables from, sorted: `ConfigMap/NAME`. */
