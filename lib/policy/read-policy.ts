@@ -12,7 +12,7 @@ import { API_VERSION } from '../../crds/kind.ts';
 import { sizeOfJson } from '../limits/limiters.ts';
 import { Gates } from '../../crds/gates/gates.ts';
 import { nullIf } from '../kube/errors.ts';
-import { describeIssues } from '../text/json.ts';
+import { describeIssues, pickFields } from '../text/json.ts';
 
 /** A parsed policy, or the reason why it cannot be parsed. A newer version may have written it, for example. */
 export type PolicyEntry =
@@ -131,26 +131,14 @@ export async function listPolicies(
   return policiesIn(objects.map((raw) => readPolicy(raw, undefined, undefined, classOf)));
 }
 
+/** The metadata that the operator caches of each policy and Reload. */
+export const CACHED_METADATA = ['name', 'namespace', 'uid', 'resourceVersion', 'creationTimestamp', 'deletionTimestamp'] as const;
+
 /** Drops the metadata that the operator does not need. managedFields and kubectl's last-applied annotation are as large as the policy. */
 export function stripPolicy(policy: ReloadPolicy): ReloadPolicy {
-  const { apiVersion, kind, metadata, spec, status } = policy;
-  const { name, namespace, uid, resourceVersion, generation, creationTimestamp, deletionTimestamp } = metadata;
-  return {
-    apiVersion,
-    kind,
-    metadata: {
-      name,
-      namespace,
-      uid,
-      resourceVersion,
-      ...(generation !== undefined && { generation }),
-      ...(creationTimestamp !== undefined && { creationTimestamp }),
-      ...(deletionTimestamp !== undefined && { deletionTimestamp }),
-      ...(isGenerated(policy) && { labels: { [GENERATED_LABEL]: name }, ownerReferences: metadata.ownerReferences?.slice(0, 1) }),
-    },
-    spec,
-    ...(status !== undefined && { status }),
-  };
+  const { name, ownerReferences } = policy.metadata;
+  const generated = isGenerated(policy) && { labels: { [GENERATED_LABEL]: name }, ownerReferences: ownerReferences?.slice(0, 1) };
+  return { ...policy, metadata: { ...pickFields(policy.metadata, [...CACHED_METADATA, 'generation']), ...generated } };
 }
 
 /** The spec of a class, or the reason why this version cannot read it. */

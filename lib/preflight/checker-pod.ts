@@ -17,6 +17,7 @@ import type { SourcePath } from '../protocol/protocol.ts';
 import { isSidecar } from '../kube/pod-marks.ts';
 import { singlePathOf, VOLUMES_VARIABLE, type FilledVolume, filledVolumesIn } from '../inject/filled-volumes.ts';
 import { VOLUMES_FOLDER, projectionOf } from '../inject/sidecar-container.ts';
+import { pickFields } from '../text/json.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -115,10 +116,6 @@ function safeCapabilities(context: unknown): Fields {
   const { capabilities } = (context ?? {}) as { readonly capabilities?: { readonly add?: readonly string[] } };
   if (capabilities === undefined) return {};
   return { capabilities: { ...capabilities, add: capabilities.add?.filter((name) => BASELINE_CAPABILITIES.has(name)) ?? [] } };
-}
-
-function pickFields(from: Fields, names: readonly string[]): Fields {
-  return Object.fromEntries(names.flatMap((name) => (from[name] === undefined ? [] : [[name, from[name]]])));
 }
 
 /**

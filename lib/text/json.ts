@@ -16,6 +16,11 @@ export function isObject(value: unknown): value is Readonly<Record<string, unkno
   return typeof value === 'object' && value !== null;
 }
 
+/** A copy of the object with only these fields. A field that is undefined is left out. */
+export function pickFields<T extends object, const Field extends keyof T>(from: T, fields: readonly Field[]): Pick<T, Field> {
+  return Object.fromEntries(fields.flatMap((field) => (from[field] === undefined ? [] : [[field, from[field]]]))) as Pick<T, Field>;
+}
+
 /** Parses the JSON value of a flag. Throws an error that names the invalid fields. */
 export function parseJsonFlag<Schema extends z.ZodType>(schema: Schema, text: string): z.output<Schema> {
   const json = parseJson(text);

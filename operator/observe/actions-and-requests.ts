@@ -5,6 +5,8 @@
 
 import { Reload, type ReloadStatus } from '../../crds/reload.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { CACHED_METADATA } from '../../lib/policy/read-policy.ts';
+import { pickFields } from '../../lib/text/json.ts';
 import type { RevisionRequest, Revision, Attribution, Actions } from '../plan/situation.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
 import { byAge, keptRevisions, reloadsOf, rolloutOf } from '../../lib/policy/policy-reloads.ts';
@@ -112,13 +114,14 @@ function lastWriter({ managedFields = [] }: Reload['metadata'], field: UserField
 
 const USER_FIELDS: readonly UserField[] = ['abort', 'pause', 'promote', 'approve', 'retry', 'revision'];
 
+const CACHED_STATUS = ['outcome', 'heard', 'answer', 'templates', 'change', 'awaitsApproval', 'undoneIn', 'messages', 'digest'] as const;
+
 /** A Reload normally has a few field managers, but its writer can list thousands. */
 const MAX_MANAGERS = 32;
 
 /** Parses a Reload, and keeps only the fields that the operator reads. Throws if the object does not match the schema. */
 export function stripReload(raw: unknown): Reload {
   const { apiVersion, kind, metadata, spec, status } = Reload.parse(raw);
-  const { name, namespace, uid, resourceVersion, creationTimestamp, deletionTimestamp } = metadata;
   const writtenFields = USER_FIELDS.filter((field) => spec[field] !== undefined && (field !== 'revision' || spec.rollout === undefined));
   const managedFields = (metadata.managedFields ?? []).slice(-MAX_MANAGERS).flatMap(({ manager, time, fieldsV1 }) => {
     const owned = writtenFields.filter((field) => ownsField(fieldsV1, field));
@@ -129,28 +132,8 @@ export function stripReload(raw: unknown): Reload {
   return {
     apiVersion,
     kind,
-    metadata: {
-      name,
-      namespace,
-      uid,
-      resourceVersion,
-      creationTimestamp,
-      deletionTimestamp,
-      ...(managedFields.length > 0 && { managedFields }),
-    },
+    metadata: { ...pickFields(metadata, CACHED_METADATA), ...(managedFields.length > 0 && { managedFields }) },
     spec,
-    ...(status !== undefined && {
-      status: {
-        outcome: status.outcome,
-        heard: status.heard,
-        answer: status.answer,
-        templates: status.templates,
-        ...(status.change !== undefined && { change: status.change }),
-        ...(status.awaitsApproval !== undefined && { awaitsApproval: status.awaitsApproval }),
-        ...(status.undoneIn !== undefined && { undoneIn: status.undoneIn }),
-        ...(status.messages && { messages: status.messages }),
-        ...(status.digest !== undefined && { digest: status.digest }),
-      },
-    }),
+    ...(status !== undefined && { status: pickFields(status, CACHED_STATUS) }),
   };
 }
