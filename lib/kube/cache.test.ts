@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Change, createCache, createRecentlyCreated, createInterner } from './cache.ts';
+import { type Change, createCache, createInterner } from './cache.ts';
 
 const object = (name: string, version: string, uid = `uid-of-${name}`) => ({
   metadata: { name, namespace: 'shop', uid, resourceVersion: version },
@@ -112,16 +112,4 @@ test('of what was not met lately nothing is kept, however much of it there is; w
   }
   for (const app of ['d', 'e', 'f', 'g']) once(labels(app), 'labels');
   assert.notEqual(once(labels('web'), 'labels').labels, first);
-});
-
-test('what was made is known for as long as the watch may be late, and forgotten with the next that is made', () => {
-  const made = createRecentlyCreated();
-  made.add('a', 1_000);
-  made.add('b', 2_000);
-  assert.deepEqual([made.isRecent('a', 5_999), made.isRecent('a', 6_000), made.isRecent('c', 2_000)], [true, false, false]);
-  made.add('a', 6_500);
-  made.add('c', 7_000);
-  assert.deepEqual([made.size, made.isRecent('a', 7_000), made.isRecent('b', 6_999)], [2, true, false]);
-  made.delete('a');
-  assert.equal(made.size, 1);
 });

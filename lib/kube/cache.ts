@@ -1,4 +1,4 @@
-/** The in-memory store behind a watch, like client-go's, and two helpers for caches. */
+/** The in-memory store behind a watch, like client-go's, and a helper that saves memory. */
 
 import type { KubeObject } from './client.ts';
 
@@ -103,27 +103,5 @@ export function createInterner(maxRecent = MAX_RECENT_VALUES): Interner {
   }
 }
 
-export type RecentlyCreated = ReturnType<typeof createRecentlyCreated>;
-
-const MAX_WATCH_LAG_MS = 5_000;
-
-/** Objects that we made a moment ago, and that the watch may not know yet. They are forgotten after some seconds. */
-export function createRecentlyCreated() {
-  const createdAt = new Map<string, number>();
-  return {
-    isRecent: (key: string, now: number) => now < (createdAt.get(key) ?? Number.NEGATIVE_INFINITY) + MAX_WATCH_LAG_MS,
-    add: (key: string, now: number) => {
-      createdAt.delete(key);
-      createdAt.set(key, now);
-      // The map is in the order of time, so the oldest come first.
-      for (const [known, at] of createdAt) {
-        if (now < at + MAX_WATCH_LAG_MS) return;
-        createdAt.delete(known);
-      }
-    },
-    delete: (key: string) => void createdAt.delete(key),
-    get size() {
-      return createdAt.size;
-    },
-  };
-}
+/** A watch shows an object that we have created within this time. */
+export const MAX_WATCH_LAG_MS = 5_000;

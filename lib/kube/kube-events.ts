@@ -1,5 +1,6 @@
 /** Writes Events, and reads FailedCreate Events to learn why a workload has too few pods. */
 
+import { createExpiring } from '../limits/limiters.ts';
 import { type Kube, pathIn } from './client.ts';
 import { KubeError } from './errors.ts';
 import type { Pod } from './pods.ts';
@@ -32,7 +33,7 @@ export function lacksPods({ owner, wanted }: Workload, pods: readonly Pod[]): bo
 }
 
 export function createRefusals(kube: Pick<Kube, 'list'>, now: () => number = Date.now) {
-  const cache = new Map<string, { readonly at: number; readonly newest: NewestEvent | null }>();
+  const cache = createExpiring<NewestEvent | null>(MAX_CACHED, now);
   return {
     /**
      * Returns the workload, with `stuck` and `stuckSince` set if a recent Event is newer than all of its `pods`.
@@ -40,13 +41,9 @@ export function createRefusals(kube: Pick<Kube, 'list'>, now: () => number = Dat
      */
     withStuckReason: async (workload: Workload, pods: readonly Pod[]): Promise<Workload> => {
       const key = `${workload.namespace}/${workload.owner}`;
-      const last = cache.get(key);
-      const isFresh = last !== undefined && now() < last.at + EVENT_POLL_MS;
-      const newest = isFresh ? last.newest : await readNewest(workload);
-      if (!isFresh) {
-        if (cache.size >= MAX_CACHED) cache.clear();
-        cache.set(key, { at: now(), newest });
-      }
+      const cached = cache.get(key);
+      const newest = cached === undefined ? await readNewest(workload) : cached;
+      if (cached === undefined) cache.set(key, newest, now() + EVENT_POLL_MS);
       const newestPodAt = Math.max(0, ...pods.map(({ bornAt }) => bornAt));
       return newest !== null && newest.at > Math.max(newestPodAt, now() - MAX_EVENT_AGE_MS) ? { ...workload, ...newest.why } : workload;
     },

@@ -3,6 +3,7 @@
  * If the selector in that subresource selects a pod, the controller recreates the pod. So the operator may replace such pods, one by one.
  */
 
+import { createExpiring, type Expiring } from '../limits/limiters.ts';
 import { type Kube, pathOf } from './client.ts';
 import type { Controller, Pod } from './pods.ts';
 import type { Workload } from './workloads.ts';
@@ -12,7 +13,6 @@ export type Scales = ReturnType<typeof createScales>;
 
 type Scale = { readonly spec?: { readonly replicas?: number }; readonly status?: { readonly selector?: string } };
 type Resources = { readonly resources?: readonly { readonly name: string; readonly kind: string }[] };
-type Cached<T> = { readonly at: number; readonly value: Promise<T> };
 
 const SCALE_CACHE_MS = 30_000;
 const RESOURCES_CACHE_MS = 600_000;
@@ -23,8 +23,8 @@ const MAX_SELECTOR_LENGTH = 1_024;
 const API_VERSION = /^([a-z0-9][-.a-z0-9]*\/)?v[0-9][a-z0-9]*$/;
 
 export function createScales(kube: Pick<Kube, 'get'>, now: () => number = Date.now) {
-  const scales = new Map<string, Cached<Scale | null>>();
-  const plurals = new Map<string, Cached<ReadonlyMap<string, string>>>();
+  const scales = createExpiring<Promise<Scale | null>>(MAX_CACHED, now);
+  const plurals = createExpiring<Promise<ReadonlyMap<string, string>>>(MAX_CACHED, now);
 
   return {
     /** The workload that makes the pod; null where its controller has no such scale, and would not make it again. Asks the API server at most every 30 s. */
@@ -54,14 +54,11 @@ export function createScales(kube: Pick<Kube, 'get'>, now: () => number = Date.n
     return new Map(resources.filter(({ name }) => resourceNames.has(`${name}/scale`)).map(({ name, kind }) => [kind, name]));
   }
 
-  function readCached<T>(cache: Map<string, Cached<T>>, key: string, ttlMs: number, read: () => Promise<T>): Promise<T> {
+  function readCached<T>(cache: Expiring<Promise<T>>, key: string, ttlMs: number, read: () => Promise<T>): Promise<T> {
     const last = cache.get(key);
-    if (last !== undefined && now() < last.at + ttlMs) return last.value;
-    cache.delete(key);
-    const [oldest] = cache.keys();
-    if (cache.size >= MAX_CACHED && oldest !== undefined) cache.delete(oldest);
+    if (last !== undefined) return last;
     const value = read();
-    cache.set(key, { at: now(), value });
+    cache.set(key, value, now() + ttlMs);
     // An outage is not remembered.
     value.catch(() => cache.delete(key));
     return value;

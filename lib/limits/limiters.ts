@@ -221,6 +221,7 @@ export function createExpiring<T>(max: number, now: () => number) {
       entries.set(key, { value, until, isExtended: false });
       deleteExpired();
     },
+    delete: (key: string): void => void entries.delete(key),
     /** Changes when an existing value expires. This costs a tenth of `set`. */
     extend: (key: string, until: number): void => {
       const found = entries.get(key);

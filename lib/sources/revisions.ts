@@ -5,7 +5,7 @@
 
 import type { Kube } from '../kube/client.ts';
 import { isKube, KubeError } from '../kube/errors.ts';
-import { createRecentlyCreated } from '../kube/cache.ts';
+import { MAX_WATCH_LAG_MS } from '../kube/cache.ts';
 import { createExpiring } from '../limits/limiters.ts';
 import { createWeakCache, digestOf, keyPrint, type RevisionContent, revisionOf, type SourceContent, type SourceKind } from './content.ts';
 import { kinds, type SourceData, sourcePath } from './source-kinds.ts';
@@ -71,7 +71,8 @@ export function createRevisions(
   hasOurLabel: (kind: SourceKind, namespace: string, name: string) => boolean,
   now: () => number = Date.now,
 ) {
-  const recentlyCreated = createRecentlyCreated();
+  /** Copies that we made a moment ago, and that the watch may not know yet. */
+  const recentlyCreated = createExpiring<true>(Infinity, now);
   const keyFingerprint = keyPrint(digestKey);
   /** Policies with the same sources share one loaded revision. */
   const loadShared = createWeakCache<RevisionContent>();
@@ -137,12 +138,12 @@ export function createRevisions(
       recentlyCreated.delete(cacheKey);
       return null;
     }
-    if (recentlyCreated.isRecent(cacheKey, now())) return null;
+    if (recentlyCreated.get(cacheKey)) return null;
     try {
       const annotations = { [SOURCE_ANNOTATION]: name, [KEY_ANNOTATION]: keyFingerprint };
       const metadata = { ...metadataOf(copyName, 'revision', labels), annotations };
       await kube.create(sourcePath(kind, namespace), { ...kinds[kind].bodyOf(files), immutable: true, metadata });
-      recentlyCreated.add(cacheKey, now());
+      recentlyCreated.set(cacheKey, true, now() + MAX_WATCH_LAG_MS);
       return null;
     } catch (error) {
       if (isKube(error, 'AlreadyExists')) {

@@ -40,7 +40,7 @@ test('where nobody answers, the pass ends', async () => {
 
 function aCluster(errors: Readonly<Record<string, KubeError>>) {
   const evicted: string[] = [];
-  const cache = createLeaderCache();
+  const cache = createLeaderCache(Date.now);
   const context = {
     kube: {
       create: async (_: string, { metadata: { name } }: { readonly metadata: { readonly name: string } }) => {

@@ -43,7 +43,12 @@ function start({ kept = [], boots = null, live = r2, pods = [] }: Kept = {}) {
       return boots && { policy: 'web', content: boots, live: digests, isLiveRefused: true, hasOtherKey: false };
     },
   };
-  const context = { cache: createLeaderCache(), revisions, policies: { list: () => [] }, pods: { list: () => pods } } as unknown as Context;
+  const context = {
+    cache: createLeaderCache(Date.now),
+    revisions,
+    policies: { list: () => [] },
+    pods: { list: () => pods },
+  } as unknown as Context;
   const look = async (policy: ReloadPolicy, reading: Reading, wanted: Wanted = new Map()) => {
     const { contents, ...rest } = await loadContents(policy, reading, wanted, context);
     const said = rest.reading.kind === 'present' ? rest.reading.revision.name : null;

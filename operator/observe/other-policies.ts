@@ -73,8 +73,6 @@ export async function reloadedIn(
  * so loses its turn.
  */
 const CLAIM_MS: Millis = 5_000;
-/** Above this number, the oldest claims are dropped. A claim matters only for `CLAIM_MS`. */
-const MAX_TURNS = 10_000;
 
 /** Describes the other policies for `whoseTurn`, and claims the turn in memory: reconciles run concurrently, and each writes its status only at its end. */
 export function waitForTurn(
@@ -93,7 +91,7 @@ export function waitForTurn(
   const others = policiesIn(context.policies.list(namespace)).flatMap((it) => (it.metadata.uid === uid ? [] : context.cache.newest(it)));
   const { turns } = context.cache;
   const keys = edited.map(({ kind, name, digest }) => `${kind}/${name}/${digest}`);
-  const claimants = keys.flatMap((key) => turns.get(key) ?? []).flatMap((claim) => (now < claim.until ? claim.uid : []));
+  const claimants = keys.flatMap((key) => turns.get(key) ?? []);
   const describe = (other: ReloadPolicy): OtherPolicy => {
     let kept: ReadonlyMap<string, readonly SourceRef[]> | undefined;
     const sourcesIn = (revision: string) =>
@@ -108,11 +106,7 @@ export function waitForTurn(
   };
   const turn = whoseTurn(others.map(describe), now);
   if (turn !== null) return turn;
-  for (const key of keys) {
-    turns.delete(key);
-    turns.set(key, { uid, until: now + CLAIM_MS });
-  }
-  for (const [key] of turns) if (turns.size > MAX_TURNS) turns.delete(key);
+  for (const key of keys) turns.set(key, uid, now + CLAIM_MS);
   return null;
 }
 

@@ -21,7 +21,7 @@ function saying(revision: RevisionContent): Reading {
 
 /** A policy on STABLE, beside so many policies with one revision each. `stored`: what the API server has of its other revisions. */
 function aNamespace(others: number, bytes?: Buffer, stored = aRevision('earlier')) {
-  const cache = createLeaderCache();
+  const cache = createLeaderCache(Date.now);
   const base = aPolicy({ stableRevision: STABLE.name });
   const policy = { ...base, spec: { ...base.spec, handle: {}, targets: { selector: {} } } } as typeof base;
   cache.keep(policy.metadata.uid, [STABLE]);

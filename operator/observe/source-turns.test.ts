@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
+import { createExpiring } from '../../lib/limits/limiters.ts';
 import { waitForTurn } from './other-policies.ts';
 
 const sourcesAt = (digest: string) => [{ kind: 'ConfigMap' as const, name: 'shared', digest }];
@@ -16,7 +17,7 @@ const ROLLING: ReloadPolicyStatus = {
 };
 
 /** Policy web sees the edit, and policy api, which reads the same ConfigMap, has that status. */
-function ask(status: ReloadPolicyStatus, { now = 0, turns = new Map(), who = 'web' } = {}) {
+function ask(status: ReloadPolicyStatus, { now = 0, turns = createExpiring<string>(10, () => now), who = 'web' } = {}) {
   const policies = [aPolicy('web', AT_REST), aPolicy('api', status)];
   const asking = policies.find(({ metadata }) => metadata.name === who);
   const context = {
@@ -69,9 +70,11 @@ for (const [what, status, expected] of cases)
   test(`of two policies that read the edited source, the other one ${what}`, () => assert.deepEqual(ask(status), expected));
 
 test('of two passes at the same time one takes the turn, and loses it if it does not begin', () => {
-  const turns = new Map();
+  let now = 0;
+  const turns = createExpiring<string>(10, () => now);
   assert.equal(ask(AT_REST, { turns }), null);
   assert.deepEqual(ask(AT_REST, { turns, who: 'api' }), { kind: 'begun', policy: 'web' });
   assert.equal(ask(AT_REST, { turns }), null, 'it keeps its turn');
-  assert.equal(ask(AT_REST, { turns, who: 'api', now: 5_000 }), null);
+  now = 5_000;
+  assert.equal(ask(AT_REST, { turns, who: 'api', now }), null);
 });

@@ -139,7 +139,7 @@ function aCluster(
         return [policy, ...others].map((each) => ({ kind: 'policy', policy: each }));
       },
     },
-    cache: createLeaderCache(),
+    cache: createLeaderCache(Date.now),
     now: () => NOW,
   } as unknown as Context;
   return {

@@ -1,5 +1,6 @@
 import type { Reload, ReloadStatus } from '../../crds/reload.ts';
 import type { DisruptionBudget, LimitRange } from '../../lib/kube/namespace-limits.ts';
+import { createExpiring } from '../../lib/limits/limiters.ts';
 import type { Gates } from '../gates/measuring.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
@@ -22,7 +23,6 @@ import type { Traces } from '../report/traces/traces.ts';
 import type { PolicyEntry } from '../../lib/policy/read-policy.ts';
 import type { Rights, Sees } from '../observe/rights.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { createRecentlyCreated } from '../../lib/kube/cache.ts';
 import type { Burst, Changes } from '../observe/edits.ts';
 import type { KnownWindows } from '../../lib/policy/planned-policy.ts';
 import type { FailedLog, PodsOnCandidate } from '../report/history/reload-status.ts';
@@ -100,7 +100,10 @@ export type Context = {
  */
 export type LeaderCache = ReturnType<typeof createLeaderCache>;
 
-export function createLeaderCache() {
+/** Above this number, the oldest claims to go first with an edit are dropped. */
+const MAX_TURNS = 10_000;
+
+export function createLeaderCache(now: () => Millis) {
   const contents = new Map<string, ReadonlyMap<string, RevisionContent>>();
   const writtenPolicies = new Map<string, ReloadPolicy>();
   const writeTimes = new Map<string, Millis>();
@@ -159,10 +162,10 @@ export function createLeaderCache() {
     },
     wroteAt: (uid: string): Millis | null => writeTimes.get(uid) ?? null,
     /** Writes that the watch may not show yet: new Reloads by `namespace/name`, and the last status by the Reload's uid. */
-    reloads: { made: createRecentlyCreated(), written: new Map<string, ReloadStatus>() },
+    reloads: { made: createExpiring<true>(Infinity, now), written: new Map<string, ReloadStatus>() },
     ...byPolicy,
-    /** By source and digest: the policy that is about to roll that edit out. Other policies with the same source wait for it. */
-    turns: new Map<string, { readonly uid: string; readonly until: Millis }>(),
+    /** By source and digest: the uid of the policy that is about to roll that edit out. Other policies with the same source wait for it. */
+    turns: createExpiring<string>(MAX_TURNS, now),
     forget: (uid: string): void => {
       for (const map of [contents, writtenPolicies, writeTimes, ...Object.values(byPolicy)]) map.delete(uid);
     },

@@ -363,7 +363,7 @@ function open(given: ReloadPolicy = ENDING, more: object = {}, revisions: object
       writeStable: async () => null,
       ...revisions,
     },
-    cache: createLeaderCache(),
+    cache: createLeaderCache(() => NOW),
     receiversFor: () => [],
     traces: { add() {} },
     publishCa: async () => null,

@@ -90,7 +90,7 @@ async function collect(reloads: readonly object[], now: number): Promise<void> {
     sees: SEES_ALL,
     policies: { list: () => [], get: () => undefined },
     reloads: { list: () => reloads },
-    cache: createLeaderCache(),
+    cache: createLeaderCache(Date.now),
     revisions: createRevisions(kube, KEY, () => false),
     lead: { isLeading: () => true },
     log: { info() {} },

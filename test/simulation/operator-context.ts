@@ -99,7 +99,7 @@ export function contextOf(
       ...createRevisions(kube, DIGEST_KEY, (kind, namespace, name) => versionOf(kind, namespace, name) !== null, context.wall),
       ...createStables(kube, DIGEST_KEY, versionOf),
     },
-    cache: createLeaderCache(),
+    cache: createLeaderCache(context.wall),
     receiversFor: () => [],
     traces: { add() {} },
     publishCa: async () => null,

@@ -5,6 +5,7 @@ import { API_VERSION, MESSAGE_MAX } from '../../../crds/kind.ts';
 import type { Reload, ReloadSpec, ReloadStatus } from '../../../crds/reload.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { isGenerated } from '../../../lib/inject/claim.ts';
+import { MAX_WATCH_LAG_MS } from '../../../lib/kube/cache.ts';
 import { pathOf, reloadsAt, type Kube, findByName, type OwnerReference, type KubeObject, NAMESPACES } from '../../../lib/kube/client.ts';
 import type { Observed } from '../../observe/observe.ts';
 import type { Acknowledged, Plan, Progress, Revision } from '../../plan/situation.ts';
@@ -88,12 +89,12 @@ async function createReload(policy: ReloadPolicy, spec: ReloadSpec, { kube, relo
   const key = `${namespace}/${name}`;
   const { made: recentlyCreated } = cache.reloads;
   if (reloads.get(key)) return recentlyCreated.delete(key);
-  if (recentlyCreated.isRecent(key, now())) return;
+  if (recentlyCreated.get(key)) return;
   const ownerReferences = await ownersOf(policy, kube);
   const reload = { apiVersion: API_VERSION, kind: 'Reload', metadata: { name, ownerReferences }, spec };
   // The Reload may exist already, while the watch does not show it yet.
   await kube.create(reloadsAt(namespace), reload).catch(nullIf('AlreadyExists'));
-  recentlyCreated.add(key, now());
+  recentlyCreated.set(key, true, now() + MAX_WATCH_LAG_MS);
 }
 
 /** The spec of the current rollout's Reload. Null between rollouts. */

@@ -58,7 +58,7 @@ export function createLeadership(options: LeadershipOptions) {
   const { kube, metrics, log, watches, link, sources, election } = options;
   const enqueue = (key: string): void => loop.enqueue(key);
   let hasCaughtUp = false;
-  const cache = createLeaderCache();
+  const cache = createLeaderCache(Date.now);
   const epoch = createEpoch({ transitions: options.transitions, election, link, log, clock: machineClock });
   const gates = createGates({ kube, podOf: watches.podOf, askPod: link.ask, onNews: enqueue, clock: machineClock, log });
   const checks = createChecks({ kube, onNews: enqueue, log });

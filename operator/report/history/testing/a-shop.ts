@@ -30,7 +30,7 @@ export function aShop(
 ): Shop {
   const reloads = new Map(made.map((reload) => [reload.metadata.name, reload]));
   const writes: string[] = [];
-  let cache: LeaderCache = createLeaderCache();
+  let cache: LeaderCache = createLeaderCache(() => NOW);
   let beforeWrite: (write: number) => void = () => {};
   let count = 0;
 
@@ -70,7 +70,7 @@ export function aShop(
   return {
     reloads,
     writes,
-    anotherLeads: () => (cache = createLeaderCache()),
+    anotherLeads: () => (cache = createLeaderCache(() => NOW)),
     pass: async (policy, before, { progress, answer = null, observed = {} }, given = () => {}) => {
       [beforeWrite, count] = [given, 0];
       const context = {
