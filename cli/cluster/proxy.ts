@@ -3,6 +3,7 @@
 import type { HttpAnswer, Ask, HttpRequest } from '../../lib/http/ask.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
+import { readAtMost } from '../../lib/limits/limiters.ts';
 
 type Api = Pick<Kube, 'watch'>;
 
@@ -50,14 +51,9 @@ function createProxy(kube: Api, targetOf: (host: string) => Target): Ask {
 }
 
 async function readBody(stream: AsyncIterable<Buffer>, maxBytes: HttpRequest['maxBytes']): Promise<HttpAnswer> {
-  const chunks: Buffer[] = [];
-  let bytes = 0;
-  for await (const chunk of stream) {
-    bytes += chunk.length;
-    if (bytes > maxBytes) return { kind: 'too large', message: `answered 200 with more than ${maxBytes / 1024} KiB` };
-    chunks.push(chunk);
-  }
-  return { kind: 'answer', status: 200, body: Buffer.concat(chunks).toString('utf8') };
+  const body = await readAtMost(stream, maxBytes);
+  if (body === null) return { kind: 'too large', message: `answered 200 with more than ${maxBytes / 1024} KiB` };
+  return { kind: 'answer', status: 200, body: body.toString('utf8') };
 }
 
 /** Turns an error status of the pod or Service into an answer. Such an error has no Kubernetes reason. Errors of the API server are thrown. */

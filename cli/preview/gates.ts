@@ -1,5 +1,6 @@
 // Measures a policy's gates once, from the CLI, so that `kubectl reload plan` can show whether they would pass now.
 
+import pLimit from 'p-limit';
 import type { GatesSpec } from '../../crds/gates/gates.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Gate as Measurable } from '../../lib/gates/gate.ts';
@@ -9,7 +10,6 @@ import { mapGates } from '../../lib/gates/table.ts';
 import { isReplacing } from '../../lib/inject/claim.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
-import { slots } from '../../lib/limits/limiters.ts';
 import { toPlannerPolicy } from '../../lib/policy/planned-policy.ts';
 import type { Measurement } from '../../operator/plan/situation.ts';
 import { faultIn } from '../../operator/plan/steps/measured-gates.ts';
@@ -51,7 +51,7 @@ async function measureHttp(kube: Kube, policy: ReloadPolicy, spec: HttpSpec, pod
   const ask = createPodProxy(kube, policy.metadata.namespace);
   // `inTurn` limits concurrent requests. `askPod` would go through a sidecar, which the CLI cannot reach.
   const askPod = () => Promise.resolve('it does not answer through the API server');
-  const gate = httpGate(spec, { kube, ask, podOf: createPodLookup(pods), inTurn: slots(1), askPod });
+  const gate = httpGate(spec, { kube, ask, podOf: createPodLookup(pods), inTurn: pLimit(1), askPod });
   return await measureAndJudge(gate, policy, pods, () => `holds now, of ${pods.length} ${pods.length === 1 ? 'pod' : 'pods'} asked`);
 }
 

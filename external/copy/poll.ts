@@ -4,11 +4,12 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
+import pLimit from 'p-limit';
 import type { ExternalConfig } from '../../crds/external-config.ts';
 import { dataKey } from '../../crds/names.ts';
+import type { InTurn } from '../../lib/http/ask.ts';
 import { type Kube, type KubeObject, pathOf } from '../../lib/kube/client.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
-import { slots } from '../../lib/limits/limiters.ts';
 import { firstLine } from '../../lib/text/one-line.ts';
 import { type ReadDependencies, UNEXPECTED_NOT_MODIFIED, readServer } from '../client/read-server.ts';
 import { type Content, type Refused, refused, refuseIfTooLarge } from '../presets/preset.ts';
@@ -19,7 +20,7 @@ import { cut } from '../../lib/text/cut.ts';
 export type PollDependencies = ReadDependencies & {
   readonly kube: Pick<Kube, 'get' | 'list' | 'create' | 'replace'>;
   /** A write keeps the whole old object in memory, so few may run at once. Default: no limit. */
-  readonly inWriteSlot?: ReturnType<typeof slots>;
+  readonly inWriteSlot?: InTurn;
 };
 
 /** The state after a successful poll. The next poll asks only for changes, unless the ConfigMap or the spec has changed. */
@@ -75,7 +76,7 @@ export async function poll(
     // An ETag may be a digest of the Secret. Anybody who can read the status could test passwords against it.
     const mayShowVersion = !isEtag || config.spec.to.secret === undefined;
     const content = { data, version: mayShowVersion ? sanitize(version) : null, changedBy: sanitize(changedBy) };
-    const { inWriteSlot = slots(1) } = dependencies;
+    const inWriteSlot: InTurn = dependencies.inWriteSlot ?? pLimit(1);
     const written = await inWriteSlot(async () => {
       const before = await dependencies.kube.get<Target>(path);
       // Do not write if the target changed during the request. Another replica may have written newer content.

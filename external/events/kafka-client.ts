@@ -18,7 +18,7 @@ import {
   Reader,
   compressionsAlgorithms,
 } from '@platformatic/kafka';
-import { slots } from '../../lib/limits/limiters.ts';
+import pLimit from 'p-limit';
 import { type JobContext, MAX_BYTES, MessageRefused, type OutgoingMessage, pause, type Topic, memoryOf } from './event.ts';
 
 /** Each broker needs a connection, and the server chooses their number. */
@@ -35,7 +35,7 @@ export async function listen(spec: Topic, context: JobContext): Promise<void> {
   const { topic } = spec;
   const { onMessage, signal } = context;
   // A login by SCRAM takes a thread of the pool that all namespaces share with DNS.
-  const oneAtATime = slots(1);
+  const oneAtATime = pLimit(1);
   const bootstrapBroker = await openBroker(spec, context);
   const { leaders, leaderless } = await findLeaders(bootstrapBroker, spec);
   if (leaders.length === 0) throw new Error(`the topic ${topic} has no leader`);

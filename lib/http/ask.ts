@@ -4,9 +4,10 @@ import dns from 'node:dns';
 import type { IncomingHttpHeaders } from 'node:http';
 import { BlockList, isIP, type LookupFunction } from 'node:net';
 import { createSecureContext, type SecureContext } from 'node:tls';
+import pLimit from 'p-limit';
 import { buildConnector, Client } from 'undici';
+import type { Tls } from '../kube/transport.ts';
 import type { Clock } from '../process/process.ts';
-import { slots } from '../limits/limiters.ts';
 import { reasonOf } from '../text/one-line.ts';
 
 export type HttpRequest = {
@@ -16,15 +17,9 @@ export type HttpRequest = {
   readonly method: 'GET' | 'POST' | 'HEAD';
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string;
-  readonly tls: {
-    readonly ca?: string;
+  readonly tls: Tls & {
     /** Replaces `ca`, which would be parsed again for each request. */
     readonly secureContext?: SecureContext;
-    /** The client's own certificate, and its key. */
-    readonly cert?: string;
-    readonly key?: string;
-    readonly servername?: string;
-    readonly rejectUnauthorized?: boolean;
     readonly checkServerIdentity?: () => undefined;
   };
   /** The time from connecting to the last byte of the answer. */
@@ -70,7 +65,7 @@ const MAX_CONCURRENT_REQUESTS = 32;
 
 /** Creates a client for untrusted servers. Each request has its own connection, follows no redirect, and is limited in time and size. */
 export function createAsk(clock: Clock, mayAsk: MayAsk = isAllowedAddress, maxConcurrent = MAX_CONCURRENT_REQUESTS): Ask {
-  const inSlot = slots(maxConcurrent);
+  const inSlot = pLimit(maxConcurrent);
   return (request, signal) =>
     inSlot(async () => {
       signal.throwIfAborted();
@@ -164,7 +159,7 @@ function codeOf(error: unknown): string | null {
 }
 
 /** Runs work when a slot is free. The operator does its other work between two such runs. */
-export type InTurn = ReturnType<typeof slots>;
+export type InTurn = <T>(work: () => Promise<T>) => Promise<T>;
 
 /** Whether a gate may ask at that IP address. */
 export type MayAsk = (address: string) => boolean;

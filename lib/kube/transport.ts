@@ -3,7 +3,7 @@
 import { Agent, type Dispatcher } from 'undici';
 import type { Readable } from 'node:stream';
 import { KubeError, outageOf, refusalOf, type ApiStatus } from './errors.ts';
-import { sizeOfJson } from '../limits/limiters.ts';
+import { readAtMost, sizeOfJson } from '../limits/limiters.ts';
 import { parseJson } from '../text/json.ts';
 import type { KubeConfig } from '@kubernetes/client-node/dist/config.js';
 import { existsSync } from 'node:fs';
@@ -137,15 +137,8 @@ export async function requestJson<T>(transport: Transport, options: TimedCallOpt
 }
 
 async function readUpTo(maxSize: number, body: AsyncIterable<Buffer>, label: string): Promise<string> {
-  const pieces: Buffer[] = [];
-  let bytes = 0;
-  for await (const piece of body) {
-    pieces.push(piece);
-    bytes += piece.length;
-    if (bytes > maxSize) break;
-  }
-  const json = Buffer.concat(pieces);
-  if (sizeOfJson(json) <= maxSize) return json.toString();
+  const json = await readAtMost(body, maxSize);
+  if (json !== null && sizeOfJson(json) <= maxSize) return json.toString();
   throw new KubeError(`${label}: the answer is larger than ${maxSize} bytes`, { status: null, reason: 'AnswerTooLarge' });
 }
 
@@ -217,6 +210,7 @@ export type Credential = {
 
 export type Tls = {
   readonly ca?: string | Buffer;
+  /** The client's own certificate, and its key. */
   readonly cert?: string | Buffer;
   readonly key?: string | Buffer;
   readonly servername?: string;

@@ -1,7 +1,6 @@
 /** Tools that bound what one tenant can use: a fair limiter for namespaces, a size for JSON input, token buckets, and a bounded cache. */
 
 import { setImmediate } from 'node:timers/promises';
-import pLimit from 'p-limit';
 import type { Clock } from '../process/process.ts';
 
 /** The most units in use at once: by one namespace, and by all together. A unit is one piece of work, or one byte. */
@@ -76,9 +75,16 @@ export function createLimiter({ perNamespace, total }: Limit): Limiter {
   };
 }
 
-/** Runs at most `max` pieces of work at once, in the order they came. Work starts in a later microtask, even if a slot is free. */
-export function slots(max: number): <T>(work: () => Promise<T>) => Promise<T> {
-  return pLimit(max);
+/** Reads a whole stream. Returns null as soon as it has more than `maxBytes`. */
+export async function readAtMost(stream: AsyncIterable<Buffer>, maxBytes: number): Promise<Buffer | null> {
+  const chunks: Buffer[] = [];
+  let bytes = 0;
+  for await (const chunk of stream) {
+    bytes += chunk.length;
+    if (bytes > maxBytes) return null;
+    chunks.push(chunk);
+  }
+  return Buffer.concat(chunks);
 }
 
 const BATCH_SIZE = 100;

@@ -5,13 +5,13 @@
 
 import assert from 'node:assert/strict';
 import { mock, test } from 'node:test';
+import pLimit from 'p-limit';
 import { RE2JS } from 're2js';
 import type { Reload } from '../../crds/reload.ts';
 import { expression, isSlowToCompile } from '../../crds/re2.ts';
 import { ReloadPolicySpec } from '../../crds/reload-policy.ts';
 import { stripBudget } from '../../lib/kube/namespace-limits.ts';
 import { expressionOf } from '../../lib/gates/http/http.ts';
-import { slots } from '../../lib/limits/limiters.ts';
 import { firstLine } from '../../lib/text/one-line.ts';
 import { type RawPod, stripPod } from '../../lib/kube/pods.ts';
 import { stripWorkload } from '../../lib/kube/workloads.ts';
@@ -177,7 +177,7 @@ for (const text of [
   test(`an expression that takes long to read is not read: ${text.slice(0, 24)}`, () => {
     assert.ok(text.length <= 256 && isSlowToCompile(text));
     assert.ok(expression('matches').safeParse(text).success, 'the API server has let it in');
-    const read = expressionOf(text, slots(1));
+    const read = expressionOf(text, pLimit(1));
     assert.match(typeof read === 'string' ? read : '', /^matches takes too long to read/);
   });
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import type http from 'node:http';
 import { test, type TestContext } from 'node:test';
+import pLimit from 'p-limit';
 import { issue, makeAuthority } from '../../pki/certificates.ts';
 import { turnedClock } from '../../../operator/link/testing/turned-clock.ts';
-import { slots } from '../../limits/limiters.ts';
 import { createAsk } from '../../http/ask.ts';
 import type { GateContext } from '../gate.ts';
 import { type Expression, expressionOf, httpGate } from './http.ts';
@@ -151,7 +151,7 @@ test('of pods that restart, which have no sidecar, the operator reads the login 
 test('a CA is read once for all pods, in the turn of its namespace, and one of more than 256 KiB is a mistake', async (t) => {
   const [authority, other] = [await makeAuthority(Date.now()), await makeAuthority(Date.now())];
   const server = await aServer(t, (_, response) => response.end(), { tls: await issue(authority, ['web.shop.svc'], Date.now()) });
-  const inTurn = t.mock.fn(slots(1));
+  const inTurn = t.mock.fn(pLimit(1));
   const measure = (ca: string) => {
     const edge = { kube: aKube({ 'configmaps/own-ca': { 'ca.crt': ca } }), inTurn: inTurn as GateContext['inTurn'] };
     const gate = gateOn(server.port, { scheme: 'HTTPS', ca: { configMap: { name: 'own-ca' } } }, undefined, undefined, edge);
@@ -174,7 +174,7 @@ test('a login that is not there is a mistake, and nobody is asked', async (t) =>
 function restarting() {
   const bake = aBake({ measure: { canary: ['uid-1'] } });
   const { spec } = bake.policy;
-  return { ...bake, policy: { ...bake.policy, spec: { ...spec, handle: { restart: { timeout: '5m' } } } } };
+  return { ...bake, policy: { ...bake.policy, spec: { ...spec, handle: { timeout: '20s', retries: 1, restart: { timeout: '5m' } } } } };
 }
 
 const never = new AbortController().signal;
@@ -237,7 +237,7 @@ function gateOn(
   const [parsed] = policy.spec.gates.http ?? [];
   assert.ok(parsed);
   const askPod = async () => 'answered 500';
-  return httpGate(parsed, { kube: aKube({}), ask, podOf, inTurn: slots(1), askPod, ...more });
+  return httpGate(parsed, { kube: aKube({}), ask, podOf, inTurn: pLimit(1), askPod, ...more });
 }
 
 /** As if the server were at port 8080. */
@@ -261,12 +261,12 @@ for (const [text, value, expected, title] of looks) {
 }
 
 test('what is no expression says so', () => {
-  const message = expressionOf('(?=ahead)', slots(1));
+  const message = expressionOf('(?=ahead)', pLimit(1));
   assert.match(typeof message === 'string' ? message : '', /^matches is no expression: /);
 });
 
 function parsed(text: string): Expression {
-  const expression = expressionOf(text, slots(1));
+  const expression = expressionOf(text, pLimit(1));
   if (typeof expression === 'string') throw new Error(expression);
   return expression;
 }

@@ -3,11 +3,11 @@ import { readFileSync } from 'node:fs';
 import type http from 'node:http';
 import { test, type TestContext } from 'node:test';
 import { text } from 'node:stream/consumers';
+import pLimit from 'p-limit';
 import { parse } from 'yaml';
 import { KubeError } from '../../kube/errors.ts';
 import { issue, makeAuthority } from '../../pki/certificates.ts';
 import { turnedClock } from '../../../operator/link/testing/turned-clock.ts';
-import { slots } from '../../limits/limiters.ts';
 import { type InTurn, createAsk } from '../../http/ask.ts';
 import type { GateContext } from '../gate.ts';
 import { expandQuery, metricsGate, readAnswer } from './metrics.ts';
@@ -143,7 +143,7 @@ for (const [why, example, status, body, expected, path] of [
     const context = {
       kube: aKube({ 'api-key': 'a', 'app-key': 'b' }, origin),
       ask: createAsk(turnedClock(), () => true),
-      inTurn: slots(1),
+      inTurn: pLimit(1),
       podOf: podsAt(null),
     };
     const outcome = await metricsGate(bake.policy.spec.gates.metrics?.[0] ?? assert.fail(), context).measure(bake, never);
@@ -275,7 +275,7 @@ async function aPrometheus(t: TestContext, tls?: { cert: string; key: string }) 
   return { server, bodies, address: `${tls ? 'https' : 'http'}://127.0.0.1:${server.port}` };
 }
 
-function gate(prometheus: object, kube: Pick<GateContext, 'kube'>['kube'] = aKube(null), inTurn = slots(1)) {
+function gate(prometheus: object, kube: Pick<GateContext, 'kube'>['kube'] = aKube(null), inTurn: InTurn = pLimit(1)) {
   const { policy } = aBake({
     gates: {
       metrics: [{ name: 'errors', prometheus: { query: 'vector(1)', ...prometheus }, ...('errors' in prometheus ? {} : { max: 1 }) }],

@@ -9,7 +9,7 @@ import { HOLD_PATH, HoldQuestion, SLOT_PATH, SlotQuestion } from './ask-slot.ts'
 import type { Serving } from '../../../lib/pki/certificates.ts';
 import type { Clock } from '../../../lib/process/process.ts';
 import { createListener, type Limits, readHead, sendAnswer, type HttpReply } from '../../../lib/http/listener.ts';
-import { createBuckets, createExpiring, createLimiter } from '../../../lib/limits/limiters.ts';
+import { createBuckets, createExpiring, createLimiter, readAtMost } from '../../../lib/limits/limiters.ts';
 import type { Slots } from './slots.ts';
 import { parseJson } from '../../../lib/text/json.ts';
 import { isSameSecret } from '../../../lib/http/endpoints.ts';
@@ -91,7 +91,7 @@ export async function serveSlots({ port, serving, token, slots, namespaceOf, clo
     const leaderSlots = slots();
     // The webhook connects again, and the Service routes the new connection to the leader.
     if (leaderSlots === null) return { status: 503, body: 'this replica does not lead' };
-    const json = parseJson((await readBody(request)) ?? '');
+    const json = parseJson((await readAtMost(request, MAX_BYTES))?.toString('utf8') ?? '');
     if (isHold) {
       const question = HoldQuestion.safeParse(json).data;
       if (question === undefined) return { status: 400, body: 'the body is not a valid hold question' };
@@ -134,15 +134,4 @@ export async function serveSlots({ port, serving, token, slots, namespaceOf, clo
     const type = status === 200 ? 'application/json' : 'text/plain';
     response.writeHead(status, { 'content-type': type, ...(!keepsConnection && { connection: 'close' }) }).end(body);
   }
-}
-
-async function readBody(request: IncomingMessage): Promise<string | null> {
-  const chunks: Buffer[] = [];
-  let size = 0;
-  for await (const chunk of request as AsyncIterable<Buffer>) {
-    size += chunk.length;
-    if (size > MAX_BYTES) return null;
-    chunks.push(chunk);
-  }
-  return Buffer.concat(chunks).toString('utf8');
 }
