@@ -138,7 +138,7 @@ async function readCredentials(
   const values: string[] = [];
   for (const key of [...certificateKeys, ...server.login]) {
     const read = await readSecretFor(origin, kube, namespace, key, SEND_TO);
-    if (read === null || typeof read === 'string') return refused('LoginMissing', read ?? '');
+    if (typeof read === 'string') return refused('LoginMissing', read);
     if (!certificateKeys.includes(key) && !/^[\x20-\x7e]+$/.test(read.value))
       return refused('LoginMissing', `the key ${key.secret.key} of Secret ${key.secret.name} is no login`);
     values.push(read.value);

@@ -70,7 +70,7 @@ export async function serveHints({ port, kube, configs, onHint, clock }: Options
     const cached = secrets.get(id);
     if (cached !== undefined) return cached;
     const value = readSecret(kube, namespace, { secret: { name, key: HINT_KEY } }).then((read) =>
-      read === null || typeof read === 'string' ? null : shortKey(read.value),
+      typeof read === 'string' ? null : shortKey(read.value),
     );
     secrets.set(id, value, clock.now() + SECRET_CACHE_MS);
     return value;

@@ -10,7 +10,7 @@ import {
   type RawRequest,
   openWatch,
 } from './transport.ts';
-import { nullIf } from './errors.ts';
+import { isKube, nullIf } from './errors.ts';
 import { API_VERSION } from '../../crds/kind.ts';
 
 export type { CallOptions, Query } from './transport.ts';
@@ -132,6 +132,17 @@ export function connectAs(credentials: Credentials, options: ConnectOptions): Ku
 /** Reads one object of the collection by a list. The operator may list what it watches, but it has no right to get those objects. */
 export async function findByName<T>(kube: Pick<Kube, 'list'>, path: string, name: string, options?: CallOptions): Promise<T | undefined> {
   return (await kube.list<T>(path, { ...options, query: { fieldSelector: `metadata.name=${name}` } })).items[0];
+}
+
+/** Reads an object of the collection, and creates it if it is missing. If two replicas create it at once, both get the first one. */
+export async function getOrCreate<T>(kube: Pick<Kube, 'get' | 'create'>, path: string, name: string, build: () => Promise<object>) {
+  const found = await kube.get<T>(`${path}/${name}`);
+  if (found !== null) return found;
+  return await kube.create<T>(path, await build()).catch(async (error: unknown) => {
+    const first = isKube(error, 'AlreadyExists') ? await kube.get<T>(`${path}/${name}`) : null;
+    if (first === null) throw error;
+    return first;
+  });
 }
 
 /** The size cap of one list, in bytes by `sizeOfJson`. 500 usual pods fit. 50 objects of a hostile tenant can take a gigabyte. */

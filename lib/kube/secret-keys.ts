@@ -12,11 +12,6 @@ type Secret = { readonly metadata: Metadata; readonly data?: Readonly<Record<str
 /** The trimmed value, or a message that says why it cannot be read. */
 type ValueOrMessage = { readonly value: string } | string;
 
-/** Reads one key of a Secret. Returns null if `ref` is undefined. Throws if the API server does not answer. */
-export function readSecret(kube: Pick<Kube, 'get'>, namespace: string, ref: SecretKeyRef | undefined): Promise<ValueOrMessage | null> {
-  return readSecretKey(kube, namespace, ref, () => null);
-}
-
 /** Reads keys of Secrets or ConfigMaps. Returns a message for the first key that cannot be read. */
 export async function readKeys(
   kube: Pick<Kube, 'get'>,
@@ -28,7 +23,7 @@ export async function readKeys(
     const [kind, name = ''] = source.split('/');
     const found =
       kind === 'secrets' ? await readSecret(kube, namespace, { secret: { name, key } }) : await readConfigMap(kube, namespace, name, key);
-    if (found === null || typeof found === 'string') return found ?? '';
+    if (typeof found === 'string') return found;
     values.push(found.value);
   }
   return { values };
@@ -48,24 +43,25 @@ export function readSecretFor(
   origin: string,
   kube: Pick<Kube, 'get'>,
   namespace: string,
-  ref: SecretKeyRef | undefined,
+  ref: SecretKeyRef,
   annotation = PROMETHEUS_ANNOTATION,
-): Promise<ValueOrMessage | null> {
-  return readSecretKey(kube, namespace, ref, ({ metadata }) => {
+): Promise<ValueOrMessage> {
+  return readSecret(kube, namespace, ref, ({ metadata }) => {
     if (originOf(metadata.annotations?.[annotation] ?? '') === origin) return null;
-    return `Secret ${ref?.secret.name} does not let its content be sent to ${origin}: annotate it with ${annotation}=${origin}`;
+    return `Secret ${ref.secret.name} does not let its content be sent to ${origin}: annotate it with ${annotation}=${origin}`;
   });
 }
 
-/** `checkAllowed` runs first, so that messages do not reveal the keys of a Secret that may not be sent. */
-async function readSecretKey(
+/**
+ * Reads one key of a Secret. Throws if the API server does not answer.
+ * `checkAllowed` runs first, so that messages do not reveal the keys of a Secret that may not be sent.
+ */
+export async function readSecret(
   kube: Pick<Kube, 'get'>,
   namespace: string,
-  ref: SecretKeyRef | undefined,
-  checkAllowed: (secret: Secret) => string | null,
-): Promise<ValueOrMessage | null> {
-  if (ref === undefined) return null;
-  const { name, key } = ref.secret;
+  { secret: { name, key } }: SecretKeyRef,
+  checkAllowed: (secret: Secret) => string | null = () => null,
+): Promise<ValueOrMessage> {
   try {
     const secret = await kube.get<Secret>(pathOf(SECRETS, { namespace, name }));
     if (secret === null) return `Secret ${name} is not there: make it, with the key ${key}`;

@@ -4,7 +4,7 @@ import { isKube, isRefused } from '../kube/errors.ts';
 import { type Authority, faultOf, makeAuthority, certificatesIn, BACKDATE_MS, type Trusted } from './certificates.ts';
 import { X509Certificate } from 'node:crypto';
 import { MANAGED_BY } from '../kube/pod-marks.ts';
-import type { Kube, Metadata } from '../kube/client.ts';
+import { getOrCreate, type Kube, type Metadata } from '../kube/client.ts';
 
 export type CaClient = Pick<Kube, 'get' | 'create' | 'replace'>;
 
@@ -29,8 +29,8 @@ export async function keepAuthority(
   { publishedSince, lifeMs }: RotationOptions = { publishedSince: null },
 ): Promise<Trusted> {
   const path = `/api/v1/namespaces/${namespace}/secrets`;
-  let secret = await kube.get<CaSecret>(`${path}/${CA_SECRET}`);
-  secret ??= await create(kube, namespace, await makeAuthority(now, lifeMs));
+  const buildFirst = async () => buildCaSecret({ authority: await makeAuthority(now, lifeMs), next: null, others: [] }, namespace);
+  let secret = await getOrCreate<CaSecret>(kube, path, CA_SECRET, buildFirst);
   // Takes rotation steps until none is due. Only the leader rotates, and only a Secret that the operator created.
   for (;;) {
     const state = readCaSecret(secret);
@@ -59,18 +59,6 @@ async function rotate(state: CaState, publishedSince: number, now: number, lifeM
   }
 }
 
-async function create(kube: CaClient, namespace: string, authority: Authority): Promise<CaSecret> {
-  const path = `/api/v1/namespaces/${namespace}/secrets`;
-  try {
-    return await kube.create<CaSecret>(path, buildCaSecret({ authority, next: null, others: [] }, namespace));
-  } catch (error) {
-    if (!isKube(error, 'AlreadyExists')) throw error;
-    const first = await kube.get<CaSecret>(`${path}/${CA_SECRET}`);
-    if (!first) throw error;
-    return first;
-  }
-}
-
 function trustedOf(state: CaState, namespace: string, now: number): Trusted {
   const fault = faultOf(state.authority, now);
   if (fault)
@@ -82,28 +70,20 @@ function trustedOf(state: CaState, namespace: string, now: number): Trusted {
 
 /** Writes the bundle to the ConfigMap that a namespace's pods mount, where it differs. The answer is null, or why the API server refuses the write. */
 export async function publishCa(kube: CaClient, namespace: string, bundle: string, labels: object = {}): Promise<string | null> {
+  const path = `/api/v1/namespaces/${namespace}/configmaps`;
   try {
-    await writeCa(kube, namespace, bundle, labels);
+    const found = await kube.get<ConfigMap>(`${path}/${CA_CONFIG_MAP}`);
+    if (found?.data?.[CA_KEY] === bundle) return null;
+    // A replace has the ConfigMap's resourceVersion. After a conflict, the next reconcile tries again.
+    const before = found?.metadata ?? { name: CA_CONFIG_MAP, namespace, labels };
+    const metadata = { ...before, labels: { ...before.labels, ...LABELS } };
+    const body = { apiVersion: 'v1', kind: 'ConfigMap', data: { [CA_KEY]: bundle }, metadata };
+    await (found ? kube.replace(`${path}/${CA_CONFIG_MAP}`, body) : kube.create(path, body));
     return null;
   } catch (error) {
+    if (isKube(error, 'AlreadyExists')) return await publishCa(kube, namespace, bundle, labels);
     if (isRefused(error)) return `ConfigMap ${CA_CONFIG_MAP} could not be written: ${error.message}`;
     throw error;
-  }
-}
-
-async function writeCa(kube: CaClient, namespace: string, bundle: string, labels: object): Promise<void> {
-  const path = `/api/v1/namespaces/${namespace}/configmaps`;
-  const found = await kube.get<ConfigMap>(`${path}/${CA_CONFIG_MAP}`);
-  if (found?.data?.[CA_KEY] === bundle) return;
-  const body = { apiVersion: 'v1', kind: 'ConfigMap', data: { [CA_KEY]: bundle } };
-  // A replace has the ConfigMap's resourceVersion. After a conflict, the next reconcile tries again.
-  const before = found?.metadata ?? { name: CA_CONFIG_MAP, namespace, labels };
-  const metadata = { ...before, labels: { ...before.labels, ...LABELS } };
-  try {
-    await (found ? kube.replace(`${path}/${CA_CONFIG_MAP}`, { ...body, metadata }) : kube.create(path, { ...body, metadata }));
-  } catch (error) {
-    if (!isKube(error, 'AlreadyExists')) throw error;
-    await writeCa(kube, namespace, bundle, labels);
   }
 }
 

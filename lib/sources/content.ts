@@ -6,8 +6,7 @@
 import { createHash, createHmac, randomBytes, hash } from 'node:crypto';
 import { type Assign, contentOf, type FileEntry, type SourcePath } from '../protocol/protocol.ts';
 import type { Revision } from '../../operator/plan/situation.ts';
-import { type Kube, pathOf, SECRETS } from '../kube/client.ts';
-import { isKube } from '../kube/errors.ts';
+import { getOrCreate, type Kube, pathOf, SECRETS } from '../kube/client.ts';
 import { MANAGED_BY, shortHash } from '../kube/pod-marks.ts';
 
 export type SourceKind = 'ConfigMap' | 'Secret';
@@ -118,30 +117,14 @@ const DIGEST_KEY_SECRET = 'fleet-reload-digest-key';
 
 /** Reads the digest key from the operator's namespace, or creates it. It is never rotated: every revision's name would change. */
 export async function digestKeyOf(kube: Pick<Kube, 'get' | 'create'>, namespace: string): Promise<Buffer> {
-  const read = async () => {
-    const secret = await kube.get<{ data?: { key?: string } }>(pathOf(SECRETS, { namespace, name: DIGEST_KEY_SECRET }));
-    return secret === null ? null : Buffer.from(secret.data?.key ?? '', 'base64');
-  };
-  const existingKey = await read();
-  if (existingKey !== null) return validKey(existingKey);
-  try {
-    const key = randomBytes(32);
-    await kube.create(pathOf(SECRETS, { namespace }), {
-      apiVersion: 'v1',
-      kind: 'Secret',
-      metadata: { name: DIGEST_KEY_SECRET, labels: { [MANAGED_BY]: 'fleet-reload' } },
-      immutable: true,
-      data: { key: key.toString('base64') },
-    });
-    return key;
-  } catch (error) {
-    // Two replicas started at once. Both use the key that was created first.
-    if (!isKube(error, 'AlreadyExists')) throw error;
-    return validKey((await read()) ?? Buffer.alloc(0));
-  }
-}
-
-function validKey(key: Buffer): Buffer {
+  const secret = await getOrCreate<{ data?: { key?: string } }>(kube, pathOf(SECRETS, { namespace }), DIGEST_KEY_SECRET, async () => ({
+    apiVersion: 'v1',
+    kind: 'Secret',
+    metadata: { name: DIGEST_KEY_SECRET, labels: { [MANAGED_BY]: 'fleet-reload' } },
+    immutable: true,
+    data: { key: randomBytes(32).toString('base64') },
+  }));
+  const key = Buffer.from(secret.data?.key ?? '', 'base64');
   if (key.length < 32) throw new Error(`Secret ${DIGEST_KEY_SECRET} has no usable key: delete it, and the next start makes one`);
   return key;
 }

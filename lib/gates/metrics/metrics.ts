@@ -222,7 +222,7 @@ async function connectToServer(address: string, access: ServerAccess, context: S
   const url = new URL(address);
   const headers = await readHeaders(access, (secret) => readSecretFor(url.origin, kube, namespace, { secret }));
   if (typeof headers === 'string') return headers;
-  const certificates = await readSecret(kube, namespace, access.ca);
+  const certificates = access.ca && (await readSecret(kube, namespace, access.ca));
   if (typeof certificates === 'string') return certificates;
   const secureContext = certificates && (await loadCa(certificates.value, inTurn));
   if (typeof secureContext === 'string') return secureContext;
@@ -263,7 +263,7 @@ async function readHeaders(
   for (const key of ['username', 'password']) {
     const found = await read({ ...basicAuth.secret, key });
     if (typeof found === 'string') return found;
-    login.push(found?.value ?? '');
+    login.push(found.value);
   }
   return { ...headers, authorization: authorization('Basic', login) };
 }
