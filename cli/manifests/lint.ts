@@ -84,7 +84,7 @@ function findShortDeadlines({ spec }: ReloadPolicy, templates: readonly PodTempl
 /** The API server cannot validate a cron expression or a time zone. */
 function windowMistakes({ spec }: ReloadPolicy): readonly string[] {
   const windows = windowOf(spec.windows, 0);
-  return windows.kind === 'mistake' ? [windows.message] : [];
+  return 'mistake' in windows ? [windows.mistake] : [];
 }
 
 function selectorMistakes(policy: ReloadPolicy, templates: readonly PodTemplateRef[]): readonly string[] {

@@ -115,15 +115,12 @@ function describeOpenRollout(rollout: string, isCandidate: boolean, onNewRevisio
 function describeWindows(specs: ReloadPolicy['spec']['windows'], now: Millis, durationMs: Millis): readonly string[] {
   if (!specs) return [];
   const windows = windowOf(specs, now);
-  if (windows.kind === 'mistake') return [`It would wait: ${windows.message}.`];
-  const { open, changesAt } = windows.window;
+  if ('mistake' in windows) return [`It would wait: ${windows.mistake}.`];
+  const { open, changesAt } = windows;
   if (changesAt === null) return [];
   if (!open) return [`It would wait for the next window at ${formatTime(changesAt)}.`];
-  const followingWindow = windowOf(specs, changesAt);
-  const next =
-    followingWindow.kind === 'window' && !followingWindow.window.open && followingWindow.window.changesAt !== null
-      ? `; the next one opens at ${formatTime(followingWindow.window.changesAt)}`
-      : '';
+  const following = windowOf(specs, changesAt);
+  const next = following.open || following.changesAt === null ? '' : `; the next one opens at ${formatTime(following.changesAt)}`;
   const overrunNote = now + durationMs > changesAt ? ' It would not end by then, and go on in the next one.' : '';
   return [`Its window is open until ${formatTime(changesAt)}${next}.${overrunNote}`];
 }

@@ -2,7 +2,7 @@
 
 import { millis } from '../../crds/duration.ts';
 import type { ReloadPolicySpec, ReloadPolicy } from '../../crds/reload-policy.ts';
-import type { Policy, Trigger, Millis, Situation, Window } from '../../operator/plan/situation.ts';
+import type { Policy, Trigger, Millis, Window } from '../../operator/plan/situation.ts';
 import { FEW_FILES } from '../sources/content.ts';
 import { mapGates } from '../gates/table.ts';
 import { isDeepStrictEqual } from 'node:util';
@@ -60,42 +60,36 @@ const MAX_JOINED = 20;
 /** The search for the next opening ends after this many years. The rarest useful day is 29 February. */
 const YEARS_AHEAD = 4;
 
-/** `mistake` tells the user about an invalid cron or time zone. The API server cannot check these. */
-type Windows = { readonly kind: 'window'; readonly window: Window } | { readonly kind: 'mistake'; readonly message: string };
-
 /** A cached result with its input. It is valid until the window opens or closes. */
-export type KnownWindows = { readonly specs: readonly Spec[]; readonly since: Millis; readonly windows: Windows };
+export type KnownWindows = { readonly specs: readonly Spec[]; readonly since: Millis; readonly window: Window };
 
 /** Returns the state of the policy's windows. `known` is the leader's cache, by the policy's uid. */
-export function windowNow(known: Map<string, KnownWindows>, { metadata, spec }: ReloadPolicy, now: Millis): Situation['window'] {
+export function windowNow(known: Map<string, KnownWindows>, { metadata, spec }: ReloadPolicy, now: Millis): Window {
   const answer = knownWindows(known.get(metadata.uid), spec.windows ?? [], now);
   known.set(metadata.uid, answer);
-  const { windows } = answer;
-  return windows.kind === 'window' ? windows.window : { open: false, changesAt: null, mistake: windows.message };
+  return answer.window;
 }
 
 /** Returns `known` while it is valid. A search costs milliseconds, and every reconcile asks. */
 export function knownWindows(known: KnownWindows | undefined, specs: readonly Spec[], now: Millis): KnownWindows {
-  if (known !== undefined && now >= known.since && !hasOpenedOrClosed(known.windows, now) && isDeepStrictEqual(known.specs, specs))
-    return known;
-  return { specs, since: now, windows: windowOf(specs, now) };
+  const isCurrent = known !== undefined && now >= known.since && now < (known.window.changesAt ?? Infinity);
+  return isCurrent && isDeepStrictEqual(known.specs, specs) ? known : { specs, since: now, window: windowOf(specs, now) };
 }
 
-function hasOpenedOrClosed(windows: Windows, now: Millis): boolean {
-  return windows.kind === 'window' && windows.window.changesAt !== null && windows.window.changesAt <= now;
-}
-
-/** Returns whether rollouts may go forward now, and when that changes. Without windows they always may. */
-export function windowOf(specs: readonly Spec[] = [], now: Millis): Windows {
-  if (specs.length === 0) return { kind: 'window', window: { open: true, changesAt: null } };
+/**
+ * Returns whether rollouts may go forward now, and when that changes. Without windows they always may.
+ * The result has a `mistake` for an invalid cron or time zone. The API server cannot check these.
+ */
+export function windowOf(specs: readonly Spec[] = [], now: Millis): Window {
+  if (specs.length === 0) return { open: true, changesAt: null };
   const openings: Opening[] = [];
   for (const [index, spec] of specs.entries()) {
     const opening = parseOpening(spec, index, now);
     // Stop at the first mistake: a search that finds nothing is slow.
-    if (typeof opening === 'string') return { kind: 'mistake', message: opening };
+    if (typeof opening === 'string') return { open: false, changesAt: null, mistake: opening };
     openings.push(opening);
   }
-  return { kind: 'window', window: joinOpenings(openings, now) };
+  return joinOpenings(openings, now);
 }
 
 /** Joins windows that overlap or touch. The result closes when the last of them closes. */

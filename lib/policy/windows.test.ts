@@ -9,8 +9,8 @@ const utc = (cron: string, duration: string) => ({ cron, duration, timeZone: 'UT
 /** `open until TIME`, `closed until TIME`, or `… for ever`; to the minute, UTC. */
 function at(now: string, ...windows: Parameters<typeof windowOf>[0] & {}): string {
   const answer = windowOf(windows, Date.parse(now));
-  if (answer.kind === 'mistake') return answer.message;
-  const { open, changesAt } = answer.window;
+  if ('mistake' in answer) return answer.mistake;
+  const { open, changesAt } = answer;
   const until = changesAt === null ? 'for ever' : `until ${new Date(changesAt).toISOString().replace(':00.000Z', '')}`;
   return `${open ? 'open' : 'closed'} ${until}`;
 }

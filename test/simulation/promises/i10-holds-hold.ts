@@ -41,5 +41,5 @@ function holdIn(observed: Observed, status: ReloadPolicyStatus, isCandidate: boo
   if (isCandidate && isGone) return 'its source is gone';
   const windows = windowOf(policy.spec.windows, at);
   const isWished = isCandidate && rememberedIn(status).request !== null;
-  return windows.kind === 'window' && !windows.window.open && !isWished ? 'no window is open' : null;
+  return !('mistake' in windows) && !windows.open && !isWished ? 'no window is open' : null;
 }
