@@ -41,6 +41,9 @@ export type Epoch = readonly [transitions: number, sequence: number];
 /** Names one try: `<rollout>.<try>`, such as `7.1`. One (pod, revision, attempt) has at most one effect on the app. */
 export type Attempt = string;
 
+/** One attempt of one pod at one revision. */
+export type Try = { readonly content: string; readonly revision: string; readonly attempt: Attempt };
+
 export type FileEntry = {
   readonly source: SourcePath;
   /** A key of the source; the kubelet's rules hold for it. */
@@ -175,15 +178,9 @@ export type Hello = {
    */
   readonly running: { readonly content: string; readonly revision: string | null; readonly proof: Proof; readonly agoMs: number } | null;
   /** The last attempt, if it was refused. It comes from the journal. */
-  readonly refused: {
-    readonly content: string;
-    readonly revision: string;
-    readonly attempt: Attempt;
-    readonly because: string;
-    readonly agoMs: number;
-  } | null;
+  readonly refused: (Try & { readonly because: string; readonly agoMs: number }) | null;
   /** The attempt that is under way. Its ack will follow, so a new leader must not treat the pod as unassigned. */
-  readonly trying: { readonly content: string; readonly revision: string; readonly attempt: Attempt } | null;
+  readonly trying: Try | null;
   /** The app's container may run: the startup probe has passed once. */
   readonly booted: boolean;
   /** The sha256, in hex, of the last `ca` that the sidecar has stored. The operator need not send that one again. */

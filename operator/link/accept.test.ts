@@ -23,7 +23,7 @@ for (const [what, authorization, given, says, counted] of [
   [
     'a token of no pod',
     `Bearer ${tokenOf('1')}`,
-    { review: async () => ({ kind: 'not a pod' }) },
+    { review: async () => ({ kind: 'refused', reason: 'not_a_pod' }) },
     '403 the token is not bound to a pod',
     'refused not_a_pod',
   ],
@@ -215,7 +215,7 @@ test('a token that is used from another address while its pod has a stream is re
 });
 
 test('a refused dial is one line in the log, however often it comes; nothing of its token is in it', async () => {
-  const { link, dial, logged, clock } = await leading({ review: async () => ({ kind: 'invalid' }) });
+  const { link, dial, logged, clock } = await leading({ review: async () => ({ kind: 'refused', reason: 'invalid_token' }) });
   const said = () => logged.filter(({ message }) => message === 'stream refused').map(({ fields }) => fields);
   for (let i = 0; i < 5; i++) await refusal(dial(tokenOf('1')));
   assert.deepEqual(said(), [

@@ -1,14 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import {
-  createAuthenticator,
-  type LinkPod,
-  parseTokenReview,
-  type Review,
-  type Reviewed,
-  type TokenReview,
-  tokenReview,
-} from './authenticate.ts';
+import { createAuthenticator, type LinkPod, parseTokenReview, type Review, type TokenReview, tokenReview } from './authenticate.ts';
 import { aPod, tokenOf } from './testing/a-link.ts';
 import { turnedClock } from './testing/turned-clock.ts';
 
@@ -52,7 +44,7 @@ test('what a token says of itself is no proof: the pod is the one that the API s
   pods.set('2', aPod('2'));
   answer.review = async () => ({ kind: 'pod', pod: aPod('2') });
   assert.deepEqual(await check(aToken(clock.now() + 60 * MINUTE)), { kind: 'pod', pod: aPod('2') });
-  answer.review = async () => ({ kind: 'invalid' });
+  answer.review = async () => ({ kind: 'refused', reason: 'invalid_token' });
   assert.deepEqual(await check(aToken(clock.now() + 61 * MINUTE)), { kind: 'refused', reason: 'invalid_token' });
 });
 
@@ -65,14 +57,14 @@ test('a token whose pod we do not see is asked about: a new pod is known in a mo
   assert.equal((await check(token)).kind, 'pod');
   assert.equal(reviews.length, 1);
   pods.clear();
-  answer.review = async () => ({ kind: 'invalid' });
+  answer.review = async () => ({ kind: 'refused', reason: 'invalid_token' });
   assert.deepEqual(await check(aToken(clock.now() + 61 * MINUTE)), { kind: 'refused', reason: 'invalid_token' });
 });
 
 test('tokens of pods that nobody sees use up their own reviews only', async () => {
   const { clock, check, pods, reviews, answer } = aGate();
   pods.clear();
-  answer.review = async () => ({ kind: 'invalid' });
+  answer.review = async () => ({ kind: 'refused', reason: 'invalid_token' });
   for (let i = 0; i < 200; i++) await check(aToken(clock.now() + 60 * MINUTE + i * 1_000));
   assert.equal(reviews.length, 100);
   pods.set('1', aPod('1'));
@@ -88,7 +80,7 @@ test('a pod that has ended gets no stream, though its object is there and its to
 
 test('a refused token is not asked about again for ten seconds, then it is', async () => {
   const { clock, check, reviews, answer } = aGate();
-  answer.review = async () => ({ kind: 'invalid' });
+  answer.review = async () => ({ kind: 'refused', reason: 'invalid_token' });
   const bad = aToken(clock.now() + 60 * MINUTE);
   await check(bad);
   clock.turn(9_000);
@@ -168,18 +160,20 @@ const status = {
     extra: { 'authentication.kubernetes.io/pod-name': ['web-1'], 'authentication.kubernetes.io/pod-uid': ['1'] },
   },
 };
-const table: [why: string, status: TokenReview['status'], answer: Reviewed['kind']][] = [
+
+const table: [why: string, status: TokenReview['status'], answer: string][] = [
   ['a pod of its ServiceAccount', status, 'pod'],
-  ['refused by the API server', { ...status, authenticated: false }, 'invalid'],
-  ['no status', undefined, 'invalid'],
-  ['a server that knows no audiences', { ...status, audiences: [] }, 'invalid'],
-  ['for another audience', { ...status, audiences: ['https://kubernetes.default.svc'] }, 'invalid'],
-  ['bound to no pod', { ...status, user: { username: status.user.username, extra: {} } }, 'not a pod'],
-  ['a user with the words of a pod', { ...status, user: { ...status.user, username: 'mallory' } }, 'not a pod'],
+  ['refused by the API server', { ...status, authenticated: false }, 'invalid_token'],
+  ['no status', undefined, 'invalid_token'],
+  ['a server that knows no audiences', { ...status, audiences: [] }, 'invalid_token'],
+  ['for another audience', { ...status, audiences: ['https://kubernetes.default.svc'] }, 'invalid_token'],
+  ['bound to no pod', { ...status, user: { username: status.user.username, extra: {} } }, 'not_a_pod'],
+  ['a user with the words of a pod', { ...status, user: { ...status.user, username: 'mallory' } }, 'not_a_pod'],
 ];
 for (const [why, given, answer] of table)
   test(`a token review of ${why} is ${answer}`, () => {
-    assert.equal(parseTokenReview({ ...(given && { status: given }) }).kind, answer);
+    const result = parseTokenReview({ ...(given && { status: given }) });
+    assert.equal(result.kind === 'pod' ? 'pod' : result.reason, answer);
   });
 
 test('the review asks for our audience, and names the pod by the API server alone', async () => {

@@ -2,7 +2,7 @@
 
 import { hash } from 'node:crypto';
 import { z } from 'zod';
-import { createBucket, type Expiring, createExpiring } from '../../lib/limits/limiters.ts';
+import { createBucket, createExpiring } from '../../lib/limits/limiters.ts';
 import type { Clock } from '../../lib/process/process.ts';
 import type { Counters, Refusal } from './counters.ts';
 import { AUDIENCE } from '../../lib/protocol/protocol.ts';
@@ -43,11 +43,11 @@ const UNKNOWN_POD_REVIEW_RATE = { perSecond: 20, burst: 100 };
 export function createAuthenticator({ review, podOf, clock, counters }: AuthenticateOptions): Authenticate {
   const mayReview = createBucket(REVIEW_RATE, clock);
   const mayReviewUnknownPod = createBucket(UNKNOWN_POD_REVIEW_RATE, clock);
-  const accepted: Expiring<Reviewed> = createExpiring(MAX_ACCEPTED, clock.now);
-  const refused: Expiring<Reviewed> = createExpiring(MAX_REFUSED, clock.now);
-  const inFlight = new Map<string, Promise<Reviewed>>();
+  const accepted = createExpiring<AuthResult>(MAX_ACCEPTED, clock.now);
+  const refused = createExpiring<AuthResult>(MAX_REFUSED, clock.now);
+  const inFlight = new Map<string, Promise<AuthResult>>();
 
-  const reviewAndCache = async (token: string, tokenHash: string, { expiresAt }: Claims): Promise<Reviewed> => {
+  const reviewAndCache = async (token: string, tokenHash: string, { expiresAt }: Claims): Promise<AuthResult> => {
     counters.reviewed();
     const answer = await review(token);
     if (answer.kind !== 'pod') refused.set(tokenHash, answer, clock.now() + REFUSAL_CACHE_MS);
@@ -55,7 +55,7 @@ export function createAuthenticator({ review, podOf, clock, counters }: Authenti
     return answer;
   };
 
-  const lookUp = async (token: string, claims: Claims, isPodKnown: boolean): Promise<Reviewed | { kind: 'refused'; reason: Refusal }> => {
+  const lookUp = async (token: string, claims: Claims, isPodKnown: boolean): Promise<AuthResult> => {
     const tokenHash = hash('sha256', token, 'base64');
     const cached = accepted.get(tokenHash) ?? refused.get(tokenHash) ?? inFlight.get(tokenHash);
     if (cached) return cached;
@@ -76,16 +76,7 @@ export function createAuthenticator({ review, podOf, clock, counters }: Authenti
     if (claims.podUid === null) return { kind: 'refused', reason: 'not_a_pod' };
 
     const found = await lookUp(token, claims, podOf(claims.podUid) !== undefined);
-    switch (found.kind) {
-      case 'refused':
-        return found;
-      case 'invalid':
-        return { kind: 'refused', reason: 'invalid_token' };
-      case 'not a pod':
-        return { kind: 'refused', reason: 'not_a_pod' };
-      case 'pod':
-        return checkPod(found.pod, podOf);
-    }
+    return found.kind === 'pod' ? checkPod(found.pod, podOf) : found;
   };
 }
 
@@ -125,10 +116,8 @@ export function claimsOf(token: string): Claims | null {
 /** The pod of a stream. Only the token decides which pod it is, and nothing that the sidecar sends. */
 export type LinkPod = { readonly uid: string; readonly namespace: string; readonly name: string };
 
-/** The API server's answer about a token. An outage throws. */
-export type Reviewed = { readonly kind: 'pod'; readonly pod: LinkPod } | { readonly kind: 'invalid' } | { readonly kind: 'not a pod' };
-
-export type Review = (token: string) => Promise<Reviewed>;
+/** Asks the API server about a token. An outage throws. */
+export type Review = (token: string) => Promise<AuthResult>;
 
 export type TokenReview = {
   readonly status?: {
@@ -146,14 +135,14 @@ export function tokenReview(kube: { create<T>(path: string, body: object): Promi
   };
 }
 
-export function parseTokenReview({ status }: TokenReview): Reviewed {
+export function parseTokenReview({ status }: TokenReview): AuthResult {
   // A server that does not know audiences leaves them out: then the token may be for anybody.
-  if (!status?.authenticated || !status.audiences?.includes(AUDIENCE)) return { kind: 'invalid' };
+  if (!status?.authenticated || !status.audiences?.includes(AUDIENCE)) return { kind: 'refused', reason: 'invalid_token' };
   const extra = (name: string) => status.user?.extra?.[`authentication.kubernetes.io/${name}`]?.[0];
   const namespace = /^system:serviceaccount:([^:]+):[^:]+$/.exec(status.user?.username ?? '')?.[1];
   const [name, uid] = [extra('pod-name'), extra('pod-uid')];
   // A pod has a ServiceAccount of its own namespace, so the user's name tells the pod's namespace.
-  return namespace && name && uid ? { kind: 'pod', pod: { uid, namespace, name } } : { kind: 'not a pod' };
+  return namespace && name && uid ? { kind: 'pod', pod: { uid, namespace, name } } : { kind: 'refused', reason: 'not_a_pod' };
 }
 
 /**

@@ -98,14 +98,15 @@ export function createSession(options: SessionOptions) {
       const cancelCut = clock.after(GOODBYE_MS, () => stream.terminate());
       stream.once('close', cancelCut);
     }
-    reportEnd();
+    reportEnd(ending);
   }
 
   /** Counts the stream as ended at once, and not when the sidecar has answered. */
-  function reportEnd(): void {
+  function reportEnd(reason: NonNullable<typeof endReason>): void {
+    endReason = reason;
     cancelHelloTimeout();
     inFlight = null;
-    counters.ended(endReason ?? 'closed');
+    counters.ended(reason);
     options.left();
   }
 
@@ -113,13 +114,10 @@ export function createSession(options: SessionOptions) {
     if (endReason) return;
     // ws reports a broken or too long frame, and closes the stream itself.
     log.warn({ namespace: pod.namespace, pod: pod.name, error: error.message }, 'stream broke');
-    endReason = 'error';
-    reportEnd();
+    reportEnd('error');
   });
   stream.on('close', () => {
-    if (endReason) return;
-    endReason = 'closed';
-    reportEnd();
+    if (!endReason) reportEnd('closed');
   });
 
   /** Counts a frame of any kind against the limits. False if the stream has ended. */

@@ -5,7 +5,7 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
-import type { Ack, Assign, Attempt, Hello, Proof } from '../../lib/protocol/protocol.ts';
+import type { Ack, Assign, Hello, Proof, Try } from '../../lib/protocol/protocol.ts';
 
 /** What this leader knows of one pod. Every time is in ms since 1970, by the operator's clock. */
 export type Report = {
@@ -19,9 +19,6 @@ export type Report = {
   /** The last refusal, until another attempt succeeds. `askedAt` is set if this leader sent the attempt. */
   readonly refused: (Try & { readonly at: number; readonly because: string; readonly askedAt?: number }) | null;
 };
-
-/** One attempt of one pod at one revision. */
-export type Try = { readonly content: string; readonly revision: string; readonly attempt: Attempt };
 
 export function isSameTry(a: Try, b: Try): boolean {
   return a.revision === b.revision && a.attempt === b.attempt && a.content === b.content;

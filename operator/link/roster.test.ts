@@ -126,7 +126,6 @@ test('a pod that has seen a higher epoch is assigned nothing until the Lease is 
   pods.lead(10);
   assert.deepEqual(stream.sent, ['r1 at 10.1']);
   assert.equal(pods.outrankedBy(), null);
-  assert.deepEqual(pods.highestEpoch(), [9, 4]);
 });
 
 test('an epoch far above ours is not believed: its pod is told nothing, others are, and the log says so', () => {

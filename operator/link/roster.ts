@@ -7,18 +7,19 @@
 import { hash } from 'node:crypto';
 import {
   type Ack,
-  type Epoch,
-  type Hello,
-  type GateQuestion,
   type Assign,
+  type Epoch,
+  type GateQuestion,
+  type Hello,
   MAX_REVISION_FILES,
   MAX_TEXT_BYTES,
+  type Try,
 } from '../../lib/protocol/protocol.ts';
 import type { Clock, Log } from '../../lib/process/process.ts';
 import type { LinkPod } from './authenticate.ts';
 import { type Counters, type Ending, NO_COUNTERS } from './counters.ts';
 import type { Session } from './pod-stream.ts';
-import { isSameTry, type Report, afterDisconnect, type Try, afterAssign, afterHello, isNews, afterAck } from './report.ts';
+import { isSameTry, type Report, afterDisconnect, afterAssign, afterHello, isNews, afterAck } from './report.ts';
 import { createSeenEpochs, type SeenEpochs } from './epochs.ts';
 import { type BytesOf, isLong } from './send-files.ts';
 
@@ -118,10 +119,8 @@ export function createRoster(options: RosterOptions) {
       pods.clear();
       for (const pod of states) endStream(pod, 'not_leader');
     },
-    /** The highest epoch that any pod has reported since the start, from any leader. It ignores the same claims as `outrankedBy`. */
-    highestEpoch: epochs.highest,
     /**
-     * The highest epoch if it is above ours, which means that the Lease was deleted or restored.
+     * The highest epoch that any pod has reported, if it is above ours, which means that the Lease was deleted or restored.
      * Pods that saw it get no assignment until the Lease is raised above it and `lead` is called again.
      * Claims of pods without our sidecar are ignored, and so are epochs more than 100 above ours.
      */

@@ -39,7 +39,7 @@ export async function aLink(given: Partial<LinkOptions> = {}) {
     serving: await issue(authority, ['link.test'], clock.now()),
     review: async (token) => {
       const pod = pods.get(claimsOf(token)?.podUid ?? '');
-      return pod ? { kind: 'pod', pod } : { kind: 'invalid' };
+      return pod ? { kind: 'pod', pod } : { kind: 'refused', reason: 'invalid_token' };
     },
     podOf: (uid) => managed(pods.get(uid)),
     onChange: (uid) => changed.push(uid),
