@@ -3,15 +3,11 @@
  * It is measured during the bake: the time after the wave's pods got the new config. Those pods are the canary.
  */
 
-import type { z } from 'zod';
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { GateQuestion } from '../protocol/protocol.ts';
 import type { Gate as Planned, Measure, Measurement, Millis } from '../../operator/plan/situation.ts';
-import type { ObjectMeta } from '../../crds/kind.ts';
-import type { Targets } from '../kube/selector.ts';
-import type { Sources } from '../../crds/source.ts';
 import type { Kube } from '../kube/client.ts';
 import type { Pod } from '../kube/pods.ts';
-import type { QuotedStatus } from '../text/one-line.ts';
 import type { Ask, InTurn } from '../http/ask.ts';
 
 /** What the operator does for a kind of gate. The kind's fields are in crds/gates/. */
@@ -37,21 +33,8 @@ export type Gate = {
   readonly leave?: (bake: Bake) => Promise<void>;
 };
 
-/** The part of a policy that gates read. */
-export type GatedPolicy = {
-  readonly apiVersion: string;
-  readonly kind: string;
-  readonly metadata: ObjectMeta;
-  readonly spec: {
-    readonly sources: z.output<typeof Sources>;
-    readonly targets: Targets;
-    readonly handle: { readonly restart?: object | undefined };
-  };
-  readonly status?: (QuotedStatus & { readonly stableRevision?: string | undefined }) | undefined;
-};
-
 /** The current bake, from the last reconcile. `measure` has the uids of the pods on the candidate (`canary`) and on stable (`control`). */
-export type Bake = { readonly policy: GatedPolicy; readonly measure: Measure };
+export type Bake = { readonly policy: ReloadPolicy; readonly measure: Measure };
 
 /** A measurement without its time. */
 export type Outcome = Measurement extends infer Each ? (Each extends unknown ? Omit<Each, 'at'> : never) : never;

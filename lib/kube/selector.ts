@@ -1,26 +1,16 @@
 /** Decides which pods a policy or a PodDisruptionBudget selects. */
 
+import type { ReloadPolicySpec } from '../../crds/reload-policy.ts';
 import type { Labels } from './client.ts';
 
 /** A LabelSelector of Kubernetes. All its conditions must hold. */
-export type Selector = {
-  readonly matchLabels?: Labels | undefined;
-  readonly matchExpressions?: readonly Expression[] | undefined;
-};
-type Expression = {
-  readonly key: string;
-  readonly operator: 'In' | 'NotIn' | 'Exists' | 'DoesNotExist';
-  readonly values?: readonly string[] | undefined;
-};
+export type Selector = NonNullable<Targets['selector']>;
 
 /** A pod, or the pods of a template. `owner` is the workload, such as `Deployment web`. */
 export type Selectable = { readonly labels: Labels; readonly owner: string | null };
 
 /** A policy's `spec.targets`. It has exactly one of the two fields. */
-export type Targets = {
-  readonly workload?: { readonly kind: string; readonly name: string } | undefined;
-  readonly selector?: Selector | undefined;
-};
+export type Targets = ReloadPolicySpec['targets'];
 
 /** A workload's pods are found by their owner, not by its selector: the selectors of two workloads may overlap. */
 export function selects({ workload, selector }: Targets, { labels, owner }: Selectable): boolean {

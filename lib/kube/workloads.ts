@@ -1,6 +1,6 @@
 /** Reduces workloads and their pod templates (ReplicaSets, ControllerRevisions) to the fields that the operator needs. */
 
-import type { Bound } from '../../operator/plan/situation.ts';
+import type { Bound, Owner, Template as PlannedTemplate } from '../../operator/plan/situation.ts';
 import { withoutHash } from '../../crds/source.ts';
 import { cut } from '../text/cut.ts';
 import { boundLabels, controllerIn, controllerUid, SIDECAR_CONTAINER, TEMPLATE_HASH, shortHash } from './pod-marks.ts';
@@ -10,29 +10,19 @@ import { BOUND_LABEL, parseBound, SET_ANNOTATIONS } from './replica-sets.ts';
 import { type KubeObject, findTrueCondition, type Metadata, type Condition, type Labels } from './client.ts';
 
 /** What the operator keeps of a Deployment, StatefulSet or DaemonSet. */
-export type Workload = {
+export type Workload = Pick<Owner, 'wanted' | 'surge' | 'unavailable' | 'firstOrdinal' | 'stuck'> & {
   readonly namespace: string;
   /** `Deployment web`, as pods name their owner. */
   readonly owner: string;
   readonly uid?: string;
   /** The uid of the object that controls it, such as a Prometheus. */
   readonly controller?: string;
-  /** How many pods it wants. */
-  readonly wanted: number;
-  /** How many pods more than wanted there may be while pods are replaced (`maxSurge`). 0: an old pod goes before its successor comes. */
-  readonly surge: number;
-  /** How many of the wanted pods may be away while pods are replaced (`maxUnavailable`). */
-  readonly unavailable: number;
-  /** The ordinal of a StatefulSet's first pod. */
-  readonly firstOrdinal: number;
   /** Set if the controller leaves pods of older templates running (`OnDelete`, `partition`). It says which template a new pod gets. */
   readonly keepsPods?: KeepsPods;
   /** Of a DaemonSet: its pods belong on a node whose labels match one of these. */
   readonly nodes?: readonly Selector[];
   /** A pod counts as available after it has been Ready for this time. */
   readonly minReadyMs: number;
-  /** Why the workload cannot create pods, such as a quota. Null if no reason is known. */
-  readonly stuck: string | null;
   /** Since when the workload cannot create pods. */
   readonly stuckSince?: number;
   /** The controller has not observed the last change yet, which may be a new template. */
@@ -175,28 +165,16 @@ function keepsPodsOf(kind: WorkloadKind, spec: RawWorkload['spec'], status: RawW
 }
 
 /** What the operator keeps of a ReplicaSet or ControllerRevision: the template that pods are made from. */
-export type Template = {
+export type Template = Pick<PlannedTemplate, 'name' | 'spec' | 'since' | 'isBack' | 'restartedAt' | 'size'> & {
   readonly namespace: string;
-  /** `web-5d9c7b`. */
-  readonly name: string;
   /** `Deployment web`, as pods name their owner. */
   readonly owner: string;
   /** The labels of the template's pods. */
   readonly labels: Readonly<Record<string, string>>;
   /** The owner's newest template has the highest number. One that it goes back to gets a new number. */
   readonly number: number;
-  /** A digest of the pod's spec. It is equal for templates that differ only in annotations, labels and hashes of config. */
-  readonly spec: string;
   /** By ConfigMap or Secret, such as `ConfigMap/web`: the first place in which its pods use it. */
   readonly places?: Readonly<Record<string, string>>;
-  /** The annotation that `kubectl rollout restart` writes. */
-  readonly restartedAt?: string;
-  /** The owner has gone back to it, as `kubectl rollout undo` does. */
-  readonly isBack: boolean;
-  /** When its owner began to make pods from it, as far as we saw. */
-  readonly since: number;
-  /** Of a ReplicaSet: its `spec.replicas`. */
-  readonly size?: number;
   /** Of a ReplicaSet: the replicas that its Deployment wanted at the last write of `size`. */
   readonly desired?: number;
   /** Of a ReplicaSet: a digest of its whole pod template. */

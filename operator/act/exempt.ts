@@ -11,15 +11,13 @@ import { lacksPods, EVENT_POLL_MS } from '../../lib/kube/kube-events.ts';
 import { templateName, type Workload } from '../../lib/kube/workloads.ts';
 import { newestTemplates } from '../observe/observe-workloads.ts';
 import type { Observed } from '../observe/observe.ts';
-import { decideExemptions, type ExemptionPlan, type StartingPod, type StartingWorkload } from '../plan/exemptions.ts';
+import { decideExemptions, EMPTY_PLAN, type ExemptionPlan, type StartingPod, type StartingWorkload } from '../plan/exemptions.ts';
 import type { Plan } from '../plan/situation.ts';
 import { earliest } from '../plan/words.ts';
 import { tryTo } from './restart.ts';
 import type { Context } from '../runtime/context.ts';
 import { hasOptedIn, shortHash } from '../../lib/kube/pod-marks.ts';
 import { isAlive } from '../observe/selected-pods.ts';
-
-const EMPTY_PLAN: ExemptionPlan = { exemptions: [], remove: [], wakeAt: null };
 
 /** These refusals are not caused by the sidecar: an object that the pod needs is missing, or another webhook does not answer. */
 const UNRELATED_REFUSALS = /error looking up|failed calling webhook/;

@@ -15,7 +15,7 @@ export type Workloads = {
   /** All selected pods, including terminating and ended ones. */
   readonly selected: readonly Pod[];
   /** The workloads of custom kinds, such as Argo Rollouts. */
-  readonly others: readonly string[];
+  readonly otherWorkloads: readonly string[];
   readonly workloadOf: (owner: string) => Workload | undefined;
   /** The current and earlier pod templates of the workloads. */
   readonly templates: readonly Template[];
@@ -47,7 +47,7 @@ export async function observeWorkloads(policy: ReloadPolicy, context: Context): 
     boundingPolicy(newest, policies, context.isLabelled(namespace))?.metadata.uid === policy.metadata.uid;
   const owners = observeOwners(found.pods, templates, { workloadOf, isBounded, now: context.now() });
   const isChanging = owners.some(({ name }) => workloadOf(name)?.isChanging === true);
-  return { selected: found.pods, others: [...found.workloads.keys()], workloadOf, templates, owners, isChanging };
+  return { selected: found.pods, otherWorkloads: [...found.workloads.keys()], workloadOf, templates, owners, isChanging };
 }
 
 /** The name of the pod's ReplicaSet or ControllerRevision, if it has one. */

@@ -8,7 +8,6 @@ import { millis } from '../../crds/duration.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { sourcesOf } from '../../crds/source.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
-import type { Template, Workload } from '../../lib/kube/workloads.ts';
 import { hasOtherDigestKey, progressOf } from '../../lib/policy/policy-status.ts';
 import type { Context } from '../runtime/context.ts';
 import type { Situation } from '../plan/situation.ts';
@@ -23,7 +22,7 @@ import { loadContents, wantedByWorkloads, observeRequests, OVER_BUDGET } from '.
 import { withEarlierRefusal, withOwnDigests } from './earlier-stable.ts';
 import { editedSince, restlessSources } from './edits.ts';
 import { observePods } from './observe-pods.ts';
-import { isChangingTemplate, observeWorkloads } from './observe-workloads.ts';
+import { isChangingTemplate, observeWorkloads, type Workloads } from './observe-workloads.ts';
 import { toPlannerPolicy, freezeOf, windowNow } from '../../lib/policy/planned-policy.ts';
 import { renewalFirst, regroup } from './derived-revisions.ts';
 import { isTargetPod, selectedPods } from './selected-pods.ts';
@@ -43,7 +42,7 @@ import {
 import { hasReason } from '../../lib/inject/claim.ts';
 
 /** The whole input of a reconcile, collected before any decision. */
-export type Observed = {
+export type Observed = Pick<Workloads, 'selected' | 'otherWorkloads' | 'templates' | 'workloadOf'> & {
   readonly policy: ReloadPolicy;
   /** The status as it was read, even if `policy` has a reset status. */
   readonly statusRead: ReloadPolicy['status'];
@@ -57,13 +56,6 @@ export type Observed = {
   readonly pods: ReadonlyMap<string, Pod>;
   /** The link address of the policy's sidecar, by pod uid. */
   readonly addresses: ReadonlyMap<string, string>;
-  /** All selected pods, including terminating and ended ones. */
-  readonly selected: readonly Pod[];
-  /** The workloads of custom kinds, such as Argo Rollouts. */
-  readonly otherWorkloads: readonly string[];
-  /** The current and earlier pod templates of the workloads. */
-  readonly templates: readonly Template[];
-  readonly workloadOf: (owner: string) => Workload | undefined;
   /** For a policy that names no sources: all objects that its pods refer to, such as `ConfigMap/web`. Otherwise null. */
   readonly references: ReadonlySet<string> | null;
   readonly names: Names;
@@ -152,13 +144,10 @@ export async function observe(key: string, context: Context): Promise<Observed |
   const { addresses, isReplacing, situation } = observePods(podInput, context);
   const { restart, restartOn } = policy.spec.handle;
   return {
+    ...workloads,
     policy,
     statusRead: newest.status,
     judged: judgedSpec(policy, read),
-    selected: workloads.selected,
-    otherWorkloads: workloads.others,
-    templates: workloads.templates,
-    workloadOf: workloads.workloadOf,
     references: found,
     names,
     reading,

@@ -126,7 +126,7 @@ export function decideExemptions({ before, handle, workloads, now, ...input }: E
   };
 }
 
-const EMPTY_PLAN: ExemptionPlan = { exemptions: [], remove: [], wakeAt: null };
+export const EMPTY_PLAN: ExemptionPlan = { exemptions: [], remove: [], wakeAt: null };
 
 /** A `NoImage` exemption expires, because the registry may be back. */
 function hasExpired({ cause, at }: Exemption, now: Millis): boolean {

@@ -4,7 +4,9 @@ import type { Progress, Attribution, NoWaves } from './progress.ts';
 import type { SourceFault } from './reasons.ts';
 export type * from './policy.ts';
 export type * from './pod.ts';
+
 export type * from './progress.ts';
+
 export type { Failure, Reason } from './reasons.ts';
 
 /** The planner's whole input. A plan depends on nothing else. */
@@ -90,9 +92,9 @@ export type Owner = {
   readonly wanted: number;
   /** How many of the wanted pods do not exist. */
   readonly missing: number;
-  /** How many extra pods may exist during a replacement. With 0, an old pod goes before its successor comes. */
+  /** How many extra pods may exist during a replacement (`maxSurge`). With 0, an old pod goes before its successor comes. */
   readonly surge: number;
-  /** How many pods may be unavailable, by the workload's own strategy. */
+  /** How many pods may be unavailable, by the workload's own strategy (`maxUnavailable`). */
   readonly unavailable: number;
   /** The first ordinal of a StatefulSet, which makes its pods in order. */
   readonly firstOrdinal: number;
@@ -108,13 +110,13 @@ export type Owner = {
 export type Template = {
   /** `web-5d9c7b`. */
   readonly name: string;
-  /** Equal for templates that differ only in annotations, labels and hashes of config. */
+  /** A digest of the pod's spec. It is equal for templates that differ only in annotations, labels and hashes of config. */
   readonly spec: string;
-  /** When it became the workload's newest template. */
+  /** When it became the workload's newest template, as far as we saw. */
   readonly since: Millis;
   /** The workload has had it before, as after `kubectl rollout undo`. */
   readonly isBack: boolean;
-  /** `kubectl rollout restart` changes only this. */
+  /** The annotation that `kubectl rollout restart` writes. A restart changes only this. */
   readonly restartedAt?: string;
   /** Terminating pods count, too. */
   readonly hasPods: boolean;

@@ -31,7 +31,6 @@ before(async () => {
     policySelects: nothing,
     policyGone: nothing,
     protectionChanged: nothing,
-    podUnclaimed: nothing,
     podGone: nothing,
     podDetached: nothing,
     freezeChanged: (namespace: string) => void frozen.push(namespace),

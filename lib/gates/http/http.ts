@@ -3,6 +3,7 @@
 import pLimit from 'p-limit';
 import { RE2JS } from 're2js';
 import type { HttpSpec } from '../../../crds/gates/http.ts';
+import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { cut } from '../../text/cut.ts';
 import { millis } from '../../../crds/duration.ts';
 import { isSlowToCompile } from '../../../crds/re2.ts';
@@ -12,7 +13,7 @@ import { type JudgeOptions, type MatchResult, matchExpression, checkAnswer } fro
 import { hasSecret } from '../../kube/pod-spec.ts';
 import { mayQuote, reasonOf } from '../../text/one-line.ts';
 import { type InTurn, type HttpRequest, loadCa } from '../../http/ask.ts';
-import { type GateContext, type Gate, type GateRunner, type GatedPolicy, mistake, reachable, unknown, type ReachablePod } from '../gate.ts';
+import { type GateContext, type Gate, type GateRunner, mistake, reachable, unknown, type ReachablePod } from '../gate.ts';
 import { readKeys } from '../../kube/secret-keys.ts';
 import { originAt } from '../../kube/transport.ts';
 
@@ -98,7 +99,7 @@ function probeThroughSidecar(spec: HttpSpec, expect: Expect, { askPod }: HttpGat
   };
 }
 
-type Expectation = { readonly policy: GatedPolicy; readonly expect: Expect; readonly expression: Expression | null };
+type Expectation = { readonly policy: ReloadPolicy; readonly expect: Expect; readonly expression: Expression | null };
 
 /** Sends the requests from the operator. Returns a message if the login or the CA cannot be read. */
 async function probeDirectly(

@@ -1,6 +1,7 @@
 /** The gate `job`: runs the user's test as a Job while a wave bakes, and passes if the Job succeeds. */
 
 import type { JobSpec } from '../../../crds/gates/job.ts';
+import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import {
   finalCondition,
   type Job,
@@ -18,17 +19,7 @@ import { pathOf, pathIn, type Labels } from '../../kube/client.ts';
 import { hasSecret, referencesIn } from '../../kube/pod-spec.ts';
 import { selects } from '../../kube/selector.ts';
 import { firstLine, mayQuote } from '../../text/one-line.ts';
-import {
-  type Bake,
-  type GateContext,
-  type Gate,
-  type GateRunner,
-  type GatedPolicy,
-  mistake,
-  type Outcome,
-  reachable,
-  unknown,
-} from '../gate.ts';
+import { type Bake, type GateContext, type Gate, type GateRunner, mistake, type Outcome, reachable, unknown } from '../gate.ts';
 
 const REVISION_ANNOTATION = 'fleetreload.dev/revision';
 const POLL_MS = 2_000;
@@ -121,7 +112,7 @@ function jobName({ policy, measure }: Bake): string {
 }
 
 /** Compares the owner's uid: a deleted policy of the same name may have left Jobs. */
-function isOwnedByPolicy({ metadata }: Job, policy: GatedPolicy): boolean {
+function isOwnedByPolicy({ metadata }: Job, policy: ReloadPolicy): boolean {
   return (
     metadata.labels?.[MANAGED_BY] === 'fleet-reload' && metadata.ownerReferences?.some(({ uid }) => uid === policy.metadata.uid) === true
   );

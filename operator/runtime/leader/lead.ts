@@ -53,7 +53,6 @@ export function createLead({ podName, publishCa, ...options }: LeadOptions) {
       },
       protectionChanged: (namespace) => leadership?.generatePolicies(namespace),
       podGone: (pod) => leadership?.forgetPod(pod),
-      podUnclaimed: (pod) => leadership?.forgetPod(pod),
       podDetached: (key) => leadership?.podDetached(key),
       // A freeze on the operator's own namespace applies to the whole cluster.
       freezeChanged: (namespace) => leadership?.enqueueAll(namespace === operatorNamespace ? null : namespace),

@@ -52,11 +52,8 @@ export function endedIn({ status }: RawPod): readonly string[] {
   return states.flatMap((state) => state?.terminated?.message ?? []);
 }
 
-type WebhookPodsOptions = {
+type WebhookPodsOptions = Pick<EndedProcessesOptions, 'namespace' | 'onChange'> & {
   readonly kube: Pick<Kube, 'list'>;
-  /** The operator's own namespace. */
-  readonly namespace: string;
-  readonly onChange: () => void;
   readonly log: Pick<Log, 'warn' | 'info'>;
   readonly time?: Time;
 };

@@ -100,17 +100,13 @@ export type WebhookConfiguration = KubeObject & {
   readonly webhooks?: readonly { readonly clientConfig: { readonly caBundle?: string; readonly service?: object } }[];
 };
 
-export type CaBundleOptions = {
+export type CaBundleOptions = Pick<WebhookKeysOptions, 'isLeading' | 'signal'> & {
   readonly kube: Pick<Kube, 'list' | 'watch' | 'patch'>;
   /** The name of the MutatingWebhookConfiguration. */
   readonly name: string;
   /** The PEMs to trust now: more than one while a CA is changed. */
   readonly trusted: () => Promise<Pick<Trusted, 'bundle'>>;
-  /** Checked before each write, so that a process that was frozen does not write old data. */
-  readonly isLeading: () => boolean;
   readonly log: Log;
-  /** Aborts when the leadership ends. */
-  readonly signal: AbortSignal;
 };
 
 const CONFIGURATIONS = { apiVersion: 'admissionregistration.k8s.io/v1', plural: 'mutatingwebhookconfigurations' };

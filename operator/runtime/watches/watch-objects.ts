@@ -48,8 +48,7 @@ export type Listener = {
   readonly policyGone: (key: string, uid: string) => void;
   /** The namespace may need other generated policies. */
   readonly protectionChanged: (namespace: string) => void;
-  /** No policy selects the pod any more. */
-  readonly podUnclaimed: (pod: Pod) => void;
+  /** The pod is gone or has ended, or no policy selects it any more. */
   readonly podGone: (pod: Pod) => void;
   /** The operator has taken the pod out of its ReplicaSet. */
   readonly podDetached: (key: string) => void;
@@ -112,7 +111,7 @@ export function watchPods(
       const policiesAfter = concerned.selecting(object);
       const policiesBefore =
         change.kind !== 'changed' ? [] : isSelectedAlike(change.before, object) ? policiesAfter : concerned.selecting(change.before);
-      if (policiesBefore.length > 0 && policiesAfter.length === 0) listener.podUnclaimed(object);
+      if (policiesBefore.length > 0 && policiesAfter.length === 0) listener.podGone(object);
       for (const key of new Set([...policiesBefore, ...policiesAfter])) listener.policyTouched(key);
     },
   });
@@ -240,16 +239,8 @@ export function watchTemplates({ reflectors, concerned, listener, rights, intern
 /** The prefix of the stored resourceVersion if the object has KEPT_LABEL. That label is on every object that the operator stores. */
 const KEPT_PREFIX = '+';
 
-export type Versions = {
-  readonly copy: WatchCache<string>;
-  /** The object's resourceVersion, or null if it does not exist. */
-  readonly versionOf: (namespace: string, name: string) => string | null;
-  /** Whether the object exists and has KEPT_LABEL. */
-  readonly isMarked: (namespace: string, name: string) => boolean;
-};
-
 /** Watches the metadata of ConfigMaps or Secrets. A cluster has many, so only one string is kept for each. */
-export function watchVersions({ reflectors, concerned, listener, rights }: Watching, kind: Source['kind']): Versions {
+export function watchVersions({ reflectors, concerned, listener, rights }: Watching, kind: Source['kind']) {
   const copy = reflectors.watch<KubeObject, string>({
     ...watchOptionsFor({ apiVersion: 'v1', plural: kinds[kind].plural }, watchedNamespaces(rights, kind)),
     ...(kind === 'Secret' && { ifRefused: 'do without' }),
@@ -262,8 +253,8 @@ export function watchVersions({ reflectors, concerned, listener, rights }: Watch
   const find = (namespace: string, name: string) => copy.get(`${namespace}/${name}`);
   return {
     copy,
-    versionOf: (namespace, name) => find(namespace, name)?.replace(KEPT_PREFIX, '') ?? null,
-    isMarked: (namespace, name) => find(namespace, name)?.startsWith(KEPT_PREFIX) === true,
+    versionOf: (namespace: string, name: string) => find(namespace, name)?.replace(KEPT_PREFIX, '') ?? null,
+    isMarked: (namespace: string, name: string) => find(namespace, name)?.startsWith(KEPT_PREFIX) === true,
   };
 }
 

@@ -8,6 +8,7 @@ import type { Names } from '../../../lib/sources/names.ts';
 import { revisionOfNewPod } from '../../plan/drivers/replace.ts';
 import type { Renewed } from '../../../lib/sources/read.ts';
 import type { SourceRef } from '../../../lib/sources/revisions.ts';
+import type { SlotAnswer, SlotQuestion } from './ask-slot.ts';
 
 /** The revisions that new pods of a policy may start with. Each reconcile replaces the offer. */
 export type Offer = {
@@ -30,13 +31,6 @@ export type Offer = {
 
 export type OfferedRevision = { readonly revision: string; readonly sources: readonly SourceRef[] };
 
-/** The revision that a pod starts with. The slot id stands for the pod until a reconcile has seen it. */
-export type Grant = OfferedRevision & {
-  readonly slot: string;
-  readonly renewed?: readonly Renewed[] | undefined;
-  readonly names?: Names | undefined;
-};
-
 /**
  * Whether a pod's StatefulSet or DaemonSet may delete it. `deciding`: its new template waits for an edit. `surplus`: the DaemonSet has a pod too
  * many, so it may delete one, but only after another reconcile has counted again.
@@ -46,19 +40,9 @@ export type Deletion = 'allowed' | 'surplus' | 'deciding' | 'refused';
 /** The leader gives each new pod a slot. So a hundred pods that are created at once cannot get the candidate beyond the wave's size. */
 export type Slots = ReturnType<typeof createSlots>;
 
-type SlotRequest = {
-  /** The slot that this pod was given before. */
-  readonly slot?: string | null;
-  /** A dry run takes no slot. */
-  readonly isTrial?: boolean;
-  /** The answer does not wait for a reconcile. */
-  readonly isHurried?: boolean | undefined;
+type SlotRequest = Partial<Omit<SlotQuestion, 'policy'>> & {
   /** The webhook has stopped waiting. Its pod starts on stable, and takes no slot. */
   readonly isGivenUp?: () => boolean;
-  /** The pod's references, such as `ConfigMap/web`. */
-  readonly refersTo?: readonly string[];
-  /** The ReplicaSet or ControllerRevision, such as `web-5d9c7b`. */
-  readonly template?: string | null;
 };
 
 /** The state of one policy. */
@@ -120,7 +104,7 @@ export function createSlots({ now, requestReconcile = () => true, newSlot = rand
       for (const onOffer of state.offered) onOffer();
     },
     /** Gives a new pod its revision. It may wait up to 3 s for a reconcile. Null if the policy is unknown or has no stable revision yet. */
-    take: async (uid: string, request: SlotRequest = {}): Promise<Grant | null> => {
+    take: async (uid: string, request: SlotRequest = {}): Promise<SlotAnswer> => {
       const {
         slot = null,
         isTrial: isDryRun = false,
