@@ -83,18 +83,14 @@ export function createReflectors(base: Pick<ReflectOptions<never, never>, 'kube'
 const NEVER_RESOLVES = new Promise<never>(() => {});
 
 /** The part of a store that several stores can offer as one. */
-export type WatchCache<T> = Pick<Store<T>, 'get' | 'list' | 'synced' | 'isSynced' | 'health'>;
+export type WatchCache<T> = Pick<Store<T>, 'get' | 'list' | 'isSynced' | 'health'>;
 
 /** Joins stores that have no object in common, such as the pods of several namespaces. */
 export function joinCaches<T>(stores: readonly WatchCache<T>[]): WatchCache<T> {
-  const synced = Promise.all(stores.map((store) => store.synced)).then(() => {});
-  // Nobody has to await `synced`, so its rejection must not count as unhandled.
-  synced.catch(() => {});
   return {
     get: (key) => stores.find((store) => store.get(key) !== undefined)?.get(key),
     // `flatMap` copies item by item, and takes many times as long as `concat`.
     list: (namespace) => ([] as T[]).concat(...stores.map((store) => store.list(namespace))),
-    synced,
     isSynced: () => stores.every((store) => store.isSynced()),
     health: () => joinHealth(stores.map((store) => store.health())),
   };
@@ -111,6 +107,5 @@ function joinHealth(healths: readonly Health[]): Health {
     reconnects: sum(({ reconnects }) => reconnects),
     stalls: sum(({ stalls }) => stalls),
     garbled: sum(({ garbled }) => garbled),
-    handlerErrors: sum(({ handlerErrors }) => handlerErrors),
   };
 }

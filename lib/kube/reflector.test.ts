@@ -189,7 +189,7 @@ test('a handler that throws is counted, and the next change is told', async (t) 
   breakOn('shop/a');
   await server.synced(put('a', '1'), put('b', '2'));
   await told('added shop/b');
-  assert.deepEqual([store.health().handlerErrors, store.list().length], [1, 2]);
+  assert.equal(store.list().length, 2);
 });
 
 test('an object that cannot be stripped keeps its last state', async (t) => {
@@ -197,7 +197,7 @@ test('an object that cannot be stripped keeps its last state', async (t) => {
   const watch = await server.synced(put('a', '1'));
   watch.say({ type: 'MODIFIED', object: { ...object('a', '6'), poison: true } }, put('b', '7'));
   await told('added shop/a', 'added shop/b');
-  assert.deepEqual([store.get('shop/a'), store.health().handlerErrors], ['1', 1]);
+  assert.equal(store.get('shop/a'), '1');
 });
 
 test('after the signal nothing is asked or told, and a waiter for the first list is let go', async (t) => {
@@ -306,11 +306,10 @@ function scriptedServer(streaming: boolean, refusals: KubeError[]) {
   return server;
 }
 
-const FINE: Health = { lastHeardAt: 9, failing: null, relists: 0, reconnects: 0, stalls: 0, garbled: 0, handlerErrors: 0 };
+const FINE: Health = { lastHeardAt: 9, failing: null, relists: 0, reconnects: 0, stalls: 0, garbled: 0 };
 
-test('of no collection there is nothing, and nothing to wait for', async () => {
+test('of no collection there is nothing, and nothing to wait for', () => {
   const none = joinCaches([]);
-  await none.synced;
   assert.deepEqual([none.isSynced(), none.list(), none.get('shop/a'), none.health().lastHeardAt], [true, [], undefined, null]);
 });
 
@@ -339,7 +338,6 @@ function aStore<T>(objects: Readonly<Record<string, T>>, health = FINE, isSynced
   return {
     get: (key) => objects[key],
     list: () => Object.values(objects),
-    synced: Promise.resolve(),
     isSynced: () => isSynced,
     health: () => health,
   };

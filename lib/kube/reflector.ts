@@ -15,7 +15,7 @@ export type ReflectOptions<R, T> = {
   readonly metadataOnly?: boolean;
   /** Returns the part of an object that is kept. `before`: what was kept of the same object. */
   readonly strip: (object: R, before?: T) => T;
-  /** Called in the order of the server. Its errors are logged and counted. */
+  /** Called in the order of the server. Its errors are logged. */
   readonly onChange: (change: Change<T>) => void;
   /** The reflector begins when this has resolved. */
   readonly after?: Promise<unknown>;
@@ -79,7 +79,6 @@ export type Health = {
   readonly reconnects: number;
   readonly stalls: number;
   readonly garbled: number;
-  readonly handlerErrors: number;
 };
 
 const TUNING: Tuning = { stallMs: 60_000, paceMs: 1_000, baseBackoffMs: 1_000, maxBackoffMs: 30_000, random: Math.random };
@@ -88,7 +87,7 @@ const TUNING: Tuning = { stallMs: 60_000, paceMs: 1_000, baseBackoffMs: 1_000, m
 export function reflect<R extends KubeObject, T>(options: ReflectOptions<R, T>): Store<T> {
   const { kube, path, query, metadataOnly, signal, log } = options;
   const tuning = { ...TUNING, ...options.tuning };
-  const counts = { lists: 0, reconnects: 0, stalls: 0, garbled: 0, handlerErrors: 0 };
+  const counts = { lists: 0, reconnects: 0, stalls: 0, garbled: 0 };
   /** The resourceVersion of the copy; null: a list is due. */
   let version: string | null = null;
   let failuresInARow = 0;
@@ -102,7 +101,6 @@ export function reflect<R extends KubeObject, T>(options: ReflectOptions<R, T>):
     try {
       options.onChange(change);
     } catch (error) {
-      counts.handlerErrors += 1;
       log.error({ path, key: change.key, err: error }, 'the handler of a change failed; the change is not delivered again');
     }
   });
@@ -206,7 +204,6 @@ export function reflect<R extends KubeObject, T>(options: ReflectOptions<R, T>):
     try {
       cache.put(object);
     } catch (error) {
-      counts.handlerErrors += 1;
       log.error({ path, key, err: error }, 'an object could not be stripped; its last state is kept');
     }
   }

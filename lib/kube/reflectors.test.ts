@@ -21,7 +21,7 @@ test('what comes last is asked for in a namespace when all else of it is known',
   assert.deepEqual(asked, ['pods in shop', 'pods in blog', 'policies in blog']);
   assert.equal(policies.isSynced(), false);
   grant('pods in shop');
-  await policies.synced;
+  await until(policies.isSynced);
   assert.deepEqual(asked.slice(-2), ['pods in shop', 'policies in shop']);
 });
 

@@ -2,13 +2,13 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createRevisions } from './revisions.ts';
 import type { SourceData } from './source-kinds.ts';
-import { aStore, at, contentOf, key } from './testing/a-store.ts';
+import { aStore, at, contentOf, key, sourceOf } from './testing/a-store.ts';
 
 test('a revision is kept as an immutable object, and comes back with its bytes', async () => {
   const store = aStore();
   const revisions = createRevisions(store, key, () => false);
   const revision = contentOf('good');
-  assert.equal(await revisions.store('shop', revision), null);
+  assert.equal(await revisions.store('shop', sourceOf('good')), null);
   const back = await revisions.load('shop', revision.sources);
   assert.ok(typeof back !== 'string');
   assert.equal(back.content, revision.content);
@@ -21,7 +21,7 @@ test('an object with other bytes than its name says is refused, and said', async
   const { sources } = contentOf('good');
   const name = `web-${sources[0]?.digest}`;
   store.objects.set(at(name), { metadata: { name, labels: MARK }, data: { 'app.conf': 'evil' } });
-  assert.match(String(await revisions.store('shop', contentOf('good'))), /has other content than its name says/);
+  assert.match(String(await revisions.store('shop', sourceOf('good'))), /has other content than its name says/);
   assert.match(JSON.stringify(await revisions.load('shop', sources)), /has other content than its name says/);
   assert.match(JSON.stringify(await revisions.load('shop', [{ kind: 'ConfigMap', name: 'web', digest: '0'.repeat(16) }])), /is gone/);
 });
@@ -33,7 +33,7 @@ test('an object of somebody else is no revision, whatever is in it: they could c
   const name = `web-${sources[0]?.digest}`;
   store.objects.set(at(name), { metadata: { name }, data: { 'app.conf': 'good' } });
   const message = `ConfigMap ${name} is not ours, and has the name of a revision`;
-  assert.equal(await revisions.store('shop', contentOf('good')), `${message}: delete it, and it is made anew`);
+  assert.equal(await revisions.store('shop', sourceOf('good')), `${message}: delete it, and it is made anew`);
   assert.equal(await revisions.load('shop', sources), message);
 });
 
@@ -41,7 +41,7 @@ test('who replaces what is kept by other content, and says that another key name
   const store = aStore();
   const revisions = createRevisions(store, key, () => false);
   const { sources } = contentOf('good');
-  await revisions.store('shop', contentOf('good'));
+  await revisions.store('shop', sourceOf('good'));
   const [[path, kept] = ['', {}]] = store.objects;
   const { metadata } = kept as { metadata: object };
   const annotations = { 'fleetreload.dev/digest-key': 'deadbeef' };
@@ -51,7 +51,7 @@ test('who replaces what is kept by other content, and says that another key name
     /was named with another digest key, and so its content cannot be checked"$/,
   );
   assert.match(
-    String(await createRevisions(store, key, () => false).store('shop', contentOf('good'))),
+    String(await createRevisions(store, key, () => false).store('shop', sourceOf('good'))),
     /cannot be checked: delete it, and it is made anew$/,
   );
 });
@@ -62,7 +62,7 @@ test('what twenty policies have is read once, and is one in memory', async () =>
   const counted = { ...store, get: <T>(path: string) => (reads++, store.get<T>(path)) };
   const revisions = createRevisions(counted, key, () => false);
   const revision = contentOf('good');
-  await revisions.store('shop', revision);
+  await revisions.store('shop', sourceOf('good'));
   const loaded = await Promise.all(Array.from({ length: 20 }, () => revisions.load('shop', revision.sources)));
   loaded.push(await revisions.load('shop', revision.sources));
   assert.deepEqual([new Set(loaded).size, reads], [1, 1]);
@@ -71,7 +71,7 @@ test('what twenty policies have is read once, and is one in memory', async () =>
 test('ours is only what is immutable, and named by our own key after its bytes: whoever may edit an object can put our label on it', async () => {
   const store = aStore();
   const { isKept, store: keep } = createRevisions(store, key, () => false);
-  await keep('shop', contentOf('good'));
+  await keep('shop', sourceOf('good'));
   const [kept] = store.objects.values() as Iterable<SourceData>;
   assert.ok(kept);
   assert.equal(isKept('ConfigMap', kept), true);

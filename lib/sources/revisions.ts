@@ -80,14 +80,8 @@ export function createRevisions(
   const ownDigests = createExpiring<string>(10_000, now);
 
   return {
-    /** Stores the copies, and recreates deleted ones. Returns null, or a message if a copy is refused or exists with other content. */
-    store: async (namespace: string, { sources }: Pick<RevisionContent, 'sources'>): Promise<string | null> => {
-      for (const source of sources) {
-        const message = await storeSource(namespace, source);
-        if (message !== null) return message;
-      }
-      return null;
-    },
+    /** Stores the copy of one source, or recreates it. Returns null, or a message if the copy is refused or exists with other content. */
+    store: storeSource,
     /** Loads the copies and checks their digests. Returns a message if a copy is gone or has other content. */
     load: (namespace: string, refs: readonly SourceRef[]): Promise<RevisionContent | string> =>
       loadShared(`${namespace} ${JSON.stringify(refs.map(({ kind, name, digest }) => [kind, name, digest]))}`, async () => {

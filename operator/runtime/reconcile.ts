@@ -129,7 +129,7 @@ async function planAndStoreRevisions({ policy, contents, situation, reading }: O
   const caRefusal =
     needsCa && !situation.isObserving && lead.isLeading() ? await publishCa(policy.metadata.namespace, labelsOf(reading)) : null;
   for (const source of contents.flatMap(({ name, sources }) => (inUse.includes(name) ? sources : []))) {
-    const message = caRefusal ?? (await revisions.store(policy.metadata.namespace, { sources: [source] }));
+    const message = caRefusal ?? (await revisions.store(policy.metadata.namespace, source));
     if (message !== null) unstored.set(source, message);
   }
   const [[source, refusal] = []] = unstored;

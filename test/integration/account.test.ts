@@ -15,7 +15,7 @@ import { BOUND_LABEL, SET_ANNOTATIONS } from '../../lib/kube/replica-sets.ts';
 import { digestKeyOf } from '../../lib/sources/content.ts';
 import { createRevisions } from '../../lib/sources/revisions.ts';
 import { createStables } from '../../lib/sources/stable.ts';
-import { contentOf, key } from '../../lib/sources/testing/a-store.ts';
+import { contentOf, key, sourceOf } from '../../lib/sources/testing/a-store.ts';
 import { RESTRICTED } from '../attack/pods.ts';
 import { applyDefinitions } from '../support/definitions.ts';
 import { makeAnew } from '../support/fleet.ts';
@@ -65,7 +65,7 @@ test('the operator keeps revisions and what pods start on, and deletes them', as
     const revisions = createRevisions(operator, key, () => false);
     const stables = createStables(operator, key, () => null);
     const [first, next] = [contentOf('one', kind), contentOf('two', kind)];
-    assert.equal(await revisions.store(SHOP, first), null);
+    assert.equal(await revisions.store(SHOP, sourceOf('one', kind)), null);
     assert.equal(await stables.writeStable(owner, first), null);
     assert.equal(await stables.writeStable(owner, next), null);
     const plural = kind === 'Secret' ? 'secrets' : 'configmaps';

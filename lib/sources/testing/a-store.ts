@@ -1,11 +1,10 @@
 import { KubeError } from '../../kube/errors.ts';
-import { digestOf, type RevisionContent, revisionOf, type SourceKind } from '../content.ts';
+import { digestOf, type RevisionContent, revisionOf, type SourceContent, type SourceKind } from '../content.ts';
 
 export const key = Buffer.alloc(32, 7);
 
 export function contentOf(text: string, kind: SourceKind = 'ConfigMap'): RevisionContent {
-  const files = [{ key: 'app.conf', bytes: Buffer.from(text) }];
-  return revisionOf([{ kind, name: 'web', digest: digestOf(files, key), files }]);
+  return revisionOf([sourceOf(text, kind)]);
 }
 
 /** A collection of objects by their path; what the API server keeps of them is what it was given, with a resourceVersion. */
@@ -39,3 +38,9 @@ export function aStore() {
 
 /** Where it keeps an object. */
 export const at = (name: string, plural = 'configmaps') => `/api/v1/namespaces/shop/${plural}/${name}`;
+
+/** The only source of `contentOf`. */
+export function sourceOf(text: string, kind: SourceKind = 'ConfigMap'): SourceContent {
+  const files = [{ key: 'app.conf', bytes: Buffer.from(text) }];
+  return { kind, name: 'web', digest: digestOf(files, key), files };
+}

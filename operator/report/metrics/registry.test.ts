@@ -103,7 +103,7 @@ test('pods that had seen a higher epoch are counted by how they said so', async 
 
 test('each watch says when it heard of the API server last, and whether it fails', async () => {
   const metrics = createMetrics();
-  const health = { lastHeardAt: 1_700_000_000_000, failing: null, relists: 2, reconnects: 9, stalls: 0, garbled: 0, handlerErrors: 0 };
+  const health = { lastHeardAt: 1_700_000_000_000, failing: null, relists: 2, reconnects: 9, stalls: 0, garbled: 0 };
   metrics.watches({
     pods: { health: () => health },
     secrets: { health: () => ({ ...health, lastHeardAt: null, failing: 'the connection was reset' }) },

@@ -6,7 +6,7 @@
 
 import { z } from 'zod';
 import { SOURCES_MAX } from '../../../crds/source.ts';
-import type { Grant } from './slots.ts';
+import type { PinOptions } from '../../../lib/inject/pin.ts';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Agent, request } from 'undici';
 
@@ -30,8 +30,12 @@ export const SlotQuestion = z.strictObject({
   isHurried: z.boolean().optional(),
 });
 
-/** The revision that the pod starts with. Null if the policy has no stable revision yet. */
-export type SlotAnswer = Grant | null;
+/**
+ * The revision that the pod starts with. The slot id stands for the pod until a reconcile has seen it.
+ * Null if the policy has no stable revision yet.
+ */
+export type SlotAnswer = Omit<PinOptions, 'sidecar'> | null;
+
 export const SlotAnswer = z
   .object({
     slot: z.uuid(),
