@@ -41,22 +41,24 @@ export async function keepAuthority(
   }
 }
 
-/** The CA after the step that is due; null where no step is due. */
-async function rotate(state: CaState, publishedSince: number, now: number, lifeMs: number | undefined): Promise<CaState | null> {
+/**
+ * The CA after the step that is due; null where no step is due. The steps: make the next CA, sign with it, forget expired CAs.
+ * All CAs are in one Secret, so that each step is one write: a crash cannot leave half of a step.
+ */
+export async function rotate(state: CaState, publishedSince: number, now: number, lifeMs?: number): Promise<CaState | null> {
   const { authority, next, others } = state;
-  switch (nextStep(rotationOf(state), publishedSince, now)) {
-    case 'nothing':
-      return null;
-    case 'make the next':
-      return { ...state, next: { ...(await makeAuthority(now, lifeMs)), since: now } };
-    case 'sign with the next':
-      if (next === null) return null;
-      // Somebody damaged the next CA: another one is made.
-      if (faultOf(next, now) !== null) return { ...state, next: null };
-      return { ...state, authority: { cert: next.cert, key: next.key }, next: null, others: unexpired([authority.cert, ...others], now) };
-    case 'forget the expired':
-      return { ...state, others: unexpired(others, now) };
+  const life = lifeOf(authority.cert);
+  if (next === null && now >= nextCaDueAt(life)) return { ...state, next: { ...(await makeAuthority(now, lifeMs)), since: now } };
+
+  // An expired CA is of no use to pods, whatever they have been told.
+  if (next !== null && (isOver(life, now) || now - Math.max(next.since, publishedSince) >= OVERLAP_MS)) {
+    // Somebody damaged the next CA: another one is made.
+    if (faultOf(next, now) !== null) return { ...state, next: null };
+    return { ...state, authority: { cert: next.cert, key: next.key }, next: null, others: unexpired([authority.cert, ...others], now) };
   }
+
+  const stillValid = unexpired(others, now);
+  return stillValid.length < others.length ? { ...state, others: stillValid } : null;
 }
 
 function trustedOf(state: CaState, namespace: string, now: number): Trusted {
@@ -90,43 +92,24 @@ export async function publishCa(kube: CaClient, namespace: string, bundle: strin
 type ConfigMap = Pick<CaSecret, 'metadata' | 'data'>;
 
 /** A certificate's validity, in ms since 1970. */
-export type Life = { readonly from: number; readonly until: number };
-
-/** The change from one CA to the next. All of it is in one Secret, so that each step is one write: a crash cannot leave half of a step. */
-export type Rotation = {
-  readonly signing: Life;
-  /** Pods are told to trust the next CA already. `since`: when it was written to the Secret. */
-  readonly next: (Life & { readonly since: number }) | null;
-  /** CAs that are trusted and do not sign: older ones, and those of others. */
-  readonly others: readonly Life[];
-};
-
-export type RotationStep = 'nothing' | 'make the next' | 'sign with the next' | 'forget the expired';
+type Life = { readonly from: number; readonly until: number };
 
 /** Pods know the next CA for so long before it signs. The kubelet needs up to two minutes to bring them the ConfigMap. */
 export const OVERLAP_MS = 10 * 60_000;
-
-/** Returns the step that is due now. `publishedSince`: since when this leader has published the current bundle, or null. */
-export function nextStep({ signing, next, others }: Rotation, publishedSince: number | null, now: number): RotationStep {
-  // An expired CA is of no use to pods, whatever they have been told.
-  if (next !== null && isOver(signing, now)) return 'sign with the next';
-  if (next !== null && publishedSince !== null && now - Math.max(next.since, publishedSince) >= OVERLAP_MS) return 'sign with the next';
-  if (next === null && now >= nextCaDueAt(signing)) return 'make the next';
-  return others.some((life) => isOver(life, now)) ? 'forget the expired' : 'nothing';
-}
 
 /** The next CA is made when a third of the present one's life is left: three years of ten, twenty minutes of an hour. */
 function nextCaDueAt({ from, until }: Life): number {
   return from + ((until - from) * 2) / 3;
 }
 
-export function isOver({ until }: Life, now: number): boolean {
+function isOver({ until }: Life, now: number): boolean {
   return until <= now;
 }
 
 /** The content of the Secret `fleet-reload-ca`. */
 export type CaState = {
   readonly authority: Authority;
+  /** Pods are told to trust the next CA already. `since`: when it was written to the Secret. */
   readonly next: (Authority & { readonly since: number }) | null;
   /** CAs that are trusted too: older ones, and those that somebody put there. */
   readonly others: readonly string[];
@@ -184,10 +167,6 @@ function bundleOf({ authority, next, others }: CaState, now: number): string {
 
 function unexpired(certificates: readonly string[], now: number): readonly string[] {
   return certificates.filter((pem) => !isOver(lifeOf(pem), now));
-}
-
-function rotationOf({ authority, next, others }: CaState): Rotation {
-  return { signing: lifeOf(authority.cert), next: next && { ...lifeOf(next.cert), since: next.since }, others: others.map(lifeOf) };
 }
 
 /** A text that is no certificate counts as expired. */
