@@ -49,6 +49,7 @@ test('of many pods at once the first costs a list, and all others together anoth
     async () => [],
   );
   const before = policiesFor('shop', itsJob);
+  await new Promise(setImmediate);
   const others = [policiesFor('shop', its), policiesFor('shop', its), policiesFor('shop', its)];
   assert.equal(listed(), 1);
   first.resolve([]);

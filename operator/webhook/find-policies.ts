@@ -100,24 +100,15 @@ function namePrefixOf({ metadata: { name, generateName, labels } = {} }: PodMani
  * A thousand pods cost two or three calls.
  */
 function oneAtATime<T>(read: (key: string) => Promise<T>): (key: string) => Promise<T> {
-  const runningReads = new Map<string, Promise<unknown>>();
-  const queuedReads = new Map<string, Promise<T>>();
-  const startRead = (key: string): Promise<T> => {
-    const result = read(key);
-    const settled = Promise.allSettled([result]);
-    runningReads.set(key, settled);
-    void settled.then(() => runningReads.get(key) === settled && runningReads.delete(key));
-    return result;
-  };
+  const limiter = createLimiter({ perNamespace: 1, total: Infinity });
+  const waitingReads = new Map<string, Promise<T>>();
   return (key) => {
-    const current = runningReads.get(key);
-    if (current === undefined) return startRead(key);
-    const startQueued = () => {
-      queuedReads.delete(key);
-      return startRead(key);
+    const start = () => {
+      waitingReads.delete(key);
+      return read(key);
     };
-    const shared = queuedReads.get(key) ?? current.then(startQueued);
-    queuedReads.set(key, shared);
+    const shared = waitingReads.get(key) ?? limiter.run(key, start);
+    waitingReads.set(key, shared);
     return shared;
   };
 }
