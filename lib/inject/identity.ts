@@ -12,8 +12,11 @@ export const RUN_AS_USER = 'fleetreload.dev/run-as-user';
 
 const MAX_ID = 2 ** 31 - 1;
 
-/** The user that the sidecar runs as. Without `runAsUser` it is the user of the sidecar's image, which is not root. */
-export type Identity = { readonly kind: 'known'; readonly user: User } | { readonly kind: 'refused'; readonly message: string };
+/**
+ * The user that the sidecar runs as, or a message that says why there is none.
+ * Without `runAsUser` it is the user of the sidecar's image, which is not root.
+ */
+export type Identity = User | string;
 
 /** The user of that container in another pod of the same owner, such as `101:101`. */
 export type ReportedUser = (container: string) => string | undefined;
@@ -27,9 +30,7 @@ export function identityOf(pod: PodManifest, handle: ReloadPolicy['spec']['handl
   const target = signalTarget(handle);
   const targets = target?.container === undefined ? apps : apps.filter(({ name }) => name === target.container);
   if (targets.length === 0)
-    return refused(
-      `the policy signals container ${target?.container}, and the pod has none of that name: let handle.${target?.handle}.container be one of ${apps.map(({ name }) => name).join(', ')}`,
-    );
+    return `the policy signals container ${target?.container}, and the pod has none of that name: let handle.${target?.handle}.container be one of ${apps.map(({ name }) => name).join(', ')}`;
   const users = targets.map((each) => userOf(pod, each));
   const annotation = pod.metadata?.annotations?.[RUN_AS_USER];
   // The annotation counts first, then the pod's spec. If the app is signalled, the user that running pods report counts last.
@@ -37,8 +38,8 @@ export function identityOf(pod: PodManifest, handle: ReloadPolicy['spec']['handl
   // Without a signal the sidecar can run as another user.
   const identity = declared ?? (target ? reportedIdentity(targets, users, reportedUser) : null);
   if (identity === null) return target ? refuseSignal(targets, users, target.handle) : inheritedIdentity(pod);
-  if (identity.kind === 'known' && !identity.user.runAsNonRoot && users.some(({ runAsNonRoot }) => runAsNonRoot))
-    return refused('the pod says runAsNonRoot: true, and the sidecar would have to run as root: take the one or the other out');
+  if (typeof identity !== 'string' && !identity.runAsNonRoot && users.some(({ runAsNonRoot }) => runAsNonRoot))
+    return 'the pod says runAsNonRoot: true, and the sidecar would have to run as root: take the one or the other out';
   return identity;
 }
 
@@ -66,40 +67,30 @@ export function appsOf({ spec }: PodManifest): readonly Container[] {
 function refuseSignal(targets: readonly Container[], users: readonly User[], handle: string): Identity {
   const differingIndex = users.findIndex(({ runAsUser }) => runAsUser !== users[0]?.runAsUser);
   if (differingIndex > 0)
-    return refused(
-      `containers ${targets[0]?.name} and ${targets[differingIndex]?.name} run as different users, and a signal reaches its own user's processes only: say which one it is for in handle.${handle}.container`,
-    );
-  return refused(
-    `container ${targets[0]?.name} has no runAsUser, and the sidecar must run as the same user to send it a signal: set securityContext.runAsUser, or the annotation ${RUN_AS_USER}`,
-  );
+    return `containers ${targets[0]?.name} and ${targets[differingIndex]?.name} run as different users, and a signal reaches its own user's processes only: say which one it is for in handle.${handle}.container`;
+  return `container ${targets[0]?.name} has no runAsUser, and the sidecar must run as the same user to send it a signal: set securityContext.runAsUser, or the annotation ${RUN_AS_USER}`;
 }
 
 function parseUser(annotation: string): Identity {
   const [, uid, gid] = /^(\d{1,10})(?::(\d{1,10}))?$/.exec(annotation) ?? [];
   if (uid === undefined || Math.max(Number(uid), Number(gid ?? 0)) > MAX_ID)
-    return refused(
-      `the annotation ${RUN_AS_USER} is ${JSON.stringify(annotation.slice(0, 40))}: write a user such as "101", or "101:101" with its group`,
-    );
+    return `the annotation ${RUN_AS_USER} is ${JSON.stringify(annotation.slice(0, 40))}: write a user such as "101", or "101:101" with its group`;
   return knownIdentity(Number(uid), gid === undefined ? undefined : Number(gid));
 }
 
 /** Any user but root: the pod's, or the one of the sidecar's image. */
 function inheritedIdentity({ spec }: PodManifest): Identity {
-  return { kind: 'known', user: { runAsNonRoot: spec.securityContext?.runAsUser !== 0 } };
+  return { runAsNonRoot: spec.securityContext?.runAsUser !== 0 };
 }
 
 function knownIdentity(runAsUser: number, runAsGroup: number | undefined): Identity {
-  return { kind: 'known', user: { runAsUser, ...(typeof runAsGroup === 'number' && { runAsGroup }), runAsNonRoot: runAsUser !== 0 } };
+  return { runAsUser, ...(typeof runAsGroup === 'number' && { runAsGroup }), runAsNonRoot: runAsUser !== 0 };
 }
 
 /** A container's own securityContext overrides the pod's. */
 function userOf({ spec }: PodManifest, { securityContext }: Container): User {
   const { runAsUser, runAsGroup, runAsNonRoot } = { ...spec.securityContext, ...securityContext };
   return { runAsUser, runAsGroup, runAsNonRoot };
-}
-
-function refused(message: string): Identity {
-  return { kind: 'refused', message };
 }
 
 type ContainerUsers = NonNullable<Memory['users']>;

@@ -124,12 +124,12 @@ function injectFor({ policy, contested, startsOn, isAlone, options }: Claim, pod
   };
   const message = checkEligibility({ ...own, pod: uncontestedPod, handle, found, operator: options.operator });
   if (message !== null) return refused(message);
-  const identity = identityOf(uncontestedPod, handle, (each) => userSeen(policy, pod, each));
-  if (identity.kind === 'refused') return refused(identity.message);
+  const user = identityOf(uncontestedPod, handle, (each) => userSeen(policy, pod, each));
+  if (typeof user === 'string') return refused(user);
   const sharingRefusal = checkProcessSharing(uncontestedPod, handle);
   if (sharingRefusal !== null) return refused(sharingRefusal);
   const signals = signalTarget(handle) !== null;
-  const injected = withSidecar({ pod: uncontestedPod, own, found, user: identity.user, signals, options });
+  const injected = withSidecar({ pod: uncontestedPod, own, found, user, signals, options });
   return { kind: 'injected', policy: name, pod: restore(injected) };
 }
 
