@@ -148,3 +148,10 @@ test('while pods return from a failed edit, the policy is Degraded only if the s
   assert.deepEqual([say('r3'), say('r2', 'RollbackFailed')], Array(2).fill('Degraded Ready=False GateFailed'));
   assert.deepEqual([say('r2'), say('r4'), say('r2', 'RolledBack')], Array(3).fill('Progressing Ready=False GoingBack'));
 });
+
+test('a template that failed with the content of stable keeps the policy Degraded', () => {
+  const failure = { reason: 'GateFailed', revision: 'r2' } as const;
+  const quarantined = [{ ...failure, message: '500', at: NOW, rollout: 1, specs: '' }];
+  const progress = { phase: 'Degraded', outcome: 'RolledBack', reasons: [{ ...failure, text: '500' }], quarantined } as const;
+  assert.match(judge(['pinned'], { progress }).summary, /^Degraded Ready=False GateFailed/);
+});

@@ -139,8 +139,9 @@ function afterRevert({ source }: Situation, progress: Progress): Progress {
   const { candidate, outcome, stable, reasons, rollout, quarantined } = progress;
   if (candidate !== null || outcome === 'RollbackFailed' || stable === null || source.kind !== 'present') return progress;
   const [first] = reasons;
-  const isReported = quarantined.some((it) => it.rollout === rollout && first?.reason === it.reason && first.revision === it.revision);
-  const hasMovedOn = isReported && !isQuarantined(progress, source.revision);
+  const failure = quarantined.find((it) => it.rollout === rollout && first?.reason === it.reason && first.revision === it.revision);
+  // A template can fail with the content of stable, which is never in quarantine.
+  const hasMovedOn = failure !== undefined && source.revision !== failure.revision && !isQuarantined(progress, source.revision);
   return hasMovedOn ? { ...progress, phase: 'Progressing', reasons: [{ reason: 'GoingBack', revision: stable }, ...reasons] } : progress;
 }
 
