@@ -456,7 +456,7 @@ spec:
                 templates:
                   description: "The templates that the revision came with: their pods start with it. Absent for an edit that came alone."
                   type: array
-                  maxItems: 20
+                  maxItems: 50
                   items:
                     type: object
                     required:

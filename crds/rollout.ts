@@ -115,7 +115,7 @@ const WaveRecord = z.object({
 export const WaveRecords = z.array(WaveRecord).max(WAVES_MAX);
 
 /** The maximum number of pod templates in a status, for all workloads of the policy together. */
-export const TEMPLATES_MAX = 20;
+export const TEMPLATES_MAX = 50;
 
 /** Identifies one pod template of a workload. */
 export const templateFields = {

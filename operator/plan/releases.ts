@@ -22,7 +22,7 @@ const SECOND_MS: Millis = 1_000;
 const CONTROLLER_TIMEOUT_MS: Millis = 30_000;
 const DAY_MS: Millis = 24 * 3_600_000;
 const MAX_EARLIER = 10;
-/** Further workloads wait until the rollout has ended. */
+/** Further workloads wait until the rollout has ended. A Reload has room for as many templates. */
 export const MAX_RELEASES = 50;
 
 /** With these faults we cannot know what the pods should get, so no workload waits for us. */
