@@ -20,7 +20,7 @@ type Lineage = { readonly objects: readonly [string, ...string[]]; readonly sinc
 
 /**
  * Follows each source to the object that the newest pod template uses. `templates`: those of the policy's workloads.
- * 1. Each source begins with the objects that it olderPlaces before.
+ * 1. Each source begins with the objects that it had before.
  * 2. Each object of a newest template is traced through the older templates (its lineage), which tells its source.
  * 3. That source then has the object in use first, and the older objects after it.
  */
@@ -29,7 +29,7 @@ export function followNames(policy: PolicyWithNames, templates: readonly Templat
   const before = namesItsSources ? {} : (policy.status?.memory?.names ?? {});
   const sources = sourcesOfPolicy(policy);
   const known = new Set(sources.map(({ kind, name }) => `${kind}/${name}`));
-  // Pods read a renewed source by its own name. A policy that names its sources means these names, whatever else a volume olderPlaces before.
+  // Pods read a renewed source by its own name. A policy that names its sources means these names, whatever else a volume had before.
   const renewed = new Set(policy.status?.memory?.progress?.renewed?.map(({ source }) => source));
   const lineages = [...Map.groupBy(templates, ({ owner }) => owner).values()].flatMap((own) => findLineages(own, !namesItsSources));
   const sourceOf = ({ objects }: Lineage) =>

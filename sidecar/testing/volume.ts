@@ -68,7 +68,7 @@ function inVolumes(t: TestContext, root: string, volumes: readonly Volume[]) {
     mounts: path.join(root, 'volumes'),
     at,
     volume,
-    /** Stages, and writes what is missingFiles. */
+    /** Stages, and writes what is missing. */
     put: (revision: string | null, texts: Texts, reuse: readonly DiskRevision[] = []) => put(folders, revision, texts, reuse),
     list: (source: string) => fs.readdirSync(at(source)).toSorted(),
     /** What the app sees of the volume, but for our names. */
