@@ -136,15 +136,17 @@ suite('trouble in a release', { concurrency: 2 }, () => {
     await fleet.until('all is well', ({ phase }) => phase === 'Healthy');
   });
 
-  release('the old pods crash: the last good template serves again, and the hotfix goes in waves', { policy: APPROVAL }, async (fleet) => {
+  release('the old pods crash: the hotfix waits for no wave', { policy: APPROVAL }, async (fleet) => {
     await fleet.upgrade({ version: 'bad' }, { wait: false });
     await until('a pod of the bad version is there', () => fleet.pods().length === 3, 60_000);
     await fleet.scale(0);
     await fleet.comesTo();
     await fleet.scale(2);
     await fleet.comesTo(...all(2, 'not Ready'));
+    await fleet.until('the pods fail', ({ pods }) => pods?.failing === 2);
     await fleet.upgrade({ version: 'v3', config: '3' }, { wait: false });
-    await fleet.comesTo('v1 1', 'v1 1', 'v3 3');
+    await fleet.comesTo(...all(2, 'v3 3'));
+    await fleet.awaitsApproval();
     await approveAndEnd(fleet, ...all(2, 'v3 3'));
   });
 

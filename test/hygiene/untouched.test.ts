@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { GENERATED_LABEL } from '../../lib/kube/pod-marks.ts';
 import { appConfig, appFleet } from '../support/app-fleet.ts';
 import { kubectl } from '../support/kubectl.ts';
 import { type Managed, managedBefore, managedIn, type Manager } from '../support/managers.ts';
@@ -43,11 +44,16 @@ story('what one of ours writes to a source, or to a Namespace, is found', async 
 
 /** The operator, and `kubectl reload`. */
 const OUR_MANAGERS = /^(fleet|kubectl)-reload/;
-/** What the operator makes: records, what it says, and the Jobs of gates. */
+/** What the operator makes: records, what it says, and the Jobs of gates. Its copies and generated policies have a label. */
 const OUR_KINDS = ['Reload', 'Event', 'Lease', 'Job'];
 
 function isOurs({ kind, metadata: { name, labels = {} } }: Managed): boolean {
-  return OUR_KINDS.includes(kind) || 'fleetreload.dev/kept' in labels || (kind === 'ConfigMap' && name === 'fleetreload-ca');
+  return (
+    OUR_KINDS.includes(kind) ||
+    'fleetreload.dev/kept' in labels ||
+    GENERATED_LABEL in labels ||
+    (kind === 'ConfigMap' && name === 'fleetreload-ca')
+  );
 }
 
 function touched(all: readonly Managed[]): readonly string[] {
@@ -74,7 +80,7 @@ const FREEZE = ['f:metadata f:annotations f:fleetreload.dev/freeze', 'f:metadata
 /** What docs/operations/security.md lets the operator change in a pod that it replaces. */
 const RELEASE = [
   /^f:metadata f:labels f:pod-template-hash$/,
-  /^f:metadata f:annotations f:cluster-autoscaler\.kubernetes\.io\/safe-to-evict$/,
+  /^f:metadata f:annotations (\.|f:cluster-autoscaler\.kubernetes\.io\/safe-to-evict)$/,
   /^f:metadata f:ownerReferences /,
   /^f:spec f:activeDeadlineSeconds$/,
 ];
