@@ -86,7 +86,7 @@ export type Limits = Rate & {
 
 /**
  * The limits of the sidecars' port. Behind a NAT all pods of a node share an address, so the limits for one address fit a node's pods.
- * `waiting` is the number that can be admitted in 30 s. After that time a sidecar gives up its dial.
+ * `maxWaiting` is the number that can be admitted in 30 s. After that time a sidecar gives up its dial.
  */
 export const LISTENER_LIMITS: Limits = {
   perSecond: 400,

@@ -12,46 +12,44 @@ export const RUN_AS_USER = 'fleetreload.dev/run-as-user';
 
 const MAX_ID = 2 ** 31 - 1;
 
-/**
- * The user that the sidecar runs as, or a message that says why there is none.
- * Without `runAsUser` it is the user of the sidecar's image, which is not root.
- */
+/** The sidecar's user, or a message that says why the pod gets no sidecar. Without `runAsUser`, the sidecar's image sets the user. */
 export type Identity = User | string;
 
 /** The user of that container in another pod of the same owner, such as `101:101`. */
 export type ReportedUser = (container: string) => string | undefined;
 
 /**
- * The sidecar runs as the app's user, where the pod says which one that is: so its signals reach the app, and the app can read files that only their owner may
- * read. Else it runs as root, where the pod allows root.
+ * The sidecar should run as the app's user. Then its signals reach the app, and the app can read files that only their owner may read.
+ * The first rule that gives a user wins. The helpers below return null if their rule gives none.
+ * 1. The annotation RUN_AS_USER.
+ * 2. The pod's spec: the `runAsUser` that all target containers share, or else root if one of them may run as root.
+ * 3. With a signal: the user that earlier pods reported, or else a refusal. Without a signal, any user will do.
  */
 export function identityOf(pod: PodManifest, handle: ReloadPolicy['spec']['handle'], reportedUser?: ReportedUser): Identity {
   const apps = appsOf(pod);
-  const target = signalTarget(handle);
-  const targets = target?.container === undefined ? apps : apps.filter(({ name }) => name === target.container);
+  const signal = signalTarget(handle);
+  const targets = signal?.container === undefined ? apps : apps.filter(({ name }) => name === signal.container);
   if (targets.length === 0)
-    return `the policy signals container ${target?.container}, and the pod has none of that name: let handle.${target?.handle}.container be one of ${apps.map(({ name }) => name).join(', ')}`;
+    return `the policy signals container ${signal?.container}, and the pod has none of that name: let handle.${signal?.handle}.container be one of ${apps.map(({ name }) => name).join(', ')}`;
   const users = targets.map((each) => userOf(pod, each));
   const annotation = pod.metadata?.annotations?.[RUN_AS_USER];
-  // The annotation counts first, then the pod's spec. If the app is signalled, the user that running pods report counts last.
-  const declared = annotation === undefined ? identityAmong(users) : parseUser(annotation);
-  // Without a signal the sidecar can run as another user.
-  const identity = declared ?? (target ? reportedIdentity(targets, users, reportedUser) : null);
-  if (identity === null) return target ? refuseSignal(targets, users, target.handle) : inheritedIdentity(pod);
+  const declared = annotation === undefined ? identityFromSpec(users) : parseUser(annotation);
+  const identity = declared ?? (signal ? reportedIdentity(targets, users, reportedUser) : null);
+  if (identity === null) return signal ? refuseSignal(targets, users, signal.handle) : inheritedIdentity(pod);
   if (typeof identity !== 'string' && !identity.runAsNonRoot && users.some(({ runAsNonRoot }) => runAsNonRoot))
     return 'the pod says runAsNonRoot: true, and the sidecar would have to run as root: take the one or the other out';
   return identity;
 }
 
-/** The user that running pods report, where only the images say it. Null where there are several users, or one is not known. */
+/** The user that earlier pods reported for all targets. Null if a target has a `runAsUser` or no report, or if the reports differ. */
 function reportedIdentity(targets: readonly Container[], users: readonly User[], reportedUser?: ReportedUser): Identity | null {
-  const all = new Set(users.map(({ runAsUser }, i) => (runAsUser === undefined ? reportedUser?.(targets[i]?.name ?? '') : undefined)));
-  const [first] = all;
-  return all.size === 1 && first !== undefined ? parseUser(first) : null;
+  const seen = new Set(users.map(({ runAsUser }, i) => (runAsUser === undefined ? reportedUser?.(targets[i]?.name ?? '') : undefined)));
+  const [first] = seen;
+  return seen.size === 1 && first !== undefined ? parseUser(first) : null;
 }
 
-/** The one user of these containers, or root where one may be root. Null where there are several users, or only the image knows. */
-function identityAmong(users: readonly User[]): Identity | null {
+/** The `runAsUser` that all containers share, or else root if one of them may be root. Without `runAsUser` and `runAsNonRoot`, it may. */
+function identityFromSpec(users: readonly User[]): Identity | null {
   const [first] = users;
   if (typeof first?.runAsUser === 'number' && users.every(({ runAsUser }) => runAsUser === first.runAsUser))
     return knownIdentity(first.runAsUser, first.runAsGroup);
@@ -78,7 +76,7 @@ function parseUser(annotation: string): Identity {
   return knownIdentity(Number(uid), gid === undefined ? undefined : Number(gid));
 }
 
-/** Any user but root: the pod's, or the one of the sidecar's image. */
+/** Sets no user, so the sidecar inherits the pod's `runAsUser`, or else the user of its own image. */
 function inheritedIdentity({ spec }: PodManifest): Identity {
   return { runAsNonRoot: spec.securityContext?.runAsUser !== 0 };
 }
@@ -118,10 +116,9 @@ const SHARE_PROCESSES_ANNOTATION = 'fleetreload.dev/share-processes';
 
 /**
  * Returns why the pod's containers may not share their processes, which a signal needs. Returns null if they may.
- * Containers of one user could read each other's environment and Secrets. So a pod with several containers must agree, by annotation or
- * spec.
- * It need not agree if no container has a Secret, or if all users differ. One container may leave its user to its image, as an app beside a
- * service mesh does.
+ * Containers of one user could read each other's environment and Secrets. So the pod must agree, by annotation or spec.
+ * The pod need not agree if no container has a Secret, or if all users differ.
+ * An unset `runAsUser` counts as one more user, so an app without one may run beside a service mesh.
  */
 export function checkProcessSharing(pod: PodManifest, { signal }: ReloadPolicy['spec']['handle']): string | null {
   const { spec, metadata } = pod;

@@ -1,4 +1,7 @@
-/** Finds out which sources (ConfigMaps and Secrets) a policy has, and whether they are "held": a problem keeps their content from rolling out. */
+/**
+ * The steps of observe.ts that concern a policy's sources (ConfigMaps and Secrets). `withSources` lists them before they are read.
+ * Most other exports judge the `Reading`, which is their content. Sources are "held" if a problem keeps that content from rolling out.
+ */
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { entriesOf, type Source as SourceSpec, SOURCES_MAX, sourcesOf, sourcesOfPolicy } from '../../crds/source.ts';
@@ -27,10 +30,7 @@ export function heldBy(reason: SourceFault, message: string | null): Held | null
 /** `found`: the objects that the pods refer to, or null if the policy names its sources. `tooManyMessage`: a message if there are too many, or null. */
 type WithSources = { readonly policy: ReloadPolicy; readonly found: ReadonlySet<string> | null; readonly tooManyMessage: string | null };
 
-/**
- * Completes the sources of a policy that replaces pods. Without named sources, it gets the objects that its pods refer to. With named sources, it also gets those
- * of younger policies that would replace the same pods.
- */
+/** Returns the policy with all sources that it rolls out in `spec.sources`. Only a policy that replaces pods gets another list. */
 export async function withSources(
   policy: ReloadPolicy,
   templates: readonly Template[],
@@ -40,6 +40,7 @@ export async function withSources(
   const { metadata, spec } = policy;
   const withSourceList = (list: readonly SourceSpec[]) => ({ ...policy, spec: { ...spec, sources: entriesOf(list) } });
   if (spec.handle.restart === undefined) return { policy, found: null, tooManyMessage: null };
+  // The policy names its sources. It takes over those of younger policies for the same pods, and drops those with `live: true`.
   if (spec.sources.length > 0) {
     const own = sourcesOf(spec.sources);
     const younger = await sourcesOfYounger(policy, selectedPods(policy, context.pods.list(metadata.namespace)), context);
@@ -53,8 +54,8 @@ export async function withSources(
   // The policy names no sources, so they are discovered in its pods.
   const { pods: selected } = await withOtherWorkloads(selectedPods(policy, context.pods.list(metadata.namespace)), context.scales);
   const pods = selected.filter(({ phase, owner }) => phase !== 'ended' && owner !== null);
-  const expected = new Set(context.slots.expected(metadata.uid));
-  const found = collectReferences(pods, expected);
+  const newPodReferences = new Set(context.slots.expected(metadata.uid));
+  const found = collectReferences(pods, newPodReferences);
   const tooManySources = (count: string): WithSources => ({
     // The policy keeps the sources that it had: the API server refuses a status with more.
     policy: withSourceList(sourcesOfPolicy(policy)),
@@ -66,21 +67,21 @@ export async function withSources(
     (owner) => context.workloadOf(metadata.namespace, owner) ?? [],
   );
   const workloadUids = new Set(workloads.flatMap(({ uid, controller }) => [uid, controller]).filter((it) => it !== undefined));
-  const referred = await context.discovery.sourcesFor(policy, pods, expected, workloadUids, names);
-  const reloaded = await reloadedIn(pods, metadata.namespace, context);
+  const discovered = await context.discovery.sourcesFor(policy, pods, newPodReferences, workloadUids, names);
+  const reloadedByOthers = await reloadedIn(pods, metadata.namespace, context);
   // A release may delete a source that only the old template uses. If that source were required, it would hold the release for ever.
-  const used = new Set(
+  const inNewest = new Set(
     [...newestTemplates(templates).values()].flatMap(({ places = {} }) => Object.keys(places).map((it) => sourceFor(names, it))),
   );
-  const sources = referred
-    .filter(({ kind, name }) => !reloaded.has(`${kind}/${name}`))
-    .map((source) => (templates.length === 0 || used.has(`${source.kind}/${source.name}`) ? source : { ...source, optional: true }));
+  const sources = discovered
+    .filter(({ kind, name }) => !reloadedByOthers.has(`${kind}/${name}`))
+    .map((source) => (templates.length === 0 || inNewest.has(`${source.kind}/${source.name}`) ? source : { ...source, optional: true }));
   return sources.length <= SOURCES_MAX
     ? { policy: withSourceList(sources), found, tooManyMessage: null }
     : tooManySources(`${sources.length}`);
 }
 
-/** Lets pods refer to their sources by the sources' names. A pod without a pin has the name of an object there. */
+/** Renames the pods' references from objects to sources: kustomize's `ConfigMap/web-7c8d9bk4t2` becomes `ConfigMap/web`. */
 export function withSourceNames(pods: readonly Pod[], names: Names): readonly Pod[] {
   if (Object.keys(names).length === 0) return pods;
   // A variable is written `ConfigMap/NAME/KEY`.
@@ -96,8 +97,8 @@ export function withSourceNames(pods: readonly Pod[], names: Names): readonly Po
 const MAX_REFERENCES = 20_000;
 
 /** Collects the objects that the pods refer to. The search stops soon after MAX_REFERENCES. */
-function collectReferences(pods: readonly Pod[], expected: ReadonlySet<string>): ReadonlySet<string> {
-  const references = new Set(expected);
+function collectReferences(pods: readonly Pod[], newPodReferences: ReadonlySet<string>): ReadonlySet<string> {
+  const references = new Set(newPodReferences);
   for (const { refersTo = [] } of pods) {
     if (references.size > MAX_REFERENCES) break;
     for (const reference of refersTo) references.add(reference);
@@ -118,13 +119,13 @@ export function isNewChange({ spec, status }: ReloadPolicy): boolean {
 }
 
 /**
- * Tools trust a status whose observedGeneration is the policy's generation. So a new `spec.change` counts only when the sources were read, and
- * none is annotated with another change. Only the verdict waits for that: edits roll out, and go back, as always.
+ * Argo CD, Flux and Helm trust a status whose observedGeneration is the policy's generation. Rollouts do not depend on this field.
+ * So after a new `spec.change`, the old values stay while the sources cannot be read, or one is annotated with another change.
  */
 export function judgedSpec(policy: ReloadPolicy, reading: Reading): Judged {
   const { metadata, spec, status } = policy;
-  const isBehind = reading.kind === 'unknown' || (reading.kind === 'present' && reading.changes?.some((it) => it !== spec.change));
-  return isNewChange(policy) && isBehind
+  const sourcesLag = reading.kind === 'unknown' || (reading.kind === 'present' && reading.changes?.some((it) => it !== spec.change));
+  return isNewChange(policy) && sourcesLag
     ? { generation: status?.observedGeneration ?? 0, change: status?.change }
     : { generation: metadata.generation ?? 0, change: spec.change };
 }
@@ -150,7 +151,7 @@ export function sourceOf(reading: Reading, traits: Omit<Source & { readonly kind
   }
 }
 
-/** `isReleasing`: a workload has a new template, which may need other keys, or a machine made the change. The comparison with stable is skipped then. */
+/** `isReleasing` skips the comparison with stable. It is true for a new pod template, which may need other keys, and also for a renewal. */
 type Edit = {
   readonly policy: ReloadPolicy;
   readonly reading: Reading;
@@ -171,16 +172,17 @@ export function heldByPreflight({ policy, reading, contents, pods, isReleasing }
   return heldBy('PreflightFailed', comparisonFault ?? (verdict.kind === 'failed' ? verdict.message : null));
 }
 
-/** Names an undone change that the sources have, and stable or the target of an undo does not. Renewed sources are left out: a new certificate is no part of the change. */
+/** Names the keys or lines of a change that a person undid, if the live sources would bring that change back to the pods. */
 export function findBroughtBack(progress: Progress | null, reading: Reading, contents: readonly RevisionContent[]): string | undefined {
   if (progress === null || reading.kind !== 'present' || reading.revision.name === progress.stable) return undefined;
   const live = reading.revision.sources;
-  const target = progress.startedBy?.kind === 'Undo' ? (progress.candidate ?? progress.stable) : progress.stable;
+  const podsGoTo = progress.startedBy?.kind === 'Undo' ? (progress.candidate ?? progress.stable) : progress.stable;
+  // Renewed sources are left out: a new certificate is no part of the change.
   const sourcesIn = (revision: string | null) =>
     contents.find(({ name }) => name === revision)?.sources.filter(({ name }) => !live.some((it) => it.name === name && it.isRenewed));
   return progress.takenBack.flatMap(({ base, revision }) => {
     const [before, undone] = [sourcesIn(base), sourcesIn(revision)];
-    if (before === undefined || undone === undefined || findUndoneChange(before, undone, sourcesIn(target) ?? []) !== null) return [];
+    if (before === undefined || undone === undefined || findUndoneChange(before, undone, sourcesIn(podsGoTo) ?? []) !== null) return [];
     return findUndoneChange(before, undone, live) ?? [];
   })[0];
 }

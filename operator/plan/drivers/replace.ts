@@ -34,7 +34,7 @@ const SETTLE_MS: Millis = 10_000;
 
 /** The time that each webhook needs to see that the policy leaves. A pod from a slower webhook is replaced once more. */
 const WEBHOOK_LAG_MS: Millis = 2_000;
-/** A controller that has made a pod within this time is still rolling a template out. If it makes none for the longer time, it is stuck. */
+/** A controller counts as rolling for ROLLING_MS after it made its last pod, or for STUCK_MS while a pod is missing or not Ready. */
 const ROLLING_MS: Millis = 30_000;
 const STUCK_MS: Millis = 600_000;
 
@@ -46,30 +46,30 @@ export function replacePods(view: View, assignments: readonly Assignment[]): Res
   if (driver === 'reload') return { ...idle, replace: replaceForReleases(view) };
   const { candidate, stable } = progress;
   const slots = slotsLeft(view);
+  // Pods that are yet to be made take slots, too.
   const missing = countMissing(view);
   const assigned = new Map(assignments.map(({ uid, revision }) => [uid, revision]));
   const toCandidate = reached.filter((pod) => assigned.get(pod.uid) === candidate && !runsCandidate(pod, progress) && !isYoung(view, pod));
   const toStable = pods.filter(({ uid, running }) => assigned.get(uid) === stable && running?.revision !== stable);
   const unpinned = candidate === null || progress.startedAt === null ? null : unpinnedSince(pods, progress.startedAt);
-  // In order of priority: pods that the webhook missed, pods that go back to stable, failed pods that start again for a comparison or with renewed
-  // content, and pods that go to the candidate. Pods that are yet to be made may take slots, too.
+  // In order of priority. `podToTry` tests whether the webhook is back. `trial` restarts pods to compare stable with the candidate.
   const wanted = new Set([
     ...failedUnpinned(view),
     ...(unpinned === null ? [] : podToTry(unpinned, now)),
     ...toStable.toSorted(highestOrdinalFirst),
     ...(trial?.restart ?? []),
-    ...blockingForRenewal(view),
+    ...failingUntilRenewed(view),
     ...toCandidate.slice(0, Math.max(0, slots - missing)),
   ]);
   const forReleases = replaceForReleases(view);
-  const busy = new Set(pods.flatMap(({ uid, owner }) => (forReleases.some((it) => it.uid === uid) ? owner : [])));
+  const releasingOwners = new Set(pods.flatMap(({ uid, owner }) => (forReleases.some((it) => it.uid === uid) ? owner : [])));
   const rolling = new Set(rollingOwners(view).map(({ name }) => name));
-  const free = [...wanted].filter((pod) => !busy.has(pod.owner) && !(rolling.has(pod.owner ?? '') && isServing(pod)));
+  const free = [...wanted].filter((pod) => !releasingOwners.has(pod.owner) && !(rolling.has(pod.owner ?? '') && isServing(pod)));
   return { ...idle, slots: isSettled(view) || missing <= slots ? slots : 0, replace: [...forReleases, ...limitReplacements(view, free)] };
 }
 
-/** Pods on stable that fail with content that has been renewed since. An edit would wait for them, and their renewal for the edit. */
-function blockingForRenewal(view: View): readonly TargetPod[] {
+/** Failed pods on stable whose renewal is due. They are replaced during an edit, or else the edit and the renewal wait for each other. */
+function failingUntilRenewed(view: View): readonly TargetPod[] {
   const { pods, progress } = view;
   if (progress.candidate === null || currentRestart(progress) || currentHold(view) !== null) return [];
   return pods.filter((pod) => runsStable(pod, progress) && hasFailed(pod, view) && isDue(view, pod));
@@ -91,21 +91,22 @@ export function rollingOwners(snapshot: Snapshot): readonly Owner[] {
   return snapshot.owners.filter((owner) => until(owner) > snapshot.now);
 }
 
+/** The time until which an owner counts as rolling. It is 0 if no older template has pods, or if we hold the owner's release to waves. */
 function rollsUntil({ pods, releases, progress }: Snapshot): (owner: Owner) => Millis {
-  const held = new Set(releases.flatMap((it) => (isUnbounded(it, progress) ? [] : it.owner.name)));
+  const inWaves = new Set(releases.flatMap((it) => (isUnbounded(it, progress) ? [] : it.owner.name)));
   const podsOf = byOwner(pods);
   return (owner) => {
     const [newest, ...older] = owner.templates;
-    if (newest === undefined || !older.some(({ hasPods }) => hasPods) || held.has(owner.name)) return 0;
+    if (newest === undefined || !older.some(({ hasPods }) => hasPods) || inWaves.has(owner.name)) return 0;
     const own = podsOf(owner);
-    const youngest = own.reduce((last, { bornAt }) => Math.max(last, bornAt), newest.since);
-    return youngest + (owner.missing > 0 || own.some(({ ready }) => !ready) ? STUCK_MS : ROLLING_MS);
+    const lastCreatedAt = own.reduce((last, { bornAt }) => Math.max(last, bornAt), newest.since);
+    return lastCreatedAt + (owner.missing > 0 || own.some(({ ready }) => !ready) ? STUCK_MS : ROLLING_MS);
   };
 }
 
 /** The time from which pods are replaced. A new leader begins at once if it has seen the previous leader's changes, or else after `SETTLE_MS`. */
 function replacesFrom({ leaderSince, isCaughtUp = false, isLeaving = false, pods, progress }: Snapshot): Millis {
-  // Sidecars are yet to say which files their pods have.
+  // Only pods with a sidecar have `isStarting`. Their sidecars need time to tell a new leader which files they have.
   const haveSidecars = pods.some(({ pin }) => pin?.isStarting !== undefined);
   const settledAt = isCaughtUp && !haveSidecars ? leaderSince : leaderSince + SETTLE_MS;
   return Math.max(settledAt, isLeaving ? (progress.startedAt ?? 0) + WEBHOOK_LAG_MS : 0);
@@ -137,15 +138,15 @@ export function sidecarAssignments(view: View, assignments: readonly Assignment[
   const { situation, progress, releases } = view;
   const replaced = new Map(situation.pods.flatMap((pod) => (pod.pin === undefined ? [] : [[pod.uid, pod] as const])));
   if (replaced.size === 0) return assignments;
-  const boots = [...replaced.values()].flatMap((pod): readonly Assignment[] => {
+  const startAssignments = [...replaced.values()].flatMap((pod): readonly Assignment[] => {
     const { uid, name, pin, template } = pod;
     if (pin?.isStarting !== true) return [];
     const isReleased = releases.some((it) => it.template.name === template && startsOnCandidate(view, it, 1));
-    const known = [progress.candidate, progress.stable].find((revision) => revision !== null && pin.on?.includes(revision));
-    const revision = pin.on !== null ? known : isReleased ? progress.candidate : progress.stable;
+    const pinned = [progress.candidate, progress.stable].find((revision) => revision !== null && pin.on?.includes(revision));
+    const revision = pin.on !== null ? pinned : isReleased ? progress.candidate : progress.stable;
     return revision == null ? [] : [{ uid, pod: name, revision, attempt: nextAttempt(view, pod, revision) }];
   });
-  return [...assignments.filter(({ uid }) => !replaced.has(uid)), ...boots];
+  return [...assignments.filter(({ uid }) => !replaced.has(uid)), ...startAssignments];
 }
 
 type RevisionsInUse = {
@@ -168,25 +169,23 @@ export function replacesNow({ startOf, progress, running, hasDetached }: Revisio
 function slotsLeft(view: View): number {
   const { pods, progress, trial } = view;
   if (progress.candidate === null || currentHold(view) !== null) return 0;
-  // The successor of a pod that the candidate has not cured must not take the slot again.
-  const isBack = (name: string) => pods.some((pod) => pod.name === name && runsStable(pod, progress));
-  if (!currentRestart(progress) && !progress.uncured.every(isBack) && pods.some(({ ready }) => !ready)) return 0;
+  // An uncured pod was failing before the rollout, and fails on the candidate too. Its successor must start on stable, so it gets no slot.
+  const isOnStable = (name: string) => pods.some((pod) => pod.name === name && runsStable(pod, progress));
+  if (!currentRestart(progress) && !progress.uncured.every(isOnStable) && pods.some(({ ready }) => !ready)) return 0;
   const slotHolders = pods.filter((pod) => pod.role === undefined && hasSlot(view, pod));
-  const isProved = progress.noWaves !== null || slotHolders.some(({ ready, pin }) => ready || pin?.firstReadyAt != null);
-  // A detached pod may have the candidate from an earlier rollout. It still serves.
+  const mayFillWave = progress.noWaves !== null || slotHolders.some(({ ready, pin }) => ready || pin?.firstReadyAt != null);
+  // A detached pod has left its ReplicaSet, and still serves. If an earlier rollout gave it the candidate, it counts towards the wave.
   const hasCandidate = ({ on }: View['departed'][number]) => on.includes(progress.candidate ?? '') && !on.includes(progress.stable ?? '');
-  const earlier = view.departed.filter((pod) => hasCandidate(pod) && view.owners.some(({ detached }) => detached.includes(pod.uid)));
-  const size = waveSize(view) - (trial?.stableWanted ?? 0) - (isLastWave(progress) ? 0 : earlier.length);
-  return Math.max(0, (isProved ? size : Math.min(1, size)) - slotHolders.length);
+  const leftover = view.departed.filter((pod) => hasCandidate(pod) && view.owners.some(({ detached }) => detached.includes(pod.uid)));
+  const size = waveSize(view) - (trial?.stableWanted ?? 0) - (isLastWave(progress) ? 0 : leftover.length);
+  return Math.max(0, (mayFillWave ? size : Math.min(1, size)) - slotHolders.length);
 }
 
 function highestOrdinalFirst(a: TargetPod, b: TargetPod): number {
   return (b.ordinal ?? 0) - (a.ordinal ?? 0) || (a.name < b.name ? -1 : 1);
 }
 
-/**
- * The revision of a new pod during a rollout. `rule` is that of the pod's template. `slot`: the candidate, by one of the wave's free slots.
- */
+/** The revision of a new pod. `rule` is its template's entry in `startsOn`, or `waves` without one. `slot`: the candidate, using a slot. */
 export function revisionOfNewPod(rule: 'candidate' | 'stable' | 'waves', freeSlots: number): 'candidate' | 'stable' | 'slot' {
   if (rule !== 'waves') return rule;
   return freeSlots > 0 ? 'slot' : 'stable';
