@@ -35,7 +35,7 @@ spec:
       # Made-up nodes have no kubelet that could confirm the end of a pod.
       terminationGracePeriodSeconds: 0
       nodeSelector: { made-up: "true" }
-      tolerations: [{ operator: Exists }]
+      tolerations: [{ key: made-up, operator: Exists }, { key: node.kubernetes.io/not-ready, operator: Exists }]
       {{- else }}
       terminationGracePeriodSeconds: 1
       {{- end }}
