@@ -79,7 +79,7 @@ export async function record(
   };
   const status = buildStatus(facts, before);
   const { changesAt } = verdict;
-  // A change of counts alone is written at most every 10 s. The comparison is by value,: the API server reorders keys.
+  // A change of counts alone is written at most every 10 s. The comparison is by value: the API server reorders keys.
   if (isDeepStrictEqual(urgentFields(before), urgentFields(status))) {
     if (isDeepStrictEqual(countsOf(before), countsOf(status))) return { policy, status, requeueAt: changesAt };
     const due = (context.cache.wroteAt(policy.metadata.uid) ?? 0) + COUNTS_INTERVAL_MS;
@@ -103,12 +103,13 @@ export async function record(
 
 /**
  * The fields that the patch tests, to detect a concurrent write. A test of resourceVersion would let frequent annotation writes block every status write. A test
- * of the whole status would fail on fields that another operator version wrote.
+ * of the whole status would fail on fields that another operator version wrote. Free text is never tested: the API server compares the JSON as text, and
+ * escapes `<`, `>` and `&` only in its own copy.
  */
 function statusPreconditions(status: ReloadPolicyStatus | undefined): Readonly<Record<string, unknown>> {
   if (status === undefined) return { '/status': null };
-  const { memory, observedGeneration, phase, message, stableRevision, candidateRevision, rollout, wave } = status;
-  const testedFields = { observedGeneration, phase, message, stableRevision, candidateRevision, rollout, wave };
+  const { memory, observedGeneration, phase, outcome, stableRevision, candidateRevision, rollout, wave } = status;
+  const testedFields = { observedGeneration, phase, outcome, stableRevision, candidateRevision, rollout, wave };
   // The API server cannot test a field of an object that is absent.
   const epoch = memory === undefined ? { memory } : { 'memory/epoch': memory.epoch };
   return Object.fromEntries(Object.entries({ ...testedFields, ...epoch }).map(([field, value]) => [`/status/${field}`, value ?? null]));

@@ -29,5 +29,7 @@ createServer(({ url }, response) => {
   if (url === '/reload') load();
   const samples = Object.entries(counts).map(([code, count]) => `http_requests_total{code="${code}"} ${count}\n`);
   if (url === '/metrics') response.end(`# TYPE http_requests_total counter\n${samples.join('')}`);
-  else response.writeHead(url === '/orders' ? takeOrder() : 200).end(config);
+  // An HTTP gate quotes the answer in the status, and error pages are usually HTML.
+  else if (url === '/orders') response.writeHead(takeOrder()).end(`<p>${config}</p>`);
+  else response.end(config);
 }).listen(8080);
