@@ -60,14 +60,17 @@ async function pinPods(cluster: Cluster, name: string, timeout: string): Promise
   const path = policiesAt(cluster.namespace, name);
   await cluster.kube.patch(path, { spec: { pin: true } }, 'merge');
   let message = '';
-  const isHealthy = await poll(async () => {
+  const isPinned = await poll(async () => {
     const { metadata, status } = await getPolicy(cluster, name);
     const currentStatus = status?.observedGeneration === metadata.generation ? status : undefined;
     message = currentStatus?.message ?? 'the operator has not seen the policy yet';
     // This is the planner's phase. `status.phase` would also depend on pods that are not managed, or that fail.
-    return progressOf(currentStatus)?.phase === 'Healthy' ? true : null;
+    if (progressOf(currentStatus)?.phase === 'Healthy') return true;
+    // A policy whose sources have a refused edit does not become Healthy.
+    const { pods, candidateRevision } = currentStatus ?? {};
+    return pods !== undefined && pods.protected === pods.managed && candidateRevision === undefined ? true : null;
   }, millis(timeout));
-  if (!isHealthy) return `${name} has pods without a pin after ${timeout}: ${message}`;
+  if (!isPinned) return `${name} has pods without a pin after ${timeout}: ${message}`;
   await cluster.kube.patch(path, { spec: { pin: null } }, 'merge');
   return null;
 }

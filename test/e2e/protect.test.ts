@@ -167,6 +167,7 @@ story('two commands protect ten services, among them a chart of helm create, and
   const revisions = [...shop.seen.values()].map(({ metadata }) => metadata.annotations?.['fleetreload.dev/revision']);
   assert.equal(revisions.filter((it) => it === shop.status().quarantined?.[0]?.revision).length, 1, 'one pod had the edit');
   assert.match(await shop.run('describe', 'configmap/web'), /RolloutStarted .* Reload deployment-web-\d+: /);
+  assert.equal((await plugin(['pin', 'deployment-web', '-n', namespace, '--timeout=30s'])).status, 0, 'a refused edit holds up no pin');
 });
 
 story('the first pods of new workloads are pinned, and two kinds of one name get two policies', async (stage) => {
