@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 const authorization = `Bearer ${readFileSync('/var/run/secrets/kubernetes.io/serviceaccount/token', 'utf8')}`;
 const api = `https://${process.env.KUBERNETES_SERVICE_HOST.replace(/.*:.*/, '[$&]')}:${process.env.KUBERNETES_SERVICE_PORT}/apis/fleetreload.dev/v1alpha1`;
 const message =
-  'Fleet Reload is uninstalled: pinned pods, and pods with the sidecar, ignore edits until you restart them (kubectl rollout restart)';
+  'Fleet Reload is uninstalled: pinned pods, and pods with the sidecar, ignore edits until you restart them (kubectl rollout restart). Revert a refused edit first: new pods get it';
 const condition = { status: 'False', reason: 'Uninstalled', message, lastTransitionTime: new Date().toISOString() };
 const status = { phase: 'Degraded', message, protected: null, conditions: ['Ready', 'Protected'].map((type) => ({ type, ...condition })) };
 
