@@ -19,7 +19,8 @@ export async function releasesBench(): Promise<Findings> {
   try {
     await installOperator(cluster);
     const policy = { waves: [{ upTo: '100%', bake: '0s' }] };
-    const shape = { values: { replicas: PODS }, spec: { strategy: { type: 'RollingUpdate' } }, policy };
+    // Both fleets and their surge have to fit on a node with two cores.
+    const shape = { values: { replicas: PODS, cpu: '20m' }, spec: { strategy: { type: 'RollingUpdate' } }, policy };
     const plain = await createReleasedFleet('restart', 'bench-plain', shape, cluster);
     await plain.kubectl('delete', 'reloadpolicy', 'web');
     const ours = await createReleasedFleet('restart', 'bench-ours', shape, cluster);

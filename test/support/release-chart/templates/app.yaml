@@ -45,7 +45,7 @@ spec:
           image: localhost/node:24
           command: [node, --input-type=module, -e, {{ toJson .Values.app }}]
           # Without a request, pods starve on a busy node.
-          resources: { requests: { cpu: 50m } }
+          resources: { requests: { cpu: {{ .Values.cpu | default "50m" }} } }
           env: [{ name: VERSION, value: {{ .Values.version }} }]
           readinessProbe: { httpGet: { path: /, port: 8080 }, periodSeconds: 1, timeoutSeconds: 5, failureThreshold: 1 }
           securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
