@@ -412,6 +412,12 @@ async function leading(given: Parameters<typeof aLink>[0] = {}) {
   return made;
 }
 
+test('a dial that was given up is closed at once, and not at the timeout of its handshake', { timeout: 10_000 }, async (t) => {
+  const { link, url } = await leading();
+  t.after(link.close);
+  await cut(connect(Number(new URL(url).port), '127.0.0.1').end());
+});
+
 /** Ended by the other side, be it with a reset. */
 async function cut(socket: Socket): Promise<void> {
   socket.resume();

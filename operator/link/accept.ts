@@ -86,7 +86,8 @@ export async function accept(options: AcceptOptions) {
     host: options.host,
     limits: options.limits ?? LISTENER_LIMITS,
     clock: options.clock,
-    enter: (socket) => server.emit('connection', socket),
+    // A sidecar may have given up while it waited. Half open, its connection would keep a handshake's slot, and the queue would never drain.
+    enter: (socket) => server.emit('connection', Object.assign(socket, { allowHalfOpen: false })),
     onBusy: () => counters.refused('busy'),
   });
   return {
