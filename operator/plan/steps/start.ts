@@ -80,6 +80,11 @@ function followSources(view: View): Progress | null {
   // A failed rollout has nothing to finish. A renewal may not wait, nor may the way back.
   if (finishesFirst(view) && failed === null && startCause(view, revision).kind !== 'Renewal' && !wasStable(view, revision)) return null;
   if (holdBeforeStart(view) !== null) return null;
+  if (isRolledOutByKubernetes(view, candidate)) {
+    // Both happen in one step. Between two steps, the controller would make pods of the next template on stable.
+    const passed = createView(view.situation, succeed(view, candidate));
+    return startRollout(passed, passed.progress, revision, startCause(passed, revision));
+  }
   return hasOpen && isOnAllPods(view) ? succeed(view, candidate) : startRollout(view, afterCandidate, revision, startCause(view, revision));
 }
 
@@ -103,6 +108,15 @@ function isOnAllPods(view: View): boolean {
   const isInLastBake = isLastWave(progress) && progress.bakeStartedAt !== null && progress.waves.some(({ passedAt }) => passedAt !== null);
   const isComplete = countUnreleased(view) + countMissing(view) === 0 && answers.every(({ answer }) => answer.kind === 'applied');
   return isInLastBake && isComplete && progress.failed === null && judgeGates(view).every(({ kind }) => kind === 'pass');
+}
+
+/** With `releases: None`, all pods may serve on the candidate while it still bakes. It becomes stable, so that an undo of the next release finds it. */
+function isRolledOutByKubernetes(view: View, candidate: Revision): boolean {
+  const { progress, situation } = view;
+  const isUnbounded = progress.releases.some(({ rollout, noWaves }) => rollout === progress.rollout && noWaves === 'Unbounded');
+  const isOnAll = situation.pods.every((pod) => !pod.ready || pod.running?.revision === candidate || pod.pin?.on?.includes(candidate));
+  const isBaking = progress.bakeStartedAt !== null && progress.failed === null;
+  return isUnbounded && isOnAll && isBaking && judgeGates(view).every(({ kind }) => kind === 'pass');
 }
 
 function startCause(view: View, revision: Revision): StartCause {
