@@ -103,13 +103,14 @@ export async function record(
 
 /**
  * The fields that the patch tests, to detect a concurrent write. A test of resourceVersion would let frequent annotation writes block every status write. A test
- * of the whole status would fail on fields that another operator version wrote. Free text is never tested: the API server compares the JSON as text, and
- * escapes `<`, `>` and `&` only in its own copy.
+ * of the whole status would fail on fields that another operator version wrote.
  */
 function statusPreconditions(status: ReloadPolicyStatus | undefined): Readonly<Record<string, unknown>> {
   if (status === undefined) return { '/status': null };
-  const { memory, observedGeneration, phase, outcome, stableRevision, candidateRevision, rollout, wave } = status;
-  const testedFields = { observedGeneration, phase, outcome, stableRevision, candidateRevision, rollout, wave };
+  const { memory, observedGeneration, phase, message, stableRevision, candidateRevision, rollout, wave } = status;
+  // The API server compares JSON as text, and escapes some characters only in its own copy. A test of such a message would never hold.
+  const plainMessage = !/[^ -~]|[<>&]/.test(message ?? '') && { message };
+  const testedFields = { observedGeneration, phase, ...plainMessage, stableRevision, candidateRevision, rollout, wave };
   // The API server cannot test a field of an object that is absent.
   const epoch = memory === undefined ? { memory } : { 'memory/epoch': memory.epoch };
   return Object.fromEntries(Object.entries({ ...testedFields, ...epoch }).map(([field, value]) => [`/status/${field}`, value ?? null]));
