@@ -42,6 +42,21 @@ for (const [what, running, user] of [
     assert.deepEqual({ runAsUser, runAsGroup }, user);
   });
 
+for (const [what, reported, outcome] of [
+  ['user 101', [101], /^user 101$/],
+  ['user 1000', [1000], /^containers log and nginx run as different users/],
+  ['a user that no pod has reported', [], /^container nginx has no runAsUser/],
+] as const)
+  test(`one container declares user 101, and the image of another has ${what}`, () => {
+    const policy = aPolicy({ sources: [{ configMap: { name: 'web' } }], handle: { signal: { process: 'nginx' } } });
+    const running = reported.map((uid) => stripPod(podOf('web', runningAs(uid)) as unknown as RawPod));
+    const containers = [{ name: 'log', securityContext: { runAsUser: 101 } }, ...SPEC.containers];
+    const pod = { ...podOf('web'), spec: { ...SPEC, containers } };
+    const injection = inject(pod, [{ ...policy, status: { memory: { users: usersOf(policy, running) } } }], OPTIONS);
+    const user = injection.kind === 'injected' && injection.pod.spec.initContainers?.[0]?.securityContext?.runAsUser;
+    assert.match(injection.kind === 'injected' ? `user ${user}` : injection.message, outcome);
+  });
+
 const SIGNAL = 'signal: { process: nginx }';
 
 for (const [title, pod, handle, mayShare] of [

@@ -20,12 +20,12 @@ export type ReportedUser = (container: string) => string | undefined;
 
 /**
  * The sidecar should run as the app's user. Then its signals reach the app, and the app can read files that only their owner may read.
- * The first rule that gives a user wins. The helpers below return null if their rule gives none.
+ * The first rule that gives a user wins.
  * 1. The annotation RUN_AS_USER.
  * 2. The pod's spec: the `runAsUser` that all target containers share, or else root if one of them may run as root.
- * 3. With a signal: the user that earlier pods reported, or else a refusal. Without a signal, any user will do.
+ * 3. With a signal: the user that all targets share, counting what earlier pods reported. Without a signal, any user will do.
  */
-export function identityOf(pod: PodManifest, handle: ReloadPolicy['spec']['handle'], reportedUser?: ReportedUser): Identity {
+export function identityOf(pod: PodManifest, handle: ReloadPolicy['spec']['handle'], reportedUser: ReportedUser): Identity {
   const apps = appsOf(pod);
   const signal = signalTarget(handle);
   const targets = signal?.container === undefined ? apps : apps.filter(({ name }) => name === signal.container);
@@ -34,18 +34,27 @@ export function identityOf(pod: PodManifest, handle: ReloadPolicy['spec']['handl
   const users = targets.map((each) => userOf(pod, each));
   const annotation = pod.metadata?.annotations?.[RUN_AS_USER];
   const declared = annotation === undefined ? identityFromSpec(users) : parseUser(annotation);
-  const identity = declared ?? (signal ? reportedIdentity(targets, users, reportedUser) : null);
-  if (identity === null) return signal ? refuseSignal(targets, users, signal.handle) : inheritedIdentity(pod);
+  const identity = declared ?? (signal ? identityForSignal(users, signal.handle, reportedUser) : null);
+  // No user is set, so the sidecar inherits the pod's `runAsUser`, or else the user of its own image.
+  if (identity === null) return { runAsNonRoot: pod.spec.securityContext?.runAsUser !== 0 };
   if (typeof identity !== 'string' && !identity.runAsNonRoot && users.some(({ runAsNonRoot }) => runAsNonRoot))
     return 'the pod says runAsNonRoot: true, and the sidecar would have to run as root: take the one or the other out';
   return identity;
 }
 
-/** The user that earlier pods reported for all targets. Null if a target has a `runAsUser` or no report, or if the reports differ. */
-function reportedIdentity(targets: readonly Container[], users: readonly User[], reportedUser?: ReportedUser): Identity | null {
-  const seen = new Set(users.map(({ runAsUser }, i) => (runAsUser === undefined ? reportedUser?.(targets[i]?.name ?? '') : undefined)));
-  const [first] = seen;
-  return seen.size === 1 && first !== undefined ? parseUser(first) : null;
+/** The user that all containers share, or a refusal. A container without `runAsUser` has the user that earlier pods reported for it. */
+function identityForSignal(declared: readonly ContainerUser[], handle: string, reportedUser: ReportedUser): Identity | null {
+  const users = declared.map((user) => {
+    const reported = parseUser(reportedUser(user.name) ?? '');
+    return typeof user.runAsUser === 'number' || typeof reported === 'string' ? user : { name: user.name, ...reported };
+  });
+  const [first, ...others] = users.filter(({ runAsUser }) => typeof runAsUser === 'number');
+  const differing = others.find(({ runAsUser }) => runAsUser !== first?.runAsUser);
+  if (differing !== undefined)
+    return `containers ${first?.name} and ${differing.name} run as different users, and a signal reaches its own user's processes only: say which one it is for in handle.${handle}.container`;
+  const unknown = users.find(({ runAsUser }) => typeof runAsUser !== 'number');
+  if (unknown === undefined) return identityFromSpec(users);
+  return `container ${unknown.name} has no runAsUser, and the sidecar must run as the same user to send it a signal: set securityContext.runAsUser, or the annotation ${RUN_AS_USER}`;
 }
 
 /** The `runAsUser` that all containers share, or else root if one of them may be root. Without `runAsUser` and `runAsNonRoot`, it may. */
@@ -62,13 +71,6 @@ export function appsOf({ spec }: PodManifest): readonly Container[] {
   return [...spec.containers, ...nativeSidecars];
 }
 
-function refuseSignal(targets: readonly Container[], users: readonly User[], handle: string): Identity {
-  const differingIndex = users.findIndex(({ runAsUser }) => runAsUser !== users[0]?.runAsUser);
-  if (differingIndex > 0)
-    return `containers ${targets[0]?.name} and ${targets[differingIndex]?.name} run as different users, and a signal reaches its own user's processes only: say which one it is for in handle.${handle}.container`;
-  return `container ${targets[0]?.name} has no runAsUser, and the sidecar must run as the same user to send it a signal: set securityContext.runAsUser, or the annotation ${RUN_AS_USER}`;
-}
-
 function parseUser(annotation: string): Identity {
   const [, uid, gid] = /^(\d{1,10})(?::(\d{1,10}))?$/.exec(annotation) ?? [];
   if (uid === undefined || Math.max(Number(uid), Number(gid ?? 0)) > MAX_ID)
@@ -76,19 +78,15 @@ function parseUser(annotation: string): Identity {
   return knownIdentity(Number(uid), gid === undefined ? undefined : Number(gid));
 }
 
-/** Sets no user, so the sidecar inherits the pod's `runAsUser`, or else the user of its own image. */
-function inheritedIdentity({ spec }: PodManifest): Identity {
-  return { runAsNonRoot: spec.securityContext?.runAsUser !== 0 };
-}
-
 function knownIdentity(runAsUser: number, runAsGroup: number | undefined): Identity {
   return { runAsUser, ...(typeof runAsGroup === 'number' && { runAsGroup }), runAsNonRoot: runAsUser !== 0 };
 }
 
+type ContainerUser = User & { readonly name: string };
+
 /** A container's own securityContext overrides the pod's. */
-function userOf({ spec }: PodManifest, { securityContext }: Container): User {
-  const { runAsUser, runAsGroup, runAsNonRoot } = { ...spec.securityContext, ...securityContext };
-  return { runAsUser, runAsGroup, runAsNonRoot };
+function userOf({ spec }: PodManifest, { name, securityContext }: Container): ContainerUser {
+  return { ...spec.securityContext, ...securityContext, name };
 }
 
 type ContainerUsers = NonNullable<Memory['users']>;
@@ -124,8 +122,8 @@ export function checkProcessSharing(pod: PodManifest, { signal }: ReloadPolicy['
   const { spec, metadata } = pod;
   if (!signal || spec.shareProcessNamespace === true || metadata?.annotations?.[SHARE_PROCESSES_ANNOTATION] === 'true') return null;
   if (!appsOf(pod).some((app) => hasSecret(pod, app))) return null;
-  const apps = appsOf(pod).map(({ name, securityContext }) => ({ name, user: { ...spec.securityContext, ...securityContext }.runAsUser }));
-  if (new Set(apps.map(({ user }) => user)).size === apps.length) return null;
+  const apps = appsOf(pod).map((app) => userOf(pod, app));
+  if (new Set(apps.map(({ runAsUser }) => runAsUser)).size === apps.length) return null;
   const names = apps.map(({ name }) => name).join(', ');
   return `for the signal of its policy, containers ${names} would see each other's processes, and those of one user each other's environment and Secrets: agree by the annotation ${SHARE_PROCESSES_ANNOTATION}: "true", or reload by http`;
 }
