@@ -6,18 +6,8 @@
 import { posix } from 'node:path';
 import { handleKindIn, signalTarget } from '../../crds/handles/handle.ts';
 import { isSidecar } from '../kube/pod-marks.ts';
-import {
-  singlePathOf,
-  MAX_VARIABLE_KIB,
-  filledBy,
-  type FoundSidecar,
-  type Shown,
-  shownBy,
-  sourceIn,
-  withSinglePaths,
-  withMountPoints,
-} from './filled-volumes.ts';
-import { type SidecarConfig, ownVolumes, filledVariable } from './sidecar-container.ts';
+import { singlePathOf, MAX_VARIABLE_KIB, shownBy, sourceIn, allFilledBy, alreadyFilled } from './filled-volumes.ts';
+import { ownVolumes, filledVariable, type InjectionInput } from './sidecar-container.ts';
 import { allContainers, type Container, type PodManifest, variableSources, type Volume } from '../kube/pod-spec.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { appsOf } from './identity.ts';
@@ -52,7 +42,7 @@ function checkNames(input: InjectionInput): string | null {
   if (found.kind === 'stranger')
     return `the pod has a container ${container} that is not ours, and ours is known by that name: give it another one`;
   if (found.kind === 'injected') return null;
-  const sidecarVolumes = new Set(ownVolumes(input).map(({ name }) => name));
+  const sidecarVolumes = new Set(ownVolumes(input).map(({ volume }) => volume.name));
   // Several sidecars of one pod share the volumes of the token and the CA.
   const shared = new Set(
     allContainers(pod)
@@ -80,7 +70,7 @@ function checkProcesses({ pod: { spec }, handle }: InjectionInput): string | nul
 }
 
 /** Only the cluster's DNS knows the operator's name. */
-function checkDns({ pod: { spec }, operator }: InjectionInput): string | null {
+function checkDns({ pod: { spec }, options: { operator } }: InjectionInput): string | null {
   const { hostNetwork = false, dnsPolicy = 'ClusterFirst' } = spec;
   if (!operator.includes('.svc') || !(dnsPolicy === 'Default' || (hostNetwork && dnsPolicy === 'ClusterFirst'))) return null;
   return `the pod asks its node's DNS (${hostNetwork ? 'hostNetwork: true, ' : ''}dnsPolicy: ${dnsPolicy}), which does not know ${operator}: set dnsPolicy to ${hostNetwork ? 'ClusterFirstWithHostNet' : 'ClusterFirst'}`;
@@ -100,8 +90,7 @@ function checkPodSize({ pod, found }: InjectionInput): string | null {
 
 /** Refuses a mount inside a filled volume if the sidecar cannot create its folder, because the name is taken. */
 function checkMountPoints({ pod, sources, found }: InjectionInput): string | null {
-  const filled = [...(found.kind === 'injected' ? found.filled : []), ...filledBy(sources, pod)];
-  for (const { name, sources: shown, mountPoints = [] } of withMountPoints(filled, pod)) {
+  for (const { name, sources: shown, mountPoints = [] } of allFilledBy(sources, pod, found)) {
     const items = new Map(shown.flatMap(({ items = [] }) => items.map(({ path }) => [firstSegment(posix.normalize(path)), path])));
     for (const mountPoint of mountPoints) {
       const inside = `the pod mounts something at ${mountPoint} inside volume ${name}`;
@@ -120,29 +109,20 @@ function firstSegment(path: string): string | undefined {
 
 /** Refuses a pod whose list of volumes is too long for the sidecar's environment variable. */
 function checkVariableSize({ pod, sources, found }: InjectionInput): string | null {
-  const before = found.kind === 'injected' ? found.filled : [];
-  const all = withMountPoints([...before, ...filledBy(sources, pod)], pod);
-  const kib = Math.ceil(Buffer.byteLength(filledVariable(withSinglePaths(all, pod, new Set(before.map(({ name }) => name))))) / 1024);
+  const kib = Math.ceil(Buffer.byteLength(filledVariable(allFilledBy(sources, pod, found))) / 1024);
   return kib <= MAX_VARIABLE_KIB
     ? null
     : `the sidecar's list of the pod's volumes is ${kib} KiB, and an environment variable holds at most ${MAX_VARIABLE_KIB} KiB: mount whole folders, without items`;
 }
 
-/** A pod, and the sidecar that it would get. */
-export type InjectionInput = SidecarConfig & {
-  readonly pod: PodManifest;
-  readonly handle: ReloadPolicy['spec']['handle'];
-  /** The container that already has the sidecar's name, if there is one. */
-  readonly found: FoundSidecar;
-  /** HOST:PORT */
-  readonly operator: string;
-};
-
 /** Refuses a pod in which only init containers read the sources. No reload would bring an edit to the app. */
-function checkInitOnlyReaders(input: InjectionInput): string | null {
-  const { pod, found } = input;
+function checkInitOnlyReaders({ pod, sources, found }: InjectionInput): string | null {
   if (found.kind === 'injected') return null;
-  const readers = readersIn(input);
+  const names = new Set(volumesWithSources(pod, sources).map(({ name }) => name));
+  // A reader mounts a source, or takes a variable from one.
+  const readers = allContainers(pod).filter(
+    (container) => container.volumeMounts?.some(({ name }) => names.has(name)) || checkVariables(container, sources) !== null,
+  );
   const apps = new Set(appsOf(pod));
   const [first] = readers;
   if (first === undefined || readers.some((container) => apps.has(container))) return null;
@@ -151,14 +131,13 @@ function checkInitOnlyReaders(input: InjectionInput): string | null {
 
 /** Refuses a pod with a container that reads a source only as it starts. */
 function checkReadOnce({ pod, sources, handle, found }: InjectionInput): string | null {
-  const sourceVolumes = volumesWithSources(pod, sources);
-  const filled = new Set(found.kind === 'injected' ? found.filled.map(({ name }) => name) : []);
-  const names = new Set([...sourceVolumes.map(({ name }) => name), ...filled]);
-  for (const { name, volumeMounts = [], ...container } of allContainers(pod)) {
-    for (const mount of volumeMounts.filter((each) => names.has(each.name))) {
+  const filled = alreadyFilled(found);
+  const names = new Set([...volumesWithSources(pod, sources).map(({ name }) => name), ...filled]);
+  for (const container of allContainers(pod)) {
+    for (const mount of container.volumeMounts?.filter(({ name }) => names.has(name)) ?? []) {
       const subPath = mount.subPathExpr || singlePathOf(mount, filled.has(mount.name));
       if (!subPath) continue;
-      const description = `container ${name} mounts volume ${mount.name} with subPath ${subPath}`;
+      const description = `container ${container.name} mounts volume ${mount.name} with subPath ${subPath}`;
       if (mount.subPathExpr || subPath.startsWith('..'))
         return `${description}, which shows a running container no edit: mount the folder whole`;
       const handleKind = handleKindIn(handle);
@@ -166,7 +145,7 @@ function checkReadOnce({ pod, sources, handle, found }: InjectionInput): string 
       if (handleKind?.kind.reloadsOnSwap)
         return `${description}, and a file that is mounted alone is not swapped at once, as ${handleKind.name} needs it: mount the folder whole`;
     }
-    const message = handle.restartOn?.variables ? null : checkVariables({ name, ...container }, sources);
+    const message = handle.restartOn?.variables ? null : checkVariables(container, sources);
     if (message !== null) return message;
   }
   return null;
@@ -174,15 +153,6 @@ function checkReadOnce({ pod, sources, handle, found }: InjectionInput): string 
 
 function volumesWithSources({ spec: { volumes = [] } }: PodManifest, sources: readonly Source[]): readonly Volume[] {
   return volumes.filter((volume) => shownBy(volume).some((shown) => sourceIn(sources, shown)));
-}
-
-/** The containers that mount a source, or take a variable from one. */
-function readersIn({ pod, sources }: InjectionInput): readonly Container[] {
-  const sourceVolumes = volumesWithSources(pod, sources);
-  const names = new Set(sourceVolumes.map(({ name }) => name));
-  return allContainers(pod).filter(
-    (container) => container.volumeMounts?.some(({ name }) => names.has(name)) || checkVariables(container, sources) !== null,
-  );
 }
 
 /** Refuses a container that takes an environment variable from a source. */
@@ -222,23 +192,17 @@ function checkProjection({ name, projected }: Volume, sources: readonly Source[]
   return `the projected volume ${name} shows ${other} beside the policy's sources, and the sidecar has these only: split it into two volumes`;
 }
 
-/** Refuses a volume that shows keys which the policy does not take. */
-export function checkVolumeKeys({ name, ...volume }: Volume, sources: readonly Source[]): string | null {
-  for (const shown of shownBy({ name, ...volume })) {
+/** Refuses a volume that shows keys which the policy does not take. A volume without items shows every key. */
+export function checkVolumeKeys(volume: Volume, sources: readonly Source[]): string | null {
+  for (const shown of shownBy(volume)) {
     const keys = sourceIn(sources, shown)?.keys ?? null;
     if (shown === null || keys === null) continue;
-    const missing = missingKeys(shown, keys);
-    if (missing !== null)
-      return `volume ${name} shows ${missing} of ${describeSource(shown)}, and the policy takes only ${keys.join(', ')} of it: name these in the volume's items, or let the policy take more keys`;
+    const { items = [] } = shown;
+    const missing = items.find(({ key }) => !keys.includes(key));
+    if (missing !== undefined || items.length === 0)
+      return `volume ${volume.name} shows ${missing ? `the key ${missing.key}` : 'every key'} of ${describeSource(shown)}, and the policy takes only ${keys.join(', ')} of it: name these in the volume's items, or let the policy take more keys`;
   }
   return null;
-}
-
-/** The keys that a volume shows and the policy does not take; null where there are none. A volume without items shows every key. */
-function missingKeys({ items = [] }: Shown, keys: readonly string[]): string | null {
-  if (items.length === 0) return 'every key';
-  const missing = items.find(({ key }) => !keys.includes(key));
-  return missing ? `the key ${missing.key}` : null;
 }
 
 /** Returns why pods of this template get no sidecar or pin, or null. An earlier pod did not start with it, or was refused. */

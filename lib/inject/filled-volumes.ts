@@ -150,16 +150,19 @@ export function singlePathOf({ subPath }: Mount, hasSidecarLayout: boolean): str
   return posix.normalize(hasSidecarLayout && subPath.startsWith(SINGLE_PATH_PREFIX) ? subPath.slice(SINGLE_PATH_PREFIX.length) : subPath);
 }
 
-/** Adds to each volume the paths that containers mount alone. `filled`: names of the volumes that a sidecar fills already. */
-export function withSinglePaths(volumes: readonly FilledVolume[], pod: PodManifest, filled: ReadonlySet<string>): readonly FilledVolume[] {
-  const alone = Map.groupBy(
-    allContainers(pod).flatMap(({ volumeMounts = [] }) =>
-      volumeMounts.flatMap((mount) => ({ volume: mount.name, path: singlePathOf(mount, filled.has(mount.name)) })),
-    ),
-    ({ volume }) => volume,
-  );
-  return volumes.map((volume) => {
-    const paths = new Set((alone.get(volume.name) ?? []).flatMap(({ path }) => path ?? []));
+/** Names of the volumes that the sidecar fills already. */
+export function alreadyFilled(found: FoundSidecar): ReadonlySet<string> {
+  return new Set(found.kind === 'injected' ? found.filled.map(({ name }) => name) : []);
+}
+
+/** All volumes that the sidecar fills after the injection, with their mount points and the paths that containers mount alone. */
+export function allFilledBy(sources: readonly Source[], pod: PodManifest, found: FoundSidecar, owner?: number): readonly FilledVolume[] {
+  const filled = alreadyFilled(found);
+  const mounts = allContainers(pod).flatMap(({ volumeMounts = [] }) => volumeMounts);
+  const mountsByVolume = Map.groupBy(mounts, ({ name }) => name);
+  const volumes = [...(found.kind === 'injected' ? found.filled : []), ...filledBy(sources, pod, owner)];
+  return withMountPoints(volumes, pod).map((volume) => {
+    const paths = new Set(mountsByVolume.get(volume.name)?.flatMap((mount) => singlePathOf(mount, filled.has(volume.name)) ?? []));
     return paths.size === 0 ? volume : { ...volume, alone: [...paths].toSorted() };
   });
 }
@@ -182,19 +185,13 @@ export function withReadOnlyMounts(container: Container, volumes: ReadonlySet<st
  * The kubelet cannot make folders in a read-only volume, so the sidecar makes them.
  */
 export function withMountPoints(volumes: readonly FilledVolume[], pod: PodManifest): readonly FilledVolume[] {
-  const inside = mountPointsIn(pod);
+  const inside = new Map<string, Set<string>>();
+  for (const container of allContainers(pod))
+    for (const [volume, path] of nestedIn(container)) inside.set(volume, (inside.get(volume) ?? new Set()).add(path));
   return volumes.map((volume) => {
     const mountPoints = inside.get(volume.name);
     return mountPoints === undefined ? volume : { ...volume, mountPoints: [...mountPoints].toSorted() };
   });
-}
-
-/** By volume: the paths inside it where the pod mounts something. */
-function mountPointsIn(pod: PodManifest): ReadonlyMap<string, ReadonlySet<string>> {
-  const inside = new Map<string, Set<string>>();
-  for (const container of allContainers(pod))
-    for (const [volume, path] of nestedIn(container)) inside.set(volume, (inside.get(volume) ?? new Set()).add(path));
-  return inside;
 }
 
 /** Each mount that is inside another one, with the volume of the innermost mount around it. */

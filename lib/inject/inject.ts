@@ -5,21 +5,13 @@ import type { ReloadPolicy, ReloadPolicySpec } from '../../crds/reload-policy.ts
 import { sourcesOf } from '../../crds/source.ts';
 import { MAX_REVISION_FILES, type MountedKey } from '../protocol/protocol.ts';
 import { isJob } from '../kube/pods.ts';
-import { referencesIn, allContainers, type Container, type PodManifest } from '../kube/pod-spec.ts';
+import { referencesIn, allContainers, type Container, type PodManifest, type User, type Volume } from '../kube/pod-spec.ts';
 import { INJECT_LABEL, isSidecar, SIDECAR_CONTAINER, sidecarNameFor } from '../kube/pod-marks.ts';
 import { identify, policiesSelecting, isReplacing, sidecarOf, startsOn as stableOf } from './claim.ts';
 import { type Contested, contestedIn, checkContested, withoutVolumes } from './contested-volumes.ts';
-import { filledBy, type FoundSidecar, findSidecar, withReadOnlyMounts, withSinglePaths, withMountPoints } from './filled-volumes.ts';
+import { findSidecar, withReadOnlyMounts, allFilledBy, alreadyFilled, shownBy, sourceIn } from './filled-volumes.ts';
 import { identityOf, checkProcessSharing, userSeen } from './identity.ts';
-import {
-  inMemory,
-  ownVolumes,
-  type StartsOn,
-  withMoreVolumes,
-  type InjectOptions,
-  sidecarFor,
-  type SidecarInput,
-} from './sidecar-container.ts';
+import { inMemory, ownVolumes, withMoreVolumes, type InjectOptions, sidecarFor, type InjectionInput } from './sidecar-container.ts';
 import { withoutHashes } from './pin.ts';
 import { exemptedBy, checkEligibility } from './eligibility.ts';
 import { gatesIn } from '../../crds/gates/gates.ts';
@@ -86,7 +78,7 @@ export function inject(pod: PodManifest, policies: readonly ReloadPolicy[], opti
 type Claim = {
   readonly policy: ReloadPolicy;
   readonly contested: Contested;
-  readonly startsOn: StartsOn;
+  readonly startsOn: InjectionInput['startsOn'];
   /** No other policy reloads the pod. */
   readonly isAlone: boolean;
   readonly options: InjectOptions;
@@ -113,8 +105,12 @@ function injectFor({ policy, contested, startsOn, isAlone, options }: Claim, pod
     (found.kind === 'injected' ? null : (whyNoRevision(policy) ?? exemptedBy(policy, pod, 'sidecar')));
   if (refusal !== null) return refused(refusal);
   const { pod: uncontestedPod, restore } = withoutVolumes(pod, contested);
-  const own = {
+  const input: InjectionInput = {
+    pod: uncontestedPod,
+    options,
+    handle,
     container,
+    found,
     sources,
     files: maxFileCount(policy),
     bounds: policy.status?.memory?.containerBounds ?? {},
@@ -122,15 +118,13 @@ function injectFor({ policy, contested, startsOn, isAlone, options }: Claim, pod
     logins: loginsFor(policy.spec),
     writes: writtenVolume(handle),
   };
-  const message = checkEligibility({ ...own, pod: uncontestedPod, handle, found, operator: options.operator });
+  const message = checkEligibility(input);
   if (message !== null) return refused(message);
   const user = identityOf(uncontestedPod, handle, (each) => userSeen(policy, pod, each));
   if (typeof user === 'string') return refused(user);
   const sharingRefusal = checkProcessSharing(uncontestedPod, handle);
   if (sharingRefusal !== null) return refused(sharingRefusal);
-  const signals = signalTarget(handle) !== null;
-  const injected = withSidecar({ pod: uncontestedPod, own, found, user, signals, options });
-  return { kind: 'injected', policy: name, pod: restore(injected) };
+  return { kind: 'injected', policy: name, pod: restore(withSidecar(input, user)) };
 }
 
 export function hasSidecarOf(policy: ReloadPolicy, pod: PodManifest): boolean {
@@ -155,31 +149,27 @@ function whyNoRevision({ status }: ReloadPolicy): string | null {
   return why === undefined ? null : `it starts on the live objects, since no revision can be made of them: ${why.text}`;
 }
 
-type SidecarInjection = Omit<SidecarInput, 'filled'> & { readonly found: FoundSidecar };
-
-function withSidecar({ pod, own, found, user, signals, options }: SidecarInjection): PodManifest {
+function withSidecar(input: InjectionInput, user: User): PodManifest {
+  const { pod, found, sources } = input;
   const { spec } = pod;
-  const filled = filledBy(own.sources, pod, user.runAsUser);
-  const alreadyFilled = found.kind === 'injected' ? found.filled : [];
-  const alreadyFilledNames = new Set(alreadyFilled.map(({ name }) => name));
-  const allFilled = withSinglePaths(withMountPoints([...alreadyFilled, ...filled], pod), pod, alreadyFilledNames);
-  const sidecar =
-    found.kind === 'injected' ? withMoreVolumes(found, allFilled) : sidecarFor({ own, pod, filled: allFilled, user, signals, options });
-  const filledNames = new Set(allFilled.map(({ name }) => name));
-  const newNames = new Set(filled.map(({ name }) => name));
+  const filled = allFilledBy(sources, pod, found, user.runAsUser);
+  const sidecar = found.kind === 'injected' ? withMoreVolumes(found, filled) : sidecarFor(input, filled, user);
+  const [filledNames, alreadyFilledNames] = [new Set(filled.map(({ name }) => name)), alreadyFilled(found)];
+  const showsSource = (volume: Volume) => shownBy(volume).some((shown) => sourceIn(sources, shown));
+  const newVolumes = found.kind === 'injected' ? [] : ownVolumes(input).map(({ volume }) => volume);
   const existingVolumes = new Set((spec.volumes ?? []).map(({ name }) => name));
   const mountReadOnly = (container: Container) => withReadOnlyMounts(container, filledNames, alreadyFilledNames);
   return {
     ...pod,
     spec: {
       ...spec,
-      ...(signals && { shareProcessNamespace: true }),
+      ...(signalTarget(input.handle) !== null && { shareProcessNamespace: true }),
       // The sidecar comes first, so that all other containers find their files.
-      initContainers: [sidecar, ...(spec.initContainers ?? []).filter(({ name }) => name !== own.container).map(mountReadOnly)],
+      initContainers: [sidecar, ...(spec.initContainers ?? []).filter(({ name }) => name !== input.container).map(mountReadOnly)],
       containers: spec.containers.map(mountReadOnly),
       volumes: [
-        ...(spec.volumes ?? []).map((volume) => (newNames.has(volume.name) ? inMemory(volume, own.files) : volume)),
-        ...(found.kind === 'injected' ? [] : ownVolumes(own).filter(({ name }) => !existingVolumes.has(name))),
+        ...(spec.volumes ?? []).map((volume) => (showsSource(volume) ? inMemory(volume, input.files) : volume)),
+        ...newVolumes.filter(({ name }) => !existingVolumes.has(name)),
       ],
     },
   };

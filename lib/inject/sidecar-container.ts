@@ -1,6 +1,6 @@
 /** Builds the sidecar's container (environment, startup probe, resources, securityContext), and the volumes that the sidecar needs for itself. */
 
-import { VOLUMES_VARIABLE, type FilledVolume } from './filled-volumes.ts';
+import { VOLUMES_VARIABLE, type FilledVolume, type FoundSidecar } from './filled-volumes.ts';
 import {
   allContainers,
   type Container,
@@ -18,6 +18,8 @@ import type { Source } from '../../crds/source.ts';
 import { MAX_REVISION_BYTES, type MountedKey } from '../protocol/protocol.ts';
 import { FEW_FILES, pathOfSource } from '../sources/content.ts';
 import type { SourcePath } from '../../crds/access.ts';
+import { signalTarget } from '../../crds/handles/handle.ts';
+import type { ReloadPolicySpec } from '../../crds/reload-policy.ts';
 
 export type InjectOptions = {
   /** The sidecar's image. */
@@ -37,19 +39,9 @@ const STARTUP_PROBE = {
   failureThreshold: 86_400,
 };
 
-export type SidecarInput = {
-  readonly own: SidecarConfig;
-  readonly pod: PodManifest;
-  readonly filled: readonly FilledVolume[];
-  readonly user: User;
-  /** The handle signals the app. As root, the sidecar needs the capability KILL for that. */
-  readonly signals: boolean;
-  readonly options: InjectOptions;
-};
-
 /** The sidecar for a pod in which the policy has none. */
-export function sidecarFor({ own, pod, filled, user, signals, options }: SidecarInput) {
-  const { container: name } = own;
+export function sidecarFor(input: InjectionInput, filled: readonly FilledVolume[], user: User) {
+  const { container: name, pod, options } = input;
   return {
     name,
     image: options.image,
@@ -63,22 +55,21 @@ export function sidecarFor({ own, pod, filled, user, signals, options }: Sidecar
     ],
     // Without files to start on, the sidecar waits: a restart would not help.
     startupProbe: STARTUP_PROBE,
-    resources: resourcesFor(pod, filled, own.files, own.bounds),
+    resources: resourcesFor(pod, filled, input.files, input.bounds),
     securityContext: {
       ...user,
       allowPrivilegeEscalation: false,
       readOnlyRootFilesystem: true,
-      capabilities: { drop: ['ALL'], ...(signals && user.runAsUser === 0 && { add: ['KILL'] }) },
+      // As root, the sidecar needs the capability KILL to signal the app.
+      capabilities: { drop: ['ALL'], ...(signalTarget(input.handle) !== null && user.runAsUser === 0 && { add: ['KILL'] }) },
       seccompProfile: { type: 'RuntimeDefault' },
     },
-    volumeMounts: ownMounts(pod, filled, own),
+    volumeMounts: [...filled.map(fileMount), ...ownMounts(input)],
   };
 }
 
-type Injected = { readonly sidecar: Container; readonly filled: readonly FilledVolume[] };
-
 /** Lets a sidecar that is there fill more volumes. All its other fields stay as they are. */
-export function withMoreVolumes({ sidecar, filled }: Injected, all: readonly FilledVolume[]): Container {
+export function withMoreVolumes({ sidecar, filled }: Extract<FoundSidecar, { kind: 'injected' }>, all: readonly FilledVolume[]): Container {
   if (filledVariable(all) === filledVariable(filled)) return sidecar;
   return {
     ...sidecar,
@@ -136,10 +127,8 @@ function withinBounds(
 
 /** Returns the most volumes that show one source. Each volume has its own copy, which counts as the sidecar's memory. */
 function maxCopiesOfSource(filled: readonly FilledVolume[]): number {
-  const bySource = Map.groupBy(
-    filled.flatMap(({ sources }) => sources),
-    ({ source }) => source,
-  );
+  const shown = filled.flatMap(({ sources }) => sources);
+  const bySource = Map.groupBy(shown, ({ source }) => source);
   return bySource.values().reduce((max, { length }) => Math.max(max, length), 0);
 }
 
@@ -159,51 +148,59 @@ export function inMemory({ name }: Volume, files: number): Volume {
   return { name, emptyDir: { medium: 'Memory', sizeLimit: `${volumeSizeMib(files)}Mi` } };
 }
 
-/** The object that the pod starts on in place of the source. */
-export type StartsOn = (source: Source) => string;
-
-/** The settings that differ between the sidecars of one pod. */
-export type SidecarConfig = {
-  /** The container's name. */
+/** A pod, and the settings of the sidecar that it gets for one policy. */
+export type InjectionInput = {
+  readonly pod: PodManifest;
+  readonly options: InjectOptions;
+  readonly handle: ReloadPolicySpec['handle'];
+  /** The name of the sidecar's container. */
   readonly container: string;
+  /** The container that already has this name, if there is one. */
+  readonly found: FoundSidecar;
   readonly sources: readonly Source[];
   /** How many files the largest revision in use has, as far as it is known. */
   readonly files: number;
   /** What the namespace's LimitRanges demand of a container, as the policy's status says it. */
   readonly bounds: ContainerBounds;
-  readonly startsOn: StartsOn;
+  /** The object that the pod starts on in place of the source. */
+  readonly startsOn: (source: Source) => string;
   /** Keys of logins and certificates with which the sidecar asks the app. */
   readonly logins: readonly MountedKey[];
   /** A volume of the app that the sidecar writes models to; null where there is none. */
   readonly writes: string | null;
 };
 
-/** The volumes that the pod gets for the sidecar itself. */
-export function ownVolumes({ container, sources, files, startsOn, logins }: SidecarConfig): readonly Volume[] {
+/** The volumes that the pod gets for the sidecar itself, each with the sidecar's mount. */
+export function ownVolumes({ container, sources, files, startsOn, logins }: InjectionInput): readonly OwnVolume[] {
+  const bootstrap = sources.map((source) => {
+    const volume = bootstrapVolume(bootstrapVolumeName(source, sources, container), source, startsOn(source));
+    return readOnlyAt(`/fleet/bootstrap/${pathOfSource(source)}`, volume);
+  });
+  // This volume has the sidecar's journal: its state across restarts. That has digests of Secrets, so it must not be on a disk.
+  const state = { name: ownVolumeName(container, 'state'), emptyDir: { medium: 'Memory', sizeLimit: `${journalSizeMib(files)}Mi` } };
   return [
-    ...sources.map((source) => bootstrapVolume(bootstrapVolumeName(source, sources, container), source, startsOn(source))),
-    // This volume has the sidecar's journal: its state across restarts. That has digests of Secrets, so it must not be on a disk.
-    { name: ownVolumeName(container, 'state'), emptyDir: { medium: 'Memory', sizeLimit: `${journalSizeMib(files)}Mi` } },
-    ...SHARED_VOLUMES,
-    ...(logins.length === 0 ? [] : [loginVolume(ownVolumeName(container, 'logins'), logins)]),
+    ...bootstrap,
+    { volume: state, mount: { name: state.name, mountPath: '/fleet/state' } },
+    // All sidecars of a pod share the volumes of the token and the CA.
+    readOnlyAt('/fleet/token', { name: 'fleet-token', projected: { sources: [{ serviceAccountToken: OPERATOR_TOKEN }] } }),
+    readOnlyAt('/fleet/ca', { name: 'fleet-ca', configMap: { name: 'fleetreload-ca', optional: true } }),
+    ...(logins.length === 0 ? [] : [readOnlyAt('/fleet/logins', loginVolume(ownVolumeName(container, 'logins'), logins))]),
   ];
 }
 
-function ownMounts({ spec }: PodManifest, filled: readonly FilledVolume[], own: SidecarConfig): readonly Mount[] {
-  const { container, sources, logins, writes } = own;
+type OwnVolume = { readonly volume: Volume; readonly mount: Mount };
+
+function readOnlyAt(mountPath: string, volume: Volume): OwnVolume {
+  return { volume, mount: { name: volume.name, mountPath, readOnly: true } };
+}
+
+function ownMounts(input: InjectionInput): readonly Mount[] {
+  const { pod, writes } = input;
   return [
-    ...filled.map(fileMount),
-    ...sources.map((source) => ({
-      name: bootstrapVolumeName(source, sources, container),
-      mountPath: `/fleet/bootstrap/${pathOfSource(source)}`,
-      readOnly: true,
-    })),
-    { name: ownVolumeName(container, 'state'), mountPath: '/fleet/state' },
-    ...SHARED_MOUNTS,
-    ...(logins.length === 0 ? [] : [{ name: ownVolumeName(container, 'logins'), mountPath: '/fleet/logins', readOnly: true }]),
+    ...ownVolumes(input).map(({ mount }) => mount),
     ...(writes === null ? [] : [{ name: writes, mountPath: '/fleet/models' }]),
     // The API server would mount a token for its API at this path, which the sidecar does not need. Our mount prevents that.
-    ...(spec.automountServiceAccountToken === false ? [] : [{ name: 'fleet-token', mountPath: API_TOKEN_PATH, readOnly: true }]),
+    ...(pod.spec.automountServiceAccountToken === false ? [] : [{ name: 'fleet-token', mountPath: API_TOKEN_PATH, readOnly: true }]),
   ];
 }
 
@@ -214,14 +211,7 @@ function fileMount({ name }: FilledVolume): Mount {
 /** The sidecar's folder with a mount for each volume that it fills. In a sidecar that was written by hand, there is one for each source. */
 export const VOLUMES_FOLDER = '/fleet/volumes/';
 
-/** All sidecars of a pod share these volumes. */
-const SHARED_VOLUMES: readonly Volume[] = [
-  {
-    name: 'fleet-token',
-    projected: { sources: [{ serviceAccountToken: { audience: 'fleetreload.dev', expirationSeconds: 3600, path: 'token' } }] },
-  },
-  { name: 'fleet-ca', configMap: { name: 'fleetreload-ca', optional: true } },
-];
+const OPERATOR_TOKEN = { audience: 'fleetreload.dev', expirationSeconds: 3600, path: 'token' };
 
 /** A volume with the needed keys only. It is optional: a missing login refuses a reload, but must not keep a pod from its start. */
 function loginVolume(name: string, keys: readonly MountedKey[]): Volume {
@@ -236,11 +226,6 @@ export function projectionOf(source: SourcePath, keys: ShownKeys): Projection {
 }
 
 const API_TOKEN_PATH = '/var/run/secrets/kubernetes.io/serviceaccount';
-
-const SHARED_MOUNTS: readonly Mount[] = [
-  { name: 'fleet-token', mountPath: '/fleet/token', readOnly: true },
-  { name: 'fleet-ca', mountPath: '/fleet/ca', readOnly: true },
-];
 
 /** A volume with the last stable revision, on which a pod starts when the operator does not answer. Before the first stable revision it is empty. */
 function bootstrapVolume(name: string, source: Source, stable: string): Volume {
