@@ -1,6 +1,5 @@
 /** The input of `kubectl reload plan`: the proposed policy and sources, the stable content to compare with, and the checker's verdict. */
 
-import { randomBytes } from 'node:crypto';
 import { z } from 'zod';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { sourcesOfPolicy, type Source, withoutHash } from '../../crds/source.ts';
@@ -15,8 +14,7 @@ import { isKube, KubeError } from '../../lib/kube/errors.ts';
 import { type SourceData, kinds } from '../../lib/sources/source-kinds.ts';
 import { pathOf } from '../../lib/kube/client.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
-import { buildCheckInput } from '../../lib/preflight/preflight.ts';
-import { shortPolicyName, isJobForbidden, refusalIn } from '../../lib/kube/jobs.ts';
+import { isJobForbidden, refusalIn } from '../../lib/kube/jobs.ts';
 import { createCheck } from '../../lib/preflight/checker-job.ts';
 import { inherit, splitOwnSpec } from '../../lib/policy/read-policy.ts';
 
@@ -196,10 +194,7 @@ export async function runChecker(
   sources: readonly SourceContent[],
 ): Promise<string | null> {
   const owner = pods.find((pod) => pod.owner !== null)?.owner ?? null;
-  const checkInput = buildCheckInput(policy, { name: '', sources }, owner);
-  const name = `${shortPolicyName(policy.metadata.name)}-plan-${randomBytes(3).toString('hex')}`;
-  // `copyLabels` is empty: it identifies the Jobs of the operator, and only the operator may set it.
-  const check = createCheck(kube, { ...checkInput, name, metadata: {}, copyLabels: {} });
+  const check = createCheck(kube, { policy, content: { name: '', sources }, owner, isManual: true });
   try {
     const verdict = await poll(async () => {
       const state = await check.poll();

@@ -5,33 +5,37 @@ import { millis } from '../../crds/duration.ts';
 import type { Checker } from '../../crds/preflight.ts';
 import { type PodManifest, referencesIn, hasSecret } from '../kube/pod-spec.ts';
 import { checkerPod, CHECKER_LABELS, withoutSidecars } from './checker-pod.ts';
-import { finalCondition, type Job, JOBS, MADE_FOR_ANNOTATION, readLastOutput, buildJobSpec, listJobPods } from '../kube/jobs.ts';
-import { MANAGED_BY, shortHash } from '../kube/pod-marks.ts';
+import {
+  finalCondition,
+  type Job,
+  JOBS,
+  MADE_FOR_ANNOTATION,
+  readLastOutput,
+  buildJobSpec,
+  listJobPods,
+  shortPolicyName,
+} from '../kube/jobs.ts';
+import { MANAGED_BY, shortHash, POLICY_LABEL } from '../kube/pod-marks.ts';
 import { type Kube, pathOf, findByName, pathIn } from '../kube/client.ts';
 import { isKube } from '../kube/errors.ts';
 import { troubleOf } from '../kube/containers.ts';
 import { WORKLOADS } from '../kube/workloads.ts';
 import { withRenamedSources } from '../inject/pin.ts';
-import type { SourceContent, SourceKind } from '../sources/content.ts';
+import type { SourceKind, RevisionContent } from '../sources/content.ts';
 import { kinds, type SourceData, sourcePath } from '../sources/source-kinds.ts';
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { selects } from '../kube/selector.ts';
+import { KEPT_LABEL } from '../sources/revisions.ts';
 
-/** The content to check, and the workload whose config it is. */
-export type CheckInput = {
-  readonly namespace: string;
-  /** The Job's name. It is also the prefix of the names of the source copies. */
-  readonly name: string;
-  readonly checker: Checker;
-  readonly sources: readonly SourceContent[];
+/** The content to check with the policy's `preflight.command`, and the workload whose config it is. */
+type CheckInput = {
+  readonly policy: ReloadPolicy;
+  /** A Job that was created for another revision is replaced. */
+  readonly content: Pick<RevisionContent, 'name' | 'sources'>;
   /** The workload whose pods will read the sources, such as `Deployment web`. Null if the pods have no such owner. */
   readonly owner: string | null;
-  /** The policy's selector would select the check's pod. */
-  readonly isSelected: boolean;
-  /** The revision's name. A Job that was created for another revision is replaced. */
-  readonly revision: string;
-  /** More metadata for the Job. */
-  readonly metadata?: { readonly labels?: object; readonly ownerReferences?: readonly object[] };
-  /** Labels for the source copies. The operator's label protects them: without it, a user could swap in good content. */
-  readonly copyLabels?: Readonly<Record<string, string>>;
+  /** A person runs the check. Its Job has a name of its own, and does not belong to the policy. */
+  readonly isManual?: boolean;
 };
 
 export type CheckVerdict =
@@ -42,7 +46,7 @@ export type CheckVerdict =
 
 export type Check = ReturnType<typeof createCheck>;
 
-const RUNNING: CheckVerdict = { kind: 'running' };
+export const RUNNING: CheckVerdict = { kind: 'running' };
 
 /** This annotation of the Job has a random part for the names of its source copies. An earlier Job's copies may still exist. */
 const COPY_SUFFIX_ANNOTATION = 'fleetreload.dev/try';
@@ -50,9 +54,19 @@ const COPY_SUFFIX_ANNOTATION = 'fleetreload.dev/try';
 /**
  * Runs the app's own checker, or the app itself, on content that no pod has yet. The first `poll` starts the check. The state is in the
  * cluster, so the next leader continues the check. `end` deletes the Job, and with it the pod and the source copies.
+ * Throws if the policy has no `preflight.command`.
  */
-export function createCheck(kube: Pick<Kube, 'get' | 'list' | 'create' | 'remove'>, input: CheckInput, now: () => number = Date.now) {
-  const { namespace, name, checker, sources, copyLabels = {} } = input;
+export function createCheck(
+  kube: Pick<Kube, 'get' | 'list' | 'create' | 'remove'>,
+  { policy, content, owner, isManual = false }: CheckInput,
+) {
+  const { namespace, name: policyName, uid } = policy.metadata;
+  const { sources } = content;
+  const checker = checkerIn(policy);
+  /** The Job's name. It is also the prefix of the names of the source copies. */
+  const name = `${shortPolicyName(policyName)}-${isManual ? `plan-${randomBytes(3).toString('hex')}` : 'preflight'}`;
+  /** Only the operator may set this label. It protects the source copies: without it, a user could swap in good content. */
+  const copyLabels = isManual ? {} : { [KEPT_LABEL]: 'check' };
   const path = pathOf(JOBS, { namespace, name });
   /** The uid of the Job whose source copies all exist. */
   let completeJobUid: string | null = null;
@@ -63,12 +77,13 @@ export function createCheck(kube: Pick<Kube, 'get' | 'list' | 'create' | 'remove
 
   /** Creates the Job, or replaces one that was made for other input. Then creates missing source copies, and reads the verdict. */
   async function poll(): Promise<CheckVerdict> {
-    if (input.isSelected) return failed('spec.targets selects all pods, and so this one, too: name labels of the app there');
-    const template = input.owner === null ? null : await readTemplate(input.owner);
+    if (selects(policy.spec.targets, { labels: CHECKER_LABELS, owner: null }))
+      return failed('spec.targets selects all pods, and so this one, too: name labels of the app there');
+    const template = owner === null ? null : await readTemplate(owner);
     if (template === null) return failed('no Deployment, StatefulSet or DaemonSet makes the pods, which would say what to run');
     const spec = buildPodSpec(template, '');
     if (typeof spec === 'string') return failed(spec);
-    const fingerprint = shortHash(JSON.stringify([input.revision, checker, spec]), 16);
+    const fingerprint = shortHash(JSON.stringify([content.name, checker, spec]), 16);
     const job = await kube.get<Job>(path);
     if (job === null) return await createJob(template, fingerprint);
     if (job.metadata.deletionTimestamp !== undefined) return RUNNING;
@@ -100,21 +115,21 @@ export function createCheck(kube: Pick<Kube, 'get' | 'list' | 'create' | 'remove
     const [pod] = await listJobPods(kube, job);
     podProblem = pod === undefined ? 'no pod was made for it, which kubectl describe job explains' : (troubleOf(pod)?.message ?? null);
     if (checker.staysUp === undefined || pod?.phase !== 'Running') return RUNNING;
-    podRunningSince ??= now();
-    return now() - podRunningSince < millis(checker.staysUp) ? RUNNING : { kind: 'passed' };
+    podRunningSince ??= Date.now();
+    return Date.now() - podRunningSince < millis(checker.staysUp) ? RUNNING : { kind: 'passed' };
   }
 
   async function createJob(template: PodManifest, fingerprint: string): Promise<CheckVerdict> {
     const copySuffix = randomBytes(4).toString('hex');
-    const { labels = {}, ownerReferences = [] } = input.metadata ?? {};
     const job = await kube.create<Job>(pathOf(JOBS, { namespace }), {
       apiVersion: 'batch/v1',
       kind: 'Job',
       metadata: {
         name,
-        labels: { [MANAGED_BY]: 'fleet-reload', ...labels },
+        labels: { [MANAGED_BY]: 'fleet-reload', ...(!isManual && { [POLICY_LABEL]: policyName }) },
         annotations: { [MADE_FOR_ANNOTATION]: fingerprint, [COPY_SUFFIX_ANNOTATION]: copySuffix },
-        ownerReferences,
+        // The Job is deleted with its policy.
+        ownerReferences: isManual ? [] : [{ apiVersion: policy.apiVersion, kind: policy.kind, name: policyName, uid }],
       },
       spec: buildJobSpec(checker.timeout, { metadata: { labels: CHECKER_LABELS }, spec: buildPodSpec(template, copySuffix) }),
     });
@@ -182,4 +197,9 @@ export function createCheck(kube: Pick<Kube, 'get' | 'list' | 'create' | 'remove
       checker.staysUp === undefined ? `${checker.command?.join(' ')} failed` : `a trial start did not stay up for ${checker.staysUp}`;
     return { kind: 'failed', message: `${what}: ${detail}` };
   }
+}
+
+function checkerIn({ spec }: ReloadPolicy): Checker {
+  if (spec.preflight.command === undefined) throw new Error('nothing is to be run');
+  return spec.preflight.command;
 }

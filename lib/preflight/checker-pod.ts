@@ -96,12 +96,11 @@ function readsConfigIn({ spec: { volumes = [] } }: PodManifest): (container: Con
 }
 
 /** Removes ServiceAccount tokens from a projected volume, and replaces a volume of an unsafe type by an emptyDir. */
-function safeVolume(volume: { readonly name: string }): Fields {
-  const fields = volume as Fields;
-  const projected = fields['projected'] as { readonly sources?: readonly Fields[] } | undefined;
+function safeVolume(volume: Volume): Volume {
+  const { name, projected } = volume;
   const sources = projected?.sources?.filter((it) => !('serviceAccountToken' in it)) ?? [];
-  if (projected) return { name: volume.name, projected: { ...projected, sources } };
-  return SAFE_VOLUME_TYPES.some((kind) => kind in fields) ? fields : { name: volume.name, emptyDir: {} };
+  if (projected) return { name, projected: { ...projected, sources } };
+  return SAFE_VOLUME_TYPES.some((kind) => kind in volume) ? volume : { name, emptyDir: {} };
 }
 
 function safeSecurityContext(context: object | undefined): Fields {

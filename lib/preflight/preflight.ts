@@ -2,18 +2,14 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { refusalIn, shortPolicyName } from '../kube/jobs.ts';
-import { POLICY_LABEL } from '../kube/pod-marks.ts';
+import { refusalIn } from '../kube/jobs.ts';
 import type { Kube } from '../kube/client.ts';
 import { KubeError } from '../kube/errors.ts';
 import type { Log } from '../process/process.ts';
 import type { Pod } from '../kube/pods.ts';
 import { createQueue, type Time } from '../kube/queue.ts';
-import { selects } from '../kube/selector.ts';
 import type { RevisionContent } from '../sources/content.ts';
-import { KEPT_LABEL } from '../sources/revisions.ts';
-import { type Check, type CheckInput, createCheck, type CheckVerdict } from './checker-job.ts';
-import { CHECKER_LABELS } from './checker-pod.ts';
+import { type Check, createCheck, type CheckVerdict, RUNNING } from './checker-job.ts';
 import { validateInChildProcess } from './schema-faults.ts';
 import { keyOf } from '../kube/cache.ts';
 
@@ -52,7 +48,6 @@ const FAILED_POLL_MS = 10_000;
 const TOO_SLOW_POLL_MS = 60_000;
 
 const PASSED: CheckVerdict = { kind: 'passed' };
-const RUNNING: CheckVerdict = { kind: 'running' };
 
 /**
  * Runs the checks that are too slow for a reconcile. Content is first checked against its JSON Schemas.
@@ -95,7 +90,7 @@ export function createChecks({ kube, onNews, log, judgeSchemas = validateInChild
     const before = byUid.get(uid);
     if (before?.fingerprint === fingerprint) return before.verdict;
     forget(uid);
-    const check = command === undefined ? null : createCheck(kube, buildCheckInput(policy, content, owner ?? null));
+    const check = command === undefined ? null : createCheck(kube, { policy, content, owner: owner ?? null });
     byUid.set(uid, { policy, content, fingerprint, check, passedSchemas: !hasSchemas, verdict: RUNNING, isCleanedUp: false });
     (hasSchemas ? schemaQueue : jobQueue).add(`${namespace}/${uid}`);
     return RUNNING;
@@ -144,29 +139,6 @@ export function createChecks({ kube, onNews, log, judgeSchemas = validateInChild
       log.warn({ namespace, policy: name, err: error }, "preflight's Job could not be deleted; Kubernetes deletes it within an hour");
     });
   }
-}
-
-/** Builds the input of a checker Job. Throws if the policy has no `preflight.command`. */
-export function buildCheckInput(
-  { metadata, spec, apiVersion, kind }: ReloadPolicy,
-  content: Pick<RevisionContent, 'name' | 'sources'>,
-  owner: string | null,
-): CheckInput {
-  const { command } = spec.preflight;
-  if (command === undefined) throw new Error('nothing is to be run');
-  const { namespace, name, uid } = metadata;
-  return {
-    namespace,
-    name: `${shortPolicyName(name)}-preflight`,
-    checker: command,
-    sources: content.sources,
-    revision: content.name,
-    owner,
-    isSelected: selects(spec.targets, { labels: CHECKER_LABELS, owner: null }),
-    // The Job is deleted with its policy.
-    metadata: { labels: { [POLICY_LABEL]: name }, ownerReferences: [{ apiVersion, kind, name, uid }] },
-    copyLabels: { [KEPT_LABEL]: 'check' },
-  };
 }
 
 /** A Job that the API server refuses fails the check, because a person has to fix the cause. Other errors are thrown again. */

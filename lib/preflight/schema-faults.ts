@@ -110,10 +110,7 @@ const MEMORY_POLL_MS = 50;
 /** The program is next to this file, both in a checkout and in the image. */
 const PROGRAM = fileURLToPath(new URL(`schema-program${extname(import.meta.url)}`, import.meta.url));
 
-export type SchemaVerdict =
-  | { readonly kind: 'good' }
-  | { readonly kind: 'bad'; readonly message: string }
-  | { readonly kind: 'too slow'; readonly message: string };
+export type SchemaVerdict = { readonly kind: 'good' } | { readonly kind: 'bad' | 'too slow'; readonly message: string };
 
 /**
  * Validates sources in a child process. Tenants write the schemas and documents, so validation may take unlimited time or memory.

@@ -10,7 +10,6 @@ import { elect } from '../../lib/kube/lease.ts';
 import { bundlePatch, type WebhookConfiguration } from '../../operator/runtime/leader/webhook-keys.ts';
 import { keepAuthority, publishCa } from '../../lib/pki/authority.ts';
 import { createCheck } from '../../lib/preflight/checker-job.ts';
-import { buildCheckInput } from '../../lib/preflight/preflight.ts';
 import { BOUND_LABEL, SET_ANNOTATIONS } from '../../lib/kube/replica-sets.ts';
 import { digestKeyOf } from '../../lib/sources/content.ts';
 import { createRevisions } from '../../lib/sources/revisions.ts';
@@ -100,7 +99,7 @@ test('the operator runs checks of content that no pod has yet', async () => {
       preflight: { command: { command: ['true'] } },
     },
   });
-  const check = createCheck(operator, buildCheckInput(ReloadPolicy.parse(policy), contentOf('one'), 'Deployment web'));
+  const check = createCheck(operator, { policy: ReloadPolicy.parse(policy), content: contentOf('one'), owner: 'Deployment web' });
   assert.deepEqual(await check.poll(), { kind: 'running' });
   const { items } = await admin.list(at('configmaps'), { query: { labelSelector: `${KEPT}=check` } });
   assert.equal(items.length, 1);
