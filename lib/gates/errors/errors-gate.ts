@@ -60,8 +60,9 @@ export function errorsGate(spec: Entry, { kube, ask, inTurn, podOf }: Pick<GateC
       const { namespace } = policy.metadata;
       for (const uid of podStates.keys()) if (!chosen.some((pod) => pod.uid === uid)) podStates.delete(uid);
       for (const { uid, name } of chosen) {
-        const sources = podStates.has(uid) ? null : await findSources(kube, { namespace, name }, counter);
-        if (sources !== null) podStates.set(uid, { sources, isWarm: false, totals: null, pageFailures: 0 });
+        // The operator's cache of pods has neither annotations nor ports, so the API server is asked.
+        const pod = podStates.has(uid) ? undefined : await findByName<PodManifest>(kube, pathIn(PODS, namespace), name);
+        if (pod !== undefined) podStates.set(uid, { sources: sourcesIn(pod, counter), isWarm: false, totals: null, pageFailures: 0 });
       }
       const verdicts = await Promise.all(workloads.map((workload) => compareWorkload(workload, namespace, signal)));
       return worstVerdict(verdicts, 'no Ready pod is on stable');
@@ -178,12 +179,6 @@ export type PodSources = { readonly containers: readonly string[]; readonly page
 type MetricsPage = { readonly scheme: string; readonly port: number; readonly path: string };
 
 export type PodName = { readonly namespace: string; readonly name: string };
-
-/** Asks the API server, because the operator's cache of pods has neither annotations nor ports. Null if the pod is gone. Throws KubeError. */
-async function findSources(kube: GateContext['kube'], pod: PodName, counter: ErrorsSpec['counter']): Promise<PodSources | null> {
-  const manifest = await findByName<PodManifest>(kube, pathIn(PODS, pod.namespace), pod.name);
-  return manifest === undefined ? null : sourcesIn(manifest, counter);
-}
 
 export function sourcesIn(manifest: PodManifest, counter: ErrorsSpec['counter']): PodSources {
   const annotation = (key: string) => manifest.metadata?.annotations?.[`prometheus.io/${key}`];

@@ -12,7 +12,7 @@ import { authorization, tlsFor } from '../../http/auth-headers.ts';
 import { type JudgeOptions, type MatchResult, matchExpression, checkAnswer } from '../../http/expect.ts';
 import { hasSecret } from '../../kube/pod-spec.ts';
 import { mayQuote, reasonOf } from '../../text/one-line.ts';
-import { type InTurn, type HttpRequest, loadCa } from '../../http/ask.ts';
+import { type InTurn, loadCa } from '../../http/ask.ts';
 import { type GateContext, type Gate, type GateRunner, mistake, reachable, unknown, type ReachablePod } from '../gate.ts';
 import { readKeys } from '../../kube/secret-keys.ts';
 import { originAt } from '../../kube/transport.ts';
@@ -105,11 +105,19 @@ type Expectation = { readonly policy: ReloadPolicy; readonly expect: Expect; rea
 async function probeDirectly(
   spec: HttpSpec,
   { policy, expect, expression }: Expectation,
-  context: HttpGateContext,
+  { kube, ask, podOf, inTurn }: HttpGateContext,
 ): Promise<Probe | string> {
-  const { ask, podOf } = context;
-  const credentials = await readCredentials(spec, context, policy.metadata.namespace);
-  if (typeof credentials === 'string') return credentials;
+  const { namespace } = policy.metadata;
+  const { ca, auth } = accessToWire(spec);
+  const certificates = ca === null ? null : await readKeys(kube, namespace, [ca]);
+  if (typeof certificates === 'string') return certificates;
+  const secureContext = certificates === null ? null : await loadCa(certificates.values.join('\n'), inTurn);
+  if (typeof secureContext === 'string') return secureContext;
+  const login = auth === null ? null : await readKeys(kube, namespace, loginKeys(auth));
+  if (typeof login === 'string') return login;
+  // The name in the certificate is not checked: the pod is asked by its address.
+  const tls = secureContext === null ? tlsFor(undefined) : { secureContext, checkServerIdentity: () => undefined };
+  const headers = auth === null || login === null ? {} : { authorization: authorization(auth.type, login.values) };
   // An app may repeat the login that it was sent.
   const mayQuoteAnswers = spec.auth === undefined && mayQuote(policy);
   const judgeOptionsFor = (uid: string): JudgeOptions => ({
@@ -121,31 +129,11 @@ async function probeDirectly(
   const endpoint = cut(`:${spec.port}${spec.path}`, MAX_ENDPOINT_LENGTH);
   return async ({ uid, ip }, signal) => {
     const [origin, path] = [originAt(spec.scheme.toLowerCase(), ip, spec.port), spec.path];
-    const answer = await ask({ origin, path, method: 'GET', ...credentials, timeoutMs: TIMEOUT_MS, maxBytes: MAX_BODY_BYTES }, signal);
+    const answer = await ask({ origin, path, method: 'GET', tls, headers, timeoutMs: TIMEOUT_MS, maxBytes: MAX_BODY_BYTES }, signal);
     const message = answer.kind === 'answer' ? await checkAnswer(answer, expect, judgeOptionsFor(uid)) : answer.message;
     return message === null
       ? null
       : { message: `${endpoint} ${message}`, isBlocked: answer.kind === 'no answer' && BLOCKED_CODES.test(answer.code ?? '') };
-  };
-}
-
-/** Returns the TLS options and the login header, or a message if the CA or the login cannot be read. */
-async function readCredentials(
-  spec: HttpSpec,
-  { kube, inTurn }: HttpGateContext,
-  namespace: string,
-): Promise<Pick<HttpRequest, 'tls' | 'headers'> | string> {
-  const { ca, auth } = accessToWire(spec);
-  const certificates = ca === null ? null : await readKeys(kube, namespace, [ca]);
-  if (typeof certificates === 'string') return certificates;
-  const secureContext = certificates === null ? null : await loadCa(certificates.values.join('\n'), inTurn);
-  if (typeof secureContext === 'string') return secureContext;
-  const login = auth === null ? null : await readKeys(kube, namespace, loginKeys(auth));
-  if (typeof login === 'string') return login;
-  return {
-    // The name in the certificate is not checked: the pod is asked by its address.
-    tls: secureContext === null ? tlsFor(undefined) : { secureContext, checkServerIdentity: () => undefined },
-    ...(auth !== null && login !== null && { headers: { authorization: authorization(auth.type, login.values) } }),
   };
 }
 

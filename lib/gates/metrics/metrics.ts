@@ -152,7 +152,15 @@ export function readAnswer(answer: HttpAnswer, origin: string, mayQuoteErrors: b
   if (answer.kind === 'never asked') return mistake(`${server} ${answer.message}`);
   const body = answer.kind === 'answer' ? ((parseJson(answer.body) ?? null) as Body | null) : null;
   if (answer.kind !== 'answer' || !isPrometheusBody(body)) return unknown(`${server} gives no answer that can be read: ${HINT}`);
-  return readBody(answer.status, body, server, mayQuoteErrors);
+  if (body.status === 'error') {
+    const detail = mayQuoteErrors && typeof body.error === 'string' ? `: ${firstLine(body.error, MAX_MESSAGE_LENGTH)}` : '';
+    const isRefused = answer.status === 400 || answer.status === 422;
+    return isRefused ? mistake(`${server} refuses the query${detail}`) : unknown(`${server} cannot answer now${detail}`);
+  }
+  const { resultType, result } = body.data ?? {};
+  if (resultType === 'scalar') return valuesOf([{ value: result }]);
+  if (resultType === 'vector' && Array.isArray(result)) return valuesOf(result as readonly Sample[]);
+  return mistake(`the query answers a ${firstLine(String(resultType), 20)}: an instant vector or a scalar is needed`);
 }
 
 const HINT = 'see prometheus.address, prometheus.token and prometheus.ca, and whether the query has very many values';
@@ -167,18 +175,6 @@ type Body = {
 function isPrometheusBody(body: Body | null): body is Body {
   if (body?.status === 'success') return typeof body.data?.resultType === 'string';
   return body?.status === 'error' && typeof body.errorType === 'string';
-}
-
-function readBody(status: number, body: Body, server: string, mayQuoteErrors: boolean): Outcome {
-  if (body.status === 'error') {
-    const detail = mayQuoteErrors && typeof body.error === 'string' ? `: ${firstLine(body.error, MAX_MESSAGE_LENGTH)}` : '';
-    const isRefused = status === 400 || status === 422;
-    return isRefused ? mistake(`${server} refuses the query${detail}`) : unknown(`${server} cannot answer now${detail}`);
-  }
-  const { resultType, result } = body.data ?? {};
-  if (resultType === 'scalar') return valuesOf([{ value: result }]);
-  if (resultType === 'vector' && Array.isArray(result)) return valuesOf(result as readonly Sample[]);
-  return mistake(`the query answers a ${firstLine(String(resultType), 20)}: an instant vector or a scalar is needed`);
 }
 
 /** `[time, "0.5"]`; a native histogram has none. */
@@ -206,18 +202,12 @@ const MAX_BODY_BYTES = 1024 * 1024;
 /** The characters that are valid in a header. */
 const VALID_HEADER = /^[ -~]+$/;
 
-export type MetricsServer = {
-  readonly url: URL;
-  /** Requests carry the content of a Secret, which an answer may repeat. */
-  readonly hasSecret: boolean;
-  /** Posts `form`, or sends a GET without one. An answer may take 90 ms to parse, so `read` runs in the namespace's turn. */
-  readonly ask: (path: string, form: URLSearchParams | null, read: (answer: HttpAnswer) => Outcome) => Promise<Outcome>;
-};
+type MetricsServer = Exclude<Awaited<ReturnType<typeof connectToServer>>, string>;
 
 type ServerContext = Pick<GateContext, 'kube' | 'ask' | 'inTurn'> & { readonly namespace: string; readonly signal: AbortSignal };
 
 /** Reads the Secrets for one round. Returns a message if one cannot be read, or may not be sent to this server. */
-async function connectToServer(address: string, access: ServerAccess, context: ServerContext): Promise<MetricsServer | string> {
+async function connectToServer(address: string, access: ServerAccess, context: ServerContext) {
   const { kube, ask, inTurn, namespace, signal } = context;
   const url = new URL(address);
   const headers = await readHeaders(access, (secret) => readSecretFor(url.origin, kube, namespace, { secret }));
@@ -230,8 +220,10 @@ async function connectToServer(address: string, access: ServerAccess, context: S
   const formHeaders = { ...headers, 'content-type': 'application/x-www-form-urlencoded' };
   return {
     url,
+    /** Requests carry the content of a Secret, which an answer may repeat. */
     hasSecret: sendsSecret(access),
-    ask: async (path, form, read) => {
+    /** Posts `form`, or sends a GET without one. An answer may take 90 ms to parse, so `read` runs in the namespace's turn. */
+    ask: async (path: string, form: URLSearchParams | null, read: (answer: HttpAnswer) => Outcome): Promise<Outcome> => {
       const request = form
         ? ({ method: 'POST', headers: formHeaders, body: form.toString() } as const)
         : ({ method: 'GET', headers } as const);
