@@ -3,9 +3,17 @@
  * `mayAsk` is the check that each resolved IP address must pass.
  */
 
-import { BlockList, connect as connectPlain, isIP, type Socket } from 'node:net';
+import { connect as connectPlain, isIP, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
-import { assertMayAsk, isAllowedAddress, lookupOf, type MayAsk, type HttpRequest, TOO_SLOW } from '../../lib/http/ask.ts';
+import {
+  assertMayAsk,
+  isAllowedAddress,
+  lookupOf,
+  type MayAsk,
+  type HttpRequest,
+  TOO_SLOW,
+  createNetworkCheck,
+} from '../../lib/http/ask.ts';
 import { type Kube, pathOf } from '../../lib/kube/client.ts';
 
 /** The destination of a request, in the form that `ask` needs. */
@@ -23,14 +31,14 @@ export type Locate = (url: URL, namespace: string) => Promise<Destination | stri
  * `allowed` has names, addresses and networks, such as `consul.infra.svc` and `10.20.0.0/16`.
  */
 export function createLocate(kube: Pick<Kube, 'get' | 'list'>, allowed: readonly string[]): Locate {
-  const nets = parseNets(allowed);
+  const isInAllowedNetwork = createNetworkCheck(allowed);
   return async (url, namespace) => {
     const service = serviceIn(url.hostname, namespace);
     const address = service === null ? null : await findServiceIp(kube, namespace, service);
     if (address !== null) return 'ip' in address ? toDestination(url, isAllowedAddress, address.ip) : address.message;
     // `isAllowedAddress` rejects loopback, link-local and cloud metadata addresses, even if they are listed.
     const isListed = allowed.includes(url.hostname);
-    return toDestination(url, (ip) => isAllowedAddress(ip) && (isListed || !isIn(PRIVATE_NETWORKS, ip) || isIn(nets, ip)));
+    return toDestination(url, (ip) => isAllowedAddress(ip) && (isListed || !isPrivate(ip) || isInAllowedNetwork(ip)));
   };
 }
 
@@ -87,29 +95,9 @@ async function findServiceIp(
 }
 
 /** Some clusters give pods addresses of 240.0.0.0/4. 64:ff9b:1::/48 translates to whatever a network wants. */
-const PRIVATE_NETWORKS = parseNets(
+const isPrivate = createNetworkCheck(
   '10.0.0.0/8 172.16.0.0/12 192.168.0.0/16 100.64.0.0/10 198.18.0.0/15 240.0.0.0/4 fc00::/7 fec0::/10 64:ff9b:1::/48'.split(' '),
 );
-
-/** Entries that are host names are skipped. */
-function parseNets(entries: readonly string[]): BlockList {
-  const nets = new BlockList();
-  for (const entry of entries) {
-    const [net = '', bits] = entry.split('/');
-    const version = isIP(net);
-    if (version === 0) continue;
-    const length = bits === undefined ? (version === 4 ? 32 : 128) : Number(bits);
-    nets.addSubnet(net, length, version === 4 ? 'ipv4' : 'ipv6');
-    // The same address behind NAT64.
-    if (version === 4) nets.addSubnet(`64:ff9b::${net}`, 96 + length, 'ipv6');
-  }
-  return nets;
-}
-
-function isIn(nets: BlockList, address: string): boolean {
-  const [bare = ''] = address.split('%');
-  return nets.check(bare, isIP(bare) === 6 ? 'ipv6' : 'ipv4');
-}
 
 /** Returns the socket options for a protocol other than HTTP. The same rules for addresses apply. Throws if the address is not allowed. */
 export function toSocketAddress({ origin, servername, mayAsk = isAllowedAddress }: Destination, tls: HttpRequest['tls']) {

@@ -169,31 +169,37 @@ export type MayAsk = (address: string) => boolean;
  * IPv4 addresses are also blocked in their IPv6 forms: mapped (`::ffff:127.0.0.1`, which BlockList handles), compatible (`::127.0.0.1`) and
  * translated (`64:ff9b::127.0.0.1`).
  */
-const BLOCKED = new BlockList();
-for (const [net, bits] of [
-  ['0.0.0.0', 8],
-  ['127.0.0.0', 8],
-  ['169.254.0.0', 16],
-] as const) {
-  BLOCKED.addSubnet(net, bits, 'ipv4');
-  BLOCKED.addSubnet(`64:ff9b::${net}`, 96 + bits, 'ipv6');
-}
-// This subnet has the unspecified, loopback and IPv4-compatible addresses.
-BLOCKED.addSubnet('::', 96, 'ipv6');
-BLOCKED.addSubnet('fe80::', 10, 'ipv6');
-// These metadata services are outside 169.254.0.0/16.
-for (const address of ['100.100.100.200', '168.63.129.16', '192.0.0.192']) {
-  BLOCKED.addAddress(address, 'ipv4');
-  BLOCKED.addAddress(`64:ff9b::${address}`, 'ipv6');
-}
-// AWS, Google, Oracle, Scaleway, Akamai.
-BLOCKED.addSubnet('fd00:ec2::', 32, 'ipv6');
-for (const address of ['fd20:ce::254', 'fd00:c1::a9fe:a9fe', 'fd00:42::42', 'fd00:a9fe:a9fe::1']) BLOCKED.addAddress(address, 'ipv6');
+const isBlocked = createNetworkCheck([
+  ...['0.0.0.0/8', '127.0.0.0/8', '169.254.0.0/16', 'fe80::/10'],
+  // This subnet has the unspecified, loopback and IPv4-compatible addresses.
+  '::/96',
+  // These metadata services are outside 169.254.0.0/16.
+  ...['100.100.100.200', '168.63.129.16', '192.0.0.192'],
+  // AWS, Google, Oracle, Scaleway, Akamai.
+  ...['fd00:ec2::/32', 'fd20:ce::254', 'fd00:c1::a9fe:a9fe', 'fd00:42::42', 'fd00:a9fe:a9fe::1'],
+]);
 
 /** Whether an IP address is outside the blocked ranges. */
 export function isAllowedAddress(address: string): boolean {
-  const [bare = ''] = address.split('%');
-  return !BLOCKED.check(bare, isIP(bare) === 6 ? 'ipv6' : 'ipv4');
+  return !isBlocked(address);
+}
+
+/** Returns a function that says whether an IP address is in one of these networks or addresses. Entries that are host names are skipped. */
+export function createNetworkCheck(entries: readonly string[]): (address: string) => boolean {
+  const nets = new BlockList();
+  for (const entry of entries) {
+    const [net = '', bits] = entry.split('/');
+    const version = isIP(net);
+    if (version === 0) continue;
+    const length = bits === undefined ? (version === 4 ? 32 : 128) : Number(bits);
+    nets.addSubnet(net, length, version === 4 ? 'ipv4' : 'ipv6');
+    // The same address behind NAT64.
+    if (version === 4) nets.addSubnet(`64:ff9b::${net}`, 96 + length, 'ipv6');
+  }
+  return (address) => {
+    const [bare = ''] = address.split('%');
+    return nets.check(bare, isIP(bare) === 6 ? 'ipv6' : 'ipv4');
+  };
 }
 
 /** Throws if the host is a blocked IP address. `lookupOf` checks a host name when it is resolved. */

@@ -4,14 +4,12 @@ import { type IncomingMessage, createServer } from 'node:http';
 import { timingSafeEqual, hash } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { type Clock, machineClock } from '../process/process.ts';
-import { createListener, type Limits, type Listener, readHead, sendAnswer } from './listener.ts';
+import { createListener, type Limits, type Listener, readHead, sendAnswer, type HttpReply } from './listener.ts';
 import { Registry, collectDefaultMetrics, Gauge, Counter, Histogram } from 'prom-client';
 import type { Health } from '../kube/reflector.ts';
 
-/** The response of an endpoint. `type` is its content type. */
-export type Endpoint = { readonly status: number; readonly type: string; readonly body: string };
 /** By path: the function that answers. `authorization` is the request's header. */
-export type Endpoints = Readonly<Record<string, (authorization?: string) => Endpoint | Promise<Endpoint>>>;
+export type Endpoints = Readonly<Record<string, (authorization?: string) => HttpReply | Promise<HttpReply>>>;
 export type OpenPort = Pick<Listener, 'port' | 'close'>;
 
 /** Prometheus times out after 10 s by default. A client that reads more slowly keeps the response in our memory. */
@@ -43,8 +41,8 @@ export const PROBE_LIMITS: Limits = {
  * `unready` returns what the replica still waits for, or null.
  */
 export function probeEndpoints(unready: () => string | null): Endpoints {
-  const toResponse = (message: string | null): Endpoint =>
-    message === null ? { status: 200, type: 'text/plain', body: 'ok\n' } : { status: 503, type: 'text/plain', body: `${message}\n` };
+  const toResponse = (message: string | null): HttpReply =>
+    message === null ? { status: 200, body: 'ok\n' } : { status: 503, body: `${message}\n` };
   return {
     // Any answer means alive. A restart would fix nothing that the next reconcile does not fix.
     '/healthz': () => toResponse(null),
@@ -60,8 +58,7 @@ export function metricsEndpoints(registry: MetricsSource, now: () => number, tok
   const cachedText = limitCpuShare(() => registry.metrics(), now);
   return {
     '/metrics': async (authorization = '') => {
-      if (token !== null && !isSameSecret(authorization, `Bearer ${token}`))
-        return { status: 401, type: 'text/plain', body: 'a bearer token is needed\n' };
+      if (token !== null && !isSameSecret(authorization, `Bearer ${token}`)) return { status: 401, body: 'a bearer token is needed\n' };
       return { status: 200, type: registry.contentType, body: await cachedText() };
     },
   };
@@ -86,8 +83,8 @@ export async function serveMonitoring(options: MonitoringOptions, registry: Metr
 /** Serves read-only endpoints to any client. Each connection gets one answer, within `limits`. */
 export async function serveHttp(port: number, endpoints: Endpoints, limits: Limits, clock: Clock): Promise<OpenPort> {
   const notFound = `there is ${Object.keys(endpoints).join(' and ')}\n`;
-  const answer = async (path: string, authorization?: string): Promise<Endpoint> =>
-    (Object.hasOwn(endpoints, path) ? await endpoints[path]?.(authorization) : null) ?? { status: 404, type: 'text/plain', body: notFound };
+  const answer = async (path: string, authorization?: string): Promise<HttpReply> =>
+    (Object.hasOwn(endpoints, path) ? await endpoints[path]?.(authorization) : null) ?? { status: 404, body: notFound };
   const enter = (socket: Socket) =>
     readHead(socket, (head) => {
       if (typeof head === 'string') return sendAnswer(socket, { status: 400, body: `the request is ${head}\n` });
