@@ -1,15 +1,7 @@
 /** The client for the API server, and the paths of its resources. */
 
 import type { Readable } from 'node:stream';
-import {
-  type Credentials,
-  findCredentials,
-  requestJson,
-  type CallOptions,
-  createTransport,
-  type RawRequest,
-  openWatch,
-} from './transport.ts';
+import { type Credentials, findCredentials, type CallOptions, createTransport, openWatch, createCall } from './transport.ts';
 import { isKube, nullIf } from './errors.ts';
 import { API_VERSION } from '../../crds/kind.ts';
 
@@ -101,29 +93,24 @@ export async function connect(options: ConnectOptions): Promise<Kube> {
 
 export function connectAs(credentials: Credentials, options: ConnectOptions): Kube {
   const transport = createTransport(credentials, `${FIELD_MANAGER}/${options.version}`);
-  const timeoutMs = options.timeoutMs ?? 10_000;
-
-  const withTimeout = (callOptions: CallOptions = {}) => ({ ...callOptions, timeoutMs: callOptions.timeoutMs ?? timeoutMs });
-  const call = <T>(method: RawRequest['method'], path: string, callOptions?: CallOptions, body?: object, type = 'application/json') =>
-    requestJson<T>(transport, withTimeout(callOptions), { method, path, body, type, as: 'PartialObjectMetadata' });
+  const call = createCall(transport, options.timeoutMs ?? 10_000);
 
   return {
     server: credentials.server.origin,
     namespace: credentials.namespace,
     get: (path, callOptions) => call<never>('GET', path, callOptions).catch(nullIf('NotFound')),
     list: async <T>(path: string, callOptions?: CallOptions) => {
-      const request = { method: 'GET', path, as: 'PartialObjectMetadataList' } as const;
-      const list = await requestJson<List<T>>(transport, withTimeout({ maxSize: options.maxListSize, ...callOptions }), request);
+      const list = await call<List<T>>('GET', path, { maxSize: options.maxListSize, ...callOptions, isList: true });
       // An empty PartialObjectMetadataList has `items: null`.
       return { ...list, items: list.items ?? [] };
     },
-    create: (path, body, callOptions) => call('POST', path, callOptions, body),
-    replace: (path, body, callOptions) => call('PUT', path, callOptions, body),
+    create: (path, body, callOptions) => call('POST', path, { ...callOptions, body }),
+    replace: (path, body, callOptions) => call('PUT', path, { ...callOptions, body }),
     patch: (path, body, kind, callOptions) => {
       const query = kind === 'apply' ? { fieldManager: FIELD_MANAGER, ...callOptions?.query } : callOptions?.query;
-      return call('PATCH', path, { ...callOptions, query }, body, PATCHES[kind]);
+      return call('PATCH', path, { ...callOptions, query, body, type: PATCHES[kind] });
     },
-    remove: async (path, body, callOptions) => (await call('DELETE', path, callOptions, body).catch(nullIf('NotFound'))) !== null,
+    remove: async (path, body, callOptions) => (await call('DELETE', path, { ...callOptions, body }).catch(nullIf('NotFound'))) !== null,
     watch: (path, callOptions) => openWatch(transport, path, callOptions),
     close: transport.close,
   };

@@ -4,8 +4,7 @@ import { test, type TestContext } from 'node:test';
 import { until } from '../../test/support/until.ts';
 import type { CallOptions, Kube, List } from './client.ts';
 import { KubeError, refusalOf } from './errors.ts';
-import { type Health, reflect, type Tuning } from './reflector.ts';
-import { MAX_LINE_BYTES } from './watch-events.ts';
+import { type Health, reflect, type Tuning, MAX_LINE_BYTES } from './reflector.ts';
 import { type WatchCache, joinCaches } from './reflector-group.ts';
 
 test('a stream tells the list first; what it did not name is gone when it says that it is whole', async (t) => {

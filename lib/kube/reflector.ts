@@ -1,9 +1,10 @@
-import { setTimeout as sleep } from 'node:timers/promises';
-import { backoffMs, isExpired, KubeError } from './errors.ts';
+import { setTimeout as sleep, setImmediate } from 'node:timers/promises';
+import { backoffMs, isExpired, KubeError, refusalOf, type ApiStatus } from './errors.ts';
 import { type Change, createCache, keyOf } from './cache.ts';
-import { eventsOf, MAX_LINE_BYTES, type WatchEvent } from './watch-events.ts';
 import { type KubeObject, type Kube, type Query, listInPages } from './client.ts';
 import type { Log } from '../process/process.ts';
+import { createDeadline } from './transport.ts';
+import { parseJson, isObject } from '../text/json.ts';
 
 export type ReflectOptions<R, T> = {
   readonly kube: Pick<Kube, 'list' | 'watch'>;
@@ -27,15 +28,16 @@ export type ReflectOptions<R, T> = {
   readonly tuning?: Partial<Tuning>;
 };
 
-export type Tuning = {
+const TUNING = {
   /** A connection that is silent for so long counts as dead. Watches are asked to end sooner. */
-  readonly stallMs: number;
+  stallMs: 60_000,
   /** The least time between the starts of two tries. */
-  readonly paceMs: number;
-  readonly baseBackoffMs: number;
-  readonly maxBackoffMs: number;
-  readonly random: () => number;
+  paceMs: 1_000,
+  baseBackoffMs: 1_000,
+  maxBackoffMs: 30_000,
+  random: Math.random,
 };
+export type Tuning = typeof TUNING;
 
 const PAGE_SIZE = 500;
 /** Options that list by a watch: an ADDED event for each object, then a bookmark. Neither side has the whole list in memory. */
@@ -80,8 +82,6 @@ export type Health = {
   readonly stalls: number;
   readonly garbled: number;
 };
-
-const TUNING: Tuning = { stallMs: 60_000, paceMs: 1_000, baseBackoffMs: 1_000, maxBackoffMs: 30_000, random: Math.random };
 
 /** Keeps a copy of a collection by list and watch, as client-go's Reflector does. */
 export function reflect<R extends KubeObject, T>(options: ReflectOptions<R, T>): Store<T> {
@@ -160,7 +160,7 @@ export function reflect<R extends KubeObject, T>(options: ReflectOptions<R, T>):
   /** Watches until the stream ends, from the version that we have. Without a version, the same stream lists first. */
   async function watchOnce(): Promise<void> {
     const startedAt = performance.now();
-    const watchdog = createWatchdog(tuning.stallMs, signal);
+    const watchdog = createDeadline(tuning.stallMs, () => interrupted(path, 'Stalled', `silent for ${tuning.stallMs} ms`), signal);
     const listedKeys = new Set<string>();
     try {
       const start = version === null ? WATCH_LIST : { resourceVersion: version };
@@ -176,7 +176,8 @@ export function reflect<R extends KubeObject, T>(options: ReflectOptions<R, T>):
         }
       }
     } catch (error) {
-      throw watchdog.hasFired() ? interrupted(path, 'Stalled', `silent for ${tuning.stallMs} ms`) : error;
+      watchdog.signal.throwIfAborted();
+      throw error;
     } finally {
       watchdog.end();
     }
@@ -232,25 +233,71 @@ export function reflect<R extends KubeObject, T>(options: ReflectOptions<R, T>):
   }
 }
 
-/** Aborts its signal if `reset` is not called for `ms`, or when `outer` aborts. */
-function createWatchdog(ms: number, outer: AbortSignal) {
-  const controller = new AbortController();
-  let hasFired = false;
-  const timer = setTimeout(() => {
-    hasFired = true;
-    controller.abort(new Error(`the watch was silent for ${ms} ms`));
-  }, ms);
-  const onOuter = () => controller.abort(outer.reason);
-  if (outer.aborted) onOuter();
-  outer.addEventListener('abort', onOuter, { once: true });
-  return {
-    signal: controller.signal,
-    reset: () => void timer.refresh(),
-    /** Whether the timeout aborted the signal, and not `outer`. */
-    hasFired: () => hasFired,
-    end: () => {
-      clearTimeout(timer);
-      outer.removeEventListener('abort', onOuter);
-    },
-  };
+export type WatchEvent<R> =
+  | { readonly kind: 'put'; readonly object: R; readonly version: string }
+  | { readonly kind: 'drop'; readonly object: R; readonly version: string }
+  /** There were no other changes up to `version`. `whole`: all objects that existed at the start have come. */
+  | { readonly kind: 'bookmark'; readonly version: string; readonly whole: boolean };
+
+/**
+ * Parses the events of a watch. Throws KubeError with the reason 'Garbled', or with the reason of an ERROR line, such as 'Expired'.
+ * `requestLabel` names the request in messages.
+ */
+export async function* eventsOf<R extends KubeObject>(
+  requestLabel: string,
+  body: AsyncIterable<Uint8Array>,
+): AsyncGenerator<WatchEvent<R> | { readonly kind: 'too long' }> {
+  for await (const line of linesOf(body)) {
+    if (line === null) yield { kind: 'too long' };
+    else if (line.trim() !== '') yield eventOf<R>(requestLabel, line);
+  }
+}
+
+type Line = { readonly type?: string; readonly object?: { readonly metadata?: Partial<KubeObject['metadata']> } };
+
+function eventOf<R extends KubeObject>(requestLabel: string, text: string): WatchEvent<R> {
+  const line = parseJson(text);
+  if (!isObject(line)) throw garbled('is no JSON object');
+  const { type, object } = line as Line;
+  if (type === 'ERROR') throw refusalOf(requestLabel, 500, (object ?? null) as ApiStatus | null);
+  const { name, uid, resourceVersion: version, annotations } = object?.metadata ?? {};
+  if (!version) throw garbled('has no resourceVersion');
+  if (type === 'BOOKMARK') return { kind: 'bookmark', version, whole: annotations?.['k8s.io/initial-events-end'] === 'true' };
+  if (!name || !uid) throw garbled('has no name or uid');
+  if (type === 'ADDED' || type === 'MODIFIED') return { kind: 'put', object: object as unknown as R, version };
+  if (type === 'DELETED') return { kind: 'drop', object: object as unknown as R, version };
+  throw garbled('is of no known type');
+}
+
+/** The longest line of a watch. An object has up to 3 MB, and its managedFields as much. */
+export const MAX_LINE_BYTES = 16 * 1024 * 1024;
+
+/**
+ * The lines of a stream. They are cut before decoding, since a chunk may end within a character. In UTF-8 no other character has the byte 10.
+ * An unfinished last line is dropped. A line that is too long is null.
+ *
+ * One tenant's object must not end the watch, because each new watch would meet the same object. So bytes that are no UTF-8 become U+FFFD: the API server sends
+ * such bytes in managedFields, if a client wrote them with protobuf.
+ */
+export async function* linesOf(body: AsyncIterable<Uint8Array>, maxBytes = MAX_LINE_BYTES): AsyncGenerator<string | null> {
+  let parts: Uint8Array[] = [];
+  let bytes = 0;
+  for await (const chunk of body) {
+    let from = 0;
+    for (let to = chunk.indexOf(10); to !== -1; to = chunk.indexOf(10, from)) {
+      const line = bytes + to - from > maxBytes ? null : Buffer.concat([...parts, chunk.subarray(from, to)]).toString('utf8');
+      [parts, bytes, from] = [[], 0, to + 1];
+      yield line;
+    }
+    bytes += chunk.length - from;
+    if (bytes > maxBytes) parts = [];
+    else parts.push(chunk.subarray(from));
+    // Yield to the event loop: a large list comes without a pause, and would delay Lease renewals and pings.
+    await setImmediate();
+  }
+}
+
+/** The error for a watch line that cannot be read. `message` must not quote the line. */
+function garbled(message: string): KubeError {
+  return new KubeError(`a watch line ${message}`, { status: null, reason: 'Garbled' });
 }

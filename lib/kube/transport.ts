@@ -11,7 +11,7 @@ import { readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { isIPv6 } from 'node:net';
 
-export type RawRequest = {
+type RawRequest = {
   readonly method: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE';
   /** The path with its query string. */
   readonly path: string;
@@ -108,32 +108,35 @@ export type CallOptions = {
 
 export type Query = Readonly<Record<string, string | number | boolean | undefined>>;
 
-/** CallOptions with the default deadline in place. */
-type TimedCallOptions = CallOptions & { readonly timeoutMs: number };
+/** `type` is the body's content type. `isList`: the answer is a list of objects. */
+type JsonOptions = CallOptions & { readonly body?: object | undefined; readonly type?: string; readonly isList?: boolean };
 
-/** `type` is the body's content type. `as` is the kind to ask for with `metadataOnly`, such as PartialObjectMetadataList. */
-export type JsonRequest = { method: RawRequest['method']; path: string; body?: object | undefined; type?: string; as: string };
-
-/** Sends one request and parses its JSON answer. Throws KubeError. */
-export async function requestJson<T>(transport: Transport, options: TimedCallOptions, request: JsonRequest): Promise<T> {
-  const path = withQuery(request.path, options.query);
-  const label = `${request.method} ${path}`;
-  return withDeadline(label, options, async (signal) => {
-    const response = await transport.send({
-      method: request.method,
-      path,
-      headers: { ...acceptOf(request.as, options), ...(request.body && { 'content-type': request.type ?? 'application/json' }) },
-      ...(request.body && { body: JSON.stringify(request.body) }),
-      over: 'call',
-      signal,
-    });
-    const text = await (options.maxSize === undefined ? response.body.text() : readUpTo(options.maxSize, response.body, label));
-    if (response.statusCode >= 400) throw refusalIn(label, response, text);
-    const json = parseJson(text);
-    if (json !== undefined) return json as T;
-    // The error does not quote the text, which may be a part of a Secret.
-    throw new KubeError(`${label}: the answer of ${text.length} characters is no JSON`, { status: null, reason: 'Garbled' });
-  });
+/** Returns the function that sends one request and parses its JSON answer. That function throws KubeError. */
+export function createCall(transport: Transport, defaultTimeoutMs: number) {
+  return async <T>(method: RawRequest['method'], resourcePath: string, options: JsonOptions = {}): Promise<T> => {
+    const { body, type = 'application/json', isList, maxSize, timeoutMs = defaultTimeoutMs } = options;
+    const path = withQuery(resourcePath, options.query);
+    const label = `${method} ${path}`;
+    const accept = acceptOf(isList ? 'PartialObjectMetadataList' : 'PartialObjectMetadata', options);
+    const content = body ? { headers: { ...accept, 'content-type': type }, body: JSON.stringify(body) } : { headers: accept };
+    options.signal?.throwIfAborted();
+    const timeoutError = () => new KubeError(`${label}: no answer within ${timeoutMs} ms`, { status: null, reason: 'Timeout' });
+    const { signal, end } = createDeadline(timeoutMs, timeoutError, options.signal);
+    try {
+      const response = await transport.send({ method, path, ...content, over: 'call', signal });
+      const text = await (maxSize === undefined ? response.body.text() : readUpTo(maxSize, response.body, label));
+      if (response.statusCode >= 400) throw refusalIn(label, response, text);
+      const json = parseJson(text);
+      if (json !== undefined) return json as T;
+      // The error does not quote the text, which may be a part of a Secret.
+      throw new KubeError(`${label}: the answer of ${text.length} characters is no JSON`, { status: null, reason: 'Garbled' });
+    } catch (error) {
+      signal.throwIfAborted();
+      throw error instanceof KubeError ? error : outageOf(label, error);
+    } finally {
+      end();
+    }
+  };
 }
 
 async function readUpTo(maxSize: number, body: AsyncIterable<Buffer>, label: string): Promise<string> {
@@ -157,25 +160,24 @@ export async function openWatch(transport: Transport, path: string, options: Cal
   }
 }
 
-/** Runs `work` until the caller's signal or the deadline, and turns what the network throws into our error. */
-async function withDeadline<T>(label: string, options: TimedCallOptions, work: (signal: AbortSignal) => Promise<T>): Promise<T> {
-  const { signal, timeoutMs } = options;
-  signal?.throwIfAborted();
+/**
+ * Aborts its signal when `outer` aborts, or `ms` after the start or the last `reset`.
+ * The error is created only on a timeout, because capturing a stack is costly.
+ */
+export function createDeadline(ms: number, timeoutError: () => Error, outer?: AbortSignal) {
   const controller = new AbortController();
-  // The error is created only on a timeout, because capturing a stack is costly.
-  const timeoutError = () => new KubeError(`${label}: no answer within ${timeoutMs} ms`, { status: null, reason: 'Timeout' });
-  const timer = setTimeout(() => controller.abort(timeoutError()), timeoutMs);
-  const onAbort = () => controller.abort(signal?.reason);
-  signal?.addEventListener('abort', onAbort, { once: true });
-  try {
-    return await work(controller.signal);
-  } catch (error) {
-    controller.signal.throwIfAborted();
-    throw error instanceof KubeError ? error : outageOf(label, error);
-  } finally {
-    clearTimeout(timer);
-    signal?.removeEventListener('abort', onAbort);
-  }
+  const timer = setTimeout(() => controller.abort(timeoutError()), ms);
+  const onOuter = () => controller.abort(outer?.reason);
+  if (outer?.aborted) onOuter();
+  outer?.addEventListener('abort', onOuter, { once: true });
+  return {
+    signal: controller.signal,
+    reset: () => void timer.refresh(),
+    end: () => {
+      clearTimeout(timer);
+      outer?.removeEventListener('abort', onOuter);
+    },
+  };
 }
 
 function withQuery(path: string, query: Query = {}): string {

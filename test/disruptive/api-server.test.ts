@@ -2,8 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { isExpired } from '../../lib/kube/errors.ts';
-import { reflect } from '../../lib/kube/reflector.ts';
-import { eventsOf } from '../../lib/kube/watch-events.ts';
+import { reflect, eventsOf } from '../../lib/kube/reflector.ts';
 import type { KubeObject } from '../../lib/kube/client.ts';
 import { eventually } from '../support/api-user.ts';
 import { makeAnew } from '../support/fleet.ts';
