@@ -32,21 +32,7 @@ export type Time = {
 };
 
 /** A queue of keys. A key waits only once, however often it is added, and is never worked on twice at the same time. */
-export type Queue = {
-  /**
-   * The key is worked on as soon as a worker is free. If it is being worked on now, it has another turn after that. A key that rests has its turn after the rest.
-   * After a failure it waits for a second, or for the server's Retry-After.
-   */
-  readonly add: (key: string) => void;
-  /** The same after `ms`. The earliest of several calls wins. */
-  readonly addAfter: (key: string, ms: number) => void;
-  /** For many keys that are not urgent. Only a few of them are in line at once, so a key from `add` does not wait for them all. */
-  readonly addInBackground: (key: string) => void;
-  /** Keys that are due, and wait for a worker. */
-  readonly depth: () => number;
-  /** Takes no more keys. Resolves when the work under way has ended. */
-  readonly stop: () => Promise<void>;
-};
+export type Queue = ReturnType<typeof createQueue>;
 
 const BACKOFF = { baseMs: 200, maxMs: 60_000 };
 /** A key that is added during its backoff is tried sooner, since the reason may be gone. It still waits for this time. */
@@ -54,7 +40,7 @@ const MIN_RETRY_MS = 1_000;
 /** With more than 31 bits, setTimeout fires at once. */
 const MAX_TIMEOUT_MS = 2 ** 31 - 1;
 
-export function createQueue(options: QueueOptions): Queue {
+export function createQueue(options: QueueOptions) {
   const { work, onError, restMs = () => 0, onStart = () => {}, workers, time = REAL_TIME, random = Math.random } = options;
   const perNamespace = options.perNamespace ?? workers;
   const limiter = createLimiter({ perNamespace, total: workers });
@@ -74,7 +60,8 @@ export function createQueue(options: QueueOptions): Queue {
     const delayMs = (delayed.get(key)?.until ?? 0) - time.now();
     if (delayMs > 0) return addAfter(key, delayMs);
     if (stopped) return;
-    cancelTimer(key);
+    timers.get(key)?.cancel();
+    timers.delete(key);
     if (!ready.has(key)) ready.set(key, time.now());
     if (!running.has(key)) start(key);
   };
@@ -104,11 +91,6 @@ export function createQueue(options: QueueOptions): Queue {
       add(key);
     };
     timers.set(key, { at, cancel: time.after(Math.min(Math.max(0, Math.ceil(at - time.now())), MAX_TIMEOUT_MS), due) });
-  };
-
-  const cancelTimer = (key: string): void => {
-    timers.get(key)?.cancel();
-    timers.delete(key);
   };
 
   const start = (key: string): void => {
@@ -157,10 +139,18 @@ export function createQueue(options: QueueOptions): Queue {
   };
 
   return {
+    /**
+     * The key is worked on as soon as a worker is free. If it is being worked on now, it has another turn after that. A key that rests has its turn after the rest.
+     * After a failure it waits for a second, or for the server's Retry-After.
+     */
     add,
+    /** The same after `ms`. The earliest of several calls wins. */
     addAfter,
+    /** For many keys that are not urgent. Only a few of them are in line at once, so a key from `add` does not wait for them all. */
     addInBackground,
+    /** Keys that are due, and wait for a worker. */
     depth: () => ready.size,
+    /** Takes no more keys. Resolves when the work under way has ended. */
     stop: async () => {
       stopped = true;
       ready.clear();

@@ -6,21 +6,10 @@ import type { Clock } from '../process/process.ts';
 /** The most units in use at once: by one namespace, and by all together. A unit is one piece of work, or one byte. */
 export type Limit = { readonly perNamespace: number; readonly total: number };
 
+export type Reservation = ReturnType<ReturnType<typeof createLimiter>['reserve']>;
+
 /** Shares something between namespaces, so that one namespace cannot take all of it. */
-export type Limiter = {
-  /** Runs work as soon as one unit is free. Waiting namespaces take turns, and the work of one namespace starts in order. */
-  readonly run: <T>(namespace: string, work: () => Promise<T>) => Promise<T>;
-  /** For work that is refused at the limit, and does not wait. The reservation begins with no units. */
-  readonly reserve: (namespace: string) => Reservation;
-};
-
-export type Reservation = {
-  /** Sets the reservation to that many units. Returns false, and changes nothing, if they are over the limit. */
-  readonly fits: (units: number) => boolean;
-  readonly release: () => void;
-};
-
-export function createLimiter({ perNamespace, total }: Limit): Limiter {
+export function createLimiter({ perNamespace, total }: Limit) {
   const used = new Map<string, number>();
   /** The first namespace has the next turn. */
   const waiting = new Map<string, (() => void)[]>();
@@ -48,7 +37,8 @@ export function createLimiter({ perNamespace, total }: Limit): Limiter {
   };
 
   return {
-    run: async (namespace, work) => {
+    /** Runs work as soon as one unit is free. Waiting namespaces take turns, and the work of one namespace starts in order. */
+    run: async <T>(namespace: string, work: () => Promise<T>): Promise<T> => {
       await new Promise<void>((start) => {
         const line = waiting.get(namespace) ?? [];
         line.push(start);
@@ -62,8 +52,10 @@ export function createLimiter({ perNamespace, total }: Limit): Limiter {
         startWaiting();
       }
     },
-    reserve: (namespace) => {
+    /** For work that is refused at the limit, and does not wait. The reservation begins with no units. */
+    reserve: (namespace: string) => {
       let reserved = 0;
+      /** Sets the reservation to that many units. Returns false, and changes nothing, if they are over the limit. */
       const fits = (units: number) => {
         if (!take(namespace, units - reserved)) return false;
         reserved = units;

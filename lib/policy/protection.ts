@@ -8,27 +8,17 @@ import type { ReloadPolicy, WorkloadRef } from '../../crds/reload-policy.ts';
 import { hasLeft, isGenerated, replacesPods, takesNoPods } from '../inject/claim.ts';
 import { boundLabels, CLASS_ANNOTATION, GENERATED_LABEL, INJECT_LABEL, PROTECT_LABEL, shortHash } from '../kube/pod-marks.ts';
 import { configIn } from '../kube/pod-spec.ts';
-import { type Selectable, selects } from '../kube/selector.ts';
+import { selects } from '../kube/selector.ts';
 import type { KubeObject, Metadata } from '../kube/client.ts';
 import { cut } from '../text/cut.ts';
 import type { PodTemplate } from '../kube/workloads.ts';
 
 /** The facts about a workload that decide its protection. `labels` are those of its pod template. */
-export type Protectable = Selectable & {
-  readonly owner: string;
-  readonly ref: WorkloadRef;
-  readonly uid: string;
-  readonly readsConfig: boolean;
-  readonly isOptedOut: boolean;
-  readonly isDeleted: boolean;
-  readonly className: string | null;
-};
+export type Protectable = Readonly<ReturnType<typeof readProtectable>>;
 
-export type RawProtectable = KubeObject & {
-  readonly spec?: { readonly template?: PodTemplate };
-};
+export type RawProtectable = KubeObject & { readonly spec?: { readonly template?: PodTemplate } };
 
-export function readProtectable(kind: WorkloadRef['kind'], { metadata, spec }: RawProtectable): Protectable {
+export function readProtectable(kind: WorkloadRef['kind'], { metadata, spec }: RawProtectable) {
   const labels = boundLabels(spec?.template?.metadata?.labels);
   return {
     owner: `${kind} ${metadata.name}`,

@@ -212,26 +212,22 @@ export function withoutDigest(pin: string): string {
 
 type Named = Pick<SourceRef, 'kind' | 'name'>;
 
-/** How pods read a source. Each answer takes one lookup: a pod may have 256 references, and a policy 64 sources. */
-export type ReferenceIndex = {
-  /** The references name the source itself. */
-  readonly isLive: (source: Named) => boolean;
-  /** The references to copies of the source, such as `ConfigMap/web-0123456789abcdef`, in their order. */
-  readonly pinsOf: (source: Named) => readonly string[];
-  /** The references name an object that pods start on in place of the source, such as `ConfigMap/web-stable`. */
-  readonly hasStable: (source: Named) => boolean;
-};
-
-/** `references`: such as `ConfigMap/web`. Each part of the index is made when it is first asked. */
-export function indexReferences(references: readonly string[]): ReferenceIndex {
+/**
+ * Tells how pods read a source. Each answer takes one lookup: a pod may have 256 references, and a policy 64 sources.
+ * `references`: such as `ConfigMap/web`. Each part of the index is made when it is first asked.
+ */
+export function indexReferences(references: readonly string[]) {
   let all: ReadonlySet<string> | undefined;
   let pins: ReadonlyMap<string, readonly string[]> | undefined;
   let stables: readonly string[] | undefined;
   const has = (reference: string) => (all ??= new Set(references)).has(reference);
   return {
-    isLive: ({ kind, name }) => has(`${kind}/${name}`),
-    pinsOf: (source) => (pins ??= Map.groupBy(references.filter(isPin), withoutDigest)).get(pinPrefixOf(source)) ?? [],
-    hasStable: ({ kind, name }) => {
+    /** The references name the source itself. */
+    isLive: ({ kind, name }: Named) => has(`${kind}/${name}`),
+    /** The references to copies of the source, such as `ConfigMap/web-0123456789abcdef`, in their order. */
+    pinsOf: (source: Named) => (pins ??= Map.groupBy(references.filter(isPin), withoutDigest)).get(pinPrefixOf(source)) ?? [],
+    /** The references name an object that pods start on in place of the source, such as `ConfigMap/web-stable`. */
+    hasStable: ({ kind, name }: Named) => {
       stables ??= references.filter((reference) => reference.endsWith('-stable')).toSorted();
       return stables.length > 0 && (has(`${kind}/${stableName(name)}`) || hasPrefix(stables, `${kind}/${ownStablePrefix(name)}`));
     },
