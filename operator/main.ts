@@ -1,7 +1,6 @@
 /** The operator's entry point. It creates the parts that every replica runs, and takes part in the leader election. */
 
-import { createCa } from './runtime/leader/ca.ts';
-import { keepCaBundle, keepWebhookKeys, type Syncer } from './runtime/leader/webhook-keys.ts';
+import { createCa, keepCaBundle, keepWebhookKeys, type Syncer } from './runtime/leader/ca.ts';
 import { connect, MAX_LIST_SIZE } from '../lib/kube/client.ts';
 import { elect } from '../lib/kube/lease.ts';
 import { writeTerminationMessage, watchEndedProcesses } from './runtime/leader/own-pods.ts';

@@ -1,6 +1,7 @@
 /** Leader election by a Lease. One period in which this process leads is a leadership, and the Lease's `leaseTransitions` numbers it. */
 
 import { randomUUID } from 'node:crypto';
+import pLimit from 'p-limit';
 import { type Kube, pathOf } from './client.ts';
 import type { Log } from '../process/process.ts';
 import { isKube } from './errors.ts';
@@ -141,10 +142,7 @@ export function elect(options: ElectOptions) {
   }
 
   function queueRenewal(leadership: Leadership, minTransitions: number): Promise<void> {
-    const written = leadership.writing.then(() => renew(leadership, minTransitions, 3));
-    // The caller gets the error. The next write only waits for this one.
-    leadership.writing = written.catch(() => {});
-    return written;
+    return leadership.inTurn(() => renew(leadership, minTransitions, 3));
   }
 
   async function renew(leadership: Leadership, minTransitions: number, triesLeft: number): Promise<void> {
@@ -176,8 +174,7 @@ export function elect(options: ElectOptions) {
   async function release(leadership: Leadership): Promise<void> {
     try {
       // The last renewal may have been written, though it was cut off.
-      await leadership.writing;
-      const lease = await kube.get<Lease>(path, { timeoutMs });
+      const lease = await leadership.inTurn(() => kube.get<Lease>(path, { timeoutMs }));
       if (lease?.spec?.holderIdentity !== identity) return;
       await kube.replace(path, released(lease, Date.now()), { timeoutMs });
       holder = null;
@@ -211,19 +208,19 @@ function whenExpired(leadership: Leadership, expire: () => void): () => void {
   return () => clearTimeout(timer);
 }
 
-export type Leadership = {
-  lease: Lease;
-  transitions: number;
-  /** Until when we lead, on the monotonic clock. It counts from the start of the last successful write. */
-  heldUntil: number;
-  /** Aborts when this leadership ends. */
-  readonly over: AbortController;
-  /** Resolves when the last write to the Lease has ended. Writes follow one another, so that they do not conflict. */
-  writing: Promise<unknown>;
-};
+export type Leadership = ReturnType<typeof createLeadership>;
 
-export function createLeadership(lease: Lease, heldUntil: number): Leadership {
-  return { lease, transitions: lease.spec?.leaseTransitions ?? 0, heldUntil, over: new AbortController(), writing: Promise.resolve() };
+export function createLeadership(lease: Lease, heldUntil: number) {
+  return {
+    lease,
+    transitions: lease.spec?.leaseTransitions ?? 0,
+    /** Until when we lead, on the monotonic clock. It counts from the start of the last successful write. */
+    heldUntil,
+    /** Aborts when this leadership ends. */
+    over: new AbortController(),
+    /** Runs the writes to the Lease one after another, so that they do not conflict. */
+    inTurn: pLimit(1),
+  };
 }
 
 /** Compares with the clock, since timers are late in a process that was frozen. */

@@ -1,4 +1,4 @@
-/** Reads the tokens, logins and CA certificates that policies name, from Secrets and ConfigMaps. */
+/** Encodes and decodes Secrets, and reads the tokens, logins and CA certificates that policies name, from Secrets and ConfigMaps. */
 
 import type { MountedKey } from '../protocol/protocol.ts';
 import { type Kube, pathOf, SECRETS, type Metadata } from './client.ts';
@@ -8,7 +8,7 @@ import { isKube } from './errors.ts';
 const PROMETHEUS_ANNOTATION = 'fleetreload.dev/prometheus';
 
 type SecretKeyRef = { readonly secret: { readonly name: string; readonly key: string } };
-type Secret = { readonly metadata: Metadata; readonly data?: Readonly<Record<string, string>> };
+export type Secret = { readonly metadata: Metadata; readonly data?: Readonly<Record<string, string>> };
 /** The trimmed value, or a message that says why it cannot be read. */
 type ValueOrMessage = { readonly value: string } | string;
 
@@ -83,4 +83,16 @@ function originOf(text: string): string | null {
   if (url === null) return null;
   const origin = `${url.protocol}//${url.host}`;
   return url.href.replace(/\/$/, '') === origin ? origin : null;
+}
+
+/** The decoded values of a Secret, by key. */
+export type SecretTexts = Readonly<Record<string, string | undefined>>;
+
+export function decodeSecret({ data = {} }: Secret): SecretTexts {
+  return Object.fromEntries(Object.entries(data).map(([key, value]) => [key, Buffer.from(value, 'base64').toString('utf8')]));
+}
+
+/** Returns the `data` of a Secret with these values. */
+export function encodeSecret(texts: SecretTexts): Readonly<Record<string, string>> {
+  return Object.fromEntries(Object.entries(texts).map(([key, text = '']) => [key, Buffer.from(text).toString('base64')]));
 }

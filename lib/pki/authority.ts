@@ -4,7 +4,8 @@ import { isKube, isRefused } from '../kube/errors.ts';
 import { type Authority, faultOf, makeAuthority, certificatesIn, BACKDATE_MS, type Trusted } from './certificates.ts';
 import { X509Certificate } from 'node:crypto';
 import { MANAGED_BY } from '../kube/pod-marks.ts';
-import { getOrCreate, type Kube, type Metadata } from '../kube/client.ts';
+import { getOrCreate, type Kube } from '../kube/client.ts';
+import { decodeSecret, encodeSecret, type Secret } from '../kube/secret-keys.ts';
 
 export type CaClient = Pick<Kube, 'get' | 'create' | 'replace'>;
 
@@ -30,14 +31,14 @@ export async function keepAuthority(
 ): Promise<Trusted> {
   const path = `/api/v1/namespaces/${namespace}/secrets`;
   const buildFirst = async () => buildCaSecret({ authority: await makeAuthority(now, lifeMs), next: null, others: [] }, namespace);
-  let secret = await getOrCreate<CaSecret>(kube, path, CA_SECRET, buildFirst);
+  let secret = await getOrCreate<Secret>(kube, path, CA_SECRET, buildFirst);
   // Takes rotation steps until none is due. Only the leader rotates, and only a Secret that the operator created.
   for (;;) {
     const state = readCaSecret(secret);
     const rotated = publishedSince === null || !state.ours ? null : await rotate(state, publishedSince, now, lifeMs);
     if (rotated === null) return trustedOf(state, namespace, now);
     // The write has the Secret's resourceVersion: of two leaders only one takes the step.
-    secret = await kube.replace<CaSecret>(`${path}/${CA_SECRET}`, buildCaSecret(rotated, namespace, secret));
+    secret = await kube.replace<Secret>(`${path}/${CA_SECRET}`, buildCaSecret(rotated, namespace, secret));
   }
 }
 
@@ -47,11 +48,11 @@ export async function keepAuthority(
  */
 export async function rotate(state: CaState, publishedSince: number, now: number, lifeMs?: number): Promise<CaState | null> {
   const { authority, next, others } = state;
-  const life = lifeOf(authority.cert);
-  if (next === null && now >= nextCaDueAt(life)) return { ...state, next: { ...(await makeAuthority(now, lifeMs)), since: now } };
+  const { renewAt, expiresAt } = lifeOf(authority.cert);
+  if (next === null && now >= renewAt) return { ...state, next: { ...(await makeAuthority(now, lifeMs)), since: now } };
 
   // An expired CA is of no use to pods, whatever they have been told.
-  if (next !== null && (isOver(life, now) || now - Math.max(next.since, publishedSince) >= OVERLAP_MS)) {
+  if (next !== null && (expiresAt <= now || now - Math.max(next.since, publishedSince) >= OVERLAP_MS)) {
     // Somebody damaged the next CA: another one is made.
     if (faultOf(next, now) !== null) return { ...state, next: null };
     return { ...state, authority: { cert: next.cert, key: next.key }, next: null, others: unexpired([authority.cert, ...others], now) };
@@ -89,22 +90,10 @@ export async function publishCa(kube: CaClient, namespace: string, bundle: strin
   }
 }
 
-type ConfigMap = Pick<CaSecret, 'metadata' | 'data'>;
-
-/** A certificate's validity, in ms since 1970. */
-type Life = { readonly from: number; readonly until: number };
+type ConfigMap = Pick<Secret, 'metadata' | 'data'>;
 
 /** Pods know the next CA for so long before it signs. The kubelet needs up to two minutes to bring them the ConfigMap. */
 export const OVERLAP_MS = 10 * 60_000;
-
-/** The next CA is made when a third of the present one's life is left: three years of ten, twenty minutes of an hour. */
-function nextCaDueAt({ from, until }: Life): number {
-  return from + ((until - from) * 2) / 3;
-}
-
-function isOver({ until }: Life, now: number): boolean {
-  return until <= now;
-}
 
 /** The content of the Secret `fleet-reload-ca`. */
 export type CaState = {
@@ -117,16 +106,16 @@ export type CaState = {
   readonly ours: boolean;
 };
 
-export type CaSecret = { readonly metadata: Metadata; readonly data?: Readonly<Record<string, string>> };
-
 const CA_SECRET = 'fleet-reload-ca';
 const CA_KEY = 'ca.crt';
 export const LABELS = { [MANAGED_BY]: 'fleet-reload' };
 /** When the next CA was made, in ISO 8601. */
 const NEXT_SINCE_ANNOTATION = 'fleetreload.dev/next-ca-since';
 
-function readCaSecret({ metadata, data = {} }: CaSecret): CaState {
-  const text = (key: string) => Buffer.from(data[key] ?? '', 'base64').toString('utf8');
+function readCaSecret(secret: Secret): CaState {
+  const { metadata } = secret;
+  const texts = decodeSecret(secret);
+  const text = (key: string) => texts[key] ?? '';
   const [cert = ''] = certificatesIn(text('tls.crt'));
   const [next] = certificatesIn(text('next.crt'));
   const since = Date.parse(metadata.annotations?.[NEXT_SINCE_ANNOTATION] ?? '');
@@ -140,7 +129,7 @@ function readCaSecret({ metadata, data = {} }: CaSecret): CaState {
 }
 
 /** The Secret with this content. It has the metadata of `before`, and so its resourceVersion. */
-function buildCaSecret({ authority, next, others }: Omit<CaState, 'ours'>, namespace: string, before?: CaSecret): object {
+function buildCaSecret({ authority, next, others }: Omit<CaState, 'ours'>, namespace: string, before?: Secret): object {
   const { [NEXT_SINCE_ANNOTATION]: _, ...annotations } = before?.metadata.annotations ?? {};
   const texts = {
     'tls.crt': authority.cert,
@@ -156,7 +145,7 @@ function buildCaSecret({ authority, next, others }: Omit<CaState, 'ours'>, names
       ...(before?.metadata ?? { name: CA_SECRET, namespace, labels: LABELS }),
       annotations: next ? { ...annotations, [NEXT_SINCE_ANNOTATION]: new Date(next.since).toISOString() } : annotations,
     },
-    data: Object.fromEntries(Object.entries(texts).map(([key, text]) => [key, Buffer.from(text).toString('base64')])),
+    data: encodeSecret(texts),
   };
 }
 
@@ -166,16 +155,20 @@ function bundleOf({ authority, next, others }: CaState, now: number): string {
 }
 
 function unexpired(certificates: readonly string[], now: number): readonly string[] {
-  return certificates.filter((pem) => !isOver(lifeOf(pem), now));
+  return certificates.filter((pem) => now < lifeOf(pem).expiresAt);
 }
 
-/** A text that is no certificate counts as expired. */
-function lifeOf(pem: string): Life {
+/**
+ * When a certificate expires, in ms since 1970. It is renewed when a third of its life is left: three years of ten, twenty minutes of an hour.
+ * A text that is no certificate counts as expired.
+ */
+export function lifeOf(pem: string): { readonly renewAt: number; readonly expiresAt: number } {
   try {
     const { validFromDate, validToDate } = new X509Certificate(pem);
     // Our certificates are backdated by BACKDATE_MS, for clocks that are behind. That time does not count as their life.
-    return { from: validFromDate.getTime() + BACKDATE_MS, until: validToDate.getTime() };
+    const [issuedAt, expiresAt] = [validFromDate.getTime() + BACKDATE_MS, validToDate.getTime()];
+    return { renewAt: issuedAt + ((expiresAt - issuedAt) * 2) / 3, expiresAt };
   } catch {
-    return { from: 0, until: 0 };
+    return { renewAt: 0, expiresAt: 0 };
   }
 }

@@ -4,6 +4,7 @@ import 'reflect-metadata'; // The next import needs it.
 import { createPrivateKey, type webcrypto, X509Certificate as Parsed } from 'node:crypto';
 import { isIP } from 'node:net';
 import * as x509 from '@peculiar/x509';
+import pLimit from 'p-limit';
 import type { Log, Clock } from '../process/process.ts';
 
 /** The certificate and key of a TLS server, in PEM. */
@@ -124,7 +125,6 @@ export async function keepServing(options: RenewOptions) {
   let trusted = await authority(null);
   let publishedSince = clock.now();
   let serving = await issue(trusted.authority, dnsNames, clock.now(), lifeMs);
-  let refreshing: Promise<void> = Promise.resolve();
 
   const refreshOnce = async () => {
     const before = trusted;
@@ -140,12 +140,8 @@ export async function keepServing(options: RenewOptions) {
     onServing(serving);
   };
   /** Refreshes run one after another, because each compares with the result of the last. */
-  const refresh = () => {
-    const refreshed = refreshing.then(refreshOnce);
-    // The caller gets the error. The next refresh only waits for this one.
-    refreshing = refreshed.catch(() => {});
-    return refreshed;
-  };
+  const inTurn = pLimit(1);
+  const refresh = () => inTurn(refreshOnce);
   const stop = clock.every(Math.min(REFRESH_INTERVAL_MS, lifeMs / 12), () => {
     // The current certificate has a third of its life left, so the next refresh is soon enough.
     refresh().catch((error: unknown) => log.warn({ error: String(error) }, 'serving certificate could not be renewed yet'));

@@ -5,10 +5,7 @@ import { type Kube, pathIn, type KubeObject, SECRETS } from '../../lib/kube/clie
 import { reflect } from '../../lib/kube/reflector.ts';
 import type { Serving } from '../../lib/pki/certificates.ts';
 import type { Log } from '../../lib/process/process.ts';
-
-/** The decoded values of a Secret, by key. */
-export type SecretTexts = Readonly<Record<string, string | undefined>>;
-export type Secret = KubeObject & { readonly data?: Readonly<Record<string, string>> };
+import { decodeSecret, type Secret, type SecretTexts } from '../../lib/kube/secret-keys.ts';
 
 /** The keys that the leader writes beside `tls.crt` and `tls.key`: the CA of the leader's certificate, and the webhook's bearer token. */
 export const CA = 'ca.crt';
@@ -17,10 +14,6 @@ export const TOKEN = 'token';
 /** Derives the webhook's token from `digestKey`, a secret key that all replicas of the operator share. So they all get the same token. */
 export function webhookToken(digestKey: Buffer): string {
   return createHmac('sha256', digestKey).update('the webhook asks the leader').digest('base64url');
-}
-
-export function decodeSecret({ data = {} }: Secret): SecretTexts {
-  return Object.fromEntries(Object.entries(data).map(([key, value]) => [key, Buffer.from(value, 'base64').toString('utf8')]));
 }
 
 /** The certificate and its key. Null if one is missing, or if they do not belong together. */
@@ -44,7 +37,7 @@ type FollowOptions = {
 
 /** Watches one Secret, so that a renewed certificate is served at once. A deletion of the Secret is ignored. */
 export function followSecret({ kube, namespace, name, onTexts, log, signal }: FollowOptions): void {
-  reflect<Secret, SecretTexts>({
+  reflect<KubeObject & Secret, SecretTexts>({
     kube,
     path: pathIn(SECRETS, namespace),
     query: { fieldSelector: `metadata.name=${name}` },

@@ -2,7 +2,7 @@
 
 import { randomBytes } from 'node:crypto';
 import { after, afterEach, before, test } from 'node:test';
-import { type Syncer, keepCaBundle } from '../../operator/runtime/leader/webhook-keys.ts';
+import { type Syncer, keepCaBundle } from '../../operator/runtime/leader/ca.ts';
 import { connect, type Kube } from '../../lib/kube/client.ts';
 import { makeAuthority } from '../../lib/pki/certificates.ts';
 import { stays } from '../support/stays.ts';

@@ -7,7 +7,7 @@ import { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { connect, connectAs, type Kube, type KubeObject } from '../../lib/kube/client.ts';
 import { findCredentials } from '../../lib/kube/transport.ts';
 import { elect } from '../../lib/kube/lease.ts';
-import { bundlePatch, type WebhookConfiguration } from '../../operator/runtime/leader/webhook-keys.ts';
+import { bundlePatch, type WebhookConfiguration } from '../../operator/runtime/leader/ca.ts';
 import { keepAuthority, publishCa } from '../../lib/pki/authority.ts';
 import { createCheck } from '../../lib/preflight/checker-job.ts';
 import { BOUND_LABEL, SET_ANNOTATIONS } from '../../lib/kube/replica-sets.ts';

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
 import { test } from 'node:test';
-import { type Secret, decodeSecret } from '../../webhook/keys.ts';
+import { type Secret, decodeSecret } from '../../../lib/kube/secret-keys.ts';
 import { makeAuthority } from '../../../lib/pki/certificates.ts';
 import { until } from '../../link/testing/a-link.ts';
 import { turnedClock } from '../../link/testing/turned-clock.ts';
-import { bundlePatch, keepWebhookKeys, type WebhookConfiguration } from './webhook-keys.ts';
+import { bundlePatch, keepWebhookKeys, type WebhookConfiguration } from './ca.ts';
 
 const DAY = 24 * 3_600_000;
 const MINUTE = 60_000;
