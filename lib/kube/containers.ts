@@ -63,15 +63,11 @@ export function containerOf(
   return {
     name,
     ready,
-    id: idOf(containerID, state),
+    id: state?.running?.startedAt === undefined ? null : (containerID?.replace(/^[a-z-]+:\/\//, '') ?? null),
     starts: startsOf([lastState, state], before.get(name)?.starts),
     endedAt: state?.running === undefined ? Date.parse((state?.terminated ?? lastState?.terminated)?.finishedAt ?? '') || null : null,
     ...(restartCount > 1 && lastRunMs >= 0 && { lastRunMs }),
   };
-}
-
-function idOf(containerID: string | undefined, state: ContainerState | undefined): string | null {
-  return state?.running?.startedAt === undefined ? null : (containerID?.replace(/^[a-z-]+:\/\//, '') ?? null);
 }
 
 export function startsOf(states: readonly (ContainerState | undefined)[], before: readonly number[] = []): readonly number[] {

@@ -1,6 +1,6 @@
 /** Writes Events, and reads FailedCreate Events to learn why a workload has too few pods. */
 
-import { createExpiring } from '../limits/limiters.ts';
+import { createReadCache } from '../limits/limiters.ts';
 import { type Kube, pathIn } from './client.ts';
 import { KubeError } from './errors.ts';
 import type { Pod } from './pods.ts';
@@ -24,7 +24,8 @@ export const EVENT_POLL_MS = 10_000;
 const MAX_EVENT_AGE_MS = 600_000;
 const MAX_CACHED = 1_000;
 /** A controller repeats one Event, so a small list is enough. A tenant could write thousands, of a megabyte each. */
-const LIST_LIMITS = { limit: 50, maxSize: 1 << 20 };
+const MAX_EVENTS = 50;
+const MAX_EVENTS_SIZE = 1 << 20;
 
 /** Whether a StatefulSet or DaemonSet should have created another pod by now. A StatefulSet waits until its other pods are Ready. */
 export function lacksPods({ owner, wanted }: Workload, pods: readonly Pod[]): boolean {
@@ -33,17 +34,14 @@ export function lacksPods({ owner, wanted }: Workload, pods: readonly Pod[]): bo
 }
 
 export function createRefusals(kube: Pick<Kube, 'list'>, now: () => number = Date.now) {
-  const cache = createExpiring<NewestEvent | null>(MAX_CACHED, now);
+  const cache = createReadCache<NewestEvent | null>(MAX_CACHED, EVENT_POLL_MS, now);
   return {
     /**
      * Returns the workload, with `stuck` and `stuckSince` set if a recent Event is newer than all of its `pods`.
      * It asks the API server at most every 10 s for each workload.
      */
     withStuckReason: async (workload: Workload, pods: readonly Pod[]): Promise<Workload> => {
-      const key = `${workload.namespace}/${workload.owner}`;
-      const cached = cache.get(key);
-      const newest = cached === undefined ? await readNewest(workload) : cached;
-      if (cached === undefined) cache.set(key, newest, now() + EVENT_POLL_MS);
+      const newest = await cache(`${workload.namespace}/${workload.owner}`, () => readNewest(workload));
       const newestPodAt = Math.max(0, ...pods.map(({ bornAt }) => bornAt));
       return newest !== null && newest.at > Math.max(newestPodAt, now() - MAX_EVENT_AGE_MS) ? { ...workload, ...newest.why } : workload;
     },
@@ -51,12 +49,9 @@ export function createRefusals(kube: Pick<Kube, 'list'>, now: () => number = Dat
 
   async function readNewest({ namespace, owner }: Workload): Promise<NewestEvent | null> {
     const [kind, name] = owner.split(' ');
-    const fieldSelector = `involvedObject.kind=${kind},involvedObject.name=${name},reason=FailedCreate`;
+    const query = { fieldSelector: `involvedObject.kind=${kind},involvedObject.name=${name},reason=FailedCreate`, limit: MAX_EVENTS };
     try {
-      const { items } = await kube.list<FailedCreateEvent>(pathIn(EVENTS, namespace), {
-        query: { fieldSelector, limit: LIST_LIMITS.limit },
-        maxSize: LIST_LIMITS.maxSize,
-      });
+      const { items } = await kube.list<FailedCreateEvent>(pathIn(EVENTS, namespace), { query, maxSize: MAX_EVENTS_SIZE });
       const all = items.map((it) => ({ at: Date.parse(it.lastTimestamp ?? '') || 0, why: stuckFor(it.message, it.firstTimestamp) }));
       return all.toSorted((a, b) => b.at - a.at)[0] ?? null;
     } catch (error) {

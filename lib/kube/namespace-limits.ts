@@ -12,31 +12,27 @@ export type LimitRange = { readonly namespace: string; readonly bounds: Containe
 
 type Quantities = Readonly<Record<string, string | number>>;
 type LimitRangeItem = { readonly type: string } & Readonly<Partial<Record<'min' | 'max' | 'maxLimitRequestRatio', Quantities>>>;
-export type RawLimitRange = KubeObject & {
-  readonly spec?: { readonly limits?: readonly LimitRangeItem[] };
-};
+export type RawLimitRange = KubeObject & { readonly spec?: { readonly limits?: readonly LimitRangeItem[] } };
 
 /** The units of `Bounds`: a millicore in cores, and a MiB in bytes. */
 const UNIT_SIZES = { cpu: 1 / 1000, memory: 2 ** 20 } as const;
 
 export function stripLimitRange({ metadata, spec }: RawLimitRange): LimitRange {
   const items = (spec?.limits ?? []).filter(({ type }) => type === 'Container');
-  const boundsPerItem = (resource: keyof typeof UNIT_SIZES) =>
-    items.map(({ min, max, maxLimitRequestRatio }) => ({
-      min: Math.ceil(parseQuantity(min?.[resource]) / UNIT_SIZES[resource]),
-      max: Math.floor(parseQuantity(max?.[resource]) / UNIT_SIZES[resource]),
-      ratio: Math.floor(parseQuantity(maxLimitRequestRatio?.[resource])),
-    }));
-  return {
-    namespace: metadata.namespace ?? '',
-    bounds: withoutEmpty({ cpu: tightest(boundsPerItem('cpu')), memory: tightest(boundsPerItem('memory')) }),
-  };
+  const readBounds = ({ min, max, maxLimitRequestRatio }: LimitRangeItem, resource: keyof typeof UNIT_SIZES) => ({
+    min: Math.ceil(parseQuantity(min?.[resource]) / UNIT_SIZES[resource]),
+    max: Math.floor(parseQuantity(max?.[resource]) / UNIT_SIZES[resource]),
+    ratio: Math.floor(parseQuantity(maxLimitRequestRatio?.[resource])),
+  });
+  const ranges = items.map((item) => ({ bounds: { cpu: readBounds(item, 'cpu'), memory: readBounds(item, 'memory') } }));
+  return { namespace: metadata.namespace ?? '', bounds: joinBounds(ranges) };
 }
 
-/** Returns the tightest bounds, because a container must satisfy every LimitRange of its namespace. */
-export function joinBounds(ranges: readonly LimitRange[]): ContainerBounds {
+/** Returns the tightest bounds, because a container must satisfy every LimitRange of its namespace. A resource without bounds is left out. */
+export function joinBounds(ranges: readonly Pick<LimitRange, 'bounds'>[]): ContainerBounds {
   const tightestFor = (resource: keyof typeof UNIT_SIZES) => tightest(ranges.flatMap(({ bounds }) => bounds[resource] ?? []));
-  return withoutEmpty({ cpu: tightestFor('cpu'), memory: tightestFor('memory') });
+  const joined = { cpu: tightestFor('cpu'), memory: tightestFor('memory') };
+  return Object.fromEntries(Object.entries(joined).filter(([, limits]) => Object.keys(limits).length > 0));
 }
 
 function tightest(all: readonly Bounds[]): Bounds {
@@ -48,10 +44,6 @@ function tightest(all: readonly Bounds[]): Bounds {
     ...(maxes.length > 0 && { max: Math.min(...maxes) }),
     ...(ratios.length > 0 && { ratio: Math.min(...ratios) }),
   };
-}
-
-function withoutEmpty(bounds: { readonly cpu: Bounds; readonly memory: Bounds }): ContainerBounds {
-  return Object.fromEntries(Object.entries(bounds).filter(([, limits]) => Object.keys(limits).length > 0));
 }
 
 const DECIMAL_UNITS = { m: 1e-3, k: 1e3, M: 1e6, G: 1e9, T: 1e12 };

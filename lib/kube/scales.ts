@@ -3,7 +3,7 @@
  * If the selector in that subresource selects a pod, the controller recreates the pod. So the operator may replace such pods, one by one.
  */
 
-import { createExpiring, type Expiring } from '../limits/limiters.ts';
+import { createReadCache } from '../limits/limiters.ts';
 import { type Kube, pathOf } from './client.ts';
 import type { Controller, Pod } from './pods.ts';
 import type { Workload } from './workloads.ts';
@@ -23,8 +23,8 @@ const MAX_SELECTOR_LENGTH = 1_024;
 const API_VERSION = /^([a-z0-9][-.a-z0-9]*\/)?v[0-9][a-z0-9]*$/;
 
 export function createScales(kube: Pick<Kube, 'get'>, now: () => number = Date.now) {
-  const scales = createExpiring<Promise<Scale | null>>(MAX_CACHED, now);
-  const plurals = createExpiring<Promise<ReadonlyMap<string, string>>>(MAX_CACHED, now);
+  const scales = createReadCache<Scale | null>(MAX_CACHED, SCALE_CACHE_MS, now);
+  const plurals = createReadCache<ReadonlyMap<string, string>>(MAX_CACHED, RESOURCES_CACHE_MS, now);
 
   return {
     /** The workload that makes the pod; null where its controller has no such scale, and would not make it again. Asks the API server at most every 30 s. */
@@ -32,7 +32,7 @@ export function createScales(kube: Pick<Kube, 'get'>, now: () => number = Date.n
       const { kind, name } = controller;
       if (!API_VERSION.test(controller.apiVersion)) return null;
       const key = `${namespace}/${controller.apiVersion}/${kind}/${name}`;
-      const scale = await readCached(scales, key, SCALE_CACHE_MS, () => readScale(namespace, controller));
+      const scale = await scales(key, () => readScale(namespace, controller));
       if (scale === null || !selects(scale.status?.selector ?? '', labels)) return null;
       const owner = `${kind} ${name}`;
       return { namespace, owner, wanted: scale.spec?.replicas ?? 0, surge: 0, unavailable: 1, firstOrdinal: 0, minReadyMs: 0, stuck: null };
@@ -40,35 +40,23 @@ export function createScales(kube: Pick<Kube, 'get'>, now: () => number = Date.n
   };
 
   async function readScale(namespace: string, { apiVersion, kind, name }: Controller): Promise<Scale | null> {
-    const plural = (await readCached(plurals, apiVersion, RESOURCES_CACHE_MS, () => readPlurals(apiVersion))).get(kind);
+    const plural = (await plurals(apiVersion, () => readPlurals(apiVersion))).get(kind);
     if (plural === undefined) return null;
-    const scale = await nullIfRefused(kube.get<Scale>(pathOf({ apiVersion, plural }, { namespace, name, subresource: 'scale' })));
+    const scale = await kube.get<Scale>(pathOf({ apiVersion, plural }, { namespace, name, subresource: 'scale' })).catch(nullIfRefused);
     return (scale?.status?.selector ?? '').length > MAX_SELECTOR_LENGTH ? null : scale;
   }
 
   /** The plural names of kinds that have a `scale`. */
   async function readPlurals(apiVersion: string): Promise<ReadonlyMap<string, string>> {
-    const found = await nullIfRefused(kube.get<Resources>(apiVersion.includes('/') ? `/apis/${apiVersion}` : `/api/${apiVersion}`));
+    const found = await kube.get<Resources>(apiVersion.includes('/') ? `/apis/${apiVersion}` : `/api/${apiVersion}`).catch(nullIfRefused);
     const resources = found?.resources ?? [];
     const resourceNames = new Set(resources.map(({ name }) => name));
     return new Map(resources.filter(({ name }) => resourceNames.has(`${name}/scale`)).map(({ name, kind }) => [kind, name]));
   }
-
-  function readCached<T>(cache: Expiring<Promise<T>>, key: string, ttlMs: number, read: () => Promise<T>): Promise<T> {
-    const last = cache.get(key);
-    if (last !== undefined) return last;
-    const value = read();
-    cache.set(key, value, now() + ttlMs);
-    // An outage is not remembered.
-    value.catch(() => cache.delete(key));
-    return value;
-  }
 }
 
-/** Null where there is no such object, or we may not see it: then its pods are left alone. */
-function nullIfRefused<T>(reading: Promise<T>): Promise<T | null> {
-  return reading.catch(nullIf('NotFound', 'Forbidden'));
-}
+/** For `.catch`: null where there is no such object, or we may not see it. Then its pods are left alone. */
+const nullIfRefused = nullIf('NotFound', 'Forbidden');
 
 /** Whether a selector as `kubectl get -l` takes it selects these labels. An empty one selects nothing here: it names no pod as the controller's own. */
 export function selects(selector: string, labels: Readonly<Record<string, string>>): boolean {

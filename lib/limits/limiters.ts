@@ -193,8 +193,6 @@ export function createBuckets(rate: Rate, clock: Pick<Clock, 'now'>): (key: stri
 }
 
 /** A cache whose values expire. Above `max` entries the oldest are dropped, so that an attacker cannot fill the memory. */
-export type Expiring<T> = ReturnType<typeof createExpiring<T>>;
-
 export function createExpiring<T>(max: number, now: () => number) {
   const entries = new Map<string, { readonly value: T; until: number; isExtended: boolean }>();
 
@@ -230,5 +228,18 @@ export function createExpiring<T>(max: number, now: () => number) {
     get size() {
       return entries.size;
     },
+  };
+}
+
+/** Remembers the result of `read` by its key, for `ttlMs`. Callers with the same key share one read. An error is not remembered. */
+export function createReadCache<T>(max: number, ttlMs: number, now: () => number) {
+  const cache = createExpiring<Promise<T>>(max, now);
+  return (key: string, read: () => Promise<T>): Promise<T> => {
+    const last = cache.get(key);
+    if (last !== undefined) return last;
+    const value = read();
+    cache.set(key, value, now() + ttlMs);
+    value.catch(() => cache.delete(key));
+    return value;
   };
 }
