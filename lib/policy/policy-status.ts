@@ -64,10 +64,7 @@ export function buildStatus(facts: StatusFacts, before: ReloadPolicyStatus | und
     message: cut(verdict.message, MESSAGE_MAX),
     reasons: [...cutTexts(verdict.findings), ...reasons].slice(0, REASONS_MAX),
     ...(facts.sourceRevision !== undefined && { sourceRevision: facts.sourceRevision }),
-    revisions: facts.revisions.map(({ name, sources }) => ({
-      name,
-      sources: sources.map(({ kind, name: source, digest }) => ({ kind, name: source, ...(digest != null && { digest }) })),
-    })),
+    revisions: facts.revisions.map(revisionInStatus),
     pods,
     protected: `${pods.protected}/${pods.total}`,
     observedSources: [...facts.observed],
@@ -90,6 +87,11 @@ export function buildStatus(facts: StatusFacts, before: ReloadPolicyStatus | und
       ...cutTexts(Object.fromEntries(nonEmptyMemory)),
     },
   };
+}
+
+/** A revision as `status.revisions` lists it: without its files. */
+export function revisionInStatus({ name, sources }: StatusFacts['revisions'][number]) {
+  return { name, sources: sources.map(({ kind, name: source, digest }) => ({ kind, name: source, ...(digest != null && { digest }) })) };
 }
 
 /** Counts the pods for `status.pods`, in one loop: there may be thousands. A pod with an open attempt is neither applied nor confirmed. */

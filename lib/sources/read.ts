@@ -7,7 +7,7 @@ import type { Kube } from '../kube/client.ts';
 import type { SourceFault } from '../../operator/plan/reasons.ts';
 import { KubeError } from '../kube/errors.ts';
 import { createWeakCache, digestOf, type RevisionContent, revisionOf, type SourceContent, type SourceFile } from './content.ts';
-import { MAX_KEYS } from './source-kinds.ts';
+import { MAX_KEYS, type VersionOf } from './source-kinds.ts';
 import { createSourceCache, latestEdit, MAX_NAMESPACE_BYTES, keyOfSource, type ReadObject, sizeOfValues } from './source-cache.ts';
 import { namespaceOf } from '../kube/cache.ts';
 
@@ -51,13 +51,8 @@ export type SourceReader = ReturnType<typeof sourceReader>;
 /** One entry for each source. Null means that the object does not exist. */
 type SourceObjects = readonly (ReadObject | null)[];
 
-/** `versionOf` returns the resourceVersion from the watch, or null if there is no such object. Only changed objects are read again. */
-export function sourceReader(
-  kube: Pick<Kube, 'get'>,
-  versionOf: (kind: Source['kind'], namespace: string, name: string) => string | null,
-  digestKey: Buffer,
-  labelRules: readonly string[] = [],
-) {
+/** Only changed objects are read again. */
+export function sourceReader(kube: Pick<Kube, 'get'>, versionOf: VersionOf, digestKey: Buffer, labelRules: readonly string[] = []) {
   const objects = createSourceCache(kube, versionOf, labelRules);
   /** This cache keeps no revision alive. A revision stays in it while the leader keeps it for a policy, and there it counts against the namespace's limit. */
   const revisions = createWeakCache<RevisionContent>();
@@ -65,15 +60,11 @@ export function sourceReader(
   return {
     /** Drops the cached objects that only this policy names. */
     forget: objects.forget,
-    read: async (
-      policy: string,
-      sources: readonly Source[],
-      { isRenewedApart = false, isFresh = false }: ReadOptions = {},
-    ): Promise<Reading> => {
+    read: async (policy: string, sources: readonly Source[], { isRenewedApart, isFresh = false }: ReadOptions = {}): Promise<Reading> => {
       try {
         const byObjectName = sources.map(({ object, ...source }) => ({ ...source, name: object ?? source.name }));
         const found = await objects.read(policy, byObjectName, isFresh);
-        return await (isRenewedApart ? withoutRenewed : readCached)(namespaceOf(policy), sources, found);
+        return await (isRenewedApart ? withoutRenewed : buildReading)(namespaceOf(policy), sources, found);
       } catch (error) {
         // A read error is never a change.
         if (error instanceof KubeError) return { kind: 'unknown', message: error.message };
@@ -86,8 +77,8 @@ export function sourceReader(
   async function withoutRenewed(namespace: string, sources: readonly Source[], found: SourceObjects): Promise<Reading> {
     const isRenewedAt = (_: unknown, i: number) => found[i]?.isRenewed === true;
     const isEditedAt = (_: unknown, i: number) => found[i]?.isRenewed !== true;
-    const renewed = await readCached(namespace, sources.filter(isRenewedAt), found.filter(isRenewedAt));
-    const edited = await readCached(namespace, sources.filter(isEditedAt), found.filter(isEditedAt));
+    const renewed = await buildReading(namespace, sources.filter(isRenewedAt), found.filter(isRenewedAt));
+    const edited = await buildReading(namespace, sources.filter(isEditedAt), found.filter(isEditedAt));
     // If the renewed sources give no revision, for example because one is too large, no renewal is reported.
     if (edited.kind === 'unknown' || renewed.kind !== 'present') return edited;
     const contents = renewed.revision.sources.map(({ kind, name, digest }) => ({ source: `${kind}/${name}`, digest: digest ?? '' }));
@@ -97,42 +88,38 @@ export function sourceReader(
   }
 
   /** The same objects are digested once, however many reconciles and policies look at them. */
-  function readCached(namespace: string, sources: readonly Source[], found: SourceObjects): Promise<Reading> {
-    const key = () => hash('sha256', JSON.stringify([namespace, sources, found.map((object) => object?.resourceVersion)]));
-    return buildReading(sources, found, () => revisions(key(), async () => buildRevision(sources, found, digestKey)));
-  }
-}
-
-async function buildReading(
-  sources: readonly Source[],
-  objects: SourceObjects,
-  makeRevision: () => Promise<RevisionContent | string>,
-): Promise<Reading> {
-  const found = sources.map((source, i) => ({ source, object: objects[i] ?? null }));
-  const observed = found.flatMap(({ source, object }) =>
-    object === null ? [] : [{ kind: source.kind, name: source.object ?? source.name, resourceVersion: object.resourceVersion }],
-  );
-  const held = (reason: SourceFault, message: string): Reading => ({ kind: 'held', reason, message, observed });
-  const missing = found
-    .filter(({ source, object }) => object === null && !source.optional)
-    .map(({ source }) => `${source.kind} ${source.object ?? source.name}`);
-  if (missing.length > 0) return held('SourceMissing', `${missing.toSorted().join(', ')} is not there: the pods keep their config`);
-
-  const overMemoryLimit = found.find(({ object }) => object?.isLeftOut)?.source;
-  if (overMemoryLimit !== undefined) {
-    const message = `there is no room for ${overMemoryLimit.kind} ${overMemoryLimit.name}: the sources of a namespace have at most ${MAX_NAMESPACE_BYTES} bytes together`;
-    return held('SourceTooLarge', message);
-  }
-  const withTooManyKeys = found.find(({ object }) => object !== null && object.files.length > MAX_KEYS)?.source;
-  if (withTooManyKeys !== undefined) {
-    const message = `${withTooManyKeys.kind} ${withTooManyKeys.name} has more than ${MAX_KEYS} keys, the limit for all sources of a policy together: remove keys`;
-    return held('SourceTooLarge', message);
+  function cachedRevision(namespace: string, sources: readonly Source[], found: SourceObjects) {
+    const key = hash('sha256', JSON.stringify([namespace, sources, found.map((object) => object?.resourceVersion)]));
+    return revisions(key, async () => buildRevision(sources, found, digestKey));
   }
 
-  const revision = await makeRevision();
-  if (typeof revision === 'string') return held('SourceTooLarge', revision);
-  const changes = [...new Set(objects.flatMap((object) => object?.change || []))];
-  return { kind: 'present', revision, observed, changes, changedBy: changedBy(objects), editedAt: editTimes(sources, objects) };
+  async function buildReading(namespace: string, sources: readonly Source[], objects: SourceObjects): Promise<Reading> {
+    const found = sources.map((source, i) => ({ source, object: objects[i] ?? null }));
+    const observed = found.flatMap(({ source, object }) =>
+      object === null ? [] : [{ kind: source.kind, name: source.object ?? source.name, resourceVersion: object.resourceVersion }],
+    );
+    const held = (reason: SourceFault, message: string): Reading => ({ kind: 'held', reason, message, observed });
+    const missing = found
+      .filter(({ source, object }) => object === null && !source.optional)
+      .map(({ source }) => `${source.kind} ${source.object ?? source.name}`);
+    if (missing.length > 0) return held('SourceMissing', `${missing.toSorted().join(', ')} is not there: the pods keep their config`);
+
+    const overMemoryLimit = found.find(({ object }) => object?.isLeftOut)?.source;
+    if (overMemoryLimit !== undefined) {
+      const message = `there is no room for ${overMemoryLimit.kind} ${overMemoryLimit.name}: the sources of a namespace have at most ${MAX_NAMESPACE_BYTES} bytes together`;
+      return held('SourceTooLarge', message);
+    }
+    const withTooManyKeys = found.find(({ object }) => object !== null && object.files.length > MAX_KEYS)?.source;
+    if (withTooManyKeys !== undefined) {
+      const message = `${withTooManyKeys.kind} ${withTooManyKeys.name} has more than ${MAX_KEYS} keys, the limit for all sources of a policy together: remove keys`;
+      return held('SourceTooLarge', message);
+    }
+
+    const revision = await cachedRevision(namespace, sources, objects);
+    if (typeof revision === 'string') return held('SourceTooLarge', revision);
+    const changes = [...new Set(objects.flatMap((object) => object?.change || []))];
+    return { kind: 'present', revision, observed, changes, changedBy: changedBy(objects), editedAt: editTimes(sources, objects) };
+  }
 }
 
 /** The revision, or why it would be too large. The size is checked first: to digest 300,000 keys takes seconds. */

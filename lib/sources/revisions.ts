@@ -149,8 +149,7 @@ export function createRevisions(
     }
   }
 
-  async function loadSource(namespace: string, ref: SourceRef): Promise<SourceContent | string> {
-    const { kind, name, digest } = ref;
+  async function loadSource(namespace: string, { kind, name, digest }: SourceRef): Promise<SourceContent | string> {
     if (digest == null) return { kind, name, digest: null, files: [] };
     const copy = await readSource(namespace, { kind, name, digest });
     return copy ?? `${kind} ${keptName(name, digest)} is gone: somebody deleted a revision that is in use`;

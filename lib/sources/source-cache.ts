@@ -4,7 +4,7 @@ import { CHANGE, CHANGE_MAX } from '../../crds/names.ts';
 import type { Source } from '../../crds/source.ts';
 import type { Kube, Labels } from '../kube/client.ts';
 import type { SourceFile } from './content.ts';
-import { editorOf, isRenewed, kinds, labelsForCopy, type SourceData, sourcePath } from './source-kinds.ts';
+import { editorOf, isRenewed, kinds, labelsForCopy, type SourceData, sourcePath, type VersionOf } from './source-kinds.ts';
 import { cut } from '../text/cut.ts';
 import { namespaceOf } from '../kube/cache.ts';
 
@@ -37,11 +37,7 @@ type NamespaceCache = {
 };
 
 /** Each object is kept once, for as long as a policy names it. */
-export function createSourceCache(
-  kube: Pick<Kube, 'get'>,
-  versionOf: (kind: Source['kind'], namespace: string, name: string) => string | null,
-  labelRules: readonly string[],
-) {
+export function createSourceCache(kube: Pick<Kube, 'get'>, versionOf: VersionOf, labelRules: readonly string[]) {
   const caches = new Map<string, NamespaceCache>();
   const inFlight = new Map<string, Promise<ReadObject | null>>();
 

@@ -67,6 +67,9 @@ export const secret: SourceObject = {
 
 export const kinds: Readonly<Record<SourceKind, SourceObject>> = { ConfigMap: configMap, Secret: secret };
 
+/** Returns an object's resourceVersion from the watch, which may lag. Null if there is no such object. */
+export type VersionOf = (kind: SourceKind, namespace: string, name: string) => string | null;
+
 /** The path of a ConfigMap or Secret. Without a name, it is the path of all of that kind in the namespace. */
 export function sourcePath(kind: SourceKind, namespace: string, name?: string): string {
   return pathOf({ apiVersion: 'v1', plural: kinds[kind].plural }, { namespace, ...(name !== undefined && { name }) });

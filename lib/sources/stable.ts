@@ -6,8 +6,8 @@
 import type { Source } from '../../crds/source.ts';
 import type { Kube, Labels } from '../kube/client.ts';
 import { isRefused } from '../kube/errors.ts';
-import { digestOf, type RevisionContent, revisionOf, type SourceContent, type SourceFile, type SourceKind } from './content.ts';
-import { kinds, type SourceData, sourcePath } from './source-kinds.ts';
+import { digestOf, type RevisionContent, revisionOf, type SourceContent, type SourceFile, type SourceKind, findSource } from './content.ts';
+import { kinds, type SourceData, sourcePath, type VersionOf } from './source-kinds.ts';
 import { KEPT_LABEL, metadataOf, SOURCE_ANNOTATION, stableName, stableNameFor } from './revisions.ts';
 import { POLICY_LABEL } from '../kube/pod-marks.ts';
 
@@ -43,12 +43,7 @@ export type StableOwner = {
   readonly isGone?: (policy: string) => boolean;
 };
 
-/** `versionOf` reads the watch's cache, which may lag. */
-export function createStables(
-  kube: Pick<Kube, 'get' | 'create' | 'replace'>,
-  digestKey: Buffer,
-  versionOf: (kind: SourceKind, namespace: string, name: string) => string | null,
-) {
+export function createStables(kube: Pick<Kube, 'get' | 'create' | 'replace'>, digestKey: Buffer, versionOf: VersionOf) {
   /** By the policy's key: the revision that was found, and the objects and versions that were read. This cache keeps no content alive. */
   const loaded = new Map<string, { readonly requestKey: string; readonly policy: string | null; readonly found?: WeakRef<StoredStable> }>();
   /** By the policy's key, then by kind and name: the resourceVersion of each object that we wrote, or found as we would write it. */
@@ -66,11 +61,7 @@ export function createStables(
         }),
       ),
     /** Returns null, or a message if an object belongs to a user or the API server refuses the write. */
-    writeStable: async (
-      owner: StableOwner,
-      { sources }: RevisionContent,
-      live: LiveContent = { sources, isRefused: false },
-    ): Promise<string | null> => {
+    writeStable: async (owner: StableOwner, { sources }: RevisionContent, live: LiveContent = { sources, isRefused: false }) => {
       const signature = signSources(owner, sources, digestKey);
       // A policy that writes its stable knows it, and does not read it again.
       loaded.delete(keyOf(owner));
@@ -78,8 +69,7 @@ export function createStables(
       let refused: string | null = null;
       // A refusal for one source does not stop the others.
       for (const source of sources) {
-        const { digest, labels = source.labels ?? {} } =
-          live.sources.find((it) => it.kind === source.kind && it.name === source.name) ?? {};
+        const { digest, labels = source.labels ?? {} } = findSource(live.sources, source) ?? {};
         const record = `${source.digest ?? '-'} ${digest ?? '-'}${live.isRefused ? ' refused' : ''}`;
         const ownAnnotations = { [SIGNATURE_ANNOTATION]: signature, [RECORD_ANNOTATION]: record, [SOURCE_ANNOTATION]: source.name };
         for (const stable of namesFor(owner, source))
@@ -127,15 +117,12 @@ export function createStables(
     return versionOf(source.kind, owner.namespace, own) === null ? [stableName(source.name)] : [stableName(source.name), own];
   }
 
-  async function write(
-    { namespace, policy }: StableOwner,
-    { kind, digest, files, labels: copied }: SourceContent,
-    stable: string,
-    ownAnnotations: Labels,
-  ): Promise<string | null> {
+  async function write(owner: StableOwner, source: SourceContent, stable: string, ownAnnotations: Labels): Promise<string | null> {
+    const { namespace, policy } = owner;
+    const { kind, digest, files, labels: copied } = source;
     const { bodyOf, filesOf } = kinds[kind];
     const rememberVersion = ({ metadata }: SourceData) =>
-      writtenVersions.get(keyOf({ namespace, policy }))?.set(`${kind}/${stable}`, metadata.resourceVersion);
+      writtenVersions.get(keyOf(owner))?.set(`${kind}/${stable}`, metadata.resourceVersion);
     const path = sourcePath(kind, namespace, stable);
     const existing = await kube.get<SourceData>(path);
     const { labels } = metadataOf(stable, 'stable', copied);
@@ -207,7 +194,7 @@ function signSources({ policy }: Pick<StableOwner, 'policy'>, sources: readonly 
   return digestOf([owner, ...files], digestKey);
 }
 
-function keyOf({ namespace, policy }: Pick<StableOwner, 'namespace' | 'policy'>): string {
+function keyOf({ namespace, policy }: StableOwner): string {
   return `${namespace}/${policy}`;
 }
 

@@ -11,6 +11,7 @@ import type { Reading } from '../../lib/sources/read.ts';
 import type { SourceRef } from '../../lib/sources/revisions.ts';
 import { type ContentParts, nextContent } from '../plan/pods/renewed.ts';
 import { isByPerson } from '../plan/reasons.ts';
+import { revisionInStatus } from '../../lib/policy/policy-status.ts';
 
 type Regrouped = {
   /** The policy, with the new revision names in its status. */
@@ -48,12 +49,8 @@ export function regroup(
   ]);
   // Replaces the old revision names wherever they occur in the status.
   const renamed = JSON.parse(JSON.stringify(status), (_, value: unknown) => newNames.get(value) ?? value) as typeof status;
-  const revisionRecords = revisions.map(({ name, sources: parts }) => ({
-    name,
-    sources: parts.map(({ kind, name: source, digest }) => ({ kind, name: source, ...(digest !== null && { digest }) })),
-  }));
   return {
-    policy: { ...policy, status: { ...renamed, revisions: revisionRecords } },
+    policy: { ...policy, status: { ...renamed, revisions: revisions.map(revisionInStatus) } },
     reading: { ...reading, revision: liveRevision },
     contents: [...revisions, ...contents.filter((it) => !active.includes(it) && !revisions.some(({ content }) => content === it.content))],
   };

@@ -12,7 +12,7 @@ import { CLUSTER_CONFIG_MAPS } from '../../lib/kube/pod-spec.ts';
 import { createExpiring, inBatches } from '../../lib/limits/limiters.ts';
 import type { Sees } from './rights.ts';
 import { type Names, objectFor, sourceFor } from '../../lib/sources/names.ts';
-import { isRenewed, type SourceData, sourcePath } from '../../lib/sources/source-kinds.ts';
+import { isRenewed, type SourceData, sourcePath, type VersionOf } from '../../lib/sources/source-kinds.ts';
 import { absentIn, isPin, isPinOf, KEPT_LABEL, pinPrefixOf, SOURCE_ANNOTATION, withoutDigest } from '../../lib/sources/revisions.ts';
 import { type SourceKind, findSource } from '../../lib/sources/content.ts';
 
@@ -37,12 +37,7 @@ const CREDENTIAL_TYPES = new Set([
 /** An object keeps its category until it is recreated. Only the category is cached, because annotations may hold the whole content. */
 const CACHE = { max: 10_000, ttlMs: 600_000 };
 
-export function createDiscovery(
-  kube: Pick<Kube, 'get'>,
-  versionOf: (kind: Source['kind'], namespace: string, name: string) => string | null,
-  sees: Pick<Sees, 'secrets'>,
-  now: () => number = Date.now,
-) {
+export function createDiscovery(kube: Pick<Kube, 'get'>, versionOf: VersionOf, sees: Pick<Sees, 'secrets'>, now: () => number = Date.now) {
   /** The key is `kind/namespace/name`. */
   const categories = createExpiring<{ readonly category: Category; readonly controller: string | undefined }>(CACHE.max, now);
   /** The source's name for each pinned copy, or '' if the object is no copy. */
