@@ -1,12 +1,22 @@
 /**
- * Tracks the edits of a policy's sources in memory. A "burst" is a series of edits that one rollout will cover. A source is "restless" if it changes too
- * often to be config.
+ * What a reconcile finds out about an edit of a policy's sources, in this order:
+ * - When it was made. A "burst" is a series of edits that one rollout will cover. A source is "restless" if it changes too often to be config.
+ * - Which `spec.change` it belongs to, and whether it must reach all pods together.
+ * - Whether preflight holds it, and whether it brings back a change that a person undid.
  */
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Millis, Progress, Revision, Situation } from '../plan/situation.ts';
-import type { SourceContent } from '../../lib/sources/content.ts';
+import { type SourceContent, type RevisionContent, findSource } from '../../lib/sources/content.ts';
 import type { Reading } from '../../lib/sources/read.ts';
+import { sourcesOf } from '../../crds/source.ts';
+import { type Pod } from '../../lib/kube/pods.ts';
+import { type SourceFault } from '../plan/reasons.ts';
+import { rememberedIn } from '../../lib/policy/policy-status.ts';
+import { compareWithStable, findUndoneChange } from '../../lib/preflight/content-faults.ts';
+import { stableIn } from '../../crds/reload-policy-status.ts';
+import { type Checks } from '../../lib/preflight/preflight.ts';
+import { type SourceRef } from '../../lib/sources/revisions.ts';
 
 /** Edits that have not started a rollout yet, as this leader saw them. `revision`: the result of the last edit. */
 export type Burst = NonNullable<Situation['edited']> & { readonly revision: Revision };
@@ -87,4 +97,88 @@ export function changesOf(before: Changes, sources: readonly SourceDigest[], now
 /** Sources with more than `MAX_PER_HOUR` changes. A program probably writes them. */
 export function restlessIn(changes: Changes): readonly string[] {
   return [...changes].flatMap(([source, { times }]) => (times.length > MAX_PER_HOUR ? [source] : []));
+}
+
+/** The spec that the status describes: its `observedGeneration` and its `change`. */
+export type Judged = { readonly generation: number; readonly change: string | undefined };
+
+export function isNewChange({ spec, status }: ReloadPolicy): boolean {
+  return spec.change !== undefined && spec.change !== status?.change;
+}
+
+/**
+ * Argo CD, Flux and Helm trust a status whose observedGeneration is the policy's generation. Rollouts do not depend on this field.
+ * So after a new `spec.change`, the old values stay while the sources cannot be read, or one is annotated with another change.
+ */
+export function judgedSpec(policy: ReloadPolicy, reading: Reading): Judged {
+  const { metadata, spec, status } = policy;
+  const sourcesLag = reading.kind === 'unknown' || (reading.kind === 'present' && reading.changes?.some((it) => it !== spec.change));
+  return isNewChange(policy) && sourcesLag
+    ? { generation: status?.observedGeneration ?? 0, change: status?.change }
+    : { generation: metadata.generation ?? 0, change: spec.change };
+}
+
+/** Whether a source with `together: true` differs from stable. */
+export function changesTogether({ spec, status }: ReloadPolicy, reading: Reading): boolean {
+  const stable = stableIn(status);
+  if (reading.kind !== 'present' || stable === undefined) return false;
+  const digestIn = (sources: readonly SourceRef[], source: SourceRef) => findSource(sources, source)?.digest ?? null;
+  return sourcesOf(spec.sources).some(
+    (it) => it.together === true && digestIn(stable.sources, it) !== digestIn(reading.revision.sources, it),
+  );
+}
+
+/** Returns sources that are held: a problem keeps their content from rolling out. Null if `message` is null. */
+export function heldBy(reason: SourceFault, message: string | null) {
+  return message === null ? null : ({ kind: 'held', reason, message } as const);
+}
+
+/** `isReleasing` skips the comparison with stable. It is true for a new pod template, which may need other keys, and also for a renewal. */
+type Edit = {
+  readonly policy: ReloadPolicy;
+  readonly reading: Reading;
+  readonly contents: readonly RevisionContent[];
+  readonly pods: readonly Pod[];
+  readonly isReleasing: boolean;
+};
+
+/** Holds an edit that preflight is checking or has rejected. Only a new edit is checked. A revision that is rolling out has passed, even if a newer operator would hold it. */
+export function heldByPreflight({ policy, reading, contents, pods, isReleasing }: Edit, checks: Pick<Checks, 'verdictOn'>) {
+  const { spec, status } = policy;
+  const stable = contents.find(({ name }) => name === status?.stableRevision);
+  const edit = reading.kind === 'present' && stable !== undefined && !isKnown(reading.revision.name, status) ? reading.revision : null;
+  // Preflight has two parts. The comparison with stable comes first, and the other checks run only if it finds no fault.
+  const comparisonFault = edit && stable && !isReleasing ? compareWithStable(stable.sources, edit.sources, spec.preflight) : null;
+  const verdict = checks.verdictOn(policy, comparisonFault === null ? edit : null, pods);
+  if (verdict.kind === 'running') return heldBy('PreflightRunning', 'preflight checks the edit before any pod gets it');
+  return heldBy('PreflightFailed', comparisonFault ?? (verdict.kind === 'failed' ? verdict.message : null));
+}
+
+/** Names the keys or lines of a change that a person undid, if the live sources would bring that change back to the pods. */
+export function findBroughtBack(progress: Progress | null, reading: Reading, contents: readonly RevisionContent[]): string | undefined {
+  if (progress === null || reading.kind !== 'present' || reading.revision.name === progress.stable) return undefined;
+  const live = reading.revision.sources;
+  const podsGoTo = progress.startedBy?.kind === 'Undo' ? (progress.candidate ?? progress.stable) : progress.stable;
+  // Renewed sources are left out: a new certificate is no part of the change.
+  const sourcesIn = (revision: string | null) =>
+    contents.find(({ name }) => name === revision)?.sources.filter(({ name }) => !live.some((it) => it.name === name && it.isRenewed));
+  return progress.takenBack.flatMap(({ base, revision }) => {
+    const [before, undone] = [sourcesIn(base), sourcesIn(revision)];
+    if (before === undefined || undone === undefined || findUndoneChange(before, undone, sourcesIn(podsGoTo) ?? []) !== null) return [];
+    return findUndoneChange(before, undone, live) ?? [];
+  })[0];
+}
+
+function isKnown(revision: string, status: ReloadPolicy['status']): boolean {
+  const { stableRevision, candidateRevision, quarantined = [] } = status ?? {};
+  // What was stable before has passed preflight then.
+  const known = [...quarantined, ...rememberedIn(status).earlier].map((it) => it.revision);
+  return [stableRevision, candidateRevision, ...known].includes(revision);
+}
+
+/** The sources whose content differs from stable. An absent source is no edit. Empty without a stable revision, or without content. */
+export function editedSources({ status }: ReloadPolicy, reading: Reading): readonly SourceContent[] {
+  const stable = stableIn(status);
+  if (reading.kind !== 'present' || stable === undefined) return [];
+  return reading.revision.sources.filter((it) => it.digest !== null && findSource(stable.sources, it)?.digest !== it.digest);
 }

@@ -20,13 +20,9 @@ import { missingRight } from './rights.ts';
 import { findConflict, waitForTurn } from './other-policies.ts';
 import { loadContents, wantedByWorkloads, observeRequests, OVER_BUDGET } from './contents.ts';
 import { withEarlierRefusal, withOwnDigests } from './earlier-stable.ts';
-import { editedSince, restlessSources } from './edits.ts';
-import { observePods } from './observe-pods.ts';
-import { isChangingTemplate, observeWorkloads, type Workloads } from './observe-workloads.ts';
-import { toPlannerPolicy, freezeOf, windowNow } from '../../lib/policy/planned-policy.ts';
-import { renewalFirst, regroup } from './derived-revisions.ts';
-import { isTargetPod, selectedPods } from './selected-pods.ts';
 import {
+  editedSince,
+  restlessSources,
   changesTogether,
   findBroughtBack,
   heldBy,
@@ -34,11 +30,13 @@ import {
   isNewChange,
   type Judged,
   judgedSpec,
-  sourceOf,
-  skippedReading,
-  withSourceNames,
-  withSources,
-} from './source-state.ts';
+} from './edits.ts';
+import { observePods } from './observe-pods.ts';
+import { isChangingTemplate, observeWorkloads, type Workloads } from './observe-workloads.ts';
+import { toPlannerPolicy, freezeOf, windowNow } from '../../lib/policy/planned-policy.ts';
+import { renewalFirst, regroup } from './derived-revisions.ts';
+import { isTargetPod, selectedPods } from './selected-pods.ts';
+import { withSourceNames, withSources } from './list-sources.ts';
 import { hasReason } from '../../lib/inject/claim.ts';
 
 /** The whole input of a reconcile, collected before any decision. */
@@ -97,7 +95,10 @@ export async function observe(key: string, context: Context): Promise<Observed |
     !isDeepStrictEqual(names, policy.status?.memory?.names ?? {}) ||
     changing.some(({ templates }) => context.now() < (templates[0]?.since ?? 0) + FRESH_MS);
   const readOptions = { isRenewedApart: policy.spec.handle.restart !== undefined, isFresh: needsFreshRead };
-  const read = holdBeforeRead === null ? await context.sources.read(key, sources, readOptions) : skippedReading(holdBeforeRead, policy);
+  // Sources that are not read keep the versions that the status has.
+  const lastObserved = policy.status?.observedSources ?? [];
+  const read =
+    holdBeforeRead === null ? await context.sources.read(key, sources, readOptions) : { ...holdBeforeRead, observed: lastObserved };
 
   // 3. The stored revisions, and the revision that would roll out next.
   const reloads = context.reloads.list(namespace);
@@ -132,7 +133,7 @@ export async function observe(key: string, context: Context): Promise<Observed |
   const edit = { policy: regroupedPolicy, reading, contents, pods, isReleasing: changing.length > 0 || isRenewal };
   // Preflight checks an edit before any pod gets it. A call without an edit makes it drop the edit that it was checking.
   if (!runsPreflight) context.checks.verdictOn(regroupedPolicy, null, pods);
-  const held = runsPreflight ? heldByPreflight(edit, context) : holdBeforePreflight;
+  const held = runsPreflight ? heldByPreflight(edit, context.checks) : holdBeforePreflight;
   const restless = restlessSources(context.cache.changes, policy, reading, now);
   // Restless sources are left out, because each of their changes would replace all pods.
   const renewed = reading.renewed?.filter(({ source }) => !restless.includes(source.replace('/', ' ')));
@@ -152,7 +153,7 @@ export async function observe(key: string, context: Context): Promise<Observed |
     names,
     reading,
     contents,
-    observedSources: reading.kind === 'unknown' ? (policy.status?.observedSources ?? []) : reading.observed,
+    observedSources: reading.kind === 'unknown' ? lastObserved : reading.observed,
     restless,
     pods: new Map(pods.map((pod) => [pod.uid, pod])),
     addresses,
@@ -160,8 +161,7 @@ export async function observe(key: string, context: Context): Promise<Observed |
       ...situation,
       policy: isReplacing && restartOn ? { ...plannerPolicy, timeoutMs: millis(restartOn.timeout) } : plannerPolicy,
       edited: editedSince(context.cache.bursts, uid, reading, progress, now),
-      source:
-        (isObserving ? null : held) ?? sourceOf(reading, { isRenewal, hidesEdit, isTogether: changesTogether(regroupedPolicy, reading) }),
+      source: (isObserving ? null : held) ?? sourceOf(regroupedPolicy, reading, { isRenewal, hidesEdit }),
       ...(renewed !== undefined && { renewed }),
       ...(policy.spec.pin === true && restart !== undefined && { isPinning: true }),
       ...(context.webhookPods.areDown() && { isWebhookAway: true }),
@@ -182,6 +182,13 @@ export async function observe(key: string, context: Context): Promise<Observed |
       bootable,
     },
   };
+}
+
+/** Converts the reading for the planner. */
+function sourceOf(policy: ReloadPolicy, reading: Reading, traits: Record<'isRenewal' | 'hidesEdit', boolean>): Situation['source'] {
+  if (reading.kind === 'unknown') return { kind: 'unknown', message: reading.message };
+  if (reading.kind === 'held') return { kind: 'held', reason: reading.reason, message: reading.message };
+  return { kind: 'present', revision: reading.revision.name, ...traits, isTogether: changesTogether(policy, reading) };
 }
 
 /** Resets the status if it names revisions that are no longer kept. The policy then starts from the beginning. */

@@ -1,10 +1,8 @@
 /** How the other policies of the namespace affect this policy: they may select the same pods, or read the same sources. */
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { type Source, sourcesOf } from '../../crds/source.ts';
-import { conflictWith, isOlder, isReplacing, takesNoPods } from '../../lib/inject/claim.ts';
+import { conflictWith, isOlder } from '../../lib/inject/claim.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
-import { selects } from '../../lib/kube/selector.ts';
 import { inBatches } from '../../lib/limits/limiters.ts';
 import { keptRevisions } from '../../lib/policy/policy-reloads.ts';
 import type { Reading } from '../../lib/sources/read.ts';
@@ -14,18 +12,15 @@ import { INITIAL_PROGRESS } from '../plan/progress.ts';
 import type { Millis, Situation } from '../plan/situation.ts';
 import { type OtherPolicy, whoseTurn } from '../plan/turns.ts';
 import type { Context } from '../runtime/context.ts';
-import { stableIn } from '../../crds/reload-policy-status.ts';
 import { policiesIn } from '../../lib/policy/read-policy.ts';
+import { editedSources } from './edits.ts';
+import { findSource } from '../../lib/sources/content.ts';
 
 /**
  * Returns the conflict with an older policy, or null. Several policies may select one pod if they claim different volumes. In a conflict the older policy wins,
  * and the younger one sends nothing.
  */
-export async function findConflict(
-  policy: ReloadPolicy,
-  pods: readonly Pod[],
-  { policies }: Pick<Context, 'policies'>,
-): Promise<string | null> {
+export async function findConflict(policy: ReloadPolicy, pods: readonly Pod[], { policies }: Pick<Context, 'policies'>) {
   // A namespace with 1,000 policies and 1,000 pods has a million pairs.
   for await (const entry of inBatches(policies.list(policy.metadata.namespace))) {
     if (entry.kind !== 'policy' || !isOlder(entry.policy, policy)) continue;
@@ -33,39 +28,6 @@ export async function findConflict(
     if (message !== null) return message;
   }
   return null;
-}
-
-/** The sources of younger policies that would replace these pods, too. A pod is made with one revision, so the oldest policy rolls out the sources of all. */
-export async function sourcesOfYounger(
-  policy: ReloadPolicy,
-  pods: readonly Pod[],
-  { policies }: Pick<Context, 'policies'>,
-): Promise<readonly Source[]> {
-  const found: Source[] = [];
-  for await (const entry of inBatches(policies.list(policy.metadata.namespace))) {
-    if (entry.kind !== 'policy' || !isReplacing(entry.policy) || takesNoPods(entry.policy) || !isOlder(policy, entry.policy)) continue;
-    const { targets, sources } = entry.policy.spec;
-    if (pods.some((pod) => selects(targets, pod))) found.push(...sourcesOf(sources));
-  }
-  return found;
-}
-
-/** The sources that other policies reload in these pods, such as `ConfigMap/web`. A policy that names no sources leaves these out. */
-export async function reloadedIn(
-  pods: readonly Pod[],
-  namespace: string,
-  { policies }: Pick<Context, 'policies'>,
-): Promise<ReadonlySet<string>> {
-  const reloaded = new Set<string>();
-  for await (const entry of inBatches(policies.list(namespace))) {
-    if (entry.kind !== 'policy' || isReplacing(entry.policy) || takesNoPods(entry.policy)) continue;
-    const { metadata, spec } = entry.policy;
-    if (metadata.deletionTimestamp !== undefined) continue;
-    const { targets, sources } = spec;
-    if (!pods.some((pod) => selects(targets, pod))) continue;
-    for (const { kind, name } of sourcesOf(sources)) reloaded.add(`${kind}/${name}`);
-  }
-  return reloaded;
 }
 
 /**
@@ -82,10 +44,8 @@ export function waitForTurn(
   now: Millis,
 ): Situation['turn'] {
   const { uid, namespace } = policy.metadata;
-  const stable = stableIn(policy.status);
-  if (reading.kind !== 'present' || stable === undefined || reading.revision.name === stable.name) return null;
-  const edited = reading.revision.sources.filter((source) => source.digest !== null && !stable.sources.some((it) => isSame(it, source)));
-  if (edited.length === 0) return null;
+  const edited = editedSources(policy, reading);
+  if (edited.length === 0 || (reading.kind === 'present' && reading.revision.name === policy.status?.stableRevision)) return null;
 
   const reloads = context.reloads.list(namespace);
   const others = policiesIn(context.policies.list(namespace)).flatMap((it) => (it.metadata.uid === uid ? [] : context.cache.newest(it)));
@@ -101,15 +61,12 @@ export function waitForTurn(
       progress: progressOf(other.status) ?? INITIAL_PROGRESS,
       hasPods: (other.status?.pods?.managed ?? 0) > 0,
       hasClaimed: claimants.includes(other.metadata.uid),
-      containsEdit: (revision) => revision !== null && edited.some((source) => sourcesIn(revision)?.some((it) => isSame(it, source))),
+      containsEdit: (revision) =>
+        revision !== null && edited.some((source) => findSource(sourcesIn(revision), source)?.digest === source.digest),
     };
   };
   const turn = whoseTurn(others.map(describe), now);
   if (turn !== null) return turn;
   for (const key of keys) turns.set(key, uid, now + CLAIM_MS);
   return null;
-}
-
-function isSame(a: SourceRef, b: SourceRef): boolean {
-  return a.kind === b.kind && a.name === b.name && a.digest === b.digest;
 }

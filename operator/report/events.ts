@@ -17,8 +17,9 @@ import { oneLine } from '../../lib/text/one-line.ts';
 import type { KubeObject } from '../../lib/kube/client.ts';
 import type { Observed } from '../observe/observe.ts';
 import type { Context } from '../runtime/context.ts';
-import { type ReloadPolicyStatus, stableIn } from '../../crds/reload-policy-status.ts';
+import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import { sourcePath } from '../../lib/sources/source-kinds.ts';
+import { editedSources } from '../observe/edits.ts';
 
 /**
  * The most important change of one reconcile, as a list of at most one Event.
@@ -39,18 +40,16 @@ export function transitionsOf(
 
 /** Repeats the start of a rollout, and its failure, on each edited source. The editor of a ConfigMap may not know that it has a policy. */
 export async function emitOnEditedSources(
-  { policy: { metadata, status }, reading }: Observed,
+  { policy, reading }: Observed,
   rollout: number,
   event: Event,
   { kube, now, lead }: Pick<Context, 'kube' | 'now' | 'lead'>,
 ): Promise<void> {
-  const stable = stableIn(status);
   const isStart = event.reason === 'RolloutStarted';
-  if (reading.kind !== 'present' || stable === undefined || !(isStart || event.type === 'Warning')) return;
-  const { namespace, name: policy } = metadata;
-  const message = `${isStart ? `Reload ${policy}-${rollout}` : `ReloadPolicy ${policy}`}: ${event.message}`;
-  for (const { kind, name: sourceName, digest } of reading.revision.sources) {
-    if (digest === null || stable.sources.some((it) => it.kind === kind && it.name === sourceName && it.digest === digest)) continue;
+  if (reading.kind !== 'present' || !(isStart || event.type === 'Warning')) return;
+  const { namespace, name: policyName } = policy.metadata;
+  const message = `${isStart ? `Reload ${policyName}-${rollout}` : `ReloadPolicy ${policyName}`}: ${event.message}`;
+  for (const { kind, name: sourceName } of editedSources(policy, reading)) {
     const name = reading.observed.find((it) => it.kind === kind && withoutHash(it.name) === sourceName)?.name ?? sourceName;
     // `kubectl describe` finds Events by the object's uid.
     const source = await kube.get<KubeObject>(sourcePath(kind, namespace, name), { metadataOnly: true });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aPolicy } from '../../lib/inject/testing/shapes.ts';
 import type { Context } from '../runtime/context.ts';
-import { withSources } from './source-state.ts';
+import { withSources } from './list-sources.ts';
 
 test('a live source is left to the app: it is in no revision, and no pod is replaced for it', async () => {
   const sources = [{ configMap: { name: 'web' } }, { secret: { name: 'tls', live: true } }];

@@ -1,0 +1,120 @@
+/** Lists the ConfigMaps and Secrets (sources) that a policy rolls out. This step of observe.ts comes before the sources are read. */
+
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { entriesOf, type Source, SOURCES_MAX, sourcesOf, sourcesOfPolicy } from '../../crds/source.ts';
+import type { Pod } from '../../lib/kube/pods.ts';
+import type { Template } from '../../lib/kube/workloads.ts';
+import type { Context } from '../runtime/context.ts';
+import { type Names, sourceFor } from '../../lib/sources/names.ts';
+import { newestTemplates } from './observe-workloads.ts';
+import { selectedPods, withOtherWorkloads } from './selected-pods.ts';
+import { isOlder, isReplacing, takesNoPods } from '../../lib/inject/claim.ts';
+import { selects } from '../../lib/kube/selector.ts';
+import { inBatches } from '../../lib/limits/limiters.ts';
+import { keyOfSource } from '../../lib/sources/source-cache.ts';
+
+type Listed = {
+  /** The policy, with all sources that it rolls out in `spec.sources`. */
+  readonly policy: ReloadPolicy;
+  /** The objects that the pods refer to. Null if the policy names its sources. */
+  readonly found: ReadonlySet<string> | null;
+  /** A message if there are too many sources, or null. */
+  readonly tooManyMessage: string | null;
+};
+
+/** Only a policy that replaces pods gets another list than its spec has. */
+export async function withSources(policy: ReloadPolicy, templates: readonly Template[], names: Names, context: Context): Promise<Listed> {
+  if (policy.spec.handle.restart === undefined) return { policy, found: null, tooManyMessage: null };
+  const pods = selectedPods(policy, context.pods.list(policy.metadata.namespace));
+  if (policy.spec.sources.length > 0) return { policy: await withNamedSources(policy, pods, context), found: null, tooManyMessage: null };
+  return await withDiscoveredSources(policy, pods, templates, names, context);
+}
+
+/** Drops the sources with `live: true`. A pod is made with one revision, so the policy also takes over the sources of younger policies that would replace its pods. */
+async function withNamedSources(policy: ReloadPolicy, pods: readonly Pod[], context: Context): Promise<ReloadPolicy> {
+  const { namespace } = policy.metadata;
+  const own = sourcesOf(policy.spec.sources);
+  const younger = await sourcesOfOthers(pods, namespace, (other) => isReplacing(other) && isOlder(policy, other), context);
+  // A younger policy's mistake must not hold this policy. So its sources are optional, and Secrets that the operator may not read are left out.
+  const readable = younger.filter(({ kind }) => kind !== 'Secret' || context.sees.secrets(namespace));
+  const all = new Map([...readable.map((it) => ({ ...it, optional: true })), ...own].map((it) => [keyOfSource(it), it]));
+  const followed = (all.size <= SOURCES_MAX ? [...all.values()] : own).filter(({ live }) => live !== true);
+  const isUnchanged = followed.length === own.length && followed.every((it) => own.includes(it));
+  return isUnchanged ? policy : withSourceList(policy, followed);
+}
+
+/** Finds the sources of a policy that names none, in its pods. Sources that other policies reload in these pods are left out. */
+async function withDiscoveredSources(
+  policy: ReloadPolicy,
+  selected: readonly Pod[],
+  templates: readonly Template[],
+  names: Names,
+  context: Context,
+): Promise<Listed> {
+  const { namespace, uid } = policy.metadata;
+  const pods = (await withOtherWorkloads(selected, context.scales)).pods.filter(({ phase, owner }) => phase !== 'ended' && owner !== null);
+  const newPodReferences = new Set(context.slots.expected(uid));
+  const found = collectReferences(pods, newPodReferences);
+  const tooMany = (count: string): Listed => ({
+    // The policy keeps the sources that it had: the API server refuses a status with more.
+    policy: withSourceList(policy, sourcesOfPolicy(policy)),
+    found,
+    tooManyMessage: `its pods refer to ${count} ConfigMaps and Secrets, and a policy has at most ${SOURCES_MAX} sources: name those that matter in spec.sources, or make a policy for each app`,
+  });
+  if (found.size > MAX_REFERENCES) return tooMany(`more than ${MAX_REFERENCES}`);
+  const workloads = [...new Set(pods.map(({ owner }) => owner ?? ''))].flatMap((owner) => context.workloadOf(namespace, owner) ?? []);
+  const workloadUids = new Set(workloads.flatMap((it) => [it.uid, it.controller]).filter((it) => it !== undefined));
+  const discovered = await context.discovery.sourcesFor(policy, pods, newPodReferences, workloadUids, names);
+  const reloads = (other: ReloadPolicy) => !isReplacing(other) && other.metadata.deletionTimestamp === undefined;
+  const reloadedByOthers = new Set((await sourcesOfOthers(pods, namespace, reloads, context)).map(keyOfSource));
+  // A release may delete a source that only the old template uses. If that source were required, it would hold the release for ever.
+  const inNewest = new Set(
+    [...newestTemplates(templates).values()].flatMap(({ places = {} }) => Object.keys(places).map((it) => sourceFor(names, it))),
+  );
+  const sources = discovered
+    .filter((source) => !reloadedByOthers.has(keyOfSource(source)))
+    .map((source) => (templates.length === 0 || inNewest.has(keyOfSource(source)) ? source : { ...source, optional: true }));
+  return sources.length <= SOURCES_MAX
+    ? { policy: withSourceList(policy, sources), found, tooManyMessage: null }
+    : tooMany(`${sources.length}`);
+}
+
+function withSourceList(policy: ReloadPolicy, sources: readonly Source[]): ReloadPolicy {
+  return { ...policy, spec: { ...policy.spec, sources: entriesOf(sources) } };
+}
+
+/** The sources of the policies that `isWanted` accepts, and that select one of the pods. */
+async function sourcesOfOthers(pods: readonly Pod[], namespace: string, isWanted: (other: ReloadPolicy) => boolean, { policies }: Context) {
+  const found: Source[] = [];
+  for await (const entry of inBatches(policies.list(namespace))) {
+    if (entry.kind !== 'policy' || takesNoPods(entry.policy) || !isWanted(entry.policy)) continue;
+    const { targets, sources } = entry.policy.spec;
+    if (pods.some((pod) => selects(targets, pod))) found.push(...sourcesOf(sources));
+  }
+  return found;
+}
+
+/** Renames the pods' references from objects to sources: kustomize's `ConfigMap/web-7c8d9bk4t2` becomes `ConfigMap/web`. */
+export function withSourceNames(pods: readonly Pod[], names: Names): readonly Pod[] {
+  if (Object.keys(names).length === 0) return pods;
+  // A variable is written `ConfigMap/NAME/KEY`.
+  const rename = (refs: readonly string[]) => refs.map((ref) => ref.replace(/^[^/]+\/[^/]+/, (object) => sourceFor(names, object)));
+  return pods.map((pod) => ({
+    ...pod,
+    ...(pod.refersTo && { refersTo: rename(pod.refersTo) }),
+    ...(pod.variables && { variables: rename(pod.variables) }),
+  }));
+}
+
+/** Above this limit, the operator does not look for sources. The limit is high because each of 10,000 pods may have its own certificate. */
+const MAX_REFERENCES = 20_000;
+
+/** Collects the objects that the pods refer to. The search stops soon after MAX_REFERENCES. */
+function collectReferences(pods: readonly Pod[], newPodReferences: ReadonlySet<string>): ReadonlySet<string> {
+  const references = new Set(newPodReferences);
+  for (const { refersTo = [] } of pods) {
+    if (references.size > MAX_REFERENCES) break;
+    for (const reference of refersTo) references.add(reference);
+  }
+  return references;
+}
