@@ -10,6 +10,7 @@ import { pickFields } from '../../lib/text/json.ts';
 import type { RevisionRequest, Revision, Attribution, Actions } from '../plan/situation.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
 import { byAge, keptRevisions, reloadsOf, rolloutOf } from '../../lib/policy/policy-reloads.ts';
+import { latestEdit } from '../../lib/sources/source-cache.ts';
 
 /** A message lists at most this many revisions. */
 const MAX_NAMED_REVISIONS = 5;
@@ -108,8 +109,8 @@ function ownsField(fieldsV1: Readonly<Record<string, unknown>> | undefined, fiel
 
 function lastWriter({ managedFields = [] }: Reload['metadata'], field: UserField): string {
   const writes = managedFields.filter(({ fieldsV1, manager }) => manager !== undefined && ownsField(fieldsV1, field));
-  const [last] = writes.toSorted((a, b) => ((a.time ?? '') < (b.time ?? '') ? 1 : -1));
-  return last?.manager === undefined ? 'unknown' : `field manager ${oneLine(last.manager)}`;
+  const manager = latestEdit(writes)?.manager;
+  return manager === undefined ? 'unknown' : `field manager ${oneLine(manager)}`;
 }
 
 const USER_FIELDS: readonly UserField[] = ['abort', 'pause', 'promote', 'approve', 'retry', 'revision'];

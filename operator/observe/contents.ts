@@ -8,43 +8,27 @@ import type { Reading } from '../../lib/sources/read.ts';
 import type { SourceRef } from '../../lib/sources/revisions.ts';
 import { KEY_BYTES, MAX_NAMESPACE_BYTES } from '../../lib/sources/source-cache.ts';
 import { openRequests } from './actions-and-requests.ts';
-import { type EarlierStable, findEarlierStable, ownerOf } from './earlier-stable.ts';
+import { findEarlierStable, ownerOf } from './derived-revisions.ts';
 import { isChangingTemplate, type Workloads } from './observe-workloads.ts';
 import { addressesIn } from './selected-pods.ts';
 import { progressOf } from '../../lib/policy/policy-status.ts';
 import { earlierOfTemplates } from '../plan/releases.ts';
-import type { RevisionRequest, Revision } from '../plan/situation.ts';
+import type { Revision } from '../plan/situation.ts';
 import type { Context } from '../runtime/context.ts';
 import { policiesIn } from '../../lib/policy/read-policy.ts';
-
-type Contents = {
-  readonly reading: Reading;
-  /** The content of every revision that this reconcile may use. */
-  readonly contents: readonly RevisionContent[];
-  /** Why stable or the candidate cannot be loaded, or null. */
-  readonly gone: string | null;
-  /** The revision that pods start on, for a policy without a stable revision. */
-  readonly bootable: Revision | null;
-  /** What was stable before the policy lost its status, or null. */
-  readonly earlier: EarlierStable | null;
-  /** For each revision that cannot be loaded: the reason. */
-  readonly missing: ReadonlyMap<Revision, string>;
-  /** Whether the namespace lacks memory for a revision that the policy needs. `next`: the content that would roll out next. */
-  readonly isOverBudget: (next: Reading) => boolean;
-};
 
 /** Kept revisions that a reconcile needs besides stable and the candidate, with their sources. */
 export type Wanted = ReadonlyMap<Revision, readonly SourceRef[]>;
 
 /** Loads stable, the candidate and the `wanted` revisions, and adds the sources' revision. The contents that fit the budget are cached. */
-export async function loadContents(policy: ReloadPolicy, read: Reading, wanted: Wanted, context: Context): Promise<Contents> {
+export async function loadContents(policy: ReloadPolicy, read: Reading, wanted: Wanted, context: Context) {
   const { metadata, status } = policy;
   const liveRevision = read.kind === 'present' ? read.revision : undefined;
   const activeNames = [status?.stableRevision, status?.candidateRevision].filter((name) => name !== undefined);
   const loaded: RevisionContent[] = [];
   const missing = new Map<Revision, string>();
   const fitsAsEarlier = (revision: RevisionContent) =>
-    fitsBudget(policy, { kind: 'earlier', revision, beside: [...loaded, ...context.cache.contentsOf(metadata.uid)] }, context);
+    fitsBudget(policy, revision, [...loaded, ...context.cache.contentsOf(metadata.uid)], MAX_BYTES.earlier, context);
   let isFull = false;
   // Revisions load one by one, because each has to fit beside the earlier ones.
   for (const name of new Set([...activeNames, ...wanted.keys()])) {
@@ -64,18 +48,24 @@ export async function loadContents(policy: ReloadPolicy, read: Reading, wanted: 
   const bootable = status?.stableRevision === undefined ? (earlier?.content ?? null) : null;
   const liveAndBootable = [...(liveRevision ? [liveRevision] : []), ...(bootable ? [bootable] : [])];
   const contents = liveAndBootable.reduce((all, it) => (findEqual(it, all) ? all : [...all, it]), loaded);
-  const fitsAsEdit = (revision: RevisionContent) => fitsBudget(policy, { kind: 'edit', revision, beside: loaded }, context);
+  const fitsAsEdit = (revision: RevisionContent) => fitsBudget(policy, revision, loaded, MAX_BYTES.edit, context);
   // A revision over the budget is visible in this reconcile. It is not cached, and its rollout does not begin.
   const toCache = contents.filter((it) => (it === bootable ? fitsAsEarlier(it) : fitsAsEdit(it)));
   context.cache.keep(metadata.uid, toCache);
   return {
     reading: read.kind === 'present' ? { ...read, revision: findEqual(read.revision, contents) ?? read.revision } : read,
+    /** The content of every revision that this reconcile may use. */
     contents,
+    /** Why stable or the candidate cannot be loaded, or null. */
     gone: [...activeNames.flatMap((name) => missing.get(name) ?? []), ...unreadable].join('; ') || null,
+    /** What was stable before the policy lost its status, or null. */
     earlier,
+    /** The revision that pods start on, for a policy without a stable revision. */
     bootable: bootable === null ? null : (findEqual(bootable, contents)?.name ?? bootable.name),
+    /** For each revision that cannot be loaded: the reason. */
     missing,
-    isOverBudget: (next) =>
+    /** Whether the namespace lacks memory for a revision that the policy needs. `next`: the content that would roll out next. */
+    isOverBudget: (next: Reading) =>
       [...missing.values()].includes(OVER_BUDGET) ||
       (bootable !== null && findEqual(bootable, toCache) === undefined) ||
       (next.kind === 'present' && !fitsAsEdit(next.revision)),
@@ -110,11 +100,7 @@ function findEqual({ content }: RevisionContent, contents: readonly RevisionCont
 }
 
 /** Returns the unanswered requests, and the kept revision that the first one needs. The planner handles one request at a time. */
-export function observeRequests(
-  policy: ReloadPolicy,
-  reloads: readonly Reload[],
-  { cache }: Pick<Context, 'cache'>,
-): { readonly requests: readonly RevisionRequest[]; readonly wanted: Wanted } {
+export function observeRequests(policy: ReloadPolicy, reloads: readonly Reload[], { cache }: Pick<Context, 'cache'>) {
   const requests = openRequests(policy, reloads, (reload) => knownStatus(reload, cache.reloads));
   const [first] = requests;
   const sources = first?.kind === 'goTo' ? keptRevisions(policy, reloads).get(first.revision) : undefined;
@@ -158,18 +144,16 @@ const MAX_BYTES = { edit: 3 * MAX_NAMESPACE_BYTES, earlier: 4 * MAX_NAMESPACE_BY
 
 export const OVER_BUDGET = `the revisions of this namespace need more than ${MAX_BYTES.edit >> 20} MiB of memory: make sources smaller, or remove policies`;
 
-/** `beside`: the other revisions that the policy keeps. Stable and the candidate are exempt from the budget, so that pods can always go back. */
-type BudgetRequest = {
-  readonly kind: keyof typeof MAX_BYTES;
-  readonly revision: RevisionContent;
-  readonly beside: readonly RevisionContent[];
-};
-
-/** Whether the policy may keep the revision in memory. A revision that it already has always fits. Bytes that several revisions share count once. */
+/**
+ * Whether the policy may keep the revision in memory. A revision that it already has always fits. Bytes that several revisions share count once.
+ * `beside`: the other revisions that the policy keeps. Stable and the candidate are exempt from the budget, so that pods can always go back.
+ */
 function fitsBudget(
   { metadata }: ReloadPolicy,
-  { kind, revision, beside }: BudgetRequest,
-  { policies, cache }: Pick<Context, 'policies' | 'cache'>,
+  revision: RevisionContent,
+  beside: readonly RevisionContent[],
+  maxBytes: number,
+  { policies, cache }: Context,
 ): boolean {
   if ([...beside, ...cache.contentsOf(metadata.uid)].some(({ content }) => content === revision.content)) return true;
   const otherPolicies = policiesIn(policies.list(metadata.namespace)).filter((it) => it.metadata.uid !== metadata.uid);
@@ -181,7 +165,7 @@ function fitsBudget(
       total += KEY_BYTES + (counted.has(bytes) ? 0 : bytes.length);
       counted.add(bytes);
     }
-    if (total > MAX_BYTES[kind]) return false;
+    if (total > maxBytes) return false;
   }
   return true;
 }

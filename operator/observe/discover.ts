@@ -21,6 +21,8 @@ export type Discovery = ReturnType<typeof createDiscovery>;
 
 /** A `certificate` is a source only if an app reads it at startup. Otherwise the kubelet delivers the next certificate to running pods. */
 type Category = 'config' | 'certificate' | 'ignored';
+/** `controller` is the uid of the object's controller. */
+type Categorized = { readonly category: Category; readonly controller: string | undefined };
 
 const TRUST_BUNDLE_LABEL = 'trust.cert-manager.io/bundle';
 const LEADER_LOCK_ANNOTATION = 'control-plane.alpha.kubernetes.io/leader';
@@ -39,7 +41,7 @@ const CACHE = { max: 10_000, ttlMs: 600_000 };
 
 export function createDiscovery(kube: Pick<Kube, 'get'>, versionOf: VersionOf, sees: Pick<Sees, 'secrets'>, now: () => number = Date.now) {
   /** The key is `kind/namespace/name`. */
-  const categories = createExpiring<{ readonly category: Category; readonly controller: string | undefined }>(CACHE.max, now);
+  const categories = createExpiring<Categorized>(CACHE.max, now);
   /** The source's name for each pinned copy, or '' if the object is no copy. */
   const sourceNamesByCopy = createExpiring<string>(CACHE.max, now);
 
@@ -76,7 +78,10 @@ export function createDiscovery(kube: Pick<Kube, 'get'>, versionOf: VersionOf, s
         if (CLUSTER_CONFIG_MAPS.has(name) || (kind === 'Secret' && !sees.secrets(namespace))) continue;
         const last = findSource(previousSources, { kind, name });
         const isOptional = pods.length > 0 && !required.has(ref);
-        const category = await findCategory(kind, namespace, objectFor(names, { kind, name }), workloadUids);
+        const found = await findCategory(kind, namespace, objectFor(names, { kind, name }));
+        // An object that the pods' own controller writes is no source. That controller delivers its changes itself.
+        if (found !== null && workloadUids.has(found.controller ?? '')) continue;
+        const category = found?.category ?? null;
         // A deleted renewed source is skipped, because a machine will create it again.
         if (category === null && policy.status?.memory?.progress?.renewed?.some(({ source }) => source === ref)) continue;
         // A missing object is a source if it was one before, or if it is optional and may be created later.
@@ -115,25 +120,16 @@ export function createDiscovery(kube: Pick<Kube, 'get'>, versionOf: VersionOf, s
   }
 
   /** Null where there is no such object. */
-  async function findCategory(
-    kind: SourceKind,
-    namespace: string,
-    name: string,
-    workloadUids: ReadonlySet<string>,
-  ): Promise<Category | null> {
+  async function findCategory(kind: SourceKind, namespace: string, name: string): Promise<Categorized | null> {
     const key = `${kind}/${namespace}/${name}`;
     if (versionOf(kind, namespace, name) === null) return null;
-    // An object that the pods' own controller writes is no source. That controller delivers its changes itself.
-    const effectiveCategory = ({ category, controller = '' }: { readonly category: Category; readonly controller: string | undefined }) =>
-      workloadUids.has(controller) ? 'ignored' : category;
     const last = categories.get(key);
-    if (last !== undefined) return effectiveCategory(last);
+    if (last !== undefined) return last;
     const object = await kube.get<SourceData>(sourcePath(kind, namespace, name));
     if (object === null) return null;
-    const controller = controllerUid(object.metadata.ownerReferences);
-    const found = { category: categorize(object), controller };
+    const found = { category: categorize(object), controller: controllerUid(object.metadata.ownerReferences) };
     categories.set(key, found, now() + CACHE.ttlMs);
-    return effectiveCategory(found);
+    return found;
   }
 }
 

@@ -18,16 +18,15 @@ import {
   systemPod,
   withOwner,
 } from './restarting-pods.ts';
-import { addressesIn, budgetsOver, isTargetPod, type Naming, spreadLabels, sidecarPod, topologyOf, isAlive } from './selected-pods.ts';
+import { addressesIn, budgetsOver, isTargetPod, type Naming, sidecarPod, topologyOf, isAlive } from './selected-pods.ts';
 import { replacesNow } from '../plan/drivers/replace.ts';
 import { isQuarantined } from '../plan/progress.ts';
 import { isReleased } from '../plan/releases.ts';
-import type { Millis, Policy, Progress, Revision, Situation, TargetPod } from '../plan/situation.ts';
+import type { Millis, Progress, Revision, Situation, TargetPod } from '../plan/situation.ts';
 import type { Context } from '../runtime/context.ts';
 
 type ReconcileInput = {
   readonly policy: ReloadPolicy;
-  readonly planned: Policy;
   readonly progress: Progress | null;
   readonly workloads: Workloads;
   readonly reading: Reading;
@@ -38,22 +37,11 @@ type ReconcileInput = {
   readonly now: Millis;
 };
 
-type ObservedPods = {
-  /** The link address of the policy's sidecar, by pod uid. */
-  readonly addresses: ReadonlyMap<string, string>;
-  /** The policy has `restartOn`, and this rollout replaces its pods. */
-  readonly isReplacing: boolean;
-  readonly situation: Pick<
-    Situation,
-    'pods' | 'departed' | 'budgets' | 'driver' | 'workloads' | 'isReplacingNext' | 'isLeaving' | 'isObserving'
-  >;
-};
-
 /** Pods get a revision in one of three ways: their sidecar reloads the app, they are replaced, or they leave the policy by being replaced. */
 export function observePods(
-  { policy, planned, progress, workloads, reading, contents, hasConflict, isHeldByPreflight, now }: ReconcileInput,
+  { policy, progress, workloads, reading, contents, hasConflict, isHeldByPreflight, now }: ReconcileInput,
   context: Context,
-): ObservedPods {
+) {
   const { uid, namespace } = policy.metadata;
   const { restart, restartOn } = policy.spec.handle;
   const { selected, templates, workloadOf } = workloads;
@@ -82,7 +70,7 @@ export function observePods(
   const isObserving = policy.spec.mode === 'Observe';
   const usesReplacement = isObserving || isLeaving || restart !== undefined || isReplacing;
 
-  const spreadKeys = spreadLabels(planned.waves);
+  const spreadKeys = [...new Set(policy.spec.waves.flatMap(({ spread }) => spread ?? []))];
   const topologyIn = (pod: Pod) => topologyOf(pod, spreadKeys, context.nodes.get);
   const newest = newestTemplates(templates);
   const input: PodInput = {
@@ -112,7 +100,9 @@ export function observePods(
     return sidecarPod(pod, hasSidecar, reportOf(pod), topologyIn(pod), revisionNameOf, signalledContainer);
   };
   return {
+    /** The link address of the policy's sidecar, by pod uid. */
     addresses,
+    /** The policy has `restartOn`, and this rollout replaces its pods. */
     isReplacing,
     situation: {
       pods: pods.map((pod) => withOwner(convertPod(pod), pod)),
@@ -123,7 +113,7 @@ export function observePods(
       ...(isReplacingNext && { isReplacingNext }),
       ...(isLeaving && { isLeaving }),
       ...(isObserving && { isObserving }),
-    },
+    } satisfies Partial<Situation>,
   };
 }
 

@@ -19,7 +19,7 @@ import { followNames, type Names, namesOfSources, objectFor } from '../../lib/so
 import { missingRight } from './rights.ts';
 import { findConflict, waitForTurn } from './other-policies.ts';
 import { loadContents, wantedByWorkloads, observeRequests, OVER_BUDGET } from './contents.ts';
-import { withEarlierRefusal, withOwnDigests } from './earlier-stable.ts';
+import { withEarlierRefusal, withOwnDigests, renewalFirst, regroup } from './derived-revisions.ts';
 import {
   editedSince,
   restlessSources,
@@ -34,7 +34,6 @@ import {
 import { observePods } from './observe-pods.ts';
 import { isChangingTemplate, observeWorkloads, type Workloads } from './observe-workloads.ts';
 import { toPlannerPolicy, freezeOf, windowNow } from '../../lib/policy/planned-policy.ts';
-import { renewalFirst, regroup } from './derived-revisions.ts';
 import { isTargetPod, selectedPods } from './selected-pods.ts';
 import { withSourceNames, withSources } from './list-sources.ts';
 import { hasReason } from '../../lib/inject/claim.ts';
@@ -141,7 +140,7 @@ export async function observe(key: string, context: Context): Promise<Observed |
   // 5. The pods, as the planner sees them.
   const hasConflict = conflict !== null;
   const isHeldByPreflight = runsPreflight && held !== null;
-  const podInput = { policy, planned: plannerPolicy, progress, workloads, reading, contents, hasConflict, isHeldByPreflight, now };
+  const podInput = { policy, progress, workloads, reading, contents, hasConflict, isHeldByPreflight, now };
   const { addresses, isReplacing, situation } = observePods(podInput, context);
   const { restart, restartOn } = policy.spec.handle;
   return {

@@ -8,7 +8,7 @@ import type { Workload } from '../../lib/kube/workloads.ts';
 import { firstLine } from '../../lib/text/one-line.ts';
 import { selects } from '../../lib/kube/selector.ts';
 import type { Report } from '../link/report.ts';
-import type { Budget, TargetPod, Policy, Revision } from '../plan/situation.ts';
+import type { Budget, TargetPod, Revision } from '../plan/situation.ts';
 import type { Container } from '../../lib/kube/containers.ts';
 import { covers, type DisruptionBudget } from '../../lib/kube/namespace-limits.ts';
 import { sidecarOf } from '../../lib/inject/claim.ts';
@@ -21,11 +21,9 @@ export function selectedPods({ spec }: ReloadPolicy, pods: readonly Pod[]): read
   return pods.filter((pod) => selects(spec.targets, pod));
 }
 
-/** `workloads`: the workloads of custom kinds, by name. */
-type WithWorkloads = { readonly pods: readonly Pod[]; readonly workloads: ReadonlyMap<string, Workload> };
-
 /** Sets the owner of pods of Argo Rollouts, CloneSets and similar kinds, if that owner recreates pods. Pods without an owner are never replaced. */
-export async function withOtherWorkloads(pods: readonly Pod[], { workloadFor }: Scales): Promise<WithWorkloads> {
+export async function withOtherWorkloads(pods: readonly Pod[], { workloadFor }: Scales) {
+  /** The workloads of custom kinds, by name. */
   const workloads = new Map<string, Workload>();
   const found = await Promise.all(
     pods.map(async (pod) => {
@@ -131,11 +129,6 @@ function runningRevision({ running }: Report, revisionNameOf: Naming): Revision 
 }
 
 export const HOSTNAME = 'kubernetes.io/hostname';
-
-/** The labels of nodes that the policy's waves are spread over. */
-export function spreadLabels(waves: Policy['waves']): readonly string[] {
-  return [...new Set(waves.flatMap(({ spread }) => spread ?? []))];
-}
 
 /** The values of the `spreads` labels on the pod's node. A value is '' if the label or the node is missing. */
 export function topologyOf({ node }: Pod, spreads: readonly string[], labelsOf: (node: string) => Labels | undefined): Labels {

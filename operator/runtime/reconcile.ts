@@ -6,7 +6,7 @@ import { takeSnapshot } from '../report/metrics/policy-metrics.ts';
 import { forgetKept } from '../report/history/collect.ts';
 import { keepHistory } from '../report/history/history.ts';
 import { emitEvent } from '../../lib/kube/kube-events.ts';
-import { ownerOf } from '../observe/earlier-stable.ts';
+import { ownerOf } from '../observe/derived-revisions.ts';
 import { type Observed, observe } from '../observe/observe.ts';
 import { keepFailedLog, withAppLogs } from './app-log.ts';
 import { plan } from '../plan/plan.ts';
