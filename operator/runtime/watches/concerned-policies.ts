@@ -13,8 +13,6 @@ import type { WatchCache } from '../../../lib/kube/reflector-group.ts';
 
 type PolicyKeys = readonly string[];
 
-export type ConcernedPolicies = ReturnType<typeof createConcernedPolicies>;
-
 /** Above this number of pairs of a policy and a pod, all policies of the namespace are reconciled. That costs less than the comparisons. */
 const MAX_PAIRS = 10_000;
 

@@ -1,68 +1,25 @@
 import type { Source } from '../../../crds/source.ts';
-import { createInterner } from '../../../lib/kube/cache.ts';
-import { type Kube, POLICIES } from '../../../lib/kube/client.ts';
+import { POLICIES } from '../../../lib/kube/client.ts';
 import type { Pod } from '../../../lib/kube/pods.ts';
 import type { Workload } from '../../../lib/kube/workloads.ts';
 import type { Protection } from '../../act/generate-policies.ts';
 import { partsOf } from '../../link/authenticate.ts';
-import type { Log } from '../../../lib/process/process.ts';
 import { kinds } from '../../../lib/sources/source-kinds.ts';
-import { createConcernedPolicies } from './concerned-policies.ts';
-import { createReflectors } from '../../../lib/kube/reflector-group.ts';
-import type { Rights, Sees } from '../../observe/rights.ts';
-import {
-  type Listener,
-  watchBudgets,
-  watchLimitRanges,
-  type Watching,
-  watchNamespaces,
-  watchNodes,
-  watchPods,
-  watchPolicies,
-  watchReloads,
-  watchTemplates,
-  watchVersions,
-  watchWorkloads,
-} from './watch-objects.ts';
+import type { Sees } from '../../observe/rights.ts';
+import { KEPT_PREFIX, watchObjects, type WatchOptions } from './watch-objects.ts';
 
 /** The operator's local view of the cluster. A `WatchCache` is the cache of one watch, like an informer's store: reading it makes no request. */
 export type Watches = ReturnType<typeof createWatches>;
 
-type WatchOptions = {
-  readonly kube: Kube;
-  readonly rights: Rights;
-  /** The operator's own namespace. A freeze on it applies to the whole cluster. */
-  readonly namespace: string;
-  readonly listener: Listener;
-  readonly log: Log;
-  readonly signal: AbortSignal;
-  /** Traces are on: pods are kept with the times that only traces need. */
-  readonly isTraced?: boolean;
-};
-
 /** Starts the watches that reconciles read. For ConfigMaps and Secrets only metadata is watched: their content is read by name. */
-export function createWatches({ kube, rights, namespace: operatorNamespace, listener, log, signal, isTraced = false }: WatchOptions) {
-  const reflectors = createReflectors({ kube, log, signal });
-  const concernedPolicies = createConcernedPolicies(() => policies);
-  const watching: Watching = { reflectors, concerned: concernedPolicies, listener, rights, intern: createInterner(), log };
-  const podsByUid = new Map<string, Pod>();
-
-  const reloads = watchReloads(watching);
-  const pods = watchPods(watching, podsByUid, isTraced);
-  const namespaces = watchNamespaces(watching, operatorNamespace);
-  const nodes = watchNodes(watching);
-  const budgets = watchBudgets(watching, pods);
-  const limitRanges = watchLimitRanges(watching);
-  const workloads = watchWorkloads(watching);
-  const templates = watchTemplates(watching);
+export function createWatches(options: WatchOptions) {
+  const { stores, podsByUid, namespaces, workloads, templates, versions, classes, reflectors, concerned } = watchObjects(options);
+  const { limitRanges, ...others } = stores;
   const templatesOf = (namespace?: string) => templates.flatMap((copy) => copy.list(namespace));
-  const versions = { ConfigMap: watchVersions(watching, 'ConfigMap'), Secret: watchVersions(watching, 'Secret') };
-  const { policies, classes } = watchPolicies(watching);
+  const findVersion = (kind: Source['kind'], namespace: string, name: string) => versions[kind].get(`${namespace}/${name}`);
 
   return {
-    policies,
-    reloads,
-    pods,
+    ...stores,
     /** The reason for a namespace's freeze, or null, by the namespace's name. */
     freezes: { get: (name: string) => namespaces.get(name)?.freeze },
     /** Whether the Namespace has the inject label or the protect label, which apply to all its pods. */
@@ -73,10 +30,6 @@ export function createWatches({ kube, rights, namespace: operatorNamespace, list
       classOf: classes.get,
       workloadsIn: (namespace) => [...workloads.values()].flatMap((copy) => copy.list(namespace).map(({ protectable }) => protectable)),
     } satisfies Protection,
-    /** The labels of each node, by its name. */
-    nodes,
-    budgets,
-    limitRanges,
     podOf: (uid: string): Pod | undefined => podsByUid.get(uid),
     /** The pod of a sidecar. `address` is the pod's uid, followed by `/container` if the pod has several sidecars. */
     podAt: (address: string): Pod | undefined => {
@@ -99,28 +52,20 @@ export function createWatches({ kube, rights, namespace: operatorNamespace, list
     /** The ReplicaSets and ControllerRevisions of a namespace: its current and earlier pod templates. */
     templatesOf,
     /** The object's resourceVersion, or null if it does not exist. */
-    versionOf: (kind: Source['kind'], namespace: string, name: string): string | null => versions[kind].versionOf(namespace, name),
+    versionOf: (kind: Source['kind'], namespace: string, name: string): string | null =>
+      findVersion(kind, namespace, name)?.replace(KEPT_PREFIX, '') ?? null,
     /** Whether the object exists and has KEPT_LABEL, which is on every ConfigMap and Secret that the operator stores. */
-    isMarked: (kind: Source['kind'], namespace: string, name: string): boolean => versions[kind].isMarked(namespace, name),
+    isMarked: (kind: Source['kind'], namespace: string, name: string): boolean =>
+      findVersion(kind, namespace, name)?.startsWith(KEPT_PREFIX) === true,
     /** The policies that select the pod, as `namespace/name`. */
-    policiesOf: concernedPolicies.selecting,
+    policiesOf: concerned.selecting,
     /** The health of the watches, for metrics. */
-    stores: {
-      policies,
-      reloads,
-      pods,
-      freezes: namespaces,
-      nodes,
-      budgets,
-      limitranges: limitRanges,
-      configmaps: versions.ConfigMap.copy,
-      secrets: versions.Secret.copy,
-    },
+    stores: { ...others, limitranges: limitRanges, freezes: namespaces, configmaps: versions.ConfigMap, secrets: versions.Secret },
     /** What the watches can really read. RBAC may refuse some of them. */
     sees: {
       policiesSince: (namespace) => reflectors.seesSince(POLICIES.plural, namespace),
       secrets: (namespace) => reflectors.seesSince(kinds.Secret.plural, namespace) !== null,
-      nodes: rights.namespaces === null,
+      nodes: options.rights.namespaces === null,
     } satisfies Sees,
     /** Resolves when every permitted watch has its first list. */
     known: reflectors.known,
