@@ -46,8 +46,8 @@ async function run(options: Options, signal: AbortSignal): Promise<void> {
   // `lead` passes events on to the leader's parts, and drops them while another replica leads.
   const lead = createLead({ log, metrics, kube, namespace, rights, messages, traces, podName, publishCa });
   const watches = createWatches({ kube, rights, namespace, listener: lead.listener, log, signal, isTraced: traces !== null });
-  let caBundle: Syncer | null = null;
-  let webhookKeys: Syncer | null = null;
+  /** While this replica leads, these keep the webhook's certificate and the API server's CA bundle up to date. */
+  let syncers: Syncer[] = [];
   // The callbacks run on later renewals, when `link` and `slotPort` exist.
   const ca = await createCa({
     kube,
@@ -65,8 +65,7 @@ async function run(options: Options, signal: AbortSignal): Promise<void> {
     onBundle: (bundle) => {
       link.trust(bundle);
       lead.caChanged();
-      caBundle?.sync();
-      webhookKeys?.sync();
+      for (const { sync } of syncers) sync();
     },
   });
   // The server that sidecars connect to.
@@ -120,26 +119,13 @@ async function run(options: Options, signal: AbortSignal): Promise<void> {
     onLead: (transitions, leadershipSignal) => {
       ca.lead();
       lead.begin({ transitions, watches, link, sources, revisions, election });
-      const { isLeading } = election;
-      webhookKeys = keepWebhookKeys({
-        kube,
-        namespace,
-        name: options.webhookKeys,
-        dnsNames: serviceNames(options.webhookService, namespace),
-        trusted: ca.trusted,
-        token,
-        lifeMs: options.servingLifeMs,
-        isLeading,
-        clock: machineClock,
-        log,
-        signal: leadershipSignal,
-      });
-      const name = options.webhookConfiguration;
-      if (name !== null) caBundle = keepCaBundle({ kube, name, trusted: ca.trusted, isLeading, log, signal: leadershipSignal });
+      const leader = { kube, trusted: ca.trusted, isLeading: election.isLeading, clock: machineClock, log, signal: leadershipSignal };
+      const dnsNames = serviceNames(options.webhookService, namespace);
+      syncers = [keepWebhookKeys({ ...leader, namespace, name: options.webhookKeys, dnsNames, token, lifeMs: options.servingLifeMs })];
+      if (options.webhookConfiguration !== null) syncers.push(keepCaBundle({ ...leader, name: options.webhookConfiguration }));
     },
     onLost: () => {
-      caBundle = null;
-      webhookKeys = null;
+      syncers = [];
       ca.follow();
       return lead.end();
     },

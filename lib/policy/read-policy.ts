@@ -35,9 +35,13 @@ export function policiesIn(entries: readonly PolicyEntry[]): readonly ReloadPoli
   return entries.filter((entry) => entry.kind === 'policy').map(({ policy }) => policy);
 }
 
-export function policyWithUid(entries: readonly PolicyEntry[], uid: string): ReloadPolicy | undefined {
-  const entry = entries.find((it) => it.kind === 'policy' && it.policy.metadata.uid === uid);
+/** The entry's policy. Undefined if there is no entry, or the policy could not be parsed. */
+export function policyIn(entry: PolicyEntry | undefined): ReloadPolicy | undefined {
   return entry?.kind === 'policy' ? entry.policy : undefined;
+}
+
+export function policyWithUid(entries: readonly PolicyEntry[], uid: string): ReloadPolicy | undefined {
+  return policyIn(entries.find((it) => policyIn(it)?.metadata.uid === uid));
 }
 
 /** The largest spec, as JSON. The operator keeps every policy in memory. A usual spec has 2 KB, and the API server accepts 1.5 MB. */

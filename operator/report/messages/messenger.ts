@@ -14,6 +14,7 @@ import { byAge } from '../../../lib/policy/policy-reloads.ts';
 import { firstLine } from '../../../lib/text/one-line.ts';
 import { type Address, follows, FORMATS, type Messages, type Receiver, dueMessages, type Message } from './message.ts';
 import { signWebhook } from '../../../lib/http/auth-headers.ts';
+import { policyIn } from '../../../lib/policy/read-policy.ts';
 
 /** Changes within this time share one delivery. */
 const DEBOUNCE_MS = 500;
@@ -160,8 +161,8 @@ async function deliver(
 
   function messagesOf(reload: Reload) {
     if (!follows(receiver, reload.metadata.namespace)) return [];
-    const entry = context.policies.get(`${reload.metadata.namespace}/${reload.spec.policy}`);
-    return dueMessages(reload, entry?.kind === 'policy' ? entry.policy : undefined, receiver, messages.cluster);
+    const policy = policyIn(context.policies.get(`${reload.metadata.namespace}/${reload.spec.policy}`));
+    return dueMessages(reload, policy, receiver, messages.cluster);
   }
 }
 

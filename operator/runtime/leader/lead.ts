@@ -33,8 +33,8 @@ const LABEL_POLL_MS = 20;
 export function createLead({ podName, publishCa, ...options }: LeadOptions) {
   const { kube, namespace: operatorNamespace, metrics, log } = options;
   let leadership: Leadership | null = null;
+  /** Null until this replica leads for the first time. */
   let watches: Watches | null = null;
-  let hasLed = false;
   const caPublisher = createCaPublisher({
     write: publishCa,
     versionOf: (namespace) => watches?.versionOf('ConfigMap', namespace, CA_CONFIG_MAP) ?? null,
@@ -67,7 +67,6 @@ export function createLead({ podName, publishCa, ...options }: LeadOptions) {
     begin: (beginOptions: BeginOptions) => {
       log.info({ epoch: beginOptions.transitions }, 'leading');
       metrics.leads(true);
-      hasLed = true;
       ({ watches } = beginOptions);
       leadership = createLeadership({ ...options, ...beginOptions, publishCa: caPublisher.publish });
       if (podName !== null) void keepLabelling(leadership, podName);
@@ -82,7 +81,7 @@ export function createLead({ podName, publishCa, ...options }: LeadOptions) {
     },
     /** Removes the leader label. Call this after the Lease is released: other replicas check the Lease when our pod changes. */
     resign: async () => {
-      if (podName === null || !hasLed) return;
+      if (podName === null || watches === null) return;
       await labelPod(kube, operatorNamespace, podName, null).catch((error: unknown) =>
         log.debug({ message: String(error) }, 'the leader label was not taken off'),
       );

@@ -9,9 +9,9 @@ import { keyOf } from '../../../lib/kube/cache.ts';
 import type { Election } from '../../../lib/kube/lease.ts';
 import { SIDECAR_CONTAINER } from '../../../lib/kube/pod-marks.ts';
 import type { Pod } from '../../../lib/kube/pods.ts';
-import { createQueue, type Queue } from '../../../lib/kube/queue.ts';
+import { createQueue } from '../../../lib/kube/queue.ts';
 import { inBatches } from '../../../lib/limits/limiters.ts';
-import type { LinkPod } from '../../link/authenticate.ts';
+import { type LinkPod, partsOf } from '../../link/authenticate.ts';
 import { machineClock } from '../../../lib/process/process.ts';
 import type { Link } from '../../link/link.ts';
 import { createMessenger } from '../../report/messages/messenger.ts';
@@ -29,7 +29,7 @@ import { createRefusals } from '../../../lib/kube/kube-events.ts';
 import { createScales } from '../../../lib/kube/scales.ts';
 import type { SourceReader } from '../../../lib/sources/read.ts';
 import { reloadSpans } from '../../report/traces/pod-spans.ts';
-import { policyWithUid, policiesIn } from '../../../lib/policy/read-policy.ts';
+import { policyWithUid, policiesIn, policyIn } from '../../../lib/policy/read-policy.ts';
 import type { Watches } from '../watches/watches.ts';
 import { createEpoch } from '../../link/epochs.ts';
 import { createChangedPods, createLoop } from './loop.ts';
@@ -97,7 +97,13 @@ export function createLeadership(options: LeadershipOptions) {
   const loop = createLoop(context, forgetPolicy);
   enqueueAll(null);
   const podChanged = createChangedPods((pod) => watches.policiesOf(pod).forEach((key) => enqueue(key)));
-  const rematchQueue = createRematchQueue();
+  /** The namespaces whose pods must be matched to policies again. Edits in a row share one run, because a run is expensive. */
+  const rematchQueue = createQueue({
+    workers: 1,
+    work: rematchPods,
+    restMs: (namespace) => watches.policies.list(namespace).length * REST_MS_PER_POLICY,
+    onError: (namespace, error) => log.error({ namespace, err: error }, 'pods could not be matched to policies: trying again'),
+  });
   const policyGenerator = createPolicyGenerator(watches.protection, context);
   const revisionCollector = createCollector(context);
   const detachedPods = createDetached(context);
@@ -148,12 +154,15 @@ export function createLeadership(options: LeadershipOptions) {
       if (outcome.kind === 'applied' && firedAt === null) return;
       const pod = watches.podAt(address);
       if (pod === undefined) return;
-      const container = sidecarsIn(pod).find((sidecar) => sidecar.address === address)?.container ?? SIDECAR_CONTAINER;
-      const policy = policyOfSidecar(pod, container)?.split('/')[1];
+      const container = partsOf(address).container ?? SIDECAR_CONTAINER;
+      const policy = policiesSelecting(pod).find((it) => sidecarOf(it)(pod) === container);
       if (policy === undefined) return;
       const isApplied = outcome.kind === 'applied';
-      metrics.reloaded(namespace, policy, isApplied, isApplied ? outcome.proof : 'refused', tookMs);
-      traceReload(`${namespace}/${policy}`, pod, ack, askedAt);
+      metrics.reloaded(namespace, policy.metadata.name, isApplied, isApplied ? outcome.proof : 'refused', tookMs);
+      if (options.traces === null) return;
+      const { metadata, status } = cache.newest(policy);
+      const policyInfo = { uid: metadata.uid, waves: status?.waves ?? [], pods: status?.pods?.total ?? 1 };
+      options.traces.add(reloadSpans({ ...policyInfo, askedAt, pod, now: Date.now() }, ack));
     },
     end: async () => {
       epoch.stop();
@@ -178,14 +187,6 @@ export function createLeadership(options: LeadershipOptions) {
     options.revisions.forgetStable(key);
   }
 
-  function traceReload(key: string, pod: Pod, ack: Ack, askedAt: number | undefined): void {
-    const entry = watches.policies.get(key);
-    if (options.traces === null || entry?.kind !== 'policy') return;
-    const { metadata, status } = cache.newest(entry.policy);
-    const policyInfo = { uid: metadata.uid, waves: status?.waves ?? [], pods: status?.pods?.total ?? 1 };
-    options.traces.add(reloadSpans({ ...policyInfo, askedAt, pod, now: Date.now() }, ack));
-  }
-
   /** Queues a reconcile of all policies of a namespace. Null means all namespaces. Rollouts and edits do not wait for idle policies. */
   function enqueueAll(namespace: string | null): void {
     for (const entry of watches.policies.list(namespace ?? undefined))
@@ -198,36 +199,17 @@ export function createLeadership(options: LeadershipOptions) {
     return (status.observedSources ?? []).every((it) => (watches.versionOf(it.kind, namespace, it.name) ?? '') === it.resourceVersion);
   }
 
-  /** The queue of namespaces whose pods must be matched to policies again. Edits in a row share one run, because a run is expensive. */
-  function createRematchQueue(): Queue {
-    return createQueue({
-      workers: 1,
-      work: async (namespace) => {
-        await forgetUnclaimed(namespace);
-        // A conflict with another policy may begin or end.
-        enqueueAll(namespace);
-      },
-      restMs: (namespace) => watches.policies.list(namespace).length * REST_MS_PER_POLICY,
-      onError: (namespace, error) => log.error({ namespace, err: error }, 'pods could not be matched to policies: trying again'),
-    });
-  }
-
   /** Forgets sidecars that no policy claims any more, so that an old assignment does not reach them later. */
-  async function forgetUnclaimed(namespace: string): Promise<void> {
+  async function rematchPods(namespace: string): Promise<void> {
     for await (const pod of inBatches(watches.pods.list(namespace))) {
-      const claimed = new Set(watches.policiesOf(pod).map((key) => sidecarIn(pod, key)));
+      const claimed = new Set(policiesSelecting(pod).map((policy) => sidecarOf(policy)(pod)));
       for (const { container, address } of sidecarsIn(pod)) if (!claimed.has(container)) link.forget(address);
     }
+    // A conflict with another policy may begin or end.
+    enqueueAll(namespace);
   }
 
-  /** The `namespace/name` of the policy that the sidecar in that container serves. */
-  function policyOfSidecar(pod: Pod, container: string): string | undefined {
-    return watches.policiesOf(pod).find((key) => sidecarIn(pod, key) === container);
-  }
-
-  /** The container of the policy's sidecar in the pod, or null if the pod has none. */
-  function sidecarIn(pod: Pod, key: string): string | null {
-    const entry = watches.policies.get(key);
-    return entry?.kind === 'policy' ? sidecarOf(entry.policy)(pod) : null;
+  function policiesSelecting(pod: Pod): readonly ReloadPolicy[] {
+    return watches.policiesOf(pod).flatMap((key) => policyIn(watches.policies.get(key)) ?? []);
   }
 }

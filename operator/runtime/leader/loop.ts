@@ -5,6 +5,7 @@ import { inBatches } from '../../../lib/limits/limiters.ts';
 import { reconcile } from '../reconcile.ts';
 import type { Context } from '../context.ts';
 import type { Pod } from '../../../lib/kube/pods.ts';
+import { policyIn } from '../../../lib/policy/read-policy.ts';
 
 /** The pause in ms after a reconcile of a policy with that many pods. `leadershipMs` is how long this replica has led. */
 export function restMs(pods: number, leadershipMs: number): number {
@@ -29,10 +30,8 @@ const RECONNECT_MS = 60_000;
  */
 export function createLoop(context: Context, forgetPolicy: (key: string, uid: string) => void) {
   const { log, metrics, cache, now } = context;
-  const uidOf = (key: string) => {
-    const entry = context.policies.get(key);
-    return entry?.kind === 'policy' ? entry.policy.metadata.uid : null;
-  };
+  const policyAt = (key: string) => policyIn(context.policies.get(key));
+  const uidOf = (key: string) => policyAt(key)?.metadata.uid ?? null;
   const queue: Queue = createQueue({
     workers: WORKERS,
     perNamespace: WORKERS_PER_NAMESPACE,
@@ -54,10 +53,7 @@ export function createLoop(context: Context, forgetPolicy: (key: string, uid: st
         if (uid !== null && uid !== uidOf(key)) forgetPolicy(key, uid);
       }
     },
-    restMs: (key) => {
-      const entry = context.policies.get(key);
-      return entry?.kind === 'policy' ? restMs(entry.policy.status?.pods?.total ?? 0, now() - context.lead.since) : 0;
-    },
+    restMs: (key) => restMs(policyAt(key)?.status?.pods?.total ?? 0, now() - context.lead.since),
     onError: (key, error, retryDelayMs) => {
       const [namespace, policy] = key.split('/');
       const fields = { namespace, policy, retryInMs: Math.round(retryDelayMs) };
