@@ -13,7 +13,7 @@ import type { Pod } from '../../lib/kube/pods.ts';
 import type { Observed } from '../observe/observe.ts';
 import type { Plan } from '../plan/situation.ts';
 import { enclosedOf, pathOfSource, type RevisionContent, sizeOf } from '../../lib/sources/content.ts';
-import { traceparentOf } from '../report/traces/pod-spans.ts';
+import { traceparentOf } from '../report/traces/spans.ts';
 import type { Context } from '../runtime/context.ts';
 
 /** Publishing yields to the event loop after this many bytes. Until it yields, the written bytes stay in memory about three times over. */

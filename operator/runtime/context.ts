@@ -27,8 +27,7 @@ import type { Burst, Changes } from '../observe/edits.ts';
 import type { KnownWindows } from '../../lib/policy/planned-policy.ts';
 import type { FailedLog, PodsOnCandidate } from '../report/history/reload-status.ts';
 import type { RevisionContent } from '../../lib/sources/content.ts';
-import type { Replaced } from '../report/traces/pod-spans.ts';
-import type { Stage } from '../report/traces/rollout-spans.ts';
+import type { Replaced, Stage } from '../report/traces/spans.ts';
 
 /**
  * The dependencies of a reconcile. `createLeadership` builds a new Context each time this replica becomes the leader.

@@ -20,8 +20,7 @@ import { judgeDeletions, writeSets } from '../act/write-bounds.ts';
 import { restart } from '../act/restart.ts';
 import type { RevisionContent, SourceContent } from '../../lib/sources/content.ts';
 import { editorOfRevision, type Reading } from '../../lib/sources/read.ts';
-import { noteReplaced } from '../report/traces/pod-spans.ts';
-import { rolloutSpans, stageOf } from '../report/traces/rollout-spans.ts';
+import { noteReplaced, rolloutSpans, stageOf } from '../report/traces/spans.ts';
 import type { Context } from './context.ts';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 

@@ -1,7 +1,6 @@
 import type { Ack, StepsMs } from '../../lib/protocol/protocol.ts';
 import type { TargetPod } from '../../operator/plan/situation.ts';
-import { reloadSpans } from '../../operator/report/traces/pod-spans.ts';
-import { rolloutSpans, type Stage, stageOf } from '../../operator/report/traces/rollout-spans.ts';
+import { reloadSpans, rolloutSpans, type Stage, stageOf } from '../../operator/report/traces/spans.ts';
 import type { Fleet } from './fleet.ts';
 import { measureGates } from './gate-results.ts';
 import { apply, askedPods, refuse } from './scripted-pods.ts';

@@ -14,32 +14,33 @@ export type MessageKind = (typeof MESSAGE_KINDS)[number];
 const MESSAGE_KINDS = ['Started', 'AwaitingApproval', ...Outcome.options] as const;
 
 /** A message to a receiver. It is derived only from stored objects, so a repeated message has the same content and id. */
-export type Message = {
+export type Message = Readonly<z.output<typeof Message>>;
+const Message = z.object({
   /** Receivers use the id to drop duplicates. */
-  readonly id: string;
-  readonly kind: MessageKind;
+  id: z.string(),
+  kind: z.enum(MESSAGE_KINDS),
   /** In ISO 8601. Absent where it is not recorded. */
-  readonly time?: string;
-  readonly cluster?: string;
-  readonly namespace: string;
-  readonly policy: string;
-  readonly rollout: number;
-  readonly revision: string;
+  time: z.string().optional(),
+  cluster: z.string().optional(),
+  namespace: z.string(),
+  policy: z.string(),
+  rollout: z.number(),
+  revision: z.string(),
   /** The stable revision before the rollout. */
-  readonly from?: string;
+  from: z.string().optional(),
   /** The name of the edit, from `spec.change`. It is the same in all clusters. */
-  readonly change?: string;
-  readonly changedBy?: string;
+  change: z.string().optional(),
+  changedBy: z.string().optional(),
   /** Why the rollout began, or why it ended with this outcome. */
-  readonly because: string;
+  because: z.string(),
   /** For AwaitingApproval: the wave, and the command that approves it. */
-  readonly wave?: number;
-  readonly command?: string;
+  wave: z.number().optional(),
+  command: z.string().optional(),
   /** For an outcome: the digest of the rollout's record. A copy outside the cluster shows whether the record was changed. */
-  readonly digest?: string;
+  digest: z.string().optional(),
   /** The whole message in one sentence, for people. */
-  readonly text: string;
-};
+  text: z.string(),
+});
 
 /**
  * The last message of a rollout that a receiver accepted: `Due` (none yet), `Started`, `Wave2` (awaits approval) or `Ended`.
@@ -142,24 +143,7 @@ export const FORMATS = {
 } as const satisfies Record<string, (message: Message, template: string) => Body>;
 
 /** The fields that a template may use. */
-const TEMPLATE_FIELDS: readonly string[] = [
-  'id',
-  'kind',
-  'time',
-  'cluster',
-  'namespace',
-  'policy',
-  'rollout',
-  'revision',
-  'from',
-  'change',
-  'changedBy',
-  'because',
-  'wave',
-  'command',
-  'digest',
-  'text',
-] satisfies readonly (keyof Message)[];
+const TEMPLATE_FIELDS = Object.keys(Message.shape);
 
 const PLACEHOLDER = /\{\{\s*([^{}]*?)\s*\}\}/g;
 

@@ -1,8 +1,7 @@
 /** The Prometheus metrics that have a series for each policy. */
 
 import type { ReloadPolicyStatus } from '../../../crds/reload-policy-status.ts';
-import type { GateVerdict, Millis, Outcome, Plan, Progress, Revision, Situation, TargetPod, Acknowledged } from '../../plan/situation.ts';
-import type { ObservedEdit } from '../../plan/progress.ts';
+import type { GateVerdict, Millis, Outcome, Plan, Progress, Situation, TargetPod, Acknowledged } from '../../plan/situation.ts';
 import { startedPods } from '../../plan/pods/state.ts';
 import { createView } from '../../plan/view.ts';
 import { progressDeadline } from '../../plan/steps/wave.ts';
@@ -12,26 +11,13 @@ import type { Proof } from '../../../lib/protocol/protocol.ts';
 import type { Metered } from '../../../lib/http/endpoints.ts';
 
 /** The values of one policy's metrics after a reconcile. */
-export type PolicySnapshot = {
-  readonly stable: Revision | null;
-  readonly phase: Progress['phase'];
-  readonly reason: string;
-  readonly outcome: Outcome | null;
-  readonly revisionsRunning: number;
-  /** Since when the pods run more than one revision. Null while they run the same. */
-  readonly skewedSince: Millis | null;
-  readonly lastStepAt: Millis | null;
-  readonly pods: Partial<NonNullable<ReloadPolicyStatus['pods']>>;
-  readonly gates: readonly GateVerdict[];
-  /** The edits that the policy saw with `mode: Observe`. */
-  readonly edits: readonly ObservedEdit[];
-  /** New pods would start on an edit that was refused. */
-  readonly isRefusalLive: boolean;
-};
+export type PolicySnapshot = ReturnType<typeof takeSnapshot>;
+type LabelledSnapshot = PolicySnapshot & { readonly labels: Policy };
 
-export function takeSnapshot(situation: Situation, { progress, gates }: Plan, status: ReloadPolicyStatus): PolicySnapshot {
+export function takeSnapshot(situation: Situation, { progress, gates }: Plan, status: ReloadPolicyStatus) {
   const { revisions, since } = skewOf(situation.pods);
-  const { phase = 'Progressing', conditions = [], pods = {} } = status;
+  const { phase = 'Progressing', conditions = [] } = status;
+  const pods: Partial<NonNullable<ReloadPolicyStatus['pods']>> = status.pods ?? {};
   const { stable, reasons, outcome } = progress;
   return {
     stable,
@@ -39,11 +25,14 @@ export function takeSnapshot(situation: Situation, { progress, gates }: Plan, st
     reason: conditions.find(({ type }) => type === 'Ready')?.reason ?? '',
     outcome,
     revisionsRunning: revisions,
+    /** Since when the pods run more than one revision. Null while they run the same. */
     skewedSince: since,
     lastStepAt: lastStepOf(situation, progress),
     pods,
     gates,
+    /** The edits that the policy saw with `mode: Observe`. */
     edits: progress.edits.filter(({ isFirst }) => !isFirst),
+    /** New pods would start on an edit that was refused. */
     isRefusalLive: reasons.some((it) => it.reason === 'RefusedEditLive'),
   };
 }
@@ -97,26 +86,24 @@ function resultOf({ wave, message, ready }: PolicySnapshot['edits'][number]): (t
 
 /** The metrics of each policy. Gauges show its last reconcile. Only the leader has any series. */
 export function policyMetrics(metered: Metered, now: () => number) {
-  const snapshots = new Map<string, PolicySnapshot & { readonly labels: Policy }>();
-  policyGauges(metered, () => snapshots.values(), now);
-  const counters = policyCounters(metered);
+  const snapshots = new Map<string, LabelledSnapshot>();
+  policyGauges(metered, snapshots, now);
+  const { beginAtZero, judged, remove, ...counters } = policyCounters(metered);
   return {
-    reloaded: counters.reloaded,
-    rolledOut: counters.rolledOut,
-    acknowledged: counters.acknowledged,
+    ...counters,
     setPolicy: (namespace: string, policy: string, snapshot: PolicySnapshot) => {
       const labels = { namespace, policy };
       const before = snapshots.get(`${namespace}/${policy}`);
-      if (before === undefined) counters.beginAtZero(labels);
+      if (before === undefined) beginAtZero(labels);
       // A verdict counts each time it changes. Nothing is measured between two bakes, so the next bake counts again.
       for (const verdict of snapshot.gates)
-        if (!before?.gates.some(({ gate, kind }) => gate === verdict.gate && kind === verdict.kind)) counters.judged(labels, verdict);
+        if (!before?.gates.some(({ gate, kind }) => gate === verdict.gate && kind === verdict.kind)) judged(labels, verdict);
       snapshots.set(`${namespace}/${policy}`, { ...snapshot, labels });
     },
     /** Removes the series of a deleted policy. Otherwise they would pile up in a cluster that creates and deletes policies all day. */
     gone: (namespace: string, policy: string) => {
       snapshots.delete(`${namespace}/${policy}`);
-      counters.remove({ namespace, policy });
+      remove({ namespace, policy });
     },
     /** Removes the gauges when the leadership ends. Counters stay. */
     forget: () => snapshots.clear(),
@@ -126,17 +113,8 @@ export function policyMetrics(metered: Metered, now: () => number) {
 /** One series of a policy's gauge: its value, and its labels beside the policy's. A null value has no series. */
 type Sample = readonly [value: number | null, labels?: Readonly<Record<string, string>>];
 
-function policyGauges(
-  { gauge }: Metered,
-  snapshots: () => Iterable<PolicySnapshot & { readonly labels: Policy }>,
-  now: () => number,
-): void {
-  const register = (
-    name: string,
-    labelNames: readonly string[],
-    help: string,
-    samplesOf: (snapshot: PolicySnapshot) => readonly Sample[],
-  ) => {
+function policyGauges({ gauge }: Metered, snapshots: ReadonlyMap<string, LabelledSnapshot>, now: () => number): void {
+  const register = (name: string, labelNames: readonly string[], help: string, samplesOf: (it: PolicySnapshot) => readonly Sample[]) => {
     const metric = gauge(name, [...LABELS, ...labelNames], `${help} Leader only.`);
     // prom-client caches this field by identity, and makes a new one for each series that lacks it.
     const sharedLabels = {};
@@ -144,7 +122,7 @@ function policyGauges(
     // `set` would hash and keep each series, and 5,000 policies have 90,000.
     metric.get = async () => ({
       ...(await getEmpty()),
-      values: [...snapshots()].flatMap((snapshot) =>
+      values: [...snapshots.values()].flatMap((snapshot) =>
         samplesOf(snapshot).flatMap(([value, labels]) =>
           value === null ? [] : { value, labels: { ...snapshot.labels, ...labels }, sharedLabels },
         ),

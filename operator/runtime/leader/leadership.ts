@@ -28,7 +28,7 @@ import { createDetached } from '../../act/restart.ts';
 import { createRefusals } from '../../../lib/kube/kube-events.ts';
 import { createScales } from '../../../lib/kube/scales.ts';
 import type { SourceReader } from '../../../lib/sources/read.ts';
-import { reloadSpans } from '../../report/traces/pod-spans.ts';
+import { reloadSpans } from '../../report/traces/spans.ts';
 import { policyWithUid, policiesIn, policyIn } from '../../../lib/policy/read-policy.ts';
 import type { Watches } from '../watches/watches.ts';
 import { createEpoch } from '../../link/epochs.ts';

@@ -1,11 +1,111 @@
-/** The trace spans of single pods. A reload has the steps that its sidecar measured. A replacement has the steps that Kubernetes reports. */
+/**
+ * Builds the trace of a rollout. A span is created only when it ends, by comparing the progress before and after a reconcile.
+ * Single pods have spans too. A reload has the steps that its sidecar measured. A replacement has the steps that Kubernetes reports.
+ */
 
+import { judgeGates } from '../../plan/steps/measured-gates.ts';
+import { codeOf, sayReasons } from '../../plan/reasons.ts';
+import type { Millis, Progress, Situation, TargetPod, Plan, Replacement } from '../../plan/situation.ts';
+import { createView } from '../../plan/view.ts';
+import { idsOf, NAMESPACE, type Part, type Rollout, type Span, type Named } from './traces.ts';
 import { hash } from 'node:crypto';
 import { type Ack, type Attempt, STEPS, type StepsMs } from '../../../lib/protocol/protocol.ts';
 import { shareOf } from '../../../lib/policy/policy-status.ts';
 import { countReached } from '../../plan/pods/limits.ts';
-import type { TargetPod, Millis, Plan, Progress, Replacement, Situation } from '../../plan/situation.ts';
-import { idsOf, type Named, NAMESPACE, type Rollout, type Span } from './traces.ts';
+
+/** `stage` is the result of `stageOf` in the previous reconcile. */
+type SpanInput = Replacing & { readonly after: Progress; readonly stage: Stage | null; readonly change?: string | undefined };
+
+/** A period in which a rollout has one reason, such as Baking. `wave` is the open wave from 1, or 0 before the first. */
+export type Stage = { readonly rollout: number; readonly wave: number; readonly reason: string; readonly since: Millis };
+
+/** The current stage: `before` itself if nothing changed, and null between rollouts. A new leader counts from its first reconcile. */
+export function stageOf({ rollout, waves, candidate, reasons }: Progress, before: Stage | null, now: Millis): Stage | null {
+  if (candidate === null) return null;
+  const [wave, reason] = [waves.length, codeOf(reasons)];
+  const isSame = before?.rollout === rollout && before.wave === wave && before.reason === reason;
+  return isSame ? before : { rollout, wave, reason, since: now };
+}
+
+/** The spans that ended in this reconcile: a stage, a wave with its gates and replaced pods, the rollback, or the rollout. */
+export function rolloutSpans(input: SpanInput): readonly Span[] {
+  const { policy, situation, after, stage } = input;
+  const { progress: before, now } = situation;
+  if (before === null || before.rollout === 0 || before.outcome !== null) return [];
+  const rolloutRef: Rollout = { uid: policy.uid, rollout: before.rollout };
+  const isRolloutOver = after.rollout !== before.rollout || after.outcome !== null;
+  const { candidate } = before;
+  // The candidate was dropped without becoming stable: it is rolled back, or superseded.
+  const hasPassed = candidate === before.stable ? after.outcome === 'Succeeded' : after.stable === candidate;
+  const isCandidateDropped = candidate !== null && after.candidate !== candidate && !hasPassed;
+  const error = isCandidateDropped && after.rollout === before.rollout ? sayReasons(after.reasons) : null;
+  const isWaveOver = candidate !== null && (isRolloutOver || isCandidateDropped || after.waves.length > before.waves.length);
+  const quarantineEntry = before.quarantined.findLast(({ rollout }) => rollout === before.rollout);
+  return [
+    ...(stage !== null && stageOf(after, stage, now) !== stage ? [stageSpan(rolloutRef, stage, before, now)] : []),
+    ...(before.waves.length > 0 && isWaveOver ? [...waveSpans(rolloutRef, situation, before, error), ...replaceSpans(input, before)] : []),
+    ...(isRolloutOver && candidate === null && quarantineEntry !== undefined
+      ? [{ ...idsOf(rolloutRef, 'way back', 'rollout'), name: 'way back', start: quarantineEntry.at, end: now, fields: {}, error: null }]
+      : []),
+    ...(isRolloutOver ? [rolloutSpan(rolloutRef, input, before, now)] : []),
+  ];
+}
+
+function stageSpan(rolloutRef: Rollout, { wave, reason, since }: Stage, { reasons }: Progress, now: Millis): Span {
+  const fields = { 'fleetreload.because': sayReasons(reasons) };
+  const ids = idsOf(rolloutRef, `${reason} ${since}`, wave === 0 ? 'rollout' : `wave ${wave}`);
+  return { ...ids, name: reason, start: since, end: now, fields, error: null };
+}
+
+function rolloutSpan(rolloutRef: Rollout, { policy, after, change }: SpanInput, before: Progress, now: Millis): Span {
+  const { namespace, name } = policy;
+  const isSuperseded = after.rollout !== before.rollout;
+  const outcome = isSuperseded ? 'Superseded' : after.outcome;
+  const revision = before.candidate ?? before.quarantined.findLast(({ rollout }) => rollout === before.rollout)?.revision;
+  const message = isSuperseded ? `superseded by rollout ${after.rollout}` : sayReasons(after.reasons);
+  const isHealthy = outcome === 'Succeeded' || outcome === 'Superseded';
+  return {
+    ...idsOf(rolloutRef, 'rollout', null),
+    name: `rollout ${namespace}/${name}`,
+    start: before.startedAt ?? now,
+    end: now,
+    fields: {
+      [NAMESPACE]: namespace,
+      'fleetreload.policy': name,
+      'fleetreload.rollout': before.rollout,
+      'fleetreload.revision': revision,
+      ...(change !== undefined && { 'fleetreload.change': change }),
+      'fleetreload.outcome': outcome ?? undefined,
+      'fleetreload.because': message,
+    },
+    error: isHealthy ? null : message,
+  };
+}
+
+function waveSpans(rolloutRef: Rollout, situation: Situation, before: Progress, error: string | null): readonly Span[] {
+  const { now } = situation;
+  const part: Part = `wave ${before.waves.length}`;
+  const { candidate, bakeStartedAt } = before;
+  const gates = bakeStartedAt === null ? [] : judgeGates(createView(situation, before));
+  return [
+    {
+      ...idsOf(rolloutRef, part, 'rollout'),
+      name: part,
+      start: before.waves.at(-1)?.openedAt ?? now,
+      end: now,
+      fields: { 'fleetreload.revision': candidate ?? undefined, 'fleetreload.approved_by': before.waves.at(-1)?.approvedBy ?? undefined },
+      error,
+    },
+    ...gates.map(({ gate, kind, message }) => ({
+      ...idsOf(rolloutRef, `${part} gate ${gate}`, part),
+      name: `gate ${gate}`,
+      start: bakeStartedAt ?? now,
+      end: now,
+      fields: { 'fleetreload.verdict': kind, 'fleetreload.because': message },
+      error: kind === 'fail' ? message : null,
+    })),
+  ];
+}
 
 /** OpenTelemetry's standard attribute. The pod is not in the span's name, because trace stores index every name. */
 const POD = 'k8s.pod.name';
