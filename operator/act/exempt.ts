@@ -5,7 +5,6 @@
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { isReplacing, ownedBy } from '../../lib/inject/claim.ts';
-import { pathOf, PODS } from '../../lib/kube/client.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { lacksPods, EVENT_POLL_MS } from '../../lib/kube/kube-events.ts';
 import { templateName, type Workload } from '../../lib/kube/workloads.ts';
@@ -14,7 +13,7 @@ import type { Observed } from '../observe/observe.ts';
 import { decideExemptions, EMPTY_PLAN, type ExemptionPlan, type StartingPod, type StartingWorkload } from '../plan/exemptions.ts';
 import type { Plan } from '../plan/situation.ts';
 import { earliest } from '../plan/words.ts';
-import { tryTo } from './restart.ts';
+import { tryTo, deletePod } from './restart.ts';
 import type { Context } from '../runtime/context.ts';
 import { hasOptedIn, shortHash } from '../../lib/kube/pod-marks.ts';
 import { isAlive } from '../observe/selected-pods.ts';
@@ -83,8 +82,6 @@ function startingPod(pod: Pod, policy: ReloadPolicy): StartingPod {
 export async function removeFailed({ selected }: Observed, { remove }: ExemptionPlan, context: Context): Promise<void> {
   for (const { uid } of remove) {
     const pod = selected.find((it) => it.uid === uid);
-    if (pod === undefined || !context.lead.isLeading()) continue;
-    const path = pathOf(PODS, { namespace: pod.namespace, name: pod.name });
-    await tryTo('delete', pod, async () => void (await context.kube.remove(path, { preconditions: { uid } })), context);
+    if (pod !== undefined && context.lead.isLeading()) await tryTo('delete', pod, () => deletePod(pod, context.kube), context);
   }
 }

@@ -8,7 +8,7 @@ import { pathOf, PODS, findByName, pathIn } from '../../lib/kube/client.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { messageForUser } from '../../lib/kube/jobs.ts';
 import type { Observed } from '../observe/observe.ts';
-import type { Millis, Plan, Replacement, Restarts } from '../plan/situation.ts';
+import type { Millis, Plan, Restarts } from '../plan/situation.ts';
 import { fateOfDetached } from '../plan/drivers/replace.ts';
 import type { Context } from '../runtime/context.ts';
 import { DETACHED_PREFIX, SAFE_TO_EVICT, TEMPLATE_HASH } from '../../lib/kube/pod-marks.ts';
@@ -67,15 +67,14 @@ export async function restart(
   offer(observed, planned, restarts, context);
   const { replace, deleteDetached } = restarts;
   const { policy, selected } = observed;
-  const podOf = (uid: string) => selected.find((pod) => pod.uid === uid);
   const steps = [
-    ...replace.map((it) => ({ uid: it.uid, what: it.way, run: (pod: Pod) => replacePod(pod, it, context) })),
+    ...replace.map((it) => ({ uid: it.uid, what: it.way, run: (pod: Pod) => REPLACE[it.way](pod, context.kube) })),
     ...deleteDetached.map((uid) => ({ uid, what: 'delete detached', run: (pod: Pod) => endDetachedPod(pod, context) })),
   ];
   const refused = new Map<string, string>();
   let isDone = true;
   for (const step of steps) {
-    const pod = podOf(step.uid);
+    const pod = selected.find(({ uid }) => uid === step.uid);
     if (!context.lead.isLeading()) return null;
     if (pod === undefined) continue;
     const tried = await tryTo(step.what, pod, () => step.run(pod), context);
@@ -86,15 +85,11 @@ export async function restart(
   return isDone ? null : context.now() + RETRY_MS;
 }
 
-async function replacePod(pod: Pod, { way }: Replacement, { kube }: RestartContext): Promise<void> {
-  switch (way) {
-    case 'detach':
-      return await detachPod(pod, kube);
-    case 'evict':
-      return await evictPod(pod, kube);
-    case 'delete':
-      await kube.remove(pathOf(PODS, { namespace: pod.namespace, name: pod.name }), { preconditions: { uid: pod.uid } });
-  }
+/** The ways in which the planner replaces a pod. */
+const REPLACE = { detach: detachPod, evict: evictPod, delete: deletePod };
+
+export async function deletePod({ namespace, name, uid }: Pod, kube: RestartContext['kube']): Promise<void> {
+  await kube.remove(pathOf(PODS, { namespace, name }), { preconditions: { uid } });
 }
 
 /**
@@ -214,10 +209,7 @@ function isReplacedByPolicy(pod: Pod, { policies }: DetachedContext): boolean {
 }
 
 /** Collects the facts about a detached pod that no policy handles. The pod leaves if its Deployment is gone. */
-async function nextAction(
-  { namespace, owner, templateHash }: Pod,
-  { kube, pods, workloadOf, now }: DetachedContext,
-): Promise<'delete' | 'give back' | 'wait'> {
+async function nextAction({ namespace, owner, templateHash }: Pod, { kube, pods, workloadOf, now }: DetachedContext) {
   const workload = workloadOf(namespace, owner ?? '');
   if (workload === undefined) {
     // Without a right to see Deployments, this list is refused too, and the pod stays.

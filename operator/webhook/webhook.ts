@@ -16,7 +16,7 @@ import { hasSidecarOf, type Injection } from '../../lib/inject/inject.ts';
 import { buildResponse, type PodReview, parseReview, patchOf, type ReviewReply } from './admission-review.ts';
 import { type PodManifest, referencesIn } from '../../lib/kube/pod-spec.ts';
 import { SHARED_PROCESSES } from '../../lib/inject/identity.ts';
-import { INJECT_LABEL, LEFT_OUT_ANNOTATION, UNPINNABLE_ANNOTATION, SLOT_ANNOTATION } from '../../lib/kube/pod-marks.ts';
+import { INJECT_LABEL, LEFT_OUT_ANNOTATION, UNPINNABLE_ANNOTATION, SLOT_ANNOTATION, MAX_NAME_LENGTH } from '../../lib/kube/pod-marks.ts';
 import { type Source, sourcesOf } from '../../crds/source.ts';
 import { templateOf } from '../../lib/kube/workloads.ts';
 import { exemptedBy } from '../../lib/inject/eligibility.ts';
@@ -49,37 +49,31 @@ export function createWebhook(options: ReviewOptions): (body: string, isHurried?
   const { log, onAnswer, now } = options;
   return async (body, isHurried = false) => {
     const startedAt = now();
-    const { answer, result, level, fields } = await reviewBody(body, isHurried, options);
+    const { answer, result, fields } = await reviewBody(body, isHurried, options);
     const tookMs = now() - startedAt;
     onAnswer(result, tookMs);
+    const level = result === 'failed' ? 'error' : result === 'refused' || result === 'malformed' ? 'warn' : 'info';
     log[level]({ result, ...fields, tookMs: Math.round(tookMs * 10) / 10 }, 'pod reviewed');
     return answer;
   };
 }
 
-type Verdict = {
-  readonly answer: ReviewReply;
-  readonly result: ReviewResult;
-  readonly level: 'info' | 'warn' | 'error';
-  readonly fields: object;
-};
+type Verdict = { readonly answer: ReviewReply; readonly result: ReviewResult; readonly fields: object };
 
 async function reviewBody(body: string, isHurried: boolean, options: ReviewOptions): Promise<Verdict> {
   const review = parseReview(body);
-  if (typeof review === 'string')
-    return { answer: { status: 400, body: review }, result: 'malformed', level: 'warn', fields: { message: review } };
+  if (typeof review === 'string') return { answer: { status: 400, body: review }, result: 'malformed', fields: { message: review } };
   const { namespace, dryRun } = review;
-  const pod = nameOf(review);
-  const fields = { namespace, pod, ...(dryRun && { dryRun }) };
+  const podFields = { namespace, pod: nameOf(review), ...(dryRun && { dryRun }) };
   try {
-    return await reviewPod(review, isHurried, fields, options);
+    const verdict = await reviewPod(review, isHurried, options);
+    return { ...verdict, fields: { ...podFields, ...verdict.fields } };
   } catch (err) {
-    return { answer: { status: 500, body: 'injection failed' }, result: 'failed', level: 'error', fields: { ...fields, err } };
+    return { answer: { status: 500, body: 'injection failed' }, result: 'failed', fields: { ...podFields, err } };
   }
 }
 
-async function reviewPod(review: PodReview, isHurried: boolean, fields: object, options: ReviewOptions): Promise<Verdict> {
-  const { inject, pin, policiesFor } = options;
+async function reviewPod(review: PodReview, isHurried: boolean, { inject, pin, policiesFor }: ReviewOptions): Promise<Verdict> {
   const newPod = review.pod as PodManifest;
   const labels = newPod.metadata?.labels ?? {};
   const policies = await policiesFor(review.namespace, newPod, isHurried);
@@ -108,9 +102,7 @@ async function reviewPod(review: PodReview, isHurried: boolean, fields: object, 
   return {
     answer: { status: 200, body: buildResponse(review, patch, firstSuccess ? warningsFor(refusals, newPod, pod) : unchangedWarning()) },
     result: refusals.length > 0 ? 'refused' : firstSuccess === undefined ? 'none' : patch.length > 0 ? firstSuccess.result : 'unchanged',
-    level: refusals.length > 0 ? 'warn' : 'info',
     fields: {
-      ...fields,
       ...(results.length > 0 && { policy: results.map(({ policy }) => policy).join(', ') }),
       ...(pinning?.kind === 'pinned' && { revision: pinning.pod.metadata?.annotations?.[REVISION_ANNOTATION] }),
       ...(messages.length > 0 && { message: messages.join('; ') }),
@@ -124,18 +116,12 @@ async function reviewPod(review: PodReview, isHurried: boolean, fields: object, 
   }
 }
 
-/** The result of one policy for the pod. */
-type PolicyResult = {
-  readonly policy: string;
-  /** True if the policy reloads the pod through a sidecar. False if it pins the pod. */
-  readonly reloads: boolean;
-  readonly result: 'injected' | 'pinned' | 'refused' | 'none';
-  readonly message?: string;
-};
+type PolicyResult = ReturnType<typeof toResult>;
 
-function toResult(policy: string, outcome: Pinning | Injection, reloads: boolean): PolicyResult {
-  const message = 'message' in outcome && { message: cut(escaped(outcome.message), MAX_REASON_LENGTH) };
-  return { policy, reloads, result: outcome.kind, ...message };
+/** The result of one policy for the pod. `reloads` is true if the policy reloads the pod through a sidecar, and false if it pins the pod. */
+function toResult(policy: string, outcome: Pinning | Injection, reloads: boolean) {
+  const message = 'message' in outcome ? cut(escaped(outcome.message), MAX_REASON_LENGTH) : undefined;
+  return { policy, reloads, result: outcome.kind, message };
 }
 
 /** Warnings about a pod that gets a sidecar or a pin. */
@@ -158,7 +144,6 @@ function annotateRefusals(pod: PodManifest, refusals: readonly PolicyResult[]): 
   return { ...pod, metadata: { ...pod.metadata, annotations } };
 }
 
-const MAX_NAME_LENGTH = 253;
 /** A reason may quote parts of the pod, which can be long. */
 const MAX_REASON_LENGTH = 1024;
 

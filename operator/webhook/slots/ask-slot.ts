@@ -87,14 +87,7 @@ const RETRY_MS = 100;
 /** If the leader has been unreachable for this long, pods no longer wait for a new one. */
 const MAX_LEADER_CHANGE_MS = 10_000;
 
-type Call<T> = {
-  readonly path: string;
-  readonly question: object;
-  readonly schema: z.ZodType<T>;
-  readonly withinMs: number;
-  /** The call retries until its timeout. Otherwise it tries twice. */
-  readonly waitsForLeader: boolean;
-};
+type Call<T> = { readonly path: string; readonly question: object; readonly schema: z.ZodType<T> };
 
 type Pool = { readonly ca: string; readonly agent: Agent };
 
@@ -104,20 +97,17 @@ export function createLeaderClient({ origin, servername, access, timeoutMs }: Le
   let unreachableSince: number | null = null;
   return {
     askSlot: (question: SlotQuestion, isForRollout = false) =>
-      askLeader({ path: SLOT_PATH, question, schema: SlotAnswer, ...timing(SLOT_TIMEOUT_FACTOR, isForRollout) }),
-    askHold: (question: HoldQuestion) => askLeader({ path: HOLD_PATH, question, schema: HoldAnswer, ...timing(HOLD_TIMEOUT_FACTOR, true) }),
+      askLeader({ path: SLOT_PATH, question, schema: SlotAnswer }, SLOT_TIMEOUT_FACTOR, isForRollout),
+    askHold: (question: HoldQuestion) => askLeader({ path: HOLD_PATH, question, schema: HoldAnswer }, HOLD_TIMEOUT_FACTOR, true),
   };
 
-  /** While the leader is known to be unreachable, a call that does not wait for a new leader gets only the base timeout. */
-  function timing(factor: number, mayWait: boolean): Pick<Call<unknown>, 'withinMs' | 'waitsForLeader'> {
+  /** A call that waits for a new leader retries until its timeout. Any other call tries twice. */
+  async function askLeader<T>(call: Call<T>, timeoutFactor: number, mayWait: boolean): Promise<T | 'away'> {
     const waitsForLeader = mayWait && (unreachableSince === null || performance.now() < unreachableSince + MAX_LEADER_CHANGE_MS);
-    return { withinMs: timeoutMs * (waitsForLeader || unreachableSince === null ? factor : 1), waitsForLeader };
-  }
-
-  async function askLeader<T>(call: Call<T>): Promise<T | 'away'> {
-    const signal = AbortSignal.timeout(call.withinMs);
+    // While the leader is known to be unreachable, a call that does not wait for a new leader gets only the base timeout.
+    const signal = AbortSignal.timeout(timeoutMs * (waitsForLeader || unreachableSince === null ? timeoutFactor : 1));
     // The first try may reach a replica that no longer leads.
-    for (let tries = 0; (tries < 2 || call.waitsForLeader) && !signal.aborted; tries++) {
+    for (let tries = 0; (tries < 2 || waitsForLeader) && !signal.aborted; tries++) {
       const credentials = access();
       if (credentials === null) return 'away';
       const usedPool = poolFor(credentials.ca);
@@ -129,7 +119,7 @@ export function createLeaderClient({ origin, servername, access, timeoutMs }: Le
       }
       // Open connections stay with the old leader's pod. The Service routes new connections to the current leader.
       closePool(usedPool);
-      if (call.waitsForLeader) await sleep(RETRY_MS);
+      if (waitsForLeader) await sleep(RETRY_MS);
     }
     unreachableSince ??= performance.now();
     return 'away';

@@ -46,17 +46,17 @@ type SlotRequest = Partial<Omit<SlotQuestion, 'policy'>> & {
 };
 
 /** The state of one policy. */
-type PolicySlots = {
-  offer: Offer | null;
-  deletions: ReadonlyMap<string, Deletion>;
+class PolicySlots {
+  offer: Offer | null = null;
+  deletions: ReadonlyMap<string, Deletion> = new Map();
   /** Since when a question about a delete waits for a reconcile. */
-  askedAt: number | null;
+  askedAt: number | null = null;
   /** Slots of the open wave whose pods no reconcile has seen yet. */
-  readonly taken: Map<string, { readonly content: OfferedRevision; readonly at: number; wasAskedAgain: boolean }>;
-  readonly expected: Set<string>;
+  readonly taken = new Map<string, { readonly content: OfferedRevision; readonly at: number; wasAskedAgain: boolean }>();
+  readonly expected = new Set<string>();
   /** Callbacks of requests that wait for the next reconcile. */
-  readonly offered: Set<() => void>;
-};
+  readonly offered = new Set<() => void>();
+}
 
 /** A slot is free again if its pod does not appear in this time. For example, a quota can refuse the pod after the webhook. */
 const SLOT_EXPIRY_MS = 60_000;
@@ -83,14 +83,7 @@ export type SlotsOptions = {
 export function createSlots({ now, requestReconcile = () => true, newSlot = randomUUID }: SlotsOptions) {
   const stateByPolicy = new Map<string, PolicySlots>();
   const stateOf = (uid: string): PolicySlots => {
-    const state = stateByPolicy.get(uid) ?? {
-      offer: null,
-      deletions: new Map(),
-      askedAt: null,
-      taken: new Map(),
-      expected: new Set(),
-      offered: new Set(),
-    };
+    const state = stateByPolicy.get(uid) ?? new PolicySlots();
     stateByPolicy.set(uid, state);
     return state;
   };
@@ -105,14 +98,7 @@ export function createSlots({ now, requestReconcile = () => true, newSlot = rand
     },
     /** Gives a new pod its revision. It may wait up to 3 s for a reconcile. Null if the policy is unknown or has no stable revision yet. */
     take: async (uid: string, request: SlotRequest = {}): Promise<SlotAnswer> => {
-      const {
-        slot = null,
-        isTrial: isDryRun = false,
-        isHurried = false,
-        isGivenUp = () => false,
-        refersTo = [],
-        template = null,
-      } = request;
+      const { slot = null, isTrial: isDryRun, isHurried, isGivenUp, refersTo = [], template = null } = request;
       if (!stateByPolicy.has(uid) && !requestReconcile(uid)) return null;
       const state = stateOf(uid);
       const isTemplateKnown = () => template === null || !state.offer?.templates.size || state.offer.templates.has(template);
@@ -142,10 +128,8 @@ export function createSlots({ now, requestReconcile = () => true, newSlot = rand
       // 3. The planner chooses the revision.
       const { stable, candidate, freeSlots, templates } = offer;
       const slotsInUse = [...taken.values()].filter(({ content }) => content.revision === candidate?.revision);
-      const choice = revisionOfNewPod(
-        templates.get(template ?? '') ?? 'waves',
-        isDryRun || isGivenUp() ? 0 : freeSlots - slotsInUse.length,
-      );
+      const slotsLeft = isDryRun || isGivenUp?.() ? 0 : freeSlots - slotsInUse.length;
+      const choice = revisionOfNewPod(templates.get(template ?? '') ?? 'waves', slotsLeft);
       const content = choice === 'stable' ? stable : (candidate ?? stable);
       const slotId = newSlot();
       // Only slots in the wave are counted. Other answers do not depend on earlier ones, so they are not stored.
