@@ -8,10 +8,8 @@ import type { Context } from '../runtime/context.ts';
 import { type Names, sourceFor } from '../../lib/sources/names.ts';
 import { newestTemplates } from './observe-workloads.ts';
 import { selectedPods, withOtherWorkloads } from './selected-pods.ts';
-import { isOlder, isReplacing, takesNoPods } from '../../lib/inject/claim.ts';
-import { selects } from '../../lib/kube/selector.ts';
-import { inBatches } from '../../lib/limits/limiters.ts';
 import { keyOfSource } from '../../lib/sources/source-cache.ts';
+import { reloadedIn, sourcesOfYounger } from './other-policies.ts';
 
 type Listed = {
   /** The policy, with all sources that it rolls out in `spec.sources`. */
@@ -30,11 +28,11 @@ export async function withSources(policy: ReloadPolicy, templates: readonly Temp
   return await withDiscoveredSources(policy, pods, templates, names, context);
 }
 
-/** Drops the sources with `live: true`. A pod is made with one revision, so the policy also takes over the sources of younger policies that would replace its pods. */
+/** Drops the sources with `live: true`. Adds the sources of younger policies for the same pods. */
 async function withNamedSources(policy: ReloadPolicy, pods: readonly Pod[], context: Context): Promise<ReloadPolicy> {
   const { namespace } = policy.metadata;
   const own = sourcesOf(policy.spec.sources);
-  const younger = await sourcesOfOthers(pods, namespace, (other) => isReplacing(other) && isOlder(policy, other), context);
+  const younger = await sourcesOfYounger(policy, pods, context);
   // A younger policy's mistake must not hold this policy. So its sources are optional, and Secrets that the operator may not read are left out.
   const readable = younger.filter(({ kind }) => kind !== 'Secret' || context.sees.secrets(namespace));
   const all = new Map([...readable.map((it) => ({ ...it, optional: true })), ...own].map((it) => [keyOfSource(it), it]));
@@ -43,7 +41,7 @@ async function withNamedSources(policy: ReloadPolicy, pods: readonly Pod[], cont
   return isUnchanged ? policy : withSourceList(policy, followed);
 }
 
-/** Finds the sources of a policy that names none, in its pods. Sources that other policies reload in these pods are left out. */
+/** Finds the sources of a policy that names none, in its pods. */
 async function withDiscoveredSources(
   policy: ReloadPolicy,
   selected: readonly Pod[],
@@ -65,8 +63,7 @@ async function withDiscoveredSources(
   const workloads = [...new Set(pods.map(({ owner }) => owner ?? ''))].flatMap((owner) => context.workloadOf(namespace, owner) ?? []);
   const workloadUids = new Set(workloads.flatMap((it) => [it.uid, it.controller]).filter((it) => it !== undefined));
   const discovered = await context.discovery.sourcesFor(policy, pods, newPodReferences, workloadUids, names);
-  const reloads = (other: ReloadPolicy) => !isReplacing(other) && other.metadata.deletionTimestamp === undefined;
-  const reloadedByOthers = new Set((await sourcesOfOthers(pods, namespace, reloads, context)).map(keyOfSource));
+  const reloadedByOthers = await reloadedIn(pods, namespace, context);
   // A release may delete a source that only the old template uses. If that source were required, it would hold the release for ever.
   const inNewest = new Set(
     [...newestTemplates(templates).values()].flatMap(({ places = {} }) => Object.keys(places).map((it) => sourceFor(names, it))),
@@ -81,17 +78,6 @@ async function withDiscoveredSources(
 
 function withSourceList(policy: ReloadPolicy, sources: readonly Source[]): ReloadPolicy {
   return { ...policy, spec: { ...policy.spec, sources: entriesOf(sources) } };
-}
-
-/** The sources of the policies that `isWanted` accepts, and that select one of the pods. */
-async function sourcesOfOthers(pods: readonly Pod[], namespace: string, isWanted: (other: ReloadPolicy) => boolean, { policies }: Context) {
-  const found: Source[] = [];
-  for await (const entry of inBatches(policies.list(namespace))) {
-    if (entry.kind !== 'policy' || takesNoPods(entry.policy) || !isWanted(entry.policy)) continue;
-    const { targets, sources } = entry.policy.spec;
-    if (pods.some((pod) => selects(targets, pod))) found.push(...sourcesOf(sources));
-  }
-  return found;
 }
 
 /** Renames the pods' references from objects to sources: kustomize's `ConfigMap/web-7c8d9bk4t2` becomes `ConfigMap/web`. */

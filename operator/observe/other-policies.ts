@@ -1,7 +1,7 @@
 /** How the other policies of the namespace affect this policy: they may select the same pods, or read the same sources. */
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { conflictWith, isOlder } from '../../lib/inject/claim.ts';
+import { conflictWith, isOlder, isReplacing, takesNoPods } from '../../lib/inject/claim.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { inBatches } from '../../lib/limits/limiters.ts';
 import { keptRevisions } from '../../lib/policy/policy-reloads.ts';
@@ -15,12 +15,17 @@ import type { Context } from '../runtime/context.ts';
 import { policiesIn } from '../../lib/policy/read-policy.ts';
 import { editedSources } from './edits.ts';
 import { findSource } from '../../lib/sources/content.ts';
+import { type Source, sourcesOf } from '../../crds/source.ts';
+import { selects } from '../../lib/kube/selector.ts';
+import { keyOfSource } from '../../lib/sources/source-cache.ts';
+
+type Policies = Pick<Context, 'policies'>;
 
 /**
  * Returns the conflict with an older policy, or null. Several policies may select one pod if they claim different volumes. In a conflict the older policy wins,
  * and the younger one sends nothing.
  */
-export async function findConflict(policy: ReloadPolicy, pods: readonly Pod[], { policies }: Pick<Context, 'policies'>) {
+export async function findConflict(policy: ReloadPolicy, pods: readonly Pod[], { policies }: Policies): Promise<string | null> {
   // A namespace with 1,000 policies and 1,000 pods has a million pairs.
   for await (const entry of inBatches(policies.list(policy.metadata.namespace))) {
     if (entry.kind !== 'policy' || !isOlder(entry.policy, policy)) continue;
@@ -28,6 +33,28 @@ export async function findConflict(policy: ReloadPolicy, pods: readonly Pod[], {
     if (message !== null) return message;
   }
   return null;
+}
+
+/** The sources of younger policies that would replace these pods, too. A pod is made with one revision, so the oldest policy rolls out the sources of all. */
+export function sourcesOfYounger(policy: ReloadPolicy, pods: readonly Pod[], context: Policies): Promise<readonly Source[]> {
+  return sourcesOver(pods, policy.metadata.namespace, (other) => isReplacing(other) && isOlder(policy, other), context);
+}
+
+/** The sources that other policies reload in these pods, such as `ConfigMap/web`. A policy that names no sources leaves these out. */
+export async function reloadedIn(pods: readonly Pod[], namespace: string, context: Policies): Promise<ReadonlySet<string>> {
+  const reloads = (other: ReloadPolicy) => !isReplacing(other) && other.metadata.deletionTimestamp === undefined;
+  return new Set((await sourcesOver(pods, namespace, reloads, context)).map(keyOfSource));
+}
+
+/** The sources of the policies that `isWanted` accepts, and that select one of the pods. */
+async function sourcesOver(pods: readonly Pod[], namespace: string, isWanted: (other: ReloadPolicy) => boolean, { policies }: Policies) {
+  const found: Source[] = [];
+  for await (const entry of inBatches(policies.list(namespace))) {
+    if (entry.kind !== 'policy' || takesNoPods(entry.policy) || !isWanted(entry.policy)) continue;
+    const { targets, sources } = entry.policy.spec;
+    if (pods.some((pod) => selects(targets, pod))) found.push(...sourcesOf(sources));
+  }
+  return found;
 }
 
 /**
