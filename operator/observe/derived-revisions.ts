@@ -16,11 +16,11 @@ import { isByPerson } from '../plan/reasons.ts';
 import { revisionInStatus } from '../../lib/policy/policy-status.ts';
 import { type Source, sourcesOf } from '../../crds/source.ts';
 import { sourcesOfOlder } from '../../lib/inject/claim.ts';
-import { type Pod } from '../../lib/kube/pods.ts';
-import { type StableOwner, type StoredStable } from '../../lib/sources/stable.ts';
-import { type Millis } from '../plan/policy.ts';
+import type { Pod } from '../../lib/kube/pods.ts';
+import type { StableOwner, StoredStable } from '../../lib/sources/stable.ts';
+import type { Millis } from '../plan/policy.ts';
 import { INITIAL_PROGRESS, isQuarantined, type Progress } from '../plan/progress.ts';
-import { type Context } from '../runtime/context.ts';
+import type { Context } from '../runtime/context.ts';
 import { isAlive, selectedPods } from './selected-pods.ts';
 import { policiesIn } from '../../lib/policy/read-policy.ts';
 

@@ -1,5 +1,5 @@
 /**
- * What a reconcile finds out about an edit of a policy's sources, in this order:
+ * What a reconcile finds out about an edit of a policy's sources:
  * - When it was made. A "burst" is a series of edits that one rollout will cover. A source is "restless" if it changes too often to be config.
  * - Which `spec.change` it belongs to, and whether it must reach all pods together.
  * - Whether preflight holds it, and whether it brings back a change that a person undid.
@@ -10,13 +10,13 @@ import type { Millis, Progress, Revision, Situation } from '../plan/situation.ts
 import { type SourceContent, type RevisionContent, findSource } from '../../lib/sources/content.ts';
 import type { Reading } from '../../lib/sources/read.ts';
 import { sourcesOf } from '../../crds/source.ts';
-import { type Pod } from '../../lib/kube/pods.ts';
-import { type SourceFault } from '../plan/reasons.ts';
+import type { Pod } from '../../lib/kube/pods.ts';
+import type { SourceFault } from '../plan/reasons.ts';
 import { rememberedIn } from '../../lib/policy/policy-status.ts';
 import { compareWithStable, findUndoneChange } from '../../lib/preflight/content-faults.ts';
 import { stableIn } from '../../crds/reload-policy-status.ts';
-import { type Checks } from '../../lib/preflight/preflight.ts';
-import { type SourceRef } from '../../lib/sources/revisions.ts';
+import type { Checks } from '../../lib/preflight/preflight.ts';
+import type { SourceRef } from '../../lib/sources/revisions.ts';
 
 /** Edits that have not started a rollout yet, as this leader saw them. `revision`: the result of the last edit. */
 export type Burst = NonNullable<Situation['edited']> & { readonly revision: Revision };

@@ -31,7 +31,7 @@ export function takeSnapshot(situation: Situation, { progress, gates }: Plan, st
     pods,
     gates,
     /** The edits that the policy saw with `mode: Observe`. */
-    edits: progress.edits.filter(({ isFirst }) => !isFirst),
+    edits: progress.edits.filter(({ isFirst }) => !isFirst) as Progress['edits'],
     /** New pods would start on an edit that was refused. */
     isRefusalLive: reasons.some((it) => it.reason === 'RefusedEditLive'),
   };
