@@ -39,6 +39,18 @@ test('of pods that restart in waves, each is shown with the revision that it is 
   );
 });
 
+for (const [state, failure, message] of [
+  [{ waiting: { reason: 'CrashLoopBackOff' } }, 'container app ended with exit code 1', 'it crashes'],
+  [{ waiting: { reason: 'ImagePullBackOff' } }, undefined, 'the config is not the cause of a missing image'],
+] as const)
+  test(`a pod that is not Ready has ${failure ? 'a' : 'no'} failure: ${message}`, async () => {
+    const containerStatuses = [{ name: 'app', state, lastState: { terminated: { exitCode: 1, message: 'password=hunter2' } } }];
+    const pod = { ...aPod('web-1', `web-${NEW}`), status: { phase: 'Running', containerStatuses } };
+    const kube = { list: async () => ({ metadata: {}, items: [pod] }) } as unknown as Kube;
+    const [observed] = await observePods({ kube, namespace: 'shop' }, aPolicy(status, 'web', { handle: { restart: {} } }));
+    assert.equal(observed?.failure, failure);
+  });
+
 const log = (...lines: readonly object[]) => lines.map((line) => `${JSON.stringify(line)}\n`).join('');
 const ASKED = { ts: '2026-11-02T10:43:00.250Z', event: 'Assigned', revision: 'r2', attempt: '7.1' };
 const REFUSED = { event: 'Refused', revision: 'r2', attempt: '7.1', because: 'nginx kept its workers' };

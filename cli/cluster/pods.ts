@@ -17,6 +17,8 @@ export type ObservedPod = {
   readonly name: string;
   readonly ready: boolean;
   readonly managed: boolean;
+  /** Why a container crashes or cannot start. Absent if the cause is not the config, such as a missing image. */
+  readonly failure?: string | undefined;
   /** The report from the sidecar's log, or from the pin. A string is the error of reading the log. Null means that the log was not read. */
   readonly report: PodReport | string | null;
 };
@@ -45,16 +47,26 @@ export function selectPods(pods: readonly Pod[], { targets }: ReloadPolicy['spec
 /** Lists the policy's pods, each with its report. */
 export async function observePods(cluster: Cluster, policy: ReloadPolicy): Promise<readonly ObservedPod[]> {
   const pods = await listPods(cluster, policy);
-  const isManaged = managedBy(policy);
   const sidecarName = sidecarOf(policy);
-  const podsToRead = new Set(pods.filter((pod) => sidecarName(pod) !== null).slice(0, MAX_LOGS));
-  const readReport = async (pod: Pod) => {
-    if (isReplacing(policy)) return reportFromPin(pod, policy);
-    return podsToRead.has(pod) ? await readSidecarReport(cluster.kube, policy.metadata.namespace, pod.name, sidecarName(pod)) : null;
-  };
-  return await Promise.all(
-    pods.map(async (pod) => ({ name: pod.name, managed: isManaged(pod), ready: isReady(pod), report: await readReport(pod) })),
-  );
+  const podsToRead = isReplacing(policy) ? [] : pods.filter((pod) => sidecarName(pod) !== null).slice(0, MAX_LOGS);
+  const reports = await Promise.all(podsToRead.map((pod) => readSidecarReport(cluster.kube, pod, sidecarName(pod))));
+  return withReports(policy, pods, (pod) => reports[podsToRead.indexOf(pod)]);
+}
+
+/** Gives each pod the report from its pin or its log. `loggedBy` returns undefined for a log that was not read. */
+export function withReports(
+  policy: ReloadPolicy,
+  pods: readonly Pod[],
+  loggedBy: (pod: Pod) => PodReport | string | undefined,
+): readonly ObservedPod[] {
+  const isManaged = managedBy(policy);
+  return pods.map((pod) => ({
+    name: pod.name,
+    managed: isManaged(pod),
+    ready: isReady(pod),
+    failure: pod.trouble?.cause === 'outside' ? undefined : pod.trouble?.message,
+    report: isReplacing(policy) ? reportFromPin(pod, policy) : (loggedBy(pod) ?? null),
+  }));
 }
 
 /** A pod is managed if it has the sidecar or, under `handle.restart`, a pin. A pod that gets its pin in the next rollout also counts. */
@@ -68,7 +80,7 @@ export function managedBy(policy: ReloadPolicy): (pod: Pod) => boolean {
 }
 
 /** The report of a pod without a sidecar. The pod runs the revision whose copies it refers to. A pod without `slot` has no pin. */
-export function reportFromPin({ slot, refersTo = [], bornAt }: Pod, { status = {} }: ReloadPolicy): PodReport {
+function reportFromPin({ slot, refersTo = [], bornAt }: Pod, { status = {} }: ReloadPolicy): PodReport {
   const { candidateRevision, stableRevision, revisions = [], rollout = 0, startedAt = '' } = status;
   // The pod runs a revision if each of its references to a copy of a source names the copy of that revision.
   const refersOnlyTo = ({ kind, name, digest }: (typeof revisions)[number]['sources'][number]) =>
@@ -90,7 +102,12 @@ export function isReady({ unreadySince, containers }: Pod): boolean {
 }
 
 /** Reads the end of a sidecar's log. Returns the error message if the log cannot be read. */
-export async function readSidecarReport(kube: Kube, namespace: string, name: string, sidecar: string | null): Promise<PodReport | string> {
+export async function readSidecarReport(
+  kube: Kube,
+  pod: Pick<Pod, 'namespace' | 'name'>,
+  sidecar: string | null,
+): Promise<PodReport | string> {
+  const { namespace, name } = pod;
   const query = { watch: undefined, container: sidecar ?? SIDECAR_CONTAINER, tailLines: MAX_LOG_LINES, limitBytes: MAX_LOG_BYTES };
   try {
     // `kube.watch` streams any response, so it also reads a log.

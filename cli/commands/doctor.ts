@@ -44,7 +44,9 @@ async function checkNamedPod(cluster: Cluster, name: string): Promise<readonly F
   const pod = await kube.get<PodManifest>(pathOf(PODS, { namespace, name }));
   if (pod === null) throw new Error(`there is no pod ${name} in the namespace ${namespace}`);
   const sidecars = allContainers(pod).flatMap((it) => (isSidecar(it.name) ? it.name : []));
-  const reports = new Map(await Promise.all(sidecars.map(async (it) => [it, await readSidecarReport(kube, namespace, name, it)] as const)));
+  const reports = new Map(
+    await Promise.all(sidecars.map(async (it) => [it, await readSidecarReport(kube, { namespace, name }, it)] as const)),
+  );
   const getReport = (sidecar: string) => reports.get(sidecar) ?? 'its log was not read';
   const hasLabel = (it: Namespace | null) => [INJECT_LABEL, PROTECT_LABEL].some((label) => it?.metadata.labels?.[label] === 'true');
   const policies = await listPolicies(cluster);

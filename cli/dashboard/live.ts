@@ -12,7 +12,7 @@ import { byAge } from '../../lib/policy/policy-reloads.ts';
 import type { Log } from '../../lib/process/process.ts';
 import { readClass } from '../../lib/policy/read-policy.ts';
 import { withEffectiveSpec } from '../cluster/objects.ts';
-import { isReady, managedBy, reportFromPin, selectPods, type ObservedPod, readSidecarReport } from '../cluster/pods.ts';
+import { selectPods, type ObservedPod, type PodReport, readSidecarReport, withReports } from '../cluster/pods.ts';
 import { withoutRequest } from '../terminal/outcome.ts';
 import { createGateLines } from './gate-lines.ts';
 import { stableIfAllPodsRunIt, type PolicyView, policyView } from './view.ts';
@@ -114,7 +114,7 @@ const MAX_LOGS_AT_ONCE = 50;
 const MAX_OUTDATED_LOGS = 1000;
 
 /** `turn` is the number of the batch that read the log. `version` and `stage` describe the policy at that time. */
-type CachedReport = { readonly report: ObservedPod['report']; readonly turn: number; readonly version: string; readonly stage: string };
+type CachedReport = { readonly report: PodReport | string; readonly turn: number; readonly version: string; readonly stage: string };
 
 function createReportCache(kube: Kube): ReportCache {
   let cache = new Map<string, CachedReport>();
@@ -122,15 +122,7 @@ function createReportCache(kube: Kube): ReportCache {
   const keyOf = (policy: ReloadPolicy, pod: Pod) => `${policy.metadata.uid} ${pod.uid}`;
 
   return {
-    pods: (policy, pods) => {
-      const isManaged = managedBy(policy);
-      return pods.map((pod) => ({
-        name: pod.name,
-        ready: isReady(pod),
-        managed: isManaged(pod),
-        report: isReplacing(policy) ? reportFromPin(pod, policy) : (cache.get(keyOf(policy, pod))?.report ?? null),
-      }));
-    },
+    pods: (policy, pods) => withReports(policy, pods, (pod) => cache.get(keyOf(policy, pod))?.report),
     read: async (targets) => {
       turn += 1;
       const due = targets.flatMap(({ policy, pods }) => {
@@ -156,7 +148,7 @@ function createReportCache(kube: Kube): ReportCache {
         .toSorted((a, b) => Number(b.isOutdated) - Number(a.isOutdated) || a.turn - b.turn)
         .slice(0, Math.max(MAX_LOGS_AT_ONCE, Math.min(outdated, MAX_OUTDATED_LOGS)));
       const results = await pLimit(MAX_LOGS_AT_ONCE).map(batch, async ({ key, pod, sidecar, version, stage }) => {
-        const report = await readSidecarReport(kube, pod.namespace, pod.name, sidecar);
+        const report = await readSidecarReport(kube, pod, sidecar);
         return [key, { report, turn, version, stage }] as const;
       });
       const hasNewReport = results.some(([key, { report }]) => JSON.stringify(cache.get(key)?.report) !== JSON.stringify(report));

@@ -154,12 +154,13 @@ function podBranches(pods: readonly ObservedPod[], status: ReloadPolicyStatus): 
 
 /** The mark and state of a pod, with a message if the pod has a problem. */
 export function describePod(pod: ObservedPod, status: ReloadPolicyStatus): PodState {
-  const { name, managed, ready, report } = pod;
+  const { name, managed, ready, failure, report } = pod;
   const unready = ready ? '' : ', not Ready';
   if (!managed) return { mark: ['yellow', '!'], state: `takes no part${unready}` };
   // `status.offenders` lists the pods that refused or failed. It is the only source if the pod's log was not read.
   const offender = status.offenders?.find((it) => it.member === name);
-  if (offender?.isFailing) return { mark: ['red', '✗'], state: `fails${unready}`, message: offender.message };
+  // A crash shows in the pod before the operator has judged it.
+  if (offender?.isFailing || failure) return { mark: ['red', '✗'], state: `fails${unready}`, message: offender?.message ?? failure };
   const failureInStatus = offender?.message;
   if (report === null || typeof report === 'string')
     return {

@@ -2,6 +2,7 @@
 
 import { createHash } from 'node:crypto';
 import type { ReloadPolicyStatus } from '../../../crds/reload-policy-status.ts';
+import { SLOT_ANNOTATION } from '../../../lib/kube/pod-marks.ts';
 import { aPolicy, aReload, CANDIDATE, healthy, rolling, STABLE } from '../../testing/objects.ts';
 import { aLog, aPod, type Api, apiWith } from './api.ts';
 
@@ -98,6 +99,22 @@ export function aFailedShop(size: number): Api {
     },
     { found: { ...aCopy(STABLE, 'shop', '60s'), ...aCopy(CANDIDATE, 'shop-v2', '60s') }, logs },
   );
+}
+
+/** Two pods without a sidecar. The canary of rollout 7 is in CrashLoopBackOff, and the status has no offender yet. */
+export function aCrashingShop(status: ReloadPolicyStatus): Api {
+  const pinned = (name: string, revision: string, container: object) => ({
+    metadata: { name, namespace: 'shop', uid: name, resourceVersion: '1', labels: { app: 'web' }, annotations: { [SLOT_ANNOTATION]: 'a' } },
+    spec: { containers: [{ name: 'app', envFrom: [{ configMapRef: { name: `web-config-${revision}` } }] }] },
+    status: { phase: 'Running', containerStatuses: [{ name: 'app', ...container }] },
+  });
+  const crashing = { state: { waiting: { reason: 'CrashLoopBackOff' } }, lastState: { terminated: { exitCode: 1 } } };
+  const web = aPolicy({ ...status, revisions, offenders: [] }, 'web', { handle: { restart: {} } });
+  return apiWith({
+    reloadpolicies: [web],
+    reloads: [],
+    pods: [pinned('web-a', CANDIDATE, crashing), pinned('web-b', STABLE, { ready: true })],
+  });
 }
 
 /** Pod names, each with its turn in the rollout. The turns do not follow the alphabet, as in a real rollout. */
