@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type ObservedPod, parseSidecarLog } from '../cluster/pods.ts';
-import { aPolicy, aReload, CANDIDATE, healthy, rolling, STABLE } from '../testing/objects.ts';
+import { aPolicy, aReload, CANDIDATE, healthy, remembering, rolling, STABLE } from '../testing/objects.ts';
 import { aLog } from './testing/api.ts';
 import { policyView } from './view.ts';
 
@@ -63,3 +63,34 @@ test('a rollout that is under way has no status yet: it began when its Reload wa
   const { history } = policyView({ policy: aPolicy(rolling), reloads: [aReload(7)], pods: [] });
   assert.equal(history[0]?.startedAt, '2026-11-02T10:42:00Z');
 });
+
+const failedFor = (reason: string) => ({
+  ...healthy,
+  rollout: 7,
+  quarantined: [{ revision: CANDIDATE, rollout: 7, at: '2026-11-02T10:44:00Z', reason, message: 'web-a failed' }],
+});
+
+for (const [status, verdict, message] of [
+  [{ ...rolling, bakeStartedAt: '2026-11-02T10:44:00Z' }, 'Pass', 'a wave bakes'],
+  [rolling, null, 'the bake has not begun'],
+  [failedFor('MemberRestarted'), 'Fail', 'the canary crashed, and was rolled back'],
+  [failedFor('MemberNotReady'), 'Fail', 'the canary did not get Ready, and was rolled back'],
+  [failedFor('Undecided'), 'Fail', 'pods on stable failed, too'],
+  [{ ...rolling, ...remembering({ failed: { reason: 'MemberRestarted', message: 'web-a failed' } }) }, 'Fail', 'a person has to decide'],
+  [failedFor('Aborted'), null, 'a person ended the rollout'],
+  [{ ...failedFor('MemberRestarted'), rollout: 8 }, null, 'an earlier rollout failed'],
+] as const)
+  test(`the gate readiness has the verdict ${verdict}: ${message}`, () => {
+    const { gates } = policyView({ policy: aPolicy(status), reloads: [], pods: [] });
+    assert.equal(gates.find(({ name }) => name === 'readiness')?.verdict, verdict);
+  });
+
+for (const [outcome, state] of [
+  ['Succeeded', 'promoted'],
+  ['RolledBack', 'ended'],
+] as const)
+  test(`the last wave did not pass, and pods fail later: it is ${state} if the outcome is ${outcome}`, () => {
+    const { candidateRevision: _, ...ended } = rolling;
+    const { waves } = policyView({ policy: aPolicy({ ...ended, phase: 'Degraded', outcome }), reloads: [], pods: [] });
+    assert.equal(waves[1]?.state, state);
+  });

@@ -33,8 +33,8 @@ export type WaveView = {
   /** How many pods the wave reaches, such as `1` or `50%`. */
   readonly upTo: string;
   /**
-   * passed: its gates passed. open: it is running. promoted: the next wave opened before this one passed. ended: the rollout ended before
-   * this wave passed. next: it has not opened yet.
+   * passed: its gates passed. open: it is running. promoted: the rollout went on, or succeeded, before this wave passed. ended: the
+   * rollout failed or was ended before this wave passed. next: it has not opened yet.
    */
   readonly state: 'passed' | 'open' | 'promoted' | 'ended' | 'next';
   readonly pods: number | null;
@@ -91,6 +91,7 @@ export type PolicyView = {
   /** A string says why the pods are unknown. */
   readonly pods: readonly PodView[] | string;
   readonly waves: readonly WaveView[];
+  /** The first gate is `readiness`. */
   readonly gates: readonly GateView[];
   /** Newest first. */
   readonly history: readonly RolloutView[];
@@ -128,7 +129,7 @@ export function policyView({ policy, reloads, pods, lines }: ViewInput): PolicyV
     awaitsApproval: status.reasons?.find(({ reason }) => reason === 'AwaitingApproval')?.wave ?? null,
     pods: typeof pods === 'string' ? pods : pods.map((pod) => podView(pod, status)),
     waves: waveViews(policy),
-    gates: gateViews(policy, lines),
+    gates: [readinessView(status), ...gateViews(policy, lines)],
     history: history.slice(0, MAX_ROLLOUTS).map(rolloutView),
   };
 }
@@ -167,7 +168,7 @@ function waveViews({ spec, status = {} }: ReloadPolicy): readonly WaveView[] {
     const isNewest = i === waves.length - 1;
     return {
       upTo,
-      state: passedAt ? 'passed' : !isNewest ? 'promoted' : candidateRevision ? 'open' : 'ended',
+      state: passedAt ? 'passed' : !isNewest || status.outcome === 'Succeeded' ? 'promoted' : candidateRevision ? 'open' : 'ended',
       pods,
       needsApproval: plannedWaves[i]?.approval ?? false,
       approvedBy: approvedBy === undefined ? null : oneLine(approvedBy),
@@ -191,14 +192,31 @@ function waveViews({ spec, status = {} }: ReloadPolicy): readonly WaveView[] {
   return [...openedWaves, ...remainingWaves];
 }
 
-function gateViews({ spec, status }: ReloadPolicy, lines: ViewInput['lines']): readonly GateView[] {
+/** With these reasons, pods crashed or were not Ready. Undecided says that pods on stable may have the same problem. */
+const READINESS_FAILURES = ['MemberRestarted', 'MemberNotReady', 'Undecided'];
+
+/** Every policy has the gate `readiness`. The status has no verdict for it: a bake runs only while the gate passes. */
+function readinessView(status: Status): GateView {
+  const failure = lastFailure(status);
+  if (failure && READINESS_FAILURES.includes(failure.reason))
+    return { name: 'readiness', verdict: 'Fail', message: oneLine(failure.message), line: null };
+  const verdict = status.candidateRevision && status.bakeStartedAt ? 'Pass' : null;
+  return { name: 'readiness', verdict, message: 'always on: every pod stays Ready through the bake', line: null };
+}
+
+/** Why the current or last rollout failed: it waits for a person, or its revision is in quarantine. */
+function lastFailure(status: Status) {
+  return rememberedIn(status).failed ?? status.quarantined?.findLast(({ rollout }) => rollout === status.rollout);
+}
+
+function gateViews({ spec, status = {} }: ReloadPolicy, lines: ViewInput['lines']): readonly GateView[] {
   // The status has the verdicts only during a bake. After a rollback, the quarantine names the gate that failed.
-  const failure = status?.quarantined?.findLast(({ rollout }) => rollout === status.rollout)?.message;
+  const failure = lastFailure(status)?.message;
   return mapGates(spec.gates, (kind, entry): GateView => {
     const { name } = kind.plan(entry);
     const failed = failure?.split(sayVerdict({ gate: name, kind: 'fail', message: '' }))[1];
     const lastResult =
-      status?.gates?.find((it) => it.name === name) ?? (failed ? { verdict: 'Fail', message: failed, rates: undefined } : undefined);
+      status.gates?.find((it) => it.name === name) ?? (failed ? { verdict: 'Fail', message: failed, rates: undefined } : undefined);
     const message = oneLine(lastResult?.message ?? 'measured while a wave bakes');
     return { name, verdict: lastResult?.verdict ?? null, message, line: lines?.get(name) ?? null, rates: lastResult?.rates };
   });

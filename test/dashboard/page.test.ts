@@ -6,7 +6,7 @@ import type { Browser, BrowserContextOptions } from 'playwright-core';
 import { createDashboard } from '../../cli/dashboard/dashboard.ts';
 import { createOverview } from '../../cli/dashboard/overview.ts';
 import { type Api, apiWith } from '../../cli/dashboard/testing/api.ts';
-import { aBakingShop, aFailedShop } from '../../cli/dashboard/testing/shops.ts';
+import { aBakingShop, aCrashingShop, aFailedShop } from '../../cli/dashboard/testing/shops.ts';
 import { aPolicy, aReload, CANDIDATE, counts, healthy, rolling } from '../../cli/testing/objects.ts';
 import { DESK, openBrowser, openTab, overflowPx, PHONE } from '../support/browser.ts';
 import { until } from '../support/until.ts';
@@ -131,4 +131,16 @@ test('an outage comes first, a failed gate stays red, and names do not overprint
   assert.equal(await names.first().innerText(), 'statefulset-that-is-down');
   assert.equal(await page.locator('.gates li', { hasText: 'Fail: it answered 500' }).locator('.mark.bad').count(), 1);
   assert.deepEqual(await names.evaluateAll((all) => all.map((it) => it.scrollWidth > it.clientWidth)), [false, false, false, false]);
+});
+
+test('a canary that crashes is red, before the operator has judged it', async (t) => {
+  const page = await open(t, aCrashingShop(rolling));
+  await page.locator('.troubled li', { hasText: 'container app ended with exit code 1' }).locator('.mark.bad').waitFor();
+  assert.equal(await page.locator('.map .refused').getAttribute('data-pod'), 'web-a');
+});
+
+test('the gate readiness stays red after the rollback of a canary that crashed', async (t) => {
+  const quarantined = [{ revision: CANDIDATE, rollout: 7, at: '2026-11-02T10:44:00Z', reason: 'MemberRestarted', message: 'web-a failed' }];
+  const page = await open(t, aCrashingShop({ ...healthy, phase: 'Degraded', rollout: 7, outcome: 'RolledBack', quarantined }));
+  assert.match(await page.locator('.gates li:has(.mark.bad)').innerText(), /readiness\s+Fail: web-a failed/);
 });

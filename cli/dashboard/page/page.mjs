@@ -63,7 +63,7 @@ function draw() {
   document.title = `${policy.name} ${policy.phase ?? ''} · Fleet Reload`;
   const rollout = comparedRollout(policy);
   // The history goes into the shorter column.
-  const isRightShorter = policy.gates.length === 0 || (Array.isArray(policy.pods) && policy.pods.length > 400);
+  const isRightShorter = policy.gates.length === 1 || (Array.isArray(policy.pods) && policy.pods.length > 400);
   const past = h('section.card.past', { 'data-key': 'history' }, history(policy, rollout?.rollout ?? null, now()));
   show(
     at('policy'),

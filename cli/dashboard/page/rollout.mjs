@@ -46,7 +46,7 @@ function saysState({ state, openedAt, passedAt, needsApproval, bake }, now) {
     case 'open':
       return `open for ${span(now - Date.parse(openedAt))}`;
     case 'promoted':
-      return 'promoted: the next wave did not wait for it';
+      return 'promoted: the rollout did not wait for it';
     case 'ended':
       return 'ended before it passed';
     default:
@@ -86,34 +86,21 @@ function bar(kind, says, share) {
 
 const VERDICTS = { Pass: ['✓', 'good'], Fail: ['✗', 'bad'], Wait: ['●', 'busy'], Unknown: ['?', 'warn'], Pause: ['!', 'warn'] };
 
-export function gates({ gates: all, waves: opened }) {
-  const isBaking = opened.some(({ bake }) => bake.startedAt !== null);
-  return [
-    h('h2', {}, 'Gates'),
-    h(
-      'ul.gates',
-      {},
-      h(
-        'li',
-        {},
-        h(`span.mark.${isBaking ? 'good' : 'muted'}`, { 'aria-hidden': 'true' }, isBaking ? '✓' : '○'),
-        h('b', {}, 'readiness'),
-        h('span.state', {}, 'always on: every pod stays Ready through the bake'),
-      ),
-      all.map(({ name, verdict, message, line, rates }) => {
-        const [mark, tone] = VERDICTS[verdict] ?? ['○', 'muted'];
-        return h(
-          'li',
-          {},
-          h(`span.mark.${tone}`, { 'aria-hidden': 'true' }, mark),
-          h('b', {}, name),
-          h('span.state', {}, verdict && verdict !== 'Pass' && `${verdict}: `, message),
-          line?.points.length > 1 && chart(name, line),
-          rates?.canary.length > 1 && ratesChart(name, rates),
-        );
-      }),
-    ),
-  ];
+export function gates({ gates: all }) {
+  return [h('h2', {}, 'Gates'), h('ul.gates', {}, all.map(gateItem))];
+}
+
+function gateItem({ name, verdict, message, line, rates }) {
+  const [mark, tone] = VERDICTS[verdict] ?? ['○', 'muted'];
+  return h(
+    'li',
+    {},
+    h(`span.mark.${tone}`, { 'aria-hidden': 'true' }, mark),
+    h('b', {}, name),
+    h('span.state', {}, verdict && verdict !== 'Pass' && `${verdict}: `, message),
+    line?.points.length > 1 && chart(name, line),
+    rates?.canary.length > 1 && ratesChart(name, rates),
+  );
 }
 
 const [WIDE, HIGH] = [300, 96];
