@@ -5,12 +5,14 @@ import { text } from 'node:stream/consumers';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { isReplacing, sidecarOf } from '../../lib/inject/claim.ts';
 import { type Kube, pathOf, PODS } from '../../lib/kube/client.ts';
+import { nullIf } from '../../lib/kube/errors.ts';
 import { SIDECAR_CONTAINER } from '../../lib/kube/pod-marks.ts';
 import { type Pod, type RawPod, stripPod } from '../../lib/kube/pods.ts';
 import { selects } from '../../lib/kube/selector.ts';
 import { isPinOf, pinnedName } from '../../lib/sources/revisions.ts';
 import { describeError } from '../terminal/outcome.ts';
 import type { Cluster } from './cluster.ts';
+import { DEPLOYMENTS } from './operators.ts';
 import { isObject, parseJson } from '../../lib/text/json.ts';
 
 export type ObservedPod = {
@@ -42,6 +44,19 @@ export function selectPods(pods: readonly Pod[], { targets }: ReloadPolicy['spec
   return pods
     .filter((pod) => selects(targets, pod) && pod.phase !== 'ended' && !pod.terminating && !pod.isJob)
     .toSorted((a, b) => a.name.localeCompare(b.name));
+}
+
+/** Leaves out the pods that a workload has only while it replaces pods: detached pods, and the oldest pods beyond a Deployment's replicas. */
+export async function withoutSurge({ kube, namespace }: Cluster, pods: readonly Pod[]): Promise<readonly Pod[]> {
+  const attached = pods.filter(({ isDetached }) => !isDetached);
+  const kept = [...Map.groupBy(attached, ({ owner }) => owner ?? '')].map(async ([owner, owned]) => {
+    const [kind, name = ''] = owner.split(' ');
+    if (kind !== 'Deployment' || new Set(owned.map(({ templateHash }) => templateHash)).size === 1) return owned;
+    const path = pathOf(DEPLOYMENTS, { namespace, name });
+    const deployment = await kube.get<{ readonly spec: { readonly replicas: number } }>(path).catch(nullIf('Forbidden'));
+    return owned.toSorted((a, b) => b.bornAt - a.bornAt).slice(0, deployment?.spec.replicas);
+  });
+  return (await Promise.all(kept)).flat();
 }
 
 /** Lists the policy's pods, each with its report. */

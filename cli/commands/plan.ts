@@ -13,7 +13,7 @@ import type { SourceRef } from '../../lib/sources/revisions.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { listPolicies, listReloads, readContents, indexRevisions, rolloutsOf } from '../cluster/objects.ts';
 import { readFreeze } from '../cluster/operators.ts';
-import { isReady, managedBy, listPods } from '../cluster/pods.ts';
+import { isReady, managedBy, listPods, withoutSurge } from '../cluster/pods.ts';
 import { collectValues, fileOption } from '../manifests/files.ts';
 import { previewGates } from '../preview/gates.ts';
 import { readProposal, runChecker, readComparison, type ProposalArguments } from '../preview/proposal.ts';
@@ -45,7 +45,7 @@ export const plan = clusterCommand<Options>(
     // A policy from a file may name another namespace than the kubeconfig's context.
     const cluster = { ...defaultCluster, namespace: policy.metadata.namespace };
     const [pods, freeze, policies, reloads] = await Promise.all([
-      listPods(cluster, policy),
+      listPods(cluster, policy).then((selected) => withoutSurge(cluster, selected)),
       readFreeze(cluster),
       listPolicies(cluster),
       listReloads(cluster),
