@@ -30,19 +30,15 @@ const TIMEOUT_MS = 10_000;
 export async function previewGates(kube: Kube, policy: ReloadPolicy, pods: readonly Pod[]): Promise<readonly GatePreview[]> {
   // Only a policy that reloads needs the sidecar.
   const samplePods = pods.filter((pod) => (isReplacing(policy) || pod.managed) && pod.ip !== null).slice(0, MAX_PODS);
-  return await Promise.all(
-    mapGates(policy.spec.gates, async (gate, entry, kind) => {
-      const { name } = gate.plan(entry);
-      const describe = async () => {
-        // The CLI can measure two kinds, through the API server's proxy.
-        if (kind === 'http') return await measureHttp(kube, policy, entry as HttpSpec, samplePods);
-        if (kind === 'metrics') return await measureMetrics(kube, policy, entry as MetricsSpec, samplePods);
-        if (kind === 'errors') return 'pods with the edit must not fail more requests than pods on stable';
-        return `it is measured in each bake and no sooner${describeLastBake(policy, name)}`;
-      };
-      return { name, result: await describe() };
-    }),
-  );
+  const describe = async (kind: string, entry: unknown, name: string) => {
+    // The CLI can measure two kinds, through the API server's proxy.
+    if (kind === 'http') return await measureHttp(kube, policy, entry as HttpSpec, samplePods);
+    if (kind === 'metrics') return await measureMetrics(kube, policy, entry as MetricsSpec, samplePods);
+    if (kind === 'errors') return 'pods with the edit must not fail more requests than pods on stable';
+    return `it is measured in each bake and no sooner${describeLastBake(policy, name)}`;
+  };
+  const gates = mapGates(policy.spec.gates, (gate, entry, kind) => ({ kind, entry, name: gate.plan(entry).name }));
+  return await Promise.all(gates.map(async ({ kind, entry, name }) => ({ name, result: await describe(kind, entry, name) })));
 }
 
 async function measureHttp(kube: Kube, policy: ReloadPolicy, spec: HttpSpec, pods: readonly Pod[]): Promise<string> {

@@ -34,10 +34,8 @@ export type ProposalArguments = {
 };
 
 /** Reads the policy from the cluster or from files, and edited sources from files. Throws `Misuse` if the arguments or files are wrong. */
-export async function readProposal(
-  cluster: Cluster,
-  { name, filename = [], with: editedFiles = [], namespace }: ProposalArguments,
-): Promise<Proposal> {
+export async function readProposal(cluster: Cluster, args: ProposalArguments): Promise<Proposal> {
+  const { name, filename = [], with: editedFiles = [], namespace } = args;
   if (filename.length === 0) {
     if (name === undefined) throw new Misuse('say which policy: its name, or -f and a file that has it');
     const policy = await getPolicy(cluster, name);
@@ -78,14 +76,10 @@ function choosePolicy(policies: readonly ReloadPolicy[], name: string | undefine
 }
 
 /** The policy as it would be after `kubectl apply`. An existing policy keeps its status. */
-function asAdmitted(
-  { apiVersion, kind, metadata, spec }: ReloadPolicy,
-  namespace: string,
-  policyInCluster: ReloadPolicy | null,
-): ReloadPolicy {
-  const { uid = '', creationTimestamp = new Date().toISOString() } = policyInCluster?.metadata ?? {};
+function asAdmitted({ apiVersion, kind, metadata, spec }: ReloadPolicy, namespace: string, existing: ReloadPolicy | null): ReloadPolicy {
+  const { uid = '', creationTimestamp = new Date().toISOString() } = existing?.metadata ?? {};
   const admitted = { apiVersion, kind, metadata: { ...metadata, namespace, uid, creationTimestamp }, spec };
-  return policyInCluster?.status ? { ...admitted, status: policyInCluster.status } : admitted;
+  return existing?.status ? { ...admitted, status: existing.status } : admitted;
 }
 
 const stringMap = () => z.record(z.string(), z.string('a text is needed: put it in quotes')).default({});
@@ -102,9 +96,8 @@ const EditedSource = z.object({
 
 /** Picks the policy's sources from the objects. Other objects and other namespaces are ignored. */
 function pickSourceEdits(objects: readonly LocatedObject[], policy: ReloadPolicy): readonly EditedSource[] {
-  const isInPolicyNamespace = ({ metadata }: EditedSource) =>
-    (metadata.namespace ?? policy.metadata.namespace) === policy.metadata.namespace;
-  return objects.flatMap((located) => parseEdit(located, policy) ?? []).filter(isInPolicyNamespace);
+  const edits = objects.flatMap((located) => parseEdit(located, policy) ?? []);
+  return edits.filter(({ metadata }) => metadata.namespace === undefined || metadata.namespace === policy.metadata.namespace);
 }
 
 /** Like `pickSourceEdits`, but throws `Misuse` for an object that is no source of the policy. The object's namespace does not matter. */
@@ -123,15 +116,13 @@ function requireSourceEdits(objects: readonly LocatedObject[], policy: ReloadPol
 
 /** Returns null if the object is no source of the policy. Throws `Misuse` if the source is malformed. */
 function parseEdit({ location, value }: LocatedObject, policy: ReloadPolicy): EditedSource | null {
-  const { kind, metadata: objectMetadata } = (value ?? {}) as { kind?: unknown; metadata?: { name?: unknown } };
-  const isSource = sourcesOfPolicy(policy).some(
-    (source) => source.kind === kind && withoutHash(source.name) === withoutHash(String(objectMetadata?.name)),
-  );
-  if (!isSource) return null;
+  const { kind, metadata } = (value ?? {}) as { kind?: unknown; metadata?: { name?: unknown } };
+  const name = String(metadata?.name);
+  if (!sourcesOfPolicy(policy).some((source) => source.kind === kind && withoutHash(source.name) === withoutHash(name))) return null;
   const { data, error } = EditedSource.safeParse(value);
   if (data) return data;
   const [issue] = error.issues;
-  throw new Misuse(`${location}: ${String(kind)} ${String(objectMetadata?.name)}: ${issue?.path.join('.')}: ${issue?.message}`);
+  throw new Misuse(`${location}: ${String(kind)} ${name}: ${issue?.path.join('.')}: ${issue?.message}`);
 }
 
 /** A source that the user may not read is in neither list. `forbiddenSources` maps its name, such as `ConfigMap web`, to the error. */
@@ -149,21 +140,17 @@ export async function readComparison(
   edits: readonly EditedSource[],
 ): Promise<Comparison> {
   const forbiddenSources = new Map<string, string>();
-  const readUnlessForbidden = async <T>({ kind, name }: SourceRef | Source, read: () => Promise<T>): Promise<readonly T[]> => {
-    try {
-      return [await read()];
-    } catch (error) {
-      if (!isKube(error, 'Forbidden')) throw error;
-      forbiddenSources.set(`${kind} ${name}`, describeError(error));
-      return [];
-    }
+  const skipIfForbidden = (source: SourceRef | Source) => (error: unknown) => {
+    if (!isKube(error, 'Forbidden')) throw error;
+    forbiddenSources.set(`${source.kind} ${source.name}`, describeError(error));
+    return [];
   };
   const [from, to] = await Promise.all([
-    Promise.all(stable.map((ref) => readUnlessForbidden(ref, () => readContents(cluster, [ref])))),
-    Promise.all(sourcesOfPolicy(policy).map((source) => readUnlessForbidden(source, () => readSource(cluster, policy, source, edits)))),
+    Promise.all(stable.map((ref) => readContents(cluster, [ref]).catch(skipIfForbidden(ref)))),
+    Promise.all(sourcesOfPolicy(policy).map((it) => readSource(cluster, policy, it, edits).catch(skipIfForbidden(it)))),
   ]);
   const isReadable = ({ kind, name }: SourceContent) => !forbiddenSources.has(`${kind} ${name}`);
-  return { stableContents: from.flat(2).filter(isReadable), proposedContents: to.flat().filter(isReadable), forbiddenSources };
+  return { stableContents: from.flat().filter(isReadable), proposedContents: to.flat().filter(isReadable), forbiddenSources };
 }
 
 async function readSource({ kube }: Cluster, policy: ReloadPolicy, source: Source, edits: readonly EditedSource[]): Promise<SourceContent> {
