@@ -1,17 +1,7 @@
 import { h, show } from './dom.mjs';
 import { ask } from './live.mjs';
 
-const LABELS = {
-  approve: 'Approve',
-  pause: 'Pause',
-  resume: 'Resume',
-  promote: 'Promote',
-  abort: 'Abort',
-  retry: 'Retry',
-  undo: 'Undo',
-  freeze: 'Freeze',
-  unfreeze: 'Unfreeze',
-};
+const labelOf = ({ name }) => name[0].toUpperCase() + name.slice(1);
 
 const QUESTIONS = { required: 'Why should it go well now?', optional: 'Why? (optional, others see it)' };
 
@@ -44,24 +34,14 @@ const KEYS = { resume: 'pause', unfreeze: 'freeze' };
 export function buttons({ namespace, name }) {
   if (known.key !== `${namespace}/${name}`) return null;
   const missingRights = new Set(known.offers.filter(({ hasRight }) => !hasRight).map((it) => it.whyUnavailable));
-  return h(
-    'div.deeds',
-    { role: 'group', 'aria-label': 'Actions', 'data-key': 'deeds' },
-    known.offers.map((action) =>
-      h(
-        'button',
-        {
-          type: 'button',
-          'data-key': KEYS[action.name] ?? action.name,
-          'data-deed': action.name,
-          'aria-disabled': action.whyUnavailable === null ? null : 'true',
-          title: action.whyUnavailable ?? action.effect,
-        },
-        LABELS[action.name],
-      ),
-    ),
-    missingRights.size > 0 && h('p.muted', {}, [...missingRights].join(' ')),
-  );
+  const note = missingRights.size > 0 && h('p.muted', {}, [...missingRights].join(' '));
+  return h('div.deeds', { role: 'group', 'aria-label': 'Actions', 'data-key': 'deeds' }, known.offers.map(button), note);
+}
+
+function button(action) {
+  const { name, effect, whyUnavailable } = action;
+  const attributes = { type: 'button', 'data-key': KEYS[name] ?? name, 'data-deed': name, title: whyUnavailable ?? effect };
+  return h('button', { ...attributes, 'aria-disabled': whyUnavailable === null ? null : 'true' }, labelOf(action));
 }
 
 /** Shows the effect of the action, and runs the action if the user confirms. */
@@ -69,15 +49,15 @@ export function offer({ namespace, name }, actionName) {
   const action = known.offers.find((it) => it.name === actionName);
   const dialog = document.getElementById('deed');
   const args = action.reason === 'required' ? [...action.args, "--reason '…'"] : action.args;
-  const command = `kubectl reload ${args.join(' ')}${['freeze', 'unfreeze'].includes(action.name) ? '' : ` -n ${namespace}`}`;
+  const command = `kubectl reload ${args.join(' ')}${action.target === null ? '' : ` -n ${namespace}`}`;
   const close = h('button', { type: 'button', 'data-close': true }, action.whyUnavailable === null ? 'Cancel' : 'Close');
-  const act = h(`button.act${['abort', 'undo', 'freeze'].includes(action.name) ? '.grave' : ''}`, { type: 'submit' }, LABELS[action.name]);
+  const act = h(`button.act${['abort', 'undo', 'freeze'].includes(action.name) ? '.grave' : ''}`, { type: 'submit' }, labelOf(action));
   const reason = h('input', { id: 'reason', maxlength: '180', autocomplete: 'off', required: action.reason === 'required' });
   const statusLine = h('p.said', { role: 'status' });
   const form = h(
     'form',
     {},
-    h('h2', { id: 'deed-title' }, `${LABELS[action.name]} ${['freeze', 'unfreeze'].includes(action.name) ? namespace : name}`),
+    h('h2', { id: 'deed-title' }, `${labelOf(action)} ${action.target === null ? namespace : name}`),
     h('p', {}, action.whyUnavailable ?? action.effect),
     action.whyUnavailable === null && [
       action.reason !== 'none' && [h('label', { for: 'reason' }, QUESTIONS[action.reason]), reason],
@@ -87,19 +67,17 @@ export function offer({ namespace, name }, actionName) {
     statusLine,
     h('div.answer', {}, close, action.whyUnavailable === null && act),
   );
-  form.addEventListener('submit', (event) => {
+  const submit = async (event) => {
     event.preventDefault();
     act.disabled = true;
     show(statusLine, 'The operator is told…');
-    void done({ namespace, policy: name, name: action.name, effect: action.effect, target: action.target, why: reason.value }).then(
-      (outcome) => {
-        show(statusLine, outcome);
-        act.remove();
-        close.textContent = 'Close';
-        close.focus();
-      },
-    );
-  });
+    const { effect, target } = action;
+    show(statusLine, await done({ namespace, policy: name, name: action.name, effect, target, why: reason.value }));
+    act.remove();
+    close.textContent = 'Close';
+    close.focus();
+  };
+  form.addEventListener('submit', (event) => void submit(event));
   dialog.replaceChildren(form);
   dialog.showModal();
 }

@@ -12,6 +12,11 @@ export function h(tag, attributes = {}, ...children) {
   return node;
 }
 
+/** A symbol such as ✓, in the colour of `tone`. A screen reader skips it, because the text beside it says the same. */
+export function mark(symbol, tone) {
+  return h(tone ? `span.mark.${tone}` : 'span.mark', { 'aria-hidden': 'true' }, symbol);
+}
+
 const DRAWN = new Set(['svg', 'polyline', 'line']);
 
 /** Copies `data-share`, from 0 to 1, to the CSS property --share. The page's security policy allows no style attributes. */

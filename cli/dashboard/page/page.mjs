@@ -52,43 +52,31 @@ function draw() {
   show(at('policies'), policyList(policies));
   const policy = chosenPolicy();
   if (policy === null) {
-    const none =
-      namespace === null ? 'There is no ReloadPolicy in this cluster.' : `There is no ReloadPolicy in the namespace ${namespace}.`;
-    return show(
-      at('policy'),
-      h('p.lead', {}, failing === null ? none : 'Nothing is known yet.'),
-      h('p.muted', {}, 'With -A, the page shows all namespaces.'),
-    );
+    const none = `There is no ReloadPolicy in ${namespace === null ? 'this cluster' : `the namespace ${namespace}`}.`;
+    const hint = h('p.muted', {}, 'With -A, the page shows all namespaces.');
+    return show(at('policy'), h('p.lead', {}, failing === null ? none : 'Nothing is known yet.'), hint);
   }
   document.title = `${policy.name} ${policy.phase ?? ''} · Fleet Reload`;
   const rollout = comparedRollout(policy);
   // The history goes into the shorter column.
   const isRightShorter = policy.gates.length === 1 || (Array.isArray(policy.pods) && policy.pods.length > 400);
   const past = h('section.card.past', { 'data-key': 'history' }, history(policy, rollout?.rollout ?? null, now()));
+  const left = [
+    h('section.card.fleet', { 'data-key': 'fleet' }, podMap(policy, state.pod)),
+    rollout && h('section.card.changes', { 'data-key': 'diff' }, diff(rollout, changesOf(policy, rollout))),
+  ];
+  const right = [
+    h('section.card.rollout', { 'data-key': 'waves', 'data-ticks': true }, waves(policy, now())),
+    h('section.card.gated', { 'data-key': 'gates' }, gates(policy)),
+  ];
+  (isRightShorter ? right : left).push(past);
   show(
     at('policy'),
     h('header.policy', {}, h('h1', {}, policy.name), pill(policy.phase), h('span.muted', {}, policy.namespace)),
     h('p.lead', { 'aria-live': 'polite' }, policy.message || 'No operator has looked at it yet.'),
     state.seen.canAct && buttons(policy),
     policy.unproved && h('p.unproved', {}, `${policy.unproved}.`),
-    h(
-      'div.cards',
-      { 'data-key': 'cards' },
-      h(
-        'div.column',
-        { 'data-key': 'left' },
-        h('section.card.fleet', { 'data-key': 'fleet' }, podMap(policy, state.pod)),
-        rollout && h('section.card.changes', { 'data-key': 'diff' }, diff(rollout, changesOf(policy, rollout))),
-        !isRightShorter && past,
-      ),
-      h(
-        'div.column',
-        { 'data-key': 'right' },
-        h('section.card.rollout', { 'data-key': 'waves', 'data-ticks': true }, waves(policy, now())),
-        h('section.card.gated', { 'data-key': 'gates' }, gates(policy)),
-        isRightShorter && past,
-      ),
-    ),
+    h('div.cards', { 'data-key': 'cards' }, h('div.column', {}, left), h('div.column', {}, right)),
   );
 }
 
@@ -104,35 +92,22 @@ function pill(phase) {
 }
 
 function policyList(policies) {
-  const isLong = policies.length > 8;
   const shown = byUrgency(policies).filter((policy) => keyOf(policy).includes(state.filter));
   const chosen = chosenPolicy();
-  return [
-    isLong &&
-      h('input', {
-        type: 'search',
-        id: 'filter',
-        placeholder: `Filter ${count(policies.length, 'policy', 'policies')}`,
-        'aria-label': 'Filter the policies',
-      }),
-    h(
-      'ul',
-      {},
-      shown.map((policy) =>
-        h(
-          'li',
-          { 'data-key': keyOf(policy) },
-          h(
-            'button',
-            { type: 'button', 'data-policy': keyOf(policy), 'aria-current': policy === chosen ? 'true' : null },
-            h(`i.dot.${policy.phase ?? 'Unseen'}`, { 'aria-hidden': 'true' }),
-            h('b', {}, policy.name),
-            h('small', {}, state.seen.namespace === null ? `${policy.namespace} · ` : '', policy.phase ?? 'not seen yet'),
-          ),
-        ),
-      ),
-    ),
-  ];
+  const items = shown.map((policy) => h('li', { 'data-key': keyOf(policy) }, policyButton(policy, policy === chosen)));
+  const placeholder = `Filter ${count(policies.length, 'policy', 'policies')}`;
+  const isLong = policies.length > 8;
+  return [isLong && h('input', { type: 'search', id: 'filter', placeholder, 'aria-label': 'Filter the policies' }), h('ul', {}, items)];
+}
+
+function policyButton(policy, isChosen) {
+  return h(
+    'button',
+    { type: 'button', 'data-policy': keyOf(policy), 'aria-current': isChosen ? 'true' : null },
+    h(`i.dot.${policy.phase ?? 'Unseen'}`, { 'aria-hidden': 'true' }),
+    h('b', {}, policy.name),
+    h('small', {}, state.seen.namespace === null ? `${policy.namespace} · ` : '', policy.phase ?? 'not seen yet'),
+  );
 }
 
 /** The chosen rollout, or else the newest rollout that has a previous revision. */

@@ -1,4 +1,4 @@
-import { h } from './dom.mjs';
+import { h, mark } from './dom.mjs';
 import { count, short } from './words.mjs';
 
 /** The page lists at most this many problems, and this many pod names for each. */
@@ -13,24 +13,15 @@ export function podMap(policy, chosen) {
   const groups = groupByRole(policy);
   const selected = pods.find(({ name }) => name === chosen);
   const size = pods.length <= 48 ? 'large' : pods.length <= 400 ? 'medium' : pods.length <= 1200 ? 'small' : 'small.tiny';
+  const shares = groups.map(({ role, pods: podCount }) => h(`i.${role}`, { 'data-share': podCount / pods.length }));
+  const cells = pods.map((pod, i) => cell(pod, policy, { isChosen: pod === selected, isFirst: selected === undefined && i === 0 }));
+  const details = selected ? podDetails(selected, policy) : h('span.muted', {}, 'Choose a pod to see what it runs.');
   return [
     h('h2', {}, 'Fleet', h('span.count', {}, count(pods.length, 'pod'))),
-    h(
-      'div.shares',
-      { 'aria-hidden': 'true' },
-      groups.map(({ role, pods: podCount }) => h(`i.${role}`, { 'data-share': podCount / pods.length })),
-    ),
+    h('div.shares', { 'aria-hidden': 'true' }, shares),
     h('ul.legend', {}, groups.map(legend)),
-    h(
-      `div.map.${size}`,
-      { role: 'listbox', 'aria-label': `${count(pods.length, 'pod')}. Use the arrow keys.`, 'data-map': true },
-      pods.map((pod, i) => cell(pod, policy, { isChosen: pod === selected, isFirst: selected === undefined && i === 0 })),
-    ),
-    h(
-      'p.pod',
-      { 'aria-live': 'polite' },
-      selected ? podDetails(selected, policy) : h('span.muted', {}, 'Choose a pod to see what it runs.'),
-    ),
+    h(`div.map.${size}`, { role: 'listbox', 'aria-label': `${count(pods.length, 'pod')}. Use the arrow keys.` }, cells),
+    h('p.pod', { 'aria-live': 'polite' }, details),
     troubled(pods),
   ];
 }
@@ -53,37 +44,28 @@ function roleOf({ revision, state }, { candidate, failed, stable }) {
 }
 
 function groupByRole(policy) {
-  const counts = new Map(Object.keys(ROLES).map((role) => [role, 0]));
-  for (const pod of policy.pods) counts.set(roleOf(pod, policy), counts.get(roleOf(pod, policy)) + 1);
-  return [...counts].flatMap(([role, pods]) => (pods > 0 ? [{ role, pods, revision: policy[role] ?? null }] : []));
+  const byRole = Object.groupBy(policy.pods, (pod) => roleOf(pod, policy));
+  return Object.keys(ROLES).flatMap((role) => (byRole[role] ? { role, pods: byRole[role].length, revision: policy[role] ?? null } : []));
 }
 
 function legend({ role, pods, revision }) {
-  return h(
-    'li',
-    {},
-    h(`i.swatch.${role}`),
-    h('b', {}, pods.toLocaleString('en')),
-    ` ${ROLES[role]} `,
-    revision && h('code', { title: revision }, short(revision)),
-  );
+  const name = revision && h('code', { title: revision }, short(revision));
+  return h('li', {}, h(`i.swatch.${role}`), h('b', {}, pods.toLocaleString('en')), ` ${ROLES[role]} `, name);
 }
 
 function cell(pod, policy, { isChosen, isFirst }) {
-  const mark = { '✗': 'refused', '!': 'warned', '●': 'asked' }[pod.mark];
-  return h(
-    `span.${roleOf(pod, policy)}${mark ? `.${mark}` : ''}`,
-    {
-      role: 'option',
-      'data-key': pod.name,
-      'data-pod': pod.name,
-      title: pod.name,
-      'aria-selected': isChosen ? 'true' : 'false',
-      'aria-label': `${pod.name}, ${pod.state}, ${ROLES[roleOf(pod, policy)]}`,
-      tabindex: isChosen || isFirst ? '0' : '-1',
-    },
-    mark ? pod.mark : '',
-  );
+  const look = { '✗': '.refused', '!': '.warned', '●': '.asked' }[pod.mark] ?? '';
+  const role = roleOf(pod, policy);
+  const attributes = {
+    role: 'option',
+    'data-key': pod.name,
+    'data-pod': pod.name,
+    title: pod.name,
+    'aria-selected': String(isChosen),
+    'aria-label': `${pod.name}, ${pod.state}, ${ROLES[role]}`,
+    tabindex: isChosen || isFirst ? '0' : '-1',
+  };
+  return h(`span.${role}${look}`, attributes, look && pod.mark);
 }
 
 function podDetails(pod, policy) {
@@ -99,7 +81,7 @@ function podDetails(pod, policy) {
 
 /** Pods with the same problem are grouped: 300 refusals of one mistake are one item. */
 function troubled(pods) {
-  const unhealthy = pods.filter(({ mark, message }) => mark === '✗' || mark === '!' || message);
+  const unhealthy = pods.filter((pod) => pod.mark === '✗' || pod.mark === '!' || pod.message);
   if (unhealthy.length === 0) return null;
   const troubles = [...Map.groupBy(unhealthy, ({ message, state }) => message ?? state)];
   return h(
@@ -113,25 +95,18 @@ function troubled(pods) {
 }
 
 function trouble([message, pods]) {
-  const [{ mark }] = pods;
+  const symbol = pods[0].mark;
   const names = pods.slice(0, MAX_NAMES).map(({ name }) => name);
-  return h(
-    'li',
-    {},
-    h(`span.mark.${mark === '✗' ? 'bad' : 'warn'}`, { 'aria-hidden': 'true' }, mark),
-    h('div', {}, message),
-    h('div.state', {}, names.join(', '), pods.length > MAX_NAMES && ` and ${(pods.length - MAX_NAMES).toLocaleString('en')} more`),
-  );
+  const more = pods.length > MAX_NAMES && ` and ${(pods.length - MAX_NAMES).toLocaleString('en')} more`;
+  return h('li', {}, mark(symbol, symbol === '✗' ? 'bad' : 'warn'), h('div', {}, message), h('div.state', {}, names.join(', '), more));
 }
 
 /** The cell that a key moves to, in the map's current layout. Null for other keys. */
 export function cellAfter(cell, key) {
   const cells = [...cell.parentElement.children];
   const at = cells.indexOf(cell);
-  const columns = Math.max(
-    1,
-    cells.findIndex(({ offsetTop }) => offsetTop > cells[0].offsetTop),
-  );
+  const firstOfSecondRow = cells.findIndex(({ offsetTop }) => offsetTop > cells[0].offsetTop);
+  const columns = Math.max(1, firstOfSecondRow);
   const steps = { ArrowLeft: -1, ArrowRight: 1, ArrowUp: -columns, ArrowDown: columns, Home: -at, End: cells.length - 1 - at };
   return Object.hasOwn(steps, key) ? (cells[at + steps[key]] ?? cell) : null;
 }

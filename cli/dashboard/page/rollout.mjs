@@ -1,18 +1,15 @@
-import { h } from './dom.mjs';
+import { h, mark } from './dom.mjs';
 import { count, short, span } from './words.mjs';
 
 /** Renders the waves of the current or last rollout, then the policy's remaining waves. `now` is the time by the server's clock. */
 export function waves(policy, now) {
   const { waves: all, candidate, rollout, pods } = policy;
   const onCandidate = typeof pods === 'string' ? null : pods.filter(({ revision }) => revision === candidate).length;
+  const items = all.map((wave, i) => waveItem(wave, { number: i + 1, policy, onCandidate, now }));
   return [
     h('h2', {}, 'Waves', h('span.count', {}, rollout === 0 ? 'no rollout yet' : `rollout ${rollout}`)),
     policy.begun && h('p.muted', {}, `It began because ${policy.begun}.`),
-    h(
-      'ol.waves',
-      {},
-      all.map((wave, i) => waveItem(wave, { number: i + 1, policy, onCandidate, now })),
-    ),
+    h('ol.waves', {}, items),
   ];
 }
 
@@ -25,7 +22,7 @@ function waveItem(wave, { number, policy, onCandidate, now }) {
   return h(
     `li.${state}${isAwaited ? '.awaited' : ''}`,
     {},
-    h('span.mark', { 'aria-hidden': 'true' }, MARKS[state]),
+    mark(MARKS[state]),
     h('div', {}, h('b', {}, `Wave ${number}`), h('span.reach', {}, saysReach(wave))),
     h('div.state', {}, isSkipped ? 'not opened' : saysState(wave, now), approvedBy && ` · approved by ${approvedBy}`),
     state === 'open' && bars(wave, onCandidate, now),
@@ -58,30 +55,19 @@ function saysState({ state, openedAt, passedAt, needsApproval, bake }, now) {
 function bars({ pods, bake }, onCandidate, now) {
   const reached = onCandidate === null ? null : Math.min(onCandidate, pods);
   const bakedMs = bake.startedAt === null ? 0 : Math.min(bake.ms, Math.max(0, now - Date.parse(bake.startedAt)));
+  const saysBake = bakedMs < bake.ms ? `bakes: ${span(bakedMs)} of ${span(bake.ms)}` : 'baked: the gates are looked at';
   return [
     // The pods are not counted yet.
     reached !== null && pods > 0 && bar('pods', `${reached} of ${count(pods, 'pod')} on the candidate`, reached / pods),
     bake.startedAt === null
       ? h('div.bar-says', {}, `The bake of ${span(bake.ms)} begins when all of them run it.`)
-      : bar(
-          'bake',
-          bakedMs < bake.ms ? `bakes: ${span(bakedMs)} of ${span(bake.ms)}` : 'baked: the gates are looked at',
-          bake.ms === 0 ? 1 : bakedMs / bake.ms,
-        ),
+      : bar('bake', saysBake, bake.ms === 0 ? 1 : bakedMs / bake.ms),
   ];
 }
 
 function bar(kind, says, share) {
-  return h(
-    'div',
-    {},
-    h('div.bar-says', {}, says),
-    h(
-      `div.bar.${kind}`,
-      { role: 'progressbar', 'aria-label': says, 'aria-valuenow': Math.round(share * 100), 'aria-valuemin': 0, 'aria-valuemax': 100 },
-      h('i', { 'data-share': share }),
-    ),
-  );
+  const aria = { role: 'progressbar', 'aria-label': says, 'aria-valuenow': Math.round(share * 100) };
+  return h('div', {}, h('div.bar-says', {}, says), h(`div.bar.${kind}`, aria, h('i', { 'data-share': share })));
 }
 
 const VERDICTS = { Pass: ['✓', 'good'], Fail: ['✗', 'bad'], Wait: ['●', 'busy'], Unknown: ['?', 'warn'], Pause: ['!', 'warn'] };
@@ -91,11 +77,10 @@ export function gates({ gates: all }) {
 }
 
 function gateItem({ name, verdict, message, line, rates }) {
-  const [mark, tone] = VERDICTS[verdict] ?? ['○', 'muted'];
   return h(
     'li',
     {},
-    h(`span.mark.${tone}`, { 'aria-hidden': 'true' }, mark),
+    mark(...(VERDICTS[verdict] ?? ['○', 'muted'])),
     h('b', {}, name),
     h('span.state', {}, verdict && verdict !== 'Pass' && `${verdict}: `, message),
     line?.points.length > 1 && chart(name, line),
@@ -116,35 +101,23 @@ function chart(name, { min, max, points }) {
   const at = ([time, value]) => `${(((time - from) / (to - from)) * WIDE).toFixed(1)},${y(value)}`;
   const asked = [min === null ? [] : `at least ${min}`, max === null ? [] : `at most ${max}`].flat().join(' and ');
   const last = `last value ${Number(points.at(-1)[1].toPrecision(3))}`;
-  return h(
-    'div.chart',
-    {},
-    h('div.bound', {}, asked),
-    h(
-      'svg',
-      { viewBox: `0 0 ${WIDE} ${HIGH}`, preserveAspectRatio: 'none', role: 'img', 'aria-label': `${name} over time` },
-      bounds.map((bound) => h('line', { x1: 0, x2: WIDE, y1: y(bound), y2: y(bound) })),
-      h('polyline', { points: points.map(at).join(' ') }),
-    ),
-    h('div.axis', {}, h('span', {}, `over ${span(to - from)}`), h('b', {}, last)),
-  );
+  const limits = bounds.map((bound) => h('line', { x1: 0, x2: WIDE, y1: y(bound), y2: y(bound) }));
+  const shapes = [limits, h('polyline', { points: points.map(at).join(' ') })];
+  return h('div.chart', {}, h('div.bound', {}, asked), plot(name, shapes, `over ${span(to - from)}`, last));
+}
+
+/** Draws the shapes, with a caption at each end of the axis. */
+function plot(name, shapes, left, right) {
+  const frame = { viewBox: `0 0 ${WIDE} ${HIGH}`, preserveAspectRatio: 'none', role: 'img', 'aria-label': `${name} over time` };
+  return [h('svg', frame, shapes), h('div.axis', {}, h('span', {}, left), h('b', {}, right))];
 }
 
 /** The error rates of the last intervals, on one scale from 0. */
 function ratesChart(name, { unit, canary, stable }) {
   const high = Math.max(...canary, ...stable) || 1;
   const points = (rates) => rates.map((rate, i) => `${(i / (rates.length - 1)) * WIDE},${HIGH - 3 - (rate / high) * (HIGH - 6)}`).join(' ');
-  return h(
-    'div.chart',
-    {},
-    h(
-      'svg',
-      { viewBox: `0 0 ${WIDE} ${HIGH}`, preserveAspectRatio: 'none', role: 'img', 'aria-label': `${name} over time` },
-      h('polyline.control', { points: points(stable) }),
-      h('polyline', { points: points(canary) }),
-    ),
-    h('div.axis', {}, h('span', {}, `stable ${stable.at(-1)} ${unit}`), h('b', {}, `canary ${canary.at(-1)} ${unit}`)),
-  );
+  const shapes = [h('polyline.control', { points: points(stable) }), h('polyline', { points: points(canary) })];
+  return h('div.chart', {}, plot(name, shapes, `stable ${stable.at(-1)} ${unit}`, `canary ${canary.at(-1)} ${unit}`));
 }
 
 const OUTCOMES = {
@@ -158,61 +131,39 @@ const OUTCOMES = {
 
 /** `compared` is the rollout whose changes are shown. */
 export function history({ history: all, failed }, compared, now) {
-  if (all.length === 0) return [h('h2', {}, 'History'), h('p.muted', {}, 'There was no rollout yet.')];
-  return [
-    h('h2', {}, 'History'),
-    h(
-      'ol.history',
-      {},
-      all.map((it) => {
-        const isGoingBack = it.outcome === null && it.revision === failed;
-        const [mark, tone] = OUTCOMES[it.outcome] ?? (isGoingBack ? OUTCOMES.RolledBack : ['●', 'busy']);
-        const end = it.finishedAt ? Date.parse(it.finishedAt) : now;
-        return h(
-          'li',
-          { 'data-key': it.rollout },
-          h(`span.mark.${tone}`, { 'aria-hidden': 'true' }, mark),
-          h(
-            'div.head',
-            {},
-            h('b', {}, `Rollout ${it.rollout}`),
-            it.from &&
-              h(
-                'button.link',
-                { type: 'button', 'data-compare': it.rollout, 'aria-pressed': it.rollout === compared ? 'true' : 'false' },
-                short(it.from),
-                ' → ',
-                short(it.revision),
-              ),
-            h(`span.${tone}`, {}, it.outcome ?? (isGoingBack ? 'rolling back' : 'under way')),
-            it.startedAt &&
-              h(
-                'time',
-                { datetime: it.startedAt, title: new Date(it.startedAt).toLocaleString() },
-                `${span(now - Date.parse(it.startedAt))} ago`,
-              ),
-          ),
-          h('div.state', {}, it.why, it.startedAt && ` · took ${span(end - Date.parse(it.startedAt))}${it.finishedAt ? '' : ' so far'}`),
-          it.message && !['Succeeded', 'Undone'].includes(it.outcome) && h('div.reason', {}, it.message),
-        );
-      }),
-    ),
-  ];
+  const items = all.map((it) => historyItem(it, { failed, compared, now }));
+  return [h('h2', {}, 'History'), all.length === 0 ? h('p.muted', {}, 'There was no rollout yet.') : h('ol.history', {}, items)];
 }
 
-/** `diff` is an array of lines, an error message, or null during the fetch. */
+function historyItem({ rollout, revision, from, outcome, startedAt, finishedAt, why, message }, { failed, compared, now }) {
+  const isGoingBack = outcome === null && revision === failed;
+  const [symbol, tone] = OUTCOMES[outcome] ?? (isGoingBack ? OUTCOMES.RolledBack : ['●', 'busy']);
+  const [start, end] = [Date.parse(startedAt), finishedAt ? Date.parse(finishedAt) : now];
+  const compare = { type: 'button', 'data-compare': rollout, 'aria-pressed': String(rollout === compared) };
+  const head = [
+    h('b', {}, `Rollout ${rollout}`),
+    from && h('button.link', compare, `${short(from)} → ${short(revision)}`),
+    h(`span.${tone}`, {}, outcome ?? (isGoingBack ? 'rolling back' : 'under way')),
+    startedAt && h('time', { datetime: startedAt, title: new Date(start).toLocaleString() }, `${span(now - start)} ago`),
+  ];
+  return h(
+    'li',
+    { 'data-key': rollout },
+    mark(symbol, tone),
+    h('div.head', {}, head),
+    h('div.state', {}, why, startedAt && ` · took ${span(end - start)}${finishedAt ? '' : ' so far'}`),
+    message && !['Succeeded', 'Undone'].includes(outcome) && h('div.reason', {}, message),
+  );
+}
+
+/** `lines` is an array of lines, an error message, or null during the fetch. */
 export function diff(rollout, lines) {
+  const diffLine = ({ kind, text }) => h(`div.${kind}`, {}, text);
   return [
     h('h2', {}, 'What changed', h('span.count', {}, `rollout ${rollout.rollout}`)),
     h('p.muted', {}, h('code', {}, rollout.from), ' → ', h('code', {}, rollout.revision)),
-    lines === null
-      ? h('p.muted', {}, 'It is being compared…')
-      : typeof lines === 'string'
-        ? h('p.muted', {}, lines)
-        : h(
-            'div.diff',
-            { tabindex: '0', role: 'region', 'aria-label': 'Changed lines' },
-            lines.map(({ kind, text }) => h(`div.${kind}`, {}, text)),
-          ),
+    Array.isArray(lines)
+      ? h('div.diff', { tabindex: '0', role: 'region', 'aria-label': 'Changed lines' }, lines.map(diffLine))
+      : h('p.muted', {}, lines ?? 'It is being compared…'),
   ];
 }
