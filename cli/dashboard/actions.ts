@@ -6,7 +6,7 @@ import { z } from 'zod';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { type CallOptions, type Kube, policiesAt } from '../../lib/kube/client.ts';
 import { freezeIn } from '../../lib/policy/planned-policy.ts';
-import { isAllowed } from '../cluster/cluster.ts';
+import { type Cluster, isAllowed } from '../cluster/cluster.ts';
 import { getPolicy } from '../cluster/objects.ts';
 import { getNamespace } from '../cluster/operators.ts';
 import { abort, approve, pause, promote, resume, freeze, unfreeze, retry, undo } from '../commands/steer.ts';
@@ -15,11 +15,6 @@ import type { Live } from './live.ts';
 import { type OfferedAction, offeredActions, type Right } from './offered-actions.ts';
 
 const COMMANDS = [approve, pause, resume, promote, abort, retry, undo, freeze, unfreeze];
-const RIGHTS: readonly (readonly [right: Right, attributes: object])[] = [
-  ['patch reloads', { verb: 'patch', group: 'fleetreload.dev', resource: 'reloads' }],
-  ['create reloads', { verb: 'create', group: 'fleetreload.dev', resource: 'reloads' }],
-  ['patch namespaces', { verb: 'patch', group: '', resource: 'namespaces' }],
-];
 
 /** The body of a POST: the action, with the `effect` and the target that the user confirmed. `why` is the user's reason. */
 const ActionRequest = z.object({
@@ -31,12 +26,8 @@ const ActionRequest = z.object({
   why: z.string().max(500),
 });
 
-export type Actions = {
-  readonly offers: (namespace: string, policy: string) => Promise<readonly OfferedAction[]>;
-  readonly act: (request: unknown) => Promise<Outcome>;
-};
-
-export function createActions(kube: Kube, caches: Pick<Live, 'policies' | 'reloads'>): Actions {
+/** `offers` lists the actions for a policy. `act` runs the action of an `ActionRequest`. */
+export function createActions(kube: Kube, caches: Pick<Live, 'policies' | 'reloads'>) {
   const rightsByNamespace = new Map<string, Promise<ReadonlySet<Right>>>();
 
   const listActions = async (policy: ReloadPolicy): Promise<readonly OfferedAction[]> => {
@@ -49,11 +40,11 @@ export function createActions(kube: Kube, caches: Pick<Live, 'policies' | 'reloa
     return offeredActions({ policy, reloads: caches.reloads(namespace), rights, isFrozen });
   };
   return {
-    offers: async (namespace, name) => {
+    offers: async (namespace: string, name: string) => {
       const policy = caches.policies().find(({ metadata }) => metadata.namespace === namespace && metadata.name === name);
       return policy === undefined ? [] : await listActions(policy);
     },
-    act: async (body) => {
+    act: async (body: unknown): Promise<Outcome> => {
       const { namespace, policy: policyName, name, effect, target, why } = ActionRequest.parse(body);
       // The policy is read anew: the watch may be behind, and the next wave or another rollout may have begun.
       const policy = await getPolicy({ kube, namespace }, policyName);
@@ -82,26 +73,23 @@ function withFirstPolicyRead(policy: ReloadPolicy, kube: Kube): Kube {
 }
 
 /** Runs the same command that the terminal would run. */
-async function runCommand(cluster: { readonly kube: Kube; readonly namespace: string }, args: readonly string[]): Promise<Outcome> {
+async function runCommand(cluster: Cluster, args: readonly string[]): Promise<Outcome> {
   const program = new Command().exitOverride();
   let outcome = refused('The command did not end.');
-  const end = (result: Outcome) => {
-    outcome = result;
-  };
-  for (const { add } of COMMANDS) add(program, { open: async () => cluster, end });
+  for (const { add } of COMMANDS) add(program, { open: async () => cluster, end: (result) => (outcome = result) });
   await program.parseAsync(args, { from: 'user' });
   return outcome;
 }
 
 async function reviewRights(kube: Kube, namespace: string): Promise<ReadonlySet<Right>> {
-  const allowed = await Promise.all(
-    RIGHTS.map(async ([right, attributes]) => {
-      // The API server checks access to a Namespace inside that same namespace, so both fields have its name.
-      const resourceAttributes = { namespace, ...attributes, ...(right === 'patch namespaces' && { name: namespace }) };
-      return (await isAllowed(kube, resourceAttributes)) ? [right] : [];
-    }),
-  );
-  return new Set(allowed.flat());
+  // The API server checks access to a Namespace inside that same namespace, so both fields have its name.
+  const attributes: readonly (readonly [Right, object])[] = [
+    ['patch reloads', { verb: 'patch', group: 'fleetreload.dev', resource: 'reloads' }],
+    ['create reloads', { verb: 'create', group: 'fleetreload.dev', resource: 'reloads' }],
+    ['patch namespaces', { verb: 'patch', group: '', resource: 'namespaces', name: namespace }],
+  ];
+  const allowed = await Promise.all(attributes.map(([, it]) => isAllowed(kube, { namespace, ...it })));
+  return new Set(attributes.filter((_, i) => allowed[i]).map(([right]) => right));
 }
 
 /** If the user may not read the Namespace, the page offers Freeze. The API server then decides. */

@@ -5,8 +5,9 @@ import { observePods } from '../cluster/pods.ts';
 import { multiClusterCommand } from '../commands/command.ts';
 import type { Screen } from '../show/screen.ts';
 import { done, describeError, type Outcome } from '../terminal/outcome.ts';
-import { createDashboard, type Dashboard } from './dashboard.ts';
+import { createDashboard } from './dashboard.ts';
 import { createOverview, overviewOf } from './overview.ts';
+import type { Dashboard } from './server.ts';
 import { policyView } from './view.ts';
 
 type Options = { readonly allNamespaces?: true; readonly port: number; readonly actions?: true; readonly output?: 'json' };

@@ -1,6 +1,5 @@
 // Joins the parts of `kubectl reload dashboard`: the watches of the cluster, the buttons' actions, and the local HTTP server.
 
-import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Cluster } from '../cluster/cluster.ts';
@@ -8,7 +7,7 @@ import { renderChanges } from '../show/changes.ts';
 import type { Colour } from '../show/screen.ts';
 import { createActions } from './actions.ts';
 import { watchCluster, type Live, type LiveView } from './live.ts';
-import { serve, type Server, type Site, type SiteOf, type Write } from './server.ts';
+import { type Dashboard, serve, type ServeOptions, type Site, type Write } from './server.ts';
 import { readContents, indexRevisions } from '../cluster/objects.ts';
 
 /** The whole state of the page, sent as one line after each change. `now` is this machine's time in ms: the browser's clock may differ. */
@@ -26,23 +25,10 @@ const MIN_INTERVAL_MS = 400;
 /** An update is also sent without a change, because the page reconnects after a long silence. */
 const HEARTBEAT_MS = 10_000;
 
-export type Dashboard = Server & { readonly url: string };
-
 /** Starts the dashboard's server, which runs until the signal aborts. A null `namespace` means all namespaces. */
 export function createDashboard(cluster: Pick<Cluster, 'kube'>, namespace: string | null, options: ServeOptions): Promise<Dashboard> {
   const site = createSite(cluster, namespace, options);
-  return serveSites(() => site, '/', options);
-}
-
-export type ServeOptions = { readonly port: number; readonly canAct?: boolean; readonly signal: AbortSignal };
-
-/** `path` is the first page. */
-export async function serveSites(siteOf: SiteOf, path: string, { port, signal }: ServeOptions): Promise<Dashboard> {
-  const token = randomBytes(24).toString('base64url');
-  const server = await serve(siteOf, token, port);
-  signal.addEventListener('abort', server.close, { once: true });
-  // The token is in the URL's fragment, which the browser never sends, so no log has it.
-  return { ...server, url: `http://127.0.0.1:${server.port}${path}#token=${token}` };
+  return serve(() => site, '/', options);
 }
 
 /** Starts the watches of one cluster, and returns the handlers of its page. */
@@ -63,33 +49,27 @@ export function createSite({ kube }: Pick<Cluster, 'kube'>, namespace: string | 
         await Promise.race([nextChange, once(heartbeatOrDisconnect, 'abort')]);
       }
     } catch (error) {
-      // A disconnect aborts the sleep. That is the normal end.
+      // A disconnect aborts the write or the sleep. That is the normal end.
       if (!disconnected.aborted) throw error;
     } finally {
       openPageCount -= 1;
     }
   };
-  const getHandlers = {
-    '/diff': (query: URLSearchParams) => diffRevisions({ kube, live: clusterWatch, namespace: query.get('namespace') ?? '' }, query),
-  };
+  const diff = (query: URLSearchParams) => diffRevisions({ kube, namespace: query.get('namespace') ?? '' }, clusterWatch, query);
   const actions = createActions(kube, clusterWatch);
-  const listActions = async (query: URLSearchParams) => await actions.offers(query.get('namespace') ?? '', query.get('policy') ?? '');
+  const listActions = (query: URLSearchParams) => actions.offers(query.get('namespace') ?? '', query.get('policy') ?? '');
   // `answers` are the GET handlers, and `offers` are the POST handlers. A read-only dashboard has no POST handler.
   return {
-    answers: canAct ? { ...getHandlers, '/actions': listActions } : getHandlers,
+    answers: { '/diff': diff, ...(canAct && { '/actions': listActions }) },
     offers: canAct ? { '/act': actions.act } : {},
     stream: streamUpdates,
   };
 }
 
 type DiffLine = { readonly kind: Colour | 'same'; readonly text: string };
-type DiffContext = Pick<Cluster, 'kube' | 'namespace'> & { readonly live: Live };
 
 /** The lines of `kubectl reload diff`. For Secrets, only key names and sizes are returned. */
-async function diffRevisions(
-  { kube, namespace, live: clusterWatch }: DiffContext,
-  query: URLSearchParams,
-): Promise<{ readonly lines: readonly DiffLine[] }> {
+async function diffRevisions({ kube, namespace }: Cluster, clusterWatch: Live, query: URLSearchParams): Promise<{ lines: DiffLine[] }> {
   const policies = clusterWatch.policies().filter(({ metadata }) => metadata.namespace === namespace);
   const sourcesByRevision = indexRevisions(policies, clusterWatch.reloads(namespace));
   const contentReads = ['from', 'to'].map((side) => {

@@ -3,6 +3,7 @@
 import type { GatesSpec } from '../../crds/gates/gates.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { expandQuery, sendsSecret } from '../../lib/gates/metrics/metrics.ts';
+import type { Ask } from '../../lib/http/ask.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import { parseJson } from '../../lib/text/json.ts';
 import { type ObservedPod, runningRevision } from '../cluster/pods.ts';
@@ -19,16 +20,7 @@ export type GateLine = {
   readonly points: readonly (readonly [at: number, value: number])[];
 };
 
-export type GateLines = {
-  /** The charts by gate name. A gate is missing if the CLI cannot reach its Prometheus. */
-  readonly of: (policy: ReloadPolicy) => ReadonlyMap<string, GateLine>;
-  /** Runs the queries that are due. Returns true if a chart was fetched. */
-  readonly read: (
-    targets: readonly { readonly policy: ReloadPolicy; readonly pods: readonly ObservedPod[] }[],
-    now: number,
-  ) => Promise<boolean>;
-};
-
+type Target = { readonly policy: ReloadPolicy; readonly pods: readonly ObservedPod[] };
 type MetricsSpec = NonNullable<GatesSpec['metrics']>[number];
 type CachedCharts = { readonly at: number; readonly lines: ReadonlyMap<string, GateLine> };
 
@@ -39,68 +31,53 @@ const TIMEOUT_MS = 5_000;
 const NO_CHARTS: ReadonlyMap<string, GateLine> = new Map();
 
 /** Queries Prometheus through the API server, with the user's rights. The charts of the last rollout stay until the next rollout. */
-export function createGateLines(kube: Kube): GateLines {
+export function createGateLines(kube: Kube) {
   let chartsByPolicyUid = new Map<string, CachedCharts>();
   const ask = createServiceProxy(kube);
 
   return {
-    of: ({ metadata }) => chartsByPolicyUid.get(metadata.uid)?.lines ?? NO_CHARTS,
-    read: async (targets, now) => {
-      const due = targets.filter(({ policy: { metadata, status } }) => {
-        return status?.candidateRevision !== undefined && now - (chartsByPolicyUid.get(metadata.uid)?.at ?? 0) >= QUERY_INTERVAL_MS;
-      });
-      const fetched = await Promise.all(
-        due.map(async ({ policy, pods }) => {
-          const lines = await Promise.all(
-            (policy.spec.gates.metrics ?? []).map(async (gate) => {
-              const line = await queryLine(gate, policy, pods, now);
-              return line === null ? [] : [[gate.name, line] as const];
-            }),
-          );
-          return [policy.metadata.uid, { at: now, lines: new Map(lines.flat()) }] as const;
-        }),
-      );
+    /** The charts by gate name. A gate is missing if the CLI cannot reach its Prometheus. */
+    of: ({ metadata }: ReloadPolicy) => chartsByPolicyUid.get(metadata.uid)?.lines ?? NO_CHARTS,
+    /** Runs the queries that are due. Returns true if a chart was fetched. */
+    read: async (targets: readonly Target[], now: number): Promise<boolean> => {
+      const isDue = ({ policy: { metadata, status } }: Target) =>
+        status?.candidateRevision !== undefined && now - (chartsByPolicyUid.get(metadata.uid)?.at ?? 0) >= QUERY_INTERVAL_MS;
+      const fetchCharts = async (target: Target) => {
+        const { metadata, spec } = target.policy;
+        const lines = await Promise.all((spec.gates.metrics ?? []).map((gate) => queryLine(ask, gate, target, now)));
+        return [metadata.uid, { at: now, lines: new Map(lines.filter((line) => line !== null)) }] as const;
+      };
+      const fetched = await Promise.all(targets.filter(isDue).map(fetchCharts));
       const existingUids = new Set(targets.map(({ policy }) => policy.metadata.uid));
       chartsByPolicyUid = new Map([...chartsByPolicyUid, ...fetched].filter(([uid]) => existingUids.has(uid)));
       return fetched.some(([, { lines }]) => lines.size > 0);
     },
   };
+}
 
-  async function queryLine(
-    spec: MetricsSpec,
-    { status }: ReloadPolicy,
-    pods: readonly ObservedPod[],
-    now: number,
-  ): Promise<GateLine | null> {
-    const { prometheus, min = null, max = null } = spec;
-    if (prometheus?.query === undefined) return null;
-    const { origin, hostname, pathname } = new URL(prometheus.address);
-    // The CLI reads no Secret, and the API server's proxy reaches only Services.
-    if (sendsSecret(prometheus) || prometheus.headers !== undefined || parseServiceHost(hostname) === null) return null;
-    const isOnCandidate = (pod: ObservedPod) => runningRevision(pod) === status?.candidateRevision;
-    const podNames = (onCandidate: boolean) => pods.filter((pod) => isOnCandidate(pod) === onCandidate).map(({ name }) => name);
-    const podGroups = { canary: podNames(true), control: podNames(false) };
-    const start = Date.parse(status?.startedAt ?? status?.waves?.[0]?.openedAt ?? '') - TIME_BEFORE_ROLLOUT_MS;
-    const parameters = {
-      // Fills the query's placeholders with the pods' names. The other values are dummies.
-      query: expandQuery(prometheus.query, { ...podGroups, rollout: 0, wave: 0, since: 0, candidate: '' }, (name) => ({ name, ip: null })),
-      start: String(start / 1000),
-      end: String(now / 1000),
-      step: String(Math.max(1, Math.ceil((now - start) / POINTS_PER_CHART / 1000))),
-    };
-    const path = `${pathname.replace(/\/+$/, '')}/api/v1/query_range`;
-    const request = {
-      origin,
-      path,
-      method: 'GET',
-      body: new URLSearchParams(parameters).toString(),
-      tls: {},
-      timeoutMs: TIMEOUT_MS,
-    } as const;
-    // If the query fails, the page shows only the verdict.
-    const answer = await ask({ ...request, maxBytes: 1024 * 1024 }, new AbortController().signal).catch(() => null);
-    return answer?.kind === 'answer' ? { min, max, points: parsePoints(answer.body, max !== null) } : null;
-  }
+/** Returns the gate's name and its chart, or null if the CLI cannot query it. */
+async function queryLine(ask: Ask, spec: MetricsSpec, { policy: { status }, pods }: Target, now: number) {
+  const { prometheus, min = null, max = null } = spec;
+  if (prometheus?.query === undefined) return null;
+  const { origin, hostname, pathname } = new URL(prometheus.address);
+  // The CLI reads no Secret, and the API server's proxy reaches only Services.
+  if (sendsSecret(prometheus) || prometheus.headers !== undefined || parseServiceHost(hostname) === null) return null;
+  const isOnCandidate = (pod: ObservedPod) => runningRevision(pod) === status?.candidateRevision;
+  const podNames = (onCandidate: boolean) => pods.filter((pod) => isOnCandidate(pod) === onCandidate).map(({ name }) => name);
+  const podGroups = { canary: podNames(true), control: podNames(false) };
+  const start = Date.parse(status?.startedAt ?? status?.waves?.[0]?.openedAt ?? '') - TIME_BEFORE_ROLLOUT_MS;
+  const body = new URLSearchParams({
+    // Fills the query's placeholders with the pods' names. The other values are dummies.
+    query: expandQuery(prometheus.query, { ...podGroups, rollout: 0, wave: 0, since: 0, candidate: '' }, (name) => ({ name, ip: null })),
+    start: String(start / 1000),
+    end: String(now / 1000),
+    step: String(Math.max(1, Math.ceil((now - start) / POINTS_PER_CHART / 1000))),
+  }).toString();
+  const path = `${pathname.replace(/\/+$/, '')}/api/v1/query_range`;
+  const request = { origin, path, method: 'GET', body, tls: {}, timeoutMs: TIMEOUT_MS, maxBytes: 1024 * 1024 } as const;
+  // If the query fails, the page shows only the verdict.
+  const answer = await ask(request, new AbortController().signal).catch(() => null);
+  return answer?.kind === 'answer' ? ([spec.name, { min, max, points: parsePoints(answer.body, max !== null) }] as const) : null;
 }
 
 /** Each series has values such as `[[time in s, "0.5"], …]`. */
@@ -109,11 +86,10 @@ type Matrix = { readonly data?: { readonly result?: readonly { readonly values?:
 function parsePoints(body: string, hasUpperBound: boolean): GateLine['points'] {
   const matrix = parseJson(body) as Matrix | undefined;
   const byTime = new Map<number, number>();
-  for (const { values = [] } of matrix?.data?.result ?? [])
-    for (const [time, text] of values) {
-      const [value, other] = [Number(text), byTime.get(time)];
-      if (Number.isFinite(value))
-        byTime.set(time, other === undefined ? value : hasUpperBound ? Math.max(value, other) : Math.min(value, other));
-    }
+  const worst = hasUpperBound ? Math.max : Math.min;
+  for (const [time, text] of matrix?.data?.result?.flatMap(({ values = [] }) => values) ?? []) {
+    const value = Number(text);
+    if (Number.isFinite(value)) byTime.set(time, worst(value, byTime.get(time) ?? value));
+  }
   return [...byTime].toSorted(([a], [b]) => a - b).map(([time, value]) => [time * 1000, value]);
 }

@@ -12,7 +12,7 @@ import { byAge } from '../../lib/policy/policy-reloads.ts';
 import type { Log } from '../../lib/process/process.ts';
 import { readClass } from '../../lib/policy/read-policy.ts';
 import { withEffectiveSpec } from '../cluster/objects.ts';
-import { selectPods, type ObservedPod, type PodReport, readSidecarReport, withReports } from '../cluster/pods.ts';
+import { selectPods, type PodReport, readSidecarReport, withReports } from '../cluster/pods.ts';
 import { withoutRequest } from '../terminal/outcome.ts';
 import { createGateLines } from './gate-lines.ts';
 import { stableIfAllPodsRunIt, type PolicyView, policyView } from './view.ts';
@@ -65,7 +65,7 @@ export function watchCluster(kube: Kube, namespace: string | null, signal: Abort
         const { hasNewReport, hasOutdated } = await logs.read(targets());
         if (hasNewReport) onChange();
         if (hasOutdated) continue;
-        const observed = targets().map(({ policy, pods: selectedPods }) => ({ policy, pods: logs.pods(policy, selectedPods) }));
+        const observed = targets().map((target) => ({ ...target, pods: logs.pods(target) }));
         if (await charts.read(observed, Date.now())) onChange();
       }
       await sleep(POLL_INTERVAL_MS, null, { signal }).catch(() => {});
@@ -73,18 +73,16 @@ export function watchCluster(kube: Kube, namespace: string | null, signal: Abort
   };
   void pollLogsAndCharts();
 
+  const viewOf = (target: PolicyPods) => {
+    const { policy } = target;
+    const observed = pods.isSynced() ? logs.pods(target) : (watchFailure(pods) ?? 'they are being listed');
+    return policyView({ policy, reloads: reloads.list(policy.metadata.namespace), lines: charts.of(policy), pods: observed });
+  };
   return {
     isKnown: () => policies.isSynced() || watchFailure(policies) !== null,
     see: () => ({
       policies: targets()
-        .map(({ policy, pods: selectedPods }) =>
-          policyView({
-            policy,
-            reloads: reloads.list(policy.metadata.namespace),
-            lines: charts.of(policy),
-            pods: pods.isSynced() ? logs.pods(policy, selectedPods) : (watchFailure(pods) ?? 'they are being listed'),
-          }),
-        )
+        .map(viewOf)
         .toSorted((a, b) => a.namespace.localeCompare(b.namespace) || a.name.localeCompare(b.name)),
       failing: watchFailure(policies) ?? watchFailure(reloads),
     }),
@@ -99,14 +97,7 @@ function watchFailure(store: Pick<Store<unknown>, 'health'>): string | null {
   return failing && withoutRequest(failing);
 }
 
-/** A cache of the pods' reports. */
-export type ReportCache = {
-  readonly pods: (policy: ReloadPolicy, pods: readonly Pod[]) => readonly ObservedPod[];
-  /** Reads the next batch of logs. `hasOutdated`: more logs are outdated, so the next batch should follow at once. */
-  readonly read: (targets: readonly PolicyPods[]) => Promise<{ readonly hasNewReport: boolean; readonly hasOutdated: boolean }>;
-};
-
-export type PolicyPods = { readonly policy: ReloadPolicy; readonly pods: readonly Pod[] };
+type PolicyPods = { readonly policy: ReloadPolicy; readonly pods: readonly Pod[] };
 
 /** Each log costs one request, so many pods are read in turns. */
 const MAX_LOGS_AT_ONCE = 50;
@@ -116,14 +107,16 @@ const MAX_OUTDATED_LOGS = 1000;
 /** `turn` is the number of the batch that read the log. `version` and `stage` describe the policy at that time. */
 type CachedReport = { readonly report: PodReport | string; readonly turn: number; readonly version: string; readonly stage: string };
 
-function createReportCache(kube: Kube): ReportCache {
+/** A cache of the pods' reports. */
+function createReportCache(kube: Kube) {
   let cache = new Map<string, CachedReport>();
   let turn = 0;
   const keyOf = (policy: ReloadPolicy, pod: Pod) => `${policy.metadata.uid} ${pod.uid}`;
 
   return {
-    pods: (policy, pods) => withReports(policy, pods, (pod) => cache.get(keyOf(policy, pod))?.report),
-    read: async (targets) => {
+    pods: ({ policy, pods }: PolicyPods) => withReports(policy, pods, (pod) => cache.get(keyOf(policy, pod))?.report),
+    /** Reads the next batch of logs. `hasOutdated`: more logs are outdated, so the next batch should follow at once. */
+    read: async (targets: readonly PolicyPods[]) => {
       turn += 1;
       const due = targets.flatMap(({ policy, pods }) => {
         // No log is needed if the pods have no sidecar, or if the status says that all pods run stable.

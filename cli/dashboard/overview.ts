@@ -4,24 +4,19 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
 import type { ContextCluster } from '../cluster/cluster.ts';
 import { type ContextPolicies, listPoliciesIn } from '../cluster/objects.ts';
-import { createSite, type Dashboard, type ServeOptions, serveSites } from './dashboard.ts';
-import type { Site } from './server.ts';
+import { createSite } from './dashboard.ts';
+import { type Dashboard, serve, type ServeOptions, type Site } from './server.ts';
 
 /** What needs attention comes first. A cluster that does not answer is Unknown. */
 const URGENCY = ['Degraded', 'Unknown', 'Paused', 'Progressing', 'Healthy'] as const;
 
 type Cell = { readonly phase: (typeof URGENCY)[number]; readonly change: string | null; readonly message: string };
 
-export type Overview = {
-  /** `NAMESPACE/NAME` of the policies of all clusters. */
-  readonly policies: readonly string[];
-  /** `failing` says why nothing is known of the cluster. `cells` has its policies, by `NAMESPACE/NAME`. */
-  readonly clusters: readonly {
-    readonly context: string;
-    readonly failing: string | null;
-    readonly cells: Readonly<Record<string, Cell>>;
-  }[];
-};
+/** `failing` says why nothing is known of the cluster. `cells` has its policies, by `NAMESPACE/NAME`. */
+type Column = { readonly context: string; readonly failing: string | null; readonly cells: Readonly<Record<string, Cell>> };
+
+/** `policies` has `NAMESPACE/NAME` of the policies of all clusters. */
+export type Overview = { readonly policies: readonly string[]; readonly clusters: readonly Column[] };
 
 export function overviewOf(contexts: readonly ContextPolicies[]): Overview {
   const clusters = contexts.map(({ context, failing, policies }) => ({
@@ -31,8 +26,7 @@ export function overviewOf(contexts: readonly ContextPolicies[]): Overview {
   }));
   const rank = (cells: readonly Pick<Cell, 'phase'>[]) => Math.min(URGENCY.length, ...cells.map(({ phase }) => URGENCY.indexOf(phase)));
   const rankOfPolicy = (key: string) => rank(clusters.flatMap(({ cells }) => cells[key] ?? []));
-  const rankOfCluster = ({ failing, cells }: Overview['clusters'][number]) =>
-    rank(failing === null ? Object.values(cells) : [{ phase: 'Unknown' }]);
+  const rankOfCluster = ({ failing, cells }: Column) => rank(failing === null ? Object.values(cells) : [{ phase: 'Unknown' }]);
   const keys = new Set(clusters.flatMap(({ cells }) => Object.keys(cells)));
   return {
     policies: [...keys].toSorted((a, b) => rankOfPolicy(a) - rankOfPolicy(b) || a.localeCompare(b)),
@@ -78,5 +72,5 @@ export function createOverview(clusters: readonly ContextCluster[], everywhere: 
     sites.set(context, site);
     return site;
   };
-  return serveSites(siteOf, '/overview.html', options);
+  return serve(siteOf, '/overview.html', options);
 }

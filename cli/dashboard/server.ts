@@ -1,6 +1,7 @@
 // The dashboard's local HTTP server. It serves the page's files to the browser, and data only to requests with the secret token.
 
-import { createHash, timingSafeEqual } from 'node:crypto';
+import { hash, randomBytes, timingSafeEqual } from 'node:crypto';
+import { once } from 'node:events';
 import { readdirSync, readFileSync } from 'node:fs';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -20,18 +21,19 @@ export type Site = {
 /** The site for the context of the kubeconfig that the page names, which may be empty. */
 export type SiteOf = (context: string) => Site;
 
-/** `files` are the static files by path, such as `/page.css`. They have no data of the cluster, so they need no token. */
-type Content = { readonly siteOf: SiteOf; readonly files: ReadonlyMap<string, PageFile> };
+/** `files` are the texts of the static files by name, such as `page.css`. They have no data of the cluster, so they need no token. */
+type Content = { readonly siteOf: SiteOf; readonly files: ReadonlyMap<string, string> };
 
-export type PageFile = { readonly type: string; readonly text: string };
-
-/** Resolves when the connection can take more data. */
+/** Resolves when the connection can take more data. Rejects if the connection has ended. */
 export type Write = (line: string) => Promise<void>;
 
-export type Server = { readonly port: number; readonly close: () => void };
+export type ServeOptions = { readonly port: number; readonly canAct?: boolean; readonly signal: AbortSignal };
+
+export type Dashboard = { readonly port: number; readonly url: string };
 
 /** The page may load from and connect to this server only. The browser enforces that, even if a name in the cluster contains markup. */
-const HEADERS = {
+const headersFor = (contentType: string) => ({
+  'content-type': `${contentType}; charset=utf-8`,
   'content-security-policy':
     "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'",
   'x-content-type-options': 'nosniff',
@@ -39,41 +41,37 @@ const HEADERS = {
   'cross-origin-resource-policy': 'same-origin',
   'cross-origin-opener-policy': 'same-origin',
   'cache-control': 'no-store',
-};
+});
 
 const MAX_BODY_BYTES = 10_000;
 
-/** Listens on 127.0.0.1 only. Other websites in the same browser can still reach it: `isSameOrigin` and `hasToken` keep them out. */
-export async function serve(siteOf: SiteOf, token: string, port: number): Promise<Server> {
-  const files = pageFiles();
+/**
+ * Listens on 127.0.0.1 only, until the signal aborts. Other websites in the same browser can still reach it: `isSameOrigin` and `hasToken`
+ * keep them out. `path` is the first page.
+ */
+export async function serve(siteOf: SiteOf, path: string, options: ServeOptions): Promise<Dashboard> {
+  const token = randomBytes(24).toString('base64url');
+  const files = new Map<string, string>(Object.entries(BUNDLED_PAGE_JSON === undefined ? readPage() : JSON.parse(BUNDLED_PAGE_JSON)));
   const server = createServer((request, response) => {
     handleRequest({ siteOf, files }, token, request, response).catch((error: unknown) => {
       if (response.headersSent) response.destroy();
       else sendJson(response, 502, { message: describeError(error) });
     });
   });
-  await new Promise<void>((resolve, reject) => {
-    server.once('error', reject);
-    server.listen(port, '127.0.0.1', resolve);
-  });
-  return {
-    port: (server.address() as AddressInfo).port,
-    close: () => {
-      server.close();
-      server.closeAllConnections();
-    },
-  };
+  await once(server.listen(options.port, '127.0.0.1'), 'listening');
+  options.signal.addEventListener('abort', () => server.close().closeAllConnections(), { once: true });
+  const { port } = server.address() as AddressInfo;
+  // The token is in the URL's fragment, which the browser never sends, so no log has it.
+  return { port, url: `http://127.0.0.1:${port}${path}#token=${token}` };
 }
 
 async function handleRequest({ siteOf, files }: Content, token: string, request: IncomingMessage, response: ServerResponse): Promise<void> {
   const url = URL.parse(request.url ?? '/', 'http://127.0.0.1');
   if (url === null || !isSameOrigin(request)) return sendJson(response, 403, { message: 'only the page itself may ask here' });
   const { pathname } = url;
-  const file = files.get(pathname);
-  if (file !== undefined && request.method === 'GET') {
-    response.writeHead(200, { ...HEADERS, 'content-type': `${file.type}; charset=utf-8` }).end(file.text);
-    return;
-  }
+  const fileName = pathname.slice(1) || 'index.html';
+  if (request.method === 'GET' && files.has(fileName))
+    return void response.writeHead(200, headersFor(CONTENT_TYPES[extname(fileName)] ?? 'text/plain')).end(files.get(fileName));
   if (!hasToken(request, token))
     return sendJson(response, 401, { message: 'the address lacks its token: open the one that the terminal shows' });
   const site = siteOf(decodeURIComponent(String(request.headers['x-context'] ?? '')));
@@ -99,27 +97,22 @@ function isSameOrigin({ headers, socket }: IncomingMessage): boolean {
 /** The token is in a header, which no other website can send. A cookie would go to every port of this machine. */
 function hasToken({ headers }: IncomingMessage, token: string): boolean {
   // `timingSafeEqual` needs equal lengths, so the digests are compared.
-  const [received, expected] = [headers.authorization ?? '', `Bearer ${token}`].map((it) => createHash('sha256').update(it).digest());
-  return received !== undefined && expected !== undefined && timingSafeEqual(received, expected);
+  return timingSafeEqual(hash('sha256', headers.authorization ?? '', 'buffer'), hash('sha256', `Bearer ${token}`, 'buffer'));
 }
 
 async function stream(writeLines: NonNullable<Site['stream']>, response: ServerResponse): Promise<void> {
   const disconnected = new AbortController();
   response.once('close', () => disconnected.abort());
-  response.writeHead(200, { ...HEADERS, 'content-type': 'application/x-ndjson; charset=utf-8' });
+  response.writeHead(200, headersFor('application/x-ndjson'));
   const write: Write = async (line) => {
-    if (response.write(`${line}\n`) || disconnected.signal.aborted) return;
-    await new Promise<void>((resolve) => {
-      response.once('drain', resolve);
-      disconnected.signal.addEventListener('abort', () => resolve(), { once: true });
-    });
+    if (!response.write(`${line}\n`)) await once(response, 'drain', { signal: disconnected.signal });
   };
   await writeLines(write, disconnected.signal);
   response.end();
 }
 
 function sendJson(response: ServerResponse, status: number, body: object): void {
-  response.writeHead(status, { ...HEADERS, 'content-type': 'application/json; charset=utf-8' }).end(JSON.stringify(body));
+  response.writeHead(status, headersFor('application/json')).end(JSON.stringify(body));
 }
 
 const CONTENT_TYPES: Readonly<Record<string, string>> = {
@@ -132,17 +125,7 @@ const CONTENT_TYPES: Readonly<Record<string, string>> = {
 /** The released plugin is one file. Its build replaces this expression with the page's files, as JSON by name. */
 const BUNDLED_PAGE_JSON = process.env['FLEETRELOAD_PAGE'];
 
-/** The page's files by path; the page itself is `/`. */
-export function pageFiles(): ReadonlyMap<string, PageFile> {
-  const texts = BUNDLED_PAGE_JSON === undefined ? readPage() : (JSON.parse(BUNDLED_PAGE_JSON) as Readonly<Record<string, string>>);
-  return new Map(
-    Object.entries(texts).map(([name, text]) => [
-      name === 'index.html' ? '/' : `/${name}`,
-      { type: CONTENT_TYPES[extname(name)] ?? 'text/plain', text },
-    ]),
-  );
-}
-
+/** The texts of the page's files, by name. */
 export function readPage(): Readonly<Record<string, string>> {
   const folder = join(import.meta.dirname, 'page');
   return Object.fromEntries(readdirSync(folder).map((name) => [name, readFileSync(join(folder, name), 'utf8')]));

@@ -164,32 +164,22 @@ export function stableIfAllPodsRunIt({ phase, candidateRevision, stableRevision,
 function waveViews({ spec, status = {} }: ReloadPolicy): readonly WaveView[] {
   const { waves = [], candidateRevision, bakeStartedAt = null } = status;
   const plannedWaves = toPlannerPolicy(spec).waves;
-  const openedWaves = waves.map(({ upTo, pods, openedAt, passedAt, approvedBy }, i): WaveView => {
+  const remainingWaves = rememberedIn(status).noWaves === null ? plannedWaves.slice(waves.length) : [];
+  return [...waves, ...remainingWaves].map(({ upTo }, i): WaveView => {
+    const { pods = null, openedAt = null, passedAt = null, approvedBy } = waves[i] ?? {};
     const isNewest = i === waves.length - 1;
+    const isPromoted = !isNewest || status.outcome === 'Succeeded';
     return {
-      upTo,
-      state: passedAt ? 'passed' : !isNewest || status.outcome === 'Succeeded' ? 'promoted' : candidateRevision ? 'open' : 'ended',
+      upTo: String(upTo),
+      state: openedAt === null ? 'next' : passedAt ? 'passed' : isPromoted ? 'promoted' : candidateRevision ? 'open' : 'ended',
       pods,
       needsApproval: plannedWaves[i]?.approval ?? false,
       approvedBy: approvedBy === undefined ? null : oneLine(approvedBy),
       openedAt,
-      passedAt: passedAt ?? null,
+      passedAt,
       bake: { startedAt: isNewest && candidateRevision ? bakeStartedAt : null, ms: plannedWaves[i]?.bakeMs ?? 0 },
     };
   });
-  const remainingWaves = (rememberedIn(status).noWaves === null ? plannedWaves.slice(waves.length) : []).map(
-    ({ upTo, approval, bakeMs }): WaveView => ({
-      upTo: String(upTo),
-      state: 'next',
-      pods: null,
-      needsApproval: approval,
-      approvedBy: null,
-      openedAt: null,
-      passedAt: null,
-      bake: { startedAt: null, ms: bakeMs },
-    }),
-  );
-  return [...openedWaves, ...remainingWaves];
 }
 
 /** With these reasons, pods crashed or were not Ready. Undecided says that pods on stable may have the same problem. */

@@ -18,8 +18,6 @@ try {
   for (const { path, shop, colorScheme, last } of PICTURES) {
     const { url } = await createDashboard(shop(), 'shop', { port: 0, canAct: true, signal: ended.signal });
     const { page } = await openTab(browser, url, { colorScheme, reducedMotion: 'reduce' });
-    // The states of 3,000 pods take a minute to load, because the dashboard reads only a few logs at a time.
-    page.setDefaultTimeout(300_000);
     for (const part of ['.deeds', '.diff', last]) await page.locator(part).waitFor();
     await page.locator('.legend .unknown').waitFor({ state: 'detached' });
     // With 256 colours the file has a third of the size.
