@@ -1,11 +1,11 @@
 /**
  * Runs the benchmarks, and prints each result beside the promised value.
  *
- *     node hack/bench/main.ts [plan] [errors] [sidecar] [writes] [scale] [tenants] [link] [rollout] [releases] [failover] [webhook] [external]
+ *     node hack/bench/main.ts [plan] [errors] [sidecar] [writes] [scale] [tenants] [link] [dashboard] [rollout] [releases] [failover] [webhook] [external]
  *
  * Variables: ROUNDS=1, SIZES='10 100' (`writes`), WORKLOADS='500 5000' (`scale`), LINK_SIZES='1000 10000' (`link`), POLICIES=100 EDITS=10 (`tenants`),
  * and NODE_FLAGS='--max-semi-space-size=2' for the operator.
- * `writes`, `scale`, `tenants` and `link` need their own control plane. `rollout`, `releases`, `failover`, `webhook` and `external` need a whole cluster.
+ * `writes`, `scale`, `tenants`, `link` and `dashboard` need their own control plane. `rollout`, `releases`, `failover`, `webhook` and `external` need a whole cluster.
  * hack/make/bench.sh starts both. The exit code is 1 if a count exceeds its promised limit. Times never change the exit code.
  */
 
@@ -13,6 +13,7 @@ import { cpus, release, totalmem } from 'node:os';
 import { planBench } from './plan.ts';
 import { releasesBench } from './releases.ts';
 import { rolloutBench } from './rollout.ts';
+import { dashboardBench } from './dashboard.ts';
 import { errorsBench } from './errors.ts';
 import { externalBench } from './external.ts';
 import { failoverBench } from './failover.ts';
@@ -32,6 +33,7 @@ const BENCHES: Readonly<Record<string, () => Findings | Promise<Findings>>> = {
   scale: scaleBench,
   tenants: tenantsBench,
   link: linkBench,
+  dashboard: dashboardBench,
   rollout: rolloutBench,
   releases: releasesBench,
   failover: failoverBench,

@@ -1,13 +1,13 @@
 #!/bin/bash
-# bench.sh: sizes, counts, times and memory that docs/operations/limits.md promises, as tables. ONLY="plan errors sidecar writes scale tenants link rollout releases failover webhook external" picks.
-# `writes`, `scale`, `tenants` and `link` run beside a control plane of their own, without a kubelet, `rollout`, `releases`, `failover`, `webhook` and `external` on a whole one (KEEP=1 keeps the last).
+# bench.sh: sizes, counts, times and memory that docs/operations/limits.md promises, as tables. ONLY="plan errors sidecar writes scale tenants link dashboard rollout releases failover webhook external" picks.
+# `writes`, `scale`, `tenants`, `link` and `dashboard` run beside a control plane of their own, without a kubelet, `rollout`, `releases`, `failover`, `webhook` and `external` on a whole one (KEEP=1 keeps the last).
 . "$(dirname "$0")/lib.sh"
-read -ra only <<<"${ONLY:-plan errors sidecar writes scale tenants link rollout releases failover webhook external}"
+read -ra only <<<"${ONLY:-plan errors sidecar writes scale tenants link dashboard rollout releases failover webhook external}"
 picks() { [[ " ${only[*]} " =~ \ ($1)\  ]]; }
-if picks 'writes|scale|tenants|link|rollout|releases|failover|webhook|external'; then needs cluster; alone bench; packages; binaries; else needs packages; packages; fi
+if picks 'writes|scale|tenants|link|dashboard|rollout|releases|failover|webhook|external'; then needs cluster; alone bench; packages; binaries; else needs packages; packages; fi
 cd "$ROOT"
 audit="--audit-policy-file=$ROOT/hack/bench/audit-policy.yaml --audit-log-path=$ROOT/dist/bench/audit.log --audit-log-maxsize=1000"
-if picks 'writes|scale|tenants|link'; then
+if picks 'writes|scale|tenants|link|dashboard'; then
   mkdir -p dist/bench; rm -f dist/bench/*.log
   cluster_down bench
   on_exit 'cluster_end bench'
