@@ -136,15 +136,11 @@ export type PodTemplateRef = {
   readonly withPod: (pod: PodManifest) => unknown;
 };
 
-const TEMPLATE_PATHS: Readonly<Record<string, readonly string[]>> = {
-  Pod: [],
-  Deployment: ['spec', 'template'],
-  StatefulSet: ['spec', 'template'],
-  DaemonSet: ['spec', 'template'],
-  ReplicaSet: ['spec', 'template'],
-  Job: ['spec', 'template'],
-  CronJob: ['spec', 'jobTemplate', 'spec', 'template'],
-};
+const TEMPLATE_PATHS = new Map<string, readonly string[]>([
+  ['Pod', []],
+  ...['Deployment', 'StatefulSet', 'DaemonSet', 'ReplicaSet', 'Job'].map((kind) => [kind, ['spec', 'template']] as const),
+  ['CronJob', ['spec', 'jobTemplate', 'spec', 'template']],
+]);
 
 const Container = z.looseObject({
   name: z.string(),
@@ -172,7 +168,7 @@ const PodShape = z.looseObject({
 /** Returns null if the kind has no pod template, and an error message if the template is malformed. */
 export function findPodTemplate(object: unknown): PodTemplateRef | string | null {
   const { kind = '', metadata = {} } = KindAndMetadata.safeParse(object).data ?? {};
-  const path = TEMPLATE_PATHS[kind];
+  const path = TEMPLATE_PATHS.get(kind);
   if (!path) return null;
   const label = `${kind} ${metadata.name ?? metadata.generateName ?? 'without a name'}`;
   const pod = valueAt(object, path);

@@ -137,3 +137,7 @@ test('files without a policy, and what is no YAML, are no files to lint', () => 
   assert.equal(exitCode, 2);
   assert.match(stderr.join(), /^all\.yaml: .* at line 1, column \d+$/);
 });
+
+test('a kind with the name of a property of all objects is a kind like any other', () => {
+  assert.deepEqual(linted(POLICY, CONFIG, POD, '\nkind: constructor\n'), linted(POLICY, CONFIG, POD));
+});
