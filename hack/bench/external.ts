@@ -1,10 +1,11 @@
 import { createHmac } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { consulAt, etcdAt, type Owner, startServer, startSpringConfig } from '../../test/partners/servers.ts';
+import { consulAt, etcdAt, startServer, startSpringConfig } from '../../test/partners/servers.ts';
 import { kubectl } from '../../test/support/kubectl.ts';
 import { machine } from '../../test/support/machine.ts';
 import { applyOperator, SYSTEM } from '../../test/support/operator.ts';
-import { type Findings, median } from './findings.ts';
+import { sidecarPolicy } from './fake-pods.ts';
+import { type BenchCluster, type Findings, median } from './findings.ts';
 
 const NAMESPACE = 'bench-external';
 const ROUNDS = Number(process.env.ROUNDS ?? 5);
@@ -17,58 +18,48 @@ type Change = (version: number) => Promise<void>;
 type ExternalSource = { readonly name: string; readonly promisedMs: number; readonly from: object; readonly change: Change };
 
 /** Measures the time from a change in etcd, Consul or Git (behind Spring Cloud Config) until the first pod serves it. */
-export async function externalBench(): Promise<Findings> {
-  const cleanups: (() => unknown)[] = [];
-  const bench: Owner = { after: (cleanup) => void cleanups.push(cleanup) };
+export async function externalBench(cluster: BenchCluster): Promise<Findings> {
   const hostIp = machine();
-  try {
-    await applyOperator(['externalConfig.enabled=true', `externalConfig.allow={${hostIp}}`]);
-    const rows: (readonly (string | number)[])[] = [];
-    const starts = [() => startStore(bench, etcdAt(hostIp)), () => startStore(bench, consulAt(hostIp)), () => startGit(bench, hostIp)];
-    for (const start of starts) {
-      const { name, promisedMs, from, change } = await start();
-      await change(0);
-      await kubectl(['delete', 'namespace', NAMESPACE, '--ignore-not-found', '--timeout=120s']);
-      await kubectl(['apply', '-f', '-'], manifests(from));
-      await kubectl(['wait', '-n', NAMESPACE, 'externalconfig/shop', '--for=condition=Ready', '--timeout=60s']);
-      await kubectl(['wait', '-n', NAMESPACE, '--for=create', 'configmap/fleetreload-ca', '--timeout=60s']);
-      await kubectl(['apply', '-n', NAMESPACE, '-f', '-'], DEPLOYMENT);
-      await kubectl(['rollout', 'status', '-n', NAMESPACE, 'deployment/shop', '--timeout=120s']);
-      await kubectl(['wait', '-n', NAMESPACE, 'rp/shop', '--for=jsonpath={.status.pods.applied}=3', '--timeout=60s']);
-      const durationsMs: number[] = [];
-      for (let version = 1; version <= ROUNDS; version++) durationsMs.push(await msUntilFirstPodServes(change, version));
-      rows.push([name, Math.round(median(durationsMs)), Math.round(Math.max(...durationsMs)), promisedMs]);
-    }
-    const columns = ['change', 'median ms', 'longest ms', 'promised ms'];
-    const description = `Until the first of three pods serves it, by a handle that reloads. ${ROUNDS} rounds.`;
-    return { tables: [{ title: 'From a change elsewhere to the canary', description, columns, rows }], broken: [] };
-  } finally {
-    for (const cleanup of cleanups) await cleanup();
-    await kubectl(['delete', 'namespace', NAMESPACE, '--ignore-not-found', '--wait=false']);
+  cluster.after(() => kubectl(['delete', 'namespace', NAMESPACE, '--ignore-not-found', '--wait=false']));
+  await applyOperator(['externalConfig.enabled=true', `externalConfig.allow={${hostIp}}`]);
+  const rows: (readonly (string | number)[])[] = [];
+  const starts = [() => startStore(cluster, etcdAt(hostIp)), () => startStore(cluster, consulAt(hostIp)), () => startGit(cluster, hostIp)];
+  for (const start of starts) {
+    const { name, promisedMs, from, change } = await start();
+    await change(0);
+    await kubectl(['delete', 'namespace', NAMESPACE, '--ignore-not-found', '--timeout=120s']);
+    await kubectl(['apply', '-n', NAMESPACE, '-f', '-'], manifests(from));
+    await kubectl(['wait', '-n', NAMESPACE, 'externalconfig/shop', '--for=condition=Ready', '--timeout=60s']);
+    await kubectl(['wait', '-n', NAMESPACE, '--for=create', 'configmap/fleetreload-ca', '--timeout=60s']);
+    await kubectl(['apply', '-n', NAMESPACE, '-f', '-'], DEPLOYMENT);
+    await kubectl(['rollout', 'status', '-n', NAMESPACE, 'deployment/shop', '--timeout=120s']);
+    await kubectl(['wait', '-n', NAMESPACE, 'rp/shop', '--for=jsonpath={.status.pods.applied}=3', '--timeout=60s']);
+    const durationsMs: number[] = [];
+    for (let version = 1; version <= ROUNDS; version++) durationsMs.push(await msUntilFirstPodServes(change, version));
+    rows.push([name, Math.round(median(durationsMs)), Math.round(Math.max(...durationsMs)), promisedMs]);
   }
+  const columns = ['change', 'median ms', 'longest ms', 'promised ms'];
+  const description = `Until the first of three pods serves it, by a handle that reloads. ${ROUNDS} rounds.`;
+  return { tables: [{ title: 'From a change elsewhere to the canary', description, columns, rows }], broken: [] };
 }
 
-async function startStore(bench: Owner, store: ReturnType<typeof etcdAt>): Promise<ExternalSource> {
-  await startServer(bench, store);
+async function startStore(cluster: BenchCluster, store: ReturnType<typeof etcdAt>): Promise<ExternalSource> {
+  await startServer(cluster, store);
   const { name, address, put } = store;
   const change: Change = (version) => put(KEY, textOf(version));
   return { name: `a key in ${name}`, promisedMs: 1_000, from: { [name]: { address, key: KEY } }, change };
 }
 
-async function startGit(bench: Owner, hostIp: string): Promise<ExternalSource> {
-  const { address, commit } = await startSpringConfig(bench, hostIp, 'shop.properties', textOf(-1));
+async function startGit(cluster: BenchCluster, hostIp: string): Promise<ExternalSource> {
+  const { address, commit } = await startSpringConfig(cluster, hostIp, 'shop.properties', textOf(-1));
   const webhookServiceIp = await kubectl(['get', 'service', '-n', SYSTEM, 'fleet-reload-external', '-o', 'jsonpath={.spec.clusterIP}']);
   const headers = { 'x-hub-signature-256': `sha256=${createHmac('sha256', WEBHOOK_SECRET).update('{}').digest('hex')}` };
   const change: Change = async (version) => {
     commit(textOf(version));
     await fetch(`http://${webhookServiceIp}/look/${NAMESPACE}/shop`, { method: 'POST', headers, body: '{}' });
   };
-  return {
-    name: 'a push to Git, with a webhook',
-    promisedMs: 2_000,
-    from: { springCloudConfig: { address, application: 'shop' } },
-    change,
-  };
+  const from = { springCloudConfig: { address, application: 'shop' } };
+  return { name: 'a push to Git, with a webhook', promisedMs: 2_000, from, change };
 }
 
 async function msUntilFirstPodServes(change: Change, version: number): Promise<number> {
@@ -93,15 +84,14 @@ function manifests(from: object): string {
   const spec = { from, to: { configMap: { name: 'shop-config' } }, refresh: '24h', refreshOn: [{ webhook: { secret: { name: 'hook' } } }] };
   const policy = {
     sources: [{ configMap: { name: 'shop-config' } }],
-    targets: { selector: { matchLabels: { app: 'shop' } } },
     handle: { http: { port: 8080, path: '/', method: 'GET' } },
     waves: [{ upTo: 1, bake: '1s' }, { upTo: '100%' }],
   };
   const items = [
     { apiVersion: 'v1', kind: 'Namespace', metadata: { name: NAMESPACE, labels: { 'fleetreload.dev/inject': 'true' } } },
-    { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'hook', namespace: NAMESPACE }, stringData: { webhookSecret: WEBHOOK_SECRET } },
-    { apiVersion: 'fleetreload.dev/v1alpha1', kind: 'ExternalConfig', metadata: { name: 'shop', namespace: NAMESPACE }, spec },
-    { apiVersion: 'fleetreload.dev/v1alpha1', kind: 'ReloadPolicy', metadata: { name: 'shop', namespace: NAMESPACE }, spec: policy },
+    { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'hook' }, stringData: { webhookSecret: WEBHOOK_SECRET } },
+    { apiVersion: 'fleetreload.dev/v1alpha1', kind: 'ExternalConfig', metadata: { name: 'shop' }, spec },
+    sidecarPolicy('shop', policy),
   ];
   return JSON.stringify({ apiVersion: 'v1', kind: 'List', items });
 }
@@ -111,27 +101,20 @@ const APP_SCRIPT = `
 const read = () => fs.readFileSync('/config/application.properties');
 http.createServer((_, to) => to.end(read())).listen(8080);
 process.on('SIGTERM', () => process.exit());`;
+const APP = {
+  name: 'shop',
+  image: 'localhost/node:24',
+  command: ['node', '--eval', APP_SCRIPT],
+  readinessProbe: { httpGet: { path: '/', port: 8080 }, periodSeconds: 1 },
+  volumeMounts: [{ name: 'config', mountPath: '/config' }],
+};
+const TEMPLATE = {
+  metadata: { labels: { app: 'shop' } },
+  spec: { containers: [APP], volumes: [{ name: 'config', configMap: { name: 'shop-config' } }] },
+};
 const DEPLOYMENT = JSON.stringify({
   apiVersion: 'apps/v1',
   kind: 'Deployment',
   metadata: { name: 'shop' },
-  spec: {
-    replicas: 3,
-    selector: { matchLabels: { app: 'shop' } },
-    template: {
-      metadata: { labels: { app: 'shop' } },
-      spec: {
-        containers: [
-          {
-            name: 'shop',
-            image: 'localhost/node:24',
-            command: ['node', '--eval', APP_SCRIPT],
-            readinessProbe: { httpGet: { path: '/', port: 8080 }, periodSeconds: 1 },
-            volumeMounts: [{ name: 'config', mountPath: '/config' }],
-          },
-        ],
-        volumes: [{ name: 'config', configMap: { name: 'shop-config' } }],
-      },
-    },
-  },
+  spec: { replicas: 3, selector: { matchLabels: { app: 'shop' } }, template: TEMPLATE },
 });

@@ -1,11 +1,10 @@
 import { appConfig, appFleet } from '../../test/support/app-fleet.ts';
-import { createCluster } from '../../test/support/cluster.ts';
 import type { Pod } from '../../test/support/containers.ts';
 import { type Fleet, createFleet, since } from '../../test/support/fleet.ts';
 import { installOperator, type Operator, USUAL_LEASE } from '../../test/support/operator.ts';
 import { createStartingFleet, type StartingFleet } from '../../test/support/starting-fleet.ts';
 import { until } from '../../test/support/until.ts';
-import { type Findings, median } from './findings.ts';
+import { type BenchCluster, type Findings, median } from './findings.ts';
 
 const ROUNDS = Number(process.env.ROUNDS ?? 5);
 const PODS = 8;
@@ -17,32 +16,36 @@ const TIMEOUT_MS = 300_000;
  * `leadsMs` and `nextMs` are the times from the kill until another replica leads, and until the next pod gets the edit.
  * `twice` counts the pods that were reloaded or replaced more than once.
  */
-type Round = { readonly handle: string; readonly leadsMs: number; readonly nextMs: number; readonly twice: number };
+type Round = { readonly leadsMs: number; readonly nextMs: number; readonly twice: number };
 
 /** Kills the leader during a rollout. Measures the time until another replica leads, and until the next pod gets the edit. */
-export async function failoverBench(): Promise<Findings> {
-  const cluster = await createCluster();
-  try {
-    const operator = await installOperator(cluster, USUAL_LEASE);
-    const kind = appFleet({ replicas: PODS, waves: '[{ upTo: 100%, bake: 0s }]', maxUnavailable: 1, reloadMs: 700, source: 'ConfigMap' });
-    const hotReloadFleet = await createFleet('bench-failover-hot', kind, cluster, operator);
-    const rounds: Round[] = [];
-    // On a busy machine an app may respond too late, and the edit is rolled back. Such a round is repeated.
-    const repeat = async (runRound: (version: string) => Promise<Round | null>) => {
-      const targetCount = rounds.length + ROUNDS;
-      for (let version = 2; rounds.length < targetCount; version++)
-        rounds.push(...[await runRound(`${version}`)].filter((round) => round !== null));
-    };
-    await repeat((version) => measureHotReload(hotReloadFleet, `v${version}`));
-    await cluster.kube.remove(`/api/v1/namespaces/${hotReloadFleet.namespace}`);
-    const waves = [{ upTo: '100%', bake: '0s' }];
-    const restartFleet = await createStartingFleet('bench-failover-new', { replicas: PODS, policy: { waves } }, cluster);
-    await repeat((version) => measureRestart(restartFleet, operator, version));
-    await restartFleet.close();
-    return findings(rounds);
-  } finally {
-    await cluster.close();
+export async function failoverBench(cluster: BenchCluster): Promise<Findings> {
+  const operator = await installOperator(cluster, USUAL_LEASE);
+  const kind = appFleet({ replicas: PODS, waves: '[{ upTo: 100%, bake: 0s }]', maxUnavailable: 1, reloadMs: 700, source: 'ConfigMap' });
+  const hotReloadFleet = await createFleet('bench-failover-hot', kind, cluster, operator);
+  const hotReloads = await runRounds((version) => measureHotReload(hotReloadFleet, `v${version}`));
+  await cluster.kube.remove(`/api/v1/namespaces/${hotReloadFleet.namespace}`);
+  const waves = [{ upTo: '100%', bake: '0s' }];
+  const restartFleet = await createStartingFleet('bench-failover-new', { replicas: PODS, policy: { waves } }, cluster);
+  cluster.after(restartFleet.close);
+  const restarts = await runRounds((version) => measureRestart(restartFleet, operator, version));
+
+  const description = `\`kill -9\` of its process when ${PODS_BEFORE_KILL} of ${PODS} pods have had their turn, ${ROUNDS} rounds. Seconds until another replica leads, and until the next pod is told, or the next pod is replaced.`;
+  const columns = ['handle', 'leads: median s', 'longest', 'next pod: median s', 'longest', 'twice'];
+  const rows = [toRow('hot reload', hotReloads), toRow('restart', restarts)];
+  // Only hot reloads count. A pod that is created without a leader starts on stable, so it may be replaced twice.
+  const broken = hotReloads.filter(({ twice }) => twice > 0).map(({ twice }) => `${twice} pods were told twice`);
+  return { tables: [{ title: 'The leader is killed in the middle of a rollout', description, columns, rows }], broken };
+}
+
+/** On a busy machine an app may respond too late, and the edit is rolled back. Such a round is null, and is repeated. */
+async function runRounds(runRound: (version: string) => Promise<Round | null>): Promise<readonly Round[]> {
+  const rounds: Round[] = [];
+  for (let version = 2; rounds.length < ROUNDS; version++) {
+    const round = await runRound(`${version}`);
+    if (round !== null) rounds.push(round);
   }
+  return rounds;
 }
 
 async function measureHotReload(fleet: Fleet, version: string): Promise<Round | null> {
@@ -56,7 +59,7 @@ async function measureHotReload(fleet: Fleet, version: string): Promise<Round | 
   const times = await killWhen(fleet.operator, sum);
   const { status } = await fleet.ended(rollout);
   const twice = reloadCounts().filter((count) => count > 1).length;
-  return status?.outcome === 'Succeeded' ? { handle: 'hot reload', ...times, twice } : null;
+  return status?.outcome === 'Succeeded' ? { ...times, twice } : null;
 }
 
 async function measureRestart(fleet: StartingFleet, operator: Operator, version: string): Promise<Round | null> {
@@ -70,7 +73,7 @@ async function measureRestart(fleet: StartingFleet, operator: Operator, version:
   await fleet.until('the rollout has ended', (status) => status.rollout === rollout + 1 && status.outcome !== undefined);
   await fleet.whole(PODS);
   const twice = fleet.seen().size - podsSeenBefore - PODS;
-  return fleet.status().outcome === 'Succeeded' ? { handle: 'restart', ...times, twice } : null;
+  return fleet.status().outcome === 'Succeeded' ? { ...times, twice } : null;
 }
 
 /** Returns true if the operator has detached or deleted the pod. */
@@ -91,26 +94,8 @@ async function killWhen(operator: Operator, count: () => number): Promise<Pick<R
   return { leadsMs, nextMs: elapsedMs() };
 }
 
-function findings(rounds: readonly Round[]): Findings {
+function toRow(handle: string, rounds: readonly Round[]) {
   const seconds = (values: readonly number[]) => [median(values), Math.max(...values)].map((ms) => (ms / 1000).toFixed(1));
-  const rows = [...Map.groupBy(rounds, ({ handle }) => handle)].map(([handle, group]) => [
-    handle,
-    ...seconds(group.map(({ leadsMs }) => leadsMs)),
-    ...seconds(group.map(({ nextMs }) => nextMs)),
-    group.reduce((sum, { twice }) => sum + twice, 0),
-  ]);
-  // Only hot reloads count. A pod that is created without a leader starts on stable, so it may be replaced twice.
-  const repeated = rounds.filter(({ handle, twice }) => handle === 'hot reload' && twice > 0);
-  const broken = repeated.map(({ twice }) => `${twice} pods were told twice`);
-  return {
-    tables: [
-      {
-        title: 'The leader is killed in the middle of a rollout',
-        description: `\`kill -9\` of its process when ${PODS_BEFORE_KILL} of ${PODS} pods have had their turn, ${ROUNDS} rounds. Seconds until another replica leads, and until the next pod is told, or the next pod is replaced.`,
-        columns: ['handle', 'leads: median s', 'longest', 'next pod: median s', 'longest', 'twice'],
-        rows,
-      },
-    ],
-    broken,
-  };
+  const twice = rounds.reduce((sum, round) => sum + round.twice, 0);
+  return [handle, ...seconds(rounds.map(({ leadsMs }) => leadsMs)), ...seconds(rounds.map(({ nextMs }) => nextMs)), twice];
 }

@@ -4,12 +4,14 @@ import { execFile } from 'node:child_process';
 import { hash, randomUUID } from 'node:crypto';
 import { promisify } from 'node:util';
 import pLimit from 'p-limit';
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { keyOf } from '../../lib/kube/cache.ts';
-import type { Kube } from '../../lib/kube/client.ts';
-import { isKube } from '../../lib/kube/errors.ts';
+import { type Kube, pathIn, POLICIES } from '../../lib/kube/client.ts';
+import { nullIf } from '../../lib/kube/errors.ts';
 import { SIDECAR_CONTAINER } from '../../lib/kube/pod-marks.ts';
 import { AUDIENCE } from '../../lib/protocol/protocol.ts';
 import type { Dial } from './fake-sidecar.ts';
+import type { BenchCluster } from './findings.ts';
 import { waitUntil } from './measure.ts';
 
 export type FakePod = { readonly metadata: { readonly namespace: string; readonly name: string; readonly uid: string } };
@@ -20,8 +22,8 @@ const MAX_CONCURRENT_REQUESTS = 32;
 
 /** Creates the fake node and a namespace, and waits for the namespace's ServiceAccount. */
 export async function makeNamespace(kube: Kube, name: string): Promise<void> {
-  await ignoreAlreadyExists(kube.create('/api/v1/nodes', { apiVersion: 'v1', kind: 'Node', metadata: { name: NODE } }));
-  await ignoreAlreadyExists(kube.create('/api/v1/namespaces', { apiVersion: 'v1', kind: 'Namespace', metadata: { name } }));
+  await kube.create('/api/v1/nodes', { apiVersion: 'v1', kind: 'Node', metadata: { name: NODE } }).catch(nullIf('AlreadyExists'));
+  await kube.create('/api/v1/namespaces', { apiVersion: 'v1', kind: 'Namespace', metadata: { name } }).catch(nullIf('AlreadyExists'));
   await waitUntil(
     `${name} has its ServiceAccount`,
     async () => (await kube.get(`/api/v1/namespaces/${name}/serviceaccounts/default`)) !== null,
@@ -136,8 +138,16 @@ export function sidecarPolicy(name: string, spec: object): object {
   };
 }
 
-export async function ignoreAlreadyExists<T>(creation: Promise<T>): Promise<void> {
-  await creation.catch((error: unknown) => {
-    if (!isKube(error, 'AlreadyExists')) throw error;
-  });
+/** Creates a namespace with the ConfigMap `web` and its policy, and waits until the operator has adopted that source. */
+export async function makeTenant({ kube, follow, after }: BenchCluster, namespace: string, waves: readonly object[]) {
+  await makeNamespace(kube, namespace);
+  after(() => kube.remove(`/api/v1/namespaces/${namespace}`));
+  const sources = `/api/v1/namespaces/${namespace}/configmaps`;
+  await kube.create(sources, { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'web' }, data: { app: 'first' } });
+  await kube.create(pathIn(POLICIES, namespace), sidecarPolicy('web', { waves }));
+  const policies = await follow<ReloadPolicy>(pathIn(POLICIES, namespace));
+  const status = () => policies.get(`${namespace}/web`)?.status ?? {};
+  await waitUntil('the source is adopted', () => status().stableRevision !== undefined);
+  // The timeout is long, because the API server may be busy.
+  return { status, edit: (data: object) => kube.patch(`${sources}/web`, { data }, 'merge', { timeoutMs: 120_000 }) };
 }

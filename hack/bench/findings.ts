@@ -1,5 +1,10 @@
 /** The results of a benchmark: Markdown tables, and the statistics in them. */
 
+import type { Cluster } from '../../test/support/cluster.ts';
+
+/** The cluster of one benchmark. `after` registers a cleanup. Cleanups run when the benchmark ends or throws, the last one first. */
+export type BenchCluster = Cluster & { readonly after: (cleanup: () => unknown) => void };
+
 /** The result of a benchmark. `broken` lists the documented limits that a count exceeded. Times vary by machine, so they are not checked. */
 export type Findings = { readonly tables: readonly Table[]; readonly broken: readonly string[] };
 

@@ -10,6 +10,7 @@
  */
 
 import { cpus, release, totalmem } from 'node:os';
+import { createCluster } from '../../test/support/cluster.ts';
 import { planBench } from './plan.ts';
 import { releasesBench } from './releases.ts';
 import { rolloutBench } from './rollout.ts';
@@ -23,43 +24,51 @@ import { scaleBench } from './scale.ts';
 import { tenantsBench } from './tenants.ts';
 import { webhookBench } from './webhook.ts';
 import { writesBench } from './writes.ts';
-import { type Findings, renderTable } from './findings.ts';
+import { type BenchCluster, type Findings, renderTable } from './findings.ts';
 
 const BENCHES: Readonly<Record<string, () => Findings | Promise<Findings>>> = {
   plan: planBench,
   errors: errorsBench,
   sidecar: podBench,
-  writes: writesBench,
+  writes: () => runOnCluster(writesBench),
   scale: scaleBench,
-  tenants: tenantsBench,
+  tenants: () => runOnCluster(tenantsBench),
   link: linkBench,
   dashboard: dashboardBench,
-  rollout: rolloutBench,
+  rollout: () => runOnCluster(rolloutBench),
   releases: releasesBench,
-  failover: failoverBench,
-  webhook: webhookBench,
-  external: externalBench,
+  failover: () => runOnCluster(failoverBench),
+  webhook: () => runOnCluster(webhookBench),
+  external: () => runOnCluster(externalBench),
 };
 
 // `process.exit` runs the exit handlers, which kill the child processes.
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => process.exit(130));
 
 const requested = process.argv.slice(2);
-const unknown = requested.find((name) => !(name in BENCHES));
+const unknown = requested.find((name) => !Object.hasOwn(BENCHES, name));
 if (unknown !== undefined) {
   console.error(`there is no bench '${unknown}': ${Object.keys(BENCHES).join(' ')}`);
-  process.exitCode = 2;
-} else {
-  console.log(
-    `${cpus().length} × ${cpus()[0]?.model.trim()}, ${Math.round(totalmem() / 2 ** 30)} GiB, Linux ${release()}, Node ${process.version}`,
-  );
-  const broken: string[] = [];
-  for (const [name, bench] of Object.entries(BENCHES)) {
-    if (requested.length > 0 && !requested.includes(name)) continue;
-    const findings = await bench();
-    for (const table of findings.tables) console.log(`\n${renderTable(table)}`);
-    broken.push(...findings.broken);
+  process.exit(2);
+}
+const memoryGib = Math.round(totalmem() / 2 ** 30);
+console.log(`${cpus().length} × ${cpus()[0]?.model.trim()}, ${memoryGib} GiB, Linux ${release()}, Node ${process.version}`);
+const broken: string[] = [];
+for (const [name, bench] of Object.entries(BENCHES)) {
+  if (requested.length > 0 && !requested.includes(name)) continue;
+  const findings = await bench();
+  for (const table of findings.tables) console.log(`\n${renderTable(table)}`);
+  broken.push(...findings.broken);
+}
+for (const promise of broken) console.error(`\nbroken: ${promise}`);
+if (broken.length > 0) process.exitCode = 1;
+
+async function runOnCluster(bench: (cluster: BenchCluster) => Promise<Findings>): Promise<Findings> {
+  const cluster = await createCluster();
+  const cleanups: (() => unknown)[] = [cluster.close];
+  try {
+    return await bench({ ...cluster, after: (cleanup) => void cleanups.unshift(cleanup) });
+  } finally {
+    for (const cleanup of cleanups) await cleanup();
   }
-  for (const promise of broken) console.error(`\nbroken: ${promise}`);
-  if (broken.length > 0) process.exitCode = 1;
 }

@@ -103,20 +103,13 @@ async function isReady(port: number): Promise<boolean> {
 }
 
 /** One request of the operator, from the audit log. */
-export type ApiRequest = {
-  readonly verb: string;
-  readonly resource: string;
-  readonly namespace: string;
-  readonly name: string;
-  readonly status: number;
-};
+export type ApiRequest = { readonly verb: string; readonly resource: string; readonly namespace: string };
 
 type AuditEntry = {
   readonly stage: string;
-  readonly verb: ApiRequest['verb'];
+  readonly verb: string;
   readonly user: { readonly username: string };
-  readonly objectRef?: { readonly resource: string; readonly namespace?: string; readonly name?: string; readonly subresource?: string };
-  readonly responseStatus?: { readonly code?: number };
+  readonly objectRef?: { readonly resource: string; readonly namespace?: string };
 };
 
 const AUDIT_LOG = 'dist/bench/audit.log';
@@ -134,11 +127,5 @@ export function operatorsRequests(): readonly ApiRequest[] {
     .filter((line) => line !== '')
     .map((line) => JSON.parse(line) as AuditEntry)
     .filter(({ stage, user }) => stage === 'ResponseComplete' && user.username === OPERATOR_USER)
-    .map(({ verb, objectRef, responseStatus }) => ({
-      verb,
-      resource: objectRef?.resource ?? '',
-      namespace: objectRef?.namespace ?? '',
-      name: objectRef?.name ?? '',
-      status: responseStatus?.code ?? 0,
-    }));
+    .map(({ verb, objectRef }) => ({ verb, resource: objectRef?.resource ?? '', namespace: objectRef?.namespace ?? '' }));
 }

@@ -2,7 +2,7 @@ import { plan } from '../../operator/plan/plan.ts';
 import { sayReasons } from '../../operator/plan/reasons.ts';
 import type { TargetPod, Situation } from '../../operator/plan/situation.ts';
 import { aFleet, aPolicy, apply, askedPods, type Fleet, join, refuse } from '../../test/fleet/index.ts';
-import { type Findings, median, p99 } from './findings.ts';
+import { type Findings, median } from './findings.ts';
 
 const PODS = 10_000;
 const ROUNDS = 60;
@@ -10,18 +10,11 @@ const ROUNDS = 60;
 const TIMEOUT_MS = 6_000;
 const PROMISED_MS = 50;
 
-/** The planner's input at one point of a rollout. */
-type Moment = { readonly name: string; readonly situation: Situation };
-
 /** Measures `plan` for 10,000 pods, at each moment of a rollout. */
 export function planBench(): Findings {
-  const rows = moments().map(({ name, situation }) => {
-    const cpuMs = measurePlan(situation);
-    return [name, cpuMs.length, median(cpuMs).toFixed(1), p99(cpuMs).toFixed(1)];
-  });
+  const rows = [...moments()].map(([name, situation]) => [name, median(measurePlan(situation)).toFixed(1)]);
   const description = `\`plan()\` over ${PODS} pods in waves 1, 50%, 100%, in ms of the thread's CPU time. Promised: ${PROMISED_MS} ms.`;
-  const columns = ['moment', 'rounds', 'median CPU', 'p99 CPU'];
-  return { tables: [{ title: 'Planning', description, columns, rows }], broken: [] };
+  return { tables: [{ title: 'Planning', description, columns: ['moment', 'median CPU'], rows }], broken: [] };
 }
 
 /** Returns the CPU time of each round, in ms. Other load on the machine would distort the wall time. */
@@ -38,11 +31,11 @@ function measurePlan(situation: Situation): readonly number[] {
   return times;
 }
 
-/** Plays a rollout on simulated pods: two waves pass, the third is refused, and all pods roll back. "Asked" pods have an assignment. */
-function moments(): readonly Moment[] {
-  const found: Moment[] = [];
+/** The planner's input at each point of a rollout: two waves pass, the third is refused, all pods roll back. "Asked" pods have an assignment. */
+function moments(): ReadonlyMap<string, Situation> {
+  const found = new Map<string, Situation>();
   const fleet = createFleet('100%');
-  const recordMoment = (name: string) => void found.push({ name, situation: fleet.situation() });
+  const recordMoment = (name: string) => found.set(name, fleet.situation());
   recordMoment('at rest');
 
   fleet.source = { kind: 'present', revision: 'r2' };
@@ -78,8 +71,7 @@ function moments(): readonly Moment[] {
   answerAll(limitedFleet, apply);
   advanceToNextWave(limitedFleet);
   limitedFleet.reconcile();
-  found.push({ name: 'wave 2: 2,500 asked, at maxUnavailable', situation: limitedFleet.situation() });
-  return found;
+  return found.set('wave 2: 2,500 asked, at maxUnavailable', limitedFleet.situation());
 }
 
 /** The pods run r1, which is stable. Names and uids are as long as real ones. */

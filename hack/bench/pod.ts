@@ -42,6 +42,8 @@ async function oneRound(program: string): Promise<Round> {
   const pod = await aPod(['configmaps/web'], [...SIDECAR_FLAGS, program]);
   // Ping like the operator does. A sidecar reconnects if it gets no ping.
   const pings = setInterval(() => pod.operator.streams().forEach((stream) => stream.ping()), PING_MS);
+  const appArguments = [REPORTING_APP, join(pod.root, 'volumes/configmaps/web/files'), join(pod.root, 'app.log')];
+  let app;
   try {
     const sidecar = await pod.start(MALLOC_ENV);
     const pid = sidecar.process.pid ?? 0;
@@ -49,23 +51,22 @@ async function oneRound(program: string): Promise<Round> {
     // The app does not run yet, so the port does not matter.
     await reload(pod, 0, handleOf(1));
     await sidecar.startup();
-    const { handle, end } = await startApp(pod.root);
-    try {
-      const startMb = privateMb(pid);
-      const before = threadsCpuMs(pid);
-      for (let n = 1; n <= RELOADS; n++) await reload(pod, n, handle);
-      const reloadedMb = privateMb(pid);
-      const reloadCpuMs = (threadsCpuMs(pid) - before) / RELOADS;
-      // The sidecar frees memory after a quiet period.
-      await sleep(SETTLE_MS);
-      const idleFrom = threadsCpuMs(pid);
-      await sleep(IDLE_MS);
-      const idleCpuMs = threadsCpuMs(pid) - idleFrom;
-      return { startMb, reloadedMb, reloadCpuMs, idleCpuMs, quietMb: privateMb(pid) };
-    } finally {
-      end();
-    }
+    app = spawn(process.execPath, appArguments, { stdio: ['ignore', 'pipe', 'inherit'] });
+    const [port] = (await once(app.stdout, 'data')) as [Buffer];
+    const handle = handleOf(Number(port.toString()));
+    const startMb = privateMb(pid);
+    const before = threadsCpuMs(pid);
+    for (let n = 1; n <= RELOADS; n++) await reload(pod, n, handle);
+    const reloadedMb = privateMb(pid);
+    const reloadCpuMs = (threadsCpuMs(pid) - before) / RELOADS;
+    // The sidecar frees memory after a quiet period.
+    await sleep(SETTLE_MS);
+    const idleFrom = threadsCpuMs(pid);
+    await sleep(IDLE_MS);
+    const idleCpuMs = threadsCpuMs(pid) - idleFrom;
+    return { startMb, reloadedMb, reloadCpuMs, idleCpuMs, quietMb: privateMb(pid) };
   } finally {
+    app?.kill('SIGKILL');
     clearInterval(pings);
     await pod.close();
   }
@@ -83,11 +84,4 @@ function handleOf(port: number): Handle {
   const equals = { source: 'configmaps/web', key: 'app.conf' } as const;
   const verify = { kind: 'http', port, path: '/version', jsonPath: null, equals } as const;
   return { kind: 'http', port, path: '/-/reload', method: 'POST', headers: [], verify };
-}
-
-async function startApp(root: string): Promise<{ readonly handle: Handle; readonly end: () => void }> {
-  const args = [REPORTING_APP, join(root, 'volumes/configmaps/web/files'), join(root, 'app.log')];
-  const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] });
-  const [port] = (await once(child.stdout, 'data')) as [Buffer];
-  return { handle: handleOf(Number(port.toString())), end: () => child.kill('SIGKILL') };
 }

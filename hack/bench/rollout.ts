@@ -1,43 +1,33 @@
-import { createCluster } from '../../test/support/cluster.ts';
 import { kubectl } from '../../test/support/kubectl.ts';
 import { installOperator } from '../../test/support/operator.ts';
 import { createStartingFleet, type StartingFleet } from '../../test/support/starting-fleet.ts';
-import { type Findings, median } from './findings.ts';
+import { type BenchCluster, type Findings, median } from './findings.ts';
 import { waitUntil } from './measure.ts';
 
 const PODS = Number(process.env.PODS ?? 20);
 const ROUNDS = Number(process.env.ROUNDS ?? 3);
-const HANDLES = {
-  'hot reload': { http: { port: 8080, path: '/', method: 'GET' } },
-  restart: { restart: { timeout: '5m' } },
-};
-
-type Rollout = { readonly handle: string; readonly seconds: number };
 
 /** Compares a hot reload with a restart: the same edit, the same number of pods, one wave, on a real node. */
-export async function rolloutBench(): Promise<Findings> {
-  const cluster = await createCluster();
-  const fleets: [handle: string, fleet: StartingFleet][] = [];
-  try {
-    await installOperator(cluster);
-    for (const [name, handle] of Object.entries(HANDLES)) {
-      const policy = { handle, waves: [{ upTo: '100%', bake: '0s' }] };
-      fleets.push([
-        name,
-        await createStartingFleet(`bench-${name.replace(' ', '-')}`, { replicas: PODS, policy, filesAlone: true }, cluster),
-      ]);
-    }
-    const rollouts: Rollout[] = [];
-    for (let round = 1; round <= ROUNDS; round++)
-      for (const [handle, fleet] of fleets) {
-        rollouts.push({ handle, seconds: await rollOut(fleet, `${round + 1}`) });
-        if (handle === 'restart') rollouts.push({ handle: 'kubectl rollout restart', seconds: await restartByHand(fleet) });
-      }
-    return findings(rollouts);
-  } finally {
-    for (const [, fleet] of fleets) await fleet.close();
-    await cluster.close();
+export async function rolloutBench(cluster: BenchCluster): Promise<Findings> {
+  await installOperator(cluster);
+  const createFleet = async (namespace: string, handle: object) => {
+    const policy = { handle, waves: [{ upTo: '100%', bake: '0s' }] };
+    const fleet = await createStartingFleet(namespace, { replicas: PODS, policy, filesAlone: true }, cluster);
+    cluster.after(fleet.close);
+    return fleet;
+  };
+  const reloading = await createFleet('bench-hot-reload', { http: { port: 8080, path: '/', method: 'GET' } });
+  const restarting = await createFleet('bench-restart', { restart: { timeout: '5m' } });
+  const seconds = { 'hot reload': [] as number[], restart: [] as number[], 'kubectl rollout restart': [] as number[] };
+  for (let round = 1; round <= ROUNDS; round++) {
+    seconds['hot reload'].push(await rollOut(reloading, `${round + 1}`));
+    seconds.restart.push(await rollOut(restarting, `${round + 1}`));
+    seconds['kubectl rollout restart'].push(await restartByHand(restarting));
   }
+  const rows = Object.entries(seconds).map(([handle, each]) => [handle, median(each).toFixed(1), Math.max(...each).toFixed(1)]);
+  const description = `On one node, ${ROUNDS} rounds, the two in turn. Seconds from kubectl apply until the rollout has succeeded.`;
+  const columns = ['handle', 'median s', 'longest s'];
+  return { tables: [{ title: `A rollout to ${PODS} pods in one wave`, description, columns, rows }], broken: [] };
 }
 
 /** Returns seconds. */
@@ -60,22 +50,4 @@ async function restartByHand({ namespace, whole }: StartingFleet): Promise<numbe
   const seconds = (performance.now() - start) / 1000;
   await whole(PODS);
   return seconds;
-}
-
-function findings(rollouts: readonly Rollout[]): Findings {
-  const rows = [...Map.groupBy(rollouts, ({ handle }) => handle)].map(([handle, rounds]) => {
-    const seconds = rounds.map((round) => round.seconds);
-    return [handle, median(seconds).toFixed(1), Math.max(...seconds).toFixed(1)];
-  });
-  return {
-    tables: [
-      {
-        title: `A rollout to ${PODS} pods in one wave`,
-        description: `On one node, ${ROUNDS} rounds, the two in turn. Seconds from kubectl apply until the rollout has succeeded.`,
-        columns: ['handle', 'median s', 'longest s'],
-        rows,
-      },
-    ],
-    broken: [],
-  };
 }

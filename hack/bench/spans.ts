@@ -5,6 +5,7 @@ import { createServer } from 'node:http2';
 import { buffer } from 'node:stream/consumers';
 import { connectAs, type Kube } from '../../lib/kube/client.ts';
 import { findCredentials } from '../../lib/kube/transport.ts';
+import type { BenchCluster } from './findings.ts';
 
 /** A W3C `traceparent` header with the sampled flag. All requests share one trace, so spans are matched by their times. */
 const TRACEPARENT = `00-${'1'.repeat(32)}-${'1'.repeat(16)}-01`;
@@ -19,16 +20,11 @@ export async function connectTraced(): Promise<Kube> {
   return connectAs({ ...credentials, read }, { version: 'bench' });
 }
 
-export type Collector = {
-  readonly spans: readonly Span[];
-  readonly close: () => void;
-};
-
 /** The bytes before each gRPC message: a compression flag and the length. */
 const GRPC_PREFIX_BYTES = 5;
 
-/** Receives OTLP over gRPC at `unix://SOCKET`, and keeps the spans that `isWanted` accepts. */
-export async function collectSpans(socket: string, isWanted: (span: Span) => boolean): Promise<Collector> {
+/** Receives OTLP over gRPC at `unix://SOCKET`, until the benchmark ends. The returned list grows by the spans that `isWanted` accepts. */
+export async function collectSpans(socket: string, isWanted: (span: Span) => boolean, { after }: BenchCluster): Promise<readonly Span[]> {
   const spans: Span[] = [];
   const server = createServer();
   server.on('stream', (stream) => {
@@ -41,7 +37,8 @@ export async function collectSpans(socket: string, isWanted: (span: Span) => boo
   });
   rmSync(socket, { force: true }); // A killed run leaves its socket behind.
   await new Promise<void>((resolve, reject) => server.once('error', reject).listen(socket, resolve));
-  return { spans, close: () => void server.close() };
+  after(() => server.close());
+  return spans;
 }
 
 /** An OpenTelemetry span. Times are in ms since 1970, with a precision of 0.25 µs. */

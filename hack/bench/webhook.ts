@@ -1,11 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { PodManifest } from '../../lib/kube/pod-spec.ts';
-import type { Kube } from '../../lib/kube/client.ts';
+import { type Kube, pathIn, POLICIES } from '../../lib/kube/client.ts';
 import { SIDECAR_CONTAINER } from '../../lib/kube/pod-marks.ts';
-import { type Cluster, createCluster } from '../../test/support/cluster.ts';
 import { kubectl } from '../../test/support/kubectl.ts';
 import { installOperator } from '../../test/support/operator.ts';
-import { type Findings, median, p99 } from './findings.ts';
+import { sidecarPolicy } from './fake-pods.ts';
+import { type BenchCluster, type Findings, median, p99 } from './findings.ts';
 import { collectSpans, connectTraced, type Span } from './spans.ts';
 import { waitUntil } from './measure.ts';
 
@@ -35,32 +35,24 @@ const SMALL: PodCase = {
   },
 };
 /** The pod has about 330 kB, so the API server itself is slow with it. */
-const LARGE: PodCase = { name: 'large', creates: Math.ceil(CREATES / 10), pod: largePod('large') };
+const LARGE: PodCase = { name: 'large', creates: Math.ceil(CREATES / 10), pod: largePod() };
 
 /** Measures how long the API server waits for the webhook when it creates a pod. */
-export async function webhookBench(): Promise<Findings> {
-  const cluster = await createCluster();
+export async function webhookBench(cluster: BenchCluster): Promise<Findings> {
   const traced = await connectTraced();
-  const collector = await collectSpans(SPANS_SOCKET, isWebhookCall);
-  try {
-    await installOperator(cluster);
-    await makePolicies(cluster);
-    const rounds: Round[] = [];
-    for (const podCase of [SMALL, LARGE]) {
-      await waitUntil(`a ${podCase.name} pod is injected, and the API server sends its spans`, async () => {
-        return (await isInjected(traced, podCase.pod)) && collector.spans.length > 0;
-      });
-      await runRound(traced, { ...podCase, creates: Math.min(WARM_UP, podCase.creates) });
-      for (let round = 1; round <= ROUNDS; round++) rounds.push(await runRound(traced, podCase));
-    }
-    await sleep(SPAN_FLUSH_MS);
-    return findings(rounds, collector.spans);
-  } finally {
-    collector.close();
-    await traced.close();
-    await cluster.kube.remove(`/api/v1/namespaces/${NAMESPACE}`);
-    await cluster.close();
+  cluster.after(traced.close);
+  const spans = await collectSpans(SPANS_SOCKET, isWebhookCall, cluster);
+  await installOperator(cluster);
+  await makePolicies(cluster);
+  const rounds: Round[] = [];
+  for (const podCase of [SMALL, LARGE]) {
+    const isReady = async () => (await isInjected(traced, podCase.pod)) && spans.length > 0;
+    await waitUntil(`a ${podCase.name} pod is injected, and the API server sends its spans`, isReady);
+    await runRound(traced, { ...podCase, creates: Math.min(WARM_UP, podCase.creates) });
+    for (let round = 1; round <= ROUNDS; round++) rounds.push(await runRound(traced, podCase));
   }
+  await sleep(SPAN_FLUSH_MS);
+  return findings(rounds, spans);
 }
 
 /** `injected` counts the pods that got the sidecar. Times are in ms since 1970. */
@@ -109,27 +101,21 @@ function callsOf(round: Round, spans: readonly Span[]): readonly Span[] {
   return spans.filter(({ startMs }) => startMs >= round.startMs && startMs < round.endMs);
 }
 
-async function makePolicies({ kube }: Cluster): Promise<void> {
+async function makePolicies({ kube, after }: BenchCluster): Promise<void> {
   await kubectl(['delete', 'namespace', NAMESPACE, '--ignore-not-found', '--timeout=120s']);
   await kube.create('/api/v1/namespaces', { apiVersion: 'v1', kind: 'Namespace', metadata: { name: NAMESPACE } });
-  for (const app of ['small', 'large'])
-    await kube.create(`/apis/fleetreload.dev/v1alpha1/namespaces/${NAMESPACE}/reloadpolicies`, {
-      apiVersion: 'fleetreload.dev/v1alpha1',
-      kind: 'ReloadPolicy',
-      metadata: { name: app },
-      spec: {
-        sources: Array.from({ length: 16 }, (_, i) => ({ configMap: { name: `config-${i}` } })),
-        targets: { selector: { matchLabels: { app } } },
-        handle: { signal: { container: 'app-0', process: 'nginx' } },
-      },
-    });
+  after(() => kube.remove(`/api/v1/namespaces/${NAMESPACE}`));
+  const sources = Array.from({ length: 16 }, (_, i) => ({ configMap: { name: `config-${i}` } }));
+  const spec = { sources, handle: { signal: { container: 'app-0', process: 'nginx' } } };
+  for (const { name } of [SMALL, LARGE]) await kube.create(pathIn(POLICIES, NAMESPACE), sidecarPolicy(name, spec));
 }
 
 /** Returns a pod with 30 containers and 40 volumes. Half of the volumes use the sources `config-0` to `config-15`. */
-function largePod(app: string): PodManifest {
+function largePod(): PodManifest {
+  const items = Array.from({ length: 20 }, (_, i) => ({ key: `key-${i}.conf`, path: `sites/${i}/key-${i}.conf` }));
   const volumes = Array.from({ length: 40 }, (_, i) => ({
     name: `volume-${i}`,
-    configMap: { name: i % 2 === 0 ? `config-${(i / 2) % 16}` : `other-${i}`, items: items(20), defaultMode: 0o644 },
+    configMap: { name: i % 2 === 0 ? `config-${(i / 2) % 16}` : `other-${i}`, items, defaultMode: 0o644 },
   }));
   const containers = Array.from({ length: 30 }, (_, i) => ({
     name: `app-${i}`,
@@ -140,9 +126,6 @@ function largePod(app: string): PodManifest {
     })),
     volumeMounts: Array.from({ length: 10 }, (_, m) => ({ name: `volume-${(i + m) % 40}`, mountPath: `/etc/app/${m}` })),
   }));
-  return { metadata: { labels: { app, tier: 'front' } }, spec: { securityContext: { runAsUser: 101, fsGroup: 101 }, containers, volumes } };
-}
-
-function items(count: number) {
-  return Array.from({ length: count }, (_, i) => ({ key: `key-${i}.conf`, path: `sites/${i}/key-${i}.conf` }));
+  const spec = { securityContext: { runAsUser: 101, fsGroup: 101 }, containers, volumes };
+  return { metadata: { labels: { app: 'large', tier: 'front' } }, spec };
 }
