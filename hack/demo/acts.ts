@@ -5,9 +5,10 @@
 
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import type { Reload } from '../../crds/reload.ts';
-import { type LoggedAck, type Observer, installCheckout, podUrls } from './cluster.ts';
+import { type LoggedAck, type Observer, countServing, installCheckout, podUrls, readReload } from './cluster.ts';
 import { type Applied, apply, until, follow, readPolicyStatus, patchPolicy } from './kubectl.ts';
 import { type Load, fetchOnce } from './load.ts';
+import { live } from './screen.ts';
 
 export type Act = {
   readonly title: string;
@@ -16,11 +17,11 @@ export type Act = {
   readonly version: string;
   /** A command that the policy's preflight runs, from this act on. */
   readonly checker?: readonly string[];
-  readonly promises: (facts: Facts) => readonly Promised[];
+  readonly promises: (facts: Facts) => Promises;
 };
 
-/** One promise of the demo, and whether it was kept. */
-export type Promised = { readonly says: string; readonly kept: boolean };
+/** Whether each promise was kept, by its text. */
+export type Promises = Readonly<Record<string, boolean>>;
 
 type Quarantined = NonNullable<ReloadPolicyStatus['quarantined']>[number];
 
@@ -47,7 +48,7 @@ export type Facts = {
 
 const ACT_TIMEOUT_S = 90;
 
-export async function perform(act: Act, observer: Observer, load: Load, showProgress: (text: string) => void): Promise<Facts> {
+export async function perform(act: Act, observer: Observer, load: Load): Promise<Facts> {
   const before = { rollout: observer.status().rollout ?? 0, requests: load.requests(), failed: load.failed() };
   if (act.checker) await patchPolicy('web', 'shop', { preflight: { command: { command: act.checker } } });
   const applied = await apply(act.edit);
@@ -56,12 +57,12 @@ export async function perform(act: Act, observer: Observer, load: Load, showProg
   await until(() => {
     const { rollout = 0, outcome, phase, message = '', reasons = [] } = observer.status();
     const isPreflightOver = reasons.every(({ reason }) => reason !== 'PreflightRunning');
-    showProgress(rollout > before.rollout ? message : 'the edit is in the cluster');
+    live(rollout > before.rollout ? message : 'the edit is in the cluster');
     // The act is over when its rollout has ended, or when the operator has seen the edit and started no rollout.
     return (rollout > before.rollout ? outcome !== undefined : hasSeen() && isPreflightOver && phase !== 'Progressing') || null;
   }, ACT_TIMEOUT_S);
   const rollout = observer.status().rollout ?? 0;
-  const reload = rollout > before.rollout ? await waitForFinishedReload(rollout, observer) : null;
+  const reload = rollout > before.rollout ? await waitForFinishedReload(rollout) : null;
   const answers = reload ? acksFor(reload.spec.revision, observer) : [];
   const servedBy = load.servedBy(act.version).size;
   return {
@@ -74,19 +75,19 @@ export async function perform(act: Act, observer: Observer, load: Load, showProg
     fired: observer.answers().filter(({ firedAt }) => firedAt !== null && firedAt >= applied.answeredAt).length,
     reached: Math.max(servedBy, reload?.status?.podCounts?.asked ?? 0, new Set(answers.map(({ pod }) => pod)).size),
     servedBy,
-    serving: await observer.serving(),
+    serving: await countServing(),
     requests: load.requests() - before.requests,
     failed: load.failed() - before.failed,
   };
 }
 
 /** Waits for the Reload to finish. The operator writes it after the policy's status. */
-async function waitForFinishedReload(rollout: number, observer: Observer): Promise<Reload> {
+async function waitForFinishedReload(rollout: number): Promise<Reload> {
   const done = await until(async () => {
-    const reload = await observer.reload(rollout);
+    const reload = await readReload(rollout);
     return reload.status?.finishedAt ? reload : null;
   }, 10);
-  return done ?? (await observer.reload(rollout));
+  return done ?? (await readReload(rollout));
 }
 
 function acksFor(revision: string, observer: Observer): readonly LoggedAck[] {
@@ -106,14 +107,14 @@ export const ACTS: readonly Act[] = [
     title: 'A bad edit, which nginx refuses',
     edit: 'hack/demo/edits/2-bad.yaml',
     version: 'v3',
-    promises: (facts) => [...promisesOfRollback(facts, 'v2'), promise('no pod ever served it', facts.servedBy === 0)],
+    promises: (facts) => ({ ...promisesOfRollback(facts, 'v2'), 'no pod ever served it': facts.servedBy === 0 }),
   },
   { title: 'Git applies the bad edit again', edit: 'hack/demo/edits/3-bad-again.yaml', version: 'v3', promises: promisesOfQuarantine },
   {
     title: 'A slow poison, which nginx takes',
     edit: 'hack/demo/edits/4-poison.yaml',
     version: 'v4',
-    promises: (facts) => [...promisesOfRollback(facts, 'v2'), promise('the canary alone served it', facts.servedBy === 1)],
+    promises: (facts) => ({ ...promisesOfRollback(facts, 'v2'), 'the canary alone served it': facts.servedBy === 1 }),
   },
   { title: 'The fix', edit: 'hack/demo/edits/5-fix.yaml', version: 'v5', promises: (facts) => promisesOfSuccess(facts, 'v5') },
   {
@@ -125,61 +126,57 @@ export const ACTS: readonly Act[] = [
   },
 ];
 
-function promisesOfSuccess(facts: Facts, version: string): readonly Promised[] {
+function promisesOfSuccess(facts: Facts, version: string): Promises {
   const podsPerWave = facts.reload?.status?.waves?.map(({ pods }) => pods).join(', ');
   const [first, second] = facts.answers.map(({ firedAt }) => firedAt);
-  return [
-    promise('it succeeded', facts.reload?.status?.outcome === 'Succeeded'),
-    promise('in waves of 1, 3, 10', podsPerWave === '1, 3, 10'),
-    promise('the canary ran it alone through its bake', Boolean(first && second && second - first >= FIRST_BAKE_MS)),
+  return {
+    'it succeeded': facts.reload?.status?.outcome === 'Succeeded',
+    'in waves of 1, 3, 10': podsPerWave === '1, 3, 10',
+    'the canary ran it alone through its bake': Boolean(first && second && second - first >= FIRST_BAKE_MS),
     ...commonPromises(facts, version),
-  ];
+  };
 }
 
-function promisesOfRollback(facts: Facts, stable: string): readonly Promised[] {
+function promisesOfRollback(facts: Facts, stable: string): Promises {
   const isQuarantined = facts.quarantined.some(({ revision }) => revision === facts.reload?.spec.revision);
-  return [
-    promise('it was rolled back', facts.reload?.status?.outcome === 'RolledBack'),
-    promise('one pod was asked', facts.reached === 1),
-    promise('it is in quarantine', isQuarantined),
+  return {
+    'it was rolled back': facts.reload?.status?.outcome === 'RolledBack',
+    'one pod was asked': facts.reached === 1,
+    'it is in quarantine': isQuarantined,
     ...commonPromises(facts, stable),
-  ];
+  };
 }
 
-function promisesOfQuarantine(facts: Facts): readonly Promised[] {
+function promisesOfQuarantine(facts: Facts): Promises {
   // The quarantine keeps only the beginning of a long message.
   const hasQuarantineMessage = facts.quarantined.some(({ message }) => facts.message.includes(message.replace(/…$/, '')));
-  return [
-    promise('the operator saw it', facts.seen),
-    promise('no rollout began', facts.reload === null),
-    promise('no pod was asked', facts.fired === 0 && facts.servedBy === 0),
-    promise('the status says why', hasQuarantineMessage),
+  return {
+    'the operator saw it': facts.seen,
+    'no rollout began': facts.reload === null,
+    'no pod was asked': facts.fired === 0 && facts.servedBy === 0,
+    'the status says why': hasQuarantineMessage,
     ...commonPromises(facts, 'v2'),
-  ];
+  };
 }
 
-function promisesOfPreflight(facts: Facts): readonly Promised[] {
-  return [
-    promise('no rollout began', facts.reload === null),
-    promise('no pod was asked', facts.fired === 0 && facts.servedBy === 0),
-    promise("the status has nginx's own words", facts.message.includes('unknown directive')),
+function promisesOfPreflight(facts: Facts): Promises {
+  return {
+    'no rollout began': facts.reload === null,
+    'no pod was asked': facts.fired === 0 && facts.servedBy === 0,
+    "the status has nginx's own words": facts.message.includes('unknown directive'),
     ...commonPromises(facts, 'v5'),
-  ];
+  };
 }
 
-function commonPromises(facts: Facts, version: string): readonly Promised[] {
-  return [promise(`all ten serve ${version}`, facts.serving.get(version) === PODS), promise('no request failed', facts.failed === 0)];
-}
-
-function promise(says: string, kept: boolean): Promised {
-  return { says, kept };
+function commonPromises(facts: Facts, version: string): Promises {
+  return { [`all ten serve ${version}`]: facts.serving.get(version) === PODS, 'no request failed': facts.failed === 0 };
 }
 
 /**
  * The demo's last act, which runs beside the others: a `helm upgrade` with a mistake, of a chart with the usual checksum annotation.
  * Returns the policy's message and the promises when the upgrade has been rolled back.
  */
-export async function releaseBadly(signal: AbortSignal): Promise<{ readonly message: string; readonly promises: readonly Promised[] }> {
+export async function releaseBadly(signal: AbortSignal): Promise<{ readonly message: string; readonly promises: Promises }> {
   const seenPods = new Set<string>();
   const watch = ['--watch', '-o', 'jsonpath={.metadata.name} {.metadata.annotations.fleetreload\\.dev/revision}{"\\n"}'];
   follow(['get', 'pods', '-n', 'shop', '-l', 'app=checkout', ...watch], (line) => seenPods.add(line), signal);
@@ -187,15 +184,15 @@ export async function releaseBadly(signal: AbortSignal): Promise<{ readonly mess
     () => false,
     () => true,
   );
-  await until(async () => (await readPolicyStatus('checkout')).outcome ?? null, 90);
-  const { outcome, message = '', quarantined = [] } = await readPolicyStatus('checkout');
+  await until(async () => (await readPolicyStatus('checkout', 'shop')).outcome ?? null, 90);
+  const { outcome, message = '', quarantined = [] } = await readPolicyStatus('checkout', 'shop');
   const reached = [...seenPods].filter((line) => line.endsWith(` ${quarantined[0]?.revision}`));
   const answers = await Promise.all((await podUrls('checkout')).map((url) => fetchOnce(url).catch(() => '')));
-  const promises = [
-    { says: 'one pod got it', kept: reached.length === 1 },
-    { says: 'it was rolled back', kept: outcome === 'RolledBack' },
-    { says: 'helm failed', kept: hasHelmFailed },
-    { says: 'all four serve v1', kept: answers.filter((it) => it === 'v1').length === 4 },
-  ];
+  const promises = {
+    'one pod got it': reached.length === 1,
+    'it was rolled back': outcome === 'RolledBack',
+    'helm failed': hasHelmFailed,
+    'all four serve v1': answers.filter((it) => it === 'v1').length === 4,
+  };
   return { message, promises };
 }

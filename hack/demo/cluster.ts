@@ -6,11 +6,13 @@
 
 import { readFileSync } from 'node:fs';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
-import { helm, kubectl, until, applyText, installOperator, readPolicyStatus, follow } from './kubectl.ts';
+import { helm, kubectl, applyText, installOperator, follow, waitUntilAdopted } from './kubectl.ts';
 import type { Reload } from '../../crds/reload.ts';
 import { fetchOnce } from './load.ts';
+import { live } from './screen.ts';
 
 const { DEMO_REGISTRY: registry = 'localhost', DEMO_PROXY: proxy } = process.env;
+const EXAMPLE = 'examples/nginx';
 const PROXIED_NAMESPACE_URL = `${proxy}/api/v1/namespaces/shop`;
 
 /** With a proxy, each request goes through the user's API server, so the rate is lower. */
@@ -41,21 +43,19 @@ export async function podUrls(app: string): Promise<readonly string[]> {
 }
 
 /** Installs the operator, the nginx pods and the plain pods. Throws if they do not become ready. */
-export async function install(showProgress: (text: string) => void): Promise<void> {
-  const rolledOut = (namespace: string, name: string) =>
-    kubectl('rollout', 'status', `deployment/${name}`, '-n', namespace, '--timeout=120s');
-  showProgress('the operator');
+export async function install(): Promise<void> {
+  const rolledOut = (name: string) => kubectl('rollout', 'status', `deployment/${name}`, '-n', 'shop', '--timeout=120s');
+  live('the operator');
   // `nginx -t` runs in a Job.
   await installOperator('--set', 'jobGate=true', '--set', 'crds.keep=false', '--set', IMAGE_VALUES);
-  await applyFiles(...manifests('1-namespace', '2-config', '3-policy'), 'hack/demo/checkout-policy.yaml');
+  await applyFiles(`${EXAMPLE}/1-namespace.yaml`, `${EXAMPLE}/2-config.yaml`, `${EXAMPLE}/3-policy.yaml`, 'hack/demo/checkout-policy.yaml');
   // Wait for the CA first. If an optional ConfigMap is missing when a pod starts, the kubelet retries only after a minute or more.
   await kubectl('wait', '--for=create', 'configmap/fleetreload-ca', '-n', 'shop', '--timeout=60s');
-  showProgress('ten nginx pods with the sidecar, five plain pods, and a chart of four pods');
-  await applyFiles(...manifests('4-web'), 'hack/demo/plain.yaml');
-  await Promise.all([rolledOut('shop', 'web'), rolledOut('shop', 'plain'), installCheckout('version=v1', '2m')]);
-  showProgress('the operator adopts the pods');
-  if (!(await until(isAdopted, 60)))
-    throw new Error(`the policy is not Healthy:\n${await kubectl('get', 'reloadpolicy', 'web', '-n', 'shop', '-o', 'yaml')}`);
+  live('ten nginx pods with the sidecar, five plain pods, and a chart of four pods');
+  await applyFiles(`${EXAMPLE}/4-web.yaml`, 'hack/demo/plain.yaml');
+  await Promise.all([rolledOut('web'), rolledOut('plain'), installCheckout('version=v1', '2m')]);
+  live('the operator adopts the pods');
+  await waitUntilAdopted('web', 'shop', 60);
 }
 
 /** Installs or upgrades hack/demo/chart, and waits for its pods. Throws if Helm fails. */
@@ -64,22 +64,10 @@ export async function installCheckout(values: string, timeout: string): Promise<
   await helm('upgrade', '--install', 'checkout', 'hack/demo/chart', ...options);
 }
 
-function manifests(...names: readonly string[]): readonly string[] {
-  return names.map((name) => `examples/nginx/${name}.yaml`);
-}
-
-async function isAdopted(): Promise<true | null> {
-  const status = await readPolicyStatus('web');
-  return status.phase === 'Healthy' && status.stableRevision !== undefined ? true : null;
-}
-
 export type Observer = {
   readonly status: () => ReloadPolicyStatus;
   /** The acks of the pods in the operator's log, oldest first. */
   readonly answers: () => readonly LoggedAck[];
-  readonly reload: (rollout: number) => Promise<Reload>;
-  /** Asks each pod, and returns the number of pods for each version, such as `v2 → 10`. */
-  readonly serving: () => Promise<ReadonlyMap<string, number>>;
 };
 
 /** A line in the operator's log with the answer of a pod to an edit. */
@@ -105,14 +93,15 @@ export function createObserver(signal: AbortSignal): Observer {
   const operatorPods = ['-n', 'fleet-reload-system', '-l', 'app.kubernetes.io/name=fleet-reload'];
   follow(['get', 'reloadpolicy', 'web', '-n', 'shop', '--watch', '-o', 'jsonpath={.status}{"\\n"}'], onStatus, signal);
   follow(['logs', ...operatorPods, '--tail=-1', '--follow', '--max-log-requests=10'], onLogLine, signal);
-  return { status: () => status, answers: () => [...answers.values()], reload, serving };
+  return { status: () => status, answers: () => [...answers.values()] };
 }
 
-async function reload(rollout: number): Promise<Reload> {
+export async function readReload(rollout: number): Promise<Reload> {
   return JSON.parse(await kubectl('get', 'reload', `web-${rollout}`, '-n', 'shop', '-o', 'json')) as Reload;
 }
 
-async function serving(): Promise<ReadonlyMap<string, number>> {
+/** Asks each pod, and returns the number of pods for each version, such as `v2 → 10`. */
+export async function countServing(): Promise<ReadonlyMap<string, number>> {
   const versionAt = async (url: string) => (await fetchOnce(url)).split(' ')[0] ?? '';
   const versions = await Promise.all((await podUrls('web')).map((url) => versionAt(url).catch(() => 'no answer')));
   return new Map([...new Set(versions)].toSorted().map((version) => [version, versions.filter((other) => other === version).length]));

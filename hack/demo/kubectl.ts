@@ -21,10 +21,16 @@ export async function helm(...args: readonly string[]): Promise<void> {
 }
 
 /** The status is empty until the operator has seen the policy. */
-export async function readPolicyStatus(name: string, namespace = 'shop'): Promise<ReloadPolicyStatus> {
-  return JSON.parse(
-    (await kubectl('get', 'reloadpolicy', name, '-n', namespace, '-o', 'jsonpath={.status}')) || '{}',
-  ) as ReloadPolicyStatus;
+export async function readPolicyStatus(name: string, namespace: string): Promise<ReloadPolicyStatus> {
+  const json = await kubectl('get', 'reloadpolicy', name, '-n', namespace, '-o', 'jsonpath={.status}');
+  return JSON.parse(json || '{}') as ReloadPolicyStatus;
+}
+
+/** Throws, with the policy's status, if the policy is not Healthy on a stable revision in time. */
+export async function waitUntilAdopted(name: string, namespace: string, seconds: number): Promise<void> {
+  const isAdopted = ({ phase, stableRevision }: ReloadPolicyStatus) => phase === 'Healthy' && stableRevision !== undefined;
+  if (await until(async () => isAdopted(await readPolicyStatus(name, namespace)) || null, seconds)) return;
+  throw new Error(`the policy is not Healthy: ${JSON.stringify(await readPolicyStatus(name, namespace))}`);
 }
 
 export async function patchPolicy(name: string, namespace: string, spec: object): Promise<void> {

@@ -4,50 +4,45 @@
  */
 
 import { median } from '../bench/findings.ts';
-import { ACTS, perform, type Promised, releaseBadly, type Act, type Facts } from './acts.ts';
+import { ACTS, perform, type Promises, releaseBadly, type Act, type Facts } from './acts.ts';
 import { createObserver, install, REQUESTS_A_SECOND, serviceUrl, podUrls } from './cluster.ts';
 import { startLoad, fetchOnce } from './load.ts';
-import { seconds, createScreen, type Screen, runAsMain } from './screen.ts';
+import { line, live, runAsMain, say, seconds, title } from './screen.ts';
 import { until, apply } from './kubectl.ts';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { styleText } from 'node:util';
 
-const view = createScreen(process.stdout);
-await runAsMain(view, runDemo);
+await runAsMain(runDemo);
 
 /** Returns true if every promise was kept. */
 async function runDemo(signal: AbortSignal): Promise<boolean> {
-  const { say, line, live, paint } = view;
   const startedAt = Date.now();
-  await install(live);
+  await install();
   const requests = startLoad(await serviceUrl(), REQUESTS_A_SECOND, signal);
   const observer = createObserver(signal);
   if (!(await until(() => observer.status().phase, 20))) throw new Error("the policy's status cannot be watched");
-  say(paint('bold', 'Fleet Reload: ten nginx pods, six edits of the ConfigMap that they read'));
+  say(styleText('bold', 'Fleet Reload: ten nginx pods, six edits of the ConfigMap that they read'));
   say(`   Ready after ${seconds(Date.now() - startedAt)}. ${REQUESTS_A_SECOND} requests a second; +t counts from the PATCH's answer.`);
   const reportPlainPods = await editPlainPods(signal);
 
   const badRelease = releaseBadly(signal);
   // An error is reported where the result is awaited.
   badRelease.catch(() => {});
-  const broken: Promised[] = [];
+  const broken: string[] = [];
   const firstPodTimesMs: number[] = [];
   for (const [index, act] of ACTS.entries()) {
-    say();
-    say(paint('bold', `${index + 1}  ${act.title}`) + paint('grey', `   kubectl apply -f ${act.edit}`));
-    const facts = await perform(act, observer, requests, live);
-    const promises = act.promises(facts);
-    reportAct(act, facts, promises, view);
-    broken.push(...promises.filter(({ kept }) => !kept));
+    title(index + 1, act.title, `kubectl apply -f ${act.edit}`);
+    const facts = await perform(act, observer, requests);
+    reportAct(act, facts);
+    broken.push(...reportPromises(act.promises(facts)));
     const first = msUntilFirstReload(facts);
     if (facts.reload?.status?.outcome === 'Succeeded' && first !== null) firstPodTimesMs.push(first);
   }
 
-  say();
-  say(paint('bold', `${ACTS.length + 1}  Meanwhile, a bad release of another app`) + paint('grey', '   helm upgrade --wait'));
+  title(ACTS.length + 1, 'Meanwhile, a bad release of another app', 'helm upgrade --wait');
   const { message, promises } = await badRelease;
   line('message', message);
-  line('kept', listPromises(promises.filter(({ kept }) => kept)));
-  broken.push(...promises.filter(({ kept }) => !kept));
+  broken.push(...reportPromises(promises));
 
   say();
   await reportPlainPods();
@@ -55,11 +50,11 @@ async function runDemo(signal: AbortSignal): Promise<boolean> {
   line('in all', `${requests.requests()} requests, ${requests.failed()} failed; ${firstPod}`);
   if (requests.failed() > 0) line('', `the last failure: ${requests.lastFailure()}`);
   const allKept = broken.length === 0 && requests.failed() === 0;
-  say(allKept ? paint('green', 'Every promise was kept.') : paint('red', `Broken: ${listPromises(broken) || 'no request fails'}.`));
+  say(allKept ? styleText('green', 'Every promise was kept.') : styleText('red', `Broken: ${broken.join('; ') || 'no request fails'}.`));
   return allKept;
 }
 
-function reportAct(act: Act, facts: Facts, promises: readonly Promised[], { line, paint }: Screen): void {
+function reportAct(act: Act, facts: Facts): void {
   const { reload } = facts;
   const succeeded = reload?.status?.outcome === 'Succeeded';
   const runs = [...facts.serving].map(([version, pods]) => `${version} on ${pods}`).join(', ');
@@ -70,12 +65,14 @@ function reportAct(act: Act, facts: Facts, promises: readonly Promised[], { line
   const reach = `${facts.reached} of 10 got ${act.version}, ${facts.servedBy} served it`;
   if (succeeded) line('times', `first pod +${first} ms, all ${allConfirmed(facts)}; ${requests}`);
   else line('blast', `${reach}${first === null ? '' : `; first +${first} ms`}; ${requests}`);
-  line('kept', listPromises(promises.filter(({ kept }) => kept)));
-  for (const { says } of promises.filter(({ kept }) => !kept)) line(paint('red', 'BROKEN'), says);
 }
 
-function listPromises(promises: readonly Promised[]): string {
-  return promises.map(({ says }) => says).join('; ');
+/** Prints the promises, and returns the broken ones. */
+function reportPromises(promises: Promises): readonly string[] {
+  const { kept = [], broken = [] } = Object.groupBy(Object.keys(promises), (says) => (promises[says] ? 'kept' : 'broken'));
+  line('kept', kept.join('; '));
+  for (const says of broken) line(styleText('red', 'BROKEN'), says);
+  return broken;
 }
 
 /** Returns the time from the response to the PATCH until the first reload, or null if no pod reloaded. */
@@ -113,11 +110,11 @@ async function editPlainPods(signal: AbortSignal): Promise<() => Promise<void>> 
   for (const url of urls) void waitFor(url);
   return async () => {
     const isComplete = await until(() => {
-      view.live(`waiting for the kubelet: ${delaysSeconds.length} of ${urls.length} plainly mounted ConfigMaps are rewritten`);
+      live(`waiting for the kubelet: ${delaysSeconds.length} of ${urls.length} plainly mounted ConfigMaps are rewritten`);
       return delaysSeconds.length === urls.length || null;
     }, 150);
     const range = `${Math.min(...delaysSeconds).toFixed(0)} to ${Math.max(...delaysSeconds).toFixed(0)} s`;
-    if (isComplete) view.line('contrast', `a plain mount: all ${urls.length} pods got its edit unchecked, after ${range}`);
-    else view.line('contrast', `a plain mount: ${delaysSeconds.length} of ${urls.length} pods were rewritten within the time`);
+    if (isComplete) line('contrast', `a plain mount: all ${urls.length} pods got its edit unchecked, after ${range}`);
+    else line('contrast', `a plain mount: ${delaysSeconds.length} of ${urls.length} pods were rewritten within the time`);
   };
 }

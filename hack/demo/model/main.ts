@@ -3,9 +3,11 @@
  * It needs KUBECONFIG, KUBECTL, HELM, a cluster with our images, and Triton's folder. `make demo-model` provides them.
  */
 
+import { styleText } from 'node:util';
 import type { ReloadPolicyStatus } from '../../../crds/reload-policy-status.ts';
-import { kubectl, until, applyText, installOperator, patchPolicy, readPolicyStatus } from '../kubectl.ts';
-import { seconds, createScreen, runAsMain } from '../screen.ts';
+import { machine } from '../../../test/support/machine.ts';
+import { kubectl, until, applyText, installOperator, patchPolicy, readPolicyStatus, waitUntilAdopted } from '../kubectl.ts';
+import { line, live, runAsMain, say, seconds, title } from '../screen.ts';
 import { type Host, startHost, NAMESPACE, PORT, pointerTo, policyFor, servers, SAMPLE } from './setup.ts';
 import { sendOnce } from '../load.ts';
 
@@ -14,22 +16,18 @@ const CLIENTS = 2;
 /** The timeout is long, because five servers may start at once on a busy machine. */
 const TIMEOUT_MS = 30_000;
 
-const view = createScreen(process.stdout);
-const { say, line, live, paint } = view;
 let isBroken = false;
-await runAsMain(view, (signal) => runDemo(process.argv[2] ?? '', signal));
+await runAsMain((signal) => runDemo(process.argv[2] ?? '', signal));
 
 /** Returns true if every promise was kept. */
 async function runDemo(tritonFolder: string, signal: AbortSignal): Promise<boolean> {
   const startedAt = Date.now();
-  // Pods reach this machine at the first address of the API server's subnet.
-  const api = new URL(await kubectl('config', 'view', '--minify', '-o', 'jsonpath={.clusters[0].cluster.server}'));
-  const address = api.hostname.replace(/\d+$/, '1');
+  const address = machine();
   const host = await startHost(address, signal);
   await install(tritonFolder, address, host);
   const ip = await kubectl('get', 'service', 'fraud', '-n', NAMESPACE, '-o', 'jsonpath={.spec.clusterIP}');
   const modelClients = startClients(`http://${ip}:${PORT}`, signal);
-  say(paint('bold', `Fleet Reload: a model on ${PODS} Triton servers, and clients that ask without a pause`));
+  say(styleText('bold', `Fleet Reload: a model on ${PODS} Triton servers, and clients that ask without a pause`));
   say(`   Ready after ${seconds(Date.now() - startedAt)}. The files of each version come from an HTTPS host; the sidecars fetch them.`);
 
   title(1, 'Version 2 is good', 'and a fifth pod starts in the middle');
@@ -51,7 +49,7 @@ async function runDemo(tritonFolder: string, signal: AbortSignal): Promise<boole
   promise('it succeeded', goodRollout.outcome === 'Succeeded');
   const isServedByAll = (await outputsOfPods()).every((answer) => answer === 1.05);
   promise('all five serve it', isServedByAll);
-  promise('no request failed', modelClients.failures().length === 0);
+  promise('no request failed', modelClients.failures.length === 0);
 
   const badVersions = [
     ['3', 'Version 3 does not load', /load fraud-3: .* answered 4|load fraud-3: .* answered 5/],
@@ -65,24 +63,19 @@ async function runDemo(tritonFolder: string, signal: AbortSignal): Promise<boole
     const message = status.quarantined?.at(-1)?.message ?? '';
     line('message', message);
     promise('one pod was asked, and it refused', status.outcome === 'RolledBack' && expectedMessage.test(message));
-    promise('no client was ever answered by it', !modelClients.outputs().some((answer) => answer !== 1 && answer !== 1.05));
-    promise('no request failed', modelClients.failures().length === 0);
+    promise('no client was ever answered by it', ![...modelClients.outputs].some((answer) => answer !== 1 && answer !== 1.05));
+    promise('no request failed', modelClients.failures.length === 0);
   }
   say();
-  for (const failure of modelClients.failures().slice(0, 3)) line(paint('red', 'failed'), failure);
-  const verdict = isBroken ? paint('red', 'A promise was broken.') : 'Every promise was kept.';
-  const requests = `${modelClients.count()} requests, ${modelClients.failures().length} failed.`;
+  for (const failure of modelClients.failures.slice(0, 3)) line(styleText('red', 'failed'), failure);
+  const verdict = isBroken ? styleText('red', 'A promise was broken.') : 'Every promise was kept.';
+  const requests = `${modelClients.requests} requests, ${modelClients.failures.length} failed.`;
   say(`${requests} The story took ${seconds(Date.now() - startedAt)}. ${verdict}`);
   return !isBroken;
 }
 
-function title(number: number, what: string, note = ''): void {
-  say();
-  say(paint('bold', `${number}  ${what}`) + (note === '' ? '' : paint('grey', `   ${note}`)));
-}
-
 function promise(says: string, isKept: boolean): void {
-  line(isKept ? 'kept' : paint('red', 'BROKEN'), says);
+  line(isKept ? 'kept' : styleText('red', 'BROKEN'), says);
   isBroken ||= !isKept;
 }
 
@@ -95,8 +88,7 @@ async function install(tritonFolder: string, address: string, host: Host): Promi
   live(`${PODS} Triton servers, which get their first version`);
   await apply(...servers(tritonFolder, PODS));
   await kubectl('rollout', 'status', 'deployment/fraud', '-n', NAMESPACE, '--timeout=120s');
-  if (!(await until(async () => ((await readPolicyStatus('fraud', NAMESPACE)).phase === 'Healthy' ? true : null), 30)))
-    throw new Error(`the policy is not Healthy: ${JSON.stringify(await readPolicyStatus('fraud', NAMESPACE))}`);
+  await waitUntilAdopted('fraud', NAMESPACE, 30);
 }
 
 async function apply(...items: readonly object[]): Promise<void> {
@@ -121,20 +113,18 @@ async function outputsOfPods(): Promise<readonly number[]> {
 
 /** Starts clients of the model. Each one sends its next request as soon as it has a response. */
 function startClients(baseUrl: string, signal: AbortSignal) {
-  const failures: string[] = [];
-  const outputs = new Set<number>();
-  let count = 0;
+  const seen = { requests: 0, failures: [] as string[], outputs: new Set<number>() };
   const client = async () => {
     while (!signal.aborted) {
-      count += 1;
+      seen.requests += 1;
       await askOnce(baseUrl).then(
-        (answer) => void outputs.add(answer),
-        (error: Error) => void failures.push(error.message),
+        (answer) => seen.outputs.add(answer),
+        (error: Error) => seen.failures.push(error.message),
       );
     }
   };
   for (let i = 0; i < CLIENTS; i++) void client();
-  return { count: () => count, failures: () => failures, outputs: () => [...outputs] };
+  return seen;
 }
 
 /** Sends one request to the model `fraud` at the base URL `baseUrl`, and returns its output. */

@@ -5,8 +5,9 @@
 
 import { readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { createServer } from 'node:https';
+import { API_VERSION } from '../../../crds/kind.ts';
 import { testCa } from '../../../sidecar/testing/certificate.ts';
 import { tritonFiles } from '../../../test/models/servers.ts';
 
@@ -16,37 +17,28 @@ export const PORT = 8000;
 export const SAMPLE = '{"inputs":[{"name":"x","shape":[1],"datatype":"FP32","data":[0]}]}';
 const LABELS = { app: 'fraud' };
 
-const metadata = (name: string) => ({ name, namespace: NAMESPACE });
+function manifest(apiVersion: string, kind: string, name: string, fields: object): object {
+  return { apiVersion, kind, metadata: { name, namespace: NAMESPACE }, ...fields };
+}
 
 /** The ConfigMap that names the version to serve. */
 export function pointerTo(version: string, { pointer }: Host): object {
-  return { apiVersion: 'v1', kind: 'ConfigMap', metadata: metadata('fraud-model'), data: { 'model.json': pointer(version) } };
+  return manifest('v1', 'ConfigMap', 'fraud-model', { data: { 'model.json': pointer(version) } });
 }
 
 export function policyFor(address: string, { ca }: Host): readonly object[] {
   const fetch = { volume: 'models', hosts: [address], ca: { configMap: { name: 'models-ca' } } };
-  return [
-    { apiVersion: 'v1', kind: 'ConfigMap', metadata: metadata('models-ca'), data: { 'ca.crt': ca } },
-    {
-      apiVersion: 'fleetreload.dev/v1alpha1',
-      kind: 'ReloadPolicy',
-      metadata: metadata('fraud'),
-      spec: {
-        sources: [{ configMap: { name: 'fraud-model' } }],
-        targets: { selector: { matchLabels: LABELS } },
-        handle: {
-          model: { server: 'Triton', port: PORT, samples: [SAMPLE], tolerance: 0.1, drain: '3s', fetch },
-          timeout: '40s',
-          retries: 0,
-        },
-        waves: [
-          { upTo: 1, bake: '8s' },
-          { upTo: '50%', bake: '3s' },
-          { upTo: '100%', bake: '1s' },
-        ],
-      },
-    },
-  ];
+  const spec = {
+    sources: [{ configMap: { name: 'fraud-model' } }],
+    targets: { selector: { matchLabels: LABELS } },
+    handle: { model: { server: 'Triton', port: PORT, samples: [SAMPLE], tolerance: 0.1, drain: '3s', fetch }, timeout: '40s', retries: 0 },
+    waves: [
+      { upTo: 1, bake: '8s' },
+      { upTo: '50%', bake: '3s' },
+      { upTo: '100%', bake: '1s' },
+    ],
+  };
+  return [manifest('v1', 'ConfigMap', 'models-ca', { data: { 'ca.crt': ca } }), manifest(API_VERSION, 'ReloadPolicy', 'fraud', { spec })];
 }
 
 /** `tritonFolder`: the folder that test/models/install.sh prints. Its server needs this machine's Python and libraries. */
@@ -56,16 +48,17 @@ export function servers(tritonFolder: string, replicas: number): readonly object
   // The virtual environment may use another Python than the system's.
   const [, home = '/usr/bin'] = /^home = (.*)$/m.exec(readFileSync(join(tritonFolder, 'pyvenv.cfg'), 'utf8')) ?? [];
   const pythonPrefix = dirname(home);
-  // Each entry is [path on this machine, path in the container].
-  const hostMounts = {
-    usr: ['/usr', '/usr'],
-    lib: ['/usr/lib', '/lib'],
-    lib64: ['/usr/lib64', '/lib64'],
-    triton: [tritonFolder, '/triton'],
-    ...(pythonPrefix !== '/usr' && { python: [pythonPrefix, pythonPrefix] as const }),
-  } as const;
-  const mounts = Object.entries(hostMounts).map(([name, [, mountPath]]) => ({ name, mountPath, readOnly: true }));
-  const volumes = Object.entries(hostMounts).map(([name, [path]]) => ({ name, hostPath: { path } }));
+  const fromHost = (name: string, path: string, mountPath: string) => ({ name, mountPath, readOnly: true, source: { hostPath: { path } } });
+  const mounts = [
+    fromHost('usr', '/usr', '/usr'),
+    fromHost('lib', '/usr/lib', '/lib'),
+    fromHost('lib64', '/usr/lib64', '/lib64'),
+    fromHost('triton', tritonFolder, '/triton'),
+    ...(pythonPrefix === '/usr' ? [] : [fromHost('python', pythonPrefix, pythonPrefix)]),
+    { name: 'pointer', mountPath: '/etc/fraud', source: { configMap: { name: 'fraud-model' } } },
+    { name: 'models', mountPath: '/models', source: { emptyDir: {} } },
+    { name: 'tmp', mountPath: '/tmp', source: { emptyDir: {} } },
+  ];
   const options = [
     '--model-repository /models',
     `--backend-directory ${server}/backends`,
@@ -83,35 +76,16 @@ export function servers(tritonFolder: string, replicas: number): readonly object
     ],
     // A pod gets traffic only after its server has loaded the model.
     readinessProbe: { httpGet: { path: '/v2/models/fraud/ready', port: PORT }, periodSeconds: 1, failureThreshold: 2 },
-    volumeMounts: [
-      ...mounts,
-      { name: 'pointer', mountPath: '/etc/fraud' },
-      { name: 'models', mountPath: '/models' },
-      { name: 'tmp', mountPath: '/tmp' },
-    ],
+    volumeMounts: mounts.map(({ source: _source, ...mount }) => mount),
   };
-  const podVolumes = [
-    { name: 'pointer', configMap: { name: 'fraud-model' } },
-    { name: 'models', emptyDir: {} },
-    { name: 'tmp', emptyDir: {} },
-  ];
+  const volumes = mounts.map(({ name, source }) => ({ name, ...source }));
   const template = {
     metadata: { labels: { ...LABELS, 'fleetreload.dev/inject': 'true' } },
-    spec: {
-      automountServiceAccountToken: false,
-      terminationGracePeriodSeconds: 5,
-      containers: [container],
-      volumes: [...volumes, ...podVolumes],
-    },
+    spec: { automountServiceAccountToken: false, terminationGracePeriodSeconds: 5, containers: [container], volumes },
   };
   return [
-    { apiVersion: 'v1', kind: 'Service', metadata: metadata('fraud'), spec: { selector: LABELS, ports: [{ port: PORT }] } },
-    {
-      apiVersion: 'apps/v1',
-      kind: 'Deployment',
-      metadata: metadata('fraud'),
-      spec: { replicas, selector: { matchLabels: LABELS }, template },
-    },
+    manifest('v1', 'Service', 'fraud', { spec: { selector: LABELS, ports: [{ port: PORT }] } }),
+    manifest('apps/v1', 'Deployment', 'fraud', { spec: { replicas, selector: { matchLabels: LABELS }, template } }),
   ];
 }
 
@@ -126,18 +100,14 @@ const VERSIONS: Readonly<Record<string, string | null>> = {
 
 export type Host = {
   readonly ca: string;
-  /** Returns the content of `model.json` for a version. */
+  /** Starts to serve the files of a version, and returns the content of its `model.json`. */
   readonly pointer: (version: string) => string;
 };
 
 /** Starts an HTTPS server on this machine, from which the sidecars fetch the models' files. */
 export async function startHost(address: string, signal: AbortSignal): Promise<Host> {
   const { ca, issue } = await testCa();
-  const files = new Map<string, string>(
-    Object.entries(VERSIONS).flatMap(([version, body]) =>
-      Object.entries(tritonFiles(body)).map(([path, text]) => [`/${version}/${path}`, text] as const),
-    ),
-  );
+  const files = new Map<string, string>();
   const server = createServer(await issue([address]), ({ url = '' }, response) => {
     const text = files.get(url);
     response.writeHead(text === undefined ? 404 : 200).end(text);
@@ -146,12 +116,10 @@ export async function startHost(address: string, signal: AbortSignal): Promise<H
   signal.addEventListener('abort', () => server.close());
   const { port } = server.address() as { readonly port: number };
   const pointer = (version: string) => {
-    const versionFiles = [...files].filter(([urlPath]) => urlPath.startsWith(`/${version}/`));
-    const listed = versionFiles.map(([urlPath, text]) => ({
-      path: urlPath.slice(version.length + 2),
-      uri: `https://${address}:${port}${urlPath}`,
-      sha256: createHash('sha256').update(text).digest('hex'),
-    }));
+    const listed = Object.entries(tritonFiles(VERSIONS[version] ?? null)).map(([path, text]) => {
+      files.set(`/${version}/${path}`, text);
+      return { path, uri: `https://${address}:${port}/${version}/${path}`, sha256: hash('sha256', text) };
+    });
     return JSON.stringify({ name: 'fraud', version, files: listed });
   };
   return { ca, pointer };
