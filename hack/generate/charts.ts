@@ -28,7 +28,7 @@ function valuesOfMap({ items, commentBefore }: YAMLMap, pathPrefix: string): rea
   return items.flatMap((pair, i) => {
     // The yaml package attaches the comment above a nested map's first key to the map itself.
     const says = commentOf(pair) ?? (i === 0 && pathPrefix !== '' && commentBefore ? toTableCell(commentBefore) : null);
-    const path = `${pathPrefix}${keyOf(pair)}`;
+    const path = `${pathPrefix}${String(pair.key)}`;
     const { value } = pair;
     if (isMap(value) && value.items.length > 0 && hasComments(value)) return valuesOfMap(value, `${path}.`);
     return [{ path, fallback: JSON.stringify((value as { toJSON: () => unknown }).toJSON()), says }];
@@ -41,10 +41,6 @@ function hasComments({ items, commentBefore }: YAMLMap): boolean {
 
 function commentOf({ key }: Pair): string | null {
   return isScalar(key) && key.commentBefore ? toTableCell(key.commentBefore) : null;
-}
-
-function keyOf({ key }: Pair): string {
-  return isScalar(key) ? String(key.value) : '';
 }
 
 function toTableCell(comment: string): string {

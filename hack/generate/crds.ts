@@ -44,8 +44,7 @@ function guide(): Generated {
 
 /** Replaces the text between the comments `<!-- SECTION: … -->` and `<!-- end -->` with `lines`. */
 function replaceSection(page: string, section: string, lines: readonly string[]): string {
-  const [start = '', ...rest] = page.split(new RegExp(`(<!-- ${section}: .* -->\\n)`));
-  const [comment = '', after = ''] = rest;
+  const [start = '', comment = '', after = ''] = page.split(new RegExp(`(<!-- ${section}: .* -->\\n)`));
   return `${start}${comment}\n${lines.join('\n')}\n\n${after.slice(after.indexOf('<!-- end -->'))}`;
 }
 
@@ -106,15 +105,10 @@ function table(rows: readonly Field[]): string {
 function typeOf(schema: Structural): string {
   if (schema['x-kubernetes-int-or-string']) return 'count or percent';
   if (schema.enum) return schema.enum.map((value) => `\`${value}\``).join(' or ');
-  if (schema.items) return `${bounds(schema.minItems ?? 0, schema.maxItems)} × ${typeOf(schema.items)}`;
+  if (schema.items) return `${schema.minItems ?? 0}–${schema.maxItems} × ${typeOf(schema.items)}`;
   if (schema.additionalProperties) return `map of ${typeOf(schema.additionalProperties)}`;
-  if (schema.type === 'integer')
-    return schema.maximum === undefined ? 'integer' : `integer, ${bounds(schema.minimum ?? 0, schema.maximum)}`;
+  if (schema.type === 'integer' && schema.maximum !== undefined) return `integer, ${schema.minimum ?? 0}–${schema.maximum}`;
   return schema.format === 'date-time' ? 'time' : (schema.type ?? '');
-}
-
-function bounds(from: number, upTo: number | undefined): string {
-  return `${from}–${upTo}`;
 }
 
 function defaultOf(schema: Structural, required: boolean): string {

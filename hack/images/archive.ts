@@ -3,7 +3,7 @@
  * Equal input gives equal bytes, so an unchanged image is not imported again.
  */
 
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 
 /** A base image with one layer. */
 export type Base = {
@@ -86,39 +86,33 @@ function blob(mediaType: string, bytes: Buffer): Blob {
 }
 
 export function digestOf(bytes: Buffer): string {
-  return `sha256:${createHash('sha256').update(bytes).digest('hex')}`;
+  return `sha256:${hash('sha256', bytes)}`;
 }
 
 function json(value: unknown): Buffer {
   return Buffer.from(JSON.stringify(value));
 }
 
-/** One file in a tar. The path has at most 100 bytes. The file is owned by root and readable by all. `runs` makes it executable. */
+/** One file in a tar. The path has at most 100 bytes. The file is owned by root and readable by all. */
 export type Entry = { readonly path: string; readonly bytes: Buffer; readonly isExecutable?: boolean };
 
 const BLOCK = 512;
 
 /** Returns a ustar archive. Equal entries give equal bytes. */
 export function tar(entries: readonly Entry[]): Buffer {
-  return Buffer.concat([
-    ...entries.flatMap(({ path, bytes, isExecutable: runs }) => [
-      header(path, bytes.length, runs ? 0o755 : 0o644),
-      bytes,
-      padding(bytes.length),
-    ]),
-    Buffer.alloc(2 * BLOCK),
-  ]);
+  const blocks = entries.flatMap((entry) => [header(entry), entry.bytes, padding(entry.bytes.length)]);
+  return Buffer.concat([...blocks, Buffer.alloc(2 * BLOCK)]);
 }
 
-function header(path: string, size: number, mode: number): Buffer {
+function header({ path, bytes, isExecutable }: Entry): Buffer {
   if (Buffer.byteLength(path) > 100) throw new Error(`a path in a tar is at most 100 bytes: ${path}`);
   const block = Buffer.alloc(BLOCK);
   const octal = (value: number, at: number, digits: number) => block.write(value.toString(8).padStart(digits, '0'), at);
   block.write(path, 0);
-  octal(mode, 100, 7);
+  octal(isExecutable ? 0o755 : 0o644, 100, 7);
   octal(0, 108, 7); // uid
   octal(0, 116, 7); // gid
-  octal(size, 124, 11);
+  octal(bytes.length, 124, 11);
   octal(0, 136, 11); // time
   block.write('        ', 148); // the checksum counts itself as blanks
   block.write('0', 156); // a regular file

@@ -45,39 +45,35 @@ export const SIDECAR_FLAGS: readonly string[] = [
 ];
 
 export type Program = {
-  /** The bundles, by their paths in the image. */
-  readonly files: Readonly<Record<string, () => Promise<Bundle>>>;
+  /** The source file of each bundle, by the bundle's path in the image. A path that ends in .cjs is CommonJS. */
+  readonly files: Readonly<Record<string, string>>;
   /** The file that the image's entrypoint runs. */
   readonly path: string;
   readonly flags: readonly string[];
 };
 
 const ROOT = join(import.meta.dirname, '../..');
-const source = (path: string) => join(ROOT, path);
 
 export const PROGRAMS = {
   /** ESM needs less memory: 117 MB of RSS in a cluster of ten pods, and 119 MB as CommonJS. */
   operator: {
     files: {
-      'app/operator.mjs': () => buildBundle(source('operator/main.ts'), 'esm'),
-      'app/schema-program.mjs': () => buildBundle(source('lib/preflight/schema-program.ts'), 'esm'),
-      'app/webhook.mjs': () => buildBundle(source('operator/webhook-main.ts'), 'esm'),
-      'app/external.mjs': () => buildBundle(source('external/main.ts'), 'esm'),
-      'app/broker-thread.mjs': () => buildBundle(source('external/events/broker-thread.ts'), 'esm'),
+      'app/operator.mjs': 'operator/main.ts',
+      'app/schema-program.mjs': 'lib/preflight/schema-program.ts',
+      'app/webhook.mjs': 'operator/webhook-main.ts',
+      'app/external.mjs': 'external/main.ts',
+      'app/broker-thread.mjs': 'external/events/broker-thread.ts',
     },
     path: 'app/operator.mjs',
     flags: OPERATOR_FLAGS,
   },
-  sidecar: {
-    files: { 'app/sidecar.cjs': () => buildBundle(source('sidecar/program.ts'), 'cjs') },
-    path: 'app/sidecar.cjs',
-    flags: SIDECAR_FLAGS,
-  },
+  sidecar: { files: { 'app/sidecar.cjs': 'sidecar/program.ts' }, path: 'app/sidecar.cjs', flags: SIDECAR_FLAGS },
 } as const satisfies Readonly<Record<string, Program>>;
 
 /** Builds the files that the image adds to its base. */
 export async function bundledFiles({ files }: Program): Promise<readonly (Bundle & { readonly path: string })[]> {
-  return await Promise.all(Object.entries(files).map(async ([path, build]) => ({ path, ...(await build()) })));
+  const buildFile = (path: string, source: string) => buildBundle(join(ROOT, source), path.endsWith('.cjs') ? 'cjs' : 'esm');
+  return await Promise.all(Object.entries(files).map(async ([path, source]) => ({ path, ...(await buildFile(path, source)) })));
 }
 
 export function imageOf({ path, flags }: Program, files: Image['files'], ref: string, base: Base): Image {

@@ -5,22 +5,15 @@
  */
 
 import { spawnSync } from 'node:child_process';
+import { parseJson } from '../../lib/text/json.ts';
 
 type Advisory = { readonly title?: string; readonly url?: string };
-type AuditReport = {
-  readonly vulnerabilities?: Readonly<
-    Record<string, { readonly severity: string; readonly range: string; readonly via: readonly (Advisory | string)[] }>
-  >;
-};
+type Vulnerability = { readonly severity: string; readonly range: string; readonly via: readonly (Advisory | string)[] };
+type AuditReport = { readonly vulnerabilities?: Readonly<Record<string, Vulnerability>> };
 
 /** Returns a line for each vulnerable package in the output of `npm audit --json`. Null if that output has no report. */
 export function listVulnerabilities(answer: string): readonly string[] | null {
-  let vulnerabilities: AuditReport['vulnerabilities'];
-  try {
-    ({ vulnerabilities } = JSON.parse(answer) as AuditReport);
-  } catch {
-    return null;
-  }
+  const { vulnerabilities } = (parseJson(answer) ?? {}) as AuditReport;
   if (vulnerabilities === undefined) return null;
   return Object.entries(vulnerabilities).map(([name, { severity, range, via }]) => {
     const message = via.map((it) => (typeof it === 'string' ? `by ${it}` : [it.title, it.url].filter(Boolean).join(' ')));

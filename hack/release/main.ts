@@ -5,11 +5,10 @@
 
 import { hash } from 'node:crypto';
 import assert from 'node:assert/strict';
-import { execFile, execFileSync } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
-import { gzip as gzipWith } from 'node:zlib';
+import { gzipSync } from 'node:zlib';
 import { COMPLETE, krewManifest, bundlePlugin, packagedChart } from './packages.ts';
 import { archiveOfAll, type Base, digestOf, tar } from '../images/archive.ts';
 import { bundledFiles, imageOf, PROGRAMS } from '../images/programs.ts';
@@ -17,16 +16,17 @@ import { type Component, fetchedComponent, notesOf, provenance, sbom } from './s
 
 const ROOT = join(import.meta.dirname, '../..');
 const OUT = join(ROOT, 'dist/release');
-const gzip = promisify(gzipWith);
-const run = promisify(execFile);
 const read = (path: string) => readFileSync(join(ROOT, path), 'utf8');
-const git = (...args: readonly string[]) => execFileSync('git', args, { cwd: ROOT, encoding: 'utf8' }).trim();
+/** Returns the program's stdout. Throws with its stderr. */
+const run = (program: string, ...args: readonly string[]) =>
+  execFileSync(program, args, { cwd: ROOT, encoding: 'utf8', stdio: 'pipe', maxBuffer: 1 << 26 }).trim();
 
 const { version } = JSON.parse(read('package.json')) as { version: string };
 const notes = notesOf(read('CHANGELOG.md'), version);
-if (git('status', '--porcelain') !== '') throw new Error('there are changes that are in no commit: a release is made of one');
-const commit = git('rev-parse', 'HEAD');
-const lookUpNpmComponents = await npmComponents();
+if (run('git', 'status', '--porcelain') !== '') throw new Error('there are changes that are in no commit: a release is made of one');
+const commit = run('git', 'rev-parse', 'HEAD');
+const npmSbom = run('npm', 'sbom', '--omit=dev', '--package-lock-only', '--sbom-format=cyclonedx');
+const { components } = JSON.parse(npmSbom) as { components: readonly Component[] };
 
 rmSync(OUT, { recursive: true, force: true });
 mkdirSync(OUT, { recursive: true });
@@ -34,7 +34,7 @@ const workFolder = mkdtempSync(join(ROOT, 'dist/.release-'));
 try {
   const digests = await writeImages();
   writeArtifact(`fleet-reload-${version}.tgz`, packagedChart(digests, process.env['REGISTRY']), [], []);
-  await runStep('install.yaml', 'hack/release/manifests.sh', join(OUT, `fleet-reload-${version}.tgz`), OUT);
+  runStep('install.yaml', 'hack/release/manifests.sh', join(OUT, `fleet-reload-${version}.tgz`), OUT);
   await writePlugins();
   writeFileSync(join(OUT, 'NOTES.md'), notes);
   const sums = readdirSync(OUT)
@@ -52,9 +52,9 @@ async function writeImages(): Promise<{ readonly operator: string; readonly side
   const bases: { readonly bytes: Buffer; readonly fetched: readonly Component[]; readonly base: Base }[] = [];
   for (const architecture of ['amd64', 'arm64']) {
     const folder = join(workFolder, architecture);
-    await runStep(`the base for ${architecture}`, 'hack/release/base.sh', architecture, node, folder);
+    runStep(`the base for ${architecture}`, 'hack/release/base.sh', architecture, node, folder);
     const layer = readFileSync(join(folder, 'layer.tar'));
-    const bytes = await gzip(layer);
+    const bytes = gzipSync(layer);
     const env = ['PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin', 'NODE_ENV=production'];
     const fetched = readPackageRows(folder).map(([name = '', packageVersion = '', sha256 = '']) =>
       fetchedComponent(name, packageVersion, sha256, architecture),
@@ -78,12 +78,12 @@ async function writePlugins(): Promise<void> {
   const file = join(workFolder, 'plugin.mjs');
   writeFileSync(file, source);
   const folder = join(workFolder, 'plugin');
-  await runStep('the plugin', 'hack/release/plugin.sh', file, folder);
+  runStep('the plugin', 'hack/release/plugin.sh', file, folder);
   const platforms = [];
   for (const [platform = '', name = '', packageVersion = '', sha256 = ''] of readPackageRows(folder)) {
     const program = { path: 'kubectl-reload', bytes: readFileSync(join(folder, platform)), isExecutable: true };
     const license = { path: 'LICENSE', bytes: Buffer.from(read('LICENSE')) };
-    const bytes = await gzip(tar([program, license, { path: COMPLETE.path, bytes: Buffer.from(COMPLETE.text), isExecutable: true }]));
+    const bytes = gzipSync(tar([program, license, { path: COMPLETE.path, bytes: Buffer.from(COMPLETE.text), isExecutable: true }]));
     const fetched = [fetchedComponent(name, packageVersion, sha256, platform)];
     const archive = `kubectl-reload-${version}-${platform}.tar.gz`;
     platforms.push({ platform, archive, sha256: writeArtifact(archive, bytes, [...fetched, ...lookUpNpmComponents(packages)], fetched) });
@@ -102,22 +102,16 @@ function writeArtifact(name: string, bytes: Buffer, bundled: readonly Component[
   return sha256;
 }
 
-/** Returns a function that looks up npm's SBOM entries by `name@version`. */
-async function npmComponents(): Promise<(packages: readonly string[]) => readonly Component[]> {
-  const { stdout } = await run('npm', ['sbom', '--omit=dev', '--package-lock-only', '--sbom-format=cyclonedx'], {
-    cwd: ROOT,
-    maxBuffer: 1 << 26,
-  });
-  const { components } = JSON.parse(stdout) as { components: readonly Component[] };
-  const known = new Map(components.map((component) => [component['bom-ref'], component]));
-  return (packages) =>
-    packages.map((name) => known.get(name) ?? assert.fail(`${name} is in a bundle, and no dependency of package.json has it`));
+/** Returns npm's SBOM entry for each `name@version`. */
+function lookUpNpmComponents(packages: readonly string[]): readonly Component[] {
+  const find = (name: string) => components.findLast((component) => component['bom-ref'] === name);
+  return packages.map((name) => find(name) ?? assert.fail(`${name} is in a bundle, and no dependency of package.json has it`));
 }
 
 /** Prints `what` as progress, then runs the script. */
-async function runStep(what: string, program: string, ...args: readonly string[]): Promise<void> {
+function runStep(what: string, program: string, ...args: readonly string[]): void {
   console.log(what);
-  await run(join(ROOT, program), args, { cwd: ROOT });
+  run(join(ROOT, program), ...args);
 }
 
 function readPackageRows(folder: string): readonly (readonly string[])[] {
