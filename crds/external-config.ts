@@ -3,8 +3,7 @@
 import { z } from 'zod';
 import { conditionOf, time, type Kind, objectOf } from './kind.ts';
 import { durationField } from './duration.ts';
-import { BROKERS, SERVERS } from './external/servers.ts';
-import { contains } from './external/fields.ts';
+import { BROKERS, contains, SERVERS } from './external/servers.ts';
 import { objectRef } from './names.ts';
 import { exactlyOneOf, fieldsOfKinds, mapOf, ruled } from './rule.ts';
 
@@ -23,7 +22,7 @@ const To = z.object({
 
 const Webhook = z.object({
   secret: objectRef('Secret').describe('A Secret of the same namespace, with the key webhookSecret.'),
-  contains: contains(),
+  contains,
 });
 const triggerKinds = ['webhook', ...Object.keys(BROKERS)] as const;
 
@@ -57,7 +56,7 @@ export type ExternalConfigStatus = z.output<typeof ExternalConfigStatus>;
 export const ExternalConfigStatus = z.object({
   version: z.string().max(256).optional().describe('What the server calls the content, such as a Git commit.'),
   changedBy: z.string().max(256).optional().describe('Who changed it, where the server says so.'),
-  changedAt: time().optional().describe('When the ConfigMap or Secret was last written.'),
+  changedAt: time.optional().describe('When the ConfigMap or Secret was last written.'),
   conditions: mapOf('type', z.array(Ready).max(1))
     .optional()
     .describe('Ready, as kubectl wait, Argo CD, Flux and Helm read it. While it is False, the last content stays.'),
@@ -66,12 +65,10 @@ export const ExternalConfigStatus = z.object({
 export const externalConfigKind: Kind = {
   kind: 'ExternalConfig',
   plural: 'externalconfigs',
-  singular: 'externalconfig',
   shortName: 'xc',
   description:
     'An ExternalConfig copies config from where it lives, such as Consul, into a ConfigMap or Secret, and keeps that up to date.',
   nameMax: 253,
-  rules: [],
   spec: ExternalConfigSpec.describe('What is copied, from where, into what.'),
   status: ExternalConfigStatus.describe('What was copied last.'),
   columns: [

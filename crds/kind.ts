@@ -11,15 +11,14 @@ export const API_VERSION = `${GROUP}/${VERSION}` as const;
 export type Kind = {
   readonly kind: string;
   readonly plural: string;
-  readonly singular: string;
   readonly shortName: string;
   /** Left out: the kind is namespaced. */
   readonly scope?: 'Cluster';
   readonly description: string;
-  /** The maximum length of an object's name, in bytes. Null keeps Kubernetes' limit of 253. */
-  readonly nameMax: number | null;
+  /** The maximum length of an object's name, in bytes. Left out: Kubernetes' limit of 253. */
+  readonly nameMax?: number;
   /** Rules for the whole object. Rules for single fields are in `spec` and `status`. */
-  readonly rules: readonly ObjectRule[];
+  readonly rules?: readonly ObjectRule[];
   readonly spec: z.ZodType;
   /** Fields of the spec, such as `gates.readiness`, whose defaults stay out of the CRD. A stored default would hide the value of a class. */
   readonly inherited?: readonly string[];
@@ -88,9 +87,7 @@ export function messageField(max: typeof MESSAGE_MAX | typeof LISTED_MESSAGE_MAX
 }
 
 /** The schema of a timestamp from the operator's clock, such as `2026-11-24T22:41:07.123Z`. */
-export function time() {
-  return z.iso.datetime({ offset: true });
-}
+export const time = z.iso.datetime({ offset: true });
 
 /** Formats milliseconds since 1970 as such a timestamp. */
 export function timeOf(at: number): string {
@@ -114,7 +111,7 @@ export function conditionOf<Type extends z.ZodType<string>>(type: Type) {
     type,
     status: z.enum(['True', 'False', 'Unknown']).describe('Whether the condition is met.'),
     observedGeneration: z.int().min(0).optional().describe('The generation of the spec that this condition describes.'),
-    lastTransitionTime: time().describe('When status changed last.'),
+    lastTransitionTime: time.describe('When status changed last.'),
     reason: ruled(z.string().min(1).max(64), matches(/^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$/, 'reason must be one word')).describe(
       'The reason in one word, for programs.',
     ),

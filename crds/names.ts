@@ -20,9 +20,7 @@ export function objectRef(kind: string) {
 }
 
 /** A reference to one key of a Secret. */
-export function secretKeyRef() {
-  return objectRef('Secret').extend({ key: dataKey('key').describe('The key in it.') });
-}
+export const secretKeyRef = objectRef('Secret').extend({ key: dataKey('key').describe('The key in it.') });
 
 export function containerName(field: string) {
   return ruled(z.string().min(1).max(63), matches(DNS_LABEL, `${field} must be a container's name: lower case letters, digits and -`));
@@ -40,9 +38,7 @@ export function dataKey(field: string) {
 export const CHANGE = 'fleetreload.dev/change';
 export const CHANGE_MAX = 128;
 
-export function changeName() {
-  return z.string().min(1).max(CHANGE_MAX);
-}
+export const changeName = z.string().min(1).max(CHANGE_MAX);
 
 const LABEL_KEY = /^([a-z0-9]([-a-z0-9.]*[a-z0-9])?\/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$/;
 const LABEL_KEY_MAX = 317;

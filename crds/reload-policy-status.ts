@@ -39,7 +39,7 @@ const Revision = z.object({
 
 const Quarantined = z.object({
   revision: revisionName('revision').describe('The revision that failed a gate.'),
-  at: time().describe('When it failed.'),
+  at: time.describe('When it failed.'),
   reason: shortText.describe('Why it failed, as a code, such as MemberRefused.'),
   message: messageField(LISTED_MESSAGE_MAX).describe('Why it failed, in words. The messages of older entries are shortened.'),
   rollout: rolloutNumber({ atLeast: 1 })
@@ -134,7 +134,7 @@ const Memory = z.looseObject({}).meta({ 'x-kubernetes-preserve-unknown-fields': 
 export type ReloadPolicyStatus = z.output<typeof ReloadPolicyStatus>;
 export const ReloadPolicyStatus = z.object({
   observedGeneration: count().optional().describe('The generation of the spec that this status was made from.'),
-  change: changeName().optional().describe('The spec.change of that generation.'),
+  change: changeName.optional().describe('The spec.change of that generation.'),
   conditions: Conditions.optional().describe(
     'Ready, Reconciling and Stalled, as kubectl wait, Argo CD, Flux and Helm read them, and Protected.',
   ),
@@ -158,8 +158,8 @@ export const ReloadPolicyStatus = z.object({
     .min(1)
     .optional()
     .describe('The wave of the rollout that is open, or was open last; the first one is 1. Absent while none was.'),
-  startedAt: time().optional().describe('When the rollout began.'),
-  bakeStartedAt: time().optional().describe("When the open wave's last pod had applied and was Ready."),
+  startedAt: time.optional().describe('When the rollout began.'),
+  bakeStartedAt: time.optional().describe("When the open wave's last pod had applied and was Ready."),
   waves: WaveRecords.optional().describe('The waves that the rollout has opened, first to last.'),
   undone: revisionName('undone')
     .optional()

@@ -96,7 +96,7 @@ const SpecFields = z.object({
     .describe(
       'Which new pod templates go in waves. WithConfig, or left out: a template that comes with an edit of the sources. All: every template. None: Kubernetes rolls templates out at its own pace.',
     ),
-  change: changeName()
+  change: changeName
     .optional()
     .describe(
       `A name for the present content of the sources, such as a checksum or a commit. Let your renderer write it: Argo CD, Flux and Helm then wait for the verdict on this edit, and cannot take the one before. If a source has the annotation ${CHANGE}, they also wait until it has the same value.`,
@@ -175,12 +175,9 @@ export const MERGED_FIELDS = ['gates', 'preflight'] as const;
 export const reloadClassKind: Kind = {
   kind: 'ReloadClass',
   plural: 'reloadclasses',
-  singular: 'reloadclass',
   shortName: 'rlc',
   scope: 'Cluster',
   description: 'A ReloadClass has the waves, gates and limits for all ReloadPolicies that name it in spec.className.',
-  nameMax: null,
-  rules: [],
   spec: ReloadClassSpec.describe('The fields that policies inherit. They mean the same as in a ReloadPolicy.'),
   columns: [
     { name: 'Mode', type: 'string', jsonPath: '.spec.mode' },
@@ -191,12 +188,10 @@ export const reloadClassKind: Kind = {
 export const reloadPolicyKind: Kind = {
   kind: 'ReloadPolicy',
   plural: 'reloadpolicies',
-  singular: 'reloadpolicy',
   shortName: 'rp',
   description: 'A ReloadPolicy says which sources go to which pods, how their app reloads, in which waves and behind which gates.',
   // The policy's name is used as a label value.
   nameMax: 63,
-  rules: [],
   spec: ReloadPolicySpec.describe('The desired behaviour.'),
   inherited: [
     ...Object.keys(ReloadClassSpec.shape),

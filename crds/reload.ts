@@ -1,18 +1,7 @@
 /** The Reload kind: the record of one rollout, or a request for a revision. */
 
 import { z } from 'zod';
-import {
-  AcknowledgedActions,
-  actions,
-  by,
-  Outcome,
-  revisionName,
-  RevisionSources,
-  rolloutNumber,
-  templateFields,
-  TEMPLATES_MAX,
-  WaveRecords,
-} from './rollout.ts';
+import { AcknowledgedActions, actions, by, Outcome, revisionName, RevisionSources, rolloutNumber, WaveRecords } from './rollout.ts';
 import { type Kind, objectOf, type ObjectRule, LISTED_MESSAGE_MAX, MESSAGE_MAX, messageField, time } from './kind.ts';
 import { changeName, objectName } from './names.ts';
 import { type Rule, ruled } from './rule.ts';
@@ -36,8 +25,6 @@ const actionsNeedRollout: Rule<Spec> = {
   message: 'abort, pause, promote, approve and retry are said to the Reload of a rollout, <policy>-<n>, and not to a request',
   holds: (spec) => spec.rollout !== undefined || ACTIONS.every((action) => spec[action] === undefined),
 };
-
-const SPEC_RULES: readonly Rule<Spec>[] = [...immutabilityRules, actionsNeedRollout];
 
 const CEL_NAME_HAS_POLICY_PREFIX = "self.metadata.name.startsWith(self.spec.policy + '-')";
 const CEL_NAME_SUFFIX = 'self.metadata.name.substring(self.spec.policy.size() + 1)';
@@ -80,17 +67,18 @@ export const ReloadSpec = ruled(
     from: revisionName('from').optional().describe('The stable revision that it came from. Absent for a first one.'),
     fromSources: RevisionSources.optional().describe('The sources of that revision. They are needed to go back to it.'),
     sources: RevisionSources.optional().describe('The sources of the revision. A request leaves this field out.'),
-    change: changeName().optional().describe("The name of the edit: the policy's spec.change when the rollout began."),
+    change: changeName.optional().describe("The name of the edit: the policy's spec.change when the rollout began."),
     changedBy: z
       .string()
       .max(253)
       .optional()
       .describe('Who changed the source: the field manager of the edit, such as kubectl-client-side-apply.'),
     because: messageField(MESSAGE_MAX).describe('Why it was begun, such as "the sources changed".'),
-    by: by().optional(),
+    by: by.optional(),
     ...actions,
   }),
-  ...SPEC_RULES,
+  ...immutabilityRules,
+  actionsNeedRollout,
 );
 
 /** The maximum number of notification receivers in `status.messages`. It leaves room for receivers that were removed from the chart. */
@@ -113,6 +101,14 @@ const Pods = z.object({
   others: z.int().min(1).optional().describe('How many more there were. Absent where all are named.'),
 });
 
+/** The maximum number of pod templates in a status, for all workloads of the policy together. */
+const TEMPLATES_MAX = 50;
+
+const Template = z.object({
+  owner: z.string().max(270).describe('The workload, such as Deployment web.'),
+  template: z.string().max(253).describe('Its ReplicaSet or ControllerRevision, such as web-5d9c7b.'),
+});
+
 const sha256 = () => z.string().max(64);
 
 const RequestResult = z.object({
@@ -123,19 +119,19 @@ const RequestResult = z.object({
   reason: messageField(LISTED_MESSAGE_MAX)
     .optional()
     .describe('For retry: the reason in the request that was answered. A different reason is a new request.'),
-  at: time().describe('When it was answered.'),
+  at: time.describe('When it was answered.'),
 });
 
 export type ReloadStatus = z.output<typeof ReloadStatus>;
 export const ReloadStatus = z.object({
   outcome: Outcome.optional().describe('How the rollout ended. Absent while it runs, and while its pods return to stable.'),
   message: messageField(MESSAGE_MAX).optional().describe('Why it ended so, or what it waits for.'),
-  change: changeName()
+  change: changeName
     .optional()
     .describe('The name of the edit, if the policy got it only after the rollout began. It replaces spec.change.'),
   awaitsApproval: z.int().min(0).optional().describe('The wave that waits for approval. 0, or absent: none does.'),
-  startedAt: time().optional().describe('When it began.'),
-  finishedAt: time().optional().describe('When it ended.'),
+  startedAt: time.optional().describe('When it began.'),
+  finishedAt: time.optional().describe('When it ended.'),
   waves: WaveRecords.optional().describe('The waves that it opened, first to last.'),
   podCounts: PodCounts.optional().describe('Counts of pods.'),
   pods: Pods.optional().describe(
@@ -163,7 +159,7 @@ export const ReloadStatus = z.object({
   previous: sha256().optional().describe('The digest of the record of the rollout before. Absent where that was not there.'),
   heard: AcknowledgedActions.optional().describe('The results of abort, pause, promote and approve, until the rollout ended.'),
   templates: z
-    .array(z.object(templateFields))
+    .array(Template)
     .max(TEMPLATES_MAX)
     .optional()
     .describe('The templates that the revision came with: their pods start with it. Absent for an edit that came alone.'),
@@ -180,7 +176,6 @@ export const ReloadStatus = z.object({
 export const reloadKind: Kind = {
   kind: 'Reload',
   plural: 'reloads',
-  singular: 'reload',
   shortName: 'rl',
   description:
     'A Reload is the record of one rollout of a policy, and takes the actions for that rollout. The operator makes it, named <policy>-<n>. One that a person makes, with generateName, is a request: the pods should get that revision, or try it again.',

@@ -11,16 +11,14 @@ export const BY_MAX = 253;
 export const WAVES_MAX = 16;
 
 /** The `by` field. An admission policy checks that it is the name of the user who sends the request. */
-export function by() {
-  return z
-    .string()
-    .min(1)
-    .max(BY_MAX)
-    .describe('Your own user name. Any other name is rejected. Without it, the field manager of the write is recorded.');
-}
+export const by = z
+  .string()
+  .min(1)
+  .max(BY_MAX)
+  .describe('Your own user name. Any other name is rejected. Without it, the field manager of the write is recorded.');
 
 const authorFields = {
-  by: by().optional(),
+  by: by.optional(),
   reason: messageField(LISTED_MESSAGE_MAX).optional().describe('Why you do this, in your own words.'),
 };
 const wave = () => z.int().min(1).max(WAVES_MAX);
@@ -48,7 +46,7 @@ export const actions = {
     .describe('Let a wave open that needs approval.'),
   retry: z
     .object({
-      by: by().optional(),
+      by: by.optional(),
       reason: messageField(LISTED_MESSAGE_MAX).min(1).describe('Why the edit should succeed now, in your own words.'),
     })
     .optional()
@@ -62,7 +60,7 @@ const Acknowledged = z.object({
   wave: wave().optional().describe('The wave, for promote and approve.'),
   by: z.string().max(BY_MAX).describe('The user, if admission checked the name. Otherwise the field manager of the write.'),
   reason: messageField(LISTED_MESSAGE_MAX).optional().describe('The reason that the user gave.'),
-  at: time().describe('When the operator handled the action.'),
+  at: time.describe('When the operator handled the action.'),
   refused: messageField(LISTED_MESSAGE_MAX).optional().describe('Why the operator refused the action. Absent if it was accepted.'),
 });
 
@@ -106,19 +104,10 @@ export function rolloutNumber({ atLeast }: { readonly atLeast: 0 | 1 }) {
 const WaveRecord = z.object({
   upTo: z.string().max(6).describe('How far the wave reached, as the policy said then: a count such as 1, or a share such as 10%.'),
   pods: z.int().min(0).describe('How many pods it reached, counting the waves before it.'),
-  openedAt: time().describe('When the wave opened.'),
-  passedAt: time().optional().describe('When its gates had held through the bake. Absent while they have not.'),
+  openedAt: time.describe('When the wave opened.'),
+  passedAt: time.optional().describe('When its gates had held through the bake. Absent while they have not.'),
   approvedBy: z.string().max(APPROVED_BY_MAX).optional().describe('Who let it open, cut to 128 characters. Absent where nobody had to.'),
 });
 
 /** The waves that a rollout has opened, first to last. */
 export const WaveRecords = z.array(WaveRecord).max(WAVES_MAX);
-
-/** The maximum number of pod templates in a status, for all workloads of the policy together. */
-export const TEMPLATES_MAX = 50;
-
-/** Identifies one pod template of a workload. */
-export const templateFields = {
-  owner: z.string().max(270).describe('The workload, such as Deployment web.'),
-  template: z.string().max(253).describe('Its ReplicaSet or ControllerRevision, such as web-5d9c7b.'),
-};

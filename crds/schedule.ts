@@ -26,12 +26,8 @@ export function shareField(field: string, { atLeast }: { readonly atLeast: 0 | 1
   return ruled(share, {
     cel: `type(self) == int ? self >= ${atLeast} && self <= ${MAX_COUNT} : self in ${CEL_PERCENTS}`,
     message: `${field} must be a count from ${atLeast} to ${MAX_COUNT}, such as 1 (no quotes), or a percent from 1% to 100%`,
-    holds: (value) => (typeof value === 'number' ? value >= atLeast && value <= MAX_COUNT : isPercent(value)),
+    holds: (value) => (typeof value === 'number' ? value >= atLeast && value <= MAX_COUNT : PERCENTS.includes(value)),
   });
-}
-
-function isPercent(text: string): text is Share & string {
-  return PERCENTS.includes(text);
 }
 
 type Wave = z.output<typeof Wave>;

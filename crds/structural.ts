@@ -3,34 +3,8 @@
 import { z } from 'zod';
 import { GROUP, type Kind, VERSION } from './kind.ts';
 
-/** The part of OpenAPI v3 that Kubernetes calls structural: a type at every field, no references, no unions. */
-export type Structural = {
-  readonly description?: string;
-  readonly type?: 'object' | 'array' | 'string' | 'integer' | 'number' | 'boolean';
-  readonly format?: string;
-  readonly enum?: readonly string[];
-  readonly default?: unknown;
-  readonly pattern?: string;
-  readonly minLength?: number;
-  readonly maxLength?: number;
-  readonly minimum?: number;
-  readonly maximum?: number;
-  readonly minItems?: number;
-  readonly maxItems?: number;
-  readonly maxProperties?: number;
-  readonly required?: readonly string[];
-  readonly properties?: Readonly<Record<string, Structural>>;
-  readonly additionalProperties?: Structural;
-  readonly items?: Structural;
-  readonly 'x-kubernetes-preserve-unknown-fields'?: true;
-  readonly 'x-kubernetes-int-or-string'?: true;
-  readonly 'x-kubernetes-list-type'?: 'atomic' | 'set' | 'map';
-  readonly 'x-kubernetes-list-map-keys'?: readonly string[];
-  readonly 'x-kubernetes-validations'?: readonly { readonly rule: string; readonly message: string }[];
-};
-
-/** The generated YAML has the keywords in this order. */
-const KEYWORDS: readonly string[] = [
+/** The keywords of a structural schema. The generated YAML has them in this order. */
+const KEYWORDS = [
   'description',
   'type',
   'format',
@@ -53,7 +27,18 @@ const KEYWORDS: readonly string[] = [
   'x-kubernetes-list-type',
   'x-kubernetes-list-map-keys',
   'x-kubernetes-validations',
-] satisfies readonly (keyof Structural)[];
+] as const;
+
+/** The part of OpenAPI v3 that Kubernetes calls structural: a type at every field, no references, no unions. */
+export type Structural = Partial<Pick<z.core.JSONSchema.JSONSchema, Exclude<(typeof KEYWORDS)[number], keyof NarrowedKeywords>>> &
+  NarrowedKeywords;
+type NarrowedKeywords = {
+  readonly type?: 'object' | 'array' | 'string' | 'integer' | 'number' | 'boolean';
+  readonly properties?: Readonly<Record<string, Structural>>;
+  readonly additionalProperties?: Structural;
+  readonly items?: Structural;
+  readonly 'x-kubernetes-validations'?: readonly { readonly rule: string; readonly message: string }[];
+};
 
 /**
  * Put this key into a field's meta to keep the field's default out of the CRD. Only zod then applies the default.
@@ -70,7 +55,7 @@ export function structural(schema: z.ZodType, path = 'spec'): Structural {
 
 function convertNode(jsonSchema: Json, path: string): Structural {
   const node = dropUnneededKeywords(jsonSchema);
-  const unsupported = Object.keys(node).find((keyword) => !KEYWORDS.includes(keyword));
+  const unsupported = Object.keys(node).find((keyword) => !KEYWORDS.some((known) => known === keyword));
   if (unsupported) throw new Error(`${path}: ${unsupported} has no structural form`);
   const converted: Json = {
     ...node,
@@ -118,8 +103,7 @@ function withoutDefaults(schema: Structural, fields: readonly string[], prefix =
 }
 
 /** The CustomResourceDefinition of a kind. */
-export function definition({ kind, plural, singular, shortName, scope, ...fields }: Kind) {
-  const { description, nameMax, rules, spec, inherited, status, columns } = fields;
+export function definition({ kind, plural, shortName, scope, description, nameMax, rules, spec, inherited, status, columns }: Kind) {
   return {
     apiVersion: 'apiextensions.k8s.io/v1',
     kind: 'CustomResourceDefinition',
@@ -127,7 +111,7 @@ export function definition({ kind, plural, singular, shortName, scope, ...fields
     spec: {
       group: GROUP,
       scope: scope ?? 'Namespaced',
-      names: { kind, listKind: `${kind}List`, plural, singular, shortNames: [shortName] },
+      names: { kind, listKind: `${kind}List`, plural, singular: kind.toLowerCase(), shortNames: [shortName] },
       versions: [
         {
           name: VERSION,
@@ -147,7 +131,7 @@ export function definition({ kind, plural, singular, shortName, scope, ...fields
                 spec: withoutDefaults(structural(spec, 'spec'), inherited ?? []),
                 ...(status && { status: structural(status, 'status') }),
               },
-              ...(rules.length > 0 && {
+              ...(rules && {
                 'x-kubernetes-validations': rules.map(({ cel, message, fieldPath }) => ({ rule: cel, message, fieldPath })),
               }),
             },

@@ -11,7 +11,7 @@ const HttpGate = ruled(
     name: gateName(),
     port: port().describe("The app's port, on the pod's own address."),
     path: httpPath('/health/config'),
-    ...access(),
+    ...access,
     interval: durationField('interval', { from: '1s', upTo: '10m' })
       .default('10s')
       .describe('How often the pods are asked. A duration from 1s to 10m.'),

@@ -1,14 +1,13 @@
 import { z } from 'zod';
 import { durationField } from '../duration.ts';
-import { jsonPath } from '../http.ts';
+import { address, jsonPath } from '../http.ts';
 import { objectRef, secretKeyRef } from '../names.ts';
 import { exactlyOneOf, mapOf, matches, type Rule, ruled } from '../rule.ts';
 import { gateName, severalOf } from './gate-kind.ts';
 
-const ADDRESS = /^https?:\/\/[-A-Za-z0-9._:[\]]+(\/[-A-Za-z0-9._~%/]*)?$/;
 const JSON_URL = /^https?:\/\/[-A-Za-z0-9._:[\]]+\/[!-~]*$/;
 
-const SecretKeyRef = z.object({ secret: secretKeyRef().describe("A Secret of the policy's own namespace.") });
+const SecretKeyRef = z.object({ secret: secretKeyRef.describe("A Secret of the policy's own namespace.") });
 
 const Header = ruled(
   z.object({
@@ -39,13 +38,9 @@ const ServerAccess = z.object({
 const promQl = () => z.string().min(1).max(4096);
 
 const Prometheus = z.object({
-  address: ruled(
-    z.string().max(1024),
-    matches(
-      ADDRESS,
-      'address must be an http or https address without user, query and fragment, such as http://prometheus.monitoring:9090',
-    ),
-  ).describe('The address of Prometheus or a compatible server, without /api/v1/query, such as http://prometheus.monitoring:9090.'),
+  address: address('http://prometheus.monitoring:9090').describe(
+    'The address of Prometheus or a compatible server, without /api/v1/query, such as http://prometheus.monitoring:9090.',
+  ),
   query: promQl()
     .optional()
     .describe(
@@ -77,7 +72,7 @@ const Json = z.object({
   url: ruled(z.string().max(4096), matches(JSON_URL, 'url must be an http or https address with a path, without user and spaces')).describe(
     "The address for a GET. {{canary}} and {{control}} become the pods' names, with commas. {{from}} and {{to}} become the start of the bake and now, in seconds since 1970; {{fromTime}} and {{toTime}} in RFC 3339.",
   ),
-  jsonPath: jsonPath().describe('Where in the answer the number is, such as $.values[0]. Of a list, the last entry counts.'),
+  jsonPath: jsonPath.describe('Where in the answer the number is, such as $.values[0]. Of a list, the last entry counts.'),
   ...ServerAccess.shape,
 });
 

@@ -33,13 +33,13 @@ const Equals = ruled(
 const VerifyHttpFields = z.object({
   port: port(),
   path: httpPath('/version'),
-  jsonPath: jsonPath()
+  jsonPath: jsonPath
     .optional()
     .describe('Where in the JSON answer the value is, such as $.version. Without it the whole body is compared, trimmed.'),
   equals: Equals.optional().describe(
     'What the answer must equal: the content of a file of the revision, or its name. Only with handle.http, whose call ends when the reload is done, expect alone is enough.',
   ),
-  ...access(),
+  ...access,
 });
 
 const VerifyHttp = ruled(VerifyHttpFields, caNeedsHttps, {
@@ -141,7 +141,7 @@ export const Handle = ruled(
   {
     cel: `!has(self.verify) || !has(self.verify.workers) || ${kindsWithWorkers.map((name) => `has(self.${name})`).join(' || ')}`,
     message: `handle.verify.workers goes with ${kindsWithWorkers.map((name) => `handle.${name}`).join(' or ')} only; with another handle use verify.http`,
-    holds: (handle) => handle.verify?.workers === undefined || kindsWithWorkers.some((name) => hasField(handle, name)),
+    holds: (handle) => handle.verify?.workers === undefined || kindsWithWorkers.some((name) => handle[name] !== undefined),
   },
   {
     // After a signal or a swap, the app may still respond from its old config for some time.
@@ -150,7 +150,7 @@ export const Handle = ruled(
     holds: (handle) =>
       handle.verify?.http === undefined ||
       handle.verify.http.equals !== undefined ||
-      kindsThatAnswerAfterReload.some((name) => hasField(handle, name)),
+      kindsThatAnswerAfterReload.some((name) => handle[name] !== undefined),
   },
   {
     cel: '!has(self.restartOn) || !has(self.restart)',
@@ -195,15 +195,11 @@ export function handleKindIn(handle: HandleSpec): { readonly name: HandleName; r
 }
 
 function findChosenKind(handle: HandleSpec) {
-  const [name, kind] = kinds.find(([each]) => hasField(handle, each)) ?? [];
+  const [name, kind] = kinds.find(([each]) => handle[each] !== undefined) ?? [];
   if (name === undefined || kind === undefined) throw new Error('a handle is exactly one of its kinds: the API server lets no other in');
   return { name, kind, spec: handle[name] };
 }
 
 function kindsWith(property: 'hasWorkers' | 'respondsAfterReload'): readonly HandleName[] {
   return kinds.flatMap(([name, kind]) => (kind[property] ? [name] : []));
-}
-
-function hasField(handle: object, name: string): boolean {
-  return Reflect.get(handle, name) !== undefined;
 }

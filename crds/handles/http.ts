@@ -27,7 +27,7 @@ const fields = z.object({
     })
     .optional()
     .describe('The file to send as the body, for an admin API that takes the config itself. Set Content-Type in headers.'),
-  ...access(),
+  ...access,
 });
 
 export const http = handleKind({

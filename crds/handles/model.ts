@@ -1,14 +1,14 @@
 // The schema of `spec.handle.model`: the sidecar makes an ML model server load a new version of a model, and then switch to it.
 
 import { z } from 'zod';
-import { type AccessSpec, keysOf, signingKeys, accessToWire, SERVER_NAMES } from '../access.ts';
+import { keysOf, signingKeys, accessToWire, SERVER_NAMES } from '../access.ts';
 import { durationField, millis } from '../duration.ts';
 import { access, httpPath, port } from '../http.ts';
 import { dataKey, objectRef } from '../names.ts';
 import { matches, ruled, setOf } from '../rule.ts';
 import { handleKind } from './handle-kind.ts';
 
-const { ca, auth } = access();
+const { ca, auth } = access;
 
 const hostName = ruled(
   z.string().min(1).max(253),
@@ -122,7 +122,7 @@ export const model = handleKind({
     port,
     grpcPort,
     steps: steps === undefined ? null : stepsToWire(steps),
-    fetch: fetch === undefined ? null : { ...fetch, most: parseSizeBytes(fetch.most), ...fetchCredentialsToWire(fetch) },
+    fetch: fetch === undefined ? null : fetchToWire(fetch),
     key,
     samples,
     tolerance,
@@ -131,21 +131,16 @@ export const model = handleKind({
   }),
 });
 
-type StepSpec = { readonly method: 'GET' | 'POST' | 'PUT' | 'DELETE'; readonly path: string; readonly body?: string | undefined };
+type Spec = z.output<typeof fields>;
 
-function stepsToWire(steps: { readonly [Name in 'ready' | 'load' | 'swap' | 'unload' | 'infer']?: StepSpec | undefined }) {
-  const stepToWire = (step: StepSpec | undefined) => (step === undefined ? null : { ...step, body: step.body ?? null });
-  const { ready, load, swap, unload, infer } = steps;
+function stepsToWire({ ready, load, swap, unload, infer }: NonNullable<Spec['steps']>) {
+  const stepToWire = (step: typeof swap) => (step === undefined ? null : { ...step, body: step.body ?? null });
   return { ready: stepToWire(ready), load: stepToWire(load), swap: stepToWire(swap), unload: stepToWire(unload), infer: stepToWire(infer) };
 }
 
-type BucketSpec = { readonly region: string; readonly secret: { readonly name: string } };
-
-function fetchCredentialsToWire(fetch: Omit<AccessSpec, 'scheme'> & { readonly bucket?: BucketSpec | undefined }) {
+function fetchToWire(fetch: NonNullable<Spec['fetch']>) {
   const { ca, auth } = accessToWire({ ...fetch, scheme: 'HTTPS' });
-  return { ca, auth, bucket: fetch.bucket === undefined ? null : { region: fetch.bucket.region, secret: fetch.bucket.secret.name } };
-}
-
-function parseSizeBytes(size: string): number {
-  return Number.parseInt(size, 10) * (size.endsWith('Gi') ? 2 ** 30 : 2 ** 20);
+  const mostBytes = Number.parseInt(fetch.most, 10) * (fetch.most.endsWith('Gi') ? 2 ** 30 : 2 ** 20);
+  const bucket = fetch.bucket === undefined ? null : { region: fetch.bucket.region, secret: fetch.bucket.secret.name };
+  return { ...fetch, most: mostBytes, ca, auth, bucket };
 }

@@ -5,11 +5,10 @@
  */
 
 import { z } from 'zod';
-import { type BROKERS, Topic, Exchange, queue } from '../../crds/external/servers.ts';
+import { type BROKERS, Topic, Exchange, queue, region } from '../../crds/external/servers.ts';
 import { type EventKind, type Job, type Publisher, MessageRefused, pause } from './event.ts';
 import { passwordKeys, type HttpServer, refused, parseAnswer } from '../presets/preset.ts';
 import { SIGNING_KEYS } from '../../crds/access.ts';
-import { region } from '../../crds/external/fields.ts';
 import { awsLogin, sign } from '../presets/aws.ts';
 
 /** The listener uses no consumer group: old messages are of no use, so no offsets are committed. */
@@ -89,7 +88,7 @@ export const sqs: EventKind<typeof BROKERS.sqs.schema> = {
       },
     };
   },
-  publisher: z.strictObject({ queue, region: region() }).transform(
+  publisher: z.strictObject({ queue, region }).transform(
     (spec): Publisher => ({
       loginKeys: SIGNING_KEYS,
       publish: async ({ id, contentType, headers, body }, { login, post }) => {

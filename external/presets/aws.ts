@@ -2,9 +2,8 @@
 
 import { z } from 'zod';
 import { SIGNING_KEYS } from '../../crds/access.ts';
-import type { AwsCredentials, Model } from '../../crds/external/fields.ts';
 import { type ServerAccess, type Preset, type Server, refused, type ServerAnswer, type Refused, parseAnswer } from './preset.ts';
-import type { SERVERS } from '../../crds/external/servers.ts';
+import type { AwsCredentials, Model, SERVERS } from '../../crds/external/servers.ts';
 import { escapeForAws } from '../../lib/http/auth-headers.ts';
 
 /** Names the source of the AWS credentials: the keys of a Secret, in the order that `sign` expects, or the role of a ServiceAccount. */

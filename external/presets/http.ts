@@ -4,10 +4,9 @@
  */
 
 import { z } from 'zod';
-import type { ResponseField, SERVERS } from '../../crds/external/servers.ts';
+import type { auth, ResponseField, SERVERS } from '../../crds/external/servers.ts';
 import { loginKeys } from '../../crds/access.ts';
 import { authorization } from '../../lib/http/auth-headers.ts';
-import type { auth } from '../../crds/external/fields.ts';
 import { type ServerAnswer, type Preset, refused, parseAnswer, refuseIfTooLarge } from './preset.ts';
 import { atPath, parseJson } from '../../lib/text/json.ts';
 
@@ -41,7 +40,7 @@ export const http: Preset<typeof SERVERS.http.schema> = {
   }),
 };
 
-type Auth = z.output<ReturnType<typeof auth>>;
+type Auth = z.output<typeof auth>;
 
 /** Lists the Secret's keys that a login needs. */
 function authKeys(authSpec: Auth) {

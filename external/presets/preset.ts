@@ -7,7 +7,7 @@ import { isUtf8 } from 'node:buffer';
 import type { IncomingHttpHeaders } from 'node:http';
 import type { Socket } from 'node:net';
 import type { z } from 'zod';
-import type { password, Tree } from '../../crds/external/fields.ts';
+import type { password, Tree } from '../../crds/external/servers.ts';
 import type { caIn } from '../../crds/http.ts';
 import { sizeOfJson } from '../../lib/limits/limiters.ts';
 
@@ -114,7 +114,7 @@ export function originOf({ protocol, host }: URL): string {
   return `${protocol}//${host}`;
 }
 
-export function passwordKeys(login: z.output<ReturnType<typeof password>>) {
+export function passwordKeys(login: z.output<typeof password>) {
   return login === undefined ? [] : ['username', 'password'].map((key) => ({ secret: { name: login.secret.name, key } }));
 }
 

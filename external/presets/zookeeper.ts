@@ -5,9 +5,8 @@
 
 import { createHash } from 'node:crypto';
 import type { Socket } from 'node:net';
-import type { SERVERS } from '../../crds/external/servers.ts';
+import type { Tree, SERVERS } from '../../crds/external/servers.ts';
 import { passwordKeys, type Preset, type ReadResult, refused, toConfigData, type Reason } from './preset.ts';
-import type { Tree } from '../../crds/external/fields.ts';
 
 const MAX_NODES = 2_000;
 /** The longest session timeout that a server grants by default. */

@@ -25,7 +25,7 @@ function filesOf(kind: Kind): readonly Generated[] {
     { path: fromRoot(`crds/${name}`), text },
     { path: fromRoot(`charts/fleet-reload/definitions/${name}`), text },
     // A class has no fields of its own, so the page of the policy describes it.
-    ...(kind.status ? [{ path: fromRoot(`docs/reference/${kind.singular}.md`), text: reference(kind, kind.status) }] : []),
+    ...(kind.status ? [{ path: fromRoot(`docs/reference/${kind.kind.toLowerCase()}.md`), text: reference(kind, kind.status) }] : []),
   ];
 }
 
@@ -55,7 +55,7 @@ function fromRoot(path: string): URL {
 }
 
 /** The reference page of a kind, in Markdown. */
-export function reference({ kind, plural, shortName, description, rules: objectRules, spec, columns }: Kind, status: Kind['spec']): string {
+function reference({ kind, plural, shortName, description, rules = [], spec, columns }: Kind, status: Kind['spec']): string {
   const specSchema = structural(spec, 'spec');
   const statusSchema = structural(status, 'status');
   return `<!-- Made by hack/generate/crds.ts from the zod types in crds/: change those. -->
@@ -75,7 +75,7 @@ ${table(fields(specSchema, 'spec'))}
 
 The API server refuses what breaks one of these, with this message.
 
-${[...objectRules.map(({ fieldPath, message }) => `- \`${fieldPath.slice(1)}\`: ${cell(message)}`), rules(specSchema, 'spec')].join('\n')}
+${[...rules.map(({ fieldPath, message }) => `- \`${fieldPath.slice(1)}\`: ${cell(message)}`), fieldRules(specSchema, 'spec')].join('\n')}
 
 ## Status
 
@@ -116,7 +116,7 @@ function defaultOf(schema: Structural, required: boolean): string {
   return schema.default === undefined ? '' : `\`${JSON.stringify(schema.default).replaceAll('"', '')}\``;
 }
 
-function rules(schema: Structural, path: string): string {
+function fieldRules(schema: Structural, path: string): string {
   const lines = [{ path, schema }, ...fields(schema, path)].flatMap((field) => [
     ...messages(field.path, field.schema),
     ...(field.schema.items ? messages(`${field.path}[]`, field.schema.items) : []),
