@@ -6,7 +6,7 @@
 import { API_VERSION } from '../../crds/kind.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { type Kube, type KubeObject, pathIn, pathOf, POLICIES, type Resource, PODS, NAMESPACES, SECRETS } from '../../lib/kube/client.ts';
-import { KubeError } from '../../lib/kube/errors.ts';
+import { nullIf } from '../../lib/kube/errors.ts';
 import { DETACHED_PREFIX, SAFE_TO_EVICT, TEMPLATE_HASH } from '../../lib/kube/pod-marks.ts';
 import { type Referring, referencesIn } from '../../lib/kube/pod-spec.ts';
 import { BOUND_LABEL, REPLICA_SETS, removeBound } from '../../lib/kube/replica-sets.ts';
@@ -28,10 +28,7 @@ type Pod = Listed & { readonly spec: Referring };
 const resourcesIn = (apiVersion: string, ...plurals: readonly string[]): readonly Resource[] =>
   plurals.map((plural) => ({ apiVersion, plural }));
 const CONFIG_MAPS = { apiVersion: 'v1', plural: 'configmaps' };
-const ADMISSION_POLICY_KINDS = ['validatingadmissionpolicybindings', 'validatingadmissionpolicies'].map((plural) => ({
-  ...WEBHOOKS,
-  plural,
-}));
+const ADMISSION_POLICY_KINDS = resourcesIn(WEBHOOKS.apiVersion, 'validatingadmissionpolicybindings', 'validatingadmissionpolicies');
 /** The other kinds that the chart installs. */
 const CHART_KINDS = [
   ...resourcesIn('v1', 'services', 'serviceaccounts', 'configmaps', 'secrets'),
@@ -141,7 +138,7 @@ async function deleteRevisionCopies(kube: Kube): Promise<readonly RemovalStep[]>
     const readers = readersByNamespace.get(metadata.namespace ?? '') ?? [];
     const ownerReferences = readers.filter(({ refersTo }) => refersTo.has(ref)).map(({ owner }) => owner);
     if (ownerReferences.length === 0)
-      return { description: 'copies of config that no pod uses', run: () => kube.remove(objectPath(kind, metadata)) };
+      return { description: 'copies of config that no pod uses', run: () => kube.remove(pathOf(kind, metadata)) };
     const description = 'copies of config that Kubernetes deletes with the last pod that uses them';
     return { description, run: () => patchMetadata(kube, kind, metadata, { ownerReferences }) };
   });
@@ -215,7 +212,7 @@ async function deleteCrds(kube: Kube): Promise<readonly RemovalStep[]> {
     return withFinalizers.map(({ metadata }) => ({ description, run: () => patchMetadata(kube, kind, metadata, { finalizers: null }) }));
   });
   const deleteCrd = async ({ metadata }: Listed) => {
-    await kube.remove(objectPath(CRDS, metadata));
+    await kube.remove(pathOf(CRDS, metadata));
     // The API server deletes the CRD's objects first. Until then, the CRD cannot be installed again.
     const isGone = async () => ((await listObjects(kube, CRDS)).some((it) => it.metadata.name === metadata.name) ? null : true);
     await poll(isGone, DELETION_TIMEOUT_MS);
@@ -230,25 +227,17 @@ type Filter = { readonly labelSelector?: string; readonly fieldSelector?: string
 /** One step for each object of these kinds that matches. Each step deletes its object. */
 async function deleteSteps(kube: Kube, kinds: readonly Resource[], description: string, filter: Filter = BY_CHART_LABEL) {
   const steps = kinds.map(async (kind) =>
-    (await listObjects(kube, kind, filter)).map(({ metadata }) => ({ description, run: () => kube.remove(objectPath(kind, metadata)) })),
+    (await listObjects(kube, kind, filter)).map(({ metadata }) => ({ description, run: () => kube.remove(pathOf(kind, metadata)) })),
   );
   return (await Promise.all(steps)).flat();
 }
 
 /** Returns an empty list if the cluster does not have the kind. */
 async function listObjects<T = Listed>(kube: Kube, kind: Resource, { namespace, ...query }: Filter = {}): Promise<readonly T[]> {
-  try {
-    return (await kube.list<T>(pathIn(kind, namespace ?? null), { query })).items;
-  } catch (error) {
-    if (error instanceof KubeError && error.status === 404) return [];
-    throw error;
-  }
+  const list = await kube.list<T>(pathIn(kind, namespace ?? null), { query }).catch(nullIf('UnknownKind', 'NotFound'));
+  return list?.items ?? [];
 }
 
 function patchMetadata(kube: Kube, kind: Resource, object: Metadata, metadata: object): Promise<unknown> {
-  return kube.patch(objectPath(kind, object), { metadata }, 'merge', { query: MANAGER });
-}
-
-function objectPath(kind: Resource, { namespace, name }: Metadata): string {
-  return pathOf(kind, { name, ...(namespace !== undefined && { namespace }) });
+  return kube.patch(pathOf(kind, object), { metadata }, 'merge', { query: MANAGER });
 }

@@ -1,6 +1,6 @@
 /** HTTP clients that reach pods and Services through the API server's proxy, because the CLI runs outside of the cluster. */
 
-import type { HttpAnswer, Ask, HttpRequest } from '../../lib/http/ask.ts';
+import type { HttpAnswer, Ask } from '../../lib/http/ask.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
 import { readAtMost } from '../../lib/limits/limiters.ts';
@@ -42,18 +42,14 @@ function createProxy(kube: Api, targetOf: (host: string) => Target): Ask {
         query: { watch: undefined },
         signal: signalWithTimeout,
       });
-      return await readBody(stream, maxBytes);
+      const answer = await readAtMost(stream, maxBytes);
+      if (answer === null) return { kind: 'too large', message: `answered 200 with more than ${maxBytes / 1024} KiB` };
+      return { kind: 'answer', status: 200, body: answer.toString('utf8') };
     } catch (error) {
       if (signalWithTimeout.aborted) return { kind: 'no answer', message: `does not answer within ${timeoutMs / 1000}s`, code: null };
       return answerFromError(error);
     }
   };
-}
-
-async function readBody(stream: AsyncIterable<Buffer>, maxBytes: HttpRequest['maxBytes']): Promise<HttpAnswer> {
-  const body = await readAtMost(stream, maxBytes);
-  if (body === null) return { kind: 'too large', message: `answered 200 with more than ${maxBytes / 1024} KiB` };
-  return { kind: 'answer', status: 200, body: body.toString('utf8') };
 }
 
 /** Turns an error status of the pod or Service into an answer. Such an error has no Kubernetes reason. Errors of the API server are thrown. */

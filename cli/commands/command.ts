@@ -34,7 +34,7 @@ const CLUSTER_FLAGS = [
 
 /** A command that needs no cluster. */
 export function offlineCommand<O extends object>(help: Help, run: (input: CommandInput<O>) => Outcome): CommandEntry {
-  return defineCommand(help, [], (command) => run({ args: command.args, options: command.opts<O>() }));
+  return defineCommand(help, [], run);
 }
 
 /** A command that needs the cluster. The connection is closed when `run` ends. */
@@ -62,26 +62,24 @@ export function multiClusterCommand<O extends object>(
   inContexts = (call: ContextsCall<O>) => runInEach(call, run),
 ): CommandEntry {
   const help = { ...ownHelp, options: [...(ownHelp.options ?? []), ...CONTEXTS_FLAGS] };
-  return defineCommand(help, CLUSTER_FLAGS, (command, context) => {
-    const flags = command.opts<ContextsFlags>();
-    const isOneCluster = flags.contexts === undefined && !flags.allContexts;
-    return isOneCluster ? runOnCluster(command, context.open, run) : runOnContexts(command, context, inContexts);
+  return defineCommand<O & ContextsFlags>(help, CLUSTER_FLAGS, (input, context) => {
+    const isOneCluster = input.options.contexts === undefined && !input.options.allContexts;
+    return isOneCluster ? runOnCluster(input, context, run) : runOnContexts(input, context, inContexts);
   });
 }
 
-async function runOnContexts<O extends object>(
-  command: Command,
+async function runOnContexts<O>(
+  { args, options }: CommandInput<O & ContextsFlags>,
   { open, end }: CommandContext,
   run: (call: ContextsCall<O>) => Promise<Outcome>,
 ): Promise<Outcome> {
-  const flags = command.opts<ContextsFlags>();
-  const names = [...new Set(flags.contexts?.split(',') ?? (await allContexts(flags)))].map((name) => name.trim());
+  const names = [...new Set(options.contexts?.split(',') ?? (await allContexts(options)))].map((name) => name.trim());
   // An empty name would mean the current context, and no context at all would be a success.
   if (names.length === 0 || names.includes(''))
     return misused('a context has no name: write --contexts staging,eu, or check the kubeconfig');
   // Each context has its cluster, or the error message if it cannot be opened.
   const opened = await Promise.all(
-    names.map(async (context) => [context, await open({ ...flags, context }).catch(describeError)] as const),
+    names.map(async (context) => [context, await open({ ...options, context }).catch(describeError)] as const),
   );
   const clusters = opened.map(([context, cluster]) => ({
     context,
@@ -91,8 +89,7 @@ async function runOnContexts<O extends object>(
     },
   }));
   try {
-    const screen = createScreen(process.stdout, process.env);
-    return await run({ args: command.args, options: command.opts<O>(), clusters, screen, print: end });
+    return await run({ args, options, clusters, screen: createScreen(), print: end });
   } catch (error) {
     return refused(describeError(error));
   } finally {
@@ -129,26 +126,22 @@ export function filesOrClusterCommand<O extends object>(
   inFiles: (input: CommandInput<O>) => Outcome | null,
   inCluster: (call: ClusterCall<O>) => Promise<Outcome>,
 ): CommandEntry {
-  return defineCommand(
+  return defineCommand<O & ClusterFlags>(
     help,
     CLUSTER_FLAGS,
-    (command, { open }) => inFiles({ args: command.args, options: command.opts<O>() }) ?? runOnCluster(command, open, inCluster),
+    (input, context) => inFiles(input) ?? runOnCluster(input, context, inCluster),
   );
 }
 
-async function runOnCluster<O extends object>(
-  command: Command,
-  open: CommandContext['open'],
+async function runOnCluster<O>(
+  input: CommandInput<O & ClusterFlags>,
+  { open }: CommandContext,
   run: (call: ClusterCall<O>) => Promise<Outcome>,
 ): Promise<Outcome> {
-  let cluster: Cluster;
+  const cluster = await open(input.options).catch(describeError);
+  if (typeof cluster === 'string') return misused(cluster);
   try {
-    cluster = await open(command.opts<ClusterFlags>());
-  } catch (error) {
-    return misused(describeError(error));
-  }
-  try {
-    return await run({ args: command.args, options: command.opts<O>(), cluster, screen: createScreen(process.stdout, process.env) });
+    return await run({ ...input, cluster, screen: createScreen() });
   } catch (error) {
     return error instanceof Misuse ? misused(error.message) : refused(describeError(error));
   } finally {
@@ -156,17 +149,17 @@ async function runOnCluster<O extends object>(
   }
 }
 
-function defineCommand(
+function defineCommand<O extends object>(
   help: Help,
   commonOptions: readonly Option[],
-  run: (command: Command, context: CommandContext) => Outcome | Promise<Outcome>,
+  run: (input: CommandInput<O>, context: CommandContext) => Outcome | Promise<Outcome>,
 ): CommandEntry {
   const { usage, description, example, options = [], exitCodes = EXIT_CODES } = help;
   const add: CommandEntry['add'] = (program, context) => {
     const command = program.command(usage).description(description);
     for (const option of [...options, ...commonOptions]) command.addOption(option);
     command.addHelpText('after', `\nExample:\n  ${example}\n\nExit codes: ${exitCodes}`);
-    command.action(async () => context.end(await run(command, context)));
+    command.action(async () => context.end(await run({ args: command.args, options: command.opts<O>() }, context)));
   };
   return { help, add };
 }

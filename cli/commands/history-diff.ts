@@ -2,9 +2,8 @@
 
 import { Option } from 'commander';
 import { getPolicy, expandRevision, listReloads, readContents, readRevisions, rolloutsOf } from '../cluster/objects.ts';
-import { auditReloads, auditTable } from '../show/audit.ts';
 import { renderChanges } from '../show/changes.ts';
-import { renderObservedEdits, renderRollouts } from '../show/history.ts';
+import { auditReloads, auditTable, renderObservedEdits, renderRollouts } from '../show/history.ts';
 import { done, refused } from '../terminal/outcome.ts';
 import { clusterCommand } from './command.ts';
 import { type Format, asList, outputOption, renderStructured } from '../show/screen.ts';

@@ -67,13 +67,8 @@ async function waitInCluster({ cluster, args: [name = ''], options }: ClusterCal
   if (isSuperseded) return refused(`${name}: a later edit has replaced the one that was waited for: ${progress.message}`, 4);
   switch (progress.kind) {
     case 'succeeded':
-      return progress.unproved === null
-        ? done(`${name} runs what its sources say: ${progress.message}`)
-        : {
-            ...done(`${name} has the files that its sources say: ${progress.message}`),
-            exitCode: 3,
-            stderr: [`${name}: ${progress.unproved}`],
-          };
+      if (progress.unproved === null) return done(`${name} runs what its sources say: ${progress.message}`);
+      return { ...done(`${name} has the files that its sources say: ${progress.message}`, `${name}: ${progress.unproved}`), exitCode: 3 };
     case 'failed':
       failure.abort();
       return refused(`${name} failed: ${progress.message}`);

@@ -7,8 +7,7 @@ import { GROUP } from '../../crds/kind.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { selects } from '../../lib/kube/selector.ts';
 import { listPolicies } from '../cluster/objects.ts';
-import { findToolSetups, nameOf, readNamespace } from '../migrate/migrate.ts';
-import type { AnnotatedObject } from '../migrate/tools.ts';
+import { type AnnotatedObject, findToolSetups, nameOf, readNamespace } from '../migrate/migrate.ts';
 
 /**
  * The result of one check. `problem` says what is wrong and what to change, and is null if the check passed. With `unknown`, the check
@@ -84,7 +83,7 @@ export async function checkOtherTools(cluster: Cluster): Promise<readonly Findin
     if (policies.length === 0) return [];
     return [{ title: 'no other tool restarts the pods of a policy', problem: findOtherRestarts(policies, await readNamespace(cluster)) }];
   } catch (error) {
-    if (isKube(error, 'Forbidden') || isKube(error, 'UnknownKind')) return [];
+    if (isKube(error, 'Forbidden', 'UnknownKind')) return [];
     throw error;
   }
 }

@@ -44,14 +44,18 @@ export async function checkInstallation(cluster: Cluster, operatorNamespace?: st
 
 /** Checks that the operators together serve this namespace. */
 async function checkCoverage(cluster: Cluster, operators: readonly Operator[]): Promise<readonly Finding[]> {
-  const { namespace } = cluster;
+  const { kube, namespace } = cluster;
   return [
     { title: `an operator looks at ${namespace}`, problem: namespaceUnwatched(namespace, operators) },
     await runCheck(`policies in ${namespace} may name the Secrets that they name`, async () =>
       secretsMissing(namespace, await listPolicies(cluster), operators),
     ),
-    await checkCrds(cluster, operators),
-    await checkSidecarImages(cluster, operators),
+    // An upgrade may have skipped the CRDs. Then they are older than the operator.
+    await runCheck('the definitions of our kinds are those of the operator', async () => crdSkew(await readCrds(cluster), operators)),
+    // A pod keeps its sidecar image until the pod is recreated.
+    await runCheck(`pods in ${namespace} have the sidecar that pods get now`, async () =>
+      sidecarSkew((await kube.list<WithImages>(pathOf(PODS, { namespace }))).items, operators),
+    ),
   ];
 }
 
@@ -127,17 +131,11 @@ export function versionSkew(pluginVersion: string, { namespace, version }: Opera
   return `the plugin is ${pluginVersion}, the operator in ${namespace} ${version}: use the plugin of ${version}`;
 }
 
-/** An upgrade may have skipped the CRDs. Then they are older than the operator. */
-function checkCrds({ kube }: Cluster, operators: readonly Operator[]): Promise<Finding> {
-  return runCheck('the definitions of our kinds are those of the operator', async () => {
-    const found: Labelled[] = [];
-    // The reads are sequential, so a user without the right always sees the same error.
-    for (const name of CRD_NAMES) {
-      const definition = await kube.get<Labelled>(pathOf(CRDS, { name }), { metadataOnly: true });
-      if (definition !== null) found.push(definition);
-    }
-    return crdSkew(found, operators);
-  });
+/** The reads are sequential, so a user without the right always sees the same error. */
+async function readCrds({ kube }: Cluster): Promise<readonly Labelled[]> {
+  const found = [];
+  for (const name of CRD_NAMES) found.push(await kube.get<Labelled>(pathOf(CRDS, { name }), { metadataOnly: true }));
+  return found.filter((definition) => definition !== null);
 }
 
 export function crdSkew(found: readonly Labelled[], operators: readonly Operator[]): string | null {
@@ -149,14 +147,6 @@ export function crdSkew(found: readonly Labelled[], operators: readonly Operator
   );
   if (!mismatched || version === undefined) return null;
   return `${mismatched.metadata.name} is of ${mismatched.metadata.labels?.[VERSION_LABEL]}, the operator ${version}: upgrade the release with crds.install=true, or apply crds/ of ${version}`;
-}
-
-/** A pod keeps its sidecar image until the pod is recreated. */
-function checkSidecarImages({ kube, namespace }: Cluster, operators: readonly Operator[]): Promise<Finding> {
-  return runCheck(`pods in ${namespace} have the sidecar that pods get now`, async () => {
-    const { items } = await kube.list<WithImages>(pathOf(PODS, { namespace }));
-    return sidecarSkew(items, operators);
-  });
 }
 
 export function sidecarSkew(pods: readonly WithImages[], operators: readonly Operator[]): string | null {

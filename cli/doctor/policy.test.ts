@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import { aPolicy, counts, healthy, rolling } from '../testing/objects.ts';
 import { checkPolicy, findOtherRestarts } from './checks.ts';
-import type { AnnotatedObject } from '../migrate/tools.ts';
+import type { AnnotatedObject } from '../migrate/migrate.ts';
 
 const all = { ...counts, total: 4 };
 const unprotected = (reason: string, message: string) => [

@@ -9,7 +9,7 @@ import { sourcesOfPolicy } from '../../crds/source.ts';
 import { sourcesIn } from '../../lib/gates/errors/errors-gate.ts';
 import type { PodManifest } from '../../lib/kube/pod-spec.ts';
 import { isGenerated, isReplacing, ownedBy, takesNoPods } from '../../lib/inject/claim.ts';
-import { listInPages, pathIn, type Resource, PODS } from '../../lib/kube/client.ts';
+import { type Labels, listInPages, pathIn, type Resource, PODS } from '../../lib/kube/client.ts';
 import { INJECT_LABEL, PROTECT_LABEL } from '../../lib/kube/pod-marks.ts';
 import { type Pod, type RawPod, stripPod } from '../../lib/kube/pods.ts';
 import { WORKLOADS } from '../../lib/kube/workloads.ts';
@@ -32,8 +32,6 @@ export type ProtectionRow = {
   readonly judgedBy: readonly string[];
   readonly gap: { readonly message: string; readonly command: string; readonly isChosen?: true } | null;
 };
-
-type Labels = Readonly<Record<string, string>>;
 
 /** `namespaceLabels` is null if the user may not read the Namespace. */
 export type WorkloadState = {

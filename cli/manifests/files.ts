@@ -100,7 +100,7 @@ export function parsePolicy(object: unknown): ParsedPolicy | null {
 function describeIssue({ path, message }: z.core.$ZodIssue, object: unknown): string {
   const parent = valueAt(object, path.slice(0, -1));
   const key = path.at(-1);
-  if (typeof parent !== 'object' || parent === null || typeof key !== 'string' || key in parent) return `${formatPath(path)}: ${message}`;
+  if (!isObject(parent) || typeof key !== 'string' || key in parent) return `${formatPath(path)}: ${message}`;
   return `${formatPath(path.slice(0, -1))} has no ${key}: it has ${Object.keys(parent).join(', ') || 'nothing'}`;
 }
 
@@ -116,7 +116,7 @@ function formatPath(path: readonly PropertyKey[]): string {
 /** The paths of fields that parsing dropped, such as `spec.wavs`. The API server may drop them silently. */
 export function unknownFields(written: unknown, parsed: unknown, path = ''): readonly string[] {
   if (Array.isArray(written)) return written.flatMap((it, i) => unknownFields(it, (parsed as readonly unknown[])[i], `${path}[${i}]`));
-  if (typeof written !== 'object' || written === null) return [];
+  if (!isObject(written)) return [];
   return Object.entries(written).flatMap(([key, value]) => {
     const at = path === '' ? key : `${path}.${key}`;
     const known = (parsed ?? {}) as Readonly<Record<string, unknown>>;

@@ -4,8 +4,7 @@ import { test } from 'node:test';
 import { parseAllDocuments } from 'yaml';
 import { parseObjects } from '../manifests/files.ts';
 import { lintFiles } from '../manifests/lint.ts';
-import { migrateObjects } from './migrate.ts';
-import type { AnnotatedObject } from './tools.ts';
+import { type AnnotatedObject, migrateObjects } from './migrate.ts';
 
 const migrated = (text: string) => migrateObjects(parseObjects([{ name: 'all.yaml', text }]).map(({ value }) => value as AnnotatedObject));
 

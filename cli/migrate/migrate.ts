@@ -1,4 +1,5 @@
 // `kubectl reload migrate` writes a ReloadPolicy for each workload that another reload tool acts on.
+// The second half of this file reads the setups of these tools: Stakater Reloader, wave-k8s, and the Spring configuration watcher.
 
 import { stringify } from 'yaml';
 import { API_VERSION } from '../../crds/kind.ts';
@@ -6,12 +7,38 @@ import { SOURCES_MAX } from '../../crds/source.ts';
 import { referencesIn } from '../../lib/kube/pod-spec.ts';
 import { type Outcome, refused } from '../terminal/outcome.ts';
 import type { Cluster } from '../cluster/cluster.ts';
-import { pathOf } from '../../lib/kube/client.ts';
-import { isKube } from '../../lib/kube/errors.ts';
-import { type ToolSetup, type AnnotatedObject, readReloader, readSpring, readWave } from './tools.ts';
-import { WORKLOADS } from '../../lib/kube/workloads.ts';
+import { type Metadata, pathOf } from '../../lib/kube/client.ts';
+import { nullIf } from '../../lib/kube/errors.ts';
+import { list } from '../../lib/process/process.ts';
+import { DURATION } from '../../crds/duration.ts';
+import { type PodTemplate, WORKLOADS } from '../../lib/kube/workloads.ts';
 
-/** The setup of each tool that acts on this workload. To support another tool, add its reader to tools.ts, and to this list. */
+/** The fields of a workload, ConfigMap, Secret or Service that the other tools read. */
+export type AnnotatedObject = {
+  readonly kind: string;
+  readonly metadata: Metadata & { readonly name: string };
+  readonly spec?: {
+    /** A workload has `matchLabels` and `matchExpressions` here. A Service has plain labels. */
+    readonly selector?: Readonly<Record<string, unknown>>;
+    readonly ports?: readonly { readonly port: number; readonly targetPort?: number | string }[];
+    readonly template?: PodTemplate;
+  };
+};
+
+/** Another tool's setup for one workload, in the terms of a ReloadPolicy. */
+type ToolSetup = {
+  readonly tool: string;
+  readonly workload: AnnotatedObject;
+  /** Each source is written as `ConfigMap/web-config`. */
+  readonly sources: readonly string[];
+  readonly handle: { readonly restart: object } | { readonly http: { readonly port: number; readonly path: string } };
+  /** The shortest time between two rollouts, such as `5m`. */
+  readonly minInterval?: string;
+  /** One sentence for each setting that a policy cannot express. */
+  readonly gaps: readonly string[];
+};
+
+/** The setup of each tool that acts on this workload. To support another tool, add its reader to this list. */
 export function findToolSetups(workload: AnnotatedObject, objects: readonly AnnotatedObject[]): readonly ToolSetup[] {
   return [readReloader, readWave, readSpring].flatMap((read) => read(workload, objects) ?? []);
 }
@@ -93,16 +120,168 @@ const KINDS = [
 ] as const;
 
 /** Lists the objects that other tools read. Only the metadata of ConfigMaps and Secrets is fetched. Secrets are skipped if they are forbidden. */
-export async function readNamespace(cluster: Cluster): Promise<readonly AnnotatedObject[]> {
-  return (await Promise.all(KINDS.map((each) => readKind(cluster, each)))).flat();
+export async function readNamespace({ kube, namespace }: Cluster): Promise<readonly AnnotatedObject[]> {
+  const lists = KINDS.map(async ({ kind, ...resource }) => {
+    const listing = kube.list<AnnotatedObject>(pathOf(resource, { namespace }), {
+      metadataOnly: kind === 'ConfigMap' || kind === 'Secret',
+    });
+    const found = await (kind === 'Secret' ? listing.catch(nullIf('Forbidden')) : listing);
+    // Items of a list have no `kind`.
+    return (found?.items ?? []).map((item) => ({ ...item, kind }));
+  });
+  return (await Promise.all(lists)).flat();
 }
 
-async function readKind({ kube, namespace }: Cluster, { kind, ...where }: (typeof KINDS)[number]): Promise<readonly AnnotatedObject[]> {
-  const options = { metadataOnly: kind === 'ConfigMap' || kind === 'Secret' };
-  const { items } = await kube.list<AnnotatedObject>(pathOf(where, { namespace }), options).catch((error: unknown) => {
-    if (kind === 'Secret' && isKube(error, 'Forbidden')) return { items: [] };
-    throw error;
+function isTrue(text: string | undefined): boolean {
+  return text?.toLowerCase() === 'true';
+}
+
+function describeUnusedSource(source: string): string {
+  return `it restarts for ${source}, which its pods neither mount nor take variables from: a policy restarts pods for what they refer to`;
+}
+
+const RELOADER = 'reloader.stakater.com';
+
+/** Reloader's word for each kind, as in `configmap.reloader.stakater.com/reload` and `configmaps.exclude.reloader.stakater.com/reload`. */
+const RELOADER_KINDS = [
+  { kind: 'ConfigMap', word: 'configmap' },
+  { kind: 'Secret', word: 'secret' },
+] as const;
+
+/** Reads the annotations of Stakater Reloader 1.4. Returns null if Reloader ignores the workload. */
+function readReloader(workload: AnnotatedObject, objects: readonly AnnotatedObject[]): ToolSetup | null {
+  const template = workload.spec?.template;
+  // The workload's annotations override those of its pod template.
+  const annotations = { ...template?.metadata?.annotations, ...workload.metadata.annotations };
+  const reloaderKeys = Object.keys(annotations).filter((key) => key.includes(RELOADER));
+  if (reloaderKeys.length === 0 || annotations[`${RELOADER}/auto`]?.toLowerCase() === 'false') return null;
+
+  const references = referencesIn(template?.spec ?? {});
+  const annotationsOf = (source: string) => objects.find((it) => `${it.kind}/${it.metadata.name}` === source)?.metadata.annotations ?? {};
+  const gaps: string[] = [];
+  const sources = RELOADER_KINDS.flatMap(({ kind, word }) => {
+    const excluded = list(annotations[`${word}s.exclude.${RELOADER}/reload`] ?? '');
+    const isAuto = isTrue(annotations[`${RELOADER}/auto`]) || isTrue(annotations[`${word}.${RELOADER}/auto`]);
+    const isSearch = isTrue(annotations[`${RELOADER}/search`]);
+    const patterns = list(annotations[`${word}.${RELOADER}/reload`] ?? '');
+    const ofKind = references.filter((source) => source.startsWith(`${kind}/`));
+    for (const pattern of patterns)
+      if (!ofKind.some((source) => matchesName(source, pattern))) gaps.push(describeUnusedSource(`${kind} ${pattern}`));
+    // The first rule that applies decides: `ignore` on the source, a name in `reload`, a name in `exclude`, then `auto` or `search`.
+    return ofKind.filter((source) => {
+      if (isTrue(annotationsOf(source)[`${RELOADER}/ignore`])) return false;
+      if (patterns.some((pattern) => matchesName(source, pattern))) return true;
+      if (excluded.some((pattern) => matchesName(source, pattern))) return false;
+      return isAuto || (isSearch && isTrue(annotationsOf(source)[`${RELOADER}/match`]));
+    });
   });
-  // Items of a list have no `kind`.
-  return items.map((item) => ({ ...item, kind }));
+
+  if (reloaderKeys.some((key) => key.startsWith('secretproviderclass')))
+    gaps.push('it restarts for a SecretProviderClass: what a CSI driver mounts is no source of a policy');
+  const pause = annotations[`deployment.${RELOADER}/pause-period`];
+  const isValidPause = pause !== undefined && DURATION.test(pause);
+  if (pause !== undefined && !isValidPause)
+    gaps.push(`its pause-period "${pause}" is no duration such as 5m: set spec.trigger.minInterval`);
+  return { tool: 'Stakater Reloader', workload, sources, handle: { restart: {} }, ...(isValidPause && { minInterval: pause }), gaps };
+}
+
+/** Reloader treats a name as a regular expression that must match the whole name. An invalid expression matches only itself. */
+function matchesName(source: string, pattern: string): boolean {
+  const name = source.slice(source.indexOf('/') + 1);
+  if (name === pattern) return true;
+  try {
+    return new RegExp(`^(?:${pattern})$`).test(name);
+  } catch {
+    return false;
+  }
+}
+
+const WAVE = 'wave.pusher.com';
+
+/** Reads the annotations of wave-k8s. Returns null if wave ignores the workload. */
+function readWave(workload: AnnotatedObject): ToolSetup | null {
+  const annotations = workload.metadata.annotations ?? {};
+  if (!isTrue(annotations[`${WAVE}/update-on-config-change`])) return null;
+  const sources = referencesIn(workload.spec?.template?.spec ?? {});
+  const extra = [
+    ...list(annotations[`${WAVE}/extra-configmaps`] ?? '').map((name) => `ConfigMap ${name}`),
+    ...list(annotations[`${WAVE}/extra-secrets`] ?? '').map((name) => `Secret ${name}`),
+  ].filter((name) => !sources.includes(name.replace(' ', '/')));
+  return { tool: 'wave', workload, sources, handle: { restart: {} }, gaps: extra.map(describeUnusedSource) };
+}
+
+/** `word` names the kind in annotations. `mark` is the label that tells the watcher to watch a source. */
+const SPRING_KINDS = [
+  { kind: 'ConfigMap', word: 'configmap', mark: 'spring.cloud.kubernetes.config' },
+  { kind: 'Secret', word: 'secret', mark: 'spring.cloud.kubernetes.secret' },
+] as const;
+const ACTUATOR = 'boot.spring.io/actuator';
+
+/**
+ * Reads the setup of the Spring Cloud Kubernetes Configuration Watcher, which refreshes the apps behind a Service. Returns null if the
+ * watcher ignores the workload.
+ */
+function readSpring(workload: AnnotatedObject, objects: readonly AnnotatedObject[]): ToolSetup | null {
+  const template = workload.spec?.template;
+  const services = objects.filter((it) => it.kind === 'Service' && selectsTemplate(it, template));
+  const watched = objects.flatMap((source) => {
+    const service = services.find((it) => isRefreshedBy(source, it));
+    return service ? [{ source: `${source.kind}/${source.metadata.name}`, service }] : [];
+  });
+  const [first] = watched;
+  if (first === undefined) return null;
+
+  const references = referencesIn(template?.spec ?? {});
+  const sources = watched.map(({ source }) => source);
+  const gaps = sources
+    .filter((source) => !references.includes(source))
+    .map(
+      (source) =>
+        `its app reads ${source.replace('/', ' ')} through the API: mount it as a volume, and import it by spring.config.import=configtree: or file:`,
+    );
+  return {
+    tool: 'Spring Cloud Kubernetes Configuration Watcher',
+    workload,
+    sources: sources.filter((source) => references.includes(source)),
+    handle: { http: refreshEndpoint(first.service, template) },
+    gaps,
+  };
+}
+
+/** Whether an edit of the source refreshes this Service's app. The `labels` annotation wins over `apps`. Without both, the names must be equal. */
+function isRefreshedBy({ kind, metadata }: AnnotatedObject, service: AnnotatedObject): boolean {
+  const ofKind = SPRING_KINDS.find((it) => it.kind === kind);
+  if (ofKind === undefined) return false;
+  const labels = metadata.annotations?.[`spring.cloud.kubernetes.${ofKind.word}.labels`];
+  if (labels !== undefined) return hasLabels(service, labels);
+  const apps = metadata.annotations?.[`spring.cloud.kubernetes.${ofKind.word}.apps`];
+  if (apps !== undefined) return list(apps).includes(service.metadata.name);
+  const isSpring = isTrue(metadata.labels?.[ofKind.mark]) || service.metadata.annotations?.[ACTUATOR] !== undefined;
+  return isSpring && metadata.name === service.metadata.name;
+}
+
+function selectsTemplate({ spec }: AnnotatedObject, template: PodTemplate | undefined): boolean {
+  const wanted = Object.entries(spec?.selector ?? {});
+  return wanted.length > 0 && wanted.every(([key, value]) => template?.metadata?.labels?.[key] === value);
+}
+
+/** `labels` is such as `app=demo,tier=backend`. */
+function hasLabels({ metadata }: AnnotatedObject, labels: string): boolean {
+  return list(labels).every((pair) => {
+    const at = pair.indexOf('=');
+    return metadata.labels?.[pair.slice(0, at).trim()] === pair.slice(at + 1).trim();
+  });
+}
+
+/** The refresh endpoint comes from the Service's annotation, such as `http://:9090/myactuator`, or else from the Service's first port. */
+function refreshEndpoint(
+  { metadata, spec }: AnnotatedObject,
+  template: PodTemplate | undefined,
+): { readonly port: number; readonly path: string } {
+  const [, port, path] = /^\w+:\/\/[^:/]*(?::(\d+))?(\/.*)?$/.exec(metadata.annotations?.[ACTUATOR] ?? '') ?? [];
+  const [first] = spec?.ports ?? [];
+  const target = first?.targetPort ?? first?.port ?? 8080;
+  const namedPort = template?.spec?.containers?.flatMap(({ ports = [] }) => ports).find(({ name }) => name === target);
+  const containerPort = typeof target === 'number' ? target : (namedPort?.containerPort ?? first?.port ?? 8080);
+  return { port: port === undefined ? containerPort : Number(port), path: `${(path ?? '/actuator').replace(/\/$/, '')}/refresh` };
 }

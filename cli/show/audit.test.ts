@@ -4,7 +4,7 @@ import type { Reload, ReloadStatus } from '../../crds/reload.ts';
 import { sealOf } from '../../lib/policy/policy-reloads.ts';
 import { editorOf } from '../../lib/sources/source-kinds.ts';
 import { aReload } from '../testing/objects.ts';
-import { auditReloads, auditTable } from './audit.ts';
+import { auditReloads, auditTable } from './history.ts';
 
 /** Records of rollouts 1 to `last`, each with the digest of the one before. */
 function chain(last: number, historyLimit = 10): readonly Reload[] {

@@ -1,6 +1,7 @@
-/** Renders the past rollouts and edits of a policy, and estimates from them how long the next rollout takes. */
+/** Renders the past rollouts and edits of a policy, estimates from them how long the next rollout takes, and audits their records. */
 
-import type { Reload } from '../../crds/reload.ts';
+import type { Reload, ReloadStatus } from '../../crds/reload.ts';
+import { sealOf } from '../../lib/policy/policy-reloads.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
 import type { Wave } from '../../operator/plan/policy.ts';
 import { countReached } from '../../operator/plan/pods/limits.ts';
@@ -97,4 +98,92 @@ function waveOverheads(waves: readonly Wave[], { status }: Reload): readonly { r
 function median(values: readonly number[]): number {
   const sorted = values.toSorted((a, b) => a - b);
   return sorted[Math.floor((sorted.length - 1) / 2)] ?? 0;
+}
+
+// `kubectl reload history --audit`. When a rollout ends, the operator seals its Reload: it stores a digest of the Reload, and the digest
+// of the Reload before it (`previous`). This chain shows whether a Reload was later changed or deleted.
+
+/** Sealed: the Reload matches its digest. Changed: the Reload does not match, or its digest was removed. Open: the rollout has not ended. */
+type Seal = 'Sealed' | 'Changed' | 'Open';
+
+export type AuditRecord = Pick<Reload['spec'], 'revision' | 'from' | 'changedBy' | 'because'> &
+  Pick<ReloadStatus, 'startedAt' | 'finishedAt' | 'outcome' | 'podCounts' | 'pods' | 'heard' | 'historyLimit' | 'digest' | 'previous'> & {
+    readonly rollout: number;
+    /** The message with which the rollout ended. */
+    readonly ended?: string | undefined;
+    readonly approvals: readonly { readonly wave: number; readonly by: string; readonly openedAt: string }[];
+    readonly seal: Seal;
+  };
+
+export type Audit = { readonly records: readonly AuditRecord[]; readonly problems: readonly string[] };
+
+/** Finds changed and deleted Reloads of one policy. `reloads` is oldest first. `limit` is the policy's revisionHistoryLimit. */
+export function auditReloads(reloads: readonly Reload[], limit: number, lastEndedRollout: number): Audit {
+  const records = reloads.map(toAuditRecord);
+  const describeMissing = (numbers: readonly number[]) =>
+    numbers
+      .filter((number) => !isRemovedByLimit(number, records, limit))
+      .map((number) => `rollout ${number}: its record is missing, and revisionHistoryLimit ${limit} would have kept it`);
+  const problems = records.flatMap((record, index) => {
+    const { rollout, seal, previous } = record;
+    const changed = seal === 'Changed' ? [`rollout ${rollout}: its record was changed after its end`] : [];
+    const before = records[index - 1];
+    // With `previous`, the oldest record proves that there was one before it.
+    if (before === undefined) return [...describeMissing(previous === undefined ? [] : [rollout - 1]), ...changed];
+    const missing = describeMissing(numbersBetween(before.rollout, rollout));
+    const isDirectSuccessor = before.rollout === rollout - 1 && seal !== 'Open';
+    const brokenChain =
+      isDirectSuccessor && previous !== before.digest
+        ? [`rollout ${before.rollout}: its record is not the one that rollout ${rollout} came after`]
+        : [];
+    return [...missing, ...brokenChain, ...changed];
+  });
+  // Only the policy's status reveals that the newest Reloads are missing.
+  const newest = records.at(-1)?.rollout ?? Math.max(0, lastEndedRollout - 1);
+  return { records, problems: [...problems, ...describeMissing(numbersBetween(newest, lastEndedRollout + 1))] };
+}
+
+function toAuditRecord(reload: Reload): AuditRecord {
+  const { spec, status = {} } = reload;
+  const { revision, from, changedBy, because, rollout = 0 } = spec;
+  const { startedAt, finishedAt, outcome, podCounts, pods, heard, historyLimit, digest, previous, waves = [] } = status;
+  const approvals = waves.flatMap(({ approvedBy, openedAt }, index) =>
+    approvedBy === undefined ? [] : [{ wave: index + 1, by: approvedBy, openedAt }],
+  );
+  const cause = { rollout, revision, from, changedBy, because };
+  const result = { startedAt, finishedAt, outcome, ended: status.message, approvals, heard, podCounts, pods };
+  return { ...cause, ...result, historyLimit, digest, previous, seal: checkSeal(reload, status) };
+}
+
+function checkSeal(reload: Reload, status: ReloadStatus): Seal {
+  if (status.outcome === undefined && status.digest === undefined) return 'Open';
+  return sealOf(reload, status) === status.digest ? 'Sealed' : 'Changed';
+}
+
+/** The whole numbers between `a` and `b`, without these two, and at most `MAX_MISSING`. */
+function numbersBetween(a: number, b: number): readonly number[] {
+  return Array.from({ length: Math.min(MAX_MISSING, Math.max(0, b - a - 1)) }, (_, index) => a + 1 + index);
+}
+const MAX_MISSING = 100;
+
+/**
+ * Whether the history limit explains a missing Reload. The operator keeps the newest Reloads of each outcome. The outcome of the missing
+ * one is unknown, so any outcome with enough newer Reloads counts. The lowest limit since then applies, because a higher limit brings no
+ * Reload back.
+ */
+function isRemovedByLimit(number: number, records: readonly AuditRecord[], limit: number): boolean {
+  const newer = records.filter(({ rollout, outcome }) => rollout > number && outcome !== undefined);
+  const lowest = newer.reduce((least, { historyLimit = limit }) => Math.min(least, historyLimit), limit);
+  return lowest === 0 || [...Map.groupBy(newer, ({ outcome }) => outcome).values()].some(({ length }) => length >= lowest);
+}
+
+/** Renders one line for each rollout, newest first. */
+export function auditTable(records: readonly AuditRecord[]): string {
+  const heads = ['ROLLOUT', 'REVISION', 'CHANGED BY', 'APPROVED BY', 'PODS', 'ENDED', 'OUTCOME', 'RECORD'];
+  const rows = records.toReversed().map(({ rollout, revision, changedBy = '', approvals, pods, finishedAt = '', outcome, seal }) => {
+    const approvers = [...new Set(approvals.map(({ by }) => by))].join(', ');
+    const podCount = pods === undefined ? '' : String(pods.applied.length + pods.refused.length + (pods.others ?? 0));
+    return [String(rollout), revision, changedBy, approvers, podCount, finishedAt, outcome ?? 'under way', seal];
+  });
+  return renderTable(heads, rows);
 }

@@ -19,11 +19,12 @@ export type Screen = {
   readonly write: (text: string) => void;
 };
 
-export function createScreen(out: NodeJS.WriteStream, { NO_COLOR, TERM }: NodeJS.ProcessEnv): Screen {
+export function createScreen(): Screen {
+  const { stdout: out, env } = process;
   return {
     columns: out.isTTY ? out.columns : null,
     rows: out.isTTY ? out.rows : null,
-    paint: out.isTTY && !NO_COLOR && TERM !== 'dumb' ? coloured : plain,
+    paint: out.isTTY && !env.NO_COLOR && env.TERM !== 'dumb' ? coloured : plain,
     write: (text) => void out.write(text),
   };
 }
@@ -132,7 +133,7 @@ function paintLine(line: readonly Piece[], columns: number, paint: Paint): strin
   return line
     .map((piece) => {
       const text = typeof piece === 'string' ? piece : piece[1];
-      const shown = text.length <= columnsLeft ? text : text.slice(0, Math.max(0, columnsLeft));
+      const shown = text.slice(0, Math.max(0, columnsLeft));
       columnsLeft -= shown.length;
       return typeof piece === 'string' ? shown : paint(piece[0], shown);
     })

@@ -163,7 +163,7 @@ export async function* listInPages<T>(
 /** A kind, as its path names it: `{ apiVersion: 'apps/v1', plural: 'deployments' }`; the core group is `v1` alone. */
 export type Resource = { readonly apiVersion: string; readonly plural: string };
 
-export type At = { readonly namespace?: string; readonly name?: string; readonly subresource?: string };
+export type At = { readonly namespace?: string | undefined; readonly name?: string; readonly subresource?: string };
 
 /**
  * `pathOf({ apiVersion: 'v1', plural: 'pods' }, { namespace: 'shop', name: 'a' })` is `/api/v1/namespaces/shop/pods/a`.

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { createHmac } from 'node:crypto';
-import type { Audit } from '../../cli/show/audit.ts';
+import type { Audit } from '../../cli/show/history.ts';
 import { appConfig, appFleet } from '../support/app-fleet.ts';
 import { linesOf } from '../support/containers.ts';
 import { createFleet } from '../support/fleet.ts';
