@@ -47,11 +47,14 @@ export function observePods(
   const { selected, templates, workloadOf } = workloads;
   const pods = hasConflict ? [] : selected.filter(isTargetPod);
   const addresses = addressesIn(pods, policy);
-  const revisionNameOf: Naming = (content) => contents.find((it) => it.content === content)?.name;
+  // A new leader does not read failed revisions. It knows their pods by the name that the sidecar was told.
+  const failed = progress?.quarantined.map(({ revision }) => revision).filter((name) => !contents.some((it) => it.name === name));
+  const revisionNameOf: Naming = ({ content, revision }) =>
+    contents.find((it) => it.content === content)?.name ?? failed?.find((name) => name === revision);
   const reportOf = (pod: Pod) => context.link.report(addresses.get(pod.uid) ?? '');
   const runningOf = (pod: Pod) => {
     const running = reportOf(pod)?.running;
-    return running ? (revisionNameOf(running.content) ?? 'other') : undefined;
+    return running ? (revisionNameOf(running) ?? 'other') : undefined;
   };
 
   const isOurs = ownedBy(policy);

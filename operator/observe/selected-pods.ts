@@ -68,8 +68,8 @@ export function isAlive({ terminating, phase }: Pod): boolean {
   return !terminating && phase !== 'ended';
 }
 
-/** Returns the revision name for a content digest, if the reconcile knows that content. */
-export type Naming = (content: string) => Revision | undefined;
+/** Returns the revision name for the files that a sidecar reports, if the reconcile knows them. `content` is their digest. */
+export type Naming = (files: { readonly content: string; readonly revision: string | null }) => Revision | undefined;
 
 /**
  * Converts a pod that gets its config from a sidecar. This runs for every pod in every reconcile, so equal values are shared. `managed`: the pod has the policy's
@@ -101,9 +101,9 @@ export function sidecarPod(
       ? { revision: runningRevision(report, revisionNameOf), at: report.running?.at ?? 0, proof: report.running?.proof ?? 'Booted' }
       : null,
     asked: report?.asked
-      ? { revision: revisionNameOf(report.asked.content) ?? report.asked.revision, attempt: report.asked.attempt, at: report.asked.at }
+      ? { revision: revisionNameOf(report.asked) ?? report.asked.revision, attempt: report.asked.attempt, at: report.asked.at }
       : null,
-    refused: report?.refused ? readRefusal(report.refused, revisionNameOf(report.refused.content)) : null,
+    refused: report?.refused ? readRefusal(report.refused, revisionNameOf(report.refused)) : null,
   };
 }
 
@@ -125,7 +125,7 @@ function hasEnded({ endedAt }: Container): boolean {
 }
 
 function runningRevision({ running }: Report, revisionNameOf: Naming): Revision | null {
-  return running === null ? null : (revisionNameOf(running.content) ?? 'other');
+  return running === null ? null : (revisionNameOf(running) ?? 'other');
 }
 
 export const HOSTNAME = 'kubernetes.io/hostname';

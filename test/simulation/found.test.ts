@@ -1,0 +1,40 @@
+/** Stories that once broke a promise. A seed tells another story after each change of the code, so their lines are kept here. */
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { retell } from './story.ts';
+
+const NEW_LEADER_WITH_SLOW_CLOCK = `create
+policy waves=30%,60%,100% bake=0s timeout=3s retries=0 handle=fileWatch verify=yes maxUnavailable=50% maxFailures=50% onFailure=Pause gates=http
+join pod-4
+edit good-7
+rest
+edit good-1
+show leader configmaps
+pass leader
+answer leader ok
+answer leader ok
+listen pod-4
+answer leader ok
+work pod-4
+answer leader ok
+hear pod-4 first
+listen pod-4
+work pod-4
+work pod-4
+show leader configmaps
+work pod-4
+work pod-4
+tick 3600000
+pass leader
+answer leader ok
+elect anew
+edit good-7
+clock -60000
+rest`;
+
+test('a new leader whose clock is behind waits for the pod on the failed revision, before it says RolledBack', async () => {
+  const { failure, told } = await retell(NEW_LEADER_WITH_SLOW_CLOCK.split('\n'), true);
+  assert.equal(failure, null);
+  assert.match(told.join('\n'), /pod-4 <- good-7 \(1\.r1\).*RolledBack/s);
+});
