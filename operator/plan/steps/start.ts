@@ -105,9 +105,9 @@ function addTemplates(view: View, candidate: Revision, waiting: readonly Release
 /** An earlier wave has passed, and all pods serve on the candidate. Then it becomes stable: going back first would replace every pod for nothing. */
 function isOnAllPods(view: View): boolean {
   const { progress, answers } = view;
-  const isInLastBake = isLastWave(progress) && progress.bakeStartedAt !== null && progress.waves.some(({ passedAt }) => passedAt !== null);
+  const isLateWave = isLastWave(progress) && progress.waves.some(({ passedAt }) => passedAt !== null);
   const isComplete = countUnreleased(view) + countMissing(view) === 0 && answers.every(({ answer }) => answer.kind === 'applied');
-  return isInLastBake && isComplete && progress.failed === null && judgeGates(view).every(({ kind }) => kind === 'pass');
+  return isLateWave && isComplete && isBakingWell(view);
 }
 
 /** With `releases: None`, all pods may serve on the candidate while it still bakes. It becomes stable, so that an undo of the next release finds it. */
@@ -115,8 +115,11 @@ function isRolledOutByKubernetes(view: View, candidate: Revision): boolean {
   const { progress, situation } = view;
   const isUnbounded = progress.releases.some(({ rollout, noWaves }) => rollout === progress.rollout && noWaves === 'Unbounded');
   const isOnAll = situation.pods.every((pod) => !pod.ready || pod.running?.revision === candidate || pod.pin?.on?.includes(candidate));
-  const isBaking = progress.bakeStartedAt !== null && progress.failed === null;
-  return isUnbounded && isOnAll && isBaking && judgeGates(view).every(({ kind }) => kind === 'pass');
+  return isUnbounded && isOnAll && isBakingWell(view);
+}
+
+function isBakingWell(view: View): boolean {
+  return view.progress.bakeStartedAt !== null && view.progress.failed === null && judgeGates(view).every(({ kind }) => kind === 'pass');
 }
 
 function startCause(view: View, revision: Revision): StartCause {
