@@ -32,9 +32,11 @@ story('somebody writes to the policy all the time: the rollout ends, and no tran
   const start = await atRest(fleet);
   const policy = `/apis/fleetreload.dev/v1alpha1/namespaces/${fleet.namespace}/reloadpolicies/web`;
   let [writes, isOver] = [0, false];
-  const storm = (async () => {
-    for (; !isOver; writes++) await fleet.cluster.kube.patch(policy, { metadata: { annotations: { n: String(writes) } } }, 'merge');
-  })();
+  const write = async () => {
+    while (!isOver) await fleet.cluster.kube.patch(policy, { metadata: { annotations: { n: String(writes++) } } }, 'merge');
+  };
+  // On a busy machine, one writer alone is too slow for a storm.
+  const storm = Promise.all([write(), write(), write(), write()]);
   try {
     await fleet.edit(appConfig('v2'));
     const reload = await fleet.ended(start.rollout);
@@ -47,5 +49,5 @@ story('somebody writes to the policy all the time: the rollout ends, and no tran
     await storm;
   }
   await succeeds(fleet, start, 'v2');
-  assert.ok(writes > 10, `only ${writes} writes: there was no storm`);
+  assert.ok(writes > 50, `only ${writes} writes: there was no storm`);
 });
