@@ -1,5 +1,6 @@
 /** The child process of sidecar-crowd.ts. It runs many fake sidecars and counts their events. It ends when its parent disconnects. */
 
+import { syncBuiltinESMExports } from 'node:module';
 import tls from 'node:tls';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { OperatorStream } from '../../sidecar/link/operator-stream.ts';
@@ -87,6 +88,12 @@ function spreadSourceAddresses(): void {
     const node = Math.floor(dialled++ / PODS_PER_NODE);
     return `127.${1 + (process.pid % 250)}.${1 + (Math.floor(node / 250) % 250)}.${1 + (node % 250)}`;
   };
-  // ws calls `tls.connect` with one options object.
-  tls.connect = ((options: tls.ConnectionOptions) => dial({ ...options, localAddress: address() })) as typeof tls.connect;
+  // All sidecars trust the same CA, and a context for each dial would double the CPU that this process takes from the operator.
+  let secureContext: tls.SecureContext | undefined;
+  tls.connect = ((options: tls.ConnectionOptions) => {
+    secureContext ??= tls.createSecureContext(options);
+    return dial({ ...options, secureContext, localAddress: address() });
+  }) as typeof tls.connect;
+  // The sidecar imports `connect` by its name.
+  syncBuiltinESMExports();
 }
