@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { createCluster } from '../../test/support/cluster.ts';
+import { type Cluster, createCluster } from '../../test/support/cluster.ts';
 import { installOperator } from '../../test/support/operator.ts';
-import { APPROVAL, createReleasedFleet, type ReleasedFleet } from '../../test/support/released-fleet.ts';
+import { APPROVAL, all, createReleasedFleet, ORDERS, type ReleasedFleet } from '../../test/support/released-fleet.ts';
 import { type Findings, median } from './findings.ts';
 import { operatorsRequests } from './operator.ts';
 
@@ -32,11 +32,11 @@ export async function releasesBench(): Promise<Findings> {
       const [without, withUs] = [median(rounds.map((it) => it.plain)), median(rounds.map((it) => it.ours))];
       rows.push([change, without.toFixed(1), withUs.toFixed(1), (withUs / without).toFixed(2)]);
     }
-    const requests = await countAtRest(await createReleasedFleet('restart', 'bench-held', { policy: APPROVAL }, cluster));
-    const description = `Kubernetes' default strategy, one wave, no bake. Median seconds of ${ROUNDS} rounds, until kubectl rollout status ends. A held Deployment caused ${requests} requests of the operator in ${REST_MS / 1000} s.`;
+    const requests = await countAtRest(cluster);
+    const description = `Kubernetes' default strategy, one wave, no bake. Median seconds of ${ROUNDS} rounds, until kubectl rollout status ends. Two held Deployments, one refused and one that waits for approval, caused ${requests} requests of the operator in ${REST_MS / 1000} s.`;
     return {
       tables: [{ title: `A release of ${PODS} pods`, description, columns: ['change', 'without a policy', 'with one', 'ratio'], rows }],
-      broken: requests > 0 ? [`a held Deployment caused ${requests} requests at rest`] : [],
+      broken: requests > 0 ? [`held Deployments caused ${requests} requests at rest`] : [],
     };
   } finally {
     await cluster.close();
@@ -53,11 +53,16 @@ async function timeRelease(fleet: ReleasedFleet, values: Record<string, string>)
   return seconds;
 }
 
-async function countAtRest(fleet: ReleasedFleet): Promise<number> {
-  const count = () => operatorsRequests().filter(({ namespace }) => namespace === fleet.namespace).length;
-  await fleet.upgrade({ version: 'v2', config: '2' }, { wait: false });
-  await fleet.awaitsApproval();
-  // The Events of the first wave are still being written.
+async function countAtRest(cluster: Cluster): Promise<number> {
+  const count = () => operatorsRequests().filter(({ namespace }) => namespace.startsWith('bench-held')).length;
+  // Gates go on judging a canary that waits. `ONLY=errors` measures what that costs.
+  const policy = { ...APPROVAL, gates: { errors: { mode: 'Disabled' } } };
+  const waiting = await createReleasedFleet('restart', 'bench-held-waiting', { policy }, cluster);
+  const refused = await createReleasedFleet('restart', 'bench-held-refused', { policy: ORDERS }, cluster);
+  for (const fleet of [waiting, refused]) await fleet.upgrade({ version: 'v2', config: 'wrong' }, { wait: false });
+  await waiting.awaitsApproval();
+  await refused.isRefused(...all(2, 'v1 1'));
+  // The last Events are still being written.
   await sleep(5_000);
   const before = count();
   await sleep(REST_MS);
