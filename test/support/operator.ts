@@ -30,7 +30,7 @@ export type Operator = {
 type Lease = KubeObject & { readonly spec?: { readonly holderIdentity?: string } };
 
 export const SYSTEM = 'fleet-reload-system';
-const CHART = `${import.meta.dirname}/../../charts/fleet-reload`;
+export const CHART = `${import.meta.dirname}/../../charts/fleet-reload`;
 const QUICK = ['lease.duration=4s', 'lease.renewDeadline=3s', 'lease.retryPeriod=500ms'];
 /** The chart's own Lease, for what is measured. */
 export const USUAL_LEASE = ['lease.duration=15s', 'lease.renewDeadline=10s', 'lease.retryPeriod=2s'];
