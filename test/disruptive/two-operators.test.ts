@@ -1,12 +1,12 @@
 /** A cluster is split between two releases of the chart, as docs/operations/limits.md describes it. */
 
 import assert from 'node:assert/strict';
-import { kubectl, onCluster } from '../support/kubectl.ts';
+import { onCluster } from '../support/kubectl.ts';
 import { applyOperator, CHART } from '../support/operator.ts';
-import { all, createReleasedFleet, ORDERS } from '../support/released-fleet.ts';
+import { all, createReleasedFleet, ORDERS, type ReleasedFleet } from '../support/released-fleet.ts';
 import { story } from '../support/story.ts';
 
-story('a cluster is split between two operators: each protects its own namespace', async ({ namespace, cluster, operator, t }) => {
+story('a cluster is split between two operators: each protects its own namespace', async ({ namespace, cluster, operator }) => {
   const [shop, blog] = await Promise.all([
     createReleasedFleet('restart', `${namespace}-shop`, { policy: ORDERS }, cluster),
     createReleasedFleet('hot', `${namespace}-blog`, { policy: ORDERS }, cluster),
@@ -15,24 +15,25 @@ story('a cluster is split between two operators: each protects its own namespace
   const values = `namespaces={${blog.namespace}},crds.install=false,defaultClass.create=false,replicas=1,injection.replicas=1`;
   await applyOperator([`namespaces={${shop.namespace}}`]);
   await operator.settle();
-  t.after(async () => {
-    await onCluster('helm', 'uninstall', ...second, '--ignore-not-found');
-    await kubectl(['delete', 'namespace', `${namespace}-system`, '--wait=false']);
-  });
   await onCluster('helm', 'install', ...second, CHART, '--create-namespace', '--wait', '--timeout=2m', '--set', values);
-  // A sidecar calls the operator whose webhook injected it.
-  await blog.kubectl('rollout', 'restart', 'deployment/web');
-  await blog.kubectl('rollout', 'status', 'deployment/web', '--timeout=2m');
-
-  const releaseAndRefuse = async (fleet: typeof shop) => {
-    await fleet.upgrade({ config: '2' });
-    await fleet.comesTo(...all(2, 'v1 2'));
-    await fleet.until('the edit is stable', ({ phase, outcome }) => phase === 'Healthy' && outcome === 'Succeeded');
-    const started = fleet.started();
-    await fleet.upgrade({ version: 'v2', config: 'wrong' }, { wait: false });
-    await fleet.isRefused(...all(2, 'v1 2'));
-    assert.equal(fleet.started() - started, 1, 'the bad release reached one pod');
-  };
-  await Promise.all([shop, blog].map(releaseAndRefuse));
-  assert.equal(operator.connected(blog.namespace).size, 0);
+  try {
+    // A sidecar calls the operator whose webhook injected it.
+    await blog.kubectl('rollout', 'restart', 'deployment/web');
+    await blog.kubectl('rollout', 'status', 'deployment/web', '--timeout=2m');
+    await Promise.all([shop, blog].map(passAndRefuse));
+    assert.equal(operator.connected(blog.namespace).size, 0);
+  } finally {
+    await onCluster('helm', 'uninstall', ...second);
+  }
 });
+
+/** A good edit reaches both pods, and a bad release only one. */
+async function passAndRefuse(fleet: ReleasedFleet): Promise<void> {
+  await fleet.upgrade({ config: '2' });
+  await fleet.comesTo(...all(2, 'v1 2'));
+  await fleet.until('the edit is stable', ({ phase, outcome }) => phase === 'Healthy' && outcome === 'Succeeded');
+  const started = fleet.started();
+  await fleet.upgrade({ version: 'v2', config: 'wrong' }, { wait: false });
+  await fleet.isRefused(...all(2, 'v1 2'));
+  assert.equal(fleet.started() - started, 1);
+}
