@@ -164,20 +164,19 @@ export type InTurn = <T>(work: () => Promise<T>) => Promise<T>;
 /** Whether a gate may ask at that IP address. */
 export type MayAsk = (address: string) => boolean;
 
+/** `::/96` has the unspecified, loopback and IPv4-compatible addresses. */
+const LOCAL_NETWORKS = ['0.0.0.0/8', '127.0.0.0/8', '169.254.0.0/16', '::/96', 'fe80::/10'];
+/** These metadata services are outside 169.254.0.0/16. */
+const METADATA_SERVICES = ['100.100.100.200', '168.63.129.16', '192.0.0.192'];
+/** AWS, Google, Oracle, Scaleway, Akamai. */
+const IPV6_METADATA_SERVICES = ['fd00:ec2::/32', 'fd20:ce::254', 'fd00:c1::a9fe:a9fe', 'fd00:42::42', 'fd00:a9fe:a9fe::1'];
+
 /**
  * Addresses that a policy must not reach through the operator: the operator's pod, its node, and the cloud's metadata service.
  * IPv4 addresses are also blocked in their IPv6 forms: mapped (`::ffff:127.0.0.1`, which BlockList handles), compatible (`::127.0.0.1`) and
  * translated (`64:ff9b::127.0.0.1`).
  */
-const isBlocked = createNetworkCheck([
-  ...['0.0.0.0/8', '127.0.0.0/8', '169.254.0.0/16', 'fe80::/10'],
-  // This subnet has the unspecified, loopback and IPv4-compatible addresses.
-  '::/96',
-  // These metadata services are outside 169.254.0.0/16.
-  ...['100.100.100.200', '168.63.129.16', '192.0.0.192'],
-  // AWS, Google, Oracle, Scaleway, Akamai.
-  ...['fd00:ec2::/32', 'fd20:ce::254', 'fd00:c1::a9fe:a9fe', 'fd00:42::42', 'fd00:a9fe:a9fe::1'],
-]);
+const isBlocked = createNetworkCheck([...LOCAL_NETWORKS, ...METADATA_SERVICES, ...IPV6_METADATA_SERVICES]);
 
 /** Whether an IP address is outside the blocked ranges. */
 export function isAllowedAddress(address: string): boolean {
