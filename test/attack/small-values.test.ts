@@ -24,11 +24,12 @@ attack(
     await until('the last policy says that there is no room', isRefused, 300_000);
 
     for (const host of operator.webhooks().flatMap(({ status }) => status?.podIP ?? [])) {
-      const ask = (containers: readonly unknown[]) =>
-        review(host, aReview({ namespace: tenant.namespace, object: { metadata: {}, spec: { containers } } }));
+      const ask = (containers: readonly unknown[], namespace = tenant.namespace) =>
+        review(host, aReview({ namespace, object: { metadata: {}, spec: { containers } } }));
       await Promise.allSettled([0, {}].flatMap((value) => [50_000, 1_300_000].map((count) => ask(Array(count).fill(value)))));
       // No policy selects this pod, so the webhook tries to list the tenant's. The API server may be too slow for that: the webhook then fails open.
       assert.match(await ask([{ name: 'app' }]), /"allowed":true|^injection failed$/);
+      assert.match(await ask([{ name: 'app' }], 'default'), /"allowed":true/, 'the pods of other namespaces are not harmed');
     }
   },
 );
