@@ -1,7 +1,7 @@
 /** A cluster is split between two releases of the chart, as docs/operations/limits.md describes it. */
 
 import assert from 'node:assert/strict';
-import { onCluster } from '../support/kubectl.ts';
+import { kubectl, onCluster } from '../support/kubectl.ts';
 import { applyOperator, CHART } from '../support/operator.ts';
 import { all, createReleasedFleet, ORDERS, type ReleasedFleet } from '../support/released-fleet.ts';
 import { story } from '../support/story.ts';
@@ -23,7 +23,9 @@ story('a cluster is split between two operators: each protects its own namespace
     await Promise.all([shop, blog].map(passAndRefuse));
     assert.equal(operator.connected(blog.namespace).size, 0);
   } finally {
-    await onCluster('helm', 'uninstall', ...second);
+    await onCluster('helm', 'uninstall', '--wait', '--cascade=foreground', ...second);
+    // The operator's own keys outlive its release. test/hygiene would take them for a user's Secrets.
+    await kubectl(['delete', 'secrets', '--all', '--namespace', `${namespace}-system`]);
   }
 });
 
