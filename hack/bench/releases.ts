@@ -55,9 +55,7 @@ async function timeRelease(fleet: ReleasedFleet, values: Record<string, string>)
 
 async function countAtRest(cluster: Cluster): Promise<number> {
   const count = () => operatorsRequests().filter(({ namespace }) => namespace.startsWith('bench-held')).length;
-  // Gates go on judging a canary that waits. `ONLY=errors` measures what that costs.
-  const policy = { ...APPROVAL, gates: { errors: { mode: 'Disabled' } } };
-  const waiting = await createReleasedFleet('restart', 'bench-held-waiting', { policy }, cluster);
+  const waiting = await createReleasedFleet('restart', 'bench-held-waiting', { policy: APPROVAL }, cluster);
   const refused = await createReleasedFleet('restart', 'bench-held-refused', { policy: ORDERS }, cluster);
   for (const fleet of [waiting, refused]) await fleet.upgrade({ version: 'v2', config: 'wrong' }, { wait: false });
   await waiting.awaitsApproval();
