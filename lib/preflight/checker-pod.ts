@@ -68,7 +68,6 @@ export function checkerPod(template: PodManifest, { container: wanted, command }
   if (container === undefined)
     return `preflight.command.container: the pod has no container ${wanted ?? ''}, but ${containers.map(({ name }) => name).join(', ')}`;
   const mounted = new Set(container.volumeMounts?.map(({ name }) => name));
-  const containerFields = container as Fields;
   return {
     ...pickFields(template.spec as Fields, POD_FIELDS),
     automountServiceAccountToken: false,
@@ -78,9 +77,9 @@ export function checkerPod(template: PodManifest, { container: wanted, command }
     volumes: (template.spec.volumes ?? []).filter(({ name }) => mounted.has(name)).map(safeVolume),
     containers: [
       {
-        ...pickFields(containerFields, CONTAINER_FIELDS),
-        ...(command === undefined ? pickFields(containerFields, ['command', 'args']) : { command }),
-        securityContext: { ...safeSecurityContext(container.securityContext), ...safeCapabilities(containerFields['securityContext']) },
+        ...pickFields(container as Fields, CONTAINER_FIELDS),
+        ...(command === undefined ? pickFields(container as Fields, ['command', 'args']) : { command }),
+        securityContext: safeSecurityContext(container.securityContext),
         // The pod's status then has the last log lines, so the operator needs no right to read logs.
         terminationMessagePolicy: 'FallbackToLogsOnError',
       },
@@ -103,19 +102,17 @@ function safeVolume(volume: Volume): Volume {
   return SAFE_VOLUME_TYPES.some((kind) => kind in volume) ? volume : { name, emptyDir: {} };
 }
 
-function safeSecurityContext(context: object | undefined): Fields {
-  const { seccompProfile } = (context ?? {}) as { readonly seccompProfile?: { readonly type?: string } };
+function safeSecurityContext(context: Fields | undefined): Fields {
+  const { seccompProfile, capabilities } = (context ?? {}) as Privileges;
+  const add = capabilities?.add?.filter((name) => BASELINE_CAPABILITIES.has(name)) ?? [];
   return {
-    ...pickFields((context ?? {}) as Fields, SECURITY_FIELDS),
+    ...pickFields(context ?? {}, SECURITY_FIELDS),
     ...(seccompProfile && seccompProfile.type !== 'Unconfined' && { seccompProfile }),
+    ...(capabilities && { capabilities: { ...capabilities, add } }),
   };
 }
 
-function safeCapabilities(context: unknown): Fields {
-  const { capabilities } = (context ?? {}) as { readonly capabilities?: { readonly add?: readonly string[] } };
-  if (capabilities === undefined) return {};
-  return { capabilities: { ...capabilities, add: capabilities.add?.filter((name) => BASELINE_CAPABILITIES.has(name)) ?? [] } };
-}
+type Privileges = { readonly seccompProfile?: { readonly type?: string }; readonly capabilities?: { readonly add?: readonly string[] } };
 
 /**
  * Undoes sidecars that were written into a manifest, by `kubectl reload inject -f` or by hand.

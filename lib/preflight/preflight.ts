@@ -28,13 +28,11 @@ type Entry = {
   readonly content: RevisionContent;
   /** Identifies the content together with its checks. */
   readonly fingerprint: string;
-  /** Null without a checker. */
-  readonly check: Check | null;
+  /** Null without a checker, or after the check has passed and its Job is deleted. */
+  check: Check | null;
   /** The content matches its JSON Schemas, or has none. */
   passedSchemas: boolean;
   verdict: CheckVerdict;
-  /** The check has passed, and its Job is deleted. */
-  isCleanedUp: boolean;
 };
 
 /** The most checker Jobs that are polled at once. */
@@ -91,7 +89,7 @@ export function createChecks({ kube, onNews, log, judgeSchemas = validateInChild
     if (before?.fingerprint === fingerprint) return before.verdict;
     forget(uid);
     const check = command === undefined ? null : createCheck(kube, { policy, content, owner: owner ?? null });
-    byUid.set(uid, { policy, content, fingerprint, check, passedSchemas: !hasSchemas, verdict: RUNNING, isCleanedUp: false });
+    byUid.set(uid, { policy, content, fingerprint, check, passedSchemas: !hasSchemas, verdict: RUNNING });
     (hasSchemas ? schemaQueue : jobQueue).add(`${namespace}/${uid}`);
     return RUNNING;
   }
@@ -120,7 +118,7 @@ export function createChecks({ kube, onNews, log, judgeSchemas = validateInChild
       if (verdict.kind !== 'passed') return jobQueue.addAfter(key, verdict.kind === 'running' ? POLL_MS : FAILED_POLL_MS);
     }
     await entry.check.end();
-    entry.isCleanedUp = true;
+    entry.check = null;
   }
 
   function setVerdict(entry: Entry, verdict: CheckVerdict): void {
@@ -133,8 +131,7 @@ export function createChecks({ kube, onNews, log, judgeSchemas = validateInChild
   function forget(uid: string): void {
     const entry = byUid.get(uid);
     byUid.delete(uid);
-    if (entry === undefined || entry.isCleanedUp) return;
-    entry.check?.end().catch((error: unknown) => {
+    entry?.check?.end().catch((error: unknown) => {
       const { namespace, name } = entry.policy.metadata;
       log.warn({ namespace, policy: name, err: error }, "preflight's Job could not be deleted; Kubernetes deletes it within an hour");
     });
