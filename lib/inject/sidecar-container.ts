@@ -257,22 +257,18 @@ const PAGE_BYTES = 4096;
 
 /** Returns the size of a filled volume. `files` is the file count of the largest revision in use. Each file takes at least a page. */
 function volumeSizeMib(files: number): number {
-  return BASE_SIZE_MIB + mibOf(REVISIONS_PER_VOLUME * countIfMany(files) * PAGE_BYTES);
+  return BASE_SIZE_MIB + extraMib(files, REVISIONS_PER_VOLUME * PAGE_BYTES);
 }
 
 /** The MiB of the sidecar's own volume. It has the journal, and the next journal while that is written. Each names the files of three revisions. */
 function journalSizeMib(files: number): number {
-  return 8 + mibOf(countIfMany(files) * 2 * 3 * LONGEST_ENTRY_BYTES);
+  return 8 + extraMib(files, 2 * 3 * LONGEST_ENTRY_BYTES);
 }
 
 /** The longest entry of a file in the journal. */
 const LONGEST_ENTRY_BYTES = 700;
 
 /** Up to FEW_FILES files fit into the base size, and need no extra room. */
-function countIfMany(files: number): number {
-  return files > FEW_FILES ? files : 0;
-}
-
-function mibOf(bytes: number): number {
-  return Math.ceil(bytes / 2 ** 20);
+function extraMib(files: number, bytesPerFile: number): number {
+  return files > FEW_FILES ? Math.ceil((files * bytesPerFile) / 2 ** 20) : 0;
 }
