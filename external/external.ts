@@ -8,7 +8,7 @@ import { ExternalConfig } from '../crds/external-config.ts';
 import { createAsk } from '../lib/http/ask.ts';
 import { type Kube, pathIn, type KubeObject } from '../lib/kube/client.ts';
 import { type Log, machineClock } from '../lib/process/process.ts';
-import { createReflectors, type WatchCache } from '../lib/kube/reflector-group.ts';
+import { createReflectors } from '../lib/kube/reflector-group.ts';
 import { createAssumeRole } from './client/aws-roles.ts';
 import { MAX_CONCURRENT_POLLS, type Poller, createPoller } from './copy/copying.ts';
 import { createBrokerListeners } from './events/listening.ts';
@@ -27,22 +27,12 @@ type Options = {
   readonly locate?: Locate;
 };
 
-export type External = {
-  /** The cache of the watched ExternalConfigs, by `namespace/name`. */
-  readonly store: WatchCache<ExternalConfig>;
-  /** Lists the watches that have not synced yet, such as `externalconfigs in shop`. */
-  readonly missing: () => readonly string[];
-  /** Polls the server of one ExternalConfig as soon as possible. */
-  readonly pollNow: Poller['pollNow'];
-  readonly stop: () => Promise<void>;
-};
-
 /** Starts the watch, and returns before it has synced. */
-export function createExternal({ kube, log, signal, namespaces, allow, locate = createLocate(kube, allow) }: Options): External {
+export function createExternal({ kube, log, signal, namespaces, allow, locate = createLocate(kube, allow) }: Options) {
   const ask = createAsk(machineClock, undefined, MAX_CONCURRENT_POLLS);
   const dependencies = { kube, log, ask, locate, assumeRole: createAssumeRole({ kube, ask, locate }) };
   const poller: Poller = createPoller({ ...dependencies, configs: (key) => store.get(key) });
-  const listeners = createBrokerListeners({ ...dependencies, clock: machineClock, pollNow: poller.pollNow });
+  const listeners = createBrokerListeners({ ...dependencies, pollNow: poller.pollNow });
   const reflectors = createReflectors({ kube, log, signal });
   const store = reflectors.watch<KubeObject, ExternalConfig>({
     name: EXTERNAL_CONFIGS.plural,
@@ -56,12 +46,17 @@ export function createExternal({ kube, log, signal, namespaces, allow, locate = 
   });
   // Nothing waits for the first sync, so its error is ignored here. The readiness probe reports unsynced watches through `missing`.
   reflectors.known().catch(() => {});
-  return { store, missing: reflectors.missing, pollNow: poller.pollNow, stop };
-
-  function stop(): Promise<void> {
-    listeners.stop();
-    return poller.stop();
-  }
+  return {
+    /** The cache of the watched ExternalConfigs, by `namespace/name`. */
+    store,
+    /** Lists the watches that have not synced yet, such as `externalconfigs in shop`. */
+    missing: reflectors.missing,
+    pollNow: poller.pollNow,
+    stop: (): Promise<void> => {
+      listeners.stop();
+      return poller.stop();
+    },
+  };
 }
 
 /** Throws if a newer version wrote an object that this one cannot parse. The store then keeps the old object, and logs the error. */

@@ -8,7 +8,7 @@ import type { Ask } from '../../lib/http/ask.ts';
 import { type Kube, pathOf } from '../../lib/kube/client.ts';
 import { isKube } from '../../lib/kube/errors.ts';
 import type { Locate } from './locate.ts';
-import { type Refused, refused, type Role, SEND_TO } from '../presets/preset.ts';
+import { type Refused, refused, type Role, SEND_TO, RefusedError } from '../presets/preset.ts';
 
 /** Returns the access key's id, its secret, and the session token. `origin` is the server that they are for. Throws if the API server fails. */
 export type AssumeRole = (role: Role, origin: string, namespace: string) => Promise<readonly string[] | Refused>;
@@ -84,35 +84,27 @@ export function createAssumeRole({ kube, ask, locate, now = Date.now }: Options)
       const { accessKeyId, secretAccessKey, sessionToken = '' } = await provider();
       return [accessKeyId, secretAccessKey, sessionToken];
     } catch (error) {
-      return error instanceof StsUnreachable ? error.refusal : explain(error, name);
+      return error instanceof RefusedError ? error.refusal : explain(error, name);
     }
   }
 
   /** Replaces the SDK's HTTP client, so that the rules for addresses apply. The ExternalConfig's `ca` is not trusted here. */
   async function askSts({ hostname, path, headers, body }: StsRequest, namespace: string) {
     const located = await locate(new URL(`https://${hostname}`), namespace);
-    if (typeof located === 'string') throw new StsUnreachable(refused('AddressRefused', located));
+    if (typeof located === 'string') throw new RefusedError('AddressRefused', located);
     const { servername, ...destination } = located;
     const request = { method: 'POST', path, headers: { ...headers, ...destination.headers }, body: Buffer.from(body).toString() } as const;
     const limits = { timeoutMs: STS_TIMEOUT_MS, maxBytes: MAX_ANSWER_BYTES };
     // Other ExternalConfigs may wait for the same answer, so no caller can abort it.
     const answer = await ask({ ...destination, ...request, ...limits, tls: { servername } }, new AbortController().signal);
     const advice = "list it in the chart's value externalConfig.allow";
-    if (answer.kind === 'never asked') throw new StsUnreachable(refused('AddressRefused', `${hostname} has a private address: ${advice}`));
-    if (answer.kind !== 'answer') throw new StsUnreachable(refused('Unreachable', `${hostname} ${answer.message}`));
+    if (answer.kind === 'never asked') throw new RefusedError('AddressRefused', `${hostname} has a private address: ${advice}`);
+    if (answer.kind !== 'answer') throw new RefusedError('Unreachable', `${hostname} ${answer.message}`);
     return { response: { statusCode: answer.status, headers: {}, body: Buffer.from(answer.body) } };
   }
 }
 
 type StsRequest = { readonly hostname: string; readonly path: string; readonly headers: Record<string, string>; readonly body: string };
-
-class StsUnreachable extends Error {
-  readonly refusal: Refused;
-  constructor(refusal: Refused) {
-    super(refusal.message);
-    this.refusal = refusal;
-  }
-}
 
 const StsError = z.object({ name: z.string().regex(/^\w{1,64}$/), $metadata: z.object({ httpStatusCode: z.number() }) });
 

@@ -109,24 +109,19 @@ export function toSocketAddress({ origin, servername, mayAsk = isAllowedAddress 
 
 export type SocketAddress = ReturnType<typeof toSocketAddress>;
 
-/** The signal destroys the socket. */
-function openSocket({ isPlain, ...where }: SocketAddress, signal: AbortSignal): Socket {
-  signal.throwIfAborted();
-  const socket = isPlain ? connectPlain(where) : connectTls(where);
-  signal.addEventListener('abort', () => socket.destroy(), { once: true });
-  return socket;
-}
-
 /** Runs `converse` on a new connection, for at most `withinMs`. */
 export async function withConnection<T>(
-  toDestination: Destination,
+  destination: Destination,
   tls: HttpRequest['tls'],
   withinMs: number,
   signal: AbortSignal,
   converse: (socket: Socket, signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
   const abortedOrTimedOut = AbortSignal.any([signal, AbortSignal.timeout(withinMs)]);
-  const socket = openSocket(toSocketAddress(toDestination, tls), abortedOrTimedOut);
+  const { isPlain, ...where } = toSocketAddress(destination, tls);
+  signal.throwIfAborted();
+  const socket = isPlain ? connectPlain(where) : connectTls(where);
+  abortedOrTimedOut.addEventListener('abort', () => socket.destroy(), { once: true });
   try {
     return await converse(socket, abortedOrTimedOut);
   } catch (error) {

@@ -14,16 +14,10 @@ import { createLimiter } from '../../lib/limits/limiters.ts';
 import type { Log } from '../../lib/process/process.ts';
 import { type Copied, type PollDependencies, poll, type LastPoll, configAt, targetOf, statusAfter } from './poll.ts';
 import { originOf, type Refused, refused, type Reason } from '../presets/preset.ts';
-import { supportsLongPoll, openServer } from '../presets/table.ts';
+import { openServer } from '../presets/table.ts';
 import { createMemoryBudget } from '../client/read-server.ts';
 
-export type Poller = {
-  readonly onChange: (change: Change<ExternalConfig>) => void;
-  /** Polls the server of this ExternalConfig as soon as possible. */
-  readonly pollNow: (key: string) => void;
-  /** Resolves when all polls have ended. */
-  readonly stop: () => Promise<void>;
-};
+export type Poller = ReturnType<typeof createPoller>;
 
 type Options = PollDependencies & {
   readonly kube: PollDependencies['kube'] & Pick<Kube, 'patch'>;
@@ -46,7 +40,7 @@ const LONG_POLLS = { perNamespace: 0.8 * MAX_POLLS_PER_NAMESPACE, total: 0.8 * M
 const MAX_WRITES_PER_NAMESPACE = 4;
 
 /** Polls the server of each ExternalConfig repeatedly, and writes the status. */
-export function createPoller({ configs, log, ...dependencies }: Options): Poller {
+export function createPoller({ configs, log, ...dependencies }: Options) {
   /**
    * `lastPoll`: the last successful poll. `failures`: failed polls in a row.
    * `quietUntil`: the server asked for no request before this time.
@@ -67,7 +61,7 @@ export function createPoller({ configs, log, ...dependencies }: Options): Poller
   });
 
   return {
-    onChange: (change) => {
+    onChange: (change: Change<ExternalConfig>): void => {
       const { kind, key, object } = change;
       // A change of the status alone needs no poll.
       if (kind === 'changed' && object.metadata.generation === change.before.metadata.generation) return;
@@ -77,8 +71,10 @@ export function createPoller({ configs, log, ...dependencies }: Options): Poller
       if (kind === 'removed') lastStartedAt.delete(key);
       else queue.add(key);
     },
+    /** Polls the server of this ExternalConfig as soon as possible. */
     pollNow: queue.add,
-    stop: () => {
+    /** Resolves when all polls have ended. */
+    stop: (): Promise<void> => {
       const stopped = queue.stop();
       for (const abortController of runningPolls.values()) abortController.abort();
       return stopped;
@@ -96,13 +92,13 @@ export function createPoller({ configs, log, ...dependencies }: Options): Poller
     // The poll reserves memory for the answer, and one of the slots for long polls.
     const reservation = reserveMemory(config.metadata.namespace);
     const longPoll = longPolls.reserve(config.metadata.namespace);
-    const mayLongPoll = supportsLongPoll(config.spec.from) && longPoll.fits(1);
+    const { server, supportsLongPoll } = describeServer(config);
+    const mayLongPoll = supportsLongPoll && longPoll.fits(1);
     // Without `since`, a server that can be watched answers at once.
-    const pollFrom = lastPoll !== null && supportsLongPoll(config.spec.from) && !mayLongPoll ? { ...lastPoll, since: null } : lastPoll;
+    const pollFrom = lastPoll !== null && supportsLongPoll && !mayLongPoll ? { ...lastPoll, since: null } : lastPoll;
     runningPolls.set(key, abortController);
     lastStartedAt.set(key, performance.now());
     try {
-      const server = breakerKey(config);
       const lastFailure = server === null ? NO_ADDRESS : breaker.lastFailure(server, key);
       const inWriteSlot: PollDependencies['inWriteSlot'] = (write) => writes.run(config.metadata.namespace, write);
       const pollDependencies = { ...dependencies, fits: reservation.fits, inWriteSlot };
@@ -157,12 +153,13 @@ export function createPoller({ configs, log, ...dependencies }: Options): Poller
 
 const NO_ADDRESS = refused('AddressRefused', 'the address in spec.from leads nowhere: correct its host and port');
 
-/** Returns null for an invalid address, such as `http://consul:85000`. The API server checks only its characters. */
-function breakerKey({ metadata: { namespace }, spec: { from } }: ExternalConfig): string | null {
+/** `server` is the key for the circuit breaker. It is null for an invalid address, such as `http://consul:85000`: the API server checks only its characters. */
+function describeServer({ metadata: { namespace }, spec: { from } }: ExternalConfig) {
   try {
-    return `${namespace} ${originOf(new URL(openServer(from).address))}`;
+    const { address, supportsLongPoll = false } = openServer(from);
+    return { server: `${namespace} ${originOf(new URL(address))}`, supportsLongPoll };
   } catch {
-    return null;
+    return { server: null, supportsLongPoll: false };
   }
 }
 
@@ -176,20 +173,12 @@ function refreshMs({ spec: { refresh } }: ExternalConfig): number {
  * If the server accepts no connections, all others wait. A 503 or a timeout may concern only one path. Then only those that also failed
  * wait, and they take turns.
  */
-export type CircuitBreaker = {
-  /** Returns the failure to report in place of a poll. Null: this ExternalConfig should poll. */
-  readonly lastFailure: (server: string, key: string) => Refused | null;
-  /** Records the result of a poll. If the server answers again, returns the keys that were waiting. */
-  readonly record: (server: string, key: string, result: Refused | { readonly kind: 'copied' | 'again' }) => readonly string[];
-  /** Forgets an ExternalConfig that was deleted or changed. If it was the one that polled, another one takes over. */
-  readonly leave: (key: string) => void;
-};
-
-export function createCircuitBreaker(): CircuitBreaker {
+export function createCircuitBreaker() {
   /** By server: the one ExternalConfig that still polls (`key`), the last failure, and the ExternalConfigs that wait. */
   const deadServers = new Map<string, { readonly key: string; readonly result: Refused; readonly waiting: Set<string> }>();
   return {
-    lastFailure: (server, key) => {
+    /** Returns the failure to report in place of a poll. Null: this ExternalConfig should poll. */
+    lastFailure: (server: string, key: string): Refused | null => {
       const outage = deadServers.get(server);
       if (outage === undefined || outage.key === key) return null;
       // `isServerDown`: the server accepts no connections. `isFailing`: it timed out, or answered 502, 503 or 504.
@@ -197,7 +186,8 @@ export function createCircuitBreaker(): CircuitBreaker {
       outage.waiting.add(key);
       return outage.result;
     },
-    record: (server, key, result) => {
+    /** Records the result of a poll. If the server answers again, returns the keys that were waiting. */
+    record: (server: string, key: string, result: Refused | { readonly kind: 'copied' | 'again' }): readonly string[] => {
       const outage = deadServers.get(server);
       if (result.kind === 'refused' && LOCAL_REASONS.includes(result.reason)) leave(key);
       else if (result.kind === 'refused' && (result.isServerDown || result.isFailing)) {
@@ -217,6 +207,7 @@ export function createCircuitBreaker(): CircuitBreaker {
     leave,
   };
 
+  /** Forgets an ExternalConfig that was deleted or changed. If it was the one that polled, another one takes over. */
   function leave(key: string): void {
     for (const [server, { key: pollingKey, waiting }] of deadServers) {
       waiting.delete(key);

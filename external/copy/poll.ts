@@ -101,7 +101,8 @@ export async function poll(
 /** Returns null if the target does not exist. Only two fields are kept: a thousand polls may wait, and metadata may take megabytes. */
 async function readTargetVersion(path: string, config: ExternalConfig, kube: PollDependencies['kube']) {
   const target = await kube.get<Pick<Target, 'metadata'>>(path, { metadataOnly: true });
-  return target && { resourceVersion: target.metadata.resourceVersion, isOwned: isOwned(target, config) };
+  const isOwned = target?.metadata.ownerReferences?.some(({ uid, controller }) => uid === config.metadata.uid && controller) ?? false;
+  return target && { resourceVersion: target.metadata.resourceVersion, isOwned };
 }
 
 /** Without `since`, the next poll reads the whole content. */
@@ -151,10 +152,6 @@ export function targetOf({ metadata: { namespace }, spec: { to } }: ExternalConf
   return { isSecret, kind, name, label: `${kind} ${name}`, collectionPath, path };
 }
 
-function isOwned({ metadata }: Pick<Target, 'metadata'>, { metadata: { uid } }: ExternalConfig): boolean {
-  return (metadata.ownerReferences ?? []).some((owner) => owner.uid === uid && owner.controller === true);
-}
-
 /** Creates the object, or replaces all its content. Returns its resourceVersion, and whether anything was written. */
 async function writeTarget(
   kube: Pick<Kube, 'create' | 'replace'>,
@@ -170,8 +167,9 @@ async function writeTarget(
     return { resourceVersion: existing.metadata.resourceVersion, isWritten: false };
 
   const { [COPIED_VERSION]: _version, [CHANGED_BY]: _changedBy, ...annotations } = existing?.metadata.annotations ?? {};
+  const owner = { apiVersion: API_VERSION, kind: 'ExternalConfig', name: config.metadata.name, uid: config.metadata.uid, controller: true };
   const metadata = {
-    ...(existing?.metadata ?? { name, ownerReferences: [ownerReference(config)] }),
+    ...(existing?.metadata ?? { name, ownerReferences: [owner] }),
     annotations: {
       ...annotations,
       ...(version !== null && { [COPIED_VERSION]: version }),
@@ -184,10 +182,6 @@ async function writeTarget(
   const written =
     existing === null ? await kube.create<Target>(collectionPath, object, options) : await kube.replace<Target>(path, object, options);
   return { resourceVersion: written.metadata.resourceVersion, isWritten: true };
-}
-
-function ownerReference({ metadata: { name, uid } }: ExternalConfig) {
-  return { apiVersion: API_VERSION, kind: 'ExternalConfig', name, uid, controller: true };
 }
 
 /** Returns the merge patch for the status after a poll, or null if the status stays the same. */

@@ -7,7 +7,7 @@
 import { z } from 'zod';
 import { type BROKERS, Topic, Exchange, queue, region } from '../../crds/external/servers.ts';
 import { type EventKind, type Job, type Publisher, MessageRefused, pause } from './event.ts';
-import { passwordKeys, type HttpServer, refused, parseAnswer } from '../presets/preset.ts';
+import { passwordKeys, type Server, refused, parseAnswer } from '../presets/preset.ts';
 import { SIGNING_KEYS } from '../../crds/access.ts';
 import { awsLogin, sign } from '../presets/aws.ts';
 
@@ -56,7 +56,7 @@ export const sqs: EventKind<typeof BROKERS.sqs.schema> = {
   open: (spec) => {
     const access = { address: new URL(spec.queue).origin, ...awsLogin(spec), ca: spec.ca };
     /** Requests alternate: one receives messages, and the next deletes them. `toDelete` has their receipts as JSON, or is null. */
-    const server: HttpServer = {
+    const server: Server = {
       ...access,
       request: async (toDelete, values) => {
         const action = toDelete === null ? 'ReceiveMessage' : 'DeleteMessageBatch';

@@ -8,7 +8,7 @@ import type { ConnectionOptions } from 'node:tls';
 import type { MessagePort } from 'node:worker_threads';
 import type { z } from 'zod';
 import type { HttpAnswer, HttpRequest } from '../../lib/http/ask.ts';
-import type { HttpServer, ReadResult, ServerAccess } from '../presets/preset.ts';
+import type { Server, ReadResult, ServerAccess } from '../presets/preset.ts';
 import type { SocketAddress } from '../client/locate.ts';
 import type { MECHANISMS } from '../../crds/external/servers.ts';
 
@@ -51,7 +51,7 @@ export type ListenContext = {
   readonly fits?: (bytes: number) => boolean;
   readonly runJob: RunJob;
   /** Sends one HTTP request. */
-  readonly read: (server: HttpServer, since: string | null) => Promise<ReadResult>;
+  readonly read: (server: Server, since: string | null) => Promise<ReadResult>;
   /** Reports a message. Null means that its content is unknown, or that earlier messages may have been missed. */
   readonly onMessage: (message: string | null) => void;
   readonly signal: AbortSignal;
@@ -60,9 +60,9 @@ export type ListenContext = {
 /** The limit for one message. A larger one ends the connection, and the reconnect starts a poll. */
 export const MAX_BYTES = 512 * 1024;
 
-/** Waits between two requests for messages. Otherwise a server that always answers at once would cause a busy loop. */
-export async function pause(signal: AbortSignal): Promise<void> {
-  await setTimeout(1_000, undefined, { signal }).catch(() => {});
+/** Waits between two requests, or until the signal aborts. Otherwise a server that always answers at once would cause a busy loop. */
+export async function pause(signal: AbortSignal, ms = 1_000): Promise<void> {
+  await setTimeout(ms, undefined, { signal }).catch(() => {});
 }
 
 // The types below are the protocol between the program and the worker thread that runs the clients for Kafka and RabbitMQ.

@@ -3,21 +3,18 @@
  * A message only says that the config may have changed, so it starts a poll of the ExternalConfig's server.
  */
 
-import { addAbortListener } from 'node:events';
 import type { ExternalConfig } from '../../crds/external-config.ts';
 import type { Change } from '../../lib/kube/cache.ts';
 import { backoffMs } from '../../lib/kube/errors.ts';
-import type { Clock, Log } from '../../lib/process/process.ts';
+import type { Log } from '../../lib/process/process.ts';
 import { reasonOf } from '../../lib/text/one-line.ts';
 import { createBrokerWorker } from './broker-worker.ts';
-import type { EventKind } from './event.ts';
+import { type EventKind, pause } from './event.ts';
 import { findBroker } from './brokers.ts';
 import { createMemoryBudget, type ReadDependencies, resolveServer, readServer } from '../client/read-server.ts';
 import { toSocketAddress } from '../client/locate.ts';
 
-export type BrokerListeners = { readonly onChange: (change: Change<ExternalConfig>) => void; readonly stop: () => void };
-
-type Options = ReadDependencies & { readonly log: Log; readonly clock: Clock; readonly pollNow: (key: string) => void };
+type Options = ReadDependencies & { readonly log: Log; readonly pollNow: (key: string) => void };
 
 /** The limit for one namespace. A listener holds a connection for hours. */
 const MAX_LISTENERS = 50;
@@ -34,12 +31,12 @@ type Listener = {
  * ExternalConfigs with the same queue share a listener, because a queue delivers each message only once.
  * A lost, repeated or forged message changes only the time of a poll.
  */
-export function createBrokerListeners({ log, clock, pollNow, ...dependencies }: Options): BrokerListeners {
+export function createBrokerListeners({ log, pollNow, ...dependencies }: Options) {
   const listeners = new Map<string, Listener>();
   const reserveMemory = createMemoryBudget();
   const runJob = createBrokerWorker();
   return {
-    onChange: ({ kind, key, object }) => {
+    onChange: ({ kind, key, object }: Change<ExternalConfig>): void => {
       const wanted = kind === 'removed' ? new Map<string, WantedListener>() : wantedBy(object);
       for (const [id, { subscribers, abortController }] of listeners) {
         if (!wanted.has(id)) subscribers.delete(key);
@@ -70,21 +67,11 @@ export function createBrokerListeners({ log, clock, pollNow, ...dependencies }: 
     return listener;
   }
 
-  /** Ends early if the signal aborts. */
-  async function pause(ms: number, signal: AbortSignal): Promise<void> {
-    const { promise, resolve: wake } = Promise.withResolvers<unknown>();
-    const cancel = clock.after(ms, () => wake(null));
-    const listener = addAbortListener(signal, wake);
-    await promise;
-    cancel();
-    listener[Symbol.dispose]();
-  }
-
   /** Connects to the broker, and reconnects with backoff until the listener is stopped. */
   async function listen({ namespace, abortController: { signal }, subscribers }: Listener, { kind, spec }: Broker): Promise<void> {
     const onMessage = createMessageFilter(subscribers, pollNow);
     for (let failures = 0; !signal.aborted; failures += 1) {
-      const startedAt = clock.now();
+      const startedAt = Date.now();
       let address: string | null = null;
       const bufferReservation = reserveMemory(namespace);
       try {
@@ -114,13 +101,13 @@ export function createBrokerListeners({ log, clock, pollNow, ...dependencies }: 
       } catch (error) {
         if (signal.aborted) return;
         // A connection that lasted long resets the backoff.
-        if (clock.now() - startedAt > BACKOFF.maxMs) failures = 0;
+        if (Date.now() - startedAt > BACKOFF.maxMs) failures = 0;
         const fields = { namespace, server: address, message: reasonOf(error) };
         if (failures === 0) log.warn(fields, 'cannot listen to the broker: changes wait for the next refresh');
       } finally {
         bufferReservation.release();
       }
-      await pause(backoffMs(failures + 1, BACKOFF), signal);
+      await pause(signal, backoffMs(failures + 1, BACKOFF));
     }
   }
 }

@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import { SIGNING_KEYS } from '../../crds/access.ts';
-import { type ServerAccess, type Preset, type Server, refused, type ServerAnswer, type Refused, parseAnswer } from './preset.ts';
+import { type ServerAccess, type Preset, refused, type ServerAnswer, type Refused, parseAnswer } from './preset.ts';
 import type { AwsCredentials, Model, SERVERS } from '../../crds/external/servers.ts';
 import { escapeForAws } from '../../lib/http/auth-headers.ts';
 
@@ -36,22 +36,18 @@ export async function sign(url: URL, { service, region, login, method, headers, 
   return (await signer.sign(request, { signingDate })).headers;
 }
 
-export const s3: Preset<typeof SERVERS.s3.schema> = { open: objectServer };
-
 /** Uses the XML API of Cloud Storage, which accepts S3 signatures. */
-export const gcs: Preset<typeof SERVERS.gcs.schema> = { open: (spec) => objectServer({ ...spec, region: 'auto' }) };
+export const gcs: Preset<typeof SERVERS.gcs.schema> = (spec) => s3({ ...spec, region: 'auto' });
 
 /**
  * Reads one object from S3 or Cloud Storage. `since` is the ETag of the last read.
  * With `spec.model`, the object is an ML model and is not downloaded. Its headers become a manifest that tells the pods where it is.
  */
-function objectServer(spec: z.output<typeof SERVERS.s3.schema>): Server {
+export function s3(spec: z.output<typeof SERVERS.s3.schema>): ReturnType<Preset> {
   const { region, model } = spec;
   const path = `/${spec.bucket}/${spec.key.split('/').map(escapeForAws).join('/')}`;
   const url = new URL(`${spec.address.replace(/\/+$/, '')}${path}`);
   return {
-    address: spec.address,
-    ca: spec.ca,
     ...awsLogin(spec),
     request: async (since, login) => {
       const signed = await sign(url, { service: 's3', region, login, method: model === undefined ? 'GET' : 'HEAD' });
@@ -103,46 +99,42 @@ const MIN_POLL_INTERVAL_S = 15;
 const MAX_TOKEN_AGE_MS = 23 * 60 * 60 * 1000;
 
 /** Reads from AWS AppConfig. A session begins with a token, and each answer has the token for the next request. */
-export const appConfig: Preset<typeof SERVERS.appConfig.schema> = {
-  open: (spec) => ({
-    address: spec.address,
-    ca: spec.ca,
-    ...awsLogin(spec),
-    request: async (since, login) => {
-      const body = JSON.stringify({
-        ApplicationIdentifier: spec.application,
-        EnvironmentIdentifier: spec.environment,
-        ConfigurationProfileIdentifier: spec.profile,
-        RequiredMinimumPollIntervalInSeconds: MIN_POLL_INTERVAL_S,
-      });
-      const signing = { service: 'appconfig', region: spec.region, login } as const;
-      const url = (path: string) => new URL(`${spec.address.replace(/\/+$/, '')}${path}`);
-      const token = tokenIn(since);
-      if (token === null) {
-        const path = '/configurationsessions';
-        const headers = { 'content-type': 'application/json' };
-        return { path, headers: await sign(url(path), { ...signing, method: 'POST', headers, body }), body };
-      }
-      const path = `/configuration?configuration_token=${encodeURIComponent(token)}`;
-      return { path, headers: await sign(url(path), { ...signing, method: 'GET' }) };
-    },
-    read: ({ headers, body }) => {
-      const token = headers['next-poll-configuration-token'];
-      if (typeof token !== 'string') {
-        const session = parseAnswer(Session, body);
-        return session === null
-          ? refused('Unreadable', 'the answer has no token for the next request: is this the data API of AWS AppConfig?')
-          : { kind: 'news', since: `${Date.now()} ${session.InitialConfigurationToken}` };
-      }
-      const next = `${Date.now()} ${token}`;
-      const restMs = (Number(headers['next-poll-interval-in-seconds']) || MIN_POLL_INTERVAL_S) * 1000;
-      if (body === '') return { kind: 'same', since: next, restMs };
-      const version = headers['version-label'];
-      const content = { data: { [spec.file]: body }, version: typeof version === 'string' ? version : null, changedBy: null };
-      return { kind: 'content', content, since: next, restMs };
-    },
-  }),
-};
+export const appConfig: Preset<typeof SERVERS.appConfig.schema> = (spec) => ({
+  ...awsLogin(spec),
+  request: async (since, login) => {
+    const body = JSON.stringify({
+      ApplicationIdentifier: spec.application,
+      EnvironmentIdentifier: spec.environment,
+      ConfigurationProfileIdentifier: spec.profile,
+      RequiredMinimumPollIntervalInSeconds: MIN_POLL_INTERVAL_S,
+    });
+    const signing = { service: 'appconfig', region: spec.region, login } as const;
+    const url = (path: string) => new URL(`${spec.address.replace(/\/+$/, '')}${path}`);
+    const token = tokenIn(since);
+    if (token === null) {
+      const path = '/configurationsessions';
+      const headers = { 'content-type': 'application/json' };
+      return { path, headers: await sign(url(path), { ...signing, method: 'POST', headers, body }), body };
+    }
+    const path = `/configuration?configuration_token=${encodeURIComponent(token)}`;
+    return { path, headers: await sign(url(path), { ...signing, method: 'GET' }) };
+  },
+  read: ({ headers, body }) => {
+    const token = headers['next-poll-configuration-token'];
+    if (typeof token !== 'string') {
+      const session = parseAnswer(Session, body);
+      return session === null
+        ? refused('Unreadable', 'the answer has no token for the next request: is this the data API of AWS AppConfig?')
+        : { kind: 'news', since: `${Date.now()} ${session.InitialConfigurationToken}` };
+    }
+    const next = `${Date.now()} ${token}`;
+    const restMs = (Number(headers['next-poll-interval-in-seconds']) || MIN_POLL_INTERVAL_S) * 1000;
+    if (body === '') return { kind: 'same', since: next, restMs };
+    const version = headers['version-label'];
+    const content = { data: { [spec.file]: body }, version: typeof version === 'string' ? version : null, changedBy: null };
+    return { kind: 'content', content, since: next, restMs };
+  },
+});
 
 /** Returns null if a new session is needed. `since` has the time when the token arrived, and the token. */
 function tokenIn(since: string | null): string | null {

@@ -11,34 +11,31 @@ import { type ServerAnswer, type Preset, refused, parseAnswer, refuseIfTooLarge 
 import { atPath, parseJson } from '../../lib/text/json.ts';
 
 /** Reads one file from a web server. `since` is the ETag of the last answer. */
-export const http: Preset<typeof SERVERS.http.schema> = {
-  open: (spec) => ({
-    address: new URL(spec.address).origin,
-    ca: spec.ca,
-    login: authKeys(spec.auth),
-    request: (since, login) => {
-      const { pathname, search } = new URL(spec.address);
-      const headers = { ...authHeaders(spec.auth, login), ...(since !== null && { 'if-none-match': since }) };
-      return { path: `${pathname}${search}`, headers };
-    },
-    read: (answer) => {
-      const { headers, body } = answer;
-      if (body.trim() === '') return refused('Empty', 'the server answered an empty file');
-      // A proxy often answers 200 with a login page or an error page.
-      if (/^text\/html\b/i.test(headers['content-type'] ?? '') && !/\.html?$/.test(spec.file))
-        return refused('Unreadable', `the server answered a web page, and ${spec.file} is none`);
-      if (spec.file.endsWith('.json') && parseJson(body) === undefined)
-        return refused('Unreadable', `the server answered what is no JSON, and ${spec.file} is JSON`);
-      const { etag = null } = headers;
-      const versionFields =
-        spec.version === undefined
-          ? ({ version: etag?.replace(/^W\//, '').replaceAll('"', '') ?? null, isEtag: true } as const)
-          : { version: findValue(answer, spec.version) };
-      const changedBy = spec.changedBy === undefined ? null : findValue(answer, spec.changedBy);
-      return { kind: 'content', content: { data: { [spec.file]: body }, ...versionFields, changedBy }, since: etag };
-    },
-  }),
-};
+export const http: Preset<typeof SERVERS.http.schema> = (spec) => ({
+  address: new URL(spec.address).origin,
+  login: authKeys(spec.auth),
+  request: (since, login) => {
+    const { pathname, search } = new URL(spec.address);
+    const headers = { ...authHeaders(spec.auth, login), ...(since !== null && { 'if-none-match': since }) };
+    return { path: `${pathname}${search}`, headers };
+  },
+  read: (answer) => {
+    const { headers, body } = answer;
+    if (body.trim() === '') return refused('Empty', 'the server answered an empty file');
+    // A proxy often answers 200 with a login page or an error page.
+    if (/^text\/html\b/i.test(headers['content-type'] ?? '') && !/\.html?$/.test(spec.file))
+      return refused('Unreadable', `the server answered a web page, and ${spec.file} is none`);
+    if (spec.file.endsWith('.json') && parseJson(body) === undefined)
+      return refused('Unreadable', `the server answered what is no JSON, and ${spec.file} is JSON`);
+    const { etag = null } = headers;
+    const versionFields =
+      spec.version === undefined
+        ? ({ version: etag?.replace(/^W\//, '').replaceAll('"', '') ?? null, isEtag: true } as const)
+        : { version: findValue(answer, spec.version) };
+    const changedBy = spec.changedBy === undefined ? null : findValue(answer, spec.changedBy);
+    return { kind: 'content', content: { data: { [spec.file]: body }, ...versionFields, changedBy }, since: etag };
+  },
+});
 
 type Auth = z.output<typeof auth>;
 
@@ -67,54 +64,46 @@ const ModelVersion = z.object({
 });
 
 /** Asks MLflow's model registry which version an alias points at. The result is the file that `handle.model` of a ReloadPolicy reads. */
-export const mlflow: Preset<typeof SERVERS.mlflow.schema> = {
-  open: (spec) => ({
-    address: spec.address,
-    ca: spec.ca,
-    login: authKeys(spec.auth),
-    request: (_since, login) => ({
-      path: `/api/2.0/mlflow/registered-models/alias?${new URLSearchParams({ name: spec.model, alias: spec.alias }).toString()}`,
-      headers: authHeaders(spec.auth, login),
-    }),
-    read: ({ body }) => {
-      const answer = parseAnswer(ModelVersion, body);
-      if (answer === null) return refused('Unreadable', 'the answer has no model_version: is this MLflow?');
-      const { name: model, version, source, user_id: changedBy } = answer.model_version;
-      const file = `${JSON.stringify({ name: model, version, ...(source !== undefined && { uri: source }) })}\n`;
-      return { kind: 'content', content: { data: { [spec.file]: file }, version, changedBy: changedBy || null }, since: null };
-    },
+export const mlflow: Preset<typeof SERVERS.mlflow.schema> = (spec) => ({
+  login: authKeys(spec.auth),
+  request: (_since, login) => ({
+    path: `/api/2.0/mlflow/registered-models/alias?${new URLSearchParams({ name: spec.model, alias: spec.alias }).toString()}`,
+    headers: authHeaders(spec.auth, login),
   }),
-};
+  read: ({ body }) => {
+    const answer = parseAnswer(ModelVersion, body);
+    if (answer === null) return refused('Unreadable', 'the answer has no model_version: is this MLflow?');
+    const { name: model, version, source, user_id: changedBy } = answer.model_version;
+    const file = `${JSON.stringify({ name: model, version, ...(source !== undefined && { uri: source }) })}\n`;
+    return { kind: 'content', content: { data: { [spec.file]: file }, version, changedBy: changedBy || null }, since: null };
+  },
+});
 
 /** Reads from a Spring Cloud Config Server, and merges its property sources into one .properties file. */
-export const springCloudConfig: Preset<typeof SERVERS.springCloudConfig.schema> = {
-  open: (spec) => ({
-    address: spec.address,
-    ca: spec.ca,
-    login: authKeys(spec.auth),
-    request: (_since, login) => {
-      // The server reads (_) as the / of a branch such as release/1.
-      const parts = [spec.application, spec.profile, ...(spec.label === undefined ? [] : [spec.label])];
-      const path = parts.map((text) => encodeURIComponent(text.replaceAll('/', '(_)'))).join('/');
-      return { path: `/${path}`, headers: { accept: 'application/json', ...authHeaders(spec.auth, login) } };
-    },
-    read: ({ body }) => {
-      const environment = parseAnswer(Environment, body);
-      if (environment === null) return refused('Unreadable', 'the answer has no propertySources: is this a Spring Cloud Config Server?');
-      const properties = mergeSources(environment.propertySources);
-      if (properties.size === 0)
-        return refused('Empty', `the server has no properties of ${spec.application} in the profile ${spec.profile}`);
-      // For a value that it cannot decrypt, the server returns invalid.db.password=<n/a> in place of db.password.
-      if ([...properties].some(([name, value]) => name.startsWith('invalid.') && value === '<n/a>')) return NOT_DECRYPTED;
-      const minBytes = [...properties].reduce((sum, [name, value]) => sum + minEscapedLength(name) + minEscapedLength(value), 0);
-      const tooLarge = refuseIfTooLarge(minBytes);
-      if (tooLarge !== null) return tooLarge;
-      const lines = [...properties].map(([name, value]) => `${escaped(name, true)}=${escaped(value, false)}\n`);
-      const data = { [spec.file]: lines.toSorted().join('') };
-      return { kind: 'content', content: { data, version: environment.version ?? null, changedBy: null }, since: null };
-    },
-  }),
-};
+export const springCloudConfig: Preset<typeof SERVERS.springCloudConfig.schema> = (spec) => ({
+  login: authKeys(spec.auth),
+  request: (_since, login) => {
+    // The server reads (_) as the / of a branch such as release/1.
+    const parts = [spec.application, spec.profile, ...(spec.label === undefined ? [] : [spec.label])];
+    const path = parts.map((text) => encodeURIComponent(text.replaceAll('/', '(_)'))).join('/');
+    return { path: `/${path}`, headers: { accept: 'application/json', ...authHeaders(spec.auth, login) } };
+  },
+  read: ({ body }) => {
+    const environment = parseAnswer(Environment, body);
+    if (environment === null) return refused('Unreadable', 'the answer has no propertySources: is this a Spring Cloud Config Server?');
+    const properties = mergeSources(environment.propertySources);
+    if (properties.size === 0)
+      return refused('Empty', `the server has no properties of ${spec.application} in the profile ${spec.profile}`);
+    // For a value that it cannot decrypt, the server returns invalid.db.password=<n/a> in place of db.password.
+    if ([...properties].some(([name, value]) => name.startsWith('invalid.') && value === '<n/a>')) return NOT_DECRYPTED;
+    const minBytes = [...properties].reduce((sum, [name, value]) => sum + minEscapedLength(name) + minEscapedLength(value), 0);
+    const tooLarge = refuseIfTooLarge(minBytes);
+    if (tooLarge !== null) return tooLarge;
+    const lines = [...properties].map(([name, value]) => `${escaped(name, true)}=${escaped(value, false)}\n`);
+    const data = { [spec.file]: lines.toSorted().join('') };
+    return { kind: 'content', content: { data, version: environment.version ?? null, changedBy: null }, since: null };
+  },
+});
 
 const NOT_DECRYPTED = refused(
   'Unreadable',

@@ -5,7 +5,7 @@
 
 import { z } from 'zod';
 import type { SERVERS } from '../../crds/external/servers.ts';
-import { type Preset, refused, parseAnswer, toConfigData, type ReadResult } from './preset.ts';
+import { type Preset, refused, parseAnswer, type ReadResult, toContent } from './preset.ts';
 
 /** The wait of a blocking query. Consul adds up to 1/16 as jitter. */
 const CONSUL_WAIT_S = 55;
@@ -13,38 +13,32 @@ const FILTERED_BY_ACL = 'the token may not read all keys there, and Consul leave
 const Pairs = z.array(z.object({ Key: z.string(), Value: z.string().nullable() }));
 
 /** Reads a key or a prefix from Consul's KV store, with blocking queries. `since` is the X-Consul-Index of the last answer. */
-export const consul: Preset<typeof SERVERS.consul.schema> = {
+export const consul: Preset<typeof SERVERS.consul.schema> = (spec) => ({
   supportsLongPoll: true,
-  open: (spec) => ({
-    address: spec.address,
-    ca: spec.ca,
-    login: spec.token === undefined ? [] : [spec.token],
-    request: (since, [token]) => {
-      const path = (spec.key ?? spec.prefix ?? '').split('/').map(encodeURIComponent).join('/');
-      const query = new URLSearchParams({
-        ...(spec.prefix !== undefined && { recurse: 'true' }),
-        ...(since !== null && { index: since, wait: `${CONSUL_WAIT_S}s` }),
-      });
-      return {
-        path: `/v1/kv/${path}${query.size > 0 ? `?${query.toString()}` : ''}`,
-        headers: token === undefined ? {} : { 'x-consul-token': token },
-        waitMs: since === null ? 0 : CONSUL_WAIT_S * 1000 * (17 / 16),
-      };
-    },
-    read: ({ headers, body }, since) => {
-      const index = String(headers['x-consul-index'] ?? '');
-      if (!/^[1-9][0-9]*$/.test(index)) return refused('Unreadable', 'the answer has no X-Consul-Index: is this Consul?');
-      if (headers['x-consul-results-filtered-by-acls'] === 'true') return refused('LoginRefused', FILTERED_BY_ACL);
-      if (index === since) return { kind: 'same' };
-      const pairs = parseAnswer(Pairs, body);
-      if (pairs === null) return refused('Unreadable', 'the answer is no list of keys: is this Consul?');
-      const entries = pairs.map(({ Key, Value }) => ({ path: Key, base64: Value ?? '' }));
-      const values = toConfigData(spec, entries);
-      if (values.kind === 'refused') return values;
-      return { kind: 'content', content: { data: values.data, version: index, changedBy: null }, since: index };
-    },
-  }),
-};
+  login: spec.token === undefined ? [] : [spec.token],
+  request: (since, [token]) => {
+    const path = (spec.key ?? spec.prefix ?? '').split('/').map(encodeURIComponent).join('/');
+    const query = new URLSearchParams({
+      ...(spec.prefix !== undefined && { recurse: 'true' }),
+      ...(since !== null && { index: since, wait: `${CONSUL_WAIT_S}s` }),
+    });
+    return {
+      path: `/v1/kv/${path}${query.size > 0 ? `?${query.toString()}` : ''}`,
+      headers: token === undefined ? {} : { 'x-consul-token': token },
+      waitMs: since === null ? 0 : CONSUL_WAIT_S * 1000 * (17 / 16),
+    };
+  },
+  read: ({ headers, body }, since) => {
+    const index = String(headers['x-consul-index'] ?? '');
+    if (!/^[1-9][0-9]*$/.test(index)) return refused('Unreadable', 'the answer has no X-Consul-Index: is this Consul?');
+    if (headers['x-consul-results-filtered-by-acls'] === 'true') return refused('LoginRefused', FILTERED_BY_ACL);
+    if (index === since) return { kind: 'same' };
+    const pairs = parseAnswer(Pairs, body);
+    if (pairs === null) return refused('Unreadable', 'the answer is no list of keys: is this Consul?');
+    const entries = pairs.map(({ Key, Value }) => ({ path: Key, base64: Value ?? '' }));
+    return toContent(spec, entries, { version: index, since: index });
+  },
+});
 
 const ETCD_WAIT_MS = 50_000;
 /** The gateway writes numbers of 64 bits as texts. */
@@ -55,40 +49,32 @@ const Range = z.object({
 });
 
 /** Uses etcd's JSON gateway. A watch reports a change, and the next request reads the keys. `since` is the revision of the last read. */
-export const etcd: Preset<typeof SERVERS.etcd.schema> = {
+export const etcd: Preset<typeof SERVERS.etcd.schema> = (spec) => ({
   supportsLongPoll: true,
-  open: (spec) => ({
-    address: spec.address,
-    ca: spec.ca,
-    certificate: spec.certificate,
-    login: [],
-    request: (since) => {
-      const { key = '', prefix } = spec;
-      // `0` follows `/` in ASCII, so the range from `a/` to `a0` has all keys below `a/`.
-      const keys = prefix === undefined ? { key: base64(key) } : { key: base64(prefix), range_end: base64(prefix.replace(/\/$/, '0')) };
-      if (since === null) return { path: '/v3/kv/range', headers: {}, body: JSON.stringify(keys) };
-      const watch = { create_request: { ...keys, start_revision: String(BigInt(since) + 1n) } };
-      return {
-        path: '/v3/watch',
-        headers: {},
-        body: JSON.stringify(watch),
-        waitMs: ETCD_WAIT_MS,
-        isEnough: (body) => hasChanged(body, since),
-      };
-    },
-    read: ({ body }, since) => {
-      if (since !== null) return readWatch(body, since);
-      const range = parseAnswer(Range, body);
-      if (range === null) return refused('Unreadable', 'the answer has no revision: is this etcd, with its JSON gateway?');
-      const pairs = range.kvs.map(({ key, value }) => ({ path: Buffer.from(key, 'base64').toString(), base64: value }));
-      const values = toConfigData(spec, pairs);
-      if (values.kind === 'refused') return values;
-      const revisions = range.kvs.map(({ mod_revision: revision }) => BigInt(revision));
-      const version = String(revisions.reduce((a, b) => (a > b ? a : b), 0n));
-      return { kind: 'content', content: { data: values.data, version, changedBy: null }, since: range.header.revision };
-    },
-  }),
-};
+  request: (since) => {
+    const { key = '', prefix } = spec;
+    // `0` follows `/` in ASCII, so the range from `a/` to `a0` has all keys below `a/`.
+    const keys = prefix === undefined ? { key: base64(key) } : { key: base64(prefix), range_end: base64(prefix.replace(/\/$/, '0')) };
+    if (since === null) return { path: '/v3/kv/range', headers: {}, body: JSON.stringify(keys) };
+    const watch = { create_request: { ...keys, start_revision: String(BigInt(since) + 1n) } };
+    return {
+      path: '/v3/watch',
+      headers: {},
+      body: JSON.stringify(watch),
+      waitMs: ETCD_WAIT_MS,
+      isEnough: (body) => hasChanged(body, since),
+    };
+  },
+  read: ({ body }, since) => {
+    if (since !== null) return readWatch(body, since);
+    const range = parseAnswer(Range, body);
+    if (range === null) return refused('Unreadable', 'the answer has no revision: is this etcd, with its JSON gateway?');
+    const pairs = range.kvs.map(({ key, value }) => ({ path: Buffer.from(key, 'base64').toString(), base64: value }));
+    const revisions = range.kvs.map(({ mod_revision: revision }) => BigInt(revision));
+    const version = String(revisions.reduce((a, b) => (a > b ? a : b), 0n));
+    return toContent(spec, pairs, { version, since: range.header.revision });
+  },
+});
 
 /** etcd confirms each watch at once. An answer without the confirmation comes from another server, such as a proxy. */
 function readWatch(body: string, since: string): ReadResult {

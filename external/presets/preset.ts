@@ -11,15 +11,16 @@ import type { password, Tree } from '../../crds/external/servers.ts';
 import type { caIn } from '../../crds/http.ts';
 import { sizeOfJson } from '../../lib/limits/limiters.ts';
 
-/** A kind of server that config is copied from. Each kind has an entry in table.ts. */
-export type Preset<Schema extends z.ZodType = z.ZodType> = {
+/** A kind of server that config is copied from. Each kind has an entry in table.ts, which adds `address`, `ca` and `certificate` of the spec. */
+export type Preset<Schema extends z.ZodType = z.ZodType> = (spec: z.output<Schema>) => Protocol & Partial<ServerAccess>;
+
+export type Server = ServerAccess & Protocol;
+
+/** A server speaks HTTP, or its own protocol. */
+type Protocol = (HttpProtocol | SocketProtocol) & {
   /** True if the server holds a request until there is a change (a long poll). Then `spec.refresh` is not used. */
   readonly supportsLongPoll?: true;
-  readonly open: (spec: z.output<Schema>) => Server;
 };
-
-/** The server of one ExternalConfig. It speaks HTTP, or its own protocol. */
-export type Server = HttpServer | SocketServer;
 
 /** The address of a server, and the references to its credentials. */
 export type ServerAccess = {
@@ -40,15 +41,15 @@ export type Role = { readonly serviceAccount: string; readonly region: string };
 /** The annotation of a Secret or ServiceAccount that lists the origins that may get its login. */
 export const SEND_TO = 'fleetreload.dev/send-to';
 
-export type HttpServer = ServerAccess & {
+type HttpProtocol = {
   /** Builds a request. `since` comes from the last `ReadResult`. Null asks for the whole content. */
   readonly request: (since: string | null, login: readonly string[]) => Request | Promise<Request>;
   /** Parses an answer with the status 200 or 201. */
   readonly read: (answer: ServerAnswer, since: string | null) => ReadResult;
 };
 
-/** A server with a protocol other than HTTP, such as ZooKeeper. */
-export type SocketServer = ServerAccess & {
+/** A protocol other than HTTP, such as ZooKeeper. */
+type SocketProtocol = {
   /** The longest time that `talk` waits for a change. */
   readonly waitMs: number;
   /** Reads over a new connection, which is closed afterwards. Throws if the answer is invalid, or the connection breaks. */
@@ -146,11 +147,22 @@ export const REASONS = {
 
 export type Reason = keyof typeof REASONS;
 
-/** Converts the paths and values of a key-value store into the data of a ConfigMap. `a/b` becomes the key `a.b`. */
-export function toConfigData(
+/** Carries a refusal out of code that cannot return one. */
+export class RefusedError extends Error {
+  readonly refusal: Refused;
+
+  constructor(reason: Reason, message: string) {
+    super(message);
+    this.refusal = refused(reason, message);
+  }
+}
+
+/** Converts the paths and values of a key-value store into the content of a ConfigMap. `a/b` becomes the key `a.b`. */
+export function toContent(
   { prefix }: Tree,
   pairs: readonly { readonly path: string; readonly base64: string }[],
-): Refused | { readonly kind: 'values'; readonly data: Readonly<Record<string, string>> } {
+  { version, since }: { readonly version: string; readonly since: string },
+): ReadResult {
   const data = new Map<string, string>();
   for (const { path, base64 } of pairs) {
     // Consul's UI creates folders: keys that end in / and have no value.
@@ -162,7 +174,7 @@ export function toConfigData(
     if (!isUtf8(bytes)) return refused('Unreadable', `the value of ${name} is no text in UTF-8`);
     data.set(name, bytes.toString());
   }
-  return { kind: 'values', data: Object.fromEntries(data) };
+  return { kind: 'content', content: { data: Object.fromEntries(data), version, changedBy: null }, since };
 }
 
 /** The size cap of an answer, in bytes by `sizeOfJson`. 7,000 keys of Consul fit. */

@@ -41,7 +41,7 @@ test('where the server cannot decrypt a property, it leaves it out: the last con
 });
 
 test('properties that would be too large when they are escaped are refused before that', () => {
-  const server = preset.open(SERVERS.springCloudConfig.schema.parse({ address: 'http://config', application: 'shop' }));
+  const server = preset(SERVERS.springCloudConfig.schema.parse({ address: 'http://config', application: 'shop' }));
   const body = JSON.stringify({ propertySources: [{ source: { a: '\u007f'.repeat(200_000) } }] });
   assert.partialDeepStrictEqual('read' in server && server.read({ headers: {}, body }, null), { kind: 'refused', reason: 'TooLarge' });
 });

@@ -4,7 +4,7 @@ import type { z } from 'zod';
 import type { SERVERS } from '../../crds/external/servers.ts';
 import { consul, etcd } from './key-value-stores.ts';
 import { http, mlflow, springCloudConfig } from './http.ts';
-import type { Preset, Server } from './preset.ts';
+import type { Preset, Server, ServerAccess } from './preset.ts';
 import { zookeeper } from './zookeeper.ts';
 import { appConfig, gcs, s3 } from './aws.ts';
 
@@ -14,17 +14,10 @@ const PRESETS: Record<keyof typeof SERVERS, object> = { http, consul, etcd, zook
 type From = { readonly [Name in keyof typeof SERVERS]?: z.output<(typeof SERVERS)[Name]['schema']> | undefined };
 
 export function openServer(from: From): Server {
-  const [name, preset] = presetIn(from);
-  return preset.open(from[name]);
-}
-
-/** True if the server supports long polls. */
-export function supportsLongPoll(from: From): boolean {
-  return presetIn(from)[1].supportsLongPoll === true;
-}
-
-function presetIn(from: From): readonly [keyof From, Preset] {
-  const found = Object.entries(PRESETS).find(([name]) => from[name as keyof From] !== undefined);
-  if (found === undefined) throw new Error('from is exactly one of its kinds: the API server lets no other in');
-  return found as unknown as readonly [keyof From, Preset];
+  for (const [name, preset] of Object.entries(PRESETS)) {
+    const spec: Omit<ServerAccess, 'login'> | undefined = from[name as keyof From];
+    if (spec === undefined) continue;
+    return { address: spec.address, ca: spec.ca, certificate: spec.certificate, login: [], ...(preset as Preset)(spec) };
+  }
+  throw new Error('from is exactly one of its kinds: the API server lets no other in');
 }

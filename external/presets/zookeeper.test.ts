@@ -5,7 +5,7 @@ import { type TestContext, test } from 'node:test';
 import { toDestination, createLocate } from '../client/locate.ts';
 import { readServer } from '../client/read-server.ts';
 import { aConfig, aLooker, aShop, noRoles } from '../testing/a-shop.ts';
-import { zookeeper } from './zookeeper.ts';
+import { openServer } from './table.ts';
 
 const int = (value: number) => Buffer.from([value >> 24, value >> 16, value >> 8, value]);
 const text = (value: string) => Buffer.concat([int(value.length), Buffer.from(value)]);
@@ -154,6 +154,6 @@ test('a large node waits if its namespace has no room for it', async (t) => {
     assumeRole: noRoles,
     fits: (bytes: number) => bytes < 100_000,
   };
-  const read = await readServer(zookeeper.open({ address, key: 'a' }), null, 'shop', edge, t.signal);
+  const read = await readServer(openServer({ zookeeper: { address, key: 'a' } }), null, 'shop', edge, t.signal);
   assert.match(JSON.stringify(read), /too much is read at this moment/);
 });

@@ -5,67 +5,53 @@
 
 import { createHash } from 'node:crypto';
 import type { Socket } from 'node:net';
-import type { Tree, SERVERS } from '../../crds/external/servers.ts';
-import { passwordKeys, type Preset, type ReadResult, refused, toConfigData, type Reason } from './preset.ts';
+import type { SERVERS } from '../../crds/external/servers.ts';
+import { passwordKeys, type Preset, refused, type Reason, toContent, RefusedError } from './preset.ts';
 
 const MAX_NODES = 2_000;
 /** The longest session timeout that a server grants by default. */
 const SESSION_MS = 40_000;
 
 /** Each poll opens a session, and reads the nodes. If they have not changed, it waits for one of their watches. */
-export const zookeeper: Preset<typeof SERVERS.zookeeper.schema> = {
+export const zookeeper: Preset<typeof SERVERS.zookeeper.schema> = (spec) => ({
   supportsLongPoll: true,
-  open: (spec) => ({
-    address: spec.address,
-    ca: spec.ca,
-    login: passwordKeys(spec.login),
-    waitMs: SESSION_MS,
-    talk: (socket, since, login, signal) => readTree(spec, socket, since, login, signal),
-  }),
-};
-
-async function readTree(
-  tree: Tree,
-  socket: Socket,
-  since: string | null,
-  login: readonly string[],
-  signal: AbortSignal,
-): Promise<ReadResult> {
-  const client = openZooKeeper(socket);
-  try {
-    await client.begin(login.length === 0 ? null : login.join(':'));
-    const rootPath = `/${(tree.key ?? tree.prefix ?? '').replace(/^\/+|\/+$/g, '')}`;
-    const nodes: Node[] = [];
-    // The tree is read one level at a time. The server answers in the order of the requests.
-    for (let paths: readonly string[] = [rootPath]; paths.length > 0; ) {
-      if (nodes.length + paths.length > MAX_NODES) return refused('TooLarge', `there are more than ${MAX_NODES} nodes below ${rootPath}`);
-      const level = await Promise.all(paths.map(client.read));
-      nodes.push(...level);
-      const parents = tree.prefix === undefined ? [] : level.filter(({ hasChildren }) => hasChildren);
-      paths = (await Promise.all(parents.map(({ path }) => client.childrenOf(path)))).flat();
+  login: passwordKeys(spec.login),
+  waitMs: SESSION_MS,
+  talk: async (socket, since, login, signal) => {
+    const client = openZooKeeper(socket);
+    try {
+      await client.begin(login.length === 0 ? null : login.join(':'));
+      const rootPath = `/${(spec.key ?? spec.prefix ?? '').replace(/^\/+|\/+$/g, '')}`;
+      const nodes: Node[] = [];
+      // The tree is read one level at a time. The server answers in the order of the requests.
+      for (let paths: readonly string[] = [rootPath]; paths.length > 0; ) {
+        if (nodes.length + paths.length > MAX_NODES) return refused('TooLarge', `there are more than ${MAX_NODES} nodes below ${rootPath}`);
+        const level = await Promise.all(paths.map(client.read));
+        nodes.push(...level);
+        const parents = spec.prefix === undefined ? [] : level.filter(({ hasChildren }) => hasChildren);
+        paths = (await Promise.all(parents.map(({ path }) => client.childrenOf(path)))).flat();
+      }
+      // The digest covers every node, because a node may change while others are read. A deletion changes the parent's pzxid.
+      const changes = nodes.map(({ path, changed, childrenChanged }) => `${path} ${changed} ${childrenChanged}\n`);
+      const digest = createHash('sha256').update(changes.join('')).digest('hex');
+      // `since` is the digest of the last poll. If nothing has changed, wait for a watch. After `news`, the caller polls again.
+      if (digest === since) return (await client.waitForChange(signal)) ? { kind: 'news', since } : { kind: 'same' };
+      // The root has a value only for a single key. An empty node with children is only a folder.
+      const pairs = nodes
+        .filter(({ path, data, hasChildren }) => (path === rootPath ? spec.key !== undefined : data.length > 0 || !hasChildren))
+        .map(({ path, data }) => ({ path: path.slice(1), base64: data.toString('base64') }));
+      // The version has the format of zkCli.sh.
+      const version = `0x${nodes.reduce((last, { changed }) => (changed > last ? changed : last), 0n).toString(16)}`;
+      return toContent({ ...(spec.prefix !== undefined && { prefix: `${rootPath.slice(1)}/` }) }, pairs, { version, since: digest });
+    } catch (error) {
+      if (error instanceof RangeError) return refused('Unreadable', 'the server answered what is no message of ZooKeeper');
+      if (!(error instanceof RefusedError)) throw error;
+      return error.refusal;
+    } finally {
+      client.end();
     }
-    // The digest covers every node, because a node may change while others are read. A deletion changes the parent's pzxid.
-    const changes = nodes.map(({ path, changed, childrenChanged }) => `${path} ${changed} ${childrenChanged}\n`);
-    const digest = createHash('sha256').update(changes.join('')).digest('hex');
-    // `since` is the digest of the last poll. If nothing has changed, wait for a watch. After `news`, the caller polls again.
-    if (digest === since) return (await client.waitForChange(signal)) ? { kind: 'news', since } : { kind: 'same' };
-    // The root has a value only for a single key. An empty node with children is only a folder.
-    const pairs = nodes
-      .filter(({ path, data, hasChildren }) => (path === rootPath ? tree.key !== undefined : data.length > 0 || !hasChildren))
-      .map(({ path, data }) => ({ path: path.slice(1), base64: data.toString('base64') }));
-    const found = toConfigData({ ...(tree.prefix !== undefined && { prefix: `${rootPath.slice(1)}/` }) }, pairs);
-    if (found.kind === 'refused') return found;
-    // The version has the format of zkCli.sh.
-    const version = `0x${nodes.reduce((last, { changed }) => (changed > last ? changed : last), 0n).toString(16)}`;
-    return { kind: 'content', content: { data: found.data, version, changedBy: null }, since: digest };
-  } catch (error) {
-    if (error instanceof RangeError) return refused('Unreadable', 'the server answered what is no message of ZooKeeper');
-    if (!(error instanceof ZooKeeperError)) throw error;
-    return refused(error.reason, error.message);
-  } finally {
-    client.end();
-  }
-}
+  },
+});
 
 type Node = {
   readonly path: string;
@@ -75,14 +61,6 @@ type Node = {
   readonly changed: bigint;
   readonly childrenChanged: bigint;
 };
-
-class ZooKeeperError extends Error {
-  readonly reason: Reason;
-  constructor(reason: Reason, message: string) {
-    super(message);
-    this.reason = reason;
-  }
-}
 
 /** ZooKeeper's operation codes. */
 const GET_DATA = 4;
@@ -153,7 +131,7 @@ function openZooKeeper(socket: Socket) {
         const child = `${path === '/' ? '' : path}/${body.toString('utf8', at + 4, end)}`;
         // Each child repeats the path of its parent, so a small answer can make gigabytes of paths.
         pathBytes += child.length + STRING_BYTES;
-        if (pathBytes > MAX_BYTES) throw new ZooKeeperError('TooLarge', `the paths of the nodes take more than ${MAX_BYTES / 1024} KiB`);
+        if (pathBytes > MAX_BYTES) throw new RefusedError('TooLarge', `the paths of the nodes take more than ${MAX_BYTES / 1024} KiB`);
         names.push(child);
         at = end;
       }
@@ -186,7 +164,7 @@ function openZooKeeper(socket: Socket) {
 
   function onMessage(message: Buffer): void {
     bytes += message.length;
-    if (bytes > MAX_BYTES) return fail(new ZooKeeperError('TooLarge', `the server answered more than ${MAX_BYTES / 1024} KiB`));
+    if (bytes > MAX_BYTES) return fail(new RefusedError('TooLarge', `the server answered more than ${MAX_BYTES / 1024} KiB`));
     // After the handshake, each message has a header: request id (4 bytes), zxid (8), error code (4).
     if (hasSession && message.length < 16) return fail(new RangeError('a message has no header'));
     if (hasSession && message.readInt32BE() === WATCH) return watch.resolve(true);
@@ -194,7 +172,7 @@ function openZooKeeper(socket: Socket) {
     if (request === undefined) return;
     const code = hasSession ? message.readInt32BE(12) : 0;
     if (code === 0) return request.resolve(hasSession ? message.subarray(16) : message);
-    request.reject(new ZooKeeperError(...(ERRORS[code] ?? (['Unreadable', `the server answered the error ${code}`] as const))));
+    request.reject(new RefusedError(...(ERRORS[code] ?? (['Unreadable', `the server answered the error ${code}`] as const))));
   }
 }
 

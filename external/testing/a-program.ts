@@ -26,7 +26,7 @@ export function aProgram(t: TestContext, assumeRole = noRoles) {
     log: { debug: silent, info: silent, warn: (fields: object, says: string) => warnings.push({ ...fields, says }), error: silent },
   };
   const copying = createPoller({ ...edge, configs: (key) => applied.get(key) });
-  const listening = createBrokerListeners({ ...edge, clock: machineClock, pollNow: copying.pollNow });
+  const listening = createBrokerListeners({ ...edge, pollNow: copying.pollNow });
   t.after(() => {
     listening.stop();
     return copying.stop();
