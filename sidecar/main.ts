@@ -1,12 +1,11 @@
 import fs from 'node:fs';
 import path from 'node:path';
-import { awaitFiles, recoverJournal } from './runtime/boot.ts';
+import { awaitFiles, recoverJournal, serveHealth } from './runtime/boot.ts';
 import { createDriver, withFailpoint } from './runtime/drive.ts';
 import { createStopwatch, createEffectRunner } from './runtime/effects.ts';
 import { createFolders, makeMountPoints, deleteReplacedFiles, readText } from './files/volume-folders.ts';
 import { askApp } from './handles/loopback.ts';
 import { freeMemoryWhenIdle, createKeeper } from './runtime/idle-tasks.ts';
-import { serveHealth } from './runtime/health.ts';
 import { storeCa, readStoredCaDigest, readTrustedCas, type OperatorStream, createStream } from './link/operator-stream.ts';
 import { buildHello, createFileListReceiver } from './link/operator-frames.ts';
 import { createJsonLog, type Log } from './log/json-log.ts';
@@ -109,7 +108,7 @@ function main(): void {
   /** Sends a gate's request, because only the sidecar has the login. The app's answer may contain the login, so it is never quoted. */
   const answerGateQuestion = async ({ id, port, path: urlPath, access, timeoutMs }: GateQuestion): Promise<GateAnswer> => {
     const request = { port, path: urlPath, method: 'GET', headers: [], access };
-    const answer = await askApp(request, timeoutMs, new AbortController().signal, { quote: () => null, logins: options.logins });
+    const answer = await askApp(request, { timeoutMs, signal: new AbortController().signal, quote: () => null, logins: options.logins });
     return { type: 'answer', id, wrong: answer.kind === 'failed' ? answer.because : null };
   };
   stream = createStream({

@@ -4,8 +4,18 @@
  * The journal is the persistent state. `journal.unsure` means that the app may not run the last good files.
  */
 
-import { advance, failTry, leaveTry, describeLastGood } from './advance.ts';
-import { ack, endAsApplied, beginTry, isSameTry, endAsRefused, isReloadedBySwap } from './tries.ts';
+import {
+  advance,
+  failTry,
+  leaveTry,
+  describeLastGood,
+  ack,
+  endAsApplied,
+  beginTry,
+  isSameTry,
+  endAsRefused,
+  isReloadedBySwap,
+} from './advance.ts';
 import { isUntouched, type Journal, type DiskRevision } from '../state/journal.ts';
 import { type Assign, compareEpochs } from '../../lib/protocol/protocol.ts';
 import { enter, type Decision, type WorkResult, stay, type SidecarState, withEffects } from '../state/work.ts';

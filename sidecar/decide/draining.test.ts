@@ -19,7 +19,7 @@ for (const [who, title] of [
     let serving = [10, 11, 12];
     serving.forEach((pid) => worker(pid));
     for (const next of [[20, 21], [30], [40, 41]]) {
-      const found = findTarget({ signal: 'SIGHUP', process: 'app', container: null }, null, proc, 1);
+      const found = findTarget({ signal: 'SIGHUP', process: 'app', container: null }, null, { proc, self: 1 });
       const before = separateDraining(pod.journal, found.kind === 'seen' ? found.before : null);
       assert.ok(before);
       assert.deepEqual(

@@ -15,8 +15,16 @@ export type Folder = { readonly fd: number };
 /** The maximum number of folders in a path. The sidecar does not delete anything that is nested deeper. */
 export const MAX_DEPTH = 64;
 
-export function openFolder(path: string): Folder {
-  return { fd: fs.openSync(path, O_RDONLY | O_DIRECTORY) };
+/** An open file or folder. `using` closes it at the end of its block. */
+export type Opened = Disposable & { readonly fd: number };
+
+export function open(path: string, flags: number, mode?: number): Opened {
+  const fd = fs.openSync(path, flags, mode);
+  return { fd, [Symbol.dispose]: () => fs.closeSync(fd) };
+}
+
+export function openFolder(path: string): Opened {
+  return open(path, O_RDONLY | O_DIRECTORY);
 }
 
 export function pathIn(folder: Folder, name: string): string {
@@ -24,14 +32,14 @@ export function pathIn(folder: Folder, name: string): string {
 }
 
 /** Opens a subfolder. Throws if it is a symlink. */
-export function openSubfolder(folder: Folder, name: string): Folder {
-  return { fd: fs.openSync(pathIn(folder, name), O_RDONLY | O_DIRECTORY | O_NOFOLLOW) };
+export function openSubfolder(folder: Folder, name: string): Opened {
+  return open(pathIn(folder, name), O_RDONLY | O_DIRECTORY | O_NOFOLLOW);
 }
 
 /** Runs `work` in a subfolder. */
 export function inSubfolder<T>(folder: Folder, name: string, work: (inner: Folder) => T): T {
-  const inner = openSubfolder(folder, name);
-  return closeAfter(inner.fd, () => work(inner));
+  using inner = openSubfolder(folder, name);
+  return work(inner);
 }
 
 /** Runs `work` with the parent folder and the last name of `path`. It follows no symlink on the way. */
@@ -43,12 +51,8 @@ export function inParentFolder<T>(folder: Folder, path: string, work: (inner: Fo
 
 /** Reads the names one by one, because the app may have created very many files. */
 export function eachName(folder: Folder, visit: (name: string) => void): void {
-  const dir = fs.opendirSync(pathIn(folder, '.'));
-  try {
-    for (let entry = dir.readSync(); entry !== null; entry = dir.readSync()) visit(entry.name);
-  } finally {
-    dir.closeSync();
-  }
+  using dir = fs.opendirSync(pathIn(folder, '.'));
+  for (let entry = dir.readSync(); entry !== null; entry = dir.readSync()) visit(entry.name);
 }
 
 /** Returns the target of a symlink, or null if the name is missing or is no symlink. */
@@ -114,18 +118,9 @@ export function readOrEmpty(file: string, encoding: 'utf8' | 'latin1' = 'utf8'):
   return nullIfFails(() => fs.readFileSync(file, encoding)) ?? '';
 }
 
-/** Runs `work`, and then closes the file or folder. */
-export function closeAfter<T>(fd: number, work: () => T): T {
-  try {
-    return work();
-  } finally {
-    fs.closeSync(fd);
-  }
-}
-
 /** Creates a file for writing. Only its owner can read it until `finishFile`. */
-export function createFile(folder: Folder, name: string): number {
-  return fs.openSync(pathIn(folder, name), O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW, 0o600);
+export function createFile(folder: Folder, name: string): Opened {
+  return open(pathIn(folder, name), O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW, 0o600);
 }
 
 export function writePiece(fd: number, piece: Uint8Array): void {
@@ -140,11 +135,9 @@ export function finishFile(fd: number, mode: number): void {
 
 /** Creates a file with the bytes that `fill` writes. */
 export function writeWhole(folder: Folder, name: string, mode: number, fill: (write: (piece: Uint8Array) => void) => void): void {
-  const fd = createFile(folder, name);
-  closeAfter(fd, () => {
-    fill((piece) => writePiece(fd, piece));
-    finishFile(fd, mode);
-  });
+  using file = createFile(folder, name);
+  fill((piece) => writePiece(file.fd, piece));
+  finishFile(file.fd, mode);
 }
 
 /** Reads a regular file in pieces. Throws if it is larger than a revision may be: the app may have put an endless file there. */
@@ -166,12 +159,10 @@ export function sizeOf(folder: Folder, name: string): number {
 
 /** Opens a regular file for reading. Throws for a symlink, and for a FIFO or a device, which could block. */
 function withFile<T>(folder: Folder, name: string, work: (fd: number, size: number) => T): T {
-  const fd = fs.openSync(pathIn(folder, name), O_RDONLY | O_NOFOLLOW | O_NONBLOCK);
-  return closeAfter(fd, () => {
-    const stats = fs.fstatSync(fd);
-    if (!stats.isFile()) throw new Error(`${name} is not a plain file`);
-    return work(fd, stats.size);
-  });
+  using file = open(pathIn(folder, name), O_RDONLY | O_NOFOLLOW | O_NONBLOCK);
+  const stats = fs.fstatSync(file.fd);
+  if (!stats.isFile()) throw new Error(`${name} is not a plain file`);
+  return work(file.fd, stats.size);
 }
 
 export function readBytes(folder: Folder, name: string): Buffer {

@@ -4,16 +4,10 @@
  */
 
 import type { FileEntry, Handle, SourcePath } from '../../lib/protocol/protocol.ts';
+import type { FilledVolume } from '../../lib/inject/filled-volumes.ts';
 
 /** A volume of the app that the sidecar fills. Its folder is `/fleet/volumes/<name>`. */
-export type Volume = {
-  readonly name: string;
-  readonly sources: readonly VolumeSource[];
-  /** The paths in this volume where the pod mounts other volumes. */
-  readonly mountPoints?: readonly string[];
-  /** The paths that a container mounts by subPath. */
-  readonly alone?: readonly string[];
-};
+export type Volume = Omit<FilledVolume, 'sources'> & { readonly sources: readonly VolumeSource[] };
 
 /** A source of a volume, and the keys of it that the volume shows. */
 export type VolumeSource = {

@@ -153,13 +153,7 @@ function isLinkable(from: FileLocation, to: FileLocation): boolean {
   return from.volume === to.volume && from.mode === to.mode;
 }
 
-export type Receiver = {
-  /** Writes the next bytes of one file. Returns true once all files are complete, checked and synced. Throws on wrong bytes. */
-  write(piece: Uint8Array): boolean;
-  /** Like `write`, but a piece may contain bytes of several files. */
-  writeShared(piece: Uint8Array): boolean;
-  close(): void;
-};
+export type Receiver = ReturnType<typeof receive>;
 
 /** The file that is being written. `rest` is the number of bytes that are still to come. */
 type OpenFile = { readonly file: FileEntry; readonly location: FileLocation; readonly fd: number; readonly hash: Hash; rest: number };
@@ -168,7 +162,7 @@ type OpenFile = { readonly file: FileEntry; readonly location: FileLocation; rea
  * Writes incoming bytes to the disk in the order of `missingFiles`, and checks their digests.
  * A file with several locations is copied to each.
  */
-export function receive(folders: Folders, placed: DiskRevision, missingFiles: readonly FileEntry[]): Receiver {
+export function receive(folders: Folders, placed: DiskRevision, missingFiles: readonly FileEntry[]) {
   const remainingFiles = [...missingFiles];
   const locations = Map.groupBy(locateRevision(folders, placed), ({ file }) => nameOf(file));
   let openFile: OpenFile | null = null;
@@ -181,7 +175,7 @@ export function receive(folders: Folders, placed: DiskRevision, missingFiles: re
     if (file === undefined) throw new Error('more bytes came than were asked for');
     const location = locations.get(nameOf(file))?.[0];
     if (location === undefined) throw new Error(`${nameOf(file)} is shown by no volume of this pod`);
-    const fd = atLocation(folders, placed, location, createFile);
+    const { fd } = atLocation(folders, placed, location, createFile);
     return { file, location, fd, hash: createHash('sha256'), rest: file.bytes };
   };
   const copyToOtherLocations = ({ file, location }: OpenFile): void => {
@@ -190,6 +184,7 @@ export function receive(folders: Folders, placed: DiskRevision, missingFiles: re
         throw new Error(`${nameOf(file)} was changed on the disk while it was copied to ${to.volume}`);
     }
   };
+  /** Writes the next bytes of one file. Returns true once all files are complete, checked and synced. Throws on wrong bytes. */
   const write = (piece: Uint8Array): boolean => {
     if (piece.length === 0) return false;
     openFile ??= openNextFile();
@@ -202,6 +197,7 @@ export function receive(folders: Folders, placed: DiskRevision, missingFiles: re
     syncFolders(folders, placed);
     return true;
   };
+  /** Like `write`, but a piece may contain bytes of several files. */
   const writeShared = (piece: Uint8Array): boolean => {
     let isComplete = false;
     for (let at = 0; at < piece.length; ) {
@@ -211,7 +207,7 @@ export function receive(folders: Folders, placed: DiskRevision, missingFiles: re
     }
     return isComplete;
   };
-  return { write, writeShared, close };
+  return { write, writeShared, close, [Symbol.dispose]: close };
 }
 
 function appendPiece(openFile: OpenFile, piece: Uint8Array): void {

@@ -8,7 +8,6 @@ import {
   eachName,
   eachPiece,
   type Folder,
-  isCode,
   isFolder,
   linkTarget,
   pathIn,
@@ -21,9 +20,9 @@ import {
   nullIfCode,
   digestOf,
   nullIfFails,
-  closeAfter,
   writePiece,
   withVolumeErrors,
+  open,
 } from './folder.ts';
 import {
   asAppSees,
@@ -105,38 +104,24 @@ function keyLinks(folder: Volume & Folder, linkNames: ReadonlySet<string>): Link
 }
 
 function createLinks(links: readonly Link[]): void {
-  const created: Link[] = [];
   try {
-    for (const link of links) {
-      withVolumeErrors(link.folder.name, () => createLink(link));
-      created.push(link);
-    }
+    for (const link of links) withVolumeErrors(link.folder.name, () => createLink(link));
   } catch (error) {
-    for (const { folder, temporary } of created) removeAll(folder, temporary);
+    for (const { folder, temporary } of links) nullIfFails(() => remove(folder, temporary));
     throw error;
   }
 }
 
-function createLink(link: Link): void {
-  const { folder, temporary, target } = link;
-  removeBlockingFolder(link);
-  const at = pathIn(folder, temporary);
-  try {
-    fs.symlinkSync(target, at);
-  } catch (error) {
-    if (!isCode(error, 'EEXIST')) throw error;
-    removeAll(folder, temporary);
-    fs.symlinkSync(target, at);
+function createLink({ folder, name, temporary, target }: Link): void {
+  // A rename cannot replace a folder. A folder named `..something` is removed, because no key has such a name.
+  if (isFolder(folder, name)) {
+    const message = `a folder that is not the sidecar's is in the place of ${JSON.stringify(name)}: remove it`;
+    // Any other folder may hold the app's data.
+    if (!name.startsWith('..')) throw new Error(`volume ${JSON.stringify(folder.name)}: ${message}`);
+    removeAll(folder, name);
   }
-}
-
-/** A rename cannot replace a folder. A folder named `..something` is removed, because no key has such a name. Any other folder may hold the app's data. */
-function removeBlockingFolder({ folder, name }: Link): void {
-  if (!isFolder(folder, name)) return;
-  if (name.startsWith('..')) return removeAll(folder, name);
-  throw new Error(
-    `volume ${JSON.stringify(folder.name)}: a folder that is not the sidecar's is in the place of ${JSON.stringify(name)}: remove it`,
-  );
+  if (fs.lstatSync(pathIn(folder, temporary), { throwIfNoEntry: false })) removeAll(folder, temporary);
+  fs.symlinkSync(target, pathIn(folder, temporary));
 }
 
 function removeStaleLinks(folder: Folder, linkNames: ReadonlySet<string>): void {
@@ -226,16 +211,14 @@ function writeInPlace(folder: Folder, name: string, mode: number, fill: (write: 
   // The sidecar must be able to write the file again.
   const writable = mode | 0o200;
   const { O_WRONLY, O_NOFOLLOW, O_NONBLOCK } = fs.constants;
-  const fd = nullIfCode(['ENOENT'], () => fs.openSync(pathIn(folder, name), O_WRONLY | O_NOFOLLOW | O_NONBLOCK));
-  if (fd === null) return writeWhole(folder, name, writable, fill);
-  closeAfter(fd, () => {
-    let bytes = 0;
-    fill((piece) => {
-      writePiece(fd, piece);
-      bytes += piece.length;
-    });
-    fs.ftruncateSync(fd, bytes);
-    fs.fchmodSync(fd, writable);
-    fs.fsyncSync(fd);
+  using file = nullIfCode(['ENOENT'], () => open(pathIn(folder, name), O_WRONLY | O_NOFOLLOW | O_NONBLOCK));
+  if (file === null) return writeWhole(folder, name, writable, fill);
+  let bytes = 0;
+  fill((piece) => {
+    writePiece(file.fd, piece);
+    bytes += piece.length;
   });
+  fs.ftruncateSync(file.fd, bytes);
+  fs.fchmodSync(file.fd, writable);
+  fs.fsyncSync(file.fd);
 }

@@ -105,8 +105,14 @@ async function reload(t: TestContext, spec: object, more: Readonly<Record<string
     fs.writeFileSync(path.join(logins, file), text);
   }
   const told = readHandle(handleToWire(Handle.parse({ http: { path: '/-/reload', ...spec } })), null);
-  const context = { logins, quote: (text: string) => text, wallClock: () => 7 } as HandleContext;
-  const fired = await runnerFor(told).fire(told, null, 30_000, new AbortController().signal, context);
+  const context = {
+    logins,
+    quote: (text: string) => text,
+    wallClock: () => 7,
+    timeoutMs: 30_000,
+    signal: new AbortController().signal,
+  } as HandleContext;
+  const fired = await runnerFor(told).fire(told, null, context);
   return fired.kind === 'fired' ? 'fired' : fired.because;
 }
 

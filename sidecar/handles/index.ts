@@ -16,7 +16,7 @@ export const fileWatch = handleRunner({
   name: () => 'the swap of its files',
   /** The app watches its own files, so there is nothing to check or to send. */
   precheck: () => ({ kind: 'seen', before: null }),
-  fire: (_handle, _before, _timeoutMs, _signal, { wallClock }) => ({ kind: 'fired', at: wallClock() }),
+  fire: (_handle, _before, { wallClock }) => ({ kind: 'fired', at: wallClock() }),
 });
 
 /** A runner for each kind of handle. CONTRIBUTING.md shows how to add one. */

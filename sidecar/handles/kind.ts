@@ -34,10 +34,13 @@ export type HandleContext = {
   readonly logins: string;
   /** The folder where the volume for downloaded models is mounted. */
   readonly models: string;
+  /** The time for this step, and the signal that cancels it. */
+  readonly timeoutMs: number;
+  readonly signal: AbortSignal;
 };
 
 /** The part of the context that is the same for all tries. */
-export type PodContext = Omit<HandleContext, 'quote' | 'placed' | 'isRollback'>;
+export type PodContext = Omit<HandleContext, 'quote' | 'placed' | 'isRollback' | 'timeoutMs' | 'signal'>;
 
 export type PrecheckResult = Extract<WorkResult, { kind: 'seen' | 'failed' }>;
 export type FireResult = Extract<WorkResult, { kind: 'fired' | 'failed' }>;
@@ -55,23 +58,15 @@ export type HandleRunner<Spec extends object> = {
     handle: Spec & { readonly verify: Verify | null },
     containerId: string | null,
     context: HandleContext,
-    timeoutMs: number,
-    signal: AbortSignal,
   ) => PrecheckResult | Promise<PrecheckResult>;
   /** Tells the app to reload. `before` has the processes that `precheck` found, or is null. */
-  readonly fire: (
-    handle: Spec,
-    before: AppProcesses | null,
-    timeoutMs: number,
-    signal: AbortSignal,
-    context: HandleContext,
-  ) => FireResult | Promise<FireResult>;
+  readonly fire: (handle: Spec, before: AppProcesses | null, context: HandleContext) => FireResult | Promise<FireResult>;
   /**
    * For an app that loses its state when it restarts. The sidecar calls `keep` every few seconds while it is idle.
    * `keep` brings the app in line with its files. It returns a log message, or null if it did nothing. `sinceMs` is the time since these
    * files were applied.
    */
-  readonly keep?: (handle: Spec, sinceMs: number, context: HandleContext, signal: AbortSignal) => Promise<string | null>;
+  readonly keep?: (handle: Spec, sinceMs: number, context: HandleContext) => Promise<string | null>;
 };
 
 /** Lets the compiler infer `Spec` from `read`. */

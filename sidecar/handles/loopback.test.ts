@@ -26,7 +26,7 @@ for (const [title, answer, because] of [
     const port = await serve(t, answer);
     const late = because.endsWith('within 0.2s');
     // Who answers has all the time that a busy machine needs.
-    const result = await askApp(post(port), late ? 200 : 30_000, new AbortController().signal, WORLD);
+    const result = await askApp(post(port), { ...WORLD, timeoutMs: late ? 200 : 30_000, signal: new AbortController().signal });
     assert.deepEqual(result, {
       kind: 'failed',
       because: `POST 127.0.0.1:${port}/-/reload ${because}`,
@@ -42,7 +42,7 @@ test('a port that nobody listens on was not told', async () => {
   const { port } = server.address() as AddressInfo;
   server.close();
   await once(server, 'close');
-  const result = await askApp(post(port), 1000, new AbortController().signal, WORLD);
+  const result = await askApp(post(port), { ...WORLD, timeoutMs: 1000, signal: new AbortController().signal });
   assert.deepEqual(result, {
     kind: 'failed',
     because: `POST 127.0.0.1:${port}/-/reload could not be connected: connect ECONNREFUSED 127.0.0.1:${port}`,
@@ -59,9 +59,7 @@ test('2xx is an answer; method, path, headers arrive as given', async (t) => {
   });
   const result = await askApp(
     { ...post(port), method: 'PUT', headers: [{ name: 'X-Token', value: 'abc' }] },
-    1000,
-    new AbortController().signal,
-    WORLD,
+    { ...WORLD, timeoutMs: 1000, signal: new AbortController().signal },
   );
   assert.equal(result.kind === 'answer' && result.body.toString(), 'ok');
   assert.deepEqual(got, ['PUT', '/-/reload', 'abc', `127.0.0.1:${port}`]);
@@ -69,14 +67,17 @@ test('2xx is an answer; method, path, headers arrive as given', async (t) => {
 
 test('a header that HTTP does not allow is refused before anybody is told', async (t) => {
   const port = await serve(t, () => undefined);
-  const result = await askApp({ ...post(port), headers: [{ name: 'X', value: 'a\r\nb' }] }, 1000, new AbortController().signal, WORLD);
+  const result = await askApp(
+    { ...post(port), headers: [{ name: 'X', value: 'a\r\nb' }] },
+    { ...WORLD, timeoutMs: 1000, signal: new AbortController().signal },
+  );
   assert.equal(result.kind === 'failed' && !result.appReached && /cannot be asked/.test(result.because), true);
 });
 
 test('a question that is left ends at once', async (t) => {
   const port = await serve(t, () => undefined);
   const leaving = new AbortController();
-  const result = askApp(post(port), 60_000, leaving.signal, WORLD);
+  const result = askApp(post(port), { ...WORLD, timeoutMs: 60_000, signal: leaving.signal });
   leaving.abort();
   assert.equal((await result).kind, 'failed');
 });
@@ -100,7 +101,11 @@ for (const [title, body, more, expected, because] of [
 ] as const) {
   test(`verify over http: ${title}`, async (t) => {
     const port = await serve(t, (_, response) => response.end(body));
-    const look = await checkOverHttp(verify(port, more), expected, 100, 1000, new AbortController().signal, WORLD);
+    const look = await checkOverHttp(verify(port, more), expected, 100, {
+      ...WORLD,
+      timeoutMs: 1000,
+      signal: new AbortController().signal,
+    });
     if (because === null) return assert.deepEqual(look, { kind: 'proved' });
     assert.ok(look.kind === 'not yet' && look.because.startsWith(`GET 127.0.0.1:${port}/version ${because}`), JSON.stringify(look));
     assert.doesNotMatch(look.because, /hunter/);
@@ -113,9 +118,11 @@ for (const [title, jsonPath, body, because] of [
 ] as const) {
   test(`verify over http: ${title} is not quoted where the app has a Secret`, async (t) => {
     const port = await serve(t, (_, response) => response.end(body));
-    const look = await checkOverHttp(verify(port, { jsonPath }), 'r2', 100, 1000, new AbortController().signal, {
+    const look = await checkOverHttp(verify(port, { jsonPath }), 'r2', 100, {
       ...WORLD,
       quote: () => null,
+      timeoutMs: 1000,
+      signal: new AbortController().signal,
     });
     assert.equal(look.kind === 'not yet' ? look.because : '', `GET 127.0.0.1:${port}/version ${because}`);
   });

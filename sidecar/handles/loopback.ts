@@ -26,7 +26,7 @@ export type AppRequest = {
   readonly access?: Access | undefined;
 };
 /** What a request needs from the pod. */
-export type AskContext = Pick<HandleContext, 'quote' | 'logins'>;
+export type AskContext = Pick<HandleContext, 'quote' | 'logins' | 'timeoutMs' | 'signal'>;
 export type AppAnswer =
   /** `asked` describes the request, such as `GET 127.0.0.1:8080/version`. */
   | { readonly kind: 'answer'; readonly asked: string; readonly body: Buffer; readonly encoding: string | undefined }
@@ -37,21 +37,16 @@ export type AppAnswer =
  * Sends an HTTP request to the app on the pod's loopback. It uses no proxy, follows no redirect, and opens a new connection.
  * An unexpected answer is returned as a failure. The message includes the app's text only if `quote` allows it.
  */
-export async function askApp(request: AppRequest, timeoutMs: number, signal: AbortSignal, context: AskContext): Promise<AppAnswer> {
+export async function askApp(request: AppRequest, context: AskContext): Promise<AppAnswer> {
   const startedAt = performance.now();
   const { access = PLAIN_HTTP } = request;
   const connectOptions = readConnectOptions(access, context.logins);
   if (typeof connectOptions === 'string') return failed(`${describeRequest('127.0.0.1', request)} was not sent: ${connectOptions}`);
-  const judgeOptions: JudgeOptions = {
-    quote: quotingFor(access, context.quote),
-    login: access.auth?.secret ?? null,
-    // RE2 needs much memory, so it is loaded only if the policy has a regular expression.
-    match: async (value) => matchExpression((await import('re2js')).RE2JS.compile(access.expect.matches ?? ''), value),
-  };
-  const answer = await askAt('127.0.0.1', request, timeoutMs, signal, connectOptions, judgeOptions);
+  const answer = await askAt('127.0.0.1', request, connectOptions, context);
   if (answer.kind === 'answer' || answer.absent !== true) return answer;
   // The app got nothing. It may listen only on IPv6.
-  const overIpv6 = await askAt('::1', request, timeoutMs - (performance.now() - startedAt), signal, connectOptions, judgeOptions);
+  const timeoutMs = context.timeoutMs - (performance.now() - startedAt);
+  const overIpv6 = await askAt('::1', request, connectOptions, { ...context, timeoutMs });
   return overIpv6.kind === 'failed' && !overIpv6.appReached ? answer : overIpv6;
 }
 
@@ -84,16 +79,16 @@ function hostAndPort(host: string, port: number): string {
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
-function askAt(
-  host: string,
-  request: AppRequest,
-  timeoutMs: number,
-  signal: AbortSignal,
-  { tls, login }: ConnectOptions,
-  judgeOptions: JudgeOptions,
-): Promise<AppAnswer> {
+function askAt(host: string, request: AppRequest, { tls, login }: ConnectOptions, context: AskContext): Promise<AppAnswer> {
+  const { timeoutMs, signal, quote } = context;
   const { port, path, method, headers, body = '', access = PLAIN_HTTP } = request;
   const description = describeRequest(host, request);
+  const judgeOptions: JudgeOptions = {
+    quote: quotingFor(access, quote),
+    login: access.auth?.secret ?? null,
+    // RE2 needs much memory, so it is loaded only if the policy has a regular expression.
+    match: async (value) => matchExpression((await import('re2js')).RE2JS.compile(access.expect.matches ?? ''), value),
+  };
   return new Promise((resolve) => {
     const fail = (what: string, appReached: boolean, absent = false) => end(failed(`${description} ${what}`, appReached, absent));
     const allHeaders = [

@@ -109,7 +109,7 @@ for (const [title, behaves, because] of REFUSED) {
   test(`a server that ${title} refuses the reload`, async (t) => {
     const { port, sent } = await listen(t, behaves);
     const hangs = because === 'did not answer within 0.3s';
-    const answer = await askApp(post(port), hangs ? 300 : 30_000, new AbortController().signal, WORLD);
+    const answer = await askApp(post(port), { ...WORLD, timeoutMs: hangs ? 300 : 30_000, signal: new AbortController().signal });
     assert.ok(answer.kind === 'failed' && answer.appReached, JSON.stringify(answer));
     const said = answer.because.replace(`POST 127.0.0.1:${port}/-/reload `, '');
     if (typeof because === 'string') assert.equal(said, because);
@@ -121,7 +121,7 @@ for (const [title, behaves, because] of REFUSED) {
 
 test('a server that resets at once may not have been told', async (t) => {
   const server = net.createServer((socket) => void socket.resetAndDestroy());
-  const answer = await askApp(post(await portOf(t, server)), 30_000, new AbortController().signal, WORLD);
+  const answer = await askApp(post(await portOf(t, server)), { ...WORLD, timeoutMs: 30_000, signal: new AbortController().signal });
   assert.ok(answer.kind === 'failed' && answer.absent !== true, JSON.stringify(answer));
   assert.match(answer.because, /(could not be connected: connect|broke off: read) ECONNRESET|broke off: socket hang up/);
 });
@@ -130,7 +130,7 @@ test('a server that speaks TLS is none that speaks HTTP', async (t) => {
   const ca = await testCa();
   const server = tls.createServer(await ca.issue(['127.0.0.1']));
   const port = await portOf(t, server);
-  const answer = await askApp(post(port), 30_000, new AbortController().signal, WORLD);
+  const answer = await askApp(post(port), { ...WORLD, timeoutMs: 30_000, signal: new AbortController().signal });
   assert.ok(answer.kind === 'failed', JSON.stringify(answer));
   assert.match(answer.because, /\/-\/reload (answered no HTTP: Parse Error: Expected HTTP\/.*|broke off: .*)$/);
 });
@@ -174,7 +174,7 @@ test('an app that listens on IPv6 alone is asked there', async (t) => {
 
 function lookAt(port: number) {
   const verify = { kind: 'http', port, path: '/version', jsonPath: '$.version', equals: 'Revision' } as const;
-  return checkOverHttp(verify, 'r2', 100, 30_000, new AbortController().signal, WORLD);
+  return checkOverHttp(verify, 'r2', 100, { ...WORLD, timeoutMs: 30_000, signal: new AbortController().signal });
 }
 
 function post(port: number) {

@@ -33,9 +33,9 @@ function verifyAt(port: number, [first, second]: readonly [number, number], betw
   const proof = { kind: 'http', port, path: '/', jsonPath: null, equals: 'Revision' } as const;
   // The clock is read at the start, before each pause, and at each look.
   const clock = [() => 0, () => 0, () => first, () => (between(), first), () => second];
-  const context = { now: () => clock.shift()?.() ?? 5000, quote: (text: string) => text };
+  const context = { now: () => clock.shift()?.() ?? 5000, quote: (text: string) => text, signal: new AbortController().signal };
   const work = { assign: { handle: { verify: proof } }, placed: { revision: 'r2' }, timeoutMs: 5000 };
-  return verify(work as never, context as never, new AbortController().signal);
+  return verify(work as never, context as never);
 }
 
 async function listen(t: TestContext, app: http.Server): Promise<AddressInfo> {

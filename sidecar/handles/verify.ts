@@ -27,9 +27,10 @@ const NEAR_DEADLINE_MS = 1000;
 const NEAR_DEADLINE_SHARE = 1 / 5;
 
 /** Polls until the app proves that it runs the new files, or until the timeout. */
-export async function verify(work: VerifyWork, context: HandleContext, signal: AbortSignal): Promise<WorkResult> {
+export async function verify(work: VerifyWork, context: HandleContext): Promise<WorkResult> {
   const { handle } = work.assign;
   if (handle.verify === null) return failed('the policy has no `verify` that could tell whether the app took it', true);
+  const { signal } = context;
   const start = context.now();
   let previous: NotYet | null = null;
   for (let pause = FIRST_PAUSE_MS; ; pause = Math.min(pause * 1.5, MAX_PAUSE_MS)) {
@@ -37,7 +38,7 @@ export async function verify(work: VerifyWork, context: HandleContext, signal: A
     await sleep(Math.max(0, Math.min(pause, work.timeoutMs - (context.now() - start))), null, { signal }).catch(() => {});
     const tookMs = context.now() - start;
     // On a busy machine the last check is late. The message still shows the policy's timeout.
-    const check = await checkOnce(handle.verify, work, Math.min(tookMs, work.timeoutMs), context, signal);
+    const check = await checkOnce(handle.verify, work, Math.min(tookMs, work.timeoutMs), context);
     if (check.kind === 'proved') return check;
     if (check.kind === 'never') return failed(summaryLine(check.because, 400), true);
     // The last request may time out on a busy app. Then the previous answer is the better message.
@@ -47,7 +48,7 @@ export async function verify(work: VerifyWork, context: HandleContext, signal: A
   }
 }
 
-async function checkOnce(method: Verify, work: VerifyWork, tookMs: number, context: HandleContext, signal: AbortSignal): Promise<Check> {
+async function checkOnce(method: Verify, work: VerifyWork, tookMs: number, context: HandleContext): Promise<Check> {
   const { before, placed, assign, timeoutMs } = work;
   if (method.kind === 'workers') {
     if (before === null) return { kind: 'never', because: 'its workers before the reload are not known' };
@@ -60,7 +61,7 @@ async function checkOnce(method: Verify, work: VerifyWork, tookMs: number, conte
     return { kind: 'never', because: 'the files it booted on have no name that it could answer with' };
   // Near the deadline this may be the last answer, so its message shows the full timeout.
   const reportedMs = isNearDeadline(work, tookMs) ? timeoutMs : tookMs;
-  return checkOverHttp(method, expected, reportedMs, Math.max(MAX_PAUSE_MS, timeoutMs - tookMs), signal, context);
+  return checkOverHttp(method, expected, reportedMs, { ...context, timeoutMs: Math.max(MAX_PAUSE_MS, timeoutMs - tookMs) });
 }
 
 function isNearDeadline({ timeoutMs }: VerifyWork, tookMs: number): boolean {
@@ -125,12 +126,10 @@ export async function checkOverHttp(
   verify: Extract<Verify, { kind: 'http' }>,
   expected: string | null,
   tookMs: number,
-  timeoutMs: number,
-  signal: AbortSignal,
   context: AskContext,
 ): Promise<Check> {
   const { port, path, access, jsonPath, equals } = verify;
-  const answer = await askApp({ port, path, method: 'GET', headers: [], access }, timeoutMs, signal, context);
+  const answer = await askApp({ port, path, method: 'GET', headers: [], access }, context);
   if (answer.kind === 'failed')
     return { kind: 'not yet', because: answer.because, absent: answer.absent === true, late: answer.late === true };
   if (expected === null) return { kind: 'proved' };

@@ -31,7 +31,7 @@ for (const handle of [
     const frame = parseOperatorFrame(JSON.stringify({ ...good, handle }));
     assert.ok(frame?.type === 'assign');
     const because = 'this sidecar is too old for the handle of its policy: restart the pod';
-    assert.deepEqual(runnerFor(frame.handle).precheck({ verify: null }, null, {} as HandleContext, 0, new AbortController().signal), {
+    assert.deepEqual(runnerFor(frame.handle).precheck({ verify: null }, null, {} as HandleContext), {
       kind: 'failed',
       because,
       appReached: false,

@@ -22,11 +22,7 @@ import { hash } from 'node:crypto';
 import { writeAtomically } from '../state/journal.ts';
 import { readOrEmpty } from '../files/folder.ts';
 
-export type OperatorStream = {
-  /** Returns false if the stream is not connected. */
-  send(frame: FromSidecar): boolean;
-  close(): void;
-};
+export type OperatorStream = ReturnType<typeof createStream>;
 
 export type StreamOptions = {
   /** HOST:PORT */
@@ -60,7 +56,7 @@ const SILENCE_MS = PING_MS + 20_000;
 const MIN_HEALTHY_STREAM_MS = 15_000;
 
 /** Keeps one stream to the operator open, and reconnects until `close` is called. */
-export function createStream(options: StreamOptions): OperatorStream {
+export function createStream(options: StreamOptions) {
   let socket: WebSocket | null = null;
   let reconnectTimer: NodeJS.Timeout | undefined;
   let failedTries = 0;
@@ -128,7 +124,8 @@ export function createStream(options: StreamOptions): OperatorStream {
 
   dial();
   return {
-    send(frame) {
+    /** Returns false if the stream is not connected. */
+    send(frame: FromSidecar): boolean {
       if (socket?.readyState !== WebSocket.OPEN) return false;
       socket.send(JSON.stringify(frame));
       return true;

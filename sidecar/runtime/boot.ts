@@ -1,8 +1,10 @@
 /**
  * The start of the sidecar: it checks its journal (the persistent state) against the disk, and waits for the pod's first files.
  * They come from an assignment of the operator, or from the bootstrap volume, where the kubelet mounts the stable revision.
+ * Meanwhile `serveHealth` tells the kubelet why the pod waits.
  */
 
+import http from 'node:http';
 import fs from 'node:fs';
 import path from 'node:path';
 import { type Folders, findDamage, hasFiles } from '../files/volume-folders.ts';
@@ -17,6 +19,8 @@ import { volumesByHand } from '../files/read-volumes.ts';
 import { openFolder, eachPiece, type Folder, digestOf, sizeOf } from '../files/folder.ts';
 import { stage, discard, receive } from '../files/staging.ts';
 import { contentOf, type SourcePath, type FileEntry } from '../../lib/protocol/protocol.ts';
+import type { Socket, AddressInfo } from 'node:net';
+import type { Startup } from './startup-probe.ts';
 
 /** The sidecar waits this long for an assignment. Then it uses the bootstrap volume. */
 export const TIMEOUT_MS = 3000;
@@ -92,24 +96,19 @@ export function bootstrap(folders: Folders, root: string, now: Date): DiskRevisi
   const mounted = volumes.every(isByHand) ? [] : volumesByHand(root, new Set());
   const sources = [...new Set([...volumes, ...mounted].flatMap((volume) => volume.sources.map(({ source }) => source)))];
   const mounts = sources.flatMap((source) => findMount(source, root, isRequired(volumes, source)));
-  const opened = mounts.map((mount) => ({ ...mount, folder: openFolder(mount.at) }));
+  using openFolders = new DisposableStack();
+  const opened = mounts.map((mount) => ({ ...mount, folder: openFolders.use(openFolder(mount.at)) }));
+  const folderByFile = new Map(opened.flatMap(({ source, folder, keys }) => keys.map((key) => [readEntry(source, folder, key), folder])));
+  const files = [...folderByFile.keys()];
+  const { placed, missingFiles } = stage(folders, { content: contentOf(files), revision: null, files, sources }, [], now);
+  using receiver = receive(folders, placed, missingFiles);
   try {
-    const folderByFile = new Map(opened.flatMap(({ source, folder, keys }) => keys.map((key) => [readEntry(source, folder, key), folder])));
-    const files = [...folderByFile.keys()];
-    const { placed, missingFiles } = stage(folders, { content: contentOf(files), revision: null, files, sources }, [], now);
-    const receiver = receive(folders, placed, missingFiles);
-    try {
-      for (const file of missingFiles) eachPiece(folderByFile.get(file) as Folder, file.key, (piece) => void receiver.write(piece));
-      swap(folders, placed);
-      return placed;
-    } catch (error) {
-      discard(folders, placed);
-      throw error;
-    } finally {
-      receiver.close();
-    }
-  } finally {
-    for (const { folder } of opened) fs.closeSync(folder.fd);
+    for (const file of missingFiles) eachPiece(folderByFile.get(file) as Folder, file.key, (piece) => void receiver.write(piece));
+    swap(folders, placed);
+    return placed;
+  } catch (error) {
+    discard(folders, placed);
+    throw error;
   }
 }
 
@@ -128,4 +127,43 @@ function findMount(source: SourcePath, root: string, required: boolean): Mount[]
 
 function readEntry(source: SourcePath, folder: Folder, key: string): FileEntry {
   return { source, key, sha256: digestOf(folder, key), bytes: sizeOf(folder, key), mode: 0o644 };
+}
+
+/** These limits are enough for the kubelet. They stop other clients from filling the sidecar's memory, or blocking the probe. */
+const PROBE_TIMEOUT_MS = 2000;
+const MAX_CONNECTIONS = 32;
+const LISTEN_AGAIN_MS = 1000;
+
+/**
+ * Serves HTTP probes, for pods that were not injected. GET /healthz returns 200.
+ * GET /startup returns 200 once the app may start. Until then it returns 503 with the reason.
+ * If the port is in use, the server calls `onError` and retries each second, so that the sidecar keeps running.
+ */
+export function serveHealth(port: number, startup: Startup, onListening: (port: number) => void, onError: (error: Error) => void) {
+  const limits = { headersTimeout: PROBE_TIMEOUT_MS, requestTimeout: PROBE_TIMEOUT_MS, connectionsCheckingInterval: PROBE_TIMEOUT_MS / 2 };
+  const server = http.createServer(limits, (request, response) => {
+    const [status, text] = answer(request, startup);
+    response.writeHead(status, { 'content-type': 'text/plain; charset=utf-8' }).end(`${text}\n`);
+  });
+  const openSockets = new Set<Socket>();
+  server.on('connection', (socket) => {
+    openSockets.add(socket);
+    socket.once('close', () => openSockets.delete(socket));
+    const [oldest] = openSockets;
+    if (openSockets.size > MAX_CONNECTIONS) oldest?.destroy();
+  });
+  server.on('listening', () => onListening((server.address() as AddressInfo).port));
+  server.on('error', (error) => {
+    onError(error);
+    if (!server.listening) setTimeout(() => server.listen(port), LISTEN_AGAIN_MS);
+  });
+  return server.listen(port);
+}
+
+function answer({ url, method }: http.IncomingMessage, startup: Startup): [number, string] {
+  if (method !== 'GET' && method !== 'HEAD') return [405, 'GET only'];
+  if (url === '/healthz') return [200, 'ok'];
+  if (url !== '/startup') return [404, 'not found'];
+  const { ready, because } = startup();
+  return ready ? [200, 'ok'] : [503, because];
 }

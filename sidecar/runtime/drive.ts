@@ -9,12 +9,7 @@ import { errorSummary } from '../../lib/text/one-line.ts';
 import type { Effect, SidecarState, Decision } from '../state/work.ts';
 import { nullIfFails } from '../files/folder.ts';
 
-export type Driver = {
-  /** Handles the event. An event that an effect posts waits until the current event is handled. */
-  post(event: SidecarEvent): void;
-  /** Returns the current state. */
-  state(): SidecarState;
-};
+export type Driver = ReturnType<typeof createDriver>;
 
 type DriverDependencies = {
   /** A monotonic clock, in ms. */
@@ -25,7 +20,7 @@ type DriverDependencies = {
 };
 
 /** Applies the initial decision, and then handles one event at a time. Throws if the first journal cannot be written. */
-export function createDriver(initialDecision: Decision, dependencies: DriverDependencies): Driver {
+export function createDriver(initialDecision: Decision, dependencies: DriverDependencies) {
   let state = initialDecision.state;
   let lastWrittenText = '';
   let isHandlingEvents = false;
@@ -57,6 +52,7 @@ export function createDriver(initialDecision: Decision, dependencies: DriverDepe
     }
     applyDecision(decision);
   };
+  /** Handles the event. An event that an effect posts waits until the current event is handled. */
   const post = (event: SidecarEvent): void => {
     queue.push(event);
     if (isHandlingEvents) return;

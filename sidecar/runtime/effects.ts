@@ -14,7 +14,7 @@ import { summaryLine, errorSummary, seconds } from '../../lib/text/one-line.ts';
 import { discard, stage, receive, type Receiver } from '../files/staging.ts';
 import { areInPlace, swap } from '../files/swap.ts';
 import { type Effect, type WorkResult, type Work, failed } from '../state/work.ts';
-import { isSameTry } from '../decide/tries.ts';
+import { isSameTry } from '../decide/advance.ts';
 import type { PodContext, HandleContext } from '../handles/kind.ts';
 import { nullIfFails } from '../files/folder.ts';
 
@@ -31,6 +31,8 @@ export type EffectDependencies = {
   readonly ended: (ticket: number, result: WorkResult) => void;
 };
 
+type HandleWork = StagedTry & { readonly timeoutMs: number; readonly isRollback?: boolean };
+
 type Enclosed = NonNullable<Assign['enclosed']>;
 
 /** Runs the effects of the state machine. An error of a file or of the app becomes a failed result, and is never thrown. */
@@ -46,22 +48,18 @@ export function createEffectRunner(dependencies: EffectDependencies) {
 
   const mountedSources = [...folders.values()].flatMap(({ sources }) => sources.map(({ source }) => source));
   /** `quote` hides the app's text if any source is a Secret. The app may know the sources of the volumes and of the assignment. */
-  const contextFor = ({ assign, placed, isRollback = false }: StagedTry & { readonly isRollback?: boolean }): HandleContext => {
-    return { ...context, placed, isRollback, quote: createQuote([...mountedSources, ...assign.sources]) };
+  const contextFor = ({ assign, placed, timeoutMs, isRollback = false }: HandleWork): HandleContext => {
+    const quote = createQuote([...mountedSources, ...assign.sources]);
+    return { ...context, placed, isRollback, quote, timeoutMs, signal: abortController.signal };
   };
   const writeEnclosedFiles = (placed: DiskRevision, missingFiles: readonly FileEntry[]): WorkResult => {
-    const receiver = receive(folders, placed, missingFiles);
-    try {
-      let isComplete = false;
-      for (const { sha256 } of missingFiles) isComplete = receiver.write(Buffer.from(enclosed[sha256] ?? '', 'base64'));
-      return isComplete ? { kind: 'received' } : failed('the files in its assignment are not whole');
-    } finally {
-      enclosed = {};
-      receiver.close();
-    }
+    using receiver = receive(folders, placed, missingFiles);
+    const files = enclosed;
+    enclosed = {};
+    let isComplete = false;
+    for (const { sha256 } of missingFiles) isComplete = receiver.write(Buffer.from(files[sha256] ?? '', 'base64'));
+    return isComplete ? { kind: 'received' } : failed('the files in its assignment are not whole');
   };
-  const startSilenceTimer = () =>
-    setTimeout(() => stopReceiving(failed(`its files did not come within ${seconds(SILENCE_MS)}`)), SILENCE_MS);
   /** Without a result, the transfer was abandoned. */
   const stopReceiving = (result?: WorkResult): void => {
     if (receiving === undefined) return;
@@ -84,14 +82,13 @@ export function createEffectRunner(dependencies: EffectDependencies) {
         if (staged === null) return failed('nothing is staged');
         if (work.missingFiles.every(({ sha256 }) => sha256 in enclosed)) return writeEnclosedFiles(staged, work.missingFiles);
         const receiver = receive(folders, staged, work.missingFiles);
-        receiving = { receiver, isShared: work.assign.list !== undefined, ticket, silence: startSilenceTimer() };
+        const silence = setTimeout(() => stopReceiving(failed(`its files did not come within ${seconds(SILENCE_MS)}`)), SILENCE_MS);
+        receiving = { receiver, isShared: work.assign.list !== undefined, ticket, silence };
         dependencies.send({ type: 'want', epoch: work.assign.epoch, files: filesToRequest(work.assign, work.missingFiles) });
         return null;
       }
-      case 'precheck': {
-        const { handle, containerId } = work.assign;
-        return runnerFor(handle).precheck(handle, containerId, contextFor(work), work.timeoutMs, abortController.signal);
-      }
+      case 'precheck':
+        return runnerFor(work.assign.handle).precheck(work.assign.handle, work.assign.containerId, contextFor(work));
       case 'swap': {
         const damage = work.checked ? null : findDamage(folders, work.to);
         if (damage !== null) return failed(summaryLine(`its files were changed on the disk: ${damage}`, 400));
@@ -102,13 +99,11 @@ export function createEffectRunner(dependencies: EffectDependencies) {
           return { kind: 'swapped' } as const;
         });
       }
-      case 'fire': {
-        const { handle } = work.assign;
-        return runnerFor(handle).fire(handle, work.before, work.timeoutMs, abortController.signal, contextFor(work));
-      }
+      case 'fire':
+        return runnerFor(work.assign.handle).fire(work.assign.handle, work.before, contextFor(work));
       case 'verify':
         if (work.resumed && !areInPlace(folders, work.placed)) return failed('its files are not in place');
-        return verify(work, contextFor(work), abortController.signal);
+        return verify(work, contextFor(work));
     }
   };
 
@@ -152,8 +147,7 @@ export function createEffectRunner(dependencies: EffectDependencies) {
       const { receiver, isShared } = receiving;
       try {
         if (isShared ? receiver.writeShared(piece) : receiver.write(piece)) return stopReceiving({ kind: 'received' });
-        clearTimeout(receiving.silence);
-        receiving.silence = startSilenceTimer();
+        receiving.silence.refresh();
       } catch (error) {
         stopReceiving(failed(describeFileError(error)));
       }

@@ -4,7 +4,7 @@ import type http from 'node:http';
 import net, { type AddressInfo } from 'node:net';
 import { test, type TestContext } from 'node:test';
 import { until } from '../../test/support/until.ts';
-import { serveHealth } from './health.ts';
+import { serveHealth } from './boot.ts';
 
 const ready = () => ({ ready: true, because: '' });
 

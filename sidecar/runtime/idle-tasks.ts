@@ -7,6 +7,8 @@ import type { SidecarState } from '../state/work.ts';
 import type { PodContext } from '../handles/kind.ts';
 
 const KEEP_INTERVAL_MS = 2000;
+/** This equals the longest `timeout` that a policy may have. */
+const KEEP_TIMEOUT_MS = 600_000;
 
 type KeeperOptions = { readonly state: () => SidecarState; readonly context: PodContext; readonly log: Log };
 
@@ -25,9 +27,9 @@ export function createKeeper({ state: getState, context, log }: KeeperOptions): 
     if (lastGood?.handle === undefined || !booted || currentTry !== null || runningCall !== null) return;
     const { signal } = (runningCall = new AbortController());
     const quote = createQuote(lastGood.files.map(({ source }) => source));
-    const handleContext = { ...context, placed: lastGood, isRollback: true, quote };
+    const handleContext = { ...context, placed: lastGood, isRollback: true, quote, timeoutMs: KEEP_TIMEOUT_MS, signal };
     try {
-      const message = await runnerFor(lastGood.handle).keep?.(lastGood.handle, context.now() - lastGood.at, handleContext, signal);
+      const message = await runnerFor(lastGood.handle).keep?.(lastGood.handle, context.now() - lastGood.at, handleContext);
       if (message) log('info', message, { revision: lastGood.revision });
       lastLogged = '';
     } catch (error) {

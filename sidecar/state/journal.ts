@@ -52,14 +52,7 @@ export type LastGood = DiskRevision & {
   readonly handle?: Handle;
 };
 
-export type Refused = {
-  readonly content: string;
-  readonly revision: string;
-  readonly attempt: Attempt;
-  readonly because: string;
-  readonly at: number;
-  readonly firedAt: number | null;
-};
+type Refused = Pick<Assign, 'content' | 'revision' | 'attempt'> & Pick<FailedTry, 'because' | 'firedAt'> & { readonly at: number };
 
 /** One try to apply an assignment, in its current step. Only one step runs at a time. */
 export type Try =

@@ -43,16 +43,18 @@ export function appAt(
       logins,
       proc,
       models,
+      timeoutMs,
+      signal,
     };
     return context as unknown as HandleContext;
   };
   return {
-    precheck: (version: string, text?: string) => kind.precheck(told, null, at(version, text), timeoutMs, signal),
+    precheck: (version: string, text?: string) => kind.precheck(told, null, at(version, text)),
     fire: async (version: string) => {
-      const fired = await kind.fire(told, null, timeoutMs, signal, at(version));
+      const fired = await kind.fire(told, null, at(version));
       if (fired.kind === 'fired') had.unshift(placedAt(version));
       return fired;
     },
-    keep: (version: string, sinceMs: number) => kind.keep?.(told, sinceMs, at(version), signal),
+    keep: (version: string, sinceMs: number) => kind.keep?.(told, sinceMs, { ...at(version), timeoutMs: 600_000 }),
   };
 }

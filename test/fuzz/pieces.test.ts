@@ -12,7 +12,7 @@ import { aVolume } from '../../sidecar/testing/volume.ts';
 import type { WorkResult } from '../../sidecar/state/work.ts';
 import { aSpoiling } from './mutate.ts';
 import { converseOften, FRAMES } from './rounds.ts';
-import type { HandleContext } from '../../sidecar/handles/kind.ts';
+import type { PodContext } from '../../sidecar/handles/kind.ts';
 
 /** Each conversation writes files to the disk. */
 const ENOUGH = FRAMES / 5;
@@ -109,7 +109,7 @@ function spoilt(pieces: readonly Buffer[], wrong: Wrong): readonly Buffer[] {
 }
 
 /** Nothing here asks for it but the clock. */
-const WORLD: Omit<HandleContext, 'quote' | 'placed' | 'isRollback'> = {
+const WORLD: PodContext = {
   proc: '/nowhere',
   self: 0,
   now: () => 0,

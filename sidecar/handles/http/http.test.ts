@@ -18,7 +18,7 @@ function aHandle(port: number) {
 function aContext(...sources: readonly string[]): HandleContext {
   const placed = { files: sources.map((source) => ({ source, key: 'kong.json' })) };
   const read = (_placed: object, source: string, key: string) => `größer: ${source}/${key}`;
-  return { placed, read, wallClock: () => 7, quote: () => null } as unknown as HandleContext;
+  return { placed, read, wallClock: () => 7, quote: () => null, timeoutMs: 30_000, signal } as unknown as HandleContext;
 }
 
 test('an admin API that takes the config itself gets the file as the body', async (t) => {
@@ -30,7 +30,7 @@ test('an admin API that takes the config itself gets the file as the body', asyn
   t.after(() => server.close());
   const handle = aHandle((server.address() as AddressInfo).port);
 
-  assert.deepEqual(await runnerFor(handle).fire(handle, null, 30_000, signal, aContext('configmaps/kong')), { kind: 'fired', at: 7 });
+  assert.deepEqual(await runnerFor(handle).fire(handle, null, aContext('configmaps/kong')), { kind: 'fired', at: 7 });
   assert.deepEqual(bodies, ['größer: configmaps/kong/kong.json']);
 });
 
@@ -40,6 +40,6 @@ for (const [sources, because] of [
 ] as const)
   test(`an edit is refused before any file is touched: ${because}`, async () => {
     const handle = aHandle(1);
-    const found = await runnerFor(handle).precheck(handle, null, aContext(...sources), 1000, signal);
+    const found = await runnerFor(handle).precheck(handle, null, aContext(...sources));
     assert.deepEqual(found, { kind: 'failed', because, appReached: false });
   });

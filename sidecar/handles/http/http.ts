@@ -27,11 +27,11 @@ export const http = handleRunner({
     return typeof body === 'string' ? { kind: 'seen', before: null } : body;
   },
   /** If the app refuses, the message has the HTTP status and the first line of the body. */
-  fire: async (handle, _before, timeoutMs, signal, context) => {
+  fire: async (handle, _before, context) => {
     const firedAt = context.wallClock();
     const body = readBody(handle.bodyKey, context);
     if (typeof body !== 'string') return body;
-    const answer = await askApp({ ...handle, body }, timeoutMs, signal, context);
+    const answer = await askApp({ ...handle, body }, context);
     return answer.kind === 'answer' ? { kind: 'fired', at: firedAt } : answer;
   },
 });

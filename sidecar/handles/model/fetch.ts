@@ -14,43 +14,41 @@ import {
   pathIn,
   remove,
   removeAll,
-  inSubfolder,
   makeFolders,
-  closeAfter,
   inParentFolder,
   writePiece,
   withVolumeErrors,
+  open,
 } from '../../files/folder.ts';
-import type { Access } from '../../../lib/protocol/protocol.ts';
 import { errorSummary, seconds } from '../../../lib/text/one-line.ts';
 import { loginKeys, signingKeys } from '../../../crds/access.ts';
 import { authorization, signS3Request } from '../../../lib/http/auth-headers.ts';
 import { idOf, isVersionOf, type Model, type ModelFile } from './pointer.ts';
 import { readMountedKeys } from '../loopback.ts';
+import { type Fields, integer, list, object, string, readAuth, readKeyReference } from '../frame-fields.ts';
+import type { HandleContext } from '../kind.ts';
 
-/** `handle.model.fetch`, as it arrives in a frame. */
-export type FetchSpec = {
-  /** The name of the pod's volume, for messages. */
-  readonly volume: string;
-  /** The hosts that files may come from, including the targets of redirects. */
-  readonly hosts: readonly string[];
-  /** The maximum size of one version, in bytes. */
-  readonly most: number;
-  readonly ca: Access['ca'];
-  readonly auth: Access['auth'];
-  /** If set, requests are signed for an S3 bucket with the keys in this Secret. */
-  readonly bucket: { readonly region: string; readonly secret: string } | null;
-};
+export type FetchSpec = ReturnType<typeof readFetch>;
 
-export type FetchContext = {
-  /** The folder where the volume is mounted. */
-  readonly models: string;
-  /** The folder where logins and certificates are mounted. */
-  readonly logins: string;
-  readonly signal: AbortSignal;
-  /** Throws after the timeout, or if the work was cancelled. */
-  readonly throwIfStopped: () => void;
-};
+/** Parses `handle.model.fetch` of a frame. */
+export function readFetch(fields: Fields) {
+  const bucket = fields['bucket'] == null ? null : object(fields['bucket'], 'bucket');
+  return {
+    /** The name of the pod's volume, for messages. */
+    volume: string(fields['volume'], 'volume', 63),
+    /** The hosts that files may come from, including the targets of redirects. */
+    hosts: list(fields['hosts'], 'hosts', 64).map((host) => string(host, 'host', 253)),
+    /** The maximum size of one version, in bytes. */
+    most: integer(fields['most'], 'most', 1, Number.MAX_SAFE_INTEGER),
+    ca: readKeyReference(fields['ca'], 'ca'),
+    auth: readAuth(fields['auth']),
+    /** If set, requests are signed for an S3 bucket with the keys in this Secret. */
+    bucket: bucket && { region: string(bucket['region'], 'region', 64), secret: string(bucket['secret'], 'secret', 253) },
+  };
+}
+
+/** `throwIfStopped` throws after the timeout, or if the work was cancelled. */
+type FetchContext = Pick<HandleContext, 'models' | 'logins' | 'signal'> & { readonly throwIfStopped: () => void };
 
 /**
  * The sidecar's folder in the volume. It has partial downloads, and each complete file under its sha256.
@@ -71,42 +69,34 @@ const { O_APPEND, O_CREAT, O_NOFOLLOW, O_NONBLOCK, O_RDWR } = fs.constants;
  */
 export async function fetchModel(model: Model, spec: FetchSpec, context: FetchContext): Promise<number> {
   const { volume, most: maxBytes } = spec;
-  const root = diskOperation(volume, () => openFolder(context.models));
+  using root = diskOperation(volume, () => openFolder(context.models));
   diskOperation(volume, () => makeFolders(root, [STORE]));
-  const store = diskOperation(volume, () => openSubfolder(root, STORE));
-  try {
-    let bytesLeft = maxBytes;
-    for (const file of model.files) {
-      const stored = fs.lstatSync(pathIn(store, file.sha256), { throwIfNoEntry: false });
-      const bytes = stored?.isFile() ? stored.size : await download(file, store, { ...spec, most: bytesLeft }, context);
-      bytesLeft -= bytes;
-      if (bytesLeft < 0) throw new Error(`the files have more than ${maxBytes} bytes (handle.model.fetch.most)`);
-      diskOperation(volume, () => link(root, store, `${idOf(model)}/${file.path}`, file.sha256));
-    }
-    return maxBytes - bytesLeft;
-  } finally {
-    fs.closeSync(store.fd);
-    fs.closeSync(root.fd);
+  using store = diskOperation(volume, () => openSubfolder(root, STORE));
+  let bytesLeft = maxBytes;
+  for (const file of model.files) {
+    const stored = fs.lstatSync(pathIn(store, file.sha256), { throwIfNoEntry: false });
+    const bytes = stored?.isFile() ? stored.size : await download(file, store, { ...spec, most: bytesLeft }, context);
+    bytesLeft -= bytes;
+    if (bytesLeft < 0) throw new Error(`the files have more than ${maxBytes} bytes (handle.model.fetch.most)`);
+    diskOperation(volume, () => link(root, store, `${idOf(model)}/${file.path}`, file.sha256));
   }
+  return maxBytes - bytesLeft;
 }
 
 /** Deletes the downloaded versions that are not in `keep`. Folders that the sidecar did not create stay. */
 export function deleteUnusedModels(name: string, keep: readonly string[], { models }: Pick<FetchContext, 'models'>): void {
-  const root = openFolder(models);
-  closeAfter(root.fd, () => {
-    if (!isFolder(root, STORE)) return;
-    inSubfolder(root, STORE, (store) => {
-      const names: string[] = [];
-      eachName(store, (each) => names.push(each));
-      for (const id of names.filter((each) => isVersionOf(name, each) && !keep.includes(each))) {
-        removeAll(root, id);
-        remove(store, id);
-      }
-      // A file that no version uses has only one link left.
-      for (const sha256 of names.filter((each) => /^[0-9a-f]{64}$/.test(each)))
-        if (fs.lstatSync(pathIn(store, sha256)).nlink === 1) remove(store, sha256);
-    });
-  });
+  using root = openFolder(models);
+  if (!isFolder(root, STORE)) return;
+  using store = openSubfolder(root, STORE);
+  const names: string[] = [];
+  eachName(store, (each) => names.push(each));
+  for (const id of names.filter((each) => isVersionOf(name, each) && !keep.includes(each))) {
+    removeAll(root, id);
+    remove(store, id);
+  }
+  // A file that no version uses has only one link left.
+  for (const sha256 of names.filter((each) => /^[0-9a-f]{64}$/.test(each)))
+    if (fs.lstatSync(pathIn(store, sha256)).nlink === 1) remove(store, sha256);
 }
 
 /** Creates a hard link at `path` to the stored file with this sha256. */
@@ -126,29 +116,23 @@ function link(root: Folder, store: Folder, path: string, sha256: string): void {
 /** Only a complete file gets its sha256 as its name. After a broken connection, the download resumes at the last byte. */
 async function download(file: ModelFile, store: Folder, spec: FetchSpec, context: FetchContext): Promise<number> {
   const part = `${file.sha256}.part`;
-  const fd = diskOperation(spec.volume, () =>
-    fs.openSync(pathIn(store, part), O_RDWR | O_CREAT | O_APPEND | O_NOFOLLOW | O_NONBLOCK, 0o644),
-  );
-  try {
-    const partial = await resumeDownload(fd);
-    for (let failures = 0; !(await receive(file, partial, spec, context)); await sleep(PAUSE_MS)) {
-      context.throwIfStopped();
-      failures = partial.hasProgressed ? 0 : failures + 1;
-      if (failures >= MAX_FAILURES) throw new Error(`${file.path} could not be fetched: ${partial.because}`);
-    }
-    const actual = partial.hash.digest('hex');
-    if (actual !== file.sha256) {
-      remove(store, part);
-      throw new Error(`${file.path} has the sha256 ${actual} in place of ${file.sha256}: it was thrown away`);
-    }
-    diskOperation(spec.volume, () => {
-      fs.fsyncSync(fd);
-      fs.renameSync(pathIn(store, part), pathIn(store, file.sha256));
-    });
-    return partial.bytes;
-  } finally {
-    fs.closeSync(fd);
+  using opened = diskOperation(spec.volume, () => open(pathIn(store, part), O_RDWR | O_CREAT | O_APPEND | O_NOFOLLOW | O_NONBLOCK, 0o644));
+  const partial = await resumeDownload(opened.fd);
+  for (let failures = 0; !(await receive(file, partial, spec, context)); await sleep(PAUSE_MS)) {
+    context.throwIfStopped();
+    failures = partial.hasProgressed ? 0 : failures + 1;
+    if (failures >= MAX_FAILURES) throw new Error(`${file.path} could not be fetched: ${partial.because}`);
   }
+  const actual = partial.hash.digest('hex');
+  if (actual !== file.sha256) {
+    remove(store, part);
+    throw new Error(`${file.path} has the sha256 ${actual} in place of ${file.sha256}: it was thrown away`);
+  }
+  diskOperation(spec.volume, () => {
+    fs.fsyncSync(opened.fd);
+    fs.renameSync(pathIn(store, part), pathIn(store, file.sha256));
+  });
+  return partial.bytes;
 }
 
 /** A partial file and its digest so far. `hasProgressed`: the last try received bytes. `because`: the error of the last try. */
@@ -176,29 +160,25 @@ function restartDownload(partial: Download): void {
 /** Returns true if the file is complete, and false if the connection failed. Throws PermanentError if a retry cannot help. */
 async function receive(file: ModelFile, partial: Download, spec: FetchSpec, context: FetchContext): Promise<boolean> {
   partial.hasProgressed = false;
+  let response: IncomingMessage | undefined;
   try {
-    const response = await requestFile(new URL(file.uri), partial.bytes, spec, context);
+    // Messages show only the host, because the query may contain a signature.
+    const url = new URL(file.uri);
+    response = await requestFile(url, partial.bytes, spec, context);
     const { statusCode = 0, headers } = response;
-    if (statusCode === 416 && partial.bytes > 0) {
-      response.destroy();
-      // The file was already complete, or it has changed on the server. The digest shows which.
-      return true;
-    }
+    // The file was already complete, or it has changed on the server. The digest shows which.
+    if (statusCode === 416 && partial.bytes > 0) return true;
     if (statusCode !== 200 && statusCode !== 206) {
-      response.destroy();
       // These codes mean that the host is overloaded or unhealthy, so a retry may help.
-      if (statusCode >= 500 || statusCode === 408 || statusCode === 429) throw new Error(`${hostOf(file.uri)} answered ${statusCode}`);
-      throw new PermanentError(`${file.path} could not be downloaded: ${hostOf(file.uri)} answered ${statusCode}`);
+      if (statusCode >= 500 || statusCode === 408 || statusCode === 429) throw new Error(`${url.host} answered ${statusCode}`);
+      throw new PermanentError(`${file.path} could not be downloaded: ${url.host} answered ${statusCode}`);
     }
     const isContinued = statusCode === 206 && headers['content-range']?.startsWith(`bytes ${partial.bytes}-`);
     if (!isContinued) diskOperation(spec.volume, () => restartDownload(partial));
     const expected = headers['content-length'] === undefined ? null : partial.bytes + Number(headers['content-length']);
     const tooLarge = () =>
       new PermanentError(`${file.path} is larger than the ${spec.most} bytes that are left of handle.model.fetch.most`);
-    if (expected !== null && expected > spec.most) {
-      response.destroy();
-      throw tooLarge();
-    }
+    if (expected !== null && expected > spec.most) throw tooLarge();
     for await (const piece of response as AsyncIterable<Buffer>) {
       context.throwIfStopped();
       if (partial.bytes + piece.length > spec.most) throw tooLarge();
@@ -213,6 +193,8 @@ async function receive(file: ModelFile, partial: Download, spec: FetchSpec, cont
     context.throwIfStopped();
     partial.because = errorSummary(error);
     return false;
+  } finally {
+    response?.destroy();
   }
 }
 
@@ -243,7 +225,7 @@ async function requestFile(firstUrl: URL, offset: number, spec: FetchSpec, { log
   let url = firstUrl;
   for (let redirects = 0; redirects <= MAX_REDIRECTS; redirects++) {
     if (url.protocol !== 'https:')
-      throw new PermanentError(`${hostOf(firstUrl.href)} leads to ${url.protocol}//${url.host}, and only HTTPS is followed`);
+      throw new PermanentError(`${firstUrl.host} leads to ${url.protocol}//${url.host}, and only HTTPS is followed`);
     if (!hosts.includes(url.hostname)) throw new PermanentError(`${url.hostname} is none of handle.model.fetch.hosts`);
     const headers = {
       'Accept-Encoding': 'identity',
@@ -259,10 +241,5 @@ async function requestFile(firstUrl: URL, offset: number, spec: FetchSpec, { log
     response.destroy();
     url = new URL(responseHeaders.location, url);
   }
-  throw new PermanentError(`${hostOf(firstUrl.href)} redirects more than ${MAX_REDIRECTS} times`);
-}
-
-/** Messages show only the host, because the query may contain a signature. */
-function hostOf(uri: string): string {
-  return new URL(uri).host;
+  throw new PermanentError(`${firstUrl.host} redirects more than ${MAX_REDIRECTS} times`);
 }

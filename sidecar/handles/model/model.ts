@@ -1,43 +1,52 @@
 /**
  * Reloads an ML model server. A file of the revision names the model's version.
  * `precheck` loads and tests that version, and `fire` sends the clients to it. `keep` runs every few seconds between reloads.
+ * The steps are: download, load, warm up, compare, swap and unload.
  */
 
-import { boolean, type Fields, integer, list, object, oneOf, path, string, readKeyReference, readAuth } from '../frame-fields.ts';
-import { errorSummary } from '../../../lib/text/one-line.ts';
-import { handleRunner, type HandleContext } from '../kind.ts';
-import type { FetchSpec } from './fetch.ts';
-import { StepError, createRun, type ModelHandle } from './run.ts';
-import { type HttpStep, type HttpSteps, STEP_NAMES, isServing, stepsToLoad, stepsToSwap, stepsToUnload } from './servers/server.ts';
+import { boolean, type Fields, integer, list, object, oneOf, path, string, PLAIN_HTTP } from '../frame-fields.ts';
+import { errorSummary, seconds } from '../../../lib/text/one-line.ts';
+import { handleRunner, type HandleContext, readKeyText } from '../kind.ts';
+import { readFetch, fetchModel, deleteUnusedModels } from './fetch.ts';
+import {
+  type HttpStep,
+  type HttpSteps,
+  STEP_NAMES,
+  isServing,
+  stepsToLoad,
+  stepsToSwap,
+  stepsToUnload,
+  type Call,
+  type Connection,
+  type Send,
+  type ModelStep,
+} from './servers/server.ts';
 import { SERVER_NAMES } from '../../../crds/access.ts';
 import { failed } from '../../state/work.ts';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { askApp } from '../loopback.ts';
+import { idOf, type Model, parseModel } from './pointer.ts';
+import { SERVERS } from './servers/index.ts';
+import { parseJson, isObject } from '../../../lib/text/json.ts';
+import { nullIfFails } from '../../files/folder.ts';
+import { callGrpc } from './servers/tensorflow.ts';
+import { readContainerMemory } from '../processes.ts';
 
 export const model = handleRunner({
-  read: (fields): ModelHandle => ({
-    server: oneOf(fields['server'], 'server', SERVER_NAMES),
-    port: integer(fields['port'], 'port', 1, 65535),
-    grpcPort: integer(fields['grpcPort'] ?? 8500, 'grpcPort', 1, 65535),
-    fetch: fields['fetch'] == null ? null : readFetch(object(fields['fetch'], 'fetch')),
-    steps: fields['steps'] == null ? null : readSteps(object(fields['steps'], 'steps')),
-    key: string(fields['key'], 'key', 253),
-    samples: list(fields['samples'], 'samples', 64).map((sample) => string(sample, 'sample', 65536)),
-    tolerance: typeof fields['tolerance'] === 'number' ? fields['tolerance'] : null,
-    drainMs: integer(fields['drainMs'], 'drainMs', 0, 86_400_000),
-    unloadFirst: boolean(fields['unloadFirst'], 'unloadFirst'),
-  }),
+  read: readModelHandle,
   name: () => 'the swap of its model',
   /** The new version is tested before any file changes. So clients do not notice a version that is refused here. */
-  precheck: async (handle, _containerId, context, timeoutMs, signal) => {
+  precheck: async (handle, _containerId, context) => {
     try {
-      await loadAndTest(handle, timeoutMs, signal, context);
+      await loadAndTest(handle, context);
       return { kind: 'seen', before: null };
     } catch (error) {
-      return failed(errorSummary(error), false, error instanceof StepError && error.absent);
+      return failed(errorSummary(error), false, error instanceof ServerAbsent);
     }
   },
-  fire: async (handle, _before, timeoutMs, signal, context) => {
+  fire: async (handle, _before, context) => {
     try {
-      const run = createRun(handle, timeoutMs, signal, context);
+      const run = createRun(handle, context);
       await run.runSteps(stepsToSwap(run.id, await run.state()));
       return { kind: 'fired', at: context.wallClock(), proved: true };
     } catch (error) {
@@ -45,11 +54,11 @@ export const model = handleRunner({
     }
   },
   /** Loads the version again if the server has restarted. Otherwise it unloads the old versions, once `drainMs` has passed. */
-  keep: async (handle, sinceMs, context, signal) => {
-    const run = createRun(handle, KEEP_TIMEOUT_MS, signal, context);
+  keep: async (handle, sinceMs, context) => {
+    const run = createRun(handle, context);
     const state = await run.state();
     if (!isServing(run.id, state)) {
-      await loadAndTest(handle, KEEP_TIMEOUT_MS, signal, context);
+      await loadAndTest(handle, context);
       await run.runSteps(stepsToSwap(run.id, state));
       return `serves ${run.id}`;
     }
@@ -60,9 +69,6 @@ export const model = handleRunner({
   },
 });
 
-/** This equals the longest `timeout` that a policy may have. */
-const KEEP_TIMEOUT_MS = 600_000;
-
 /**
  * Unloading a failed version has its own timeout, because the load may have used all the time.
  * It must be shorter than the operator's extra wait after `timeout`, or the refusal would arrive too late.
@@ -70,22 +76,46 @@ const KEEP_TIMEOUT_MS = 600_000;
 const UNLOAD_TIMEOUT_MS = 1_000;
 
 /** If the new version fails and other versions were loaded, it is unloaded again. */
-async function loadAndTest(handle: ModelHandle, timeoutMs: number, signal: AbortSignal, context: HandleContext): Promise<void> {
-  const run = createRun(handle, timeoutMs, signal, context);
+async function loadAndTest(handle: ModelHandle, context: HandleContext): Promise<void> {
+  const run = createRun(handle, context);
   const before = await run.state();
   try {
     await run.runSteps(stepsToLoad(run.id, before, { unloadFirst: handle.unloadFirst, hasFiles: run.hasFiles }));
   } catch (error) {
     const others = before.loaded.filter((id) => id !== run.id);
-    if (others.length === 0 || signal.aborted) throw error;
+    if (others.length === 0 || context.signal.aborted) throw error;
     // If this unload fails, `keep` unloads the version later.
     if (!before.loaded.includes(run.id))
-      await createRun(handle, UNLOAD_TIMEOUT_MS, signal, context)
+      await createRun(handle, { ...context, timeoutMs: UNLOAD_TIMEOUT_MS })
         .runSteps([{ do: 'unload', id: run.id }])
         .catch(() => {});
     // The server's error comes last, because a long message is cut at its end.
-    throw new StepError(`${others.join(', ')} ${handle.unloadFirst ? 'is loaded again' : 'serves on'}: ${errorSummary(error)}`);
+    throw new Error(`${others.join(', ')} ${handle.unloadFirst ? 'is loaded again' : 'serves on'}: ${errorSummary(error)}`, {
+      cause: error,
+    });
   }
+}
+
+type ModelHandle = ReturnType<typeof readModelHandle>;
+
+/** Parses `handle.model` of a frame. */
+function readModelHandle(fields: Fields) {
+  return {
+    server: oneOf(fields['server'], 'server', SERVER_NAMES),
+    port: integer(fields['port'], 'port', 1, 65535),
+    grpcPort: integer(fields['grpcPort'] ?? 8500, 'grpcPort', 1, 65535),
+    /** Null: the server already has the files. */
+    fetch: fields['fetch'] == null ? null : readFetch(object(fields['fetch'], 'fetch')),
+    /** The requests for a server of the kind `HTTP`. */
+    steps: fields['steps'] == null ? null : readSteps(object(fields['steps'], 'steps')),
+    /** The key of the source that has `model.json`. */
+    key: string(fields['key'], 'key', 253),
+    samples: list(fields['samples'], 'samples', 64).map((sample) => string(sample, 'sample', 65536)),
+    /** Null: answers to samples are not compared. */
+    tolerance: typeof fields['tolerance'] === 'number' ? fields['tolerance'] : null,
+    drainMs: integer(fields['drainMs'], 'drainMs', 0, 86_400_000),
+    unloadFirst: boolean(fields['unloadFirst'], 'unloadFirst'),
+  };
 }
 
 function readSteps(fields: Fields): HttpSteps {
@@ -98,17 +128,142 @@ function readSteps(fields: Fields): HttpSteps {
   return Object.fromEntries(STEP_NAMES.map((name) => [name, readStep(name)])) as HttpSteps;
 }
 
-function readFetch(fields: Fields): FetchSpec {
+/** The server's port is closed. */
+class ServerAbsent extends Error {}
+
+/** The pause between two polls of a server that is loading. */
+const PAUSE_MS = 200;
+
+/** Runs steps on a model server, for the version that the pod's files name. All requests of one run share the timeout. */
+function createRun(handle: ModelHandle, context: HandleContext) {
+  const { timeoutMs, signal } = context;
+  const server = SERVERS[handle.server];
+  const model = readModel(handle.key, context);
+  const id = idOf(model);
+  const deadline = context.now() + timeoutMs;
+  /** The size of the downloaded files, in bytes. */
+  let fetchedBytes: number | null = null;
+  const throwIfStopped = (): void => {
+    if (signal.aborted) throw new Error('cancelled: the operator sent another assignment');
+    if (context.now() >= deadline) throw new Error(`it was not done within ${seconds(timeoutMs)}`);
+  };
+  const send: Send = async (call) => {
+    throwIfStopped();
+    const answer = await askApp(toRequest(call, handle.port), { ...context, timeoutMs: deadline - context.now() });
+    if (answer.kind === 'answer') return parseJson(answer.body.toString('utf8')) ?? null;
+    if (call.isQuestion && answer.appReached && !answer.late) return undefined;
+    throw answer.absent ? new ServerAbsent(answer.because) : new Error(answer.because);
+  };
+  const connection: Connection = {
+    send,
+    grpc: (path, message) => callGrpc(handle.grpcPort, path, message, deadline - context.now(), signal),
+    pause: async () => {
+      await sleep(PAUSE_MS);
+      throwIfStopped();
+    },
+    known: readKnownModels(handle.key, context),
+    steps: handle.steps,
+  };
+  const runStep = async (step: ModelStep): Promise<unknown> => {
+    switch (step.do) {
+      case 'fetch':
+        return fetchFiles();
+      case 'measure':
+        return checkMemory();
+      case 'load':
+        return server.load(step.id, model, connection);
+      case 'warm up':
+        for (const sample of handle.samples) await send(server.infer(step.id, sample, connection));
+        return;
+      case 'compare':
+        return compare(step.id, step.to);
+      case 'swap':
+        return server.swap?.(step.id, model, connection);
+      case 'unload':
+        return server.unload(step.id, model, connection);
+    }
+  };
+  /** Sends the same samples to both versions. A rollback skips the comparison, because that version has served before. */
+  const compare = async (newId: string, servingId: string): Promise<void> => {
+    const { samples, tolerance } = handle;
+    if (tolerance === null || context.isRollback) return;
+    for (const [i, sample] of samples.entries()) {
+      const oldAnswer = server.answer(await send(server.infer(servingId, sample, connection)));
+      const newAnswer = server.answer(await send(server.infer(newId, sample, connection)));
+      const difference = findDifference(oldAnswer, newAnswer, tolerance);
+      if (difference !== null)
+        throw new Error(`sample ${i + 1}: ${context.quote(difference) ?? 'the answers differ'}, which ${servingId} answers`);
+    }
+  };
+  /** Skips the check if the container has no limit, or if the size of the version is unknown. */
+  const checkMemory = (): void => {
+    const neededBytes = model.memory ?? fetchedBytes;
+    const memory = neededBytes === null ? null : readContainerMemory(handle.port, context.proc);
+    if (neededBytes === null || memory === null || memory.free >= neededBytes) return;
+    const [needs, free, limit] = [neededBytes, memory.free, memory.limit].map((bytes) => `${Math.ceil(bytes / 2 ** 20)} MiB`);
+    throw new Error(
+      `it takes ${needs}, and of the ${limit} of its container ${free} are free: raise the limit, or set handle.model.unloadFirst`,
+    );
+  };
+  /** Deletes the downloaded files of versions that the pod no longer uses. */
+  const deleteUnusedFiles = () => deleteUnusedModels(model.name, [id, ...connection.known.map(idOf)], context);
+  const fetchFiles = async (): Promise<void> => {
+    if (handle.fetch === null) throw new Error(`${handle.key} has files, and the policy has no handle.model.fetch`);
+    deleteUnusedFiles();
+    fetchedBytes = await fetchModel(model, handle.fetch, { ...context, throwIfStopped });
+  };
   return {
-    volume: string(fields['volume'], 'volume', 63),
-    hosts: list(fields['hosts'], 'hosts', 64).map((host) => string(host, 'host', 253)),
-    most: integer(fields['most'], 'most', 1, Number.MAX_SAFE_INTEGER),
-    ca: readKeyReference(fields['ca'], 'ca'),
-    auth: readAuth(fields['auth']),
-    bucket: fields['bucket'] == null ? null : readBucket(object(fields['bucket'], 'bucket')),
+    id,
+    hasFiles: model.files.length > 0,
+    deleteUnusedFiles,
+    state: () => server.state(model, connection),
+    runSteps: async (steps: readonly ModelStep[]) => {
+      for (const step of steps) {
+        try {
+          await runStep(step);
+        } catch (error) {
+          const message = `${step.do} ${step.id}: ${errorSummary(error)}`;
+          throw error instanceof ServerAbsent ? new ServerAbsent(message) : new Error(message, { cause: error });
+        }
+      }
+    },
   };
 }
 
-function readBucket({ region, secret }: Fields): FetchSpec['bucket'] {
-  return { region: string(region, 'region', 64), secret: string(secret, 'secret', 253) };
+function readModel(key: string, context: Pick<HandleContext, 'placed' | 'read'>): Model {
+  return parseModel(readKeyText(key, context, 'handle.model.key'), key);
+}
+
+/** Returns the models of the revisions on the disk, newest first. An unreadable file is skipped. */
+function readKnownModels(key: string, context: HandleContext): readonly Model[] {
+  return [context.placed, ...context.known()].flatMap((placed) => nullIfFails(() => readModel(key, { placed, read: context.read })) ?? []);
+}
+
+function toRequest({ method, path, body, status }: Call, port: number) {
+  const text = typeof body === 'object' ? JSON.stringify(body) : body;
+  const headers = text === undefined ? [] : [{ name: 'Content-Type', value: 'application/json' }];
+  return { port, path, method, headers, body: text, access: { ...PLAIN_HTTP, expect: { ...PLAIN_HTTP.expect, status: status ?? null } } };
+}
+
+/**
+ * Describes the first difference, such as `outputs[0].data[3] is 5 in place of 1`, or returns null.
+ * Numbers may differ by `tolerance`. All other values must be equal.
+ */
+export function findDifference(expected: unknown, actual: unknown, tolerance: number, at = 'the answer'): string | null {
+  if (typeof expected === 'number' && typeof actual === 'number' && Math.abs(expected - actual) <= tolerance) return null;
+  if (isObject(expected) && isObject(actual)) {
+    if (Array.isArray(expected) && Array.isArray(actual) && expected.length !== actual.length)
+      return `${at} has ${actual.length} values in place of ${expected.length}`;
+    for (const key of new Set([...Object.keys(expected), ...Object.keys(actual)])) {
+      const path = Array.isArray(expected) ? `${at}[${key}]` : `${at}.${key}`;
+      const found = findDifference(expected[key], actual[key], tolerance, path);
+      if (found !== null) return found;
+    }
+    return null;
+  }
+  return Object.is(expected, actual) ? null : `${at} is ${abbreviate(actual)} in place of ${abbreviate(expected)}`;
+}
+
+function abbreviate(value: unknown): string {
+  return (JSON.stringify(value) ?? 'not there').slice(0, 40);
 }

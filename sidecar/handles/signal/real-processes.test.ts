@@ -70,7 +70,7 @@ test('process 1 of its namespace is never told', { skip: !isRoot && 'a namespace
   await until('it runs', () => listProcesses('/proc').some((each) => each.name === name));
   const inside = `/proc/${listProcesses('/proc').find((each) => each.name === name)?.pid}/root/proc`;
   const says = `${name} is process 1, which is never signalled: set shareProcessNamespace: true in the pod`;
-  assert.equal(because(findTarget(hup(name), null, inside, 30)), says);
+  assert.equal(because(findTarget(hup(name), null, { proc: inside, self: 30 })), says);
 });
 
 test('a process of another user is told nothing, and whose uid is needed is said', {
@@ -91,7 +91,7 @@ test('a process of another user is told nothing, and whose uid is needed is said
   };
   const { pid } = seen(name);
   const says = `may not send SIGHUP to ${name} ${pid}: the sidecar runs as uid 0; give it its runAsUser`;
-  assert.equal(because(sendSignal(hup(name), seen(name), '/proc', refuse, Date.now)), says);
+  assert.equal(because(sendSignal(hup(name), seen(name), { proc: '/proc', kill: refuse, wallClock: Date.now })), says);
   assert.equal(child.signalCode, null);
 });
 
@@ -100,7 +100,7 @@ function hup(name: string): Signal {
 }
 
 function look(name: string) {
-  return findTarget(hup(name), null, '/proc', process.pid);
+  return findTarget(hup(name), null, { proc: '/proc', self: process.pid });
 }
 
 function seen(name: string): AppProcesses {
@@ -110,7 +110,7 @@ function seen(name: string): AppProcesses {
 }
 
 function send(name: string, to: AppProcesses): string {
-  const fired = sendSignal(hup(name), to, '/proc', (pid, signal) => void process.kill(pid, signal), Date.now);
+  const fired = sendSignal(hup(name), to, { proc: '/proc', kill: (pid, signal) => void process.kill(pid, signal), wallClock: Date.now });
   return fired.kind === 'fired' ? 'fired' : fired.because;
 }
 

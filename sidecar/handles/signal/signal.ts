@@ -8,17 +8,14 @@ import { failed } from '../../state/work.ts';
 
 /** Reloads the app with a Unix signal. `precheck` finds the process before the files change, and `fire` sends the signal. */
 export const signal = handleRunner({
-  read: (fields) => ({
+  read: (fields): Signal => ({
     signal: oneOf(fields['signal'], 'signal', SIGNALS),
     process: string(fields['process'], 'process', 256),
     container: fields['container'] === null ? null : string(fields['container'], 'container', 253),
   }),
   name: (handle) => handle.signal,
-  precheck: (handle, containerId, { proc, self: ownPid }) => findTarget(handle, containerId, proc, ownPid),
-  fire: (handle, before, _timeoutMs, _signal, context) => {
-    if (before === null) return failed(`no process was found for ${handle.signal}`);
-    return sendSignal(handle, before, context.proc, context.kill, context.wallClock);
-  },
+  precheck: findTarget,
+  fire: sendSignal,
 });
 
 export type Signal = {
@@ -33,8 +30,7 @@ export type Signal = {
 export function findTarget(
   { process: wanted, container }: Signal,
   containerId: string | null,
-  proc: string,
-  ownPid: number,
+  { proc, self: ownPid }: Pick<HandleContext, 'proc' | 'self'>,
 ): PrecheckResult {
   // A process with the same name in another container must not get the signal.
   if (container !== null && containerId === null) return failed(`container ${container} does not run`, false, true);
@@ -67,20 +63,19 @@ export function findTarget(
   return { kind: 'seen', before: { pid: master.pid, startTime: master.startTime, name, workers, draining, sameName } };
 }
 
-/** Sends the signal, if the process is still the one that `findTarget` found. `kill` is process.kill. */
+/** Sends the signal, if the process is still the one that `findTarget` found. */
 export function sendSignal(
   { signal, container }: Signal,
-  target: AppProcesses,
-  proc: string,
-  kill: HandleContext['kill'],
-  now: () => number,
+  target: AppProcesses | null,
+  { proc, kill, wallClock }: Pick<HandleContext, 'proc' | 'kill' | 'wallClock'>,
 ): FireResult {
+  if (target === null) return failed(`no process was found for ${signal}`);
   const { pid, name } = target;
   const current = readProcess(proc, pid);
   if (pid <= 1 || current === null || !isSameProcess(current, target)) return failed(`${name} ${pid} was gone before ${signal} was sent`);
   try {
     kill(pid, signal);
-    return { kind: 'fired', at: now() };
+    return { kind: 'fired', at: wallClock() };
   } catch (error) {
     if (isCode(error, 'EPERM')) {
       const owner = container === null ? 'its' : `container ${container}'s`;

@@ -82,7 +82,7 @@ describe('the process that a signal is for', () => {
     ],
   ] as const) {
     test(title, (t) => {
-      const result = findTarget(hup(name, id === null ? null : 'web'), id, aProc(t, [pause, ...processes]), SELF);
+      const result = findTarget(hup(name, id === null ? null : 'web'), id, { proc: aProc(t, [pause, ...processes]), self: SELF });
       assert.equal(result.kind === 'seen' ? result.before?.pid : result.because, found);
     });
   }
@@ -109,14 +109,14 @@ describe('the process that a signal is for', () => {
     ],
   ] as const) {
     test(`that ${title} is refused in a sentence of its own`, (t) => {
-      const result = findTarget(hup('nginx', container), container && 'aaa', aProc(t, [...processes]), self);
+      const result = findTarget(hup('nginx', container), container && 'aaa', { proc: aProc(t, [...processes]), self });
       const absent = title === 'is not there' && { absent: true };
       assert.deepEqual(result, { kind: 'failed', because, appReached: false, ...absent });
     });
   }
 
   test('is nobody where the container named does not run, whoever has that name in another one', (t) => {
-    const result = findTarget(hup('nginx', 'web'), null, aProc(t, [pause, { pid: 7, comm: 'nginx' }]), SELF);
+    const result = findTarget(hup('nginx', 'web'), null, { proc: aProc(t, [pause, { pid: 7, comm: 'nginx' }]), self: SELF });
     assert.deepEqual(result, { kind: 'failed', because: 'container web does not run', appReached: false, absent: true });
   });
 
@@ -128,7 +128,7 @@ describe('the process that a signal is for', () => {
       { pid: 10, comm: 'sh' },
       { pid: 11, comm: 'helper', parent: 7 },
     ]);
-    const result = findTarget(hup('nginx', null), null, proc, SELF);
+    const result = findTarget(hup('nginx', null), null, { proc, self: SELF });
     assert.deepEqual(result.kind === 'seen' && result.before?.workers, [{ pid: 8, startTime: '8' }]);
   });
 });
@@ -148,9 +148,7 @@ describe('a signal', () => {
     const fired = sendSignal(
       hup('sleep'),
       { pid, startTime, name: 'sleep', workers: [], draining: [], sameName: false },
-      '/proc',
-      (to, signal) => void process.kill(to, signal),
-      () => 42,
+      { proc: '/proc', kill: (to, signal) => void process.kill(to, signal), wallClock: () => 42 },
     );
     assert.deepEqual(fired, { kind: 'fired', at: 42 });
     const [, signal] = await once(child, 'exit');
@@ -160,7 +158,7 @@ describe('a signal', () => {
   test('goes to nobody who took over the pid, and not to process 1', (t) => {
     const proc = aProc(t, [pause, { pid: 7, comm: 'nginx', start: 99 }]);
     const sent: number[] = [];
-    const send = (to: AppProcesses) => sendSignal(hup('nginx'), to, proc, (pid) => void sent.push(pid), Date.now);
+    const send = (to: AppProcesses) => sendSignal(hup('nginx'), to, { proc, kill: (pid) => void sent.push(pid), wallClock: Date.now });
     assert.deepEqual(send(seen), { kind: 'failed', because: 'nginx 7 was gone before SIGHUP was sent', appReached: false });
     assert.equal(send({ ...seen, pid: 1, startTime: '1' }).kind, 'failed');
     removeProcess(proc, 7);
@@ -172,7 +170,7 @@ describe('a signal', () => {
 
   test('that may not be sent says whose uid is needed; one to a process that just ended says that', (t) => {
     const proc = aProc(t, [{ pid: 7, comm: 'nginx' }]);
-    const send = (code: string) => sendSignal(hup('nginx'), seen, proc, failing(code), Date.now);
+    const send = (code: string) => sendSignal(hup('nginx'), seen, { proc, kill: failing(code), wallClock: Date.now });
     const uid = process.getuid?.();
     assert.deepEqual(send('EPERM'), {
       kind: 'failed',

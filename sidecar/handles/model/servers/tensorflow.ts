@@ -3,6 +3,7 @@
  * An `id` names one version of a model, such as `fraud-2`.
  */
 
+import { once } from 'node:events';
 import { idOf, type Model } from '../pointer.ts';
 import { type Connection, record, records, type ModelServer, textIn } from './server.ts';
 import { seconds, errorSummary, summaryLine } from '../../../../lib/text/one-line.ts';
@@ -93,37 +94,27 @@ function varint(value: bigint): Buffer {
  */
 export async function callGrpc(port: number, path: string, message: Buffer, timeoutMs: number, signal: AbortSignal): Promise<void> {
   const http2 = await import('node:http2');
-  const name = path.slice(path.lastIndexOf('/') + 1);
-  const session = http2.connect(`http://127.0.0.1:${port}`);
+  const failure = (what: string) => new Error(`${path.slice(path.lastIndexOf('/') + 1)} at port ${port} ${what}`);
   const abortedOrTimedOut = AbortSignal.any([signal, AbortSignal.timeout(Math.max(1, Math.floor(timeoutMs)))]);
+  let isConnected = false;
+  const session = http2.connect(`http://127.0.0.1:${port}`, () => (isConnected = true));
+  const call = session.request({ ':method': 'POST', ':path': path, 'content-type': 'application/grpc', te: 'trailers' });
+  // `once` reports the first error of the call. The session has the same one, and a later one means nothing.
+  for (const emitter of [session, call]) emitter.on('error', () => {});
+  const headers: Record<string, unknown> = {};
+  for (const event of ['response', 'trailers']) call.on(event, (more: object) => Object.assign(headers, more));
+  const length = Buffer.alloc(5);
+  length.writeUInt32BE(message.length, 1);
   try {
-    await new Promise<void>((resolve, reject) => {
-      const fail = (what: string) => reject(new Error(`${name} at port ${port} ${what}`));
-      const onTimeout = () => fail(signal.aborted ? 'was left' : `did not answer within ${seconds(timeoutMs)}`);
-      if (abortedOrTimedOut.aborted) return onTimeout();
-      abortedOrTimedOut.addEventListener('abort', onTimeout, { once: true });
-      let isConnected = false;
-      session.on('connect', () => (isConnected = true));
-      // The call gets the same error, and reports it.
-      session.on('error', () => {});
-      const call = session.request({ ':method': 'POST', ':path': path, 'content-type': 'application/grpc', te: 'trailers' });
-      let status: unknown;
-      let grpcMessage = '';
-      const read = (headers: Readonly<Record<string, unknown>>) => {
-        status = headers['grpc-status'] ?? status;
-        grpcMessage = typeof headers['grpc-message'] === 'string' ? headers['grpc-message'] : grpcMessage;
-      };
-      call.on('response', read).on('trailers', read);
-      call.on('error', (error: Error) =>
-        fail(isConnected ? `broke off: ${errorSummary(error)}` : `could not be called: ${errorSummary(error.cause ?? error)}`),
-      );
-      call.on('end', () => (status === '0' ? resolve() : fail(`answered status ${String(status)}: ${summaryLine(grpcMessage, 200)}`)));
-      call.resume();
-      const length = Buffer.alloc(5);
-      length.writeUInt32BE(message.length, 1);
-      call.end(Buffer.concat([length, message]));
-    });
+    await once(call.resume().end(Buffer.concat([length, message])), 'end', { signal: abortedOrTimedOut });
+  } catch (error) {
+    if (abortedOrTimedOut.aborted) throw failure(signal.aborted ? 'was left' : `did not answer within ${seconds(timeoutMs)}`);
+    throw failure(
+      isConnected ? `broke off: ${errorSummary(error)}` : `could not be called: ${errorSummary(record(error)['cause'] ?? error)}`,
+    );
   } finally {
     session.destroy();
   }
+  const { 'grpc-status': status, 'grpc-message': text } = headers;
+  if (status !== '0') throw failure(`answered status ${String(status)}: ${summaryLine(textIn(text), 200)}`);
 }
