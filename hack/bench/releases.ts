@@ -7,6 +7,8 @@ import { operatorsRequests } from './operator.ts';
 
 const PODS = Number(process.env.PODS ?? 20);
 const ROUNDS = Number(process.env.ROUNDS ?? 3);
+/** The gate `errors` reads logs for twice the bake and 90 s. Its last round may start up to 10 s later. */
+const SETTLE_MS = 110_000;
 const REST_MS = 30_000;
 const CHANGES = {
   'a new version, the same config': (round: number) => ({ version: `v${round}` }),
@@ -60,8 +62,7 @@ async function countAtRest(cluster: Cluster): Promise<number> {
   for (const fleet of [waiting, refused]) await fleet.upgrade({ version: 'v2', config: 'wrong' }, { wait: false });
   await waiting.awaitsApproval();
   await refused.isRefused(...all(2, 'v1 1'));
-  // The last Events are still being written.
-  await sleep(5_000);
+  await sleep(SETTLE_MS);
   const before = count();
   await sleep(REST_MS);
   return count() - before;

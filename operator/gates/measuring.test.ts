@@ -53,6 +53,19 @@ test('to say the same again changes nothing', async () => {
   assert.equal(begun.length, 1);
 });
 
+test('a resting gate keeps its measurements, makes no new one, and can go on', async () => {
+  const { clock, keep, begun, answer, measurements } = gatesUnderTest();
+  keep();
+  clock.turn(0);
+  await answer({ kind: 'values', values: [1] });
+  keep({ resting: ['health'] });
+  clock.turn(60_000);
+  assert.deepEqual([begun.length, measurements()?.length], [1, 1]);
+  keep();
+  clock.turn(10_000);
+  assert.equal(begun.length, 2);
+});
+
 test('a measurement that lasts longer than its interval is not overlapped, and the next one follows at once', async () => {
   const { clock, keep, begun, answer } = gatesUnderTest();
   keep();

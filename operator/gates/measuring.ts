@@ -163,6 +163,10 @@ function measureInRounds(gate: Gate, bakeOf: () => Bake, clock: Clock, onNews: (
   };
 
   function runRound(): void {
+    if (bakeOf().measure.resting?.includes(gate.name)) {
+      cancel = clock.after(gate.everyMs, runRound);
+      return;
+    }
     const startedAt = clock.now();
     void outcomeOf(gate, bakeOf(), abortController.signal).then((outcome) => {
       if (abortController.signal.aborted) return;

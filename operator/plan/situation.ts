@@ -235,6 +235,8 @@ export type Measure = {
   readonly fresh?: readonly Uid[];
   /** In later waves of a second try: the pods of the canary that passed the first wave. */
   readonly warm?: readonly Uid[];
+  /** The gates that are not measured for now, by name. Their last measurements still count. */
+  readonly resting?: readonly string[];
 };
 
 /** The measurements of one bake. They do not count for another bake. */

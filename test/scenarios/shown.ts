@@ -4,9 +4,10 @@ import { sayVerdict } from '../../operator/plan/words.ts';
 /** What is to be measured now, and of whom. */
 export function measureLine({ measure }: Pick<Plan, 'measure'>): string {
   if (measure === null) return '  nothing is measured';
-  const { rollout, wave, candidate, canary, control, fresh, warm } = measure;
+  const { rollout, wave, candidate, canary, control, fresh, warm, resting } = measure;
   const secondTry = `${fresh?.length ? `; new on stable: ${some(fresh)}` : ''}${warm?.length ? `; warm: ${some(warm)}` : ''}`;
-  return `  rollout ${rollout}, wave ${wave + 1}: ${candidate} in ${some(canary)}, against ${some(control)}${secondTry}`;
+  const rest = resting?.length ? `; resting: ${some(resting)}` : '';
+  return `  rollout ${rollout}, wave ${wave + 1}: ${candidate} in ${some(canary)}, against ${some(control)}${secondTry}${rest}`;
 }
 
 /** How each gate stands. */

@@ -7,7 +7,7 @@ import { hasWayBack } from '../causes.ts';
 import { allowedFailures } from '../pods/limits.ts';
 import { openBakeMs, freshPods } from '../pods/order.ts';
 import { isOn, runsCandidate, runsStable, startedPods } from '../pods/state.ts';
-import type { Assignment, Gate, GateVerdict, Measure, Measurement, TargetPod, Situation, Snapshot } from '../situation.ts';
+import type { Assignment, Gate, GateVerdict, Measure, Measurement, Millis, TargetPod, Situation, Snapshot } from '../situation.ts';
 import type { View } from '../view.ts';
 import { sentence } from '../words.ts';
 
@@ -26,7 +26,15 @@ export function planMeasurement(view: View, assignments: readonly Assignment[]):
     assignments.flatMap(({ uid, revision }) => (revision === candidate && revision !== view.progress.stable ? [uid] : [])),
   );
   const control = controlPods(view).flatMap(({ uid }) => (asked.has(uid) ? [] : [uid]));
-  return { rollout, wave, since, candidate, canary, control, ...planSecondTry(view) };
+  return { rollout, wave, since, candidate, canary, control, ...planSecondTry(view), ...planRest(view, since) };
+}
+
+/** A wave may wait for days. The gate `errors` rests when it has had its time and found nothing: each further round risks a false alarm. */
+function planRest(view: View, since: Millis): Pick<Measure, 'resting'> {
+  const { policy, progress, now } = view;
+  if (now < since + 2 * openBakeMs(policy, progress) + SUSPECT_MS) return {};
+  const isAlarmed = (name: string) => ['rising', 'suspect', 'certain'].includes(lastComparison(measurementsOf(view, name))?.state ?? '');
+  return { resting: policy.gates.flatMap(({ kind, name }) => (kind === 'errors' && !isAlarmed(name) ? name : [])) };
 }
 
 /** A second try tells an edit's errors from those of a warm-up. Its first wave has a new pod on stable. Later waves have canaries that are warm. */
@@ -54,20 +62,23 @@ function hasSecondTry(view: View): boolean {
 
 /** Judges each gate in the current bake. Unknown is neither pass nor fail. */
 export function judgeGates(view: View): readonly GateVerdict[] {
-  const { measured, policy, progress } = view;
-  const isOfThisBake =
-    measured !== null &&
-    measured.rollout === progress.rollout &&
-    measured.wave === progress.wave &&
-    measured.since === progress.bakeStartedAt;
-  return policy.gates.map((gate) => {
-    const measurements = isOfThisBake ? (measured.measurements.get(gate.name) ?? []) : [];
-    const verdict = judgeGate(view, gate, measurements);
+  return view.policy.gates.map((gate) => {
+    const verdict = judgeGate(view, gate, measurementsOf(view, gate.name));
     // A dry run is shown, and never waited for.
     if ('dryRun' in gate && gate.dryRun && verdict.kind !== 'pass')
       return { ...verdict, kind: 'pass', message: `dry run: ${verdict.message}` };
     return verdict;
   });
+}
+
+function measurementsOf({ measured, progress }: View, gate: string): readonly Measurement[] {
+  const isOfThisBake =
+    measured?.rollout === progress.rollout && measured.wave === progress.wave && measured.since === progress.bakeStartedAt;
+  return isOfThisBake ? (measured.measurements.get(gate) ?? []) : [];
+}
+
+function lastComparison(measurements: readonly Measurement[]) {
+  return measurements.findLast((it) => it.kind === 'compared');
 }
 
 function judgeGate(view: View, gate: Gate, measurements: readonly Measurement[]): GateVerdict {
@@ -100,7 +111,7 @@ function judgeGate(view: View, gate: Gate, measurements: readonly Measurement[])
  */
 function judgeComparison(view: View, { name: gate }: Gate, measurements: readonly Measurement[]): GateVerdict {
   const { policy, progress, now } = view;
-  const last = measurements.findLast((it) => it.kind === 'compared');
+  const last = lastComparison(measurements);
   const why = measurements.findLast((it) => it.kind === 'unknown')?.message ?? 'no pods were compared yet';
   if (last === undefined) return { gate, kind: 'pass', message: `not judged: ${why}` };
   const isOnlyTry = !hasSecondTry(view) && progress.startedBy?.kind !== 'SecondTry';
