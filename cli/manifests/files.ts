@@ -120,7 +120,7 @@ export function unknownFields(written: unknown, parsed: unknown, path = ''): rea
   return Object.entries(written).flatMap(([key, value]) => {
     const at = path === '' ? key : `${path}.${key}`;
     const known = (parsed ?? {}) as Readonly<Record<string, unknown>>;
-    return key in known ? unknownFields(value, known[key], at) : [at];
+    return Object.hasOwn(known, key) ? unknownFields(value, known[key], at) : [at];
   });
 }
 

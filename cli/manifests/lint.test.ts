@@ -97,6 +97,7 @@ for (const [texts, says, message] of [
   [[POLICY.replace('upTo: 1 ', 'upTo: 1, bak: 2m ')], /spec\.waves\[0\]\.bak is no field/, 'one deep inside'],
   [[POLICY.replace('upTo: 1 ', 'upto: 1 ')], /ReloadPolicy web: spec\.waves\[0\] has no upTo: it has upto$/, 'a name that is mistyped'],
   [[POLICY.replace('handle:', 'handel:')], /: spec\.handel is no field of a ReloadPolicy$/, 'another one'],
+  [[POLICY.replace('handle:', 'constructor:')], /: spec\.constructor is no field of a ReloadPolicy$/, 'a name that every object has'],
   [[POLICY.replace('8080', '0')], /: spec\.handle\.http\.port: Too small/, 'a value that is none'],
   [
     [POLICY, POD.replace('app: web', 'app: wbe')],
