@@ -16,10 +16,10 @@ function release(title: string, shape: Shape, act: Act): void {
   story(title, async ({ namespace, cluster }) => await act(await createReleasedFleet('restart', namespace, shape, cluster)));
 }
 
-/** One pod has version 2 with config 2, and the second wave waits for a person. */
-function whileWaiting(title: string, shape: Shape, act: Act): void {
+/** One pod has version 2 with config 2, and the second wave waits for a person. `next` has more values for that release. */
+function whileWaiting(title: string, { next, ...shape }: Shape & { readonly next?: Shape['values'] }, act: Act): void {
   release(`a wave waits: ${title}`, { policy: APPROVAL, ...shape }, async (fleet) => {
-    await fleet.upgrade({ version: 'v2', config: '2' }, { wait: false });
+    await fleet.upgrade({ version: 'v2', config: '2', ...next }, { wait: false });
     await fleet.awaitsApproval();
     assert.equal(await fleet.count('v2 2'), 1);
     await act(fleet);
@@ -87,7 +87,8 @@ suite('trouble in a release', { concurrency: 2 }, () => {
     await approveAndEnd(fleet, ...all(2, 'v2 2'));
   });
 
-  const IMPATIENT = { values: { minReadySeconds: 2 }, spec: { progressDeadlineSeconds: 5, revisionHistoryLimit: 0 } };
+  // The short deadline comes with the release. On a busy machine, the install would miss it.
+  const IMPATIENT = { values: { minReadySeconds: 2 }, spec: { revisionHistoryLimit: 0 }, next: { 'spec.progressDeadlineSeconds': 5 } };
   whileWaiting('the progress deadline passes, with minReadySeconds and no history', IMPATIENT, async (fleet) => {
     await assert.rejects(fleet.kubectl('rollout', 'status', 'deployment/web', '--timeout=1m'), /exceeded its progress deadline/);
     await approveAndEnd(fleet, ...all(2, 'v2 2'));
