@@ -34,7 +34,7 @@ const SMALL: PodCase = {
     },
   },
 };
-/** The pod has about 330 kB, so the API server itself is slow with it. */
+/** The pod has 1,500 variables. That is near the webhook's size cap, and the API server itself is slow with it. */
 const LARGE: PodCase = { name: 'large', creates: Math.ceil(CREATES / 10), pod: largePod() };
 
 /** Measures how long the API server waits for the webhook when it creates a pod. */
@@ -86,7 +86,7 @@ function findings(all: readonly Round[], spans: readonly Span[]): Findings {
     const answered = calls.map(({ startMs, endMs, events }) => (events['Request completed'] ?? endMs) - startMs);
     return [name, calls.length, ...[median(answered), p99(answered), Math.max(...answered)].map((ms) => ms.toFixed(1))];
   });
-  const description = `Dry-run creates, one after another; a row for each round. A small pod has one volume, a large one 30 containers, 40 volumes and 3,000 variables (330 kB). The times are from the API server's own spans: from the review that it sends to the answer that it has read. Promised: an answer within ${PROMISED_MS} ms (p99).`;
+  const description = `Dry-run creates, one after another; a row for each round. A small pod has one volume, a large one 15 containers, 40 volumes and 1,500 variables. The times are from the API server's own spans: from the review that it sends to the answer that it has read. Promised: an answer within ${PROMISED_MS} ms (p99).`;
   return {
     tables: [{ title: 'Injection by the webhook', description, columns: ['pod', 'calls', 'median ms', 'p99 ms', 'longest ms'], rows }],
     broken: rounds.flatMap(({ name, creates, injected, calls }) => [
@@ -110,14 +110,14 @@ async function makePolicies({ kube, after }: BenchCluster): Promise<void> {
   for (const { name } of [SMALL, LARGE]) await kube.create(pathIn(POLICIES, NAMESPACE), sidecarPolicy(name, spec));
 }
 
-/** Returns a pod with 30 containers and 40 volumes. Half of the volumes use the sources `config-0` to `config-15`. */
+/** Returns a pod with 15 containers and 40 volumes. Half of the volumes use the sources `config-0` to `config-15`. */
 function largePod(): PodManifest {
   const items = Array.from({ length: 20 }, (_, i) => ({ key: `key-${i}.conf`, path: `sites/${i}/key-${i}.conf` }));
   const volumes = Array.from({ length: 40 }, (_, i) => ({
     name: `volume-${i}`,
     configMap: { name: i % 2 === 0 ? `config-${(i / 2) % 16}` : `other-${i}`, items, defaultMode: 0o644 },
   }));
-  const containers = Array.from({ length: 30 }, (_, i) => ({
+  const containers = Array.from({ length: 15 }, (_, i) => ({
     name: `app-${i}`,
     image: 'registry.example.com/shop/app@sha256:0f8fad5bd9cb469fa16570867728950e0f8fad5bd9cb469fa16570867728950e',
     env: Array.from({ length: 100 }, (_, e) => ({

@@ -121,7 +121,7 @@ export type Body =
   | { readonly kind: 'whole'; readonly text: string; readonly isHurried: boolean }
   | { readonly kind: 'refused'; readonly status: 413 | 503; readonly message: string };
 
-/** The limit for one body, in bytes by `sizeOfJson`. A pod with 3,000 variables needs about 1 MiB. */
+/** The limit for one body, in bytes by `sizeOfJson`. With its managedFields, a pod reaches that with about 2,000 variables from ConfigMaps. */
 const MAX_BODY_BYTES = 4 << 20;
 /** The limit for all bodies in memory. Any client can send some, and a body stays while its answer waits for the leader. */
 const MAX_TOTAL_BYTES = 16 << 20;
