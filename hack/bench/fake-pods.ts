@@ -88,20 +88,23 @@ function timestamp(): string {
   return `${new Date().toISOString().slice(0, 19)}Z`;
 }
 
-/** etcd allows 128 operations in a transaction. */
-const OBJECTS_PER_TRANSACTION = 125;
+const OBJECTS_PER_PROCESS = 500;
 
-/** Writes objects of built-in kinds straight into etcd, with their status. That takes a tenth of the CPU time of the API. */
+/**
+ * Writes objects of built-in kinds straight into etcd, with their status. That takes far less CPU time than the API.
+ * Each object gets its own write. Objects of one transaction would share a resourceVersion, and a watch that resumes there would miss some.
+ */
 export async function store(objects: readonly (FakePod & { readonly kind: string })[]): Promise<void> {
   const base64 = (text: string) => Buffer.from(text).toString('base64');
-  for (let from = 0; from < objects.length; from += OBJECTS_PER_TRANSACTION) {
-    const success = objects.slice(from, from + OBJECTS_PER_TRANSACTION).map((object) => {
+  for (let from = 0; from < objects.length; from += OBJECTS_PER_PROCESS) {
+    const requests = objects.slice(from, from + OBJECTS_PER_PROCESS).map((object) => {
       const key = `/registry/${object.kind.toLowerCase()}s/${keyOf(object)}`;
-      return { requestPut: { key: base64(key), value: base64(JSON.stringify(object)) } };
+      const body = JSON.stringify({ key: base64(key), value: base64(JSON.stringify(object)) });
+      return `url = http://127.0.0.1:2379/v3/kv/put\nfail\ndata = ${body}\n`;
     });
     // etcd listens only inside the node's network.
-    const curl = promisify(execFile)('test/cluster/cluster', ['in', 'curl', '-sSf', '-d', '@-', 'http://127.0.0.1:2379/v3/kv/txn']);
-    curl.child.stdin?.end(JSON.stringify({ success }));
+    const curl = promisify(execFile)('test/cluster/cluster', ['in', 'curl', '-sS', '--fail-early', '--config', '-']);
+    curl.child.stdin?.end(requests.join('next\n'));
     await curl;
   }
 }
