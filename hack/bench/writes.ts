@@ -1,5 +1,5 @@
 import type { Reload } from '../../crds/reload.ts';
-import { reloadsAt } from '../../lib/kube/client.ts';
+import { type KubeObject, reloadsAt } from '../../lib/kube/client.ts';
 import { dialsFor, makePods, makeTenant } from './fake-pods.ts';
 import type { BenchCluster, Findings } from './findings.ts';
 import { type ApiRequest, operatorsWrites, startOperator } from './operator.ts';
@@ -30,24 +30,28 @@ export async function writesBench(cluster: BenchCluster): Promise<Findings> {
       const ended = await Promise.all(fleets.map((rollOut) => rollOut(kind, round)));
       await waitUntilNoWrites();
       const writes = operatorsWrites().slice(before);
-      for (const { namespace, pods, waves } of ended)
-        rollouts.push({ pods, kind, waves, ...countWrites(writes.filter((write) => write.namespace === namespace)) });
+      for (const { namespace, pods, waves, countSourceEvents } of ended) {
+        const inNamespace = writes.filter((write) => write.namespace === namespace);
+        rollouts.push({ pods, kind, waves, ...countWrites(inNamespace, countSourceEvents()) });
+      }
     }
-  const broken = rollouts.flatMap(({ pods, kind, waves, statusWrites, events, other }) => [
+  const broken = rollouts.flatMap(({ pods, kind, waves, statusWrites, events, sourceEvents, other }) => [
     ...(statusWrites > 2 * waves + 4 ? [`${statusWrites} writes in a ${kind} rollout of ${pods} pods in ${waves} waves`] : []),
     ...(events > waves + 2 ? [`${events} Events in a ${kind} rollout of ${pods} pods in ${waves} waves`] : []),
+    ...(sourceEvents > 3 ? [`${sourceEvents} Events on the ConfigMap in a ${kind} rollout of ${pods} pods`] : []),
     ...(other > 0 ? [`${other} writes of another kind in a ${kind} rollout of ${pods} pods`] : []),
   ]);
-  const description = `A row for each rollout, by the API server's audit log, up to ${QUIET_MS / 1000} s of silence. Waves are those that opened. Promised: at most 2 per wave + 4 to policies and Reloads, Events at most 1 per wave + 2, at any size.`;
-  const columns = ['pods', 'kind', 'waves', 'policy and Reload', 'Events', 'other'];
+  const description = `A row for each rollout, by the API server's audit log, up to ${QUIET_MS / 1000} s of silence. Waves are those that opened. Promised: at most 2 per wave + 4 to policies and Reloads, Events at most 1 per wave + 2, at any size. The edited ConfigMap gets at most 3 more.`;
+  const columns = ['pods', 'kind', 'waves', 'policy and Reload', 'Events', 'on the ConfigMap', 'other'];
   return { tables: [{ title: 'Writes to the API server', description, columns, rows: rollouts.map(Object.values) }], broken };
 }
 
-function countWrites(writes: readonly ApiRequest[]) {
+function countWrites(writes: readonly ApiRequest[], sourceEvents: number) {
   return {
     // Deletes come from garbage collection, and are not counted.
     statusWrites: writes.filter(({ resource, verb }) => ['reloadpolicies', 'reloads'].includes(resource) && verb !== 'delete').length,
-    events: writes.filter(({ resource }) => resource === 'events').length,
+    events: writes.filter(({ resource }) => resource === 'events').length - sourceEvents,
+    sourceEvents,
     other: writes.filter(({ resource }) => !EXPECTED_RESOURCES.includes(resource)).length,
   };
 }
@@ -68,16 +72,21 @@ async function createFleet(pods: number, link: string, cluster: BenchCluster) {
   const namespace = `writes-${pods}`;
   const { status, edit } = await makeTenant(cluster, namespace, WAVES);
   const reloads = await cluster.follow<Reload>(reloadsAt(namespace));
+  const events = await cluster.follow<KubeObject & { readonly involvedObject: { readonly kind: string } }>(
+    `/api/v1/namespaces/${namespace}/events`,
+  );
+  const countOnSource = () => events.list().filter(({ involvedObject }) => involvedObject.kind === 'ConfigMap').length;
   const names = Array.from({ length: pods }, (_, i) => `web-${i}`);
   const crowd = await connectCrowd(await dialsFor(cluster.kube, await makePods(namespace, names, { app: 'web' }), link), ACK_DELAY_MS);
   cluster.after(crowd.close);
   await waitUntil(`${pods} sidecars are connected, and counted`, () => status().pods?.applied === pods);
   return async (kind: Kind, round: number) => {
     const key = `${namespace}/web-${(status().rollout ?? 0) + 1}`;
+    const eventsBefore = countOnSource();
     await edit({ app: `${kind} ${round}`, [REFUSED_KEY]: kind === 'refused' ? 'yes' : null });
     await waitUntil(`the rollout ${key} ends`, () => reloads.get(key)?.status?.outcome !== undefined);
     const { outcome, waves = [] } = reloads.get(key)?.status ?? {};
     if (outcome !== (kind === 'good' ? 'Succeeded' : 'RolledBack')) throw new Error(`a ${kind} rollout of ${pods} pods: ${outcome}`);
-    return { namespace, pods, waves: waves.length };
+    return { namespace, pods, waves: waves.length, countSourceEvents: () => countOnSource() - eventsBefore };
   };
 }
