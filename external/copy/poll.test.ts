@@ -180,7 +180,7 @@ for (const [title, trouble, reason, message] of troubles) {
     assert.ok(result.kind === 'refused');
     assert.equal(result.reason, reason);
     assert.match(result.message, message);
-    assert.equal(result.isFailing === true, /503|within/.test(result.message), 'only these count for the circuit breaker');
+    assert.equal(result.isFailing === true, /answered 503|within/.test(result.message), 'only these count for the circuit breaker');
     assert.doesNotMatch(result.message, /secret|Sign in|limit/);
     assert.deepEqual(shop.read('configmaps', 'app')?.data, { 'app.json': '{"limit": 5}' });
   });
