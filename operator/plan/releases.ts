@@ -86,8 +86,9 @@ function needsRollout(input: Input, release: Omit<Release, 'state'>, pods: reado
   if (template.isBack && wayBack !== null) return wayBack.revision !== progress.stable;
   if (source.kind !== 'present') return source.kind === 'unknown' || !OUR_FAULTS.includes(source.reason);
   // A person may need a restart while the sources still have a failed edit. The new pods start on stable.
-  if (isSameSpec && template.restartedAt !== from.restartedAt && isQuarantined(progress, source.revision))
-    return now < awaitsEditUntil(release);
+  // A restart that brought the edit stays held, or its pipeline would be green.
+  const isLaterRestart = isSameSpec && template.restartedAt !== from.restartedAt && triedWith === null;
+  if (isLaterRestart && isQuarantined(progress, source.revision)) return now < awaitsEditUntil(release);
   // A template that failed is tried again after any edit. With the same spec and the content of stable, it is no change.
   if (triedWith !== null) return source.revision !== progress.stable || !isSameSpec || now < (edited?.last ?? 0) + PAIR_MS;
   // An edit may be of a source that only other workloads read. A renewal goes before an edit, and hides it meanwhile.
