@@ -16,6 +16,7 @@ fi
 if [ ! -x "$P" ]; then
   new=$(mktemp "$CACHE/.$name.XXXXXX"); trap 'rm -f "$new"' EXIT
   (cd "$SOURCE" && CGO_ENABLED=0 GOWORK=off GOFLAGS='-mod=readonly -trimpath -buildvcs=false' go build -ldflags '-s -w' -o "$new" . 7>&-)
-  rm -f "$CACHE/$name"-*; mv "$new" "$P"
+  # Only older builds, whose names end in a checksum: `make gitops` keeps its folder gitops-tools here, too.
+  rm -f "$CACHE/$name"-[0-9]*; mv "$new" "$P"
 fi
 [ -z "$run" ] || exec "$P" "$@" 7>&-
