@@ -1,3 +1,4 @@
+import type { Socket } from 'node:net';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { after } from 'node:test';
@@ -182,4 +183,18 @@ export async function until(isSo: () => boolean): Promise<void> {
     if (Date.now() > end) throw new Error(`never became so: ${isSo.toString()}`);
     await new Promise((resolve) => setTimeout(resolve, 1));
   }
+}
+
+/** A link whose operator is the leader, in epoch 3. */
+export async function leading(given: Parameters<typeof aLink>[0] = {}) {
+  const made = await aLink(given);
+  made.link.lead(3);
+  return made;
+}
+
+/** Resolves when the other side has closed or reset the socket. */
+export async function cut(socket: Socket): Promise<void> {
+  socket.resume();
+  // `once` would reject at a reset.
+  if (!socket.closed) await new Promise((resolve) => socket.once('close', resolve));
 }
