@@ -24,6 +24,14 @@ async function asManifests(logLevel: string): Promise<Files> {
   return { 'all.yaml': await helm('template', `${process.cwd()}/${CHART}`, '--no-hooks', '--set', `logLevel=${logLevel}`) };
 }
 
+/** A failure shows what is left. */
+async function remove(manifest: string): Promise<void> {
+  await kubectl(['delete', '--ignore-not-found', '--timeout=120s', '-f', '-'], manifest).catch(async (error: unknown) => {
+    const status = await kubectl(['get', '--ignore-not-found', '-o', 'yaml', '-f', '-'], manifest);
+    assert.fail([String(error), status, await kubectl(['get', 'all', '-n', SYSTEM]), lastLines()].join('\n'));
+  });
+}
+
 for (const [tool, filesOf] of [
   [argoCd, asChart],
   [flux, asManifests],
@@ -34,24 +42,21 @@ for (const [tool, filesOf] of [
     const [cluster, repository] = await Promise.all([createCluster(), createRepository()]);
     const manifest = tool.manifest('fleet-reload', repository.url).replace(/(amespace): fleet-reload\b/, `$1: ${SYSTEM}`);
     t.after(() => cluster.close());
+    t.after(() => remove(manifest));
     const verdicts = await followVerdicts(cluster, tool, 'fleet-reload');
     const isHealthy = (commit: string) => verdicts.at(-1)?.commit === commit && verdicts.at(-1)?.health === 'Healthy';
-    try {
-      for (const logLevel of ['info', 'debug']) {
-        const commit = repository.commit(await filesOf(logLevel));
-        await kubectl(['apply', '-f', '-'], manifest);
-        await tool.notify('fleet-reload');
-        await until('the chart is in sync and Healthy', () => isHealthy(commit), 180_000).catch((error: unknown) =>
-          assert.fail(`${String(error)}\n${lastLines()}`),
-        );
-        assert.match(
-          await kubectl(['get', 'deployment/fleet-reload', '-n', SYSTEM, '-o', 'jsonpath={.spec.template}']),
-          new RegExp(logLevel),
-        );
-        // Meanwhile the leader writes the CA into the webhook's configuration.
-        await stays('the chart is in sync', () => isHealthy(commit), 10_000);
-      }
-    } finally {
-      await kubectl(['delete', '--timeout=120s', '-f', '-'], manifest);
+    for (const logLevel of ['info', 'debug']) {
+      const commit = repository.commit(await filesOf(logLevel));
+      await kubectl(['apply', '-f', '-'], manifest);
+      await tool.notify('fleet-reload');
+      await until('the chart is in sync and Healthy', () => isHealthy(commit), 180_000).catch((error: unknown) =>
+        assert.fail(`${String(error)}\n${lastLines()}`),
+      );
+      assert.match(
+        await kubectl(['get', 'deployment/fleet-reload', '-n', SYSTEM, '-o', 'jsonpath={.spec.template}']),
+        new RegExp(logLevel),
+      );
+      // Meanwhile the leader writes the CA into the webhook's configuration.
+      await stays('the chart is in sync', () => isHealthy(commit), 10_000);
     }
   });
