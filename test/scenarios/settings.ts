@@ -100,6 +100,8 @@ export function measurementOf(kind: string, words: readonly string[], at: number
     case 'rising':
     case 'alike':
       return { kind: 'compared', at, state: kind, message: words.join(' ') };
+    case 'unjudged':
+      return { kind: 'compared', at, state: 'not judged', message: 'not judged' };
     case 'unknown':
     case 'mistake':
       return { kind: 'unknown', at, message: words.join(' '), mistake: kind === 'mistake' };

@@ -9,9 +9,9 @@ import { KubeError } from '../../kube/errors.ts';
 import { issue, makeAuthority } from '../../pki/certificates.ts';
 import { turnedClock } from '../../../operator/link/testing/turned-clock.ts';
 import { type InTurn, createAsk } from '../../http/ask.ts';
-import type { GateContext } from '../gate.ts';
+import type { GateContext, Outcome } from '../gate.ts';
 import { expandQuery, metricsGate, readAnswer } from './metrics.ts';
-import { aBake, aServer, podsAt } from '../testing/a-bake.ts';
+import { aBake, aServer, podsAt, SINCE } from '../testing/a-bake.ts';
 
 const TOKEN = { secret: { name: 'prom', key: 'token' } };
 const CA = { secret: { name: 'prom', key: 'ca.crt' } };
@@ -75,8 +75,10 @@ test('a hosted Prometheus gets its basic login and its headers, each only from a
   assert.equal(server.asked.length, 1);
 });
 
-/** Each round has the totals of errors on the canary and on stable, and then those of requests. Null: no series. */
-async function compareRounds(t: TestContext, rounds: readonly (readonly (number | null)[])[]) {
+type Rounds = readonly (readonly (number | null)[])[];
+
+/** The outcome of each round. A round has the totals of errors on the canary and on stable, and then those of requests, if any. Null: no series. */
+async function compareRounds(t: TestContext, rounds: Rounds, intervalSeconds = 10) {
   const totals = rounds.flat();
   const { port } = await aServer(t, (_request, response) => {
     const total = totals.shift();
@@ -84,28 +86,69 @@ async function compareRounds(t: TestContext, rounds: readonly (readonly (number 
       JSON.stringify({ status: 'success', data: { resultType: 'vector', result: total === null ? [] : [{ value: [0, `${total}`] }] } }),
     );
   });
-  const comparing = gate({ address: `http://127.0.0.1:${port}`, query: undefined, errors: 'e{{pods}}', requests: 'r{{pods}}' });
-  for (const _ of rounds.slice(1)) await comparing.measure(aBake(), never);
-  return await comparing.measure(aBake(), never);
+  const requests = rounds[0]?.length === 4 ? 'r{{pods}}' : undefined;
+  const comparing = gate({ address: `http://127.0.0.1:${port}`, query: undefined, errors: 'e{{pods}}', requests });
+  const outcomes = [];
+  t.mock.timers.enable({ apis: ['Date'], now: SINCE });
+  for (const _ of rounds) {
+    outcomes.push(await comparing.measure(aBake(), never));
+    t.mock.timers.tick(intervalSeconds * 1000);
+  }
+  t.mock.timers.reset();
+  return outcomes;
 }
 
+const statesOf = (outcomes: readonly Outcome[]) => outcomes.map((it) => (it.kind === 'compared' ? it.state : it.kind)).join(', ');
+
 test('two queries are compared by their rise, also over a round without a scrape, and not over a reset', async (t) => {
-  const outcome = await compareRounds(t, [
+  const outcomes = await compareRounds(t, [
     [900, null, 1000, 1000],
     [950, null, 1100, 1000],
     [1000, 1, 1200, 1200],
     [5, 1, 10, 1300],
     [55, 1, 110, 1400],
   ]);
+  const last = outcomes.at(-1);
   assert.equal(
-    outcome.kind === 'compared' && outcome.message,
+    last?.kind === 'compared' && last.message,
     '2 pods with the edit failed 150 of 300 requests (50 %); 1 pod on stable failed 1 of 300, by prometheus.errors',
   );
 });
 
-test('a counter of requests that does not exist is no data', async (t) => {
-  assert.deepEqual(await compareRounds(t, [[null, null, null, null]]), { kind: 'values', values: [] });
+for (const [interval, scrape] of [
+  [3, 2],
+  [10, 15],
+  [10, 30],
+  [15, 15],
+  [15, 60],
+] as const)
+  test(`errors without requests are judged whenever the pods are scraped: asked every ${interval} s, scraped every ${scrape} s`, async (t) => {
+    for (const phase of [0, 0.25, 0.5, 0.75]) {
+      const scrapedAt = (round: number, offset: number) => scrape * Math.floor(1 + (round * interval) / scrape + offset);
+      const length = 12 * Math.max(1, scrape / interval);
+      // The pod on stable has 4 errors a second. The canary has two pods.
+      const rounds = (factor: number) => Array.from({ length }, (_, i) => [8 * factor * scrapedAt(i, 0), 4 * scrapedAt(i, phase)]);
+      assert.match(statesOf(await compareRounds(t, rounds(5), interval)), /certain$/);
+      assert.doesNotMatch(statesOf(await compareRounds(t, rounds(1), interval)), /suspect|certain/);
+    }
+  });
+
+test('errors without requests that end after a warm-up are no longer held against the canary', async (t) => {
+  const rounds = Array.from({ length: 18 }, (_, i) => [100 * Math.min(i, 5), null]);
+  assert.match(statesOf(await compareRounds(t, rounds)), /suspect(, alike)+$/);
 });
+
+for (const [why, round, expected] of [
+  ['a counter of requests that does not exist', [null, null, null, null], 'values, values'],
+  ['an only counter that does not exist', [null, null], 'values, values'],
+  ['a canary whose requests are never scraped', [null, 5, null, 100], 'unknown, values'],
+  ['a canary whose errors are never scraped', [null, 5], 'unknown, values'],
+] as const)
+  test(`${why} is no data`, async (t) => {
+    const outcomes = await compareRounds(t, [round, round], 120);
+    assert.equal(statesOf(outcomes), expected);
+    assert.deepEqual(outcomes.at(-1), { kind: 'values', values: [] });
+  });
 
 const [DATADOG, CLOUDWATCH] = parse(
   /^gates:\n {2}metrics:\n {4}- name: datadog[^`]*/m.exec(readFileSync('docs/guides/rollouts.md', 'utf8'))?.[0] ?? '',

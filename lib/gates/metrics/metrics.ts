@@ -6,7 +6,7 @@
 import type { MetricsSpec, ServerAccess } from '../../../crds/gates/metrics.ts';
 import { millis } from '../../../crds/duration.ts';
 import type { Measure } from '../../../operator/plan/situation.ts';
-import { addInterval, type Comparison, type Count, judgeComparisons, notJudged } from '../errors/comparison.ts';
+import { createCounterComparison, MAX_SCRAPE_MS } from './counter-comparison.ts';
 import { type GateContext, type Gate, type GateRunner, mistake, type Outcome, type PodOf, unknown } from '../gate.ts';
 import { type HttpAnswer, loadCa } from '../../http/ask.ts';
 import { cut } from '../../text/cut.ts';
@@ -69,34 +69,23 @@ async function askPrometheus(server: MetricsServer, query: string): Promise<Outc
 
 /** Each round asks for the totals of both sides, and gives their rise since the last round to the test of the gate `errors`. */
 function compareCounters({ errors = '', requests }: PrometheusSpec, podOf: PodOf): Reader {
-  const signal = { name: 'prometheus.errors', rank: 0, per: requests === undefined ? 'seconds' : 'requests' } as const;
-  let last: { readonly pods: string; readonly at: number; readonly totals: readonly number[] } | undefined;
-  let test: Comparison | undefined;
+  const compare = createCounterComparison(requests === undefined ? 'seconds' : 'requests');
+  const queries = [errors, requests ?? []].flat().flatMap((it) => ['{{canary}}', CONTROL].map((side) => it.replaceAll('{{pods}}', side)));
   return async (server, measure) => {
     const sides = { canary: podNames(measure.canary, podOf), stable: podNames(measure.control, podOf) };
-    const queries = [errors, requests ?? []].flat().flatMap((it) => ['{{canary}}', CONTROL].map((side) => it.replaceAll('{{pods}}', side)));
-    // In this order: the errors of the canary and of stable, and then the requests of the canary and of stable.
-    const totals: number[] = [];
+    const totals: (number | undefined)[] = [];
     for (const query of queries) {
       const outcome = await askPrometheus(server, expandQuery(query, measure, podOf));
       if (outcome.kind !== 'values') return outcome;
       if (outcome.values.length > 1) return mistake('prometheus.errors and prometheus.requests must each answer one value: use sum()');
-      // A counter of errors often exists only after the first error. No requests on stable is probably a wrong name.
-      if (outcome.values.length === 0 && totals.length === 3) return outcome;
-      totals.push(outcome.values[0] ?? 0);
+      totals.push(outcome.values[0]);
     }
-    const current = { pods: JSON.stringify(sides), at: Date.now(), totals };
-    const rises = totals.map((total, i) => total - (last?.totals[i] ?? 0));
-    // Other pods, or a counter that was reset: the totals cannot be compared with the last ones.
-    if (last?.pods !== current.pods || !rises.every((rise) => rise >= 0 && Number.isFinite(rise))) last = current;
-    // Prometheus may not have scraped both sides since the last round. Their rise then counts in a later round.
-    else if (rises.slice(2).every((rise) => rise > 0)) {
-      const seconds = (current.at - last.at) / 1000;
-      const count = (i: number, pods: number): Count => ({ errors: rises[i] ?? 0, requests: rises[i + 2] ?? 0, seconds: seconds * pods });
-      test = addInterval(test, signal, count(0, sides.canary.length), count(1, sides.stable.length));
-      last = current;
-    }
-    return test === undefined ? notJudged('no pods were compared yet') : judgeComparisons([test], sides);
+    // A counter of errors often exists only after the first error. The canary's counts as 0 only if its requests show that it is scraped.
+    const [hasCanary, hasStable] = totals.slice(-2).map((total) => total !== undefined);
+    const at = Date.now();
+    if (hasCanary && (hasStable || requests === undefined)) return compare({ sides, at, totals: totals.map((total) => total ?? 0) });
+    const isTooEarly = hasStable && at < measure.since + 2 * MAX_SCRAPE_MS;
+    return isTooEarly ? unknown('Prometheus has no data of the pods with the edit yet') : { kind: 'values', values: [] };
   };
 }
 

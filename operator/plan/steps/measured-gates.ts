@@ -15,6 +15,8 @@ import { sentence } from '../words.ts';
 const SAMPLE_SIZE = 256;
 /** Without a second try, a suspect canary gets this much more time to show that it only warms up. */
 const SUSPECT_MS = 90_000;
+/** A comparison through Prometheus lags behind the pods by up to three scrapes, of a minute each. */
+const SCRAPE_LAG_MS = 180_000;
 
 /** Plans the measurement of the open wave, from the start of its bake until the wave closes. Null if there is nothing to measure. */
 export function planMeasurement(view: View, assignments: readonly Assignment[]): Measure | null {
@@ -107,16 +109,19 @@ function judgeGate(view: View, gate: Gate, measurements: readonly Measurement[])
 
 /**
  * A comparison without data passes. While its evidence is rising, the bake goes on for at most twice its time. A rollout that has only one try
- * fails when the errors are certain, or when a suspect canary has used up its time.
+ * fails when the errors are certain, or when a suspect canary has used up its time. A metrics gate has only one try, and waits for its scrapes.
  */
-function judgeComparison(view: View, { name: gate }: Gate, measurements: readonly Measurement[]): GateVerdict {
+function judgeComparison(view: View, { name: gate, kind: gateKind }: Gate, measurements: readonly Measurement[]): GateVerdict {
   const { policy, progress, now } = view;
   const last = lastComparison(measurements);
   const why = measurements.findLast((it) => it.kind === 'unknown')?.message ?? 'no pods were compared yet';
   if (last === undefined) return { gate, kind: 'pass', message: `not judged: ${why}` };
-  const isOnlyTry = !hasSecondTry(view) && progress.startedBy?.kind !== 'SecondTry';
+  const isScraped = gateKind !== 'errors';
+  const isOnlyTry = isScraped || (!hasSecondTry(view) && progress.startedBy?.kind !== 'SecondTry');
   const isSuspect = last.state === 'suspect';
-  const until = (progress.bakeStartedAt ?? 0) + 2 * openBakeMs(policy, progress) + (isSuspect ? SUSPECT_MS : 0);
+  const from = (progress.bakeStartedAt ?? 0) + (isScraped ? SCRAPE_LAG_MS : 0);
+  if (isScraped && last.state === 'not judged' && now < from) return { gate, kind: 'wait', message: last.message, until: from };
+  const until = from + 2 * openBakeMs(policy, progress) + (isSuspect ? SUSPECT_MS : 0);
   const waits = now < until && (last.state === 'rising' || (isSuspect && isOnlyTry));
   const kind = waits ? 'wait' : isSuspect || last.state === 'certain' ? 'fail' : 'pass';
   return { gate, kind, message: last.message, ...(kind === 'wait' && { until }), ...(last.rates && { rates: last.rates }) };

@@ -1,0 +1,44 @@
+/** Compares counters that Prometheus has scraped. They rise in steps, and each pod is scraped at another moment. This file is pure. */
+
+import { addInterval, type Comparison, type Count, judgeComparisons, notJudged, type Sides } from '../errors/comparison.ts';
+import type { Outcome } from '../gate.ts';
+
+/** The default scrape interval of Prometheus. Few people set a longer one. */
+export const MAX_SCRAPE_MS = 60_000;
+
+/** `totals`: the errors of the canary and of stable, and then their requests, if these are counted. `at` is in milliseconds. */
+type Round = { readonly sides: Sides; readonly at: number; readonly totals: readonly number[] };
+
+/** Returns a function that takes the rounds of one bake in their order, and answers the verdict so far. */
+export function createCounterComparison(per: 'requests' | 'seconds'): (round: Round) => Outcome {
+  const signal = { name: 'prometheus.errors', rank: 0, per };
+  // One side may have two scrapes in an interval, and the other side one. Requests show that. Without them, the mean of two intervals evens it out.
+  const span = per === 'requests' ? 1 : 2;
+  /** The last `span` rounds that ended an interval, oldest first. */
+  let counted: readonly Round[] = [];
+  let lastErrorAt = Number.NEGATIVE_INFINITY;
+  let test: Comparison | undefined;
+  return (round) => {
+    const { sides, at } = round;
+    const [first, last] = [counted[0], counted.at(-1)];
+    const rises = risesSince(last, round);
+    if (rises[0] !== 0) lastErrorAt = at;
+    // A round without a scrape must not speak for the canary. Its rise counts in a later round.
+    const isScraped = per === 'requests' ? rises.slice(2).every((rise) => rise > 0) : rises[0] !== 0 || at > lastErrorAt + MAX_SCRAPE_MS;
+    // Other pods, or a counter that was reset: the totals cannot be compared with the last ones.
+    if (!first || JSON.stringify(first.sides) !== JSON.stringify(sides) || !rises.every((rise) => rise >= 0 && Number.isFinite(rise)))
+      counted = [round];
+    else if (isScraped) {
+      const means = risesSince(first, round).map((rise) => rise / span);
+      const seconds = (at - first.at) / 1000 / span;
+      const count = (i: number, pods: number): Count => ({ errors: means[i] ?? 0, requests: means[i + 2] ?? 0, seconds: seconds * pods });
+      if (counted.length === span) test = addInterval(test, signal, count(0, sides.canary.length), count(1, sides.stable.length));
+      counted = [...counted, round].slice(-span);
+    }
+    return test === undefined ? notJudged('no pods were compared yet') : judgeComparisons([test], sides);
+  };
+}
+
+function risesSince(earlier: Round | undefined, { totals }: Round): readonly number[] {
+  return totals.map((total, i) => total - (earlier?.totals[i] ?? 0));
+}
