@@ -25,7 +25,7 @@ YAML
   render --no-hooks
 } >"$out/install.yaml"
 
-render --show-only templates/class.yaml | awk 'BEGIN { RS = "---\n" } /\nkind: ReloadClass\n/' | sed -E '/^(#|$|  annotations:$)/d' >"$out/default-class.yaml"
+render --show-only templates/class.yaml | awk 'BEGIN { RS = "---\n" } /\nkind: ReloadClass\n/' | sed -E '/^(#|$)/d' >"$out/default-class.yaml"
 
 cat >"$out/kustomization.yaml" <<YAML
 # On a new cluster, apply install.yaml before \`kubectl apply --server-side -k .\`: kubectl cannot create a CRD and its object in one step.

@@ -59,4 +59,11 @@ for (const [tool, filesOf] of [
       // Meanwhile the leader writes the CA into the webhook's configuration.
       await stays('the chart is in sync', () => isHealthy(commit), 10_000);
     }
+    if (tool !== argoCd) return;
+    // Argo CD sometimes leaves its finalizer on a hook that it has applied again. The deletion has to end all the same.
+    const setFinalizers = (...finalizers: readonly string[]) =>
+      kubectl(['patch', 'reloadclass/default', '--type=merge', '-p', JSON.stringify({ metadata: { finalizers } })]);
+    await setFinalizers('argocd.argoproj.io/hook-finalizer');
+    await remove(manifest);
+    await setFinalizers();
   });

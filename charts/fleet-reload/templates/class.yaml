@@ -11,6 +11,8 @@ metadata:
   annotations:
     helm.sh/hook: post-install,post-upgrade,post-rollback
     helm.sh/hook-delete-policy: hook-failed
+    {{- /* Helm keeps the class, too. Argo CD 3.2 can leave its finalizer on a hook, and would then wait for the deletion for ever. */}}
+    argocd.argoproj.io/sync-options: Delete=false
 spec: {{ toJson .Values.defaultClass.spec }}
 ---
 {{- end }}

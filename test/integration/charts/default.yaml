@@ -2003,6 +2003,7 @@ metadata:
   annotations:
     helm.sh/hook: post-install,post-upgrade,post-rollback
     helm.sh/hook-delete-policy: hook-failed
+    argocd.argoproj.io/sync-options: Delete=false
 spec: {}
 ---
 # Source: fleet-reload/templates/tests/rollout.yaml
