@@ -155,3 +155,14 @@ test('a template that failed with the content of stable keeps the policy Degrade
   const progress = { phase: 'Degraded', outcome: 'RolledBack', reasons: [{ ...failure, text: '500' }], quarantined } as const;
   assert.match(judge(['pinned'], { progress }).summary, /^Degraded Ready=False GateFailed/);
 });
+
+for (const [reason, revision, phase, why] of [
+  ['ReleaseUndone', 'r2', 'Progressing', 'a revert brings back the content of stable, and then its template'],
+  ['ReleaseUndone', 'r3', 'Degraded', 'the template went back, and the sources still have the edit'],
+  ['GateFailed', 'r2', 'Degraded', 'a template failed with the content of stable'],
+] as const)
+  test(`it is ${phase} while pods return: ${why}`, () => {
+    const quarantined = [{ reason, revision, rollout: 1, at: NOW, message: '' }];
+    const progress = { outcome: null, phase: 'Degraded', reasons: [{ reason, revision, text: '' }], quarantined } as const;
+    assert.equal(judge(['pinned'], { progress, situation: { source: { kind: 'present', revision } } }).phase, phase);
+  });

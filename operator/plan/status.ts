@@ -140,8 +140,9 @@ function afterRevert({ source }: Situation, progress: Progress): Progress {
   if (candidate !== null || outcome === 'RollbackFailed' || stable === null || source.kind !== 'present') return progress;
   const [first] = reasons;
   const failure = quarantined.find((it) => it.rollout === rollout && first?.reason === it.reason && first.revision === it.revision);
-  // A template can fail with the content of stable, which is never in quarantine.
-  const hasMovedOn = failure !== undefined && source.revision !== failure.revision && !isQuarantined(progress, source.revision);
+  // A template can fail with the content of stable, which is never in quarantine. Then the template has to go back, and not the sources.
+  const isReverted = failure !== undefined && (source.revision !== failure.revision || failure.reason === 'ReleaseUndone');
+  const hasMovedOn = isReverted && !isQuarantined(progress, source.revision);
   return hasMovedOn ? { ...progress, phase: 'Progressing', reasons: [{ reason: 'GoingBack', revision: stable }, ...reasons] } : progress;
 }
 
