@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { blocksOf } from '../../test/support/pages.ts';
 import { aFleet, aPolicy, change } from '../../test/fleet/index.ts';
 import { trace } from '../../test/fleet/trace.ts';
-import type { Span } from '../../operator/report/traces/traces.ts';
+import type { Span } from '../../operator/report/traces/spans.ts';
 
 const PAGE = 'docs/tutorials/quickstart.md';
 const MISTAKE = 'keepalive_timeot';

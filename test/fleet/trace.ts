@@ -1,10 +1,9 @@
 import type { Ack, StepsMs } from '../../lib/protocol/protocol.ts';
 import type { TargetPod } from '../../operator/plan/situation.ts';
-import { reloadSpans, rolloutSpans, type Stage, stageOf } from '../../operator/report/traces/spans.ts';
+import { reloadSpans, rolloutSpans, type Stage, stageOf, type Span } from '../../operator/report/traces/spans.ts';
 import type { Fleet } from './fleet.ts';
 import { measureGates } from './gate-results.ts';
 import { apply, askedPods, refuse } from './scripted-pods.ts';
-import type { Span } from '../../operator/report/traces/traces.ts';
 
 /** Without `stepsMs` the sidecar measures no steps. */
 type Answer = { readonly tookMs: number; readonly stepsMs?: StepsMs; readonly refusal?: string };

@@ -6,7 +6,8 @@ import { text } from 'node:stream/consumers';
 import { test, type TestContext } from 'node:test';
 import { turnedClock } from '../../link/testing/turned-clock.ts';
 import { VERSION } from '../../../lib/process/process.ts';
-import { createTraces, endpointIn, idsOf, type Span } from './traces.ts';
+import { idsOf, type Span } from './spans.ts';
+import { createTraces, endpointIn } from './traces.ts';
 
 const BASE = { OTEL_EXPORTER_OTLP_ENDPOINT: 'http://otel:4318/' };
 const endpoints: readonly [string, NodeJS.ProcessEnv, string | null][] = [

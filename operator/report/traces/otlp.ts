@@ -4,7 +4,13 @@ import { OTLPTraceExporter } from '@opentelemetry/exporter-trace-otlp-http';
 import { detectResources, envDetector, type Resource, resourceFromAttributes } from '@opentelemetry/resources';
 import { VERSION } from '../../../lib/process/process.ts';
 import { reasonOf } from '../../../lib/text/one-line.ts';
-import type { Span, SendFailure, Send } from './traces.ts';
+import type { Span } from './spans.ts';
+
+/** `isRefused`: the collector would refuse the same spans again. */
+type SendFailure = { readonly message: string; readonly isRefused: boolean };
+
+/** Sends one batch. Resolves to null if the collector took it, and never rejects. */
+export type Send = (spans: readonly Span[]) => Promise<SendFailure | null>;
 
 /** The library reads headers and resource attributes from the `OTEL_*` variables of the process. It retries a batch for up to `timeoutMs`. */
 export function createSend(url: URL, timeoutMs: number): Send {

@@ -3,8 +3,7 @@ import { test } from 'node:test';
 import type { Ack } from '../../../lib/protocol/protocol.ts';
 import { INITIAL_PROGRESS } from '../../plan/progress.ts';
 import type { TargetPod, Pin, Progress, Situation } from '../../plan/situation.ts';
-import { noteReplaced, reloadSpans, type Replaced, replaceSpans, traceparentOf } from './spans.ts';
-import type { Span } from './traces.ts';
+import { noteReplaced, reloadSpans, type Replaced, replaceSpans, traceparentOf, type Span } from './spans.ts';
 
 const ack = (changes: Partial<Ack>): Ack => ({
   type: 'ack',

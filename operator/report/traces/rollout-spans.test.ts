@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { aFleet, aPolicy, change, type Fleet } from '../../../test/fleet/index.ts';
 import { trace } from '../../../test/fleet/trace.ts';
 import type { TargetPod } from '../../plan/situation.ts';
-import type { Span } from './traces.ts';
+import type { Span } from './spans.ts';
 
 const HEALTHY = { answer: () => ({ tookMs: 40 }) };
 const refusing = (refusal: string) => ({
