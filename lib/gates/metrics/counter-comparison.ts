@@ -1,4 +1,4 @@
-/** Compares counters that Prometheus has scraped. They rise in steps, and each pod is scraped at another moment. This file is pure. */
+/** Compares counters that Prometheus has scraped. They rise in steps, and each pod is scraped at another moment. */
 
 import { addInterval, type Comparison, type Count, judgeComparisons, notJudged, type Sides } from '../errors/comparison.ts';
 import type { Outcome } from '../gate.ts';
@@ -23,7 +23,7 @@ export function createCounterComparison(per: 'requests' | 'seconds'): (round: Ro
     const [first, last] = [counted[0], counted.at(-1)];
     const rises = risesSince(last, round);
     if (rises[0] !== 0) lastErrorAt = at;
-    // A round without a scrape must not speak for the canary. Its rise counts in a later round.
+    // A round without a scrape does not show that the canary is free of errors. Its rise counts in a later round.
     const isScraped = per === 'requests' ? rises.slice(2).every((rise) => rise > 0) : rises[0] !== 0 || at > lastErrorAt + MAX_SCRAPE_MS;
     // Other pods, or a counter that was reset: the totals cannot be compared with the last ones.
     if (!first || JSON.stringify(first.sides) !== JSON.stringify(sides) || !rises.every((rise) => rise >= 0 && Number.isFinite(rise)))

@@ -80,7 +80,7 @@ function compareCounters({ errors = '', requests }: PrometheusSpec, podOf: PodOf
       if (outcome.values.length > 1) return mistake('prometheus.errors and prometheus.requests must each answer one value: use sum()');
       totals.push(outcome.values[0]);
     }
-    // A counter of errors often exists only after the first error. The canary's counts as 0 only if its requests show that it is scraped.
+    // A counter of errors often exists only after the first error. If the canary has none, it is taken as 0 only if its requests are scraped.
     const [hasCanary, hasStable] = totals.slice(-2).map((total) => total !== undefined);
     const at = Date.now();
     if (hasCanary && (hasStable || requests === undefined)) return compare({ sides, at, totals: totals.map((total) => total ?? 0) });
