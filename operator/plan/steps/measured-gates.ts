@@ -73,6 +73,17 @@ export function judgeGates(view: View): readonly GateVerdict[] {
   });
 }
 
+/** The names of the gates that had data to judge in this bake. A gate may also pass without data, or as a dry run. */
+export function gatesThatJudged(view: View): readonly string[] {
+  return view.policy.gates.flatMap((gate) => {
+    const last = measurementsOf(view, gate.name).at(-1);
+    const hasData = last !== undefined && last.kind !== 'unknown' && !isEmpty(last);
+    const compares = gate.kind === 'errors' || (gate.kind === 'values' && gate.comparesControl);
+    const isUnjudged = (compares && controlPods(view).length === 0) || (last?.kind === 'compared' && last.state === 'not judged');
+    return hasData && !isUnjudged && !('dryRun' in gate && gate.dryRun) ? gate.name : [];
+  });
+}
+
 function measurementsOf({ measured, progress }: View, gate: string): readonly Measurement[] {
   const isOfThisBake =
     measured?.rollout === progress.rollout && measured.wave === progress.wave && measured.since === progress.bakeStartedAt;

@@ -15,6 +15,7 @@ import { countMissing, type View } from '../view.ts';
 import { awaitingPods, countWave, earliest, formatDuration } from '../words.ts';
 import { currentHold, finishesFirst, type Hold, holdBeforeStart } from './holds.ts';
 import { judgeWave } from './judge.ts';
+import { gatesThatJudged } from './measured-gates.ts';
 import { addToQuarantine, cutFailure, endRollout, failCandidate, reasonOfFailure, undoneBy } from './roll-back.ts';
 import { findApprover, findPromoter, undoneInCandidate } from './actions.ts';
 
@@ -211,9 +212,8 @@ function sayChecked(view: View): string {
   if (progress.noWaves !== null) return `${pods} got Ready; no bake and no gate ran, since ${NO_WAVES[progress.noWaves].words}`;
   if (promoter !== null) return `${pods} got Ready; ${promoter} skipped the last bake and its gates`;
   const bakedMs = Math.min(openBakeMs(policy, progress), Math.floor((now - (progress.bakeStartedAt ?? now)) / 1000) * 1000);
-  // The errors gate is left out: it also passes if it has seen too little to judge.
-  const names = policy.gates.flatMap((gate) => (gate.kind === 'errors' || ('dryRun' in gate && gate.dryRun) ? [] : gate.name));
-  return `${pods} stayed Ready for ${formatDuration(bakedMs)}; ${names.length === 0 ? 'no gates are set' : `these gates held: ${names.join(', ')}`}`;
+  const names = gatesThatJudged(view);
+  return `${pods} stayed Ready for ${formatDuration(bakedMs)}${names.length === 0 ? '' : `; these gates held: ${names.join(', ')}`}`;
 }
 
 /** Promote skips gates. It does not skip holds. */

@@ -27,7 +27,7 @@ const done: Progress = {
   candidate: null,
   stable: 'r2',
   outcome: 'Succeeded',
-  reasons: [{ reason: 'Succeeded', text: '2 pods stayed Ready for 30s; no gates are set', revision: 'r2' }],
+  reasons: [{ reason: 'Succeeded', text: '2 pods stayed Ready for 30s', revision: 'r2' }],
 };
 const acknowledged = (verb: Acknowledged['verb'], more: Partial<Acknowledged> = {}): Acknowledged => ({
   verb,
