@@ -13,7 +13,16 @@ import { type Structural, structural } from '../crds/structural.ts';
 import type { Kube } from '../lib/kube/client.ts';
 import { commands, createProgram } from './program.ts';
 import type { Outcome } from './terminal/outcome.ts';
-import { aReload, CANDIDATE, counts, healthy, rolling, STABLE, anAction, remembering } from './testing/objects.ts';
+import {
+  aReload,
+  CANDIDATE,
+  counts,
+  healthy,
+  rolling,
+  STABLE,
+  anAction,
+  remembering,
+} from './testing/objects.ts';
 
 const FOLDER = mkdtempSync(join(tmpdir(), 'every-policy-'));
 after(() => rmSync(FOLDER, { recursive: true }));
@@ -26,32 +35,62 @@ const known: ReloadPolicyStatus = {
   observedSources: [{ kind: 'ConfigMap', name: 'web-config', resourceVersion: '1' }],
   revisions: [STABLE, CANDIDATE].map((name) => ({ name, sources })),
 };
-const ready = { type: 'Ready', status: 'True', reason: 'Healthy', message: '', lastTransitionTime: at } as const;
+const ready = {
+  type: 'Ready',
+  status: 'True',
+  reason: 'Healthy',
+  message: '',
+  lastTransitionTime: at,
+} as const;
 /** Its apps were told, and proved nothing. */
 const atRest: ReloadPolicyStatus = {
   ...healthy,
   ...known,
   conditions: [ready],
   pods: { ...counts, confirmed: 0 },
-  quarantined: [{ revision: CANDIDATE, at, reason: 'MemberRefused', message: 'it was refused', rollout: 6 }],
+  quarantined: [
+    { revision: CANDIDATE, at, reason: 'MemberRefused', message: 'it was refused', rollout: 6 },
+  ],
 };
 const underWay: ReloadPolicyStatus = {
   ...rolling,
   ...known,
-  ...remembering({ heard: [anAction('approve', { wave: 3 }), anAction('promote', { wave: 3 }), anAction('pause'), anAction('abort')] }),
+  ...remembering({
+    heard: [
+      anAction('approve', { wave: 3 }),
+      anAction('promote', { wave: 3 }),
+      anAction('pause'),
+      anAction('abort'),
+    ],
+  }),
 };
 
 /** A command line, the status that the policy has then, and what is said; then what is said of a policy that no operator has seen. */
-const LINES: readonly (readonly [line: string, status: ReloadPolicyStatus, says: RegExp, ofUnseen: RegExp])[] = [
+const LINES: readonly (readonly [
+  line: string,
+  status: ReloadPolicyStatus,
+  says: RegExp,
+  ofUnseen: RegExp,
+])[] = [
   ['list -o wide', underWay, /^NAME .*\nweb +Progressing .* 2\/3 /, /^NAME .*\nweb /],
   ['get web', underWay, /^web +Progressing/, /^web +no operator has looked yet/],
   ['get web -o yaml', atRest, /^apiVersion: /, /^apiVersion: /],
   ['dashboard -o json', underWay, /"phase": "Progressing"/, /"phase": null/],
   ['history web', atRest, /^ROLLOUT .*\n7 /, /^ROLLOUT .*\n7 /],
   [`diff ${STABLE} ${CANDIDATE}`, atRest, /^nothing differs/, /^revision \w+ is not kept/],
-  ['plan web', atRest, /Gates, in each bake:/, /^web: its sources are not known yet|Gates, in each bake:/],
+  [
+    'plan web',
+    atRest,
+    /Gates, in each bake:/,
+    /^web: its sources are not known yet|Gates, in each bake:/,
+  ],
   // The file has the policy as the cluster has it: no difference of the two is shown.
-  [`plan -f ${FILE}`, atRest, /^ConfigMap web-config, app.conf: /, /^web: its sources are not known yet|^ConfigMap web-config, app.conf: /],
+  [
+    `plan -f ${FILE}`,
+    atRest,
+    /^ConfigMap web-config, app.conf: /,
+    /^web: its sources are not known yet|^ConfigMap web-config, app.conf: /,
+  ],
   [
     'wait web --timeout 0s',
     atRest,
@@ -63,10 +102,18 @@ const LINES: readonly (readonly [line: string, status: ReloadPolicyStatus, says:
   ['resume web', underWay, /^web-7 goes on/, /^web had no rollout yet/],
   ['promote web', underWay, /^web-7 opens wave 3 now/, /^web had no rollout yet/],
   ['abort web', underWay, /^web-7 is aborted/, /^web had no rollout yet/],
-  [`retry ${CANDIDATE} --reason mended`, atRest, /^web-6 was taken up/, /^no policy of shop has \w+ in quarantine/],
   [
     `retry ${CANDIDATE} --reason mended`,
-    { ...underWay, ...remembering({ failed: { reason: 'MemberRefused', message: 'it was refused' } }) },
+    atRest,
+    /^web-6 was taken up/,
+    /^no policy of shop has \w+ in quarantine/,
+  ],
+  [
+    `retry ${CANDIDATE} --reason mended`,
+    {
+      ...underWay,
+      ...remembering({ failed: { reason: 'MemberRefused', message: 'it was refused' } }),
+    },
     /^web-7 was taken up/,
     /^no policy of shop has/,
   ],
@@ -92,7 +139,11 @@ const LINES: readonly (readonly [line: string, status: ReloadPolicyStatus, says:
 ];
 
 const targets = { selector: { matchLabels: { app: 'web' } } };
-const handled = (handle: object) => ({ sources: [{ configMap: { name: 'web-config' } }], targets, handle });
+const handled = (handle: object) => ({
+  sources: [{ configMap: { name: 'web-config' } }],
+  targets,
+  handle,
+});
 const SPECS = {
   'the smallest one': { targets },
   restart: handled({ restart: {} }),
@@ -112,7 +163,8 @@ test('every command is tried', () => {
 
 for (const [title, spec] of Object.entries(SPECS)) {
   test(`every command works with a policy: ${title}`, async () => {
-    for (const [line, status, says] of LINES) assert.match(await said(line, spec, status), says, line);
+    for (const [line, status, says] of LINES)
+      assert.match(await said(line, spec, status), says, line);
   });
   test(`and before an operator has seen it: ${title}`, async () => {
     for (const [line, , , says] of LINES) assert.match(await said(line, spec), says, line);
@@ -120,10 +172,18 @@ for (const [title, spec] of Object.entries(SPECS)) {
 }
 
 const POD = {
-  metadata: { name: 'web-1', namespace: 'shop', uid: 'web-1', labels: { app: 'web' }, creationTimestamp: at },
+  metadata: {
+    name: 'web-1',
+    namespace: 'shop',
+    uid: 'web-1',
+    labels: { app: 'web' },
+    creationTimestamp: at,
+  },
   spec: {
     securityContext: { runAsUser: 101 },
-    containers: [{ name: 'app', image: 'app', volumeMounts: [{ name: 'config', mountPath: '/config' }] }],
+    containers: [
+      { name: 'app', image: 'app', volumeMounts: [{ name: 'config', mountPath: '/config' }] },
+    ],
     volumes: [{ name: 'config', configMap: { name: 'web-config' } }],
   },
   status: { phase: 'Running' },
@@ -131,13 +191,36 @@ const POD = {
 
 /** What the command says, on stdout and stderr. */
 async function said(line: string, spec: object, status?: ReloadPolicyStatus): Promise<string> {
-  const written = { apiVersion: API_VERSION, kind: 'ReloadPolicy', metadata: { name: 'web' }, spec };
-  writeFileSync(FILE, `${JSON.stringify(written)}\n---\n${JSON.stringify({ apiVersion: 'v1', kind: 'Pod', ...POD })}\n`);
-  const metadata = { name: 'web', namespace: 'shop', uid: 'web', resourceVersion: '1', generation: 1, creationTimestamp: at };
-  const policy = { ...written, metadata, spec: withDefaults(structural(ReloadPolicySpec), spec), ...(status && { status }) };
+  const written = {
+    apiVersion: API_VERSION,
+    kind: 'ReloadPolicy',
+    metadata: { name: 'web' },
+    spec,
+  };
+  writeFileSync(
+    FILE,
+    `${JSON.stringify(written)}\n---\n${JSON.stringify({ apiVersion: 'v1', kind: 'Pod', ...POD })}\n`,
+  );
+  const metadata = {
+    name: 'web',
+    namespace: 'shop',
+    uid: 'web',
+    resourceVersion: '1',
+    generation: 1,
+    creationTimestamp: at,
+  };
+  const policy = {
+    ...written,
+    metadata,
+    spec: withDefaults(structural(ReloadPolicySpec), spec),
+    ...(status && { status }),
+  };
   const outcomes: Outcome[] = [];
   const open = async () => ({ namespace: 'shop', kube: apiOf(policy) });
-  await createProgram({ open, end: (outcome) => outcomes.push(outcome) }).parseAsync(line.split(' '), { from: 'user' });
+  await createProgram({ open, end: (outcome) => outcomes.push(outcome) }).parseAsync(
+    line.split(' '),
+    { from: 'user' },
+  );
   return outcomes.map((outcome) => outcome.stdout + outcome.stderr.join('\n')).join('');
 }
 
@@ -161,20 +244,30 @@ function apiOf(policy: object): Kube {
     if (path.includes('/reloads')) return reload;
     // The live one has an edit; those that are kept are alike.
     if (path.includes('/configmaps'))
-      return { metadata: { resourceVersion: '1' }, data: { 'app.conf': path.endsWith('/web-config') ? 'edited' : 'kept' } };
+      return {
+        metadata: { resourceVersion: '1' },
+        data: { 'app.conf': path.endsWith('/web-config') ? 'edited' : 'kept' },
+      };
     if (path.includes('/pods')) return POD;
     return path === '/api/v1/namespaces/shop' ? { metadata: {} } : null;
   };
   const kube: Partial<Kube> = {
     get: async <T>(path: string) => found(path) as T | null,
-    list: async <T>(path: string) => ({ metadata: { resourceVersion: '1' }, items: [found(path) ?? []].flat() as T[] }),
+    list: async <T>(path: string) => ({
+      metadata: { resourceVersion: '1' },
+      items: [found(path) ?? []].flat() as T[],
+    }),
     create: async <T>(path: string) =>
       (path.endsWith('/reloads')
         ? { metadata: { name: 'web-undo-1' } }
         : { status: { allowed: true, userInfo: { username: 'alice' } } }) as T,
     patch: async <T>(_path: string, body: object) => {
       if ('spec' in body && JSON.stringify(body.spec) === '{"leave":true}')
-        present = { ...present, spec: { ...(present as { spec: object }).spec, leave: true }, status: { reasons: [{ reason: 'Left' }] } };
+        present = {
+          ...present,
+          spec: { ...(present as { spec: object }).spec, leave: true },
+          status: { reasons: [{ reason: 'Left' }] },
+        };
       return {} as T;
     },
     remove: async () => true,

@@ -8,7 +8,10 @@ const GOLDEN = 'cli/manifests/golden/web.in.yaml';
 const SPAWN = { encoding: 'utf8', timeout: 120_000, killSignal: 'SIGKILL' } as const;
 
 function reload(args: readonly string[], input = '') {
-  const { status, stdout, stderr } = spawnSync(process.execPath, ['cli/main.ts', ...args], { ...SPAWN, input });
+  const { status, stdout, stderr } = spawnSync(process.execPath, ['cli/main.ts', ...args], {
+    ...SPAWN,
+    input,
+  });
   return { status, stdout, stderr };
 }
 
@@ -29,12 +32,16 @@ test('inject reads a file or stdin, and writes the image and the operator that i
 });
 
 test('a policy may stand in a file of its own, and there may be several files', () => {
-  const { status, stdout } = reload(['inject', '-f', '-', '-f', GOLDEN, '--policy', 'examples/nginx/3-policy.yaml'], 'a: 1\n');
+  const { status, stdout } = reload(
+    ['inject', '-f', '-', '-f', GOLDEN, '--policy', 'examples/nginx/3-policy.yaml'],
+    'a: 1\n',
+  );
   assert.equal(status, 0);
   assert.match(stdout, /^a: 1\n---\n# My web/);
 });
 
-const REFUSED = 'kind: Pod\nmetadata: { name: web, labels: { app: web } }\nspec: { containers: [{ name: nginx }] }\n';
+const REFUSED =
+  'kind: Pod\nmetadata: { name: web, labels: { app: web } }\nspec: { containers: [{ name: nginx }] }\n';
 
 for (const [title, args, input, status, says] of [
   [
@@ -46,8 +53,20 @@ for (const [title, args, input, status, says] of [
   ],
   ['no policy', ['inject', '-f', '-'], REFUSED, 2, /^there is no ReloadPolicy/],
   ['no file', ['inject'], '', 2, /^error: required option '-f, --filename <file>' not specified/],
-  ['a file that is not there', ['inject', '-f', 'nowhere.yaml'], '', 2, /no such file or directory, open 'nowhere.yaml'/],
-  ['a command that is not there', ['injct'], '', 2, /^error: unknown command 'injct'\n\(Did you mean inject\?\)/],
+  [
+    'a file that is not there',
+    ['inject', '-f', 'nowhere.yaml'],
+    '',
+    2,
+    /no such file or directory, open 'nowhere.yaml'/,
+  ],
+  [
+    'a command that is not there',
+    ['injct'],
+    '',
+    2,
+    /^error: unknown command 'injct'\n\(Did you mean inject\?\)/,
+  ],
   [
     'an option that is not there',
     ['inject', '-f', '-', '--imag', 'x'],

@@ -19,7 +19,9 @@ const [command, ...args] = process.argv.slice(2);
 const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
 if (major < OLDEST_NODE.major || (major === OLDEST_NODE.major && minor < OLDEST_NODE.minor)) {
   const needed = `${OLDEST_NODE.major}.${OLDEST_NODE.minor}`;
-  console.error(`kubectl reload needs Node ${needed} or newer, and the node on the PATH is ${process.versions.node}`);
+  console.error(
+    `kubectl reload needs Node ${needed} or newer, and the node on the PATH is ${process.versions.node}`,
+  );
   process.exit(USAGE_EXIT_CODE);
 }
 
@@ -29,7 +31,8 @@ try {
   if (command === '__complete') process.stdout.write(await completeForKubectl(args));
   else await createProgram().parseAsync();
 } catch (error) {
-  if (!(error instanceof CommanderError)) console.error(error instanceof Error ? error.message : error);
+  if (!(error instanceof CommanderError))
+    console.error(error instanceof Error ? error.message : error);
   // Commander also throws for --help, with exit code 0.
   process.exitCode = error instanceof CommanderError && error.exitCode === 0 ? 0 : USAGE_EXIT_CODE;
 }

@@ -34,8 +34,12 @@ type KeyRef = { readonly name: string; readonly key: string };
 /** The same fields as users write them in a policy. */
 export type AccessSpec = {
   readonly scheme: (typeof SCHEMES)[number];
-  readonly ca?: { readonly configMap?: KeyRef | undefined; readonly secret?: KeyRef | undefined } | undefined;
-  readonly auth?: { readonly type: (typeof LOGINS)[number]; readonly secret: { readonly name: string } } | undefined;
+  readonly ca?:
+    | { readonly configMap?: KeyRef | undefined; readonly secret?: KeyRef | undefined }
+    | undefined;
+  readonly auth?:
+    | { readonly type: (typeof LOGINS)[number]; readonly secret: { readonly name: string } }
+    | undefined;
   readonly expect?: { readonly [Field in keyof Expect]?: Expect[Field] | undefined } | undefined;
 };
 
@@ -49,7 +53,11 @@ export function accessToWire({ scheme, ca, auth, expect }: AccessSpec): Access {
   };
 }
 
-export function expectToWire({ status = null, jsonPath = null, matches = null }: AccessSpec['expect'] = {}): Expect {
+export function expectToWire({
+  status = null,
+  jsonPath = null,
+  matches = null,
+}: AccessSpec['expect'] = {}): Expect {
   return { status, jsonPath, matches };
 }
 
@@ -64,8 +72,11 @@ export function loginKeys({ type, secret }: NonNullable<Access['auth']>): readon
 }
 
 function caOf(ca: AccessSpec['ca']): MountedKey | null {
-  if (ca?.configMap !== undefined) return { source: `configmaps/${ca.configMap.name}`, key: ca.configMap.key };
-  return ca?.secret === undefined ? null : { source: `secrets/${ca.secret.name}`, key: ca.secret.key };
+  if (ca?.configMap !== undefined)
+    return { source: `configmaps/${ca.configMap.name}`, key: ca.configMap.key };
+  return ca?.secret === undefined
+    ? null
+    : { source: `secrets/${ca.secret.name}`, key: ca.secret.key };
 }
 
 /** The keys of a Secret that signs requests to a bucket. The sidecar reads them in this order. */

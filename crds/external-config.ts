@@ -17,18 +17,24 @@ function exactlyOne<Kind extends string>(field: string, kinds: readonly Kind[]) 
 
 const To = z.object({
   configMap: objectRef('ConfigMap').optional().describe('A ConfigMap of the same namespace.'),
-  secret: objectRef('Secret').optional().describe('A Secret of the same namespace, of the type Opaque.'),
+  secret: objectRef('Secret')
+    .optional()
+    .describe('A Secret of the same namespace, of the type Opaque.'),
 });
 
 const Webhook = z.object({
-  secret: objectRef('Secret').describe('A Secret of the same namespace, with the key webhookSecret.'),
+  secret: objectRef('Secret').describe(
+    'A Secret of the same namespace, with the key webhookSecret.',
+  ),
   contains,
 });
 const triggerKinds = ['webhook', ...Object.keys(BROKERS)] as const;
 
 const RefreshOn = ruled(
   z.object({
-    webhook: Webhook.optional().describe('POST /look/NAMESPACE/NAME, signed by that Secret as GitHub, Gitea and MLflow sign.'),
+    webhook: Webhook.optional().describe(
+      'POST /look/NAMESPACE/NAME, signed by that Secret as GitHub, Gitea and MLflow sign.',
+    ),
     ...fieldsOfKinds(BROKERS),
   }),
   exactlyOne('an entry of refreshOn', triggerKinds),
@@ -47,19 +53,29 @@ export const ExternalConfigSpec = z.object({
     .array(RefreshOn)
     .max(4)
     .optional()
-    .describe('Webhooks and brokers that can start a refresh at once. The content of their messages never gets into the ConfigMap.'),
+    .describe(
+      'Webhooks and brokers that can start a refresh at once. The content of their messages never gets into the ConfigMap.',
+    ),
 });
 
-const Ready = conditionOf(z.enum(['Ready']).describe('Whether the ConfigMap or Secret has what the server has.'));
+const Ready = conditionOf(
+  z.enum(['Ready']).describe('Whether the ConfigMap or Secret has what the server has.'),
+);
 
 export type ExternalConfigStatus = z.output<typeof ExternalConfigStatus>;
 export const ExternalConfigStatus = z.object({
-  version: z.string().max(256).optional().describe('What the server calls the content, such as a Git commit.'),
+  version: z
+    .string()
+    .max(256)
+    .optional()
+    .describe('What the server calls the content, such as a Git commit.'),
   changedBy: z.string().max(256).optional().describe('Who changed it, where the server says so.'),
   changedAt: time.optional().describe('When the ConfigMap or Secret was last written.'),
   conditions: mapOf('type', z.array(Ready).max(1))
     .optional()
-    .describe('Ready, as kubectl wait, Argo CD, Flux and Helm read it. While it is False, the last content stays.'),
+    .describe(
+      'Ready, as kubectl wait, Argo CD, Flux and Helm read it. While it is False, the last content stays.',
+    ),
 });
 
 export const externalConfigKind: Kind = {
@@ -75,7 +91,12 @@ export const externalConfigKind: Kind = {
     { name: 'Ready', type: 'string', jsonPath: '.status.conditions[?(@.type=="Ready")].status' },
     { name: 'Reason', type: 'string', jsonPath: '.status.conditions[?(@.type=="Ready")].reason' },
     { name: 'Version', type: 'string', jsonPath: '.status.version' },
-    { name: 'Why', type: 'string', jsonPath: '.status.conditions[?(@.type=="Ready")].message', priority: 1 },
+    {
+      name: 'Why',
+      type: 'string',
+      jsonPath: '.status.conditions[?(@.type=="Ready")].message',
+      priority: 1,
+    },
     { name: 'Age', type: 'date', jsonPath: '.metadata.creationTimestamp' },
   ],
 };

@@ -15,14 +15,16 @@ export const jsonPath = ruled(
 );
 
 const ADDRESS = /^https?:\/\/[-A-Za-z0-9._:[\]]+(\/[-A-Za-z0-9._~%/]*)?$/;
-const ADDRESS_WITH_QUERY = /^https?:\/\/[-A-Za-z0-9._:[\]]+(\/[-A-Za-z0-9._~%/+,:=@]*)?(\?[-A-Za-z0-9._~%/+,:=@&]*)?$/;
+const ADDRESS_WITH_QUERY =
+  /^https?:\/\/[-A-Za-z0-9._:[\]]+(\/[-A-Za-z0-9._~%/+,:=@]*)?(\?[-A-Za-z0-9._~%/+,:=@&]*)?$/;
 
 /** The URL of a server. Set `allowsQuery` if the URL is used as it is, with no path appended. */
 export function address(example: string, allowsQuery = false) {
   const message = `address must be an http or https address without user${allowsQuery ? ' and fragment' : ', query and fragment'}, such as ${example}`;
-  return ruled(z.string().max(1024), matches(allowsQuery ? ADDRESS_WITH_QUERY : ADDRESS, message)).describe(
-    `Where the server is, such as ${example}.`,
-  );
+  return ruled(
+    z.string().max(1024),
+    matches(allowsQuery ? ADDRESS_WITH_QUERY : ADDRESS, message),
+  ).describe(`Where the server is, such as ${example}.`);
 }
 
 export function port() {
@@ -30,19 +32,28 @@ export function port() {
 }
 
 export function httpPath(example: string) {
-  const path = ruled(z.string().max(1024), matches(/^\/[\x21-\x7e]*$/, 'path must begin with / and have no spaces, such as ' + example));
-  return path.describe(`The path of the request, with its query if there is one, such as ${example}.`);
+  const path = ruled(
+    z.string().max(1024),
+    matches(/^\/[\x21-\x7e]*$/, 'path must begin with / and have no spaces, such as ' + example),
+  );
+  return path.describe(
+    `The path of the request, with its query if there is one, such as ${example}.`,
+  );
 }
 
 function caKeyRef(kind: string) {
-  return objectRef(kind).extend({ key: dataKey('key').default('ca.crt').describe('The key in it.') });
+  return objectRef(kind).extend({
+    key: dataKey('key').default('ca.crt').describe('The key in it.'),
+  });
 }
 
 /** The schema of a reference to a CA. `namespaceOwner` names the owner of the namespace in descriptions, such as "the policy's". */
 export function caIn(namespaceOwner: string) {
   return ruled(
     z.object({
-      configMap: caKeyRef('ConfigMap').optional().describe(`A ConfigMap of ${namespaceOwner} namespace.`),
+      configMap: caKeyRef('ConfigMap')
+        .optional()
+        .describe(`A ConfigMap of ${namespaceOwner} namespace.`),
       secret: caKeyRef('Secret').optional().describe(`A Secret of ${namespaceOwner} namespace.`),
     }),
     exactlyOneOf(['configMap', 'secret'], 'ca must be exactly one of configMap, secret'),
@@ -64,8 +75,12 @@ const Expect = z.object({
     .describe('The statuses of a good answer, such as [200, 204]. Without it every 2xx.'),
   jsonPath: jsonPath
     .optional()
-    .describe('Where in the JSON answer the value is, such as $.status. Without it the whole body is the value, trimmed.'),
-  matches: expression('matches').optional().describe('What the value must match, anywhere in it, such as ^(ok|warm)$. RE2.'),
+    .describe(
+      'Where in the JSON answer the value is, such as $.status. Without it the whole body is the value, trimmed.',
+    ),
+  matches: expression('matches')
+    .optional()
+    .describe('What the value must match, anywhere in it, such as ^(ok|warm)$. RE2.'),
 });
 
 /** The fields that `handle.http`, `verify.http` and `gates.http` share. */
@@ -73,7 +88,9 @@ export const access = {
   scheme: z
     .enum(SCHEMES)
     .default('HTTP')
-    .describe('HTTPS: encrypted. The certificate is checked where ca is set, and else not, as by a kubelet probe.'),
+    .describe(
+      'HTTPS: encrypted. The certificate is checked where ca is set, and else not, as by a kubelet probe.',
+    ),
   ca: caIn("the policy's")
     .optional()
     .describe(
@@ -81,7 +98,9 @@ export const access = {
     ),
   auth: authIn("the policy's")
     .optional()
-    .describe('The login to send. Only the sidecar gets it. With a login, messages show only the status of a response, and not its body.'),
+    .describe(
+      'The login to send. Only the sidecar gets it. With a login, messages show only the status of a response, and not its body.',
+    ),
   expect: Expect.optional().describe('What a good answer looks like. Without it any 2xx is one.'),
 };
 

@@ -27,7 +27,11 @@ export type Kind = {
 };
 
 /** A CEL rule over metadata, spec and status. `self` is the new object, and `oldSelf` the old one. The error names `fieldPath`. */
-export type ObjectRule = { readonly cel: string; readonly message: string; readonly fieldPath: string };
+export type ObjectRule = {
+  readonly cel: string;
+  readonly message: string;
+  readonly fieldPath: string;
+};
 
 /** A column of `kubectl get`. A column with priority 1 appears only with `-o wide`. */
 export type Column = {
@@ -38,7 +42,11 @@ export type Column = {
 };
 
 /** The schema of a whole object as the API server returns it. Parsing drops fields that this version does not know. */
-export function objectOf<K extends string, Spec extends z.ZodType, Status extends z.ZodType>(kind: K, spec: Spec, status: Status) {
+export function objectOf<K extends string, Spec extends z.ZodType, Status extends z.ZodType>(
+  kind: K,
+  spec: Spec,
+  status: Status,
+) {
   return z.object({
     apiVersion: z.literal(API_VERSION),
     kind: z.literal(kind),
@@ -61,11 +69,24 @@ export const ObjectMeta = z.looseObject({
   labels: z.record(z.string(), z.string()).optional(),
   annotations: z.record(z.string(), z.string()).optional(),
   finalizers: z.array(z.string()).optional(),
-  ownerReferences: z.array(z.looseObject({ apiVersion: z.string(), kind: z.string(), name: z.string(), uid: z.string() })).optional(),
+  ownerReferences: z
+    .array(
+      z.looseObject({
+        apiVersion: z.string(),
+        kind: z.string(),
+        name: z.string(),
+        uid: z.string(),
+      }),
+    )
+    .optional(),
   /** The last writer of each field. `fieldsV1` is a tree with a key `f:NAME` for each field. */
   managedFields: z
     .array(
-      z.object({ manager: z.string().optional(), time: z.string().optional(), fieldsV1: z.record(z.string(), z.unknown()).optional() }),
+      z.object({
+        manager: z.string().optional(),
+        time: z.string().optional(),
+        fieldsV1: z.record(z.string(), z.unknown()).optional(),
+      }),
     )
     .optional(),
 });
@@ -110,11 +131,16 @@ export function conditionOf<Type extends z.ZodType<string>>(type: Type) {
   return z.object({
     type,
     status: z.enum(['True', 'False', 'Unknown']).describe('Whether the condition is met.'),
-    observedGeneration: z.int().min(0).optional().describe('The generation of the spec that this condition describes.'),
+    observedGeneration: z
+      .int()
+      .min(0)
+      .optional()
+      .describe('The generation of the spec that this condition describes.'),
     lastTransitionTime: time.describe('When status changed last.'),
-    reason: ruled(z.string().min(1).max(64), matches(/^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$/, 'reason must be one word')).describe(
-      'The reason in one word, for programs.',
-    ),
+    reason: ruled(
+      z.string().min(1).max(64),
+      matches(/^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$/, 'reason must be one word'),
+    ).describe('The reason in one word, for programs.'),
     message: messageField(MESSAGE_MAX).describe('The reason in words, for people.'),
   });
 }

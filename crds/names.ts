@@ -11,7 +11,10 @@ const DATA_KEY = /^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$/;
 
 /** The name of an object in the API, such as a ConfigMap's. */
 export function objectName(field: string) {
-  return ruled(z.string().min(1).max(253), matches(DNS_NAME, `${field} must be an object's name: lower case letters, digits, - and .`));
+  return ruled(
+    z.string().min(1).max(253),
+    matches(DNS_NAME, `${field} must be an object's name: lower case letters, digits, - and .`),
+  );
 }
 
 /** A reference to an object of that kind, such as `{ name: web-tls }`. */
@@ -20,17 +23,25 @@ export function objectRef(kind: string) {
 }
 
 /** A reference to one key of a Secret. */
-export const secretKeyRef = objectRef('Secret').extend({ key: dataKey('key').describe('The key in it.') });
+export const secretKeyRef = objectRef('Secret').extend({
+  key: dataKey('key').describe('The key in it.'),
+});
 
 export function containerName(field: string) {
-  return ruled(z.string().min(1).max(63), matches(DNS_LABEL, `${field} must be a container's name: lower case letters, digits and -`));
+  return ruled(
+    z.string().min(1).max(63),
+    matches(DNS_LABEL, `${field} must be a container's name: lower case letters, digits and -`),
+  );
 }
 
 /** A key of a ConfigMap or Secret, which is a file's name. */
 export function dataKey(field: string) {
   return ruled(
     z.string().min(1).max(253),
-    matches(DATA_KEY, `${field} must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front`),
+    matches(
+      DATA_KEY,
+      `${field} must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front`,
+    ),
   );
 }
 
@@ -40,30 +51,46 @@ export const CHANGE_MAX = 128;
 
 export const changeName = z.string().min(1).max(CHANGE_MAX);
 
-const LABEL_KEY = /^([a-z0-9]([-a-z0-9.]*[a-z0-9])?\/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$/;
+const LABEL_KEY =
+  /^([a-z0-9]([-a-z0-9.]*[a-z0-9])?\/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$/;
 const LABEL_KEY_MAX = 317;
 const LABEL_VALUE = /^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$/;
 
 export function labelKey(field: string, example: string) {
-  return ruled(z.string().max(LABEL_KEY_MAX), matches(LABEL_KEY, `${field} must be a label's key such as ${example}`));
+  return ruled(
+    z.string().max(LABEL_KEY_MAX),
+    matches(LABEL_KEY, `${field} must be a label's key such as ${example}`),
+  );
 }
 
 function labelValue(field: string) {
-  return ruled(z.string().max(63), matches(LABEL_VALUE, `${field}: a label's value has letters, digits, -, _ and . only`));
+  return ruled(
+    z.string().max(63),
+    matches(LABEL_VALUE, `${field}: a label's value has letters, digits, -, _ and . only`),
+  );
 }
 
 const MAX_LABELS = 16;
 
-const MatchLabels = ruled(z.record(z.string(), labelValue('matchLabels')).meta({ maxProperties: MAX_LABELS }), {
-  cel: `self.all(key, key.size() <= ${LABEL_KEY_MAX} && key.matches(${celText(LABEL_KEY)}))`,
-  message: "matchLabels: a key must be a label's key such as app or example.com/app",
-  holds: (labels) => Object.keys(labels).every((key) => key.length <= LABEL_KEY_MAX && LABEL_KEY.test(key)),
-}).refine((labels) => Object.keys(labels).length <= MAX_LABELS, `matchLabels must have at most ${MAX_LABELS} labels`);
+const MatchLabels = ruled(
+  z.record(z.string(), labelValue('matchLabels')).meta({ maxProperties: MAX_LABELS }),
+  {
+    cel: `self.all(key, key.size() <= ${LABEL_KEY_MAX} && key.matches(${celText(LABEL_KEY)}))`,
+    message: "matchLabels: a key must be a label's key such as app or example.com/app",
+    holds: (labels) =>
+      Object.keys(labels).every((key) => key.length <= LABEL_KEY_MAX && LABEL_KEY.test(key)),
+  },
+).refine(
+  (labels) => Object.keys(labels).length <= MAX_LABELS,
+  `matchLabels must have at most ${MAX_LABELS} labels`,
+);
 
 type Expression = z.output<typeof Expression>;
 const Expression = z.object({
   key: labelKey('key', 'app or example.com/app').describe("The label's key, such as app."),
-  operator: z.enum(['In', 'NotIn', 'Exists', 'DoesNotExist']).describe('How the label is compared with values.'),
+  operator: z
+    .enum(['In', 'NotIn', 'Exists', 'DoesNotExist'])
+    .describe('How the label is compared with values.'),
   values: setOf(z.array(labelValue('values')).max(64))
     .optional()
     .describe('For In and NotIn at least one; for Exists and DoesNotExist none.'),
@@ -72,13 +99,16 @@ const Expression = z.object({
 const valuesFitOperator: Rule<Expression> = {
   cel: "(self.operator in ['In', 'NotIn']) == (has(self.values) && size(self.values) > 0)",
   message: 'values: In and NotIn need at least one, Exists and DoesNotExist none',
-  holds: ({ operator, values = [] }) => (operator === 'In' || operator === 'NotIn') === values.length > 0,
+  holds: ({ operator, values = [] }) =>
+    (operator === 'In' || operator === 'NotIn') === values.length > 0,
 };
 
 /** Selects pods in the policy's namespace. An empty selector would select all pods, so it is rejected. */
 export const Selector = ruled(
   z.object({
-    matchLabels: MatchLabels.optional().describe('Labels that a pod must have, such as {app: checkout}.'),
+    matchLabels: MatchLabels.optional().describe(
+      'Labels that a pod must have, such as {app: checkout}.',
+    ),
     matchExpressions: z
       .array(ruled(Expression, valuesFitOperator))
       .max(16)
@@ -88,6 +118,7 @@ export const Selector = ruled(
   {
     cel: '(has(self.matchLabels) && size(self.matchLabels) > 0) || (has(self.matchExpressions) && size(self.matchExpressions) > 0)',
     message: 'selector must not be empty: name the labels of the pods',
-    holds: ({ matchLabels = {}, matchExpressions = [] }) => Object.keys(matchLabels).length + matchExpressions.length > 0,
+    holds: ({ matchLabels = {}, matchExpressions = [] }) =>
+      Object.keys(matchLabels).length + matchExpressions.length > 0,
   },
 );

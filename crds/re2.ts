@@ -4,7 +4,8 @@ import { RE2JS } from 're2js';
 import { z } from 'zod';
 import { ruled } from './rule.ts';
 
-const MUST_BE_RE2 = "must be a regular expression in RE2's syntax, without look-around and back references";
+const MUST_BE_RE2 =
+  "must be a regular expression in RE2's syntax, without look-around and back references";
 
 /** The schema of a regular expression in RE2 syntax. RE2 matches in linear time, so no text can block the operator. */
 export function expression(field: string) {
@@ -19,8 +20,16 @@ export function expression(field: string) {
 }
 
 /** A refinement for a policy that the API server has not seen: compiles each `expect.matches` and `errors.pattern` in it. */
-export function checkExpressions(value: unknown, context: z.RefinementCtx, path: readonly (string | number)[] = []): void {
-  if (typeof value === 'string' && ['expect.matches', 'errors.pattern'].includes(path.slice(-2).join('.')) && !isRe2(value))
+export function checkExpressions(
+  value: unknown,
+  context: z.RefinementCtx,
+  path: readonly (string | number)[] = [],
+): void {
+  if (
+    typeof value === 'string' &&
+    ['expect.matches', 'errors.pattern'].includes(path.slice(-2).join('.')) &&
+    !isRe2(value)
+  )
     context.addIssue({ code: 'custom', path: [...path], message: `${path.at(-1)} ${MUST_BE_RE2}` });
   if (typeof value !== 'object' || value === null) return;
   for (const [key, inner] of Array.isArray(value) ? value.entries() : Object.entries(value))
@@ -34,8 +43,13 @@ const MAX_CASE_INSENSITIVE_CLASSES = 3;
 /** Returns true if compiling could take seconds, as for `a{0,1000}|` repeated many times. The API server accepts such expressions. */
 export function isSlowToCompile(text: string): boolean {
   // Large classes look like `\pL`, `k-\x{10ffff}` or `A-ſ`.
-  const caseInsensitiveClasses = /\(\?[a-zA-Z]*i/.test(text) ? [...text.matchAll(/\\[pP]|-(?:\\x|[\u{80}-\u{10ffff}])/gu)].length : 0;
-  return expandedLength(text) > MAX_EXPANDED_LENGTH || caseInsensitiveClasses > MAX_CASE_INSENSITIVE_CLASSES;
+  const caseInsensitiveClasses = /\(\?[a-zA-Z]*i/.test(text)
+    ? [...text.matchAll(/\\[pP]|-(?:\\x|[\u{80}-\u{10ffff}])/gu)].length
+    : 0;
+  return (
+    expandedLength(text) > MAX_EXPANDED_LENGTH ||
+    caseInsensitiveClasses > MAX_CASE_INSENSITIVE_CLASSES
+  );
 }
 
 /**
@@ -55,7 +69,10 @@ function expandedLength(text: string): number {
       .join('')
       .includes('-[:')
   )
-    return [...text.matchAll(/\{(\d+)(?:,(\d*))?\}/g)].reduce((product, [, least, max]) => product * repeatCount(least, max), text.length);
+    return [...text.matchAll(/\{(\d+)(?:,(\d*))?\}/g)].reduce(
+      (product, [, least, max]) => product * repeatCount(least, max),
+      text.length,
+    );
   const lengthAtOpenGroups: number[] = [];
   let length = 0;
   /** The length of the token or group that a count would repeat. */

@@ -36,7 +36,13 @@ test('a policy keeps what this version does not know of its metadata, and leaves
   const policy = ReloadPolicy.parse({
     apiVersion: 'fleetreload.dev/v1alpha1',
     kind: 'ReloadPolicy',
-    metadata: { name: 'checkout', namespace: 'shop', uid: 'u', resourceVersion: '1', managedFields: [] },
+    metadata: {
+      name: 'checkout',
+      namespace: 'shop',
+      uid: 'u',
+      resourceVersion: '1',
+      managedFields: [],
+    },
     spec: { ...parse(GOOD_SPEC), later: true },
   });
   assert.deepEqual(policy.metadata.managedFields, []);
@@ -46,7 +52,10 @@ test('a policy keeps what this version does not know of its metadata, and leaves
 test('sources are read as one list of kinds, in the order of the policy', () => {
   const spec = ReloadPolicySpec.parse({
     ...parse(GOOD_SPEC),
-    sources: [{ secret: { name: 'tls', keys: ['tls.crt'], optional: true } }, { configMap: { name: 'config' } }],
+    sources: [
+      { secret: { name: 'tls', keys: ['tls.crt'], optional: true } },
+      { configMap: { name: 'config' } },
+    ],
   });
   assert.deepEqual(sourcesOf(spec.sources), [
     { kind: 'Secret', name: 'tls', keys: ['tls.crt'], optional: true },
@@ -57,7 +66,9 @@ test('sources are read as one list of kinds, in the order of the policy', () => 
 /** `['waves', 0, 'upTo']` → `spec.waves[0].upTo`, and a map's entry as the API server writes it. */
 function pathOf(path: readonly PropertyKey[]): string {
   const steps = path.map((step, i) =>
-    typeof step === 'number' || path[i - 1] === 'matchLabels' ? `[${String(step)}]` : `.${String(step)}`,
+    typeof step === 'number' || path[i - 1] === 'matchLabels'
+      ? `[${String(step)}]`
+      : `.${String(step)}`,
   );
   return `spec${steps.join('')}`;
 }
@@ -65,6 +76,9 @@ function pathOf(path: readonly PropertyKey[]): string {
 /** What one of our own rules says; null where the API server speaks in its own words. */
 function sentenceOf([line = '', ...more]: readonly string[]): string | null {
   if (more.length > 0) return null;
-  const [, said = ''] = /^[^:]+: Invalid value: (?:"(?:[^"\\]|\\.)*": |-?[0-9]+: )?(?:error .* evaluating rule: )?(.*)$/.exec(line) ?? [];
+  const [, said = ''] =
+    /^[^:]+: Invalid value: (?:"(?:[^"\\]|\\.)*": |-?[0-9]+: )?(?:error .* evaluating rule: )?(.*)$/.exec(
+      line,
+    ) ?? [];
   return said === '' || said.includes(' in body ') ? null : said;
 }

@@ -21,8 +21,12 @@ const WorkloadRef = z.object({
 
 const Targets = ruled(
   z.object({
-    workload: WorkloadRef.optional().describe("Selects the pods of one workload in the policy's own namespace."),
-    selector: Selector.optional().describe("Selects pods in the policy's own namespace by their labels."),
+    workload: WorkloadRef.optional().describe(
+      "Selects the pods of one workload in the policy's own namespace.",
+    ),
+    selector: Selector.optional().describe(
+      "Selects pods in the policy's own namespace by their labels.",
+    ),
   }),
   exactlyOneOf(['workload', 'selector'], 'targets must have exactly one of workload and selector'),
 );
@@ -44,18 +48,26 @@ const SpecFields = z.object({
     .min(1)
     .max(253)
     .optional()
-    .describe("The ReloadClass that gives this policy its waves, gates and limits. The policy's own fields win. Left out: no class."),
+    .describe(
+      "The ReloadClass that gives this policy its waves, gates and limits. The policy's own fields win. Left out: no class.",
+    ),
   handle: Handle.prefault({ restart: {} })
     .meta({ [UNWRITTEN]: true })
-    .describe(`How the app of a pod gets another revision: exactly one of restart, ${Object.keys(HANDLES).join(', ')}. Left out: restart.`),
+    .describe(
+      `How the app of a pod gets another revision: exactly one of restart, ${Object.keys(HANDLES).join(', ')}. Left out: restart.`,
+    ),
   preflight: Preflight.prefault({}).describe(
     'Checks of an edit before the first wave. They compare it with what is stable. An edit that fails reaches no pod.',
   ),
-  trigger: Trigger.prefault({}).describe('How long a rollout waits after an edit, so that several edits become one rollout.'),
+  trigger: Trigger.prefault({}).describe(
+    'How long a rollout waits after an edit, so that several edits become one rollout.',
+  ),
   waves: Waves.prefault(DEFAULT_WAVES).describe(
     'How many pods have the edit in each wave. The next wave opens when the bake of the wave before is over and its gates passed. A wave with no more pods than the wave before has no bake of its own.',
   ),
-  gates: Gates.prefault({}).describe('What is checked during each bake, before the next wave opens.'),
+  gates: Gates.prefault({}).describe(
+    'What is checked during each bake, before the next wave opens.',
+  ),
   maxUnavailable: shareField('maxUnavailable', { atLeast: 1 })
     .default('25%')
     .describe(
@@ -63,7 +75,9 @@ const SpecFields = z.object({
     ),
   maxFailures: shareField('maxFailures', { atLeast: 0 })
     .default(0)
-    .describe('Pods that may fail before the rollout does: a count, or a share of all pods. With 0 the first failure rolls back.'),
+    .describe(
+      'Pods that may fail before the rollout does: a count, or a share of all pods. With 0 the first failure rolls back.',
+    ),
   deadline: durationField('deadline', { from: '10s', upTo: '720h' })
     .default('1h')
     .describe(
@@ -101,7 +115,10 @@ const SpecFields = z.object({
     .describe(
       `A name for the present content of the sources, such as a checksum or a commit. Let your renderer write it: Argo CD, Flux and Helm then wait for the verdict on this edit, and cannot take the one before. If a source has the annotation ${CHANGE}, they also wait until it has the same value.`,
     ),
-  paused: z.boolean().default(false).describe('Pause: no other pod gets an edit, and no wave opens.'),
+  paused: z
+    .boolean()
+    .default(false)
+    .describe('Pause: no other pod gets an edit, and no wave opens.'),
   leave: z
     .boolean()
     .optional()
@@ -133,24 +150,36 @@ const verifiedSourceIsListed: Rule<z.output<typeof SpecFields>> = {
   message: 'handle.verify.http.equals.source must be the name of exactly one of spec.sources',
   holds: ({ handle, sources }) => {
     const sourceName = handle.verify?.http?.equals?.source;
-    return sourceName === undefined || sourcesOf(sources).filter(({ name, object = name }) => object === sourceName).length === 1;
+    return (
+      sourceName === undefined ||
+      sourcesOf(sources).filter(({ name, object = name }) => object === sourceName).length === 1
+    );
   },
 };
 
 const reloadsNeedSources: Rule<z.output<typeof SpecFields>> = {
   cel: '!has(self.handle) || has(self.handle.restart) || size(self.sources) > 0',
-  message: 'sources must name at least one ConfigMap or Secret, unless handle is restart, or left out',
+  message:
+    'sources must name at least one ConfigMap or Secret, unless handle is restart, or left out',
   holds: ({ handle, sources }) => handle.restart !== undefined || sources.length > 0,
 };
 
 const liveSourcesNeedRestart: Rule<z.output<typeof SpecFields>> = {
   cel: '!has(self.handle) || has(self.handle.restart) || !self.sources.exists(s, (has(s.configMap) && has(s.configMap.live) && s.configMap.live) || (has(s.secret) && has(s.secret.live) && s.secret.live))',
-  message: 'sources: live is for a policy that replaces pods (restart): with another handle the sidecar brings the files',
-  holds: ({ handle, sources }) => handle.restart !== undefined || !sources.some(({ configMap, secret }) => (configMap ?? secret)?.live),
+  message:
+    'sources: live is for a policy that replaces pods (restart): with another handle the sidecar brings the files',
+  holds: ({ handle, sources }) =>
+    handle.restart !== undefined ||
+    !sources.some(({ configMap, secret }) => (configMap ?? secret)?.live),
 };
 
 export type ReloadPolicySpec = z.output<typeof ReloadPolicySpec>;
-export const ReloadPolicySpec = ruled(SpecFields, verifiedSourceIsListed, reloadsNeedSources, liveSourcesNeedRestart);
+export const ReloadPolicySpec = ruled(
+  SpecFields,
+  verifiedSourceIsListed,
+  reloadsNeedSources,
+  liveSourcesNeedRestart,
+);
 
 export type ReloadClassSpec = z.output<typeof ReloadClassSpec>;
 export const ReloadClassSpec = SpecFields.pick({
@@ -177,8 +206,11 @@ export const reloadClassKind: Kind = {
   plural: 'reloadclasses',
   shortName: 'rlc',
   scope: 'Cluster',
-  description: 'A ReloadClass has the waves, gates and limits for all ReloadPolicies that name it in spec.className.',
-  spec: ReloadClassSpec.describe('The fields that policies inherit. They mean the same as in a ReloadPolicy.'),
+  description:
+    'A ReloadClass has the waves, gates and limits for all ReloadPolicies that name it in spec.className.',
+  spec: ReloadClassSpec.describe(
+    'The fields that policies inherit. They mean the same as in a ReloadPolicy.',
+  ),
   columns: [
     { name: 'Mode', type: 'string', jsonPath: '.spec.mode' },
     { name: 'Age', type: 'date', jsonPath: '.metadata.creationTimestamp' },
@@ -189,13 +221,16 @@ export const reloadPolicyKind: Kind = {
   kind: 'ReloadPolicy',
   plural: 'reloadpolicies',
   shortName: 'rp',
-  description: 'A ReloadPolicy says which sources go to which pods, how their app reloads, in which waves and behind which gates.',
+  description:
+    'A ReloadPolicy says which sources go to which pods, how their app reloads, in which waves and behind which gates.',
   // The policy's name is used as a label value.
   nameMax: 63,
   spec: ReloadPolicySpec.describe('The desired behaviour.'),
   inherited: [
     ...Object.keys(ReloadClassSpec.shape),
-    ...MERGED_FIELDS.flatMap((field) => Object.keys(SpecFields.shape[field].unwrap().shape).map((entry) => `${field}.${entry}`)),
+    ...MERGED_FIELDS.flatMap((field) =>
+      Object.keys(SpecFields.shape[field].unwrap().shape).map((entry) => `${field}.${entry}`),
+    ),
   ],
   // Without this default, kstatus would report a new policy as ready before the operator has seen it.
   status: ReloadPolicyStatus.default({ observedGeneration: 0 }).describe(

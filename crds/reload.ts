@@ -1,15 +1,45 @@
 /** The Reload kind: the record of one rollout, or a request for a revision. */
 
 import { z } from 'zod';
-import { AcknowledgedActions, actions, by, Outcome, revisionName, RevisionSources, rolloutNumber, WaveRecords } from './rollout.ts';
-import { type Kind, objectOf, type ObjectRule, LISTED_MESSAGE_MAX, MESSAGE_MAX, messageField, time } from './kind.ts';
+import {
+  AcknowledgedActions,
+  actions,
+  by,
+  Outcome,
+  revisionName,
+  RevisionSources,
+  rolloutNumber,
+  WaveRecords,
+} from './rollout.ts';
+import {
+  type Kind,
+  objectOf,
+  type ObjectRule,
+  LISTED_MESSAGE_MAX,
+  MESSAGE_MAX,
+  messageField,
+  time,
+} from './kind.ts';
 import { changeName, objectName } from './names.ts';
 import { type Rule, ruled } from './rule.ts';
 
-const IMMUTABLE_FIELDS = ['policy', 'revision', 'rollout', 'from', 'fromSources', 'sources', 'change', 'changedBy', 'because', 'by'];
+const IMMUTABLE_FIELDS = [
+  'policy',
+  'revision',
+  'rollout',
+  'from',
+  'fromSources',
+  'sources',
+  'change',
+  'changedBy',
+  'because',
+  'by',
+];
 const ACTIONS = ['abort', 'pause', 'promote', 'approve', 'retry'] as const;
 
-type Spec = { readonly rollout?: number | undefined } & Partial<Record<(typeof ACTIONS)[number], unknown>>;
+type Spec = { readonly rollout?: number | undefined } & Partial<
+  Record<(typeof ACTIONS)[number], unknown>
+>;
 
 const immutabilityRules = IMMUTABLE_FIELDS.map(
   (field): Rule<Spec> => ({
@@ -22,8 +52,10 @@ const immutabilityRules = IMMUTABLE_FIELDS.map(
 
 const actionsNeedRollout: Rule<Spec> = {
   cel: `has(self.rollout) || (${ACTIONS.map((action) => `!has(self.${action})`).join(' && ')})`,
-  message: 'abort, pause, promote, approve and retry are said to the Reload of a rollout, <policy>-<n>, and not to a request',
-  holds: (spec) => spec.rollout !== undefined || ACTIONS.every((action) => spec[action] === undefined),
+  message:
+    'abort, pause, promote, approve and retry are said to the Reload of a rollout, <policy>-<n>, and not to a request',
+  holds: (spec) =>
+    spec.rollout !== undefined || ACTIONS.every((action) => spec[action] === undefined),
 };
 
 const CEL_NAME_HAS_POLICY_PREFIX = "self.metadata.name.startsWith(self.spec.policy + '-')";
@@ -60,19 +92,33 @@ export type ReloadSpec = z.output<typeof ReloadSpec>;
 export const ReloadSpec = ruled(
   z.object({
     policy: objectName('policy').describe('The name of the policy, in the same namespace.'),
-    revision: revisionName('revision').describe('The revision that was rolled out. In a request: the revision that the pods should get.'),
+    revision: revisionName('revision').describe(
+      'The revision that was rolled out. In a request: the revision that the pods should get.',
+    ),
     rollout: rolloutNumber({ atLeast: 1 })
       .optional()
-      .describe('The number of the rollout that the Reload records, <policy>-<rollout>. Only the operator sets it. A request has none.'),
-    from: revisionName('from').optional().describe('The stable revision that it came from. Absent for a first one.'),
-    fromSources: RevisionSources.optional().describe('The sources of that revision. They are needed to go back to it.'),
-    sources: RevisionSources.optional().describe('The sources of the revision. A request leaves this field out.'),
-    change: changeName.optional().describe("The name of the edit: the policy's spec.change when the rollout began."),
+      .describe(
+        'The number of the rollout that the Reload records, <policy>-<rollout>. Only the operator sets it. A request has none.',
+      ),
+    from: revisionName('from')
+      .optional()
+      .describe('The stable revision that it came from. Absent for a first one.'),
+    fromSources: RevisionSources.optional().describe(
+      'The sources of that revision. They are needed to go back to it.',
+    ),
+    sources: RevisionSources.optional().describe(
+      'The sources of the revision. A request leaves this field out.',
+    ),
+    change: changeName
+      .optional()
+      .describe("The name of the edit: the policy's spec.change when the rollout began."),
     changedBy: z
       .string()
       .max(253)
       .optional()
-      .describe('Who changed the source: the field manager of the edit, such as kubectl-client-side-apply.'),
+      .describe(
+        'Who changed the source: the field manager of the edit, such as kubectl-client-side-apply.',
+      ),
     because: messageField(MESSAGE_MAX).describe('Why it was begun, such as "the sources changed".'),
     by: by.optional(),
     ...actions,
@@ -98,7 +144,11 @@ const podNames = () => z.array(z.string().max(253)).max(PODS_MAX);
 const Pods = z.object({
   applied: podNames().describe('Pods that ran the revision.'),
   refused: podNames().describe('Pods that refused it.'),
-  others: z.int().min(1).optional().describe('How many more there were. Absent where all are named.'),
+  others: z
+    .int()
+    .min(1)
+    .optional()
+    .describe('How many more there were. Absent where all are named.'),
 });
 
 /** The maximum number of pod templates in a status, for all workloads of the policy together. */
@@ -106,30 +156,47 @@ const TEMPLATES_MAX = 50;
 
 const Template = z.object({
   owner: z.string().max(270).describe('The workload, such as Deployment web.'),
-  template: z.string().max(253).describe('Its ReplicaSet or ControllerRevision, such as web-5d9c7b.'),
+  template: z
+    .string()
+    .max(253)
+    .describe('Its ReplicaSet or ControllerRevision, such as web-5d9c7b.'),
 });
 
 const sha256 = () => z.string().max(64);
 
 const RequestResult = z.object({
-  refused: messageField(MESSAGE_MAX).optional().describe('Why the operator refused the request. Absent if it was accepted.'),
+  refused: messageField(MESSAGE_MAX)
+    .optional()
+    .describe('Why the operator refused the request. Absent if it was accepted.'),
   rollout: rolloutNumber({ atLeast: 1 })
     .optional()
-    .describe('The rollout that it became: the Reload <policy>-<rollout>. Absent where it became none.'),
+    .describe(
+      'The rollout that it became: the Reload <policy>-<rollout>. Absent where it became none.',
+    ),
   reason: messageField(LISTED_MESSAGE_MAX)
     .optional()
-    .describe('For retry: the reason in the request that was answered. A different reason is a new request.'),
+    .describe(
+      'For retry: the reason in the request that was answered. A different reason is a new request.',
+    ),
   at: time.describe('When it was answered.'),
 });
 
 export type ReloadStatus = z.output<typeof ReloadStatus>;
 export const ReloadStatus = z.object({
-  outcome: Outcome.optional().describe('How the rollout ended. Absent while it runs, and while its pods return to stable.'),
+  outcome: Outcome.optional().describe(
+    'How the rollout ended. Absent while it runs, and while its pods return to stable.',
+  ),
   message: messageField(MESSAGE_MAX).optional().describe('Why it ended so, or what it waits for.'),
   change: changeName
     .optional()
-    .describe('The name of the edit, if the policy got it only after the rollout began. It replaces spec.change.'),
-  awaitsApproval: z.int().min(0).optional().describe('The wave that waits for approval. 0, or absent: none does.'),
+    .describe(
+      'The name of the edit, if the policy got it only after the rollout began. It replaces spec.change.',
+    ),
+  awaitsApproval: z
+    .int()
+    .min(0)
+    .optional()
+    .describe('The wave that waits for approval. 0, or absent: none does.'),
   startedAt: time.optional().describe('When it began.'),
   finishedAt: time.optional().describe('When it ended.'),
   waves: WaveRecords.optional().describe('The waves that it opened, first to last.'),
@@ -141,28 +208,43 @@ export const ReloadStatus = z.object({
     .object({
       pod: z.string().max(253).describe("The pod's name."),
       container: z.string().max(63).describe("The container's name."),
-      lines: z.array(messageField(MESSAGE_MAX)).max(LOG_LINES_MAX).describe('Its last lines, oldest first.'),
+      lines: z
+        .array(messageField(MESSAGE_MAX))
+        .max(LOG_LINES_MAX)
+        .describe('Its last lines, oldest first.'),
     })
     .optional()
     .describe(
       'The end of the log of a container that failed on the revision. Absent if the pod can know a Secret, or its log may not be read.',
     ),
-  undoneIn: rolloutNumber({ atLeast: 1 }).optional().describe('The later rollout that took this revision back after it had succeeded.'),
+  undoneIn: rolloutNumber({ atLeast: 1 })
+    .optional()
+    .describe('The later rollout that took this revision back after it had succeeded.'),
   historyLimit: z
     .int()
     .min(0)
     .optional()
-    .describe("The policy's revisionHistoryLimit as the rollout ended. The audit knows by it which older records were collected."),
+    .describe(
+      "The policy's revisionHistoryLimit as the rollout ended. The audit knows by it which older records were collected.",
+    ),
   digest: sha256()
     .optional()
-    .describe('The SHA-256 of this record, written as the rollout ended. `kubectl reload history --audit` checks it.'),
-  previous: sha256().optional().describe('The digest of the record of the rollout before. Absent where that was not there.'),
-  heard: AcknowledgedActions.optional().describe('The results of abort, pause, promote and approve, until the rollout ended.'),
+    .describe(
+      'The SHA-256 of this record, written as the rollout ended. `kubectl reload history --audit` checks it.',
+    ),
+  previous: sha256()
+    .optional()
+    .describe('The digest of the record of the rollout before. Absent where that was not there.'),
+  heard: AcknowledgedActions.optional().describe(
+    'The results of abort, pause, promote and approve, until the rollout ended.',
+  ),
   templates: z
     .array(Template)
     .max(TEMPLATES_MAX)
     .optional()
-    .describe('The templates that the revision came with: their pods start with it. Absent for an edit that came alone.'),
+    .describe(
+      'The templates that the revision came with: their pods start with it. Absent for an edit that came alone.',
+    ),
   answer: RequestResult.optional().describe('The result of a request, or of retry.'),
   messages: z
     .record(z.string(), z.string().max(16))

@@ -13,8 +13,13 @@ export type Rule<T> = {
 
 /** Adds rules to a schema. Call it only once for each schema, because a second call replaces the CEL rules of the first. */
 export function ruled<S extends z.ZodType>(schema: S, ...rules: readonly Rule<z.output<S>>[]): S {
-  const refined = rules.reduce((current, { holds, message }) => current.refine(holds, message), schema);
-  return refined.meta({ 'x-kubernetes-validations': rules.map(({ cel, message }) => ({ rule: cel, message })) });
+  const refined = rules.reduce(
+    (current, { holds, message }) => current.refine(holds, message),
+    schema,
+  );
+  return refined.meta({
+    'x-kubernetes-validations': rules.map(({ cel, message }) => ({ rule: cel, message })),
+  });
 }
 
 /** A rule that a string matches `pattern`. The API server uses RE2, so the pattern must have no look-around. */
@@ -23,10 +28,16 @@ export function matches(pattern: RegExp, message: string): Rule<string> {
 }
 
 /** A rule that an object has exactly one of these optional fields. */
-export function exactlyOneOf<Field extends string>(fields: readonly Field[], message: string): Rule<{ readonly [_ in Field]?: unknown }> {
+export function exactlyOneOf<Field extends string>(
+  fields: readonly Field[],
+  message: string,
+): Rule<{ readonly [_ in Field]?: unknown }> {
   const present = fields.map((field) => `has(self.${field})`);
   return {
-    cel: fields.length === 2 ? present.join(' != ') : `[${present.join(', ')}].filter(given, given).size() == 1`,
+    cel:
+      fields.length === 2
+        ? present.join(' != ')
+        : `[${present.join(', ')}].filter(given, given).size() == 1`,
     message,
     holds: (object) => fields.filter((field) => object[field] !== undefined).length === 1,
   };
@@ -36,8 +47,13 @@ type Choices = Readonly<Record<string, { readonly schema: z.ZodType; readonly de
 
 /** An optional field for each row of a table of kinds, such as the kinds of handles. */
 export function fieldsOfKinds<Table extends Choices>(table: Table) {
-  const fields = Object.entries(table).map(([name, { schema, describe }]) => [name, schema.optional().describe(describe)]);
-  return Object.fromEntries(fields) as { -readonly [Name in keyof Table]: z.ZodOptional<Table[Name]['schema']> };
+  const fields = Object.entries(table).map(([name, { schema, describe }]) => [
+    name,
+    schema.optional().describe(describe),
+  ]);
+  return Object.fromEntries(fields) as {
+    -readonly [Name in keyof Table]: z.ZodOptional<Table[Name]['schema']>;
+  };
 }
 
 /** An expression as a CEL string: `/^a\/b$/` → `"^a/b$"`. */
@@ -51,7 +67,10 @@ export function setOf<S extends z.ZodType<readonly (string | number)[]>>(list: S
 }
 
 /** A list of objects with a unique `key`. Server-side apply merges the list by that key. */
-export function mapOf<K extends string, S extends z.ZodType<readonly Readonly<Record<K, string>>[]>>(key: K, list: S): S {
+export function mapOf<
+  K extends string,
+  S extends z.ZodType<readonly Readonly<Record<K, string>>[]>,
+>(key: K, list: S): S {
   return list
     .refine((entries) => isUnique(entries.map((entry) => entry[key])), `a ${key} is there twice`)
     .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': [key] });

@@ -26,7 +26,8 @@ export function shareField(field: string, { atLeast }: { readonly atLeast: 0 | 1
   return ruled(share, {
     cel: `type(self) == int ? self >= ${atLeast} && self <= ${MAX_COUNT} : self in ${CEL_PERCENTS}`,
     message: `${field} must be a count from ${atLeast} to ${MAX_COUNT}, such as 1 (no quotes), or a percent from 1% to 100%`,
-    holds: (value) => (typeof value === 'number' ? value >= atLeast && value <= MAX_COUNT : PERCENTS.includes(value)),
+    holds: (value) =>
+      typeof value === 'number' ? value >= atLeast && value <= MAX_COUNT : PERCENTS.includes(value),
   });
 }
 
@@ -37,14 +38,20 @@ const Wave = z.object({
   ),
   bake: durationField('bake', { from: '0s', upTo: '24h' })
     .default('30s')
-    .describe("For how long the gates must hold after the wave's last pod applied. A duration from 0s to 24h."),
+    .describe(
+      "For how long the gates must hold after the wave's last pod applied. A duration from 0s to 24h.",
+    ),
   approval: z
     .enum(['Required'])
     .optional()
-    .describe('Required: the wave opens only when a person has approved it on the Reload, by spec.approve. Also the first wave.'),
+    .describe(
+      'Required: the wave opens only when a person has approved it on the Reload, by spec.approve. Also the first wave.',
+    ),
   spread: labelKey('spread', 'topology.kubernetes.io/zone')
     .optional()
-    .describe('A label of nodes, such as topology.kubernetes.io/zone: the wave takes pods of its values in turn.'),
+    .describe(
+      'A label of nodes, such as topology.kubernetes.io/zone: the wave takes pods of its values in turn.',
+    ),
 });
 
 // In CEL, `[value].all(name, …)` gives a value a name: it is computed once.
@@ -53,12 +60,16 @@ const Wave = z.object({
 const countsRise: Rule<readonly Wave[]> = {
   cel: '[self.map(w, type(w.upTo) == int, int(w.upTo))].all(counts, counts.isSorted() && counts.all(a, counts.exists_one(b, a == b)))',
   message: 'waves: upTo must rise from wave to wave (counts)',
-  holds: (waves) => isStrictlyRising(waves.flatMap(({ upTo }) => (typeof upTo === 'number' ? [upTo] : []))),
+  holds: (waves) =>
+    isStrictlyRising(waves.flatMap(({ upTo }) => (typeof upTo === 'number' ? [upTo] : []))),
 };
 const percentsRise: Rule<readonly Wave[]> = {
   cel: `[${CEL_PERCENTS}].all(percents, self.map(w, w.upTo in percents, w.upTo) == percents.filter(p, self.exists(w, w.upTo == p)))`,
   message: 'waves: upTo must rise from wave to wave (percents)',
-  holds: (waves) => isStrictlyRising(waves.flatMap(({ upTo }) => (typeof upTo === 'string' ? [Number.parseInt(upTo, 10)] : []))),
+  holds: (waves) =>
+    isStrictlyRising(
+      waves.flatMap(({ upTo }) => (typeof upTo === 'string' ? [Number.parseInt(upTo, 10)] : [])),
+    ),
 };
 
 /** A revision that passes the last gate becomes stable for all pods. So the last wave must test it on all pods. */
@@ -68,7 +79,12 @@ const lastWaveReachesAll: Rule<readonly Wave[]> = {
   holds: (waves) => waves.length === 0 || waves.at(-1)?.upTo === '100%',
 };
 
-export const Waves = ruled(z.array(Wave).min(1).max(16), countsRise, percentsRise, lastWaveReachesAll);
+export const Waves = ruled(
+  z.array(Wave).min(1).max(16),
+  countsRise,
+  percentsRise,
+  lastWaveReachesAll,
+);
 
 function isStrictlyRising(numbers: readonly number[]): boolean {
   return numbers.every((number, i) => i === 0 || number > (numbers[i - 1] ?? 0));
@@ -82,13 +98,17 @@ const TriggerFields = z.object({
     ),
   maxWait: durationField('maxWait', { from: '0s', upTo: '1h' })
     .default('30s')
-    .describe('The rollout begins this long after the first edit at the latest, even if more edits come. A duration from 0s to 1h.'),
+    .describe(
+      'The rollout begins this long after the first edit at the latest, even if more edits come. A duration from 0s to 1h.',
+    ),
   minInterval: durationField('minInterval', { from: '0s', upTo: '24h' })
     .default('0s')
     .describe('The least time between the starts of two rollouts. A duration from 0s to 24h.'),
   renewalInterval: durationField('renewalInterval', { from: '0s', upTo: '24h' })
     .default('10m')
-    .describe('Pods are replaced for what machines renew at most once in this time. A duration from 0s to 24h.'),
+    .describe(
+      'Pods are replaced for what machines renew at most once in this time. A duration from 0s to 24h.',
+    ),
 });
 
 /** This rule skips invalid durations, because the fields' own rules report them. */
@@ -96,7 +116,10 @@ const quietIsAtMostMaxWait: Rule<z.output<typeof TriggerFields>> = {
   cel: `!has(self.quiet) || !self.quiet.matches(${celText(DURATION)}) || !self.maxWait.matches(${celText(DURATION)}) || duration(self.quiet) <= duration(self.maxWait)`,
   message: 'trigger.quiet must not be longer than trigger.maxWait',
   holds: ({ quiet, maxWait }) =>
-    quiet === undefined || !DURATION.test(quiet) || !DURATION.test(maxWait) || millis(quiet) <= millis(maxWait),
+    quiet === undefined ||
+    !DURATION.test(quiet) ||
+    !DURATION.test(maxWait) ||
+    millis(quiet) <= millis(maxWait),
 };
 
 export const Trigger = ruled(TriggerFields, quietIsAtMostMaxWait);
@@ -108,12 +131,24 @@ const TIME_ZONE = /^[A-Za-z0-9_+-]+(\/[A-Za-z0-9_+-]+)*$/;
 const Window = z.object({
   cron: ruled(
     z.string().min(1).max(128),
-    matches(CRON, 'cron must be five fields: minute, hour, day of the month, month, day of the week, such as 0 2 * * 1-5'),
-  ).describe("When it opens: minute, hour, day of the month, month, day of the week. 0 2 * * 1-5 is 2 o'clock from Monday to Friday."),
-  duration: durationField('duration', { from: '1m', upTo: '168h' }).describe('For how long it stays open. A duration from 1m to 168h.'),
-  timeZone: ruled(z.string().min(1).max(64), matches(TIME_ZONE, 'timeZone must be the name of a time zone such as Europe/Berlin'))
+    matches(
+      CRON,
+      'cron must be five fields: minute, hour, day of the month, month, day of the week, such as 0 2 * * 1-5',
+    ),
+  ).describe(
+    "When it opens: minute, hour, day of the month, month, day of the week. 0 2 * * 1-5 is 2 o'clock from Monday to Friday.",
+  ),
+  duration: durationField('duration', { from: '1m', upTo: '168h' }).describe(
+    'For how long it stays open. A duration from 1m to 168h.',
+  ),
+  timeZone: ruled(
+    z.string().min(1).max(64),
+    matches(TIME_ZONE, 'timeZone must be the name of a time zone such as Europe/Berlin'),
+  )
     .default('UTC')
-    .describe('The time zone of cron, by its IANA name such as Europe/Berlin. It keeps summer time.'),
+    .describe(
+      'The time zone of cron, by its IANA name such as Europe/Berlin. It keeps summer time.',
+    ),
 });
 
 export const Windows = z.array(Window).min(1).max(16);

@@ -3,10 +3,12 @@ import { test } from 'node:test';
 import { shareField } from './schedule.ts';
 
 for (const share of [0, 1, 100_000, '1%', '100%'])
-  test(`${share} is a share`, () => assert.equal(shareField('maxFailures', { atLeast: 0 }).safeParse(share).success, true));
+  test(`${share} is a share`, () =>
+    assert.equal(shareField('maxFailures', { atLeast: 0 }).safeParse(share).success, true));
 
 for (const value of ['0%', '101%', '010%', 100_001, -1, 1.5, 'many', ''])
-  test(`"${value}" is no share`, () => assert.equal(shareField('maxFailures', { atLeast: 0 }).safeParse(value).success, false));
+  test(`"${value}" is no share`, () =>
+    assert.equal(shareField('maxFailures', { atLeast: 0 }).safeParse(value).success, false));
 
 test('nobody is a share only where that is allowed', () => {
   assert.equal(shareField('maxFailures', { atLeast: 0 }).safeParse(0).success, true);

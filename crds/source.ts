@@ -6,31 +6,43 @@ import { exactlyOneOf, isUnique, type Rule, ruled, setOf } from './rule.ts';
 
 const keys = setOf(z.array(dataKey('an entry of keys')).min(1).max(64))
   .optional()
-  .describe('The keys that belong to the revision, such as [tls.crt, tls.key]. Without it, all of them.');
+  .describe(
+    'The keys that belong to the revision, such as [tls.crt, tls.key]. Without it, all of them.',
+  );
 const optional = z
   .boolean()
   .default(false)
-  .describe('Whether the source may be absent. An absent source has no files; one that is required and absent pauses the policy.');
+  .describe(
+    'Whether the source may be absent. An absent source has no files; one that is required and absent pauses the policy.',
+  );
 
 const live = z
   .boolean()
   .optional()
-  .describe('With restart: the app reads the source again by itself. It is never pinned, and no pod is replaced for it.');
+  .describe(
+    'With restart: the app reads the source again by itself. It is never pinned, and no pod is replaced for it.',
+  );
 
 const together = z
   .boolean()
   .optional()
-  .describe('All pods need the same content, such as a token by which they know each other. An edit of this source has no waves.');
+  .describe(
+    'All pods need the same content, such as a token by which they know each other. An edit of this source has no waves.',
+  );
 
 function sourceOfKind(kind: 'ConfigMap' | 'Secret') {
-  const name = objectName('name').describe(`The ${kind}'s name. It also matches this name with a hash of kustomize.`);
+  const name = objectName('name').describe(
+    `The ${kind}'s name. It also matches this name with a hash of kustomize.`,
+  );
   return z.object({ name, keys, optional, live, together });
 }
 
 type SourceEntry = z.output<typeof SourceEntry>;
 const SourceEntry = z.object({
   configMap: sourceOfKind('ConfigMap').optional().describe('A ConfigMap to watch.'),
-  secret: sourceOfKind('Secret').optional().describe('A Secret to watch. Its bytes never appear in a status, log, event or metric.'),
+  secret: sourceOfKind('Secret')
+    .optional()
+    .describe('A Secret to watch. Its bytes never appear in a status, log, event or metric.'),
 });
 
 /** One ConfigMap or Secret that a policy watches. */
@@ -53,7 +65,15 @@ export const SOURCES_MAX = 64;
 
 export const Sources = ruled(
   z
-    .array(ruled(SourceEntry, exactlyOneOf(['configMap', 'secret'], 'sources: an entry is exactly one of configMap, secret')))
+    .array(
+      ruled(
+        SourceEntry,
+        exactlyOneOf(
+          ['configMap', 'secret'],
+          'sources: an entry is exactly one of configMap, secret',
+        ),
+      ),
+    )
     .max(SOURCES_MAX),
   uniqueNameRule('configMap'),
   uniqueNameRule('secret'),
@@ -67,13 +87,18 @@ export function withoutHash(name: string): string {
 /** Converts the entries of `spec.sources`, and keeps their order. A name loses kustomize's hash, unless that makes two sources one. */
 export function sourcesOf(entries: z.output<typeof Sources>): readonly Source[] {
   const sources = entries.flatMap(({ configMap, secret }) => [
-    ...(configMap ? [{ kind: 'ConfigMap' as const, ...configMap, keys: configMap.keys ?? null }] : []),
+    ...(configMap
+      ? [{ kind: 'ConfigMap' as const, ...configMap, keys: configMap.keys ?? null }]
+      : []),
     ...(secret ? [{ kind: 'Secret' as const, ...secret, keys: secret.keys ?? null }] : []),
   ]);
   return sources.map((source) => {
     const name = withoutHash(source.name);
     const keepsName =
-      name === source.name || sources.some((it) => it !== source && it.kind === source.kind && withoutHash(it.name) === name);
+      name === source.name ||
+      sources.some(
+        (it) => it !== source && it.kind === source.kind && withoutHash(it.name) === name,
+      );
     return keepsName ? source : { ...source, name, object: source.name };
   });
 }
@@ -84,7 +109,9 @@ export type Sourced = {
   readonly status?:
     | {
         readonly revisions?: readonly { readonly sources: readonly RevisionSource[] }[] | undefined;
-        readonly memory?: { readonly progress?: { readonly renewed?: readonly { readonly source: string }[] } } | undefined;
+        readonly memory?:
+          | { readonly progress?: { readonly renewed?: readonly { readonly source: string }[] } }
+          | undefined;
       }
     | undefined;
 };
@@ -94,9 +121,12 @@ type RevisionSource = Pick<Source, 'kind' | 'name'> & { readonly digest?: string
 export function sourcesOfPolicy({ spec, status }: Sourced): readonly Source[] {
   if (spec.sources.length > 0) return sourcesOf(spec.sources);
   const sourcesByRef = new Map<string, Source>();
-  for (const { kind, name, digest } of (status?.revisions ?? []).flatMap(({ sources }) => sources)) {
+  for (const { kind, name, digest } of (status?.revisions ?? []).flatMap(
+    ({ sources }) => sources,
+  )) {
     // A source without a digest was absent. The source is optional only if it was absent in every revision.
-    const optional = digest === undefined && (sourcesByRef.get(`${kind}/${name}`)?.optional ?? true);
+    const optional =
+      digest === undefined && (sourcesByRef.get(`${kind}/${name}`)?.optional ?? true);
     sourcesByRef.set(`${kind}/${name}`, { kind, name, keys: null, optional });
   }
   // `renewed` has the sources that a program rewrites, such as certificates. They are listed apart from the revisions.
@@ -110,7 +140,12 @@ export function sourcesOfPolicy({ spec, status }: Sourced): readonly Source[] {
 /** Converts sources back into entries of `spec.sources`. The `live` field is dropped. */
 export function entriesOf(sources: readonly Source[]): z.output<typeof Sources> {
   return sources.map(({ kind, name, object = name, keys, optional, together }) => {
-    const source = { name: object, optional, ...(together && { together }), ...(keys !== null && { keys: [...keys] }) };
+    const source = {
+      name: object,
+      optional,
+      ...(together && { together }),
+      ...(keys !== null && { keys: [...keys] }),
+    };
     return kind === 'Secret' ? { secret: source } : { configMap: source };
   });
 }

@@ -5,5 +5,8 @@ import { cut } from '../lib/text/cut.ts';
 
 test('the API takes what was cut', () => {
   assert.equal(messageField(LISTED_MESSAGE_MAX).safeParse('x'.repeat(181)).success, false);
-  assert.equal(messageField(LISTED_MESSAGE_MAX).safeParse(cut('x'.repeat(181), LISTED_MESSAGE_MAX)).success, true);
+  assert.equal(
+    messageField(LISTED_MESSAGE_MAX).safeParse(cut('x'.repeat(181), LISTED_MESSAGE_MAX)).success,
+    true,
+  );
 });

@@ -30,14 +30,19 @@ const KEYWORDS = [
 ] as const;
 
 /** The part of OpenAPI v3 that Kubernetes calls structural: a type at every field, no references, no unions. */
-export type Structural = Partial<Pick<z.core.JSONSchema.JSONSchema, Exclude<(typeof KEYWORDS)[number], keyof NarrowedKeywords>>> &
+export type Structural = Partial<
+  Pick<z.core.JSONSchema.JSONSchema, Exclude<(typeof KEYWORDS)[number], keyof NarrowedKeywords>>
+> &
   NarrowedKeywords;
 type NarrowedKeywords = {
   readonly type?: 'object' | 'array' | 'string' | 'integer' | 'number' | 'boolean';
   readonly properties?: Readonly<Record<string, Structural>>;
   readonly additionalProperties?: Structural;
   readonly items?: Structural;
-  readonly 'x-kubernetes-validations'?: readonly { readonly rule: string; readonly message: string }[];
+  readonly 'x-kubernetes-validations'?: readonly {
+    readonly rule: string;
+    readonly message: string;
+  }[];
 };
 
 /**
@@ -50,24 +55,48 @@ type Json = Readonly<Record<string, unknown>>;
 
 /** Converts a zod schema into a structural schema. Throws, with the field's path, if a keyword has no structural form. */
 export function structural(schema: z.ZodType, path = 'spec'): Structural {
-  return convertNode(z.toJSONSchema(schema, { target: 'openapi-3.0', io: 'input', reused: 'inline', cycles: 'throw' }), path);
+  return convertNode(
+    z.toJSONSchema(schema, {
+      target: 'openapi-3.0',
+      io: 'input',
+      reused: 'inline',
+      cycles: 'throw',
+    }),
+    path,
+  );
 }
 
 function convertNode(jsonSchema: Json, path: string): Structural {
   const node = dropUnneededKeywords(jsonSchema);
-  const unsupported = Object.keys(node).find((keyword) => !KEYWORDS.some((known) => known === keyword));
+  const unsupported = Object.keys(node).find(
+    (keyword) => !KEYWORDS.some((known) => known === keyword),
+  );
   if (unsupported) throw new Error(`${path}: ${unsupported} has no structural form`);
   const converted: Json = {
     ...node,
-    ...(node.properties ? { properties: convertProperties(node.properties as Record<string, Json>, path) } : {}),
-    ...(node.additionalProperties ? { additionalProperties: convertNode(node.additionalProperties as Json, `${path}[*]`) } : {}),
+    ...(node.properties
+      ? { properties: convertProperties(node.properties as Record<string, Json>, path) }
+      : {}),
+    ...(node.additionalProperties
+      ? { additionalProperties: convertNode(node.additionalProperties as Json, `${path}[*]`) }
+      : {}),
     ...(node.items ? { items: convertNode(node.items as Json, `${path}[]`) } : {}),
   };
-  return Object.fromEntries(KEYWORDS.filter((keyword) => keyword in converted).map((keyword) => [keyword, converted[keyword]]));
+  return Object.fromEntries(
+    KEYWORDS.filter((keyword) => keyword in converted).map((keyword) => [
+      keyword,
+      converted[keyword],
+    ]),
+  );
 }
 
 function convertProperties(properties: Readonly<Record<string, Json>>, path: string) {
-  return Object.fromEntries(Object.entries(properties).map(([name, property]) => [name, convertNode(property, `${path}.${name}`)]));
+  return Object.fromEntries(
+    Object.entries(properties).map(([name, property]) => [
+      name,
+      convertNode(property, `${path}.${name}`),
+    ]),
+  );
 }
 
 /** Removes keywords that Kubernetes does not need or does not accept. */
@@ -89,21 +118,42 @@ function dropUnneededKeywords(node: Json): Json {
     // The API server drops an empty value. Argo CD would then find a difference for ever.
     (keyword === 'properties' && Object.keys(value as Json).length === 0) ||
     (keyword === 'required' && (value as readonly string[]).length === 0);
-  return Object.fromEntries(Object.entries(node).filter(([keyword, value]) => !isUnneeded(keyword, value)));
+  return Object.fromEntries(
+    Object.entries(node).filter(([keyword, value]) => !isUnneeded(keyword, value)),
+  );
 }
 
 /** Drops the defaults of these fields, such as `gates.readiness`. `prefix` is the path of `schema`, such as `gates.`. */
 function withoutDefaults(schema: Structural, fields: readonly string[], prefix = ''): Structural {
   if (schema.properties === undefined) return schema;
-  const properties = Object.entries(schema.properties).map(([name, property]): readonly [string, Structural] => {
-    const { default: _default, ...rest } = property;
-    return [name, fields.includes(prefix + name) ? withoutDefaults(rest, fields, `${prefix}${name}.`) : property];
-  });
+  const properties = Object.entries(schema.properties).map(
+    ([name, property]): readonly [string, Structural] => {
+      const { default: _default, ...rest } = property;
+      return [
+        name,
+        fields.includes(prefix + name)
+          ? withoutDefaults(rest, fields, `${prefix}${name}.`)
+          : property,
+      ];
+    },
+  );
   return { ...schema, properties: Object.fromEntries(properties) };
 }
 
 /** The CustomResourceDefinition of a kind. */
-export function definition({ kind, plural, shortName, scope, description, nameMax, rules, spec, inherited, status, columns }: Kind) {
+export function definition({
+  kind,
+  plural,
+  shortName,
+  scope,
+  description,
+  nameMax,
+  rules,
+  spec,
+  inherited,
+  status,
+  columns,
+}: Kind) {
   return {
     apiVersion: 'apiextensions.k8s.io/v1',
     kind: 'CustomResourceDefinition',
@@ -111,7 +161,13 @@ export function definition({ kind, plural, shortName, scope, description, nameMa
     spec: {
       group: GROUP,
       scope: scope ?? 'Namespaced',
-      names: { kind, listKind: `${kind}List`, plural, singular: kind.toLowerCase(), shortNames: [shortName] },
+      names: {
+        kind,
+        listKind: `${kind}List`,
+        plural,
+        singular: kind.toLowerCase(),
+        shortNames: [shortName],
+      },
       versions: [
         {
           name: VERSION,
@@ -127,12 +183,21 @@ export function definition({ kind, plural, shortName, scope, description, nameMa
               properties: {
                 apiVersion: { type: 'string' },
                 kind: { type: 'string' },
-                metadata: { type: 'object', ...(nameMax ? { properties: { name: { type: 'string', maxLength: nameMax } } } : {}) },
+                metadata: {
+                  type: 'object',
+                  ...(nameMax
+                    ? { properties: { name: { type: 'string', maxLength: nameMax } } }
+                    : {}),
+                },
                 spec: withoutDefaults(structural(spec, 'spec'), inherited ?? []),
                 ...(status && { status: structural(status, 'status') }),
               },
               ...(rules && {
-                'x-kubernetes-validations': rules.map(({ cel, message, fieldPath }) => ({ rule: cel, message, fieldPath })),
+                'x-kubernetes-validations': rules.map(({ cel, message, fieldPath }) => ({
+                  rule: cel,
+                  message,
+                  fieldPath,
+                })),
               }),
             },
           },

@@ -28,9 +28,22 @@ type Options = {
 };
 
 /** Starts the watch, and returns before it has synced. */
-export function createExternal({ kube, log, signal, namespaces, allow, locate = createLocate(kube, allow) }: Options) {
+export function createExternal({
+  kube,
+  log,
+  signal,
+  namespaces,
+  allow,
+  locate = createLocate(kube, allow),
+}: Options) {
   const ask = createAsk(machineClock, undefined, MAX_CONCURRENT_POLLS);
-  const dependencies = { kube, log, ask, locate, assumeRole: createAssumeRole({ kube, ask, locate }) };
+  const dependencies = {
+    kube,
+    log,
+    ask,
+    locate,
+    assumeRole: createAssumeRole({ kube, ask, locate }),
+  };
   const poller: Poller = createPoller({ ...dependencies, configs: (key) => store.get(key) });
   const listeners = createBrokerListeners({ ...dependencies, pollNow: poller.pollNow });
   const reflectors = createReflectors({ kube, log, signal });
@@ -64,5 +77,8 @@ export function readConfig(object: KubeObject): ExternalConfig {
   const { metadata, ...config } = ExternalConfig.parse(object);
   // The cache keeps only this metadata, because labels, finalizers and the like may take megabytes.
   const { name, namespace, uid, resourceVersion, generation, deletionTimestamp } = metadata;
-  return { ...config, metadata: { name, namespace, uid, resourceVersion, generation, deletionTimestamp } };
+  return {
+    ...config,
+    metadata: { name, namespace, uid, resourceVersion, generation, deletionTimestamp },
+  };
 }

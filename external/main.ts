@@ -25,29 +25,76 @@ import type { ExternalConfig } from '../crds/external-config.ts';
 import type { WatchCache } from '../lib/kube/reflector-group.ts';
 
 const FLAGS = {
-  namespaces: flag('--namespaces', '', namespacesOrAll, 'the namespaces with ExternalConfigs, such as shop,web; default: all'),
-  allow: flag('--allow', '', list, 'private hosts and networks that ExternalConfigs may use, such as consul.infra.svc,10.20.0.0/16'),
+  namespaces: flag(
+    '--namespaces',
+    '',
+    namespacesOrAll,
+    'the namespaces with ExternalConfigs, such as shop,web; default: all',
+  ),
+  allow: flag(
+    '--allow',
+    '',
+    list,
+    'private hosts and networks that ExternalConfigs may use, such as consul.infra.svc,10.20.0.0/16',
+  ),
   hintPort: flag('--hint-port', '8080', port, 'the port for signed webhooks, which start a poll'),
-  brokers: flag('--brokers', '{}', parseBrokers, 'the brokers that get messages about rollouts, as JSON, by the name of the receiver'),
-  relayPort: flag('--relay-port', '8081', port, "the port for the operator's messages to brokers; closed if there are no brokers"),
+  brokers: flag(
+    '--brokers',
+    '{}',
+    parseBrokers,
+    'the brokers that get messages about rollouts, as JSON, by the name of the receiver',
+  ),
+  relayPort: flag(
+    '--relay-port',
+    '8081',
+    port,
+    "the port for the operator's messages to brokers; closed if there are no brokers",
+  ),
   ...COMMON_FLAGS,
 };
 
 const NAME = 'fleet-reload external';
-runProgram(NAME, parseFlags(NAME, 'Copies config from where it lives into ConfigMaps and Secrets', FLAGS, process.argv.slice(2)), run);
+runProgram(
+  NAME,
+  parseFlags(
+    NAME,
+    'Copies config from where it lives into ConfigMaps and Secrets',
+    FLAGS,
+    process.argv.slice(2),
+  ),
+  run,
+);
 
 /** Copies config until SIGTERM or SIGINT. Two replicas do no harm, because both write the same content. */
 async function run(flags: FlagValues<typeof FLAGS>, signal: AbortSignal): Promise<void> {
   const options = { ...flags, ...readEnvironment(process.env) };
-  const kube = await connect({ version: VERSION, kubeconfig: options.kubeconfig ?? undefined, maxListSize: MAX_LIST_SIZE });
+  const kube = await connect({
+    version: VERSION,
+    kubeconfig: options.kubeconfig ?? undefined,
+    maxListSize: MAX_LIST_SIZE,
+  });
   const log = createLog(options.logLevel, options.podName);
   log.info({ version: VERSION }, 'the program for ExternalConfigs starts');
 
   const { store, missing, pollNow, stop } = createExternal({ kube, log, signal, ...options });
   const whyNotReady = () => (missing().length === 0 ? null : `waiting for ${missing().join(', ')}`);
   const servers = [
-    await serveHints({ port: options.hintPort, kube, configs: (key) => store.get(key), onHint: pollNow, clock: machineClock }),
-    ...(options.brokers.size === 0 ? [] : [await serveRelay({ port: options.relayPort, brokers: options.brokers, clock: machineClock })]),
+    await serveHints({
+      port: options.hintPort,
+      kube,
+      configs: (key) => store.get(key),
+      onHint: pollNow,
+      clock: machineClock,
+    }),
+    ...(options.brokers.size === 0
+      ? []
+      : [
+          await serveRelay({
+            port: options.relayPort,
+            brokers: options.brokers,
+            clock: machineClock,
+          }),
+        ]),
     ...(await serveMonitoring(options, createMetrics(store), whyNotReady)),
   ];
   if (!signal.aborted) await once(signal, 'abort');
@@ -60,7 +107,8 @@ async function run(flags: FlagValues<typeof FLAGS>, signal: AbortSignal): Promis
 function createMetrics(store: WatchCache<ExternalConfig>): Registry {
   const metered = createRegistry();
   watchMetrics(metered)({ externalconfigs: store });
-  const help = 'Whether the ConfigMap or Secret has what the server has: 0 while the last content stays.';
+  const help =
+    'Whether the ConfigMap or Secret has what the server has: 0 while the last content stays.';
   metered.gauge('external_config_ready', ['namespace', 'name'], help, (ready) => {
     for (const { metadata, status } of store.list()) {
       const isReady = status?.conditions?.some((condition) => condition.status === 'True');

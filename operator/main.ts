@@ -26,7 +26,11 @@ runProgram('fleet-reload', parseOptions(process.argv.slice(2), process.env), run
 
 /** Runs the operator until SIGTERM or SIGINT. Every replica watches the cluster, so that it can take over at once. Only the leader acts. */
 async function run(options: Options, signal: AbortSignal): Promise<void> {
-  const clientOptions = { version: VERSION, kubeconfig: options.kubeconfig ?? undefined, maxListSize: MAX_LIST_SIZE };
+  const clientOptions = {
+    version: VERSION,
+    kubeconfig: options.kubeconfig ?? undefined,
+    maxListSize: MAX_LIST_SIZE,
+  };
   const kube = await connect(clientOptions);
   // The Lease has its own connections, so that busy reconciles cannot delay its renewal.
   const leaseKube = await connect(clientOptions);
@@ -42,10 +46,29 @@ async function run(options: Options, signal: AbortSignal): Promise<void> {
   if (typeof endpoint === 'string') log.warn({ message: endpoint }, 'there are no traces');
   const traces = endpoint instanceof URL ? await createTraces(endpoint, machineClock, log) : null;
   const { rights, messages, podName } = options;
-  const publishCa = (policyNamespace: string, labels?: object) => ca.publish(policyNamespace, labels);
+  const publishCa = (policyNamespace: string, labels?: object) =>
+    ca.publish(policyNamespace, labels);
   // `lead` passes events on to the leader's parts, and drops them while another replica leads.
-  const lead = createLead({ log, metrics, kube, namespace, rights, messages, traces, podName, publishCa });
-  const watches = createWatches({ kube, rights, namespace, listener: lead.listener, log, signal, isTraced: traces !== null });
+  const lead = createLead({
+    log,
+    metrics,
+    kube,
+    namespace,
+    rights,
+    messages,
+    traces,
+    podName,
+    publishCa,
+  });
+  const watches = createWatches({
+    kube,
+    rights,
+    namespace,
+    listener: lead.listener,
+    log,
+    signal,
+    isTraced: traces !== null,
+  });
   /** While this replica leads, these keep the webhook's certificate and the API server's CA bundle up to date. */
   let syncers: Syncer[] = [];
   // The callbacks run on later renewals, when `link` and `slotPort` exist.
@@ -77,7 +100,9 @@ async function run(options: Options, signal: AbortSignal): Promise<void> {
     podOf: (address) => {
       const pod = watches.podAt(address);
       // `managed` is set only for a pod with a single sidecar. For the link, a pod with several sidecars is managed too.
-      return pod === undefined || pod.managed || pod.sidecars === undefined ? pod : { ...pod, managed: true };
+      return pod === undefined || pod.managed || pod.sidecars === undefined
+        ? pod
+        : { ...pod, managed: true };
     },
     redact: createRedactor(watches, machineClock),
     onChange: lead.linkChanged,
@@ -108,21 +133,51 @@ async function run(options: Options, signal: AbortSignal): Promise<void> {
 
   await watchesSynced;
   const sources = sourceReader(kube, watches.versionOf, digestKey, options.copyLabels);
-  const revisions = { ...createRevisions(kube, digestKey, watches.isMarked), ...createStables(kube, digestKey, watches.versionOf) };
-  const endedProcesses = watchEndedProcesses({ kube, namespace, onChange: () => election.poll(), signal, log });
+  const revisions = {
+    ...createRevisions(kube, digestKey, watches.isMarked),
+    ...createStables(kube, digestKey, watches.versionOf),
+  };
+  const endedProcesses = watchEndedProcesses({
+    kube,
+    namespace,
+    onChange: () => election.poll(),
+    signal,
+    log,
+  });
   const election = elect({
     kube: leaseKube,
     namespace,
     name: options.lease,
     identity,
-    durations: { leaseMs: options.leaseDurationMs, renewDeadlineMs: options.renewDeadlineMs, retryMs: options.retryPeriodMs },
+    durations: {
+      leaseMs: options.leaseDurationMs,
+      renewDeadlineMs: options.renewDeadlineMs,
+      retryMs: options.retryPeriodMs,
+    },
     onLead: (transitions, leadershipSignal) => {
       ca.lead();
       lead.begin({ transitions, watches, link, sources, revisions, election });
-      const leader = { kube, trusted: ca.trusted, isLeading: election.isLeading, clock: machineClock, log, signal: leadershipSignal };
+      const leader = {
+        kube,
+        trusted: ca.trusted,
+        isLeading: election.isLeading,
+        clock: machineClock,
+        log,
+        signal: leadershipSignal,
+      };
       const dnsNames = serviceNames(options.webhookService, namespace);
-      syncers = [keepWebhookKeys({ ...leader, namespace, name: options.webhookKeys, dnsNames, token, lifeMs: options.servingLifeMs })];
-      if (options.webhookConfiguration !== null) syncers.push(keepCaBundle({ ...leader, name: options.webhookConfiguration }));
+      syncers = [
+        keepWebhookKeys({
+          ...leader,
+          namespace,
+          name: options.webhookKeys,
+          dnsNames,
+          token,
+          lifeMs: options.servingLifeMs,
+        }),
+      ];
+      if (options.webhookConfiguration !== null)
+        syncers.push(keepCaBundle({ ...leader, name: options.webhookConfiguration }));
     },
     onLost: () => {
       syncers = [];

@@ -4,9 +4,18 @@ import { isUsage } from '../lib/process/process.ts';
 import { parseOptions, parseWebhookOptions } from './options.ts';
 
 const wrong: [args: string[], says: RegExp][] = [
-  [['--lease-duraton', '4s'], /unknown option '--lease-duraton'\n\(Did you mean --lease-duration\?/],
-  [['--link-port', 'https'], /--link-port .* 'https' is invalid. A port is a number from 0 to 65535/],
-  [['--link-groups', 'X25519:MLKEM768'], /--link-groups .* Sidecars do not offer "MLKEM768". They offer X25519MLKEM768, X25519,/],
+  [
+    ['--lease-duraton', '4s'],
+    /unknown option '--lease-duraton'\n\(Did you mean --lease-duration\?/,
+  ],
+  [
+    ['--link-port', 'https'],
+    /--link-port .* 'https' is invalid. A port is a number from 0 to 65535/,
+  ],
+  [
+    ['--link-groups', 'X25519:MLKEM768'],
+    /--link-groups .* Sidecars do not offer "MLKEM768". They offer X25519MLKEM768, X25519,/,
+  ],
   [['--link-groups='], /--link-groups .* Sidecars do not offer ""/],
   [['--retry-period', 'soon'], /--retry-period .* "soon" is no duration such as 30s/],
   [['--lease-duration', '2s'], /--lease-duration must be longer than --renew-deadline/],
@@ -14,9 +23,15 @@ const wrong: [args: string[], says: RegExp][] = [
   [['--ca-life', '30m'], /--ca-life must be an hour at least/],
   [['--namespaces', 'shop,Blog'], /--namespaces .* Blog is not a valid name for a namespace/],
   [['--namespaces', ','], /--namespaces .* ',' is invalid. The list names no namespace/],
-  [['--namespaces', 'shop', '--secrets-in', 'shop,blog'], /--secrets-in names blog, and --namespaces does not/],
+  [
+    ['--namespaces', 'shop', '--secrets-in', 'shop,blog'],
+    /--secrets-in names blog, and --namespaces does not/,
+  ],
   [['--messages', '{"receivers":[{"name":"team"}]}'], /--messages .* receivers.0.kind: /],
-  [['--log-level', 'loud'], /--log-level .* 'loud' is invalid. The levels are debug, info, warn and error/],
+  [
+    ['--log-level', 'loud'],
+    /--log-level .* 'loud' is invalid. The levels are debug, info, warn and error/,
+  ],
   [['serve'], /serve/],
 ];
 
@@ -29,13 +44,19 @@ for (const [args, says] of wrong) {
 }
 
 test('what is not said has a default, and the pod tells the rest by its environment', () => {
-  const parsed = parseOptions(['--lease-duration=4s', '--renew-deadline=3s', '--retry-period=500ms'], {
-    POD_NAME: 'op-1',
-    POD_NAMESPACE: 'ops',
-  });
+  const parsed = parseOptions(
+    ['--lease-duration=4s', '--renew-deadline=3s', '--retry-period=500ms'],
+    {
+      POD_NAME: 'op-1',
+      POD_NAMESPACE: 'ops',
+    },
+  );
   assert.ok(!isUsage(parsed));
   const { leaseDurationMs, retryPeriodMs, linkPort, podName, namespace } = parsed;
-  assert.deepEqual([leaseDurationMs, retryPeriodMs, linkPort, podName, namespace], [4000, 500, 8443, 'op-1', 'ops']);
+  assert.deepEqual(
+    [leaseDurationMs, retryPeriodMs, linkPort, podName, namespace],
+    [4000, 500, 8443, 'op-1', 'ops'],
+  );
 });
 
 for (const [args, namespaces, secretsIn, why] of [
@@ -43,7 +64,12 @@ for (const [args, namespaces, secretsIn, why] of [
   [['--secrets-in='], null, [], 'all namespaces, and no Secrets'],
   [['--secrets-in=shop'], null, ['shop'], 'all namespaces, and the Secrets of one'],
   [['--namespaces=shop, blog,shop'], ['shop', 'blog'], null, 'two namespaces, and their Secrets'],
-  [['--namespaces', 'shop,blog', '--secrets-in', 'blog'], ['shop', 'blog'], ['blog'], 'two namespaces, and the Secrets of one'],
+  [
+    ['--namespaces', 'shop,blog', '--secrets-in', 'blog'],
+    ['shop', 'blog'],
+    ['blog'],
+    'two namespaces, and the Secrets of one',
+  ],
 ] as const)
   test(`it looks into ${why}`, () => {
     const parsed = parseOptions(args, {});
@@ -58,7 +84,9 @@ test('--help names every option, and is no failure', () => {
 });
 
 test('the webhook has options of its own, and looks into the same namespaces', () => {
-  const parsed = parseWebhookOptions(['--namespaces=shop, blog', '--certificate=theirs'], { POD_NAMESPACE: 'ops' });
+  const parsed = parseWebhookOptions(['--namespaces=shop, blog', '--certificate=theirs'], {
+    POD_NAMESPACE: 'ops',
+  });
   assert.ok(!isUsage(parsed));
   const { namespaces, certificate, keys, namespace, port } = parsed;
   assert.deepEqual(

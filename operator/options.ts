@@ -20,9 +20,24 @@ import { GROUPS } from '../lib/protocol/protocol.ts';
 
 const FLAGS = {
   linkPort: flag('--link-port', '8443', port, 'the port for sidecars (TLS)'),
-  linkGroups: flag('--link-groups', GROUPS, tlsGroups, "that port's TLS groups, by OpenSSL's names; the preferred one first"),
-  slotPort: flag('--place-port', '9443', port, 'the port on which the webhook requests the revision of a new pod (TLS)'),
-  webhookService: flag('--webhook-service', 'fleet-reload-webhook', String, "the webhook's Service; its names go into its certificate"),
+  linkGroups: flag(
+    '--link-groups',
+    GROUPS,
+    tlsGroups,
+    "that port's TLS groups, by OpenSSL's names; the preferred one first",
+  ),
+  slotPort: flag(
+    '--place-port',
+    '9443',
+    port,
+    'the port on which the webhook requests the revision of a new pod (TLS)',
+  ),
+  webhookService: flag(
+    '--webhook-service',
+    'fleet-reload-webhook',
+    String,
+    "the webhook's Service; its names go into its certificate",
+  ),
   webhookKeys: flag(
     '--webhook-keys',
     'fleet-reload-webhook-keys',
@@ -35,7 +50,12 @@ const FLAGS = {
     textOrNull,
     'the MutatingWebhookConfiguration that gets our CA; empty if another tool sets it, such as cert-manager',
   ),
-  namespace: flag('--namespace', '', textOrNull, "the operator's own namespace; default: $POD_NAMESPACE, or that of the kubeconfig"),
+  namespace: flag(
+    '--namespace',
+    '',
+    textOrNull,
+    "the operator's own namespace; default: $POD_NAMESPACE, or that of the kubeconfig",
+  ),
   namespaces: flag(
     '--namespaces',
     '',
@@ -54,24 +74,72 @@ const FLAGS = {
     (text) => text.split(',').filter(Boolean),
     'labels for the copies of sources: team is always copied, team=shop is added, team- is never copied',
   ),
-  podName: flag('--pod-name', '', textOrNull, 'the own pod, which is labelled while it leads; default: $POD_NAME, or none'),
-  service: flag('--service', 'fleet-reload', String, 'the Service that sidecars dial; its names go into the certificate'),
+  podName: flag(
+    '--pod-name',
+    '',
+    textOrNull,
+    'the own pod, which is labelled while it leads; default: $POD_NAME, or none',
+  ),
+  service: flag(
+    '--service',
+    'fleet-reload',
+    String,
+    'the Service that sidecars dial; its names go into the certificate',
+  ),
   lease: flag('--lease', 'fleet-reload', String, 'the Lease that elects the leader'),
-  leaseDurationMs: flag('--lease-duration', '15s', millis, 'after so long without a renewal another replica takes over'),
-  renewDeadlineMs: flag('--renew-deadline', '10s', millis, 'a leader that could not renew for so long stops leading'),
-  retryPeriodMs: flag('--retry-period', '2s', millis, 'between two tries to take or renew the Lease'),
-  servingLifeMs: flag('--serving-life', '720h', millis, 'how long a serving certificate is good for; renewed when a third is left'),
-  caLifeMs: flag('--ca-life', '87600h', millis, 'the same for the CA, if the operator made it; pods get the next CA before it signs'),
-  messages: flag('--messages', '', parseMessages, "the receivers of rollout messages, as JSON: the chart's value messages"),
+  leaseDurationMs: flag(
+    '--lease-duration',
+    '15s',
+    millis,
+    'after so long without a renewal another replica takes over',
+  ),
+  renewDeadlineMs: flag(
+    '--renew-deadline',
+    '10s',
+    millis,
+    'a leader that could not renew for so long stops leading',
+  ),
+  retryPeriodMs: flag(
+    '--retry-period',
+    '2s',
+    millis,
+    'between two tries to take or renew the Lease',
+  ),
+  servingLifeMs: flag(
+    '--serving-life',
+    '720h',
+    millis,
+    'how long a serving certificate is good for; renewed when a third is left',
+  ),
+  caLifeMs: flag(
+    '--ca-life',
+    '87600h',
+    millis,
+    'the same for the CA, if the operator made it; pods get the next CA before it signs',
+  ),
+  messages: flag(
+    '--messages',
+    '',
+    parseMessages,
+    "the receivers of rollout messages, as JSON: the chart's value messages",
+  ),
   ...COMMON_FLAGS,
 };
 
 /** The operator's settings, parsed once. */
-export type Options = Omit<FlagValues<typeof FLAGS>, keyof Rights> & { readonly rights: Rights; readonly metricsToken: string | null };
+export type Options = Omit<FlagValues<typeof FLAGS>, keyof Rights> & {
+  readonly rights: Rights;
+  readonly metricsToken: string | null;
+};
 
 /** Returns the options, or the text to print in place of a start. */
 export function parseOptions(args: readonly string[], env: NodeJS.ProcessEnv): Options | Usage {
-  const parsed = parseFlags('fleet-reload', 'Coordinates config reloads over a whole fleet', FLAGS, args);
+  const parsed = parseFlags(
+    'fleet-reload',
+    'Coordinates config reloads over a whole fleet',
+    FLAGS,
+    args,
+  );
   if (isUsage(parsed)) return parsed;
   const { namespaces, secretsIn, ...flags } = parsed;
   const options: Options = Object.freeze({
@@ -89,14 +157,23 @@ const MINUTE_MS = 60_000;
 
 function validate(options: Options): readonly string[] {
   const errors: string[] = [];
-  if (!(options.leaseDurationMs > options.renewDeadlineMs && options.renewDeadlineMs > options.retryPeriodMs))
-    errors.push('--lease-duration must be longer than --renew-deadline, and that longer than --retry-period');
+  if (
+    !(
+      options.leaseDurationMs > options.renewDeadlineMs &&
+      options.renewDeadlineMs > options.retryPeriodMs
+    )
+  )
+    errors.push(
+      '--lease-duration must be longer than --renew-deadline, and that longer than --retry-period',
+    );
   if (options.servingLifeMs < MINUTE_MS) errors.push('--serving-life must be a minute at least');
   // The next CA is made when a third of the life is left, and the two must overlap by ten minutes.
   if (options.caLifeMs < 60 * MINUTE_MS) errors.push('--ca-life must be an hour at least');
   const { namespaces, secretsIn } = options.rights;
-  const unwatchedNamespace = namespaces === null ? undefined : secretsIn?.find((name) => !namespaces.includes(name));
-  if (unwatchedNamespace !== undefined) errors.push(`--secrets-in names ${unwatchedNamespace}, and --namespaces does not`);
+  const unwatchedNamespace =
+    namespaces === null ? undefined : secretsIn?.find((name) => !namespaces.includes(name));
+  if (unwatchedNamespace !== undefined)
+    errors.push(`--secrets-in names ${unwatchedNamespace}, and --namespaces does not`);
   return errors;
 }
 
@@ -106,18 +183,50 @@ const SIDECAR_GROUPS = ['X25519MLKEM768', 'X25519', 'P-256', 'P-384', 'P-521'];
 function tlsGroups(text: string): string {
   const unknown = text.split(':').find((group) => !SIDECAR_GROUPS.includes(group));
   if (unknown !== undefined)
-    throw new Error(`Sidecars do not offer "${unknown}". They offer ${SIDECAR_GROUPS.join(', ')}. Join several groups with colons.`);
+    throw new Error(
+      `Sidecars do not offer "${unknown}". They offer ${SIDECAR_GROUPS.join(', ')}. Join several groups with colons.`,
+    );
   return text;
 }
 
 const WEBHOOK_FLAGS = {
   port: flag('--port', '9443', port, 'the port for admission reviews (TLS)'),
-  keys: flag('--keys', 'fleet-reload-webhook-keys', String, "the Secret with the webhook's certificate, our CA, and a token"),
-  certificate: flag('--certificate', '', textOrNull, 'a Secret with tls.crt and tls.key of another CA; default: the leader signs one'),
-  clientCa: flag('--client-ca', '', textOrNull, "a file with the CA of the API server's client certificate; default: any client may call"),
-  service: flag('--service', 'fleet-reload', String, "the leader's Service, which the webhook and the sidecars call"),
-  sidecarImage: flag('--sidecar-image', 'localhost/fleet-reload-sidecar:dev', String, "the sidecar's image"),
-  namespaces: flag('--namespaces', '', namespacesOrAll, 'the namespaces with policies, such as shop,web; default: all'),
+  keys: flag(
+    '--keys',
+    'fleet-reload-webhook-keys',
+    String,
+    "the Secret with the webhook's certificate, our CA, and a token",
+  ),
+  certificate: flag(
+    '--certificate',
+    '',
+    textOrNull,
+    'a Secret with tls.crt and tls.key of another CA; default: the leader signs one',
+  ),
+  clientCa: flag(
+    '--client-ca',
+    '',
+    textOrNull,
+    "a file with the CA of the API server's client certificate; default: any client may call",
+  ),
+  service: flag(
+    '--service',
+    'fleet-reload',
+    String,
+    "the leader's Service, which the webhook and the sidecars call",
+  ),
+  sidecarImage: flag(
+    '--sidecar-image',
+    'localhost/fleet-reload-sidecar:dev',
+    String,
+    "the sidecar's image",
+  ),
+  namespaces: flag(
+    '--namespaces',
+    '',
+    namespacesOrAll,
+    'the namespaces with policies, such as shop,web; default: all',
+  ),
   ...COMMON_FLAGS,
 };
 
@@ -125,8 +234,16 @@ const WEBHOOK_FLAGS = {
 export type WebhookOptions = FlagValues<typeof WEBHOOK_FLAGS> & ReturnType<typeof readEnvironment>;
 
 /** Returns the options, or the text to print in place of a start. */
-export function parseWebhookOptions(args: readonly string[], env: NodeJS.ProcessEnv): WebhookOptions | Usage {
-  const flags = parseFlags('fleet-reload webhook', 'Gives new pods their sidecar, or their pin', WEBHOOK_FLAGS, args);
+export function parseWebhookOptions(
+  args: readonly string[],
+  env: NodeJS.ProcessEnv,
+): WebhookOptions | Usage {
+  const flags = parseFlags(
+    'fleet-reload webhook',
+    'Gives new pods their sidecar, or their pin',
+    WEBHOOK_FLAGS,
+    args,
+  );
   if (isUsage(flags)) return flags;
   return { ...flags, ...readEnvironment(env) };
 }

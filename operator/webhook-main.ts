@@ -67,14 +67,19 @@ async function run(options: WebhookOptions, signal: AbortSignal): Promise<void> 
   let access: { readonly ca: string; readonly token: string } | null = null;
   let webhook: WebhookServer | null = null;
   const firstCertificate = Promise.withResolvers<Serving>();
-  const secretNames = [options.keys, ...(options.certificate === null ? [] : [options.certificate])];
+  const secretNames = [
+    options.keys,
+    ...(options.certificate === null ? [] : [options.certificate]),
+  ];
   for (const name of secretNames) {
-    const onTexts = (texts: SecretTexts) => (name === options.keys ? handleKeysSecret(texts) : useCertificate(name, texts));
+    const onTexts = (texts: SecretTexts) =>
+      name === options.keys ? handleKeysSecret(texts) : useCertificate(name, texts);
     followSecret({ kube, namespace, name, log, signal, onTexts });
   }
   const whyUnready = () => {
     const missingLists = reflectors.missing().map((it) => `the first list of ${it}`);
-    const missing = webhook === null ? [`Secret ${secretNames.at(-1)}`, ...missingLists] : missingLists;
+    const missing =
+      webhook === null ? [`Secret ${secretNames.at(-1)}`, ...missingLists] : missingLists;
     return missing.length === 0 ? null : `waiting for ${missing.join(', ')}`;
   };
   const servers = await serveMonitoring(options, metrics.registry, whyUnready);
@@ -88,7 +93,14 @@ async function run(options: WebhookOptions, signal: AbortSignal): Promise<void> 
     timeoutMs: LEADER_TIMEOUT_MS,
   });
   const knownPolicies = (policyNamespace?: string) => policiesIn(policies.list(policyNamespace));
-  const holding = createHolding({ askHold, policies: knownPolicies, scopes: options.namespaces ?? [null], kube, log, now: clock.now });
+  const holding = createHolding({
+    askHold,
+    policies: knownPolicies,
+    scopes: options.namespaces ?? [null],
+    kube,
+    log,
+    now: clock.now,
+  });
   const answerPod = createWebhook({
     inject: (pod, selecting) => injectEach(pod, selecting, sidecarOptions),
     policiesFor: createPolicyFinder({
@@ -101,12 +113,22 @@ async function run(options: WebhookOptions, signal: AbortSignal): Promise<void> 
     log,
     now: () => performance.now(),
   });
-  const answer = (body: string, isHurried: boolean, path: string) => (path === PATHS.hold ? holding.answer : answerPod)(body, isHurried);
-  const shutdownRequested = new Promise<null>((resolve) => signal.addEventListener('abort', () => resolve(null), { once: true }));
+  const answer = (body: string, isHurried: boolean, path: string) =>
+    (path === PATHS.hold ? holding.answer : answerPod)(body, isHurried);
+  const shutdownRequested = new Promise<null>((resolve) =>
+    signal.addEventListener('abort', () => resolve(null), { once: true }),
+  );
   const serving = await Promise.race([firstCertificate.promise, shutdownRequested]);
   if (serving !== null) {
     const clientCa = options.clientCa === null ? null : await readFile(options.clientCa, 'utf8');
-    webhook = await serveWebhook({ port: options.port, serving, clientCa, answer, unready: whyUnready, clock });
+    webhook = await serveWebhook({
+      port: options.port,
+      serving,
+      clientCa,
+      answer,
+      unready: whyUnready,
+      clock,
+    });
     await shutdownRequested;
     await webhook.close();
   }
@@ -124,7 +146,10 @@ async function run(options: WebhookOptions, signal: AbortSignal): Promise<void> 
   function useCertificate(secret: string, texts: SecretTexts): void {
     const next = servingIn(texts);
     if (next === null)
-      return log.warn({ secret }, 'tls.crt and tls.key of the Secret do not belong together: the certificate stays as it was');
+      return log.warn(
+        { secret },
+        'tls.crt and tls.key of the Secret do not belong together: the certificate stays as it was',
+      );
     log.info({ secret }, 'the certificate of the webhook was read');
     metrics.webhookServes(next.cert);
     firstCertificate.resolve(next);

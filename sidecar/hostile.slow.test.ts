@@ -15,7 +15,11 @@ const ITEMS = [
   { key: 'a', path: 'sites/a' },
   { key: 'b', path: 'b' },
 ];
-const env = { FLEETRELOAD_VOLUMES: JSON.stringify([{ name: 'conf', sources: [{ source: 'configmaps/web', items: ITEMS }] }]) };
+const env = {
+  FLEETRELOAD_VOLUMES: JSON.stringify([
+    { name: 'conf', sources: [{ source: 'configmaps/web', items: ITEMS }] },
+  ]),
+};
 
 /** Whoever is on call reads what is wrong in which volume, and what helps. */
 const SAID =
@@ -76,7 +80,8 @@ test('an app that races 500 assignments with symlinks, FIFOs, folders and endles
 /** What must stay as it is, and unread. */
 function anOutside(root: string) {
   fs.mkdirSync(path.join(root, 'folder'), { recursive: true });
-  for (const name of ['precious', 'folder/inner', 'witness']) fs.writeFileSync(path.join(root, name), 'precious', { mode: 0o600 });
+  for (const name of ['precious', 'folder/inner', 'witness'])
+    fs.writeFileSync(path.join(root, name), 'precious', { mode: 0o600 });
   execFileSync('mkfifo', [path.join(root, 'fifo')]);
   const names = ['precious', 'folder/inner', 'folder', 'fifo'];
   // A time of access that is older than the last change moves with the first read, unless the disk keeps none.
@@ -85,8 +90,20 @@ function anOutside(root: string) {
   const isKept = fs.lstatSync(path.join(root, 'witness')).atimeMs !== 1000;
   const look = () =>
     names.map((name) => {
-      const { ino, mode, uid, size, nlink, mtimeMs, ctimeMs, atimeMs } = fs.lstatSync(path.join(root, name));
-      return { name, ino, mode, uid, size, nlink, mtimeMs, ctimeMs, readAt: isKept ? atimeMs : null };
+      const { ino, mode, uid, size, nlink, mtimeMs, ctimeMs, atimeMs } = fs.lstatSync(
+        path.join(root, name),
+      );
+      return {
+        name,
+        ino,
+        mode,
+        uid,
+        size,
+        nlink,
+        mtimeMs,
+        ctimeMs,
+        readAt: isKept ? atimeMs : null,
+      };
     });
   return { root, look, before: look() };
 }
@@ -94,7 +111,9 @@ function anOutside(root: string) {
 /** Races until it is stopped. */
 async function aHostileApp(volume: string, outside: string): Promise<() => Promise<void>> {
   const script = path.join(import.meta.dirname, 'testing/hostile-app.ts');
-  const app = spawn(process.execPath, [script, volume, outside], { stdio: ['ignore', 'pipe', 'inherit'] });
+  const app = spawn(process.execPath, [script, volume, outside], {
+    stdio: ['ignore', 'pipe', 'inherit'],
+  });
   await once(app.stdout, 'data');
   return async () => {
     assert.equal(app.exitCode, null, 'it raced until now');
@@ -109,7 +128,14 @@ async function anApp(t: TestContext): Promise<Assign['handle']> {
   const app = http.createServer((_, answer) => answer.end()).listen(0, '127.0.0.1');
   await once(app, 'listening');
   t.after(() => app.close());
-  return { kind: 'http', port: (app.address() as AddressInfo).port, path: '/', method: 'POST', headers: [], verify: null };
+  return {
+    kind: 'http',
+    port: (app.address() as AddressInfo).port,
+    path: '/',
+    method: 'POST',
+    headers: [],
+    verify: null,
+  };
 }
 
 async function assign(pod: Pod, handle: Assign['handle'], n: number): Promise<Ack> {

@@ -23,7 +23,14 @@ let program = '';
 
 before(async () => {
   program = path.join(fs.mkdtempSync(path.join(os.tmpdir(), 'sidecar-kills-')), 'sidecar.cjs');
-  await build({ entryPoints: [main], outfile: program, bundle: true, platform: 'node', format: 'cjs', logLevel: 'silent' });
+  await build({
+    entryPoints: [main],
+    outfile: program,
+    bundle: true,
+    platform: 'node',
+    format: 'cjs',
+    logLevel: 'silent',
+  });
 });
 
 after(() => fs.rmSync(path.dirname(program), { recursive: true }));
@@ -31,15 +38,23 @@ after(() => fs.rmSync(path.dirname(program), { recursive: true }));
 describe('killed on the way to a good revision, the sidecar ends on it or says why not, and the app was told of it once at most', {
   concurrency: 2,
 }, () => {
-  for (const place of ['in verify', ...aroundEach('stage', 'receive', 'precheck', 'swap', 'fire', 'verify', 'ack')])
-    for (const kind of KINDS) test(`${kind}, ${place}`, (t) => killed(t, kind, 'two', place, onTheWay(kind, place)));
+  for (const place of [
+    'in verify',
+    ...aroundEach('stage', 'receive', 'precheck', 'swap', 'fire', 'verify', 'ack'),
+  ])
+    for (const kind of KINDS)
+      test(`${kind}, ${place}`, (t) => killed(t, kind, 'two', place, onTheWay(kind, place)));
 });
 
 describe('killed on the way back from a bad one, it ends on the last good, and the app was told of that once at most', {
   concurrency: 2,
 }, () => {
-  for (const place of ['in verifyBack', ...aroundEach('back', 'precheckBack', 'fireBack', 'verifyBack', 'ack')])
-    for (const kind of KINDS) test(`${kind}, ${place}`, (t) => killed(t, kind, 'bad', place, onTheWayBack(kind, place)));
+  for (const place of [
+    'in verifyBack',
+    ...aroundEach('back', 'precheckBack', 'fireBack', 'verifyBack', 'ack'),
+  ])
+    for (const kind of KINDS)
+      test(`${kind}, ${place}`, (t) => killed(t, kind, 'bad', place, onTheWayBack(kind, place)));
 });
 
 test('a release cannot be told to die', async () => {
@@ -55,19 +70,32 @@ function aroundEach(...steps: readonly string[]): string[] {
 function onTheWay(kind: Kind, place: string): Expected {
   // The intent is on the disk, and whether the app was told is not: it is looked at, and not told again. A swap can be looked at.
   if (place === 'before fire' && kind !== 'fileWatch')
-    return { outcome: /^unknown: the sidecar was restarted while it told the app, and .*; back on/, told: ['one', 'one'] };
+    return {
+      outcome: /^unknown: the sidecar was restarted while it told the app, and .*; back on/,
+      told: ['one', 'one'],
+    };
   return { outcome: /^Confirmed$/, told: ['one', 'two'] };
 }
 
 function onTheWayBack(kind: Kind, place: string): Expected {
   if (place === 'before fireBack' && kind === 'signal')
-    return { outcome: /; going back to [0-9a-f]{16} failed: .* kept its workers \d+ for/, told: ['one', 'bad'] };
+    return {
+      outcome: /; going back to [0-9a-f]{16} failed: .* kept its workers \d+ for/,
+      told: ['one', 'bad'],
+    };
   // It never took the bad one, and says so.
-  if (place === 'before fireBack' && kind === 'http') return { outcome: /; back on [0-9a-f]{16}$/, told: ['one', 'bad'] };
+  if (place === 'before fireBack' && kind === 'http')
+    return { outcome: /; back on [0-9a-f]{16}$/, told: ['one', 'bad'] };
   return { outcome: /; back on [0-9a-f]{16}$/, told: ['one', 'bad', 'one'] };
 }
 
-async function killed(t: TestContext, kind: Kind, text: string, place: string, expected: Expected): Promise<void> {
+async function killed(
+  t: TestContext,
+  kind: Kind,
+  text: string,
+  place: string,
+  expected: Expected,
+): Promise<void> {
   const pod = await aPod(['configmaps/web'], [program]);
   t.after(() => pod.close());
   const sidecar = await pod.start({ FLEETRELOAD_FAILPOINT: `${place} of 2.1` });
@@ -78,7 +106,12 @@ async function killed(t: TestContext, kind: Kind, text: string, place: string, e
   assert.equal((await sidecar.startup()).status, 200);
   const app = await anApp(t, kind, pod);
 
-  const asked = anAssignment(config(text), { handle: app.handle, epoch: [1, 2], attempt: '2.1', timeoutMs: text === 'bad' ? 400 : 2000 });
+  const asked = anAssignment(config(text), {
+    handle: app.handle,
+    epoch: [1, 2],
+    attempt: '2.1',
+    timeoutMs: text === 'bad' ? 400 : 2000,
+  });
   pod.operator.assign(asked, config(text));
   await sidecar.ended();
   assert.equal(sidecar.process.signalCode, 'SIGKILL');
@@ -96,7 +129,11 @@ async function killed(t: TestContext, kind: Kind, text: string, place: string, e
   assert.equal(read(pod), right);
 
   // What the operator asks for next where it is not told what runs.
-  const settled = await assign(pod, config(right), { handle: app.handle, epoch: [1, 4], attempt: '2.r1' });
+  const settled = await assign(pod, config(right), {
+    handle: app.handle,
+    epoch: [1, 4],
+    attempt: '2.r1',
+  });
   assert.match(said(settled), /^(Confirmed|Booted)$/);
   assert.deepEqual(app.told(), ack.running === null ? [...expected.told, right] : expected.told);
 }
@@ -116,7 +153,10 @@ async function anApp(t: TestContext, kind: Kind, pod: Pod): Promise<Told> {
   });
   t.after(() => child.kill('SIGKILL'));
   const [port] = (await once(child.stdout, 'data')) as [Buffer];
-  return { handle: handleOf(kind, pod, Number(port.toString())), told: () => fs.readFileSync(log, 'utf8').split('\n').slice(0, -1) };
+  return {
+    handle: handleOf(kind, pod, Number(port.toString())),
+    told: () => fs.readFileSync(log, 'utf8').split('\n').slice(0, -1),
+  };
 }
 
 function handleOf(kind: Kind, pod: Pod, port: number): Handle {

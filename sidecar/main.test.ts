@@ -28,7 +28,10 @@ test('a pod boots on the assignment, reloads a good one, and goes back from a ba
 
   const bad = await assign(pod, config('bad'), { epoch: [1, 3], attempt: '3.1', timeoutMs: 300 });
   assert.equal(bad.outcome.kind, 'refused');
-  assert.match(because(bad), /^app\w+ master \d+ kept its workers \d+ for 0\.[23]s after SIGHUP; back on [0-9a-f]{16}$/);
+  assert.match(
+    because(bad),
+    /^app\w+ master \d+ kept its workers \d+ for 0\.[23]s after SIGHUP; back on [0-9a-f]{16}$/,
+  );
   assert.equal(bad.running, good.content);
   assert.deepEqual(Object.keys(bad.stepsMs ?? {}), ['assign', 'swap', 'fire', 'verify', 'back']);
   assert.deepEqual(app.told(), ['one', 'two', 'bad', 'two']);
@@ -51,14 +54,22 @@ test('5,000 files with 1 MiB come by a list; after an edit of one of them, only 
   const many = (first: string): Bytes => ({
     'configmaps/web': {
       'app.conf': first,
-      ...Object.fromEntries(Array.from({ length: 4_999 }, (_, i) => [`${i}.json`, `${i}`.padEnd(209)])),
+      ...Object.fromEntries(
+        Array.from({ length: 4_999 }, (_, i) => [`${i}.json`, `${i}`.padEnd(209)]),
+      ),
     },
   });
   const handle = { kind: 'fileWatch', verify: null };
   const booted = await assign(pod, many('one'), { handle });
   assert.deepEqual(booted.outcome, { kind: 'applied', proof: 'Booted', agoMs: 0 });
-  assert.equal(fs.readFileSync(pod.file('configmaps/web', '4998.json'), 'utf8'), '4998'.padEnd(209));
-  const wants = async () => [(await pod.operator.next('want')).files, (await pod.operator.next('want')).files.length];
+  assert.equal(
+    fs.readFileSync(pod.file('configmaps/web', '4998.json'), 'utf8'),
+    '4998'.padEnd(209),
+  );
+  const wants = async () => [
+    (await pod.operator.next('want')).files,
+    (await pod.operator.next('want')).files.length,
+  ];
   assert.deepEqual(await wants(), ['list', 5_000]);
   await assign(pod, many('two'), { handle, epoch: [1, 2], attempt: '2.1' });
   assert.deepEqual(await wants(), ['list', 1]);
@@ -108,12 +119,17 @@ test('with nothing to boot on, the pod is held in words like the kubelet’s, un
   const sidecar = await pod.start();
   const { running } = await pod.operator.next('hello');
   assert.equal(running, null);
-  await until('it says so', () => sidecar.log().some(({ msg }) => msg.startsWith('the pod is held: configmap "web" not found: ')));
+  await until('it says so', () =>
+    sidecar.log().some(({ msg }) => msg.startsWith('the pod is held: configmap "web" not found: ')),
+  );
   const held = await sidecar.startup();
   assert.equal(held.status, 503);
   assert.match(held.text, /^configmap "web" not found: /);
   const booted = await assign(pod, config('one'), {});
-  assert.deepEqual([booted.outcome.kind === 'applied' && booted.outcome.proof, booted.firedAt], ['Booted', null]);
+  assert.deepEqual(
+    [booted.outcome.kind === 'applied' && booted.outcome.proof, booted.firedAt],
+    ['Booted', null],
+  );
   assert.equal((await sidecar.startup()).status, 200);
 });
 
@@ -121,20 +137,41 @@ test('an injected pod shows what its volumes name, from the bootstrap volume and
   const pod = await aPod(['conf', 'all']);
   t.after(() => pod.close());
   const volumes = [
-    { name: 'conf', sources: [{ source: 'configmaps/web', items: [{ key: 'app.conf', path: 'sites/app.conf', mode: 0o400 }] }] },
-    { name: 'all', sources: [{ source: 'configmaps/web' }, { source: 'secrets/tls', optional: true }] },
+    {
+      name: 'conf',
+      sources: [
+        {
+          source: 'configmaps/web',
+          items: [{ key: 'app.conf', path: 'sites/app.conf', mode: 0o400 }],
+        },
+      ],
+    },
+    {
+      name: 'all',
+      sources: [{ source: 'configmaps/web' }, { source: 'secrets/tls', optional: true }],
+    },
   ];
   fs.mkdirSync(`${pod.root}/bootstrap/configmaps/web`, { recursive: true });
   fs.writeFileSync(`${pod.root}/bootstrap/configmaps/web/app.conf`, 'one\n');
   const sidecar = await pod.start({ FLEETRELOAD_VOLUMES: JSON.stringify(volumes) });
   await until('the startup probe passes', async () => (await sidecar.startup()).status === 200);
   await until('it said so', async () => (await pod.operator.next('hello')).running !== null);
-  const shown = () => [pod.file('conf', 'sites/app.conf'), pod.file('all', 'app.conf')].map((file) => fs.readFileSync(file, 'utf8'));
+  const shown = () =>
+    [pod.file('conf', 'sites/app.conf'), pod.file('all', 'app.conf')].map((file) =>
+      fs.readFileSync(file, 'utf8'),
+    );
   assert.deepEqual(shown(), ['one\n', 'one\n']);
   const adopted = await assign(pod, config('one'), {});
   assert.equal(adopted.outcome.kind === 'applied' && adopted.outcome.proof, 'Adopted');
-  const lacks = await assign(pod, { 'configmaps/web': { other: 'x' } }, { epoch: [1, 2], attempt: '2.1' });
-  assert.equal(because(lacks), 'volume "conf": configmap "web" references non-existent config key: app.conf');
+  const lacks = await assign(
+    pod,
+    { 'configmaps/web': { other: 'x' } },
+    { epoch: [1, 2], attempt: '2.1' },
+  );
+  assert.equal(
+    because(lacks),
+    'volume "conf": configmap "web" references non-existent config key: app.conf',
+  );
   assert.deepEqual(shown(), ['one\n', 'one\n']);
 });
 
@@ -146,11 +183,17 @@ test('a pod that booted on the bootstrap volume says so, and adopts the same fil
   const sidecar = await pod.start();
   assert.equal((await pod.operator.next('hello')).running, null);
   const again = await pod.operator.next('hello');
-  assert.deepEqual(again.running && [again.running.revision, again.running.proof], [null, 'Booted']);
+  assert.deepEqual(again.running && [again.running.revision, again.running.proof], [
+    null,
+    'Booted',
+  ]);
   assert.equal((await sidecar.startup()).status, 200);
   const app = await pod.startApp();
   const ack = await assign(pod, config('one'), {});
-  assert.deepEqual([ack.outcome.kind === 'applied' && ack.outcome.proof, ack.firedAt], ['Adopted', null]);
+  assert.deepEqual(
+    [ack.outcome.kind === 'applied' && ack.outcome.proof, ack.firedAt],
+    ['Adopted', null],
+  );
   assert.deepEqual(app.told(), ['one']);
 });
 
@@ -199,11 +242,26 @@ test('files that come with their assignment are not asked for, and their bytes a
   await once(app.listen(0, '127.0.0.1'), 'listening');
   t.after(() => app.close());
   const { port } = app.address() as AddressInfo;
-  const handle = { kind: 'http', port, path: '/-/reload', method: 'POST', headers: [], verify: null } as const;
+  const handle = {
+    kind: 'http',
+    port,
+    path: '/-/reload',
+    method: 'POST',
+    headers: [],
+    verify: null,
+  } as const;
   const next: Bytes = { ...config('one'), 'secrets/tls': { 'tls.key': 'hunter3hunter3' } };
-  await assign(pod, next, { epoch: [1, 2], attempt: '2.1', handle, enclosed: enclosed('one\n', 'hunter3hunter3') });
+  await assign(pod, next, {
+    epoch: [1, 2],
+    attempt: '2.1',
+    handle,
+    enclosed: enclosed('one\n', 'hunter3hunter3'),
+  });
   assert.match(journal, /"attempt":"2\.1"/);
-  assert.doesNotMatch(journal, new RegExp(`hunter|${Buffer.from('hunter3hunter3').toString('base64').slice(0, 12)}`));
+  assert.doesNotMatch(
+    journal,
+    new RegExp(`hunter|${Buffer.from('hunter3hunter3').toString('base64').slice(0, 12)}`),
+  );
 });
 
 test('bytes that are not those of the assignment they came with are refused', async (t) => {
@@ -226,15 +284,30 @@ test('bytes that are not those of the assignment they came with are refused', as
 test('an app that has a Secret, and repeats a part of it when it refuses, is quoted neither in the ack nor in the log', async (t) => {
   const pod = await aPod(['secrets/db']);
   t.after(() => pod.close());
-  const password = () => (JSON.parse(fs.readFileSync(pod.file('secrets/db', 'db.json'), 'utf8')) as { password: string }).password;
-  const app = http.createServer((_, response) => response.writeHead(500).end(`invalid password "${password()}"`)).listen(0, '127.0.0.1');
+  const password = () =>
+    (JSON.parse(fs.readFileSync(pod.file('secrets/db', 'db.json'), 'utf8')) as { password: string })
+      .password;
+  const app = http
+    .createServer((_, response) => response.writeHead(500).end(`invalid password "${password()}"`))
+    .listen(0, '127.0.0.1');
   await once(app, 'listening');
   t.after(() => app.close());
   const { port } = app.address() as AddressInfo;
-  const handle = { kind: 'http', port, path: '/-/reload', method: 'POST', headers: [], verify: null } as const;
+  const handle = {
+    kind: 'http',
+    port,
+    path: '/-/reload',
+    method: 'POST',
+    headers: [],
+    verify: null,
+  } as const;
   const sidecar = await pod.start();
   await pod.operator.next('hello');
-  await assign(pod, { 'secrets/db': { 'db.json': '{"user":"x","password":"hunter1"}' } }, { handle });
+  await assign(
+    pod,
+    { 'secrets/db': { 'db.json': '{"user":"x","password":"hunter1"}' } },
+    { handle },
+  );
   assert.equal((await sidecar.startup()).status, 200);
   const refused = await assign(
     pod,
@@ -242,7 +315,10 @@ test('an app that has a Secret, and repeats a part of it when it refuses, is quo
     { handle, epoch: [1, 2], attempt: '2.1' },
   );
   const says = String.raw`POST 127\.0\.0\.1:\d+/-/reload answered 500`;
-  assert.match(because(refused), new RegExp(`^${says}; going back to [0-9a-f]{16} failed: ${says}$`));
+  assert.match(
+    because(refused),
+    new RegExp(`^${says}; going back to [0-9a-f]{16} failed: ${says}$`),
+  );
   assert.doesNotMatch(sidecar.text(), /hunter/);
 });
 
@@ -264,10 +340,15 @@ test('bundled to one file and run without a JIT, as in its image, it does the sa
   await assign(pod, config('one'), {});
   assert.equal((await sidecar.startup()).status, 200);
   const app = await pod.startApp();
-  const large: Bytes = { 'configmaps/web': { 'app.conf': 'two\n', large: Buffer.alloc(1024 * 1024, 'x') } };
+  const large: Bytes = {
+    'configmaps/web': { 'app.conf': 'two\n', large: Buffer.alloc(1024 * 1024, 'x') },
+  };
   const { outcome } = await assign(pod, large, { epoch: [1, 2], attempt: '2.1' });
   assert.deepEqual(outcome, { kind: 'applied', proof: 'Confirmed', agoMs: 0 });
-  assert.deepEqual([app.told(), fs.statSync(pod.file('configmaps/web', 'large')).size], [['one', 'two'], 1024 * 1024]);
+  assert.deepEqual(
+    [app.told(), fs.statSync(pod.file('configmaps/web', 'large')).size],
+    [['one', 'two'], 1024 * 1024],
+  );
   assert.deepEqual(await askedByGates(t, pod), [null, 'answered what does not match']);
 });
 
@@ -285,7 +366,14 @@ async function askedByGates(t: TestContext, pod: Pod): Promise<readonly (string 
   const access = { scheme: 'HTTP', ca: null, auth: { type: 'Bearer', secret: 'web-login' } };
   const ask = async (id: number, matches: string) => {
     const expect = { status: null, jsonPath: null, matches };
-    pod.operator.send({ type: 'question', id, port, path: '/health', access: { ...access, expect }, timeoutMs: 30_000 });
+    pod.operator.send({
+      type: 'question',
+      id,
+      port,
+      path: '/health',
+      access: { ...access, expect },
+      timeoutMs: 30_000,
+    });
     const answer = await pod.operator.next('answer');
     assert.equal(answer.id, id);
     return answer.wrong?.replace(`GET 127.0.0.1:${port}/health `, '') ?? null;
@@ -311,11 +399,19 @@ async function assign(pod: Pod, bytes: Bytes, more: Partial<Assign>): Promise<Ac
 }
 
 function assignment(pod: Pod, bytes: Bytes, more: Partial<Assign>): Assign {
-  return anAssignment(bytes, { handle: { ...HUP, process: pod.appName } as Assign['handle'], ...more });
+  return anAssignment(bytes, {
+    handle: { ...HUP, process: pod.appName } as Assign['handle'],
+    ...more,
+  });
 }
 
 function enclosed(...texts: readonly string[]): Record<string, string> {
-  return Object.fromEntries(texts.map((text) => [createHash('sha256').update(text).digest('hex'), Buffer.from(text).toString('base64')]));
+  return Object.fromEntries(
+    texts.map((text) => [
+      createHash('sha256').update(text).digest('hex'),
+      Buffer.from(text).toString('base64'),
+    ]),
+  );
 }
 
 function because({ outcome }: Ack): string {

@@ -3,15 +3,33 @@ import path from 'node:path';
 import { awaitFiles, recoverJournal, serveHealth } from './runtime/boot.ts';
 import { createDriver, withFailpoint } from './runtime/drive.ts';
 import { createStopwatch, createEffectRunner } from './runtime/effects.ts';
-import { createFolders, makeMountPoints, deleteReplacedFiles, readText } from './files/volume-folders.ts';
+import {
+  createFolders,
+  makeMountPoints,
+  deleteReplacedFiles,
+  readText,
+} from './files/volume-folders.ts';
 import { askApp } from './handles/loopback.ts';
 import { freeMemoryWhenIdle, createKeeper } from './runtime/idle-tasks.ts';
-import { storeCa, readStoredCaDigest, readTrustedCas, type OperatorStream, createStream } from './link/operator-stream.ts';
+import {
+  storeCa,
+  readStoredCaDigest,
+  readTrustedCas,
+  type OperatorStream,
+  createStream,
+} from './link/operator-stream.ts';
 import { buildHello, createFileListReceiver } from './link/operator-frames.ts';
 import { createJsonLog, type Log } from './log/json-log.ts';
 import { mayStart, resume } from './decide/decide.ts';
 import { readOptions } from './options.ts';
-import type { Ack, GateAnswer, Assign, FromOperator, GateQuestion, Want } from '../lib/protocol/protocol.ts';
+import type {
+  Ack,
+  GateAnswer,
+  Assign,
+  FromOperator,
+  GateQuestion,
+  Want,
+} from '../lib/protocol/protocol.ts';
 import { errorSummary } from '../lib/text/one-line.ts';
 import { answerStartup } from './runtime/startup-probe.ts';
 import { volumesByHand } from './files/read-volumes.ts';
@@ -30,10 +48,15 @@ function main(): void {
   const log = createJsonLog((line) => process.stdout.write(line));
   const options = readOptions(process.env);
   fs.mkdirSync(options.state, { recursive: true });
-  const findMountedVolumes = () => ['volumes', 'files'].flatMap((below) => volumesByHand(path.join(options.root, below), options.optional));
+  const findMountedVolumes = () =>
+    ['volumes', 'files'].flatMap((below) =>
+      volumesByHand(path.join(options.root, below), options.optional),
+    );
   const folders = createFolders(options.root, options.volumes ?? findMountedVolumes());
   if (folders.size === 0)
-    throw new Error(`no source is mounted below ${options.root}/volumes: each one needs a volume at configmaps/NAME or secrets/NAME`);
+    throw new Error(
+      `no source is mounted below ${options.root}/volumes: each one needs a volume at configmaps/NAME or secrets/NAME`,
+    );
 
   makeMountPoints(folders, (because) => log('error', because));
 
@@ -58,17 +81,27 @@ function main(): void {
     }
     return stream?.send(frame) ?? false;
   };
-  const runner = createEffectRunner({ folders, context, send, ended: (ticket, result) => driver.post({ kind: 'done', ticket, result }) });
+  const runner = createEffectRunner({
+    folders,
+    context,
+    send,
+    ended: (ticket, result) => driver.post({ kind: 'done', ticket, result }),
+  });
   const addStepTimes = createStopwatch(monotonic);
   // Between reloads, the keeper loads the model again into a model server that has restarted.
   const keeper = createKeeper({ state: () => driver.state(), context, log });
-  const journal = recoverJournal(readJournal(options.state), folders, (because) => log('warn', because));
+  const journal = recoverJournal(readJournal(options.state), folders, (because) =>
+    log('warn', because),
+  );
   deleteReplacedFiles(folders);
   // Tests use a failpoint to kill the sidecar at a chosen step. The release build sets this variable to ''.
-  const startDriver = process.env['FLEETRELOAD_FAILPOINT'] ? withFailpoint(process.env['FLEETRELOAD_FAILPOINT']) : createDriver;
+  const startDriver = process.env['FLEETRELOAD_FAILPOINT']
+    ? withFailpoint(process.env['FLEETRELOAD_FAILPOINT'])
+    : createDriver;
   const driver = startDriver(resume(journal, monotonic()), {
     now: monotonic,
-    write: (durableJournal) => withVolumeErrors(options.state, () => writeJournal(options.state, durableJournal)),
+    write: (durableJournal) =>
+      withVolumeErrors(options.state, () => writeJournal(options.state, durableJournal)),
     run: (effect) => {
       if (effect.do === 'work') keeper.stop();
       runner.run(addStepTimes(effect));
@@ -77,7 +110,8 @@ function main(): void {
   });
   keeper.start();
 
-  const currentHello = () => buildHello(driver.state().journal, monotonic(), readStoredCaDigest(options.state));
+  const currentHello = () =>
+    buildHello(driver.state().journal, monotonic(), readStoredCaDigest(options.state));
   const fileListReceiver = createFileListReceiver(
     () => driver.state().journal,
     ({ epoch }) => send({ type: 'want', epoch, files: 'list' }),
@@ -92,7 +126,11 @@ function main(): void {
   const onFrame = (frame: FromOperator): void => {
     switch (frame.type) {
       case 'assign':
-        log('info', 'assigned', { event: 'Assigned', revision: frame.revision, attempt: frame.attempt });
+        log('info', 'assigned', {
+          event: 'Assigned',
+          revision: frame.revision,
+          attempt: frame.attempt,
+        });
         return onAssign(fileListReceiver.complete(frame));
       case 'question':
         return void answerGateQuestion(frame).then((answer) => stream?.send(answer));
@@ -106,9 +144,20 @@ function main(): void {
     }
   };
   /** Sends a gate's request, because only the sidecar has the login. The app's answer may contain the login, so it is never quoted. */
-  const answerGateQuestion = async ({ id, port, path: urlPath, access, timeoutMs }: GateQuestion): Promise<GateAnswer> => {
+  const answerGateQuestion = async ({
+    id,
+    port,
+    path: urlPath,
+    access,
+    timeoutMs,
+  }: GateQuestion): Promise<GateAnswer> => {
     const request = { port, path: urlPath, method: 'GET', headers: [], access };
-    const answer = await askApp(request, { timeoutMs, signal: new AbortController().signal, quote: () => null, logins: options.logins });
+    const answer = await askApp(request, {
+      timeoutMs,
+      signal: new AbortController().signal,
+      quote: () => null,
+      logins: options.logins,
+    });
     return { type: 'answer', id, wrong: answer.kind === 'failed' ? answer.because : null };
   };
   stream = createStream({
@@ -118,7 +167,8 @@ function main(): void {
     ca: () => readTrustedCas(options.ca, options.state),
     hello: currentHello,
     onFrame,
-    onBytes: (piece) => (fileListReceiver.isWaiting() ? onAssign(fileListReceiver.take(piece)) : runner.take(piece)),
+    onBytes: (piece) =>
+      fileListReceiver.isWaiting() ? onAssign(fileListReceiver.take(piece)) : runner.take(piece),
     onLost: () => {
       fileListReceiver.drop();
       driver.post({ kind: 'linkLost' });
@@ -139,13 +189,19 @@ function main(): void {
     log,
   });
   const checkStartup = () => {
-    if (!driver.state().journal.booted && mayStart(driver.state().journal)) driver.post({ kind: 'started' });
+    if (!driver.state().journal.booted && mayStart(driver.state().journal))
+      driver.post({ kind: 'started' });
     const { booted, good: lastGood } = driver.state().journal;
     return { ready: booted && lastGood !== null, because: firstFiles.because() };
   };
-  const logStarted = (port?: number) => log('info', 'started', { volumes: [...folders.keys()], healthPort: port });
+  const logStarted = (port?: number) =>
+    log('info', 'started', { volumes: [...folders.keys()], healthPort: port });
   const { healthPort } = options;
-  answerStartup(path.join(options.state, 'startup.sock'), checkStartup, () => healthPort === null && logStarted());
+  answerStartup(
+    path.join(options.state, 'startup.sock'),
+    checkStartup,
+    () => healthPort === null && logStarted(),
+  );
   if (healthPort !== null)
     serveHealth(healthPort, checkStartup, logStarted, (error) =>
       log('error', `the health port cannot be listened on yet: ${errorSummary(error)}`),
@@ -161,7 +217,8 @@ function main(): void {
 
 /** `kubectl reload get` reads these lines. An ack is the result of an assignment. */
 function logAck({ revision, attempt, outcome, tookMs }: Ack, log: Log): void {
-  if (outcome.kind === 'applied') log('info', 'applied', { event: 'Applied', revision, attempt, proof: outcome.proof, tookMs });
+  if (outcome.kind === 'applied')
+    log('info', 'applied', { event: 'Applied', revision, attempt, proof: outcome.proof, tookMs });
   else log('warn', 'refused', { event: 'Refused', revision, attempt, because: outcome.because });
 }
 

@@ -7,8 +7,12 @@ export function readOptions(env: Readonly<Record<string, string | undefined>>) {
   const operator = env['FLEETRELOAD_OPERATOR'] ?? 'fleet-reload.fleet-reload-system.svc:8443';
   const port = env['FLEETRELOAD_HEALTH_PORT'] ?? '9902';
   const healthPort = port === 'none' ? null : Number(port);
-  if (!/^[^\s/:]+:\d{1,5}$/.test(operator)) throw new Error(`FLEETRELOAD_OPERATOR must be HOST:PORT, not ${JSON.stringify(operator)}`);
-  if (healthPort !== null && (!Number.isInteger(healthPort) || healthPort < 0 || healthPort > 65535))
+  if (!/^[^\s/:]+:\d{1,5}$/.test(operator))
+    throw new Error(`FLEETRELOAD_OPERATOR must be HOST:PORT, not ${JSON.stringify(operator)}`);
+  if (
+    healthPort !== null &&
+    (!Number.isInteger(healthPort) || healthPort < 0 || healthPort > 65535)
+  )
     throw new Error('FLEETRELOAD_HEALTH_PORT must be a port from 0 to 65535, or none');
   return {
     /** HOST:PORT of the operator's stream Service. */
@@ -16,7 +20,8 @@ export function readOptions(env: Readonly<Record<string, string | undefined>>) {
     /** The name of this container, in a pod with several sidecars. Null if the pod has only one. */
     container: env['FLEETRELOAD_CONTAINER'] ?? null,
     /** The webhook sets this variable. Null: the volumes are found from the mounted folders. */
-    volumes: env['FLEETRELOAD_VOLUMES'] === undefined ? null : parseVolumes(env['FLEETRELOAD_VOLUMES']),
+    volumes:
+      env['FLEETRELOAD_VOLUMES'] === undefined ? null : parseVolumes(env['FLEETRELOAD_VOLUMES']),
     /** The parent folder of the volumes, and of all paths below. */
     root,
     /** The folder where the kubelet mounts the stable copy of each source. The pod starts with it if the operator does not answer. */

@@ -14,7 +14,10 @@ const LAYERS = [
   ...below('sidecar', 'log state files handles decide link runtime'),
   'sidecar',
   'external',
-  ...below('cli', 'terminal cluster manifests preview show actions migrate doctor commands dashboard'),
+  ...below(
+    'cli',
+    'terminal cluster manifests preview show actions migrate doctor commands dashboard',
+  ),
   'cli',
   'hack',
 ];
@@ -27,7 +30,10 @@ const FILES = ALL_FILES.filter((file) => !/\.test\.ts$|\/test(ing)?\//.test(file
 const IMPORTS = FILES.flatMap(importsOf);
 
 test('imports run one way between folders', () => {
-  assertNone(({ file, target, isType }) => FILES.includes(target) && layerOf(target) > layerOf(file) && !(isType && target === CONTEXT));
+  assertNone(
+    ({ file, target, isType }) =>
+      FILES.includes(target) && layerOf(target) > layerOf(file) && !(isType && target === CONTEXT),
+  );
   assertNone(({ file }) => layerOf(file) === -1);
 });
 
@@ -35,26 +41,38 @@ test('programs share only crds/, lib/ and the planner', () => {
   const isShared = (path: string) => /^(crds|lib|operator\/plan)\//.test(path);
   const programOf = (path: string) => path.split('/')[0];
   assertNone(
-    ({ file, target }) => ALL_FILES.includes(target) && !isShared(target) && ![programOf(target), 'hack'].includes(programOf(file)),
+    ({ file, target }) =>
+      ALL_FILES.includes(target) &&
+      !isShared(target) &&
+      ![programOf(target), 'hack'].includes(programOf(file)),
   );
 });
 
 test('the planner imports nothing that has a clock, a network or a disk', () => {
   assertNone(
-    ({ file, target }) => file.startsWith('operator/plan/') && !/^(operator\/plan\/|lib\/text\/cut\.ts$|node:(crypto|util)$)/.test(target),
+    ({ file, target }) =>
+      file.startsWith('operator/plan/') &&
+      !/^(operator\/plan\/|lib\/text\/cut\.ts$|node:(crypto|util)$)/.test(target),
   );
 });
 
 test('only external/ knows ExternalConfigs, and it knows nothing of rollouts', () => {
-  assertNone(({ file, target }) => target.startsWith('crds/external') && !/^(crds|external|hack)\//.test(file));
   assertNone(
-    ({ file, target }) => file.startsWith('external/') && /^(operator|lib\/(sources|inject|gates|preflight|policy))\//.test(target),
+    ({ file, target }) =>
+      target.startsWith('crds/external') && !/^(crds|external|hack)\//.test(file),
+  );
+  assertNone(
+    ({ file, target }) =>
+      file.startsWith('external/') &&
+      /^(operator|lib\/(sources|inject|gates|preflight|policy))\//.test(target),
   );
 });
 
 test('the sidecar loads no package but ws at its start, also not through shared files', () => {
   const loaded = new Set(FILES.filter((file) => file.startsWith('sidecar/')));
-  for (const each of loaded) for (const { file, target, isType } of IMPORTS) if (file === each && !isType) loaded.add(target);
+  for (const each of loaded)
+    for (const { file, target, isType } of IMPORTS)
+      if (file === each && !isType) loaded.add(target);
   assert.deepEqual(
     [...loaded].filter((name) => !FILES.includes(name) && !name.startsWith('node:')),
     ['ws'],
@@ -62,7 +80,9 @@ test('the sidecar loads no package but ws at its start, also not through shared 
 });
 
 test('no files import each other in a circle, not by their types either', () => {
-  const imports = new Map(ALL_FILES.map((file) => [file, importsOf(file).map(({ target }) => target)]));
+  const imports = new Map(
+    ALL_FILES.map((file) => [file, importsOf(file).map(({ target }) => target)]),
+  );
   const done = new Set<string>();
   const circleFrom = (file: string, way: readonly string[]): readonly string[] | null => {
     if (way.includes(file)) return [...way.slice(way.indexOf(file)), file];
@@ -112,7 +132,9 @@ function layerOf(file: string): number {
 }
 
 function importsOf(file: string): readonly Import[] {
-  const statements = readFileSync(file, 'utf8').matchAll(/^(?:import|export) (type )?(?:[^;']*? from )?'([^']+)'/gm);
+  const statements = readFileSync(file, 'utf8').matchAll(
+    /^(?:import|export) (type )?(?:[^;']*? from )?'([^']+)'/gm,
+  );
   return [...statements].map(([, type, target = '']) => ({
     file,
     target: target.startsWith('.') ? normalize(join(dirname(file), target)) : target,

@@ -2,7 +2,15 @@
 
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { test, type TestContext } from 'node:test';
@@ -32,9 +40,11 @@ const examples = readFileSync(join(ROOT, 'CONTRIBUTING.md'), 'utf8')
   .split(/^## /m)
   .slice(1)
   .map((section) =>
-    [...section.matchAll(/^`([^`\n]+)` [^`]*(?:`[^`\n]+`[^`]*)*:\n\n```(ts|diff)\n([\s\S]*?)^```$/gm)].map(
-      ([, path = '', language = '', text = '']): Change => ({ path, language, text }),
-    ),
+    [
+      ...section.matchAll(
+        /^`([^`\n]+)` [^`]*(?:`[^`\n]+`[^`]*)*:\n\n```(ts|diff)\n([\s\S]*?)^```$/gm,
+      ),
+    ].map(([, path = '', language = '', text = '']): Change => ({ path, language, text })),
   )
   .filter((changes) => changes.length > 0);
 
@@ -51,11 +61,14 @@ test('a new gate and a new handle are five files each, and the types, the API an
   }
   // A test within a test would not run.
   const { NODE_TEST_CONTEXT: _, ...env } = process.env;
-  const run = (...args: readonly string[]) => execFileSync(process.execPath, args, { cwd: copy, env, encoding: 'utf8', stdio: 'pipe' });
+  const run = (...args: readonly string[]) =>
+    execFileSync(process.execPath, args, { cwd: copy, env, encoding: 'utf8', stdio: 'pipe' });
   try {
     run('node_modules/typescript/bin/tsc', '--noEmit');
     run('hack/generate/crds.ts');
-    const stories = examples.flat().flatMap(({ path }) => (path.endsWith('.test.ts') ? [path] : []));
+    const stories = examples
+      .flat()
+      .flatMap(({ path }) => (path.endsWith('.test.ts') ? [path] : []));
     assert.match(
       run('--test', ...stories, 'crds/reload-policy.test.ts'),
       /a canary that stops listening is named[^]*the app is sent the line/,

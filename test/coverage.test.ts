@@ -15,5 +15,8 @@ test('what a policy cannot pin is said', async () => {
   const many = Array.from({ length: 65 }, (_, i) => ({ configMapRef: { name: `config-${i}` } }));
   const pod = { metadata: { labels: {} }, spec: { containers: [{ name: 'app', envFrom: many }] } };
   assert.match((await cover({ id: 'a', kind: 'Deployment', pod })).missing ?? '', /sources/);
-  assert.match((await cover({ id: 'b', kind: 'Job', pod })).missing ?? '', /reads its config as it starts/);
+  assert.match(
+    (await cover({ id: 'b', kind: 'Job', pod })).missing ?? '',
+    /reads its config as it starts/,
+  );
 });

@@ -14,19 +14,33 @@ const manifests = examples();
 for (const { page, line, text } of manifests)
   test(`the example in ${page}:${line} is what the API server takes, without a field that it does not know`, () => {
     const at = `${page}:${line}`;
-    if (/^kind: ReloadPolicy$/m.test(text)) assert.deepEqual(lintFiles([{ name: at, text }]).stderr, []);
+    if (/^kind: ReloadPolicy$/m.test(text))
+      assert.deepEqual(lintFiles([{ name: at, text }]).stderr, []);
     for (const document of parseAllDocuments(text)) {
-      const object = document.toJS() as { readonly kind?: string; readonly metadata?: object; readonly spec?: unknown };
-      const schema = { Reload, ExternalConfig, ReloadClass: z.object({ spec: ReloadClassSpec }) }[object.kind ?? ''];
+      const object = document.toJS() as {
+        readonly kind?: string;
+        readonly metadata?: object;
+        readonly spec?: unknown;
+      };
+      const schema = { Reload, ExternalConfig, ReloadClass: z.object({ spec: ReloadClassSpec }) }[
+        object.kind ?? ''
+      ];
       if (schema === undefined) continue;
-      const { data, error } = schema.safeParse({ ...object, metadata: { name: 'x', uid: 'x', resourceVersion: '0', ...object.metadata } });
-      assert.deepEqual(error?.issues.map(({ path, message }) => `${at}: ${path.join('.')}: ${message}`) ?? [], []);
+      const { data, error } = schema.safeParse({
+        ...object,
+        metadata: { name: 'x', uid: 'x', resourceVersion: '0', ...object.metadata },
+      });
+      assert.deepEqual(
+        error?.issues.map(({ path, message }) => `${at}: ${path.join('.')}: ${message}`) ?? [],
+        [],
+      );
       assert.deepEqual(unknownFields(object.spec, data?.spec, 'spec'), []);
     }
   });
 
 test('examples are found: a class, those of the quickstart, and a Reload', () => {
-  const found = (page: string, kind: RegExp) => manifests.some((it) => it.page === page && kind.test(it.text));
+  const found = (page: string, kind: RegExp) =>
+    manifests.some((it) => it.page === page && kind.test(it.text));
   assert.ok(found('docs/guides/protect.md', /^kind: ReloadClass$/m));
   assert.ok(found('docs/tutorials/quickstart.md', /^kind: ReloadPolicy$/m));
   assert.ok(found('docs/guides/rollouts.md', /^kind: Reload$/m));

@@ -7,13 +7,18 @@ import { fields } from '../hack/generate/crds.ts';
 
 const PAGE = 'docs/guides/reloadpolicy.md';
 const linked = new Set(
-  [...readFileSync(PAGE, 'utf8').matchAll(/reference\/reloadpolicy\.md#(spec[\w.]*)/g)].map(({ 1: anchor = '' }) => anchor),
+  [...readFileSync(PAGE, 'utf8').matchAll(/reference\/reloadpolicy\.md#(spec[\w.]*)/g)].map(
+    ({ 1: anchor = '' }) => anchor,
+  ),
 );
-const anchors = fields(structural(ReloadPolicySpec, 'spec'), 'spec').map(({ path }) => path.replaceAll('[]', ''));
+const anchors = fields(structural(ReloadPolicySpec, 'spec'), 'spec').map(({ path }) =>
+  path.replaceAll('[]', ''),
+);
 
 /** They only hold others together: `spec.waves.upTo` says more than `spec.waves`. */
 const isGroup = (anchor: string) => anchors.some((it) => it.startsWith(`${anchor}.`));
-const isLinked = (anchor: string) => linked.has(anchor) || [...linked].some((it) => it.startsWith(`${anchor}.`));
+const isLinked = (anchor: string) =>
+  linked.has(anchor) || [...linked].some((it) => it.startsWith(`${anchor}.`));
 
 test('the spec page leads to each field of a policy, down to the third level', () => {
   const near = anchors.filter((anchor) => anchor.split('.').length <= 3);
@@ -26,7 +31,8 @@ test('the spec page leads to each field of a policy, down to the third level', (
 
 test('what lies deeper is below a field that the spec page leads to', () => {
   const deep = anchors.filter((anchor) => !isGroup(anchor) && !linked.has(anchor));
-  const above = (anchor: string) => anchor.split('.').map((_, i, parts) => parts.slice(0, i + 1).join('.'));
+  const above = (anchor: string) =>
+    anchor.split('.').map((_, i, parts) => parts.slice(0, i + 1).join('.'));
   assert.deepEqual(
     deep.filter((anchor) => !above(anchor).some((it) => it !== 'spec' && linked.has(it))),
     [],

@@ -28,14 +28,19 @@ test('README.md leads to the table of contents', () => {
 });
 
 test('no page names a folder of the machine that it was written on', () => {
-  const named = pages().filter((page) => /(^|[\s`'"(=:])\/(work|root|home)\/\w/.test(readFileSync(page, 'utf8')));
+  const named = pages().filter((page) =>
+    /(^|[\s`'"(=:])\/(work|root|home)\/\w/.test(readFileSync(page, 'utf8')),
+  );
   assert.deepEqual(named, []);
 });
 
 test('every file and folder that ARCHITECTURE.md and CONTRIBUTING.md name exists', () => {
-  const paths = globSync('{charts,cli,crds,docs,examples,external,hack,lib,operator,sidecar,test}/**').map((path) => `/${path}`);
+  const paths = globSync(
+    '{charts,cli,crds,docs,examples,external,hack,lib,operator,sidecar,test}/**',
+  ).map((path) => `/${path}`);
   // A page may leave out the first folders of a path.
-  const exists = (name: string) => paths.some((path) => path.endsWith(`/${name.replace(/\/$/, '')}`));
+  const exists = (name: string) =>
+    paths.some((path) => path.endsWith(`/${name.replace(/\/$/, '')}`));
   const missing = ['ARCHITECTURE.md', 'CONTRIBUTING.md'].flatMap((page) =>
     [...readFileSync(page, 'utf8').matchAll(PATH_IN_CODE)]
       .map(({ 1: name = '' }) => name)

@@ -41,9 +41,9 @@ test('every phase, and so every reason of a condition, has its row', () => {
 
 test('every Event is in the list, as it is written', () => {
   const events = readFileSync('operator/report/events.ts', 'utf8');
-  const written = [...events.matchAll(/\b(?:(normal|warning)\(\s*(?:isHeld \? [^:]*: )?|reason: )'([A-Z]\w+)'/g)].map(
-    ({ 2: reason = '' }) => reason,
-  );
+  const written = [
+    ...events.matchAll(/\b(?:(normal|warning)\(\s*(?:isHeld \? [^:]*: )?|reason: )'([A-Z]\w+)'/g),
+  ].map(({ 2: reason = '' }) => reason);
   assert.ok(written.length > 15);
   const section = readFileSync('docs/reference/events.md', 'utf8');
   const listed = [...section.matchAll(/`([A-Z]\w+)`/g)].map(({ 1: reason = '' }) => reason);
@@ -52,7 +52,10 @@ test('every Event is in the list, as it is written', () => {
     [],
   );
   assert.deepEqual(
-    listed.filter((reason) => !events.includes(`'${reason}'`) && !reasons.some(({ code: known }) => known === reason)),
+    listed.filter(
+      (reason) =>
+        !events.includes(`'${reason}'`) && !reasons.some(({ code: known }) => known === reason),
+    ),
     [],
   );
 });

@@ -4,7 +4,9 @@ import { test } from 'node:test';
 
 // The images of the tests and of a release take their Node from the same line of package.json.
 test('the tests run on the Node that the images have', () => {
-  const { devDependencies } = JSON.parse(readFileSync('package.json', 'utf8')) as { readonly devDependencies: { readonly node: string } };
+  const { devDependencies } = JSON.parse(readFileSync('package.json', 'utf8')) as {
+    readonly devDependencies: { readonly node: string };
+  };
   assert.equal(
     process.versions.node,
     devDependencies.node,

@@ -6,17 +6,28 @@ import { globSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 
 const DEFINITIONS = globSync('crds/*.yaml');
-const options = { skip: spawnSync('go', ['version']).error ? 'needs Go, to build test/cluster/go/oldest' : false };
+const options = {
+  skip: spawnSync('go', ['version']).error ? 'needs Go, to build test/cluster/go/oldest' : false,
+};
 
-test('the oldest Kubernetes that we support accepts our definitions and the objects of the chart', options, () => {
-  assert.equal(refusals([...DEFINITIONS, 'test/integration/charts/default.yaml']), '');
-});
+test(
+  'the oldest Kubernetes that we support accepts our definitions and the objects of the chart',
+  options,
+  () => {
+    assert.equal(refusals([...DEFINITIONS, 'test/integration/charts/default.yaml']), '');
+  },
+);
 
-test('it refuses a rule that costs too much, a field that it lacks, and a function that it lacks in an admission policy', options, () => {
-  const [costly] = DEFINITIONS.map((path) => readFileSync(path, 'utf8')).filter((text) => text.includes('self in ["1%"'));
-  const said = refusals(
-    ['-'],
-    `${costly?.replaceAll(/self in \["1%".*\]/g, 'self.matches("^(100|[1-9][0-9]?)%$")')}
+test(
+  'it refuses a rule that costs too much, a field that it lacks, and a function that it lacks in an admission policy',
+  options,
+  () => {
+    const [costly] = DEFINITIONS.map((path) => readFileSync(path, 'utf8')).filter((text) =>
+      text.includes('self in ["1%"'),
+    );
+    const said = refusals(
+      ['-'],
+      `${costly?.replaceAll(/self in \["1%".*\]/g, 'self.matches("^(100|[1-9][0-9]?)%$")')}
 ---
 apiVersion: v1
 kind: Pod
@@ -28,21 +39,33 @@ kind: ValidatingAdmissionPolicy
 metadata: { name: newer }
 spec: { validations: [{ expression: isSemver(object.spec.version) }] }
 `,
-  );
-  assert.match(said, /^CustomResourceDefinition .*properties\[upTo\].*: estimated rule cost exceeds budget by factor of 3/m);
-  assert.match(said, /^Pod newer: .*unknown field "spec.resources"$/m);
-  assert.match(said, /^ValidatingAdmissionPolicy newer: .*undeclared reference to 'isSemver'/m);
-});
+    );
+    assert.match(
+      said,
+      /^CustomResourceDefinition .*properties\[upTo\].*: estimated rule cost exceeds budget by factor of 3/m,
+    );
+    assert.match(said, /^Pod newer: .*unknown field "spec.resources"$/m);
+    assert.match(said, /^ValidatingAdmissionPolicy newer: .*undeclared reference to 'isSemver'/m);
+  },
+);
 
 test('that version is the one that the chart names', () => {
-  const [, asked] = /apiextensions-apiserver v0\.(\d+)\./.exec(readFileSync('test/cluster/go/oldest/go.mod', 'utf8')) ?? [];
-  const [, named] = /^kubeVersion: ">=1\.(\d+)\./m.exec(readFileSync('charts/fleet-reload/Chart.yaml', 'utf8')) ?? [];
+  const [, asked] =
+    /apiextensions-apiserver v0\.(\d+)\./.exec(
+      readFileSync('test/cluster/go/oldest/go.mod', 'utf8'),
+    ) ?? [];
+  const [, named] =
+    /^kubeVersion: ">=1\.(\d+)\./m.exec(readFileSync('charts/fleet-reload/Chart.yaml', 'utf8')) ??
+    [];
   assert.ok(asked);
   assert.equal(asked, named);
 });
 
 function refusals(paths: readonly string[], input = ''): string {
-  const { status, stdout, stderr } = spawnSync('test/cluster/go-tool.sh', ['oldest', ...paths], { input, encoding: 'utf8' });
+  const { status, stdout, stderr } = spawnSync('test/cluster/go-tool.sh', ['oldest', ...paths], {
+    input,
+    encoding: 'utf8',
+  });
   assert.equal(status, 0, stderr);
   return stdout;
 }

@@ -5,7 +5,9 @@ import { isIn, rowsOf, testsIn } from './support/named-tests.ts';
 
 // The last cell of a row names tests, or says that it comes `later: …`.
 const rows = rowsOf('docs/design/promises.md');
-const named = rows.flatMap(([what = '', , tests = '']) => testsIn(tests).map((it) => ({ what, ...it })));
+const named = rows.flatMap(([what = '', , tests = '']) =>
+  testsIn(tests).map((it) => ({ what, ...it })),
+);
 
 test('every promise is tested, or says what it waits for', () => {
   for (const [what, answer, tests = ''] of rows) {
@@ -17,7 +19,8 @@ test('every promise is tested, or says what it waits for', () => {
 test('make test has a story for each promise on a real cluster', () => {
   const files = globSync(['test/{api,promises}/*.test.ts', 'test/disruptive/new-operator.test.ts']);
   const untold = rows.filter(
-    ([what = '', , tests = '']) => /^I\d+$/.test(what) && !testsIn(tests).some(({ file }) => files.includes(file)),
+    ([what = '', , tests = '']) =>
+      /^I\d+$/.test(what) && !testsIn(tests).some(({ file }) => files.includes(file)),
   );
   assert.deepEqual(
     untold.map(([what]) => what),
@@ -39,7 +42,9 @@ test('I1 to I18 are there', () => {
 });
 
 test('every scenario of an outage is in the list', () => {
-  const files = globSync('test/scenarios/*.txt').filter((file) => readFileSync(file, 'utf8').startsWith('# What happened: '));
+  const files = globSync('test/scenarios/*.txt').filter((file) =>
+    readFileSync(file, 'utf8').startsWith('# What happened: '),
+  );
   assert.equal(files.length, 9);
   for (const file of files)
     assert.ok(

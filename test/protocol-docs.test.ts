@@ -7,7 +7,9 @@ const page = readFileSync('docs/design/protocol.md', 'utf8');
 
 test('docs/design/protocol.md names every answer to a dial, and every end of a stream, as they are', () => {
   const rows = [
-    ...Object.entries(REFUSALS).map(([name, { status, says }]) => `| ${status} \`${name}\` | ${says}`),
+    ...Object.entries(REFUSALS).map(
+      ([name, { status, says }]) => `| ${status} \`${name}\` | ${says}`,
+    ),
     ...Object.entries(ENDINGS).map(([name, { code, says }]) => `| ${code} \`${name}\` | ${says}`),
   ];
   assert.deepEqual(

@@ -12,28 +12,48 @@ function runAndSummarize(t: TestContext, ...texts: readonly string[]) {
   for (const [i, text] of texts.entries()) {
     const file = join(folder, `${i}.test.mjs`);
     writeFileSync(file, `import { test } from 'node:test';\n${text}`);
-    spawnSync(process.execPath, ['--test', '--test-isolation=none', '--test-reporter=./test/reporter.ts', file], options);
+    spawnSync(
+      process.execPath,
+      ['--test', '--test-isolation=none', '--test-reporter=./test/reporter.ts', file],
+      options,
+    );
   }
   const { stdout, status } = spawnSync(process.execPath, ['test/reporter.ts'], options);
   return { stdout, status };
 }
 
 test('the closing lines count the tests of all runs, and have the start and the end of a long failure within 100 lines', (t) => {
-  const message = ['the assertion', ...Array.from({ length: 500 }, (_, n) => `line ${n}`), 'the last line of the operator'].join('\n');
-  const failing = Array.from({ length: 20 }, (_, n) => `test('bad ${n}', () => { throw new Error(${JSON.stringify(message)}); });`);
+  const message = [
+    'the assertion',
+    ...Array.from({ length: 500 }, (_, n) => `line ${n}`),
+    'the last line of the operator',
+  ].join('\n');
+  const failing = Array.from(
+    { length: 20 },
+    (_, n) => `test('bad ${n}', () => { throw new Error(${JSON.stringify(message)}); });`,
+  );
   const { stdout, status } = runAndSummarize(t, `test('good', () => {});`, failing.join('\n'));
   assert.equal(status, 1);
   assert.ok(stdout.split('\n').length < 100);
-  assert.match(stdout, /The first one: bad 0 \(.*1\.test\.mjs\)\n.*the assertion\n[^]*the last line of the operator\n/);
+  assert.match(
+    stdout,
+    /The first one: bad 0 \(.*1\.test\.mjs\)\n.*the assertion\n[^]*the last line of the operator\n/,
+  );
   assert.match(stdout, /^ℹ tests 21\nℹ suites 0\nℹ pass 1\nℹ fail 20$/m);
 });
 
 for (const isolation of ['none', 'process'])
   test(`a test that ends its process with code 0 fails the run, with the isolation ${isolation}`, (t) => {
     const file = join(createFolder(t), 'leaves.test.mjs');
-    writeFileSync(file, `import { test } from 'node:test'; test('good', () => {}); test('leaves', () => process.exit(0));`);
+    writeFileSync(
+      file,
+      `import { test } from 'node:test'; test('good', () => {}); test('leaves', () => process.exit(0));`,
+    );
     const args = ['--test', `--test-isolation=${isolation}`, '--import=./test/setup.ts', file];
-    const { status, stdout, stderr } = spawnSync(process.execPath, args, { env: {}, encoding: 'utf8' });
+    const { status, stdout, stderr } = spawnSync(process.execPath, args, {
+      env: {},
+      encoding: 'utf8',
+    });
     assert.equal(status, 1);
     assert.match(stdout + stderr, /ended before its last test/);
   });

@@ -36,19 +36,34 @@ async function* recordResults(events: AsyncIterable<TestEvent>): AsyncGenerator<
   for await (const event of events) {
     const { type, data } = event;
     if (type === 'test:fail' && !data.todo && !isOnlyParent(data.details.error))
-      record({ kind: 'failure', title: `${data.name} (${testFile(data)})`, details: describe(data.details.error) });
+      record({
+        kind: 'failure',
+        title: `${data.name} (${testFile(data)})`,
+        details: describe(data.details.error),
+      });
     if (type === 'test:summary' && data.file === undefined) {
       record({ kind: 'counts', counts: data.counts });
       if (data.counts.tests === 0)
-        record({ kind: 'failure', title: 'a pattern matches no test', details: process.argv.slice(1).join(' ') });
+        record({
+          kind: 'failure',
+          title: 'a pattern matches no test',
+          details: process.argv.slice(1).join(' '),
+        });
     }
-    const isCount = type === 'test:diagnostic' && data.file === undefined && /^\w+ [\d.]+$/.test(data.message);
+    const isCount =
+      type === 'test:diagnostic' && data.file === undefined && /^\w+ [\d.]+$/.test(data.message);
     if (!isCount) yield event;
   }
 }
 
 /** `file` is where `test()` was called, which may be a helper. `entryFile` is not in Node's types yet. */
-function testFile({ file = '', entryFile = file }: { readonly file?: string | undefined; readonly entryFile?: string }): string {
+function testFile({
+  file = '',
+  entryFile = file,
+}: {
+  readonly file?: string | undefined;
+  readonly entryFile?: string;
+}): string {
   return relative('.', entryFile);
 }
 
@@ -57,7 +72,12 @@ function isOnlyParent(error: Error): boolean {
 }
 
 function describe({ cause, message }: Error): string {
-  const text = cause instanceof Error ? (cause.stack ?? cause.message) : typeof cause === 'object' ? inspect(cause) : message;
+  const text =
+    cause instanceof Error
+      ? (cause.stack ?? cause.message)
+      : typeof cause === 'object'
+        ? inspect(cause)
+        : message;
   return text.replaceAll(/^\s+at .*node:.*$/gm, '');
 }
 
@@ -69,17 +89,29 @@ function record(result: Result): void {
 function summarize(results: readonly Result[]): readonly string[] {
   const failures = results.filter((result) => result.kind === 'failure');
   const counts = results.flatMap((result) => (result.kind === 'counts' ? [result.counts] : []));
-  const sums = Object.entries(COUNTS).map(([name, field]) => `ℹ ${name} ${counts.reduce((sum, run) => sum + (run[field] ?? 0), 0)}`);
+  const sums = Object.entries(COUNTS).map(
+    ([name, field]) => `ℹ ${name} ${counts.reduce((sum, run) => sum + (run[field] ?? 0), 0)}`,
+  );
   const [first] = failures;
   if (first === undefined) return sums;
   const titles = failures.slice(0, MAX_TITLES).map(({ title }) => `✖ ${title}`);
-  return [`Failures: ${failures.length}`, ...titles, `The first one: ${first.title}`, ...shorten(first.details), ...sums];
+  return [
+    `Failures: ${failures.length}`,
+    ...titles,
+    `The first one: ${first.title}`,
+    ...shorten(first.details),
+    ...sums,
+  ];
 }
 
 /** Keeps the start, which has the assertion, and the end, which has the state of the cluster. */
 function shorten(details: string): readonly string[] {
-  const lines = details.split('\n').flatMap((line) => (line.trim() === '' ? [] : [`  ${line.slice(0, MAX_LINE_LENGTH)}`]));
-  return lines.length <= MAX_DETAIL_LINES ? lines : [...lines.slice(0, 24), '  …', ...lines.slice(25 - MAX_DETAIL_LINES)];
+  const lines = details
+    .split('\n')
+    .flatMap((line) => (line.trim() === '' ? [] : [`  ${line.slice(0, MAX_LINE_LENGTH)}`]));
+  return lines.length <= MAX_DETAIL_LINES
+    ? lines
+    : [...lines.slice(0, 24), '  …', ...lines.slice(25 - MAX_DETAIL_LINES)];
 }
 
 if (import.meta.main) {

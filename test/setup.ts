@@ -16,7 +16,9 @@ if (isMainThread && process.send === undefined) {
   after(() => {
     isOver = true;
     setTimeout(() => {
-      console.error(`The process still runs after its last test. Left open: ${process.getActiveResourcesInfo().join(', ')}.`);
+      console.error(
+        `The process still runs after its last test. Left open: ${process.getActiveResourcesInfo().join(', ')}.`,
+      );
       process.exit(1);
     }, LINGER_MS).unref();
   });

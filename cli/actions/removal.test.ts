@@ -7,18 +7,30 @@ import { KubeError } from '../../lib/kube/errors.ts';
 import type { Outcome } from '../terminal/outcome.ts';
 import { createProgram } from '../program.ts';
 
-const OURS = { 'app.kubernetes.io/name': 'fleet-reload', 'app.kubernetes.io/instance': 'fleet-reload' };
+const OURS = {
+  'app.kubernetes.io/name': 'fleet-reload',
+  'app.kubernetes.io/instance': 'fleet-reload',
+};
 const SYSTEM = 'fleet-reload-system';
 const configMaps = '/api/v1/namespaces/shop/configmaps';
 
 /** By path. A pod is pinned, one waits for a wave, and one was let go for a successor. */
 const CLUSTER: Readonly<Record<string, object>> = {
-  '/apis/admissionregistration.k8s.io/v1/mutatingwebhookconfigurations/fleet-reload': { metadata: { labels: OURS } },
-  '/apis/admissionregistration.k8s.io/v1/validatingadmissionpolicies/fleet-reload-kept': { metadata: { labels: OURS } },
-  [`/apis/apps/v1/namespaces/${SYSTEM}/deployments/fleet-reload`]: { metadata: { labels: OURS }, spec: { template: { spec: {} } } },
+  '/apis/admissionregistration.k8s.io/v1/mutatingwebhookconfigurations/fleet-reload': {
+    metadata: { labels: OURS },
+  },
+  '/apis/admissionregistration.k8s.io/v1/validatingadmissionpolicies/fleet-reload-kept': {
+    metadata: { labels: OURS },
+  },
+  [`/apis/apps/v1/namespaces/${SYSTEM}/deployments/fleet-reload`]: {
+    metadata: { labels: OURS },
+    spec: { template: { spec: {} } },
+  },
   [`/api/v1/namespaces/${SYSTEM}/serviceaccounts/fleet-reload`]: { metadata: { labels: OURS } },
   [`/api/v1/namespaces/${SYSTEM}/secrets/fleet-reload-ca`]: { metadata: {} },
-  '/apis/apiextensions.k8s.io/v1/customresourcedefinitions/reloadpolicies.fleetreload.dev': { metadata: {} },
+  '/apis/apiextensions.k8s.io/v1/customresourcedefinitions/reloadpolicies.fleetreload.dev': {
+    metadata: {},
+  },
   '/apis/apiextensions.k8s.io/v1/customresourcedefinitions/others.example.com': { metadata: {} },
   '/apis/fleetreload.dev/v1alpha1/namespaces/shop/reloadpolicies/web': {
     metadata: { finalizers: ['example.com/gone'] },
@@ -29,7 +41,9 @@ const CLUSTER: Readonly<Record<string, object>> = {
     spec: { to: { configMap: { name: 'limits' } } },
   },
   [`${configMaps}/limits`]: { metadata: { ownerReferences: [{ uid: 'e' }, { uid: 'other' }] } },
-  '/api/v1/namespaces/shop': { metadata: { labels: { 'fleetreload.dev/inject': 'true', team: 'web' } } },
+  '/api/v1/namespaces/shop': {
+    metadata: { labels: { 'fleetreload.dev/inject': 'true', team: 'web' } },
+  },
   '/apis/apps/v1/namespaces/shop/replicasets/web-5d9c7b': {
     metadata: { labels: { 'pod-template-hash': '5d9c7b' } },
     spec: { replicas: 2 },
@@ -38,8 +52,12 @@ const CLUSTER: Readonly<Record<string, object>> = {
     metadata: { uid: 'a', labels: { 'pod-template-hash': 'released-5d9c7b' } },
     spec: { containers: [{ envFrom: [{ configMapRef: { name: 'web-0123456789abcdef' } }] }] },
   },
-  [`${configMaps}/web-0123456789abcdef`]: { metadata: { labels: { 'fleetreload.dev/kept': 'revision' } } },
-  [`${configMaps}/web-fedcba9876543210`]: { metadata: { labels: { 'fleetreload.dev/kept': 'revision' } } },
+  [`${configMaps}/web-0123456789abcdef`]: {
+    metadata: { labels: { 'fleetreload.dev/kept': 'revision' } },
+  },
+  [`${configMaps}/web-fedcba9876543210`]: {
+    metadata: { labels: { 'fleetreload.dev/kept': 'revision' } },
+  },
   [`${configMaps}/web`]: { metadata: {} },
 };
 
@@ -53,16 +71,36 @@ async function uninstall(...flags: readonly string[]) {
   };
   const kube: Partial<Kube> = {
     list: async <T>(path: string, { query = {} } = {}) => {
-      if (path.includes('monitoring.coreos.com')) throw new KubeError('no such kind', { status: 404, reason: 'NotFound' });
-      const { labelSelector = '', fieldSelector = '' } = query as { labelSelector?: string; fieldSelector?: string };
-      const [, root = '', namespace, plural = ''] = /^(\/apis?\/(?:[^/]+\/)?v[^/]+)(?:\/namespaces\/([^/]+))?\/([^/]+)$/.exec(path) ?? [];
+      if (path.includes('monitoring.coreos.com'))
+        throw new KubeError('no such kind', { status: 404, reason: 'NotFound' });
+      const { labelSelector = '', fieldSelector = '' } = query as {
+        labelSelector?: string;
+        fieldSelector?: string;
+      };
+      const [, root = '', namespace, plural = ''] =
+        /^(\/apis?\/(?:[^/]+\/)?v[^/]+)(?:\/namespaces\/([^/]+))?\/([^/]+)$/.exec(path) ?? [];
       const items = [...objects].flatMap(([at, object]) => {
-        const [, its, of, kind, name] = /^(\/apis?\/(?:[^/]+\/)?v[^/]+)(?:\/namespaces\/([^/]+)(?=\/))?\/([^/]+)\/([^/]+)$/.exec(at) ?? [];
+        const [, its, of, kind, name] =
+          /^(\/apis?\/(?:[^/]+\/)?v[^/]+)(?:\/namespaces\/([^/]+)(?=\/))?\/([^/]+)\/([^/]+)$/.exec(
+            at,
+          ) ?? [];
         const { metadata } = object as { metadata: { labels?: Record<string, string> } };
-        const isIt = its === root && kind === plural && (namespace === undefined || of === namespace);
-        const isNamed = !fieldSelector.startsWith('metadata.name=') || fieldSelector === `metadata.name=${name}`;
-        if (!isIt || !isNamed || (labelSelector !== '' && !isGiven(metadata.labels ?? {}, labelSelector))) return [];
-        return [{ ...object, metadata: { ...metadata, name, ...(of !== undefined && { namespace: of }) } }];
+        const isIt =
+          its === root && kind === plural && (namespace === undefined || of === namespace);
+        const isNamed =
+          !fieldSelector.startsWith('metadata.name=') || fieldSelector === `metadata.name=${name}`;
+        if (
+          !isIt ||
+          !isNamed ||
+          (labelSelector !== '' && !isGiven(metadata.labels ?? {}, labelSelector))
+        )
+          return [];
+        return [
+          {
+            ...object,
+            metadata: { ...metadata, name, ...(of !== undefined && { namespace: of }) },
+          },
+        ];
       });
       return { metadata: { resourceVersion: '1' }, items: items as T[] };
     },
@@ -83,7 +121,10 @@ async function uninstall(...flags: readonly string[]) {
   };
   const outcomes: Outcome[] = [];
   const open = async () => ({ namespace: 'default', kube: kube as Kube });
-  await createProgram({ open, end: (outcome) => outcomes.push(outcome) }).parseAsync(['uninstall', ...flags], { from: 'user' });
+  await createProgram({ open, end: (outcome) => outcomes.push(outcome) }).parseAsync(
+    ['uninstall', ...flags],
+    { from: 'user' },
+  );
   const [outcome] = outcomes;
   assert.ok(outcome);
   return { objects, patches, writes, ...outcome };
@@ -121,14 +162,22 @@ test('the webhook goes first and the definitions last; what is not ours stays', 
 
 test('what was copied from elsewhere does not go with its ExternalConfig', async () => {
   const { patches } = await uninstall('--yes');
-  assert.deepEqual(patches.get(`${configMaps}/limits`), { metadata: { ownerReferences: [{ uid: 'other' }] } });
+  assert.deepEqual(patches.get(`${configMaps}/limits`), {
+    metadata: { ownerReferences: [{ uid: 'other' }] },
+  });
 });
 
 test('pods keep what they start their containers with, and are detached no more', async () => {
   const { patches } = await uninstall('--yes');
   const owner = { apiVersion: 'v1', kind: 'Pod', name: 'web-1', uid: 'a' };
-  assert.deepEqual(patches.get(`${configMaps}/web-0123456789abcdef`), { metadata: { ownerReferences: [owner] } });
-  const detached = patches.get('/api/v1/namespaces/shop/pods/web-1') as { metadata: { labels: object } };
+  assert.deepEqual(patches.get(`${configMaps}/web-0123456789abcdef`), {
+    metadata: { ownerReferences: [owner] },
+  });
+  const detached = patches.get('/api/v1/namespaces/shop/pods/web-1') as {
+    metadata: { labels: object };
+  };
   assert.deepEqual(detached.metadata.labels, { 'pod-template-hash': '5d9c7b' });
-  assert.deepEqual(patches.get('/api/v1/namespaces/shop'), { metadata: { labels: { 'fleetreload.dev/inject': null }, annotations: {} } });
+  assert.deepEqual(patches.get('/api/v1/namespaces/shop'), {
+    metadata: { labels: { 'fleetreload.dev/inject': null }, annotations: {} },
+  });
 });

@@ -5,7 +5,17 @@
 
 import { API_VERSION } from '../../crds/kind.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { type Kube, type KubeObject, pathIn, pathOf, POLICIES, type Resource, PODS, NAMESPACES, SECRETS } from '../../lib/kube/client.ts';
+import {
+  type Kube,
+  type KubeObject,
+  pathIn,
+  pathOf,
+  POLICIES,
+  type Resource,
+  PODS,
+  NAMESPACES,
+  SECRETS,
+} from '../../lib/kube/client.ts';
 import { nullIf } from '../../lib/kube/errors.ts';
 import { DETACHED_PREFIX, SAFE_TO_EVICT, TEMPLATE_HASH } from '../../lib/kube/pod-marks.ts';
 import { type Referring, referencesIn } from '../../lib/kube/pod-spec.ts';
@@ -21,20 +31,32 @@ export type RemovalStep = { readonly description: string; readonly run?: () => P
 type Metadata = KubeObject['metadata'] & { readonly finalizers?: readonly string[] };
 type Listed = { readonly metadata: Metadata };
 type Named = { readonly name: string };
-type ExternalConfig = Listed & { readonly spec: { readonly to: { readonly configMap?: Named; readonly secret?: Named } } };
+type ExternalConfig = Listed & {
+  readonly spec: { readonly to: { readonly configMap?: Named; readonly secret?: Named } };
+};
 type Workload = Listed & { readonly spec: { readonly template: { readonly spec: Referring } } };
 type Pod = Listed & { readonly spec: Referring };
 
 const resourcesIn = (apiVersion: string, ...plurals: readonly string[]): readonly Resource[] =>
   plurals.map((plural) => ({ apiVersion, plural }));
 const CONFIG_MAPS = { apiVersion: 'v1', plural: 'configmaps' };
-const ADMISSION_POLICY_KINDS = resourcesIn(WEBHOOKS.apiVersion, 'validatingadmissionpolicybindings', 'validatingadmissionpolicies');
+const ADMISSION_POLICY_KINDS = resourcesIn(
+  WEBHOOKS.apiVersion,
+  'validatingadmissionpolicybindings',
+  'validatingadmissionpolicies',
+);
 /** The other kinds that the chart installs. */
 const CHART_KINDS = [
   ...resourcesIn('v1', 'services', 'serviceaccounts', 'configmaps', 'secrets'),
   ...resourcesIn('policy/v1', 'poddisruptionbudgets'),
   ...resourcesIn('networking.k8s.io/v1', 'networkpolicies'),
-  ...resourcesIn('rbac.authorization.k8s.io/v1', 'rolebindings', 'roles', 'clusterrolebindings', 'clusterroles'),
+  ...resourcesIn(
+    'rbac.authorization.k8s.io/v1',
+    'rolebindings',
+    'roles',
+    'clusterrolebindings',
+    'clusterroles',
+  ),
   ...resourcesIn('monitoring.coreos.com/v1', 'servicemonitors', 'podmonitors', 'prometheusrules'),
   ...resourcesIn('cert-manager.io/v1', 'certificates', 'issuers'),
 ];
@@ -45,7 +67,8 @@ const DELETION_TIMEOUT_MS = 60_000;
 /** The phases, in order. Call a phase only after the steps of the previous phase have run. */
 export const phases: readonly ((kube: Kube) => Promise<readonly RemovalStep[]>)[] = [
   warnOfFailedEdits,
-  async (kube) => (await warnOfRefusedTemplates(kube, null)).map(({ message }) => ({ description: message })),
+  async (kube) =>
+    (await warnOfRefusedTemplates(kube, null)).map(({ message }) => ({ description: message })),
   // From here on, new pods start without our webhook.
   (kube) => deleteSteps(kube, [WEBHOOKS], 'webhook configurations'),
   deleteOperators,
@@ -63,7 +86,11 @@ export const phases: readonly ((kube: Kube) => Promise<readonly RemovalStep[]>)[
 async function warnOfFailedEdits(kube: Kube): Promise<readonly RemovalStep[]> {
   const policies = await listObjects<ReloadPolicy>(kube, POLICIES);
   return policies
-    .filter(({ status }) => status?.phase === 'Degraded' || status?.reasons?.some(({ reason }) => reason === 'HeldByUndo'))
+    .filter(
+      ({ status }) =>
+        status?.phase === 'Degraded' ||
+        status?.reasons?.some(({ reason }) => reason === 'HeldByUndo'),
+    )
     .map(({ metadata: { namespace, name }, status }) => ({
       description: `mend the sources of policy ${namespace}/${name}, since new pods start on them, and they failed before: ${status?.message}`,
     }));
@@ -74,27 +101,41 @@ async function warnOfFailedEdits(kube: Kube): Promise<readonly RemovalStep[]> {
  * `namespace`: null means all.
  */
 export async function warnOfRefusedTemplates(kube: Kube, namespace: string | null) {
-  const { items } = await kube.list<RawTemplate>(pathIn(REPLICA_SETS, namespace), { query: { labelSelector: BOUND_LABEL } });
-  const refused = items.map((it) => stripTemplate(it)).filter(({ bound }) => bound?.role === 'refused');
+  const { items } = await kube.list<RawTemplate>(pathIn(REPLICA_SETS, namespace), {
+    query: { labelSelector: BOUND_LABEL },
+  });
+  const refused = items
+    .map((it) => stripTemplate(it))
+    .filter(({ bound }) => bound?.role === 'refused');
   return refused.map((set) => {
     const undo = `kubectl rollout undo ${set.owner.replace('Deployment ', 'deployment/')} -n ${set.namespace}`;
-    return { set, message: `undo the release first, since ${set.owner} would roll out ${set.name}, which failed: ${undo}` };
+    return {
+      set,
+      message: `undo the release first, since ${set.owner} would roll out ${set.name}, which failed: ${undo}`,
+    };
   });
 }
 
 async function removeBounds(kube: Kube): Promise<readonly RemovalStep[]> {
-  return (await listObjects(kube, REPLICA_SETS, { labelSelector: BOUND_LABEL })).map(({ metadata: { namespace = '', name } }) => ({
-    description: 'ReplicaSets whose size is bounded no more',
-    run: () => removeBound(kube, { namespace, name }),
-  }));
+  return (await listObjects(kube, REPLICA_SETS, { labelSelector: BOUND_LABEL })).map(
+    ({ metadata: { namespace = '', name } }) => ({
+      description: 'ReplicaSets whose size is bounded no more',
+      run: () => removeBound(kube, { namespace, name }),
+    }),
+  );
 }
 
 async function deleteOperators(kube: Kube): Promise<readonly RemovalStep[]> {
   const steps = await deleteSteps(kube, [DEPLOYMENTS], 'Deployments of the operator');
-  const labelSelector = 'app.kubernetes.io/name in (fleet-reload, fleet-reload-webhook, fleet-reload-external)';
-  const arePodsGone = async () => ((await listObjects(kube, PODS, { labelSelector })).length === 0 ? true : null);
+  const labelSelector =
+    'app.kubernetes.io/name in (fleet-reload, fleet-reload-webhook, fleet-reload-external)';
+  const arePodsGone = async () =>
+    (await listObjects(kube, PODS, { labelSelector })).length === 0 ? true : null;
   // A running operator would recreate the deleted objects. The wait has a limit: a pod on an unreachable node does no harm.
-  const waitStep = { description: 'operators that have to end first', run: () => poll(arePodsGone, DELETION_TIMEOUT_MS) };
+  const waitStep = {
+    description: 'operators that have to end first',
+    run: () => poll(arePodsGone, DELETION_TIMEOUT_MS),
+  };
   return steps.length === 0 ? [] : [...steps, waitStep];
 }
 
@@ -103,21 +144,38 @@ async function deleteOperators(kube: Kube): Promise<readonly RemovalStep[]> {
  * then deletes one surplus pod, and prefers a pod that is not Ready.
  */
 async function reattachPods(kube: Kube): Promise<readonly RemovalStep[]> {
-  const pods = (await listObjects<Pod>(kube, PODS, { labelSelector: TEMPLATE_HASH })).filter(({ metadata }) =>
-    metadata.labels?.[TEMPLATE_HASH]?.startsWith(DETACHED_PREFIX),
+  const pods = (await listObjects<Pod>(kube, PODS, { labelSelector: TEMPLATE_HASH })).filter(
+    ({ metadata }) => metadata.labels?.[TEMPLATE_HASH]?.startsWith(DETACHED_PREFIX),
   );
   if (pods.length === 0) return [];
-  const replicaSets = await listObjects<Listed & { readonly spec: { readonly replicas?: number } }>(kube, REPLICA_SETS);
+  const replicaSets = await listObjects<Listed & { readonly spec: { readonly replicas?: number } }>(
+    kube,
+    REPLICA_SETS,
+  );
   return pods.map(({ metadata }) => {
     const { name, namespace, uid, labels = {} } = metadata;
     const hash = labels[TEMPLATE_HASH]?.slice(DETACHED_PREFIX.length) ?? '';
     // A ReplicaSet of an older template wants no pods, and would delete this one before its successor serves.
     const isWanted = replicaSets.some(
-      (set) => set.metadata.namespace === namespace && set.metadata.labels?.[TEMPLATE_HASH] === hash && (set.spec.replicas ?? 1) > 0,
+      (set) =>
+        set.metadata.namespace === namespace &&
+        set.metadata.labels?.[TEMPLATE_HASH] === hash &&
+        (set.spec.replicas ?? 1) > 0,
     );
-    if (!isWanted) return { description: `delete pod ${namespace}/${name} when its successor is Ready: no ReplicaSet has it` };
-    const restoredMetadata = { uid, labels: { [TEMPLATE_HASH]: hash }, ownerReferences: null, annotations: { [SAFE_TO_EVICT]: null } };
-    return { description: 'pods that their ReplicaSet takes back', run: () => patchMetadata(kube, PODS, metadata, restoredMetadata) };
+    if (!isWanted)
+      return {
+        description: `delete pod ${namespace}/${name} when its successor is Ready: no ReplicaSet has it`,
+      };
+    const restoredMetadata = {
+      uid,
+      labels: { [TEMPLATE_HASH]: hash },
+      ownerReferences: null,
+      annotations: { [SAFE_TO_EVICT]: null },
+    };
+    return {
+      description: 'pods that their ReplicaSet takes back',
+      run: () => patchMetadata(kube, PODS, metadata, restoredMetadata),
+    };
   });
 }
 
@@ -129,16 +187,27 @@ async function deleteRevisionCopies(kube: Kube): Promise<readonly RemovalStep[]>
     listObjects(kube, SECRETS, { labelSelector: KEPT_LABEL }),
   ]);
   const copies = [
-    ...[...configMaps, ...caConfigMaps].map(({ metadata }) => ({ metadata, kind: CONFIG_MAPS, ref: `ConfigMap/${metadata.name}` })),
+    ...[...configMaps, ...caConfigMaps].map(({ metadata }) => ({
+      metadata,
+      kind: CONFIG_MAPS,
+      ref: `ConfigMap/${metadata.name}`,
+    })),
     ...secrets.map(({ metadata }) => ({ metadata, kind: SECRETS, ref: `Secret/${metadata.name}` })),
   ];
   const namespaces = [...new Set(copies.flatMap(({ metadata }) => metadata.namespace ?? []))];
-  const readersByNamespace = new Map(await Promise.all(namespaces.map(async (it) => [it, await findReaders(kube, it)] as const)));
+  const readersByNamespace = new Map(
+    await Promise.all(namespaces.map(async (it) => [it, await findReaders(kube, it)] as const)),
+  );
   return copies.map(({ metadata, kind, ref }) => {
     const readers = readersByNamespace.get(metadata.namespace ?? '') ?? [];
-    const ownerReferences = readers.filter(({ refersTo }) => refersTo.has(ref)).map(({ owner }) => owner);
+    const ownerReferences = readers
+      .filter(({ refersTo }) => refersTo.has(ref))
+      .map(({ owner }) => owner);
     if (ownerReferences.length === 0)
-      return { description: 'copies of config that no pod uses', run: () => kube.remove(pathOf(kind, metadata)) };
+      return {
+        description: 'copies of config that no pod uses',
+        run: () => kube.remove(pathOf(kind, metadata)),
+      };
     const description = 'copies of config that Kubernetes deletes with the last pod that uses them';
     return { description, run: () => patchMetadata(kube, kind, metadata, { ownerReferences }) };
   });
@@ -146,13 +215,22 @@ async function deleteRevisionCopies(kube: Kube): Promise<readonly RemovalStep[]>
 
 /** Apps read the objects that an ExternalConfig wrote. Without their owner reference, these objects outlive the ExternalConfig. */
 async function orphanExternalCopies(kube: Kube): Promise<readonly RemovalStep[]> {
-  const externalConfigs = await listObjects<ExternalConfig>(kube, { apiVersion: API_VERSION, plural: 'externalconfigs' });
+  const externalConfigs = await listObjects<ExternalConfig>(kube, {
+    apiVersion: API_VERSION,
+    plural: 'externalconfigs',
+  });
   const steps = externalConfigs.map(async ({ metadata: { namespace = '', uid }, spec: { to } }) => {
     const kind = to.secret === undefined ? CONFIG_MAPS : SECRETS;
     const name = (to.secret ?? to.configMap)?.name ?? '';
-    return (await listObjects(kube, kind, { fieldSelector: `metadata.name=${name}`, namespace })).map(({ metadata }) => ({
-      description: 'ConfigMaps and Secrets that were copied from elsewhere, and stay as they are now',
-      run: () => patchMetadata(kube, kind, metadata, { ownerReferences: (metadata.ownerReferences ?? []).filter((it) => it.uid !== uid) }),
+    return (
+      await listObjects(kube, kind, { fieldSelector: `metadata.name=${name}`, namespace })
+    ).map(({ metadata }) => ({
+      description:
+        'ConfigMaps and Secrets that were copied from elsewhere, and stay as they are now',
+      run: () =>
+        patchMetadata(kube, kind, metadata, {
+          ownerReferences: (metadata.ownerReferences ?? []).filter((it) => it.uid !== uid),
+        }),
     }));
   });
   return (await Promise.all(steps)).flat();
@@ -161,83 +239,172 @@ async function orphanExternalCopies(kube: Kube): Promise<readonly RemovalStep[]>
 /** Lists the pods and workloads of a namespace, each with the ConfigMaps and Secrets that it refers to. */
 async function findReaders(kube: Kube, namespace: string) {
   const pods = await listObjects<Pod>(kube, PODS, { namespace });
-  const toReader = (apiVersion: string, kind: string, { name, uid }: Metadata, spec: Referring) => ({
+  const toReader = (
+    apiVersion: string,
+    kind: string,
+    { name, uid }: Metadata,
+    spec: Referring,
+  ) => ({
     owner: { apiVersion, kind, name, uid },
     refersTo: new Set(referencesIn(spec)),
   });
   const workloads = await Promise.all(
     WORKLOADS.map(async ({ kind, plural }) => {
-      const found = await listObjects<Workload>(kube, { apiVersion: 'apps/v1', plural }, { namespace });
-      return found.map(({ metadata, spec }) => toReader('apps/v1', kind, metadata, spec.template.spec));
+      const found = await listObjects<Workload>(
+        kube,
+        { apiVersion: 'apps/v1', plural },
+        { namespace },
+      );
+      return found.map(({ metadata, spec }) =>
+        toReader('apps/v1', kind, metadata, spec.template.spec),
+      );
     }),
   );
-  return [...pods.map(({ metadata, spec }) => toReader('v1', 'Pod', metadata, spec)), ...workloads.flat()];
+  return [
+    ...pods.map(({ metadata, spec }) => toReader('v1', 'Pod', metadata, spec)),
+    ...workloads.flat(),
+  ];
 }
 
 async function unlabelNamespaces(kube: Kube): Promise<readonly RemovalStep[]> {
   const removalPatch = (entries: Readonly<Record<string, string>> = {}) =>
-    Object.fromEntries(Object.keys(entries).flatMap((key) => (key.startsWith(KEY_PREFIX) ? [[key, null]] : [])));
+    Object.fromEntries(
+      Object.keys(entries).flatMap((key) => (key.startsWith(KEY_PREFIX) ? [[key, null]] : [])),
+    );
   return (await listObjects(kube, NAMESPACES)).flatMap(({ metadata }) => {
-    const [labels, annotations] = [removalPatch(metadata.labels), removalPatch(metadata.annotations)];
+    const [labels, annotations] = [
+      removalPatch(metadata.labels),
+      removalPatch(metadata.annotations),
+    ];
     if (Object.keys({ ...labels, ...annotations }).length === 0) return [];
-    return [{ description: 'Namespaces with our labels', run: () => patchMetadata(kube, NAMESPACES, metadata, { labels, annotations }) }];
+    return [
+      {
+        description: 'Namespaces with our labels',
+        run: () => patchMetadata(kube, NAMESPACES, metadata, { labels, annotations }),
+      },
+    ];
   });
 }
 
 /** Also deletes the operator's keys and Lease, and Helm's records of the release. */
 async function deleteChartObjects(kube: Kube): Promise<readonly RemovalStep[]> {
-  const accounts = await listObjects(kube, { apiVersion: 'v1', plural: 'serviceaccounts' }, BY_CHART_LABEL);
+  const accounts = await listObjects(
+    kube,
+    { apiVersion: 'v1', plural: 'serviceaccounts' },
+    BY_CHART_LABEL,
+  );
   const releaseByNamespace = new Map(
-    accounts.map(({ metadata }) => [metadata.namespace ?? '', metadata.labels?.['app.kubernetes.io/instance'] ?? '']),
+    accounts.map(({ metadata }) => [
+      metadata.namespace ?? '',
+      metadata.labels?.['app.kubernetes.io/instance'] ?? '',
+    ]),
   );
   const keySteps: RemovalStep[] = [];
   const helmSteps: RemovalStep[] = [];
   for (const [namespace, release] of releaseByNamespace) {
-    const secrets = ['fleet-reload-ca', 'fleet-reload-digest-key', 'fleet-reload-webhook-keys', `${release}-webhook-keys`];
-    const paths = [...secrets.map((name) => pathOf(SECRETS, { namespace, name })), pathOf(LEASES, { namespace, name: 'fleet-reload' })];
-    keySteps.push(...paths.map((path) => ({ description: 'keys and Leases of the operator', run: () => kube.remove(path) })));
+    const secrets = [
+      'fleet-reload-ca',
+      'fleet-reload-digest-key',
+      'fleet-reload-webhook-keys',
+      `${release}-webhook-keys`,
+    ];
+    const paths = [
+      ...secrets.map((name) => pathOf(SECRETS, { namespace, name })),
+      pathOf(LEASES, { namespace, name: 'fleet-reload' }),
+    ];
+    keySteps.push(
+      ...paths.map((path) => ({
+        description: 'keys and Leases of the operator',
+        run: () => kube.remove(path),
+      })),
+    );
     const labelSelector = `owner=helm,name=${release}`;
-    helmSteps.push(...(await deleteSteps(kube, [SECRETS], "Helm's records of the release", { labelSelector, namespace })));
+    helmSteps.push(
+      ...(await deleteSteps(kube, [SECRETS], "Helm's records of the release", {
+        labelSelector,
+        namespace,
+      })),
+    );
   }
-  return [...(await deleteSteps(kube, CHART_KINDS, 'objects that the chart installed')), ...keySteps, ...helmSteps];
+  return [
+    ...(await deleteSteps(kube, CHART_KINDS, 'objects that the chart installed')),
+    ...keySteps,
+    ...helmSteps,
+  ];
 }
 
 /** This phase is last, because it deletes all policies and Reloads. Finalizers are removed first: their controller may be gone. */
 async function deleteCrds(kube: Kube): Promise<readonly RemovalStep[]> {
-  const ourCrds = (await listObjects(kube, CRDS)).filter(({ metadata }) => metadata.name.endsWith('.fleetreload.dev'));
+  const ourCrds = (await listObjects(kube, CRDS)).filter(({ metadata }) =>
+    metadata.name.endsWith('.fleetreload.dev'),
+  );
   const finalizerSteps = ourCrds.map(async ({ metadata: { name } }) => {
     const kind = { apiVersion: API_VERSION, plural: name.slice(0, name.indexOf('.')) };
-    const withFinalizers = (await listObjects(kube, kind)).filter(({ metadata }) => (metadata.finalizers ?? []).length > 0);
+    const withFinalizers = (await listObjects(kube, kind)).filter(
+      ({ metadata }) => (metadata.finalizers ?? []).length > 0,
+    );
     const description = 'objects with a finalizer, which would hold their definition';
-    return withFinalizers.map(({ metadata }) => ({ description, run: () => patchMetadata(kube, kind, metadata, { finalizers: null }) }));
+    return withFinalizers.map(({ metadata }) => ({
+      description,
+      run: () => patchMetadata(kube, kind, metadata, { finalizers: null }),
+    }));
   });
   const deleteCrd = async ({ metadata }: Listed) => {
     await kube.remove(pathOf(CRDS, metadata));
     // The API server deletes the CRD's objects first. Until then, the CRD cannot be installed again.
-    const isGone = async () => ((await listObjects(kube, CRDS)).some((it) => it.metadata.name === metadata.name) ? null : true);
+    const isGone = async () =>
+      (await listObjects(kube, CRDS)).some((it) => it.metadata.name === metadata.name)
+        ? null
+        : true;
     await poll(isGone, DELETION_TIMEOUT_MS);
   };
-  const crdSteps = ourCrds.map((crd) => ({ description: 'definitions, with all policies and Reloads', run: () => deleteCrd(crd) }));
+  const crdSteps = ourCrds.map((crd) => ({
+    description: 'definitions, with all policies and Reloads',
+    run: () => deleteCrd(crd),
+  }));
   return [...(await Promise.all(finalizerSteps)).flat(), ...crdSteps];
 }
 
 /** Without `namespace`, all namespaces are listed. */
-type Filter = { readonly labelSelector?: string; readonly fieldSelector?: string; readonly namespace?: string };
+type Filter = {
+  readonly labelSelector?: string;
+  readonly fieldSelector?: string;
+  readonly namespace?: string;
+};
 
 /** One step for each object of these kinds that matches. Each step deletes its object. */
-async function deleteSteps(kube: Kube, kinds: readonly Resource[], description: string, filter: Filter = BY_CHART_LABEL) {
+async function deleteSteps(
+  kube: Kube,
+  kinds: readonly Resource[],
+  description: string,
+  filter: Filter = BY_CHART_LABEL,
+) {
   const steps = kinds.map(async (kind) =>
-    (await listObjects(kube, kind, filter)).map(({ metadata }) => ({ description, run: () => kube.remove(pathOf(kind, metadata)) })),
+    (await listObjects(kube, kind, filter)).map(({ metadata }) => ({
+      description,
+      run: () => kube.remove(pathOf(kind, metadata)),
+    })),
   );
   return (await Promise.all(steps)).flat();
 }
 
 /** Returns an empty list if the cluster does not have the kind. */
-async function listObjects<T = Listed>(kube: Kube, kind: Resource, { namespace, ...query }: Filter = {}): Promise<readonly T[]> {
-  const list = await kube.list<T>(pathIn(kind, namespace ?? null), { query }).catch(nullIf('UnknownKind', 'NotFound'));
+async function listObjects<T = Listed>(
+  kube: Kube,
+  kind: Resource,
+  { namespace, ...query }: Filter = {},
+): Promise<readonly T[]> {
+  const list = await kube
+    .list<T>(pathIn(kind, namespace ?? null), { query })
+    .catch(nullIf('UnknownKind', 'NotFound'));
   return list?.items ?? [];
 }
 
-function patchMetadata(kube: Kube, kind: Resource, object: Metadata, metadata: object): Promise<unknown> {
+function patchMetadata(
+  kube: Kube,
+  kind: Resource,
+  object: Metadata,
+  metadata: object,
+): Promise<unknown> {
   return kube.patch(pathOf(kind, object), { metadata }, 'merge', { query: MANAGER });
 }

@@ -2,7 +2,16 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Kube } from '../../lib/kube/client.ts';
 import type { Cluster } from '../cluster/cluster.ts';
-import { aPolicy, rolling, healthy, CANDIDATE, aReload, STABLE, anAction, remembering } from '../testing/objects.ts';
+import {
+  aPolicy,
+  rolling,
+  healthy,
+  CANDIDATE,
+  aReload,
+  STABLE,
+  anAction,
+  remembering,
+} from '../testing/objects.ts';
 import { requestAction, describeRemainingHolds, previousStable } from './request.ts';
 import type { Acknowledged } from '../../operator/plan/situation.ts';
 
@@ -58,34 +67,61 @@ test('what nobody takes up is said to be so, and is no success', async () => {
   const { exitCode, stderr } = await requestAction(of, aPolicy(rolling), 'approve', SAID, 'may', 0);
   assert.deepEqual(
     [exitCode, stderr],
-    [1, ['web-7 has your request, but no operator answered within 0s: the operator handles the request when it has a leader']],
+    [
+      1,
+      [
+        'web-7 has your request, but no operator answered within 0s: the operator handles the request when it has a leader',
+      ],
+    ],
   );
 });
 
 for (const [status, says, message] of [
-  [{ ...rolling, outcome: 'Succeeded' }, 'no rollout of web is under way: web-7 ended Succeeded', 'it has ended'],
+  [
+    { ...rolling, outcome: 'Succeeded' },
+    'no rollout of web is under way: web-7 ended Succeeded',
+    'it has ended',
+  ],
   [{ rollout: 0 }, 'web had no rollout yet', 'there was none'],
 ] as const)
   test(`nothing is written where nobody would hear it: ${message}`, async () => {
     const { writes, cluster: of } = cluster([]);
-    assert.deepEqual(await requestAction(of, aPolicy(status), 'abort', {}, 'is'), { exitCode: 1, stdout: '', stderr: [says] });
+    assert.deepEqual(await requestAction(of, aPolicy(status), 'abort', {}, 'is'), {
+      exitCode: 1,
+      stdout: '',
+      stderr: [says],
+    });
     assert.deepEqual(writes, []);
   });
 
 test('an approval of a rollout that a person paused says that it is still paused, and by whom', () => {
   const paused = { reason: 'RolloutPaused', by: 'admin', text: '' };
-  assert.equal(describeRemainingHolds(aPolicy({ ...rolling, reasons: [paused] })), 'paused by admin');
-  assert.equal(describeRemainingHolds(aPolicy({ ...rolling, reasons: [{ reason: 'AwaitingApproval', wave: 2, waves: 3 }] })), null);
+  assert.equal(
+    describeRemainingHolds(aPolicy({ ...rolling, reasons: [paused] })),
+    'paused by admin',
+  );
+  assert.equal(
+    describeRemainingHolds(
+      aPolicy({ ...rolling, reasons: [{ reason: 'AwaitingApproval', wave: 2, waves: 3 }] }),
+    ),
+    null,
+  );
 });
 
 const policy = aPolicy({ ...healthy, stableRevision: CANDIDATE });
-const ended = (outcome: 'Succeeded' | 'RolledBack', spec: object = {}) => aReload(7, spec, { outcome });
+const ended = (outcome: 'Succeeded' | 'RolledBack', spec: object = {}) =>
+  aReload(7, spec, { outcome });
 
 for (const [reloads, revision, message] of [
   [[ended('Succeeded')], STABLE, 'the rollout that brought stable names where it came from'],
   [[], null, 'an adopted fleet has no record'],
   [[ended('RolledBack')], null, 'one that failed brought nothing'],
   [[ended('Succeeded', { policy: 'other' })], null, 'another policy says nothing of this one'],
-  [[ended('Succeeded', { from: 'older' }), ended('Succeeded', { from: 'newer' })], 'newer', 'of two that brought it, the last one counts'],
+  [
+    [ended('Succeeded', { from: 'older' }), ended('Succeeded', { from: 'newer' })],
+    'newer',
+    'of two that brought it, the last one counts',
+  ],
 ] as const)
-  test(`before stable there was ${revision}: ${message}`, () => assert.equal(previousStable(policy, reloads), revision));
+  test(`before stable there was ${revision}: ${message}`, () =>
+    assert.equal(previousStable(policy, reloads), revision));

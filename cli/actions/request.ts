@@ -35,16 +35,23 @@ export async function requestAction(
   // The patch replaces the whole field. A merge would keep parts of the previous request.
   await patchReload(cluster, reloadName, [{ op: 'add', path: `/spec/${action}`, value: request }]);
   const readStatus = async () => (await getPolicy(cluster, policy.metadata.name)).status ?? {};
-  const acknowledgement = await poll(async () => findAcknowledgement(action, request, await readStatus()), timeoutMs);
+  const acknowledgement = await poll(
+    async () => findAcknowledgement(action, request, await readStatus()),
+    timeoutMs,
+  );
   if (acknowledgement === null) return notAnswered(reloadName, timeoutMs);
   return acknowledgement.refused === null
     ? done(`${reloadName} ${successText}`)
-    : refused(`${reloadName} refuses to ${action}: ${acknowledgement.refused}; once that is mended, say it again with another --reason`);
+    : refused(
+        `${reloadName} refuses to ${action}: ${acknowledgement.refused}; once that is mended, say it again with another --reason`,
+      );
 }
 
 /** The name of the open rollout's Reload, such as `web-7`. Null if no rollout is open. */
 export function openReloadName({ metadata, status }: ReloadPolicy): string | null {
-  return status?.rollout && status.outcome === undefined ? `${metadata.name}-${status.rollout}` : null;
+  return status?.rollout && status.outcome === undefined
+    ? `${metadata.name}-${status.rollout}`
+    : null;
 }
 
 export function describeNoRollout({ metadata: { name }, status }: ReloadPolicy): string {
@@ -54,7 +61,11 @@ export function describeNoRollout({ metadata: { name }, status }: ReloadPolicy):
 }
 
 /** `operations` is a JSON Patch. */
-export async function patchReload({ kube, namespace }: Cluster, reloadName: string, operations: readonly object[]): Promise<void> {
+export async function patchReload(
+  { kube, namespace }: Cluster,
+  reloadName: string,
+  operations: readonly object[],
+): Promise<void> {
   await kube.patch(reloadsAt(namespace, reloadName), operations, 'json', { query: MANAGER });
 }
 
@@ -68,7 +79,10 @@ function findAcknowledgement(
   status: ReloadPolicyStatus,
 ): Acknowledged | null {
   const isMatch = (it: Acknowledged) =>
-    it.verb === action && it.wave === (wave ?? null) && it.reason === (reason ?? null) && (by === undefined || it.by === by);
+    it.verb === action &&
+    it.wave === (wave ?? null) &&
+    it.reason === (reason ?? null) &&
+    (by === undefined || it.by === by);
   // `heard` lists the actions that the operator has acknowledged.
   return rememberedIn(status).heard.find(isMatch) ?? null;
 }
@@ -90,27 +104,47 @@ export async function awaitAnswer(
   }, ACK_TIMEOUT_MS);
   if (answer === null) return notAnswered(reloadName, ACK_TIMEOUT_MS);
   if (answer.refused !== undefined) return refused(`${reloadName} is refused: ${answer.refused}`);
-  return done(answer.rollout === undefined ? `${reloadName} was taken up` : `${reloadName} was taken up: rollout ${answer.rollout}`);
+  return done(
+    answer.rollout === undefined
+      ? `${reloadName} was taken up`
+      : `${reloadName} was taken up: rollout ${answer.rollout}`,
+  );
 }
 
 function notAnswered(reloadName: string, timeoutMs: number): Outcome {
   const advice = 'the operator handles the request when it has a leader';
-  return refused(`${reloadName} has your request, but no operator answered within ${timeoutMs / 1000}s: ${advice}`);
+  return refused(
+    `${reloadName} has your request, but no operator answered within ${timeoutMs / 1000}s: ${advice}`,
+  );
 }
 
 /** A hold is a reason for a rollout to wait. These holds stay after an approval. */
-const HOLD_REASONS: ReadonlySet<ReasonCode> = new Set(['PolicyPaused', 'RolloutPaused', 'Frozen', 'WindowClosed', 'WindowInvalid']);
+const HOLD_REASONS: ReadonlySet<ReasonCode> = new Set([
+  'PolicyPaused',
+  'RolloutPaused',
+  'Frozen',
+  'WindowClosed',
+  'WindowInvalid',
+]);
 
 /** The holds that remain after an approval, such as `paused by admin`. Null if there are none. */
 export function describeRemainingHolds({ status }: ReloadPolicy): string | null {
-  const holds = (status?.reasons ?? []).flatMap((it) => readReason(it) ?? []).filter(({ reason }) => HOLD_REASONS.has(reason));
+  const holds = (status?.reasons ?? [])
+    .flatMap((it) => readReason(it) ?? [])
+    .filter(({ reason }) => HOLD_REASONS.has(reason));
   return holds.length === 0 ? null : sayReasons(holds);
 }
 
 /** The revision that the pods ran before the current stable one. Null if no Reload records it. `reloads` is oldest first. */
-export function previousStable({ metadata, status }: ReloadPolicy, reloads: readonly Reload[]): string | null {
+export function previousStable(
+  { metadata, status }: ReloadPolicy,
+  reloads: readonly Reload[],
+): string | null {
   const rolloutOfStable = rolloutsOf(metadata.name, reloads).findLast(
-    (it) => it.spec.revision === status?.stableRevision && it.spec.revision !== it.spec.from && it.status?.outcome === 'Succeeded',
+    (it) =>
+      it.spec.revision === status?.stableRevision &&
+      it.spec.revision !== it.spec.from &&
+      it.status?.outcome === 'Succeeded',
   );
   return rolloutOfStable?.spec.from ?? null;
 }
@@ -121,20 +155,34 @@ function isRestart({ spec, status }: Reload): boolean {
 }
 
 /** Says why the last rollout left nothing to undo, or returns null. An undo would then remove a good config. `reloads` is oldest first. */
-export function whyNothingToUndo({ metadata: { name }, status = {} }: ReloadPolicy, reloads: readonly Reload[]): string | null {
+export function whyNothingToUndo(
+  { metadata: { name }, status = {} }: ReloadPolicy,
+  reloads: readonly Reload[],
+): string | null {
   const rollouts = rolloutsOf(name, reloads);
   const current = rollouts.find(({ spec }) => spec.rollout === status.rollout);
   // A restart changes no content, so the rollout before it counts.
-  const last = current !== undefined && isRestart(current) ? rollouts.findLast((it) => !isRestart(it)) : current;
-  const { rollout = 0, outcome } = last === current ? status : { rollout: last?.spec.rollout, outcome: last?.status?.outcome };
+  const last =
+    current !== undefined && isRestart(current)
+      ? rollouts.findLast((it) => !isRestart(it))
+      : current;
+  const { rollout = 0, outcome } =
+    last === current ? status : { rollout: last?.spec.rollout, outcome: last?.status?.outcome };
   if (rollout === 0) return null;
-  if (outcome !== 'Succeeded') return `${name}-${rollout} did not succeed, so its revision never became stable`;
+  if (outcome !== 'Succeeded')
+    return `${name}-${rollout} did not succeed, so its revision never became stable`;
   const isTemplateAlone = last !== undefined && last.spec.revision === last.spec.from;
-  return isTemplateAlone ? `${name}-${rollout} changed only a pod template, which kubectl rollout undo takes back` : null;
+  return isTemplateAlone
+    ? `${name}-${rollout} changed only a pod template, which kubectl rollout undo takes back`
+    : null;
 }
 
 /** A failed revision. A retry is written into the Reload of `rollout`. */
-export type Retryable = { readonly revision: string; readonly rollout?: number | undefined; readonly message: string };
+export type Retryable = {
+  readonly revision: string;
+  readonly rollout?: number | undefined;
+  readonly message: string;
+};
 
 /**
  * The revisions that can be retried, oldest first. Under `onFailure: Pause`, the failed revision is still the candidate, and is not in
@@ -143,5 +191,7 @@ export type Retryable = { readonly revision: string; readonly rollout?: number |
 export function retryableRevisions(status: ReloadPolicyStatus = {}): readonly Retryable[] {
   const { quarantined = [], candidateRevision: revision, rollout } = status;
   const message = rememberedIn(status).failed?.message;
-  return message === undefined || revision === undefined ? quarantined : [...quarantined, { revision, rollout, message }];
+  return message === undefined || revision === undefined
+    ? quarantined
+    : [...quarantined, { revision, rollout, message }];
 }

@@ -6,21 +6,39 @@ import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import type { Outcome } from '../terminal/outcome.ts';
 import { createProgram } from '../program.ts';
-import { aPolicy, aReload, CANDIDATE, healthy, rolling, STABLE, anAction, remembering } from '../testing/objects.ts';
+import {
+  aPolicy,
+  aReload,
+  CANDIDATE,
+  healthy,
+  rolling,
+  STABLE,
+  anAction,
+  remembering,
+} from '../testing/objects.ts';
 import { rememberedIn } from '../../lib/policy/policy-status.ts';
 
 const at = '2026-11-02T10:44:00Z';
-const goingBack = { ...rolling, ...remembering({ startedBy: { kind: 'Undo', by: 'alice', reason: null } }) };
+const goingBack = {
+  ...rolling,
+  ...remembering({ startedBy: { kind: 'Undo', by: 'alice', reason: null } }),
+};
 const succeeded = aReload(6, { revision: STABLE, from: CANDIDATE }, { outcome: 'Succeeded' });
 
 /** What it says, and which action or request it writes. The policy is `after` as soon as a request was made. */
-async function undo(flags: string, before: ReloadPolicyStatus, after = before, reloads = [succeeded]) {
+async function undo(
+  flags: string,
+  before: ReloadPolicyStatus,
+  after = before,
+  reloads = [succeeded],
+) {
   const writes: string[] = [];
   const actions = ['abort', 'promote'] as const;
   const heard = actions.map((verb) => anAction(verb, { reason: 'undone' }));
   const kube: Partial<Kube> = {
     get: async <T>(path: string) => {
-      if (path.includes('/reloads')) return aReload(8, {}, { answer: { at, reason: 'undone', rollout: 8 } }) as T;
+      if (path.includes('/reloads'))
+        return aReload(8, {}, { answer: { at, reason: 'undone', rollout: 8 } }) as T;
       const status = writes.length > 0 ? after : before;
       return aPolicy({ ...status, ...remembering({ ...rememberedIn(status), heard }) }) as T;
     },
@@ -29,7 +47,8 @@ async function undo(flags: string, before: ReloadPolicyStatus, after = before, r
       items: (path.endsWith('/reloads') ? reloads : [aPolicy(before)]) as T[],
     }),
     create: async <T>(path: string, body: object) => {
-      if (path.endsWith('/reloads')) writes.push(`a request for ${(body as { spec: { revision: string } }).spec.revision}`);
+      if (path.endsWith('/reloads'))
+        writes.push(`a request for ${(body as { spec: { revision: string } }).spec.revision}`);
       return { metadata: { name: 'web-undo-1' }, status: { userInfo: { username: 'alice' } } } as T;
     },
     patch: async <T>(_path: string, body: object) => {
@@ -41,14 +60,22 @@ async function undo(flags: string, before: ReloadPolicyStatus, after = before, r
   const outcomes: Outcome[] = [];
   const open = async () => ({ namespace: 'shop', kube: kube as Kube });
   const args = `undo web ${flags}`.trim().split(' ');
-  await createProgram({ open, end: (outcome) => outcomes.push(outcome) }).parseAsync(args, { from: 'user' });
-  return { writes, says: outcomes.map(({ stdout, stderr }) => stdout + stderr.join('\n')).join('') };
+  await createProgram({ open, end: (outcome) => outcomes.push(outcome) }).parseAsync(args, {
+    from: 'user',
+  });
+  return {
+    writes,
+    says: outcomes.map(({ stdout, stderr }) => stdout + stderr.join('\n')).join(''),
+  };
 }
 
 test('at rest it says how long the waves take, and offers the quick way', async () => {
   const { writes, says } = await undo(`--to ${CANDIDATE}`, healthy, goingBack);
   assert.deepEqual(writes, [`a request for ${CANDIDATE}`]);
-  assert.match(says, /^web-undo-1 was taken up: rollout 8\nIt takes .*If that is too slow: kubectl reload undo web --now$/);
+  assert.match(
+    says,
+    /^web-undo-1 was taken up: rollout 8\nIt takes .*If that is too slow: kubectl reload undo web --now$/,
+  );
 });
 
 test('with --now it waits for no wave', async () => {
@@ -76,38 +103,69 @@ test('during and after a rollback it does not take back the good edit before, un
   for (const status of [rollingBack, { ...rollingBack, outcome: 'RolledBack' } as const]) {
     const { writes, says } = await undo('--now', status);
     assert.deepEqual(writes, []);
-    assert.match(says, /^web-7 did not succeed, so its revision never became stable: undo changes nothing without --to/);
-    assert.deepEqual((await undo(`--to ${CANDIDATE}`, status, goingBack)).writes, [`a request for ${CANDIDATE}`]);
+    assert.match(
+      says,
+      /^web-7 did not succeed, so its revision never became stable: undo changes nothing without --to/,
+    );
+    assert.deepEqual((await undo(`--to ${CANDIDATE}`, status, goingBack)).writes, [
+      `a request for ${CANDIDATE}`,
+    ]);
   }
-  assert.deepEqual((await undo('', { ...rollingBack, outcome: 'Succeeded' }, goingBack)).writes, [`a request for ${CANDIDATE}`]);
+  assert.deepEqual((await undo('', { ...rollingBack, outcome: 'Succeeded' }, goingBack)).writes, [
+    `a request for ${CANDIDATE}`,
+  ]);
 });
 
 test('a second undo does not advise to bring the undone edit back', async () => {
-  const undone = { revision: CANDIDATE, rollout: 5, reason: 'Undone', message: 'undone by alice', at } as const;
-  const { writes, says } = await undo('', { ...healthy, outcome: 'Succeeded', quarantined: [undone] });
+  const undone = {
+    revision: CANDIDATE,
+    rollout: 5,
+    reason: 'Undone',
+    message: 'undone by alice',
+    at,
+  } as const;
+  const { writes, says } = await undo('', {
+    ...healthy,
+    outcome: 'Succeeded',
+    quarantined: [undone],
+  });
   assert.deepEqual(writes, []);
   assert.match(says, /^web is undone already: /);
   assert.doesNotMatch(says, /retry/);
 });
 
 test('--to takes the short revision that the dashboard shows', async () => {
-  const { writes } = await undo(`--to ${CANDIDATE.slice(0, 8)}`, { ...healthy, revisions: [{ name: CANDIDATE, sources: [] }] }, goingBack);
+  const { writes } = await undo(
+    `--to ${CANDIDATE.slice(0, 8)}`,
+    { ...healthy, revisions: [{ name: CANDIDATE, sources: [] }] },
+    goingBack,
+  );
   assert.deepEqual(writes, [`a request for ${CANDIDATE}`]);
 });
 
 test('the way back to the previous revision has no waves, so nothing is promoted, and a second undo aborts nothing', async () => {
   for (const kind of ['Undo', 'Rollback'] as const) {
-    const quick = { ...rolling, ...remembering({ startedBy: { kind, by: 'alice', reason: null }, noWaves: 'GoingBack' }) };
+    const quick = {
+      ...rolling,
+      ...remembering({ startedBy: { kind, by: 'alice', reason: null }, noWaves: 'GoingBack' }),
+    };
     assert.deepEqual(await undo('--now', healthy, quick), {
       writes: [`a request for ${CANDIDATE}`],
       says: 'web-undo-1 was taken up: rollout 8\n',
     });
-    assert.deepEqual(await undo('--now', quick), { writes: [], says: `web-7 goes back to ${CANDIDATE} already, without waves\n` });
+    assert.deepEqual(await undo('--now', quick), {
+      writes: [],
+      says: `web-7 goes back to ${CANDIDATE} already, without waves\n`,
+    });
   }
 });
 
 test('it skips a renewal, also one that still runs, and looks at the edit before', async () => {
-  const renewing = { ...rolling, candidateRevision: STABLE, ...remembering({ startedBy: { kind: 'Renewal' } }) };
+  const renewing = {
+    ...rolling,
+    candidateRevision: STABLE,
+    ...remembering({ startedBy: { kind: 'Renewal' } }),
+  };
   const renewed = { ...healthy, rollout: 7, outcome: 'Succeeded' } as const;
   const renewal = aReload(7, { revision: STABLE }, { outcome: 'Succeeded' });
   const afterFailure = [
@@ -115,14 +173,28 @@ test('it skips a renewal, also one that still runs, and looks at the edit before
     aReload(6, {}, { outcome: 'RolledBack' }),
   ];
   for (const status of [renewing, renewed]) {
-    assert.deepEqual((await undo('', status, goingBack, [succeeded, renewal])).writes, [`a request for ${CANDIDATE}`]);
-    assert.match((await undo('', status, goingBack, [...afterFailure, renewal])).says, /^web-6 did not succeed/);
+    assert.deepEqual((await undo('', status, goingBack, [succeeded, renewal])).writes, [
+      `a request for ${CANDIDATE}`,
+    ]);
+    assert.match(
+      (await undo('', status, goingBack, [...afterFailure, renewal])).says,
+      /^web-6 did not succeed/,
+    );
   }
 });
 
 test('after a release that changed no content, it takes no edit back', async () => {
-  const release = aReload(7, { revision: STABLE }, { outcome: 'Succeeded', templates: [{ owner: 'Deployment web', template: 'web-1' }] });
-  const { writes, says } = await undo('', { ...healthy, rollout: 7, outcome: 'Succeeded' }, goingBack, [succeeded, release]);
+  const release = aReload(
+    7,
+    { revision: STABLE },
+    { outcome: 'Succeeded', templates: [{ owner: 'Deployment web', template: 'web-1' }] },
+  );
+  const { writes, says } = await undo(
+    '',
+    { ...healthy, rollout: 7, outcome: 'Succeeded' },
+    goingBack,
+    [succeeded, release],
+  );
   assert.deepEqual(writes, []);
   assert.match(says, /^web-7 changed only a pod template/);
 });

@@ -10,7 +10,11 @@ import { KubeError } from '../../lib/kube/errors.ts';
 /** The field manager of our writes. In `managedFields`, it tells the plugin's writes from the operator's. */
 export const MANAGER = { fieldManager: 'kubectl-reload' };
 
-export type ClusterFlags = { readonly kubeconfig?: string; readonly context?: string; readonly namespace?: string };
+export type ClusterFlags = {
+  readonly kubeconfig?: string;
+  readonly context?: string;
+  readonly namespace?: string;
+};
 
 export type Cluster = { readonly kube: Kube; readonly namespace: string };
 
@@ -18,15 +22,25 @@ export type Cluster = { readonly kube: Kube; readonly namespace: string };
 export type ContextCluster = { readonly context: string; readonly open: () => Cluster };
 
 /** Finds the cluster as kubectl does, and sends no request. Throws a message for the user if there is no usable kubeconfig. */
-export async function createCluster({ kubeconfig, context, namespace }: ClusterFlags): Promise<Cluster> {
-  const credentials = await (context ? loadKubeconfig(kubeconfig, context) : findCredentials(kubeconfig, process.env)).catch(
-    shortenYamlError,
-  );
-  return { kube: connectAs(credentials, { version: VERSION }), namespace: namespace ?? credentials.namespace };
+export async function createCluster({
+  kubeconfig,
+  context,
+  namespace,
+}: ClusterFlags): Promise<Cluster> {
+  const credentials = await (context
+    ? loadKubeconfig(kubeconfig, context)
+    : findCredentials(kubeconfig, process.env)
+  ).catch(shortenYamlError);
+  return {
+    kube: connectAs(credentials, { version: VERSION }),
+    namespace: namespace ?? credentials.namespace,
+  };
 }
 
 export async function allContexts({ kubeconfig }: ClusterFlags): Promise<readonly string[]> {
-  return (await readKubeconfig(kubeconfig).catch(shortenYamlError)).contexts.map(({ name }) => name);
+  return (await readKubeconfig(kubeconfig).catch(shortenYamlError)).contexts.map(
+    ({ name }) => name,
+  );
 }
 
 /** Keeps the first line of a YAML error. The other lines quote the file. */
@@ -44,7 +58,9 @@ const SELF_REVIEWS_PATH = '/apis/authentication.k8s.io/v1/selfsubjectreviews';
 export async function readUserField({ kube }: Cluster): Promise<{ readonly by?: string }> {
   const review = { apiVersion: 'authentication.k8s.io/v1', kind: 'SelfSubjectReview' };
   const answer = await kube
-    .create<{ status?: { userInfo?: { username?: string } } }>(SELF_REVIEWS_PATH, review, { query: MANAGER })
+    .create<{ status?: { userInfo?: { username?: string } } }>(SELF_REVIEWS_PATH, review, {
+      query: MANAGER,
+    })
     .catch(() => null);
   const by = answer?.status?.userInfo?.username ?? '';
   return by === '' || by.length > BY_MAX ? {} : { by };
@@ -54,8 +70,16 @@ const ACCESS_REVIEWS_PATH = '/apis/authorization.k8s.io/v1/selfsubjectaccessrevi
 
 /** Asks the API server whether the user has a right, such as `{ namespace, verb: 'list', group: '', resource: 'pods' }`. */
 export async function isAllowed(kube: Kube, resourceAttributes: object): Promise<boolean> {
-  const body = { apiVersion: 'authorization.k8s.io/v1', kind: 'SelfSubjectAccessReview', spec: { resourceAttributes } };
-  const { status } = await kube.create<{ status?: { allowed?: boolean } }>(ACCESS_REVIEWS_PATH, body, { query: MANAGER });
+  const body = {
+    apiVersion: 'authorization.k8s.io/v1',
+    kind: 'SelfSubjectAccessReview',
+    spec: { resourceAttributes },
+  };
+  const { status } = await kube.create<{ status?: { allowed?: boolean } }>(
+    ACCESS_REVIEWS_PATH,
+    body,
+    { query: MANAGER },
+  );
   return status?.allowed === true;
 }
 
@@ -65,7 +89,11 @@ const POLL_INTERVAL_MS = 500;
  * Calls `attempt` until it returns a value other than null. Returns null after `timeoutMs`. An outage of the API server is retried,
  * and thrown if it lasts until then. Unlike a watch, polling needs no extra right.
  */
-export async function poll<T>(attempt: () => Promise<T | null>, timeoutMs: number, intervalMs = POLL_INTERVAL_MS): Promise<T | null> {
+export async function poll<T>(
+  attempt: () => Promise<T | null>,
+  timeoutMs: number,
+  intervalMs = POLL_INTERVAL_MS,
+): Promise<T | null> {
   const deadline = performance.now() + timeoutMs;
   const isOver = () => performance.now() >= deadline;
   for (;;) {

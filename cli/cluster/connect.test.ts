@@ -27,10 +27,30 @@ contexts:
 );
 
 for (const [title, args, status, says] of [
-  ['an API server that is away', ['list'], 1, /^the API server does not answer: connect ECONNREFUSED 127\.0\.0\.1:1\n$/],
-  ['a context that is not there', ['list', '--context', 'hre'], 2, /^the kubeconfig has no context 'hre': it has here, there\n$/],
-  ['a kubeconfig that is not there', ['list', '--kubeconfig', '/nowhere'], 2, /^ENOENT: no such file or directory, open '\/nowhere'\n$/],
-  ['a kubeconfig that is none', ['list', '--kubeconfig', join(FOLDER, 'broken')], 2, /^the kubeconfig is no YAML: [^\n]+ \(\d:\d\)\n$/],
+  [
+    'an API server that is away',
+    ['list'],
+    1,
+    /^the API server does not answer: connect ECONNREFUSED 127\.0\.0\.1:1\n$/,
+  ],
+  [
+    'a context that is not there',
+    ['list', '--context', 'hre'],
+    2,
+    /^the kubeconfig has no context 'hre': it has here, there\n$/,
+  ],
+  [
+    'a kubeconfig that is not there',
+    ['list', '--kubeconfig', '/nowhere'],
+    2,
+    /^ENOENT: no such file or directory, open '\/nowhere'\n$/,
+  ],
+  [
+    'a kubeconfig that is none',
+    ['list', '--kubeconfig', join(FOLDER, 'broken')],
+    2,
+    /^the kubeconfig is no YAML: [^\n]+ \(\d:\d\)\n$/,
+  ],
   [
     'a format that is not there',
     ['list', '-o', 'table'],
@@ -39,13 +59,22 @@ for (const [title, args, status, says] of [
   ],
 ] as const)
   test(`${title} is said in a sentence, and ends with ${status}`, () => {
-    const ended = spawnSync(process.execPath, ['cli/main.ts', ...args], { env: { ...process.env, KUBECONFIG }, encoding: 'utf8' });
+    const ended = spawnSync(process.execPath, ['cli/main.ts', ...args], {
+      env: { ...process.env, KUBECONFIG },
+      encoding: 'utf8',
+    });
     assert.deepEqual({ status: ended.status, stdout: ended.stdout }, { status, stdout: '' });
     assert.match(ended.stderr, says);
   });
 
-const outage = new KubeError('GET /api/v1/pods: 503 ServiceUnavailable', { status: 503, reason: 'ServiceUnavailable' });
-const refusal = new KubeError('GET /api/v1/pods: 403 Forbidden', { status: 403, reason: 'Forbidden' });
+const outage = new KubeError('GET /api/v1/pods: 503 ServiceUnavailable', {
+  status: 503,
+  reason: 'ServiceUnavailable',
+});
+const refusal = new KubeError('GET /api/v1/pods: 403 Forbidden', {
+  status: 403,
+  reason: 'Forbidden',
+});
 
 /** Answers one after another; an error is thrown. The last is repeated. */
 function answering(...answers: readonly (string | null | Error)[]): () => Promise<string | null> {

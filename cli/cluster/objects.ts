@@ -6,31 +6,58 @@
 import { API_VERSION } from '../../crds/kind.ts';
 import type { Reload } from '../../crds/reload.ts';
 import { type ReloadPolicy, ReloadPolicySpec } from '../../crds/reload-policy.ts';
-import { pathOf, POLICIES, policiesAt, RELOADS, reloadsAt, CLASSES, pathIn, type KubeObject } from '../../lib/kube/client.ts';
+import {
+  pathOf,
+  POLICIES,
+  policiesAt,
+  RELOADS,
+  reloadsAt,
+  CLASSES,
+  pathIn,
+  type KubeObject,
+} from '../../lib/kube/client.ts';
 import type { Cluster, ContextCluster } from './cluster.ts';
 import { type SourceRef, keptName } from '../../lib/sources/revisions.ts';
 import { keptRevisions } from '../../lib/policy/policy-reloads.ts';
 import type { SourceContent } from '../../lib/sources/content.ts';
 import { kinds, type SourceData } from '../../lib/sources/source-kinds.ts';
 import { describeError, suggestName } from '../terminal/outcome.ts';
-import { type ClassLookup, inherit, overlay, readClass, splitOwnSpec } from '../../lib/policy/read-policy.ts';
+import {
+  type ClassLookup,
+  inherit,
+  overlay,
+  readClass,
+  splitOwnSpec,
+} from '../../lib/policy/read-policy.ts';
 import { gatesIn } from '../../crds/gates/gates.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
 
 /** The API server fills in no defaults for `handle`, and for fields that a class may give. */
 const DEFAULTS = ReloadPolicySpec.parse({ targets: { selector: { matchLabels: { app: 'any' } } } });
 
-export async function listPolicies({ kube, namespace }: Cluster, { everywhere = false } = {}): Promise<readonly ReloadPolicy[]> {
+export async function listPolicies(
+  { kube, namespace }: Cluster,
+  { everywhere = false } = {},
+): Promise<readonly ReloadPolicy[]> {
   const { items } = await kube.list<ReloadPolicy>(pathIn(POLICIES, everywhere ? null : namespace));
   const classOf = await readClasses(kube, items);
-  return items.map((item) => withEffectiveSpec({ ...item, apiVersion: API_VERSION, kind: 'ReloadPolicy' as const }, classOf));
+  return items.map((item) =>
+    withEffectiveSpec({ ...item, apiVersion: API_VERSION, kind: 'ReloadPolicy' as const }, classOf),
+  );
 }
 
 /** The policies in one context of the kubeconfig. `failing` is the error message if they cannot be listed. */
-export type ContextPolicies = { readonly context: string; readonly policies: readonly ReloadPolicy[]; readonly failing: string | null };
+export type ContextPolicies = {
+  readonly context: string;
+  readonly policies: readonly ReloadPolicy[];
+  readonly failing: string | null;
+};
 
 /** Never throws. */
-export async function listPoliciesIn({ context, open }: ContextCluster, everywhere: boolean): Promise<ContextPolicies> {
+export async function listPoliciesIn(
+  { context, open }: ContextCluster,
+  everywhere: boolean,
+): Promise<ContextPolicies> {
   try {
     return { context, policies: await listPolicies(open(), { everywhere }), failing: null };
   } catch (error) {
@@ -44,21 +71,32 @@ export async function getPolicy(cluster: Cluster, name: string): Promise<ReloadP
   if (policy !== null) return policy;
   // A user may have the right to get policies, but not to list them.
   const names = (await listPolicies(cluster).catch(() => [])).map(({ metadata }) => metadata.name);
-  throw new Error(`there is no ReloadPolicy ${name} in the namespace ${cluster.namespace}${suggestName(name, names)}`);
+  throw new Error(
+    `there is no ReloadPolicy ${name} in the namespace ${cluster.namespace}${suggestName(name, names)}`,
+  );
 }
 
-export async function findPolicy({ kube, namespace }: Cluster, name: string): Promise<ReloadPolicy | null> {
+export async function findPolicy(
+  { kube, namespace }: Cluster,
+  name: string,
+): Promise<ReloadPolicy | null> {
   const policy = await kube.get<ReloadPolicy>(policiesAt(namespace, name));
   return policy && withEffectiveSpec(policy, await readClasses(kube, [policy]));
 }
 
 /** Adds the defaults and the fields of the class to a stored policy. Unknown fields are kept, so that `get -o yaml` shows them. */
 export function withEffectiveSpec(policy: ReloadPolicy, classOf: ClassLookup): ReloadPolicy {
-  return { ...policy, spec: inherit(splitOwnSpec(overlay(DEFAULTS, policy.spec), policy.spec), classOf).spec };
+  return {
+    ...policy,
+    spec: inherit(splitOwnSpec(overlay(DEFAULTS, policy.spec), policy.spec), classOf).spec,
+  };
 }
 
 /** Lists the classes, if one of the policies names a class. The chart lets every user read them. */
-export async function readClasses(kube: Cluster['kube'], policies: readonly ReloadPolicy[]): Promise<ClassLookup> {
+export async function readClasses(
+  kube: Cluster['kube'],
+  policies: readonly ReloadPolicy[],
+): Promise<ClassLookup> {
   const isNeeded = policies.some(({ spec }) => spec.className !== undefined);
   const { items } = isNeeded ? await kube.list<KubeObject>(pathOf(CLASSES)) : { items: [] };
   const classes = new Map(items.map((item) => [item.metadata.name, readClass(item)]));
@@ -71,7 +109,11 @@ export async function listReloads({ kube, namespace }: Cluster): Promise<readonl
   const creationTime = ({ metadata }: Reload) => metadata.creationTimestamp ?? '';
   return items
     .map((item) => ({ ...item, apiVersion: API_VERSION, kind: 'Reload' as const }))
-    .toSorted((a, b) => creationTime(a).localeCompare(creationTime(b)) || (a.spec.rollout ?? 0) - (b.spec.rollout ?? 0));
+    .toSorted(
+      (a, b) =>
+        creationTime(a).localeCompare(creationTime(b)) ||
+        (a.spec.rollout ?? 0) - (b.spec.rollout ?? 0),
+    );
 }
 
 /** The Reloads that record a rollout of this policy. */
@@ -84,25 +126,36 @@ export function findReload({ kube, namespace }: Cluster, name: string): Promise<
 }
 
 /** The sources of each kept revision in the namespace, by revision name. */
-export async function readRevisions(cluster: Cluster): Promise<ReadonlyMap<string, readonly SourceRef[]>> {
+export async function readRevisions(
+  cluster: Cluster,
+): Promise<ReadonlyMap<string, readonly SourceRef[]>> {
   const [policies, reloads] = await Promise.all([listPolicies(cluster), listReloads(cluster)]);
   return indexRevisions(policies, reloads);
 }
 
-export function indexRevisions(policies: readonly ReloadPolicy[], reloads: readonly Reload[]): ReadonlyMap<string, readonly SourceRef[]> {
+export function indexRevisions(
+  policies: readonly ReloadPolicy[],
+  reloads: readonly Reload[],
+): ReadonlyMap<string, readonly SourceRef[]> {
   return new Map(policies.flatMap((policy) => [...keptRevisions(policy, reloads)]));
 }
 
 /** Reads the kept copy of each source. Throws a message for the user if a copy is gone. */
-export function readContents({ kube, namespace }: Cluster, sources: readonly SourceRef[]): Promise<readonly SourceContent[]> {
+export function readContents(
+  { kube, namespace }: Cluster,
+  sources: readonly SourceRef[],
+): Promise<readonly SourceContent[]> {
   return Promise.all(
     sources.map(async ({ kind, name, digest }) => {
       // A source that did not exist has no digest and no copy.
       if (digest == null) return { kind, name, digest: null, files: [] };
       const { plural, filesOf } = kinds[kind];
       const copyName = keptName(name, digest);
-      const object = await kube.get<SourceData>(pathOf({ apiVersion: 'v1', plural }, { namespace, name: copyName }));
-      if (object === null) throw new Error(`${kind} ${copyName} is gone: somebody deleted a revision that is kept`);
+      const object = await kube.get<SourceData>(
+        pathOf({ apiVersion: 'v1', plural }, { namespace, name: copyName }),
+      );
+      if (object === null)
+        throw new Error(`${kind} ${copyName} is gone: somebody deleted a revision that is kept`);
       return { kind, name, digest, files: filesOf(object) };
     }),
   );
@@ -110,28 +163,45 @@ export function readContents({ kube, namespace }: Cluster, sources: readonly Sou
 
 /** The dashboard shows the first 8 digits of a revision. Returns the one revision that begins with `typed`, or else `typed` itself. */
 export function expandRevision(typed: string, revisions: Iterable<string>): string {
-  const [only, another] = new Set([...revisions].filter((revision) => typed.length >= 4 && revision.startsWith(typed)));
+  const [only, another] = new Set(
+    [...revisions].filter((revision) => typed.length >= 4 && revision.startsWith(typed)),
+  );
   return only !== undefined && another === undefined ? only : typed;
 }
 
 /** Whether `handle.verify` or a gate checks the apps after an edit. An app may answer 200 to a reload and still ignore the edit. */
-export function provesEdits({ handle, gates }: Pick<ReloadPolicy['spec'], 'handle' | 'gates'>): boolean {
-  return handle.verify !== undefined || gatesIn(gates, (_kind, _entry, name) => name).some((name) => name !== 'errors');
+export function provesEdits({
+  handle,
+  gates,
+}: Pick<ReloadPolicy['spec'], 'handle' | 'gates'>): boolean {
+  return (
+    handle.verify !== undefined ||
+    gatesIn(gates, (_kind, _entry, name) => name).some((name) => name !== 'errors')
+  );
 }
 
 /**
  * A warning such as `3 told, 0 proved: set handle.verify`: three apps were told to reload, and nothing checked that they did.
  * Null if edits are checked, or if no pod is unconfirmed.
  */
-export function describeUnproved({ spec, status }: Pick<ReloadPolicy, 'spec' | 'status'>): string | null {
+export function describeUnproved({
+  spec,
+  status,
+}: Pick<ReloadPolicy, 'spec' | 'status'>): string | null {
   // A restarted pod always runs the edit. There, an unconfirmed pod is only not Ready yet.
   if (spec.handle.restart !== undefined) return null;
   const { applied = 0, confirmed = 0 } = status?.pods ?? {};
-  return provesEdits(spec) || applied <= confirmed ? null : `${applied} told, ${confirmed} proved: set handle.verify`;
+  return provesEdits(spec) || applied <= confirmed
+    ? null
+    : `${applied} told, ${confirmed} proved: set handle.verify`;
 }
 
 /** Why a bad edit would not be stopped, and whether nothing checks that the apps load an edit. */
 export function describeWarnings(policy: Pick<ReloadPolicy, 'spec' | 'status'>): readonly string[] {
-  const gap = policy.status?.conditions?.find(({ type, status }) => type === 'Protected' && status === 'False');
-  return [gap && `not protected: ${oneLine(gap.message)}`, describeUnproved(policy)].filter((it) => it != null);
+  const gap = policy.status?.conditions?.find(
+    ({ type, status }) => type === 'Protected' && status === 'False',
+  );
+  return [gap && `not protected: ${oneLine(gap.message)}`, describeUnproved(policy)].filter(
+    (it) => it != null,
+  );
 }

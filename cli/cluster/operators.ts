@@ -15,7 +15,10 @@ const DEFAULT_NAMESPACE = 'fleet-reload-system';
 export const CHART_LABEL = 'app.kubernetes.io/name=fleet-reload';
 export const DEPLOYMENTS = { apiVersion: 'apps/v1', plural: 'deployments' };
 export const LEASES = { apiVersion: 'coordination.k8s.io/v1', plural: 'leases' };
-export const WEBHOOKS = { apiVersion: 'admissionregistration.k8s.io/v1', plural: 'mutatingwebhookconfigurations' };
+export const WEBHOOKS = {
+  apiVersion: 'admissionregistration.k8s.io/v1',
+  plural: 'mutatingwebhookconfigurations',
+};
 export const CRDS = { apiVersion: 'apiextensions.k8s.io/v1', plural: 'customresourcedefinitions' };
 
 /** An installed operator, read from its Deployment. */
@@ -39,13 +42,21 @@ export type Operator = {
 };
 
 /** Finds operators by the labels of their Deployments: in `operatorNamespace` if given, else in all namespaces, else in the default one. */
-export async function findOperators({ kube }: Cluster, operatorNamespace?: string): Promise<readonly Operator[]> {
+export async function findOperators(
+  { kube }: Cluster,
+  operatorNamespace?: string,
+): Promise<readonly Operator[]> {
   const listOperators = async (namespace: string | null) => {
-    const { items } = await kube.list<Deployment>(pathIn(DEPLOYMENTS, namespace), { query: { labelSelector: CHART_LABEL } });
+    const { items } = await kube.list<Deployment>(pathIn(DEPLOYMENTS, namespace), {
+      query: { labelSelector: CHART_LABEL },
+    });
     return items.flatMap((it) => parseOperator(it, items) ?? []);
   };
   if (operatorNamespace !== undefined) return await listOperators(operatorNamespace);
-  return (await listOperators(null).catch(nullIf('Forbidden'))) ?? (await listOperators(DEFAULT_NAMESPACE));
+  return (
+    (await listOperators(null).catch(nullIf('Forbidden'))) ??
+    (await listOperators(DEFAULT_NAMESPACE))
+  );
 }
 
 /** The operator's namespace, or the default one if no operator is found. A freeze of this namespace freezes all namespaces. */
@@ -54,24 +65,43 @@ export async function findOperatorNamespace(cluster: Cluster): Promise<string> {
   return operator?.namespace ?? DEFAULT_NAMESPACE;
 }
 
-type Container = { readonly name: string; readonly image?: string; readonly args?: readonly string[] };
+type Container = {
+  readonly name: string;
+  readonly image?: string;
+  readonly args?: readonly string[];
+};
 export type Deployment = {
-  readonly metadata: { readonly name: string; readonly namespace: string; readonly labels?: Readonly<Record<string, string>> };
-  readonly spec: { readonly replicas?: number; readonly template: { readonly spec: { readonly containers: readonly Container[] } } };
+  readonly metadata: {
+    readonly name: string;
+    readonly namespace: string;
+    readonly labels?: Readonly<Record<string, string>>;
+  };
+  readonly spec: {
+    readonly replicas?: number;
+    readonly template: { readonly spec: { readonly containers: readonly Container[] } };
+  };
   readonly status?: { readonly readyReplicas?: number };
 };
 
 /** Returns null for other Deployments with our labels, such as the webhook. The operator's webhook is searched in `deployments`. */
-export function parseOperator({ metadata, spec, status }: Deployment, deployments: readonly Deployment[] = []): Operator | null {
+export function parseOperator(
+  { metadata, spec, status }: Deployment,
+  deployments: readonly Deployment[] = [],
+): Operator | null {
   const container = findContainer(spec, 'operator');
   if (!container) return null;
-  const webhook = deployments.find((it) => it.metadata.namespace === metadata.namespace && it.metadata.name === `${metadata.name}-webhook`);
+  const webhook = deployments.find(
+    (it) =>
+      it.metadata.namespace === metadata.namespace &&
+      it.metadata.name === `${metadata.name}-webhook`,
+  );
   return {
     namespace: metadata.namespace,
     name: metadata.name,
     version: metadata.labels?.['app.kubernetes.io/version'] ?? null,
     image: container.image ?? '',
-    sidecarImage: readFlag(webhook && findContainer(webhook.spec, 'webhook'), 'sidecar-image') ?? null,
+    sidecarImage:
+      readFlag(webhook && findContainer(webhook.spec, 'webhook'), 'sidecar-image') ?? null,
     lease: readFlag(container, 'lease') ?? 'fleet-reload',
     webhook: readFlag(container, 'webhook-configuration') || metadata.name,
     webhookReady: webhook?.status?.readyReplicas ?? 0,
@@ -104,7 +134,11 @@ export function getNamespace({ kube }: Cluster, name: string): Promise<Namespace
  * Sets the freeze annotation of a Namespace, or removes it if `reason` is null. Returns the previous value. Throws if the Namespace does
  * not exist.
  */
-export async function annotateFreeze(cluster: Cluster, name: string, reason: string | null): Promise<string | undefined> {
+export async function annotateFreeze(
+  cluster: Cluster,
+  name: string,
+  reason: string | null,
+): Promise<string | undefined> {
   const found = await getNamespace(cluster, name);
   if (found === null) throw new Error(`there is no namespace ${name}`);
   const metadata = { annotations: { [FREEZE_ANNOTATION]: reason } };
@@ -116,7 +150,12 @@ export async function annotateFreeze(cluster: Cluster, name: string, reason: str
 export async function readFreeze(cluster: Cluster): Promise<string | null> {
   const { namespace } = cluster;
   const operatorNamespace = await findOperatorNamespace(cluster);
-  const reasonOf = async (name: string) => freezeIn((await getNamespace(cluster, name).catch(() => null))?.metadata.annotations);
-  const reasons = new Map(await Promise.all([namespace, operatorNamespace].map(async (name) => [name, await reasonOf(name)] as const)));
+  const reasonOf = async (name: string) =>
+    freezeIn((await getNamespace(cluster, name).catch(() => null))?.metadata.annotations);
+  const reasons = new Map(
+    await Promise.all(
+      [namespace, operatorNamespace].map(async (name) => [name, await reasonOf(name)] as const),
+    ),
+  );
   return freezeOf(namespace, operatorNamespace, (name) => reasons.get(name));
 }

@@ -15,9 +15,18 @@ const status = {
 };
 
 function aPod(name: string, configMap: string, annotations: Readonly<Record<string, string>> = {}) {
-  const ownerReferences = [{ apiVersion: 'apps/v1', kind: 'ReplicaSet', name: 'web-5d9c7b', uid: '1', controller: true }];
+  const ownerReferences = [
+    { apiVersion: 'apps/v1', kind: 'ReplicaSet', name: 'web-5d9c7b', uid: '1', controller: true },
+  ];
   return {
-    metadata: { name, namespace: 'shop', uid: name, labels: { app: 'web', 'pod-template-hash': '5d9c7b' }, annotations, ownerReferences },
+    metadata: {
+      name,
+      namespace: 'shop',
+      uid: name,
+      labels: { app: 'web', 'pod-template-hash': '5d9c7b' },
+      annotations,
+      ownerReferences,
+    },
     spec: { containers: [{ name: 'app', envFrom: [{ configMapRef: { name: configMap } }] }] },
     status: { phase: 'Running' },
   };
@@ -25,12 +34,20 @@ function aPod(name: string, configMap: string, annotations: Readonly<Record<stri
 
 test('of pods that restart in waves, each is shown with the revision that it is pinned to', async () => {
   const slot = { 'fleetreload.dev/place': 'a' };
-  const pods = [aPod('web-1', `web-${NEW}`, slot), aPod('web-2', `web-${OLD}`, slot), aPod('web-3', 'web')];
+  const pods = [
+    aPod('web-1', `web-${NEW}`, slot),
+    aPod('web-2', `web-${OLD}`, slot),
+    aPod('web-3', 'web'),
+  ];
   const kube = { list: async () => ({ metadata: {}, items: pods }) } as unknown as Kube;
   const policy = aPolicy(status, 'web', { sources: [], handle: { restart: {} } });
   const targetPods = await observePods({ kube, namespace: 'shop' } as never, policy);
   assert.deepEqual(
-    targetPods.map(({ name, managed, report }) => [name, managed, typeof report === 'object' && report?.running]),
+    targetPods.map(({ name, managed, report }) => [
+      name,
+      managed,
+      typeof report === 'object' && report?.running,
+    ]),
     [
       ['web-1', true, { revision: CANDIDATE, proof: 'Booted' }],
       ['web-2', true, { revision: STABLE, proof: 'Booted' }],
@@ -40,20 +57,43 @@ test('of pods that restart in waves, each is shown with the revision that it is 
 });
 
 for (const [state, failure, message] of [
-  [{ waiting: { reason: 'CrashLoopBackOff' } }, 'container app ended with exit code 1', 'it crashes'],
-  [{ waiting: { reason: 'ImagePullBackOff' } }, undefined, 'the config is not the cause of a missing image'],
+  [
+    { waiting: { reason: 'CrashLoopBackOff' } },
+    'container app ended with exit code 1',
+    'it crashes',
+  ],
+  [
+    { waiting: { reason: 'ImagePullBackOff' } },
+    undefined,
+    'the config is not the cause of a missing image',
+  ],
 ] as const)
   test(`a pod that is not Ready has ${failure ? 'a' : 'no'} failure: ${message}`, async () => {
-    const containerStatuses = [{ name: 'app', state, lastState: { terminated: { exitCode: 1, message: 'password=hunter2' } } }];
+    const containerStatuses = [
+      {
+        name: 'app',
+        state,
+        lastState: { terminated: { exitCode: 1, message: 'password=hunter2' } },
+      },
+    ];
     const pod = { ...aPod('web-1', `web-${NEW}`), status: { phase: 'Running', containerStatuses } };
     const kube = { list: async () => ({ metadata: {}, items: [pod] }) } as unknown as Kube;
-    const [observed] = await observePods({ kube, namespace: 'shop' }, aPolicy(status, 'web', { handle: { restart: {} } }));
+    const [observed] = await observePods(
+      { kube, namespace: 'shop' },
+      aPolicy(status, 'web', { handle: { restart: {} } }),
+    );
     assert.equal(observed?.failure, failure);
   });
 
-const log = (...lines: readonly object[]) => lines.map((line) => `${JSON.stringify(line)}\n`).join('');
+const log = (...lines: readonly object[]) =>
+  lines.map((line) => `${JSON.stringify(line)}\n`).join('');
 const ASKED = { ts: '2026-11-02T10:43:00.250Z', event: 'Assigned', revision: 'r2', attempt: '7.1' };
-const REFUSED = { event: 'Refused', revision: 'r2', attempt: '7.1', because: 'nginx kept its workers' };
+const REFUSED = {
+  event: 'Refused',
+  revision: 'r2',
+  attempt: '7.1',
+  because: 'nginx kept its workers',
+};
 const BACK = [
   { ts: '2026-11-02T10:43:05.000Z', event: 'Assigned', revision: 'r1', attempt: '7.r1' },
   { event: 'Applied', revision: 'r1', attempt: '7.r1', proof: 'Confirmed' },
@@ -62,7 +102,11 @@ const BACK = [
 test('a pod that refused and went back runs stable, and what it refused is still known', () => {
   const report = parseSidecarLog(log(ASKED, REFUSED, ...BACK));
   assert.deepEqual(report.running, { revision: 'r1', proof: 'Confirmed' });
-  assert.deepEqual(report.refused, { attempt: '7.1', revision: 'r2', message: 'nginx kept its workers' });
+  assert.deepEqual(report.refused, {
+    attempt: '7.1',
+    revision: 'r2',
+    message: 'nginx kept its workers',
+  });
   assert.equal(report.isAcknowledged, true);
 });
 
@@ -83,5 +127,9 @@ test('a trouble is over when it is connected again', () => {
 
 test('half a line, what is no JSON and an event of another kind say nothing', () => {
   assert.equal(parseSidecarLog(log({ ...ASKED, event: 'Forgotten' })).assignment, null);
-  assert.equal(parseSidecarLog(`led","revision":"r9"}\nSegmentation fault\n42\n${log(...BACK)}`).running?.revision, 'r1');
+  assert.equal(
+    parseSidecarLog(`led","revision":"r9"}\nSegmentation fault\n42\n${log(...BACK)}`).running
+      ?.revision,
+    'r1',
+  );
 });

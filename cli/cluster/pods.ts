@@ -31,40 +31,68 @@ const MAX_LOG_LINES = 200;
 const MAX_LOG_BYTES = 256 * 1024;
 
 /** Lists the policy's pods, as `selectPods` filters and sorts them. */
-export async function listPods({ kube }: Cluster, { metadata: { namespace }, spec }: ReloadPolicy): Promise<readonly Pod[]> {
+export async function listPods(
+  { kube }: Cluster,
+  { metadata: { namespace }, spec }: ReloadPolicy,
+): Promise<readonly Pod[]> {
   const { matchLabels = {} } = spec.targets.selector ?? {};
   const labels = Object.entries(matchLabels).map((pair) => pair.join('='));
-  const { items } = await kube.list<RawPod>(pathOf(PODS, { namespace }), { query: { labelSelector: labels.join(',') } });
+  const { items } = await kube.list<RawPod>(pathOf(PODS, { namespace }), {
+    query: { labelSelector: labels.join(',') },
+  });
   const pods = items.map((pod) => stripPod(pod));
   return selectPods(pods, spec);
 }
 
 /** The pods that the policy selects, sorted by name. Ended, terminating and Job pods are left out. */
-export function selectPods(pods: readonly Pod[], { targets }: ReloadPolicy['spec']): readonly Pod[] {
+export function selectPods(
+  pods: readonly Pod[],
+  { targets }: ReloadPolicy['spec'],
+): readonly Pod[] {
   return pods
-    .filter((pod) => selects(targets, pod) && pod.phase !== 'ended' && !pod.terminating && !pod.isJob)
+    .filter(
+      (pod) => selects(targets, pod) && pod.phase !== 'ended' && !pod.terminating && !pod.isJob,
+    )
     .toSorted((a, b) => a.name.localeCompare(b.name));
 }
 
 /** Leaves out the pods that a workload has only while it replaces pods: detached pods, and the oldest pods beyond a Deployment's replicas. */
-export async function withoutSurge({ kube, namespace }: Cluster, pods: readonly Pod[]): Promise<readonly Pod[]> {
+export async function withoutSurge(
+  { kube, namespace }: Cluster,
+  pods: readonly Pod[],
+): Promise<readonly Pod[]> {
   const attached = pods.filter(({ isDetached }) => !isDetached);
-  const kept = [...Map.groupBy(attached, ({ owner }) => owner ?? '')].map(async ([owner, owned]) => {
-    const [kind, name = ''] = owner.split(' ');
-    if (kind !== 'Deployment' || new Set(owned.map(({ templateHash }) => templateHash)).size === 1) return owned;
-    const path = pathOf(DEPLOYMENTS, { namespace, name });
-    const deployment = await kube.get<{ readonly spec: { readonly replicas: number } }>(path).catch(nullIf('Forbidden'));
-    return owned.toSorted((a, b) => b.bornAt - a.bornAt).slice(0, deployment?.spec.replicas);
-  });
+  const kept = [...Map.groupBy(attached, ({ owner }) => owner ?? '')].map(
+    async ([owner, owned]) => {
+      const [kind, name = ''] = owner.split(' ');
+      if (
+        kind !== 'Deployment' ||
+        new Set(owned.map(({ templateHash }) => templateHash)).size === 1
+      )
+        return owned;
+      const path = pathOf(DEPLOYMENTS, { namespace, name });
+      const deployment = await kube
+        .get<{ readonly spec: { readonly replicas: number } }>(path)
+        .catch(nullIf('Forbidden'));
+      return owned.toSorted((a, b) => b.bornAt - a.bornAt).slice(0, deployment?.spec.replicas);
+    },
+  );
   return (await Promise.all(kept)).flat();
 }
 
 /** Lists the policy's pods, each with its report. */
-export async function observePods(cluster: Cluster, policy: ReloadPolicy): Promise<readonly ObservedPod[]> {
+export async function observePods(
+  cluster: Cluster,
+  policy: ReloadPolicy,
+): Promise<readonly ObservedPod[]> {
   const pods = await listPods(cluster, policy);
   const sidecarName = sidecarOf(policy);
-  const podsToRead = isReplacing(policy) ? [] : pods.filter((pod) => sidecarName(pod) !== null).slice(0, MAX_LOGS);
-  const reports = await Promise.all(podsToRead.map((pod) => readSidecarReport(cluster.kube, pod, sidecarName(pod))));
+  const podsToRead = isReplacing(policy)
+    ? []
+    : pods.filter((pod) => sidecarName(pod) !== null).slice(0, MAX_LOGS);
+  const reports = await Promise.all(
+    podsToRead.map((pod) => readSidecarReport(cluster.kube, pod, sidecarName(pod))),
+  );
   return withReports(policy, pods, (pod) => reports[podsToRead.indexOf(pod)]);
 }
 
@@ -91,25 +119,40 @@ export function managedBy(policy: ReloadPolicy): (pod: Pod) => boolean {
   // The inject label may be on the Namespace. The operator has read that label, so its count decides.
   const mayHaveInjectLabel = policy.status?.pods?.managed !== 0;
   // Only a pinned pod has a `slot`. A pod gets a pin later if a workload owns it and nothing prevents the pin.
-  return ({ slot, owner, unpinnable }) => slot !== undefined || (mayHaveInjectLabel && owner !== null && unpinnable === undefined);
+  return ({ slot, owner, unpinnable }) =>
+    slot !== undefined || (mayHaveInjectLabel && owner !== null && unpinnable === undefined);
 }
 
 /** The report of a pod without a sidecar. The pod runs the revision whose copies it refers to. A pod without `slot` has no pin. */
-function reportFromPin({ slot, refersTo = [], bornAt }: Pod, { status = {} }: ReloadPolicy): PodReport {
+function reportFromPin(
+  { slot, refersTo = [], bornAt }: Pod,
+  { status = {} }: ReloadPolicy,
+): PodReport {
   const { candidateRevision, stableRevision, revisions = [], rollout = 0, startedAt = '' } = status;
   // The pod runs a revision if each of its references to a copy of a source names the copy of that revision.
   const refersOnlyTo = ({ kind, name, digest }: (typeof revisions)[number]['sources'][number]) =>
     refersTo.every((ref) => {
       const object = ref.slice(kind.length + 1);
-      return !ref.startsWith(`${kind}/`) || !isPinOf(name, object) || object === pinnedName(name, digest);
+      return (
+        !ref.startsWith(`${kind}/`) || !isPinOf(name, object) || object === pinnedName(name, digest)
+      );
     });
-  const runsRevision = (revision: string | undefined) => revisions.find(({ name }) => name === revision)?.sources.every(refersOnlyTo);
+  const runsRevision = (revision: string | undefined) =>
+    revisions.find(({ name }) => name === revision)?.sources.every(refersOnlyTo);
   const revision = [candidateRevision, stableRevision].find(runsRevision) ?? '';
-  const running = slot === undefined ? { revision: '', proof: 'reads the live objects' } : { revision, proof: 'Booted' };
+  const running =
+    slot === undefined
+      ? { revision: '', proof: 'reads the live objects' }
+      : { revision, proof: 'Booted' };
   // If the content stays the same, only a pod's age shows that the rollout has replaced it. Ages are in whole seconds.
   const isOld = candidateRevision === stableRevision && bornAt + 1000 <= Date.parse(startedAt);
-  const runsCandidate = slot !== undefined && revision !== '' && revision === candidateRevision && !isOld;
-  return { ...EMPTY_REPORT, running, assignment: runsCandidate ? { attempt: `${rollout}.1`, revision, at: bornAt } : null };
+  const runsCandidate =
+    slot !== undefined && revision !== '' && revision === candidateRevision && !isOld;
+  return {
+    ...EMPTY_REPORT,
+    running,
+    assignment: runsCandidate ? { attempt: `${rollout}.1`, revision, at: bornAt } : null,
+  };
 }
 
 export function isReady({ unreadySince, containers }: Pod): boolean {
@@ -123,10 +166,18 @@ export async function readSidecarReport(
   sidecar: string | null,
 ): Promise<PodReport | string> {
   const { namespace, name } = pod;
-  const query = { watch: undefined, container: sidecar ?? SIDECAR_CONTAINER, tailLines: MAX_LOG_LINES, limitBytes: MAX_LOG_BYTES };
+  const query = {
+    watch: undefined,
+    container: sidecar ?? SIDECAR_CONTAINER,
+    tailLines: MAX_LOG_LINES,
+    limitBytes: MAX_LOG_BYTES,
+  };
   try {
     // `kube.watch` streams any response, so it also reads a log.
-    const log = await kube.watch(pathOf(PODS, { namespace, name, subresource: 'log' }), { query, signal: AbortSignal.timeout(10_000) });
+    const log = await kube.watch(pathOf(PODS, { namespace, name, subresource: 'log' }), {
+      query,
+      signal: AbortSignal.timeout(10_000),
+    });
     return parseSidecarLog(await text(log));
   } catch (error) {
     return describeError(error);
@@ -143,17 +194,33 @@ export type PodReport = {
   /** The last revision that the sidecar applied. `proof` says how the sidecar knows that the app has it. */
   readonly running: { readonly revision: string; readonly proof: string } | null;
   /** The last revision that the operator assigned, or null. `attempt` is such as `7.1` (rollout 7, first try). `at` is in ms since 1970. */
-  readonly assignment: { readonly attempt: string; readonly revision: string; readonly at: number } | null;
+  readonly assignment: {
+    readonly attempt: string;
+    readonly revision: string;
+    readonly at: number;
+  } | null;
   /** True if the sidecar has acknowledged the last assignment. */
   readonly isAcknowledged: boolean;
-  readonly refused: { readonly attempt: string; readonly revision: string; readonly message: string } | null;
+  readonly refused: {
+    readonly attempt: string;
+    readonly revision: string;
+    readonly message: string;
+  } | null;
   /** Why the app waits for its files, or why the sidecar is disconnected. */
   readonly trouble: string | null;
 };
 
-type Line = Readonly<Partial<Record<'ts' | 'event' | 'msg' | 'revision' | 'attempt' | 'proof' | 'because', string>>>;
+type Line = Readonly<
+  Partial<Record<'ts' | 'event' | 'msg' | 'revision' | 'attempt' | 'proof' | 'because', string>>
+>;
 
-const EMPTY_REPORT: PodReport = { running: null, assignment: null, isAcknowledged: true, refused: null, trouble: null };
+const EMPTY_REPORT: PodReport = {
+  running: null,
+  assignment: null,
+  isAcknowledged: true,
+  refused: null,
+  trouble: null,
+};
 
 /** The CLI has no connection to the sidecars. It learns their state from the JSON lines in their logs. */
 export function parseSidecarLog(log: string): PodReport {
@@ -162,7 +229,15 @@ export function parseSidecarLog(log: string): PodReport {
 
 /** `event` is a `LogEvent` of the sidecar. Other lines are ignored. */
 function applyLine(report: PodReport, line: Line): PodReport {
-  const { ts = '', event = '', msg = '', revision = '', attempt = '', proof = '', because = '' } = line;
+  const {
+    ts = '',
+    event = '',
+    msg = '',
+    revision = '',
+    attempt = '',
+    proof = '',
+    because = '',
+  } = line;
   switch (event) {
     case 'Held':
     case 'Disconnected':
@@ -171,8 +246,13 @@ function applyLine(report: PodReport, line: Line): PodReport {
       return { ...report, trouble: null };
     case 'Assigned':
       // The operator repeats the assignment on each reconnect. The first time counts.
-      if (report.assignment?.attempt === attempt && report.assignment.revision === revision) return report;
-      return { ...report, assignment: { attempt, revision, at: Date.parse(ts) }, isAcknowledged: false };
+      if (report.assignment?.attempt === attempt && report.assignment.revision === revision)
+        return report;
+      return {
+        ...report,
+        assignment: { attempt, revision, at: Date.parse(ts) },
+        isAcknowledged: false,
+      };
     case 'Applied':
       return { ...report, running: { revision, proof }, isAcknowledged: true, trouble: null };
     case 'Refused':

@@ -21,16 +21,24 @@ export function createServiceProxy(kube: Api): Ask {
 }
 
 /** Parses `prometheus.monitoring` or `prometheus.monitoring.svc.cluster.local`. Returns null for a host of another form. */
-export function parseServiceHost(host: string): { readonly service: string; readonly namespace: string } | null {
-  const [, service, namespace] = /^([a-z0-9-]+)\.([a-z0-9-]+)(?:\.svc(?:\.cluster\.local)?)?$/.exec(host) ?? [];
+export function parseServiceHost(
+  host: string,
+): { readonly service: string; readonly namespace: string } | null {
+  const [, service, namespace] =
+    /^([a-z0-9-]+)\.([a-z0-9-]+)(?:\.svc(?:\.cluster\.local)?)?$/.exec(host) ?? [];
   return service && namespace ? { service, namespace } : null;
 }
 
-type Target = { readonly namespace: string; readonly plural: 'pods' | 'services'; readonly name: string };
+type Target = {
+  readonly namespace: string;
+  readonly plural: 'pods' | 'services';
+  readonly name: string;
+};
 
 function createProxy(kube: Api, targetOf: (host: string) => Target): Ask {
   return async ({ origin, path, body, timeoutMs, maxBytes }, signal) => {
-    const [, scheme = '', host = '', port] = /^(https?):\/\/([^/:]+)(?::([0-9]+))?$/.exec(origin) ?? [];
+    const [, scheme = '', host = '', port] =
+      /^(https?):\/\/([^/:]+)(?::([0-9]+))?$/.exec(origin) ?? [];
     const { namespace, plural, name } = targetOf(host);
     const target = `${scheme === 'https' ? 'https:' : ''}${name}:${port ?? (scheme === 'https' ? 443 : 80)}`;
     // The proxy is called with GET only, so a form body becomes the query string.
@@ -38,15 +46,24 @@ function createProxy(kube: Api, targetOf: (host: string) => Target): Ask {
     const signalWithTimeout = AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]);
     try {
       // `kube.watch` streams any response. `watch: undefined` leaves out its query parameter.
-      const stream = await kube.watch(`/api/v1/namespaces/${namespace}/${plural}/${target}/proxy${path}${query}`, {
-        query: { watch: undefined },
-        signal: signalWithTimeout,
-      });
+      const stream = await kube.watch(
+        `/api/v1/namespaces/${namespace}/${plural}/${target}/proxy${path}${query}`,
+        {
+          query: { watch: undefined },
+          signal: signalWithTimeout,
+        },
+      );
       const answer = await readAtMost(stream, maxBytes);
-      if (answer === null) return { kind: 'too large', message: `answered 200 with more than ${maxBytes / 1024} KiB` };
+      if (answer === null)
+        return { kind: 'too large', message: `answered 200 with more than ${maxBytes / 1024} KiB` };
       return { kind: 'answer', status: 200, body: answer.toString('utf8') };
     } catch (error) {
-      if (signalWithTimeout.aborted) return { kind: 'no answer', message: `does not answer within ${timeoutMs / 1000}s`, code: null };
+      if (signalWithTimeout.aborted)
+        return {
+          kind: 'no answer',
+          message: `does not answer within ${timeoutMs / 1000}s`,
+          code: null,
+        };
       return answerFromError(error);
     }
   };
@@ -56,7 +73,9 @@ function createProxy(kube: Api, targetOf: (host: string) => Target): Ask {
 function answerFromError(error: unknown): HttpAnswer {
   if (!(error instanceof KubeError)) throw error;
   const { status, reason } = error;
-  if (status !== null && (reason === `HTTP${status}` || reason === 'UnknownKind')) return { kind: 'answer', status, body: '' };
-  if (reason === 'ServiceUnavailable') return { kind: 'no answer', message: 'does not answer', code: null };
+  if (status !== null && (reason === `HTTP${status}` || reason === 'UnknownKind'))
+    return { kind: 'answer', status, body: '' };
+  if (reason === 'ServiceUnavailable')
+    return { kind: 'no answer', message: 'does not answer', code: null };
   throw error;
 }

@@ -1,9 +1,21 @@
 // Defines subcommands for commander. The helpers add the help text and the cluster flags, and turn errors into exit codes.
 
 import { type Command, Option, InvalidArgumentError } from 'commander';
-import { allContexts, type Cluster, type ClusterFlags, type ContextCluster } from '../cluster/cluster.ts';
+import {
+  allContexts,
+  type Cluster,
+  type ClusterFlags,
+  type ContextCluster,
+} from '../cluster/cluster.ts';
 import { type Screen, createScreen } from '../show/screen.ts';
-import { done, Misuse, misused, type Outcome, refused, describeError } from '../terminal/outcome.ts';
+import {
+  done,
+  Misuse,
+  misused,
+  type Outcome,
+  refused,
+  describeError,
+} from '../terminal/outcome.ts';
 import { DURATION } from '../../crds/duration.ts';
 
 export type Help = {
@@ -17,28 +29,46 @@ export type Help = {
 };
 
 export type CommandInput<O> = { readonly args: readonly string[]; readonly options: O };
-export type ClusterCall<O> = CommandInput<O> & { readonly cluster: Cluster; readonly screen: Screen };
+export type ClusterCall<O> = CommandInput<O> & {
+  readonly cluster: Cluster;
+  readonly screen: Screen;
+};
 
 /** `open` connects to the cluster, and `end` receives the outcome. The dashboard and tests pass their own. */
-export type CommandContext = { readonly open: (flags: ClusterFlags) => Promise<Cluster>; readonly end: (outcome: Outcome) => void };
+export type CommandContext = {
+  readonly open: (flags: ClusterFlags) => Promise<Cluster>;
+  readonly end: (outcome: Outcome) => void;
+};
 
 /** A command: its help, and a function that adds it to a program. */
-export type CommandEntry = { readonly help: Help; readonly add: (program: Command, context: CommandContext) => void };
+export type CommandEntry = {
+  readonly help: Help;
+  readonly add: (program: Command, context: CommandContext) => void;
+};
 
 const EXIT_CODES = '0 done; 1 failed or refused; 2 the command line is wrong.';
 const CLUSTER_FLAGS = [
-  new Option('-n, --namespace <name>', "the namespace; without it, that of the kubeconfig's context"),
+  new Option(
+    '-n, --namespace <name>',
+    "the namespace; without it, that of the kubeconfig's context",
+  ),
   new Option('--context <name>', "the kubeconfig's context; without it, the current one"),
   new Option('--kubeconfig <file>', 'in place of $KUBECONFIG or ~/.kube/config'),
 ];
 
 /** A command that needs no cluster. */
-export function offlineCommand<O extends object>(help: Help, run: (input: CommandInput<O>) => Outcome): CommandEntry {
+export function offlineCommand<O extends object>(
+  help: Help,
+  run: (input: CommandInput<O>) => Outcome,
+): CommandEntry {
   return defineCommand(help, [], run);
 }
 
 /** A command that needs the cluster. The connection is closed when `run` ends. */
-export function clusterCommand<O extends object = object>(help: Help, run: (call: ClusterCall<O>) => Promise<Outcome>): CommandEntry {
+export function clusterCommand<O extends object = object>(
+  help: Help,
+  run: (call: ClusterCall<O>) => Promise<Outcome>,
+): CommandEntry {
   return filesOrClusterCommand(help, () => null, run);
 }
 
@@ -51,8 +81,14 @@ export type ContextsCall<O> = CommandInput<O> & {
 
 type ContextsFlags = ClusterFlags & { readonly contexts?: string; readonly allContexts?: true };
 const CONTEXTS_FLAGS = [
-  new Option('--contexts <a,b,c>', 'in these contexts of the kubeconfig, with your own rights in each').conflicts('context'),
-  new Option('--all-contexts', 'in all contexts of the kubeconfig').conflicts(['context', 'contexts']),
+  new Option(
+    '--contexts <a,b,c>',
+    'in these contexts of the kubeconfig, with your own rights in each',
+  ).conflicts('context'),
+  new Option('--all-contexts', 'in all contexts of the kubeconfig').conflicts([
+    'context',
+    'contexts',
+  ]),
 ];
 
 /** A command for one cluster, or with `--contexts` for several. `inContexts` handles several. By default it calls `run` for each. */
@@ -64,7 +100,9 @@ export function multiClusterCommand<O extends object>(
   const help = { ...ownHelp, options: [...(ownHelp.options ?? []), ...CONTEXTS_FLAGS] };
   return defineCommand<O & ContextsFlags>(help, CLUSTER_FLAGS, (input, context) => {
     const isOneCluster = input.options.contexts === undefined && !input.options.allContexts;
-    return isOneCluster ? runOnCluster(input, context, run) : runOnContexts(input, context, inContexts);
+    return isOneCluster
+      ? runOnCluster(input, context, run)
+      : runOnContexts(input, context, inContexts);
   });
 }
 
@@ -73,13 +111,18 @@ async function runOnContexts<O>(
   { open, end }: CommandContext,
   run: (call: ContextsCall<O>) => Promise<Outcome>,
 ): Promise<Outcome> {
-  const names = [...new Set(options.contexts?.split(',') ?? (await allContexts(options)))].map((name) => name.trim());
+  const names = [...new Set(options.contexts?.split(',') ?? (await allContexts(options)))].map(
+    (name) => name.trim(),
+  );
   // An empty name would mean the current context, and no context at all would be a success.
   if (names.length === 0 || names.includes(''))
     return misused('a context has no name: write --contexts staging,eu, or check the kubeconfig');
   // Each context has its cluster, or the error message if it cannot be opened.
   const opened = await Promise.all(
-    names.map(async (context) => [context, await open({ ...options, context }).catch(describeError)] as const),
+    names.map(
+      async (context) =>
+        [context, await open({ ...options, context }).catch(describeError)] as const,
+    ),
   );
   const clusters = opened.map(([context, cluster]) => ({
     context,
@@ -93,7 +136,11 @@ async function runOnContexts<O>(
   } catch (error) {
     return refused(describeError(error));
   } finally {
-    await Promise.all(opened.map(async ([, cluster]) => typeof cluster === 'string' || (await cluster.kube.close())));
+    await Promise.all(
+      opened.map(
+        async ([, cluster]) => typeof cluster === 'string' || (await cluster.kube.close()),
+      ),
+    );
   }
 }
 
@@ -108,16 +155,27 @@ export async function runInEach<O>(
   const exitCodes = await Promise.all(
     clusters.map(async ({ context, open }) => {
       const runHere = async () => await run({ ...call, cluster: open() });
-      const { exitCode, stdout, stderr } = await runHere().catch((error: unknown) => refused(describeError(error)));
-      print({ exitCode, stdout: stdout && `${context}: ${stdout}`, stderr: stderr.map((line) => `${context}: ${line}`) });
+      const { exitCode, stdout, stderr } = await runHere().catch((error: unknown) =>
+        refused(describeError(error)),
+      );
+      print({
+        exitCode,
+        stdout: stdout && `${context}: ${stdout}`,
+        stderr: stderr.map((line) => `${context}: ${line}`),
+      });
       return exitCode;
     }),
   );
   // Exit code 3 is a success with a warning.
   const failures = exitCodes.filter((code) => code !== 0 && code !== 3).toSorted((a, b) => a - b);
   if (failures.length === 0) return { ...done(''), exitCode: exitCodes.includes(3) ? 3 : 0 };
-  const failed = clusters.filter((_, i) => failures.some((code) => code === exitCodes[i])).map(({ context }) => context);
-  return refused(`the command did not succeed in ${failed.length} of ${clusters.length} contexts: ${failed.join(', ')}`, failures[0]);
+  const failed = clusters
+    .filter((_, i) => failures.some((code) => code === exitCodes[i]))
+    .map(({ context }) => context);
+  return refused(
+    `the command did not succeed in ${failed.length} of ${clusters.length} contexts: ${failed.join(', ')}`,
+    failures[0],
+  );
 }
 
 /** A command that reads files, or else the cluster. `inFiles` returns null if no file is named. Only then is the cluster opened. */
@@ -159,7 +217,9 @@ function defineCommand<O extends object>(
     const command = program.command(usage).description(description);
     for (const option of [...options, ...commonOptions]) command.addOption(option);
     command.addHelpText('after', `\nExample:\n  ${example}\n\nExit codes: ${exitCodes}`);
-    command.action(async () => context.end(await run({ args: command.args, options: command.opts<O>() }, context)));
+    command.action(async () =>
+      context.end(await run({ args: command.args, options: command.opts<O>() }, context)),
+    );
   };
   return { help, add };
 }

@@ -8,7 +8,13 @@ import { INJECT_LABEL, isSidecar, PROTECT_LABEL } from '../../lib/kube/pod-marks
 import type { Cluster } from '../cluster/cluster.ts';
 import { listPolicies } from '../cluster/objects.ts';
 import { readSidecarReport } from '../cluster/pods.ts';
-import { type Finding, renderFinding, checkOtherTools, checkPolicies, checkRights } from '../doctor/checks.ts';
+import {
+  type Finding,
+  renderFinding,
+  checkOtherTools,
+  checkPolicies,
+  checkRights,
+} from '../doctor/checks.ts';
 import { checkInstallation } from '../doctor/installation.ts';
 import { checkPod } from '../doctor/pod.ts';
 import { checkProtection } from '../doctor/protection.ts';
@@ -23,7 +29,10 @@ export const doctor = clusterCommand<{ readonly system?: string }>(
     description: 'find out what is wrong in the cluster, or with a pod, and what to change',
     example: 'kubectl reload doctor web-6d5f7c9b84-8x2lq',
     options: [
-      new Option('--system <namespace>', "the operator's namespace; without it, doctor finds the operator by the labels of its Deployment"),
+      new Option(
+        '--system <namespace>',
+        "the operator's namespace; without it, doctor finds the operator by the labels of its Deployment",
+      ),
     ],
     exitCodes: '0 nothing is wrong; 1 something is wrong; 2 the command line is wrong.',
   },
@@ -35,7 +44,11 @@ export const doctor = clusterCommand<{ readonly system?: string }>(
       ...(pod ? [] : [await checkProtection(cluster), ...(await checkOtherTools(cluster))]),
     ];
     const isUnhealthy = findings.some(({ problem, unknown }) => problem !== null && !unknown);
-    return { exitCode: isUnhealthy ? 1 : 0, stdout: findings.map(renderFinding).join(''), stderr: [] };
+    return {
+      exitCode: isUnhealthy ? 1 : 0,
+      stdout: findings.map(renderFinding).join(''),
+      stderr: [],
+    };
   },
 );
 
@@ -45,19 +58,36 @@ async function checkNamedPod(cluster: Cluster, name: string): Promise<readonly F
   if (pod === null) throw new Error(`there is no pod ${name} in the namespace ${namespace}`);
   const sidecars = allContainers(pod).flatMap((it) => (isSidecar(it.name) ? it.name : []));
   const reports = new Map(
-    await Promise.all(sidecars.map(async (it) => [it, await readSidecarReport(kube, { namespace, name }, it)] as const)),
+    await Promise.all(
+      sidecars.map(
+        async (it) => [it, await readSidecarReport(kube, { namespace, name }, it)] as const,
+      ),
+    ),
   );
   const getReport = (sidecar: string) => reports.get(sidecar) ?? 'its log was not read';
-  const hasLabel = (it: Namespace | null) => [INJECT_LABEL, PROTECT_LABEL].some((label) => it?.metadata.labels?.[label] === 'true');
+  const hasLabel = (it: Namespace | null) =>
+    [INJECT_LABEL, PROTECT_LABEL].some((label) => it?.metadata.labels?.[label] === 'true');
   const policies = await listPolicies(cluster);
-  return checkPod(pod, policies, getReport, await getNamespace(cluster, namespace).then(hasLabel, nullIf('Forbidden')));
+  return checkPod(
+    pod,
+    policies,
+    getReport,
+    await getNamespace(cluster, namespace).then(hasLabel, nullIf('Forbidden')),
+  );
 }
 
 export const version = clusterCommand(
-  { usage: 'version', description: 'print the versions of this plugin and of the operator', example: 'kubectl reload version' },
+  {
+    usage: 'version',
+    description: 'print the versions of this plugin and of the operator',
+    example: 'kubectl reload version',
+  },
   async ({ cluster }) => {
     const operators = await findOperators(cluster).then(
-      (found) => found.map(({ namespace, version }) => `${version ?? 'unknown'} in ${namespace}`).join(', ') || 'not installed',
+      (found) =>
+        found
+          .map(({ namespace, version }) => `${version ?? 'unknown'} in ${namespace}`)
+          .join(', ') || 'not installed',
       (error: unknown) => `unknown: ${describeError(error)}`,
     );
     return done(`plugin: ${VERSION}\noperator: ${operators}`);

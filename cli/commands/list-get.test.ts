@@ -3,8 +3,18 @@ import { test } from 'node:test';
 import { aPolicy, healthy, NOW, rolling } from '../testing/objects.ts';
 import { renderPolicies, renderSummary } from './list-get.ts';
 
-const baking = { type: 'Ready', status: 'False', reason: 'Baking', message: '', lastTransitionTime: '2026-11-02T10:43:00Z' } as const;
-const found = [aPolicy(healthy, 'checkout'), aPolicy({ ...rolling, conditions: [baking] }), { ...aPolicy({}, 'new'), status: undefined }];
+const baking = {
+  type: 'Ready',
+  status: 'False',
+  reason: 'Baking',
+  message: '',
+  lastTransitionTime: '2026-11-02T10:43:00Z',
+} as const;
+const found = [
+  aPolicy(healthy, 'checkout'),
+  aPolicy({ ...rolling, conditions: [baking] }),
+  { ...aPolicy({}, 'new'), status: undefined },
+];
 
 test('policies stand in a line each: a wave only while one rolls, and a - for what is not known yet', () => {
   assert.equal(
@@ -30,12 +40,23 @@ shop        web    Progressing   Baking   3f2a9c01d2e4b6a8   9c01d2e4b6a83f2a   
 
 test('what somebody wrote into a reason stays in its line, and steers no terminal', () => {
   const mean = aPolicy({ ...healthy, message: 'all\n\u001b[2Jgone\u202e' });
-  assert.match(renderPolicies([mean], { everywhere: false, wide: true, now: NOW }), /all \[2Jgone\n$/);
+  assert.match(
+    renderPolicies([mean], { everywhere: false, wide: true, now: NOW }),
+    /all \[2Jgone\n$/,
+  );
 });
 
 for (const [status, says, message] of [
-  [healthy, 'web Healthy, 4 of 5 applied: every pod is on stable\n', 'between rollouts there is no wave'],
-  [rolling, 'web Progressing, wave 2 of 3, 1 of 5 applied: wave 2 of 3 bakes\n', 'a rollout is somewhere'],
+  [
+    healthy,
+    'web Healthy, 4 of 5 applied: every pod is on stable\n',
+    'between rollouts there is no wave',
+  ],
+  [
+    rolling,
+    'web Progressing, wave 2 of 3, 1 of 5 applied: wave 2 of 3 bakes\n',
+    'a rollout is somewhere',
+  ],
   [{}, 'web was looked at by no operator yet\n', 'a new policy knows nothing'],
 ] as const)
   test(`a policy in a line: ${message}`, () => assert.equal(renderSummary(aPolicy(status)), says));

@@ -5,7 +5,13 @@ import { Option } from 'commander';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { isKube } from '../../lib/kube/errors.ts';
 import type { Cluster } from '../cluster/cluster.ts';
-import { type ContextPolicies, listPolicies, listPoliciesIn, getPolicy, findReload } from '../cluster/objects.ts';
+import {
+  type ContextPolicies,
+  listPolicies,
+  listPoliciesIn,
+  getPolicy,
+  findReload,
+} from '../cluster/objects.ts';
 import { readProtection } from '../doctor/protection.ts';
 import { observePods } from '../cluster/pods.ts';
 import { buildPolicyTree } from '../show/policy-tree.ts';
@@ -39,8 +45,16 @@ export const list = multiClusterCommand<ListOptions>(
     const policies = await listPolicies(cluster, { everywhere });
     const text = renderStructured(asList(policies), output);
     if (text !== null) return done(text);
-    if (policies.length > 0) return done(renderPolicies(policies, { everywhere, wide: output === 'wide', now: Date.now() }));
-    return done('', everywhere ? 'there is no ReloadPolicy' : `there is no ReloadPolicy in the namespace ${cluster.namespace}`);
+    if (policies.length > 0)
+      return done(
+        renderPolicies(policies, { everywhere, wide: output === 'wide', now: Date.now() }),
+      );
+    return done(
+      '',
+      everywhere
+        ? 'there is no ReloadPolicy'
+        : `there is no ReloadPolicy in the namespace ${cluster.namespace}`,
+    );
   },
   listInContexts,
 );
@@ -49,38 +63,68 @@ export const list = multiClusterCommand<ListOptions>(
 const FIRST_TABLE_MS = 2000;
 
 /** `list` for several contexts of the kubeconfig. */
-async function listInContexts({ clusters, options, print }: ContextsCall<ListOptions>): Promise<Outcome> {
+async function listInContexts({
+  clusters,
+  options,
+  print,
+}: ContextsCall<ListOptions>): Promise<Outcome> {
   const { allNamespaces: everywhere = false, output } = options;
   const arrived = new Set<ContextPolicies>();
-  const reads = clusters.map((cluster) => listPoliciesIn(cluster, everywhere).then((it) => (arrived.add(it), it)));
+  const reads = clusters.map((cluster) =>
+    listPoliciesIn(cluster, everywhere).then((it) => (arrived.add(it), it)),
+  );
   const table = (contexts: readonly ContextPolicies[]) =>
-    contexts.length === 0 ? '' : renderContexts(contexts, { everywhere, wide: output === 'wide', now: Date.now() });
+    contexts.length === 0
+      ? ''
+      : renderContexts(contexts, { everywhere, wide: output === 'wide', now: Date.now() });
   await Promise.race([Promise.all(reads), sleep(FIRST_TABLE_MS, null, { ref: false })]);
-  const early = clusters.flatMap(({ context }) => [...arrived].filter((it) => it.context === context));
+  const early = clusters.flatMap(({ context }) =>
+    [...arrived].filter((it) => it.context === context),
+  );
   if (output === undefined || output === 'wide') print(done(table(early)));
   const contexts = await Promise.all(reads);
-  const stdout = renderStructured({ contexts }, output) ?? table(contexts.filter((it) => !early.includes(it)));
-  const stderr = contexts.flatMap(({ context, failing }) => (failing === null ? [] : `${context}: ${failing}`));
+  const stdout =
+    renderStructured({ contexts }, output) ?? table(contexts.filter((it) => !early.includes(it)));
+  const stderr = contexts.flatMap(({ context, failing }) =>
+    failing === null ? [] : `${context}: ${failing}`,
+  );
   return { exitCode: stderr.length > 0 ? 1 : 0, stdout, stderr };
 }
 
 export const status = clusterCommand<ListOptions>(
   {
     usage: 'status',
-    description: 'show what is protected: each workload that reads config, what would judge an edit, and the command that closes a gap',
+    description:
+      'show what is protected: each workload that reads config, what would judge an edit, and the command that closes a gap',
     example: 'kubectl reload status -A',
     options: LIST_OPTIONS,
   },
   async ({ cluster, options: { allNamespaces: everywhere = false, output } }) => {
     const rows = await readProtection(cluster, everywhere);
     const heads = ['NAMESPACE', 'WORKLOAD', 'POLICY', 'PROTECTED', 'JUDGED BY', 'GAP'];
-    const cells = rows.map(({ namespace, workload, policies, protectedPods, pods, judgedBy, gap }) => {
-      const gapText = gap ? `${gap.message}: ${gap.command}` : '';
-      return [namespace, workload, policies.join(), `${protectedPods}/${pods}`, judgedBy.join(', '), gapText];
-    });
+    const cells = rows.map(
+      ({ namespace, workload, policies, protectedPods, pods, judgedBy, gap }) => {
+        const gapText = gap ? `${gap.message}: ${gap.command}` : '';
+        return [
+          namespace,
+          workload,
+          policies.join(),
+          `${protectedPods}/${pods}`,
+          judgedBy.join(', '),
+          gapText,
+        ];
+      },
+    );
     const columnsOf = (row: readonly string[]) => (everywhere ? row : row.slice(1));
-    const text = renderStructured(rows, output) ?? (rows.length > 0 ? renderTable(columnsOf(heads), cells.map(columnsOf)) : null);
-    return text === null ? done('', `no workload${everywhere ? '' : ` in ${cluster.namespace}`} reads a ConfigMap or Secret`) : done(text);
+    const text =
+      renderStructured(rows, output) ??
+      (rows.length > 0 ? renderTable(columnsOf(heads), cells.map(columnsOf)) : null);
+    return text === null
+      ? done(
+          '',
+          `no workload${everywhere ? '' : ` in ${cluster.namespace}`} reads a ConfigMap or Secret`,
+        )
+      : done(text);
   },
 );
 
@@ -89,10 +133,14 @@ type GetOptions = { readonly watch?: true; readonly output?: Format };
 export const get = clusterCommand<GetOptions>(
   {
     usage: 'get <name>',
-    description: 'show a policy as a tree: its rollout, its waves, and which pod runs which revision, and why',
+    description:
+      'show a policy as a tree: its rollout, its waves, and which pod runs which revision, and why',
     example: 'kubectl reload get web -w',
     options: [
-      new Option('-w, --watch', 'go on until Ctrl-C: a terminal shows the present state, a pipe gets a line for each change'),
+      new Option(
+        '-w, --watch',
+        'go on until Ctrl-C: a terminal shows the present state, a pipe gets a line for each change',
+      ),
       outputOption(),
     ],
   },
@@ -110,9 +158,16 @@ async function watch(cluster: Cluster, name: string, screen: Screen): Promise<Ou
   const interrupted = new AbortController();
   process.once('SIGINT', () => interrupted.abort());
   // `rows` is null if stdout is no terminal.
-  const draw = screen.rows === null ? createLineWriter(screen.write) : createRedrawer(screen.write, screen.rows);
+  const draw =
+    screen.rows === null
+      ? createLineWriter(screen.write)
+      : createRedrawer(screen.write, screen.rows);
   while (!interrupted.signal.aborted) {
-    draw(screen.rows === null ? renderSummary(await getPolicy(cluster, name)) : await renderPolicyTree(cluster, name, screen));
+    draw(
+      screen.rows === null
+        ? renderSummary(await getPolicy(cluster, name))
+        : await renderPolicyTree(cluster, name, screen),
+    );
     await sleep(REDRAW_INTERVAL_MS, null, { signal: interrupted.signal }).catch(() => {});
   }
   return done('');
@@ -144,21 +199,52 @@ export function renderPolicies(policies: readonly ReloadPolicy[], options: Table
 }
 
 /** The same for several contexts. A context that cannot be read has a line with the phase Unknown. */
-export function renderContexts(contexts: readonly ContextPolicies[], options: TableOptions): string {
+export function renderContexts(
+  contexts: readonly ContextPolicies[],
+  options: TableOptions,
+): string {
   const { heads } = tableOf([], options);
   const rows = contexts.flatMap(({ context, policies, failing }) => {
-    const policyRows = tableOf(policies, options).rows.map((row, i) => [context, policies[i]?.status?.change ?? '', ...row]);
+    const policyRows = tableOf(policies, options).rows.map((row, i) => [
+      context,
+      policies[i]?.status?.change ?? '',
+      ...row,
+    ]);
     return policyRows.length > 0
       ? policyRows
-      : [[context, '', ...heads.map((head) => (head === 'PHASE' && failing !== null ? 'Unknown' : ''))]];
+      : [
+          [
+            context,
+            '',
+            ...heads.map((head) => (head === 'PHASE' && failing !== null ? 'Unknown' : '')),
+          ],
+        ];
   });
   return renderTable(['CONTEXT', 'CHANGE', ...heads], rows);
 }
 
 function tableOf(policies: readonly ReloadPolicy[], { everywhere, wide, now }: TableOptions) {
-  const heads = ['NAME', 'PHASE', 'REASON', 'STABLE', 'CANDIDATE', 'WAVE', 'UP-TO-DATE', 'PROTECTED', 'AGE'];
+  const heads = [
+    'NAME',
+    'PHASE',
+    'REASON',
+    'STABLE',
+    'CANDIDATE',
+    'WAVE',
+    'UP-TO-DATE',
+    'PROTECTED',
+    'AGE',
+  ];
   const rows = policies.map(({ metadata, spec, status = {} }) => {
-    const { phase = '', stableRevision = '', candidateRevision = '', wave, pods, message = '', conditions = [] } = status;
+    const {
+      phase = '',
+      stableRevision = '',
+      candidateRevision = '',
+      wave,
+      pods,
+      message = '',
+      conditions = [],
+    } = status;
     return [
       ...(everywhere ? [metadata.namespace] : []),
       metadata.name,
@@ -169,11 +255,16 @@ function tableOf(policies: readonly ReloadPolicy[], { everywhere, wide, now }: T
       candidateRevision && wave ? `${wave}/${spec.waves.length}` : '',
       pods ? `${pods.applied}/${pods.total}` : '',
       status.protected ?? '',
-      metadata.creationTimestamp ? formatDuration(now - Date.parse(metadata.creationTimestamp)) : '',
+      metadata.creationTimestamp
+        ? formatDuration(now - Date.parse(metadata.creationTimestamp))
+        : '',
       ...(wide ? [message] : []),
     ];
   });
-  return { heads: [...(everywhere ? ['NAMESPACE'] : []), ...heads, ...(wide ? ['MESSAGE'] : [])], rows };
+  return {
+    heads: [...(everywhere ? ['NAMESPACE'] : []), ...heads, ...(wide ? ['MESSAGE'] : [])],
+    rows,
+  };
 }
 
 /** The state of a policy in one line: `web Progressing, wave 2 of 3, 1 of 4 applied: wave 2 of 3 bakes`. */

@@ -36,14 +36,20 @@ export const pin = clusterCommand<Options>(
   },
   async ({ cluster, args: [name], options: { all = false, timeout } }) => {
     // Exactly one of the name and --all is needed.
-    if (all === (name !== undefined)) throw new Misuse('say which policy pins its pods, or --all for every one of the namespace');
+    if (all === (name !== undefined))
+      throw new Misuse('say which policy pins its pods, or --all for every one of the namespace');
     const policies =
       name === undefined
         ? (await listPolicies(cluster)).filter((it) => isReplacing(it) && !takesNoPods(it))
         : [await getPolicy(cluster, name)];
-    if (policies.length === 0) return refused(`no policy in the namespace ${cluster.namespace} pins pods: see kubectl reload status`);
+    if (policies.length === 0)
+      return refused(
+        `no policy in the namespace ${cluster.namespace} pins pods: see kubectl reload status`,
+      );
     if (!policies.every(isReplacing))
-      return refused(`${name} reloads pods while they run, and gives none a pin: kubectl rollout restart gives them their sidecar`);
+      return refused(
+        `${name} reloads pods while they run, and gives none a pin: kubectl rollout restart gives them their sidecar`,
+      );
     let stdout = '';
     for (const { metadata } of policies) {
       if (all) console.error(`pinning the pods of ${metadata.name}`);
@@ -68,7 +74,9 @@ async function pinPods(cluster: Cluster, name: string, timeout: string): Promise
     if (progressOf(currentStatus)?.phase === 'Healthy') return true;
     // A policy whose sources have a refused edit does not become Healthy.
     const { pods, candidateRevision } = currentStatus ?? {};
-    return pods !== undefined && pods.protected === pods.managed && candidateRevision === undefined ? true : null;
+    return pods !== undefined && pods.protected === pods.managed && candidateRevision === undefined
+      ? true
+      : null;
   }, millis(timeout));
   if (!isPinned) return `${name} has pods without a pin after ${timeout}: ${message}`;
   await cluster.kube.patch(path, { spec: { pin: null } }, 'merge');
@@ -89,42 +97,67 @@ export const leave = clusterCommand<Options>(
       '0 done; 1 --timeout has passed, or the sources contain an edit that failed; 2 the command line is wrong. After a timeout, run the command again. After a failed edit, the command changes nothing, because new pods would start with that edit: fix the sources first.',
   },
   async ({ cluster, args: [name], options: { all = false, timeout } }) => {
-    if (all === (name !== undefined)) throw new Misuse('say which policy leaves, or --all for every one of the namespace');
-    const policies = name === undefined ? await listPolicies(cluster) : [await getPolicy(cluster, name)];
-    if (policies.length === 0) return refused(`there is no ReloadPolicy in the namespace ${cluster.namespace}`);
+    if (all === (name !== undefined))
+      throw new Misuse('say which policy leaves, or --all for every one of the namespace');
+    const policies =
+      name === undefined ? await listPolicies(cluster) : [await getPolicy(cluster, name)];
+    if (policies.length === 0)
+      return refused(`there is no ReloadPolicy in the namespace ${cluster.namespace}`);
     const generated = policies.find(isGenerated)?.spec.targets.workload;
     if (generated !== undefined) {
       const command = all
         ? `label namespace ${cluster.namespace} fleetreload.dev/protect-`
         : `annotate ${generated.kind.toLowerCase()}/${generated.name} -n ${cluster.namespace} fleetreload.dev/protect=false`;
-      return refused(`the operator would generate the policy again. A generated policy leaves by itself after: kubectl ${command}`);
+      return refused(
+        `the operator would generate the policy again. A generated policy leaves by itself after: kubectl ${command}`,
+      );
     }
-    const warnings = (await Promise.all(policies.map((policy) => warnOfFailedSources(cluster, policy)))).flat();
+    const warnings = (
+      await Promise.all(policies.map((policy) => warnOfFailedSources(cluster, policy)))
+    ).flat();
     for (const { set, message } of await warnOfRefusedTemplates(cluster.kube, cluster.namespace))
       if (policies.some(({ spec }) => selects(spec.targets, set))) warnings.push(message);
     if (warnings.length > 0) return refused(warnings);
 
     for (const { metadata } of policies)
-      await cluster.kube.patch(policiesAt(cluster.namespace, metadata.name), { spec: { leave: true } }, 'merge');
+      await cluster.kube.patch(
+        policiesAt(cluster.namespace, metadata.name),
+        { spec: { leave: true } },
+        'merge',
+      );
     let staying: readonly ReloadPolicy[] = policies;
     await poll(async () => {
-      const found = await Promise.all(staying.map(({ metadata }) => findPolicy(cluster, metadata.name)));
+      const found = await Promise.all(
+        staying.map(({ metadata }) => findPolicy(cluster, metadata.name)),
+      );
       const existing = found.filter((policy) => policy !== null);
-      for (const { metadata } of existing.filter(hasLeft)) await cluster.kube.remove(policiesAt(cluster.namespace, metadata.name));
+      for (const { metadata } of existing.filter(hasLeft))
+        await cluster.kube.remove(policiesAt(cluster.namespace, metadata.name));
       staying = existing.filter((policy) => !hasLeft(policy));
       return staying.length === 0 ? true : null;
     }, millis(timeout));
     if (staying.length === 0)
-      return done(policies.map(({ metadata }) => `${metadata.name} has left: its pods read the live objects`).join('\n'));
-    const timeoutMessages = staying.map(({ metadata, status }) => `${metadata.name} has not left within ${timeout}: ${status?.message}`);
+      return done(
+        policies
+          .map(({ metadata }) => `${metadata.name} has left: its pods read the live objects`)
+          .join('\n'),
+      );
+    const timeoutMessages = staying.map(
+      ({ metadata, status }) =>
+        `${metadata.name} has not left within ${timeout}: ${status?.message}`,
+    );
     return refused([...timeoutMessages, TIMEOUT_ADVICE]);
   },
 );
 
 /** After `leave`, new pods start on the live sources. If that content has failed before, they would fail too. */
-async function warnOfFailedSources(cluster: Cluster, policy: ReloadPolicy): Promise<readonly string[]> {
+async function warnOfFailedSources(
+  cluster: Cluster,
+  policy: ReloadPolicy,
+): Promise<readonly string[]> {
   const progress = judgeProgress(policy, await readSourceVersions(cluster, policy));
-  if (progress.kind !== 'failed' || policy.status?.sourceRevision === policy.status?.stableRevision) return [];
+  if (progress.kind !== 'failed' || policy.status?.sourceRevision === policy.status?.stableRevision)
+    return [];
   const { name } = policy.metadata;
   return [
     `${name} stays: pods that leave would start on the live content, which failed before. Mend the sources first. ${name}: ${progress.message}`,
@@ -138,7 +171,8 @@ export const uninstall = clusterCommand<{ readonly yes?: boolean }>(
       'remove Fleet Reload from the cluster, even if the operator is broken or gone. Running pods stay as they are. Without --yes it only says what it would do',
     example: 'kubectl reload uninstall --yes',
     options: [new Option('--yes', 'do it')],
-    exitCodes: '0 done, or --yes was not given; 1 something could not be removed: run the command again; 2 the command line is wrong.',
+    exitCodes:
+      '0 done, or --yes was not given; 1 something could not be removed: run the command again; 2 the command line is wrong.',
   },
   async ({ cluster, options: { yes = false } }) => {
     const counts = new Map<string, number>();
@@ -151,11 +185,18 @@ export const uninstall = clusterCommand<{ readonly yes?: boolean }>(
       for (const { description, run } of steps) {
         if (run === undefined) todo.push(`To do: ${description}`);
         // Without --yes, the step is only counted.
-        else if (!yes || (await run().then(() => true, recordError))) counts.set(description, (counts.get(description) ?? 0) + 1);
+        else if (!yes || (await run().then(() => true, recordError)))
+          counts.set(description, (counts.get(description) ?? 0) + 1);
       }
     }
-    const summary = [...counts].map(([description, count]) => `${yes ? '✓' : '○'} ${count} × ${description}\n`);
+    const summary = [...counts].map(
+      ([description, count]) => `${yes ? '✓' : '○'} ${count} × ${description}\n`,
+    );
     const dryRunNote = yes ? [] : ['Nothing was changed. To do it: kubectl reload uninstall --yes'];
-    return { exitCode: errors.length > 0 ? 1 : 0, stdout: summary.join(''), stderr: [...todo, ...errors, ...dryRunNote] };
+    return {
+      exitCode: errors.length > 0 ? 1 : 0,
+      stdout: summary.join(''),
+      stderr: [...todo, ...errors, ...dryRunNote],
+    };
   },
 );

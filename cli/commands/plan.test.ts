@@ -43,14 +43,19 @@ test('where nothing changes there is no plan', () => {
 });
 
 test('of a policy that is not there yet everything is shown but what changes', () => {
-  const text = 'web is not in the cluster yet: pods that have these files already are adopted, and the others get them so:\n';
+  const text =
+    'web is not in the cluster yet: pods that have these files already are adopted, and the others get them so:\n';
   assert.equal(renderPlan({ ...ASKED, specDiff: null }), `${text}${WAVES}`);
 });
 
 test('of a policy that is edited it is shown how the next edit of its sources would go', () => {
   const edited = 'ReloadPolicy web, spec: changed, 5 bytes\n';
-  const nothing = 'web: nothing would be rolled out: the sources say what stable is\nThe next edit of them would go so:\n';
-  assert.equal(renderPlan({ ...ASKED, specDiff: edited, sourceDiff: '' }), `${edited}\n${nothing}${WAVES}`);
+  const nothing =
+    'web: nothing would be rolled out: the sources say what stable is\nThe next edit of them would go so:\n';
+  assert.equal(
+    renderPlan({ ...ASKED, specDiff: edited, sourceDiff: '' }),
+    `${edited}\n${nothing}${WAVES}`,
+  );
 });
 
 test('what may not be read is no change, and no sameness', () => {
@@ -62,12 +67,26 @@ test('what may not be read is no change, and no sameness', () => {
 });
 
 const window = (cron: string) => ({ windows: [{ cron, duration: '1h' }] });
-const pods = (total: number, managed: number, unready: readonly string[] = []) => ({ pods: { total, managed, unready } });
+const pods = (total: number, managed: number, unready: readonly string[] = []) => ({
+  pods: { total, managed, unready },
+});
 
 for (const [asked, says, message] of [
-  [{ quarantineMessage: 'web-b refused it' }, 'It would be passed over: it is in quarantine, web-b refused it.', 'it failed before'],
-  [{ freeze: 'the namespace shop is frozen: the audit' }, 'It would wait: the namespace shop is frozen: the audit.', 'a freeze'],
-  [{ policy: aPolicy(healthy, 'web', { paused: true }) }, 'It would wait: the policy is paused.', 'the policy is paused'],
+  [
+    { quarantineMessage: 'web-b refused it' },
+    'It would be passed over: it is in quarantine, web-b refused it.',
+    'it failed before',
+  ],
+  [
+    { freeze: 'the namespace shop is frozen: the audit' },
+    'It would wait: the namespace shop is frozen: the audit.',
+    'a freeze',
+  ],
+  [
+    { policy: aPolicy(healthy, 'web', { paused: true }) },
+    'It would wait: the policy is paused.',
+    'the policy is paused',
+  ],
   [
     { policy: aPolicy(healthy, 'web', window('0 2 * * *')) },
     'It would wait for the next window at 2026-11-03T02:00:00Z.',
@@ -88,9 +107,21 @@ for (const [asked, says, message] of [
     'It would wait: spec.windows[0].cron "0 2 30 2 *" never opens in the next 4 years: name a day and a time that come, or remove it.',
     'a window on February 30',
   ],
-  [{ policy: aPolicy(rolling) }, 'web-7 is under way: it would be superseded.', 'another one is under way'],
-  [{ policy: aPolicy(rolling), isCandidate: true }, 'web-7 rolls it out already.', 'it is the one that is under way'],
-  [{ policy: aPolicy(rolling, 'web', { onNewRevision: 'Finish' }) }, 'web-7 is under way: it would end first.', 'that one is to finish'],
+  [
+    { policy: aPolicy(rolling) },
+    'web-7 is under way: it would be superseded.',
+    'another one is under way',
+  ],
+  [
+    { policy: aPolicy(rolling), isCandidate: true },
+    'web-7 rolls it out already.',
+    'it is the one that is under way',
+  ],
+  [
+    { policy: aPolicy(rolling, 'web', { onNewRevision: 'Finish' }) },
+    'web-7 is under way: it would end first.',
+    'that one is to finish',
+  ],
   [
     { olderPolicy: 'all' },
     'It would send nothing: all is older and has some of these pods. Make their selectors exclude each other.',
@@ -103,7 +134,11 @@ for (const [asked, says, message] of [
     '  readiness: every pod asked is Ready, and none of its containers starts again; now 1 of 5 are Ready, and not a, b, c and more',
     'pods are not Ready',
   ],
-  [{ gates: [{ name: 'errors', result: '0.5 is\nabove 0.01' }] }, '  errors: 0.5 is above 0.01', 'a gate that is measured now, in a line'],
+  [
+    { gates: [{ name: 'errors', result: '0.5 is\nabove 0.01' }] },
+    '  errors: 0.5 is above 0.01',
+    'a gate that is measured now, in a line',
+  ],
 ] as const)
   test(`what stands in the way, or will be asked, is said: ${message}`, () => {
     const lines = renderPlan({ ...ASKED, ...asked }).split('\n');
@@ -112,15 +147,26 @@ for (const [asked, says, message] of [
 
 /** A Ready pod of the Deployment web. `label` is the value of its label pod-template-hash. */
 function aPod(name: string, hash: string, label = hash) {
-  const ownerReferences = [{ apiVersion: 'apps/v1', kind: 'ReplicaSet', name: `web-${hash}`, controller: true }];
+  const ownerReferences = [
+    { apiVersion: 'apps/v1', kind: 'ReplicaSet', name: `web-${hash}`, controller: true },
+  ];
   return {
-    metadata: { name, uid: name, generateName: `web-${hash}-`, labels: { app: 'web', 'pod-template-hash': label }, ownerReferences },
+    metadata: {
+      name,
+      uid: name,
+      generateName: `web-${hash}-`,
+      labels: { app: 'web', 'pod-template-hash': label },
+      ownerReferences,
+    },
     status: { phase: 'Running', containerStatuses: [{ name: 'app', ready: true }] },
   };
 }
 
 for (const [surge, message] of [
-  [aPod('web-c', 'v1', `${DETACHED_PREFIX}v1`), 'a detached pod serves until its successor is Ready'],
+  [
+    aPod('web-c', 'v1', `${DETACHED_PREFIX}v1`),
+    'a detached pod serves until its successor is Ready',
+  ],
   [aPod('web-c', 'v2'), 'a release has made a pod of the new template'],
 ] as const)
   test(`the plan for 2 replicas has 2 pods: ${message}`, async () => {
@@ -131,12 +177,17 @@ for (const [surge, message] of [
     };
     const kube = {
       get: async (path: string) => objects[path.split('/').slice(-2).join('/')] ?? null,
-      list: async (path: string) => ({ items: path.endsWith('/pods') ? [aPod('web-a', 'v1'), aPod('web-b', 'v1'), surge] : [] }),
+      list: async (path: string) => ({
+        items: path.endsWith('/pods') ? [aPod('web-a', 'v1'), aPod('web-b', 'v1'), surge] : [],
+      }),
       close: async () => {},
     } as unknown as Kube;
     const program = new Command();
     let printed = '';
-    plan.add(program, { open: async () => ({ kube, namespace: 'shop' }), end: ({ stdout }) => void (printed = stdout) });
+    plan.add(program, {
+      open: async () => ({ kube, namespace: 'shop' }),
+      end: ({ stdout }) => void (printed = stdout),
+    });
     await program.parseAsync(['plan', 'web'], { from: 'user' });
     assert.match(printed, /100% +2 .*At most 1 of 2 pods.*now 2 of 2 are Ready/s);
   });

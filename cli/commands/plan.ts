@@ -18,12 +18,23 @@ import { faultsBySchema, buildSchemaInput } from '../../lib/preflight/schema-fau
 import type { SourceContent } from '../../lib/sources/content.ts';
 import type { SourceRef } from '../../lib/sources/revisions.ts';
 import type { Cluster } from '../cluster/cluster.ts';
-import { listPolicies, listReloads, readContents, indexRevisions, rolloutsOf } from '../cluster/objects.ts';
+import {
+  listPolicies,
+  listReloads,
+  readContents,
+  indexRevisions,
+  rolloutsOf,
+} from '../cluster/objects.ts';
 import { readFreeze } from '../cluster/operators.ts';
 import { isReady, managedBy, listPods, withoutSurge } from '../cluster/pods.ts';
 import { collectValues, fileOption } from '../manifests/files.ts';
 import { type GatePreview, previewGates } from '../preview/gates.ts';
-import { readProposal, runChecker, readComparison, type ProposalArguments } from '../preview/proposal.ts';
+import {
+  readProposal,
+  runChecker,
+  readComparison,
+  type ProposalArguments,
+} from '../preview/proposal.ts';
 import { renderChanges, type Comparable } from '../show/changes.ts';
 import { estimateRollout } from '../show/history.ts';
 import { formatDuration, plain, renderTable } from '../show/screen.ts';
@@ -36,19 +47,30 @@ type Options = Omit<ProposalArguments, 'name'> & { readonly check?: true };
 export const plan = clusterCommand<Options>(
   {
     usage: 'plan [name]',
-    description: 'show what a rollout would do, with the sources in the cluster or with edited files. No pod is changed',
+    description:
+      'show what a rollout would do, with the sources in the cluster or with edited files. No pod is changed',
     example: 'kubectl reload plan web --with edited.yaml --check',
-    exitCodes: '0 done; 1 failed, or the edit would fail the preflight checks; 2 the command line or a file is wrong.',
+    exitCodes:
+      '0 done; 1 failed, or the edit would fail the preflight checks; 2 the command line or a file is wrong.',
     options: [
-      fileOption('a file with a policy, and perhaps its sources, to use in place of those in the cluster; - for stdin; repeatable'),
-      new Option('--with <file>', 'a file with edited sources, to use in place of those in the cluster; - for stdin; repeatable').argParser(
-        collectValues,
+      fileOption(
+        'a file with a policy, and perhaps its sources, to use in place of those in the cluster; - for stdin; repeatable',
       ),
-      new Option('--check', "also run the policy's own checker (preflight.command), in a separate pod"),
+      new Option(
+        '--with <file>',
+        'a file with edited sources, to use in place of those in the cluster; - for stdin; repeatable',
+      ).argParser(collectValues),
+      new Option(
+        '--check',
+        "also run the policy's own checker (preflight.command), in a separate pod",
+      ),
     ],
   },
   async ({ cluster: defaultCluster, args: [name], options, screen }) => {
-    const { policy, policyInCluster, edits } = await readProposal(defaultCluster, { name, ...options });
+    const { policy, policyInCluster, edits } = await readProposal(defaultCluster, {
+      name,
+      ...options,
+    });
     // A policy from a file may name another namespace than the kubeconfig's context.
     const cluster = { ...defaultCluster, namespace: policy.metadata.namespace };
     const [pods, freeze, policies, reloads] = await Promise.all([
@@ -60,29 +82,54 @@ export const plan = clusterCommand<Options>(
     const sourcesByRevision = indexRevisions([...policies, policy], reloads);
     const stableSources = sourcesByRevision.get(policy.status?.stableRevision ?? '') ?? [];
     // `forbiddenSources` are the sources that the user may not read. Its keys are such as `Secret web`.
-    const { stableContents, proposedContents, forbiddenSources } = await readComparison(cluster, policy, stableSources, edits);
+    const { stableContents, proposedContents, forbiddenSources } = await readComparison(
+      cluster,
+      policy,
+      stableSources,
+      edits,
+    );
     const managed = pods.filter(managedBy(policy));
     const { jsonSchema, command } = policy.spec.preflight;
     if (options.check && command === undefined)
       throw new Misuse(`${policy.metadata.name} has no preflight.command, which --check would run`);
     if (options.check && forbiddenSources.size > 0)
-      throw new Misuse(`--check needs all sources, and these may not be read: ${[...forbiddenSources.keys()].join(', ')}`);
-    const readableSchemas = jsonSchema.filter(({ source }) => ![...forbiddenSources.keys()].some((label) => label.endsWith(` ${source}`)));
+      throw new Misuse(
+        `--check needs all sources, and these may not be read: ${[...forbiddenSources.keys()].join(', ')}`,
+      );
+    const readableSchemas = jsonSchema.filter(
+      ({ source }) => ![...forbiddenSources.keys()].some((label) => label.endsWith(` ${source}`)),
+    );
     // The first failure counts: of the comparison with stable, of the JSON Schemas, or of the policy's own checker.
     const preflightFailure =
       compareWithStable(stableContents, proposedContents, policy.spec.preflight) ??
       faultsBySchema(buildSchemaInput(proposedContents, readableSchemas)) ??
       (options.check ? await runChecker(cluster, policy, pods, proposedContents) : null);
-    const stderr = preflightFailure === null ? [] : [`preflight would hold this edit: ${preflightFailure}`];
+    const stderr =
+      preflightFailure === null ? [] : [`preflight would hold this edit: ${preflightFailure}`];
     const text = renderPlan({
       policy,
-      specDiff: policyInCluster && renderChanges([specAsFile(policyInCluster)], [specAsFile(policy)], screen.paint),
-      pods: { total: pods.length, managed: managed.length, unready: managed.filter((pod) => !isReady(pod)).map((pod) => pod.name) },
+      specDiff:
+        policyInCluster &&
+        renderChanges([specAsFile(policyInCluster)], [specAsFile(policy)], screen.paint),
+      pods: {
+        total: pods.length,
+        managed: managed.length,
+        unready: managed.filter((pod) => !isReady(pod)).map((pod) => pod.name),
+      },
       freeze,
       sourceDiff: renderChanges(stableContents, proposedContents, screen.paint),
       forbiddenSources,
-      quarantineMessage: await findQuarantineMessage(cluster, policy, sourcesByRevision, proposedContents),
-      isCandidate: await hasSameContent(cluster, sourcesByRevision.get(policy.status?.candidateRevision ?? ''), proposedContents),
+      quarantineMessage: await findQuarantineMessage(
+        cluster,
+        policy,
+        sourcesByRevision,
+        proposedContents,
+      ),
+      isCandidate: await hasSameContent(
+        cluster,
+        sourcesByRevision.get(policy.status?.candidateRevision ?? ''),
+        proposedContents,
+      ),
       olderPolicy: findOlderPolicy(policy, pods, policies),
       reloads: rolloutsOf(policy.metadata.name, reloads),
       gates: await previewGates(cluster.kube, policy, pods),
@@ -94,7 +141,11 @@ export const plan = clusterCommand<Options>(
 
 /** The spec as YAML, so that `renderChanges` can compare it. */
 function specAsFile({ kind, metadata: { name }, spec }: ReloadPolicy): Comparable {
-  return { kind, name, files: [{ key: 'spec', bytes: Buffer.from(stringify(spec, { sortMapEntries: true })) }] };
+  return {
+    kind,
+    name,
+    files: [{ key: 'spec', bytes: Buffer.from(stringify(spec, { sortMapEntries: true })) }],
+  };
 }
 
 type SourcesByRevision = ReadonlyMap<string, readonly SourceRef[]>;
@@ -110,7 +161,11 @@ async function findQuarantineMessage(
   contents: readonly SourceContent[],
 ): Promise<string | null> {
   for (const { revision, message } of status?.quarantined ?? [])
-    if (revision !== status?.stableRevision && (await hasSameContent(cluster, sourcesByRevision.get(revision), contents))) return message;
+    if (
+      revision !== status?.stableRevision &&
+      (await hasSameContent(cluster, sourcesByRevision.get(revision), contents))
+    )
+      return message;
   return null;
 }
 
@@ -121,12 +176,22 @@ async function hasSameContent(
   contents: readonly SourceContent[],
 ): Promise<boolean> {
   const revisionContents = await readContents(cluster, revision ?? []).catch(nullIf('Forbidden'));
-  return revisionContents !== null && revisionContents.length > 0 && renderChanges(revisionContents, contents, plain) === '';
+  return (
+    revisionContents !== null &&
+    revisionContents.length > 0 &&
+    renderChanges(revisionContents, contents, plain) === ''
+  );
 }
 
 /** The name of an older policy that conflicts with this one over a pod, or null. The older policy wins. */
-function findOlderPolicy(policy: ReloadPolicy, pods: readonly Pod[], policies: readonly ReloadPolicy[]): string | null {
-  const olderPolicies = policies.filter((it) => it.metadata.name !== policy.metadata.name && isOlder(it, policy));
+function findOlderPolicy(
+  policy: ReloadPolicy,
+  pods: readonly Pod[],
+  policies: readonly ReloadPolicy[],
+): string | null {
+  const olderPolicies = policies.filter(
+    (it) => it.metadata.name !== policy.metadata.name && isOlder(it, policy),
+  );
   return olderPolicies.find((it) => conflictWith(it, policy, pods) !== null)?.metadata.name ?? null;
 }
 
@@ -145,7 +210,11 @@ export type PlanFacts = {
   /** The diff of the policy's spec. Null if the policy is not in the cluster yet. */
   readonly specDiff: string | null;
   /** `unready` has the names of the managed pods that are not Ready. */
-  readonly pods: { readonly total: number; readonly managed: number; readonly unready: readonly string[] };
+  readonly pods: {
+    readonly total: number;
+    readonly managed: number;
+    readonly unready: readonly string[];
+  };
   /** The diff of the sources against stable. */
   readonly sourceDiff: string;
   /** The error for each source that the user may not read. */
@@ -167,18 +236,35 @@ export function renderPlan(facts: PlanFacts): string {
   if (hasNoSourceChange && specDiff === '') return noChangeMessage;
   const { waves, maxUnavailable } = toPlannerPolicy(policy.spec);
   const rows = waves.map(({ upTo, bakeMs, approval }, i) =>
-    [i + 1, upTo, countReached(upTo, pods.managed), formatDuration(bakeMs), approval ? 'Required' : ''].map(String),
+    [
+      i + 1,
+      upTo,
+      countReached(upTo, pods.managed),
+      formatDuration(bakeMs),
+      approval ? 'Required' : '',
+    ].map(String),
   );
   const maxUnavailableLine = `At most ${allowedUnavailable(maxUnavailable, pods.managed)} of ${pods.managed} pods are unavailable at once.`;
-  const gateLines = [describeReadinessGate(facts), ...facts.gates.map((gate) => `${gate.name}: ${oneLine(gate.result)}`)];
+  const gateLines = [
+    describeReadinessGate(facts),
+    ...facts.gates.map((gate) => `${gate.name}: ${oneLine(gate.result)}`),
+  ];
   const { ms, message: duration } = estimateRollout(waves, reloads, pods.managed || undefined);
   const paragraphs = [
-    specDiff ?? `${name} is not in the cluster yet: pods that have these files already are adopted, and the others get them so:\n`,
+    specDiff ??
+      `${name} is not in the cluster yet: pods that have these files already are adopted, and the others get them so:\n`,
     specDiff === null ? '' : sourceDiff,
     hasNoSourceChange ? `${noChangeMessage}The next edit of them would go so:\n` : '',
-    [...forbiddenSources].map(([source, message]) => `Whether ${source} changed is not known: ${message}\n`).join(''),
+    [...forbiddenSources]
+      .map(([source, message]) => `Whether ${source} changed is not known: ${message}\n`)
+      .join(''),
     renderTable(['WAVE', 'UP TO', 'PODS', 'BAKE', 'APPROVAL'], rows),
-    lines([...describeUnmanaged(pods), ...(pods.managed === 0 ? [] : [maxUnavailableLine]), duration, ...describeHolds(facts, ms)]),
+    lines([
+      ...describeUnmanaged(pods),
+      ...(pods.managed === 0 ? [] : [maxUnavailableLine]),
+      duration,
+      ...describeHolds(facts, ms),
+    ]),
     lines(['Gates, in each bake:', ...gateLines.map((line) => `  ${line}`)]),
   ];
   return paragraphs.filter((it) => it !== '').join('\n');
@@ -189,12 +275,17 @@ function describeUnmanaged({ total, managed }: PlanFacts['pods']): readonly stri
   const unmanaged = total - managed;
   return unmanaged === 0
     ? []
-    : [`${unmanaged} of ${total} pods ${unmanaged === 1 ? 'takes' : 'take'} no part: edits reach them without waves.`];
+    : [
+        `${unmanaged} of ${total} pods ${unmanaged === 1 ? 'takes' : 'take'} no part: edits reach them without waves.`,
+      ];
 }
 
 function describeReadinessGate({ policy, pods: { managed, unready } }: PlanFacts): string {
   const { restarts } = policy.spec.gates.readiness;
-  const restartRule = restarts === 0 ? 'none of its containers starts again' : `its containers start again ${restarts} times at most`;
+  const restartRule =
+    restarts === 0
+      ? 'none of its containers starts again'
+      : `its containers start again ${restarts} times at most`;
   const rule = `readiness: every pod asked is Ready, and ${restartRule}`;
   if (managed === 0) return rule;
   const unreadyNames = unready.slice(0, 3).join(', ') + (unready.length > 3 ? ' and more' : '');
@@ -214,20 +305,30 @@ function describeHolds(
   return [
     olderPolicy !== null &&
       `It would send nothing: ${olderPolicy} is older and has some of these pods. Make their selectors exclude each other.`,
-    quarantineMessage !== null && `It would be passed over: it is in quarantine, ${quarantineMessage}.`,
+    quarantineMessage !== null &&
+      `It would be passed over: it is in quarantine, ${quarantineMessage}.`,
     spec.paused && 'It would wait: the policy is paused.',
     freeze !== null && `It would wait: ${freeze}.`,
-    Boolean(status?.candidateRevision) && describeOpenRollout(`${metadata.name}-${status?.rollout}`, isCandidate, spec.onNewRevision),
+    Boolean(status?.candidateRevision) &&
+      describeOpenRollout(`${metadata.name}-${status?.rollout}`, isCandidate, spec.onNewRevision),
     ...describeWindows(spec.windows, now, durationMs),
   ].filter((sentence) => typeof sentence === 'string');
 }
 
-function describeOpenRollout(rollout: string, isCandidate: boolean, onNewRevision: ReloadPolicy['spec']['onNewRevision']): string {
+function describeOpenRollout(
+  rollout: string,
+  isCandidate: boolean,
+  onNewRevision: ReloadPolicy['spec']['onNewRevision'],
+): string {
   if (isCandidate) return `${rollout} rolls it out already.`;
   return `${rollout} is under way: ${onNewRevision === 'Finish' ? 'it would end first' : 'it would be superseded'}.`;
 }
 
-function describeWindows(specs: ReloadPolicy['spec']['windows'], now: Millis, durationMs: Millis): readonly string[] {
+function describeWindows(
+  specs: ReloadPolicy['spec']['windows'],
+  now: Millis,
+  durationMs: Millis,
+): readonly string[] {
   if (!specs) return [];
   const windows = windowOf(specs, now);
   if ('mistake' in windows) return [`It would wait: ${windows.mistake}.`];
@@ -235,8 +336,12 @@ function describeWindows(specs: ReloadPolicy['spec']['windows'], now: Millis, du
   if (changesAt === null) return [];
   if (!open) return [`It would wait for the next window at ${formatTime(changesAt)}.`];
   const following = windowOf(specs, changesAt);
-  const next = following.open || following.changesAt === null ? '' : `; the next one opens at ${formatTime(following.changesAt)}`;
-  const overrunNote = now + durationMs > changesAt ? ' It would not end by then, and go on in the next one.' : '';
+  const next =
+    following.open || following.changesAt === null
+      ? ''
+      : `; the next one opens at ${formatTime(following.changesAt)}`;
+  const overrunNote =
+    now + durationMs > changesAt ? ' It would not end by then, and go on in the next one.' : '';
   return [`Its window is open until ${formatTime(changesAt)}${next}.${overrunNote}`];
 }
 

@@ -15,7 +15,14 @@ import {
   retryableRevisions,
   whyNothingToUndo,
 } from '../actions/request.ts';
-import { getPolicy, findReload, expandRevision, listPolicies, listReloads, readRevisions } from '../cluster/objects.ts';
+import {
+  getPolicy,
+  findReload,
+  expandRevision,
+  listPolicies,
+  listReloads,
+  readRevisions,
+} from '../cluster/objects.ts';
 import { done, refused, type Outcome } from '../terminal/outcome.ts';
 import { clusterCommand, multiClusterCommand } from './command.ts';
 import { annotateFreeze } from '../cluster/operators.ts';
@@ -32,7 +39,10 @@ import { WAVES_MAX } from '../../crds/rollout.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
 
 /** The reason is shown next to the action in the Reload, in Events and in the policy's status. */
-const REASON = new Option('--reason <text>', 'your reason, as free text; it is saved for other users to read');
+const REASON = new Option(
+  '--reason <text>',
+  'your reason, as free text; it is saved for other users to read',
+);
 
 type WithReason = { readonly reason?: string };
 
@@ -52,36 +62,60 @@ export const approve = clusterCommand<WithReason & { readonly wave?: number }>(
     usage: 'approve <name>',
     description: 'approve a wave that waits for approval',
     example: "kubectl reload approve web --reason 'the canary looks good'",
-    options: [new Option('--wave <number>', 'the wave; without it, the next one').argParser(parseWave), REASON],
+    options: [
+      new Option('--wave <number>', 'the wave; without it, the next one').argParser(parseWave),
+      REASON,
+    ],
   },
   async ({ cluster, args: [name = ''], options }) => {
     const policy = await getPolicy(cluster, name);
     const wave = options.wave ?? (policy.status?.wave ?? 0) + 1;
-    const outcome = await requestAction(cluster, policy, 'approve', { wave, ...reasonField(options) }, `may open wave ${wave}`);
-    const holds = outcome.exitCode === 0 ? describeRemainingHolds(await getPolicy(cluster, name)) : null;
-    return holds === null ? outcome : done(`${outcome.stdout.trimEnd()}, and is still held: ${holds}`);
+    const outcome = await requestAction(
+      cluster,
+      policy,
+      'approve',
+      { wave, ...reasonField(options) },
+      `may open wave ${wave}`,
+    );
+    const holds =
+      outcome.exitCode === 0 ? describeRemainingHolds(await getPolicy(cluster, name)) : null;
+    return holds === null
+      ? outcome
+      : done(`${outcome.stdout.trimEnd()}, and is still held: ${holds}`);
   },
 );
 
 export const pause = clusterCommand<WithReason>(
   {
     usage: 'pause <name>',
-    description: 'pause the rollout until you run resume. Pods that have the edit keep it, and no other pod gets it',
+    description:
+      'pause the rollout until you run resume. Pods that have the edit keep it, and no other pod gets it',
     example: "kubectl reload pause web --reason 'we look at errors'",
     options: [REASON],
   },
   async ({ cluster, args: [name = ''], options }) =>
-    requestAction(cluster, await getPolicy(cluster, name), 'pause', reasonField(options), 'is paused'),
+    requestAction(
+      cluster,
+      await getPolicy(cluster, name),
+      'pause',
+      reasonField(options),
+      'is paused',
+    ),
 );
 
 export const resume = clusterCommand(
-  { usage: 'resume <name>', description: 'end a pause: the rollout goes on', example: 'kubectl reload resume web' },
+  {
+    usage: 'resume <name>',
+    description: 'end a pause: the rollout goes on',
+    example: 'kubectl reload resume web',
+  },
   async ({ cluster, args: [name = ''] }) => {
     const policy = await getPolicy(cluster, name);
     const reload = openReloadName(policy);
     if (reload === null) return refused(describeNoRollout(policy));
     const policyPauseNote = policy.spec.paused ? `; ${name} itself has spec.paused` : '';
-    if ((await findReload(cluster, reload))?.spec.pause === undefined) return refused(`${reload} is not paused${policyPauseNote}`);
+    if ((await findReload(cluster, reload))?.spec.pause === undefined)
+      return refused(`${reload} is not paused${policyPauseNote}`);
     await patchReload(cluster, reload, [{ op: 'remove', path: '/spec/pause' }]);
     return done(`${reload} goes on${policyPauseNote}`);
   },
@@ -93,30 +127,58 @@ export const promote = clusterCommand<WithReason & { readonly full?: true }>(
     description:
       'open the next wave now, without waiting for bake, gates or approval. If the last wave is open, the rollout ends when all pods have the edit. A pause, a freeze or a closed window still makes the rollout wait',
     example: "kubectl reload promote web --full --reason 'this edit fixes the outage'",
-    options: [new Option('--full', "open all waves, as fast as the policy's maxUnavailable allows"), REASON],
+    options: [
+      new Option('--full', "open all waves, as fast as the policy's maxUnavailable allows"),
+      REASON,
+    ],
   },
   async ({ cluster, args: [name = ''], options }) => {
     const policy = await getPolicy(cluster, name);
     const wave = (policy.status?.wave ?? 0) + 1;
     // A promotion without a wave number applies to all waves.
     const isFull = options.full || wave > policy.spec.waves.length;
-    if (isFull) return await requestAction(cluster, policy, 'promote', reasonField(options), 'waits for no wave any more');
-    return await requestAction(cluster, policy, 'promote', { wave, ...reasonField(options) }, `opens wave ${wave} now`);
+    if (isFull)
+      return await requestAction(
+        cluster,
+        policy,
+        'promote',
+        reasonField(options),
+        'waits for no wave any more',
+      );
+    return await requestAction(
+      cluster,
+      policy,
+      'promote',
+      { wave, ...reasonField(options) },
+      `opens wave ${wave} now`,
+    );
   },
 );
 
 export const abort = clusterCommand<WithReason>(
   {
     usage: 'abort <name>',
-    description: 'end the rollout: pods with the edit go back to the last good config, and the edit is in quarantine',
+    description:
+      'end the rollout: pods with the edit go back to the last good config, and the edit is in quarantine',
     example: "kubectl reload abort web --reason 'wrong cluster'",
     options: [REASON],
   },
-  async ({ cluster, args: [name = ''], options }) => abortRollout(cluster, await getPolicy(cluster, name), options),
+  async ({ cluster, args: [name = ''], options }) =>
+    abortRollout(cluster, await getPolicy(cluster, name), options),
 );
 
-function abortRollout(cluster: Cluster, policy: ReloadPolicy, options: WithReason): Promise<Outcome> {
-  return requestAction(cluster, policy, 'abort', reasonField(options), 'is aborted: its pods go back to stable');
+function abortRollout(
+  cluster: Cluster,
+  policy: ReloadPolicy,
+  options: WithReason,
+): Promise<Outcome> {
+  return requestAction(
+    cluster,
+    policy,
+    'abort',
+    reasonField(options),
+    'is aborted: its pods go back to stable',
+  );
 }
 
 export const freeze = multiClusterCommand<WithReason>(
@@ -129,7 +191,9 @@ export const freeze = multiClusterCommand<WithReason>(
   },
   async ({ cluster, args: [namespace = ''], options: { reason = '' } }) => {
     const before = await annotateFreeze(cluster, namespace, reason);
-    return done(`${namespace} is frozen${before === undefined ? '' : `; it was already: ${before || 'no reason given'}`}`);
+    return done(
+      `${namespace} is frozen${before === undefined ? '' : `; it was already: ${before || 'no reason given'}`}`,
+    );
   },
 );
 
@@ -141,7 +205,9 @@ export const unfreeze = multiClusterCommand(
   },
   async ({ cluster, args: [namespace = ''] }) => {
     const before = await annotateFreeze(cluster, namespace, null);
-    return done(before === undefined ? `${namespace} was not frozen` : `${namespace} is frozen no more`);
+    return done(
+      before === undefined ? `${namespace} was not frozen` : `${namespace} is frozen no more`,
+    );
   },
 );
 
@@ -152,14 +218,25 @@ export const undo = clusterCommand<WithReason & { readonly to?: string; readonly
       'take back an edit. If the edit is still rolling out, undo is the same as abort, and needs no --now. Otherwise the pods go back to the previous stable revision, without bakes and gates. Your sources are not reverted: their content stays in quarantine until you edit them or run retry',
     example: "kubectl reload undo web --reason 'v7 takes the shop down'",
     options: [
-      new Option('--now', 'skip bakes, gates and approvals also for a revision that needs them, such as one that was stable long ago'),
-      new Option('--to <revision>', 'roll out this revision, which `history` lists. This also works while an edit is rolling out'),
+      new Option(
+        '--now',
+        'skip bakes, gates and approvals also for a revision that needs them, such as one that was stable long ago',
+      ),
+      new Option(
+        '--to <revision>',
+        'roll out this revision, which `history` lists. This also works while an edit is rolling out',
+      ),
       REASON,
     ],
   },
-  async ({ cluster, args: [name = ''], options: { to: typedRevision, now: skipWaits, reason = 'undone' } }) => {
+  async ({
+    cluster,
+    args: [name = ''],
+    options: { to: typedRevision, now: skipWaits, reason = 'undone' },
+  }) => {
     const policy = await getPolicy(cluster, name);
-    const to = typedRevision && expandRevision(typedRevision, (await readRevisions(cluster)).keys());
+    const to =
+      typedRevision && expandRevision(typedRevision, (await readRevisions(cluster)).keys());
     const progress = progressOf(policy.status);
     // A renewal, a pin or a leave changes no content, so undo looks at the rollout before it.
     const candidate = progress === null || currentRestart(progress) ? null : progress.candidate;
@@ -168,31 +245,46 @@ export const undo = clusterCommand<WithReason & { readonly to?: string; readonly
     if (candidate !== null && isGoingBack && (to ?? candidate) === candidate) {
       const message = `${name}-${progress.rollout} goes back to ${candidate} already`;
       if (!hasWaves(policy)) return done(`${message}, without waves`);
-      return skipWaits ? await promoteFully(cluster, policy, reason) : done(`${message}. ${nowHint(name)}`);
+      return skipWaits
+        ? await promoteFully(cluster, policy, reason)
+        : done(`${message}. ${nowHint(name)}`);
     }
     // An edit is still rolling out, so undo aborts it.
-    if (candidate !== null && to === undefined) return await abortRollout(cluster, policy, { reason });
+    if (candidate !== null && to === undefined)
+      return await abortRollout(cluster, policy, { reason });
     const reloads = await listReloads(cluster);
     const whyNothing = to === undefined ? whyNothingToUndo(policy, reloads) : null;
     if (whyNothing !== null) return refused(`${whyNothing}: undo changes nothing without --to`);
     // No rollout is in the way: a new Reload asks the operator to roll out the earlier revision.
     const revision = to ?? previousStable(policy, reloads);
-    if (revision === null) return refused(`no record says what ${name} ran before: say where to go with --to`);
+    if (revision === null)
+      return refused(`no record says what ${name} ran before: say where to go with --to`);
     // After an undo, the revision before stable is the one that was undone. The operator's refusal would advise a retry of it.
     if (to === undefined && policy.status?.quarantined?.some((it) => it.revision === revision))
       return refused(
         `${name} is undone already: ${revision} was taken back. To go back further, pick a revision from \`kubectl reload history ${name}\`, and give it to --to`,
       );
     const spec = { policy: name, revision, because: reason, ...(await readUserField(cluster)) };
-    const request = { apiVersion: API_VERSION, kind: 'Reload', metadata: { generateName: `${name}-undo-` }, spec };
-    const { metadata } = await cluster.kube.create<Reload>(reloadsAt(cluster.namespace), request, { query: MANAGER });
+    const request = {
+      apiVersion: API_VERSION,
+      kind: 'Reload',
+      metadata: { generateName: `${name}-undo-` },
+      spec,
+    };
+    const { metadata } = await cluster.kube.create<Reload>(reloadsAt(cluster.namespace), request, {
+      query: MANAGER,
+    });
     const outcome = await awaitAnswer(cluster, metadata.name);
     if (outcome.exitCode !== 0) return outcome;
     const policyAfterUndo = await getPolicy(cluster, name);
     if (!hasWaves(policyAfterUndo)) return outcome;
     if (skipWaits) return await promoteFully(cluster, policyAfterUndo, reason);
     const history = reloads.filter((it) => it.spec.policy === name);
-    const { message } = estimateRollout(toPlannerPolicy(policy.spec).waves, history, policy.status?.pods?.managed);
+    const { message } = estimateRollout(
+      toPlannerPolicy(policy.spec).waves,
+      history,
+      policy.status?.pods?.managed,
+    );
     return { ...outcome, stderr: [`${message} ${nowHint(name)}`] };
   },
 );
@@ -216,11 +308,18 @@ type RetryOptions = { readonly reason: string; readonly policy?: string };
 export const retry = clusterCommand<RetryOptions>(
   {
     usage: 'retry <revision>',
-    description: 'take a revision out of quarantine. If the sources still have this content, it rolls out again',
+    description:
+      'take a revision out of quarantine. If the sources still have this content, it rolls out again',
     example: "kubectl reload retry 9c01d2e4b6a83f2a --reason 'the disk is empty again'",
     options: [
-      new Option('--reason <text>', 'required: why the revision should succeed now').makeOptionMandatory(),
-      new Option('--policy <name>', 'the policy; needed only if several policies have the revision in quarantine'),
+      new Option(
+        '--reason <text>',
+        'required: why the revision should succeed now',
+      ).makeOptionMandatory(),
+      new Option(
+        '--policy <name>',
+        'the policy; needed only if several policies have the revision in quarantine',
+      ),
     ],
   },
   async ({ cluster, args: [revision = ''], options: { reason, policy } }) => {
@@ -232,9 +331,15 @@ export const retry = clusterCommand<RetryOptions>(
       return rollout !== undefined && (policy ?? name) === name ? [`${name}-${rollout}`] : [];
     });
     const [reload, another] = reloadNames;
-    if (reload === undefined) return refused(`no policy of ${cluster.namespace} has ${revision} in quarantine`);
-    if (another !== undefined) return refused(`${reloadNames.join(' and ')} both failed with ${revision}: say which with --policy`);
-    await patchReload(cluster, reload, [{ op: 'add', path: '/spec/retry', value: { reason, ...(await readUserField(cluster)) } }]);
+    if (reload === undefined)
+      return refused(`no policy of ${cluster.namespace} has ${revision} in quarantine`);
+    if (another !== undefined)
+      return refused(
+        `${reloadNames.join(' and ')} both failed with ${revision}: say which with --policy`,
+      );
+    await patchReload(cluster, reload, [
+      { op: 'add', path: '/spec/retry', value: { reason, ...(await readUserField(cluster)) } },
+    ]);
     return await awaitAnswer(cluster, reload, (answer) => answer.reason === reason);
   },
 );

@@ -8,9 +8,24 @@ import type { Outcome } from '../terminal/outcome.ts';
 import { aPolicy, healthy } from '../testing/objects.ts';
 
 /** A policy at `change`, whose status is about `judged`. */
-function at(change: string, type: 'Ready' | 'Stalled' | 'Reconciling', judged = change): ReloadPolicy {
-  const conditions = [{ type, status: 'True' as const, reason: 'Some', message: '', lastTransitionTime: '2026-11-02T10:42:00Z' }];
-  return aPolicy({ ...healthy, observedGeneration: 1, change: judged, conditions }, 'web', { change, handle: { restart: {} } });
+function at(
+  change: string,
+  type: 'Ready' | 'Stalled' | 'Reconciling',
+  judged = change,
+): ReloadPolicy {
+  const conditions = [
+    {
+      type,
+      status: 'True' as const,
+      reason: 'Some',
+      message: '',
+      lastTransitionTime: '2026-11-02T10:42:00Z',
+    },
+  ];
+  return aPolicy({ ...healthy, observedGeneration: 1, change: judged, conditions }, 'web', {
+    change,
+    handle: { restart: {} },
+  });
 }
 
 /** For each context, the policy at each poll. The last one stays. */
@@ -19,12 +34,48 @@ type Contexts = Readonly<Record<string, readonly (ReloadPolicy | null | 'silent'
 const DONE = at('c2', 'Ready');
 
 for (const [contexts, timeout, exitCode, says, why] of [
-  [{ a: [DONE], b: [null, at('c1', 'Stalled'), DONE] }, '1m', 0, /^a: .*\nb: /, 'waits for a change that is on its way'],
-  [{ a: [DONE], b: [at('c1', 'Ready')] }, '1s', 6, /b: .* its spec.change is c1/, 'takes no success of the change before'],
-  [{ a: [at('c2', 'Ready', 'c1')] }, '1s', 6, /annotation fleetreload.dev\/change/, 'takes no status of the change before'],
-  [{ a: [at('c2', 'Reconciling'), at('c3', 'Ready')] }, '1m', 4, /a later edit/, 'takes no success of a later change'],
-  [{ a: ['silent'], b: [DONE] }, '1s', 1, /^b: .*\na: the API server does not answer/, 'is not held up by a silent cluster, and fails'],
-  [{ a: [at('c2', 'Stalled')], b: [at('c1', 'Ready')] }, '1h', 1, /b: web is not waited for/, 'ends when the edit fails anywhere'],
+  [
+    { a: [DONE], b: [null, at('c1', 'Stalled'), DONE] },
+    '1m',
+    0,
+    /^a: .*\nb: /,
+    'waits for a change that is on its way',
+  ],
+  [
+    { a: [DONE], b: [at('c1', 'Ready')] },
+    '1s',
+    6,
+    /b: .* its spec.change is c1/,
+    'takes no success of the change before',
+  ],
+  [
+    { a: [at('c2', 'Ready', 'c1')] },
+    '1s',
+    6,
+    /annotation fleetreload.dev\/change/,
+    'takes no status of the change before',
+  ],
+  [
+    { a: [at('c2', 'Reconciling'), at('c3', 'Ready')] },
+    '1m',
+    4,
+    /a later edit/,
+    'takes no success of a later change',
+  ],
+  [
+    { a: ['silent'], b: [DONE] },
+    '1s',
+    1,
+    /^b: .*\na: the API server does not answer/,
+    'is not held up by a silent cluster, and fails',
+  ],
+  [
+    { a: [at('c2', 'Stalled')], b: [at('c1', 'Ready')] },
+    '1h',
+    1,
+    /b: web is not waited for/,
+    'ends when the edit fails anywhere',
+  ],
 ] as const satisfies readonly (readonly [Contexts, string, number, RegExp, string])[])
   test(`wait --change ${why}`, async () => {
     const outcomes = await waitIn(contexts, timeout);
@@ -39,12 +90,24 @@ async function waitIn(contexts: Contexts, timeout: string): Promise<readonly Out
     const get = async (path: string) => {
       if (!path.includes('/reloadpolicies/')) return null;
       const policy = policies.length > 1 ? policies.shift() : policies[0];
-      if (policy === 'silent') throw new KubeError('GET /: no answer', { status: null, reason: 'Timeout' });
+      if (policy === 'silent')
+        throw new KubeError('GET /: no answer', { status: null, reason: 'Timeout' });
       return policy;
     };
-    return { kube: { get, list: async () => ({ items: [] }), close: async () => {} } as unknown as Kube, namespace: 'shop' };
+    return {
+      kube: { get, list: async () => ({ items: [] }), close: async () => {} } as unknown as Kube,
+      namespace: 'shop',
+    };
   };
-  const args = ['wait', 'web', '--change=c2', `--contexts=${Object.keys(contexts).join()}`, `--timeout=${timeout}`];
-  await createProgram({ open, end: (outcome) => void outcomes.push(outcome) }).parseAsync(args, { from: 'user' });
+  const args = [
+    'wait',
+    'web',
+    '--change=c2',
+    `--contexts=${Object.keys(contexts).join()}`,
+    `--timeout=${timeout}`,
+  ];
+  await createProgram({ open, end: (outcome) => void outcomes.push(outcome) }).parseAsync(args, {
+    from: 'user',
+  });
   return outcomes;
 }

@@ -18,11 +18,16 @@ type Options = { readonly for: 'succeeded'; readonly timeout: string; readonly c
 export const wait = multiClusterCommand<Options>(
   {
     usage: 'wait <name>',
-    description: 'wait until all pods have the current content of the sources. If the rollout fails, the command ends at once',
-    example: 'kubectl apply -f config.yaml && kubectl reload wait web --for=succeeded --timeout=15m',
+    description:
+      'wait until all pods have the current content of the sources. If the rollout fails, the command ends at once',
+    example:
+      'kubectl apply -f config.yaml && kubectl reload wait web --for=succeeded --timeout=15m',
     options: [
       new Option('--for <what>', 'what to wait for').choices(['succeeded']).default('succeeded'),
-      new Option('--change <name>', "first wait until the policy's spec.change has this value, for a commit that is still on its way"),
+      new Option(
+        '--change <name>',
+        "first wait until the policy's spec.change has this value, for a commit that is still on its way",
+      ),
       timeoutOption('how long to wait at most', '10m'),
     ],
     exitCodes:
@@ -36,7 +41,10 @@ export const wait = multiClusterCommand<Options>(
 );
 
 /** `failure` is aborted when the edit has failed in any cluster. Later clusters will never get that edit, so waiting for them ends, too. */
-async function waitInCluster({ cluster, args: [name = ''], options }: ClusterCall<Options>, failure: AbortController): Promise<Outcome> {
+async function waitInCluster(
+  { cluster, args: [name = ''], options }: ClusterCall<Options>,
+  failure: AbortController,
+): Promise<Outcome> {
   const { timeout, change } = options;
   let progress = { kind: 'unseen', message: '' } as Progress;
   // The edit to wait for: the sources as they are now, and their revision once the operator has seen them.
@@ -48,7 +56,10 @@ async function waitInCluster({ cluster, args: [name = ''], options }: ClusterCal
     // With --change, the awaited commit may also create the policy.
     const policy = await (change === undefined ? getPolicy : findPolicy)(cluster, name);
     if (policy === null || (change !== undefined && policy.spec.change !== change)) {
-      const message = policy === null ? 'there is no such policy' : `its spec.change is ${policy.spec.change ?? 'not set'}`;
+      const message =
+        policy === null
+          ? 'there is no such policy'
+          : `its spec.change is ${policy.spec.change ?? 'not set'}`;
       progress = { kind: 'unseen', message };
       return awaitedVersions === undefined ? null : true;
     }
@@ -59,16 +70,30 @@ async function waitInCluster({ cluster, args: [name = ''], options }: ClusterCal
     const revision = policy.status?.sourceRevision;
     // A new resourceVersion alone is no edit: somebody may have changed an annotation. The sources of a change may come after its policy.
     const isRewritten =
-      change === undefined && [...awaitedVersions].some(([source, version]) => (versions.get(source) ?? version) !== version);
+      change === undefined &&
+      [...awaitedVersions].some(
+        ([source, version]) => (versions.get(source) ?? version) !== version,
+      );
     if (!isRewritten) awaitedRevision = revision;
     else if (revision !== awaitedRevision) return true;
     return progress.kind === 'waits' ? null : false;
   }, millis(timeout));
-  if (isSuperseded) return refused(`${name}: a later edit has replaced the one that was waited for: ${progress.message}`, 4);
+  if (isSuperseded)
+    return refused(
+      `${name}: a later edit has replaced the one that was waited for: ${progress.message}`,
+      4,
+    );
   switch (progress.kind) {
     case 'succeeded':
-      if (progress.unproved === null) return done(`${name} runs what its sources say: ${progress.message}`);
-      return { ...done(`${name} has the files that its sources say: ${progress.message}`, `${name}: ${progress.unproved}`), exitCode: 3 };
+      if (progress.unproved === null)
+        return done(`${name} runs what its sources say: ${progress.message}`);
+      return {
+        ...done(
+          `${name} has the files that its sources say: ${progress.message}`,
+          `${name}: ${progress.unproved}`,
+        ),
+        exitCode: 3,
+      };
     case 'failed':
       failure.abort();
       return refused(`${name} failed: ${progress.message}`);
@@ -76,8 +101,14 @@ async function waitInCluster({ cluster, args: [name = ''], options }: ClusterCal
       return refused(`${name} is not protected: ${progress.message}`, 5);
     case 'unseen':
     case 'waits':
-      if (failure.signal.aborted) return refused(`${name} is not waited for any more, since the edit failed in another context`);
-      return refused(`${name} does not run what its sources say after ${timeout}: ${progress.message}`, 6);
+      if (failure.signal.aborted)
+        return refused(
+          `${name} is not waited for any more, since the edit failed in another context`,
+        );
+      return refused(
+        `${name} does not run what its sources say after ${timeout}: ${progress.message}`,
+        6,
+      );
   }
 }
 
@@ -95,34 +126,56 @@ export function judgeProgress(policy: ReloadPolicy, versions: SourceVersions): P
   const { metadata, status = {} } = policy;
   const { observedGeneration, observedSources = [], conditions = [], message = '' } = status;
   const { change } = policy.spec;
-  const notSeen = (what: string): Progress => ({ kind: 'unseen', message: `the operator has not seen ${what}` });
+  const notSeen = (what: string): Progress => ({
+    kind: 'unseen',
+    message: `the operator has not seen ${what}`,
+  });
   if (change !== undefined && change !== status.change)
     return notSeen(`change ${change} yet, or a source has another one in its annotation ${CHANGE}`);
   if (observedGeneration !== metadata.generation) return notSeen('the policy yet');
-  const seen = new Map(observedSources.map(({ kind, name, resourceVersion }) => [`${kind}/${name}`, resourceVersion]));
-  const unseen = [...versions].flatMap(([source, version]) => (seen.get(source) === version ? [] : source.replace('/', ' ')));
+  const seen = new Map(
+    observedSources.map(({ kind, name, resourceVersion }) => [`${kind}/${name}`, resourceVersion]),
+  );
+  const unseen = [...versions].flatMap(([source, version]) =>
+    seen.get(source) === version ? [] : source.replace('/', ' '),
+  );
   if (unseen.length > 0) return notSeen(`the last edit of ${unseen.join(', ')} yet`);
-  const [ready, stalled, protection] = ['Ready', 'Stalled', 'Protected'].map((type) => conditions.find((it) => it.type === type));
+  const [ready, stalled, protection] = ['Ready', 'Stalled', 'Protected'].map((type) =>
+    conditions.find((it) => it.type === type),
+  );
   // After an undo the pods are healthy, but they do not run the content of the sources.
-  if (stalled?.status === 'True' || status.reasons?.some(({ reason }) => reason === 'HeldByUndo')) return { kind: 'failed', message };
+  if (stalled?.status === 'True' || status.reasons?.some(({ reason }) => reason === 'HeldByUndo'))
+    return { kind: 'failed', message };
   // If Ready is Unknown, nothing changes until a person acts.
   const hasSettled = ready?.status === 'True' || ready?.status === 'Unknown';
-  if (hasSettled && protection?.status === 'False') return { kind: 'unprotected', message: protection.message };
-  return ready?.status === 'True' ? { kind: 'succeeded', message, unproved: describeUnproved(policy) } : { kind: 'waits', message };
+  if (hasSettled && protection?.status === 'False')
+    return { kind: 'unprotected', message: protection.message };
+  return ready?.status === 'True'
+    ? { kind: 'succeeded', message, unproved: describeUnproved(policy) }
+    : { kind: 'waits', message };
 }
 
 /** Reads only the metadata of the sources. Missing and forbidden sources are left out. */
-export async function readSourceVersions({ kube, namespace }: Cluster, { spec, status }: ReloadPolicy): Promise<SourceVersions> {
+export async function readSourceVersions(
+  { kube, namespace }: Cluster,
+  { spec, status }: ReloadPolicy,
+): Promise<SourceVersions> {
   // If the policy names no sources, the operator has found them in the pods.
   const sources =
     spec.sources.length > 0
-      ? sourcesOf(spec.sources).map((source) => ({ ...source, name: objectFor(status?.memory?.names, source) }))
+      ? sourcesOf(spec.sources).map((source) => ({
+          ...source,
+          name: objectFor(status?.memory?.names, source),
+        }))
       : (status?.observedSources ?? []);
   const found = await Promise.all(
     sources.map(async ({ kind, name }) => {
       const plural = kind === 'Secret' ? 'secrets' : 'configmaps';
       const object = await kube
-        .get<{ metadata: { resourceVersion: string } }>(pathOf({ apiVersion: 'v1', plural }, { namespace, name }), { metadataOnly: true })
+        .get<{ metadata: { resourceVersion: string } }>(
+          pathOf({ apiVersion: 'v1', plural }, { namespace, name }),
+          { metadataOnly: true },
+        )
         .catch(nullIfApiRefused);
       return object === null ? [] : [[`${kind}/${name}`, object.metadata.resourceVersion] as const];
     }),

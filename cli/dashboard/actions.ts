@@ -9,7 +9,17 @@ import { freezeIn } from '../../lib/policy/planned-policy.ts';
 import { type Cluster, isAllowed } from '../cluster/cluster.ts';
 import { getPolicy } from '../cluster/objects.ts';
 import { getNamespace } from '../cluster/operators.ts';
-import { abort, approve, pause, promote, resume, freeze, unfreeze, retry, undo } from '../commands/steer.ts';
+import {
+  abort,
+  approve,
+  pause,
+  promote,
+  resume,
+  freeze,
+  unfreeze,
+  retry,
+  undo,
+} from '../commands/steer.ts';
 import { type Outcome, refused } from '../terminal/outcome.ts';
 import type { Live } from './live.ts';
 import { type OfferedAction, offeredActions, type Right } from './offered-actions.ts';
@@ -41,19 +51,33 @@ export function createActions(kube: Kube, caches: Pick<Live, 'policies' | 'reloa
   };
   return {
     offers: async (namespace: string, name: string) => {
-      const policy = caches.policies().find(({ metadata }) => metadata.namespace === namespace && metadata.name === name);
+      const policy = caches
+        .policies()
+        .find(({ metadata }) => metadata.namespace === namespace && metadata.name === name);
       return policy === undefined ? [] : await listActions(policy);
     },
     act: async (body: unknown): Promise<Outcome> => {
-      const { namespace, policy: policyName, name, effect, target, why } = ActionRequest.parse(body);
+      const {
+        namespace,
+        policy: policyName,
+        name,
+        effect,
+        target,
+        why,
+      } = ActionRequest.parse(body);
       // The policy is read anew: the watch may be behind, and the next wave or another rollout may have begun.
       const policy = await getPolicy({ kube, namespace }, policyName);
       // The action runs only if it still does what the user confirmed.
-      const action = (await listActions(policy)).find((it) => it.name === name && it.whyUnavailable === null);
+      const action = (await listActions(policy)).find(
+        (it) => it.name === name && it.whyUnavailable === null,
+      );
       if (action?.effect !== effect || !isDeepStrictEqual(action.target, target))
         return refused('The rollout has moved on since you looked. Nothing was done: look again.');
       const reason = action.reason !== 'none' && why.trim() !== '' ? [`--reason=${why}`] : [];
-      return await runCommand({ kube: withFirstPolicyRead(policy, kube), namespace }, [...action.args, ...reason]);
+      return await runCommand({ kube: withFirstPolicyRead(policy, kube), namespace }, [
+        ...action.args,
+        ...reason,
+      ]);
     },
   };
 }
@@ -76,7 +100,8 @@ function withFirstPolicyRead(policy: ReloadPolicy, kube: Kube): Kube {
 async function runCommand(cluster: Cluster, args: readonly string[]): Promise<Outcome> {
   const program = new Command().exitOverride();
   let outcome = refused('The command did not end.');
-  for (const { add } of COMMANDS) add(program, { open: async () => cluster, end: (result) => (outcome = result) });
+  for (const { add } of COMMANDS)
+    add(program, { open: async () => cluster, end: (result) => (outcome = result) });
   await program.parseAsync(args, { from: 'user' });
   return outcome;
 }
@@ -88,7 +113,9 @@ async function reviewRights(kube: Kube, namespace: string): Promise<ReadonlySet<
     ['create reloads', { verb: 'create', group: 'fleetreload.dev', resource: 'reloads' }],
     ['patch namespaces', { verb: 'patch', group: '', resource: 'namespaces', name: namespace }],
   ];
-  const allowed = await Promise.all(attributes.map(([, it]) => isAllowed(kube, { namespace, ...it })));
+  const allowed = await Promise.all(
+    attributes.map(([, it]) => isAllowed(kube, { namespace, ...it })),
+  );
   return new Set(attributes.filter((_, i) => allowed[i]).map(([right]) => right));
 }
 

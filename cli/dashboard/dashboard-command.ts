@@ -10,7 +10,12 @@ import { createOverview, overviewOf } from './overview.ts';
 import type { Dashboard } from './server.ts';
 import { policyView } from './view.ts';
 
-type Options = { readonly allNamespaces?: true; readonly port: number; readonly actions?: true; readonly output?: 'json' };
+type Options = {
+  readonly allNamespaces?: true;
+  readonly port: number;
+  readonly actions?: true;
+  readonly output?: 'json';
+};
 
 export const dashboard = multiClusterCommand<Options>(
   {
@@ -20,31 +25,62 @@ export const dashboard = multiClusterCommand<Options>(
     example: 'kubectl reload dashboard -n shop',
     options: [
       new Option('-A, --all-namespaces', 'of all namespaces'),
-      new Option('--actions', 'add buttons to approve, pause, promote, abort, retry, undo and freeze, if you have the right'),
-      new Option('--port <number>', 'the port on 127.0.0.1; 0 means any free port').default(0).argParser(parsePort),
-      new Option('-o, --output <format>', 'print what the page would show now, and end').choices(['json']),
+      new Option(
+        '--actions',
+        'add buttons to approve, pause, promote, abort, retry, undo and freeze, if you have the right',
+      ),
+      new Option('--port <number>', 'the port on 127.0.0.1; 0 means any free port')
+        .default(0)
+        .argParser(parsePort),
+      new Option('-o, --output <format>', 'print what the page would show now, and end').choices([
+        'json',
+      ]),
     ],
   },
-  async ({ cluster, options: { allNamespaces: everywhere = false, port, actions: canAct = false, output }, screen }) => {
+  async ({
+    cluster,
+    options: { allNamespaces: everywhere = false, port, actions: canAct = false, output },
+    screen,
+  }) => {
     if (output === 'json') {
       const policies = await listPolicies(cluster, { everywhere });
       const views = policies.map(async (policy) => {
         const policyCluster = { ...cluster, namespace: policy.metadata.namespace };
-        const [reloads, pods] = await Promise.all([listReloads(policyCluster), observePods(policyCluster, policy).catch(describeError)]);
+        const [reloads, pods] = await Promise.all([
+          listReloads(policyCluster),
+          observePods(policyCluster, policy).catch(describeError),
+        ]);
         return policyView({ policy, reloads, pods });
       });
       return done(JSON.stringify({ policies: await Promise.all(views) }, null, 4));
     }
-    return await untilCtrlC(screen, (signal) => createDashboard(cluster, everywhere ? null : cluster.namespace, { port, canAct, signal }));
+    return await untilCtrlC(screen, (signal) =>
+      createDashboard(cluster, everywhere ? null : cluster.namespace, { port, canAct, signal }),
+    );
   },
-  async ({ clusters, options: { allNamespaces: everywhere = false, port, actions: canAct = false, output }, screen }) => {
-    if (output !== 'json') return await untilCtrlC(screen, (signal) => createOverview(clusters, everywhere, { port, canAct, signal }));
-    const overview = overviewOf(await Promise.all(clusters.map((cluster) => listPoliciesIn(cluster, everywhere))));
-    return { ...done(JSON.stringify(overview, null, 4)), exitCode: overview.clusters.some(({ failing }) => failing !== null) ? 1 : 0 };
+  async ({
+    clusters,
+    options: { allNamespaces: everywhere = false, port, actions: canAct = false, output },
+    screen,
+  }) => {
+    if (output !== 'json')
+      return await untilCtrlC(screen, (signal) =>
+        createOverview(clusters, everywhere, { port, canAct, signal }),
+      );
+    const overview = overviewOf(
+      await Promise.all(clusters.map((cluster) => listPoliciesIn(cluster, everywhere))),
+    );
+    return {
+      ...done(JSON.stringify(overview, null, 4)),
+      exitCode: overview.clusters.some(({ failing }) => failing !== null) ? 1 : 0,
+    };
   },
 );
 
-async function untilCtrlC(screen: Screen, start: (signal: AbortSignal) => Promise<Dashboard>): Promise<Outcome> {
+async function untilCtrlC(
+  screen: Screen,
+  start: (signal: AbortSignal) => Promise<Dashboard>,
+): Promise<Outcome> {
   const stop = new AbortController();
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => stop.abort());
   const { url } = await start(stop.signal);
@@ -55,6 +91,7 @@ async function untilCtrlC(screen: Screen, start: (signal: AbortSignal) => Promis
 
 function parsePort(text: string): number {
   const port = Number(text);
-  if (!/^\d+$/.test(text) || port > 65_535) throw new InvalidArgumentError('A port is a number up to 65535.');
+  if (!/^\d+$/.test(text) || port > 65_535)
+    throw new InvalidArgumentError('A port is a number up to 65535.');
   return port;
 }

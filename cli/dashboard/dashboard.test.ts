@@ -5,7 +5,15 @@ import { request } from 'node:http';
 import { test, type TestContext } from 'node:test';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import { until } from '../../test/support/until.ts';
-import { aPolicy, aReload, CANDIDATE, rolling, STABLE, anAction, remembering } from '../testing/objects.ts';
+import {
+  aPolicy,
+  aReload,
+  CANDIDATE,
+  rolling,
+  STABLE,
+  anAction,
+  remembering,
+} from '../testing/objects.ts';
 import type { Outcome } from '../terminal/outcome.ts';
 import type { OfferedAction } from './offered-actions.ts';
 import { type PageUpdate, createDashboard } from './dashboard.ts';
@@ -22,7 +30,10 @@ const secret = (revision: string) => [
 const revisions = [STABLE, CANDIDATE].map((name) => ({ name, sources: secret(name) }));
 const kept = (plural: string, name: string, text: string) => [
   `/api/v1/namespaces/shop/${plural}/${name}`,
-  { metadata: { name }, data: { key: plural === 'secrets' ? Buffer.from(text).toString('base64') : text } },
+  {
+    metadata: { name },
+    data: { key: plural === 'secrets' ? Buffer.from(text).toString('base64') : text },
+  },
 ];
 const found = Object.fromEntries([
   kept('secrets', `web-tls-${STABLE}`, 'hunter2'),
@@ -35,19 +46,36 @@ const found = Object.fromEntries([
 async function open(t: TestContext, api: Api, canAct = false) {
   const ended = new AbortController();
   t.after(() => ended.abort());
-  const { url, port } = await createDashboard(api, 'shop', { port: 0, canAct, signal: ended.signal });
+  const { url, port } = await createDashboard(api, 'shop', {
+    port: 0,
+    canAct,
+    signal: ended.signal,
+  });
   const authorization = `Bearer ${new URLSearchParams(new URL(url).hash.slice(1)).get('token')}`;
   return { port, authorization, at: `http://127.0.0.1:${port}` };
 }
 
 const shop = () =>
   apiWith(
-    { reloadpolicies: [aPolicy({ ...rolling, revisions })], reloads: [aReload(7)], pods: [aPod('web-a'), aPod('web-b')] },
-    { found: { ...found, [POLICY]: aPolicy(rolling) }, logs: (pod) => (pod === 'web-a' ? aLog(CANDIDATE, '7.1') : aLog(STABLE, '6.1')) },
+    {
+      reloadpolicies: [aPolicy({ ...rolling, revisions })],
+      reloads: [aReload(7)],
+      pods: [aPod('web-a'), aPod('web-b')],
+    },
+    {
+      found: { ...found, [POLICY]: aPolicy(rolling) },
+      logs: (pod) => (pod === 'web-a' ? aLog(CANDIDATE, '7.1') : aLog(STABLE, '6.1')),
+    },
   );
 
 /** What the page hears, line by line. */
-async function* linesOf({ at, authorization }: { readonly at: string; readonly authorization: string }): AsyncGenerator<PageUpdate> {
+async function* linesOf({
+  at,
+  authorization,
+}: {
+  readonly at: string;
+  readonly authorization: string;
+}): AsyncGenerator<PageUpdate> {
   const { body } = await fetch(`${at}/live`, { headers: { authorization } });
   assert.ok(body);
   let rest = '';
@@ -61,15 +89,22 @@ async function* linesOf({ at, authorization }: { readonly at: string; readonly a
 test('the page hears which revision each pod runs', async (t) => {
   for await (const { policies } of linesOf(await open(t, shop()))) {
     const pods = policies[0]?.pods ?? [];
-    if (typeof pods !== 'string' && pods.map(({ revision }) => revision).join(' ') === `${CANDIDATE} ${STABLE}`) return;
+    if (
+      typeof pods !== 'string' &&
+      pods.map(({ revision }) => revision).join(' ') === `${CANDIDATE} ${STABLE}`
+    )
+      return;
   }
   assert.fail('the stream has ended');
 });
 
-test('the page hears of 3,000 pods without a pause between their logs', { timeout: 30_000 }, async (t) => {
+test('the page hears of 3,000 pods without a pause between their logs', {
+  timeout: 30_000,
+}, async (t) => {
   for await (const { policies } of linesOf(await open(t, aBakingShop(3000)))) {
     const pods = policies.find(({ name }) => name === 'web')?.pods ?? '';
-    if (typeof pods !== 'string' && pods.filter(({ revision }) => revision !== '').length === 3000) return;
+    if (typeof pods !== 'string' && pods.filter(({ revision }) => revision !== '').length === 3000)
+      return;
   }
   assert.fail('the stream has ended');
 });
@@ -100,16 +135,27 @@ test('of a Secret only its name and sizes reach the page', async (t) => {
 });
 
 /** The action as the page shows it, and its button. */
-async function offered({ at, authorization }: { readonly at: string; readonly authorization: string }, name: string) {
+async function offered(
+  { at, authorization }: { readonly at: string; readonly authorization: string },
+  name: string,
+) {
   const headers = { authorization };
   let action: OfferedAction | undefined;
   await until(`${name} is offered`, async () => {
-    const actions = (await (await fetch(`${at}/actions?namespace=shop&policy=web`, { headers })).json()) as readonly OfferedAction[];
+    const actions = (await (
+      await fetch(`${at}/actions?namespace=shop&policy=web`, { headers })
+    ).json()) as readonly OfferedAction[];
     action = actions.find((it) => it.name === name && it.whyUnavailable === null);
     return action !== undefined;
   });
   return async (changed: object = {}) => {
-    const body = JSON.stringify({ namespace: 'shop', policy: 'web', ...action, why: '', ...changed });
+    const body = JSON.stringify({
+      namespace: 'shop',
+      policy: 'web',
+      ...action,
+      why: '',
+      ...changed,
+    });
     return (await (await fetch(`${at}/act`, { method: 'POST', headers, body })).json()) as Outcome;
   };
 }
@@ -117,7 +163,10 @@ async function offered({ at, authorization }: { readonly at: string; readonly au
 test('what a person agreed to is done, and nothing else', async (t) => {
   const api = shop();
   const press = await offered(await open(t, api, true), 'freeze');
-  assert.match((await press({ effect: 'Wave 2 opens.' })).stderr.join(), /Nothing was done: look again/);
+  assert.match(
+    (await press({ effect: 'Wave 2 opens.' })).stderr.join(),
+    /Nothing was done: look again/,
+  );
   assert.deepEqual(api.writes, []);
   assert.match((await press({ why: '--all of it' })).stdout, /^shop is frozen/);
   const annotations = { 'fleetreload.dev/freeze': '--all of it' };
@@ -128,7 +177,14 @@ test('what a person agreed to is done, and nothing else', async (t) => {
 const waiting: ReloadPolicyStatus = {
   ...rolling,
   reasons: [{ reason: 'AwaitingApproval', wave: 3, waves: 3 }],
-  ...remembering({ heard: [anAction('approve', { wave: 3 }), anAction('promote', { wave: 3 }), anAction('pause'), anAction('abort')] }),
+  ...remembering({
+    heard: [
+      anAction('approve', { wave: 3 }),
+      anAction('promote', { wave: 3 }),
+      anAction('pause'),
+      anAction('abort'),
+    ],
+  }),
 };
 
 for (const name of ['approve', 'promote', 'pause', 'abort'])
@@ -155,7 +211,10 @@ test('a rollout that begins between the check and the command is not promoted', 
       return aPolicy({ ...waiting, rollout: reads === 1 ? 7 : 8 });
     },
   };
-  const api = apiWith({ reloadpolicies: [aPolicy(waiting)], reloads: [aReload(7)], pods: [] }, { found: moving });
+  const api = apiWith(
+    { reloadpolicies: [aPolicy(waiting)], reloads: [aReload(7)], pods: [] },
+    { found: moving },
+  );
   await (await offered(await open(t, api, true), 'promote'))();
   assert.deepEqual(
     api.writes.map(([path]) => path),
@@ -169,10 +228,14 @@ for (const [name, says] of [
 ] as const)
   test(`${name} takes no reason, and works where one is sent`, async (t) => {
     const paused = aReload(7, { pause: {} });
-    const frozen = { metadata: { name: 'shop', annotations: { 'fleetreload.dev/freeze': 'audit' } } };
+    const frozen = {
+      metadata: { name: 'shop', annotations: { 'fleetreload.dev/freeze': 'audit' } },
+    };
     const api = apiWith(
       { reloadpolicies: [aPolicy(rolling)], reloads: [paused], pods: [] },
-      { found: { [POLICY]: aPolicy(rolling), [RELOAD]: paused, '/api/v1/namespaces/shop': frozen } },
+      {
+        found: { [POLICY]: aPolicy(rolling), [RELOAD]: paused, '/api/v1/namespaces/shop': frozen },
+      },
     );
     const outcome = await (await offered(await open(t, api, true), name))({ why: 'all is well' });
     assert.match(outcome.stdout, says);
@@ -180,7 +243,10 @@ for (const [name, says] of [
 
 test('without --actions there is no way to act', async (t) => {
   const { at, authorization } = await open(t, shop());
-  assert.equal((await fetch(`${at}/act`, { method: 'POST', headers: { authorization }, body: '{}' })).status, 404);
+  assert.equal(
+    (await fetch(`${at}/act`, { method: 'POST', headers: { authorization }, body: '{}' })).status,
+    404,
+  );
 });
 
 for (const [title, headers, status] of [
@@ -194,12 +260,17 @@ for (const [title, headers, status] of [
 ] as const)
   test(`${title} gets ${status}`, async (t) => {
     const { port, authorization } = await open(t, shop());
-    const withPort = Object.fromEntries(Object.entries(headers).map(([name, value]) => [name, value.replace('PORT', String(port))]));
+    const withPort = Object.fromEntries(
+      Object.entries(headers).map(([name, value]) => [name, value.replace('PORT', String(port))]),
+    );
     const got = await new Promise((resolve, reject) => {
-      request({ host: '127.0.0.1', port, path: '/live', headers: { authorization, ...withPort } }, (response) => {
-        resolve(response.statusCode);
-        response.destroy();
-      })
+      request(
+        { host: '127.0.0.1', port, path: '/live', headers: { authorization, ...withPort } },
+        (response) => {
+          resolve(response.statusCode);
+          response.destroy();
+        },
+      )
         .on('error', reject)
         .end();
     });
@@ -209,7 +280,10 @@ for (const [title, headers, status] of [
 test('the page loads nothing from elsewhere, and no other page may show it', async (t) => {
   const { at } = await open(t, shop());
   const page = await fetch(at);
-  assert.match(page.headers.get('content-security-policy') ?? '', /default-src 'none'.*frame-ancestors 'none'/);
+  assert.match(
+    page.headers.get('content-security-policy') ?? '',
+    /default-src 'none'.*frame-ancestors 'none'/,
+  );
   for (const [, path = ''] of (await page.text()).matchAll(/(?:src|href)="([^"#]+)"/g)) {
     assert.match(path, /^\/\w+\.\w+$/);
     assert.equal((await fetch(at + path)).status, 200, path);

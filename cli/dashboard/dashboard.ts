@@ -26,13 +26,21 @@ const MIN_INTERVAL_MS = 400;
 const HEARTBEAT_MS = 10_000;
 
 /** Starts the dashboard's server, which runs until the signal aborts. A null `namespace` means all namespaces. */
-export function createDashboard(cluster: Pick<Cluster, 'kube'>, namespace: string | null, options: ServeOptions): Promise<Dashboard> {
+export function createDashboard(
+  cluster: Pick<Cluster, 'kube'>,
+  namespace: string | null,
+  options: ServeOptions,
+): Promise<Dashboard> {
   const site = createSite(cluster, namespace, options);
   return serve(() => site, '/', options);
 }
 
 /** Starts the watches of one cluster, and returns the handlers of its page. */
-export function createSite({ kube }: Pick<Cluster, 'kube'>, namespace: string | null, { canAct = false, signal }: ServeOptions): Site {
+export function createSite(
+  { kube }: Pick<Cluster, 'kube'>,
+  namespace: string | null,
+  { canAct = false, signal }: ServeOptions,
+): Site {
   let openPageCount = 0;
   const clusterWatch = watchCluster(kube, namespace, signal, () => openPageCount > 0);
   // Sends updates to one browser tab until the tab disconnects.
@@ -42,10 +50,19 @@ export function createSite({ kube }: Pick<Cluster, 'kube'>, namespace: string | 
       while (!disconnected.aborted) {
         // The promise is taken before the state is read, so that a change during the write or the sleep is not missed.
         const nextChange = clusterWatch.changed();
-        const update: PageUpdate = { ...clusterWatch.see(), now: Date.now(), server: kube.server, namespace, canAct };
+        const update: PageUpdate = {
+          ...clusterWatch.see(),
+          now: Date.now(),
+          server: kube.server,
+          namespace,
+          canAct,
+        };
         if (clusterWatch.isKnown()) await write(JSON.stringify(update));
         await sleep(MIN_INTERVAL_MS, null, { signal: disconnected });
-        const heartbeatOrDisconnect = AbortSignal.any([disconnected, AbortSignal.timeout(HEARTBEAT_MS)]);
+        const heartbeatOrDisconnect = AbortSignal.any([
+          disconnected,
+          AbortSignal.timeout(HEARTBEAT_MS),
+        ]);
         await Promise.race([nextChange, once(heartbeatOrDisconnect, 'abort')]);
       }
     } catch (error) {
@@ -55,9 +72,11 @@ export function createSite({ kube }: Pick<Cluster, 'kube'>, namespace: string | 
       openPageCount -= 1;
     }
   };
-  const diff = (query: URLSearchParams) => diffRevisions({ kube, namespace: query.get('namespace') ?? '' }, clusterWatch, query);
+  const diff = (query: URLSearchParams) =>
+    diffRevisions({ kube, namespace: query.get('namespace') ?? '' }, clusterWatch, query);
   const actions = createActions(kube, clusterWatch);
-  const listActions = (query: URLSearchParams) => actions.offers(query.get('namespace') ?? '', query.get('policy') ?? '');
+  const listActions = (query: URLSearchParams) =>
+    actions.offers(query.get('namespace') ?? '', query.get('policy') ?? '');
   // `answers` are the GET handlers, and `offers` are the POST handlers. A read-only dashboard has no POST handler.
   return {
     answers: { '/diff': diff, ...(canAct && { '/actions': listActions }) },
@@ -69,8 +88,14 @@ export function createSite({ kube }: Pick<Cluster, 'kube'>, namespace: string | 
 type DiffLine = { readonly kind: Colour | 'same'; readonly text: string };
 
 /** The lines of `kubectl reload diff`. For Secrets, only key names and sizes are returned. */
-async function diffRevisions({ kube, namespace }: Cluster, clusterWatch: Live, query: URLSearchParams): Promise<{ lines: DiffLine[] }> {
-  const policies = clusterWatch.policies().filter(({ metadata }) => metadata.namespace === namespace);
+async function diffRevisions(
+  { kube, namespace }: Cluster,
+  clusterWatch: Live,
+  query: URLSearchParams,
+): Promise<{ lines: DiffLine[] }> {
+  const policies = clusterWatch
+    .policies()
+    .filter(({ metadata }) => metadata.namespace === namespace);
   const sourcesByRevision = indexRevisions(policies, clusterWatch.reloads(namespace));
   const contentReads = ['from', 'to'].map((side) => {
     const revision = query.get(side) ?? '';
@@ -86,5 +111,7 @@ async function diffRevisions({ kube, namespace }: Cluster, clusterWatch: Live, q
 /** `diffRevisions` writes a coloured line as `colour`, NUL, `text`. A line without a NUL has no colour. No shown text contains a NUL. */
 function parseDiffLine(line: string): DiffLine {
   const end = line.indexOf('\0');
-  return end < 0 ? { kind: 'same', text: line } : { kind: line.slice(0, end) as Colour, text: line.slice(end + 1) };
+  return end < 0
+    ? { kind: 'same', text: line }
+    : { kind: line.slice(0, end) as Colour, text: line.slice(end + 1) };
 }

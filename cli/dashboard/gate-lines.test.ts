@@ -8,7 +8,9 @@ import { aLog } from './testing/api.ts';
 import { parseSidecarLog } from '../cluster/pods.ts';
 
 const NOW = Date.parse('2026-11-02T10:45:00Z');
-const errors = (prometheus: object) => ({ gates: { metrics: [{ name: 'errors', max: 0.01, prometheus }] } });
+const errors = (prometheus: object) => ({
+  gates: { metrics: [{ name: 'errors', max: 0.01, prometheus }] },
+});
 const query = 'max(errors{pod=~"{{canary}}"}) - max(errors{pod=~"{{control}}"})';
 const pods = [
   { name: 'web-a', ready: true, managed: true, report: parseSidecarLog(aLog(CANDIDATE, '7.1')) },
@@ -39,10 +41,20 @@ test('while a rollout runs, the values of a gate are asked for since a minute be
       ],
     },
   ];
-  const { asked, lines } = prometheus(() => Readable.from([Buffer.from(JSON.stringify({ status: 'success', data: { result } }))]));
-  const policy = aPolicy(rolling, 'web', errors({ address: 'http://prometheus.monitoring:9090', query }));
+  const { asked, lines } = prometheus(() =>
+    Readable.from([Buffer.from(JSON.stringify({ status: 'success', data: { result } }))]),
+  );
+  const policy = aPolicy(
+    rolling,
+    'web',
+    errors({ address: 'http://prometheus.monitoring:9090', query }),
+  );
   assert.equal(await lines.read([{ policy, pods }], NOW), true);
-  assert.equal(await lines.read([{ policy, pods }], NOW + 1_000), false, 'it is asked every few seconds');
+  assert.equal(
+    await lines.read([{ policy, pods }], NOW + 1_000),
+    false,
+    'it is asked every few seconds',
+  );
   assert.deepEqual(lines.of(policy).get('errors'), {
     min: null,
     max: 0.01,
@@ -52,15 +64,28 @@ test('while a rollout runs, the values of a gate are asked for since a minute be
     ],
   });
   assert.equal(asked.length, 1);
-  assert.match(asked[0]?.pathname ?? '', /\/monitoring\/services\/prometheus:9090\/proxy\/api\/v1\/query_range$/);
+  assert.match(
+    asked[0]?.pathname ?? '',
+    /\/monitoring\/services\/prometheus:9090\/proxy\/api\/v1\/query_range$/,
+  );
   const { searchParams } = asked[0] ?? new URL('');
-  assert.equal(searchParams.get('query'), 'max(errors{pod=~"(?:web-a)"}) - max(errors{pod=~"(?:web-b)"})');
+  assert.equal(
+    searchParams.get('query'),
+    'max(errors{pod=~"(?:web-a)"}) - max(errors{pod=~"(?:web-b)"})',
+  );
   assert.equal(Number(searchParams.get('start')) * 1000, Date.parse('2026-11-02T10:41:00Z'));
 });
 
 for (const [title, status, at] of [
   ['outside of the cluster', rolling, { address: 'https://prometheus.shop.example' }],
-  ['with a token', rolling, { address: 'http://prometheus.monitoring:9090', token: { secret: { name: 'prometheus', key: 'token' } } }],
+  [
+    'with a token',
+    rolling,
+    {
+      address: 'http://prometheus.monitoring:9090',
+      token: { secret: { name: 'prometheus', key: 'token' } },
+    },
+  ],
   ['between rollouts', healthy, { address: 'http://prometheus.monitoring:9090' }],
 ] as const)
   test(`a Prometheus ${title} is not asked`, async () => {
@@ -74,6 +99,10 @@ test('who may not ask Prometheus has no line', async () => {
   const { lines } = prometheus(() => {
     throw new Error('services/proxy is forbidden');
   });
-  const policy = aPolicy(rolling, 'web', errors({ address: 'http://prometheus.monitoring:9090', query }));
+  const policy = aPolicy(
+    rolling,
+    'web',
+    errors({ address: 'http://prometheus.monitoring:9090', query }),
+  );
   assert.equal(await lines.read([{ policy, pods }], NOW), false);
 });

@@ -41,47 +41,85 @@ export function createGateLines(kube: Kube) {
     /** Runs the queries that are due. Returns true if a chart was fetched. */
     read: async (targets: readonly Target[], now: number): Promise<boolean> => {
       const isDue = ({ policy: { metadata, status } }: Target) =>
-        status?.candidateRevision !== undefined && now - (chartsByPolicyUid.get(metadata.uid)?.at ?? 0) >= QUERY_INTERVAL_MS;
+        status?.candidateRevision !== undefined &&
+        now - (chartsByPolicyUid.get(metadata.uid)?.at ?? 0) >= QUERY_INTERVAL_MS;
       const fetchCharts = async (target: Target) => {
         const { metadata, spec } = target.policy;
-        const lines = await Promise.all((spec.gates.metrics ?? []).map((gate) => queryLine(ask, gate, target, now)));
-        return [metadata.uid, { at: now, lines: new Map(lines.filter((line) => line !== null)) }] as const;
+        const lines = await Promise.all(
+          (spec.gates.metrics ?? []).map((gate) => queryLine(ask, gate, target, now)),
+        );
+        return [
+          metadata.uid,
+          { at: now, lines: new Map(lines.filter((line) => line !== null)) },
+        ] as const;
       };
       const fetched = await Promise.all(targets.filter(isDue).map(fetchCharts));
       const existingUids = new Set(targets.map(({ policy }) => policy.metadata.uid));
-      chartsByPolicyUid = new Map([...chartsByPolicyUid, ...fetched].filter(([uid]) => existingUids.has(uid)));
+      chartsByPolicyUid = new Map(
+        [...chartsByPolicyUid, ...fetched].filter(([uid]) => existingUids.has(uid)),
+      );
       return fetched.some(([, { lines }]) => lines.size > 0);
     },
   };
 }
 
 /** Returns the gate's name and its chart, or null if the CLI cannot query it. */
-async function queryLine(ask: Ask, spec: MetricsSpec, { policy: { status }, pods }: Target, now: number) {
+async function queryLine(
+  ask: Ask,
+  spec: MetricsSpec,
+  { policy: { status }, pods }: Target,
+  now: number,
+) {
   const { prometheus, min = null, max = null } = spec;
   if (prometheus?.query === undefined) return null;
   const { origin, hostname, pathname } = new URL(prometheus.address);
   // The CLI reads no Secret, and the API server's proxy reaches only Services.
-  if (sendsSecret(prometheus) || prometheus.headers !== undefined || parseServiceHost(hostname) === null) return null;
+  if (
+    sendsSecret(prometheus) ||
+    prometheus.headers !== undefined ||
+    parseServiceHost(hostname) === null
+  )
+    return null;
   const isOnCandidate = (pod: ObservedPod) => runningRevision(pod) === status?.candidateRevision;
-  const podNames = (onCandidate: boolean) => pods.filter((pod) => isOnCandidate(pod) === onCandidate).map(({ name }) => name);
+  const podNames = (onCandidate: boolean) =>
+    pods.filter((pod) => isOnCandidate(pod) === onCandidate).map(({ name }) => name);
   const podGroups = { canary: podNames(true), control: podNames(false) };
-  const start = Date.parse(status?.startedAt ?? status?.waves?.[0]?.openedAt ?? '') - TIME_BEFORE_ROLLOUT_MS;
+  const start =
+    Date.parse(status?.startedAt ?? status?.waves?.[0]?.openedAt ?? '') - TIME_BEFORE_ROLLOUT_MS;
   const body = new URLSearchParams({
     // Fills the query's placeholders with the pods' names. The other values are dummies.
-    query: expandQuery(prometheus.query, { ...podGroups, rollout: 0, wave: 0, since: 0, candidate: '' }, (name) => ({ name, ip: null })),
+    query: expandQuery(
+      prometheus.query,
+      { ...podGroups, rollout: 0, wave: 0, since: 0, candidate: '' },
+      (name) => ({ name, ip: null }),
+    ),
     start: String(start / 1000),
     end: String(now / 1000),
     step: String(Math.max(1, Math.ceil((now - start) / POINTS_PER_CHART / 1000))),
   }).toString();
   const path = `${pathname.replace(/\/+$/, '')}/api/v1/query_range`;
-  const request = { origin, path, method: 'GET', body, tls: {}, timeoutMs: TIMEOUT_MS, maxBytes: 1024 * 1024 } as const;
+  const request = {
+    origin,
+    path,
+    method: 'GET',
+    body,
+    tls: {},
+    timeoutMs: TIMEOUT_MS,
+    maxBytes: 1024 * 1024,
+  } as const;
   // If the query fails, the page shows only the verdict.
   const answer = await ask(request, new AbortController().signal).catch(() => null);
-  return answer?.kind === 'answer' ? ([spec.name, { min, max, points: parsePoints(answer.body, max !== null) }] as const) : null;
+  return answer?.kind === 'answer'
+    ? ([spec.name, { min, max, points: parsePoints(answer.body, max !== null) }] as const)
+    : null;
 }
 
 /** Each series has values such as `[[time in s, "0.5"], …]`. */
-type Matrix = { readonly data?: { readonly result?: readonly { readonly values?: readonly (readonly [number, string])[] }[] } };
+type Matrix = {
+  readonly data?: {
+    readonly result?: readonly { readonly values?: readonly (readonly [number, string])[] }[];
+  };
+};
 
 function parsePoints(body: string, hasUpperBound: boolean): GateLine['points'] {
   const matrix = parseJson(body) as Matrix | undefined;

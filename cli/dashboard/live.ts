@@ -5,7 +5,15 @@ import pLimit from 'p-limit';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Reload } from '../../crds/reload.ts';
 import { isReplacing, sidecarOf } from '../../lib/inject/claim.ts';
-import { type Kube, CLASSES, pathIn, POLICIES, RELOADS, PODS, type KubeObject } from '../../lib/kube/client.ts';
+import {
+  type Kube,
+  CLASSES,
+  pathIn,
+  POLICIES,
+  RELOADS,
+  PODS,
+  type KubeObject,
+} from '../../lib/kube/client.ts';
 import { type Pod, type RawPod, stripPod } from '../../lib/kube/pods.ts';
 import { reflect, type Store } from '../../lib/kube/reflector.ts';
 import { byAge } from '../../lib/policy/policy-reloads.ts';
@@ -18,7 +26,10 @@ import { createGateLines } from './gate-lines.ts';
 import { stableIfAllPodsRunIt, type PolicyView, policyView } from './view.ts';
 
 /** `failing` says why the data may be stale, and is null while the watches work. */
-export type LiveView = { readonly policies: readonly PolicyView[]; readonly failing: string | null };
+export type LiveView = {
+  readonly policies: readonly PolicyView[];
+  readonly failing: string | null;
+};
 
 export type Live = {
   /** True after the first list of policies has arrived or failed. */
@@ -39,17 +50,41 @@ const POLL_INTERVAL_MS = 1000;
 const SILENT: Log = { debug() {}, info() {}, warn() {}, error() {} };
 
 /** Watches one namespace, or all if `namespace` is null. Logs are read only while `isPageOpen` returns true. */
-export function watchCluster(kube: Kube, namespace: string | null, signal: AbortSignal, isPageOpen: () => boolean): Live {
+export function watchCluster(
+  kube: Kube,
+  namespace: string | null,
+  signal: AbortSignal,
+  isPageOpen: () => boolean,
+): Live {
   let nextChange = Promise.withResolvers<void>();
   const onChange = () => {
     nextChange.resolve();
     nextChange = Promise.withResolvers();
   };
-  const watch = <R extends KubeObject, T>(resource: typeof PODS, strip: (object: R, before?: T) => T): Store<T> =>
-    reflect<R, T>({ kube, path: pathIn(resource, namespace), strip, onChange, onRefused: onChange, signal, log: SILENT });
-  const classes = reflect({ kube, path: pathIn(CLASSES, null), strip: readClass, onChange, signal, log: SILENT });
+  const watch = <R extends KubeObject, T>(
+    resource: typeof PODS,
+    strip: (object: R, before?: T) => T,
+  ): Store<T> =>
+    reflect<R, T>({
+      kube,
+      path: pathIn(resource, namespace),
+      strip,
+      onChange,
+      onRefused: onChange,
+      signal,
+      log: SILENT,
+    });
+  const classes = reflect({
+    kube,
+    path: pathIn(CLASSES, null),
+    strip: readClass,
+    onChange,
+    signal,
+    log: SILENT,
+  });
   const policies = watch<ReloadPolicy, ReloadPolicy>(POLICIES, (policy) => policy);
-  const effectivePolicies = () => policies.list().map((policy) => withEffectiveSpec(policy, classes.get));
+  const effectivePolicies = () =>
+    policies.list().map((policy) => withEffectiveSpec(policy, classes.get));
   const reloads = watch<Reload, Reload>(RELOADS, (reload) => reload);
   const pods = watch<RawPod, Pod>(PODS, stripPod);
   // A failed list is ignored here: `watchFailure` reports it.
@@ -58,7 +93,10 @@ export function watchCluster(kube: Kube, namespace: string | null, signal: Abort
   const logs = createReportCache(kube);
   const charts = createGateLines(kube);
   const targets = () =>
-    effectivePolicies().map((policy) => ({ policy, pods: selectPods(pods.list(policy.metadata.namespace), policy.spec) }));
+    effectivePolicies().map((policy) => ({
+      policy,
+      pods: selectPods(pods.list(policy.metadata.namespace), policy.spec),
+    }));
   const pollLogsAndCharts = async () => {
     while (!signal.aborted) {
       if (isPageOpen() && pods.isSynced()) {
@@ -75,8 +113,15 @@ export function watchCluster(kube: Kube, namespace: string | null, signal: Abort
 
   const viewOf = (target: PolicyPods) => {
     const { policy } = target;
-    const observed = pods.isSynced() ? logs.pods(target) : (watchFailure(pods) ?? 'they are being listed');
-    return policyView({ policy, reloads: reloads.list(policy.metadata.namespace), lines: charts.of(policy), pods: observed });
+    const observed = pods.isSynced()
+      ? logs.pods(target)
+      : (watchFailure(pods) ?? 'they are being listed');
+    return policyView({
+      policy,
+      reloads: reloads.list(policy.metadata.namespace),
+      lines: charts.of(policy),
+      pods: observed,
+    });
   };
   return {
     isKnown: () => policies.isSynced() || watchFailure(policies) !== null,
@@ -105,7 +150,12 @@ const MAX_LOGS_AT_ONCE = 50;
 const MAX_OUTDATED_LOGS = 1000;
 
 /** `turn` is the number of the batch that read the log. `version` and `stage` describe the policy at that time. */
-type CachedReport = { readonly report: PodReport | string; readonly turn: number; readonly version: string; readonly stage: string };
+type CachedReport = {
+  readonly report: PodReport | string;
+  readonly turn: number;
+  readonly version: string;
+  readonly stage: string;
+};
 
 /** A cache of the pods' reports. */
 function createReportCache(kube: Kube) {
@@ -114,7 +164,8 @@ function createReportCache(kube: Kube) {
   const keyOf = (policy: ReloadPolicy, pod: Pod) => `${policy.metadata.uid} ${pod.uid}`;
 
   return {
-    pods: ({ policy, pods }: PolicyPods) => withReports(policy, pods, (pod) => cache.get(keyOf(policy, pod))?.report),
+    pods: ({ policy, pods }: PolicyPods) =>
+      withReports(policy, pods, (pod) => cache.get(keyOf(policy, pod))?.report),
     /** Reads the next batch of logs. `hasOutdated`: more logs are outdated, so the next batch should follow at once. */
     read: async (targets: readonly PolicyPods[]) => {
       turn += 1;
@@ -128,11 +179,27 @@ function createReportCache(kube: Kube) {
           const key = keyOf(policy, pod);
           const last = cache.get(key);
           // During a rollout, a log is always due. Between rollouts, it is due only after the policy has changed.
-          const isDue = sidecarIn(pod) !== null && (candidateRevision !== undefined || last?.version !== version);
+          const isDue =
+            sidecarIn(pod) !== null &&
+            (candidateRevision !== undefined || last?.version !== version);
           // The status says that pods have moved, and this pod may be one of them.
-          const hasArrived = typeof last?.report === 'object' && last.report?.running?.revision === (candidateRevision ?? stableRevision);
+          const hasArrived =
+            typeof last?.report === 'object' &&
+            last.report?.running?.revision === (candidateRevision ?? stableRevision);
           const isOutdated = last?.stage !== stage && !hasArrived;
-          return isDue ? [{ key, pod, sidecar: sidecarIn(pod), version, stage, isOutdated, turn: last?.turn ?? 0 }] : [];
+          return isDue
+            ? [
+                {
+                  key,
+                  pod,
+                  sidecar: sidecarIn(pod),
+                  version,
+                  stage,
+                  isOutdated,
+                  turn: last?.turn ?? 0,
+                },
+              ]
+            : [];
         });
       });
       // Outdated logs come first, then those that were read longest ago.
@@ -140,12 +207,19 @@ function createReportCache(kube: Kube) {
       const batch = due
         .toSorted((a, b) => Number(b.isOutdated) - Number(a.isOutdated) || a.turn - b.turn)
         .slice(0, Math.max(MAX_LOGS_AT_ONCE, Math.min(outdated, MAX_OUTDATED_LOGS)));
-      const results = await pLimit(MAX_LOGS_AT_ONCE).map(batch, async ({ key, pod, sidecar, version, stage }) => {
-        const report = await readSidecarReport(kube, pod, sidecar);
-        return [key, { report, turn, version, stage }] as const;
-      });
-      const hasNewReport = results.some(([key, { report }]) => JSON.stringify(cache.get(key)?.report) !== JSON.stringify(report));
-      const existingKeys = new Set(targets.flatMap(({ policy, pods }) => pods.map((pod) => keyOf(policy, pod))));
+      const results = await pLimit(MAX_LOGS_AT_ONCE).map(
+        batch,
+        async ({ key, pod, sidecar, version, stage }) => {
+          const report = await readSidecarReport(kube, pod, sidecar);
+          return [key, { report, turn, version, stage }] as const;
+        },
+      );
+      const hasNewReport = results.some(
+        ([key, { report }]) => JSON.stringify(cache.get(key)?.report) !== JSON.stringify(report),
+      );
+      const existingKeys = new Set(
+        targets.flatMap(({ policy, pods }) => pods.map((pod) => keyOf(policy, pod))),
+      );
       cache = new Map([...cache, ...results].filter(([key]) => existingKeys.has(key)));
       return { hasNewReport, hasOutdated: outdated > batch.length };
     },

@@ -1,19 +1,35 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
-import { aPolicy, aReload, CANDIDATE, healthy, rolling, STABLE, remembering } from '../testing/objects.ts';
+import {
+  aPolicy,
+  aReload,
+  CANDIDATE,
+  healthy,
+  rolling,
+  STABLE,
+  remembering,
+} from '../testing/objects.ts';
 import { offeredActions, type Right } from './offered-actions.ts';
 
 const ALL: readonly Right[] = ['patch reloads', 'create reloads', 'patch namespaces'];
 const atRest: ReloadPolicyStatus = { ...healthy, rollout: 7, outcome: 'Succeeded' };
-const waiting: ReloadPolicyStatus = { ...rolling, reasons: [{ reason: 'AwaitingApproval', wave: 3, waves: 3 }] };
+const waiting: ReloadPolicyStatus = {
+  ...rolling,
+  reasons: [{ reason: 'AwaitingApproval', wave: 3, waves: 3 }],
+};
 
 /** What can be done: the commands without their reasons. */
 function offered(status: ReloadPolicyStatus, { rights = ALL, isFrozen = false, spec = {} } = {}) {
-  const reloads = [aReload(7, { revision: STABLE, from: CANDIDATE, ...spec }, { outcome: 'Succeeded' })];
-  return offeredActions({ policy: aPolicy(status), reloads, rights: new Set(rights), isFrozen }).flatMap(({ args, whyUnavailable }) =>
-    whyUnavailable === null ? [args.join(' ')] : [],
-  );
+  const reloads = [
+    aReload(7, { revision: STABLE, from: CANDIDATE, ...spec }, { outcome: 'Succeeded' }),
+  ];
+  return offeredActions({
+    policy: aPolicy(status),
+    reloads,
+    rights: new Set(rights),
+    isFrozen,
+  }).flatMap(({ args, whyUnavailable }) => (whyUnavailable === null ? [args.join(' ')] : []));
 }
 
 test('in a rollout it can be paused, promoted or aborted, and at rest it can be undone', () => {
@@ -31,20 +47,31 @@ test('an approval names the wave that was looked at', () => {
 });
 
 test('what is paused or frozen can go on', () => {
-  assert.deepEqual(offered(rolling, { spec: { pause: {} }, isFrozen: true }), ['resume web', 'promote web', 'abort web', 'unfreeze shop']);
+  assert.deepEqual(offered(rolling, { spec: { pause: {} }, isFrozen: true }), [
+    'resume web',
+    'promote web',
+    'abort web',
+    'unfreeze shop',
+  ]);
 });
 
 test('who may not do it is told so', () => {
   assert.deepEqual(offered(rolling, { rights: ['patch namespaces'] }), ['freeze shop']);
-  const [approve] = offeredActions({ policy: aPolicy(waiting), reloads: [], rights: new Set(), isFrozen: false });
+  const [approve] = offeredActions({
+    policy: aPolicy(waiting),
+    reloads: [],
+    rights: new Set(),
+    isFrozen: false,
+  });
   assert.equal(approve?.whyUnavailable, 'You may not patch reloads in shop.');
 });
 
 test('a failed rollout that waits for a person can be retried, though its revision is not in quarantine', () => {
   assert.ok(
-    offered({ ...rolling, ...remembering({ failed: { reason: 'MemberRefused', message: 'web-b refused it' } }) }).includes(
-      `retry ${CANDIDATE} --policy web`,
-    ),
+    offered({
+      ...rolling,
+      ...remembering({ failed: { reason: 'MemberRefused', message: 'web-b refused it' } }),
+    }).includes(`retry ${CANDIDATE} --policy web`),
   );
 });
 

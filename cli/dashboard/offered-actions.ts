@@ -2,7 +2,13 @@
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Reload } from '../../crds/reload.ts';
-import { describeNoRollout, openReloadName, previousStable, retryableRevisions, whyNothingToUndo } from '../actions/request.ts';
+import {
+  describeNoRollout,
+  openReloadName,
+  previousStable,
+  retryableRevisions,
+  whyNothingToUndo,
+} from '../actions/request.ts';
 
 export type OfferedAction = {
   readonly name: string;
@@ -19,7 +25,11 @@ export type OfferedAction = {
 };
 
 /** The rollout and the revision that the person saw. A policy that is made anew counts its rollouts from 1 again, and has another `uid`. */
-export type ActionTarget = { readonly uid: string; readonly rollout: number; readonly revision: string };
+export type ActionTarget = {
+  readonly uid: string;
+  readonly rollout: number;
+  readonly revision: string;
+};
 
 export type Right = 'patch reloads' | 'create reloads' | 'patch namespaces';
 
@@ -32,10 +42,21 @@ export type OfferInput = {
   readonly isFrozen: boolean;
 };
 
-export function offeredActions({ policy, reloads, rights, isFrozen }: OfferInput): readonly OfferedAction[] {
+export function offeredActions({
+  policy,
+  reloads,
+  rights,
+  isFrozen,
+}: OfferInput): readonly OfferedAction[] {
   const { metadata, spec, status = {} } = policy;
   const { name, namespace } = metadata;
-  const { candidateRevision: candidate = '', stableRevision: stable = '', rollout = 0, wave = 0, reasons = [] } = status;
+  const {
+    candidateRevision: candidate = '',
+    stableRevision: stable = '',
+    rollout = 0,
+    wave = 0,
+    reasons = [],
+  } = status;
   const reload = openReloadName(policy);
   // An open rollout without a candidate is rolling back.
   const rollbackMessage = candidate === '' ? 'The pods are on their way back to stable.' : null;
@@ -49,18 +70,32 @@ export function offeredActions({ policy, reloads, rights, isFrozen }: OfferInput
   const target = { uid: metadata.uid, rollout, revision: candidate };
 
   const whyNoUndo = () => {
-    if (reload !== null && candidate !== stable) return rollbackMessage ?? 'A rollout is under way: abort takes its pods back to stable.';
-    return previousRevision === null ? 'No record says what ran before.' : whyNothingToUndo(policy, reloads);
+    if (reload !== null && candidate !== stable)
+      return rollbackMessage ?? 'A rollout is under way: abort takes its pods back to stable.';
+    return previousRevision === null
+      ? 'No record says what ran before.'
+      : whyNothingToUndo(policy, reloads);
   };
 
   const approve: Button = {
-    args: ['approve', name, ...(waveAwaitingApproval === undefined ? [] : ['--wave', String(waveAwaitingApproval)])],
+    args: [
+      'approve',
+      name,
+      ...(waveAwaitingApproval === undefined ? [] : ['--wave', String(waveAwaitingApproval)]),
+    ],
     effect: `Wave ${waveAwaitingApproval} of ${spec.waves.length} opens: its pods get ${candidate}.`,
     whyUnavailable: waveAwaitingApproval === undefined ? 'No wave waits for approval.' : null,
   };
   const pauseOrResume: Button = isPaused
-    ? { args: ['resume', name], effect: `The rollout of ${candidate} goes on from where it stands.`, reason: 'none' }
-    : { args: ['pause', name], effect: `No further pod gets ${candidate}, and no wave opens, until you resume.` };
+    ? {
+        args: ['resume', name],
+        effect: `The rollout of ${candidate} goes on from where it stands.`,
+        reason: 'none',
+      }
+    : {
+        args: ['pause', name],
+        effect: `No further pod gets ${candidate}, and no wave opens, until you resume.`,
+      };
   const promote: Button = {
     args: ['promote', name],
     effect: isLastWave
@@ -89,17 +124,33 @@ export function offeredActions({ policy, reloads, rights, isFrozen }: OfferInput
   };
   const freezeEffect = `No rollout in the namespace ${namespace} goes forward, of any policy, until you unfreeze it. Going back stays possible.`;
   const freezeOrUnfreeze: Button = isFrozen
-    ? { args: ['unfreeze', namespace], effect: `Rollouts in ${namespace} go forward again.`, reason: 'none' }
+    ? {
+        args: ['unfreeze', namespace],
+        effect: `Rollouts in ${namespace} go forward again.`,
+        reason: 'none',
+      }
     : { args: ['freeze', namespace], effect: freezeEffect };
 
   /** By default a button needs a running rollout. A missing right wins over any other reason why it is unavailable. */
   const offer = (right: Right, button: Button): OfferedAction => {
-    const action = { name: button.args[0] ?? '', target, reason: 'optional' as const, whyUnavailable: whyNotRunning, ...button };
+    const action = {
+      name: button.args[0] ?? '',
+      target,
+      reason: 'optional' as const,
+      whyUnavailable: whyNotRunning,
+      ...button,
+    };
     const hasRight = rights.has(right);
-    return { ...action, hasRight, ...(!hasRight && { whyUnavailable: `You may not ${right} in ${namespace}.` }) };
+    return {
+      ...action,
+      hasRight,
+      ...(!hasRight && { whyUnavailable: `You may not ${right} in ${namespace}.` }),
+    };
   };
   return [
-    ...[approve, pauseOrResume, promote, abort, retry].map((button) => offer('patch reloads', button)),
+    ...[approve, pauseOrResume, promote, abort, retry].map((button) =>
+      offer('patch reloads', button),
+    ),
     offer('create reloads', undo),
     offer('patch namespaces', { ...freezeOrUnfreeze, target: null, whyUnavailable: null }),
   ];

@@ -9,7 +9,11 @@ test('failing clusters and policies come first, then the cluster that does not a
   const { clusters, policies } = overviewOf([
     { context: 'us', failing: null, policies: [aPolicy(seen, 'api'), aPolicy(seen, 'web')] },
     { context: 'eu', failing: 'no answer', policies: [] },
-    { context: 'staging', failing: null, policies: [aPolicy({ ...seen, phase: 'Degraded' }, 'web')] },
+    {
+      context: 'staging',
+      failing: null,
+      policies: [aPolicy({ ...seen, phase: 'Degraded' }, 'web')],
+    },
   ]);
   assert.deepEqual(
     [clusters.map(({ context }) => context), policies],

@@ -10,23 +10,41 @@ import { type Dashboard, serve, type ServeOptions, type Site } from './server.ts
 /** What needs attention comes first. A cluster that does not answer is Unknown. */
 const URGENCY = ['Degraded', 'Unknown', 'Paused', 'Progressing', 'Healthy'] as const;
 
-type Cell = { readonly phase: (typeof URGENCY)[number]; readonly change: string | null; readonly message: string };
+type Cell = {
+  readonly phase: (typeof URGENCY)[number];
+  readonly change: string | null;
+  readonly message: string;
+};
 
 /** `failing` says why nothing is known of the cluster. `cells` has its policies, by `NAMESPACE/NAME`. */
-type Column = { readonly context: string; readonly failing: string | null; readonly cells: Readonly<Record<string, Cell>> };
+type Column = {
+  readonly context: string;
+  readonly failing: string | null;
+  readonly cells: Readonly<Record<string, Cell>>;
+};
 
 /** `policies` has `NAMESPACE/NAME` of the policies of all clusters. */
-export type Overview = { readonly policies: readonly string[]; readonly clusters: readonly Column[] };
+export type Overview = {
+  readonly policies: readonly string[];
+  readonly clusters: readonly Column[];
+};
 
 export function overviewOf(contexts: readonly ContextPolicies[]): Overview {
   const clusters = contexts.map(({ context, failing, policies }) => ({
     context,
     failing,
-    cells: Object.fromEntries(policies.map((policy) => [`${policy.metadata.namespace}/${policy.metadata.name}`, cellOf(policy)])),
+    cells: Object.fromEntries(
+      policies.map((policy) => [
+        `${policy.metadata.namespace}/${policy.metadata.name}`,
+        cellOf(policy),
+      ]),
+    ),
   }));
-  const rank = (cells: readonly Pick<Cell, 'phase'>[]) => Math.min(URGENCY.length, ...cells.map(({ phase }) => URGENCY.indexOf(phase)));
+  const rank = (cells: readonly Pick<Cell, 'phase'>[]) =>
+    Math.min(URGENCY.length, ...cells.map(({ phase }) => URGENCY.indexOf(phase)));
   const rankOfPolicy = (key: string) => rank(clusters.flatMap(({ cells }) => cells[key] ?? []));
-  const rankOfCluster = ({ failing, cells }: Column) => rank(failing === null ? Object.values(cells) : [{ phase: 'Unknown' }]);
+  const rankOfCluster = ({ failing, cells }: Column) =>
+    rank(failing === null ? Object.values(cells) : [{ phase: 'Unknown' }]);
   const keys = new Set(clusters.flatMap(({ cells }) => Object.keys(cells)));
   return {
     policies: [...keys].toSorted((a, b) => rankOfPolicy(a) - rankOfPolicy(b) || a.localeCompare(b)),
@@ -38,7 +56,11 @@ function cellOf({ metadata, spec, status = {} }: ReloadPolicy): Cell {
   const change = spec.change ?? null;
   // The phase of an older generation is the verdict on another change.
   if (status.phase === undefined || status.observedGeneration !== metadata.generation)
-    return { phase: 'Progressing', change, message: 'the operator has not seen this version of the policy yet' };
+    return {
+      phase: 'Progressing',
+      change,
+      message: 'the operator has not seen this version of the policy yet',
+    };
   return { phase: status.phase, change, message: oneLine(status.message ?? '') };
 }
 
@@ -46,7 +68,11 @@ function cellOf({ metadata, spec, status = {} }: ReloadPolicy): Cell {
 const MAX_AGE_MS = 8000;
 
 /** Serves the overview. The page asks again and again, and gets the last answer of each cluster at once. So no cluster holds up another. */
-export function createOverview(clusters: readonly ContextCluster[], everywhere: boolean, options: ServeOptions): Promise<Dashboard> {
+export function createOverview(
+  clusters: readonly ContextCluster[],
+  everywhere: boolean,
+  options: ServeOptions,
+): Promise<Dashboard> {
   const answers = new Map<string, { readonly at: number; readonly answer: ContextPolicies }>();
   const asked = new Set<string>();
   const lastAnswer = (cluster: ContextCluster): ContextPolicies => {
@@ -59,16 +85,21 @@ export function createOverview(clusters: readonly ContextCluster[], everywhere: 
       });
     }
     const last = answers.get(context);
-    const isUsable = last !== undefined && (last.answer.failing !== null || Date.now() - last.at < MAX_AGE_MS);
+    const isUsable =
+      last !== undefined && (last.answer.failing !== null || Date.now() - last.at < MAX_AGE_MS);
     return isUsable ? last.answer : { context, policies: [], failing: 'waiting for an answer' };
   };
-  const overview: Site = { answers: { '/overview': async () => overviewOf(clusters.map(lastAnswer)) }, offers: {} };
+  const overview: Site = {
+    answers: { '/overview': async () => overviewOf(clusters.map(lastAnswer)) },
+    offers: {},
+  };
   // The pods of a cluster are watched only after somebody has opened its page.
   const sites = new Map<string, Site>();
   const siteOf = (context: string) => {
     const cluster = clusters.find((it) => it.context === context)?.open();
     if (cluster === undefined) return overview;
-    const site = sites.get(context) ?? createSite(cluster, everywhere ? null : cluster.namespace, options);
+    const site =
+      sites.get(context) ?? createSite(cluster, everywhere ? null : cluster.namespace, options);
     sites.set(context, site);
     return site;
   };

@@ -27,7 +27,11 @@ type Content = { readonly siteOf: SiteOf; readonly files: ReadonlyMap<string, st
 /** Resolves when the connection can take more data. Rejects if the connection has ended. */
 export type Write = (line: string) => Promise<void>;
 
-export type ServeOptions = { readonly port: number; readonly canAct?: boolean; readonly signal: AbortSignal };
+export type ServeOptions = {
+  readonly port: number;
+  readonly canAct?: boolean;
+  readonly signal: AbortSignal;
+};
 
 export type Dashboard = { readonly port: number; readonly url: string };
 
@@ -49,9 +53,15 @@ const MAX_BODY_BYTES = 10_000;
  * Listens on 127.0.0.1 only, until the signal aborts. Other websites in the same browser can still reach it: `isSameOrigin` and `hasToken`
  * keep them out. `path` is the first page.
  */
-export async function serve(siteOf: SiteOf, path: string, options: ServeOptions): Promise<Dashboard> {
+export async function serve(
+  siteOf: SiteOf,
+  path: string,
+  options: ServeOptions,
+): Promise<Dashboard> {
   const token = randomBytes(24).toString('base64url');
-  const files = new Map<string, string>(Object.entries(BUNDLED_PAGE_JSON === undefined ? readPage() : JSON.parse(BUNDLED_PAGE_JSON)));
+  const files = new Map<string, string>(
+    Object.entries(BUNDLED_PAGE_JSON === undefined ? readPage() : JSON.parse(BUNDLED_PAGE_JSON)),
+  );
   const server = createServer((request, response) => {
     handleRequest({ siteOf, files }, token, request, response).catch((error: unknown) => {
       if (response.headersSent) response.destroy();
@@ -59,21 +69,33 @@ export async function serve(siteOf: SiteOf, path: string, options: ServeOptions)
     });
   });
   await once(server.listen(options.port, '127.0.0.1'), 'listening');
-  options.signal.addEventListener('abort', () => server.close().closeAllConnections(), { once: true });
+  options.signal.addEventListener('abort', () => server.close().closeAllConnections(), {
+    once: true,
+  });
   const { port } = server.address() as AddressInfo;
   // The token is in the URL's fragment, which the browser never sends, so no log has it.
   return { port, url: `http://127.0.0.1:${port}${path}#token=${token}` };
 }
 
-async function handleRequest({ siteOf, files }: Content, token: string, request: IncomingMessage, response: ServerResponse): Promise<void> {
+async function handleRequest(
+  { siteOf, files }: Content,
+  token: string,
+  request: IncomingMessage,
+  response: ServerResponse,
+): Promise<void> {
   const url = URL.parse(request.url ?? '/', 'http://127.0.0.1');
-  if (url === null || !isSameOrigin(request)) return sendJson(response, 403, { message: 'only the page itself may ask here' });
+  if (url === null || !isSameOrigin(request))
+    return sendJson(response, 403, { message: 'only the page itself may ask here' });
   const { pathname } = url;
   const fileName = pathname.slice(1) || 'index.html';
   if (request.method === 'GET' && files.has(fileName))
-    return void response.writeHead(200, headersFor(CONTENT_TYPES[extname(fileName)] ?? 'text/plain')).end(files.get(fileName));
+    return void response
+      .writeHead(200, headersFor(CONTENT_TYPES[extname(fileName)] ?? 'text/plain'))
+      .end(files.get(fileName));
   if (!hasToken(request, token))
-    return sendJson(response, 401, { message: 'the address lacks its token: open the one that the terminal shows' });
+    return sendJson(response, 401, {
+      message: 'the address lacks its token: open the one that the terminal shows',
+    });
   const site = siteOf(decodeURIComponent(String(request.headers['x-context'] ?? '')));
   const postHandler = Object.hasOwn(site.offers, pathname) ? site.offers[pathname] : undefined;
   if (request.method === 'POST' && postHandler !== undefined) {
@@ -82,8 +104,10 @@ async function handleRequest({ siteOf, files }: Content, token: string, request:
     return sendJson(response, 200, await postHandler(JSON.parse(await text(request))));
   }
   const getHandler = Object.hasOwn(site.answers, pathname) ? site.answers[pathname] : undefined;
-  if (request.method === 'GET' && getHandler !== undefined) return sendJson(response, 200, await getHandler(url.searchParams));
-  if (request.method === 'GET' && pathname === '/live' && site.stream) return await stream(site.stream, response);
+  if (request.method === 'GET' && getHandler !== undefined)
+    return sendJson(response, 200, await getHandler(url.searchParams));
+  if (request.method === 'GET' && pathname === '/live' && site.stream)
+    return await stream(site.stream, response);
   sendJson(response, 404, { message: 'there is nothing here' });
 }
 
@@ -97,15 +121,22 @@ function isSameOrigin({ headers, socket }: IncomingMessage): boolean {
 /** The token is in a header, which no other website can send. A cookie would go to every port of this machine. */
 function hasToken({ headers }: IncomingMessage, token: string): boolean {
   // `timingSafeEqual` needs equal lengths, so the digests are compared.
-  return timingSafeEqual(hash('sha256', headers.authorization ?? '', 'buffer'), hash('sha256', `Bearer ${token}`, 'buffer'));
+  return timingSafeEqual(
+    hash('sha256', headers.authorization ?? '', 'buffer'),
+    hash('sha256', `Bearer ${token}`, 'buffer'),
+  );
 }
 
-async function stream(writeLines: NonNullable<Site['stream']>, response: ServerResponse): Promise<void> {
+async function stream(
+  writeLines: NonNullable<Site['stream']>,
+  response: ServerResponse,
+): Promise<void> {
   const disconnected = new AbortController();
   response.once('close', () => disconnected.abort());
   response.writeHead(200, headersFor('application/x-ndjson'));
   const write: Write = async (line) => {
-    if (!response.write(`${line}\n`)) await once(response, 'drain', { signal: disconnected.signal });
+    if (!response.write(`${line}\n`))
+      await once(response, 'drain', { signal: disconnected.signal });
   };
   await writeLines(write, disconnected.signal);
   response.end();
@@ -128,5 +159,7 @@ const BUNDLED_PAGE_JSON = process.env['FLEETRELOAD_PAGE'];
 /** The texts of the page's files, by name. */
 export function readPage(): Readonly<Record<string, string>> {
   const folder = join(import.meta.dirname, 'page');
-  return Object.fromEntries(readdirSync(folder).map((name) => [name, readFileSync(join(folder, name), 'utf8')]));
+  return Object.fromEntries(
+    readdirSync(folder).map((name) => [name, readFileSync(join(folder, name), 'utf8')]),
+  );
 }

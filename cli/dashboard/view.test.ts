@@ -1,22 +1,48 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type ObservedPod, parseSidecarLog } from '../cluster/pods.ts';
-import { aPolicy, aReload, CANDIDATE, healthy, remembering, rolling, STABLE } from '../testing/objects.ts';
+import {
+  aPolicy,
+  aReload,
+  CANDIDATE,
+  healthy,
+  remembering,
+  rolling,
+  STABLE,
+} from '../testing/objects.ts';
 import { aLog } from './testing/api.ts';
 import { policyView } from './view.ts';
 
-const aTargetPod = (name: string, report: ObservedPod['report']): ObservedPod => ({ name, ready: true, managed: true, report });
+const aTargetPod = (name: string, report: ObservedPod['report']): ObservedPod => ({
+  name,
+  ready: true,
+  managed: true,
+  report,
+});
 
 test('each pod has its revision, and one that refused says why', () => {
   const targetPods = [
     aTargetPod('web-a', parseSidecarLog(aLog(CANDIDATE, '7.1'))),
-    aTargetPod('web-b', parseSidecarLog(aLog(STABLE, '6.1') + aLog(CANDIDATE, '7.1', 'unknown directive'))),
+    aTargetPod(
+      'web-b',
+      parseSidecarLog(aLog(STABLE, '6.1') + aLog(CANDIDATE, '7.1', 'unknown directive')),
+    ),
     aTargetPod('web-c', null),
   ];
-  const { pods } = policyView({ policy: aPolicy({ ...rolling, offenders: [] }), reloads: [], pods: targetPods });
+  const { pods } = policyView({
+    policy: aPolicy({ ...rolling, offenders: [] }),
+    reloads: [],
+    pods: targetPods,
+  });
   assert.deepEqual(pods, [
     { name: 'web-a', revision: CANDIDATE, mark: '✓', state: 'Confirmed' },
-    { name: 'web-b', revision: STABLE, mark: '✗', state: 'refused', message: `refused ${CANDIDATE}: unknown directive` },
+    {
+      name: 'web-b',
+      revision: STABLE,
+      mark: '✗',
+      state: 'refused',
+      message: `refused ${CANDIDATE}: unknown directive`,
+    },
     { name: 'web-c', revision: '', mark: '?', state: 'not known' },
   ]);
 });
@@ -48,7 +74,11 @@ test('the waves that are open have their times, and the others say what they nee
 });
 
 test('the history has the newest rollout first, and those of other policies are not in it', () => {
-  const reloads = [aReload(6, {}, { outcome: 'Succeeded' }), aReload(7), aReload(9, { policy: 'api' })];
+  const reloads = [
+    aReload(6, {}, { outcome: 'Succeeded' }),
+    aReload(7),
+    aReload(9, { policy: 'api' }),
+  ];
   const { history } = policyView({ policy: aPolicy(rolling), reloads, pods: [] });
   assert.deepEqual(
     history.map(({ rollout, outcome }) => [rollout, outcome]),
@@ -67,7 +97,15 @@ test('a rollout that is under way has no status yet: it began when its Reload wa
 const failedFor = (reason: string) => ({
   ...healthy,
   rollout: 7,
-  quarantined: [{ revision: CANDIDATE, rollout: 7, at: '2026-11-02T10:44:00Z', reason, message: 'web-a failed' }],
+  quarantined: [
+    {
+      revision: CANDIDATE,
+      rollout: 7,
+      at: '2026-11-02T10:44:00Z',
+      reason,
+      message: 'web-a failed',
+    },
+  ],
 });
 
 for (const [status, verdict, message] of [
@@ -76,7 +114,14 @@ for (const [status, verdict, message] of [
   [failedFor('MemberRestarted'), 'Fail', 'the canary crashed, and was rolled back'],
   [failedFor('MemberNotReady'), 'Fail', 'the canary did not get Ready, and was rolled back'],
   [failedFor('Undecided'), 'Fail', 'pods on stable failed, too'],
-  [{ ...rolling, ...remembering({ failed: { reason: 'MemberRestarted', message: 'web-a failed' } }) }, 'Fail', 'a person has to decide'],
+  [
+    {
+      ...rolling,
+      ...remembering({ failed: { reason: 'MemberRestarted', message: 'web-a failed' } }),
+    },
+    'Fail',
+    'a person has to decide',
+  ],
   [failedFor('Aborted'), null, 'a person ended the rollout'],
   [{ ...failedFor('MemberRestarted'), rollout: 8 }, null, 'an earlier rollout failed'],
 ] as const)
@@ -91,6 +136,10 @@ for (const [outcome, state] of [
 ] as const)
   test(`the last wave did not pass, and pods fail later: it is ${state} if the outcome is ${outcome}`, () => {
     const { candidateRevision: _, ...ended } = rolling;
-    const { waves } = policyView({ policy: aPolicy({ ...ended, phase: 'Degraded', outcome }), reloads: [], pods: [] });
+    const { waves } = policyView({
+      policy: aPolicy({ ...ended, phase: 'Degraded', outcome }),
+      reloads: [],
+      pods: [],
+    });
     assert.equal(waves[1]?.state, state);
   });

@@ -111,8 +111,16 @@ export type ViewInput = {
 
 export function policyView({ policy, reloads, pods, lines }: ViewInput): PolicyView {
   const { metadata, status = {} } = policy;
-  const { phase = null, message = '', stableRevision = null, candidateRevision = null, rollout = 0 } = status;
-  const history = rolloutsOf(metadata.name, reloads).toSorted((a, b) => (b.spec.rollout ?? 0) - (a.spec.rollout ?? 0));
+  const {
+    phase = null,
+    message = '',
+    stableRevision = null,
+    candidateRevision = null,
+    rollout = 0,
+  } = status;
+  const history = rolloutsOf(metadata.name, reloads).toSorted(
+    (a, b) => (b.spec.rollout ?? 0) - (a.spec.rollout ?? 0),
+  );
   const lastReload = history.find(({ spec }) => spec.rollout === rollout);
   return {
     namespace: metadata.namespace,
@@ -122,11 +130,17 @@ export function policyView({ policy, reloads, pods, lines }: ViewInput): PolicyV
     message: oneLine(message),
     stable: stableRevision,
     candidate: candidateRevision,
-    failed: status.quarantined?.findLast((it) => it.rollout === rollout && it.revision === lastReload?.spec.revision)?.revision ?? null,
+    failed:
+      status.quarantined?.findLast(
+        (it) => it.rollout === rollout && it.revision === lastReload?.spec.revision,
+      )?.revision ?? null,
     unproved: describeWarnings(policy).join('; ') || null,
     rollout,
-    begun: candidateRevision ? oneLine(withEditor(sayStart(rememberedIn(status).startedBy), lastReload?.spec.changedBy)) : null,
-    awaitsApproval: status.reasons?.find(({ reason }) => reason === 'AwaitingApproval')?.wave ?? null,
+    begun: candidateRevision
+      ? oneLine(withEditor(sayStart(rememberedIn(status).startedBy), lastReload?.spec.changedBy))
+      : null,
+    awaitsApproval:
+      status.reasons?.find(({ reason }) => reason === 'AwaitingApproval')?.wave ?? null,
     pods: typeof pods === 'string' ? pods : pods.map((pod) => podView(pod, status)),
     waves: waveViews(policy),
     gates: [readinessView(status), ...gateViews(policy, lines)],
@@ -136,7 +150,8 @@ export function policyView({ policy, reloads, pods, lines }: ViewInput): PolicyV
 
 function podView(pod: ObservedPod, status: Status): PodView {
   // A null report means that the sidecar's log was not read.
-  const podWithReport = pod.managed && pod.report === null ? { ...pod, report: reportFromCounts(status) } : pod;
+  const podWithReport =
+    pod.managed && pod.report === null ? { ...pod, report: reportFromCounts(status) } : pod;
   const { mark, state, message } = describePod(podWithReport, status);
   return {
     name: pod.name,
@@ -151,33 +166,61 @@ function podView(pod: ObservedPod, status: Status): PodView {
 /** A report in place of the sidecar's log, if the status says that all pods run stable. Else null. */
 function reportFromCounts(status: Status): ObservedPod['report'] {
   const revision = stableIfAllPodsRunIt(status);
-  return revision && { running: { revision, proof: 'on stable' }, assignment: null, isAcknowledged: true, refused: null, trouble: null };
+  return (
+    revision && {
+      running: { revision, proof: 'on stable' },
+      assignment: null,
+      isAcknowledged: true,
+      refused: null,
+      trouble: null,
+    }
+  );
 }
 
 /** The stable revision, if the status counts all pods on it. Else null. */
-export function stableIfAllPodsRunIt({ phase, candidateRevision, stableRevision, pods }: Status): string | null {
+export function stableIfAllPodsRunIt({
+  phase,
+  candidateRevision,
+  stableRevision,
+  pods,
+}: Status): string | null {
   const areAllApplied = pods !== undefined && pods.applied === pods.managed && !pods.unknown;
-  return phase === 'Healthy' && candidateRevision === undefined && areAllApplied ? (stableRevision ?? null) : null;
+  return phase === 'Healthy' && candidateRevision === undefined && areAllApplied
+    ? (stableRevision ?? null)
+    : null;
 }
 
 /** The waves that the current or last rollout opened, followed by the policy's remaining waves. */
 function waveViews({ spec, status = {} }: ReloadPolicy): readonly WaveView[] {
   const { waves = [], candidateRevision, bakeStartedAt = null } = status;
   const plannedWaves = toPlannerPolicy(spec).waves;
-  const remainingWaves = rememberedIn(status).noWaves === null ? plannedWaves.slice(waves.length) : [];
+  const remainingWaves =
+    rememberedIn(status).noWaves === null ? plannedWaves.slice(waves.length) : [];
   return [...waves, ...remainingWaves].map(({ upTo }, i): WaveView => {
     const { pods = null, openedAt = null, passedAt = null, approvedBy } = waves[i] ?? {};
     const isNewest = i === waves.length - 1;
     const isPromoted = !isNewest || status.outcome === 'Succeeded';
     return {
       upTo: String(upTo),
-      state: openedAt === null ? 'next' : passedAt ? 'passed' : isPromoted ? 'promoted' : candidateRevision ? 'open' : 'ended',
+      state:
+        openedAt === null
+          ? 'next'
+          : passedAt
+            ? 'passed'
+            : isPromoted
+              ? 'promoted'
+              : candidateRevision
+                ? 'open'
+                : 'ended',
       pods,
       needsApproval: plannedWaves[i]?.approval ?? false,
       approvedBy: approvedBy === undefined ? null : oneLine(approvedBy),
       openedAt,
       passedAt,
-      bake: { startedAt: isNewest && candidateRevision ? bakeStartedAt : null, ms: plannedWaves[i]?.bakeMs ?? 0 },
+      bake: {
+        startedAt: isNewest && candidateRevision ? bakeStartedAt : null,
+        ms: plannedWaves[i]?.bakeMs ?? 0,
+      },
     };
   });
 }
@@ -191,24 +234,42 @@ function readinessView(status: Status): GateView {
   if (failure && READINESS_FAILURES.includes(failure.reason))
     return { name: 'readiness', verdict: 'Fail', message: oneLine(failure.message), line: null };
   const verdict = status.candidateRevision && status.bakeStartedAt ? 'Pass' : null;
-  return { name: 'readiness', verdict, message: 'always on: every pod stays Ready through the bake', line: null };
+  return {
+    name: 'readiness',
+    verdict,
+    message: 'always on: every pod stays Ready through the bake',
+    line: null,
+  };
 }
 
 /** Why the current or last rollout failed: it waits for a person, or its revision is in quarantine. */
 function lastFailure(status: Status) {
-  return rememberedIn(status).failed ?? status.quarantined?.findLast(({ rollout }) => rollout === status.rollout);
+  return (
+    rememberedIn(status).failed ??
+    status.quarantined?.findLast(({ rollout }) => rollout === status.rollout)
+  );
 }
 
-function gateViews({ spec, status = {} }: ReloadPolicy, lines: ViewInput['lines']): readonly GateView[] {
+function gateViews(
+  { spec, status = {} }: ReloadPolicy,
+  lines: ViewInput['lines'],
+): readonly GateView[] {
   // The status has the verdicts only during a bake. After a rollback, the quarantine names the gate that failed.
   const failure = lastFailure(status)?.message;
   return mapGates(spec.gates, (kind, entry): GateView => {
     const { name } = kind.plan(entry);
     const failed = failure?.split(sayVerdict({ gate: name, kind: 'fail', message: '' }))[1];
     const lastResult =
-      status.gates?.find((it) => it.name === name) ?? (failed ? { verdict: 'Fail', message: failed, rates: undefined } : undefined);
+      status.gates?.find((it) => it.name === name) ??
+      (failed ? { verdict: 'Fail', message: failed, rates: undefined } : undefined);
     const message = oneLine(lastResult?.message ?? 'measured while a wave bakes');
-    return { name, verdict: lastResult?.verdict ?? null, message, line: lines?.get(name) ?? null, rates: lastResult?.rates };
+    return {
+      name,
+      verdict: lastResult?.verdict ?? null,
+      message,
+      line: lines?.get(name) ?? null,
+      rates: lastResult?.rates,
+    };
   });
 }
 

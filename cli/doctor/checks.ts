@@ -13,14 +13,22 @@ import { type AnnotatedObject, findToolSetups, nameOf, readNamespace } from '../
  * The result of one check. `problem` says what is wrong and what to change, and is null if the check passed. With `unknown`, the check
  * could not decide, and does not count as failed.
  */
-export type Finding = { readonly title: string; readonly problem: string | null; readonly unknown?: true };
+export type Finding = {
+  readonly title: string;
+  readonly problem: string | null;
+  readonly unknown?: true;
+};
 
 /** `findProblem` returns the problem, or null. An error of the API server makes the finding unknown, unless the kind is missing. */
-export async function runCheck(title: string, findProblem: () => Promise<string | null>): Promise<Finding> {
+export async function runCheck(
+  title: string,
+  findProblem: () => Promise<string | null>,
+): Promise<Finding> {
   try {
     return { title, problem: await findProblem() };
   } catch (error) {
-    if (!(error instanceof KubeError) || error.reason === 'UnknownKind') return { title, problem: describeError(error) };
+    if (!(error instanceof KubeError) || error.reason === 'UnknownKind')
+      return { title, problem: describeError(error) };
     return { title, problem: describeError(error), unknown: true };
   }
 }
@@ -36,22 +44,39 @@ const NEEDED_RIGHTS = [
   { verb: 'list', group: GROUP, resource: 'reloadpolicies', for: 'list' },
   { verb: 'get', group: GROUP, resource: 'reloadpolicies', for: 'get, wait and the verbs' },
   { verb: 'list', group: GROUP, resource: 'reloads', for: 'history, diff and undo' },
-  { verb: 'patch', group: GROUP, resource: 'reloads', for: 'approve, pause, resume, promote, abort and retry' },
+  {
+    verb: 'patch',
+    group: GROUP,
+    resource: 'reloads',
+    for: 'approve, pause, resume, promote, abort and retry',
+  },
   { verb: 'create', group: GROUP, resource: 'reloads', for: 'undo' },
   { verb: 'list', group: '', resource: 'pods', for: 'get' },
-  { verb: 'get', group: '', resource: 'pods', subresource: 'log', for: 'what pods say of themselves in get' },
+  {
+    verb: 'get',
+    group: '',
+    resource: 'pods',
+    subresource: 'log',
+    for: 'what pods say of themselves in get',
+  },
 ] as const;
 
 /** Lists the rights that the user lacks. A missing right counts as unknown, not as a failure. */
 export async function checkRights({ kube, namespace }: Cluster): Promise<Finding> {
   const reviews = NEEDED_RIGHTS.map(async ({ for: commands, ...attributes }) => {
     const resource = `${attributes.resource}${'subresource' in attributes ? `/${attributes.subresource}` : ''}`;
-    return (await isAllowed(kube, { namespace, ...attributes })) ? [] : [`you may not ${attributes.verb} ${resource}, for ${commands}`];
+    return (await isAllowed(kube, { namespace, ...attributes }))
+      ? []
+      : [`you may not ${attributes.verb} ${resource}, for ${commands}`];
   });
   const missingRights = (await Promise.all(reviews)).flat();
   const title = `you may do in ${namespace} what the commands do`;
   if (missingRights.length === 0) return { title, problem: null };
-  return { title, problem: `${missingRights.join('; ')}: ask whoever grants Roles there`, unknown: true };
+  return {
+    title,
+    problem: `${missingRights.join('; ')}: ask whoever grants Roles there`,
+    unknown: true,
+  };
 }
 
 /** Checks the status of each policy. If policies cannot be listed, another check reports that. */
@@ -63,17 +88,27 @@ export async function checkPolicies(cluster: Cluster): Promise<readonly Finding[
 export function checkPolicy({ metadata: { name }, status = {} }: ReloadPolicy): Finding {
   const title = `policy ${name}`;
   const { phase, message, conditions = [], pods: { managed = 0, connected = 0 } = {} } = status;
-  if (phase === undefined) return { title, problem: 'no operator has looked at it yet', unknown: true };
-  if (phase === 'Degraded') return { title, problem: `it is Degraded, ${message}: see where by get ${name}` };
+  if (phase === undefined)
+    return { title, problem: 'no operator has looked at it yet', unknown: true };
+  if (phase === 'Degraded')
+    return { title, problem: `it is Degraded, ${message}: see where by get ${name}` };
   const unprotected = conditions.find((it) => it.type === 'Protected' && it.status === 'False');
   // If the pause and the missing protection have the same reason, it is reported once.
-  const hasOwnPause = phase === 'Paused' && (unprotected === undefined || unprotected.reason !== status.reasons?.[0]?.reason);
+  const hasOwnPause =
+    phase === 'Paused' &&
+    (unprotected === undefined || unprotected.reason !== status.reasons?.[0]?.reason);
   const problems = [
     ...(hasOwnPause ? [`it is Paused, ${message}: see where by get ${name}`] : []),
     ...(unprotected ? [`it is not protected: ${unprotected.message}`] : []),
-    ...(connected < managed ? [`${managed - connected} of ${managed} sidecars are not connected: see which by get ${name}`] : []),
+    ...(connected < managed
+      ? [
+          `${managed - connected} of ${managed} sidecars are not connected: see which by get ${name}`,
+        ]
+      : []),
   ];
-  return problems.length === 0 ? { title, problem: null } : { title, problem: problems.join('; '), unknown: true };
+  return problems.length === 0
+    ? { title, problem: null }
+    : { title, problem: problems.join('; '), unknown: true };
 }
 
 /** The check is skipped if the user may not list policies or workloads. */
@@ -81,7 +116,12 @@ export async function checkOtherTools(cluster: Cluster): Promise<readonly Findin
   try {
     const policies = await listPolicies(cluster);
     if (policies.length === 0) return [];
-    return [{ title: 'no other tool restarts the pods of a policy', problem: findOtherRestarts(policies, await readNamespace(cluster)) }];
+    return [
+      {
+        title: 'no other tool restarts the pods of a policy',
+        problem: findOtherRestarts(policies, await readNamespace(cluster)),
+      },
+    ];
   } catch (error) {
     if (isKube(error, 'Forbidden', 'UnknownKind')) return [];
     throw error;
@@ -89,12 +129,24 @@ export async function checkOtherTools(cluster: Cluster): Promise<readonly Findin
 }
 
 /** Names the policies' workloads that another tool also restarts, or returns null. With such a tool, an edit reaches all pods without waves. */
-export function findOtherRestarts(policies: readonly ReloadPolicy[], objects: readonly AnnotatedObject[]): string | null {
+export function findOtherRestarts(
+  policies: readonly ReloadPolicy[],
+  objects: readonly AnnotatedObject[],
+): string | null {
   const workloads = objects.filter((it) =>
-    policies.some(({ spec }) => selects(spec.targets, { labels: it.spec?.template?.metadata?.labels ?? {}, owner: nameOf(it) })),
+    policies.some(({ spec }) =>
+      selects(spec.targets, {
+        labels: it.spec?.template?.metadata?.labels ?? {},
+        owner: nameOf(it),
+      }),
+    ),
   );
   const restarted = workloads.flatMap((workload) =>
-    findToolSetups(workload, objects).map(({ tool }) => `${tool} restarts those of ${nameOf(workload)}`),
+    findToolSetups(workload, objects).map(
+      ({ tool }) => `${tool} restarts those of ${nameOf(workload)}`,
+    ),
   );
-  return restarted.length === 0 ? null : `${restarted.join('; ')}: remove its annotations there, as docs/guides/migrate.md says`;
+  return restarted.length === 0
+    ? null
+    : `${restarted.join('; ')}: remove its annotations there, as docs/guides/migrate.md says`;
 }

@@ -13,11 +13,17 @@ import {
 } from './installation.ts';
 import { anOperator } from './testing/an-operator.ts';
 
-const lease = (renewTime: string) => ({ spec: { holderIdentity: 'fleet-reload-x', renewTime, leaseDurationSeconds: 15 } });
+const lease = (renewTime: string) => ({
+  spec: { holderIdentity: 'fleet-reload-x', renewTime, leaseDurationSeconds: 15 },
+});
 
 for (const [found, says, message] of [
   [lease('2026-11-02T10:44:50Z'), null, 'it was renewed just now'],
-  [lease('2026-11-02T10:44:00Z'), /^fleet-reload-x has not renewed the Lease in system since/, 'its holder is gone'],
+  [
+    lease('2026-11-02T10:44:00Z'),
+    /^fleet-reload-x has not renewed the Lease in system since/,
+    'its holder is gone',
+  ],
   [{ spec: {} }, /^nobody holds the Lease/, 'it was given back'],
   [null, /^nobody holds the Lease my-fleet-reload in system: a replica/, 'there never was one'],
 ] as const)
@@ -28,10 +34,19 @@ for (const [found, says, message] of [
   });
 
 test('a webhook that is not there, or that nobody can trust, gives no pod its sidecar', () => {
-  assert.equal(webhookMissing({ webhooks: [{ clientConfig: { caBundle: 'LS0t' } }] }, anOperator()), null);
-  const away = webhookMissing({ webhooks: [{ clientConfig: { caBundle: 'LS0t' } }] }, anOperator({ webhookReady: 0 }));
+  assert.equal(
+    webhookMissing({ webhooks: [{ clientConfig: { caBundle: 'LS0t' } }] }, anOperator()),
+    null,
+  );
+  const away = webhookMissing(
+    { webhooks: [{ clientConfig: { caBundle: 'LS0t' } }] },
+    anOperator({ webhookReady: 0 }),
+  );
   assert.match(away ?? '', /^no replica of it is Ready/);
-  assert.match(webhookMissing({ webhooks: [{ clientConfig: {} }] }, anOperator()) ?? '', /^it has no caBundle yet/);
+  assert.match(
+    webhookMissing({ webhooks: [{ clientConfig: {} }] }, anOperator()) ?? '',
+    /^it has no caBundle yet/,
+  );
   assert.match(
     webhookMissing(null, anOperator({ webhook: 'my-hook' })) ?? '',
     /^there is no MutatingWebhookConfiguration my-hook: upgrade/,
@@ -40,7 +55,10 @@ test('a webhook that is not there, or that nobody can trust, gives no pod its si
 
 test('replicas that are not Ready are counted', () => {
   assert.equal(replicasMissing(anOperator()), null);
-  assert.match(replicasMissing(anOperator({ ready: 1 })) ?? '', /^1 of 2 are: see why by kubectl describe pods -n system/);
+  assert.match(
+    replicasMissing(anOperator({ ready: 1 })) ?? '',
+    /^1 of 2 are: see why by kubectl describe pods -n system/,
+  );
   assert.match(
     replicasMissing(anOperator({ ready: 0, replicas: 0 })) ?? '',
     /^there are to be none: kubectl scale -n system deployment\/my-fleet-reload --replicas=2$/,
@@ -58,7 +76,10 @@ test('a namespace that no operator looks at is said to be none', () => {
 });
 
 test('policies that name Secrets where the operator reads none are told what to set', () => {
-  const policies = [aPolicy(healthy, 'tls', { sources: [{ secret: { name: 'web-tls' } }] }), aPolicy(healthy)];
+  const policies = [
+    aPolicy(healthy, 'tls', { sources: [{ secret: { name: 'web-tls' } }] }),
+    aPolicy(healthy),
+  ];
   assert.match(
     secretsMissing('shop', policies, [anOperator({ secretsIn: ['blog'] })]) ?? '',
     /^tls names Secrets, and the operator reads none there: set the chart's value secrets\.enabled, or add shop/,
@@ -71,12 +92,18 @@ const OPERATOR = anOperator({ version: '0.2.0', sidecarImage: 'sidecar:2' });
 
 test('plugin and operator are of one version, or it is said which plugin to use', () => {
   assert.equal(versionSkew('0.2.0', OPERATOR), null);
-  assert.equal(versionSkew('0.1.0', OPERATOR), 'the plugin is 0.1.0, the operator in system 0.2.0: use the plugin of 0.2.0');
+  assert.equal(
+    versionSkew('0.1.0', OPERATOR),
+    'the plugin is 0.1.0, the operator in system 0.2.0: use the plugin of 0.2.0',
+  );
   assert.equal(versionSkew('0.1.0', anOperator({ version: null })), null);
 });
 
 const definition = (version?: string) => ({
-  metadata: { name: 'reloads.fleetreload.dev', ...(version !== undefined && { labels: { 'app.kubernetes.io/version': version } }) },
+  metadata: {
+    name: 'reloads.fleetreload.dev',
+    ...(version !== undefined && { labels: { 'app.kubernetes.io/version': version } }),
+  },
 });
 
 for (const [found, says, message] of [
@@ -88,7 +115,8 @@ for (const [found, says, message] of [
     'one of them was left out of an upgrade',
   ],
 ] as const)
-  test(`definitions are the operator's or not: ${message}`, () => assert.equal(crdSkew(found, [OPERATOR]), says));
+  test(`definitions are the operator's or not: ${message}`, () =>
+    assert.equal(crdSkew(found, [OPERATOR]), says));
 
 type WithImages = Parameters<typeof sidecarSkew>[0][number];
 
@@ -97,7 +125,10 @@ function pod(image: string, kind: 'initContainers' | 'containers' = 'initContain
     { name: 'app', image: 'app:1' },
     { name: 'fleet-reload', image },
   ];
-  return { metadata: { name: 'web', uid: '1', resourceVersion: '1' }, spec: { [kind]: containers } };
+  return {
+    metadata: { name: 'web', uid: '1', resourceVersion: '1' },
+    spec: { [kind]: containers },
+  };
 }
 
 for (const [pods, says, message] of [
@@ -109,4 +140,5 @@ for (const [pods, says, message] of [
     'some are from before the upgrade',
   ],
 ] as const)
-  test(`sidecars are what pods get now or not: ${message}`, () => assert.equal(sidecarSkew(pods, [OPERATOR]), says));
+  test(`sidecars are what pods get now or not: ${message}`, () =>
+    assert.equal(sidecarSkew(pods, [OPERATOR]), says));

@@ -16,10 +16,14 @@ import { type Finding, runCheck } from './checks.ts';
 /** A Lease counts as abandoned after this many lease durations without a renewal. */
 const MAX_LEASE_DURATIONS = 3;
 
-const INSTALL_HINT = 'install one by the chart, helm install fleet-reload charts/fleet-reload -n fleet-reload-system --create-namespace';
+const INSTALL_HINT =
+  'install one by the chart, helm install fleet-reload charts/fleet-reload -n fleet-reload-system --create-namespace';
 
 /** Checks everything that a rollout needs. `operatorNamespace` is the operator's namespace. Without it, the operator is searched. */
-export async function checkInstallation(cluster: Cluster, operatorNamespace?: string): Promise<readonly Finding[]> {
+export async function checkInstallation(
+  cluster: Cluster,
+  operatorNamespace?: string,
+): Promise<readonly Finding[]> {
   const { kube, namespace } = cluster;
   let operators: readonly Operator[] = [];
   return [
@@ -30,28 +34,42 @@ export async function checkInstallation(cluster: Cluster, operatorNamespace?: st
     await runCheck('an operator is installed', async () => {
       operators = await findOperators(cluster, operatorNamespace);
       const where = operatorNamespace === undefined ? '' : ` in ${operatorNamespace}`;
-      return operators.length > 0 ? null : `no Deployment${where} has the label app.kubernetes.io/name=fleet-reload: ${INSTALL_HINT}`;
+      return operators.length > 0
+        ? null
+        : `no Deployment${where} has the label app.kubernetes.io/name=fleet-reload: ${INSTALL_HINT}`;
     }),
     ...(await Promise.all(operators.map((operator) => checkOperator(cluster, operator)))).flat(),
     ...(operators.length === 0 ? [] : await checkCoverage(cluster, operators)),
     await runCheck(`pods in ${namespace} can trust the operator`, async () => {
       if ((await listPolicies(cluster)).length === 0) return null;
-      const ca = await kube.get(pathOf({ apiVersion: 'v1', plural: 'configmaps' }, { namespace, name: CA_CONFIG_MAP }));
-      return ca === null ? `there is no ConfigMap ${CA_CONFIG_MAP}: an operator that leads makes it, so look at its log` : null;
+      const ca = await kube.get(
+        pathOf({ apiVersion: 'v1', plural: 'configmaps' }, { namespace, name: CA_CONFIG_MAP }),
+      );
+      return ca === null
+        ? `there is no ConfigMap ${CA_CONFIG_MAP}: an operator that leads makes it, so look at its log`
+        : null;
     }),
   ];
 }
 
 /** Checks that the operators together serve this namespace. */
-async function checkCoverage(cluster: Cluster, operators: readonly Operator[]): Promise<readonly Finding[]> {
+async function checkCoverage(
+  cluster: Cluster,
+  operators: readonly Operator[],
+): Promise<readonly Finding[]> {
   const { kube, namespace } = cluster;
   return [
-    { title: `an operator looks at ${namespace}`, problem: namespaceUnwatched(namespace, operators) },
+    {
+      title: `an operator looks at ${namespace}`,
+      problem: namespaceUnwatched(namespace, operators),
+    },
     await runCheck(`policies in ${namespace} may name the Secrets that they name`, async () =>
       secretsMissing(namespace, await listPolicies(cluster), operators),
     ),
     // An upgrade may have skipped the CRDs. Then they are older than the operator.
-    await runCheck('the definitions of our kinds are those of the operator', async () => crdSkew(await readCrds(cluster), operators)),
+    await runCheck('the definitions of our kinds are those of the operator', async () =>
+      crdSkew(await readCrds(cluster), operators),
+    ),
     // A pod keeps its sidecar image until the pod is recreated.
     await runCheck(`pods in ${namespace} have the sidecar that pods get now`, async () =>
       sidecarSkew((await kube.list<WithImages>(pathOf(PODS, { namespace }))).items, operators),
@@ -62,9 +80,16 @@ async function checkCoverage(cluster: Cluster, operators: readonly Operator[]): 
 async function checkOperator({ kube }: Cluster, operator: Operator): Promise<readonly Finding[]> {
   const { namespace, name, lease, webhook } = operator;
   return [
-    { title: `the replicas of ${name} in ${namespace} are Ready`, problem: replicasMissing(operator) },
+    {
+      title: `the replicas of ${name} in ${namespace} are Ready`,
+      problem: replicasMissing(operator),
+    },
     await runCheck('an operator leads', async () =>
-      leaderMissing(await kube.get<Lease>(pathOf(LEASES, { namespace, name: lease })), operator, Date.now()),
+      leaderMissing(
+        await kube.get<Lease>(pathOf(LEASES, { namespace, name: lease })),
+        operator,
+        Date.now(),
+      ),
     ),
     await runCheck('the webhook gives pods the sidecar', async () =>
       webhookMissing(await kube.get<Webhooks>(pathOf(WEBHOOKS, { name: webhook })), operator),
@@ -73,15 +98,29 @@ async function checkOperator({ kube }: Cluster, operator: Operator): Promise<rea
   ];
 }
 
-export function namespaceUnwatched(namespace: string, operators: readonly Operator[]): string | null {
+export function namespaceUnwatched(
+  namespace: string,
+  operators: readonly Operator[],
+): string | null {
   if (operators.some((it) => isIn(namespace, it.namespaces))) return null;
-  const scopes = operators.map((it) => `${it.name} in ${it.namespace} looks at ${it.namespaces?.join(', ')}`);
+  const scopes = operators.map(
+    (it) => `${it.name} in ${it.namespace} looks at ${it.namespaces?.join(', ')}`,
+  );
   return `${scopes.join(' and ')} only: add ${namespace} to the value namespaces of its chart`;
 }
 
-export function secretsMissing(namespace: string, policies: readonly ReloadPolicy[], operators: readonly Operator[]): string | null {
-  const policiesWithSecrets = policies.filter((policy) => sourcesOfPolicy(policy).some(({ kind }) => kind === 'Secret'));
-  if (policiesWithSecrets.length === 0 || operators.some((it) => isIn(namespace, it.namespaces) && isIn(namespace, it.secretsIn)))
+export function secretsMissing(
+  namespace: string,
+  policies: readonly ReloadPolicy[],
+  operators: readonly Operator[],
+): string | null {
+  const policiesWithSecrets = policies.filter((policy) =>
+    sourcesOfPolicy(policy).some(({ kind }) => kind === 'Secret'),
+  );
+  if (
+    policiesWithSecrets.length === 0 ||
+    operators.some((it) => isIn(namespace, it.namespaces) && isIn(namespace, it.secretsIn))
+  )
     return null;
   const names = policiesWithSecrets.map(({ metadata }) => metadata.name).join(', ');
   return `${names} names Secrets, and the operator reads none there: set the chart's value secrets.enabled, or add ${namespace} to secrets.namespaces`;
@@ -93,24 +132,39 @@ function isIn(namespace: string, namespaces: readonly string[] | null): boolean 
 }
 
 export type Lease = {
-  readonly spec?: { readonly holderIdentity?: string; readonly renewTime?: string; readonly leaseDurationSeconds?: number };
+  readonly spec?: {
+    readonly holderIdentity?: string;
+    readonly renewTime?: string;
+    readonly leaseDurationSeconds?: number;
+  };
 };
-export type Webhooks = { readonly webhooks?: readonly { readonly clientConfig: { readonly caBundle?: string } }[] };
+export type Webhooks = {
+  readonly webhooks?: readonly { readonly clientConfig: { readonly caBundle?: string } }[];
+};
 
 export function replicasMissing({ namespace, name, ready, replicas }: Operator): string | null {
-  if (replicas === 0) return `there are to be none: kubectl scale -n ${namespace} deployment/${name} --replicas=2`;
+  if (replicas === 0)
+    return `there are to be none: kubectl scale -n ${namespace} deployment/${name} --replicas=2`;
   if (ready >= replicas) return null;
   return `${ready} of ${replicas} are: see why by kubectl describe pods -n ${namespace} -l app.kubernetes.io/name=fleet-reload`;
 }
 
-export function leaderMissing(lease: Lease | null, { namespace, lease: name }: Operator, now: number): string | null {
+export function leaderMissing(
+  lease: Lease | null,
+  { namespace, lease: name }: Operator,
+  now: number,
+): string | null {
   const { holderIdentity, renewTime = '', leaseDurationSeconds = 15 } = lease?.spec ?? {};
-  if (!holderIdentity) return `nobody holds the Lease ${name} in ${namespace}: a replica that runs takes it, so look at their logs`;
+  if (!holderIdentity)
+    return `nobody holds the Lease ${name} in ${namespace}: a replica that runs takes it, so look at their logs`;
   if (now - Date.parse(renewTime) <= leaseDurationSeconds * 1000 * MAX_LEASE_DURATIONS) return null;
   return `${holderIdentity} has not renewed the Lease in ${namespace} since ${renewTime}: look at the pods there, kubectl get pods -n ${namespace}`;
 }
 
-export function webhookMissing(found: Webhooks | null, { namespace, name, webhook, webhookReady }: Operator): string | null {
+export function webhookMissing(
+  found: Webhooks | null,
+  { namespace, name, webhook, webhookReady }: Operator,
+): string | null {
   if (found === null)
     return `there is no MutatingWebhookConfiguration ${webhook}: upgrade the release, which makes it, or write the sidecar into manifests by \`inject\``;
   if (!found.webhooks?.every(({ clientConfig }) => clientConfig.caBundle))
@@ -122,11 +176,18 @@ export function webhookMissing(found: Webhooks | null, { namespace, name, webhoo
 const CRD_NAMES = ['reloadpolicies.fleetreload.dev', 'reloads.fleetreload.dev'];
 const VERSION_LABEL = 'app.kubernetes.io/version';
 
-type Labelled = { readonly metadata: { readonly name: string; readonly labels?: Readonly<Record<string, string>> } };
+type Labelled = {
+  readonly metadata: { readonly name: string; readonly labels?: Readonly<Record<string, string>> };
+};
 type Containers = readonly { readonly name: string; readonly image?: string }[];
-type WithImages = RawPod & { readonly spec?: { readonly initContainers?: Containers; readonly containers?: Containers } };
+type WithImages = RawPod & {
+  readonly spec?: { readonly initContainers?: Containers; readonly containers?: Containers };
+};
 
-export function versionSkew(pluginVersion: string, { namespace, version }: Operator): string | null {
+export function versionSkew(
+  pluginVersion: string,
+  { namespace, version }: Operator,
+): string | null {
   if (version === null || version === pluginVersion) return null;
   return `the plugin is ${pluginVersion}, the operator in ${namespace} ${version}: use the plugin of ${version}`;
 }
@@ -134,7 +195,8 @@ export function versionSkew(pluginVersion: string, { namespace, version }: Opera
 /** The reads are sequential, so a user without the right always sees the same error. */
 async function readCrds({ kube }: Cluster): Promise<readonly Labelled[]> {
   const found = [];
-  for (const name of CRD_NAMES) found.push(await kube.get<Labelled>(pathOf(CRDS, { name }), { metadataOnly: true }));
+  for (const name of CRD_NAMES)
+    found.push(await kube.get<Labelled>(pathOf(CRDS, { name }), { metadataOnly: true }));
   return found.filter((definition) => definition !== null);
 }
 
@@ -143,16 +205,22 @@ export function crdSkew(found: readonly Labelled[], operators: readonly Operator
   const [version] = versions;
   // CRDs that were applied by hand have no version label, and are not compared.
   const mismatched = found.find(
-    ({ metadata: { labels = {} } }) => labels[VERSION_LABEL] !== undefined && !versions.includes(labels[VERSION_LABEL]),
+    ({ metadata: { labels = {} } }) =>
+      labels[VERSION_LABEL] !== undefined && !versions.includes(labels[VERSION_LABEL]),
   );
   if (!mismatched || version === undefined) return null;
   return `${mismatched.metadata.name} is of ${mismatched.metadata.labels?.[VERSION_LABEL]}, the operator ${version}: upgrade the release with crds.install=true, or apply crds/ of ${version}`;
 }
 
-export function sidecarSkew(pods: readonly WithImages[], operators: readonly Operator[]): string | null {
+export function sidecarSkew(
+  pods: readonly WithImages[],
+  operators: readonly Operator[],
+): string | null {
   const currentImages = operators.flatMap(({ sidecarImage }) => sidecarImage ?? []);
   const images = pods.flatMap(({ spec }) =>
-    [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])].flatMap(({ name, image }) => (isSidecar(name) ? (image ?? []) : [])),
+    [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])].flatMap(({ name, image }) =>
+      isSidecar(name) ? (image ?? []) : [],
+    ),
   );
   const mismatched = images.filter((image) => !currentImages.includes(image));
   if (mismatched.length === 0 || currentImages.length === 0) return null;

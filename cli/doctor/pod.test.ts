@@ -34,10 +34,17 @@ test('of a pod that is well nothing is wrong', () => {
   assert.deepEqual(wrongOf(POD), []);
 });
 
-const signalsProxy = aPolicy(healthy, 'web', { handle: { signal: { process: 'envoy', container: 'proxy' } } });
+const signalsProxy = aPolicy(healthy, 'web', {
+  handle: { signal: { process: 'envoy', container: 'proxy' } },
+});
 /** With a native sidecar of its own. */
 const proxied = (runAsUser: number) =>
-  withSpec({ initContainers: [SIDECAR, { name: 'proxy', restartPolicy: 'Always', securityContext: { runAsUser } }] });
+  withSpec({
+    initContainers: [
+      SIDECAR,
+      { name: 'proxy', restartPolicy: 'Always', securityContext: { runAsUser } },
+    ],
+  });
 
 test('of a pod that was asked for nothing yet is not said that it applied it', () => {
   const held = { ...WORDS, running: null, trouble: 'the pod is held: web-config has no files' };
@@ -50,7 +57,13 @@ test('nor of one whose native sidecar is signalled, and runs as the user of ours
 });
 
 for (const [pod, policies, report, says, message] of [
-  [{ ...POD, metadata: {} }, [POLICY], WORDS, /^none does: see spec.targets/, 'no policy selects it'],
+  [
+    { ...POD, metadata: {} },
+    [POLICY],
+    WORDS,
+    /^none does: see spec.targets/,
+    'no policy selects it',
+  ],
   [
     POD,
     [POLICY, aPolicy(healthy, 'too')],
@@ -58,7 +71,13 @@ for (const [pod, policies, report, says, message] of [
     /has ConfigMap web-config in a volume that belongs to the older policy too/,
     'two have one source',
   ],
-  [withSpec({ initContainers: [] }), [POLICY], WORDS, /^nothing hinders it: label the pod template/, 'it was made without the sidecar'],
+  [
+    withSpec({ initContainers: [] }),
+    [POLICY],
+    WORDS,
+    /^nothing hinders it: label the pod template/,
+    'it was made without the sidecar',
+  ],
   [
     {
       ...withSpec({ initContainers: [], shareProcessNamespace: undefined }),
@@ -69,7 +88,13 @@ for (const [pod, policies, report, says, message] of [
     /^nothing hinders it any more: let its controller make the pod again, kubectl rollout restart$/,
     'it was made before its policy, and asks for the sidecar',
   ],
-  [withSpec({ initContainers: [], volumes: [] }), [POLICY], WORDS, /no volume/, 'the webhook refuses it'],
+  [
+    withSpec({ initContainers: [], volumes: [] }),
+    [POLICY],
+    WORDS,
+    /no volume/,
+    'the webhook refuses it',
+  ],
   [
     withSpec({ shareProcessNamespace: false }),
     [POLICY],
@@ -119,8 +144,20 @@ for (const [pod, policies, report, says, message] of [
     /^the end of its log does not say which they are/,
     'its log is too long',
   ],
-  [POD, [POLICY], { ...WORDS, running: null }, /^its sidecar has said nothing of late: see whether it runs/, 'it was never started'],
-  [POD, [POLICY], { ...WORDS, trouble: 'not connected to the operator: ECONNREFUSED' }, /ECONNREFUSED/, 'nobody answers it'],
+  [
+    POD,
+    [POLICY],
+    { ...WORDS, running: null },
+    /^its sidecar has said nothing of late: see whether it runs/,
+    'it was never started',
+  ],
+  [
+    POD,
+    [POLICY],
+    { ...WORDS, trouble: 'not connected to the operator: ECONNREFUSED' },
+    /ECONNREFUSED/,
+    'nobody answers it',
+  ],
   [
     POD,
     [POLICY],
@@ -137,34 +174,61 @@ for (const [pod, policies, report, says, message] of [
   });
 
 test('what it refused before is told where it is well again', () => {
-  const report = { ...WORDS, assignment: { attempt: '7.r1', revision: STABLE, at: 0 }, refused: REFUSED };
+  const report = {
+    ...WORDS,
+    assignment: { attempt: '7.r1', revision: STABLE, at: 0 },
+    refused: REFUSED,
+  };
   const told = checkPod(POD, [POLICY], () => report).map(({ title }) => title);
-  assert.ok(told.includes('it applied what it was asked last; before that it refused 9c01d2e4b6a83f2a: nginx kept its workers'));
+  assert.ok(
+    told.includes(
+      'it applied what it was asked last; before that it refused 9c01d2e4b6a83f2a: nginx kept its workers',
+    ),
+  );
   assert.ok(told.includes(`its files are those that it should run: ${STABLE}, which is stable`));
 });
 
 test('who says the user of the app by an annotation is believed', () => {
   const annotations = { 'fleetreload.dev/run-as-user': '1000:1000' };
-  const pod = { ...withSpec({ securityContext: {}, initContainers: [{ ...SIDECAR, securityContext: { runAsUser: 1000 } }] }) };
+  const pod = {
+    ...withSpec({
+      securityContext: {},
+      initContainers: [{ ...SIDECAR, securityContext: { runAsUser: 1000 } }],
+    }),
+  };
   assert.deepEqual(wrongOf({ ...pod, metadata: { ...POD.metadata, annotations } }), []);
 });
 
 const restarts = aPolicy(healthy, 'web', { handle: { restart: {} } });
-const byDeployment = { ownerReferences: [{ kind: 'ReplicaSet', name: 'web-5d9c7b', controller: true }] };
+const byDeployment = {
+  ownerReferences: [{ kind: 'ReplicaSet', name: 'web-5d9c7b', controller: true }],
+};
 const HASH = { 'pod-template-hash': '5d9c7b' };
 const PINNED = { 'fleetreload.dev/place': 'p-1', 'fleetreload.dev/revision': STABLE };
 const byRollout = { ownerReferences: [{ kind: 'ReplicaSet', name: 'web-77', controller: true }] };
 
 for (const [metadata, isLabelled, says, message] of [
   [{ ...byDeployment, labels: HASH, annotations: PINNED }, false, [], 'it is pinned'],
-  [{ ...byDeployment, labels: HASH }, true, [], 'it was made before its policy, and the next rollout replaces it'],
+  [
+    { ...byDeployment, labels: HASH },
+    true,
+    [],
+    'it was made before its policy, and the next rollout replaces it',
+  ],
   [
     { ...byDeployment, labels: HASH },
     false,
-    [/^neither the pod nor its namespace has it: kubectl label namespace shop fleetreload.dev\/inject=true$/],
+    [
+      /^neither the pod nor its namespace has it: kubectl label namespace shop fleetreload.dev\/inject=true$/,
+    ],
     'nothing is labelled',
   ],
-  [{ ...byDeployment, labels: HASH }, null, [/^you may not read the labels of its namespace/], 'its namespace may not be read'],
+  [
+    { ...byDeployment, labels: HASH },
+    null,
+    [/^you may not read the labels of its namespace/],
+    'its namespace may not be read',
+  ],
   [
     { ...byDeployment, labels: { ...HASH, 'fleetreload.dev/inject': 'false' } },
     true,
@@ -172,16 +236,27 @@ for (const [metadata, isLabelled, says, message] of [
     'it is left out by its label',
   ],
   [
-    { ...byDeployment, labels: HASH, annotations: { 'fleetreload.dev/unpinnable': 'container app reads the key c' } },
+    {
+      ...byDeployment,
+      labels: HASH,
+      annotations: { 'fleetreload.dev/unpinnable': 'container app reads the key c' },
+    },
     true,
     [/^container app reads the key c$/],
     'it could not be pinned',
   ],
-  [{ annotations: PINNED }, true, [/^no controller makes it again: let a Deployment make it$/], 'it was made by hand'],
+  [
+    { annotations: PINNED },
+    true,
+    [/^no controller makes it again: let a Deployment make it$/],
+    'it was made by hand',
+  ],
   [
     { ownerReferences: [{ kind: 'Job', name: 'once', controller: true }], annotations: PINNED },
     true,
-    [/^it is of Job once, and only pods of a Deployment, a StatefulSet or a DaemonSet are replaced: it keeps its config until it ends$/],
+    [
+      /^it is of Job once, and only pods of a Deployment, a StatefulSet or a DaemonSet are replaced: it keeps its config until it ends$/,
+    ],
     'a Job replaces no pod',
   ],
   [
@@ -194,9 +269,18 @@ for (const [metadata, isLabelled, says, message] of [
   test(`a pod that restarts needs no sidecar: ${message}`, () => {
     const pod = {
       ...withSpec({ initContainers: [] }),
-      metadata: { ...metadata, namespace: 'shop', labels: { app: 'web', ...('labels' in metadata && metadata.labels) } },
+      metadata: {
+        ...metadata,
+        namespace: 'shop',
+        labels: { app: 'web', ...('labels' in metadata && metadata.labels) },
+      },
     };
-    const problem = checkPod(pod, [restarts], () => 'no container fleet-reload', isLabelled).flatMap((it) => it.problem ?? []);
+    const problem = checkPod(
+      pod,
+      [restarts],
+      () => 'no container fleet-reload',
+      isLabelled,
+    ).flatMap((it) => it.problem ?? []);
     assert.equal(problem.length, says.length, problem.join());
     for (const [i, text] of says.entries()) assert.match(problem[i] ?? '', text);
   });

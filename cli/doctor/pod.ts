@@ -30,36 +30,60 @@ export function checkPod(
   const selectingPolicies = policiesSelecting(identify(pod.metadata), policies);
   const selectedTitle = 'a policy selects the pod';
   if (selectingPolicies.length === 0)
-    return [{ title: selectedTitle, problem: `none does: see spec.targets of the policies, and kubectl reload status` }];
+    return [
+      {
+        title: selectedTitle,
+        problem: `none does: see spec.targets of the policies, and kubectl reload status`,
+      },
+    ];
   const strippedPod = stripPod(pod as unknown as RawPod);
   // A policy either replaces pods (`handle.restart`) or reloads them through a sidecar. A reload by signal needs three more checks.
   const checkForPolicy = (policy: ReloadPolicy): readonly Finding[] => {
-    if (policy.spec.handle.restart !== undefined) return checkRestartedPod(pod as unknown as RawPod, isNamespaceLabelled);
+    if (policy.spec.handle.restart !== undefined)
+      return checkRestartedPod(pod as unknown as RawPod, isNamespaceLabelled);
     const sidecar = sidecarOf(policy)(strippedPod);
     if (sidecar === null) return [explainMissingSidecar(pod, policy, selectingPolicies)];
     const target = signalTarget(policy.spec.handle);
     return [
       { title: HAS_SIDECAR_TITLE, problem: null },
-      ...(target === null ? [] : [checkTargetContainer(pod, target), checkProcessNamespace(pod), checkUsers(pod, sidecar, target)]),
+      ...(target === null
+        ? []
+        : [
+            checkTargetContainer(pod, target),
+            checkProcessNamespace(pod),
+            checkUsers(pod, sidecar, target),
+          ]),
       ...checkReport(getReport(sidecar), policy, sidecar),
     ];
   };
   const policyFindings = selectingPolicies.flatMap((policy, i) => {
     const { name } = policy.metadata;
     // The policies are sorted oldest first. In a conflict, the older policy wins.
-    const conflict = selectingPolicies.slice(0, i).flatMap((older) => conflictWith(older, policy, [strippedPod]) ?? [])[0];
-    if (conflict !== undefined) return [{ title: `policy ${name} has its own part of the pod`, problem: conflict }];
+    const conflict = selectingPolicies
+      .slice(0, i)
+      .flatMap((older) => conflictWith(older, policy, [strippedPod]) ?? [])[0];
+    if (conflict !== undefined)
+      return [{ title: `policy ${name} has its own part of the pod`, problem: conflict }];
     const findings = checkForPolicy(policy);
-    return selectingPolicies.length === 1 ? findings : findings.map((it) => ({ ...it, title: `${name}: ${it.title}` }));
+    return selectingPolicies.length === 1
+      ? findings
+      : findings.map((it) => ({ ...it, title: `${name}: ${it.title}` }));
   });
   return [{ title: selectedTitle, problem: null }, ...policyFindings];
 }
 
 /** Tries the injection on a copy of the pod, with placeholder options, to learn whether the webhook would refuse the pod now. */
-function explainMissingSidecar(pod: PodManifest, policy: ReloadPolicy, selectingPolicies: readonly ReloadPolicy[]): Finding {
+function explainMissingSidecar(
+  pod: PodManifest,
+  policy: ReloadPolicy,
+  selectingPolicies: readonly ReloadPolicy[],
+): Finding {
   const injections = injectEach(pod, selectingPolicies, DRY_RUN_INJECTION);
-  const injection = injections.find((it) => it.kind !== 'none' && it.policy === policy.metadata.name) ?? injections[0];
-  if (injection.kind !== 'injected') return { title: HAS_SIDECAR_TITLE, problem: injection.message };
+  const injection =
+    injections.find((it) => it.kind !== 'none' && it.policy === policy.metadata.name) ??
+    injections[0];
+  if (injection.kind !== 'injected')
+    return { title: HAS_SIDECAR_TITLE, problem: injection.message };
   const problem =
     pod.metadata?.labels?.[INJECT_LABEL] === 'true'
       ? 'nothing hinders it any more: let its controller make the pod again, kubectl rollout restart'
@@ -77,26 +101,48 @@ function checkProcessNamespace({ spec }: PodManifest): Finding {
 type SignalTarget = NonNullable<ReturnType<typeof signalTarget>>;
 
 /** Checks that the pod has the container that the policy sends its signal to. */
-function checkTargetContainer(pod: PodManifest, { handle, by, process, container }: SignalTarget): Finding {
+function checkTargetContainer(
+  pod: PodManifest,
+  { handle, by, process, container }: SignalTarget,
+): Finding {
   const title = `it has what is told by ${by}: ${process}${container === undefined ? '' : ` in container ${container}`}`;
   const names = appsOf(pod).map(({ name }) => name);
   const hasContainer = container === undefined || names.includes(container);
-  return { title, problem: hasContainer ? null : `it has ${names.join(', ')}: let spec.handle.${handle}.container be one of them` };
+  return {
+    title,
+    problem: hasContainer
+      ? null
+      : `it has ${names.join(', ')}: let spec.handle.${handle}.container be one of them`,
+  };
 }
 
 /** A process can signal only processes of the same user. Root is the exception: injection gives a root sidecar the capability. */
 function checkUsers(pod: PodManifest, sidecarName: string, { container }: SignalTarget): Finding {
   const title = 'the sidecar may signal the app';
   const podUser = pod.spec.securityContext?.runAsUser;
-  const sidecarUser = allContainers(pod).find((it) => it.name === sidecarName)?.securityContext?.runAsUser ?? podUser;
-  const declaredAppUser = appsOf(pod).find((it) => container === undefined || it.name === container)?.securityContext?.runAsUser ?? podUser;
+  const sidecarUser =
+    allContainers(pod).find((it) => it.name === sidecarName)?.securityContext?.runAsUser ?? podUser;
+  const declaredAppUser =
+    appsOf(pod).find((it) => container === undefined || it.name === container)?.securityContext
+      ?.runAsUser ?? podUser;
   if (sidecarUser === 0) return { title, problem: null };
   // The annotation states the user of the app's image.
   const appUser = declaredAppUser ?? annotatedUser(pod);
   if (appUser === undefined)
-    return { title, problem: "only the app's image says which that is: set runAsUser in the pod's securityContext", unknown: true };
+    return {
+      title,
+      problem:
+        "only the app's image says which that is: set runAsUser in the pod's securityContext",
+      unknown: true,
+    };
   const mismatch = `the sidecar runs as ${sidecarUser ?? "its image's user"}, the app as ${appUser}`;
-  return { title, problem: sidecarUser === appUser ? null : `${mismatch}: set one runAsUser in the pod's securityContext` };
+  return {
+    title,
+    problem:
+      sidecarUser === appUser
+        ? null
+        : `${mismatch}: set one runAsUser in the pod's securityContext`,
+  };
 }
 
 function annotatedUser({ metadata }: PodManifest): number | undefined {
@@ -108,14 +154,28 @@ function annotatedUser({ metadata }: PodManifest): number | undefined {
  * Makes up to three findings from the sidecar's log: the connection to the operator, the result of the last assignment, and the running
  * revision. `trouble` says why the sidecar is disconnected or waits for files.
  */
-function checkReport(report: PodReport | string, policy: ReloadPolicy, sidecar: string): readonly Finding[] {
+function checkReport(
+  report: PodReport | string,
+  policy: ReloadPolicy,
+  sidecar: string,
+): readonly Finding[] {
   const title = 'its sidecar is connected';
   if (typeof report === 'string') return [{ title, problem: report, unknown: true }];
   const { running, trouble, refused, isAcknowledged, assignment } = report;
   if ([running, assignment, refused, trouble].every((it) => it === null))
-    return [{ title, problem: 'its sidecar has said nothing of late: see whether it runs by kubectl describe pod', unknown: true }];
+    return [
+      {
+        title,
+        problem:
+          'its sidecar has said nothing of late: see whether it runs by kubectl describe pod',
+        unknown: true,
+      },
+    ];
   const isRefused = refused !== null && refused.attempt === assignment?.attempt;
-  const earlierRefusal = refused !== null && !isRefused ? `; before that it refused ${refused.revision}: ${oneLine(refused.message)}` : '';
+  const earlierRefusal =
+    refused !== null && !isRefused
+      ? `; before that it refused ${refused.revision}: ${oneLine(refused.message)}`
+      : '';
   const assignmentFinding: Finding = {
     title: `it applied what it was asked last${earlierRefusal}`,
     problem: isRefused
@@ -125,21 +185,39 @@ function checkReport(report: PodReport | string, policy: ReloadPolicy, sidecar: 
         : `${assignment?.revision} is under way`,
   };
   const hasAssignment = assignment !== null || refused !== null;
-  return [{ title, problem: trouble }, ...(hasAssignment ? [assignmentFinding] : []), checkFiles(report, policy, sidecar)];
+  return [
+    { title, problem: trouble },
+    ...(hasAssignment ? [assignmentFinding] : []),
+    checkFiles(report, policy, sidecar),
+  ];
 }
 
 /** Compares the revision in the sidecar's log with the policy's status. The files themselves are not read. */
-function checkFiles({ running, assignment }: PodReport, { metadata, status = {} }: ReloadPolicy, sidecar: string): Finding {
+function checkFiles(
+  { running, assignment }: PodReport,
+  { metadata, status = {} }: ReloadPolicy,
+  sidecar: string,
+): Finding {
   const title = 'its files are those that it should run';
   const { stableRevision, candidateRevision } = status;
   if (running === null)
-    return { title, problem: `the end of its log does not say which they are: see all of it by kubectl logs -c ${sidecar}`, unknown: true };
+    return {
+      title,
+      problem: `the end of its log does not say which they are: see all of it by kubectl logs -c ${sidecar}`,
+      unknown: true,
+    };
   const { revision } = running;
-  if (revision === stableRevision) return { title: `${title}: ${revision}, which is stable`, problem: null };
-  if (revision === candidateRevision) return { title: `${title}: ${revision}, the candidate`, problem: null };
+  if (revision === stableRevision)
+    return { title: `${title}: ${revision}, which is stable`, problem: null };
+  if (revision === candidateRevision)
+    return { title: `${title}: ${revision}, the candidate`, problem: null };
   if (stableRevision === undefined)
-    return { title: `${title}: ${revision}`, problem: `${metadata.name} has no stable yet: see why by get ${metadata.name}` };
-  const isAssignedCurrentRevision = assignment !== null && [stableRevision, candidateRevision].includes(assignment.revision);
+    return {
+      title: `${title}: ${revision}`,
+      problem: `${metadata.name} has no stable yet: see why by get ${metadata.name}`,
+    };
+  const isAssignedCurrentRevision =
+    assignment !== null && [stableRevision, candidateRevision].includes(assignment.revision);
   const nextStep = isAssignedCurrentRevision
     ? `it is asked for ${assignment.revision}`
     : `it is not asked yet: see what holds it by get ${metadata.name}`;
@@ -158,13 +236,22 @@ const ARGO_ROLLOUT_LABEL = 'rollouts-pod-template-hash';
 function checkRestartedPod(pod: RawPod, isNamespaceLabelled: boolean | null): readonly Finding[] {
   const { annotations = {} } = pod.metadata;
   if (annotations[SLOT_ANNOTATION] !== undefined)
-    return [checkOwner(pod), { title: `${PINNED_TITLE} to revision ${annotations[REVISION_ANNOTATION]}`, problem: null }];
+    return [
+      checkOwner(pod),
+      { title: `${PINNED_TITLE} to revision ${annotations[REVISION_ANNOTATION]}`, problem: null },
+    ];
   const unpinnable = annotations[UNPINNABLE_ANNOTATION];
-  if (unpinnable !== undefined) return [checkOwner(pod), { title: PINNED_TITLE, problem: unpinnable }];
+  if (unpinnable !== undefined)
+    return [checkOwner(pod), { title: PINNED_TITLE, problem: unpinnable }];
   const labelFinding = checkLabel(pod, isNamespaceLabelled);
   // A missing pin is no problem: the next rollout replaces the pod with a pinned one.
-  const unpinnedTitle = 'it reads the live objects until the next rollout: it was made before its policy, or the webhook did not answer';
-  return [checkOwner(pod), labelFinding, ...(labelFinding.problem === null ? [{ title: unpinnedTitle, problem: null }] : [])];
+  const unpinnedTitle =
+    'it reads the live objects until the next rollout: it was made before its policy, or the webhook did not answer';
+  return [
+    checkOwner(pod),
+    labelFinding,
+    ...(labelFinding.problem === null ? [{ title: unpinnedTitle, problem: null }] : []),
+  ];
 }
 
 /** Checks that a controller recreates the pod. A detached pod has been taken out of its ReplicaSet, and serves until its successor is Ready. */
@@ -174,8 +261,12 @@ function checkOwner(pod: RawPod): Finding {
   if (isDetached) return { title: `${title}: this pod leaves when that is Ready`, problem: null };
   if (owner !== null) return { title: `${title}: ${owner}`, problem: null };
   const controller = pod.metadata.ownerReferences?.find((it) => it.controller === true);
-  if (controller === undefined) return { title, problem: 'no controller makes it again: let a Deployment make it' };
-  const name = pod.metadata.labels?.[ARGO_ROLLOUT_LABEL] === undefined ? `${controller.kind} ${controller.name}` : 'an Argo Rollout';
+  if (controller === undefined)
+    return { title, problem: 'no controller makes it again: let a Deployment make it' };
+  const name =
+    pod.metadata.labels?.[ARGO_ROLLOUT_LABEL] === undefined
+      ? `${controller.kind} ${controller.name}`
+      : 'an Argo Rollout';
   const rule = 'only pods of a Deployment, a StatefulSet or a DaemonSet are replaced';
   return { title, problem: `it is of ${name}, and ${rule}: it keeps its config until it ends` };
 }
@@ -183,10 +274,16 @@ function checkOwner(pod: RawPod): Finding {
 /** The inject label of the pod wins over the label of its Namespace. */
 function checkLabel({ metadata }: RawPod, isNamespaceLabelled: boolean | null): Finding {
   const podLabel = metadata.labels?.[INJECT_LABEL];
-  if (podLabel === 'false') return { title: LABEL_TITLE, problem: 'its own is "false": remove it from the pod template' };
-  if (podLabel === 'true' || isNamespaceLabelled === true) return { title: LABEL_TITLE, problem: null };
+  if (podLabel === 'false')
+    return { title: LABEL_TITLE, problem: 'its own is "false": remove it from the pod template' };
+  if (podLabel === 'true' || isNamespaceLabelled === true)
+    return { title: LABEL_TITLE, problem: null };
   if (isNamespaceLabelled === null)
-    return { title: LABEL_TITLE, problem: 'you may not read the labels of its namespace, and the pod has none', unknown: true };
+    return {
+      title: LABEL_TITLE,
+      problem: 'you may not read the labels of its namespace, and the pod has none',
+      unknown: true,
+    };
   const command = `kubectl label namespace ${metadata.namespace} ${INJECT_LABEL}=true`;
   return { title: LABEL_TITLE, problem: `neither the pod nor its namespace has it: ${command}` };
 }

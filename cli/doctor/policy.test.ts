@@ -7,7 +7,13 @@ import type { AnnotatedObject } from '../migrate/migrate.ts';
 
 const all = { ...counts, total: 4 };
 const unprotected = (reason: string, message: string) => [
-  { type: 'Protected' as const, status: 'False' as const, reason, message, lastTransitionTime: '2026-11-02T10:42:00Z' },
+  {
+    type: 'Protected' as const,
+    status: 'False' as const,
+    reason,
+    message,
+    lastTransitionTime: '2026-11-02T10:42:00Z',
+  },
 ];
 
 for (const [status, says, unknown, title] of [
@@ -33,7 +39,12 @@ for (const [status, says, unknown, title] of [
     'one that is not protected',
   ],
   [
-    { ...healthy, phase: 'Paused', reasons: [{ reason: 'Unmanaged' }], conditions: unprotected('Unmanaged', 'web-1 takes no part') },
+    {
+      ...healthy,
+      phase: 'Paused',
+      reasons: [{ reason: 'Unmanaged' }],
+      conditions: unprotected('Unmanaged', 'web-1 takes no part'),
+    },
     /^it is not protected: web-1 takes no part$/,
     true,
     'one that is held for that reason says it once',
@@ -44,7 +55,12 @@ for (const [status, says, unknown, title] of [
     true,
     'one with pods that are away',
   ],
-] as const satisfies readonly (readonly [ReloadPolicyStatus, RegExp | null, true | undefined, string])[])
+] as const satisfies readonly (readonly [
+  ReloadPolicyStatus,
+  RegExp | null,
+  true | undefined,
+  string,
+])[])
   test(`of a policy is said whether it is well: ${title}`, () => {
     const { title, problem, unknown: isUnknown } = checkPolicy(aPolicy(status));
     assert.equal(title, 'policy web');
@@ -53,7 +69,10 @@ for (const [status, says, unknown, title] of [
     assert.equal(isUnknown, unknown);
   });
 
-const workload = (labels: Readonly<Record<string, string>>, annotations: Readonly<Record<string, string>>): AnnotatedObject => ({
+const workload = (
+  labels: Readonly<Record<string, string>>,
+  annotations: Readonly<Record<string, string>>,
+): AnnotatedObject => ({
   kind: 'Deployment',
   metadata: { name: 'web', annotations },
   spec: { template: { metadata: { labels } } },

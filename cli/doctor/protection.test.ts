@@ -7,16 +7,40 @@ import { aPolicy, healthy, STABLE } from '../testing/objects.ts';
 import { describeWorkload, type WorkloadState } from './protection.ts';
 
 const container = { name: 'app', readinessProbe: {}, envFrom: [{ configMapRef: { name: 'web' } }] };
-const template = { metadata: { labels: { app: 'web' }, annotations: {} }, spec: { containers: [container] } };
-const workload = readProtectable('Deployment', { metadata: { name: 'web', uid: 'u', resourceVersion: '1' }, spec: { template } });
+const template = {
+  metadata: { labels: { app: 'web' }, annotations: {} },
+  spec: { containers: [container] },
+};
+const workload = readProtectable('Deployment', {
+  metadata: { name: 'web', uid: 'u', resourceVersion: '1' },
+  spec: { template },
+});
 const unpinned = { name: 'web-1', refersTo: ['ConfigMap/web'] } as unknown as Pod;
-const pinnedTo = (source: string) => ({ ...unpinned, slot: 's', refersTo: [`ConfigMap/${source}-${STABLE}`] });
+const pinnedTo = (source: string) => ({
+  ...unpinned,
+  slot: 's',
+  refersTo: [`ConfigMap/${source}-${STABLE}`],
+});
 
-function policyOf(spec: object = {}, status: 'True' | 'False' = 'True', reason = 'Protected'): ReloadPolicy {
+function policyOf(
+  spec: object = {},
+  status: 'True' | 'False' = 'True',
+  reason = 'Protected',
+): ReloadPolicy {
   const conditions = [
-    { type: 'Protected', status, reason, message: 'Secrets are not seen', lastTransitionTime: '2026-11-02T10:44:00Z' } as const,
+    {
+      type: 'Protected',
+      status,
+      reason,
+      message: 'Secrets are not seen',
+      lastTransitionTime: '2026-11-02T10:44:00Z',
+    } as const,
   ];
-  return aPolicy({ ...healthy, conditions }, 'web', { sources: [{ configMap: { name: 'web' } }], handle: { restart: {} }, ...spec });
+  return aPolicy({ ...healthy, conditions }, 'web', {
+    sources: [{ configMap: { name: 'web' } }],
+    handle: { restart: {} },
+    ...spec,
+  });
 }
 
 const whole: WorkloadState = {
@@ -28,7 +52,11 @@ const whole: WorkloadState = {
   pods: [pinnedTo('web')],
 };
 
-const CASES: readonly (readonly [state: Partial<WorkloadState>, command: string | undefined, why: string])[] = [
+const CASES: readonly (readonly [
+  state: Partial<WorkloadState>,
+  command: string | undefined,
+  why: string,
+])[] = [
   [{}, undefined, 'all pods are pinned'],
   [{ pods: [], policies: [policyOf({}, 'False', 'NoPods')] }, undefined, 'it is scaled to zero'],
   [
@@ -36,30 +64,64 @@ const CASES: readonly (readonly [state: Partial<WorkloadState>, command: string 
     'label namespace shop fleetreload.dev/protect=true --overwrite',
     'there is no policy',
   ],
-  [{ policies: [], pods: [unpinned] }, 'reload doctor -n shop', 'the label is there, and the operator does not answer'],
-  [{ pods: [unpinned], namespaceLabels: {} }, 'label namespace shop fleetreload.dev/inject=true', 'a pin needs the webhook'],
+  [
+    { policies: [], pods: [unpinned] },
+    'reload doctor -n shop',
+    'the label is there, and the operator does not answer',
+  ],
+  [
+    { pods: [unpinned], namespaceLabels: {} },
+    'label namespace shop fleetreload.dev/inject=true',
+    'a pin needs the webhook',
+  ],
   [{ pods: [unpinned] }, 'reload pin web -n shop', 'a pod is older than its policy'],
-  [{ pods: [{ ...unpinned, unpinnable: 'a key is missing' }] }, 'reload doctor web-1 -n shop', 'pin would not help'],
+  [
+    { pods: [{ ...unpinned, unpinnable: 'a key is missing' }] },
+    'reload doctor web-1 -n shop',
+    'pin would not help',
+  ],
   [
     { pods: [unpinned], policies: [policyOf({ handle: { fileWatch: {} } })] },
     'rollout restart deployment/web -n shop',
     'a pod has no sidecar',
   ],
-  [{ pods: [pinnedTo('other')] }, 'rollout restart deployment/web -n shop', 'a pod is pinned to a source that the policy does not name'],
+  [
+    { pods: [pinnedTo('other')] },
+    'rollout restart deployment/web -n shop',
+    'a pod is pinned to a source that the policy does not name',
+  ],
   [{ policies: [] }, 'rollout restart deployment/web -n shop', 'a pinned pod has lost its policy'],
-  [{ pods: [unpinned], policies: [policyOf({ mode: 'Observe' })] }, 'edit reloadpolicy web -n shop', 'the policy only observes'],
-  [{ policies: [policyOf({}, 'False', 'Unseen')] }, 'reload get web -n shop', 'only the operator knows what it cannot see'],
+  [
+    { pods: [unpinned], policies: [policyOf({ mode: 'Observe' })] },
+    'edit reloadpolicy web -n shop',
+    'the policy only observes',
+  ],
+  [
+    { policies: [policyOf({}, 'False', 'Unseen')] },
+    'reload get web -n shop',
+    'only the operator knows what it cannot see',
+  ],
 ];
 
 for (const [state, command, why] of CASES)
   test(`the command that closes the gap: ${why}`, () =>
-    assert.equal(describeWorkload({ ...whole, ...state }).gap?.command.replace('kubectl ', ''), command));
+    assert.equal(
+      describeWorkload({ ...whole, ...state }).gap?.command.replace('kubectl ', ''),
+      command,
+    ));
 
 test('a row says what would judge an edit', () => {
   assert.deepEqual(describeWorkload(whole).judgedBy, ['readiness', 'errors in logs']);
-  const scraped = { metadata: { annotations: { 'prometheus.io/port': '9090' } }, spec: { containers: [{ name: 'app' }] } };
+  const scraped = {
+    metadata: { annotations: { 'prometheus.io/port': '9090' } },
+    spec: { containers: [{ name: 'app' }] },
+  };
   const policies = [policyOf({ gates: { http: [{ name: 'health', port: 80, path: '/' }] } })];
-  assert.deepEqual(describeWorkload({ ...whole, template: scraped, policies }).judgedBy, ['crashes', 'errors in metrics', 'http gate']);
+  assert.deepEqual(describeWorkload({ ...whole, template: scraped, policies }).judgedBy, [
+    'crashes',
+    'errors in metrics',
+    'http gate',
+  ]);
 });
 
 test('the metric counts the same gaps', () => {

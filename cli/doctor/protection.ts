@@ -13,7 +13,13 @@ import { type Labels, listInPages, pathIn, type Resource, PODS } from '../../lib
 import { INJECT_LABEL, PROTECT_LABEL } from '../../lib/kube/pod-marks.ts';
 import { type Pod, type RawPod, stripPod } from '../../lib/kube/pods.ts';
 import { WORKLOADS } from '../../lib/kube/workloads.ts';
-import { indexPolicies, type Protectable, type RawProtectable, readProtectable, whyUnprotected } from '../../lib/policy/protection.ts';
+import {
+  indexPolicies,
+  type Protectable,
+  type RawProtectable,
+  readProtectable,
+  whyUnprotected,
+} from '../../lib/policy/protection.ts';
 import { isPin, pinPrefixOf, withoutDigest } from '../../lib/sources/revisions.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { listPolicies } from '../cluster/objects.ts';
@@ -30,7 +36,11 @@ export type ProtectionRow = {
   readonly protectedPods: number;
   /** What would detect a bad edit, such as `readiness` or `http gate`. */
   readonly judgedBy: readonly string[];
-  readonly gap: { readonly message: string; readonly command: string; readonly isChosen?: true } | null;
+  readonly gap: {
+    readonly message: string;
+    readonly command: string;
+    readonly isChosen?: true;
+  } | null;
 };
 
 /** `namespaceLabels` is null if the user may not read the Namespace. */
@@ -44,11 +54,21 @@ export type WorkloadState = {
 };
 
 /** Leaves out kube-system and the operator's namespace, where no pod can be protected. */
-export async function readProtection(cluster: Cluster, everywhere = false): Promise<readonly ProtectionRow[]> {
+export async function readProtection(
+  cluster: Cluster,
+  everywhere = false,
+): Promise<readonly ProtectionRow[]> {
   const { kube } = cluster;
-  const listAll = async <Raw, T>(resource: Resource, strip: (raw: Raw) => T): Promise<readonly T[]> => {
+  const listAll = async <Raw, T>(
+    resource: Resource,
+    strip: (raw: Raw) => T,
+  ): Promise<readonly T[]> => {
     const all: T[] = [];
-    for await (const { items } of listInPages<Raw>(kube, pathIn(resource, everywhere ? null : cluster.namespace), 500))
+    for await (const { items } of listInPages<Raw>(
+      kube,
+      pathIn(resource, everywhere ? null : cluster.namespace),
+      500,
+    ))
       all.push(...items.map((item) => strip(item)));
     return all;
   };
@@ -73,13 +93,24 @@ export async function readProtection(cluster: Cluster, everywhere = false): Prom
     if (namespace === 'kube-system' || namespace === operatorNamespace) continue;
     const namespaceObject = await getNamespace(cluster, namespace).catch(() => null);
     const namespaceLabels = namespaceObject && (namespaceObject.metadata.labels ?? {});
-    const policiesOf = indexPolicies(policies.filter(({ metadata }) => metadata.namespace === namespace));
+    const policiesOf = indexPolicies(
+      policies.filter(({ metadata }) => metadata.namespace === namespace),
+    );
     for (const it of found) {
       const ownPods = podsByOwner.get(`${namespace} ${it.workload.owner}`) ?? [];
-      rows.push(describeWorkload({ ...it, namespaceLabels, policies: policiesOf(it.workload), pods: ownPods }));
+      rows.push(
+        describeWorkload({
+          ...it,
+          namespaceLabels,
+          policies: policiesOf(it.workload),
+          pods: ownPods,
+        }),
+      );
     }
   }
-  return rows.toSorted((a, b) => a.namespace.localeCompare(b.namespace) || a.workload.localeCompare(b.workload));
+  return rows.toSorted(
+    (a, b) => a.namespace.localeCompare(b.namespace) || a.workload.localeCompare(b.workload),
+  );
 }
 
 export function describeWorkload(state: WorkloadState): ProtectionRow {
@@ -88,7 +119,10 @@ export function describeWorkload(state: WorkloadState): ProtectionRow {
   const enforcing = policies.filter((policy) => !takesNoPods(policy));
   const isOwnedByEach = enforcing.map(ownedBy);
   const name = `${workload.ref.kind.toLowerCase()}/${workload.ref.name}`;
-  const protectedPods = enforcing.length === 0 ? 0 : pods.filter((pod) => isOwnedByEach.every((isOwned) => isOwned(pod))).length;
+  const protectedPods =
+    enforcing.length === 0
+      ? 0
+      : pods.filter((pod) => isOwnedByEach.every((isOwned) => isOwned(pod))).length;
   return {
     namespace,
     workload: name,
@@ -101,19 +135,30 @@ export function describeWorkload(state: WorkloadState): ProtectionRow {
 }
 
 /** Without a readiness probe, only a crash makes a pod unready. */
-function judgesOf({ spec: { gates, handle } }: ReloadPolicy, template: PodManifest): readonly string[] {
+function judgesOf(
+  { spec: { gates, handle } }: ReloadPolicy,
+  template: PodManifest,
+): readonly string[] {
   const { mode = 'Enforce', counter, pattern } = gates.errors ?? {};
   const hasCounters = pattern === undefined && sourcesIn(template, counter).page !== null;
   return [
-    template.spec.containers.some((container) => 'readinessProbe' in container) ? 'readiness' : 'crashes',
+    template.spec.containers.some((container) => 'readinessProbe' in container)
+      ? 'readiness'
+      : 'crashes',
     ...(mode === 'Enforce' ? [`errors in ${hasCounters ? 'metrics' : 'logs'}`] : []),
     ...(handle.verify ? ['verify'] : []),
-    ...new Set(gatesIn(gates, (_kind, _entry, kind) => (kind === 'errors' ? [] : `${kind} gate`)).flat()),
+    ...new Set(
+      gatesIn(gates, (_kind, _entry, kind) => (kind === 'errors' ? [] : `${kind} gate`)).flat(),
+    ),
   ];
 }
 
 /** The first thing that is missing. The checks are in the order in which a user must mend them. */
-function findGap(state: WorkloadState, name: string, enforcing: readonly ReloadPolicy[]): ProtectionRow['gap'] {
+function findGap(
+  state: WorkloadState,
+  name: string,
+  enforcing: readonly ReloadPolicy[],
+): ProtectionRow['gap'] {
   const { namespace, namespaceLabels, workload, policies, pods } = state;
   const gap = (message: string, command: string) => ({
     message,
@@ -121,34 +166,60 @@ function findGap(state: WorkloadState, name: string, enforcing: readonly ReloadP
   });
   const restart = `rollout restart ${name}`;
   // A pinned pod refers to immutable copies of its sources. If no policy follows such a source, the pod never gets an edit of it.
-  const followed = new Set(policies.filter((it) => it.spec.mode !== 'Observe').flatMap((it) => sourcesOfPolicy(it).map(pinPrefixOf)));
+  const followed = new Set(
+    policies
+      .filter((it) => it.spec.mode !== 'Observe')
+      .flatMap((it) => sourcesOfPolicy(it).map(pinPrefixOf)),
+  );
   const hasOrphanedPin = ({ slot, refersTo = [] }: Pod) =>
     slot !== undefined && refersTo.some((ref) => isPin(ref) && !followed.has(withoutDigest(ref)));
   const protect = `label namespace ${namespace} ${PROTECT_LABEL}=true --overwrite`;
-  if (policies.every(({ status }) => status?.stableRevision !== undefined) && pods.some(hasOrphanedPin))
+  if (
+    policies.every(({ status }) => status?.stableRevision !== undefined) &&
+    pods.some(hasOrphanedPin)
+  )
     return gap('pods are pinned to config that no policy follows', restart);
 
   const [first] = policies;
   if (first === undefined) {
     if (workload.isOptedOut) return { ...gap('it opts out', `edit ${name}`), isChosen: true };
-    if (namespaceLabels?.[PROTECT_LABEL] === 'false') return { ...gap('its namespace opts out', protect), isChosen: true };
-    return namespaceLabels?.[PROTECT_LABEL] === 'true' ? gap('the operator made no policy', 'reload doctor') : gap('no policy', protect);
+    if (namespaceLabels?.[PROTECT_LABEL] === 'false')
+      return { ...gap('its namespace opts out', protect), isChosen: true };
+    return namespaceLabels?.[PROTECT_LABEL] === 'true'
+      ? gap('the operator made no policy', 'reload doctor')
+      : gap('no policy', protect);
   }
   if (enforcing.length === 0) {
-    const object = isGenerated(first) && !first.spec.leave ? `reloadclass ${first.spec.className}` : `reloadpolicy ${first.metadata.name}`;
-    return { ...gap(first.spec.leave ? 'its policy leaves' : 'its policy only observes', `edit ${object}`), isChosen: true };
+    const object =
+      isGenerated(first) && !first.spec.leave
+        ? `reloadclass ${first.spec.className}`
+        : `reloadpolicy ${first.metadata.name}`;
+    return {
+      ...gap(first.spec.leave ? 'its policy leaves' : 'its policy only observes', `edit ${object}`),
+      isChosen: true,
+    };
   }
   const isLabelled =
     namespaceLabels === null ||
-    [workload.labels[INJECT_LABEL], namespaceLabels[INJECT_LABEL], namespaceLabels[PROTECT_LABEL]].includes('true');
+    [
+      workload.labels[INJECT_LABEL],
+      namespaceLabels[INJECT_LABEL],
+      namespaceLabels[PROTECT_LABEL],
+    ].includes('true');
   for (const policy of enforcing) {
     const { name: policyName } = policy.metadata;
     const unprotected = pods.filter((pod) => !ownedBy(policy)(pod));
-    const refused = unprotected.find(({ unpinnable, leftOut }) => (unpinnable ?? leftOut) !== undefined);
-    if (unprotected.length > 0 && !isLabelled) return gap('no label', `label namespace ${namespace} ${INJECT_LABEL}=true`);
-    if (refused !== undefined) return gap('the webhook left pods out', `reload doctor ${refused.name}`);
+    const refused = unprotected.find(
+      ({ unpinnable, leftOut }) => (unpinnable ?? leftOut) !== undefined,
+    );
+    if (unprotected.length > 0 && !isLabelled)
+      return gap('no label', `label namespace ${namespace} ${INJECT_LABEL}=true`);
+    if (refused !== undefined)
+      return gap('the webhook left pods out', `reload doctor ${refused.name}`);
     if (unprotected.length > 0)
-      return isReplacing(policy) ? gap('pods without a pin', `reload pin ${policyName}`) : gap('pods without the sidecar', restart);
+      return isReplacing(policy)
+        ? gap('pods without a pin', `reload pin ${policyName}`)
+        : gap('pods without the sidecar', restart);
     const message = whyUnprotected(policy);
     if (message !== null) return gap(message, `reload get ${policyName}`);
   }
@@ -158,7 +229,9 @@ function findGap(state: WorkloadState, name: string, enforcing: readonly ReloadP
 export function checkProtection(cluster: Cluster): Promise<Finding> {
   return runCheck('each workload that reads config has a policy', async () => {
     const rows = await readProtection(cluster);
-    const [first, ...others] = rows.filter(({ policies, gap }) => policies.length === 0 && gap?.isChosen !== true);
+    const [first, ...others] = rows.filter(
+      ({ policies, gap }) => policies.length === 0 && gap?.isChosen !== true,
+    );
     if (first === undefined) return null;
     return `${first.workload}${others.length > 0 ? ` and ${others.length} more have` : ' has'} none, so a bad edit reaches all pods: see kubectl reload status`;
   });

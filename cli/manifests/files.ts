@@ -15,7 +15,10 @@ export type ManifestFile = { readonly name: string; readonly text: string };
 
 /** The name `-` is stdin. Throws `Misuse` if a file cannot be read. */
 export function readFiles(names: readonly string[]): readonly ManifestFile[] {
-  return names.map((name) => ({ name, text: withFileName(name, () => readFileSync(name === '-' ? 0 : name, 'utf8')) }));
+  return names.map((name) => ({
+    name,
+    text: withFileName(name, () => readFileSync(name === '-' ? 0 : name, 'utf8')),
+  }));
 }
 
 /** Turns an error of `read` into a `Misuse` that names the file. */
@@ -27,12 +30,17 @@ function withFileName<T>(name: string, read: () => T): T {
   }
 }
 
-export function fileOption(description = 'a file of manifests, or - for stdin; repeatable'): Option {
+export function fileOption(
+  description = 'a file of manifests, or - for stdin; repeatable',
+): Option {
   return new Option('-f, --filename <file>', description).argParser(collectValues);
 }
 
 /** The parser of a repeatable option: it collects the values in a list. */
-export function collectValues(value: string, before: readonly string[] | undefined): readonly string[] {
+export function collectValues(
+  value: string,
+  before: readonly string[] | undefined,
+): readonly string[] {
   return [...(before ?? []), value];
 }
 
@@ -40,8 +48,14 @@ export function collectValues(value: string, before: readonly string[] | undefin
 export type LocatedObject = { readonly location: string; readonly value: unknown };
 
 /** Splits a file into its YAML documents. Throws `Misuse` for invalid YAML. */
-export function parseDocuments({ name, text }: ManifestFile): readonly (Manifest & LocatedObject)[] {
-  return withFileName(name, () => parseManifests(text)).map((manifest, i) => ({ ...manifest, location: `${name}, document ${i + 1}` }));
+export function parseDocuments({
+  name,
+  text,
+}: ManifestFile): readonly (Manifest & LocatedObject)[] {
+  return withFileName(name, () => parseManifests(text)).map((manifest, i) => ({
+    ...manifest,
+    location: `${name}, document ${i + 1}`,
+  }));
 }
 
 /** Parses the objects of all files, and unpacks each `List`. Throws `Misuse` for invalid YAML. */
@@ -50,7 +64,10 @@ export function parseObjects(files: readonly ManifestFile[]): readonly LocatedOb
 }
 
 /** Like `parseDocuments`, but adds the error of an invalid file to `problems`, so that a command can report all files. */
-export function parseOrReport(file: ManifestFile, problems: string[]): ReturnType<typeof parseDocuments> {
+export function parseOrReport(
+  file: ManifestFile,
+  problems: string[],
+): ReturnType<typeof parseDocuments> {
   try {
     return parseDocuments(file);
   } catch (error) {
@@ -81,41 +98,62 @@ type ParsedPolicy = { readonly policy: ReloadPolicy | null; readonly problems: r
 
 /** Parses and validates a policy from a file. Returns null for any other kind. */
 export function parsePolicy(object: unknown): ParsedPolicy | null {
-  const { kind, metadata, spec } = (object ?? {}) as { kind?: unknown; metadata?: { name?: string }; spec?: unknown };
+  const { kind, metadata, spec } = (object ?? {}) as {
+    kind?: unknown;
+    metadata?: { name?: string };
+    spec?: unknown;
+  };
   if (kind !== 'ReloadPolicy') return null;
   const name = metadata?.name ?? '';
   // The schema requires metadata that only the API server sets, so placeholders stand in for it.
   const asAdmitted = { namespace: '', uid: name, resourceVersion: '0', ...metadata };
-  const { data = null, error } = ReloadPolicy.superRefine(checkExpressions).safeParse({ ...(object as object), metadata: asAdmitted });
+  const { data = null, error } = ReloadPolicy.superRefine(checkExpressions).safeParse({
+    ...(object as object),
+    metadata: asAdmitted,
+  });
   const problems = error
     ? error.issues.map((issue) => describeIssue(issue, object))
     : [
-        ...unknownFields(spec, data?.spec, 'spec').map((field) => `${field} is no field of a ReloadPolicy`),
+        ...unknownFields(spec, data?.spec, 'spec').map(
+          (field) => `${field} is no field of a ReloadPolicy`,
+        ),
         ...[tooLarge(spec) ?? []].flat(),
       ];
-  return { policy: data, problems: problems.map((it) => `ReloadPolicy ${name || 'without a name'}: ${it}`) };
+  return {
+    policy: data,
+    problems: problems.map((it) => `ReloadPolicy ${name || 'without a name'}: ${it}`),
+  };
 }
 
 /** A missing field is usually a typo, so the message lists the fields that exist. */
 function describeIssue({ path, message }: z.core.$ZodIssue, object: unknown): string {
   const parent = valueAt(object, path.slice(0, -1));
   const key = path.at(-1);
-  if (!isObject(parent) || typeof key !== 'string' || key in parent) return `${formatPath(path)}: ${message}`;
+  if (!isObject(parent) || typeof key !== 'string' || key in parent)
+    return `${formatPath(path)}: ${message}`;
   return `${formatPath(path.slice(0, -1))} has no ${key}: it has ${Object.keys(parent).join(', ') || 'nothing'}`;
 }
 
 function valueAt(object: unknown, path: readonly PropertyKey[]): unknown {
-  return path.reduce<unknown>((value, key) => (value as Readonly<Record<PropertyKey, unknown>> | null | undefined)?.[key], object);
+  return path.reduce<unknown>(
+    (value, key) => (value as Readonly<Record<PropertyKey, unknown>> | null | undefined)?.[key],
+    object,
+  );
 }
 
 /** Formats a path as `spec.waves[0].upTo`. */
 function formatPath(path: readonly PropertyKey[]): string {
-  return path.map((key, i) => (typeof key === 'number' ? `[${key}]` : `${i === 0 ? '' : '.'}${String(key)}`)).join('');
+  return path
+    .map((key, i) => (typeof key === 'number' ? `[${key}]` : `${i === 0 ? '' : '.'}${String(key)}`))
+    .join('');
 }
 
 /** The paths of fields that parsing dropped, such as `spec.wavs`. The API server may drop them silently. */
 export function unknownFields(written: unknown, parsed: unknown, path = ''): readonly string[] {
-  if (Array.isArray(written)) return written.flatMap((it, i) => unknownFields(it, (parsed as readonly unknown[])[i], `${path}[${i}]`));
+  if (Array.isArray(written))
+    return written.flatMap((it, i) =>
+      unknownFields(it, (parsed as readonly unknown[])[i], `${path}[${i}]`),
+    );
   if (!isObject(written)) return [];
   return Object.entries(written).flatMap(([key, value]) => {
     const at = path === '' ? key : `${path}.${key}`;
@@ -138,7 +176,9 @@ export type PodTemplateRef = {
 
 const TEMPLATE_PATHS = new Map<string, readonly string[]>([
   ['Pod', []],
-  ...['Deployment', 'StatefulSet', 'DaemonSet', 'ReplicaSet', 'Job'].map((kind) => [kind, ['spec', 'template']] as const),
+  ...['Deployment', 'StatefulSet', 'DaemonSet', 'ReplicaSet', 'Job'].map(
+    (kind) => [kind, ['spec', 'template']] as const,
+  ),
   ['CronJob', ['spec', 'jobTemplate', 'spec', 'template']],
 ]);
 
@@ -152,7 +192,10 @@ const Container = z.looseObject({
 
 const KindAndMetadata = z.object({
   kind: z.string(),
-  metadata: z.object({ name: z.string(), generateName: z.string(), namespace: z.string() }).partial().optional(),
+  metadata: z
+    .object({ name: z.string(), generateName: z.string(), namespace: z.string() })
+    .partial()
+    .optional(),
 });
 
 /** Only the fields that injection reads are checked. The API server validates the rest. */
@@ -176,7 +219,13 @@ export function findPodTemplate(object: unknown): PodTemplateRef | string | null
   if (issue) return `${label}: ${[...path, ...issue.path].join('.')}: ${issue.message}`;
   const deadlineSeconds = Number(valueAt(object, ['spec', 'progressDeadlineSeconds'])) || undefined;
   const withPod = (other: PodManifest) => replaceAt(object, path, other);
-  return { label, namespace: metadata.namespace, deadlineSeconds, pod: pod as PodManifest, withPod };
+  return {
+    label,
+    namespace: metadata.namespace,
+    deadlineSeconds,
+    pod: pod as PodManifest,
+    withPod,
+  };
 }
 
 function replaceAt(object: unknown, [key, ...path]: readonly string[], value: unknown): unknown {

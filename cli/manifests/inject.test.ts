@@ -19,7 +19,11 @@ for (const file of readdirSync(GOLDEN).filter((name) => name.endsWith('.in.yaml'
     assert.equal(stdout, readFileSync(out, 'utf8'));
     assert.equal(injectInto([{ name: 'again', text: stdout }], [], OPTIONS).stdout, stdout);
     const commentsIn = (text: string) => text.match(/^ *#.*/gm)?.map((line) => line.trim());
-    assert.deepEqual(commentsIn(stdout), commentsIn(given.text), 'comments that have a line of their own stay, in their order');
+    assert.deepEqual(
+      commentsIn(stdout),
+      commentsIn(given.text),
+      'comments that have a line of their own stay, in their order',
+    );
   });
 }
 
@@ -34,11 +38,21 @@ for (const [style, write] of Object.entries({
 })) {
   for (const { name, policy, pod, answer } of shapes()) {
     test(`${name} ${style}`, () => {
-      const files: readonly ManifestFile[] = [{ name: 'pod.yaml', text: write({ apiVersion: 'v1', kind: 'Pod', ...pod }) }];
-      const { exitCode, stdout } = injectInto(files, [{ name: 'policy.yaml', text: write(policy) }], OPTIONS);
+      const files: readonly ManifestFile[] = [
+        { name: 'pod.yaml', text: write({ apiVersion: 'v1', kind: 'Pod', ...pod }) },
+      ];
+      const { exitCode, stdout } = injectInto(
+        files,
+        [{ name: 'policy.yaml', text: write(policy) }],
+        OPTIONS,
+      );
       assert.equal(exitCode, 0);
       const wanted = answer.kind === 'injected' ? answer.pod : pod;
-      assert.deepEqual(parseAllDocuments(stdout)[0]?.toJS(), { apiVersion: 'v1', kind: 'Pod', ...wanted });
+      assert.deepEqual(parseAllDocuments(stdout)[0]?.toJS(), {
+        apiVersion: 'v1',
+        kind: 'Pod',
+        ...wanted,
+      });
       if (answer.kind === 'none') assert.equal(stdout, files[0]?.text);
       if (style === 'with CRLF') assert.doesNotMatch(stdout, /[^\r]\n/);
     });
@@ -80,30 +94,43 @@ for (const [title, files, exitCode, stderr] of [
     0,
     ['2.yaml, document 1: Deployment web stays as it is: no ReloadPolicy selects the pod'],
   ],
-  ['no policy at all', [deployment(GOOD)], 2, ['there is no ReloadPolicy in the files: name a file that has it with --policy']],
+  [
+    'no policy at all',
+    [deployment(GOOD)],
+    2,
+    ['there is no ReloadPolicy in the files: name a file that has it with --policy'],
+  ],
   [
     'a policy that the API server would refuse',
     [POLICY.replace('port: 8080', 'port: 0')],
     2,
-    ['1.yaml, document 1: ReloadPolicy web: spec.handle.http.port: Too small: expected number to be >=1'],
+    [
+      '1.yaml, document 1: ReloadPolicy web: spec.handle.http.port: Too small: expected number to be >=1',
+    ],
   ],
   [
     'no YAML',
     [POLICY, 'a: [1, 2'],
     2,
-    ['2.yaml: Flow sequence in block collection must be sufficiently indented and end with a ] at line 1, column 9'],
+    [
+      '2.yaml: Flow sequence in block collection must be sufficiently indented and end with a ] at line 1, column 9',
+    ],
   ],
   [
     'a template that is none',
     [POLICY, deployment('{}')],
     2,
-    ['2.yaml, document 1: Deployment web: spec.template.spec.volumes: Invalid input: expected array, received object'],
+    [
+      '2.yaml, document 1: Deployment web: spec.template.spec.volumes: Invalid input: expected array, received object',
+    ],
   ],
   [
     'a Deployment without a template',
     [POLICY, 'kind: Deployment\nspec: {}\n'],
     2,
-    ['2.yaml, document 1: Deployment without a name: spec.template: Invalid input: expected object, received undefined'],
+    [
+      '2.yaml, document 1: Deployment without a name: spec.template: Invalid input: expected object, received undefined',
+    ],
   ],
 ] as const) {
   test(title, () => {
@@ -125,7 +152,9 @@ items:
 `;
 
 test('a policy without a namespace is for pods of any', () => {
-  const files = [POLICY.replace(', namespace: shop', ''), deployment(GOOD, 'other')].map((text) => ({ name: 'f', text }));
+  const files = [POLICY.replace(', namespace: shop', ''), deployment(GOOD, 'other')].map(
+    (text) => ({ name: 'f', text }),
+  );
   assert.deepEqual(injectInto(files, [], OPTIONS).stderr, []);
 });
 
@@ -139,7 +168,8 @@ test('documents without a pod to change stay byte for byte, between others that 
 
 test('an alias is written out where only one of it and its anchor changes, and stays where both do', () => {
   const volumes = /volumes: (&v |\*v)?/g;
-  const out = (first: string, second: string) => injectInto([{ name: 'f', text: POLICY + '---' + shared(first, second) }], [], OPTIONS);
+  const out = (first: string, second: string) =>
+    injectInto([{ name: 'f', text: POLICY + '---' + shared(first, second) }], [], OPTIONS);
   assert.deepEqual(out('other', 'web').stdout.match(volumes), ['volumes: &v ', 'volumes: ']);
   assert.deepEqual(out('web', 'web').stdout.match(volumes), ['volumes: &v ', 'volumes: *v']);
   assert.deepEqual(out('web', 'other').stdout.match(volumes), ['volumes: &v ', 'volumes: ']);
@@ -149,7 +179,11 @@ test('an alias is written out where only one of it and its anchor changes, and s
     .replace('configMap: {', 'configMap: &c {')
     .replace('*v', '[{ name: conf, configMap: *c }]');
   const { stdout } = injectInto([{ name: 'f', text: `${POLICY}---${inside}` }], [], OPTIONS);
-  assert.match(stdout, /name: two.*configMap: \{ name: web-config \}/, 'its anchor went with what was replaced');
+  assert.match(
+    stdout,
+    /name: two.*configMap: \{ name: web-config \}/,
+    'its anchor went with what was replaced',
+  );
 });
 
 test('several files come out as one stream of documents', () => {

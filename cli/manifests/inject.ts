@@ -3,7 +3,15 @@
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { injectEach, type InjectOptions } from '../../lib/inject/inject.ts';
 import { type Outcome, misused, refused } from '../terminal/outcome.ts';
-import { type ManifestFile, parsePolicy, findPodTemplate, isList, parseOrReport, sameNamespace, unpackList } from './files.ts';
+import {
+  type ManifestFile,
+  parsePolicy,
+  findPodTemplate,
+  isList,
+  parseOrReport,
+  sameNamespace,
+  unpackList,
+} from './files.ts';
 import { editDocument } from './yaml-documents.ts';
 
 /** A message about one object, with the exit code that it causes. */
@@ -11,10 +19,17 @@ type Note = { readonly exitCode: Outcome['exitCode']; readonly message: string }
 type InjectedObject = { readonly value: unknown; readonly notes: readonly Note[] };
 
 /** Prints `files` with the sidecars. Policies come from `files` and `policyFiles`. If a pod is refused or a file is wrong, stdout is empty. */
-export function injectInto(files: readonly ManifestFile[], policyFiles: readonly ManifestFile[], options: InjectOptions): Outcome {
+export function injectInto(
+  files: readonly ManifestFile[],
+  policyFiles: readonly ManifestFile[],
+  options: InjectOptions,
+): Outcome {
   const problems: string[] = [];
   const documentsByFile = files.map((file) => parseOrReport(file, problems));
-  const objects = [...documentsByFile.flat(), ...policyFiles.flatMap((file) => parseOrReport(file, problems))].flatMap(unpackList);
+  const objects = [
+    ...documentsByFile.flat(),
+    ...policyFiles.flatMap((file) => parseOrReport(file, problems)),
+  ].flatMap(unpackList);
   const policies: ReloadPolicy[] = [];
   for (const { location, value } of objects) {
     const { policy = null, problems: policyProblems = [] } = parsePolicy(value) ?? {};
@@ -23,17 +38,24 @@ export function injectInto(files: readonly ManifestFile[], policyFiles: readonly
     if (policy !== null && !policies.some((it) => isSamePolicy(it, policy))) policies.push(policy);
   }
   if (problems.length > 0) return misused(problems);
-  if (policies.length === 0) return misused('there is no ReloadPolicy in the files: name a file that has it with --policy');
+  if (policies.length === 0)
+    return misused('there is no ReloadPolicy in the files: name a file that has it with --policy');
 
   const injectedFiles = documentsByFile.map((documents) =>
     documents.map((it) => ({ ...it, injected: injectObject(it.value, policies, options) })),
   );
-  const notes = injectedFiles.flat().flatMap(({ location, injected }) => injected.notes.map((note) => ({ ...note, location })));
+  const notes = injectedFiles
+    .flat()
+    .flatMap(({ location, injected }) => injected.notes.map((note) => ({ ...note, location })));
   // The highest exit code wins, and only its messages are printed.
   const exitCode = Math.max(0, ...notes.map((note) => note.exitCode)) as Outcome['exitCode'];
-  const stderr = notes.filter((note) => note.exitCode === exitCode).map(({ location, message }) => `${location}: ${message}`);
+  const stderr = notes
+    .filter((note) => note.exitCode === exitCode)
+    .map(({ location, message }) => `${location}: ${message}`);
   if (exitCode > 0) return refused(stderr, exitCode);
-  const texts = injectedFiles.map((documents) => documents.map((it) => editDocument(it, it.injected.value)).join(''));
+  const texts = injectedFiles.map((documents) =>
+    documents.map((it) => editDocument(it, it.injected.value)).join(''),
+  );
   return { exitCode, stdout: joinDocuments(texts), stderr };
 }
 
@@ -41,22 +63,35 @@ function isSamePolicy({ metadata: a }: ReloadPolicy, { metadata: b }: ReloadPoli
   return a.name === b.name && a.namespace === b.namespace;
 }
 
-function injectObject(object: unknown, policies: readonly ReloadPolicy[], options: InjectOptions): InjectedObject {
+function injectObject(
+  object: unknown,
+  policies: readonly ReloadPolicy[],
+  options: InjectOptions,
+): InjectedObject {
   if (isList(object)) {
     const items = object.items.map((item) => injectObject(item, policies, options));
-    return { value: { ...object, items: items.map(({ value }) => value) }, notes: items.flatMap(({ notes }) => notes) };
+    return {
+      value: { ...object, items: items.map(({ value }) => value) },
+      notes: items.flatMap(({ notes }) => notes),
+    };
   }
   const template = findPodTemplate(object);
   if (template === null) return { value: object, notes: [] };
-  if (typeof template === 'string') return { value: object, notes: [{ exitCode: 2, message: template }] };
+  if (typeof template === 'string')
+    return { value: object, notes: [{ exitCode: 2, message: template }] };
   const { label, namespace } = template;
   const policiesInNamespace = policies.filter((policy) => sameNamespace(policy, namespace));
   const injections = injectEach(template.pod, policiesInNamespace, options, label);
   // Each injection builds on the one before, so the last one has all sidecars.
   const injected = injections.findLast(({ kind }) => kind === 'injected');
   const notes = injections.flatMap((it): readonly Note[] => {
-    if (it.kind === 'refused') return [{ exitCode: 1, message: `${label} is refused by policy ${it.policy}: ${it.message}` }];
-    return it.kind === 'none' ? [{ exitCode: 0, message: `${label} stays as it is: ${it.message}` }] : [];
+    if (it.kind === 'refused')
+      return [
+        { exitCode: 1, message: `${label} is refused by policy ${it.policy}: ${it.message}` },
+      ];
+    return it.kind === 'none'
+      ? [{ exitCode: 0, message: `${label} stays as it is: ${it.message}` }]
+      : [];
   });
   return { value: injected?.kind === 'injected' ? template.withPod(injected.pod) : object, notes };
 }

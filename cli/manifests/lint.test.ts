@@ -25,10 +25,15 @@ spec:
   volumes: [{ name: config, configMap: { name: web-config, items: [{ key: app.conf, path: app.conf }] } }]
 `;
 
-const linted = (...texts: readonly string[]) => lintFiles([{ name: 'all.yaml', text: texts.join('---') }]);
+const linted = (...texts: readonly string[]) =>
+  lintFiles([{ name: 'all.yaml', text: texts.join('---') }]);
 
 test('what is right is said to be so', () => {
-  assert.deepEqual(linted(POLICY, CONFIG, POD), { exitCode: 0, stdout: '1 policy: nothing to mend\n', stderr: [] });
+  assert.deepEqual(linted(POLICY, CONFIG, POD), {
+    exitCode: 0,
+    stdout: '1 policy: nothing to mend\n',
+    stderr: [],
+  });
 });
 
 test('a bake that outlasts the progress deadline gets a warning with the value that is needed', () => {
@@ -40,19 +45,32 @@ spec:
   template: { metadata: { labels: { app: web } }, spec: { containers: [{ name: app, volumeMounts: [{ name: config, mountPath: /config }] }], volumes: [{ name: config, configMap: { name: web-config, items: [{ key: app.conf, path: app.conf }] } }] } }
 `;
   const policy = POLICY.replace('upTo: 1 ', 'upTo: 1, bake: 10m ');
-  assert.match(linted(policy, deployment).stdout, /Deployment web looks failed .* set its progressDeadlineSeconds to 660/);
+  assert.match(
+    linted(policy, deployment).stdout,
+    /Deployment web looks failed .* set its progressDeadlineSeconds to 660/,
+  );
   assert.equal(linted(policy, deployment.replace('600', '660')).exitCode, 0);
 });
 
 test('a policy that the API server lets in, and the operator finds too large, is named', () => {
-  const { exitCode, stderr } = linted(POLICY.replace('path: /-/reload', `path: /-/reload, host: ${'x'.repeat(70_000)}`));
+  const { exitCode, stderr } = linted(
+    POLICY.replace('path: /-/reload', `path: /-/reload, host: ${'x'.repeat(70_000)}`),
+  );
   assert.equal(exitCode, 1);
-  assert.match(stderr.join('\n'), /ReloadPolicy web: spec has 7\d{4} characters, and at most 65536 are served/);
+  assert.match(
+    stderr.join('\n'),
+    /ReloadPolicy web: spec has 7\d{4} characters, and at most 65536 are served/,
+  );
 });
 
 test('an expression that the API server would refuse is named', () => {
-  const { stderr } = linted(POLICY.replace('path: /-/reload', 'path: /-/reload, expect: { matches: "(ok" }'));
-  assert.match(stderr.join('\n'), /spec.handle.http.expect.matches: matches must be a regular expression/);
+  const { stderr } = linted(
+    POLICY.replace('path: /-/reload', 'path: /-/reload, expect: { matches: "(ok" }'),
+  );
+  assert.match(
+    stderr.join('\n'),
+    /spec.handle.http.expect.matches: matches must be a regular expression/,
+  );
 });
 
 test('where nothing proves that an app took its edit, that is said, and has an exit code of its own', () => {
@@ -69,14 +87,27 @@ test('where pods are replaced, lint warns only if no gate can stop an edit', () 
   assert.equal(linted(restarting).exitCode, 0);
   const { exitCode, stdout } = linted(`${restarting}  gates: { errors: { mode: Report } }\n`);
   assert.equal(exitCode, 3);
-  assert.match(stdout, /ReloadPolicy web: without a gate, an edit that leaves the probes green reaches all pods/);
+  assert.match(
+    stdout,
+    /ReloadPolicy web: without a gate, an edit that leaves the probes green reaches all pods/,
+  );
 });
 
 test('an HTTP gate that repeats the readiness probe is named', () => {
-  const pod = POD.replace('name: app,', 'name: app, readinessProbe: { httpGet: { path: /healthz, port: 8080 } },');
-  const gated = (fields: string) => linted(`${POLICY}  gates: { http: [{ name: health, port: 8080, ${fields} }] }\n`, pod);
-  assert.match(gated('path: /healthz').stdout, /ReloadPolicy web: gate health asks \/healthz, as the readiness probe does/);
-  assert.deepEqual([gated('path: /orders').exitCode, gated('path: /healthz, expect: { matches: warm }').exitCode], [0, 0]);
+  const pod = POD.replace(
+    'name: app,',
+    'name: app, readinessProbe: { httpGet: { path: /healthz, port: 8080 } },',
+  );
+  const gated = (fields: string) =>
+    linted(`${POLICY}  gates: { http: [{ name: health, port: 8080, ${fields} }] }\n`, pod);
+  assert.match(
+    gated('path: /healthz').stdout,
+    /ReloadPolicy web: gate health asks \/healthz, as the readiness probe does/,
+  );
+  assert.deepEqual(
+    [gated('path: /orders').exitCode, gated('path: /healthz, expect: { matches: warm }').exitCode],
+    [0, 0],
+  );
 });
 
 test('what is in none of the files may be elsewhere', () => {
@@ -94,10 +125,26 @@ for (const [texts, says, message] of [
     /ReloadPolicy web: spec\.wavs is no field of a ReloadPolicy$/,
     'a field that would be dropped in silence',
   ],
-  [[POLICY.replace('upTo: 1 ', 'upTo: 1, bak: 2m ')], /spec\.waves\[0\]\.bak is no field/, 'one deep inside'],
-  [[POLICY.replace('upTo: 1 ', 'upto: 1 ')], /ReloadPolicy web: spec\.waves\[0\] has no upTo: it has upto$/, 'a name that is mistyped'],
-  [[POLICY.replace('handle:', 'handel:')], /: spec\.handel is no field of a ReloadPolicy$/, 'another one'],
-  [[POLICY.replace('handle:', 'constructor:')], /: spec\.constructor is no field of a ReloadPolicy$/, 'a name that every object has'],
+  [
+    [POLICY.replace('upTo: 1 ', 'upTo: 1, bak: 2m ')],
+    /spec\.waves\[0\]\.bak is no field/,
+    'one deep inside',
+  ],
+  [
+    [POLICY.replace('upTo: 1 ', 'upto: 1 ')],
+    /ReloadPolicy web: spec\.waves\[0\] has no upTo: it has upto$/,
+    'a name that is mistyped',
+  ],
+  [
+    [POLICY.replace('handle:', 'handel:')],
+    /: spec\.handel is no field of a ReloadPolicy$/,
+    'another one',
+  ],
+  [
+    [POLICY.replace('handle:', 'constructor:')],
+    /: spec\.constructor is no field of a ReloadPolicy$/,
+    'a name that every object has',
+  ],
   [[POLICY.replace('8080', '0')], /: spec\.handle\.http\.port: Too small/, 'a value that is none'],
   [
     [POLICY, POD.replace('app: web', 'app: wbe')],
@@ -109,14 +156,21 @@ for (const [texts, says, message] of [
     /ConfigMap web-config has no key app\.conf: it has nginx\.conf$/,
     'a key that is not there',
   ],
-  [[POLICY, `${CONFIG}immutable: true\n`], /is immutable: no edit of it can ever be rolled out$/, 'a source that cannot be edited'],
+  [
+    [POLICY, `${CONFIG}immutable: true\n`],
+    /is immutable: no edit of it can ever be rolled out$/,
+    'a source that cannot be edited',
+  ],
   [
     [POLICY, POLICY.replace('name: web }', 'name: too }'), POD],
     /Pod web is refused by policy [a-z]+: volume [a-z-]+ shows ConfigMap web-config, which belongs to policy [a-z]+ in this pod: give/,
     'two policies for a volume',
   ],
   [
-    [POLICY, POD.replace('name: app,', 'name: app, envFrom: [{ configMapRef: { name: web-config } }],')],
+    [
+      POLICY,
+      POD.replace('name: app,', 'name: app, envFrom: [{ configMapRef: { name: web-config } }],'),
+    ],
     /Pod web is refused by policy web: .*variable/,
     'a pod that the webhook would refuse',
   ],
@@ -133,12 +187,19 @@ for (const [texts, says, message] of [
   });
 
 test('files without a policy, and what is no YAML, are no files to lint', () => {
-  assert.deepEqual(linted(CONFIG), { exitCode: 2, stdout: '', stderr: ['there is no ReloadPolicy in the files'] });
+  assert.deepEqual(linted(CONFIG), {
+    exitCode: 2,
+    stdout: '',
+    stderr: ['there is no ReloadPolicy in the files'],
+  });
   const { exitCode, stderr } = linted('a: [');
   assert.equal(exitCode, 2);
   assert.match(stderr.join(), /^all\.yaml: .* at line 1, column \d+$/);
 });
 
 test('a kind with the name of a property of all objects is a kind like any other', () => {
-  assert.deepEqual(linted(POLICY, CONFIG, POD, '\nkind: constructor\n'), linted(POLICY, CONFIG, POD));
+  assert.deepEqual(
+    linted(POLICY, CONFIG, POD, '\nkind: constructor\n'),
+    linted(POLICY, CONFIG, POD),
+  );
 });

@@ -36,20 +36,32 @@ export function lintFiles(files: readonly ManifestFile[]): Outcome {
     return parsed === null ? [] : [{ location, ...parsed }];
   });
   if (parsedPolicies.length === 0) return misused('there is no ReloadPolicy in the files');
-  const policies = parsedPolicies.flatMap(({ location, policy }) => (policy ? [{ ...policy, location }] : []));
+  const policies = parsedPolicies.flatMap(({ location, policy }) =>
+    policy ? [{ ...policy, location }] : [],
+  );
   const templates = objects.flatMap(({ location, value }) => {
     const template = findPodTemplate(value);
     return template === null || typeof template === 'string' ? [] : [{ ...template, location }];
   });
   const sources = objects.map(({ value }) => (value ?? {}) as Source);
   const checkEachPolicy = (check: (policy: ReloadPolicy) => readonly string[]) =>
-    policies.flatMap((policy) => check(policy).map((message) => `${policy.location}: ReloadPolicy ${policy.metadata.name}: ${message}`));
+    policies.flatMap((policy) =>
+      check(policy).map(
+        (message) => `${policy.location}: ReloadPolicy ${policy.metadata.name}: ${message}`,
+      ),
+    );
 
   const mistakes = [
     ...parsedPolicies.flatMap((it) => it.problems.map((message) => `${it.location}: ${message}`)),
     // The API server would accept the following mistakes.
-    ...checkEachPolicy((policy) => [...windowMistakes(policy), ...selectorMistakes(policy, templates), ...sourceMistakes(policy, sources)]),
-    ...templates.flatMap((it) => templateMistakes(it, policies).map((message) => `${it.location}: ${it.label} ${message}`)),
+    ...checkEachPolicy((policy) => [
+      ...windowMistakes(policy),
+      ...selectorMistakes(policy, templates),
+      ...sourceMistakes(policy, sources),
+    ]),
+    ...templates.flatMap((it) =>
+      templateMistakes(it, policies).map((message) => `${it.location}: ${it.label} ${message}`),
+    ),
   ];
   if (mistakes.length > 0) return refused(mistakes);
   const warnings = checkEachPolicy((policy) => {
@@ -63,22 +75,37 @@ export function lintFiles(files: readonly ManifestFile[]): Outcome {
 type Probed = { readonly readinessProbe?: { readonly httpGet?: { readonly path?: string } } };
 
 /** A reloaded app needs `handle.verify`. A replaced pod always runs the edit, so it needs a gate that sees more than its probe. */
-function findWeakChecks(policy: ReloadPolicy, templates: readonly PodTemplateRef[]): readonly string[] {
+function findWeakChecks(
+  policy: ReloadPolicy,
+  templates: readonly PodTemplateRef[],
+): readonly string[] {
   const { errors, http = [] } = policy.spec.gates;
-  const probedPaths = templates.flatMap(({ pod }) => pod.spec.containers.map((it) => (it as Probed).readinessProbe?.httpGet?.path));
+  const probedPaths = templates.flatMap(({ pod }) =>
+    pod.spec.containers.map((it) => (it as Probed).readinessProbe?.httpGet?.path),
+  );
   const repeatedProbes = http
     .filter(({ path, expect }) => expect === undefined && probedPaths.includes(path))
-    .map(({ name, path }) => `gate ${name} asks ${path}, as the readiness probe does: ask a path that uses the config, or remove the gate`);
+    .map(
+      ({ name, path }) =>
+        `gate ${name} asks ${path}, as the readiness probe does: ask a path that uses the config, or remove the gate`,
+    );
   if (provesEdits(policy.spec)) return repeatedProbes;
   if (!isReplacing(policy)) return ['apps are told, and prove nothing: set handle.verify'];
   return (errors?.mode ?? 'Enforce') === 'Enforce'
     ? []
-    : ['without a gate, an edit that leaves the probes green reaches all pods: set gates.errors.mode to Enforce, or add another gate'];
+    : [
+        'without a gate, an edit that leaves the probes green reaches all pods: set gates.errors.mode to Enforce, or add another gate',
+      ];
 }
 
-function findShortDeadlines({ spec }: ReloadPolicy, templates: readonly PodTemplateRef[]): readonly string[] {
+function findShortDeadlines(
+  { spec }: ReloadPolicy,
+  templates: readonly PodTemplateRef[],
+): readonly string[] {
   const deployments = templates.filter(({ label }) => label.startsWith('Deployment '));
-  return deployments.flatMap(({ label, deadlineSeconds = 600 }) => warnOfDeadline(spec, label, deadlineSeconds));
+  return deployments.flatMap(({ label, deadlineSeconds = 600 }) =>
+    warnOfDeadline(spec, label, deadlineSeconds),
+  );
 }
 
 /** The API server cannot validate a cron expression or a time zone. */
@@ -87,27 +114,47 @@ function windowMistakes({ spec }: ReloadPolicy): readonly string[] {
   return 'mistake' in windows ? [windows.mistake] : [];
 }
 
-function selectorMistakes(policy: ReloadPolicy, templates: readonly PodTemplateRef[]): readonly string[] {
+function selectorMistakes(
+  policy: ReloadPolicy,
+  templates: readonly PodTemplateRef[],
+): readonly string[] {
   const inNamespace = templates.filter(({ namespace }) => sameNamespace(policy, namespace));
-  if (inNamespace.length === 0 || inNamespace.some((template) => selectsTemplate(policy, template))) return [];
+  if (inNamespace.length === 0 || inNamespace.some((template) => selectsTemplate(policy, template)))
+    return [];
   if (policy.spec.targets.selector)
-    return ['spec.targets.selector selects none of the pods in the files: give it labels of a pod template'];
-  return [`spec.targets.workload is none of the workloads in the files: they have ${inNamespace.map(({ label }) => label).join(', ')}`];
+    return [
+      'spec.targets.selector selects none of the pods in the files: give it labels of a pod template',
+    ];
+  return [
+    `spec.targets.workload is none of the workloads in the files: they have ${inNamespace.map(({ label }) => label).join(', ')}`,
+  ];
 }
 
 function sourceMistakes(policy: ReloadPolicy, sources: readonly Source[]): readonly string[] {
   return sourcesOf(policy.spec.sources).flatMap(({ kind, name, keys }) => {
     const source = sources.find(
-      (it) => it.kind === kind && withoutHash(it.metadata?.name ?? '') === name && sameNamespace(policy, it.metadata?.namespace),
+      (it) =>
+        it.kind === kind &&
+        withoutHash(it.metadata?.name ?? '') === name &&
+        sameNamespace(policy, it.metadata?.namespace),
     );
     if (source === undefined) return [];
-    const existingKeys = new Set([source.data, source.stringData, source.binaryData].flatMap((data) => Object.keys(data ?? {})));
+    const existingKeys = new Set(
+      [source.data, source.stringData, source.binaryData].flatMap((data) =>
+        Object.keys(data ?? {}),
+      ),
+    );
     const missing = (keys ?? []).filter((key) => !existingKeys.has(key));
     // A source with a hash in its name, as from Kustomize, may be immutable: each edit is a new object.
     const isImmutable = source.immutable === true && source.metadata?.name === name;
     return [
-      ...missing.map((key) => `${kind} ${name} has no key ${key}: it has ${[...existingKeys].join(', ') || 'none'}`),
-      ...(isImmutable ? [`${kind} ${name} is immutable: no edit of it can ever be rolled out`] : []),
+      ...missing.map(
+        (key) =>
+          `${kind} ${name} has no key ${key}: it has ${[...existingKeys].join(', ') || 'none'}`,
+      ),
+      ...(isImmutable
+        ? [`${kind} ${name} is immutable: no edit of it can ever be rolled out`]
+        : []),
     ];
   });
 }
@@ -122,16 +169,29 @@ type Source = {
   readonly immutable?: boolean;
 };
 
-function templateMistakes(template: PodTemplateRef, policies: readonly ReloadPolicy[]): readonly string[] {
+function templateMistakes(
+  template: PodTemplateRef,
+  policies: readonly ReloadPolicy[],
+): readonly string[] {
   const selectingPolicies = policies.filter((policy) => selectsTemplate(policy, template));
   if (selectingPolicies.length === 0) return [];
   const replacing = selectingPolicies.filter(replacesPods).map(({ metadata }) => metadata.name);
-  const refusals = injectEach(template.pod, selectingPolicies, DRY_RUN_INJECTION, template.label).flatMap((it) =>
+  const refusals = injectEach(
+    template.pod,
+    selectingPolicies,
+    DRY_RUN_INJECTION,
+    template.label,
+  ).flatMap((it) =>
     it.kind === 'refused' ? [`is refused by policy ${it.policy}: ${it.message}`] : [],
   );
-  return replacing.length > 1 ? [`is restarted by ${replacing.join(' and ')}: only the oldest of them does it`, ...refusals] : refusals;
+  return replacing.length > 1
+    ? [`is restarted by ${replacing.join(' and ')}: only the oldest of them does it`, ...refusals]
+    : refusals;
 }
 
 function selectsTemplate(policy: ReloadPolicy, { pod, label, namespace }: PodTemplateRef): boolean {
-  return sameNamespace(policy, namespace) && selects(policy.spec.targets, { labels: pod.metadata?.labels ?? {}, owner: label });
+  return (
+    sameNamespace(policy, namespace) &&
+    selects(policy.spec.targets, { labels: pod.metadata?.labels ?? {}, owner: label })
+  );
 }

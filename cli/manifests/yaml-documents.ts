@@ -18,14 +18,22 @@ import {
 import { parseJson } from '../../lib/text/json.ts';
 
 /** One document of a file. `text` is its part of the file, with the comments before it. */
-export type Manifest = { readonly document: Document.Parsed; readonly text: string; readonly value: unknown };
+export type Manifest = {
+  readonly document: Document.Parsed;
+  readonly text: string;
+  readonly value: unknown;
+};
 
 type PlainObject = Readonly<Record<string, unknown>>;
 
 /** kubectl reads YAML 1.1: 0644 is octal, and `on` is a boolean. kubectl does not parse timestamps or base-60 numbers. */
 const PARSE_OPTIONS = {
   version: '1.1',
-  customTags: (tags: Tags) => tags.filter((tag) => typeof tag === 'string' || !(tag.tag.endsWith(':timestamp') || tag.format === 'TIME')),
+  customTags: (tags: Tags) =>
+    tags.filter(
+      (tag) =>
+        typeof tag === 'string' || !(tag.tag.endsWith(':timestamp') || tag.format === 'TIME'),
+    ),
 } as const;
 const TO_JS_OPTIONS = { maxAliasCount: 1000 };
 /** A repeated value is written out again, without an alias. */
@@ -39,7 +47,10 @@ export function parseManifests(text: string): readonly Manifest[] {
     const [error] = document.errors;
     // The other lines of the message quote the file.
     if (error) throw new Error(error.message.split('\n')[0]?.replace(/:$/, ''), { cause: error });
-    const documentText = text.slice(documents[i - 1]?.range[2] ?? 0, i === length - 1 ? text.length : document.range[2]);
+    const documentText = text.slice(
+      documents[i - 1]?.range[2] ?? 0,
+      i === length - 1 ? text.length : document.range[2],
+    );
     return { document, text: documentText, value: withoutNulls(document.toJS(TO_JS_OPTIONS)) };
   });
 }
@@ -48,7 +59,8 @@ export function parseManifests(text: string): readonly Manifest[] {
 export function editDocument({ document, text, value }: Manifest, wanted: unknown): string {
   if (isDeepStrictEqual(value, wanted)) return text;
   const start = /^---\s+/.exec(text)?.[0] ?? '';
-  if (parseJson(text.slice(start.length)) !== undefined) return `${start}${JSON.stringify(wanted, null, 2)}\n`;
+  if (parseJson(text.slice(start.length)) !== undefined)
+    return `${start}${JSON.stringify(wanted, null, 2)}\n`;
   document.contents = changeNode(document, document.contents, wanted) as typeof document.contents;
   const written = document.toString({
     lineWidth: 0,
@@ -63,7 +75,11 @@ export function editDocument({ document, text, value }: Manifest, wanted: unknow
 function withoutNulls(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(withoutNulls);
   if (!isPlainObject(value)) return value;
-  return Object.fromEntries(Object.entries(value).flatMap(([key, each]) => (each === null ? [] : [[key, withoutNulls(each)]])));
+  return Object.fromEntries(
+    Object.entries(value).flatMap(([key, each]) =>
+      each === null ? [] : [[key, withoutNulls(each)]],
+    ),
+  );
 }
 
 /** Returns undefined if an alias lost its anchor, because the anchor's node was replaced. */
@@ -88,16 +104,25 @@ function changeNode(document: Document, node: unknown, wanted: unknown): unknown
 /** A new key takes the position and comments of a removed key. For example, `emptyDir` replaces a volume's `configMap`. */
 function changeMap(document: Document, node: YAMLMap, wanted: PlainObject): void {
   // The key of a merge (<<) is a symbol, and is skipped.
-  const pairs = (node.items as Pair<unknown>[]).filter(({ key }) => isScalar(key) && typeof key.value !== 'symbol');
+  const pairs = (node.items as Pair<unknown>[]).filter(
+    ({ key }) => isScalar(key) && typeof key.value !== 'symbol',
+  );
   const keyOf = ({ key }: Pair) => String(key);
-  for (const pair of pairs) if (keyOf(pair) in wanted) pair.value = changeNode(document, pair.value, wanted[keyOf(pair)]);
-  const removedPairs = pairs.filter((pair) => !(keyOf(pair) in wanted) && valueOf(document, pair.value) !== null);
+  for (const pair of pairs)
+    if (keyOf(pair) in wanted) pair.value = changeNode(document, pair.value, wanted[keyOf(pair)]);
+  const removedPairs = pairs.filter(
+    (pair) => !(keyOf(pair) in wanted) && valueOf(document, pair.value) !== null,
+  );
   const currentValues = valueOf(document, node) as PlainObject | undefined;
   const added: Pair[] = [];
   for (const [key, value] of Object.entries(wanted)) {
     if (isDeepStrictEqual(currentValues?.[key], value)) continue;
     const pair = removedPairs.shift();
-    if (pair) Object.assign(pair, { key: replaceNode(document, pair.key, key), value: replaceNode(document, pair.value, value) });
+    if (pair)
+      Object.assign(pair, {
+        key: replaceNode(document, pair.key, key),
+        value: replaceNode(document, pair.value, value),
+      });
     else added.push(document.createPair(key, value, NEW_NODE_OPTIONS));
   }
   for (const { key } of removedPairs) node.delete(key);
@@ -114,8 +139,12 @@ function changeList(document: Document, node: YAMLSeq, wanted: readonly unknown[
   const [first] = unmatchedItems;
   const matchByPosition = unmatchedItems.length === wanted.length;
   node.items = wanted.map((value) => {
-    const at = matchByPosition ? 0 : unmatchedItems.findIndex((item) => isSameItem(valueOf(document, item), value));
-    return at === -1 ? document.createNode(value, NEW_NODE_OPTIONS) : changeNode(document, unmatchedItems.splice(at, 1)[0], value);
+    const at = matchByPosition
+      ? 0
+      : unmatchedItems.findIndex((item) => isSameItem(valueOf(document, item), value));
+    return at === -1
+      ? document.createNode(value, NEW_NODE_OPTIONS)
+      : changeNode(document, unmatchedItems.splice(at, 1)[0], value);
   });
   keepComment(node, first);
 }
@@ -141,7 +170,12 @@ function replaceNode(document: Document, node: unknown, value: unknown): Node {
   const newNode = document.createNode(value, NEW_NODE_OPTIONS);
   if (!isNode(node)) return newNode;
   const { comment, commentBefore, spaceBefore } = node;
-  return Object.assign(newNode, { comment, commentBefore, spaceBefore, ...('flow' in node && { flow: node.flow }) });
+  return Object.assign(newNode, {
+    comment,
+    commentBefore,
+    spaceBefore,
+    ...('flow' in node && { flow: node.flow }),
+  });
 }
 
 function isPlainObject(value: unknown): value is PlainObject {

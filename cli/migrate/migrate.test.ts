@@ -6,7 +6,10 @@ import { parseObjects } from '../manifests/files.ts';
 import { lintFiles } from '../manifests/lint.ts';
 import { type AnnotatedObject, migrateObjects } from './migrate.ts';
 
-const migrated = (text: string) => migrateObjects(parseObjects([{ name: 'all.yaml', text }]).map(({ value }) => value as AnnotatedObject));
+const migrated = (text: string) =>
+  migrateObjects(
+    parseObjects([{ name: 'all.yaml', text }]).map(({ value }) => value as AnnotatedObject),
+  );
 
 type Written = {
   readonly metadata: { readonly name: string };
@@ -37,13 +40,26 @@ for (const [annotations, sources, message] of [
   ['configmap.reloader.stakater.com/auto: "true"', [CONFIG, MORE], 'ConfigMaps alone'],
   ['secret.reloader.stakater.com/auto: "true"', [LOGIN], 'Secrets alone'],
   ['configmap.reloader.stakater.com/reload: "web-more, other"', [MORE], 'those that it names'],
-  ['configmap.reloader.stakater.com/reload: "web-.*"', [CONFIG, MORE], 'a name there is a regular expression'],
-  ['reloader.stakater.com/auto: "true", configmaps.exclude.reloader.stakater.com/reload: "web-more"', [CONFIG, LOGIN], 'all but one'],
+  [
+    'configmap.reloader.stakater.com/reload: "web-.*"',
+    [CONFIG, MORE],
+    'a name there is a regular expression',
+  ],
+  [
+    'reloader.stakater.com/auto: "true", configmaps.exclude.reloader.stakater.com/reload: "web-more"',
+    [CONFIG, LOGIN],
+    'all but one',
+  ],
   ['reloader.stakater.com/search: "true"', [MORE], 'those that are marked'],
-  ['wave.pusher.com/update-on-config-change: "true"', null, 'wave restarts for all that its pods refer to'],
+  [
+    'wave.pusher.com/update-on-config-change: "true"',
+    null,
+    'wave restarts for all that its pods refer to',
+  ],
 ] as const)
   test(`${annotations} is a policy that names ${sources === null ? 'its targets alone' : `${sources.length} sources`}: ${message}`, () => {
-    const marked = 'kind: ConfigMap\nmetadata: { name: web-more, annotations: { reloader.stakater.com/match: "true" } }\n';
+    const marked =
+      'kind: ConfigMap\nmetadata: { name: web-more, annotations: { reloader.stakater.com/match: "true" } }\n';
     const { exitCode, stdout } = migrated(`${web(annotations)}---\n${marked}`);
     assert.equal(exitCode, 0);
     assert.deepEqual(policiesIn(stdout)[0]?.spec, {
@@ -54,19 +70,27 @@ for (const [annotations, sources, message] of [
   });
 
 test('a pause after each reload is the least time between two rollouts', () => {
-  const { stdout } = migrated(web('reloader.stakater.com/auto: "true", deployment.reloader.stakater.com/pause-period: "5m"'));
+  const { stdout } = migrated(
+    web('reloader.stakater.com/auto: "true", deployment.reloader.stakater.com/pause-period: "5m"'),
+  );
   assert.deepEqual(policiesIn(stdout)[0]?.spec['trigger'], { minInterval: '5m' });
 });
 
 test('what the pods do not refer to is said, and so is a workload that has no equivalent', () => {
-  const other = migrated(web('wave.pusher.com/update-on-config-change: "true", wave.pusher.com/extra-secrets: "ops/key"'));
+  const other = migrated(
+    web(
+      'wave.pusher.com/update-on-config-change: "true", wave.pusher.com/extra-secrets: "ops/key"',
+    ),
+  );
   assert.match(
     other.stderr[0] ?? '',
     /^Deployment web \(wave\): it restarts for Secret ops\/key, which its pods neither mount nor take variables from/,
   );
   const cron = migrated(web('reloader.stakater.com/auto: "true"', 'Job'));
   assert.equal(cron.stdout, '');
-  assert.deepEqual(cron.stderr, ['Job web (Stakater Reloader): no policy: each pod of a Job reads its config as it starts']);
+  assert.deepEqual(cron.stderr, [
+    'Job web (Stakater Reloader): no policy: each pod of a Job reads its config as it starts',
+  ]);
 });
 
 const SERVICE = `
@@ -74,7 +98,8 @@ kind: Service
 metadata: { name: web }
 spec: { selector: { app: web }, ports: [{ port: 80, targetPort: http }] }
 `;
-const TOLD = 'kind: ConfigMap\nmetadata: { name: web-config, annotations: { spring.cloud.kubernetes.configmap.apps: "web, other" } }\n';
+const TOLD =
+  'kind: ConfigMap\nmetadata: { name: web-config, annotations: { spring.cloud.kubernetes.configmap.apps: "web, other" } }\n';
 
 test('the Spring watcher asks the apps of a Service to refresh: so does an HTTP handle, at the port that the Service leads to', () => {
   const { stdout, stderr } = migrated([web(''), SERVICE, TOLD].join('---\n'));
@@ -85,19 +110,27 @@ test('the Spring watcher asks the apps of a Service to refresh: so does an HTTP 
 });
 
 test('its actuator may be elsewhere', () => {
-  const service = SERVICE.replace('name: web', 'name: web, annotations: { boot.spring.io/actuator: "http://:9090/manage" }');
+  const service = SERVICE.replace(
+    'name: web',
+    'name: web, annotations: { boot.spring.io/actuator: "http://:9090/manage" }',
+  );
   const [policy] = policiesIn(migrated([web(''), service, TOLD].join('---\n')).stdout);
   assert.deepEqual(policy?.spec['handle'], { http: { port: 9090, path: '/manage/refresh' } });
 });
 
 test('an app that reads its config through the API is told to mount it', () => {
-  const { stdout, stderr } = migrated([web(''), SERVICE, TOLD.replace('web-config', 'web-remote')].join('---\n'));
+  const { stdout, stderr } = migrated(
+    [web(''), SERVICE, TOLD.replace('web-config', 'web-remote')].join('---\n'),
+  );
   assert.equal(stdout, '');
   assert.match(stderr[0] ?? '', /its app reads ConfigMap web-remote through the API: mount it/);
 });
 
 test('two workloads of one name get policies of two names', () => {
-  const both = [web('reloader.stakater.com/auto: "true"'), web('reloader.stakater.com/auto: "true"', 'StatefulSet')].join('---\n');
+  const both = [
+    web('reloader.stakater.com/auto: "true"'),
+    web('reloader.stakater.com/auto: "true"', 'StatefulSet'),
+  ].join('---\n');
   assert.deepEqual(
     policiesIn(migrated(both).stdout).map(({ metadata }) => metadata.name),
     ['web-deployment', 'web-statefulset'],

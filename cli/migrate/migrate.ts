@@ -31,7 +31,9 @@ type ToolSetup = {
   readonly workload: AnnotatedObject;
   /** Each source is written as `ConfigMap/web-config`. */
   readonly sources: readonly string[];
-  readonly handle: { readonly restart: object } | { readonly http: { readonly port: number; readonly path: string } };
+  readonly handle:
+    | { readonly restart: object }
+    | { readonly http: { readonly port: number; readonly path: string } };
   /** The shortest time between two rollouts, such as `5m`. */
   readonly minInterval?: string;
   /** One sentence for each setting that a policy cannot express. */
@@ -39,7 +41,10 @@ type ToolSetup = {
 };
 
 /** The setup of each tool that acts on this workload. To support another tool, add its reader to this list. */
-export function findToolSetups(workload: AnnotatedObject, objects: readonly AnnotatedObject[]): readonly ToolSetup[] {
+export function findToolSetups(
+  workload: AnnotatedObject,
+  objects: readonly AnnotatedObject[],
+): readonly ToolSetup[] {
   return [readReloader, readWave, readSpring].flatMap((read) => read(workload, objects) ?? []);
 }
 
@@ -52,7 +57,9 @@ export function migrateObjects(objects: readonly AnnotatedObject[]): Outcome {
     return setup === undefined ? [] : [{ setup, others }];
   });
   if (found.length === 0)
-    return refused('no workload has annotations of Stakater Reloader or wave, and no source those of the Spring watcher');
+    return refused(
+      'no workload has annotations of Stakater Reloader or wave, and no source those of the Spring watcher',
+    );
   const policies: object[] = [];
   const stderr: string[] = [];
   for (const { setup, others } of found) {
@@ -71,10 +78,14 @@ export function migrateObjects(objects: readonly AnnotatedObject[]): Outcome {
 
 function explainNoPolicy({ workload, sources }: ToolSetup): string | null {
   // A policy replaces pods in waves, so their workload must recreate them.
-  if (!WORKLOADS.some(({ kind }) => kind === workload.kind)) return `each pod of a ${workload.kind} reads its config as it starts`;
+  if (!WORKLOADS.some(({ kind }) => kind === workload.kind))
+    return `each pod of a ${workload.kind} reads its config as it starts`;
   if (workload.spec?.selector === undefined) return 'it has no spec.selector';
-  if (sources.length === 0) return 'its pods refer to none of the ConfigMaps and Secrets that it is restarted for';
-  return sources.length > SOURCES_MAX ? `it has ${sources.length} sources, and a policy takes ${SOURCES_MAX}: write two` : null;
+  if (sources.length === 0)
+    return 'its pods refer to none of the ConfigMaps and Secrets that it is restarted for';
+  return sources.length > SOURCES_MAX
+    ? `it has ${sources.length} sources, and a policy takes ${SOURCES_MAX}: write two`
+    : null;
 }
 
 function buildPolicy(setup: ToolSetup, name: string): object {
@@ -85,7 +96,9 @@ function buildPolicy(setup: ToolSetup, name: string): object {
     kind: 'ReloadPolicy',
     metadata: { name, ...(namespace !== undefined && { namespace }) },
     spec: {
-      ...(restartsForAllReferences(setup) ? {} : { sources: setup.sources.map(toSourceSpec), handle: setup.handle }),
+      ...(restartsForAllReferences(setup)
+        ? {}
+        : { sources: setup.sources.map(toSourceSpec), handle: setup.handle }),
       targets: { selector: workload.spec?.selector },
       ...(minInterval !== undefined && { trigger: { minInterval } }),
     },
@@ -94,7 +107,10 @@ function buildPolicy(setup: ToolSetup, name: string): object {
 
 /** A policy without `sources` restarts pods for everything that they refer to. So such a setup needs no list of sources. */
 function restartsForAllReferences({ workload, sources, handle }: ToolSetup): boolean {
-  return 'restart' in handle && referencesIn(workload.spec?.template?.spec ?? {}).every((source) => sources.includes(source));
+  return (
+    'restart' in handle &&
+    referencesIn(workload.spec?.template?.spec ?? {}).every((source) => sources.includes(source))
+  );
 }
 
 export function toSourceSpec(source: string): object {
@@ -103,8 +119,13 @@ export function toSourceSpec(source: string): object {
 }
 
 /** The policy gets the workload's name. The kind is added if two workloads have the same name. */
-function choosePolicyName({ kind, metadata: { name, namespace } }: AnnotatedObject, workloads: readonly AnnotatedObject[]): string {
-  const sameName = workloads.filter(({ metadata }) => metadata.name === name && metadata.namespace === namespace);
+function choosePolicyName(
+  { kind, metadata: { name, namespace } }: AnnotatedObject,
+  workloads: readonly AnnotatedObject[],
+): string {
+  const sameName = workloads.filter(
+    ({ metadata }) => metadata.name === name && metadata.namespace === namespace,
+  );
   return sameName.length > 1 ? `${name}-${kind.toLowerCase()}` : name;
 }
 
@@ -120,7 +141,10 @@ const KINDS = [
 ] as const;
 
 /** Lists the objects that other tools read. Only the metadata of ConfigMaps and Secrets is fetched. Secrets are skipped if they are forbidden. */
-export async function readNamespace({ kube, namespace }: Cluster): Promise<readonly AnnotatedObject[]> {
+export async function readNamespace({
+  kube,
+  namespace,
+}: Cluster): Promise<readonly AnnotatedObject[]> {
   const lists = KINDS.map(async ({ kind, ...resource }) => {
     const listing = kube.list<AnnotatedObject>(pathOf(resource, { namespace }), {
       metadataOnly: kind === 'ConfigMap' || kind === 'Secret',
@@ -149,24 +173,31 @@ const RELOADER_KINDS = [
 ] as const;
 
 /** Reads the annotations of Stakater Reloader 1.4. Returns null if Reloader ignores the workload. */
-function readReloader(workload: AnnotatedObject, objects: readonly AnnotatedObject[]): ToolSetup | null {
+function readReloader(
+  workload: AnnotatedObject,
+  objects: readonly AnnotatedObject[],
+): ToolSetup | null {
   const template = workload.spec?.template;
   // The workload's annotations override those of its pod template.
   const annotations = { ...template?.metadata?.annotations, ...workload.metadata.annotations };
   const reloaderKeys = Object.keys(annotations).filter((key) => key.includes(RELOADER));
-  if (reloaderKeys.length === 0 || annotations[`${RELOADER}/auto`]?.toLowerCase() === 'false') return null;
+  if (reloaderKeys.length === 0 || annotations[`${RELOADER}/auto`]?.toLowerCase() === 'false')
+    return null;
 
   const references = referencesIn(template?.spec ?? {});
-  const annotationsOf = (source: string) => objects.find((it) => `${it.kind}/${it.metadata.name}` === source)?.metadata.annotations ?? {};
+  const annotationsOf = (source: string) =>
+    objects.find((it) => `${it.kind}/${it.metadata.name}` === source)?.metadata.annotations ?? {};
   const gaps: string[] = [];
   const sources = RELOADER_KINDS.flatMap(({ kind, word }) => {
     const excluded = list(annotations[`${word}s.exclude.${RELOADER}/reload`] ?? '');
-    const isAuto = isTrue(annotations[`${RELOADER}/auto`]) || isTrue(annotations[`${word}.${RELOADER}/auto`]);
+    const isAuto =
+      isTrue(annotations[`${RELOADER}/auto`]) || isTrue(annotations[`${word}.${RELOADER}/auto`]);
     const isSearch = isTrue(annotations[`${RELOADER}/search`]);
     const patterns = list(annotations[`${word}.${RELOADER}/reload`] ?? '');
     const ofKind = references.filter((source) => source.startsWith(`${kind}/`));
     for (const pattern of patterns)
-      if (!ofKind.some((source) => matchesName(source, pattern))) gaps.push(describeUnusedSource(`${kind} ${pattern}`));
+      if (!ofKind.some((source) => matchesName(source, pattern)))
+        gaps.push(describeUnusedSource(`${kind} ${pattern}`));
     // The first rule that applies decides: `ignore` on the source, a name in `reload`, a name in `exclude`, then `auto` or `search`.
     return ofKind.filter((source) => {
       if (isTrue(annotationsOf(source)[`${RELOADER}/ignore`])) return false;
@@ -177,12 +208,23 @@ function readReloader(workload: AnnotatedObject, objects: readonly AnnotatedObje
   });
 
   if (reloaderKeys.some((key) => key.startsWith('secretproviderclass')))
-    gaps.push('it restarts for a SecretProviderClass: what a CSI driver mounts is no source of a policy');
+    gaps.push(
+      'it restarts for a SecretProviderClass: what a CSI driver mounts is no source of a policy',
+    );
   const pause = annotations[`deployment.${RELOADER}/pause-period`];
   const isValidPause = pause !== undefined && DURATION.test(pause);
   if (pause !== undefined && !isValidPause)
-    gaps.push(`its pause-period "${pause}" is no duration such as 5m: set spec.trigger.minInterval`);
-  return { tool: 'Stakater Reloader', workload, sources, handle: { restart: {} }, ...(isValidPause && { minInterval: pause }), gaps };
+    gaps.push(
+      `its pause-period "${pause}" is no duration such as 5m: set spec.trigger.minInterval`,
+    );
+  return {
+    tool: 'Stakater Reloader',
+    workload,
+    sources,
+    handle: { restart: {} },
+    ...(isValidPause && { minInterval: pause }),
+    gaps,
+  };
 }
 
 /** Reloader treats a name as a regular expression that must match the whole name. An invalid expression matches only itself. */
@@ -207,7 +249,13 @@ function readWave(workload: AnnotatedObject): ToolSetup | null {
     ...list(annotations[`${WAVE}/extra-configmaps`] ?? '').map((name) => `ConfigMap ${name}`),
     ...list(annotations[`${WAVE}/extra-secrets`] ?? '').map((name) => `Secret ${name}`),
   ].filter((name) => !sources.includes(name.replace(' ', '/')));
-  return { tool: 'wave', workload, sources, handle: { restart: {} }, gaps: extra.map(describeUnusedSource) };
+  return {
+    tool: 'wave',
+    workload,
+    sources,
+    handle: { restart: {} },
+    gaps: extra.map(describeUnusedSource),
+  };
 }
 
 /** `word` names the kind in annotations. `mark` is the label that tells the watcher to watch a source. */
@@ -221,7 +269,10 @@ const ACTUATOR = 'boot.spring.io/actuator';
  * Reads the setup of the Spring Cloud Kubernetes Configuration Watcher, which refreshes the apps behind a Service. Returns null if the
  * watcher ignores the workload.
  */
-function readSpring(workload: AnnotatedObject, objects: readonly AnnotatedObject[]): ToolSetup | null {
+function readSpring(
+  workload: AnnotatedObject,
+  objects: readonly AnnotatedObject[],
+): ToolSetup | null {
   const template = workload.spec?.template;
   const services = objects.filter((it) => it.kind === 'Service' && selectsTemplate(it, template));
   const watched = objects.flatMap((source) => {
@@ -256,13 +307,17 @@ function isRefreshedBy({ kind, metadata }: AnnotatedObject, service: AnnotatedOb
   if (labels !== undefined) return hasLabels(service, labels);
   const apps = metadata.annotations?.[`spring.cloud.kubernetes.${ofKind.word}.apps`];
   if (apps !== undefined) return list(apps).includes(service.metadata.name);
-  const isSpring = isTrue(metadata.labels?.[ofKind.mark]) || service.metadata.annotations?.[ACTUATOR] !== undefined;
+  const isSpring =
+    isTrue(metadata.labels?.[ofKind.mark]) ||
+    service.metadata.annotations?.[ACTUATOR] !== undefined;
   return isSpring && metadata.name === service.metadata.name;
 }
 
 function selectsTemplate({ spec }: AnnotatedObject, template: PodTemplate | undefined): boolean {
   const wanted = Object.entries(spec?.selector ?? {});
-  return wanted.length > 0 && wanted.every(([key, value]) => template?.metadata?.labels?.[key] === value);
+  return (
+    wanted.length > 0 && wanted.every(([key, value]) => template?.metadata?.labels?.[key] === value)
+  );
 }
 
 /** `labels` is such as `app=demo,tier=backend`. */
@@ -278,10 +333,17 @@ function refreshEndpoint(
   { metadata, spec }: AnnotatedObject,
   template: PodTemplate | undefined,
 ): { readonly port: number; readonly path: string } {
-  const [, port, path] = /^\w+:\/\/[^:/]*(?::(\d+))?(\/.*)?$/.exec(metadata.annotations?.[ACTUATOR] ?? '') ?? [];
+  const [, port, path] =
+    /^\w+:\/\/[^:/]*(?::(\d+))?(\/.*)?$/.exec(metadata.annotations?.[ACTUATOR] ?? '') ?? [];
   const [first] = spec?.ports ?? [];
   const target = first?.targetPort ?? first?.port ?? 8080;
-  const namedPort = template?.spec?.containers?.flatMap(({ ports = [] }) => ports).find(({ name }) => name === target);
-  const containerPort = typeof target === 'number' ? target : (namedPort?.containerPort ?? first?.port ?? 8080);
-  return { port: port === undefined ? containerPort : Number(port), path: `${(path ?? '/actuator').replace(/\/$/, '')}/refresh` };
+  const namedPort = template?.spec?.containers
+    ?.flatMap(({ ports = [] }) => ports)
+    .find(({ name }) => name === target);
+  const containerPort =
+    typeof target === 'number' ? target : (namedPort?.containerPort ?? first?.port ?? 8080);
+  return {
+    port: port === undefined ? containerPort : Number(port),
+    path: `${(path ?? '/actuator').replace(/\/$/, '')}/refresh`,
+  };
 }

@@ -8,11 +8,19 @@ import { aPolicy, healthy } from '../testing/objects.ts';
 import { previewGates } from './gates.ts';
 
 const PODS = `/api/v1/namespaces/shop/pods`;
-const pod = (name: string, managed = true) => ({ uid: `uid-${name}`, name, managed, ip: '10.0.0.1' }) as Pod;
+const pod = (name: string, managed = true) =>
+  ({ uid: `uid-${name}`, name, managed, ip: '10.0.0.1' }) as Pod;
 const health = { name: 'health', port: 8080, path: '/healthz?full', matches: '^ok$' };
-const errors = (address: string, more: object = {}) => ({ name: 'errors', prometheus: { address, query: 'e', ...more }, max: 0.01 });
+const errors = (address: string, more: object = {}) => ({
+  name: 'errors',
+  prometheus: { address, query: 'e', ...more },
+  max: 0.01,
+});
 const vector = (...values: readonly string[]) =>
-  JSON.stringify({ status: 'success', data: { resultType: 'vector', result: values.map((value) => ({ value: [0, value] })) } });
+  JSON.stringify({
+    status: 'success',
+    data: { resultType: 'vector', result: values.map((value) => ({ value: [0, value] })) },
+  });
 
 /** An API server that gives these answers, by path; what it has none for it forbids. */
 function api(answers: Readonly<Record<string, string | number>>): Kube {
@@ -21,7 +29,13 @@ function api(answers: Readonly<Record<string, string | number>>): Kube {
     if (typeof answer === 'string') return Readable.from([Buffer.from(answer)]);
     if (answer !== undefined) throw refusalOf(`WATCH ${path}`, answer, null);
     const message = `pods "${path.split('/')[6]}" is forbidden`;
-    throw refusalOf(`WATCH ${path}`, 403, { kind: 'Status', code: 403, reason: 'Forbidden', message, details: { name: 'it' } });
+    throw refusalOf(`WATCH ${path}`, 403, {
+      kind: 'Status',
+      code: 403,
+      reason: 'Forbidden',
+      message,
+      details: { name: 'it' },
+    });
   };
   return { watch } as Kube;
 }
@@ -37,7 +51,10 @@ for (const [gates, answers, says, message] of [
   ],
   [
     { http: [{ ...health, scheme: 'HTTPS' }] },
-    { [`${PODS}/https:a:8080/proxy/healthz?full`]: 'ok', [`${PODS}/https:b:8080/proxy/healthz?full`]: 500 },
+    {
+      [`${PODS}/https:a:8080/proxy/healthz?full`]: 'ok',
+      [`${PODS}/https:b:8080/proxy/healthz?full`]: 500,
+    },
     'does not hold now: b:8080/healthz?full answered 500',
     'one of them is not well',
   ],
@@ -47,7 +64,12 @@ for (const [gates, answers, says, message] of [
     'does not hold now: b:8080/healthz?full answered 503',
     'its own answer is no outage of the API server',
   ],
-  [{ http: [health] }, {}, 'cannot be measured from here: pods "a:8080" is forbidden', 'we may not ask it'],
+  [
+    { http: [health] },
+    {},
+    'cannot be measured from here: pods "a:8080" is forbidden',
+    'we may not ask it',
+  ],
   [
     { metrics: [errors('http://prometheus.monitoring:9090')] },
     { [`/api/v1/namespaces/monitoring/services/prometheus:9090/${QUERY}`]: vector('0.002', '0') },
@@ -55,7 +77,13 @@ for (const [gates, answers, says, message] of [
     'its Prometheus is in the cluster',
   ],
   [
-    { metrics: [errors('https://prometheus.monitoring.svc', { ca: { secret: { name: 'ca', key: 'ca.crt' } } })] },
+    {
+      metrics: [
+        errors('https://prometheus.monitoring.svc', {
+          ca: { secret: { name: 'ca', key: 'ca.crt' } },
+        }),
+      ],
+    },
     { [`/api/v1/namespaces/monitoring/services/https:prometheus:443/${QUERY}`]: vector('0.5') },
     'does not hold now: 0.5 is above 0.01',
     'over TLS, where the API server trusts it',
@@ -67,16 +95,35 @@ for (const [gates, answers, says, message] of [
     'its Prometheus is not in the cluster',
   ],
   [
-    { metrics: [errors('http://prometheus.monitoring', { token: { secret: { name: 'token', key: 'token' } } })] },
+    {
+      metrics: [
+        errors('http://prometheus.monitoring', {
+          token: { secret: { name: 'token', key: 'token' } },
+        }),
+      ],
+    },
     {},
     'the operator alone measures it: it has the token in Secret token; in its last bake: Pass, holds',
     'it needs a token',
   ],
-  [{ job: { template: { spec: {} } } }, {}, 'it is measured in each bake and no sooner', 'a Job is run in bakes only'],
+  [
+    { job: { template: { spec: {} } } },
+    {},
+    'it is measured in each bake and no sooner',
+    'a Job is run in bakes only',
+  ],
 ] as const)
   test(`a gate ${says}: ${message}`, async () => {
-    const policy = aPolicy({ ...healthy, gates: [{ name: 'errors', verdict: 'Pass', message: 'holds' }] }, 'web', { gates });
-    const [gate, ...more] = await previewGates(api(answers), policy, [pod('a'), pod('b'), pod('no-sidecar', false)]);
+    const policy = aPolicy(
+      { ...healthy, gates: [{ name: 'errors', verdict: 'Pass', message: 'holds' }] },
+      'web',
+      { gates },
+    );
+    const [gate, ...more] = await previewGates(api(answers), policy, [
+      pod('a'),
+      pod('b'),
+      pod('no-sidecar', false),
+    ]);
     assert.deepEqual(
       [gate?.result, more.map(({ result }) => result)],
       [says, ['pods with the edit must not fail more requests than pods on stable']],
@@ -84,7 +131,9 @@ for (const [gates, answers, says, message] of [
   });
 
 test('where no pod has an address yet, nobody is asked', async () => {
-  const policy = aPolicy(healthy, 'web', { gates: { http: [health], errors: { mode: 'Disabled' } } });
+  const policy = aPolicy(healthy, 'web', {
+    gates: { http: [health], errors: { mode: 'Disabled' } },
+  });
   assert.deepEqual(await previewGates(api({}), policy, [{ ...pod('a'), ip: null }]), [
     { name: 'health', result: 'there is no pod to ask now' },
   ]);
@@ -92,6 +141,10 @@ test('where no pod has an address yet, nobody is asked', async () => {
 
 test('pods without a sidecar are asked where the policy replaces pods', async () => {
   const policy = aPolicy(healthy, 'web', { handle: { restart: {} }, gates: { http: [health] } });
-  const previews = await previewGates(api({ [`${PODS}/a:8080/proxy/healthz?full`]: 'ok' }), policy, [pod('a', false)]);
+  const previews = await previewGates(
+    api({ [`${PODS}/a:8080/proxy/healthz?full`]: 'ok' }),
+    policy,
+    [pod('a', false)],
+  );
   assert.equal(previews.find(({ name }) => name === 'health')?.result, 'holds now, of 1 pod asked');
 });

@@ -27,44 +27,102 @@ const MAX_PODS = 10;
 const TIMEOUT_MS = 10_000;
 
 /** Measures and judges the gates with the operator's own code. No rollout runs, so the same pods stand for both the new and the old revision. */
-export async function previewGates(kube: Kube, policy: ReloadPolicy, pods: readonly Pod[]): Promise<readonly GatePreview[]> {
+export async function previewGates(
+  kube: Kube,
+  policy: ReloadPolicy,
+  pods: readonly Pod[],
+): Promise<readonly GatePreview[]> {
   // Only a policy that reloads needs the sidecar.
-  const samplePods = pods.filter((pod) => (isReplacing(policy) || pod.managed) && pod.ip !== null).slice(0, MAX_PODS);
+  const samplePods = pods
+    .filter((pod) => (isReplacing(policy) || pod.managed) && pod.ip !== null)
+    .slice(0, MAX_PODS);
   const describe = async (kind: string, entry: unknown, name: string) => {
     // The CLI can measure two kinds, through the API server's proxy.
     if (kind === 'http') return await measureHttp(kube, policy, entry as HttpSpec, samplePods);
-    if (kind === 'metrics') return await measureMetrics(kube, policy, entry as MetricsSpec, samplePods);
-    if (kind === 'errors') return 'pods with the edit must not fail more requests than pods on stable';
+    if (kind === 'metrics')
+      return await measureMetrics(kube, policy, entry as MetricsSpec, samplePods);
+    if (kind === 'errors')
+      return 'pods with the edit must not fail more requests than pods on stable';
     return `it is measured in each bake and no sooner${describeLastBake(policy, name)}`;
   };
-  const gates = mapGates(policy.spec.gates, (gate, entry, kind) => ({ kind, entry, name: gate.plan(entry).name }));
-  return await Promise.all(gates.map(async ({ kind, entry, name }) => ({ name, result: await describe(kind, entry, name) })));
+  const gates = mapGates(policy.spec.gates, (gate, entry, kind) => ({
+    kind,
+    entry,
+    name: gate.plan(entry).name,
+  }));
+  return await Promise.all(
+    gates.map(async ({ kind, entry, name }) => ({
+      name,
+      result: await describe(kind, entry, name),
+    })),
+  );
 }
 
-async function measureHttp(kube: Kube, policy: ReloadPolicy, spec: HttpSpec, pods: readonly Pod[]): Promise<string> {
+async function measureHttp(
+  kube: Kube,
+  policy: ReloadPolicy,
+  spec: HttpSpec,
+  pods: readonly Pod[],
+): Promise<string> {
   if (pods.length === 0) return 'there is no pod to ask now';
-  if (spec.auth !== undefined || spec.ca !== undefined) return describeOperatorOnly(policy, spec.name, 'the pods have its login or its CA');
+  if (spec.auth !== undefined || spec.ca !== undefined)
+    return describeOperatorOnly(policy, spec.name, 'the pods have its login or its CA');
   const ask = createPodProxy(kube, policy.metadata.namespace);
   // `inTurn` limits concurrent requests. `askPod` would go through a sidecar, which the CLI cannot reach.
   const askPod = () => Promise.resolve('it does not answer through the API server');
-  const gate = httpGate(spec, { kube, ask, podOf: createPodLookup(pods), inTurn: pLimit(1), askPod });
-  return await measureAndJudge(gate, policy, pods, () => `holds now, of ${pods.length} ${pods.length === 1 ? 'pod' : 'pods'} asked`);
+  const gate = httpGate(spec, {
+    kube,
+    ask,
+    podOf: createPodLookup(pods),
+    inTurn: pLimit(1),
+    askPod,
+  });
+  return await measureAndJudge(
+    gate,
+    policy,
+    pods,
+    () => `holds now, of ${pods.length} ${pods.length === 1 ? 'pod' : 'pods'} asked`,
+  );
 }
 
-async function measureMetrics(kube: Kube, policy: ReloadPolicy, spec: MetricsSpec, pods: readonly Pod[]): Promise<string> {
-  if (spec.prometheus?.query === undefined) return describeOperatorOnly(policy, spec.name, 'it needs a bake');
+async function measureMetrics(
+  kube: Kube,
+  policy: ReloadPolicy,
+  spec: MetricsSpec,
+  pods: readonly Pod[],
+): Promise<string> {
+  if (spec.prometheus?.query === undefined)
+    return describeOperatorOnly(policy, spec.name, 'it needs a bake');
   const { address, query, token, basicAuth, headers } = spec.prometheus;
-  if (basicAuth ?? headers) return describeOperatorOnly(policy, spec.name, 'it has a login or headers');
-  if (token !== undefined) return describeOperatorOnly(policy, spec.name, `it has the token in Secret ${token.secret.name}`);
+  if (basicAuth ?? headers)
+    return describeOperatorOnly(policy, spec.name, 'it has a login or headers');
+  if (token !== undefined)
+    return describeOperatorOnly(
+      policy,
+      spec.name,
+      `it has the token in Secret ${token.secret.name}`,
+    );
   if (parseServiceHost(new URL(address).hostname) === null)
-    return describeOperatorOnly(policy, spec.name, `${new URL(address).host} is outside of the cluster`);
+    return describeOperatorOnly(
+      policy,
+      spec.name,
+      `${new URL(address).host} is outside of the cluster`,
+    );
   // The CA is left out: the API server's proxy accepts any certificate of a Service.
   const gate = metricsGate(
     { ...spec, prometheus: { address, query } },
     { kube, ask: createServiceProxy(kube), inTurn: (work) => work(), podOf: createPodLookup(pods) },
   );
-  const bounds = [spec.min === undefined ? [] : `at least ${spec.min}`, spec.max === undefined ? [] : `at most ${spec.max}`].flat();
-  return await measureAndJudge(gate, policy, pods, (values) => `${values} now, where ${bounds.join(' and ')} is asked`);
+  const bounds = [
+    spec.min === undefined ? [] : `at least ${spec.min}`,
+    spec.max === undefined ? [] : `at most ${spec.max}`,
+  ].flat();
+  return await measureAndJudge(
+    gate,
+    policy,
+    pods,
+    (values) => `${values} now, where ${bounds.join(' and ')} is asked`,
+  );
 }
 
 function describeOperatorOnly(policy: ReloadPolicy, name: string, message: string): string {
@@ -72,18 +130,26 @@ function describeOperatorOnly(policy: ReloadPolicy, name: string, message: strin
 }
 
 /** `describePass` gets the measured values, and returns the sentence for a gate that passes. */
-async function measureAndJudge(gate: Measurable, policy: ReloadPolicy, pods: readonly Pod[], describePass: (values: string) => string) {
+async function measureAndJudge(
+  gate: Measurable,
+  policy: ReloadPolicy,
+  pods: readonly Pod[],
+  describePass: (values: string) => string,
+) {
   const uids = pods.map(({ uid }) => uid);
   const measure = { rollout: 0, wave: 0, since: 0, candidate: '', canary: uids, control: uids };
   try {
     const outcome = await gate.measure({ policy, measure }, AbortSignal.timeout(TIMEOUT_MS));
     const measurement = { ...outcome, at: 0 } as Measurement;
-    if (measurement.kind === 'unknown') return `not known now: ${measurement.message}${describeLastBake(policy, gate.name)}`;
+    if (measurement.kind === 'unknown')
+      return `not known now: ${measurement.message}${describeLastBake(policy, gate.name)}`;
     const plan = toPlannerPolicy(policy.spec);
     const plannedGate = plan.gates.find(({ name }) => name === gate.name);
     const failure = plannedGate ? faultIn(plannedGate, measurement, { policy: plan }) : null;
     if (failure !== null) return `does not hold now: ${failure}`;
-    return describePass(measurement.kind === 'values' ? measurement.values.join(', ') || 'no data' : '');
+    return describePass(
+      measurement.kind === 'values' ? measurement.values.join(', ') || 'no data' : '',
+    );
   } catch (error) {
     return `cannot be measured from here: ${describeError(error)}${describeLastBake(policy, gate.name)}`;
   }

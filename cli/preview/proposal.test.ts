@@ -23,7 +23,8 @@ function file(name: string, ...documents: readonly string[]): string {
 const cluster: Cluster = {
   namespace: 'shop',
   kube: {
-    get: async (path: string) => (path.endsWith('/namespaces/shop/reloadpolicies/web') ? aPolicy(healthy) : null),
+    get: async (path: string) =>
+      path.endsWith('/namespaces/shop/reloadpolicies/web') ? aPolicy(healthy) : null,
     list: async () => ({ metadata: { resourceVersion: '1' }, items: [aPolicy(healthy)] }),
   } as unknown as Kube,
 };
@@ -38,19 +39,38 @@ spec:
   handle: { http: { port: 8080, path: /-/reload } }
   paused: true
 `;
-const config = (name: string, data = '{ a: b }') => `kind: ConfigMap\nmetadata: { name: ${name} }\ndata: ${data}\n`;
+const config = (name: string, data = '{ a: b }') =>
+  `kind: ConfigMap\nmetadata: { name: ${name} }\ndata: ${data}\n`;
 
 test('a name means the policy that the cluster has', async () => {
-  const { policy: it, policyInCluster: present, edits } = await readProposal(cluster, { name: 'web' });
+  const {
+    policy: it,
+    policyInCluster: present,
+    edits,
+  } = await readProposal(cluster, { name: 'web' });
   assert.deepEqual([it.spec.paused, present === it, edits], [false, true, []]);
 });
 
 test('a file may have another source of a policy that names none: one that its pods refer to', async () => {
-  const found = { revisions: [{ name: STABLE, sources: [{ kind: 'ConfigMap', name: 'web-config', digest: 'd'.repeat(16) }] }] };
+  const found = {
+    revisions: [
+      {
+        name: STABLE,
+        sources: [{ kind: 'ConfigMap', name: 'web-config', digest: 'd'.repeat(16) }],
+      },
+    ],
+  };
   const named = aPolicy(healthy);
-  const policy = { ...named, spec: { ...named.spec, sources: [] }, status: { ...named.status, ...found } };
+  const policy = {
+    ...named,
+    spec: { ...named.spec, sources: [] },
+    status: { ...named.status, ...found },
+  };
   const kube = { get: async () => policy } as unknown as Kube;
-  const { edits } = await readProposal({ ...cluster, kube }, { name: 'web', with: [file('edit.yaml', config('web-config'))] });
+  const { edits } = await readProposal(
+    { ...cluster, kube },
+    { name: 'web', with: [file('edit.yaml', config('web-config'))] },
+  );
   assert.deepEqual(
     edits.map(({ metadata }) => metadata.name),
     ['web-config'],
@@ -58,9 +78,22 @@ test('a file may have another source of a policy that names none: one that its p
 });
 
 test('a file means the policy in it, with the status that the cluster has of it, and the sources beside it', async () => {
-  const both = file('both.yaml', policy('web'), config('web-config'), config('another'), 'kind: Deployment\n');
-  const { policy: it, policyInCluster: present, edits } = await readProposal(cluster, { name: undefined, filename: [both] });
-  assert.deepEqual([it.spec.paused, it.status?.stableRevision, present?.spec.paused], [true, STABLE, false]);
+  const both = file(
+    'both.yaml',
+    policy('web'),
+    config('web-config'),
+    config('another'),
+    'kind: Deployment\n',
+  );
+  const {
+    policy: it,
+    policyInCluster: present,
+    edits,
+  } = await readProposal(cluster, { name: undefined, filename: [both] });
+  assert.deepEqual(
+    [it.spec.paused, it.status?.stableRevision, present?.spec.paused],
+    [true, STABLE, false],
+  );
   assert.deepEqual(
     edits.map(({ metadata, data }) => [metadata.name, data]),
     [['web-config', { a: 'b' }]],
@@ -88,10 +121,21 @@ for (const [asked, says, message] of [
     /^the files have several policies: say which of a, b$/,
     'there are two',
   ],
-  [{ name: 'c', filename: [file('a.yaml', policy('a'))] }, /^the files have a, and no c$/, 'it is not in the file'],
-  [{ name: undefined, filename: [file('none.yaml', config('a'))] }, /^there is no ReloadPolicy in the files$/, 'the file has none'],
   [
-    { name: undefined, filename: [file('wrong.yaml', policy('a').replace('paused: true', 'paused: 1'))] },
+    { name: 'c', filename: [file('a.yaml', policy('a'))] },
+    /^the files have a, and no c$/,
+    'it is not in the file',
+  ],
+  [
+    { name: undefined, filename: [file('none.yaml', config('a'))] },
+    /^there is no ReloadPolicy in the files$/,
+    'the file has none',
+  ],
+  [
+    {
+      name: undefined,
+      filename: [file('wrong.yaml', policy('a').replace('paused: true', 'paused: 1'))],
+    },
     /wrong\.yaml, document 1: ReloadPolicy a: spec\.paused: /,
     'it is none',
   ],
@@ -101,8 +145,16 @@ for (const [asked, says, message] of [
     'it has a field that the API server would refuse',
   ],
   [{ name: undefined, filename: [FOLDER] }, /proposed-.*: EISDIR/, 'it is a folder'],
-  [{ name: undefined, filename: [file('broken.yaml', 'a: [')] }, /broken\.yaml: .* at line 1/, 'it is no YAML'],
-  [{ name: undefined, filename: [join(FOLDER, 'nowhere.yaml')] }, /no such file or directory/, 'there is no such file'],
+  [
+    { name: undefined, filename: [file('broken.yaml', 'a: [')] },
+    /broken\.yaml: .* at line 1/,
+    'it is no YAML',
+  ],
+  [
+    { name: undefined, filename: [join(FOLDER, 'nowhere.yaml')] },
+    /no such file or directory/,
+    'there is no such file',
+  ],
   [
     { name: 'b', filename: [file('elsewhere.yaml', policy('b', 'elsewhere'))], namespace: 'shop' },
     /^b is of the namespace elsewhere, and --namespace says shop$/,
@@ -120,7 +172,10 @@ for (const [asked, says, message] of [
   ],
 ] as const)
   test(`it is a mistake, and said to be one: ${message}`, () =>
-    assert.rejects(readProposal(cluster, asked), (error: Error) => error instanceof Misuse && says.test(error.message)));
+    assert.rejects(
+      readProposal(cluster, asked),
+      (error: Error) => error instanceof Misuse && says.test(error.message),
+    ));
 
 test('a name that is nearly right is told the right one', () =>
   assert.rejects(readProposal(cluster, { name: 'wbe' }), {

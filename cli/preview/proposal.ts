@@ -37,26 +37,43 @@ export type ProposalArguments = {
 export async function readProposal(cluster: Cluster, args: ProposalArguments): Promise<Proposal> {
   const { name, filename = [], with: editedFiles = [], namespace } = args;
   if (filename.length === 0) {
-    if (name === undefined) throw new Misuse('say which policy: its name, or -f and a file that has it');
+    if (name === undefined)
+      throw new Misuse('say which policy: its name, or -f and a file that has it');
     const policy = await getPolicy(cluster, name);
-    return { policy, policyInCluster: policy, edits: requireSourceEdits(parseObjects(readFiles(editedFiles)), policy) };
+    return {
+      policy,
+      policyInCluster: policy,
+      edits: requireSourceEdits(parseObjects(readFiles(editedFiles)), policy),
+    };
   }
   const objects = parseObjects(readFiles(filename));
   const policyInFile = choosePolicy(await policiesAmong(objects, cluster), name);
   const policyNamespace = policyInFile.metadata.namespace || cluster.namespace;
   if (namespace !== undefined && policyNamespace !== namespace)
-    throw new Misuse(`${policyInFile.metadata.name} is of the namespace ${policyNamespace}, and --namespace says ${namespace}`);
-  const policyInCluster = await findPolicy({ ...cluster, namespace: policyNamespace }, policyInFile.metadata.name);
+    throw new Misuse(
+      `${policyInFile.metadata.name} is of the namespace ${policyNamespace}, and --namespace says ${namespace}`,
+    );
+  const policyInCluster = await findPolicy(
+    { ...cluster, namespace: policyNamespace },
+    policyInFile.metadata.name,
+  );
   const policy = asAdmitted(policyInFile, policyNamespace, policyInCluster);
-  const edits = [...pickSourceEdits(objects, policy), ...requireSourceEdits(parseObjects(readFiles(editedFiles)), policy)];
+  const edits = [
+    ...pickSourceEdits(objects, policy),
+    ...requireSourceEdits(parseObjects(readFiles(editedFiles)), policy),
+  ];
   return { policy, policyInCluster, edits };
 }
 
 /** Each policy has the fields of its class in the cluster. */
-async function policiesAmong(objects: readonly LocatedObject[], { kube }: Cluster): Promise<readonly ReloadPolicy[]> {
+async function policiesAmong(
+  objects: readonly LocatedObject[],
+  { kube }: Cluster,
+): Promise<readonly ReloadPolicy[]> {
   const policies = objects.map(async ({ location, value }) => {
     const { policy = null, problems = [] } = parsePolicy(value) ?? {};
-    if (problems.length > 0) throw new Misuse(problems.map((it) => `${location}: ${it}`).join('\n'));
+    if (problems.length > 0)
+      throw new Misuse(problems.map((it) => `${location}: ${it}`).join('\n'));
     if (policy === null) return [];
     const own = splitOwnSpec(policy.spec, (value as { readonly spec: unknown }).spec);
     const { spec, classFault } = inherit(own, await readClasses(kube, [policy]));
@@ -67,22 +84,40 @@ async function policiesAmong(objects: readonly LocatedObject[], { kube }: Cluste
 }
 
 function choosePolicy(policies: readonly ReloadPolicy[], name: string | undefined): ReloadPolicy {
-  const [first, another] = policies.filter(({ metadata }) => (name ?? metadata.name) === metadata.name);
+  const [first, another] = policies.filter(
+    ({ metadata }) => (name ?? metadata.name) === metadata.name,
+  );
   const names = policies.map(({ metadata }) => metadata.name).join(', ');
-  if (!first) throw new Misuse(names === '' ? 'there is no ReloadPolicy in the files' : `the files have ${names}, and no ${name}`);
+  if (!first)
+    throw new Misuse(
+      names === ''
+        ? 'there is no ReloadPolicy in the files'
+        : `the files have ${names}, and no ${name}`,
+    );
   if (another) throw new Misuse(`the files have several policies: say which of ${names}`);
-  if (first.metadata.name === '') throw new Misuse('the ReloadPolicy in the files has no metadata.name');
+  if (first.metadata.name === '')
+    throw new Misuse('the ReloadPolicy in the files has no metadata.name');
   return first;
 }
 
 /** The policy as it would be after `kubectl apply`. An existing policy keeps its status. */
-function asAdmitted({ apiVersion, kind, metadata, spec }: ReloadPolicy, namespace: string, existing: ReloadPolicy | null): ReloadPolicy {
+function asAdmitted(
+  { apiVersion, kind, metadata, spec }: ReloadPolicy,
+  namespace: string,
+  existing: ReloadPolicy | null,
+): ReloadPolicy {
   const { uid = '', creationTimestamp = new Date().toISOString() } = existing?.metadata ?? {};
-  const admitted = { apiVersion, kind, metadata: { ...metadata, namespace, uid, creationTimestamp }, spec };
+  const admitted = {
+    apiVersion,
+    kind,
+    metadata: { ...metadata, namespace, uid, creationTimestamp },
+    spec,
+  };
   return existing?.status ? { ...admitted, status: existing.status } : admitted;
 }
 
-const stringMap = () => z.record(z.string(), z.string('a text is needed: put it in quotes')).default({});
+const stringMap = () =>
+  z.record(z.string(), z.string('a text is needed: put it in quotes')).default({});
 
 /** A ConfigMap or Secret from a file. */
 type EditedSource = z.output<typeof EditedSource>;
@@ -95,13 +130,22 @@ const EditedSource = z.object({
 });
 
 /** Picks the policy's sources from the objects. Other objects and other namespaces are ignored. */
-function pickSourceEdits(objects: readonly LocatedObject[], policy: ReloadPolicy): readonly EditedSource[] {
+function pickSourceEdits(
+  objects: readonly LocatedObject[],
+  policy: ReloadPolicy,
+): readonly EditedSource[] {
   const edits = objects.flatMap((located) => parseEdit(located, policy) ?? []);
-  return edits.filter(({ metadata }) => metadata.namespace === undefined || metadata.namespace === policy.metadata.namespace);
+  return edits.filter(
+    ({ metadata }) =>
+      metadata.namespace === undefined || metadata.namespace === policy.metadata.namespace,
+  );
 }
 
 /** Like `pickSourceEdits`, but throws `Misuse` for an object that is no source of the policy. The object's namespace does not matter. */
-function requireSourceEdits(objects: readonly LocatedObject[], policy: ReloadPolicy): readonly EditedSource[] {
+function requireSourceEdits(
+  objects: readonly LocatedObject[],
+  policy: ReloadPolicy,
+): readonly EditedSource[] {
   return objects.flatMap((located) => {
     if (located.value === null || located.value === undefined) return [];
     const edit = parseEdit(located, policy);
@@ -118,11 +162,18 @@ function requireSourceEdits(objects: readonly LocatedObject[], policy: ReloadPol
 function parseEdit({ location, value }: LocatedObject, policy: ReloadPolicy): EditedSource | null {
   const { kind, metadata } = (value ?? {}) as { kind?: unknown; metadata?: { name?: unknown } };
   const name = String(metadata?.name);
-  if (!sourcesOfPolicy(policy).some((source) => source.kind === kind && withoutHash(source.name) === withoutHash(name))) return null;
+  if (
+    !sourcesOfPolicy(policy).some(
+      (source) => source.kind === kind && withoutHash(source.name) === withoutHash(name),
+    )
+  )
+    return null;
   const { data, error } = EditedSource.safeParse(value);
   if (data) return data;
   const [issue] = error.issues;
-  throw new Misuse(`${location}: ${String(kind)} ${name}: ${issue?.path.join('.')}: ${issue?.message}`);
+  throw new Misuse(
+    `${location}: ${String(kind)} ${name}: ${issue?.path.join('.')}: ${issue?.message}`,
+  );
 }
 
 /** A source that the user may not read is in neither list. `forbiddenSources` maps its name, such as `ConfigMap web`, to the error. */
@@ -147,26 +198,59 @@ export async function readComparison(
   };
   const [from, to] = await Promise.all([
     Promise.all(stable.map((ref) => readContents(cluster, [ref]).catch(skipIfForbidden(ref)))),
-    Promise.all(sourcesOfPolicy(policy).map((it) => readSource(cluster, policy, it, edits).catch(skipIfForbidden(it)))),
+    Promise.all(
+      sourcesOfPolicy(policy).map((it) =>
+        readSource(cluster, policy, it, edits).catch(skipIfForbidden(it)),
+      ),
+    ),
   ]);
   const isReadable = ({ kind, name }: SourceContent) => !forbiddenSources.has(`${kind} ${name}`);
-  return { stableContents: from.flat().filter(isReadable), proposedContents: to.flat().filter(isReadable), forbiddenSources };
+  return {
+    stableContents: from.flat().filter(isReadable),
+    proposedContents: to.flat().filter(isReadable),
+    forbiddenSources,
+  };
 }
 
-async function readSource({ kube }: Cluster, policy: ReloadPolicy, source: Source, edits: readonly EditedSource[]): Promise<SourceContent> {
+async function readSource(
+  { kube }: Cluster,
+  policy: ReloadPolicy,
+  source: Source,
+  edits: readonly EditedSource[],
+): Promise<SourceContent> {
   const { kind, name, optional, keys } = source;
-  const edited = edits.findLast((it) => it.kind === kind && withoutHash(it.metadata.name) === withoutHash(name));
-  const at = { namespace: policy.metadata.namespace, name: objectFor(policy.status?.memory?.names, source) };
-  const object = edited ? asStored(edited) : await kube.get<SourceData>(pathOf({ apiVersion: 'v1', plural: kinds[kind].plural }, at));
+  const edited = edits.findLast(
+    (it) => it.kind === kind && withoutHash(it.metadata.name) === withoutHash(name),
+  );
+  const at = {
+    namespace: policy.metadata.namespace,
+    name: objectFor(policy.status?.memory?.names, source),
+  };
+  const object = edited
+    ? asStored(edited)
+    : await kube.get<SourceData>(pathOf({ apiVersion: 'v1', plural: kinds[kind].plural }, at));
   if (object === null && !optional)
-    throw new Error(`${kind} ${name} is a source that is not there: the policy holds until it is, or a file says what it will be (--with)`);
+    throw new Error(
+      `${kind} ${name} is a source that is not there: the policy holds until it is, or a file says what it will be (--with)`,
+    );
   const files = object === null ? [] : kinds[kind].filesOf(object as SourceData);
-  return { kind, name, digest: null, files: files.filter(({ key }) => keys === null || keys.includes(key)) };
+  return {
+    kind,
+    name,
+    digest: null,
+    files: files.filter(({ key }) => keys === null || keys.includes(key)),
+  };
 }
 
 /** Moves `stringData` into `data`, as the API server does for a Secret. */
-function asStored({ data, stringData, binaryData }: EditedSource): Pick<SourceData, 'data' | 'binaryData'> {
-  const encoded = Object.entries(stringData).map(([key, text]) => [key, Buffer.from(text, 'utf8').toString('base64')] as const);
+function asStored({
+  data,
+  stringData,
+  binaryData,
+}: EditedSource): Pick<SourceData, 'data' | 'binaryData'> {
+  const encoded = Object.entries(stringData).map(
+    ([key, text]) => [key, Buffer.from(text, 'utf8').toString('base64')] as const,
+  );
   return { data: { ...data, ...Object.fromEntries(encoded) }, binaryData };
 }
 
@@ -181,7 +265,12 @@ export async function runChecker(
   sources: readonly SourceContent[],
 ): Promise<string | null> {
   const owner = pods.find((pod) => pod.owner !== null)?.owner ?? null;
-  const check = createCheck(kube, { policy, content: { name: '', sources }, owner, isManual: true });
+  const check = createCheck(kube, {
+    policy,
+    content: { name: '', sources },
+    owner,
+    isManual: true,
+  });
   try {
     const verdict = await poll(async () => {
       const state = await check.poll();

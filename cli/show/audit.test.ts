@@ -26,9 +26,13 @@ function chain(last: number, historyLimit = 10): readonly Reload[] {
   return records;
 }
 
-const changed = (reload: Reload, status: ReloadStatus): Reload => ({ ...reload, status: { ...reload.status, ...status } });
+const changed = (reload: Reload, status: ReloadStatus): Reload => ({
+  ...reload,
+  status: { ...reload.status, ...status },
+});
 /** With a digest that fits what it says now. */
-const resealed = (reload: Reload): Reload => changed(reload, { digest: sealOf(reload, reload.status ?? {}) });
+const resealed = (reload: Reload): Reload =>
+  changed(reload, { digest: sealOf(reload, reload.status ?? {}) });
 const without = (reload: Reload, ...fields: readonly (keyof ReloadStatus)[]): Reload =>
   changed(reload, Object.fromEntries(fields.map((field) => [field, undefined])));
 const [first, second, third, fourth] = chain(4) as [Reload, Reload, Reload, Reload];
@@ -48,7 +52,12 @@ const cases: readonly [string, readonly Reload[], number, readonly RegExp[]][] =
     10,
     [/^rollout 2: its record is not the one that rollout 3 came after/],
   ],
-  ['a record that was deleted shows', [first, third, fourth], 10, [/^rollout 2: its record is missing/]],
+  [
+    'a record that was deleted shows',
+    [first, third, fourth],
+    10,
+    [/^rollout 2: its record is missing/],
+  ],
   ['so does the newest one', [first, second, third], 10, [/^rollout 4: its record is missing/]],
   ['and where all were deleted, the last one', [], 10, [/^rollout 4: its record is missing/]],
   ['one that was collected is not missing', [first, third, fourth], 2, []],
@@ -56,7 +65,10 @@ const cases: readonly [string, readonly Reload[], number, readonly RegExp[]][] =
     'a changed record shows also where its digest was removed',
     [first, without(changed(second, { outcome: 'Aborted' }), 'digest'), third, fourth],
     10,
-    [/^rollout 2: its record was changed/, /^rollout 2: its record is not the one that rollout 3 came after/],
+    [
+      /^rollout 2: its record was changed/,
+      /^rollout 2: its record is not the one that rollout 3 came after/,
+    ],
   ],
   [
     'so does the newest record without its digest',
@@ -72,14 +84,39 @@ const cases: readonly [string, readonly Reload[], number, readonly RegExp[]][] =
   ],
   [
     'a changed name in status.heard shows',
-    [first, changed(second, { heard: [{ verb: 'promote', by: 'mallory', at: '2026-11-02T10:42:30Z' }] }), third, fourth],
+    [
+      first,
+      changed(second, { heard: [{ verb: 'promote', by: 'mallory', at: '2026-11-02T10:42:30Z' }] }),
+      third,
+      fourth,
+    ],
     10,
     [/^rollout 2: its record was changed/],
   ],
-  ['the oldest records show as missing where the limit would have kept them', [third, fourth], 10, [/^rollout 2: its record is missing/]],
-  ['records that a lower limit collected are not missing after the limit was raised', chain(4, 2).slice(2), 10, []],
-  ['nothing is missing before a record that came after none', [resealed(without(fourth, 'previous'))], 10, []],
-  ['a rollout that runs has no digest yet', [first, second, third, fourth, without(aReload(5), 'outcome')], 10, []],
+  [
+    'the oldest records show as missing where the limit would have kept them',
+    [third, fourth],
+    10,
+    [/^rollout 2: its record is missing/],
+  ],
+  [
+    'records that a lower limit collected are not missing after the limit was raised',
+    chain(4, 2).slice(2),
+    10,
+    [],
+  ],
+  [
+    'nothing is missing before a record that came after none',
+    [resealed(without(fourth, 'previous'))],
+    10,
+    [],
+  ],
+  [
+    'a rollout that runs has no digest yet',
+    [first, second, third, fourth, without(aReload(5), 'outcome')],
+    10,
+    [],
+  ],
 ];
 for (const [title, reloads, limit, expected] of cases)
   test(title, () => {
@@ -90,7 +127,10 @@ for (const [title, reloads, limit, expected] of cases)
 
 test('messages that are still sent, and a retry, change no record', () => {
   const later = { ...second, spec: { ...second.spec, retry: { reason: 'the database is back' } } };
-  assert.deepEqual(auditReloads([first, changed(later, { messages: { team: 'Ended' } }), third], 10, 3).problems, []);
+  assert.deepEqual(
+    auditReloads([first, changed(later, { messages: { team: 'Ended' } }), third], 10, 3).problems,
+    [],
+  );
 });
 
 test('the version that an ExternalConfig copied is in the record, and is sealed', () => {
@@ -99,7 +139,10 @@ test('the version that an ExternalConfig copied is in the record, and is sealed'
   const copied = resealed(by(editorOf('fleet-reload-external', { annotations })));
   const [record] = auditReloads([copied], 10, 1).records;
   assert.deepEqual([record?.changedBy, record?.seal], ['alice (4f1c)', 'Sealed']);
-  assert.equal(auditReloads([changed(by('alice (0000)'), copied.status ?? {})], 10, 1).records[0]?.seal, 'Changed');
+  assert.equal(
+    auditReloads([changed(by('alice (0000)'), copied.status ?? {})], 10, 1).records[0]?.seal,
+    'Changed',
+  );
 });
 
 test('the table says who changed the source, who approved, how many pods had it, and what the record is worth', () => {

@@ -4,8 +4,16 @@ import type { SourceContent } from '../../lib/sources/content.ts';
 import { renderChanges } from './changes.ts';
 import { plain } from './screen.ts';
 
-function source(kind: SourceContent['kind'], files: Readonly<Record<string, string | Buffer>>): SourceContent {
-  return { kind, name: 'web', digest: '0', files: Object.entries(files).map(([key, text]) => ({ key, bytes: Buffer.from(text) })) };
+function source(
+  kind: SourceContent['kind'],
+  files: Readonly<Record<string, string | Buffer>>,
+): SourceContent {
+  return {
+    kind,
+    name: 'web',
+    digest: '0',
+    files: Object.entries(files).map(([key, text]) => ({ key, bytes: Buffer.from(text) })),
+  };
 }
 const config = (files: Parameters<typeof source>[1]) => [source('ConfigMap', files)];
 
@@ -14,9 +22,14 @@ test('equal revisions differ in nothing', () => {
 });
 
 test('of a ConfigMap the lines that changed stand with three around them', () => {
-  const lines = (changed: string) => ['1', '2', '3', '4', '5', `  ${changed}`, '7', '8', '9', '10', '11', '12', ''].join('\n');
+  const lines = (changed: string) =>
+    ['1', '2', '3', '4', '5', `  ${changed}`, '7', '8', '9', '10', '11', '12', ''].join('\n');
   assert.equal(
-    renderChanges(config({ conf: lines('old'), gone: 'x\n' }), config({ conf: lines('newer'), more: 'y\n' }), plain),
+    renderChanges(
+      config({ conf: lines('old'), gone: 'x\n' }),
+      config({ conf: lines('newer'), more: 'y\n' }),
+      plain,
+    ),
     `
 ConfigMap web, conf: changed, 31 → 33 bytes
   …
@@ -38,11 +51,23 @@ ConfigMap web, more: new, 2 bytes
 });
 
 test('of a Secret nothing is shown but names and sizes', () => {
-  const [before, after] = ['hunter2', 'hunter3'].map((password) => [source('Secret', { password })]);
-  assert.equal(renderChanges(before ?? [], after ?? [], plain), 'Secret web, password: changed, 7 bytes\n');
+  const [before, after] = ['hunter2', 'hunter3'].map((password) => [
+    source('Secret', { password }),
+  ]);
+  assert.equal(
+    renderChanges(before ?? [], after ?? [], plain),
+    'Secret web, password: changed, 7 bytes\n',
+  );
 });
 
 test('what is no text, and what steers a terminal, is not written to one', () => {
-  const shown = renderChanges(config({ b: Buffer.from([0xff, 0]), e: 'a' }), config({ b: Buffer.from([0xfe, 0]), e: '\u001b[2J' }), plain);
-  assert.equal(shown, 'ConfigMap web, b: changed, 2 bytes\n  no text\nConfigMap web, e: changed, 1 → 4 bytes\n- a\n+ [2J\n');
+  const shown = renderChanges(
+    config({ b: Buffer.from([0xff, 0]), e: 'a' }),
+    config({ b: Buffer.from([0xfe, 0]), e: '\u001b[2J' }),
+    plain,
+  );
+  assert.equal(
+    shown,
+    'ConfigMap web, b: changed, 2 bytes\n  no text\nConfigMap web, e: changed, 1 → 4 bytes\n- a\n+ [2J\n',
+  );
 });

@@ -11,16 +11,27 @@ const CONTEXT_LINES = 3;
 const MAX_LINES = 5000;
 
 /** Anything with files, such as the content of a source. */
-export type Comparable = { readonly kind: string; readonly name: string; readonly files: readonly SourceFile[] };
+export type Comparable = {
+  readonly kind: string;
+  readonly name: string;
+  readonly files: readonly SourceFile[];
+};
 
 /** Renders the differences by source and key. The text is empty if there are none. Secrets show only key names and sizes. */
-export function renderChanges(from: readonly Comparable[], to: readonly Comparable[], paint: Paint): string {
-  const filesOf = (sources: readonly Comparable[], name: string) => sources.find((it) => nameOf(it) === name)?.files ?? [];
+export function renderChanges(
+  from: readonly Comparable[],
+  to: readonly Comparable[],
+  paint: Paint,
+): string {
+  const filesOf = (sources: readonly Comparable[], name: string) =>
+    sources.find((it) => nameOf(it) === name)?.files ?? [];
   const lines = [...new Set([...from, ...to].map(nameOf))].flatMap((name) => {
     const [oldFiles, newFiles] = [filesOf(from, name), filesOf(to, name)];
     const keys = [...new Set([...oldFiles, ...newFiles].map(({ key }) => key))].toSorted();
     return keys.flatMap((key) => {
-      const [before, after] = [oldFiles, newFiles].map((files) => files.find((file) => file.key === key));
+      const [before, after] = [oldFiles, newFiles].map((files) =>
+        files.find((file) => file.key === key),
+      );
       if (before && after && before.bytes.equals(after.bytes)) return [];
       const head = paint('bold', `${name}, ${key}: ${describeSizes(before, after)}`);
       return name.startsWith('Secret ') ? [head] : [head, ...diffLines(before, after, paint)];
@@ -45,19 +56,34 @@ function formatSize(file: SourceFile | undefined): string {
   return `${length} ${length === 1 ? 'byte' : 'bytes'}`;
 }
 
-function diffLines(before: SourceFile | undefined, after: SourceFile | undefined, paint: Paint): readonly string[] {
+function diffLines(
+  before: SourceFile | undefined,
+  after: SourceFile | undefined,
+  paint: Paint,
+): readonly string[] {
   const [a, b] = [splitLines(before), splitLines(after)];
   if (a === null || b === null) return ['  no text'];
-  if (a.length + b.length > MAX_LINES) return [`  ${a.length} → ${b.length} lines: too many to compare`];
+  if (a.length + b.length > MAX_LINES)
+    return [`  ${a.length} → ${b.length} lines: too many to compare`];
   const all = util.diff(a, b);
   // The sign is 1 for a removed line, and -1 for an added line.
   return all.flatMap(([sign, line], i) => {
     if (sign < 0) return [paint('green', `+ ${sanitizeLine(line)}`)];
     if (sign > 0) return [paint('red', `- ${sanitizeLine(line)}`)];
     // An unchanged line is shown only near a change. Each run of omitted lines becomes one `…`.
-    const isNearChange = all.slice(Math.max(0, i - CONTEXT_LINES), i + CONTEXT_LINES + 1).some(([other]) => other !== 0);
-    const startsOmittedRun = i === 0 || all.slice(Math.max(0, i - 1 - CONTEXT_LINES), i + CONTEXT_LINES).some(([other]) => other !== 0);
-    return isNearChange ? [`  ${sanitizeLine(line)}`] : startsOmittedRun ? [paint('dim', '  …')] : [];
+    const isNearChange = all
+      .slice(Math.max(0, i - CONTEXT_LINES), i + CONTEXT_LINES + 1)
+      .some(([other]) => other !== 0);
+    const startsOmittedRun =
+      i === 0 ||
+      all
+        .slice(Math.max(0, i - 1 - CONTEXT_LINES), i + CONTEXT_LINES)
+        .some(([other]) => other !== 0);
+    return isNearChange
+      ? [`  ${sanitizeLine(line)}`]
+      : startsOmittedRun
+        ? [paint('dim', '  …')]
+        : [];
   });
 }
 

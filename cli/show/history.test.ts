@@ -70,11 +70,21 @@ const unapproved = waves.map((wave) => ({ ...wave, approval: false }));
 type Wave = NonNullable<NonNullable<Reload['status']>['waves']>[number];
 
 /** A rollout whose waves took so many seconds. */
-function took(seconds: Readonly<Record<string, number>>, approved: readonly string[] = [], outcome = 'Succeeded' as const): Reload {
+function took(
+  seconds: Readonly<Record<string, number>>,
+  approved: readonly string[] = [],
+  outcome = 'Succeeded' as const,
+): Reload {
   const openedAt = new Date(NOW).toISOString();
   const records = Object.entries(seconds).map(([upTo, s]): Wave => {
     const approvedBy = approved.includes(upTo) ? { approvedBy: 'alice' } : {};
-    return { upTo, pods: 1, openedAt, passedAt: new Date(NOW + s * 1000).toISOString(), ...approvedBy };
+    return {
+      upTo,
+      pods: 1,
+      openedAt,
+      passedAt: new Date(NOW + s * 1000).toISOString(),
+      ...approvedBy,
+    };
   });
   return aReload(1, {}, { outcome, waves: records });
 }
@@ -83,7 +93,12 @@ const slow = took({ 1: 9000, '50%': 9000, '100%': 9000 });
 const quick = took({ 1: 12, '50%': 50, '100%': 60 });
 
 for (const [reloads, seconds, says, message] of [
-  [[], 62, 'It takes 62s of bakes at least: no rollout has succeeded yet that tells the rest.', 'nothing was rolled out yet'],
+  [
+    [],
+    62,
+    'It takes 62s of bakes at least: no rollout has succeeded yet that tells the rest.',
+    'nothing was rolled out yet',
+  ],
   [
     [took({ 1: 12 }, [], 'RolledBack' as 'Succeeded')],
     62,
@@ -113,5 +128,8 @@ for (const [reloads, seconds, says, message] of [
     assert.deepEqual(estimateRollout(unapproved, reloads), { ms: seconds * 1000, message: says }));
 
 test('who approves is not counted, and it is said', () => {
-  assert.match(estimateRollout(waves, [quick]).message, /^It takes about 2m, without what approvals take: /);
+  assert.match(
+    estimateRollout(waves, [quick]).message,
+    /^It takes about 2m, without what approvals take: /,
+  );
 });

@@ -9,7 +9,10 @@ import { formatDuration, renderTable } from './screen.ts';
 import type { ObservedEdit } from '../../operator/plan/progress.ts';
 
 /** Renders one line for each rollout, newest first. For an open rollout, `TOOK` is the time so far. */
-export function renderRollouts(reloads: readonly Reload[], { wide, now }: { readonly wide: boolean; readonly now: number }): string {
+export function renderRollouts(
+  reloads: readonly Reload[],
+  { wide, now }: { readonly wide: boolean; readonly now: number },
+): string {
   const heads = ['ROLLOUT', 'REVISION', 'OUTCOME', 'TOOK', 'APPLIED', 'AGE', 'WHY'];
   const rows = reloads.toReversed().map(({ metadata, spec, status = {} }) => {
     const { outcome = 'under way', startedAt, finishedAt, podCounts, message = '' } = status;
@@ -17,9 +20,13 @@ export function renderRollouts(reloads: readonly Reload[], { wide, now }: { read
       String(spec.rollout),
       spec.revision,
       status.undoneIn === undefined ? outcome : `Undone in ${status.undoneIn}`,
-      startedAt ? formatDuration((finishedAt ? Date.parse(finishedAt) : now) - Date.parse(startedAt)) : '',
+      startedAt
+        ? formatDuration((finishedAt ? Date.parse(finishedAt) : now) - Date.parse(startedAt))
+        : '',
       podCounts ? `${podCounts.applied}/${podCounts.asked}` : '',
-      metadata.creationTimestamp ? formatDuration(now - Date.parse(metadata.creationTimestamp)) : '',
+      metadata.creationTimestamp
+        ? formatDuration(now - Date.parse(metadata.creationTimestamp))
+        : '',
       withEditor(spec.because, spec.changedBy),
       ...(wide ? [spec.from ?? '', message] : []),
     ];
@@ -36,16 +43,28 @@ export function withEditor(message: string, changedBy: string | undefined): stri
 export function renderObservedEdits(edits: readonly ObservedEdit[], now: number): string {
   const rows = edits.toReversed().map((edit, i) => {
     const stoppedBy = edit.wave === null ? '' : `wave ${edit.wave}`;
-    return [formatDuration(now - edit.at), edit.revision, `${edit.ready}/${edit.pods}`, stoppedBy, describeResult(edit, i === 0)];
+    return [
+      formatDuration(now - edit.at),
+      edit.revision,
+      `${edit.ready}/${edit.pods}`,
+      stoppedBy,
+      describeResult(edit, i === 0),
+    ];
   });
   return renderTable(['AGE', 'REVISION', 'READY', 'STOPPED BY', 'WHAT IT DID'], rows);
 }
 
-function describeResult({ isFirst, pods, ready, message }: ObservedEdit, isNewest: boolean): string {
+function describeResult(
+  { isFirst, pods, ready, message }: ObservedEdit,
+  isNewest: boolean,
+): string {
   if (message !== null) return oneLine(message);
-  if (pods === 0) return isFirst ? 'no edit: observing began' : 'not known: no pod has started on it';
+  if (pods === 0)
+    return isFirst ? 'no edit: observing began' : 'not known: no pod has started on it';
   if (ready > 0) return 'pods that started on it got Ready';
-  return isNewest ? 'its pods are starting' : 'not known: the next edit came before its pods got Ready';
+  return isNewest
+    ? 'its pods are starting'
+    : 'not known: the next edit came before its pods got Ready';
 }
 
 /** The estimate uses this many successful rollouts. */
@@ -59,14 +78,25 @@ export type Estimate = { readonly ms: number; readonly message: string };
  * recent successful rollouts. Waves that waited for an approval are ignored.
  * `reloads` are the policy's own, oldest first. `pods` is the number of pods, if known.
  */
-export function estimateRollout(waves: readonly Wave[], reloads: readonly Reload[], pods?: number): Estimate {
+export function estimateRollout(
+  waves: readonly Wave[],
+  reloads: readonly Reload[],
+  pods?: number,
+): Estimate {
   const bakesMs = totalBakeMs(waves, pods);
-  const recentRollouts = reloads.filter(({ status }) => status?.outcome === 'Succeeded').slice(-RECENT_ROLLOUTS);
+  const recentRollouts = reloads
+    .filter(({ status }) => status?.outcome === 'Succeeded')
+    .slice(-RECENT_ROLLOUTS);
   const overheads = recentRollouts.flatMap((reload) => waveOverheads(waves, reload));
-  const approvalNote = waves.some(({ approval }) => approval) ? ', without what approvals take' : '';
+  const approvalNote = waves.some(({ approval }) => approval)
+    ? ', without what approvals take'
+    : '';
   const bakes = `${formatDuration(bakesMs)} of bakes`;
   if (overheads.length === 0)
-    return { ms: bakesMs, message: `It takes ${bakes} at least${approvalNote}: no rollout has succeeded yet that tells the rest.` };
+    return {
+      ms: bakesMs,
+      message: `It takes ${bakes} at least${approvalNote}: no rollout has succeeded yet that tells the rest.`,
+    };
   const medianOverheadMs = median(overheads.map(({ ms }) => ms));
   const overheadMsByWave = waves.map(({ upTo }) => {
     const sameWave = overheads.filter((it) => it.upTo === String(upTo));
@@ -74,22 +104,36 @@ export function estimateRollout(waves: readonly Wave[], reloads: readonly Reload
   });
   const ms = bakesMs + overheadMsByWave.reduce((sum, it) => sum + it, 0);
   const basis =
-    recentRollouts.length === 1 ? 'the last rollout that succeeded' : `the last ${recentRollouts.length} rollouts that succeeded`;
-  return { ms, message: `It takes about ${formatDuration(ms)}${approvalNote}: ${bakes}, and the rest as in ${basis}.` };
+    recentRollouts.length === 1
+      ? 'the last rollout that succeeded'
+      : `the last ${recentRollouts.length} rollouts that succeeded`;
+  return {
+    ms,
+    message: `It takes about ${formatDuration(ms)}${approvalNote}: ${bakes}, and the rest as in ${basis}.`,
+  };
 }
 
 /** Waves that reach the same pods bake together, so only the longest bake counts. */
 function totalBakeMs(waves: readonly Wave[], pods: number | undefined): number {
-  const groups = Map.groupBy(waves, ({ upTo }) => (pods === undefined ? upTo : countReached(upTo, pods)));
-  return [...groups.values()].reduce((sum, together) => sum + Math.max(...together.map(({ bakeMs }) => bakeMs)), 0);
+  const groups = Map.groupBy(waves, ({ upTo }) =>
+    pods === undefined ? upTo : countReached(upTo, pods),
+  );
+  return [...groups.values()].reduce(
+    (sum, together) => sum + Math.max(...together.map(({ bakeMs }) => bakeMs)),
+    0,
+  );
 }
 
 /** The time of each wave without its bake. A Reload does not record the bake time, so the policy's current one is used. */
-function waveOverheads(waves: readonly Wave[], { status }: Reload): readonly { readonly upTo: string; readonly ms: number }[] {
+function waveOverheads(
+  waves: readonly Wave[],
+  { status }: Reload,
+): readonly { readonly upTo: string; readonly ms: number }[] {
   const records = status?.waves ?? [];
   return records.flatMap(({ upTo, openedAt, passedAt }, i) => {
     const bakeMs = waves.find((wave) => String(wave.upTo) === upTo)?.bakeMs;
-    if (passedAt === undefined || bakeMs === undefined || records[i + 1]?.approvedBy !== undefined) return [];
+    if (passedAt === undefined || bakeMs === undefined || records[i + 1]?.approvedBy !== undefined)
+      return [];
     return [{ upTo, ms: Math.max(0, Date.parse(passedAt) - Date.parse(openedAt) - bakeMs) }];
   });
 }
@@ -107,51 +151,103 @@ function median(values: readonly number[]): number {
 type Seal = 'Sealed' | 'Changed' | 'Open';
 
 export type AuditRecord = Pick<Reload['spec'], 'revision' | 'from' | 'changedBy' | 'because'> &
-  Pick<ReloadStatus, 'startedAt' | 'finishedAt' | 'outcome' | 'podCounts' | 'pods' | 'heard' | 'historyLimit' | 'digest' | 'previous'> & {
+  Pick<
+    ReloadStatus,
+    | 'startedAt'
+    | 'finishedAt'
+    | 'outcome'
+    | 'podCounts'
+    | 'pods'
+    | 'heard'
+    | 'historyLimit'
+    | 'digest'
+    | 'previous'
+  > & {
     readonly rollout: number;
     /** The message with which the rollout ended. */
     readonly ended?: string | undefined;
-    readonly approvals: readonly { readonly wave: number; readonly by: string; readonly openedAt: string }[];
+    readonly approvals: readonly {
+      readonly wave: number;
+      readonly by: string;
+      readonly openedAt: string;
+    }[];
     readonly seal: Seal;
   };
 
-export type Audit = { readonly records: readonly AuditRecord[]; readonly problems: readonly string[] };
+export type Audit = {
+  readonly records: readonly AuditRecord[];
+  readonly problems: readonly string[];
+};
 
 /** Finds changed and deleted Reloads of one policy. `reloads` is oldest first. `limit` is the policy's revisionHistoryLimit. */
-export function auditReloads(reloads: readonly Reload[], limit: number, lastEndedRollout: number): Audit {
+export function auditReloads(
+  reloads: readonly Reload[],
+  limit: number,
+  lastEndedRollout: number,
+): Audit {
   const records = reloads.map(toAuditRecord);
   const describeMissing = (numbers: readonly number[]) =>
     numbers
       .filter((number) => !isRemovedByLimit(number, records, limit))
-      .map((number) => `rollout ${number}: its record is missing, and revisionHistoryLimit ${limit} would have kept it`);
+      .map(
+        (number) =>
+          `rollout ${number}: its record is missing, and revisionHistoryLimit ${limit} would have kept it`,
+      );
   const problems = records.flatMap((record, index) => {
     const { rollout, seal, previous } = record;
-    const changed = seal === 'Changed' ? [`rollout ${rollout}: its record was changed after its end`] : [];
+    const changed =
+      seal === 'Changed' ? [`rollout ${rollout}: its record was changed after its end`] : [];
     const before = records[index - 1];
     // With `previous`, the oldest record proves that there was one before it.
-    if (before === undefined) return [...describeMissing(previous === undefined ? [] : [rollout - 1]), ...changed];
+    if (before === undefined)
+      return [...describeMissing(previous === undefined ? [] : [rollout - 1]), ...changed];
     const missing = describeMissing(numbersBetween(before.rollout, rollout));
     const isDirectSuccessor = before.rollout === rollout - 1 && seal !== 'Open';
     const brokenChain =
       isDirectSuccessor && previous !== before.digest
-        ? [`rollout ${before.rollout}: its record is not the one that rollout ${rollout} came after`]
+        ? [
+            `rollout ${before.rollout}: its record is not the one that rollout ${rollout} came after`,
+          ]
         : [];
     return [...missing, ...brokenChain, ...changed];
   });
   // Only the policy's status reveals that the newest Reloads are missing.
   const newest = records.at(-1)?.rollout ?? Math.max(0, lastEndedRollout - 1);
-  return { records, problems: [...problems, ...describeMissing(numbersBetween(newest, lastEndedRollout + 1))] };
+  return {
+    records,
+    problems: [...problems, ...describeMissing(numbersBetween(newest, lastEndedRollout + 1))],
+  };
 }
 
 function toAuditRecord(reload: Reload): AuditRecord {
   const { spec, status = {} } = reload;
   const { revision, from, changedBy, because, rollout = 0 } = spec;
-  const { startedAt, finishedAt, outcome, podCounts, pods, heard, historyLimit, digest, previous, waves = [] } = status;
+  const {
+    startedAt,
+    finishedAt,
+    outcome,
+    podCounts,
+    pods,
+    heard,
+    historyLimit,
+    digest,
+    previous,
+    waves = [],
+  } = status;
   const approvals = waves.flatMap(({ approvedBy, openedAt }, index) =>
     approvedBy === undefined ? [] : [{ wave: index + 1, by: approvedBy, openedAt }],
   );
   const cause = { rollout, revision, from, changedBy, because };
-  const result = { startedAt, finishedAt, outcome, ended: status.message, approvals, heard, podCounts, pods };
+  const result = {
+    startedAt,
+    finishedAt,
+    outcome,
+    ended: status.message,
+    approvals,
+    heard,
+    podCounts,
+    pods,
+  };
   return { ...cause, ...result, historyLimit, digest, previous, seal: checkSeal(reload, status) };
 }
 
@@ -162,7 +258,10 @@ function checkSeal(reload: Reload, status: ReloadStatus): Seal {
 
 /** The whole numbers between `a` and `b`, without these two, and at most `MAX_MISSING`. */
 function numbersBetween(a: number, b: number): readonly number[] {
-  return Array.from({ length: Math.min(MAX_MISSING, Math.max(0, b - a - 1)) }, (_, index) => a + 1 + index);
+  return Array.from(
+    { length: Math.min(MAX_MISSING, Math.max(0, b - a - 1)) },
+    (_, index) => a + 1 + index,
+  );
 }
 const MAX_MISSING = 100;
 
@@ -173,17 +272,50 @@ const MAX_MISSING = 100;
  */
 function isRemovedByLimit(number: number, records: readonly AuditRecord[], limit: number): boolean {
   const newer = records.filter(({ rollout, outcome }) => rollout > number && outcome !== undefined);
-  const lowest = newer.reduce((least, { historyLimit = limit }) => Math.min(least, historyLimit), limit);
-  return lowest === 0 || [...Map.groupBy(newer, ({ outcome }) => outcome).values()].some(({ length }) => length >= lowest);
+  const lowest = newer.reduce(
+    (least, { historyLimit = limit }) => Math.min(least, historyLimit),
+    limit,
+  );
+  return (
+    lowest === 0 ||
+    [...Map.groupBy(newer, ({ outcome }) => outcome).values()].some(
+      ({ length }) => length >= lowest,
+    )
+  );
 }
 
 /** Renders one line for each rollout, newest first. */
 export function auditTable(records: readonly AuditRecord[]): string {
-  const heads = ['ROLLOUT', 'REVISION', 'CHANGED BY', 'APPROVED BY', 'PODS', 'ENDED', 'OUTCOME', 'RECORD'];
-  const rows = records.toReversed().map(({ rollout, revision, changedBy = '', approvals, pods, finishedAt = '', outcome, seal }) => {
-    const approvers = [...new Set(approvals.map(({ by }) => by))].join(', ');
-    const podCount = pods === undefined ? '' : String(pods.applied.length + pods.refused.length + (pods.others ?? 0));
-    return [String(rollout), revision, changedBy, approvers, podCount, finishedAt, outcome ?? 'under way', seal];
-  });
+  const heads = [
+    'ROLLOUT',
+    'REVISION',
+    'CHANGED BY',
+    'APPROVED BY',
+    'PODS',
+    'ENDED',
+    'OUTCOME',
+    'RECORD',
+  ];
+  const rows = records
+    .toReversed()
+    .map(
+      ({ rollout, revision, changedBy = '', approvals, pods, finishedAt = '', outcome, seal }) => {
+        const approvers = [...new Set(approvals.map(({ by }) => by))].join(', ');
+        const podCount =
+          pods === undefined
+            ? ''
+            : String(pods.applied.length + pods.refused.length + (pods.others ?? 0));
+        return [
+          String(rollout),
+          revision,
+          changedBy,
+          approvers,
+          podCount,
+          finishedAt,
+          outcome ?? 'under way',
+          seal,
+        ];
+      },
+    );
   return renderTable(heads, rows);
 }

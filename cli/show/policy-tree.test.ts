@@ -1,7 +1,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ObservedPod, PodReport } from '../cluster/pods.ts';
-import { aPolicy, aReload, CANDIDATE, healthy, remembering, rolling, STABLE } from '../testing/objects.ts';
+import {
+  aPolicy,
+  aReload,
+  CANDIDATE,
+  healthy,
+  remembering,
+  rolling,
+  STABLE,
+} from '../testing/objects.ts';
 import { buildPolicyTree } from './policy-tree.ts';
 import { plain, renderTree } from './screen.ts';
 
@@ -13,17 +21,28 @@ const WORDS: PodReport = {
   trouble: null,
 };
 
-function pod(name: string, report: Partial<PodReport>, more: Partial<ObservedPod> = {}): ObservedPod {
+function pod(
+  name: string,
+  report: Partial<PodReport>,
+  more: Partial<ObservedPod> = {},
+): ObservedPod {
   return { name, ready: true, managed: true, report: { ...WORDS, ...report }, ...more };
 }
 
 const asked = (at: string) => ({ attempt: '7.1', revision: CANDIDATE, at: Date.parse(at) });
 
 const PODS = [
-  pod('web-a', { running: { revision: CANDIDATE, proof: 'Confirmed' }, assignment: asked('2026-11-02T10:42:01Z') }),
+  pod('web-a', {
+    running: { revision: CANDIDATE, proof: 'Confirmed' },
+    assignment: asked('2026-11-02T10:42:01Z'),
+  }),
   pod('web-b', {
     assignment: asked('2026-11-02T10:43:01Z'),
-    refused: { attempt: '7.1', revision: CANDIDATE, message: 'nginx master 7 kept its workers 12, 13 for 3s after SIGHUP' },
+    refused: {
+      attempt: '7.1',
+      revision: CANDIDATE,
+      message: 'nginx master 7 kept its workers 12, 13 for 3s after SIGHUP',
+    },
   }),
   pod('web-c', {}),
   pod('web-d', { trouble: 'not connected to the operator: ECONNREFUSED' }, { ready: false }),
@@ -31,7 +50,10 @@ const PODS = [
 ];
 
 test('a rollout is a tree of waves, with the pods that were asked in each, and fits into 60 columns', () => {
-  const shown = renderTree(buildPolicyTree({ policy: aPolicy(rolling), reload: aReload(7), pods: PODS }), { columns: 60, paint: plain });
+  const shown = renderTree(
+    buildPolicyTree({ policy: aPolicy(rolling), reload: aReload(7), pods: PODS }),
+    { columns: 60, paint: plain },
+  );
   assert.equal(
     shown,
     `
@@ -60,19 +82,33 @@ web  Progressing
 });
 
 test('who was born in a rollout and told to run stable was not asked in it', () => {
-  const born = pod('web-e', { assignment: { attempt: '7.1', revision: STABLE, at: Date.parse('2026-11-02T10:43:01Z') } });
-  const shown = renderTree(buildPolicyTree({ policy: aPolicy(rolling), reload: aReload(7), pods: [born] }), {
-    columns: null,
-    paint: plain,
+  const born = pod('web-e', {
+    assignment: { attempt: '7.1', revision: STABLE, at: Date.parse('2026-11-02T10:43:01Z') },
   });
+  const shown = renderTree(
+    buildPolicyTree({ policy: aPolicy(rolling), reload: aReload(7), pods: [born] }),
+    {
+      columns: null,
+      paint: plain,
+    },
+  );
   assert.match(shown, /└─ not asked\n.* web-e /);
 });
 
 test('between rollouts a policy has its pods, and how the last rollout ended', () => {
-  const policy = aPolicy({ ...healthy, rollout: 6, outcome: 'RolledBack', phase: 'Degraded', message: 'quarantined' });
+  const policy = aPolicy({
+    ...healthy,
+    rollout: 6,
+    outcome: 'RolledBack',
+    phase: 'Degraded',
+    message: 'quarantined',
+  });
   const reload = aReload(6, {}, { message: 'web-a refused it' });
   assert.equal(
-    renderTree(buildPolicyTree({ policy, reload, pods: PODS.slice(2, 3) }), { columns: null, paint: plain }),
+    renderTree(buildPolicyTree({ policy, reload, pods: PODS.slice(2, 3) }), {
+      columns: null,
+      paint: plain,
+    }),
     `
 web  Degraded
 │  quarantined
@@ -87,7 +123,10 @@ web  Degraded
 
 test('of a fleet without pods, and of a policy that nobody looked at, it says so', () => {
   assert.equal(
-    renderTree(buildPolicyTree({ policy: aPolicy(healthy), reload: null, pods: [] }), { columns: null, paint: plain }),
+    renderTree(buildPolicyTree({ policy: aPolicy(healthy), reload: null, pods: [] }), {
+      columns: null,
+      paint: plain,
+    }),
     `
 web  Healthy
 │  every pod is on stable
@@ -97,14 +136,23 @@ web  Healthy
   );
   const unseen = { ...aPolicy({}), status: undefined };
   assert.match(
-    renderTree(buildPolicyTree({ policy: unseen, reload: null, pods: [] }), { columns: null, paint: plain }),
+    renderTree(buildPolicyTree({ policy: unseen, reload: null, pods: [] }), {
+      columns: null,
+      paint: plain,
+    }),
     /^web  no operator has looked yet\n/,
   );
 });
 
 test('of a large fleet those in trouble come first, and the others are counted', () => {
-  const pods = [...Array.from({ length: 30 }, (_, i) => pod(`web-${i + 10}`, {})), ...PODS.slice(3, 4)];
-  const lines = renderTree(buildPolicyTree({ policy: aPolicy(healthy), reload: null, pods }), { columns: null, paint: plain })
+  const pods = [
+    ...Array.from({ length: 30 }, (_, i) => pod(`web-${i + 10}`, {})),
+    ...PODS.slice(3, 4),
+  ];
+  const lines = renderTree(buildPolicyTree({ policy: aPolicy(healthy), reload: null, pods }), {
+    columns: null,
+    paint: plain,
+  })
     .trimEnd()
     .split('\n');
   assert.match(lines.find((line) => line.includes('web-')) ?? '', /web-d/);
@@ -113,26 +161,43 @@ test('of a large fleet those in trouble come first, and the others are counted',
 
 test('a log that may not be read is said to be so, and nothing is claimed of its pod', () => {
   const pods = [{ name: 'web-a', ready: true, managed: true, report: 'pods "web-a" is forbidden' }];
-  const shown = renderTree(buildPolicyTree({ policy: aPolicy(healthy), reload: null, pods }), { columns: null, paint: plain });
+  const shown = renderTree(buildPolicyTree({ policy: aPolicy(healthy), reload: null, pods }), {
+    columns: null,
+    paint: plain,
+  });
   assert.match(shown, /\? web-a {2}not known\n.*pods "web-a" is forbidden/);
 });
 
 test('where pods may not be read, the rollout is shown by what the policy counts', () => {
   const message = 'pods is forbidden: User "carol" cannot list it';
-  const text = renderTree(buildPolicyTree({ policy: aPolicy(rolling), reload: aReload(7), pods: message }), {
-    columns: null,
-    paint: plain,
-  });
+  const text = renderTree(
+    buildPolicyTree({ policy: aPolicy(rolling), reload: aReload(7), pods: message }),
+    {
+      columns: null,
+      paint: plain,
+    },
+  );
   assert.match(text, /web-7 {2}\[█+░+\] 1 of 4 on the candidate\n/);
-  assert.match(text, /└─ pods are not known\n {6}pods is forbidden: User "carol" cannot list it\n$/);
+  assert.match(
+    text,
+    /└─ pods are not known\n {6}pods is forbidden: User "carol" cannot list it\n$/,
+  );
 });
 
 test('a renewal counts the pods that it has replaced, and a rollout without waves shows none to come', () => {
   const show = (status: typeof rolling, pods: readonly ObservedPod[]) =>
-    renderTree(buildPolicyTree({ policy: aPolicy(status), reload: null, pods }), { columns: 100, paint: plain });
-  const replaced = pod('web-a', { assignment: { ...asked('2026-11-02T10:42:01Z'), revision: STABLE } });
+    renderTree(buildPolicyTree({ policy: aPolicy(status), reload: null, pods }), {
+      columns: 100,
+      paint: plain,
+    });
+  const replaced = pod('web-a', {
+    assignment: { ...asked('2026-11-02T10:42:01Z'), revision: STABLE },
+  });
   const renewal = show({ ...rolling, candidateRevision: STABLE }, [replaced, pod('web-b', {})]);
   assert.match(renewal, /1 of 2 replaced/);
   assert.doesNotMatch(renewal, /candidate/);
-  assert.doesNotMatch(show({ ...rolling, ...remembering({ noWaves: 'GoingBack' }) }, PODS), /○ wave/);
+  assert.doesNotMatch(
+    show({ ...rolling, ...remembering({ noWaves: 'GoingBack' }) }, PODS),
+    /○ wave/,
+  );
 });

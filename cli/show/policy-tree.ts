@@ -36,34 +36,55 @@ export function buildPolicyTree({ policy, reload, pods: podsOrError }: PolicySna
   // During a rollout, the pods are shown below their waves.
   const podList = candidateRevision ? [] : podListBranch(pods, status);
   return {
-    line: [['bold', metadata.name], '  ', phase ? [PHASE_COLOURS[phase], phase] : 'no operator has looked yet'],
+    line: [
+      ['bold', metadata.name],
+      '  ',
+      phase ? [PHASE_COLOURS[phase], phase] : 'no operator has looked yet',
+    ],
     message,
     branches: [
       ...(stableRevision ? [{ line: [`stable     ${stableRevision}`] }] : []),
-      ...(candidateRevision && candidateRevision !== stableRevision ? [{ line: [`candidate  ${candidateRevision}`] }] : []),
+      ...(candidateRevision && candidateRevision !== stableRevision
+        ? [{ line: [`candidate  ${candidateRevision}`] }]
+        : []),
       ...describeWarnings(policy).map((warning) => ({ line: [['yellow', warning]] }) as const),
       ...(rollout ? [rollout] : []),
-      ...(typeof podsOrError === 'string' ? [{ line: ['pods are not known'], message: podsOrError }] : podList),
+      ...(typeof podsOrError === 'string'
+        ? [{ line: ['pods are not known'], message: podsOrError }]
+        : podList),
     ],
   };
 }
 
 /** The branch of the current or last rollout. An ended rollout shows no waves and no pods. */
-function rolloutBranch({ metadata, spec, status = {} }: ReloadPolicy, reload: Reload | null, pods: readonly ObservedPod[]): Branch | null {
+function rolloutBranch(
+  { metadata, spec, status = {} }: ReloadPolicy,
+  reload: Reload | null,
+  pods: readonly ObservedPod[],
+): Branch | null {
   const { rollout = 0, outcome, candidateRevision, waves = [] } = status;
   if (rollout === 0) return null;
   const startCause = withEditor(sayStart(rememberedIn(status).startedBy), reload?.spec.changedBy);
   const name = `${metadata.name}-${rollout}  `;
-  if (!candidateRevision) return { line: [name, ...outcomeText(outcome)], message: reload?.status?.message ?? startCause };
+  if (!candidateRevision)
+    return {
+      line: [name, ...outcomeText(outcome)],
+      message: reload?.status?.message ?? startCause,
+    };
   const waveIndexes = waveIndexByPod(pods, status);
   const openedWaves = waves.map((wave, i): Branch => {
     const isOpen = i === waves.length - 1;
     const podsOfWave = pods.filter(({ name }) => waveIndexes.get(name) === i);
     return { line: waveLine(i + 1, wave, isOpen), branches: podBranches(podsOfWave, status) };
   });
-  const remainingWaves = (rememberedIn(status).noWaves === null ? spec.waves.slice(waves.length) : []).map(
+  const remainingWaves = (
+    rememberedIn(status).noWaves === null ? spec.waves.slice(waves.length) : []
+  ).map(
     ({ upTo, approval }, i): Branch => ({
-      line: [['dim', `○ wave ${waves.length + i + 1}  up to ${upTo}`], ...(approval ? [', needs approval'] : [])],
+      line: [
+        ['dim', `○ wave ${waves.length + i + 1}  up to ${upTo}`],
+        ...(approval ? [', needs approval'] : []),
+      ],
     }),
   );
   const unassignedPods = pods.filter(({ name }) => !waveIndexes.has(name));
@@ -79,16 +100,28 @@ function rolloutBranch({ metadata, spec, status = {} }: ReloadPolicy, reload: Re
       ...openedWaves,
       ...(status.gates ?? []).map(gateBranch),
       ...remainingWaves,
-      ...(unassignedPods.length > 0 ? [{ line: ['not asked'], branches: podBranches(unassignedPods, status) }] : []),
+      ...(unassignedPods.length > 0
+        ? [{ line: ['not asked'], branches: podBranches(unassignedPods, status) }]
+        : []),
     ],
   };
 }
 
 /** A gate's result in the current bake. A gate that compares errors also shows the rates of its last intervals. */
-function gateBranch({ name, verdict, message, rates }: NonNullable<ReloadPolicyStatus['gates']>[number]): Branch {
+function gateBranch({
+  name,
+  verdict,
+  message,
+  rates,
+}: NonNullable<ReloadPolicyStatus['gates']>[number]): Branch {
   const sides = rates === undefined ? [] : (['canary', 'stable'] as const);
-  const row = (side: 'canary' | 'stable') => `${side}${rates?.[side].map((rate) => String(rate).padStart(5)).join('')} ${rates?.unit}`;
-  return { line: [`gate ${oneLine(name)}  ${verdict}`], message, branches: sides.map((side) => ({ line: [row(side)] })) };
+  const row = (side: 'canary' | 'stable') =>
+    `${side}${rates?.[side].map((rate) => String(rate).padStart(5)).join('')} ${rates?.unit}`;
+  return {
+    line: [`gate ${oneLine(name)}  ${verdict}`],
+    message,
+    branches: sides.map((side) => ({ line: [row(side)] })),
+  };
 }
 
 /** Returns [pods on the candidate, managed pods]. The pods' reports are counted. If a report is missing, the status gives the numbers. */
@@ -110,19 +143,34 @@ function outcomeText(outcome: ReloadPolicyStatus['outcome']): readonly Piece[] {
 
 type Wave = NonNullable<ReloadPolicyStatus['waves']>[number];
 
-function waveLine(number: number, { upTo, pods, openedAt, passedAt, approvedBy }: Wave, isOpen: boolean): readonly Piece[] {
-  const state = passedAt ? `passed after ${formatDuration(Date.parse(passedAt) - Date.parse(openedAt))}` : isOpen ? 'open' : 'promoted';
+function waveLine(
+  number: number,
+  { upTo, pods, openedAt, passedAt, approvedBy }: Wave,
+  isOpen: boolean,
+): readonly Piece[] {
+  const state = passedAt
+    ? `passed after ${formatDuration(Date.parse(passedAt) - Date.parse(openedAt))}`
+    : isOpen
+      ? 'open'
+      : 'promoted';
   const approved = approvedBy ? `, approved by ${oneLine(approvedBy)}` : '';
-  return [passedAt ? ['green', '✓'] : ['cyan', '●'], ` wave ${number}  up to ${upTo}  ${pods} in all, ${state}${approved}`];
+  return [
+    passedAt ? ['green', '✓'] : ['cyan', '●'],
+    ` wave ${number}  up to ${upTo}  ${pods} in all, ${state}${approved}`,
+  ];
 }
 
 /** Maps a pod's name to the index of the wave that assigned it the candidate. Other pods are left out. */
-function waveIndexByPod(pods: readonly ObservedPod[], { rollout, candidateRevision, waves = [] }: ReloadPolicyStatus): Map<string, number> {
+function waveIndexByPod(
+  pods: readonly ObservedPod[],
+  { rollout, candidateRevision, waves = [] }: ReloadPolicyStatus,
+): Map<string, number> {
   const indexes = new Map<string, number>();
   for (const { name, report } of pods) {
     const assignment = typeof report === 'string' ? null : report?.assignment;
     // An attempt starts with the rollout's number, as in `7.1`. A pod that starts during the rollout may get stable in the same attempt.
-    if (!assignment?.attempt.startsWith(`${rollout}.`) || assignment.revision !== candidateRevision) continue;
+    if (!assignment?.attempt.startsWith(`${rollout}.`) || assignment.revision !== candidateRevision)
+      continue;
     const index = waves.findLastIndex(({ openedAt }) => Date.parse(openedAt) <= assignment.at);
     // A node's clock may be behind the operator's, so the assignment may seem older than the first wave.
     indexes.set(name, Math.max(0, index));
@@ -130,26 +178,46 @@ function waveIndexByPod(pods: readonly ObservedPod[], { rollout, candidateRevisi
   return indexes;
 }
 
-function podListBranch(pods: readonly ObservedPod[], status: ReloadPolicyStatus): readonly Branch[] {
+function podListBranch(
+  pods: readonly ObservedPod[],
+  status: ReloadPolicyStatus,
+): readonly Branch[] {
   return pods.length === 0
     ? [{ line: [['yellow', 'no pod is selected']] }]
-    : [{ line: [`${pods.length} ${pods.length === 1 ? 'pod' : 'pods'}`], branches: podBranches(pods, status) }];
+    : [
+        {
+          line: [`${pods.length} ${pods.length === 1 ? 'pod' : 'pods'}`],
+          branches: podBranches(pods, status),
+        },
+      ];
 }
 
 /** Pods with a problem are shown first. Pods beyond this limit are only counted. */
 const MAX_PODS_SHOWN = 20;
 
-export type PodState = { readonly mark: Piece; readonly state: string; readonly message?: string | undefined };
+export type PodState = {
+  readonly mark: Piece;
+  readonly state: string;
+  readonly message?: string | undefined;
+};
 
 function podBranches(pods: readonly ObservedPod[], status: ReloadPolicyStatus): readonly Branch[] {
   const shown = pods.map((pod) => ({ pod, ...describePod(pod, status) }));
   const width = Math.max(0, ...pods.map(({ name }) => name.length));
-  const ordered = [...shown.filter(({ message }) => message), ...shown.filter(({ message }) => !message)];
+  const ordered = [
+    ...shown.filter(({ message }) => message),
+    ...shown.filter(({ message }) => !message),
+  ];
   const branches = ordered.slice(0, MAX_PODS_SHOWN).map(({ pod, mark, state, message }): Branch => {
     const revision = runningRevision(pod);
-    return { line: [mark, ` ${pod.name.padEnd(width)}  ${revision ? `${revision}  ` : ''}${state}`], message };
+    return {
+      line: [mark, ` ${pod.name.padEnd(width)}  ${revision ? `${revision}  ` : ''}${state}`],
+      message,
+    };
   });
-  return pods.length > MAX_PODS_SHOWN ? [...branches, { line: [['dim', `and ${pods.length - MAX_PODS_SHOWN} more`]] }] : branches;
+  return pods.length > MAX_PODS_SHOWN
+    ? [...branches, { line: [['dim', `and ${pods.length - MAX_PODS_SHOWN} more`]] }]
+    : branches;
 }
 
 /** The mark and state of a pod, with a message if the pod has a problem. */
@@ -160,7 +228,8 @@ export function describePod(pod: ObservedPod, status: ReloadPolicyStatus): PodSt
   // `status.offenders` lists the pods that refused or failed. It is the only source if the pod's log was not read.
   const offender = status.offenders?.find((it) => it.member === name);
   // A crash shows in the pod before the operator has judged it.
-  if (offender?.isFailing || failure) return { mark: ['red', '✗'], state: `fails${unready}`, message: offender?.message ?? failure };
+  if (offender?.isFailing || failure)
+    return { mark: ['red', '✗'], state: `fails${unready}`, message: offender?.message ?? failure };
   const failureInStatus = offender?.message;
   if (report === null || typeof report === 'string')
     return {
@@ -170,13 +239,31 @@ export function describePod(pod: ObservedPod, status: ReloadPolicyStatus): PodSt
     };
   const message = currentRefusal(report, status) ?? failureInStatus;
   if (message) return { mark: ['red', '✗'], state: `refused${unready}`, message };
-  if (report.trouble) return { mark: ['yellow', '!'], state: `in trouble${unready}`, message: report.trouble };
-  if (!report.isAcknowledged) return { mark: ['cyan', '●'], state: `is asked for ${report.assignment?.revision ?? ''}${unready}` };
-  return { mark: ready ? ['green', '✓'] : ['yellow', '!'], state: `${report.running?.proof ?? 'has said nothing yet'}${unready}` };
+  if (report.trouble)
+    return { mark: ['yellow', '!'], state: `in trouble${unready}`, message: report.trouble };
+  if (!report.isAcknowledged)
+    return {
+      mark: ['cyan', '●'],
+      state: `is asked for ${report.assignment?.revision ?? ''}${unready}`,
+    };
+  return {
+    mark: ready ? ['green', '✓'] : ['yellow', '!'],
+    state: `${report.running?.proof ?? 'has said nothing yet'}${unready}`,
+  };
 }
 
 /** The pod's refusal in the current rollout, or in the last rollout if that one failed. The wording equals the operator's. */
-function currentRefusal({ refused, running }: PodReport, { rollout = 0, outcome }: ReloadPolicyStatus): string | null {
-  if (refused === null || !refused.attempt.startsWith(`${rollout}.`) || running?.revision === refused.revision) return null;
-  return outcome === 'Succeeded' || outcome === 'Superseded' ? null : `refused ${refused.revision}: ${refused.message}`;
+function currentRefusal(
+  { refused, running }: PodReport,
+  { rollout = 0, outcome }: ReloadPolicyStatus,
+): string | null {
+  if (
+    refused === null ||
+    !refused.attempt.startsWith(`${rollout}.`) ||
+    running?.revision === refused.revision
+  )
+    return null;
+  return outcome === 'Succeeded' || outcome === 'Superseded'
+    ? null
+    : `refused ${refused.revision}: ${refused.message}`;
 }

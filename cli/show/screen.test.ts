@@ -2,7 +2,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createRedrawer, createLineWriter, formatDuration } from './screen.ts';
 
-function written(draw: (write: (text: string) => void) => (text: string) => void, ...texts: readonly string[]): readonly string[] {
+function written(
+  draw: (write: (text: string) => void) => (text: string) => void,
+  ...texts: readonly string[]
+): readonly string[] {
   const all: string[] = [];
   const onto = draw((text) => void all.push(text));
   texts.forEach(onto);

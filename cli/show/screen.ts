@@ -50,7 +50,9 @@ export function createRedrawer(write: Draw, rows: number): Draw {
     const all = text.trimEnd().split('\n');
     const visibleLines = all.length < rows ? all : [...all.slice(0, Math.max(0, rows - 2)), '…'];
     // ESC[nA moves the cursor up by n lines. ESC[J erases everything below the cursor.
-    write(`${drawnLineCount > 0 ? `\u001b[${drawnLineCount}A` : ''}\u001b[J${visibleLines.map((line) => `${line}\n`).join('')}`);
+    write(
+      `${drawnLineCount > 0 ? `\u001b[${drawnLineCount}A` : ''}\u001b[J${visibleLines.map((line) => `${line}\n`).join('')}`,
+    );
     drawnLineCount = visibleLines.length;
   };
 }
@@ -73,10 +75,14 @@ export function asList(items: readonly object[]): object {
 }
 
 /** Aligns columns as kubectl does, with three spaces between them. An empty cell shows `-`. */
-export function renderTable(heads: readonly string[], rows: readonly (readonly string[])[]): string {
+export function renderTable(
+  heads: readonly string[],
+  rows: readonly (readonly string[])[],
+): string {
   const cells = [heads, ...rows.map((row) => row.map((cell) => oneLine(cell) || '-'))];
   const widths = heads.map((_, i) => Math.max(...cells.map((row) => row[i]?.length ?? 0)));
-  const renderRow = (row: readonly string[]) => row.map((cell, i) => cell.padEnd(widths[i] ?? 0)).join('   ');
+  const renderRow = (row: readonly string[]) =>
+    row.map((cell, i) => cell.padEnd(widths[i] ?? 0)).join('   ');
   return cells.map((row) => `${renderRow(row).trimEnd()}\n`).join('');
 }
 
@@ -90,7 +96,10 @@ const UNITS = [
 /** Formats a duration as kubectl does: `42s`, `10m`, `3h`, `12d`. A negative duration, from clock skew, is `0s`. */
 export function formatDuration(ms: number): string {
   // A unit above seconds is used from 2 on: 90 seconds are `90s`, and 120 seconds are `2m`.
-  const [unit, length] = UNITS.find(([, length]) => ms >= length * (length > 1000 ? 2 : 1)) ?? ['s', 1000];
+  const [unit, length] = UNITS.find(([, length]) => ms >= length * (length > 1000 ? 2 : 1)) ?? [
+    's',
+    1000,
+  ];
   return `${Math.max(0, Math.floor(ms / length))}${unit}`;
 }
 
@@ -98,7 +107,11 @@ export function formatDuration(ms: number): string {
 export type Piece = string | readonly [Colour, string];
 
 /** A node of the tree: its line, a message below the line, and its children. */
-export type Branch = { readonly line: readonly Piece[]; readonly message?: string | undefined; readonly branches?: readonly Branch[] };
+export type Branch = {
+  readonly line: readonly Piece[];
+  readonly message?: string | undefined;
+  readonly branches?: readonly Branch[];
+};
 
 /** Lines are cut at `columns`, and messages are wrapped there. Null means no limit. */
 type RenderOptions = Pick<Screen, 'columns' | 'paint'>;
@@ -113,10 +126,17 @@ export function renderTree(root: Branch, options: RenderOptions): string {
 }
 
 /** Returns the lines of a branch and of its children. `firstPrefix` begins its own line, and `prefix` begins all other lines. */
-function renderBranch({ line, message, branches = [] }: Branch, firstPrefix: string, prefix: string, options: RenderOptions): string[] {
+function renderBranch(
+  { line, message, branches = [] }: Branch,
+  firstPrefix: string,
+  prefix: string,
+  options: RenderOptions,
+): string[] {
   const columns = options.columns ?? Infinity;
   const indent = `${prefix}${branches.length > 0 ? '│  ' : '   '}`;
-  const messageLines = message ? wrapText(oneLine(message), Math.max(MIN_MESSAGE_COLUMNS, columns - indent.length)) : [];
+  const messageLines = message
+    ? wrapText(oneLine(message), Math.max(MIN_MESSAGE_COLUMNS, columns - indent.length))
+    : [];
   const childLines = branches.flatMap((branch, i) => {
     const [connector, below] = i === branches.length - 1 ? ['└─ ', '   '] : ['├─ ', '│  '];
     return renderBranch(branch, prefix + connector, prefix + below, options);
@@ -152,7 +172,15 @@ const BAR_CELLS = 20;
 
 /** A bar such as `[██████████░░░░░░░░░░] 2 of 4`. Rounding never makes it full or empty. */
 export function progressBar(count: number, total: number): readonly Piece[] {
-  const rounded = Math.min(BAR_CELLS - 1, Math.max(count > 0 ? 1 : 0, Math.round((count / total) * BAR_CELLS)));
+  const rounded = Math.min(
+    BAR_CELLS - 1,
+    Math.max(count > 0 ? 1 : 0, Math.round((count / total) * BAR_CELLS)),
+  );
   const filled = total === 0 ? 0 : count >= total ? BAR_CELLS : rounded;
-  return ['[', ['green', '█'.repeat(filled)], ['dim', '░'.repeat(BAR_CELLS - filled)], `] ${count} of ${total}`];
+  return [
+    '[',
+    ['green', '█'.repeat(filled)],
+    ['dim', '░'.repeat(BAR_CELLS - filled)],
+    `] ${count} of ${total}`,
+  ];
 }

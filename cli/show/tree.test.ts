@@ -6,7 +6,10 @@ const ROOT: Branch = {
   line: [['bold', 'web'], '  Progressing'],
   message: 'web-b refused it: nginx kept its workers',
   branches: [
-    { line: ['wave 1'], branches: [{ line: ['✗ web-b'], message: 'nginx master 7 kept its workers 12, 13 for 3s' }] },
+    {
+      line: ['wave 1'],
+      branches: [{ line: ['✗ web-b'], message: 'nginx master 7 kept its workers 12, 13 for 3s' }],
+    },
     { line: ['wave 2 of a name that is longer than any line'] },
   ],
 };
@@ -35,12 +38,18 @@ test('elsewhere a line has no end', () => {
 });
 
 test('a colour takes no room', () => {
-  const shown = renderTree({ line: [['green', 'ok'], ' ', ['red', 'bad']] }, { columns: 6, paint: coloured });
+  const shown = renderTree(
+    { line: [['green', 'ok'], ' ', ['red', 'bad']] },
+    { columns: 6, paint: coloured },
+  );
   assert.equal(shown, '\u001b[32mok\u001b[39m \u001b[31mbad\u001b[39m\n');
 });
 
 test('a word that is longer than a line is broken where the line ends', () => {
-  assert.match(renderTree({ line: [''], message: 'x'.repeat(50) }, { columns: 30, paint: plain }), /^\n {3}x{27}\n {3}x{23}\n$/);
+  assert.match(
+    renderTree({ line: [''], message: 'x'.repeat(50) }, { columns: 30, paint: plain }),
+    /^\n {3}x{27}\n {3}x{23}\n$/,
+  );
 });
 
 const shown = (count: number, of: number) =>

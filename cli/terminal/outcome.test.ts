@@ -3,7 +3,8 @@ import { test } from 'node:test';
 import { outageOf, refusalOf } from '../../lib/kube/errors.ts';
 import { describeError, suggestName } from './outcome.ts';
 
-const PATCH = 'PATCH /apis/fleetreload.dev/v1alpha1/namespaces/shop/reloads/web-7?fieldManager=kubectl-reload';
+const PATCH =
+  'PATCH /apis/fleetreload.dev/v1alpha1/namespaces/shop/reloads/web-7?fieldManager=kubectl-reload';
 const status = (code: number, reason: string, message: string) => ({
   kind: 'Status' as const,
   code,
@@ -14,7 +15,15 @@ const status = (code: number, reason: string, message: string) => ({
 
 for (const [error, says, message] of [
   [
-    refusalOf(PATCH, 403, status(403, 'Forbidden', 'reloads.fleetreload.dev "web-7" is forbidden: User "bob" cannot patch it')),
+    refusalOf(
+      PATCH,
+      403,
+      status(
+        403,
+        'Forbidden',
+        'reloads.fleetreload.dev "web-7" is forbidden: User "bob" cannot patch it',
+      ),
+    ),
     'reloads.fleetreload.dev "web-7" is forbidden: User "bob" cannot patch it',
     "the API server's words are enough",
   ],
@@ -28,16 +37,31 @@ for (const [error, says, message] of [
     'the API server does not know the kinds of Fleet Reload: install its CRDs, or choose another --context',
     'it is another cluster, as a rule',
   ],
-  [new Error('there is no namespace shop'), 'there is no namespace shop', 'it is a sentence already'],
+  [
+    new Error('there is no namespace shop'),
+    'there is no namespace shop',
+    'it is a sentence already',
+  ],
 ] as const)
   test(`${says}: ${message}`, () => assert.equal(describeError(error), says));
 
 for (const [typed, names, says, message] of [
   ['wbe', ['api', 'web'], ': did you mean web?', 'two letters are swapped'],
-  ['chekout', ['checkout', 'checkout-api'], ': did you mean checkout?', 'one is left out, and the nearest is taken'],
-  ['webb', ['webs', 'web'], ': did you mean web?', 'of two that are as near the first one is taken'],
+  [
+    'chekout',
+    ['checkout', 'checkout-api'],
+    ': did you mean checkout?',
+    'one is left out, and the nearest is taken',
+  ],
+  [
+    'webb',
+    ['webs', 'web'],
+    ': did you mean web?',
+    'of two that are as near the first one is taken',
+  ],
   ['nobody', ['web'], '', 'nothing is near'],
   ['a', ['xyz'], '', 'a name of one letter is near to nothing longer'],
   ['web', [], '', 'there is none'],
 ] as const)
-  test(`${typed}${says || ' is near to none'}: ${message}`, () => assert.equal(suggestName(typed, names), says));
+  test(`${typed}${says || ' is near to none'}: ${message}`, () =>
+    assert.equal(suggestName(typed, names), says));

@@ -6,13 +6,24 @@ import { KubeError } from '../../lib/kube/errors.ts';
  * The result of a command. Exit codes: 0 done; 1 failed or refused; 2 the files or the command line are wrong; 3 done, but nothing checks
  * that the apps load an edit. Only `wait` uses 4 to 6. Each entry of `stderr` is one message.
  */
-export type Outcome = { readonly exitCode: 0 | 1 | 2 | 3 | 4 | 5 | 6; readonly stdout: string; readonly stderr: readonly string[] };
+export type Outcome = {
+  readonly exitCode: 0 | 1 | 2 | 3 | 4 | 5 | 6;
+  readonly stdout: string;
+  readonly stderr: readonly string[];
+};
 
 export function done(stdout: string, ...stderr: readonly string[]): Outcome {
-  return { exitCode: 0, stdout: stdout === '' || stdout.endsWith('\n') ? stdout : `${stdout}\n`, stderr };
+  return {
+    exitCode: 0,
+    stdout: stdout === '' || stdout.endsWith('\n') ? stdout : `${stdout}\n`,
+    stderr,
+  };
 }
 
-export function refused(message: string | readonly string[], exitCode: Outcome['exitCode'] = 1): Outcome {
+export function refused(
+  message: string | readonly string[],
+  exitCode: Outcome['exitCode'] = 1,
+): Outcome {
   return { exitCode, stdout: '', stderr: [message].flat() };
 }
 
@@ -29,7 +40,8 @@ export function describeError(error: unknown): string {
   if (!(error instanceof KubeError)) return error.message;
   if (error.reason === 'UnknownKind')
     return 'the API server does not know the kinds of Fleet Reload: install its CRDs, or choose another --context';
-  if (error.status === null) return `the API server does not answer: ${error.message.replace(/^.*?: (no answer: )?/, '')}`;
+  if (error.status === null)
+    return `the API server does not answer: ${error.message.replace(/^.*?: (no answer: )?/, '')}`;
   return withoutRequest(error.message);
 }
 
@@ -60,7 +72,10 @@ function editDistance(a: string, b: string): number {
     rows.push(row);
     for (let j = 1; j <= b.length; j++) {
       const replaced = at(i - 1, j - 1) + (a[i - 1] === b[j - 1] ? 0 : 1);
-      const swapped = a[i - 1] === b[j - 2] && a[i - 2] === b[j - 1] ? at(i - 2, j - 2) + 1 : Number.POSITIVE_INFINITY;
+      const swapped =
+        a[i - 1] === b[j - 2] && a[i - 2] === b[j - 1]
+          ? at(i - 2, j - 2) + 1
+          : Number.POSITIVE_INFINITY;
       row.push(Math.min(at(i - 1, j) + 1, at(i, j - 1) + 1, replaced, swapped));
     }
   }

@@ -12,7 +12,14 @@ export function aPolicy(status: ReloadPolicyStatus, name = 'web', spec: object =
   return ReloadPolicy.parse({
     apiVersion: 'fleetreload.dev/v1alpha1',
     kind: 'ReloadPolicy',
-    metadata: { name, namespace: 'shop', uid: name, resourceVersion: '1', generation: 1, creationTimestamp: '2026-11-02T07:40:00Z' },
+    metadata: {
+      name,
+      namespace: 'shop',
+      uid: name,
+      resourceVersion: '1',
+      generation: 1,
+      creationTimestamp: '2026-11-02T07:40:00Z',
+    },
     spec: {
       sources: [{ configMap: { name: 'web-config' } }],
       targets: { selector: { matchLabels: { app: 'web' } } },
@@ -24,7 +31,16 @@ export function aPolicy(status: ReloadPolicyStatus, name = 'web', spec: object =
   });
 }
 
-export const counts = { total: 5, managed: 4, connected: 4, assigned: 4, applied: 4, confirmed: 4, refused: 0, ready: 5 };
+export const counts = {
+  total: 5,
+  managed: 4,
+  connected: 4,
+  assigned: 4,
+  applied: 4,
+  confirmed: 4,
+  refused: 0,
+  ready: 5,
+};
 
 /** Nothing to do, and nothing was ever rolled out. */
 export const healthy: ReloadPolicyStatus = {
@@ -50,10 +66,19 @@ export const rolling: ReloadPolicyStatus = {
     { upTo: '50%', pods: 2, openedAt: '2026-11-02T10:43:00Z', approvedBy: 'alice' },
   ],
   pods: { ...counts, assigned: 2, applied: 1, confirmed: 1, refused: 1 },
-  offenders: [{ member: 'web-b', message: `refused ${CANDIDATE}: nginx master 7 kept its workers 12, 13 for 3s after SIGHUP` }],
+  offenders: [
+    {
+      member: 'web-b',
+      message: `refused ${CANDIDATE}: nginx master 7 kept its workers 12, 13 for 3s after SIGHUP`,
+    },
+  ],
 };
 
-export function aReload(rollout: number, spec: Partial<Reload['spec']> = {}, status: NonNullable<Reload['status']> = {}): Reload {
+export function aReload(
+  rollout: number,
+  spec: Partial<Reload['spec']> = {},
+  status: NonNullable<Reload['status']> = {},
+): Reload {
   return {
     apiVersion: 'fleetreload.dev/v1alpha1',
     kind: 'Reload',
@@ -83,6 +108,9 @@ export function remembering(progress: Partial<Progress>): ReloadPolicyStatus {
 }
 
 /** An action of alice that the operator has accepted. */
-export function anAction(verb: Acknowledged['verb'], fields: Partial<Acknowledged> = {}): Acknowledged {
+export function anAction(
+  verb: Acknowledged['verb'],
+  fields: Partial<Acknowledged> = {},
+): Acknowledged {
   return { verb, wave: null, by: 'alice', reason: null, at: 0, refused: null, ...fields };
 }

@@ -44,17 +44,32 @@ export function severalOf<Entry extends { readonly name: string }>(
 }
 
 /** Defines a kind of which a policy may have only one gate. */
-export function oneOf<Schema extends z.ZodType>(schema: Schema, kind: GateDescription<z.output<Schema>>) {
-  return { ...kind, schema, maxGates: 1, isNamed: false, entries: (spec: z.output<Schema>) => [spec] };
+export function oneOf<Schema extends z.ZodType>(
+  schema: Schema,
+  kind: GateDescription<z.output<Schema>>,
+) {
+  return {
+    ...kind,
+    schema,
+    maxGates: 1,
+    isNamed: false,
+    entries: (spec: z.output<Schema>) => [spec],
+  };
 }
 
 const RESERVED_GATE_NAMES = ['job', 'readiness'];
 
 /** The `name` field of a gate. The name appears in messages and metrics. */
 export function gateName() {
-  return ruled(z.string().min(1).max(63), matches(DNS_LABEL, 'name must be lower case letters, digits and -, such as errors'), {
-    cel: "!(self in ['job', 'readiness'])",
-    message: 'name: job and readiness are the names of other gates',
-    holds: (name) => !RESERVED_GATE_NAMES.includes(name),
-  }).describe('The name of the gate, such as errors. It must be unique among all gates of the policy.');
+  return ruled(
+    z.string().min(1).max(63),
+    matches(DNS_LABEL, 'name must be lower case letters, digits and -, such as errors'),
+    {
+      cel: "!(self in ['job', 'readiness'])",
+      message: 'name: job and readiness are the names of other gates',
+      holds: (name) => !RESERVED_GATE_NAMES.includes(name),
+    },
+  ).describe(
+    'The name of the gate, such as errors. It must be unique among all gates of the policy.',
+  );
 }

@@ -23,21 +23,30 @@ const Readiness = z.object({
     .min(0)
     .max(100)
     .default(0)
-    .describe("How often a pod's app containers, taken together, may start again between its ack and the end of the bake."),
+    .describe(
+      "How often a pod's app containers, taken together, may start again between its ack and the end of the bake.",
+    ),
 });
 
 type Kinds = typeof GATES;
 export type GateName = keyof Kinds;
 
-const kinds = Object.entries(GATES) as readonly (readonly [name: GateName, kind: Kinds[GateName]])[];
+const kinds = Object.entries(GATES) as readonly (readonly [
+  name: GateName,
+  kind: Kinds[GateName],
+])[];
 const GateFields = z.object({
-  readiness: Readiness.prefault({}).describe('Every pod with the edit must stay Ready during the bake. Always on.'),
+  readiness: Readiness.prefault({}).describe(
+    'Every pod with the edit must stay Ready during the bake. Always on.',
+  ),
   ...fieldsOfKinds(GATES),
 });
 
 type Named = readonly { readonly name: string }[];
 const namedKinds = kinds.flatMap(([name, { isNamed }]) => (isNamed ? [name] : []));
-const namedKindPairs = namedKinds.flatMap((a, i) => namedKinds.slice(i + 1).map((b) => [a, b] as const));
+const namedKindPairs = namedKinds.flatMap((a, i) =>
+  namedKinds.slice(i + 1).map((b) => [a, b] as const),
+);
 
 /** A gate's name must be unique across kinds. Within one kind, the list's own key ensures that. */
 const uniqueNameRules = namedKindPairs.map(
@@ -62,12 +71,16 @@ export function gatesIn<Result>(
   gates: GatesSpec,
   callback: <Entry>(kind: GateOf<Entry>, entry: Entry, name: GateName) => Result,
 ): readonly Result[] {
-  const names = namedKinds.flatMap((kind) => ((gates[kind] ?? []) as Named).map(({ name }) => name));
+  const names = namedKinds.flatMap((kind) =>
+    ((gates[kind] ?? []) as Named).map(({ name }) => name),
+  );
   return kinds.flatMap(([name, kind]) => {
     // The compiler cannot see that `kind` and `gates[name]` belong to the same name.
     const anyKind = kind as unknown as GateKind<z.ZodType, unknown>;
     const spec = gates[name] ?? anyKind.byDefault;
-    return spec === undefined ? [] : anyKind.entries(spec, names).map((entry) => callback(anyKind, entry, name));
+    return spec === undefined
+      ? []
+      : anyKind.entries(spec, names).map((entry) => callback(anyKind, entry, name));
   });
 }
 

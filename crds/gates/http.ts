@@ -15,14 +15,20 @@ const HttpGate = ruled(
     interval: durationField('interval', { from: '1s', upTo: '10m' })
       .default('10s')
       .describe('How often the pods are asked. A duration from 1s to 10m.'),
-    failures: z.int().min(1).max(10).default(3).describe('After this number of rounds in a row with a wrong answer, the rollout fails.'),
+    failures: z
+      .int()
+      .min(1)
+      .max(10)
+      .default(3)
+      .describe('After this number of rounds in a row with a wrong answer, the rollout fails.'),
   }),
   caNeedsHttps,
 );
 
 export const http = severalOf(HttpGate, {
   maxGates: 8,
-  describe: 'Asked of every pod on the candidate while the wave bakes: the answer must be as expected.',
+  describe:
+    'Asked of every pod on the candidate while the wave bakes: the answer must be as expected.',
   docs: 'an endpoint of each pod, such as `/health/config`. The answer must be 2xx, or what [`expect`](../reference/reloadpolicy.md#spec.gates.http.expect) says.',
   mounts: (spec) => keysOf(spec),
 });

@@ -7,17 +7,22 @@ import { gateName, severalOf } from './gate-kind.ts';
 
 const JSON_URL = /^https?:\/\/[-A-Za-z0-9._:[\]]+\/[!-~]*$/;
 
-const SecretKeyRef = z.object({ secret: secretKeyRef.describe("A Secret of the policy's own namespace.") });
+const SecretKeyRef = z.object({
+  secret: secretKeyRef.describe("A Secret of the policy's own namespace."),
+});
 
 const Header = ruled(
   z.object({
-    name: ruled(z.string().max(64), matches(/^[-A-Za-z0-9]+$/, 'name must be the name of a header, such as X-Scope-OrgID')).describe(
-      "The header's name.",
-    ),
+    name: ruled(
+      z.string().max(64),
+      matches(/^[-A-Za-z0-9]+$/, 'name must be the name of a header, such as X-Scope-OrgID'),
+    ).describe("The header's name."),
     value: ruled(z.string().max(1024), matches(/^[ -~]+$/, 'value must be one line of ASCII'))
       .optional()
       .describe('A value that is no secret.'),
-    secret: SecretKeyRef.shape.secret.optional().describe('The Secret that has the value. It needs the same annotation as for token.'),
+    secret: SecretKeyRef.shape.secret
+      .optional()
+      .describe('The Secret that has the value. It needs the same annotation as for token.'),
   }),
   exactlyOneOf(['value', 'secret'], 'a header must have exactly one of value, secret'),
 );
@@ -31,8 +36,12 @@ const ServerAccess = z.object({
     .object({ secret: objectRef('Secret').describe('It has the keys username and password.') })
     .optional()
     .describe('A basic login, in place of token. Its Secret needs the same annotation.'),
-  headers: mapOf('name', z.array(Header).max(4)).optional().describe("More headers, such as a tenant's id."),
-  ca: SecretKeyRef.optional().describe('The CA certificates, in PEM, for an https address. Without it, those that are publicly trusted.'),
+  headers: mapOf('name', z.array(Header).max(4))
+    .optional()
+    .describe("More headers, such as a tenant's id."),
+  ca: SecretKeyRef.optional().describe(
+    'The CA certificates, in PEM, for an https address. Without it, those that are publicly trusted.',
+  ),
 });
 
 const promQl = () => z.string().min(1).max(4096);
@@ -51,7 +60,9 @@ const Prometheus = z.object({
     .describe(
       'In place of query: a counter of errors, without rate(), such as sum(errors_total{pod=~"{{pods}}"}). It is asked for the canary and for stable, and compared as in gates.errors.',
     ),
-  requests: promQl().optional().describe('With errors: the counter of all requests. Without it, errors per pod are compared.'),
+  requests: promQl()
+    .optional()
+    .describe('With errors: the counter of all requests. Without it, errors per pod are compared.'),
   ...ServerAccess.shape,
 });
 
@@ -59,20 +70,27 @@ const prometheusRules: readonly Rule<z.output<typeof Prometheus>>[] = [
   {
     cel: 'has(self.query) != has(self.errors) && (has(self.errors) || !has(self.requests))',
     message: 'prometheus needs either query, or errors with or without requests',
-    holds: ({ query, errors, requests }) => (errors === undefined ? query !== undefined && requests === undefined : query === undefined),
+    holds: ({ query, errors, requests }) =>
+      errors === undefined ? query !== undefined && requests === undefined : query === undefined,
   },
   {
     cel: "(!has(self.errors) || self.errors.contains('{{pods}}')) && (!has(self.requests) || self.requests.contains('{{pods}}'))",
     message: 'prometheus: errors and requests must select their pods, such as pod=~"{{pods}}"',
-    holds: ({ errors, requests }) => [errors, requests].every((it) => it?.includes('{{pods}}') ?? true),
+    holds: ({ errors, requests }) =>
+      [errors, requests].every((it) => it?.includes('{{pods}}') ?? true),
   },
 ];
 
 const Json = z.object({
-  url: ruled(z.string().max(4096), matches(JSON_URL, 'url must be an http or https address with a path, without user and spaces')).describe(
+  url: ruled(
+    z.string().max(4096),
+    matches(JSON_URL, 'url must be an http or https address with a path, without user and spaces'),
+  ).describe(
     "The address for a GET. {{canary}} and {{control}} become the pods' names, with commas. {{from}} and {{to}} become the start of the bake and now, in seconds since 1970; {{fromTime}} and {{toTime}} in RFC 3339.",
   ),
-  jsonPath: jsonPath.describe('Where in the answer the number is, such as $.values[0]. Of a list, the last entry counts.'),
+  jsonPath: jsonPath.describe(
+    'Where in the answer the number is, such as $.values[0]. Of a list, the last entry counts.',
+  ),
   ...ServerAccess.shape,
 });
 
@@ -88,19 +106,31 @@ const MetricsGate = z.object({
   interval: durationField('interval', { from: '1s', upTo: '10m' })
     .default('15s')
     .describe('How often it is asked. A duration from 1s to 10m.'),
-  failures: z.int().min(1).max(10).default(1).describe('After this number of answers in a row out of bounds, the rollout fails.'),
+  failures: z
+    .int()
+    .min(1)
+    .max(10)
+    .default(1)
+    .describe('After this number of answers in a row out of bounds, the rollout fails.'),
   noData: z
     .enum(['Pause', 'Fail', 'Pass'])
     .default('Pause')
     .describe('What an answer without values means. Pause: the wave waits, and says so.'),
-  dryRun: z.boolean().default(false).describe('To try a gate: its result is shown, and the rollout does not wait for it.'),
+  dryRun: z
+    .boolean()
+    .default(false)
+    .describe('To try a gate: its result is shown, and the rollout does not wait for it.'),
 });
 
-const hasOneServer = exactlyOneOf(['prometheus', 'json'], 'metrics: an entry needs exactly one of prometheus, json');
+const hasOneServer = exactlyOneOf(
+  ['prometheus', 'json'],
+  'metrics: an entry needs exactly one of prometheus, json',
+);
 const hasMinOrMax: Rule<MetricsSpec> = {
   cel: '(has(self.min) || has(self.max)) != (has(self.prometheus) && has(self.prometheus.errors))',
   message: 'metrics: an entry needs min, max or both, but none with prometheus.errors',
-  holds: ({ min, max, prometheus }) => (min !== undefined || max !== undefined) !== (prometheus?.errors !== undefined),
+  holds: ({ min, max, prometheus }) =>
+    (min !== undefined || max !== undefined) !== (prometheus?.errors !== undefined),
 };
 const minIsAtMostMax: Rule<MetricsSpec> = {
   cel: '!has(self.min) || !has(self.max) || self.min <= self.max',

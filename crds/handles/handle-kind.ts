@@ -2,7 +2,11 @@ import type { z } from 'zod';
 import type { MountedKey } from '../access.ts';
 
 /** The process to signal. `by` is the signal, such as SIGHUP. The pod shares its process namespace, and the sidecar runs as the app's user. */
-export type Target = { readonly process: string; readonly container?: string | undefined; readonly by: string };
+export type Target = {
+  readonly process: string;
+  readonly container?: string | undefined;
+  readonly by: string;
+};
 
 /**
  * A handle is a way to make an app reload its config, such as a signal or an HTTP request. This type defines a kind of handle for the API and
@@ -32,6 +36,8 @@ export type HandleKind<Schema extends z.ZodType, Wire extends object> = {
 };
 
 /** Returns its argument. The call lets the compiler infer the parameter types of the kind's functions. */
-export function handleKind<Schema extends z.ZodType, Wire extends object>(kind: HandleKind<Schema, Wire>): HandleKind<Schema, Wire> {
+export function handleKind<Schema extends z.ZodType, Wire extends object>(
+  kind: HandleKind<Schema, Wire>,
+): HandleKind<Schema, Wire> {
   return kind;
 }

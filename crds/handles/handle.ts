@@ -13,20 +13,28 @@ import { dataKey, objectName } from '../names.ts';
 
 const Equals = ruled(
   z.object({
-    source: objectName('source').optional().describe('The name of one of spec.sources. Together with key.'),
+    source: objectName('source')
+      .optional()
+      .describe('The name of one of spec.sources. Together with key.'),
     key: dataKey('key')
       .optional()
-      .describe('A key of that source: the answer must equal the content of that file, both trimmed. Together with source.'),
+      .describe(
+        'A key of that source: the answer must equal the content of that file, both trimmed. Together with source.',
+      ),
     revision: z
       .enum(['Name'])
       .optional()
-      .describe("The answer must equal the revision's name, as the app finds it in the file ..revision beside the data."),
+      .describe(
+        "The answer must equal the revision's name, as the app finds it in the file ..revision beside the data.",
+      ),
   }),
   {
     cel: 'has(self.revision) ? !has(self.source) && !has(self.key) : has(self.source) && has(self.key)',
     message: 'equals must be either source with key, or revision',
     holds: ({ source, key, revision }) =>
-      revision === undefined ? source !== undefined && key !== undefined : source === undefined && key === undefined,
+      revision === undefined
+        ? source !== undefined && key !== undefined
+        : source === undefined && key === undefined,
   },
 );
 
@@ -35,7 +43,9 @@ const VerifyHttpFields = z.object({
   path: httpPath('/version'),
   jsonPath: jsonPath
     .optional()
-    .describe('Where in the JSON answer the value is, such as $.version. Without it the whole body is compared, trimmed.'),
+    .describe(
+      'Where in the JSON answer the value is, such as $.version. Without it the whole body is compared, trimmed.',
+    ),
   equals: Equals.optional().describe(
     'What the answer must equal: the content of a file of the revision, or its name. Only with handle.http, whose call ends when the reload is done, expect alone is enough.',
   ),
@@ -54,8 +64,12 @@ export const Verify = ruled(
     workers: z
       .enum(['Renewed'])
       .optional()
-      .describe('A master with workers, such as nginx or haproxy, shows new workers after the signal. Only with handle.signal.'),
-    http: VerifyHttp.optional().describe('The app says over HTTP what it runs. Asked until it is equal or the timeout is over.'),
+      .describe(
+        'A master with workers, such as nginx or haproxy, shows new workers after the signal. Only with handle.signal.',
+      ),
+    http: VerifyHttp.optional().describe(
+      'The app says over HTTP what it runs. Asked until it is equal or the timeout is over.',
+    ),
   }),
   exactlyOneOf(['workers', 'http'], 'verify must be exactly one of workers, http'),
 );
@@ -83,7 +97,10 @@ export const HANDLES = {
 export type HandleName = keyof typeof HANDLES;
 type AnyKind = HandleKind<z.ZodType, object>;
 
-const kinds = Object.entries(HANDLES) as unknown as readonly (readonly [name: HandleName, kind: AnyKind])[];
+const kinds = Object.entries(HANDLES) as unknown as readonly (readonly [
+  name: HandleName,
+  kind: AnyKind,
+])[];
 const choices = ['restart' as const, ...kinds.map(([name]) => name)];
 const kindsWithWorkers = kindsWith('hasWorkers');
 const kindsThatAnswerAfterReload = kindsWith('respondsAfterReload');
@@ -91,7 +108,9 @@ const kindsThatAnswerAfterReload = kindsWith('respondsAfterReload');
 const restartTimeout = () =>
   durationField('timeout', { from: '1s', upTo: '1h' })
     .default('5m')
-    .describe("From the start of a new pod's first container until it must be Ready. A duration from 1s to 1h.");
+    .describe(
+      "From the start of a new pod's first container until it must be Ready. A duration from 1s to 1h.",
+    );
 
 const Restart = z.object({ timeout: restartTimeout() });
 
@@ -107,11 +126,15 @@ const RestartOn = ruled(
   z.object({
     keys: setOf(z.array(keyPattern).min(1).max(64))
       .optional()
-      .describe('Keys of the sources, such as listen.conf. A * stands for any characters, such as in listen.*.'),
+      .describe(
+        'Keys of the sources, such as listen.conf. A * stands for any characters, such as in listen.*.',
+      ),
     variables: z
       .boolean()
       .default(false)
-      .describe('The keys from which the pods take variables, too. Without it, pods that do so get no sidecar.'),
+      .describe(
+        'The keys from which the pods take variables, too. Without it, pods that do so get no sidecar.',
+      ),
     timeout: restartTimeout(),
   }),
   {
@@ -128,11 +151,20 @@ export const Handle = ruled(
       'The app reads its config only as it starts, from files or variables: pods are replaced in waves. Needs no sidecar.',
     ),
     ...fieldsOfKinds(HANDLES),
-    verify: Verify.optional().describe('How the app proves that it runs the revision. Without it an ack says Delivered, never Confirmed.'),
+    verify: Verify.optional().describe(
+      'How the app proves that it runs the revision. Without it an ack says Delivered, never Confirmed.',
+    ),
     timeout: durationField('timeout', { from: '1s', upTo: '10m' })
       .default('20s')
-      .describe('How long one try in one pod may take, with the reload and verify. A duration from 1s to 10m.'),
-    retries: z.int().min(0).max(10).default(1).describe('How often a pod tries again after a failed try.'),
+      .describe(
+        'How long one try in one pod may take, with the reload and verify. A duration from 1s to 10m.',
+      ),
+    retries: z
+      .int()
+      .min(0)
+      .max(10)
+      .default(1)
+      .describe('How often a pod tries again after a failed try.'),
     restartOn: RestartOn.optional().describe(
       'What the app reads only when it starts. An edit of these parts replaces pods. Any other edit reloads them.',
     ),
@@ -141,7 +173,9 @@ export const Handle = ruled(
   {
     cel: `!has(self.verify) || !has(self.verify.workers) || ${kindsWithWorkers.map((name) => `has(self.${name})`).join(' || ')}`,
     message: `handle.verify.workers goes with ${kindsWithWorkers.map((name) => `handle.${name}`).join(' or ')} only; with another handle use verify.http`,
-    holds: (handle) => handle.verify?.workers === undefined || kindsWithWorkers.some((name) => handle[name] !== undefined),
+    holds: (handle) =>
+      handle.verify?.workers === undefined ||
+      kindsWithWorkers.some((name) => handle[name] !== undefined),
   },
   {
     // After a signal or a swap, the app may still respond from its old config for some time.
@@ -154,7 +188,8 @@ export const Handle = ruled(
   },
   {
     cel: '!has(self.restartOn) || !has(self.restart)',
-    message: 'handle.restartOn goes beside a handle that reloads: with handle.restart every edit replaces pods',
+    message:
+      'handle.restartOn goes beside a handle that reloads: with handle.restart every edit replaces pods',
     holds: ({ restartOn, restart }) => restartOn === undefined || restart === undefined,
   },
 );
@@ -183,20 +218,25 @@ export function writtenVolume(handle: HandleSpec): string | null {
 }
 
 /** Returns the process that the sidecar signals, with the name of the handle. Null if the handle sends no signal. */
-export function signalTarget(handle: HandleSpec): (Target & { readonly handle: HandleName }) | null {
+export function signalTarget(
+  handle: HandleSpec,
+): (Target & { readonly handle: HandleName }) | null {
   if (handle.restart !== undefined) return null;
   const { name, kind, spec } = findChosenKind(handle);
   return kind.target === undefined ? null : { ...kind.target(spec), handle: name };
 }
 
 /** Returns the kind of the handle, and its name in `spec.handle`. Null for `restart`, which needs no sidecar. */
-export function handleKindIn(handle: HandleSpec): { readonly name: HandleName; readonly kind: AnyKind } | null {
+export function handleKindIn(
+  handle: HandleSpec,
+): { readonly name: HandleName; readonly kind: AnyKind } | null {
   return handle.restart === undefined ? findChosenKind(handle) : null;
 }
 
 function findChosenKind(handle: HandleSpec) {
   const [name, kind] = kinds.find(([each]) => handle[each] !== undefined) ?? [];
-  if (name === undefined || kind === undefined) throw new Error('a handle is exactly one of its kinds: the API server lets no other in');
+  if (name === undefined || kind === undefined)
+    throw new Error('a handle is exactly one of its kinds: the API server lets no other in');
   return { name, kind, spec: handle[name] };
 }
 

@@ -8,12 +8,14 @@ import { handleKind } from './handle-kind.ts';
 const HEADER_NAME = /^[-A-Za-z0-9!#$%&'*+.^_`|~]+$/;
 
 const header = z.object({
-  name: ruled(z.string().min(1).max(128), matches(HEADER_NAME, "name must be a header's name such as X-Reload")).describe(
-    "The header's name.",
-  ),
-  value: ruled(z.string().max(1024), matches(/^[\x20-\x7e]*$/, "value must be a header's value: printable ASCII on one line")).describe(
-    "The header's value. Not for secrets: everybody who reads the policy reads it.",
-  ),
+  name: ruled(
+    z.string().min(1).max(128),
+    matches(HEADER_NAME, "name must be a header's name such as X-Reload"),
+  ).describe("The header's name."),
+  value: ruled(
+    z.string().max(1024),
+    matches(/^[\x20-\x7e]*$/, "value must be a header's value: printable ASCII on one line"),
+  ).describe("The header's value. Not for secrets: everybody who reads the policy reads it."),
 });
 
 const fields = z.object({
@@ -23,10 +25,14 @@ const fields = z.object({
   headers: mapOf('name', z.array(header).max(16)).optional().describe('Headers of the request.'),
   body: z
     .object({
-      key: dataKey('key').describe('A key of a source, such as kong.json. Its value must be text, and a volume of the pod must have it.'),
+      key: dataKey('key').describe(
+        'A key of a source, such as kong.json. Its value must be text, and a volume of the pod must have it.',
+      ),
     })
     .optional()
-    .describe('The file to send as the body, for an admin API that takes the config itself. Set Content-Type in headers.'),
+    .describe(
+      'The file to send as the body, for an admin API that takes the config itself. Set Content-Type in headers.',
+    ),
   ...access,
 });
 
@@ -36,7 +42,8 @@ export const http = handleKind({
     message: 'handle.http.body needs the method POST or PUT',
     holds: ({ body, method }) => body === undefined || method !== 'GET',
   }),
-  describe: "The app reloads on an HTTP request, sent on the pod's own loopback. Any answer that is not as expected is a refusal.",
+  describe:
+    "The app reloads on an HTTP request, sent on the pod's own loopback. Any answer that is not as expected is a refusal.",
   docs: {
     when: "the app has an endpoint for it: Prometheus, Spring's actuator, your own",
     needs: "the app must listen on the pod's loopback",

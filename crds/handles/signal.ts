@@ -8,7 +8,9 @@ export const signal = handleKind({
     signal: z.enum(SIGNALS).default('SIGHUP').describe('The signal that the app reloads on.'),
     container: containerName('container')
       .optional()
-      .describe('The container that the process runs in, such as nginx. Without it, the process is found by its name alone.'),
+      .describe(
+        'The container that the process runs in, such as nginx. Without it, the process is found by its name alone.',
+      ),
     process: z
       .string()
       .min(1)
@@ -20,9 +22,14 @@ export const signal = handleKind({
   describe: 'The app reloads on a signal. The pod needs shareProcessNamespace: true.',
   docs: {
     when: 'the app reloads on SIGHUP, USR1, USR2 or WINCH: nginx, haproxy, many daemons',
-    needs: '`shareProcessNamespace: true`, and a sidecar that runs as the same user as the app. The webhook sets both',
+    needs:
+      '`shareProcessNamespace: true`, and a sidecar that runs as the same user as the app. The webhook sets both',
   },
   target: ({ signal: by, process, container }) => ({ by, process, container }),
   hasWorkers: true,
-  toWire: ({ signal: signalName, process, container }) => ({ signal: signalName, process, container: container ?? null }),
+  toWire: ({ signal: signalName, process, container }) => ({
+    signal: signalName,
+    process,
+    container: container ?? null,
+  }),
 });

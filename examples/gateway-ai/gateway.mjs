@@ -10,7 +10,8 @@ function read(json) {
   const { version, models } = JSON.parse(json);
   for (const [name, { address, temperature }] of Object.entries(models)) {
     if (!URL.canParse(address)) throw new Error(`${name}: ${address} is no address`);
-    if (!(temperature >= 0 && temperature <= 2)) throw new Error(`${name}: the temperature must be from 0 to 2`);
+    if (!(temperature >= 0 && temperature <= 2))
+      throw new Error(`${name}: the temperature must be from 0 to 2`);
   }
   return { version, models };
 }
@@ -26,7 +27,8 @@ const clients = {
   '/echo': () => [200, 'I am.'],
   '/version': () => [200, running.version],
   '/health/models': async () => {
-    for (const [name, model] of Object.entries(running.models)) if (!(await answers(model))) return [503, `${name} does not answer`];
+    for (const [name, model] of Object.entries(running.models))
+      if (!(await answers(model))) return [503, `${name} does not answer`];
     return [200, 'all models answer'];
   },
 };

@@ -13,7 +13,8 @@ setInterval(async () => {
 }, 100);
 
 createServer((_, response) => {
-  const labels = (classification) => `direction="inbound",classification="${classification}",pod="${process.env.POD}"`;
+  const labels = (classification) =>
+    `direction="inbound",classification="${classification}",pod="${process.env.POD}"`;
   response.end(
     Object.entries(counts)
       .map(([classification, count]) => `response_total{${labels(classification)}} ${count}\n`)

@@ -16,7 +16,10 @@ createServer(async ({ method, url }, response) => {
         return answer(422, `${error.message}\n`);
       }
     case 'GET /health/config':
-      return answer(200, JSON.stringify({ version: running.version, backend: await healthOf(running.backend) }));
+      return answer(
+        200,
+        JSON.stringify({ version: running.version, backend: await healthOf(running.backend) }),
+      );
     case 'GET /healthz':
       return answer(200, 'ready\n');
     default:

@@ -9,7 +9,8 @@ import { aConfig, aLooker, aShop, aSource } from '../testing/a-shop.ts';
 const S3 = 'https://s3.eu-central-1.amazonaws.com';
 const ARN = 'arn:aws:iam::123456789012:role/shop';
 const ROLE = { serviceAccount: 'reader', region: 'eu-central-1' };
-const KEYS = '<AccessKeyId>ASIA</AccessKeyId><SecretAccessKey>s3cret</SecretAccessKey><SessionToken>session</SessionToken>';
+const KEYS =
+  '<AccessKeyId>ASIA</AccessKeyId><SecretAccessKey>s3cret</SecretAccessKey><SessionToken>session</SessionToken>';
 const GRANTED: HttpAnswer = {
   kind: 'answer',
   status: 200,
@@ -24,12 +25,21 @@ const DENIED: HttpAnswer = {
 /** The namespace shop with the ServiceAccount reader, and an STS that gives these answers and then GRANTED. */
 function aCluster(answers: HttpAnswer[] = []) {
   const shop = aShop();
-  const annotate = (annotations: object) => shop.put('serviceaccounts', 'reader', { metadata: { name: 'reader', uid: '1', annotations } });
-  annotate({ 'eks.amazonaws.com/role-arn': ARN, 'fleetreload.dev/send-to': `https://sqs.eu-central-1.amazonaws.com, ${S3}` });
+  const annotate = (annotations: object) =>
+    shop.put('serviceaccounts', 'reader', { metadata: { name: 'reader', uid: '1', annotations } });
+  annotate({
+    'eks.amazonaws.com/role-arn': ARN,
+    'fleetreload.dev/send-to': `https://sqs.eu-central-1.amazonaws.com, ${S3}`,
+  });
   const asked: HttpRequest[] = [];
   const ask = async (question: HttpRequest) => (asked.push(question), answers.shift() ?? GRANTED);
   const clock = { ms: 0 };
-  const options = { kube: shop.kube, ask, locate: createLocate(shop.kube, []), now: () => clock.ms };
+  const options = {
+    kube: shop.kube,
+    ask,
+    locate: createLocate(shop.kube, []),
+    now: () => clock.ms,
+  };
   return { shop, annotate, asked, clock, options, assumeRole: createAssumeRole(options) };
 }
 
@@ -39,7 +49,9 @@ test('a token is made only for the audience of STS, and goes only to STS, by the
   const { shop, asked, assumeRole } = aCluster();
   assert.deepEqual(await assumeRole(ROLE, S3, 'shop'), ['ASIA', 's3cret', 'session']);
   const spec = { audiences: ['sts.amazonaws.com'], expirationSeconds: 600 };
-  assert.deepEqual(shop.tokenRequests, [{ path: '/api/v1/namespaces/shop/serviceaccounts/reader/token', spec }]);
+  assert.deepEqual(shop.tokenRequests, [
+    { path: '/api/v1/namespaces/shop/serviceaccounts/reader/token', spec },
+  ]);
   const [{ origin, body, headers, mayAsk }] = asked as [HttpRequest];
   assert.equal(origin, 'https://sts.eu-central-1.amazonaws.com');
   const form = new URLSearchParams(body);
@@ -55,7 +67,12 @@ for (const [title, role, origin, namespace] of [
   ['a server that the ServiceAccount does not name', ROLE, 'https://evil.example', 'shop'],
   ['a ServiceAccount of another namespace', ROLE, S3, 'blog'],
   ['a region that makes the host of STS a bucket', { ...ROLE, region: 's3' }, S3, 'shop'],
-  ['a region that makes the host of STS a regional bucket', { ...ROLE, region: 's3-us-west-2' }, S3, 'shop'],
+  [
+    'a region that makes the host of STS a regional bucket',
+    { ...ROLE, region: 's3-us-west-2' },
+    S3,
+    'shop',
+  ],
 ] as const)
   test(`no token is made for ${title}`, async () => {
     const { shop, asked, assumeRole } = aCluster();
@@ -64,7 +81,11 @@ for (const [title, role, origin, namespace] of [
   });
 
 test("the credentials of the program's own pod are never used", async (t) => {
-  setEnv(t, { AWS_ACCESS_KEY_ID: 'OURS', AWS_SECRET_ACCESS_KEY: 'ours', AWS_ROLE_ARN: 'arn:aws:iam::123456789012:role/ours' });
+  setEnv(t, {
+    AWS_ACCESS_KEY_ID: 'OURS',
+    AWS_SECRET_ACCESS_KEY: 'ours',
+    AWS_ROLE_ARN: 'arn:aws:iam::123456789012:role/ours',
+  });
   const { annotate, asked, assumeRole } = aCluster([DENIED]);
   assert.equal(reasonIn(await assumeRole(ROLE, S3, 'shop')), 'LoginRefused');
   assert.doesNotMatch(JSON.stringify(asked), /ours/i);
@@ -84,9 +105,17 @@ test('credentials are kept for half an hour, but a removed annotation counts at 
 });
 
 for (const [answer, reason, says] of [
-  [DENIED, 'LoginRefused', /^STS answered 403 \(AccessDenied\): check that the role's trust policy names ServiceAccount reader$/],
+  [
+    DENIED,
+    'LoginRefused',
+    /^STS answered 403 \(AccessDenied\): check that the role's trust policy names ServiceAccount reader$/,
+  ],
   [{ kind: 'answer', status: 503, body: '' }, 'Unreachable', /^STS answered 503/],
-  [{ kind: 'no answer', message: 'does not answer', code: null }, 'Unreachable', /^sts.eu-central-1.amazonaws.com does not answer$/],
+  [
+    { kind: 'no answer', message: 'does not answer', code: null },
+    'Unreachable',
+    /^sts.eu-central-1.amazonaws.com does not answer$/,
+  ],
   [{ kind: 'never asked', message: '' }, 'AddressRefused', /externalConfig.allow/],
 ] as const)
   test(`a failure of STS is named, and is not kept: ${says.source}`, async () => {
@@ -100,7 +129,11 @@ for (const [answer, reason, says] of [
 test('without the right to the ServiceAccount, the message names the value of the chart', async () => {
   const { options } = aCluster();
   const get = () => Promise.reject(new KubeError('403', { status: 403, reason: 'Forbidden' }));
-  const result = await createAssumeRole({ ...options, kube: { ...options.kube, get } })(ROLE, S3, 'shop');
+  const result = await createAssumeRole({ ...options, kube: { ...options.kube, get } })(
+    ROLE,
+    S3,
+    'shop',
+  );
   assert.match(JSON.stringify(result), /externalConfig.awsServiceAccounts/);
 });
 
@@ -109,7 +142,13 @@ test('an object of S3 is read with a role, and the server does not get the token
   const server = await aSource(t);
   server.answers((_, to) => to.end('limit: 5'));
   annotate({ 'eks.amazonaws.com/role-arn': ARN, 'fleetreload.dev/send-to': server.address });
-  const object = { address: server.address, region: 'eu-central-1', bucket: 'config', key: 'a', file: 'a' };
+  const object = {
+    address: server.address,
+    region: 'eu-central-1',
+    bucket: 'config',
+    key: 'a',
+    file: 'a',
+  };
   const look = aLooker(shop.kube, undefined, undefined, assumeRole);
   await look(aConfig({ s3: { ...object, credentials: { serviceAccount: { name: 'reader' } } } }));
   assert.deepEqual(shop.read('configmaps', 'app')?.data, { a: 'limit: 5' });

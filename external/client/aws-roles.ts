@@ -11,9 +11,18 @@ import type { Locate } from './locate.ts';
 import { type Refused, refused, type Role, SEND_TO, RefusedError } from '../presets/preset.ts';
 
 /** Returns the access key's id, its secret, and the session token. `origin` is the server that they are for. Throws if the API server fails. */
-export type AssumeRole = (role: Role, origin: string, namespace: string) => Promise<readonly string[] | Refused>;
+export type AssumeRole = (
+  role: Role,
+  origin: string,
+  namespace: string,
+) => Promise<readonly string[] | Refused>;
 
-type Options = { readonly kube: Pick<Kube, 'get' | 'create'>; readonly ask: Ask; readonly locate: Locate; readonly now?: () => number };
+type Options = {
+  readonly kube: Pick<Kube, 'get' | 'create'>;
+  readonly ask: Ask;
+  readonly locate: Locate;
+  readonly now?: () => number;
+};
 
 const SERVICE_ACCOUNTS = { apiVersion: 'v1', plural: 'serviceaccounts' };
 /** The annotation that EKS and External Secrets read. */
@@ -29,7 +38,12 @@ const CREDENTIALS_CACHE_MS = 30 * 60_000;
 const STS_TIMEOUT_MS = 10_000;
 const MAX_ANSWER_BYTES = 64 * 1024;
 
-type ServiceAccount = { readonly metadata: { readonly uid: string; readonly annotations?: Readonly<Record<string, string>> } };
+type ServiceAccount = {
+  readonly metadata: {
+    readonly uid: string;
+    readonly annotations?: Readonly<Record<string, string>>;
+  };
+};
 type Session = { readonly until: number; readonly login: Promise<readonly string[] | Refused> };
 
 /**
@@ -40,21 +54,30 @@ export function createAssumeRole({ kube, ask, locate, now = Date.now }: Options)
   const sessions = new Map<string, Session>();
   const noLogin = (message: string) => refused('LoginMissing', message);
   return async ({ serviceAccount: name, region }, origin, namespace) => {
-    if (!AWS_REGION.test(region)) return noLogin(`${region} is no region of AWS, so it has no roles`);
+    if (!AWS_REGION.test(region))
+      return noLogin(`${region} is no region of AWS, so it has no roles`);
     try {
       const account = await kube.get<ServiceAccount>(pathOf(SERVICE_ACCOUNTS, { namespace, name }));
       if (account === null) return noLogin(`ServiceAccount ${name} is not there: make it`);
-      const { uid, annotations: { [SEND_TO]: origins = '', [ROLE_ARN]: roleArn = '' } = {} } = account.metadata;
+      const { uid, annotations: { [SEND_TO]: origins = '', [ROLE_ARN]: roleArn = '' } = {} } =
+        account.metadata;
       // The ServiceAccount must list the server that gets its credentials.
-      const isAllowed = origins.split(',').some((allowed) => allowed.trim().replace(/\/$/, '') === origin);
+      const isAllowed = origins
+        .split(',')
+        .some((allowed) => allowed.trim().replace(/\/$/, '') === origin);
       if (!isAllowed)
-        return noLogin(`ServiceAccount ${name} does not let its role be used at ${origin}: annotate it with ${SEND_TO}=${origin}`);
+        return noLogin(
+          `ServiceAccount ${name} does not let its role be used at ${origin}: annotate it with ${SEND_TO}=${origin}`,
+        );
       if (!/^arn:[-a-z]+:iam::[0-9]{12}:role\/[!-~]{1,600}$/.test(roleArn))
         return noLogin(`ServiceAccount ${name} names no role: annotate it with ${ROLE_ARN}`);
 
       for (const [id, { until }] of sessions) if (until <= now()) sessions.delete(id);
       const id = JSON.stringify([namespace, name, uid, roleArn, region]);
-      const session = sessions.get(id) ?? { until: now() + CREDENTIALS_CACHE_MS, login: startSession(namespace, name, roleArn, region) };
+      const session = sessions.get(id) ?? {
+        until: now() + CREDENTIALS_CACHE_MS,
+        login: startSession(namespace, name, roleArn, region),
+      };
       sessions.set(id, session);
       // A failed login is not cached.
       const forget = () => sessions.get(id) === session && sessions.delete(id);
@@ -62,11 +85,18 @@ export function createAssumeRole({ kube, ask, locate, now = Date.now }: Options)
       return await session.login;
     } catch (error) {
       if (!isKube(error, 'Forbidden')) throw error;
-      return noLogin(`there is no right to ServiceAccount ${name}: list it in the chart's value externalConfig.awsServiceAccounts`);
+      return noLogin(
+        `there is no right to ServiceAccount ${name}: list it in the chart's value externalConfig.awsServiceAccounts`,
+      );
     }
   };
 
-  async function startSession(namespace: string, name: string, roleArn: string, region: string): Session['login'] {
+  async function startSession(
+    namespace: string,
+    name: string,
+    roleArn: string,
+    region: string,
+  ): Session['login'] {
     const { fromWebToken } = await import('@aws-sdk/credential-provider-web-identity');
     const spec = { audiences: [AUDIENCE], expirationSeconds: TOKEN_LIFETIME_S };
     const { status } = await kube.create<{ readonly status: { readonly token: string } }>(
@@ -93,25 +123,50 @@ export function createAssumeRole({ kube, ask, locate, now = Date.now }: Options)
     const located = await locate(new URL(`https://${hostname}`), namespace);
     if (typeof located === 'string') throw new RefusedError('AddressRefused', located);
     const { servername, ...destination } = located;
-    const request = { method: 'POST', path, headers: { ...headers, ...destination.headers }, body: Buffer.from(body).toString() } as const;
+    const request = {
+      method: 'POST',
+      path,
+      headers: { ...headers, ...destination.headers },
+      body: Buffer.from(body).toString(),
+    } as const;
     const limits = { timeoutMs: STS_TIMEOUT_MS, maxBytes: MAX_ANSWER_BYTES };
     // Other ExternalConfigs may wait for the same answer, so no caller can abort it.
-    const answer = await ask({ ...destination, ...request, ...limits, tls: { servername } }, new AbortController().signal);
+    const answer = await ask(
+      { ...destination, ...request, ...limits, tls: { servername } },
+      new AbortController().signal,
+    );
     const advice = "list it in the chart's value externalConfig.allow";
-    if (answer.kind === 'never asked') throw new RefusedError('AddressRefused', `${hostname} has a private address: ${advice}`);
-    if (answer.kind !== 'answer') throw new RefusedError('Unreachable', `${hostname} ${answer.message}`);
+    if (answer.kind === 'never asked')
+      throw new RefusedError('AddressRefused', `${hostname} has a private address: ${advice}`);
+    if (answer.kind !== 'answer')
+      throw new RefusedError('Unreachable', `${hostname} ${answer.message}`);
     return { response: { statusCode: answer.status, headers: {}, body: Buffer.from(answer.body) } };
   }
 }
 
-type StsRequest = { readonly hostname: string; readonly path: string; readonly headers: Record<string, string>; readonly body: string };
+type StsRequest = {
+  readonly hostname: string;
+  readonly path: string;
+  readonly headers: Record<string, string>;
+  readonly body: string;
+};
 
-const StsError = z.object({ name: z.string().regex(/^\w{1,64}$/), $metadata: z.object({ httpStatusCode: z.number() }) });
+const StsError = z.object({
+  name: z.string().regex(/^\w{1,64}$/),
+  $metadata: z.object({ httpStatusCode: z.number() }),
+});
 
 /** Only the name of the error is shown: its message may repeat the token. */
 function explain(error: unknown, account: string): Refused {
-  const { name, $metadata } = StsError.safeParse(error).data ?? { name: 'no credentials', $metadata: { httpStatusCode: 200 } };
+  const { name, $metadata } = StsError.safeParse(error).data ?? {
+    name: 'no credentials',
+    $metadata: { httpStatusCode: 200 },
+  };
   const summary = `STS answered ${$metadata.httpStatusCode} (${name})`;
-  if ($metadata.httpStatusCode >= 500 || name.startsWith('Throttling')) return refused('Unreachable', summary);
-  return refused('LoginRefused', `${summary}: check that the role's trust policy names ServiceAccount ${account}`);
+  if ($metadata.httpStatusCode >= 500 || name.startsWith('Throttling'))
+    return refused('Unreachable', summary);
+  return refused(
+    'LoginRefused',
+    `${summary}: check that the role's trust policy names ServiceAccount ${account}`,
+  );
 }

@@ -6,7 +6,9 @@ import { createLocate } from './locate.ts';
 const SERVICES: Readonly<Record<string, object>> = {
   '/api/v1/namespaces/shop/services/consul': { spec: { clusterIP: '10.96.0.7' } },
   '/api/v1/namespaces/shop/services/headless': { spec: { clusterIP: 'None' } },
-  '/api/v1/namespaces/shop/services/alias': { spec: { type: 'ExternalName', externalName: 'consul.infra.svc' } },
+  '/api/v1/namespaces/shop/services/alias': {
+    spec: { type: 'ExternalName', externalName: 'consul.infra.svc' },
+  },
 };
 const endpoints = [
   { addresses: ['10.0.0.4'], conditions: { ready: false } },
@@ -31,14 +33,21 @@ for (const [address, origin] of services) {
     const url = new URL(address);
     const located = await locate(url, 'shop');
     assert.ok(typeof located === 'object');
-    assert.deepEqual([located.origin, located.headers.host, located.servername], [origin, url.host, url.hostname]);
+    assert.deepEqual(
+      [located.origin, located.headers.host, located.servername],
+      [origin, url.host, url.hostname],
+    );
   });
 }
 
 test('a Service that is another name, or none, is not asked', async () => {
-  const alias = 'Service alias of namespace shop is only another name: write its externalName into address';
+  const alias =
+    'Service alias of namespace shop is only another name: write its externalName into address';
   assert.equal(await locate(new URL('http://alias'), 'shop'), alias);
-  assert.equal(await locate(new URL('http://nobody'), 'shop'), 'there is no Service nobody of namespace shop');
+  assert.equal(
+    await locate(new URL('http://nobody'), 'shop'),
+    'there is no Service nobody of namespace shop',
+  );
 });
 
 const addresses: readonly [string, string, boolean][] = [

@@ -35,10 +35,14 @@ export function createLocate(kube: Pick<Kube, 'get' | 'list'>, allowed: readonly
   return async (url, namespace) => {
     const service = serviceIn(url.hostname, namespace);
     const address = service === null ? null : await findServiceIp(kube, namespace, service);
-    if (address !== null) return 'ip' in address ? toDestination(url, isAllowedAddress, address.ip) : address.message;
+    if (address !== null)
+      return 'ip' in address ? toDestination(url, isAllowedAddress, address.ip) : address.message;
     // `isAllowedAddress` rejects loopback, link-local and cloud metadata addresses, even if they are listed.
     const isListed = allowed.includes(url.hostname);
-    return toDestination(url, (ip) => isAllowedAddress(ip) && (isListed || !isPrivate(ip) || isInAllowedNetwork(ip)));
+    return toDestination(
+      url,
+      (ip) => isAllowedAddress(ip) && (isListed || !isPrivate(ip) || isInAllowedNetwork(ip)),
+    );
   };
 }
 
@@ -54,13 +58,20 @@ export function toDestination(url: URL, mayAsk: MayAsk, ip?: string): Destinatio
 }
 
 /** Recognizes a Service of the namespace: `consul`, `consul.shop` or `consul.shop.svc`. `kafka-0.kafka.shop.svc` names one pod of a Service. */
-function serviceIn(host: string, namespace: string): { readonly name: string; readonly pod?: string } | null {
-  const suffix = [`.${namespace}.svc.cluster.local`, `.${namespace}.svc`, `.${namespace}`].find((each) => host.endsWith(each)) ?? '';
+function serviceIn(
+  host: string,
+  namespace: string,
+): { readonly name: string; readonly pod?: string } | null {
+  const suffix =
+    [`.${namespace}.svc.cluster.local`, `.${namespace}.svc`, `.${namespace}`].find((each) =>
+      host.endsWith(each),
+    ) ?? '';
   const labels = host.slice(0, host.length - suffix.length).split('.');
   const [name = '', ...otherLabels] = labels.toReversed();
   const [pod] = otherLabels;
   // An IPv6 address has no dot, either.
-  if (name === '' || host.startsWith('[') || otherLabels.length > (suffix.includes('.svc') ? 1 : 0)) return null;
+  if (name === '' || host.startsWith('[') || otherLabels.length > (suffix.includes('.svc') ? 1 : 0))
+    return null;
   return pod === undefined ? { name } : { name, pod };
 }
 
@@ -79,32 +90,58 @@ async function findServiceIp(
   namespace: string,
   { name, pod }: { readonly name: string; readonly pod?: string },
 ): Promise<{ readonly ip: string } | { readonly message: string }> {
-  const service = await kube.get<Service>(pathOf({ apiVersion: 'v1', plural: 'services' }, { namespace, name }));
+  const service = await kube.get<Service>(
+    pathOf({ apiVersion: 'v1', plural: 'services' }, { namespace, name }),
+  );
   const serviceName = `Service ${name} of namespace ${namespace}`;
   if (service === null) return { message: `there is no ${serviceName}` };
-  if (service.spec.type === 'ExternalName') return { message: `${serviceName} is only another name: write its externalName into address` };
-  if (pod === undefined && service.spec.clusterIP && service.spec.clusterIP !== 'None') return { ip: service.spec.clusterIP };
-  const slices = await kube.list<EndpointSlice>(pathOf({ apiVersion: 'discovery.k8s.io/v1', plural: 'endpointslices' }, { namespace }), {
-    query: { labelSelector: `kubernetes.io/service-name=${name}` },
-  });
+  if (service.spec.type === 'ExternalName')
+    return { message: `${serviceName} is only another name: write its externalName into address` };
+  if (pod === undefined && service.spec.clusterIP && service.spec.clusterIP !== 'None')
+    return { ip: service.spec.clusterIP };
+  const slices = await kube.list<EndpointSlice>(
+    pathOf({ apiVersion: 'discovery.k8s.io/v1', plural: 'endpointslices' }, { namespace }),
+    {
+      query: { labelSelector: `kubernetes.io/service-name=${name}` },
+    },
+  );
   const ready = slices.items
     .flatMap(({ endpoints }) => endpoints ?? [])
-    .filter(({ hostname, conditions }) => conditions?.ready !== false && (pod === undefined || hostname === pod));
+    .filter(
+      ({ hostname, conditions }) =>
+        conditions?.ready !== false && (pod === undefined || hostname === pod),
+    );
   const [ip] = ready.flatMap(({ addresses }) => addresses);
-  return ip === undefined ? { message: `${serviceName} has no pod ${pod === undefined ? '' : `${pod} `}that is ready` } : { ip };
+  return ip === undefined
+    ? { message: `${serviceName} has no pod ${pod === undefined ? '' : `${pod} `}that is ready` }
+    : { ip };
 }
 
 /** Some clusters give pods addresses of 240.0.0.0/4. 64:ff9b:1::/48 translates to whatever a network wants. */
 const isPrivate = createNetworkCheck(
-  '10.0.0.0/8 172.16.0.0/12 192.168.0.0/16 100.64.0.0/10 198.18.0.0/15 240.0.0.0/4 fc00::/7 fec0::/10 64:ff9b:1::/48'.split(' '),
+  '10.0.0.0/8 172.16.0.0/12 192.168.0.0/16 100.64.0.0/10 198.18.0.0/15 240.0.0.0/4 fc00::/7 fec0::/10 64:ff9b:1::/48'.split(
+    ' ',
+  ),
 );
 
 /** Returns the socket options for a protocol other than HTTP. The same rules for addresses apply. Throws if the address is not allowed. */
-export function toSocketAddress({ origin, servername, mayAsk = isAllowedAddress }: Destination, tls: HttpRequest['tls']) {
+export function toSocketAddress(
+  { origin, servername, mayAsk = isAllowedAddress }: Destination,
+  tls: HttpRequest['tls'],
+) {
   assertMayAsk(origin, mayAsk);
   const { protocol, hostname, port } = new URL(origin);
-  const where = { host: hostname.replace(/^\[|\]$/g, ''), port: Number(port), lookup: lookupOf(mayAsk) };
-  return { isPlain: protocol !== 'tls:', ...where, ...tls, ...(servername !== '' && { servername }) };
+  const where = {
+    host: hostname.replace(/^\[|\]$/g, ''),
+    port: Number(port),
+    lookup: lookupOf(mayAsk),
+  };
+  return {
+    isPlain: protocol !== 'tls:',
+    ...where,
+    ...tls,
+    ...(servername !== '' && { servername }),
+  };
 }
 
 export type SocketAddress = ReturnType<typeof toSocketAddress>;
@@ -127,7 +164,9 @@ export async function withConnection<T>(
   } catch (error) {
     signal.throwIfAborted();
     if (abortedOrTimedOut.aborted)
-      throw Object.assign(new Error(`nothing came within ${withinMs / 1000}s`, { cause: error }), { code: TOO_SLOW });
+      throw Object.assign(new Error(`nothing came within ${withinMs / 1000}s`, { cause: error }), {
+        code: TOO_SLOW,
+      });
     throw error;
   } finally {
     socket.destroySoon();

@@ -3,7 +3,15 @@
 import { isUtf8 } from 'node:buffer';
 import type { IncomingHttpHeaders } from 'node:http';
 import type { Socket } from 'node:net';
-import { type HttpAnswer, type Ask, caFault, failureOf, type HttpRequest, TOO_SLOW, type Unanswered } from '../../lib/http/ask.ts';
+import {
+  type HttpAnswer,
+  type Ask,
+  caFault,
+  failureOf,
+  type HttpRequest,
+  TOO_SLOW,
+  type Unanswered,
+} from '../../lib/http/ask.ts';
 import { readKeys, readSecretFor } from '../../lib/kube/secret-keys.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import { keysOf } from '../../crds/access.ts';
@@ -49,16 +57,26 @@ const TIMEOUT_MS = 10_000;
 const MAX_ANSWER_BYTES = 2 * 1024 * 1024;
 
 /** The server answered "not modified" to a request that was not conditional. */
-export const UNEXPECTED_NOT_MODIFIED = refused('Unreadable', 'the server answered that nothing has changed, and was not asked that');
+export const UNEXPECTED_NOT_MODIFIED = refused(
+  'Unreadable',
+  'the server answered that nothing has changed, and was not asked that',
+);
 
 /** Finds a server's address and credentials. It uses only the Secrets and ServiceAccounts of this namespace. */
-export async function resolveServer(server: ServerAccess, namespace: string, dependencies: Omit<ReadDependencies, 'ask'>) {
+export async function resolveServer(
+  server: ServerAccess,
+  namespace: string,
+  dependencies: Omit<ReadDependencies, 'ask'>,
+) {
   const url = new URL(server.address);
   const credentials = await readCredentials(server, originOf(url), namespace, dependencies.kube);
   if ('reason' in credentials) return credentials;
   const located = await dependencies.locate(url, namespace);
   if (typeof located === 'string') return refused('AddressRefused', located);
-  const login = server.role === undefined ? credentials.login : await dependencies.assumeRole(server.role, originOf(url), namespace);
+  const login =
+    server.role === undefined
+      ? credentials.login
+      : await dependencies.assumeRole(server.role, originOf(url), namespace);
   return 'reason' in login ? login : { url, credentials: { ...credentials, login }, located };
 }
 
@@ -77,17 +95,30 @@ export async function readServer(
   if ('talk' in server) {
     const withinMs = TIMEOUT_MS + (since === null ? 0 : server.waitMs);
     const converse = (socket: Socket, abortedOrTimedOut: AbortSignal) => {
-      socket.on('data', () => dependencies.fits?.(socket.bytesRead) === false && socket.destroy(new Error(OVER_BUDGET)));
+      socket.on(
+        'data',
+        () =>
+          dependencies.fits?.(socket.bytesRead) === false && socket.destroy(new Error(OVER_BUDGET)),
+      );
       return server.talk(socket, since, credentials.login, abortedOrTimedOut);
     };
-    return withConnection(located, credentials.tls, withinMs, signal, converse).catch((error: unknown) => {
-      signal.throwIfAborted();
-      return refuseUnanswered(failureOf(error), url);
-    });
+    return withConnection(located, credentials.tls, withinMs, signal, converse).catch(
+      (error: unknown) => {
+        signal.throwIfAborted();
+        return refuseUnanswered(failureOf(error), url);
+      },
+    );
   }
 
   const wanted = await server.request(since, credentials.login);
-  const { path, headers, body, method = body === undefined ? 'GET' : 'POST', waitMs = 0, isEnough } = wanted;
+  const {
+    path,
+    headers,
+    body,
+    method = body === undefined ? 'GET' : 'POST',
+    waitMs = 0,
+    isEnough,
+  } = wanted;
   const { servername, ...destination } = located;
   let responseHeaders: IncomingHttpHeaders = {};
   let isText = true;
@@ -109,8 +140,10 @@ export async function readServer(
   const refusal = refuseAnswer(answer, url, responseHeaders);
   if (refusal !== null) return refusal;
   // 304 is valid only as the answer to a conditional request.
-  if (answer.kind !== 'answer' || answer.status === 304) return 'if-none-match' in headers ? { kind: 'same' } : UNEXPECTED_NOT_MODIFIED;
-  if (!isText) return refused('Unreadable', `${url.host} answered what is no text in UTF-8, or is compressed`);
+  if (answer.kind !== 'answer' || answer.status === 304)
+    return 'if-none-match' in headers ? { kind: 'same' } : UNEXPECTED_NOT_MODIFIED;
+  if (!isText)
+    return refused('Unreadable', `${url.host} answered what is no text in UTF-8, or is compressed`);
   try {
     return server.read({ headers: responseHeaders, body: answer.body }, since);
   } catch (error) {
@@ -121,7 +154,9 @@ export async function readServer(
 
 /** A server may send a header twice. */
 function onlyFirst(headers: IncomingHttpHeaders): IncomingHttpHeaders {
-  return Object.fromEntries(Object.entries(headers).map(([name, value]) => [name, Array.isArray(value) ? value[0] : value]));
+  return Object.fromEntries(
+    Object.entries(headers).map(([name, value]) => [name, Array.isArray(value) ? value[0] : value]),
+  );
 }
 
 export type Credentials = { readonly login: readonly string[]; readonly tls: HttpRequest['tls'] };
@@ -134,13 +169,19 @@ async function readCredentials(
   kube: Pick<Kube, 'get'>,
 ): Promise<Credentials | Refused> {
   const secret = server.certificate?.secret;
-  const certificateKeys = secret === undefined ? [] : ['tls.crt', 'tls.key'].map((key) => ({ secret: { ...secret, key } }));
+  const certificateKeys =
+    secret === undefined
+      ? []
+      : ['tls.crt', 'tls.key'].map((key) => ({ secret: { ...secret, key } }));
   const values: string[] = [];
   for (const key of [...certificateKeys, ...server.login]) {
     const read = await readSecretFor(origin, kube, namespace, key, SEND_TO);
     if (typeof read === 'string') return refused('LoginMissing', read);
     if (!certificateKeys.includes(key) && !/^[\x20-\x7e]+$/.test(read.value))
-      return refused('LoginMissing', `the key ${key.secret.key} of Secret ${key.secret.name} is no login`);
+      return refused(
+        'LoginMissing',
+        `the key ${key.secret.key} of Secret ${key.secret.name} is no login`,
+      );
     values.push(read.value);
   }
   const read = await readKeys(kube, namespace, keysOf({ scheme: 'HTTPS', ca: server.ca }));
@@ -159,15 +200,23 @@ function refuseAnswer(answer: HttpAnswer, url: URL, headers: IncomingHttpHeaders
   const { status } = answer;
   const summary = `${url.host} answered ${status}`;
   if (status === 200 || status === 201 || status === 304) return null;
-  const advice = describeClockSkew(headers) ?? 'correct the login, or give its user the right to read this';
+  const advice =
+    describeClockSkew(headers) ?? 'correct the login, or give its user the right to read this';
   if (status === 401 || status === 403) return refused('LoginRefused', `${summary}: ${advice}`);
   if (status === 404) return refused('NotFound', `${summary}: there is nothing at this address`);
   if (status >= 300 && status < 400)
-    return refused('Redirected', `${summary}: redirects are not followed, so write the new address into spec.from`);
+    return refused(
+      'Redirected',
+      `${summary}: redirects are not followed, so write the new address into spec.from`,
+    );
   if (status !== 429 && status < 500) return refused('Unreadable', summary);
   const restMs = retryAfterMs(headers);
   // A Retry-After applies only to this ExternalConfig. The others must not wait that long.
-  return { ...refused('Unreachable', summary), restMs, ...([502, 503, 504].includes(status) && restMs === 0 && { isFailing: true }) };
+  return {
+    ...refused('Unreachable', summary),
+    restMs,
+    ...([502, 503, 504].includes(status) && restMs === 0 && { isFailing: true }),
+  };
 }
 
 /** Signatures and tokens expire within minutes, so a wrong clock looks like a wrong login. */
@@ -201,7 +250,15 @@ function refuseUnanswered(answer: Unanswered, { host }: URL): Refused {
 }
 
 /** These codes mean that the server is down. Other codes, such as TLS errors, may come from the settings of one ExternalConfig. */
-const SERVER_DOWN_CODES = ['ECONNREFUSED', 'EHOSTUNREACH', 'ENETUNREACH', 'ETIMEDOUT', 'UND_ERR_CONNECT_TIMEOUT', 'ENOTFOUND', 'EAI_AGAIN'];
+const SERVER_DOWN_CODES = [
+  'ECONNREFUSED',
+  'EHOSTUNREACH',
+  'ENETUNREACH',
+  'ETIMEDOUT',
+  'UND_ERR_CONNECT_TIMEOUT',
+  'ENOTFOUND',
+  'EAI_AGAIN',
+];
 
 const ADDRESS_NOT_ALLOWED =
   "is a loopback, link-local or cloud metadata address, or one of a private network: of those, only Services of this namespace are asked, and what the chart's value externalConfig.allow lists";

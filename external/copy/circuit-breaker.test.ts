@@ -3,7 +3,10 @@ import { test } from 'node:test';
 import { createCircuitBreaker } from './copying.ts';
 import { refused } from '../presets/preset.ts';
 
-const AWAY = { ...refused('Unreachable', 'consul:8500 does not answer: ECONNREFUSED'), isServerDown: true } as const;
+const AWAY = {
+  ...refused('Unreachable', 'consul:8500 does not answer: ECONNREFUSED'),
+  isServerDown: true,
+} as const;
 const SERVER = 'shop http://consul:8500';
 
 test('where nobody answers, one goes on asking, and the others wait for it', () => {
@@ -13,12 +16,19 @@ test('where nobody answers, one goes on asking, and the others wait for it', () 
     if (key === 'a') record(SERVER, key, AWAY);
   }
   assert.equal(lastFailure(SERVER, 'a'), null);
-  assert.equal(lastFailure('blog http://consul:8500', 'd'), null, 'another namespace has another consul');
+  assert.equal(
+    lastFailure('blog http://consul:8500', 'd'),
+    null,
+    'another namespace has another consul',
+  );
   assert.deepEqual(record(SERVER, 'a', { kind: 'copied' }), ['b', 'c']);
   assert.equal(lastFailure(SERVER, 'b'), null);
 });
 
-const others: readonly [string, Parameters<ReturnType<typeof createCircuitBreaker>['record']>[2]][] = [
+const others: readonly [
+  string,
+  Parameters<ReturnType<typeof createCircuitBreaker>['record']>[2],
+][] = [
   ['an answer, also a bad one', refused('NotFound', '')],
   ['trouble with its own certificate', refused('Unreachable', '')],
   ['a ConfigMap that is taken', refused('TargetTaken', '')],

@@ -8,7 +8,10 @@ import { aConfig, aSource } from '../testing/a-shop.ts';
 test('an edit of the spec ends the request that waits for a change, and the new one is asked at once', async (t) => {
   const server = await aSource(t);
   server.answers((from, to) => {
-    if (!from.url?.includes('index')) to.writeHead(200, { 'x-consul-index': '7' }).end('[{"Key":"a/x","Value":"MQ==","ModifyIndex":7}]');
+    if (!from.url?.includes('index'))
+      to.writeHead(200, { 'x-consul-index': '7' }).end(
+        '[{"Key":"a/x","Value":"MQ==","ModifyIndex":7}]',
+      );
   });
   const { apply } = aProgram(t);
   const config = aConfig({ consul: { address: server.address, prefix: 'a/' } });
@@ -69,7 +72,11 @@ test('an ExternalConfig that is being deleted makes its ConfigMap no more', asyn
   const { apply, shop } = aProgram(t);
   const config = aConfig({ http: { address: server.address, file: 'a' } });
   apply({ ...config, metadata: { ...config.metadata, deletionTimestamp: '2026-12-22T12:00:00Z' } });
-  apply({ ...config, metadata: { ...config.metadata, name: 'other' }, spec: { ...config.spec, to: { configMap: { name: 'other' } } } });
+  apply({
+    ...config,
+    metadata: { ...config.metadata, name: 'other' },
+    spec: { ...config.spec, to: { configMap: { name: 'other' } } },
+  });
   await until('the other one is copied', () => shop.writes.length > 0);
   assert.deepEqual(shop.writes, ['create other']);
 });
@@ -78,11 +85,15 @@ test('requests that wait for a change leave workers free: the 101st ExternalConf
   const server = await aSource(t);
   let value = 'MQ==';
   server.answers((from, to) => {
-    if (!from.url?.includes('index')) to.writeHead(200, { 'x-consul-index': '7' }).end(`[{"Key":"a","Value":"${value}"}]`);
+    if (!from.url?.includes('index'))
+      to.writeHead(200, { 'x-consul-index': '7' }).end(`[{"Key":"a","Value":"${value}"}]`);
   });
   const { apply, shop, pollNow } = aProgram(t);
   const applyNamed = (name: string) => {
-    const config = aConfig({ consul: { address: server.address, key: name } }, { to: { configMap: { name } }, refresh: '1h' });
+    const config = aConfig(
+      { consul: { address: server.address, key: name } },
+      { to: { configMap: { name } }, refresh: '1h' },
+    );
     apply({ ...config, metadata: { ...config.metadata, name } });
   };
   for (let at = 0; at < 100; at++) applyNamed(`app-${at}`);

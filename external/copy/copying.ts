@@ -12,7 +12,15 @@ import { backoffMs } from '../../lib/kube/errors.ts';
 import { createQueue } from '../../lib/kube/queue.ts';
 import { createLimiter } from '../../lib/limits/limiters.ts';
 import type { Log } from '../../lib/process/process.ts';
-import { type Copied, type PollDependencies, poll, type LastPoll, configAt, targetOf, statusAfter } from './poll.ts';
+import {
+  type Copied,
+  type PollDependencies,
+  poll,
+  type LastPoll,
+  configAt,
+  targetOf,
+  statusAfter,
+} from './poll.ts';
 import { originOf, type Refused, refused, type Reason } from '../presets/preset.ts';
 import { openServer } from '../presets/table.ts';
 import { createMemoryBudget } from '../client/read-server.ts';
@@ -34,7 +42,10 @@ const RECOVERY_SPREAD_MS = 5_000;
 export const MAX_CONCURRENT_POLLS = 1_000;
 const MAX_POLLS_PER_NAMESPACE = 100;
 /** A long poll holds its worker for a minute. Only 80 % of the workers may wait: the rest is for new ExternalConfigs and webhooks. */
-const LONG_POLLS = { perNamespace: 0.8 * MAX_POLLS_PER_NAMESPACE, total: 0.8 * MAX_CONCURRENT_POLLS };
+const LONG_POLLS = {
+  perNamespace: 0.8 * MAX_POLLS_PER_NAMESPACE,
+  total: 0.8 * MAX_CONCURRENT_POLLS,
+};
 
 /** The limit for concurrent writes. The API server gets at most 8 requests at once anyway. */
 const MAX_WRITES_PER_NAMESPACE = 4;
@@ -45,7 +56,10 @@ export function createPoller({ configs, log, ...dependencies }: Options) {
    * `lastPoll`: the last successful poll. `failures`: failed polls in a row.
    * `quietUntil`: the server asked for no request before this time.
    */
-  const states = new Map<string, { readonly lastPoll: LastPoll | null; readonly failures: number; readonly quietUntil: number }>();
+  const states = new Map<
+    string,
+    { readonly lastPoll: LastPoll | null; readonly failures: number; readonly quietUntil: number }
+  >();
   const runningPolls = new Map<string, AbortController>();
   const breaker = createCircuitBreaker();
   const reserveMemory = createMemoryBudget();
@@ -57,14 +71,16 @@ export function createPoller({ configs, log, ...dependencies }: Options) {
     perNamespace: MAX_POLLS_PER_NAMESPACE,
     restMs: (key) => (lastStartedAt.get(key) ?? 0) + MIN_POLL_INTERVAL_MS - performance.now(),
     work: pollAndReschedule,
-    onError: (key, error) => log.error({ externalConfig: key, err: error }, 'the poll failed: retrying'),
+    onError: (key, error) =>
+      log.error({ externalConfig: key, err: error }, 'the poll failed: retrying'),
   });
 
   return {
     onChange: (change: Change<ExternalConfig>): void => {
       const { kind, key, object } = change;
       // A change of the status alone needs no poll.
-      if (kind === 'changed' && object.metadata.generation === change.before.metadata.generation) return;
+      if (kind === 'changed' && object.metadata.generation === change.before.metadata.generation)
+        return;
       states.delete(key);
       breaker.leave(key);
       runningPolls.get(key)?.abort();
@@ -86,7 +102,11 @@ export function createPoller({ configs, log, ...dependencies }: Options) {
     const config = configs(key);
     // A poll during the deletion would create the ConfigMap again.
     if (config === undefined || config.metadata.deletionTimestamp !== undefined) return;
-    const { lastPoll, failures, quietUntil } = states.get(key) ?? { lastPoll: null, failures: 0, quietUntil: 0 };
+    const { lastPoll, failures, quietUntil } = states.get(key) ?? {
+      lastPoll: null,
+      failures: 0,
+      quietUntil: 0,
+    };
     if (quietUntil > performance.now()) return queue.addAfter(key, quietUntil - performance.now());
     const abortController = new AbortController();
     // The poll reserves memory for the answer, and one of the slots for long polls.
@@ -95,17 +115,23 @@ export function createPoller({ configs, log, ...dependencies }: Options) {
     const { server, supportsLongPoll } = describeServer(config);
     const mayLongPoll = supportsLongPoll && longPoll.fits(1);
     // Without `since`, a server that can be watched answers at once.
-    const pollFrom = lastPoll !== null && supportsLongPoll && !mayLongPoll ? { ...lastPoll, since: null } : lastPoll;
+    const pollFrom =
+      lastPoll !== null && supportsLongPoll && !mayLongPoll
+        ? { ...lastPoll, since: null }
+        : lastPoll;
     runningPolls.set(key, abortController);
     lastStartedAt.set(key, performance.now());
     try {
       const lastFailure = server === null ? NO_ADDRESS : breaker.lastFailure(server, key);
-      const inWriteSlot: PollDependencies['inWriteSlot'] = (write) => writes.run(config.metadata.namespace, write);
+      const inWriteSlot: PollDependencies['inWriteSlot'] = (write) =>
+        writes.run(config.metadata.namespace, write);
       const pollDependencies = { ...dependencies, fits: reservation.fits, inWriteSlot };
-      const result = lastFailure ?? (await poll(config, pollFrom, pollDependencies, abortController.signal));
+      const result =
+        lastFailure ?? (await poll(config, pollFrom, pollDependencies, abortController.signal));
       if (abortController.signal.aborted) return;
       if (server !== null && lastFailure === null)
-        for (const other of breaker.record(server, key, result)) queue.addAfter(other, Math.random() * RECOVERY_SPREAD_MS);
+        for (const other of breaker.record(server, key, result))
+          queue.addAfter(other, Math.random() * RECOVERY_SPREAD_MS);
       // The next poll comes at once after `again`, after `spec.refresh` after a success, and with backoff after a failure.
       if (result.kind === 'again') {
         states.set(key, { lastPoll: result.lastPoll, failures, quietUntil: 0 });
@@ -136,8 +162,10 @@ export function createPoller({ configs, log, ...dependencies }: Options) {
     const fields = { namespace, externalConfig: name, target: targetOf(config).label };
     if (result.kind === 'refused') {
       const { reason, message } = result;
-      if (failures === 0) log.warn({ ...fields, reason, message }, 'config was not copied: the last content stays');
-    } else if (result.isWritten) log.info({ ...fields, version: result.content?.version }, 'config was copied');
+      if (failures === 0)
+        log.warn({ ...fields, reason, message }, 'config was not copied: the last content stays');
+    } else if (result.isWritten)
+      log.info({ ...fields, version: result.content?.version }, 'config was copied');
     else if (failures > 0) log.info(fields, 'the server answers again, and has nothing new');
   }
 
@@ -145,13 +173,21 @@ export function createPoller({ configs, log, ...dependencies }: Options) {
     const status = statusAfter(config, result, Date.now());
     if (status === null) return;
     const { namespace, name } = config.metadata;
-    await dependencies.kube.patch(configAt(namespace, name, 'status'), { status }, 'merge').catch((error: unknown) => {
-      log.warn({ namespace, externalConfig: name, message: String(error) }, 'the status was not written: the next poll writes it');
-    });
+    await dependencies.kube
+      .patch(configAt(namespace, name, 'status'), { status }, 'merge')
+      .catch((error: unknown) => {
+        log.warn(
+          { namespace, externalConfig: name, message: String(error) },
+          'the status was not written: the next poll writes it',
+        );
+      });
   }
 }
 
-const NO_ADDRESS = refused('AddressRefused', 'the address in spec.from leads nowhere: correct its host and port');
+const NO_ADDRESS = refused(
+  'AddressRefused',
+  'the address in spec.from leads nowhere: correct its host and port',
+);
 
 /** `server` is the key for the circuit breaker. It is null for an invalid address, such as `http://consul:85000`: the API server checks only its characters. */
 function describeServer({ metadata: { namespace }, spec: { from } }: ExternalConfig) {
@@ -175,7 +211,10 @@ function refreshMs({ spec: { refresh } }: ExternalConfig): number {
  */
 export function createCircuitBreaker() {
   /** By server: the one ExternalConfig that still polls (`key`), the last failure, and the ExternalConfigs that wait. */
-  const deadServers = new Map<string, { readonly key: string; readonly result: Refused; readonly waiting: Set<string> }>();
+  const deadServers = new Map<
+    string,
+    { readonly key: string; readonly result: Refused; readonly waiting: Set<string> }
+  >();
   return {
     /** Returns the failure to report in place of a poll. Null: this ExternalConfig should poll. */
     lastFailure: (server: string, key: string): Refused | null => {
@@ -187,7 +226,11 @@ export function createCircuitBreaker() {
       return outage.result;
     },
     /** Records the result of a poll. If the server answers again, returns the keys that were waiting. */
-    record: (server: string, key: string, result: Refused | { readonly kind: 'copied' | 'again' }): readonly string[] => {
+    record: (
+      server: string,
+      key: string,
+      result: Refused | { readonly kind: 'copied' | 'again' },
+    ): readonly string[] => {
       const outage = deadServers.get(server);
       if (result.kind === 'refused' && LOCAL_REASONS.includes(result.reason)) leave(key);
       else if (result.kind === 'refused' && (result.isServerDown || result.isFailing)) {
@@ -217,4 +260,9 @@ export function createCircuitBreaker() {
 }
 
 /** These reasons say nothing about the server's health. */
-const LOCAL_REASONS: readonly Reason[] = ['TargetTaken', 'LoginMissing', 'AddressRefused', 'NotWritten'];
+const LOCAL_REASONS: readonly Reason[] = [
+  'TargetTaken',
+  'LoginMissing',
+  'AddressRefused',
+  'NotWritten',
+];

@@ -18,15 +18,29 @@ test('a file becomes a ConfigMap that the ExternalConfig owns, with its version 
   const shop = aShop();
   const server = await aSource(t);
   server.answers(file('{"limit": 5, "meta": {"by": "alice\\n\\u001b[2J"}}', { etag: 'W/"v1"' }));
-  const http = { address: `${server.address}/shop/app.json?raw=1`, file: 'app.json', changedBy: { jsonPath: '$.meta.by' } };
+  const http = {
+    address: `${server.address}/shop/app.json?raw=1`,
+    file: 'app.json',
+    changedBy: { jsonPath: '$.meta.by' },
+  };
   const result = await aLooker(shop.kube)(aConfig({ http }));
   assert.equal(result.kind, 'copied');
   const made = shop.read('configmaps', 'app');
-  assert.deepEqual(made?.data, { 'app.json': '{"limit": 5, "meta": {"by": "alice\\n\\u001b[2J"}}' });
+  assert.deepEqual(made?.data, {
+    'app.json': '{"limit": 5, "meta": {"by": "alice\\n\\u001b[2J"}}',
+  });
   assert.deepEqual(made?.metadata, {
     name: 'app',
     resourceVersion: '1',
-    ownerReferences: [{ apiVersion: 'fleetreload.dev/v1alpha1', kind: 'ExternalConfig', name: 'app', uid: 'uid-app', controller: true }],
+    ownerReferences: [
+      {
+        apiVersion: 'fleetreload.dev/v1alpha1',
+        kind: 'ExternalConfig',
+        name: 'app',
+        uid: 'uid-app',
+        controller: true,
+      },
+    ],
     annotations: { 'fleetreload.dev/version': 'v1', 'fleetreload.dev/changed-by': 'alice' },
   });
   assert.equal(server.asked[0]?.url, '/shop/app.json?raw=1');
@@ -35,7 +49,9 @@ test('a file becomes a ConfigMap that the ExternalConfig owns, with its version 
 test('a version that is a number keeps its digits', async (t) => {
   const server = await aSource(t);
   server.answers(file('{"version": 1.10}'));
-  const result = await aLooker(aShop().kube)(aConfig({ http: { address: server.address, file: 'a', version: { jsonPath: '$.version' } } }));
+  const result = await aLooker(aShop().kube)(
+    aConfig({ http: { address: server.address, file: 'a', version: { jsonPath: '$.version' } } }),
+  );
   assert.equal(result.kind === 'copied' && result.content?.version, '1.10');
 });
 
@@ -44,7 +60,10 @@ test('of a header that comes twice, the first one counts', async (t) => {
   const server = await aSource(t);
   server.answers((_, to) => to.writeHead(200, ['etag', '"v1"', 'etag', '"v2"']).end('limit: 5'));
   await aLooker(shop.kube)(aConfig({ http: { address: server.address, file: 'a' } }));
-  assert.equal(shop.read('configmaps', 'app')?.metadata.annotations?.['fleetreload.dev/version'], 'v1');
+  assert.equal(
+    shop.read('configmaps', 'app')?.metadata.annotations?.['fleetreload.dev/version'],
+    'v1',
+  );
 });
 
 test('a file that has not changed is neither sent nor written again', async (t) => {
@@ -68,7 +87,11 @@ test('a file that has not changed is neither sent nor written again', async (t) 
 test('without news, a look reads only the metadata of the ConfigMap: many looks wait at once', async (t) => {
   const shop = aShop();
   const server = await aSource(t);
-  server.answers((from, to) => (from.headers['if-none-match'] ? to.writeHead(304).end() : to.writeHead(200, { etag: '"v1"' }).end('ours')));
+  server.answers((from, to) =>
+    from.headers['if-none-match']
+      ? to.writeHead(304).end()
+      : to.writeHead(200, { etag: '"v1"' }).end('ours'),
+  );
   const reads: unknown[] = [];
   const get: typeof shop.kube.get = (path, options?: { readonly metadataOnly?: boolean }) => {
     reads.push(options?.metadataOnly);
@@ -85,7 +108,11 @@ test('without news, a look reads only the metadata of the ConfigMap: many looks 
 test('what somebody else wrote into the ConfigMap is replaced by what the server has', async (t) => {
   const shop = aShop();
   const server = await aSource(t);
-  server.answers((from, to) => (from.headers['if-none-match'] ? to.writeHead(304).end() : to.writeHead(200, { etag: '"v1"' }).end('ours')));
+  server.answers((from, to) =>
+    from.headers['if-none-match']
+      ? to.writeHead(304).end()
+      : to.writeHead(200, { etag: '"v1"' }).end('ours'),
+  );
   const look = aLooker(shop.kube);
   const config = aConfig({ http: { address: server.address, file: 'a' } });
   await look(config);
@@ -114,15 +141,22 @@ test('where somebody was faster to write, the next look follows at once', async 
 test('of content that goes into a Secret, an ETag is not shown: many are a digest of it', async (t) => {
   const server = await aSource(t);
   server.answers(file('hunter2', { etag: '"2ab96390c7dbe3439de74d0c9b0b1767"' }));
-  const config = aConfig({ http: { address: server.address, file: 'a' } }, { to: { secret: { name: 'app' } } });
+  const config = aConfig(
+    { http: { address: server.address, file: 'a' } },
+    { to: { secret: { name: 'app' } } },
+  );
   const result = await aLooker(aShop().kube)(config);
   assert.equal(result.kind === 'copied' && result.content?.version, null);
 });
 
 test('a refused signature may come of a wrong clock, and the status says so', async (t) => {
   const server = await aSource(t);
-  server.answers((_, to) => to.writeHead(403, { date: new Date(Date.now() - 20 * 60_000).toUTCString() }).end());
-  const result = await aLooker(aShop().kube)(aConfig({ http: { address: server.address, file: 'a' } }));
+  server.answers((_, to) =>
+    to.writeHead(403, { date: new Date(Date.now() - 20 * 60_000).toUTCString() }).end(),
+  );
+  const result = await aLooker(aShop().kube)(
+    aConfig({ http: { address: server.address, file: 'a' } }),
+  );
   assert.match(
     result.kind === 'refused' ? result.message : '',
     /answered 403: its clock and ours are 20 min apart, so correct that first$/,
@@ -134,11 +168,14 @@ test('a ConfigMap that it did not make is never taken over, and its server is no
   const server = await aSource(t);
   server.answers(file('ours'));
   shop.put('configmaps', 'app', { data: { a: 'theirs' } });
-  const result = await aLooker(shop.kube)(aConfig({ http: { address: server.address, file: 'a' } }));
+  const result = await aLooker(shop.kube)(
+    aConfig({ http: { address: server.address, file: 'a' } }),
+  );
   assert.deepEqual(result, {
     kind: 'refused',
     reason: 'TargetTaken',
-    message: 'ConfigMap app is there already, and app did not make it: delete it, or name another one in spec.to',
+    message:
+      'ConfigMap app is there already, and app did not make it: delete it, or name another one in spec.to',
   });
   assert.deepEqual(shop.read('configmaps', 'app')?.data, { a: 'theirs' });
   assert.equal(server.asked.length, 0);
@@ -147,20 +184,70 @@ test('a ConfigMap that it did not make is never taken over, and its server is no
 type Trouble = (from: http.IncomingMessage, to: http.ServerResponse, timeOut: () => void) => void;
 
 const troubles: readonly [string, Trouble, string, RegExp][] = [
-  ['the server is slow', (_from, _to, timeOut) => timeOut(), 'Unreachable', /does not answer within 10s$/],
-  ['the server stops in the middle', (_, to, timeOut) => to.write('{"limit": 6}', timeOut), 'Unreachable', /does not answer within 10s$/],
-  ['the server is away', (from) => from.socket.destroy(), 'Unreachable', /^127.0.0.1:\d+ does not answer: /],
-  ['the server has trouble', (_, to) => to.writeHead(503).end('secret'), 'Unreachable', /answered 503$/],
+  [
+    'the server is slow',
+    (_from, _to, timeOut) => timeOut(),
+    'Unreachable',
+    /does not answer within 10s$/,
+  ],
+  [
+    'the server stops in the middle',
+    (_, to, timeOut) => to.write('{"limit": 6}', timeOut),
+    'Unreachable',
+    /does not answer within 10s$/,
+  ],
+  [
+    'the server is away',
+    (from) => from.socket.destroy(),
+    'Unreachable',
+    /^127.0.0.1:\d+ does not answer: /,
+  ],
+  [
+    'the server has trouble',
+    (_, to) => to.writeHead(503).end('secret'),
+    'Unreachable',
+    /answered 503$/,
+  ],
   ['there is nothing', (_, to) => to.writeHead(404).end(), 'NotFound', /answered 404: /],
-  ['the token has expired', (_, to) => to.writeHead(401).end(), 'LoginRefused', /answered 401: correct the login/],
+  [
+    'the token has expired',
+    (_, to) => to.writeHead(401).end(),
+    'LoginRefused',
+    /answered 401: correct the login/,
+  ],
   ['it answers nothing', file('\n'), 'Empty', /empty file/],
-  ['a proxy answers with a page', file('<html>Sign in', { 'content-type': 'text/html' }), 'Unreadable', /a web page/],
+  [
+    'a proxy answers with a page',
+    file('<html>Sign in', { 'content-type': 'text/html' }),
+    'Unreadable',
+    /a web page/,
+  ],
   ['it is cut off', file('{"limit": '), 'Unreadable', /no JSON/],
-  ['there is far more than before', file(`"${'x'.repeat(950_000)}"`), 'TooLarge', /928 KiB, and at most 900 fit/],
+  [
+    'there is far more than before',
+    file(`"${'x'.repeat(950_000)}"`),
+    'TooLarge',
+    /928 KiB, and at most 900 fit/,
+  ],
   ['there is no end', file('x'.repeat(3_000_000)), 'TooLarge', /more than 2048 KiB/],
-  ['it answers what is compressed', (_, to) => to.end(gzipSync('{"limit": 6}')), 'Unreadable', /no text in UTF-8, or is compressed$/],
-  ['it answers in Latin-1', (_, to) => to.end(Buffer.from('"caf\u00e9"', 'latin1')), 'Unreadable', /no text in UTF-8/],
-  ['it says that nothing has changed, unasked', (_, to) => to.writeHead(304).end(), 'Unreadable', /was not asked that/],
+  [
+    'it answers what is compressed',
+    (_, to) => to.end(gzipSync('{"limit": 6}')),
+    'Unreadable',
+    /no text in UTF-8, or is compressed$/,
+  ],
+  [
+    'it answers in Latin-1',
+    (_, to) => to.end(Buffer.from('"caf\u00e9"', 'latin1')),
+    'Unreadable',
+    /no text in UTF-8/,
+  ],
+  [
+    'it says that nothing has changed, unasked',
+    (_, to) => to.writeHead(304).end(),
+    'Unreadable',
+    /was not asked that/,
+  ],
 ];
 for (const [title, trouble, reason, message] of troubles) {
   test(`the last content stays: ${title}`, async (t) => {
@@ -180,7 +267,11 @@ for (const [title, trouble, reason, message] of troubles) {
     assert.ok(result.kind === 'refused');
     assert.equal(result.reason, reason);
     assert.match(result.message, message);
-    assert.equal(result.isFailing === true, /answered 503|within/.test(result.message), 'only these count for the circuit breaker');
+    assert.equal(
+      result.isFailing === true,
+      /answered 503|within/.test(result.message),
+      'only these count for the circuit breaker',
+    );
     assert.doesNotMatch(result.message, /secret|Sign in|limit/);
     assert.deepEqual(shop.read('configmaps', 'app')?.data, { 'app.json': '{"limit": 5}' });
   });
@@ -190,7 +281,9 @@ test('a redirect is not followed, wherever it leads', async (t) => {
   const elsewhere = await aSource(t);
   const server = await aSource(t);
   server.answers((_, to) => to.writeHead(302, { location: elsewhere.address }).end());
-  const result = await aLooker(aShop().kube)(aConfig({ http: { address: server.address, file: 'a' } }));
+  const result = await aLooker(aShop().kube)(
+    aConfig({ http: { address: server.address, file: 'a' } }),
+  );
   assert.equal(result.kind === 'refused' && result.reason, 'Redirected');
   assert.equal(elsewhere.asked.length, 0);
 });
@@ -200,9 +293,18 @@ test('a Secret is sent only to the origin that its own annotation names', async 
   const server = await aSource(t);
   server.answers(file('limit: 5'));
   const auth = { type: 'Basic', secret: { name: 'login' } };
-  const config = aConfig({ http: { address: `${server.address}/a`, file: 'a', auth } }, { to: { secret: { name: 'app' } } });
-  const data = { username: Buffer.from('alice').toString('base64'), password: Buffer.from('s3cret').toString('base64') };
-  shop.put('secrets', 'login', { metadata: { name: 'login', annotations: { 'fleetreload.dev/send-to': 'http://other' } }, data });
+  const config = aConfig(
+    { http: { address: `${server.address}/a`, file: 'a', auth } },
+    { to: { secret: { name: 'app' } } },
+  );
+  const data = {
+    username: Buffer.from('alice').toString('base64'),
+    password: Buffer.from('s3cret').toString('base64'),
+  };
+  shop.put('secrets', 'login', {
+    metadata: { name: 'login', annotations: { 'fleetreload.dev/send-to': 'http://other' } },
+    data,
+  });
   assert.deepEqual(await aLooker(shop.kube)(config), {
     kind: 'refused',
     reason: 'LoginMissing',
@@ -210,10 +312,18 @@ test('a Secret is sent only to the origin that its own annotation names', async 
   });
   assert.equal(server.asked.length, 0);
 
-  shop.put('secrets', 'login', { metadata: { name: 'login', annotations: { 'fleetreload.dev/send-to': server.address } }, data });
+  shop.put('secrets', 'login', {
+    metadata: { name: 'login', annotations: { 'fleetreload.dev/send-to': server.address } },
+    data,
+  });
   assert.equal((await aLooker(shop.kube)(config)).kind, 'copied');
-  assert.equal(server.asked[0]?.headers.authorization, `Basic ${Buffer.from('alice:s3cret').toString('base64')}`);
-  assert.deepEqual(shop.read('secrets', 'app')?.data, { a: Buffer.from('limit: 5').toString('base64') });
+  assert.equal(
+    server.asked[0]?.headers.authorization,
+    `Basic ${Buffer.from('alice:s3cret').toString('base64')}`,
+  );
+  assert.deepEqual(shop.read('secrets', 'app')?.data, {
+    a: Buffer.from('limit: 5').toString('base64'),
+  });
 });
 
 test('a Service is asked at its address, and has to prove its name by its certificate', async (t) => {
@@ -228,7 +338,10 @@ test('a Service is asked at its address, and has to prove its name by its certif
     const { port } = await aServer(
       t,
       (from, to) => {
-        names.push(from.headers.host, (from.socket as TLSSocket & { readonly servername: string }).servername);
+        names.push(
+          from.headers.host,
+          (from.socket as TLSSocket & { readonly servername: string }).servername,
+        );
         to.end('limit: 5');
       },
       { tls },
@@ -236,11 +349,17 @@ test('a Service is asked at its address, and has to prove its name by its certif
     shop.put('configmaps', 'ca', { data: { 'ca.crt': authority.cert } });
     const kube = {
       ...shop.kube,
-      get: async <T>(path: string) => (/services/.test(path) ? SERVICE : await shop.kube.get(path)) as T | null,
+      get: async <T>(path: string) =>
+        (/services/.test(path) ? SERVICE : await shop.kube.get(path)) as T | null,
     };
     const locate = createLocate(kube, []);
-    const here: typeof locate = async (url, namespace) => Object.assign({}, await locate(url, namespace), { mayAsk: () => true });
-    const http = { address: `https://config.shop.svc:${port}/a`, file: 'a', ca: { configMap: { name: 'ca' } } };
+    const here: typeof locate = async (url, namespace) =>
+      Object.assign({}, await locate(url, namespace), { mayAsk: () => true });
+    const http = {
+      address: `https://config.shop.svc:${port}/a`,
+      file: 'a',
+      ca: { configMap: { name: 'ca' } },
+    };
     const result = await aLooker(kube, here)(aConfig({ http }));
     assert.equal(result.kind, isIt ? 'copied' : 'refused');
     assert.deepEqual(names, isIt ? [`config.shop.svc:${port}`, 'config.shop.svc'] : []);

@@ -11,10 +11,21 @@ import type { InTurn } from '../../lib/http/ask.ts';
 import { type Kube, type KubeObject, pathOf } from '../../lib/kube/client.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
 import { firstLine } from '../../lib/text/one-line.ts';
-import { type ReadDependencies, UNEXPECTED_NOT_MODIFIED, readServer } from '../client/read-server.ts';
+import {
+  type ReadDependencies,
+  UNEXPECTED_NOT_MODIFIED,
+  readServer,
+} from '../client/read-server.ts';
 import { type Content, type Refused, refused, refuseIfTooLarge } from '../presets/preset.ts';
 import { openServer } from '../presets/table.ts';
-import { API_VERSION, COPIED_VERSION, CHANGED_BY, COPIER, MESSAGE_MAX, timeOf } from '../../crds/kind.ts';
+import {
+  API_VERSION,
+  COPIED_VERSION,
+  CHANGED_BY,
+  COPIER,
+  MESSAGE_MAX,
+  timeOf,
+} from '../../crds/kind.ts';
 import { cut } from '../../lib/text/cut.ts';
 
 export type PollDependencies = ReadDependencies & {
@@ -57,25 +68,49 @@ export async function poll(
   try {
     const target = await readTargetVersion(path, config, dependencies.kube);
     const advice = 'delete it, or name another one in spec.to';
-    if (target?.isOwned === false) return refused('TargetTaken', `${targetName} is there already, and ${name} did not make it: ${advice}`);
-    const validLastPoll = lastPoll?.resourceVersion === target?.resourceVersion && lastPoll?.generation === generation ? lastPoll : null;
-    const response = await readServer(openServer(config.spec.from), validLastPoll?.since ?? null, namespace, dependencies, signal);
+    if (target?.isOwned === false)
+      return refused(
+        'TargetTaken',
+        `${targetName} is there already, and ${name} did not make it: ${advice}`,
+      );
+    const validLastPoll =
+      lastPoll?.resourceVersion === target?.resourceVersion && lastPoll?.generation === generation
+        ? lastPoll
+        : null;
+    const response = await readServer(
+      openServer(config.spec.from),
+      validLastPoll?.since ?? null,
+      namespace,
+      dependencies,
+      signal,
+    );
     if (response.kind === 'refused') return response;
     const versions = { resourceVersion: target?.resourceVersion, generation };
     // `news`: the server has sent no content yet, and the next request reads it.
-    if (response.kind === 'news') return { kind: 'again', lastPoll: { ...versions, since: response.since } };
+    if (response.kind === 'news')
+      return { kind: 'again', lastPoll: { ...versions, since: response.since } };
     const { restMs = 0 } = response;
     if (response.kind === 'same') {
       const since = response.since ?? validLastPoll?.since ?? null;
       if (since === null || target === null) return UNEXPECTED_NOT_MODIFIED;
-      return { kind: 'copied', lastPoll: { ...versions, since }, content: null, isWritten: false, restMs };
+      return {
+        kind: 'copied',
+        lastPoll: { ...versions, since },
+        content: null,
+        isWritten: false,
+        restMs,
+      };
     }
     const fault = refuseInvalidData(response.content.data);
     if (fault !== null) return fault;
     const { data, version, changedBy, isEtag = false } = response.content;
     // An ETag may be a digest of the Secret. Anybody who can read the status could test passwords against it.
     const mayShowVersion = !isEtag || config.spec.to.secret === undefined;
-    const content = { data, version: mayShowVersion ? sanitize(version) : null, changedBy: sanitize(changedBy) };
+    const content = {
+      data,
+      version: mayShowVersion ? sanitize(version) : null,
+      changedBy: sanitize(changedBy),
+    };
     const inWriteSlot: InTurn = dependencies.inWriteSlot ?? pLimit(1);
     const written = await inWriteSlot(async () => {
       const before = await dependencies.kube.get<Target>(path);
@@ -86,22 +121,41 @@ export async function poll(
     });
     if (written === null) return pollAgain(config);
     const { resourceVersion, isWritten } = written;
-    return { kind: 'copied', lastPoll: { resourceVersion, generation, since: response.since }, content, isWritten, restMs };
+    return {
+      kind: 'copied',
+      lastPoll: { resourceVersion, generation, since: response.since },
+      content,
+      isWritten,
+      restMs,
+    };
   } catch (error) {
     if (!(error instanceof KubeError)) throw error;
     // Another client has just written or deleted the target.
     if (error.status === 409 || error.status === 404) return pollAgain(config);
     // The API server's message may repeat the object.
     if (error.reason === 'Forbidden' && config.spec.to.secret !== undefined)
-      return refused('NotWritten', `there is no right to ${targetName}: grant it by the chart's value secrets`);
-    return refused('NotWritten', `the API server answered ${error.reason} for what ${name} reads and writes: ${targetName} stays as it is`);
+      return refused(
+        'NotWritten',
+        `there is no right to ${targetName}: grant it by the chart's value secrets`,
+      );
+    return refused(
+      'NotWritten',
+      `the API server answered ${error.reason} for what ${name} reads and writes: ${targetName} stays as it is`,
+    );
   }
 }
 
 /** Returns null if the target does not exist. Only two fields are kept: a thousand polls may wait, and metadata may take megabytes. */
-async function readTargetVersion(path: string, config: ExternalConfig, kube: PollDependencies['kube']) {
+async function readTargetVersion(
+  path: string,
+  config: ExternalConfig,
+  kube: PollDependencies['kube'],
+) {
   const target = await kube.get<Pick<Target, 'metadata'>>(path, { metadataOnly: true });
-  const isOwned = target?.metadata.ownerReferences?.some(({ uid, controller }) => uid === config.metadata.uid && controller) ?? false;
+  const isOwned =
+    target?.metadata.ownerReferences?.some(
+      ({ uid, controller }) => uid === config.metadata.uid && controller,
+    ) ?? false;
   return target && { resourceVersion: target.metadata.resourceVersion, isOwned };
 }
 
@@ -126,13 +180,20 @@ function refuseInvalidData(data: Content['data']): Refused | null {
   if (keys.length === 0) return refused('Empty', 'the server has no keys there');
   if (invalidKey === undefined) return refuseIfTooLarge(bytes);
   const quotedKey = JSON.stringify(invalidKey.slice(0, 60));
-  return refused('Unreadable', `${quotedKey} cannot be a key of a ConfigMap or Secret: letters, digits, -, _ and . can`);
+  return refused(
+    'Unreadable',
+    `${quotedKey} cannot be a key of a ConfigMap or Secret: letters, digits, -, _ and . can`,
+  );
 }
 
 export const EXTERNAL_CONFIGS = { apiVersion: API_VERSION, plural: 'externalconfigs' };
 
 export function configAt(namespace: string, name: string, subresource?: 'status'): string {
-  return pathOf(EXTERNAL_CONFIGS, { namespace, name, ...(subresource !== undefined && { subresource }) });
+  return pathOf(EXTERNAL_CONFIGS, {
+    namespace,
+    name,
+    ...(subresource !== undefined && { subresource }),
+  });
 }
 
 /** The ConfigMap or Secret that an ExternalConfig writes, as the API server has it. */
@@ -148,7 +209,10 @@ export function targetOf({ metadata: { namespace }, spec: { to } }: ExternalConf
   const name = (to.secret ?? to.configMap)?.name ?? '';
   const resource = { apiVersion: 'v1', plural: isSecret ? 'secrets' : 'configmaps' };
   const kind = isSecret ? 'Secret' : 'ConfigMap';
-  const [collectionPath, path] = [pathOf(resource, { namespace }), pathOf(resource, { namespace, name })];
+  const [collectionPath, path] = [
+    pathOf(resource, { namespace }),
+    pathOf(resource, { namespace, name }),
+  ];
   return { isSecret, kind, name, label: `${kind} ${name}`, collectionPath, path };
 }
 
@@ -161,13 +225,29 @@ async function writeTarget(
 ): Promise<{ readonly resourceVersion: string; readonly isWritten: boolean }> {
   const { isSecret, kind, name, collectionPath, path } = targetOf(config);
   const stored = isSecret
-    ? Object.fromEntries(Object.entries(data).map(([key, text]) => [key, Buffer.from(text).toString('base64')]))
+    ? Object.fromEntries(
+        Object.entries(data).map(([key, text]) => [key, Buffer.from(text).toString('base64')]),
+      )
     : data;
-  if (existing !== null && existing.binaryData === undefined && isDeepStrictEqual(existing.data ?? {}, { ...stored }))
+  if (
+    existing !== null &&
+    existing.binaryData === undefined &&
+    isDeepStrictEqual(existing.data ?? {}, { ...stored })
+  )
     return { resourceVersion: existing.metadata.resourceVersion, isWritten: false };
 
-  const { [COPIED_VERSION]: _version, [CHANGED_BY]: _changedBy, ...annotations } = existing?.metadata.annotations ?? {};
-  const owner = { apiVersion: API_VERSION, kind: 'ExternalConfig', name: config.metadata.name, uid: config.metadata.uid, controller: true };
+  const {
+    [COPIED_VERSION]: _version,
+    [CHANGED_BY]: _changedBy,
+    ...annotations
+  } = existing?.metadata.annotations ?? {};
+  const owner = {
+    apiVersion: API_VERSION,
+    kind: 'ExternalConfig',
+    name: config.metadata.name,
+    uid: config.metadata.uid,
+    controller: true,
+  };
   const metadata = {
     ...(existing?.metadata ?? { name, ownerReferences: [owner] }),
     annotations: {
@@ -180,12 +260,18 @@ async function writeTarget(
   const object = { ...rest, apiVersion: 'v1', kind, metadata, data: stored };
   const options = { query: { fieldManager: COPIER } };
   const written =
-    existing === null ? await kube.create<Target>(collectionPath, object, options) : await kube.replace<Target>(path, object, options);
+    existing === null
+      ? await kube.create<Target>(collectionPath, object, options)
+      : await kube.replace<Target>(path, object, options);
   return { resourceVersion: written.metadata.resourceVersion, isWritten: true };
 }
 
 /** Returns the merge patch for the status after a poll, or null if the status stays the same. */
-export function statusAfter(config: ExternalConfig, result: Copied | Refused, now: number): object | null {
+export function statusAfter(
+  config: ExternalConfig,
+  result: Copied | Refused,
+  now: number,
+): object | null {
   const before: Readonly<Record<string, unknown>> = config.status ?? {};
   const last = config.status?.conditions?.find(({ type }) => type === 'Ready');
   const status = result.kind === 'copied' ? 'True' : 'False';
@@ -195,14 +281,28 @@ export function statusAfter(config: ExternalConfig, result: Copied | Refused, no
     observedGeneration: config.metadata.generation,
     lastTransitionTime: last?.status === status ? last.lastTransitionTime : timeOf(now),
     reason: result.kind === 'copied' ? 'Copied' : result.reason,
-    message: cut(result.kind === 'copied' ? `${targetOf(config).label} has what the server has` : result.message, MESSAGE_MAX),
+    message: cut(
+      result.kind === 'copied'
+        ? `${targetOf(config).label} has what the server has`
+        : result.message,
+      MESSAGE_MAX,
+    ),
   };
-  const patch = { conditions: [ready], ...(result.kind === 'copied' && contentStatus(result, now)) };
-  const hasChanged = Object.entries(patch).some(([field, value]) => !isDeepStrictEqual(value, before[field] ?? null));
+  const patch = {
+    conditions: [ready],
+    ...(result.kind === 'copied' && contentStatus(result, now)),
+  };
+  const hasChanged = Object.entries(patch).some(
+    ([field, value]) => !isDeepStrictEqual(value, before[field] ?? null),
+  );
   return hasChanged ? patch : null;
 }
 
 function contentStatus({ content, isWritten }: Copied, now: number) {
   if (content === null) return {};
-  return { version: content.version, changedBy: content.changedBy, ...(isWritten && { changedAt: timeOf(now) }) };
+  return {
+    version: content.version,
+    changedBy: content.changedBy,
+    ...(isWritten && { changedAt: timeOf(now) }),
+  };
 }

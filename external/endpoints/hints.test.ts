@@ -7,7 +7,8 @@ import { inBatches, serveHints } from './hints.ts';
 import { aConfig, aShop } from '../testing/a-shop.ts';
 
 const BODY = '{"ref": "refs/heads/main"}';
-const signedBy = (secret: string, body = BODY) => `sha256=${createHmac('sha256', secret).update(body).digest('hex')}`;
+const signedBy = (secret: string, body = BODY) =>
+  `sha256=${createHmac('sha256', secret).update(body).digest('hex')}`;
 
 const requests: readonly [string, string, string, string, number][] = [
   ['signed by the Secret', 'POST', '/look/shop/app', signedBy('s3cret'), 202],
@@ -20,7 +21,10 @@ for (const [title, method, path, signature, status] of requests) {
   test(`a request ${title} is answered ${status}`, async (t) => {
     const { port, hints } = await aHinted(t);
     const headers = { 'x-hub-signature-256': signature };
-    assert.equal((await fetch(`http://127.0.0.1:${port}${path}`, { method, headers, body: BODY })).status, status);
+    assert.equal(
+      (await fetch(`http://127.0.0.1:${port}${path}`, { method, headers, body: BODY })).status,
+      status,
+    );
     assert.deepEqual(hints, status === 202 ? ['shop/app'] : []);
   });
 }
@@ -28,8 +32,16 @@ for (const [title, method, path, signature, status] of requests) {
 test('MLflow signs its delivery id and the time, too', async (t) => {
   const { port, hints } = await aHinted(t);
   const mac = createHmac('sha256', 's3cret').update(`d1.1766390000.${BODY}`).digest('base64');
-  const headers = { 'x-mlflow-signature': `v1,${mac}`, 'x-mlflow-delivery-id': 'd1', 'x-mlflow-timestamp': '1766390000' };
-  assert.equal((await fetch(`http://127.0.0.1:${port}/look/shop/app`, { method: 'POST', headers, body: BODY })).status, 202);
+  const headers = {
+    'x-mlflow-signature': `v1,${mac}`,
+    'x-mlflow-delivery-id': 'd1',
+    'x-mlflow-timestamp': '1766390000',
+  };
+  assert.equal(
+    (await fetch(`http://127.0.0.1:${port}/look/shop/app`, { method: 'POST', headers, body: BODY }))
+      .status,
+    202,
+  );
   assert.deepEqual(hints, ['shop/app']);
 });
 
@@ -38,7 +50,14 @@ test('with contains, only a body with that text counts, also if it comes byte by
   const push = async (text: string) => {
     const body = ReadableStream.from([...Buffer.from(text)].map((byte) => Buffer.of(byte)));
     const headers = { 'x-hub-signature-256': signedBy('s3cret', text) };
-    return (await fetch(`http://127.0.0.1:${port}/look/shop/app`, { method: 'POST', headers, body, duplex: 'half' })).status;
+    return (
+      await fetch(`http://127.0.0.1:${port}/look/shop/app`, {
+        method: 'POST',
+        headers,
+        body,
+        duplex: 'half',
+      })
+    ).status;
   };
   assert.equal(await push('{"ref": "refs/heads/draft"}'), 200);
   assert.deepEqual(hints, []);
@@ -51,7 +70,9 @@ test('contains is also found in a form, which GitHub sends by default', async (t
   const push = async (ref: string) => {
     const body = new URLSearchParams({ payload: JSON.stringify({ ref }) });
     const headers = { 'x-hub-signature-256': signedBy('s3cret', body.toString()) };
-    return (await fetch(`http://127.0.0.1:${port}/look/shop/app`, { method: 'POST', headers, body })).status;
+    return (
+      await fetch(`http://127.0.0.1:${port}/look/shop/app`, { method: 'POST', headers, body })
+    ).status;
   };
   assert.equal(await push('refs/heads/draft'), 200);
   assert.equal(await push('refs/heads/café au lait'), 202);
@@ -69,7 +90,9 @@ test('however many ask, the Secret is read once', async (t) => {
 });
 
 test('a body that comes byte by byte is searched in a few batches', async () => {
-  const batches = await Readable.from(inBatches(Readable.from(Array(10_000).fill(Buffer.from('a'))))).toArray();
+  const batches = await Readable.from(
+    inBatches(Readable.from(Array(10_000).fill(Buffer.from('a')))),
+  ).toArray();
   assert.deepEqual(
     batches.map(({ length }: Buffer) => length),
     [3_072, 3_072, 3_072, 784],
@@ -81,15 +104,31 @@ for (const length of [64, 65, 100_000])
     const secret = 'k'.repeat(length);
     const { port } = await aHinted(t, {}, secret);
     const headers = { 'x-hub-signature-256': signedBy(secret) };
-    assert.equal((await fetch(`http://127.0.0.1:${port}/look/shop/app`, { method: 'POST', headers, body: BODY })).status, 202);
+    assert.equal(
+      (
+        await fetch(`http://127.0.0.1:${port}/look/shop/app`, {
+          method: 'POST',
+          headers,
+          body: BODY,
+        })
+      ).status,
+      202,
+    );
   });
 
 /** The ExternalConfig app of the namespace shop takes webhooks. */
-async function aHinted(t: { readonly after: (end: () => unknown) => void }, filter = {}, secret = 's3cret') {
+async function aHinted(
+  t: { readonly after: (end: () => unknown) => void },
+  filter = {},
+  secret = 's3cret',
+) {
   const shop = aShop();
   shop.put('secrets', 'hook', { data: { webhookSecret: Buffer.from(secret).toString('base64') } });
   const http = { address: 'http://config.example.com', file: 'a' };
-  const config = aConfig({ http }, { refreshOn: [{ webhook: { secret: { name: 'hook' }, ...filter } }] });
+  const config = aConfig(
+    { http },
+    { refreshOn: [{ webhook: { secret: { name: 'hook' }, ...filter } }] },
+  );
   const hints: string[] = [];
   let reads = 0;
   const server = await serveHints({

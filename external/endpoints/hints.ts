@@ -29,13 +29,22 @@ const SECRET_CACHE_MS = 5_000;
 const MAX_SECRETS = 1_000;
 /** The body is searched in pieces that overlap by the longest `contains`: 256 characters, each up to 12 bytes when URL-encoded. */
 const OVERLAP_BYTES = 256 * 12;
-const UNSIGNED: Reply = [401, 'there is no such ExternalConfig with refreshOn.webhook, or its Secret did not sign this'];
+const UNSIGNED: Reply = [
+  401,
+  'there is no such ExternalConfig with refreshOn.webhook, or its Secret did not sign this',
+];
 
 /**
  * `POST /look/NAMESPACE/NAME` starts a poll. The request needs a signature in the format of GitHub, Gitea or MLflow.
  * The body is only searched for `contains`. So a lost, repeated or forged request changes only the time of a poll.
  */
-export async function serveHints({ port, kube, configs, onHint, clock }: Options): Promise<OpenPort> {
+export async function serveHints({
+  port,
+  kube,
+  configs,
+  onHint,
+  clock,
+}: Options): Promise<OpenPort> {
   const secrets = createExpiring<Promise<Buffer | null>>(MAX_SECRETS, clock.now);
   return await serveRequests(port, clock, async (request) => {
     const [, key = ''] = /^\/look\/([^/?]+\/[^/?]+)$/.exec(request.url ?? '') ?? [];
@@ -43,12 +52,25 @@ export async function serveHints({ port, kube, configs, onHint, clock }: Options
     const config = configs(key);
     if (request.method !== 'POST' || signature === null || config === undefined) return UNSIGNED;
     // One check for each webhook of the ExternalConfig. The body is streamed through all of them, and never kept whole.
-    const checks: { readonly mac: ReturnType<typeof createHmac>; readonly contains: string; isFound: boolean }[] = [];
-    for (const { secret, contains = '' } of (config.spec.refreshOn ?? []).flatMap(({ webhook }) => webhook ?? [])) {
+    const checks: {
+      readonly mac: ReturnType<typeof createHmac>;
+      readonly contains: string;
+      isFound: boolean;
+    }[] = [];
+    for (const { secret, contains = '' } of (config.spec.refreshOn ?? []).flatMap(
+      ({ webhook }) => webhook ?? [],
+    )) {
       const value = await getSecret(config.metadata.namespace, secret.name);
-      if (value !== null) checks.push({ mac: createHmac('sha256', value).update(signature.before), contains, isFound: contains === '' });
+      if (value !== null)
+        checks.push({
+          mac: createHmac('sha256', value).update(signature.before),
+          contains,
+          isFound: contains === '',
+        });
     }
-    const isForm = /^application\/x-www-form-urlencoded\b/i.test(request.headers['content-type'] ?? '');
+    const isForm = /^application\/x-www-form-urlencoded\b/i.test(
+      request.headers['content-type'] ?? '',
+    );
     let searchWindow = Buffer.alloc(0);
     for await (const batch of inBatches(request)) {
       searchWindow = Buffer.concat([searchWindow.subarray(-OVERLAP_BYTES), batch]);
@@ -60,7 +82,8 @@ export async function serveHints({ port, kube, configs, onHint, clock }: Options
     }
     const signed = checks.filter(({ mac }) => timingSafeEqual(mac.digest(), signature.mac));
     if (signed.length === 0) return UNSIGNED;
-    if (!signed.some(({ isFound }) => isFound)) return [200, 'the server is not asked: the body does not have the text of contains'];
+    if (!signed.some(({ isFound }) => isFound))
+      return [200, 'the server is not asked: the body does not have the text of contains'];
     onHint(key);
     return [202, 'the server will be asked'];
   });
@@ -102,11 +125,16 @@ function decodeForm(bytes: Buffer): string {
 }
 
 /** `before` is the signed text that precedes the body. */
-function signatureIn(headers: IncomingHttpHeaders): { readonly mac: Buffer; readonly before: string } | null {
+function signatureIn(
+  headers: IncomingHttpHeaders,
+): { readonly mac: Buffer; readonly before: string } | null {
   const text = (name: string) => String(headers[name] ?? '');
   const [, hex] = /^sha256=([0-9a-f]{64})$/.exec(text('x-hub-signature-256')) ?? [];
   if (hex !== undefined) return { mac: Buffer.from(hex, 'hex'), before: '' };
   const [, base64] = /^v1,([A-Za-z0-9+/]{43}=)$/.exec(text('x-mlflow-signature')) ?? [];
   if (base64 === undefined) return null;
-  return { mac: Buffer.from(base64, 'base64'), before: `${text('x-mlflow-delivery-id')}.${text('x-mlflow-timestamp')}.` };
+  return {
+    mac: Buffer.from(base64, 'base64'),
+    before: `${text('x-mlflow-delivery-id')}.${text('x-mlflow-timestamp')}.`,
+  };
 }

@@ -8,15 +8,25 @@ test('a message counts as delivered only when the broker has confirmed it', asyn
   const { queue, send } = await aQueue(t);
   assert.equal(await send('{}'), '202 the broker has the message');
   queue.answers((_, to) => to.end('<html>a proxy</html>'));
-  assert.equal(await send('{}'), '502 the broker did not confirm the message: SQS answered 200: no MessageId');
-  queue.answers((_, to) => to.writeHead(400).end('{"__type": "com.amazonaws.sqs#QueueDoesNotExist"}'));
+  assert.equal(
+    await send('{}'),
+    '502 the broker did not confirm the message: SQS answered 200: no MessageId',
+  );
+  queue.answers((_, to) =>
+    to.writeHead(400).end('{"__type": "com.amazonaws.sqs#QueueDoesNotExist"}'),
+  );
   assert.match(await send('{}'), /^502 .*400: com.amazonaws.sqs#QueueDoesNotExist$/);
 });
 
 test('a message that SQS refuses for its content is answered 422, so that later messages do not wait', async (t) => {
   const { queue, send } = await aQueue(t);
-  queue.answers((_, to) => to.writeHead(400).end('{"__type": "com.amazonaws.sqs#InvalidMessageContents"}'));
-  assert.equal(await send('{}'), '422 the broker refused this message: SQS answered 400: com.amazonaws.sqs#InvalidMessageContents');
+  queue.answers((_, to) =>
+    to.writeHead(400).end('{"__type": "com.amazonaws.sqs#InvalidMessageContents"}'),
+  );
+  assert.equal(
+    await send('{}'),
+    '422 the broker refused this message: SQS answered 400: com.amazonaws.sqs#InvalidMessageContents',
+  );
 });
 
 for (const [title, body, how, secret] of [
@@ -47,11 +57,15 @@ for (const [bus, says] of [
     'bus.kafka.address: address must be tcp:// or tls:// with a host and a port, such as tcp://kafka:9092',
   ],
 ] as const)
-  test(`the broker ${JSON.stringify(bus)} is refused`, () => assert.throws(() => parseBrokers(JSON.stringify({ bus })), { message: says }));
+  test(`the broker ${JSON.stringify(bus)} is refused`, () =>
+    assert.throws(() => parseBrokers(JSON.stringify({ bus })), { message: says }));
 
 async function aQueue(t: TestContext, secret = {}) {
   const queue = await aSource(t);
   queue.answers((_, to) => to.end('{"MessageId": "1"}'));
   const sqs = { queue: `${queue.address}/1/rollouts`, region: 'us-east-1' };
-  return { queue, send: await aRelay(t, { sqs }, { accessKeyId: 'a', secretAccessKey: 'b', ...secret }) };
+  return {
+    queue,
+    send: await aRelay(t, { sqs }, { accessKeyId: 'a', secretAccessKey: 'b', ...secret }),
+  };
 }

@@ -11,7 +11,12 @@ import { createBrokerWorker } from '../events/broker-worker.ts';
 import { MessageRefused, type OutgoingMessage, type Publisher } from '../events/event.ts';
 import { BROKER_KINDS } from '../events/brokers.ts';
 import { toDestination, toSocketAddress } from '../client/locate.ts';
-import { isSameSecret, serveRequests, type Reply, type OpenPort } from '../../lib/http/endpoints.ts';
+import {
+  isSameSecret,
+  serveRequests,
+  type Reply,
+  type OpenPort,
+} from '../../lib/http/endpoints.ts';
 import { parseJsonFlag } from '../../lib/text/json.ts';
 
 /** The publishers, by the name of the receiver. */
@@ -36,7 +41,13 @@ const MAX_SIGNATURE_AGE_MS = 5 * 60_000;
  * `POST /RECEIVER` passes a signed message of the operator on to that receiver's broker. The answer is 202 only when the broker has confirmed the message.
  * Nothing is kept here: after any other answer the operator sends the message again. Later messages wait after 502, and do not wait after 422.
  */
-export function serveRelay({ port, brokers, clock, readKeys = readReceiverKeys, mayAsk = isAllowedAddress }: Options): Promise<OpenPort> {
+export function serveRelay({
+  port,
+  brokers,
+  clock,
+  readKeys = readReceiverKeys,
+  mayAsk = isAllowedAddress,
+}: Options): Promise<OpenPort> {
   const ask = createAsk(clock, mayAsk);
   // The relay has its own thread, because a tenant's broker can stop the thread of the listeners.
   const runJob = createBrokerWorker();
@@ -46,12 +57,24 @@ export function serveRelay({ port, brokers, clock, readKeys = readReceiverKeys, 
     const [key] = publisher === undefined ? [] : await readKeys(receiver, ['key']);
     const message = key ? await readSigned(request, key) : null;
     if (publisher === undefined || message === null)
-      return [401, 'the relay has no such receiver, or its key did not sign this message in the last 5 minutes'];
+      return [
+        401,
+        'the relay has no such receiver, or its key did not sign this message in the last 5 minutes',
+      ];
     return await publish(receiver, publisher, message);
   });
 
-  async function publish(receiver: string, publisher: Publisher, message: OutgoingMessage): Promise<Reply> {
-    const [ca, cert, key, ...login] = await readKeys(receiver, ['ca.crt', 'tls.crt', 'tls.key', ...publisher.loginKeys]);
+  async function publish(
+    receiver: string,
+    publisher: Publisher,
+    message: OutgoingMessage,
+  ): Promise<Reply> {
+    const [ca, cert, key, ...login] = await readKeys(receiver, [
+      'ca.crt',
+      'tls.crt',
+      'tls.key',
+      ...publisher.loginKeys,
+    ]);
     const tls = { ...(ca && { ca }), ...(cert && key && { cert, key }) };
     const abortController = new AbortController();
     const { signal } = abortController;
@@ -59,15 +82,23 @@ export function serveRelay({ port, brokers, clock, readKeys = readReceiverKeys, 
     try {
       await publisher.publish(message, {
         login: login.some(Boolean) ? login : [],
-        findAddress: async (address) => toSocketAddress(toDestination(new URL(address), mayAsk), tls),
-        post: (request) => ask({ ...request, method: 'POST', tls, timeoutMs: PUBLISH_TIMEOUT_MS, maxBytes: MAX_BYTES }, signal),
+        findAddress: async (address) =>
+          toSocketAddress(toDestination(new URL(address), mayAsk), tls),
+        post: (request) =>
+          ask(
+            { ...request, method: 'POST', tls, timeoutMs: PUBLISH_TIMEOUT_MS, maxBytes: MAX_BYTES },
+            signal,
+          ),
         runJob,
         signal,
       });
       return [202, 'the broker has the message'];
     } catch (error) {
-      if (error instanceof MessageRefused) return [422, `the broker refused this message: ${reasonOf(error)}`];
-      const cause = signal.aborted ? ` within ${PUBLISH_TIMEOUT_MS / 1000}s` : `: ${reasonOf(error)}`;
+      if (error instanceof MessageRefused)
+        return [422, `the broker refused this message: ${reasonOf(error)}`];
+      const cause = signal.aborted
+        ? ` within ${PUBLISH_TIMEOUT_MS / 1000}s`
+        : `: ${reasonOf(error)}`;
       return [502, `the broker did not confirm the message${cause}`];
     } finally {
       cancelTimeout();
@@ -87,16 +118,32 @@ async function readSigned(request: IncomingMessage, key: string): Promise<Outgoi
   const signature = signWebhook(key, id, body, signedAt);
   if (!isSameSecret(signature['webhook-signature'], header('webhook-signature'))) return null;
   // The content type is not signed, and AMQP has one byte for its length.
-  return { id, contentType: header('content-type').slice(0, 100), headers: { 'webhook-id': id, ...signature }, body };
+  return {
+    id,
+    contentType: header('content-type').slice(0, 100),
+    headers: { 'webhook-id': id, ...signature },
+    body,
+  };
 }
 
 const Broker = z
-  .strictObject(Object.fromEntries(Object.entries(BROKER_KINDS).map(([kind, { publisher }]) => [kind, publisher.optional()])))
+  .strictObject(
+    Object.fromEntries(
+      Object.entries(BROKER_KINDS).map(([kind, { publisher }]) => [kind, publisher.optional()]),
+    ),
+  )
   .transform((kinds) => Object.values(kinds).filter((publisher) => publisher !== undefined))
-  .refine(({ length }) => length === 1, `needs exactly one of ${Object.keys(BROKER_KINDS).join(', ')}`);
+  .refine(
+    ({ length }) => length === 1,
+    `needs exactly one of ${Object.keys(BROKER_KINDS).join(', ')}`,
+  );
 
 /** Parses `{"bus": {"kafka": {"address": …, "topic": …}}}`. Throws an error that says what is wrong. */
 export function parseBrokers(json: string): Brokers {
   const receivers = Object.entries(parseJsonFlag(z.record(z.string(), Broker), json));
-  return new Map(receivers.flatMap(([receiver, publishers]) => publishers.map((publisher) => [receiver, publisher] as const)));
+  return new Map(
+    receivers.flatMap(([receiver, publishers]) =>
+      publishers.map((publisher) => [receiver, publisher] as const),
+    ),
+  );
 }

@@ -7,7 +7,16 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import { once, setMaxListeners } from 'node:events';
 import { parentPort } from 'node:worker_threads';
 import { reasonOf } from '../../lib/text/one-line.ts';
-import { type Endpoint, type Job, type JobContext, MAX_BYTES, MessageRefused, type JobReport, type JobStart, memoryOf } from './event.ts';
+import {
+  type Endpoint,
+  type Job,
+  type JobContext,
+  MAX_BYTES,
+  MessageRefused,
+  type JobReport,
+  type JobStart,
+  memoryOf,
+} from './event.ts';
 
 const currentJob = new AsyncLocalStorage<JobContext>();
 
@@ -18,7 +27,9 @@ process.on('uncaughtException', (error) => {
   context.fail(error);
 });
 
-parentPort?.on('message', (message: JobStart | 'ping') => (message === 'ping' ? parentPort?.postMessage('pong') : start(message)));
+parentPort?.on('message', (message: JobStart | 'ping') =>
+  message === 'ping' ? parentPort?.postMessage('pong') : start(message),
+);
 
 function start({ job, login, port, unreadBytes }: JobStart): void {
   const abortController = new AbortController();
@@ -49,19 +60,29 @@ function start({ job, login, port, unreadBytes }: JobStart): void {
       report({ kind: 'message', text: kept });
     },
     onBuffered: (bytes) => report({ kind: 'buffered', bytes: (buffered += bytes) }),
-    fail: (error) => end({ kind: 'failed', message: reasonOf(error), isRefused: error instanceof MessageRefused }),
+    fail: (error) =>
+      end({ kind: 'failed', message: reasonOf(error), isRefused: error instanceof MessageRefused }),
     signal,
   };
   // The listener for `message` starts the port. Without it, `close` would wait behind an unread message.
-  port.on('message', () => {}).on('close', () => currentJob.run(context, () => abortController.abort()));
-  currentJob.run(context, () => void run(job, context).then(() => end({ kind: 'done' }), context.fail));
+  port
+    .on('message', () => {})
+    .on('close', () => currentJob.run(context, () => abortController.abort()));
+  currentJob.run(
+    context,
+    () => void run(job, context).then(() => end({ kind: 'done' }), context.fail),
+  );
 }
 
 async function run({ message, ...job }: Job, context: JobContext): Promise<void> {
   if ('kafka' in job) {
     const { listen, publish } = await import('./kafka-client.ts');
-    return message === undefined ? listen(job.kafka, context) : publish(job.kafka, message, context);
+    return message === undefined
+      ? listen(job.kafka, context)
+      : publish(job.kafka, message, context);
   }
   const { listen, publish } = await import('./rabbitmq-client.ts');
-  return message === undefined ? listen(job.rabbitmq, context) : publish(job.rabbitmq, message, context);
+  return message === undefined
+    ? listen(job.rabbitmq, context)
+    : publish(job.rabbitmq, message, context);
 }

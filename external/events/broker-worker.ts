@@ -10,7 +10,14 @@ import { MessageChannel, Worker } from 'node:worker_threads';
 import { reasonOf } from '../../lib/text/one-line.ts';
 import { OVER_BUDGET } from '../client/read-server.ts';
 import type { SocketAddress } from '../client/locate.ts';
-import { type Endpoint, MessageRefused, type JobReport, type RunJob, type JobStart, memoryOf } from './event.ts';
+import {
+  type Endpoint,
+  MessageRefused,
+  type JobReport,
+  type RunJob,
+  type JobStart,
+  memoryOf,
+} from './event.ts';
 
 /** A .ts file in a checkout, and an .mjs file in the image. */
 const THREAD = new URL(`broker-thread${extname(import.meta.url)}`, import.meta.url);
@@ -43,7 +50,9 @@ export function createBrokerWorker(checkMs = CHECK_MS): RunJob {
         case 'done':
           return resolve();
         case 'failed':
-          return reject(report.isRefused ? new MessageRefused(report.message) : new Error(report.message));
+          return reject(
+            report.isRefused ? new MessageRefused(report.message) : new Error(report.message),
+          );
       }
     });
     const onAbort = () => reject(signal.reason);
@@ -65,18 +74,26 @@ export function createBrokerWorker(checkMs = CHECK_MS): RunJob {
 }
 
 /** `jobs` has a function for each running job, which makes the job throw. `isIdle`: no job has run since the last check. */
-type Thread = { readonly worker: Worker; readonly jobs: Set<(error: Error) => void>; hasEnded: boolean; isIdle: boolean };
+type Thread = {
+  readonly worker: Worker;
+  readonly jobs: Set<(error: Error) => void>;
+  hasEnded: boolean;
+  isIdle: boolean;
+};
 
 /** Starts the worker, and a watchdog that stops it if it hangs or is idle. */
 function startThread(checkMs: number): Thread {
-  const worker = new Worker(THREAD, { resourceLimits: { maxOldGenerationSizeMb: MAX_HEAP_MB, maxYoungGenerationSizeMb: 8 } });
+  const worker = new Worker(THREAD, {
+    resourceLimits: { maxOldGenerationSizeMb: MAX_HEAP_MB, maxYoungGenerationSizeMb: 8 },
+  });
   const thread: Thread = { worker, jobs: new Set(), hasEnded: false, isIdle: false };
   let hasAnswered = true;
   const stop = (reason: string) => {
     thread.hasEnded = true;
     clearInterval(watchdog);
     void worker.terminate();
-    for (const fail of thread.jobs) fail(new Error(`the thread for brokers was stopped: ${reason}`));
+    for (const fail of thread.jobs)
+      fail(new Error(`the thread for brokers was stopped: ${reason}`));
   };
   const watchdog = setInterval(() => {
     if (!hasAnswered || thread.isIdle) return stop('it does not answer');
@@ -92,10 +109,18 @@ function startThread(checkMs: number): Thread {
 }
 
 /** The libraries get an IP address that has passed the rules for addresses, and never a name. */
-async function resolveName({ isPlain, host, port, lookup, ...tls }: SocketAddress): Promise<Endpoint> {
+async function resolveName({
+  isPlain,
+  host,
+  port,
+  lookup,
+  ...tls
+}: SocketAddress): Promise<Endpoint> {
   const ip = await new Promise<string>((resolve, reject) => {
     if (isIP(host) !== 0) return resolve(host);
-    lookup(host, { hints: ADDRCONFIG }, (error, found) => (error === null ? resolve(found as string) : reject(error)));
+    lookup(host, { hints: ADDRCONFIG }, (error, found) =>
+      error === null ? resolve(found as string) : reject(error),
+    );
   });
   return { ip, port, tls: isPlain ? null : { ...(ip !== host && { servername: host }), ...tls } };
 }

@@ -15,8 +15,13 @@ const peakMb = () => process.resourceUsage().maxRSS / 1024;
 async function hearBatch(address: string): Promise<void> {
   const ending = new AbortController();
   let reports = 0;
-  const context = aContext({ onMessage: () => ++reports === 2 && ending.abort(), signal: ending.signal });
-  await assert.rejects(kafka.open({ address, topic: 'config', mechanism: 'PLAIN' }).listen(context));
+  const context = aContext({
+    onMessage: () => ++reports === 2 && ending.abort(),
+    signal: ending.signal,
+  });
+  await assert.rejects(
+    kafka.open({ address, topic: 'config', mechanism: 'PLAIN' }).listen(context),
+  );
 }
 
 const repeat = (bytes: Buffer, times: number) => Buffer.concat(Array<Buffer>(times).fill(bytes));
@@ -25,7 +30,10 @@ const ZEROS = Buffer.alloc(1_000_000);
 for (const [title, bomb] of [
   ['gzip of 400 MB', aForgedBatch(1, 0, repeat(gzipSync(ZEROS), 400))],
   ['Snappy that claims 1 GiB', aForgedBatch(2, 0, Buffer.of(0x80, 0x80, 0x80, 0x80, 4, 0, 0))],
-  ['1,000 batches of zstd with 1 MB each', repeat(aForgedBatch(4, 1, zstdCompressSync(ZEROS)), 1_000)],
+  [
+    '1,000 batches of zstd with 1 MB each',
+    repeat(aForgedBatch(4, 1, zstdCompressSync(ZEROS)), 1_000),
+  ],
 ] as const)
   test(`an answer of Kafka takes little memory: ${title}`, async (t) => {
     await hearBatch((await aKafka(t, [aBatch(7, 'loads the library')])).address);
@@ -35,8 +43,17 @@ for (const [title, bomb] of [
   });
 
 test('a message of RabbitMQ that comes in tiny frames between large ones takes little memory', async (t) => {
-  const pair = Buffer.concat([frame(3, 1), frame(3, 1, Buffer.from('a')), frame(3, 1, Buffer.alloc(100_000))]);
-  const flood = Buffer.concat([ANSWERS['60.20'] ?? Buffer.alloc(0), deliver, header(2 ** 30), ...Array<Buffer>(1_000).fill(pair)]);
+  const pair = Buffer.concat([
+    frame(3, 1),
+    frame(3, 1, Buffer.from('a')),
+    frame(3, 1, Buffer.alloc(100_000)),
+  ]);
+  const flood = Buffer.concat([
+    ANSWERS['60.20'] ?? Buffer.alloc(0),
+    deliver,
+    header(2 ** 30),
+    ...Array<Buffer>(1_000).fill(pair),
+  ]);
   const before = peakMb();
   const { message } = await heardOf(t, { '60.20': flood });
   assert.equal(message, 'a message has more than 512 KiB');

@@ -31,7 +31,8 @@ export const rabbitmq: EventKind<typeof BROKERS.rabbitmq.schema> = {
     address,
     ca,
     login: passwordKeys(login),
-    listen: (context) => context.runJob({ rabbitmq: { address, vhost, exchange, routingKey } }, context),
+    listen: (context) =>
+      context.runJob({ rabbitmq: { address, vhost, exchange, routingKey } }, context),
   }),
   publisher: Exchange.pick({ address: true, vhost: true, exchange: true })
     .extend({ routingKey: z.string().max(255).default('fleet-reload') })
@@ -40,12 +41,17 @@ export const rabbitmq: EventKind<typeof BROKERS.rabbitmq.schema> = {
 };
 
 function publishInThread(job: Job): Publisher {
-  return { loginKeys: ['username', 'password'], publish: (message, context) => context.runJob({ ...job, message }, context) };
+  return {
+    loginKeys: ['username', 'password'],
+    publish: (message, context) => context.runJob({ ...job, message }, context),
+  };
 }
 
 /** The longest wait that AWS allows. */
 const WAIT_S = 20;
-const Answer = z.object({ Messages: z.array(z.object({ Body: z.string(), ReceiptHandle: z.string() })).nullish() });
+const Answer = z.object({
+  Messages: z.array(z.object({ Body: z.string(), ReceiptHandle: z.string() })).nullish(),
+});
 const Sent = z.object({ MessageId: z.string() });
 const Failure = z.object({ __type: z.string().regex(/^[\w.#]{1,100}$/) });
 /** These errors concern only one message. InvalidParameterValue is the answer to a message that is too long for the queue. */
@@ -61,18 +67,28 @@ export const sqs: EventKind<typeof BROKERS.sqs.schema> = {
       request: async (toDelete, values) => {
         const action = toDelete === null ? 'ReceiveMessage' : 'DeleteMessageBatch';
         const parameters =
-          toDelete === null ? { MaxNumberOfMessages: 10, WaitTimeSeconds: WAIT_S } : { Entries: JSON.parse(toDelete) as unknown };
+          toDelete === null
+            ? { MaxNumberOfMessages: 10, WaitTimeSeconds: WAIT_S }
+            : { Entries: JSON.parse(toDelete) as unknown };
         return { ...(await signRequest(spec, values, action, parameters)), waitMs: WAIT_S * 1000 };
       },
       read: ({ body }, toDelete) => {
         if (toDelete !== null) return { kind: 'same' };
         const answer = parseAnswer(Answer, body);
-        if (answer === null) return refused('Unreadable', 'the answer has no messages: is this SQS?');
+        if (answer === null)
+          return refused('Unreadable', 'the answer has no messages: is this SQS?');
         const messages = answer.Messages ?? [];
         if (messages.length === 0) return { kind: 'same' };
-        const receipts = messages.map(({ ReceiptHandle }, index) => ({ Id: String(index), ReceiptHandle }));
+        const receipts = messages.map(({ ReceiptHandle }, index) => ({
+          Id: String(index),
+          ReceiptHandle,
+        }));
         const data = Object.fromEntries(messages.map(({ Body }, index) => [index, Body]));
-        return { kind: 'content', content: { data, version: null, changedBy: null }, since: JSON.stringify(receipts) };
+        return {
+          kind: 'content',
+          content: { data, version: null, changedBy: null },
+          since: JSON.stringify(receipts),
+        };
       },
     };
     return {
@@ -81,7 +97,8 @@ export const sqs: EventKind<typeof BROKERS.sqs.schema> = {
         for (let toDelete: string | null = null; !signal.aborted; ) {
           const answer = await read(server, toDelete);
           if (answer.kind === 'refused') throw new Error(answer.message);
-          if (answer.kind === 'content') for (const message of Object.values(answer.content.data)) onMessage(message);
+          if (answer.kind === 'content')
+            for (const message of Object.values(answer.content.data)) onMessage(message);
           if (toDelete !== null || answer.kind !== 'content') await pause(signal);
           toDelete = answer.kind === 'content' ? answer.since : null;
         }
@@ -92,16 +109,23 @@ export const sqs: EventKind<typeof BROKERS.sqs.schema> = {
     (spec): Publisher => ({
       loginKeys: SIGNING_KEYS,
       publish: async ({ id, contentType, headers, body }, { login, post }) => {
-        if (login.length === 0) throw new Error(`the Secret needs the keys ${SIGNING_KEYS.join(' and ')}`);
+        if (login.length === 0)
+          throw new Error(`the Secret needs the keys ${SIGNING_KEYS.join(' and ')}`);
         const attributes = Object.entries({ 'content-type': contentType, ...headers }).map(
           ([name, StringValue]) => [name, { DataType: 'String', StringValue }] as const,
         );
         const fields = {
           MessageBody: body,
           MessageAttributes: Object.fromEntries(attributes),
-          ...(spec.queue.endsWith('.fifo') && { MessageGroupId: 'fleet-reload', MessageDeduplicationId: id }),
+          ...(spec.queue.endsWith('.fifo') && {
+            MessageGroupId: 'fleet-reload',
+            MessageDeduplicationId: id,
+          }),
         };
-        const answer = await post({ origin: new URL(spec.queue).origin, ...(await signRequest(spec, login, 'SendMessage', fields)) });
+        const answer = await post({
+          origin: new URL(spec.queue).origin,
+          ...(await signRequest(spec, login, 'SendMessage', fields)),
+        });
         if (answer.kind !== 'answer') throw new Error(`SQS ${answer.message}`);
         if (parseAnswer(Sent, answer.body) !== null) return;
         const failure = parseAnswer(Failure, answer.body)?.__type ?? 'no MessageId';
@@ -116,18 +140,37 @@ type Queue = { readonly queue: string; readonly region: string };
 
 async function signRequest(spec: Queue, login: readonly string[], action: string, fields: object) {
   const body = JSON.stringify({ QueueUrl: spec.queue, ...fields });
-  const headers = { 'content-type': 'application/x-amz-json-1.0', 'x-amz-target': `AmazonSQS.${action}` };
-  const signing = { service: 'sqs', region: spec.region, login, method: 'POST', headers, body } as const;
+  const headers = {
+    'content-type': 'application/x-amz-json-1.0',
+    'x-amz-target': `AmazonSQS.${action}`,
+  };
+  const signing = {
+    service: 'sqs',
+    region: spec.region,
+    login,
+    method: 'POST',
+    headers,
+    body,
+  } as const;
   return { path: '/', headers: await sign(new URL('/', spec.queue), signing), body };
 }
 
 /** The kinds of brokers. A new one needs its code in this folder, an entry here, and its fields in crds/external/servers.ts. */
-export const BROKER_KINDS = { kafka, rabbitmq, sqs } as const satisfies Record<keyof typeof BROKERS, unknown>;
+export const BROKER_KINDS = { kafka, rabbitmq, sqs } as const satisfies Record<
+  keyof typeof BROKERS,
+  unknown
+>;
 
-type Entry = { readonly [Name in keyof typeof BROKER_KINDS]?: z.output<(typeof BROKERS)[Name]['schema']> | undefined };
+type Entry = {
+  readonly [Name in keyof typeof BROKER_KINDS]?:
+    | z.output<(typeof BROKERS)[Name]['schema']>
+    | undefined;
+};
 
 /** Returns null for a webhook, which needs no listener. */
-export function findBroker(entry: Entry): { readonly kind: EventKind; readonly spec: { readonly contains?: string | undefined } } | null {
+export function findBroker(
+  entry: Entry,
+): { readonly kind: EventKind; readonly spec: { readonly contains?: string | undefined } } | null {
   for (const [name, kind] of Object.entries(BROKER_KINDS)) {
     const spec = entry[name as keyof Entry];
     if (spec !== undefined) return { kind: kind as unknown as EventKind, spec };

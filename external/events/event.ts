@@ -35,12 +35,15 @@ export class MessageRefused extends Error {}
 /** Runs a job in the thread for brokers. Resolves when a message is confirmed. Throws MessageRefused, the signal's reason, or why the job failed. */
 export type RunJob = (
   job: Job,
-  context: Pick<ListenContext, 'login' | 'findAddress' | 'fits' | 'signal'> & Partial<Pick<ListenContext, 'onMessage'>>,
+  context: Pick<ListenContext, 'login' | 'findAddress' | 'fits' | 'signal'> &
+    Partial<Pick<ListenContext, 'onMessage'>>,
 ) => Promise<void>;
 
 /** The signal ends all connections of one message. */
 export type PublishContext = Pick<ListenContext, 'login' | 'findAddress' | 'runJob' | 'signal'> & {
-  readonly post: (request: Pick<HttpRequest, 'origin' | 'path' | 'headers' | 'body'>) => Promise<HttpAnswer>;
+  readonly post: (
+    request: Pick<HttpRequest, 'origin' | 'path' | 'headers' | 'body'>,
+  ) => Promise<HttpAnswer>;
 };
 
 export type ListenContext = {
@@ -75,11 +78,22 @@ export type OutgoingMessage = {
   readonly body: string;
 };
 
-export type Topic = { readonly address: string; readonly topic: string; readonly mechanism: (typeof MECHANISMS)[number] };
-export type Exchange = { readonly address: string; readonly vhost: string; readonly exchange: string; readonly routingKey: string };
+export type Topic = {
+  readonly address: string;
+  readonly topic: string;
+  readonly mechanism: (typeof MECHANISMS)[number];
+};
+export type Exchange = {
+  readonly address: string;
+  readonly vhost: string;
+  readonly exchange: string;
+  readonly routingKey: string;
+};
 
 /** A job with a `message` publishes it. A job without one listens. */
-export type Job = ({ readonly kafka: Topic } | { readonly rabbitmq: Exchange }) & { readonly message?: OutgoingMessage };
+export type Job = ({ readonly kafka: Topic } | { readonly rabbitmq: Exchange }) & {
+  readonly message?: OutgoingMessage;
+};
 
 /** The message that starts a job. `unreadBytes` counts the messages that the thread has reported, and the program has not read yet. */
 export type JobStart = {
@@ -98,7 +112,11 @@ export type JobReport =
   | { readonly kind: 'failed'; readonly message: string; readonly isRefused: boolean };
 
 /** `tls` is null for tcp://. */
-export type Endpoint = { readonly ip: string; readonly port: number; readonly tls: ConnectionOptions | null };
+export type Endpoint = {
+  readonly ip: string;
+  readonly port: number;
+  readonly tls: ConnectionOptions | null;
+};
 
 /** What a client has while it runs a job in the thread. */
 export type JobContext = {

@@ -19,7 +19,15 @@ import {
   compressionsAlgorithms,
 } from '@platformatic/kafka';
 import pLimit from 'p-limit';
-import { type JobContext, MAX_BYTES, MessageRefused, type OutgoingMessage, pause, type Topic, memoryOf } from './event.ts';
+import {
+  type JobContext,
+  MAX_BYTES,
+  MessageRefused,
+  type OutgoingMessage,
+  pause,
+  type Topic,
+  memoryOf,
+} from './event.ts';
 
 /** Each broker needs a connection, and the server chooses their number. */
 const MAX_BROKERS = 50;
@@ -40,7 +48,9 @@ export async function listen(spec: Topic, context: JobContext): Promise<void> {
   const { leaders, leaderless } = await findLeaders(bootstrapBroker, spec);
   if (leaders.length === 0) throw new Error(`the topic ${topic} has no leader`);
   if (leaders.length > MAX_BROKERS)
-    throw new Error(`the topic ${topic} is led by ${leaders.length} brokers, and the limit is ${MAX_BROKERS}`);
+    throw new Error(
+      `the topic ${topic} is led by ${leaders.length} brokers, and the limit is ${MAX_BROKERS}`,
+    );
   const listening = leaders.map(async ({ address, partitions }) => {
     const broker = await oneAtATime(() => openBroker({ ...spec, address }, context));
     while (!signal.aborted) {
@@ -60,11 +70,16 @@ export async function listen(spec: Topic, context: JobContext): Promise<void> {
 }
 
 /** Resolves when all replicas that are in sync have the message. */
-export async function publish(spec: Topic, { id, contentType, headers, body }: OutgoingMessage, context: JobContext): Promise<void> {
+export async function publish(
+  spec: Topic,
+  { id, contentType, headers, body }: OutgoingMessage,
+  context: JobContext,
+): Promise<void> {
   const { topic } = spec;
   const { leaders } = await findLeaders(await openBroker(spec, context), spec);
   const leader = leaders.find(({ partitions }) => partitions.includes(FIRST_PARTITION));
-  if (leader === undefined) throw new Error(`partition ${FIRST_PARTITION} of the topic ${topic} has no leader`);
+  if (leader === undefined)
+    throw new Error(`partition ${FIRST_PARTITION} of the topic ${topic} has no leader`);
   const broker = await openBroker({ ...spec, address: leader.address }, context);
   const pairs = Object.entries({ 'content-type': contentType, ...headers });
   const record = {
@@ -74,7 +89,9 @@ export async function publish(spec: Topic, { id, contentType, headers, body }: O
     value: Buffer.from(body),
     headers: new Map(pairs.map(([name, value]) => [Buffer.from(name), Buffer.from(value)])),
   };
-  const answer = await broker((connection) => produceV3.api.async(connection, ALL_REPLICAS, REPLICATION_TIMEOUT_MS, [record], {}));
+  const answer = await broker((connection) =>
+    produceV3.api.async(connection, ALL_REPLICAS, REPLICATION_TIMEOUT_MS, [record], {}),
+  );
   const [confirmed] = typeof answer === 'boolean' ? [] : answer.responses;
   if (confirmed?.name !== topic || confirmed.partitionResponses[0]?.index !== FIRST_PARTITION)
     throw new Error('the server did not confirm the message');
@@ -84,7 +101,10 @@ export async function publish(spec: Topic, { id, contentType, headers, body }: O
 type Broker = <T>(request: (connection: Connection) => Promise<T>) => Promise<T>;
 
 /** Connects and logs in. The connection ends with the job. */
-export async function openBroker({ address, topic, mechanism }: Topic, context: JobContext): Promise<Broker> {
+export async function openBroker(
+  { address, topic, mechanism }: Topic,
+  context: JobContext,
+): Promise<Broker> {
   const { ip, port, tls } = await context.locate(address);
   const connection = new Connection('fleet-reload', {
     connectTimeout: WAIT_MS,
@@ -102,10 +122,12 @@ export async function openBroker({ address, topic, mechanism }: Topic, context: 
   socket.on('data', (piece: Buffer) => {
     buffered += memoryOf(piece);
     context.onBuffered(memoryOf(piece));
-    if (buffered > MAX_BYTES) context.fail(new Error(`an answer has more than ${MAX_BYTES / 1024} KiB`));
+    if (buffered > MAX_BYTES)
+      context.fail(new Error(`an answer has more than ${MAX_BYTES / 1024} KiB`));
   });
   const broker: Broker = async (request) => {
-    if (socket.writableLength > MAX_BYTES) throw new Error('the server answers requests that it has not read');
+    if (socket.writableLength > MAX_BYTES)
+      throw new Error('the server answers requests that it has not read');
     try {
       return await request(connection);
     } catch (error) {
@@ -122,12 +144,18 @@ export async function openBroker({ address, topic, mechanism }: Topic, context: 
 /** Kafka's own limit. The server chooses the number, and a million rounds take a second of our CPU. */
 const MAX_SCRAM_ROUNDS = 16_384;
 
-function saslOptions(mechanism: Topic['mechanism'], [username = '', password = '']: readonly string[]): SASLOptions {
+function saslOptions(
+  mechanism: Topic['mechanism'],
+  [username = '', password = '']: readonly string[],
+): SASLOptions {
   if (mechanism === 'PLAIN') return { mechanism, username, password, lazyReauthentication: true };
   const crypto: saslScramSha.ScramCryptoModule = {
     ...saslScramSha.defaultCrypto,
     hi: async (definition, text, salt, rounds) => {
-      if (rounds > MAX_SCRAM_ROUNDS) throw new Error(`the server asks for ${rounds} rounds of SCRAM, and Kafka allows ${MAX_SCRAM_ROUNDS}`);
+      if (rounds > MAX_SCRAM_ROUNDS)
+        throw new Error(
+          `the server asks for ${rounds} rounds of SCRAM, and Kafka allows ${MAX_SCRAM_ROUNDS}`,
+        );
       return await saslScramSha.hi(definition, text, salt, rounds);
     },
   };
@@ -145,30 +173,48 @@ async function findLeaders(broker: Broker, { address, topic }: Topic) {
   const { brokers, topics } = await broker((connection) =>
     metadataV4.api.async(connection, [topic], false).catch((error: unknown) => {
       // The error of one partition does not concern the others.
-      const response = error instanceof ResponseError ? (error.response as metadataV4.MetadataResponse) : null;
+      const response =
+        error instanceof ResponseError ? (error.response as metadataV4.MetadataResponse) : null;
       if (response?.topics[0]?.errorCode !== 0) throw error;
       return response;
     }),
   );
   const { protocol } = new URL(address);
   const addresses = new Map(
-    brokers.map(({ nodeId, host, port }) => [nodeId, `${protocol}//${host.includes(':') ? `[${host}]` : host}:${port}`]),
+    brokers.map(({ nodeId, host, port }) => [
+      nodeId,
+      `${protocol}//${host.includes(':') ? `[${host}]` : host}:${port}`,
+    ]),
   );
   const partitions = topics[0]?.partitions ?? [];
   const withLeader = partitions.filter(({ leaderId }) => addresses.has(leaderId));
-  const leaders = [...Map.groupBy(withLeader, ({ leaderId }) => leaderId)].map(([id, ledPartitions]) => ({
-    address: addresses.get(id) ?? '',
-    partitions: ledPartitions.map(({ partitionIndex }) => partitionIndex),
-  }));
+  const leaders = [...Map.groupBy(withLeader, ({ leaderId }) => leaderId)].map(
+    ([id, ledPartitions]) => ({
+      address: addresses.get(id) ?? '',
+      partitions: ledPartitions.map(({ partitionIndex }) => partitionIndex),
+    }),
+  );
   return { leaders, leaderless: partitions.length - withLeader.length };
 }
 
 /** Returns the offset of the next message in each partition. */
-export async function findEnds(broker: Broker, name: string, indexes: readonly number[]): Promise<Map<number, bigint>> {
-  const partitions = indexes.map((partitionIndex) => ({ partitionIndex, currentLeaderEpoch: NO_EPOCH, timestamp: LATEST }));
-  const { topics } = await broker((connection) => listOffsetsV1.api.async(connection, NO_REPLICA, 0, [{ name, partitions }]));
+export async function findEnds(
+  broker: Broker,
+  name: string,
+  indexes: readonly number[],
+): Promise<Map<number, bigint>> {
+  const partitions = indexes.map((partitionIndex) => ({
+    partitionIndex,
+    currentLeaderEpoch: NO_EPOCH,
+    timestamp: LATEST,
+  }));
+  const { topics } = await broker((connection) =>
+    listOffsetsV1.api.async(connection, NO_REPLICA, 0, [{ name, partitions }]),
+  );
   const wanted = new Set(indexes);
-  const ends = (topics[0]?.partitions ?? []).filter(({ partitionIndex }) => wanted.has(partitionIndex));
+  const ends = (topics[0]?.partitions ?? []).filter(({ partitionIndex }) =>
+    wanted.has(partitionIndex),
+  );
   return new Map(ends.map(({ partitionIndex, offset }) => [partitionIndex, offset]));
 }
 
@@ -176,9 +222,27 @@ export async function findEnds(broker: Broker, name: string, indexes: readonly n
  * Waits for batches, reports each as one text of its keys, values and headers, and moves the offsets behind them.
  * Returns false if the batches are too large to unpack. The caller then skips to the end of the partitions.
  */
-async function fetchOnce(broker: Broker, topic: string, offsets: Map<number, bigint>, { onMessage }: JobContext): Promise<boolean> {
-  const limits = { currentLeaderEpoch: NO_EPOCH, lastFetchedEpoch: NO_EPOCH, partitionMaxBytes: FETCH_BYTES };
-  const topics = [{ topicId: topic, partitions: [...offsets].map(([partition, fetchOffset]) => ({ partition, fetchOffset, ...limits })) }];
+async function fetchOnce(
+  broker: Broker,
+  topic: string,
+  offsets: Map<number, bigint>,
+  { onMessage }: JobContext,
+): Promise<boolean> {
+  const limits = {
+    currentLeaderEpoch: NO_EPOCH,
+    lastFetchedEpoch: NO_EPOCH,
+    partitionMaxBytes: FETCH_BYTES,
+  };
+  const topics = [
+    {
+      topicId: topic,
+      partitions: [...offsets].map(([partition, fetchOffset]) => ({
+        partition,
+        fetchOffset,
+        ...limits,
+      })),
+    },
+  ];
   // The numbers are: minimum bytes 1, maximum bytes, isolation level 0, and no fetch session.
   const answer = await broker((connection) =>
     boundedFetch.async(connection, WAIT_MS, 1, FETCH_BYTES, 0, 0, NO_EPOCH, topics, [], ''),
@@ -186,11 +250,16 @@ async function fetchOnce(broker: Broker, topic: string, offsets: Map<number, big
   if (answer === null) return false;
   // A negative length makes the library read the same bytes again, so the records can have far more bytes than the answer.
   let bytes = 0;
-  for (const { partitionIndex, records: batches } of answer.responses.flatMap(({ partitions }) => partitions)) {
-    if (!offsets.has(partitionIndex)) throw new Error('the server answered a partition that was not asked for');
+  for (const { partitionIndex, records: batches } of answer.responses.flatMap(
+    ({ partitions }) => partitions,
+  )) {
+    if (!offsets.has(partitionIndex))
+      throw new Error('the server answered a partition that was not asked for');
     for (const { firstOffset, lastOffsetDelta, records } of batches ?? []) {
       offsets.set(partitionIndex, firstOffset + BigInt(lastOffsetDelta) + 1n);
-      const parts = records.flatMap(({ key, value, headers }) => [key, value, ...headers.flat()]).filter((part) => part !== null);
+      const parts = records
+        .flatMap(({ key, value, headers }) => [key, value, ...headers.flat()])
+        .filter((part) => part !== null);
       bytes += parts.reduce((sum, { length }) => sum + length, 0);
       if (bytes > 4 * MAX_BYTES) return false;
       onMessage(parts.join('\n'));
@@ -211,9 +280,14 @@ const ERRORS: Readonly<Record<number, (topic: string) => Error>> = {
 };
 
 /** The library wraps an error several times. The innermost one says what is wrong. */
-function explain(error: Error & { readonly errors?: readonly unknown[]; readonly apiCode?: number }, topic: string): Error {
+function explain(
+  error: Error & { readonly errors?: readonly unknown[]; readonly apiCode?: number },
+  topic: string,
+): Error {
   const inner = error.errors?.[0] ?? error.cause;
-  return inner instanceof Error ? explain(inner, topic) : (ERRORS[error.apiCode ?? 0]?.(topic) ?? error);
+  return inner instanceof Error
+    ? explain(inner, topic)
+    : (ERRORS[error.apiCode ?? 0]?.(topic) ?? error);
 }
 
 /** The limit for all compressed batches of one answer together. The library has none, and a thread's heap limit does not count Buffers. */
@@ -229,14 +303,18 @@ const boundedFetch = createAPI<fetchV4.FetchRequest, fetchV4.FetchResponse>(
   fetchV4.api.version,
   fetchV4.createRequest,
   // In one Buffer, so that the records are views of it and not copies.
-  (id, key, version, reader) => withLimit(() => fetchV4.parseResponse(id, key, version, Reader.from(reader.buffer.buffer))),
+  (id, key, version, reader) =>
+    withLimit(() => fetchV4.parseResponse(id, key, version, Reader.from(reader.buffer.buffer))),
   false,
   false,
 );
 
 /** Replaces the entries in the library's table of codecs while `parse` runs, which is synchronous. */
 function withLimit<T>(parse: () => T): T {
-  const [snappy, lz4] = [compressionsAlgorithms.snappy.decompressSync, compressionsAlgorithms.lz4.decompressSync];
+  const [snappy, lz4] = [
+    compressionsAlgorithms.snappy.decompressSync,
+    compressionsAlgorithms.lz4.decompressSync,
+  ];
   let bytesLeft = MAX_UNPACKED_BYTES;
   const codecs = {
     gzip: (data: Buffer) => gunzipSync(data, { maxOutputLength: bytesLeft }),
@@ -260,7 +338,9 @@ function withLimit<T>(parse: () => T): T {
   try {
     return parse();
   } catch (error) {
-    throw (error as NodeJS.ErrnoException).code === 'ERR_BUFFER_TOO_LARGE' ? new TooLargeToUnpack() : error;
+    throw (error as NodeJS.ErrnoException).code === 'ERR_BUFFER_TOO_LARGE'
+      ? new TooLargeToUnpack()
+      : error;
   } finally {
     for (const undo of restore) undo();
   }
@@ -273,6 +353,7 @@ function snappySize(data: Buffer): number {
   const sizeAt = (offset: number) => Reader.from(data.subarray(offset)).readUnsignedVarInt() >>> 0;
   if (!data.subarray(0, XERIAL_MAGIC.length).equals(XERIAL_MAGIC)) return sizeAt(0);
   let size = 0;
-  for (let offset = 16; offset < data.length; offset += 4 + data.readUInt32BE(offset)) size += sizeAt(offset + 4);
+  for (let offset = 16; offset < data.length; offset += 4 + data.readUInt32BE(offset))
+    size += sizeAt(offset + 4);
   return size;
 }

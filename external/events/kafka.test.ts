@@ -15,7 +15,10 @@ import { findEnds, openBroker } from './kafka-client.ts';
 import { kafka } from './brokers.ts';
 
 test('what is written from now on is heard, and the server is asked once before that', async (t) => {
-  const { address, offsets } = await aKafka(t, [aBatch(7, '{"changed":"shop/app.yaml"}'), aBatch(8, 'next')]);
+  const { address, offsets } = await aKafka(t, [
+    aBatch(7, '{"changed":"shop/app.yaml"}'),
+    aBatch(8, 'next'),
+  ]);
   const heard: (string | null)[] = [];
   const ending = new AbortController();
   const listening = listen(address, ending.signal, (words) => heard.push(words));
@@ -40,7 +43,10 @@ test('a partition without a leader does not stop the others, and the listener st
   const send = await aRelay(t, { kafka: { address, topic: 'config' } });
   assert.match(await send('{}'), /^202 /);
   const listening = listen(address, t.signal);
-  await Promise.race([listening, until('the other partition is heard', () => offsets.length === 1)]);
+  await Promise.race([
+    listening,
+    until('the other partition is heard', () => offsets.length === 1),
+  ]);
   isDown = false;
   await assert.rejects(listening, /has a leader again/);
 });
@@ -75,7 +81,14 @@ test('requests do not pile up for a server that answers without reading them', a
   const { port } = server.address() as AddressInfo;
   const ignore = () => {};
   const locate = async () => ({ ip: '127.0.0.1', port, tls: null });
-  const context = { login: [], locate, onMessage: ignore, onBuffered: ignore, fail: ignore, signal: t.signal };
+  const context = {
+    login: [],
+    locate,
+    onMessage: ignore,
+    onBuffered: ignore,
+    fail: ignore,
+    signal: t.signal,
+  };
   const broker = await openBroker({ address: '', topic: 'config', mechanism: 'PLAIN' }, context);
   const [socket] = (await accepted) as [Socket];
   t.after(() => void (socket.destroy(), server.close()));
@@ -107,7 +120,11 @@ for (const [rounds, says] of [
 ] as const)
   test(`a login takes no more rounds than Kafka allows: ${rounds}`, async (t) => {
     const { address } = await aKafka(t, [], { rounds });
-    const send = await aRelay(t, { kafka: { address, topic: 'config' } }, { username: 'a', password: 'b' });
+    const send = await aRelay(
+      t,
+      { kafka: { address, topic: 'config' } },
+      { username: 'a', password: 'b' },
+    );
     assert.match(await send('{}'), says);
   });
 
@@ -155,7 +172,9 @@ for (const advertised of ['127.0.0.2', 'localhost'])
         toDestination(new URL(url), () => url === address),
         {},
       );
-    const listening = kafka.open({ address, topic: 'config', mechanism: 'PLAIN' }).listen(aContext({ findAddress: onlyFirst }));
+    const listening = kafka
+      .open({ address, topic: 'config', mechanism: 'PLAIN' })
+      .listen(aContext({ findAddress: onlyFirst }));
     await assert.rejects(listening, { code: 'ERR_NEVER_ASKED' });
     assert.deepEqual(offsets, []);
   });
@@ -165,7 +184,9 @@ test('if the library throws outside of any promise, only that listener ends', as
   const other = listen(good.address, t.signal).catch((error: Error) => error.message);
   await until('the other listener waits', () => good.offsets.length === 1);
   const { address } = await aKafka(t, [], { challenge: 'nonsense' });
-  const listening = kafka.open({ address, topic: 'config', mechanism: 'SCRAM-SHA-512' }).listen(aContext({ login: ['a', 'b'] }));
+  const listening = kafka
+    .open({ address, topic: 'config', mechanism: 'SCRAM-SHA-512' })
+    .listen(aContext({ login: ['a', 'b'] }));
   await assert.rejects(listening, /Malformed SCRAM parameter/);
   assert.equal(await Promise.race([other, setImmediate('listens')]), 'listens');
 });
@@ -182,7 +203,9 @@ test('a batch that fills the heap stops the thread, and the next listener gets a
 
 test('a thread that is too busy to answer is stopped', async (t) => {
   const { address } = await aKafka(t, [ENDLESS]);
-  const listening = kafka.open({ address, topic: 'config', mechanism: 'PLAIN' }).listen(aContext({ runJob: createBrokerWorker(20) }));
+  const listening = kafka
+    .open({ address, topic: 'config', mechanism: 'PLAIN' })
+    .listen(aContext({ runJob: createBrokerWorker(20) }));
   await assert.rejects(listening, /the thread for brokers was stopped: it does not answer/);
 });
 
@@ -190,7 +213,11 @@ test('a thread that is too busy to answer is stopped', async (t) => {
 async function hear(address: string, count: number): Promise<readonly (string | null)[]> {
   const heard: (string | null)[] = [];
   const ending = new AbortController();
-  const listening = listen(address, ending.signal, (text) => heard.push(text) === count && ending.abort());
+  const listening = listen(
+    address,
+    ending.signal,
+    (text) => heard.push(text) === count && ending.abort(),
+  );
   await assert.rejects(listening, { name: 'AbortError' });
   return heard;
 }
@@ -201,5 +228,7 @@ function listen(
   onMessage: ListenContext['onMessage'] = () => {},
   fits: ListenContext['fits'] = () => true,
 ): Promise<void> {
-  return kafka.open({ address, topic: 'config', mechanism: 'PLAIN' }).listen(aContext({ onMessage, fits, signal }));
+  return kafka
+    .open({ address, topic: 'config', mechanism: 'PLAIN' })
+    .listen(aContext({ onMessage, fits, signal }));
 }

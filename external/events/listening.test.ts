@@ -10,7 +10,9 @@ import { aConfig, aSource } from '../testing/a-shop.ts';
 const upload = (key: string) =>
   JSON.stringify({
     Type: 'Notification',
-    Message: JSON.stringify({ Records: [{ eventName: 'ObjectCreated:Put', s3: { object: { key } } }] }),
+    Message: JSON.stringify({
+      Records: [{ eventName: 'ObjectCreated:Put', s3: { object: { key } } }],
+    }),
   });
 
 test('a message has the server asked at once where it has the text, and is deleted then', async (t) => {
@@ -27,19 +29,37 @@ test('a message has the server asked at once where it has the text, and is delet
       const Body = Entries === undefined ? messages.shift() : undefined;
       if (Entries !== undefined) to.end('{"Successful":[]}');
       else if (Body !== undefined)
-        to.end(JSON.stringify({ Messages: [{ Body, ReceiptHandle: Body.length }].map((it) => ({ ...it, ReceiptHandle: 'r' })) }));
+        to.end(
+          JSON.stringify({
+            Messages: [{ Body, ReceiptHandle: Body.length }].map((it) => ({
+              ...it,
+              ReceiptHandle: 'r',
+            })),
+          }),
+        );
     });
   });
   const { apply, shop } = aProgram(t);
-  const data = { accessKeyId: Buffer.from('AKID').toString('base64'), secretAccessKey: Buffer.from('s3cret').toString('base64') };
-  shop.put('secrets', 'aws', { metadata: { name: 'aws', annotations: { 'fleetreload.dev/send-to': queue.address } }, data });
+  const data = {
+    accessKeyId: Buffer.from('AKID').toString('base64'),
+    secretAccessKey: Buffer.from('s3cret').toString('base64'),
+  };
+  shop.put('secrets', 'aws', {
+    metadata: { name: 'aws', annotations: { 'fleetreload.dev/send-to': queue.address } },
+    data,
+  });
   const sqs = {
     queue: `${queue.address}/1/shop`,
     region: 'eu-central-1',
     credentials: { secret: { name: 'aws' } },
     contains: 'shop/app.yaml',
   };
-  apply(aConfig({ http: { address: source.address, file: 'a' } }, { refresh: '24h', refreshOn: [{ sqs }] }));
+  apply(
+    aConfig(
+      { http: { address: source.address, file: 'a' } },
+      { refresh: '24h', refreshOn: [{ sqs }] },
+    ),
+  );
   await until('the last message is deleted', () => deleted.length === 3);
   await until('the server is asked again', () => source.asked.length === 2);
   assert.deepEqual(deleted[0], [{ Id: '0', ReceiptHandle: 'r' }]);
@@ -66,14 +86,20 @@ test('where nobody speaks, the log says it once, and the server is asked as ever
 
 test('a queue whose address is none is in the log, and the program goes on', async (t) => {
   const { apply, warnings } = aProgram(t);
-  const sqs = { queue: 'https://sqs.example.com:99999/1/shop', region: 'eu-central-1', credentials: { secret: { name: 'aws' } } };
+  const sqs = {
+    queue: 'https://sqs.example.com:99999/1/shop',
+    region: 'eu-central-1',
+    credentials: { secret: { name: 'aws' } },
+  };
   apply(aConfig({ http: { address: 'http://127.0.0.1:1', file: 'a' } }, { refreshOn: [{ sqs }] }));
   await until('it is in the log', () => warnings.some((warning) => 'server' in warning));
 });
 
 test('of 3,000 messages in one read each hearer hears once, and the next read counts again', async () => {
   const asked: string[] = [];
-  const onMessage = createMessageFilter(new Map(['a', 'b'].map((key) => [key, [key]])), (key) => asked.push(key));
+  const onMessage = createMessageFilter(new Map(['a', 'b'].map((key) => [key, [key]])), (key) =>
+    asked.push(key),
+  );
   for (let i = 0; i < 3_000; i++) onMessage('a');
   await new Promise(setImmediate);
   onMessage('a');

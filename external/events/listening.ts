@@ -11,7 +11,12 @@ import { reasonOf } from '../../lib/text/one-line.ts';
 import { createBrokerWorker } from './broker-worker.ts';
 import { type EventKind, pause } from './event.ts';
 import { findBroker } from './brokers.ts';
-import { createMemoryBudget, type ReadDependencies, resolveServer, readServer } from '../client/read-server.ts';
+import {
+  createMemoryBudget,
+  type ReadDependencies,
+  resolveServer,
+  readServer,
+} from '../client/read-server.ts';
 import { toSocketAddress } from '../client/locate.ts';
 
 type Options = ReadDependencies & { readonly log: Log; readonly pollNow: (key: string) => void };
@@ -56,19 +61,29 @@ export function createBrokerListeners({ log, pollNow, ...dependencies }: Options
   };
 
   function startListener(id: string, namespace: string, broker: Broker): Listener | null {
-    if ([...listeners.values()].filter((each) => each.namespace === namespace).length >= MAX_LISTENERS) {
-      const message = 'there are too many different entries of refreshOn in this namespace: this one is ignored';
+    if (
+      [...listeners.values()].filter((each) => each.namespace === namespace).length >= MAX_LISTENERS
+    ) {
+      const message =
+        'there are too many different entries of refreshOn in this namespace: this one is ignored';
       log.warn({ namespace, most: MAX_LISTENERS }, message);
       return null;
     }
-    const listener = { namespace, abortController: new AbortController(), subscribers: new Map() } satisfies Listener;
+    const listener = {
+      namespace,
+      abortController: new AbortController(),
+      subscribers: new Map(),
+    } satisfies Listener;
     listeners.set(id, listener);
     void listen(listener, broker);
     return listener;
   }
 
   /** Connects to the broker, and reconnects with backoff until the listener is stopped. */
-  async function listen({ namespace, abortController: { signal }, subscribers }: Listener, { kind, spec }: Broker): Promise<void> {
+  async function listen(
+    { namespace, abortController: { signal }, subscribers }: Listener,
+    { kind, spec }: Broker,
+  ): Promise<void> {
     const onMessage = createMessageFilter(subscribers, pollNow);
     for (let failures = 0; !signal.aborted; failures += 1) {
       const startedAt = Date.now();
@@ -90,7 +105,13 @@ export function createBrokerListeners({ log, pollNow, ...dependencies }: Options
           },
           read: (httpServer, since) => {
             const { fits, release } = reserveMemory(namespace);
-            return readServer(httpServer, since, namespace, { ...dependencies, fits }, signal).finally(release);
+            return readServer(
+              httpServer,
+              since,
+              namespace,
+              { ...dependencies, fits },
+              signal,
+            ).finally(release);
           },
           runJob,
           onMessage,
@@ -103,7 +124,8 @@ export function createBrokerListeners({ log, pollNow, ...dependencies }: Options
         // A connection that lasted long resets the backoff.
         if (Date.now() - startedAt > BACKOFF.maxMs) failures = 0;
         const fields = { namespace, server: address, message: reasonOf(error) };
-        if (failures === 0) log.warn(fields, 'cannot listen to the broker: changes wait for the next refresh');
+        if (failures === 0)
+          log.warn(fields, 'cannot listen to the broker: changes wait for the next refresh');
       } finally {
         bufferReservation.release();
       }
@@ -121,7 +143,10 @@ const SEARCH_CHARACTERS = 64;
  * Each subscriber polls at most once per turn of the event loop, because one read of a socket may bring 3,000 messages. If there is too
  * much to search, all subscribers poll.
  */
-export function createMessageFilter(subscribers: Listener['subscribers'], pollNow: Options['pollNow']): (message: string | null) => void {
+export function createMessageFilter(
+  subscribers: Listener['subscribers'],
+  pollNow: Options['pollNow'],
+): (message: string | null) => void {
   /** The subscribers that have not polled in this turn. Null before the first message of a turn. */
   let notYetPolled: Listener['subscribers'] | null = null;
   let searched = 0;
@@ -132,7 +157,10 @@ export function createMessageFilter(subscribers: Listener['subscribers'], pollNo
     }
     for (const [key, texts] of notYetPolled) {
       searched += texts.length * ((message?.length ?? 0) + SEARCH_CHARACTERS);
-      const shouldPoll = message === null || searched > MAX_SEARCHED || texts.some((text) => text === undefined || message.includes(text));
+      const shouldPoll =
+        message === null ||
+        searched > MAX_SEARCHED ||
+        texts.some((text) => text === undefined || message.includes(text));
       if (shouldPoll && notYetPolled.delete(key)) pollNow(key);
     }
   };
@@ -142,7 +170,10 @@ type Broker = { readonly kind: EventKind; readonly spec: object };
 type WantedListener = Broker & { readonly texts: readonly (string | undefined)[] };
 
 /** Returns the listeners that an ExternalConfig needs. Entries that differ only in `contains` share one. */
-function wantedBy({ metadata: { namespace }, spec: { refreshOn = [] } }: ExternalConfig): ReadonlyMap<string, WantedListener> {
+function wantedBy({
+  metadata: { namespace },
+  spec: { refreshOn = [] },
+}: ExternalConfig): ReadonlyMap<string, WantedListener> {
   const wanted = new Map<string, WantedListener>();
   for (const entry of refreshOn) {
     const found = findBroker(entry);

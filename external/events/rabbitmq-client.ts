@@ -3,7 +3,13 @@
 import { once } from 'node:events';
 import type { Socket } from 'node:net';
 import { type ChannelModel, connect } from 'amqplib';
-import { type Exchange, type JobContext, MAX_BYTES, MessageRefused, type OutgoingMessage } from './event.ts';
+import {
+  type Exchange,
+  type JobContext,
+  MAX_BYTES,
+  MessageRefused,
+  type OutgoingMessage,
+} from './event.ts';
 
 const HEARTBEAT_S = 20;
 const OPEN_MS = 30_000;
@@ -16,7 +22,11 @@ export async function listen(spec: Exchange, context: JobContext): Promise<void>
   const { connection, resetCount } = await open(spec, context);
   const channel = await connection.createChannel();
   channel.on('error', (error: Error) => fail(explain(error)));
-  const { queue } = await channel.assertQueue('', { exclusive: true, autoDelete: true, durable: false });
+  const { queue } = await channel.assertQueue('', {
+    exclusive: true,
+    autoDelete: true,
+    durable: false,
+  });
   await channel.bindQueue(queue, spec.exchange, spec.routingKey);
   // The queue gets messages from now on. Earlier ones are not known.
   onMessage(null);
@@ -33,11 +43,17 @@ export async function listen(spec: Exchange, context: JobContext): Promise<void>
 }
 
 /** Resolves when RabbitMQ confirms that a queue has the message. */
-export async function publish(spec: Exchange, { id, contentType, headers, body }: OutgoingMessage, context: JobContext): Promise<void> {
+export async function publish(
+  spec: Exchange,
+  { id, contentType, headers, body }: OutgoingMessage,
+  context: JobContext,
+): Promise<void> {
   const { connection } = await open(spec, context);
   const channel = await connection.createConfirmChannel();
   channel.on('error', (error: Error) => context.fail(explain(error)));
-  channel.on('return', () => context.fail(new Error('RabbitMQ has no queue for this routing key: bind one to the exchange')));
+  channel.on('return', () =>
+    context.fail(new Error('RabbitMQ has no queue for this routing key: bind one to the exchange')),
+  );
   const options = { messageId: id, contentType, headers, persistent: true, mandatory: true };
   channel.publish(spec.exchange, spec.routingKey, Buffer.from(body), options);
   await channel.waitForConfirms().catch(() => {
@@ -52,18 +68,35 @@ export async function publish(spec: Exchange, { id, contentType, headers, body }
 async function open({ address, vhost }: Exchange, { login, locate, fail, signal }: JobContext) {
   const { ip, port, tls } = await locate(address);
   const [username = 'guest', password = 'guest'] = login;
-  const server = { protocol: tls === null ? 'amqp' : 'amqps', hostname: ip, port, vhost: encodeURIComponent(vhost), username, password };
-  const socketOptions = { ...tls, signal, timeout: OPEN_MS, clientProperties: { product: 'fleet-reload' } };
+  const server = {
+    protocol: tls === null ? 'amqp' : 'amqps',
+    hostname: ip,
+    port,
+    vhost: encodeURIComponent(vhost),
+    username,
+    password,
+  };
+  const socketOptions = {
+    ...tls,
+    signal,
+    timeout: OPEN_MS,
+    clientProperties: { product: 'fleet-reload' },
+  };
   const limits = { heartbeat: HEARTBEAT_S, maxFrameSize: MAX_FRAME_BYTES };
-  const connection = await connect({ ...server, ...limits }, socketOptions).catch((error: Error) => Promise.reject(explain(error)));
+  const connection = await connect({ ...server, ...limits }, socketOptions).catch((error: Error) =>
+    Promise.reject(explain(error)),
+  );
   connection.on('error', (error: Error) => fail(explain(error)));
-  connection.on('close', (error?: Error) => fail(explain(error ?? new Error('the server ended the connection'))));
+  connection.on('close', (error?: Error) =>
+    fail(explain(error ?? new Error('the server ended the connection'))),
+  );
   let [bytes, since] = [0, performance.now()];
   findSocket(connection).on('data', (piece: Buffer) => {
     bytes += piece.length;
     // Heartbeats take less than one byte a second.
     const heartbeatBytes = (performance.now() - since) / 1000;
-    if (bytes > MAX_BYTES + heartbeatBytes) fail(new Error(`a message has more than ${MAX_BYTES / 1024} KiB`));
+    if (bytes > MAX_BYTES + heartbeatBytes)
+      fail(new Error(`a message has more than ${MAX_BYTES / 1024} KiB`));
   });
   return { connection, resetCount: () => void ([bytes, since] = [0, performance.now()]) };
 }
@@ -84,8 +117,12 @@ const PRECONDITION_FAILED = 406;
 
 /** Puts AMQP's reply code into words. While a connection opens, amqplib has the code only in its message. */
 function explain(error: Error & { readonly code?: unknown }): Error {
-  if (error.message.startsWith('Expected ConnectionOpenOk; got <ConnectionClose')) return new Error(`RabbitMQ ${CODES[530]}`);
-  const code = typeof error.code === 'number' ? error.code : Number(/^Handshake terminated by server: (\d+)/.exec(error.message)?.[1]);
+  if (error.message.startsWith('Expected ConnectionOpenOk; got <ConnectionClose'))
+    return new Error(`RabbitMQ ${CODES[530]}`);
+  const code =
+    typeof error.code === 'number'
+      ? error.code
+      : Number(/^Handshake terminated by server: (\d+)/.exec(error.message)?.[1]);
   if (Number.isNaN(code)) return error;
   const message = `RabbitMQ ${CODES[code] ?? `ended the connection with ${code}`}`;
   return code === PRECONDITION_FAILED ? new MessageRefused(message) : new Error(message);

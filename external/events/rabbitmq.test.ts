@@ -1,13 +1,30 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { int } from '../presets/zookeeper.ts';
-import { ANSWERS, aRabbit, close, deliver, frame, header, heardOf, message, method, short, word } from '../testing/a-rabbit.ts';
+import {
+  ANSWERS,
+  aRabbit,
+  close,
+  deliver,
+  frame,
+  header,
+  heardOf,
+  message,
+  method,
+  short,
+  word,
+} from '../testing/a-rabbit.ts';
 import { aRelay } from '../testing/a-relay.ts';
 
 const CONSUMING = ANSWERS['60.20'] ?? Buffer.alloc(0);
 
 test('messages are heard from when the queue is there, and the server is asked then, too', async (t) => {
-  const consuming = Buffer.concat([ANSWERS['60.20'] ?? Buffer.alloc(0), message('{"a":1}'), message(''), close(320)]);
+  const consuming = Buffer.concat([
+    ANSWERS['60.20'] ?? Buffer.alloc(0),
+    message('{"a":1}'),
+    message(''),
+    close(320),
+  ]);
   const { heard, message: reason } = await heardOf(t, { '60.20': consuming });
   assert.deepEqual(heard, [null, '{"a":1}', '']);
   assert.equal(reason, 'RabbitMQ ended the connection with 320');
@@ -15,7 +32,11 @@ test('messages are heard from when the queue is there, and the server is asked t
 
 test('a message of more than 512 KiB ends the listener, and many small ones do not', async (t) => {
   const small = Array.from({ length: 8 }, () => message('a'.repeat(100_000)));
-  const long = [deliver, header(3_000_000), ...Array.from({ length: 30 }, () => frame(3, 1, Buffer.alloc(100_000)))];
+  const long = [
+    deliver,
+    header(3_000_000),
+    ...Array.from({ length: 30 }, () => frame(3, 1, Buffer.alloc(100_000))),
+  ];
   const { message: reason } = await heardOf(t, { '60.20': Buffer.concat([CONSUMING, ...long]) });
   assert.equal(reason, 'a message has more than 512 KiB');
   const many = await heardOf(t, { '60.20': Buffer.concat([CONSUMING, ...small, close(320)]) });
@@ -26,7 +47,8 @@ test('messages do not pile up while the program is busy: one null stands for the
   const flood = Buffer.concat([CONSUMING, ...Array<Buffer>(5_000).fill(message('a')), close(320)]);
   let reports = 0;
   // The second report is the first message of the flood.
-  const blockOnce = () => void (++reports === 2 && Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2_000));
+  const blockOnce = () =>
+    void (++reports === 2 && Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2_000));
   const { heard } = await heardOf(t, { '60.20': flood }, blockOnce);
   assert.ok(heard.length < 5_000, `${heard.length} messages`);
   assert.ok(heard.filter((text) => text === null).length > 1);
@@ -38,7 +60,9 @@ test('a wrong password is named', async (t) => {
 });
 
 test('a server may not begin a message before the last one has ended', async (t) => {
-  const { message } = await heardOf(t, { '60.20': Buffer.concat([ANSWERS['60.20'] ?? Buffer.alloc(0), header(9), header(9), close(320)]) });
+  const { message } = await heardOf(t, {
+    '60.20': Buffer.concat([ANSWERS['60.20'] ?? Buffer.alloc(0), header(9), header(9), close(320)]),
+  });
   assert.equal(message, 'RabbitMQ ended the connection with 505');
 });
 
@@ -52,12 +76,16 @@ for (const [code, status] of [
       '85.10': method(1, [85, 11]),
       '60.40': method(1, [20, 40], short(code), word('?'), int(0)),
     });
-    const send = await aRelay(t, { rabbitmq: { address: `tcp://127.0.0.1:${port}`, exchange: 'rollouts' } });
+    const send = await aRelay(t, {
+      rabbitmq: { address: `tcp://127.0.0.1:${port}`, exchange: 'rollouts' },
+    });
     assert.match(await send('{}'), new RegExp(`^${status} `));
   });
 
 test('a server that misses its heartbeats is gone', async (t) => {
-  const { message } = await heardOf(t, { '10.11': method(0, [10, 30], short(2047), int(131_072), short(1)) });
+  const { message } = await heardOf(t, {
+    '10.11': method(0, [10, 30], short(2047), int(131_072), short(1)),
+  });
   assert.equal(message, 'Heartbeat timeout');
 });
 
@@ -72,6 +100,8 @@ const strange: readonly (readonly [string, Buffer])[] = [
 for (const asked of Object.keys(ANSWERS))
   for (const [title, answer] of strange)
     test(`whatever a server says, only its own listener ends: ${title} after ${asked}`, async (t) => {
-      const { message } = await heardOf(t, { [asked]: Buffer.concat([ANSWERS[asked] ?? Buffer.alloc(0), answer, close(320)]) });
+      const { message } = await heardOf(t, {
+        [asked]: Buffer.concat([ANSWERS[asked] ?? Buffer.alloc(0), answer, close(320)]),
+      });
       assert.notEqual(message, 'the end');
     });

@@ -7,7 +7,8 @@ test('a session begins, and each request has the token of the answer before', as
   const server = await aSource(t);
   const answers = ['limit: 5', '', 'limit: 6'];
   server.answers((from, to) => {
-    if (from.url === '/configurationsessions') return to.writeHead(201).end('{"InitialConfigurationToken": "t0+"}');
+    if (from.url === '/configurationsessions')
+      return to.writeHead(201).end('{"InitialConfigurationToken": "t0+"}');
     const headers = {
       'next-poll-configuration-token': `t${server.asked.length}`,
       'next-poll-interval-in-seconds': '60',
@@ -24,12 +25,18 @@ test('a session begins, and each request has the token of the answer before', as
   );
   assert.deepEqual(
     server.asked.map(({ url }) => url),
-    ['/configurationsessions', ...['t0%2B', 't2', 't3'].map((token) => `/configuration?configuration_token=${token}`)],
+    [
+      '/configurationsessions',
+      ...['t0%2B', 't2', 't3'].map((token) => `/configuration?configuration_token=${token}`),
+    ],
   );
   assert.equal(results[1]?.kind === 'copied' && results[1].restMs, 60_000);
   assert.deepEqual(shop.writes, ['create app', 'replace app']);
   assert.deepEqual(shop.read('configmaps', 'app')?.data, { 'app.yaml': 'limit: 6' });
-  assert.equal(shop.read('configmaps', 'app')?.metadata.annotations?.['fleetreload.dev/version'], 'v3');
+  assert.equal(
+    shop.read('configmaps', 'app')?.metadata.annotations?.['fleetreload.dev/version'],
+    'v3',
+  );
 });
 
 test('a token is good for 24 hours: after a day, a new session begins', async (t) => {
@@ -37,7 +44,8 @@ test('a token is good for 24 hours: after a day, a new session begins', async (t
   const shop = aShop();
   const server = await aSource(t);
   server.answers((from, to) => {
-    if (from.url === '/configurationsessions') return to.writeHead(201).end('{"InitialConfigurationToken": "t0"}');
+    if (from.url === '/configurationsessions')
+      return to.writeHead(201).end('{"InitialConfigurationToken": "t0"}');
     return to.writeHead(200, { 'next-poll-configuration-token': 't1' }).end('limit: 5');
   });
   const look = aLooker(shop.kube);
@@ -51,8 +59,20 @@ test('a token is good for 24 hours: after a day, a new session begins', async (t
 
 /** With the Secret that signs its requests. */
 function aProfile(shop: ReturnType<typeof aShop>, address: string) {
-  const data = { accessKeyId: Buffer.from('AKID').toString('base64'), secretAccessKey: Buffer.from('s3cret').toString('base64') };
-  shop.put('secrets', 'aws', { metadata: { name: 'aws', annotations: { 'fleetreload.dev/send-to': address } }, data });
-  const profile = { region: 'eu-central-1', application: 'shop', environment: 'prod', profile: 'main', file: 'app.yaml' };
+  const data = {
+    accessKeyId: Buffer.from('AKID').toString('base64'),
+    secretAccessKey: Buffer.from('s3cret').toString('base64'),
+  };
+  shop.put('secrets', 'aws', {
+    metadata: { name: 'aws', annotations: { 'fleetreload.dev/send-to': address } },
+    data,
+  });
+  const profile = {
+    region: 'eu-central-1',
+    application: 'shop',
+    environment: 'prod',
+    profile: 'main',
+    file: 'app.yaml',
+  };
   return aConfig({ appConfig: { ...profile, address, credentials: { secret: { name: 'aws' } } } });
 }

@@ -2,16 +2,31 @@
 
 import { z } from 'zod';
 import { SIGNING_KEYS } from '../../crds/access.ts';
-import { type ServerAccess, type Preset, refused, type ServerAnswer, type Refused, parseAnswer } from './preset.ts';
+import {
+  type ServerAccess,
+  type Preset,
+  refused,
+  type ServerAnswer,
+  type Refused,
+  parseAnswer,
+} from './preset.ts';
 import type { AwsCredentials, Model, SERVERS } from '../../crds/external/servers.ts';
 import { escapeForAws } from '../../lib/http/auth-headers.ts';
 
 /** Names the source of the AWS credentials: the keys of a Secret, in the order that `sign` expects, or the role of a ServiceAccount. */
-export function awsLogin(spec: { readonly credentials: AwsCredentials; readonly region: string }): Pick<ServerAccess, 'login' | 'role'> {
+export function awsLogin(spec: {
+  readonly credentials: AwsCredentials;
+  readonly region: string;
+}): Pick<ServerAccess, 'login' | 'role'> {
   const { secret, serviceAccount } = spec.credentials;
   return {
-    login: secret === undefined ? [] : SIGNING_KEYS.map((key) => ({ secret: { name: secret.name, key } })),
-    ...(serviceAccount !== undefined && { role: { serviceAccount: serviceAccount.name, region: spec.region } }),
+    login:
+      secret === undefined
+        ? []
+        : SIGNING_KEYS.map((key) => ({ secret: { name: secret.name, key } })),
+    ...(serviceAccount !== undefined && {
+      role: { serviceAccount: serviceAccount.name, region: spec.region },
+    }),
   };
 }
 
@@ -26,13 +41,38 @@ type Signing = {
 };
 
 /** The headers of a request, with its signature (AWS Signature Version 4). The path of `url` must be escaped as AWS escapes it. */
-export async function sign(url: URL, { service, region, login, method, headers, body }: Signing, signingDate = new Date()) {
-  const [{ SignatureV4 }, { Sha256 }] = await Promise.all([import('@smithy/signature-v4'), import('@smithy/core/checksum')]);
+export async function sign(
+  url: URL,
+  { service, region, login, method, headers, body }: Signing,
+  signingDate = new Date(),
+) {
+  const [{ SignatureV4 }, { Sha256 }] = await Promise.all([
+    import('@smithy/signature-v4'),
+    import('@smithy/core/checksum'),
+  ]);
   const [accessKeyId = '', secretAccessKey = '', sessionToken] = login;
-  const credentials = { accessKeyId, secretAccessKey, ...(sessionToken !== undefined && { sessionToken }) };
-  const signer = new SignatureV4({ service, region, credentials, sha256: Sha256, uriEscapePath: service !== 's3' });
+  const credentials = {
+    accessKeyId,
+    secretAccessKey,
+    ...(sessionToken !== undefined && { sessionToken }),
+  };
+  const signer = new SignatureV4({
+    service,
+    region,
+    credentials,
+    sha256: Sha256,
+    uriEscapePath: service !== 's3',
+  });
   const { protocol, hostname, host, pathname: path, searchParams } = url;
-  const request = { method, protocol, hostname, path, query: Object.fromEntries(searchParams), headers: { ...headers, host }, body };
+  const request = {
+    method,
+    protocol,
+    hostname,
+    path,
+    query: Object.fromEntries(searchParams),
+    headers: { ...headers, host },
+    body,
+  };
   return (await signer.sign(request, { signingDate })).headers;
 }
 
@@ -50,7 +90,12 @@ export function s3(spec: z.output<typeof SERVERS.s3.schema>): ReturnType<Preset>
   return {
     ...awsLogin(spec),
     request: async (since, login) => {
-      const signed = await sign(url, { service: 's3', region, login, method: model === undefined ? 'GET' : 'HEAD' });
+      const signed = await sign(url, {
+        service: 's3',
+        region,
+        login,
+        method: model === undefined ? 'GET' : 'HEAD',
+      });
       const headers = { ...signed, ...(since !== null && { 'if-none-match': since }) };
       return { path, ...(model !== undefined && { method: 'HEAD' }), headers };
     },
@@ -61,33 +106,52 @@ export function s3(spec: z.output<typeof SERVERS.s3.schema>): ReturnType<Preset>
       if (text === '') return refused('Empty', 'the object is empty');
       const objectVersion = versionIn(answer);
       const versionFields =
-        objectVersion === null ? ({ version: etag?.replaceAll('"', '') ?? null, isEtag: true } as const) : { version: objectVersion.id };
+        objectVersion === null
+          ? ({ version: etag?.replaceAll('"', '') ?? null, isEtag: true } as const)
+          : { version: objectVersion.id };
       // The ETag stays when only the metadata sha256 is corrected. So a model is always asked for in full: HEAD has no body.
       const since = model === undefined ? etag : null;
-      return { kind: 'content', content: { data: { [spec.file]: text }, ...versionFields, changedBy: null }, since };
+      return {
+        kind: 'content',
+        content: { data: { [spec.file]: text }, ...versionFields, changedBy: null },
+        since,
+      };
     },
   };
 }
 
 /** Returns the object's version, if the bucket keeps versions. `field` is the query parameter that selects it. */
-function versionIn({ headers }: ServerAnswer): { readonly field: string; readonly id: string } | null {
+function versionIn({
+  headers,
+}: ServerAnswer): { readonly field: string; readonly id: string } | null {
   const ids = { versionId: headers['x-amz-version-id'], generation: headers['x-goog-generation'] };
   const [found] = Object.entries(ids).filter(([, id]) => typeof id === 'string' && id !== 'null');
   return found === undefined ? null : { field: found[0], id: String(found[1]) };
 }
 
 /** Builds `model.json`. The version has the date and the digest, so equal bytes that are uploaded twice on one day are one version. */
-function createManifest(answer: ServerAnswer, { name, path }: z.output<typeof Model>, { href }: URL): string | Refused {
+function createManifest(
+  answer: ServerAnswer,
+  { name, path }: z.output<typeof Model>,
+  { href }: URL,
+): string | Refused {
   const { headers } = answer;
   const sha256 = headers['x-amz-meta-sha256'] ?? headers['x-goog-meta-sha256'];
   if (typeof sha256 !== 'string' || !/^[0-9a-f]{64}$/.test(sha256))
-    return refused('Unreadable', 'the object does not say its digest: upload it with the metadata sha256, in 64 hex digits');
+    return refused(
+      'Unreadable',
+      'the object does not say its digest: upload it with the metadata sha256, in 64 hex digits',
+    );
   const lastModified = new Date(headers['last-modified'] ?? Number.NaN);
-  if (Number.isNaN(lastModified.getTime())) return refused('Unreadable', 'the answer has no Last-Modified: is this a bucket?');
+  if (Number.isNaN(lastModified.getTime()))
+    return refused('Unreadable', 'the answer has no Last-Modified: is this a bucket?');
   const version = `${lastModified.toISOString().slice(0, 10).replaceAll('-', '')}.${sha256.slice(0, 8)}`;
   const objectVersion = versionIn(answer);
   // The URI names the object's version, so a rollback downloads the old bytes.
-  const uri = objectVersion === null ? href : `${href}?${objectVersion.field}=${escapeForAws(objectVersion.id)}`;
+  const uri =
+    objectVersion === null
+      ? href
+      : `${href}?${objectVersion.field}=${escapeForAws(objectVersion.id)}`;
   return `${JSON.stringify({ name, version, files: [{ path, uri, sha256, size: Number(headers['content-length']) }] })}\n`;
 }
 
@@ -114,7 +178,11 @@ export const appConfig: Preset<typeof SERVERS.appConfig.schema> = (spec) => ({
     if (token === null) {
       const path = '/configurationsessions';
       const headers = { 'content-type': 'application/json' };
-      return { path, headers: await sign(url(path), { ...signing, method: 'POST', headers, body }), body };
+      return {
+        path,
+        headers: await sign(url(path), { ...signing, method: 'POST', headers, body }),
+        body,
+      };
     }
     const path = `/configuration?configuration_token=${encodeURIComponent(token)}`;
     return { path, headers: await sign(url(path), { ...signing, method: 'GET' }) };
@@ -124,14 +192,21 @@ export const appConfig: Preset<typeof SERVERS.appConfig.schema> = (spec) => ({
     if (typeof token !== 'string') {
       const session = parseAnswer(Session, body);
       return session === null
-        ? refused('Unreadable', 'the answer has no token for the next request: is this the data API of AWS AppConfig?')
+        ? refused(
+            'Unreadable',
+            'the answer has no token for the next request: is this the data API of AWS AppConfig?',
+          )
         : { kind: 'news', since: `${Date.now()} ${session.InitialConfigurationToken}` };
     }
     const next = `${Date.now()} ${token}`;
     const restMs = (Number(headers['next-poll-interval-in-seconds']) || MIN_POLL_INTERVAL_S) * 1000;
     if (body === '') return { kind: 'same', since: next, restMs };
     const version = headers['version-label'];
-    const content = { data: { [spec.file]: body }, version: typeof version === 'string' ? version : null, changedBy: null };
+    const content = {
+      data: { [spec.file]: body },
+      version: typeof version === 'string' ? version : null,
+      changedBy: null,
+    };
     return { kind: 'content', content, since: next, restMs };
   },
 });

@@ -2,7 +2,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aConfig, aLooker, aShop, aSource } from '../testing/a-shop.ts';
 
-const pair = (Key: string, value: string | null) => ({ Key, Value: value && Buffer.from(value).toString('base64'), ModifyIndex: 7 });
+const pair = (Key: string, value: string | null) => ({
+  Key,
+  Value: value && Buffer.from(value).toString('base64'),
+  ModifyIndex: 7,
+});
 
 test('keys below a prefix become keys, and the next request waits for a change', async (t) => {
   const shop = aShop();
@@ -10,7 +14,13 @@ test('keys below a prefix become keys, and the next request waits for a change',
   server.answers((_, to) =>
     to
       .writeHead(200, { 'x-consul-index': '7' })
-      .end(JSON.stringify([pair('shop/', null), pair('shop/app.yaml', 'a: 1'), pair('shop/db/url', 'x')])),
+      .end(
+        JSON.stringify([
+          pair('shop/', null),
+          pair('shop/app.yaml', 'a: 1'),
+          pair('shop/db/url', 'x'),
+        ]),
+      ),
   );
   const look = aLooker(shop.kube);
   const config = aConfig({ consul: { address: server.address, prefix: 'shop/' } });
@@ -21,32 +31,59 @@ test('keys below a prefix become keys, and the next request waits for a change',
     ['/v1/kv/shop/?recurse=true', '/v1/kv/shop/?recurse=true&index=7&wait=55s'],
   );
   assert.deepEqual(shop.read('configmaps', 'app')?.data, { 'app.yaml': 'a: 1', 'db.url': 'x' });
-  assert.equal(shop.read('configmaps', 'app')?.metadata.annotations?.['fleetreload.dev/version'], '7');
+  assert.equal(
+    shop.read('configmaps', 'app')?.metadata.annotations?.['fleetreload.dev/version'],
+    '7',
+  );
   assert.deepEqual(shop.writes, ['create app']);
 });
 
 test('an answer with half a million values is refused before it is parsed, and 5,000 keys are read', async (t) => {
   const shop = aShop();
   const server = await aSource(t);
-  const whole = (i: number) => ({ ...pair(`shop/${i}`, 'a'), LockIndex: 0, Flags: 0, CreateIndex: 7 });
+  const whole = (i: number) => ({
+    ...pair(`shop/${i}`, 'a'),
+    LockIndex: 0,
+    Flags: 0,
+    CreateIndex: 7,
+  });
   const answers = [Array(500_000).fill({}), Array.from({ length: 5_000 }, (_, i) => whole(i))];
-  server.answers((_, to) => to.writeHead(200, { 'x-consul-index': '7' }).end(JSON.stringify(answers.shift())));
+  server.answers((_, to) =>
+    to.writeHead(200, { 'x-consul-index': '7' }).end(JSON.stringify(answers.shift())),
+  );
   const config = aConfig({ consul: { address: server.address, prefix: 'shop/' } });
-  assert.match(JSON.stringify(await aLooker(shop.kube)(config)), /TooLarge.*answered JSON with too many values/);
+  assert.match(
+    JSON.stringify(await aLooker(shop.kube)(config)),
+    /TooLarge.*answered JSON with too many values/,
+  );
   await aLooker(shop.kube)(config);
   assert.equal(Object.keys(shop.read('configmaps', 'app')?.data ?? {}).length, 5_000);
 });
 
 test('a CA of more than 256 KiB is not read', async () => {
   const shop = aShop();
-  shop.put('configmaps', 'ca', { metadata: { name: 'ca' }, data: { 'ca.crt': 'x'.repeat(300_000) } });
-  const config = aConfig({ consul: { address: 'https://127.0.0.1:1', key: 'a', ca: { configMap: { name: 'ca', key: 'ca.crt' } } } });
+  shop.put('configmaps', 'ca', {
+    metadata: { name: 'ca' },
+    data: { 'ca.crt': 'x'.repeat(300_000) },
+  });
+  const config = aConfig({
+    consul: {
+      address: 'https://127.0.0.1:1',
+      key: 'a',
+      ca: { configMap: { name: 'ca', key: 'ca.crt' } },
+    },
+  });
   assert.match(JSON.stringify(await aLooker(shop.kube)(config)), /ca has more than 256 KiB/);
 });
 
 const strange: readonly [string, string | undefined, string, string][] = [
   ['it is no Consul', undefined, '[]', 'the answer has no X-Consul-Index: is this Consul?'],
-  ['an index of 0 would never wait', '0', '[]', 'the answer has no X-Consul-Index: is this Consul?'],
+  [
+    'an index of 0 would never wait',
+    '0',
+    '[]',
+    'the answer has no X-Consul-Index: is this Consul?',
+  ],
   ['it is no list', '7', '{"a": 1}', 'the answer is no list of keys: is this Consul?'],
   [
     'two keys have one name',
@@ -54,8 +91,18 @@ const strange: readonly [string, string | undefined, string, string][] = [
     JSON.stringify([pair('shop/a/b', '1'), pair('shop/a.b', '2')]),
     'two keys of the server would both be a.b: rename one of them',
   ],
-  ['a value is no text', '7', '[{"Key":"shop/a","Value":"/w==","ModifyIndex":1}]', 'the value of a is no text in UTF-8'],
-  ['only folders are left', '7', JSON.stringify([pair('shop/', null)]), 'the server has no keys there'],
+  [
+    'a value is no text',
+    '7',
+    '[{"Key":"shop/a","Value":"/w==","ModifyIndex":1}]',
+    'the value of a is no text in UTF-8',
+  ],
+  [
+    'only folders are left',
+    '7',
+    JSON.stringify([pair('shop/', null)]),
+    'the server has no keys there',
+  ],
   [
     'a name is none for a ConfigMap',
     '7',
@@ -67,8 +114,12 @@ for (const [title, index, body, message] of strange) {
   test(`nothing is written of an answer that is none: ${title}`, async (t) => {
     const shop = aShop();
     const server = await aSource(t);
-    server.answers((_, to) => to.writeHead(200, index === undefined ? {} : { 'x-consul-index': index }).end(body));
-    const result = await aLooker(shop.kube)(aConfig({ consul: { address: server.address, prefix: 'shop/' } }));
+    server.answers((_, to) =>
+      to.writeHead(200, index === undefined ? {} : { 'x-consul-index': index }).end(body),
+    );
+    const result = await aLooker(shop.kube)(
+      aConfig({ consul: { address: server.address, prefix: 'shop/' } }),
+    );
     assert.equal(result.kind === 'refused' && result.message, message);
     assert.deepEqual(shop.writes, []);
   });
@@ -78,8 +129,12 @@ test('where the token may not read some of the keys, Consul leaves them out: the
   const shop = aShop();
   const server = await aSource(t);
   const headers = { 'x-consul-index': '7', 'x-consul-results-filtered-by-acls': 'true' };
-  server.answers((_, to) => to.writeHead(200, headers).end(JSON.stringify([pair('shop/app.yaml', 'a: 1')])));
-  const result = await aLooker(shop.kube)(aConfig({ consul: { address: server.address, prefix: 'shop/' } }));
+  server.answers((_, to) =>
+    to.writeHead(200, headers).end(JSON.stringify([pair('shop/app.yaml', 'a: 1')])),
+  );
+  const result = await aLooker(shop.kube)(
+    aConfig({ consul: { address: server.address, prefix: 'shop/' } }),
+  );
   assert.equal(result.kind === 'refused' && result.reason, 'LoginRefused');
   assert.deepEqual(shop.writes, []);
 });

@@ -17,10 +17,15 @@ test('a watch says that there is news, and the next request reads the keys', asy
   server.answers((from, to) => {
     void text(from).then((body) => asked.push([from.url, JSON.parse(body)]));
     if (from.url === '/v3/watch')
-      to.write('{"result":{"created":true}}\n', () => setImmediate(() => to.write('{"result":{"events":[{"kv":{}}]}}\n')));
+      to.write('{"result":{"created":true}}\n', () =>
+        setImmediate(() => to.write('{"result":{"events":[{"kv":{}}]}}\n')),
+      );
     else
       to.end(
-        JSON.stringify({ header: { revision: '9' }, kvs: [{ key: base64('shop/app.yaml'), value: base64(value), mod_revision: '7' }] }),
+        JSON.stringify({
+          header: { revision: '9' },
+          kvs: [{ key: base64('shop/app.yaml'), value: base64(value), mod_revision: '7' }],
+        }),
       );
   });
   const look = aLooker(shop.kube);
@@ -36,14 +41,19 @@ test('a watch says that there is news, and the next request reads the keys', asy
     ['/v3/kv/range', keys],
   ]);
   assert.deepEqual(shop.read('configmaps', 'app')?.data, { 'app.yaml': 'limit: 6' });
-  assert.equal(shop.read('configmaps', 'app')?.metadata.annotations?.['fleetreload.dev/version'], '7');
+  assert.equal(
+    shop.read('configmaps', 'app')?.metadata.annotations?.['fleetreload.dev/version'],
+    '7',
+  );
 });
 
 test('keys that are gone change nothing', async (t) => {
   const shop = aShop();
   const server = await aSource(t);
   server.answers((_, to) => to.end('{"header":{"revision":"9"}}'));
-  const result = await aLooker(shop.kube)(aConfig({ etcd: { address: server.address, key: 'shop/app.yaml' } }));
+  const result = await aLooker(shop.kube)(
+    aConfig({ etcd: { address: server.address, key: 'shop/app.yaml' } }),
+  );
   assert.equal(result.kind === 'refused' && result.reason, 'Empty');
   assert.deepEqual(shop.writes, []);
 });
@@ -51,19 +61,37 @@ test('keys that are gone change nothing', async (t) => {
 test('a server that asks for a certificate is shown that of the Secret', async (t) => {
   const shop = aShop();
   const authority = await makeAuthority(Date.now());
-  const [server, client] = await Promise.all([issue(authority, ['127.0.0.1'], Date.now()), issue(authority, ['shop'], Date.now())]);
+  const [server, client] = await Promise.all([
+    issue(authority, ['127.0.0.1'], Date.now()),
+    issue(authority, ['shop'], Date.now()),
+  ]);
   const subjects: unknown[] = [];
   const answer: http.RequestListener = (from, to) => {
     subjects.push((from.socket as TLSSocket).getPeerCertificate().subject?.CN);
-    to.end(JSON.stringify({ header: { revision: '9' }, kvs: [{ key: base64('a'), value: base64('1'), mod_revision: '7' }] }));
+    to.end(
+      JSON.stringify({
+        header: { revision: '9' },
+        kvs: [{ key: base64('a'), value: base64('1'), mod_revision: '7' }],
+      }),
+    );
   };
   // Our own authority makes certificates of servers only: it is seen, and not judged.
   const tls = { ...server, requestCert: true, rejectUnauthorized: false };
   const address = `https://127.0.0.1:${(await aServer(t, answer, { tls })).port}`;
   shop.put('configmaps', 'ca', { data: { 'ca.crt': authority.cert } });
   const data = { 'tls.crt': base64(client.cert), 'tls.key': base64(client.key) };
-  shop.put('secrets', 'shop', { metadata: { name: 'shop', annotations: { 'fleetreload.dev/send-to': address } }, data });
-  const config = aConfig({ etcd: { address, key: 'a', certificate: { secret: { name: 'shop' } }, ca: { configMap: { name: 'ca' } } } });
+  shop.put('secrets', 'shop', {
+    metadata: { name: 'shop', annotations: { 'fleetreload.dev/send-to': address } },
+    data,
+  });
+  const config = aConfig({
+    etcd: {
+      address,
+      key: 'a',
+      certificate: { secret: { name: 'shop' } },
+      ca: { configMap: { name: 'ca' } },
+    },
+  });
   const result = await aLooker(shop.kube)(config);
   assert.equal(result.kind === 'refused' ? result.message : result.kind, 'copied');
   assert.deepEqual(subjects, ['shop']);
@@ -72,8 +100,15 @@ test('a server that asks for a certificate is shown that of the Secret', async (
 test('where etcd was restored from a backup, its revisions begin earlier, and the keys are read again', async (t) => {
   const server = await aSource(t);
   server.answers((from, to) => {
-    if (from.url === '/v3/watch') to.write('{"result":{"header":{"revision":"12"},"created":true}}\n');
-    else to.end(JSON.stringify({ header: { revision: '900' }, kvs: [{ key: base64('a'), value: base64('1'), mod_revision: '7' }] }));
+    if (from.url === '/v3/watch')
+      to.write('{"result":{"header":{"revision":"12"},"created":true}}\n');
+    else
+      to.end(
+        JSON.stringify({
+          header: { revision: '900' },
+          kvs: [{ key: base64('a'), value: base64('1'), mod_revision: '7' }],
+        }),
+      );
   });
   const look = aLooker(aShop().kube);
   const config = aConfig({ etcd: { address: server.address, key: 'a' } });
@@ -89,7 +124,9 @@ const RANGE = {
 test('a revision keeps all its digits', async (t) => {
   const server = await aSource(t);
   server.answers((_, to) => to.end(JSON.stringify(RANGE)));
-  const result = await aLooker(aShop().kube)(aConfig({ etcd: { address: server.address, key: 'a' } }));
+  const result = await aLooker(aShop().kube)(
+    aConfig({ etcd: { address: server.address, key: 'a' } }),
+  );
   assert.equal(result.kind === 'copied' && result.content?.version, '9007199254740993');
 });
 
@@ -101,7 +138,9 @@ for (const [title, status, body, expected] of [
 ] as const)
   test(`only etcd can say that nothing has changed: ${title} is ${expected}`, async (t) => {
     const server = await aSource(t);
-    server.answers((from, to) => (from.url === '/v3/watch' ? to.writeHead(status).end(body) : to.end(JSON.stringify(RANGE))));
+    server.answers((from, to) =>
+      from.url === '/v3/watch' ? to.writeHead(status).end(body) : to.end(JSON.stringify(RANGE)),
+    );
     const look = aLooker(aShop().kube);
     const config = aConfig({ etcd: { address: server.address, key: 'a' } });
     await look(config);

@@ -17,19 +17,43 @@ for (const [title, digest] of [
   test(title, async (t) => {
     const shop = aShop();
     const server = await aSource(t);
-    server.answers((_, to) => to.writeHead(200, { ...HEADERS, ...(digest !== undefined && { 'x-goog-meta-sha256': digest }) }).end());
-    const data = { accessKeyId: Buffer.from('GOOG1').toString('base64'), secretAccessKey: Buffer.from('s3cret').toString('base64') };
-    shop.put('secrets', 'gcs', { metadata: { name: 'gcs', annotations: { 'fleetreload.dev/send-to': server.address } }, data });
-    const object = { address: server.address, bucket: 'models', key: 'fraud/model.onnx', model: { name: 'fraud', path: '1/model.onnx' } };
-    const config = aConfig({ gcs: { ...object, file: 'model.json', credentials: { secret: { name: 'gcs' } } } });
+    server.answers((_, to) =>
+      to
+        .writeHead(200, {
+          ...HEADERS,
+          ...(digest !== undefined && { 'x-goog-meta-sha256': digest }),
+        })
+        .end(),
+    );
+    const data = {
+      accessKeyId: Buffer.from('GOOG1').toString('base64'),
+      secretAccessKey: Buffer.from('s3cret').toString('base64'),
+    };
+    shop.put('secrets', 'gcs', {
+      metadata: { name: 'gcs', annotations: { 'fleetreload.dev/send-to': server.address } },
+      data,
+    });
+    const object = {
+      address: server.address,
+      bucket: 'models',
+      key: 'fraud/model.onnx',
+      model: { name: 'fraud', path: '1/model.onnx' },
+    };
+    const config = aConfig({
+      gcs: { ...object, file: 'model.json', credentials: { secret: { name: 'gcs' } } },
+    });
     const result = await aLooker(shop.kube)(config);
     assert.equal(server.asked[0]?.method, 'HEAD');
-    if (digest === undefined) return assert.ok(result.kind === 'refused' && /metadata sha256/.test(result.message));
+    if (digest === undefined)
+      return assert.ok(result.kind === 'refused' && /metadata sha256/.test(result.message));
     const made = shop.read('configmaps', 'app');
     const uri = `${server.address}/models/fraud/model.onnx?generation=1766390000123456`;
     const files = [{ path: '1/model.onnx', uri, sha256: SHA256, size: 5_000_000_000 }];
     const text = made?.data?.['model.json'] ?? '';
     assert.deepEqual(JSON.parse(text), { name: 'fraud', version: '20261222.9f86d081', files });
-    assert.equal(parseModel(text.replace('http:', 'https:'), 'model.json').version, '20261222.9f86d081');
+    assert.equal(
+      parseModel(text.replace('http:', 'https:'), 'model.json').version,
+      '20261222.9f86d081',
+    );
     assert.equal(made?.metadata.annotations?.['fleetreload.dev/version'], '1766390000123456');
   });

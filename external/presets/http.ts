@@ -7,7 +7,13 @@ import { z } from 'zod';
 import type { auth, ResponseField, SERVERS } from '../../crds/external/servers.ts';
 import { loginKeys } from '../../crds/access.ts';
 import { authorization } from '../../lib/http/auth-headers.ts';
-import { type ServerAnswer, type Preset, refused, parseAnswer, refuseIfTooLarge } from './preset.ts';
+import {
+  type ServerAnswer,
+  type Preset,
+  refused,
+  parseAnswer,
+  refuseIfTooLarge,
+} from './preset.ts';
 import { atPath, parseJson } from '../../lib/text/json.ts';
 
 /** Reads one file from a web server. `since` is the ETag of the last answer. */
@@ -16,7 +22,10 @@ export const http: Preset<typeof SERVERS.http.schema> = (spec) => ({
   login: authKeys(spec.auth),
   request: (since, login) => {
     const { pathname, search } = new URL(spec.address);
-    const headers = { ...authHeaders(spec.auth, login), ...(since !== null && { 'if-none-match': since }) };
+    const headers = {
+      ...authHeaders(spec.auth, login),
+      ...(since !== null && { 'if-none-match': since }),
+    };
     return { path: `${pathname}${search}`, headers };
   },
   read: (answer) => {
@@ -30,10 +39,17 @@ export const http: Preset<typeof SERVERS.http.schema> = (spec) => ({
     const { etag = null } = headers;
     const versionFields =
       spec.version === undefined
-        ? ({ version: etag?.replace(/^W\//, '').replaceAll('"', '') ?? null, isEtag: true } as const)
+        ? ({
+            version: etag?.replace(/^W\//, '').replaceAll('"', '') ?? null,
+            isEtag: true,
+          } as const)
         : { version: findValue(answer, spec.version) };
     const changedBy = spec.changedBy === undefined ? null : findValue(answer, spec.changedBy);
-    return { kind: 'content', content: { data: { [spec.file]: body }, ...versionFields, changedBy }, since: etag };
+    return {
+      kind: 'content',
+      content: { data: { [spec.file]: body }, ...versionFields, changedBy },
+      since: etag,
+    };
   },
 });
 
@@ -43,7 +59,9 @@ type Auth = z.output<typeof auth>;
 function authKeys(authSpec: Auth) {
   if (authSpec === undefined) return [];
   const { name } = authSpec.secret;
-  return loginKeys({ type: authSpec.type, secret: name }).map(({ key }) => ({ secret: { name, key } }));
+  return loginKeys({ type: authSpec.type, secret: name }).map(({ key }) => ({
+    secret: { name, key },
+  }));
 }
 
 function authHeaders(authSpec: Auth, login: readonly string[]): Readonly<Record<string, string>> {
@@ -53,14 +71,22 @@ function authHeaders(authSpec: Auth, login: readonly string[]): Readonly<Record<
 /** The memory limit for the parsed JSON. It is higher than the default, because no schema checks the values of the user's own document. */
 const MAX_PARSED_BYTES = 12 << 20;
 
-function findValue({ headers, body }: ServerAnswer, { header, jsonPath: path = '$' }: z.output<typeof ResponseField>): string | null {
+function findValue(
+  { headers, body }: ServerAnswer,
+  { header, jsonPath: path = '$' }: z.output<typeof ResponseField>,
+): string | null {
   if (header !== undefined) return String(headers[header.toLowerCase()] ?? '') || null;
   const value = atPath(parseAnswer(z.unknown(), body, MAX_PARSED_BYTES), path);
   return typeof value === 'string' ? value : null;
 }
 
 const ModelVersion = z.object({
-  model_version: z.object({ name: z.string(), version: z.string(), source: z.string().optional(), user_id: z.string().optional() }),
+  model_version: z.object({
+    name: z.string(),
+    version: z.string(),
+    source: z.string().optional(),
+    user_id: z.string().optional(),
+  }),
 });
 
 /** Asks MLflow's model registry which version an alias points at. The result is the file that `handle.model` of a ReloadPolicy reads. */
@@ -72,10 +98,15 @@ export const mlflow: Preset<typeof SERVERS.mlflow.schema> = (spec) => ({
   }),
   read: ({ body }) => {
     const answer = parseAnswer(ModelVersion, body);
-    if (answer === null) return refused('Unreadable', 'the answer has no model_version: is this MLflow?');
+    if (answer === null)
+      return refused('Unreadable', 'the answer has no model_version: is this MLflow?');
     const { name: model, version, source, user_id: changedBy } = answer.model_version;
     const file = `${JSON.stringify({ name: model, version, ...(source !== undefined && { uri: source }) })}\n`;
-    return { kind: 'content', content: { data: { [spec.file]: file }, version, changedBy: changedBy || null }, since: null };
+    return {
+      kind: 'content',
+      content: { data: { [spec.file]: file }, version, changedBy: changedBy || null },
+      since: null,
+    };
   },
 });
 
@@ -84,24 +115,48 @@ export const springCloudConfig: Preset<typeof SERVERS.springCloudConfig.schema> 
   login: authKeys(spec.auth),
   request: (_since, login) => {
     // The server reads (_) as the / of a branch such as release/1.
-    const parts = [spec.application, spec.profile, ...(spec.label === undefined ? [] : [spec.label])];
+    const parts = [
+      spec.application,
+      spec.profile,
+      ...(spec.label === undefined ? [] : [spec.label]),
+    ];
     const path = parts.map((text) => encodeURIComponent(text.replaceAll('/', '(_)'))).join('/');
-    return { path: `/${path}`, headers: { accept: 'application/json', ...authHeaders(spec.auth, login) } };
+    return {
+      path: `/${path}`,
+      headers: { accept: 'application/json', ...authHeaders(spec.auth, login) },
+    };
   },
   read: ({ body }) => {
     const environment = parseAnswer(Environment, body);
-    if (environment === null) return refused('Unreadable', 'the answer has no propertySources: is this a Spring Cloud Config Server?');
+    if (environment === null)
+      return refused(
+        'Unreadable',
+        'the answer has no propertySources: is this a Spring Cloud Config Server?',
+      );
     const properties = mergeSources(environment.propertySources);
     if (properties.size === 0)
-      return refused('Empty', `the server has no properties of ${spec.application} in the profile ${spec.profile}`);
+      return refused(
+        'Empty',
+        `the server has no properties of ${spec.application} in the profile ${spec.profile}`,
+      );
     // For a value that it cannot decrypt, the server returns invalid.db.password=<n/a> in place of db.password.
-    if ([...properties].some(([name, value]) => name.startsWith('invalid.') && value === '<n/a>')) return NOT_DECRYPTED;
-    const minBytes = [...properties].reduce((sum, [name, value]) => sum + minEscapedLength(name) + minEscapedLength(value), 0);
+    if ([...properties].some(([name, value]) => name.startsWith('invalid.') && value === '<n/a>'))
+      return NOT_DECRYPTED;
+    const minBytes = [...properties].reduce(
+      (sum, [name, value]) => sum + minEscapedLength(name) + minEscapedLength(value),
+      0,
+    );
     const tooLarge = refuseIfTooLarge(minBytes);
     if (tooLarge !== null) return tooLarge;
-    const lines = [...properties].map(([name, value]) => `${escaped(name, true)}=${escaped(value, false)}\n`);
+    const lines = [...properties].map(
+      ([name, value]) => `${escaped(name, true)}=${escaped(value, false)}\n`,
+    );
     const data = { [spec.file]: lines.toSorted().join('') };
-    return { kind: 'content', content: { data, version: environment.version ?? null, changedBy: null }, since: null };
+    return {
+      kind: 'content',
+      content: { data, version: environment.version ?? null, changedBy: null },
+      since: null,
+    };
   },
 });
 
@@ -116,11 +171,15 @@ const Environment = z.object({
 });
 
 /** The first source that has a property wins. A list counts as one property, as in Spring: `hosts[0]` hides `hosts[1]` and `hosts` of later sources. */
-function mergeSources(sources: z.output<typeof Environment>['propertySources']): ReadonlyMap<string, string> {
+function mergeSources(
+  sources: z.output<typeof Environment>['propertySources'],
+): ReadonlyMap<string, string> {
   const properties = new Map<string, string>();
   const hiddenRoots = new Set<string>();
   for (const { source } of sources) {
-    const newProperties = Object.entries(source).filter(([name]) => !properties.has(name) && !hiddenRoots.has(splitAtIndex(name).root));
+    const newProperties = Object.entries(source).filter(
+      ([name]) => !properties.has(name) && !hiddenRoots.has(splitAtIndex(name).root),
+    );
     for (const [name, value] of newProperties) {
       properties.set(name, value === null ? '' : String(value));
       const { root, index } = splitAtIndex(name);

@@ -9,7 +9,8 @@ import { type Preset, refused, parseAnswer, type ReadResult, toContent } from '.
 
 /** The wait of a blocking query. Consul adds up to 1/16 as jitter. */
 const CONSUL_WAIT_S = 55;
-const FILTERED_BY_ACL = 'the token may not read all keys there, and Consul leaves the others out: let it, or name a narrower prefix';
+const FILTERED_BY_ACL =
+  'the token may not read all keys there, and Consul leaves the others out: let it, or name a narrower prefix';
 const Pairs = z.array(z.object({ Key: z.string(), Value: z.string().nullable() }));
 
 /** Reads a key or a prefix from Consul's KV store, with blocking queries. `since` is the X-Consul-Index of the last answer. */
@@ -30,11 +31,14 @@ export const consul: Preset<typeof SERVERS.consul.schema> = (spec) => ({
   },
   read: ({ headers, body }, since) => {
     const index = String(headers['x-consul-index'] ?? '');
-    if (!/^[1-9][0-9]*$/.test(index)) return refused('Unreadable', 'the answer has no X-Consul-Index: is this Consul?');
-    if (headers['x-consul-results-filtered-by-acls'] === 'true') return refused('LoginRefused', FILTERED_BY_ACL);
+    if (!/^[1-9][0-9]*$/.test(index))
+      return refused('Unreadable', 'the answer has no X-Consul-Index: is this Consul?');
+    if (headers['x-consul-results-filtered-by-acls'] === 'true')
+      return refused('LoginRefused', FILTERED_BY_ACL);
     if (index === since) return { kind: 'same' };
     const pairs = parseAnswer(Pairs, body);
-    if (pairs === null) return refused('Unreadable', 'the answer is no list of keys: is this Consul?');
+    if (pairs === null)
+      return refused('Unreadable', 'the answer is no list of keys: is this Consul?');
     const entries = pairs.map(({ Key, Value }) => ({ path: Key, base64: Value ?? '' }));
     return toContent(spec, entries, { version: index, since: index });
   },
@@ -45,7 +49,9 @@ const ETCD_WAIT_MS = 50_000;
 const Revision = z.string().regex(/^[0-9]{1,19}$/);
 const Range = z.object({
   header: z.object({ revision: Revision }),
-  kvs: z.array(z.object({ key: z.string(), value: z.string().default(''), mod_revision: Revision })).default([]),
+  kvs: z
+    .array(z.object({ key: z.string(), value: z.string().default(''), mod_revision: Revision }))
+    .default([]),
 });
 
 /** Uses etcd's JSON gateway. A watch reports a change, and the next request reads the keys. `since` is the revision of the last read. */
@@ -54,7 +60,10 @@ export const etcd: Preset<typeof SERVERS.etcd.schema> = (spec) => ({
   request: (since) => {
     const { key = '', prefix } = spec;
     // `0` follows `/` in ASCII, so the range from `a/` to `a0` has all keys below `a/`.
-    const keys = prefix === undefined ? { key: base64(key) } : { key: base64(prefix), range_end: base64(prefix.replace(/\/$/, '0')) };
+    const keys =
+      prefix === undefined
+        ? { key: base64(key) }
+        : { key: base64(prefix), range_end: base64(prefix.replace(/\/$/, '0')) };
     if (since === null) return { path: '/v3/kv/range', headers: {}, body: JSON.stringify(keys) };
     const watch = { create_request: { ...keys, start_revision: String(BigInt(since) + 1n) } };
     return {
@@ -68,8 +77,15 @@ export const etcd: Preset<typeof SERVERS.etcd.schema> = (spec) => ({
   read: ({ body }, since) => {
     if (since !== null) return readWatch(body, since);
     const range = parseAnswer(Range, body);
-    if (range === null) return refused('Unreadable', 'the answer has no revision: is this etcd, with its JSON gateway?');
-    const pairs = range.kvs.map(({ key, value }) => ({ path: Buffer.from(key, 'base64').toString(), base64: value }));
+    if (range === null)
+      return refused(
+        'Unreadable',
+        'the answer has no revision: is this etcd, with its JSON gateway?',
+      );
+    const pairs = range.kvs.map(({ key, value }) => ({
+      path: Buffer.from(key, 'base64').toString(),
+      base64: value,
+    }));
     const revisions = range.kvs.map(({ mod_revision: revision }) => BigInt(revision));
     const version = String(revisions.reduce((a, b) => (a > b ? a : b), 0n));
     return toContent(spec, pairs, { version, since: range.header.revision });
@@ -80,7 +96,10 @@ export const etcd: Preset<typeof SERVERS.etcd.schema> = (spec) => ({
 function readWatch(body: string, since: string): ReadResult {
   if (hasChanged(body, since)) return { kind: 'news', since: null };
   if (/"created":\s*true/.test(body)) return { kind: 'same' };
-  return refused('Unreadable', 'the answer does not confirm the watch: is this etcd, and does each proxy before it pass streams on?');
+  return refused(
+    'Unreadable',
+    'the answer does not confirm the watch: is this etcd, and does each proxy before it pass streams on?',
+  );
 }
 
 /** A compacted revision also counts as a change. Keys and values are in Base64, so they cannot match these patterns. */

@@ -5,11 +5,29 @@ import { aConfig, aLooker, aShop, aSource } from '../testing/a-shop.ts';
 test('the alias of a model becomes the model.json that handle.model reads', async (t) => {
   const shop = aShop();
   const server = await aSource(t);
-  const version = { name: 'fraud', version: '3', user_id: 'alice', source: 's3://models/fraud/3', aliases: ['champion'] };
+  const version = {
+    name: 'fraud',
+    version: '3',
+    user_id: 'alice',
+    source: 's3://models/fraud/3',
+    aliases: ['champion'],
+  };
   server.answers((_, to) => to.end(JSON.stringify({ model_version: version })));
-  await aLooker(shop.kube)(aConfig({ mlflow: { address: server.address, model: 'fraud', alias: 'champion' } }));
-  assert.equal(server.asked[0]?.url, '/api/2.0/mlflow/registered-models/alias?name=fraud&alias=champion');
+  await aLooker(shop.kube)(
+    aConfig({ mlflow: { address: server.address, model: 'fraud', alias: 'champion' } }),
+  );
+  assert.equal(
+    server.asked[0]?.url,
+    '/api/2.0/mlflow/registered-models/alias?name=fraud&alias=champion',
+  );
   const made = shop.read('configmaps', 'app');
-  assert.deepEqual(JSON.parse(made?.data?.['model.json'] ?? ''), { name: 'fraud', version: '3', uri: 's3://models/fraud/3' });
-  assert.deepEqual(made?.metadata.annotations, { 'fleetreload.dev/version': '3', 'fleetreload.dev/changed-by': 'alice' });
+  assert.deepEqual(JSON.parse(made?.data?.['model.json'] ?? ''), {
+    name: 'fraud',
+    version: '3',
+    uri: 's3://models/fraud/3',
+  });
+  assert.deepEqual(made?.metadata.annotations, {
+    'fleetreload.dev/version': '3',
+    'fleetreload.dev/changed-by': 'alice',
+  });
 });

@@ -12,7 +12,9 @@ import type { caIn } from '../../crds/http.ts';
 import { sizeOfJson } from '../../lib/limits/limiters.ts';
 
 /** A kind of server that config is copied from. Each kind has an entry in table.ts, which adds `address`, `ca` and `certificate` of the spec. */
-export type Preset<Schema extends z.ZodType = z.ZodType> = (spec: z.output<Schema>) => Protocol & Partial<ServerAccess>;
+export type Preset<Schema extends z.ZodType = z.ZodType> = (
+  spec: z.output<Schema>,
+) => Protocol & Partial<ServerAccess>;
 
 export type Server = ServerAccess & Protocol;
 
@@ -53,7 +55,12 @@ type SocketProtocol = {
   /** The longest time that `talk` waits for a change. */
   readonly waitMs: number;
   /** Reads over a new connection, which is closed afterwards. Throws if the answer is invalid, or the connection breaks. */
-  readonly talk: (socket: Socket, since: string | null, login: readonly string[], signal: AbortSignal) => Promise<ReadResult>;
+  readonly talk: (
+    socket: Socket,
+    since: string | null,
+    login: readonly string[],
+    signal: AbortSignal,
+  ) => Promise<ReadResult>;
 };
 
 type KeyIn = { readonly secret: { readonly name: string; readonly key: string } };
@@ -76,7 +83,12 @@ export type ServerAnswer = { readonly headers: IncomingHttpHeaders; readonly bod
 
 /** The result of one request. `restMs` is the pause that the server asks for before the next request. */
 export type ReadResult =
-  | { readonly kind: 'content'; readonly content: Content; readonly since: string | null; readonly restMs?: number }
+  | {
+      readonly kind: 'content';
+      readonly content: Content;
+      readonly since: string | null;
+      readonly restMs?: number;
+    }
   /** Nothing has changed since the last answer. Without `since`, the next request asks with the same one. */
   | { readonly kind: 'same'; readonly since?: string; readonly restMs?: number }
   /** The next request must follow at once, and reads the content. */
@@ -116,7 +128,9 @@ export function originOf({ protocol, host }: URL): string {
 }
 
 export function passwordKeys(login: z.output<typeof password>) {
-  return login === undefined ? [] : ['username', 'password'].map((key) => ({ secret: { name: login.secret.name, key } }));
+  return login === undefined
+    ? []
+    : ['username', 'password'].map((key) => ({ secret: { name: login.secret.name, key } }));
 }
 
 /** The API server takes 1 MiB, with all metadata. */
@@ -125,7 +139,10 @@ const CONTENT_BYTES = 900 * 1024;
 /** Null if a content of so many bytes fits into a ConfigMap or Secret. */
 export function refuseIfTooLarge(bytes: number): Refused | null {
   return bytes > CONTENT_BYTES
-    ? refused('TooLarge', `the content has ${Math.ceil(bytes / 1024)} KiB, and at most ${CONTENT_BYTES / 1024} fit`)
+    ? refused(
+        'TooLarge',
+        `the content has ${Math.ceil(bytes / 1024)} KiB, and at most ${CONTENT_BYTES / 1024} fit`,
+      )
     : null;
 }
 
@@ -134,14 +151,17 @@ export const REASONS = {
   Copied: 'The ConfigMap or Secret has what the server has.',
   Unreachable: 'The server does not answer, is too slow, or answers 429 or 5xx.',
   AddressRefused: 'The address is not allowed.',
-  LoginMissing: 'The Secret or ConfigMap with the login or the CA does not exist, or does not allow this server.',
+  LoginMissing:
+    'The Secret or ConfigMap with the login or the CA does not exist, or does not allow this server.',
   LoginRefused: 'The server answers 401 or 403.',
   NotFound: 'The server answers 404.',
   Redirected: 'The server answers with a redirect, which is not followed.',
   Empty: 'The answer has no content.',
-  Unreadable: 'The answer cannot be used: for example, it is from another kind of server, is not UTF-8 text, or is invalid JSON.',
+  Unreadable:
+    'The answer cannot be used: for example, it is from another kind of server, is not UTF-8 text, or is invalid JSON.',
   TooLarge: 'The content does not fit into a ConfigMap or Secret.',
-  TargetTaken: 'A ConfigMap or Secret of that name is there already, and this ExternalConfig did not make it.',
+  TargetTaken:
+    'A ConfigMap or Secret of that name is there already, and this ExternalConfig did not make it.',
   NotWritten: 'The API server did not take the ConfigMap or Secret.',
 } as const;
 
@@ -167,14 +187,23 @@ export function toContent(
   for (const { path, base64 } of pairs) {
     // Consul's UI creates folders: keys that end in / and have no value.
     if (path.endsWith('/')) continue;
-    const below = prefix === undefined ? path.slice(path.lastIndexOf('/') + 1) : path.slice(prefix.length);
+    const below =
+      prefix === undefined ? path.slice(path.lastIndexOf('/') + 1) : path.slice(prefix.length);
     const name = below.replace(/^\/+/, '').replaceAll('/', '.');
-    if (data.has(name)) return refused('Unreadable', `two keys of the server would both be ${name}: rename one of them`);
+    if (data.has(name))
+      return refused(
+        'Unreadable',
+        `two keys of the server would both be ${name}: rename one of them`,
+      );
     const bytes = Buffer.from(base64, 'base64');
     if (!isUtf8(bytes)) return refused('Unreadable', `the value of ${name} is no text in UTF-8`);
     data.set(name, bytes.toString());
   }
-  return { kind: 'content', content: { data: Object.fromEntries(data), version, changedBy: null }, since };
+  return {
+    kind: 'content',
+    content: { data: Object.fromEntries(data), version, changedBy: null },
+    since,
+  };
 }
 
 /** The size cap of an answer, in bytes by `sizeOfJson`. 7,000 keys of Consul fit. */
@@ -186,8 +215,13 @@ export class TooManyValues extends Error {}
  * Parses JSON with a schema. Returns null if it is invalid, or has another shape. Throws TooManyValues.
  * Numbers reach the schema as their original text, because a double would change 1234567890123456789 and 1.10.
  */
-export function parseAnswer<Schema extends z.ZodType>(schema: Schema, body: string, maxSize = MAX_SIZE): z.output<Schema> | null {
-  if (sizeOfJson(Buffer.from(body)) > maxSize) throw new TooManyValues('answered JSON with too many values');
+export function parseAnswer<Schema extends z.ZodType>(
+  schema: Schema,
+  body: string,
+  maxSize = MAX_SIZE,
+): z.output<Schema> | null {
+  if (sizeOfJson(Buffer.from(body)) > maxSize)
+    throw new TooManyValues('answered JSON with too many values');
   try {
     return schema.safeParse(JSON.parse(body, numberAsText)).data ?? null;
   } catch {
@@ -195,6 +229,10 @@ export function parseAnswer<Schema extends z.ZodType>(schema: Schema, body: stri
   }
 }
 
-function numberAsText(_key: string, value: unknown, context?: { readonly source?: string }): unknown {
+function numberAsText(
+  _key: string,
+  value: unknown,
+  context?: { readonly source?: string },
+): unknown {
   return typeof value === 'number' ? context?.source : value;
 }

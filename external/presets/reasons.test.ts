@@ -4,7 +4,12 @@ import { test } from 'node:test';
 import { REASONS } from './preset.ts';
 
 test('docs/guides/external-config.md has each reason, in the same words, beside its links', () => {
-  const page = readFileSync('docs/guides/external-config.md', 'utf8').replace(/\[([^\]]+)\]\([^)]+\)/g, '$1');
-  const missing = Object.entries(REASONS).filter(([reason, says]) => !page.includes(`| \`${reason}\` | ${says} |`));
+  const page = readFileSync('docs/guides/external-config.md', 'utf8').replace(
+    /\[([^\]]+)\]\([^)]+\)/g,
+    '$1',
+  );
+  const missing = Object.entries(REASONS).filter(
+    ([reason, says]) => !page.includes(`| \`${reason}\` | ${says} |`),
+  );
   assert.deepEqual(missing, []);
 });

@@ -11,21 +11,36 @@ test('the properties of an application become one file, and the version is the G
     { name: 'shop-eu.yml', source: { 'pay.limit': 9, greeting: ' hé = "x"\n' } },
     { name: 'application.yml', source: { 'pay.limit': 5, 'hosts[0]': 'a', 'a key': true } },
   ];
-  server.answers((_, to) => to.end(JSON.stringify({ name: 'shop', version: '4f1c', propertySources })));
-  const springCloudConfig = { address: `${server.address}/config/`, application: 'shop', profile: 'eu', label: 'release/1' };
+  server.answers((_, to) =>
+    to.end(JSON.stringify({ name: 'shop', version: '4f1c', propertySources })),
+  );
+  const springCloudConfig = {
+    address: `${server.address}/config/`,
+    application: 'shop',
+    profile: 'eu',
+    label: 'release/1',
+  };
   await aLooker(shop.kube)(aConfig({ springCloudConfig }));
   assert.equal(server.asked[0]?.url, '/config/shop/eu/release(_)1');
   assert.deepEqual(shop.read('configmaps', 'app')?.data, {
-    'application.properties': 'a\\ key=true\ngreeting=\\ h\\u00e9 = "x"\\n\nhosts[0]=a\npay.limit=9\n',
+    'application.properties':
+      'a\\ key=true\ngreeting=\\ h\\u00e9 = "x"\\n\nhosts[0]=a\npay.limit=9\n',
   });
-  assert.equal(shop.read('configmaps', 'app')?.metadata.annotations?.['fleetreload.dev/version'], '4f1c');
+  assert.equal(
+    shop.read('configmaps', 'app')?.metadata.annotations?.['fleetreload.dev/version'],
+    '4f1c',
+  );
 });
 
 test('an application that the server does not know changes nothing', async (t) => {
   const shop = aShop();
   const server = await aSource(t);
-  server.answers((_, to) => to.end(JSON.stringify({ name: 'shop', version: null, propertySources: [] })));
-  const result = await aLooker(shop.kube)(aConfig({ springCloudConfig: { address: server.address, application: 'shop' } }));
+  server.answers((_, to) =>
+    to.end(JSON.stringify({ name: 'shop', version: null, propertySources: [] })),
+  );
+  const result = await aLooker(shop.kube)(
+    aConfig({ springCloudConfig: { address: server.address, application: 'shop' } }),
+  );
   assert.equal(result.kind === 'refused' && result.reason, 'Empty');
   assert.deepEqual(shop.writes, []);
 });
@@ -34,31 +49,64 @@ test('where the server cannot decrypt a property, it leaves it out: the last con
   const shop = aShop();
   const server = await aSource(t);
   const source = { 'pay.limit': 5, 'invalid.db.password': '<n/a>' };
-  server.answers((_, to) => to.end(JSON.stringify({ name: 'shop', propertySources: [{ name: 'shop.yml', source }] })));
-  const result = await aLooker(shop.kube)(aConfig({ springCloudConfig: { address: server.address, application: 'shop' } }));
+  server.answers((_, to) =>
+    to.end(JSON.stringify({ name: 'shop', propertySources: [{ name: 'shop.yml', source }] })),
+  );
+  const result = await aLooker(shop.kube)(
+    aConfig({ springCloudConfig: { address: server.address, application: 'shop' } }),
+  );
   assert.equal(result.kind === 'refused' && result.reason, 'Unreadable');
   assert.deepEqual(shop.writes, []);
 });
 
 test('properties that would be too large when they are escaped are refused before that', () => {
-  const server = preset(SERVERS.springCloudConfig.schema.parse({ address: 'http://config', application: 'shop' }));
+  const server = preset(
+    SERVERS.springCloudConfig.schema.parse({ address: 'http://config', application: 'shop' }),
+  );
   const body = JSON.stringify({ propertySources: [{ source: { a: '\u007f'.repeat(200_000) } }] });
-  assert.partialDeepStrictEqual('read' in server && server.read({ headers: {}, body }, null), { kind: 'refused', reason: 'TooLarge' });
+  assert.partialDeepStrictEqual('read' in server && server.read({ headers: {}, body }, null), {
+    kind: 'refused',
+    reason: 'TooLarge',
+  });
 });
 
 const merges: readonly (readonly [string, readonly string[], string])[] = [
-  ['a list replaces a longer one', ['{"hosts[0]":"prod"}', '{"hosts[0]":"dev1","hosts[1]":"dev2"}'], 'hosts[0]=prod\n'],
-  ['a list of objects inherits no field', ['{"db[0].url":"a"}', '{"db[0].url":"b","db[0].user":"dev"}'], 'db[0].url=a\n'],
+  [
+    'a list replaces a longer one',
+    ['{"hosts[0]":"prod"}', '{"hosts[0]":"dev1","hosts[1]":"dev2"}'],
+    'hosts[0]=prod\n',
+  ],
+  [
+    'a list of objects inherits no field',
+    ['{"db[0].url":"a"}', '{"db[0].url":"b","db[0].user":"dev"}'],
+    'db[0].url=a\n',
+  ],
   ['an empty list replaces a list', ['{"hosts":""}', '{"hosts[0]":"dev"}'], 'hosts=\n'],
-  ['a list replaces one with commas', ['{"hosts[0]":"prod"}', '{"hosts":"dev1,dev2"}'], 'hosts[0]=prod\n'],
-  ['a map with numbers as keys is merged', ['{"page[404]":"a"}', '{"page[404]":"b","page[500]":"c"}'], 'page[404]=a\npage[500]=c\n'],
-  ['numbers keep their digits', ['{"id":1234567890123456789,"ratio":1.0}'], 'id=1234567890123456789\nratio=1.0\n'],
+  [
+    'a list replaces one with commas',
+    ['{"hosts[0]":"prod"}', '{"hosts":"dev1,dev2"}'],
+    'hosts[0]=prod\n',
+  ],
+  [
+    'a map with numbers as keys is merged',
+    ['{"page[404]":"a"}', '{"page[404]":"b","page[500]":"c"}'],
+    'page[404]=a\npage[500]=c\n',
+  ],
+  [
+    'numbers keep their digits',
+    ['{"id":1234567890123456789,"ratio":1.0}'],
+    'id=1234567890123456789\nratio=1.0\n',
+  ],
 ];
 for (const [title, sources, expected] of merges)
   test(`the file says what Spring would read: ${title}`, async (t) => {
     const shop = aShop();
     const server = await aSource(t);
-    server.answers((_, to) => to.end(`{"propertySources":[${sources.map((source) => `{"source":${source}}`).join()}]}`));
-    await aLooker(shop.kube)(aConfig({ springCloudConfig: { address: server.address, application: 'shop' } }));
+    server.answers((_, to) =>
+      to.end(`{"propertySources":[${sources.map((source) => `{"source":${source}}`).join()}]}`),
+    );
+    await aLooker(shop.kube)(
+      aConfig({ springCloudConfig: { address: server.address, application: 'shop' } }),
+    );
     assert.equal(shop.read('configmaps', 'app')?.data?.['application.properties'], expected);
   });

@@ -9,15 +9,33 @@ import { zookeeper } from './zookeeper.ts';
 import { appConfig, gcs, s3 } from './aws.ts';
 
 /** The kinds of servers. A new one needs its code in this folder, an entry here, and its fields in crds/external/servers.ts. */
-const PRESETS: Record<keyof typeof SERVERS, object> = { http, consul, etcd, zookeeper, springCloudConfig, s3, gcs, appConfig, mlflow };
+const PRESETS: Record<keyof typeof SERVERS, object> = {
+  http,
+  consul,
+  etcd,
+  zookeeper,
+  springCloudConfig,
+  s3,
+  gcs,
+  appConfig,
+  mlflow,
+};
 
-type From = { readonly [Name in keyof typeof SERVERS]?: z.output<(typeof SERVERS)[Name]['schema']> | undefined };
+type From = {
+  readonly [Name in keyof typeof SERVERS]?: z.output<(typeof SERVERS)[Name]['schema']> | undefined;
+};
 
 export function openServer(from: From): Server {
   for (const [name, preset] of Object.entries(PRESETS)) {
     const spec: Omit<ServerAccess, 'login'> | undefined = from[name as keyof From];
     if (spec === undefined) continue;
-    return { address: spec.address, ca: spec.ca, certificate: spec.certificate, login: [], ...(preset as Preset)(spec) };
+    return {
+      address: spec.address,
+      ca: spec.ca,
+      certificate: spec.certificate,
+      login: [],
+      ...(preset as Preset)(spec),
+    };
   }
   throw new Error('from is exactly one of its kinds: the API server lets no other in');
 }

@@ -9,26 +9,42 @@ import { openServer } from './table.ts';
 
 const int = (value: number) => Buffer.from([value >> 24, value >> 16, value >> 8, value]);
 const text = (value: string) => Buffer.concat([int(value.length), Buffer.from(value)]);
-const framed = (...parts: readonly Buffer[]) => Buffer.concat([int(Buffer.concat(parts).length), ...parts]);
+const framed = (...parts: readonly Buffer[]) =>
+  Buffer.concat([int(Buffer.concat(parts).length), ...parts]);
 const stat = (mzxid: number, children: number) =>
-  Buffer.concat([Buffer.alloc(12), int(mzxid), Buffer.alloc(40), int(children), int(0), int(mzxid)]);
+  Buffer.concat([
+    Buffer.alloc(12),
+    int(mzxid),
+    Buffer.alloc(40),
+    int(children),
+    int(0),
+    int(mzxid),
+  ]);
 
 /** Answers by path: `test/partners` has the real one. A watch says something when `news` is called. */
-async function aZooKeeper(t: TestContext, nodes: Readonly<Record<string, { data: string; at: number; children?: readonly string[] }>>) {
+async function aZooKeeper(
+  t: TestContext,
+  nodes: Readonly<Record<string, { data: string; at: number; children?: readonly string[] }>>,
+) {
   const sockets: Socket[] = [];
   const asked: string[] = [];
   const answer = (socket: Socket, message: Buffer) => {
-    if (message.readInt32BE(0) === 0 && message.length === 45) return socket.write(framed(int(0), int(40_000), Buffer.alloc(28)));
+    if (message.readInt32BE(0) === 0 && message.length === 45)
+      return socket.write(framed(int(0), int(40_000), Buffer.alloc(28)));
     const type = message.readInt32BE(4);
     const header = Buffer.concat([message.subarray(0, 4), Buffer.alloc(8)]);
-    if (type === 100) return socket.write(framed(header, int(message.includes('alice:s3cret') ? 0 : -115)));
+    if (type === 100)
+      return socket.write(framed(header, int(message.includes('alice:s3cret') ? 0 : -115)));
     if (type === -11) return socket.end();
     const path = message.toString('utf8', 12, message.length - 1);
     asked.push(path);
     const node = nodes[path];
     if (node === undefined) return socket.write(framed(header, int(-101)));
     const { children = [], data, at } = node;
-    const body = type === 4 ? [text(data), stat(at, children.length)] : [int(children.length), ...children.map(text)];
+    const body =
+      type === 4
+        ? [text(data), stat(at, children.length)]
+        : [int(children.length), ...children.map(text)];
     return socket.write(framed(header, int(0), ...body));
   };
   const server = createServer((socket) => {
@@ -49,7 +65,8 @@ async function aZooKeeper(t: TestContext, nodes: Readonly<Record<string, { data:
     server.close();
     for (const socket of sockets) socket.destroy();
   });
-  const news = () => sockets.at(-1)?.write(framed(int(-1), Buffer.alloc(12), int(3), int(3), text('/shop')));
+  const news = () =>
+    sockets.at(-1)?.write(framed(int(-1), Buffer.alloc(12), int(3), int(3), text('/shop')));
   return { address: `tcp://127.0.0.1:${(server.address() as AddressInfo).port}`, asked, news };
 }
 
@@ -65,13 +82,24 @@ test('all nodes below a prefix become keys, and a watch says that there is news'
   const config = aConfig({ zookeeper: { address: server.address, prefix: 'shop/' } });
   const look = aLooker(shop.kube);
   await look(config);
-  assert.deepEqual(shop.read('configmaps', 'app')?.data, { 'app.yaml': 'limit: 5', 'db.url': 'db:5432' });
-  assert.equal(shop.read('configmaps', 'app')?.metadata.annotations?.['fleetreload.dev/version'], '0x12');
+  assert.deepEqual(shop.read('configmaps', 'app')?.data, {
+    'app.yaml': 'limit: 5',
+    'db.url': 'db:5432',
+  });
+  assert.equal(
+    shop.read('configmaps', 'app')?.metadata.annotations?.['fleetreload.dev/version'],
+    '0x12',
+  );
 
   server.asked.splice(0);
   const next = look(config);
   const isOver = next.then(() => true);
-  while (!(await Promise.race([isOver, new Promise<boolean>((resolve) => setImmediate(() => resolve(false)))]))) {
+  while (
+    !(await Promise.race([
+      isOver,
+      new Promise<boolean>((resolve) => setImmediate(() => resolve(false))),
+    ]))
+  ) {
     // All watches are there when the last node was read.
     if (server.asked.includes('/shop/db/url')) server.news();
   }
@@ -86,9 +114,19 @@ test('a login is sent, and one that is refused changes nothing', async (t) => {
     ['guess', 'LoginRefused'],
   ] as const) {
     const shop = aShop();
-    const data = { username: Buffer.from('alice').toString('base64'), password: Buffer.from(password).toString('base64') };
-    shop.put('secrets', 'zk', { metadata: { name: 'zk', annotations: { 'fleetreload.dev/send-to': server.address } }, data });
-    const zookeeper = { address: server.address, key: '/app.yaml', login: { secret: { name: 'zk' } } };
+    const data = {
+      username: Buffer.from('alice').toString('base64'),
+      password: Buffer.from(password).toString('base64'),
+    };
+    shop.put('secrets', 'zk', {
+      metadata: { name: 'zk', annotations: { 'fleetreload.dev/send-to': server.address } },
+      data,
+    });
+    const zookeeper = {
+      address: server.address,
+      key: '/app.yaml',
+      login: { secret: { name: 'zk' } },
+    };
     const result = await aLooker(shop.kube)(aConfig({ zookeeper }));
     assert.equal(result.kind === 'refused' ? result.reason : result.kind, says);
   }
@@ -101,7 +139,9 @@ const troubles: readonly (readonly [title: string, answer: Buffer | null, reason
 ];
 for (const [title, answer, reason] of troubles)
   test(`the last content stays with ${title}`, async (t) => {
-    const server = createServer((socket) => void (answer === null ? socket.destroy() : socket.end(answer))).listen(0, '127.0.0.1');
+    const server = createServer(
+      (socket) => void (answer === null ? socket.destroy() : socket.end(answer)),
+    ).listen(0, '127.0.0.1');
     await once(server, 'listening');
     t.after(() => server.close());
     const address = `tcp://127.0.0.1:${(server.address() as AddressInfo).port}`;
@@ -112,7 +152,10 @@ for (const [title, answer, reason] of troubles)
 test('a loopback address is not asked', async (t) => {
   const server = await aZooKeeper(t, {});
   const shop = aShop();
-  const result = await aLooker(shop.kube, createLocate(shop.kube, []))(aConfig({ zookeeper: { address: server.address, key: 'a' } }));
+  const result = await aLooker(
+    shop.kube,
+    createLocate(shop.kube, []),
+  )(aConfig({ zookeeper: { address: server.address, key: 'a' } }));
   assert.equal(result.kind === 'refused' && result.reason, 'AddressRefused');
   assert.deepEqual(server.asked, []);
 });
@@ -137,9 +180,15 @@ test('a server cannot fill the memory with paths: each child repeats the long na
   const name = 'x'.repeat(100_000);
   const server = await aZooKeeper(t, {
     '/shop': { data: '', at: 1, children: [name] },
-    [`/shop/${name}`]: { data: '', at: 2, children: Array.from({ length: 100 }, (_, at) => String(at)) },
+    [`/shop/${name}`]: {
+      data: '',
+      at: 2,
+      children: Array.from({ length: 100 }, (_, at) => String(at)),
+    },
   });
-  const result = await aLooker(aShop().kube)(aConfig({ zookeeper: { address: server.address, prefix: 'shop/' } }));
+  const result = await aLooker(aShop().kube)(
+    aConfig({ zookeeper: { address: server.address, prefix: 'shop/' } }),
+  );
   assert.equal(result.kind === 'refused' && result.reason, 'TooLarge');
   assert.equal(server.asked.length, 4, 'no child is asked for');
 });
@@ -154,6 +203,12 @@ test('a large node waits if its namespace has no room for it', async (t) => {
     assumeRole: noRoles,
     fits: (bytes: number) => bytes < 100_000,
   };
-  const read = await readServer(openServer({ zookeeper: { address, key: 'a' } }), null, 'shop', edge, t.signal);
+  const read = await readServer(
+    openServer({ zookeeper: { address, key: 'a' } }),
+    null,
+    'shop',
+    edge,
+    t.signal,
+  );
   assert.match(JSON.stringify(read), /too much is read at this moment/);
 });

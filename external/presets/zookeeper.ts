@@ -6,7 +6,14 @@
 import { createHash } from 'node:crypto';
 import type { Socket } from 'node:net';
 import type { SERVERS } from '../../crds/external/servers.ts';
-import { passwordKeys, type Preset, refused, type Reason, toContent, RefusedError } from './preset.ts';
+import {
+  passwordKeys,
+  type Preset,
+  refused,
+  type Reason,
+  toContent,
+  RefusedError,
+} from './preset.ts';
 
 const MAX_NODES = 2_000;
 /** The longest session timeout that a server grants by default. */
@@ -25,26 +32,38 @@ export const zookeeper: Preset<typeof SERVERS.zookeeper.schema> = (spec) => ({
       const nodes: Node[] = [];
       // The tree is read one level at a time. The server answers in the order of the requests.
       for (let paths: readonly string[] = [rootPath]; paths.length > 0; ) {
-        if (nodes.length + paths.length > MAX_NODES) return refused('TooLarge', `there are more than ${MAX_NODES} nodes below ${rootPath}`);
+        if (nodes.length + paths.length > MAX_NODES)
+          return refused('TooLarge', `there are more than ${MAX_NODES} nodes below ${rootPath}`);
         const level = await Promise.all(paths.map(client.read));
         nodes.push(...level);
-        const parents = spec.prefix === undefined ? [] : level.filter(({ hasChildren }) => hasChildren);
+        const parents =
+          spec.prefix === undefined ? [] : level.filter(({ hasChildren }) => hasChildren);
         paths = (await Promise.all(parents.map(({ path }) => client.childrenOf(path)))).flat();
       }
       // The digest covers every node, because a node may change while others are read. A deletion changes the parent's pzxid.
-      const changes = nodes.map(({ path, changed, childrenChanged }) => `${path} ${changed} ${childrenChanged}\n`);
+      const changes = nodes.map(
+        ({ path, changed, childrenChanged }) => `${path} ${changed} ${childrenChanged}\n`,
+      );
       const digest = createHash('sha256').update(changes.join('')).digest('hex');
       // `since` is the digest of the last poll. If nothing has changed, wait for a watch. After `news`, the caller polls again.
-      if (digest === since) return (await client.waitForChange(signal)) ? { kind: 'news', since } : { kind: 'same' };
+      if (digest === since)
+        return (await client.waitForChange(signal)) ? { kind: 'news', since } : { kind: 'same' };
       // The root has a value only for a single key. An empty node with children is only a folder.
       const pairs = nodes
-        .filter(({ path, data, hasChildren }) => (path === rootPath ? spec.key !== undefined : data.length > 0 || !hasChildren))
+        .filter(({ path, data, hasChildren }) =>
+          path === rootPath ? spec.key !== undefined : data.length > 0 || !hasChildren,
+        )
         .map(({ path, data }) => ({ path: path.slice(1), base64: data.toString('base64') }));
       // The version has the format of zkCli.sh.
       const version = `0x${nodes.reduce((last, { changed }) => (changed > last ? changed : last), 0n).toString(16)}`;
-      return toContent({ ...(spec.prefix !== undefined && { prefix: `${rootPath.slice(1)}/` }) }, pairs, { version, since: digest });
+      return toContent(
+        { ...(spec.prefix !== undefined && { prefix: `${rootPath.slice(1)}/` }) },
+        pairs,
+        { version, since: digest },
+      );
     } catch (error) {
-      if (error instanceof RangeError) return refused('Unreadable', 'the server answered what is no message of ZooKeeper');
+      if (error instanceof RangeError)
+        return refused('Unreadable', 'the server answered what is no message of ZooKeeper');
       if (!(error instanceof RefusedError)) throw error;
       return error.refusal;
     } finally {
@@ -85,7 +104,10 @@ const STRING_BYTES = 64;
  * The npm packages for ZooKeeper have no TLS, and cannot follow the rules for addresses.
  */
 function openZooKeeper(socket: Socket) {
-  const pendingRequests: { readonly resolve: (body: Buffer) => void; readonly reject: (error: Error) => void }[] = [];
+  const pendingRequests: {
+    readonly resolve: (body: Buffer) => void;
+    readonly reject: (error: Error) => void;
+  }[] = [];
   const watch = Promise.withResolvers<boolean>();
   let bytes = 0;
   let pathBytes = 0;
@@ -104,10 +126,18 @@ function openZooKeeper(socket: Socket) {
     /** Starts the session. `login` is user:password, or null. */
     begin: async (login: string | null) => {
       // A ConnectRequest: protocol version, last zxid, timeout, session id, password, read-only flag.
-      const session = [int(0), long(0n), int(SESSION_MS), long(0n), text(Buffer.alloc(16)), Buffer.of(0)];
+      const session = [
+        int(0),
+        long(0n),
+        int(SESSION_MS),
+        long(0n),
+        text(Buffer.alloc(16)),
+        Buffer.of(0),
+      ];
       sessionMs = Math.min(SESSION_MS, (await sendRequest(session)).readInt32BE(4));
       hasSession = true;
-      if (login !== null) await sendRequest([int(LOGIN), int(AUTH), int(0), text('digest'), text(login)]);
+      if (login !== null)
+        await sendRequest([int(LOGIN), int(AUTH), int(0), text('digest'), text(login)]);
     },
     read: async (path: string): Promise<Node> => {
       const body = await ask(GET_DATA, path);
@@ -131,7 +161,11 @@ function openZooKeeper(socket: Socket) {
         const child = `${path === '/' ? '' : path}/${body.toString('utf8', at + 4, end)}`;
         // Each child repeats the path of its parent, so a small answer can make gigabytes of paths.
         pathBytes += child.length + STRING_BYTES;
-        if (pathBytes > MAX_BYTES) throw new RefusedError('TooLarge', `the paths of the nodes take more than ${MAX_BYTES / 1024} KiB`);
+        if (pathBytes > MAX_BYTES)
+          throw new RefusedError(
+            'TooLarge',
+            `the paths of the nodes take more than ${MAX_BYTES / 1024} KiB`,
+          );
         names.push(child);
         at = end;
       }
@@ -140,7 +174,10 @@ function openZooKeeper(socket: Socket) {
     /** Resolves with true if a watch fires, and with false shortly before the session would expire. */
     waitForChange: async (signal: AbortSignal) => {
       // This client sends no pings, so the wait must end before the session expires.
-      const abortedOrTimedOut = AbortSignal.any([signal, AbortSignal.timeout(Math.floor(Math.max(1, sessionMs) * 0.7))]);
+      const abortedOrTimedOut = AbortSignal.any([
+        signal,
+        AbortSignal.timeout(Math.floor(Math.max(1, sessionMs) * 0.7)),
+      ]);
       abortedOrTimedOut.addEventListener('abort', () => watch.resolve(false), { once: true });
       return watch.promise;
     },
@@ -164,7 +201,10 @@ function openZooKeeper(socket: Socket) {
 
   function onMessage(message: Buffer): void {
     bytes += message.length;
-    if (bytes > MAX_BYTES) return fail(new RefusedError('TooLarge', `the server answered more than ${MAX_BYTES / 1024} KiB`));
+    if (bytes > MAX_BYTES)
+      return fail(
+        new RefusedError('TooLarge', `the server answered more than ${MAX_BYTES / 1024} KiB`),
+      );
     // After the handshake, each message has a header: request id (4 bytes), zxid (8), error code (4).
     if (hasSession && message.length < 16) return fail(new RangeError('a message has no header'));
     if (hasSession && message.readInt32BE() === WATCH) return watch.resolve(true);
@@ -172,7 +212,11 @@ function openZooKeeper(socket: Socket) {
     if (request === undefined) return;
     const code = hasSession ? message.readInt32BE(12) : 0;
     if (code === 0) return request.resolve(hasSession ? message.subarray(16) : message);
-    request.reject(new RefusedError(...(ERRORS[code] ?? (['Unreadable', `the server answered the error ${code}`] as const))));
+    request.reject(
+      new RefusedError(
+        ...(ERRORS[code] ?? (['Unreadable', `the server answered the error ${code}`] as const)),
+      ),
+    );
   }
 }
 
@@ -185,18 +229,24 @@ const HEAD_BYTES = 4;
  * ZooKeeper writes the length of each message before it. If `onMessage` throws, the connection ends.
  * `fail` may be called more than once.
  */
-export function onEachMessage(socket: Socket, onMessage: (message: Buffer) => void, fail: (error: Error) => void): void {
+export function onEachMessage(
+  socket: Socket,
+  onMessage: (message: Buffer) => void,
+  fail: (error: Error) => void,
+): void {
   // One buffer, and no list of pieces: a server may send a message byte by byte, and each piece takes some 200 bytes.
   let buffer = Buffer.alloc(0);
   let filled = 0;
   socket.on('error', fail);
   socket.on('close', () => fail(new Error('the server ended the connection')));
   socket.on('data', (piece: Buffer) => {
-    if (filled + piece.length > buffer.length) buffer = Buffer.concat([buffer.subarray(0, filled)], 2 * filled + piece.length);
+    if (filled + piece.length > buffer.length)
+      buffer = Buffer.concat([buffer.subarray(0, filled)], 2 * filled + piece.length);
     filled += piece.copy(buffer, filled);
     while (filled >= HEAD_BYTES) {
       const length = buffer.readUInt32BE();
-      if (length > MAX_BYTES) return void socket.destroy(new RangeError(`a message of ${length} bytes`));
+      if (length > MAX_BYTES)
+        return void socket.destroy(new RangeError(`a message of ${length} bytes`));
       const size = HEAD_BYTES + length;
       if (filled < size) return;
       try {

@@ -8,8 +8,14 @@ const short = (value: number) => int(value).subarray(2);
 const word = (value: string) => Buffer.concat([short(value.length), Buffer.from(value)]);
 
 /** A batch of one message, as Kafka keeps it. */
-export function aBatch(offset: number, text: string, compression: CompressionAlgorithmValue = 'none'): Buffer {
-  const batch = createRecordsBatch([{ topic: 'config', value: Buffer.from(text) }], { compression }).buffer;
+export function aBatch(
+  offset: number,
+  text: string,
+  compression: CompressionAlgorithmValue = 'none',
+): Buffer {
+  const batch = createRecordsBatch([{ topic: 'config', value: Buffer.from(text) }], {
+    compression,
+  }).buffer;
   batch.writeBigInt64BE(BigInt(offset));
   return batch;
 }
@@ -55,17 +61,33 @@ export async function aKafka(t: TestContext, batches: readonly Buffer[], traits:
     const take = (message: Buffer) => {
       const { port } = server.address() as AddressInfo;
       const each = Array.from({ length: brokers }, (_, at) => at);
-      const broker = [int(brokers), ...each.flatMap((id) => [int(id), word(advertised), int(port), short(-1)])];
+      const broker = [
+        int(brokers),
+        ...each.flatMap((id) => [int(id), word(advertised), int(port), short(-1)]),
+      ];
       const partitions = each.flatMap((id) => {
         const [error, leader] = id === brokers - 1 && lacksLeader() ? [5, -1] : [0, id];
         return [short(error), int(id), int(leader), int(1), int(id), int(1), int(id)];
       });
       const topic = [int(1), short(0), word('config'), Buffer.of(0), int(brokers), ...partitions];
       const answers: Readonly<Record<number, () => readonly Buffer[] | null>> = {
-        0: () => [int(1), word('config'), int(1), int(0), short(writeError), long(0n), long(0n), int(0)],
+        0: () => [
+          int(1),
+          word('config'),
+          int(1),
+          int(0),
+          short(writeError),
+          long(0n),
+          long(0n),
+          int(0),
+        ],
         17: () => [short(0), int(0)],
         18: () => [short(0), int(1), short(36), short(0), short(0), int(0)],
-        36: () => [short(0), short(-1), text(challenge ?? `r=${message.toString().split(',r=')[1]}x,s=c2FsdA==,i=${rounds}`)],
+        36: () => [
+          short(0),
+          short(-1),
+          text(challenge ?? `r=${message.toString().split(',r=')[1]}x,s=c2FsdA==,i=${rounds}`),
+        ],
         3: () => [int(0), ...broker, short(-1), int(1), ...topic],
         2: () => [int(1), word('config'), int(1), int(0), short(0), long(0n), long(7n)],
         1: () => {
@@ -74,7 +96,18 @@ export async function aKafka(t: TestContext, batches: readonly Buffer[], traits:
           const next = batches[Number(offset) - 7];
           return next === undefined
             ? null
-            : [int(0), int(1), word('config'), int(1), int(fetched), short(0), long(0n), long(0n), int(-1), text(next)];
+            : [
+                int(0),
+                int(1),
+                word('config'),
+                int(1),
+                int(fetched),
+                short(0),
+                long(0n),
+                long(0n),
+                int(-1),
+                text(next),
+              ];
         },
       };
       const body = answers[message.readInt16BE()]?.();

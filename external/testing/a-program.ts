@@ -21,9 +21,19 @@ export function aProgram(t: TestContext, assumeRole = noRoles) {
   const edge = {
     kube: { ...shop.kube, patch },
     ask: createAsk(machineClock, () => true, MAX_CONCURRENT_POLLS),
-    locate: async (url: URL) => ({ origin: originOf(url), headers: { host: url.host }, servername: '', mayAsk: () => true }),
+    locate: async (url: URL) => ({
+      origin: originOf(url),
+      headers: { host: url.host },
+      servername: '',
+      mayAsk: () => true,
+    }),
     assumeRole,
-    log: { debug: silent, info: silent, warn: (fields: object, says: string) => warnings.push({ ...fields, says }), error: silent },
+    log: {
+      debug: silent,
+      info: silent,
+      warn: (fields: object, says: string) => warnings.push({ ...fields, says }),
+      error: silent,
+    },
   };
   const copying = createPoller({ ...edge, configs: (key) => applied.get(key) });
   const listening = createBrokerListeners({ ...edge, pollNow: copying.pollNow });
@@ -35,9 +45,18 @@ export function aProgram(t: TestContext, assumeRole = noRoles) {
     const key = `shop/${object.metadata.name}`;
     const before = applied.get(key);
     applied.set(key, object);
-    const change = before ? ({ kind: 'changed', key, object, before } as const) : ({ kind: 'added', key, object } as const);
+    const change = before
+      ? ({ kind: 'changed', key, object, before } as const)
+      : ({ kind: 'added', key, object } as const);
     copying.onChange(change);
     listening.onChange(change);
   };
-  return { apply, statuses, warnings, shop, pollNow: copying.pollNow, configs: (key: string) => applied.get(key) };
+  return {
+    apply,
+    statuses,
+    warnings,
+    shop,
+    pollNow: copying.pollNow,
+    configs: (key: string) => applied.get(key),
+  };
 }

@@ -12,14 +12,22 @@ export const frame = (type: number, channel: number, ...parts: readonly Buffer[]
   const body = Buffer.concat(parts);
   return Buffer.concat([Buffer.of(type), short(channel), int(body.length), body, Buffer.of(0xce)]);
 };
-export const method = (channel: number, [kind, name]: readonly [number, number], ...parts: readonly Buffer[]) =>
-  frame(1, channel, short(kind), short(name), ...parts);
+export const method = (
+  channel: number,
+  [kind, name]: readonly [number, number],
+  ...parts: readonly Buffer[]
+) => frame(1, channel, short(kind), short(name), ...parts);
 
 export const deliver = method(1, [60, 60], word('t'), Buffer.alloc(9), word('config'), word(''));
-export const header = (size: number) => frame(2, 1, short(60), short(0), int(0), int(size), short(0));
+export const header = (size: number) =>
+  frame(2, 1, short(60), short(0), int(0), int(size), short(0));
 /** An empty message has no body frame. */
 export const message = (words: string) =>
-  Buffer.concat([deliver, header(words.length), ...(words === '' ? [] : [frame(3, 1, Buffer.from(words))])]);
+  Buffer.concat([
+    deliver,
+    header(words.length),
+    ...(words === '' ? [] : [frame(3, 1, Buffer.from(words))]),
+  ]);
 export const close = (code: number) => method(0, [10, 50], short(code), word('?'), int(0));
 
 /** By what it is asked: `test/partners` has the real one. `0.0` is the first word of a client. */
@@ -48,7 +56,8 @@ export async function aRabbit(t: TestContext, answers: Readonly<Record<string, B
         socket.write(answers['0.0'] ?? '');
       }
       while (isBegun && received.length >= 11 && received.length >= 8 + received.readUInt32BE(3)) {
-        if (received[0] === 1) socket.write(answers[`${received.readUInt16BE(7)}.${received.readUInt16BE(9)}`] ?? '');
+        if (received[0] === 1)
+          socket.write(answers[`${received.readUInt16BE(7)}.${received.readUInt16BE(9)}`] ?? '');
         received = received.subarray(8 + received.readUInt32BE(3));
       }
     });
@@ -62,10 +71,19 @@ export async function aRabbit(t: TestContext, answers: Readonly<Record<string, B
 }
 
 /** What is heard until the connection ends, and why it ended. */
-export async function heardOf(t: TestContext, more: Readonly<Record<string, Buffer>>, onSaid = () => {}) {
+export async function heardOf(
+  t: TestContext,
+  more: Readonly<Record<string, Buffer>>,
+  onSaid = () => {},
+) {
   const port = await aRabbit(t, { ...ANSWERS, ...more });
   const heard: (string | null)[] = [];
-  const spec = { address: `tcp://127.0.0.1:${port}`, vhost: '/', exchange: 'config', routingKey: '#' };
+  const spec = {
+    address: `tcp://127.0.0.1:${port}`,
+    vhost: '/',
+    exchange: 'config',
+    routingKey: '#',
+  };
   const context = aContext({
     onMessage: (words) => {
       heard.push(words);

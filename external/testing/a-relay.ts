@@ -6,17 +6,39 @@ import { parseBrokers, serveRelay } from '../endpoints/relay.ts';
 const KEY = 'a key of this test';
 
 /** A relay with the one receiver `bus`. The function sends a message as the operator does, and answers like `202 the broker has the message`. */
-export async function aRelay(t: TestContext, broker: object, secret: Readonly<Record<string, string>> = {}) {
+export async function aRelay(
+  t: TestContext,
+  broker: object,
+  secret: Readonly<Record<string, string>> = {},
+) {
   const brokers = parseBrokers(JSON.stringify({ bus: broker }));
   const values: typeof secret = { key: KEY, ...secret };
-  const readKeys = async (_receiver: string, keys: readonly string[]) => keys.map((key) => values[key] ?? '');
+  const readKeys = async (_receiver: string, keys: readonly string[]) =>
+    keys.map((key) => values[key] ?? '');
   // No timer fires: on a busy machine, loading a broker's library can take longer than the relay waits.
   const clock = { ...machineClock, after: () => () => {} };
-  const { port, close } = await serveRelay({ port: 0, brokers, clock, readKeys, mayAsk: () => true });
+  const { port, close } = await serveRelay({
+    port: 0,
+    brokers,
+    clock,
+    readKeys,
+    mayAsk: () => true,
+  });
   t.after(close);
-  return async (body: string, { id = 'uid-Started', key = KEY, receiver = 'bus', signedBody = body, ageMs = 0 } = {}) => {
-    const headers = { 'content-type': 'application/json', 'webhook-id': id, ...signWebhook(key, id, signedBody, Date.now() - ageMs) };
-    const answer = await fetch(`http://127.0.0.1:${port}/${receiver}`, { method: 'POST', headers, body });
+  return async (
+    body: string,
+    { id = 'uid-Started', key = KEY, receiver = 'bus', signedBody = body, ageMs = 0 } = {},
+  ) => {
+    const headers = {
+      'content-type': 'application/json',
+      'webhook-id': id,
+      ...signWebhook(key, id, signedBody, Date.now() - ageMs),
+    };
+    const answer = await fetch(`http://127.0.0.1:${port}/${receiver}`, {
+      method: 'POST',
+      headers,
+      body,
+    });
     return `${answer.status} ${(await answer.text()).trim()}`;
   };
 }

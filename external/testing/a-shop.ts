@@ -10,7 +10,11 @@ import { type PollDependencies, poll, type LastPoll } from '../copy/poll.ts';
 
 type Plural = 'configmaps' | 'secrets' | 'serviceaccounts';
 type Stored = {
-  readonly metadata: { readonly name: string; readonly resourceVersion: string; readonly annotations?: Readonly<Record<string, string>> };
+  readonly metadata: {
+    readonly name: string;
+    readonly resourceVersion: string;
+    readonly annotations?: Readonly<Record<string, string>>;
+  };
   readonly data?: Readonly<Record<string, string>>;
 };
 
@@ -40,7 +44,8 @@ export function aShop() {
     },
     replace: async (path: string, body: object) => {
       const { name, resourceVersion } = (body as Stored).metadata;
-      if (objects.get(path)?.metadata.resourceVersion !== resourceVersion) throw new KubeError('409', { status: 409, reason: 'Conflict' });
+      if (objects.get(path)?.metadata.resourceVersion !== resourceVersion)
+        throw new KubeError('409', { status: 409, reason: 'Conflict' });
       writes.push(`replace ${name}`);
       return put(path, body);
     },
@@ -50,7 +55,8 @@ export function aShop() {
     kube,
     writes,
     tokenRequests,
-    put: (kind: Plural, name: string, body: object) => put(at(kind, name), { metadata: { name }, ...body }),
+    put: (kind: Plural, name: string, body: object) =>
+      put(at(kind, name), { metadata: { name }, ...body }),
     read: (kind: Plural, name: string) => objects.get(at(kind, name)),
   };
 }
@@ -60,7 +66,13 @@ export function aConfig(from: object, spec: object = {}): ExternalConfig {
   return ExternalConfig.parse({
     apiVersion: 'fleetreload.dev/v1alpha1',
     kind: 'ExternalConfig',
-    metadata: { name: 'app', namespace: 'shop', uid: 'uid-app', resourceVersion: '1', generation: 1 },
+    metadata: {
+      name: 'app',
+      namespace: 'shop',
+      uid: 'uid-app',
+      resourceVersion: '1',
+      generation: 1,
+    },
     spec: { from, to: { configMap: { name: 'app' } }, ...spec },
   });
 }
@@ -72,14 +84,25 @@ const here: PollDependencies['locate'] = async (url) => ({
   mayAsk: () => true,
 });
 
-export const noRoles: PollDependencies['assumeRole'] = () => Promise.reject(new Error('not asked for'));
+export const noRoles: PollDependencies['assumeRole'] = () =>
+  Promise.reject(new Error('not asked for'));
 
 /** Looks again and again, as the program does, with servers on the loopback. */
-export function aLooker(kube: PollDependencies['kube'], locate = here, clock = machineClock, assumeRole = noRoles) {
+export function aLooker(
+  kube: PollDependencies['kube'],
+  locate = here,
+  clock = machineClock,
+  assumeRole = noRoles,
+) {
   const ask = createAsk(clock, () => true);
   let seen: LastPoll | null = null;
   return async (config: ExternalConfig) => {
-    const result = await poll(config, seen, { kube, ask, locate, assumeRole }, new AbortController().signal);
+    const result = await poll(
+      config,
+      seen,
+      { kube, ask, locate, assumeRole },
+      new AbortController().signal,
+    );
     if (result.kind !== 'refused') seen = result.lastPoll;
     return result;
   };
@@ -89,5 +112,9 @@ export function aLooker(kube: PollDependencies['kube'], locate = here, clock = m
 export async function aSource(test: TestContext) {
   let answer: http.RequestListener = (_, to) => to.writeHead(404).end();
   const server = await aServer(test, (from, to) => answer(from, to));
-  return { ...server, address: `http://127.0.0.1:${server.port}`, answers: (next: http.RequestListener) => (answer = next) };
+  return {
+    ...server,
+    address: `http://127.0.0.1:${server.port}`,
+    answers: (next: http.RequestListener) => (answer = next),
+  };
 }

@@ -24,10 +24,15 @@ export async function dashboardBench(): Promise<Findings> {
     await kube.create(policies, sidecarPolicy('web', {}));
     await kube.patch(`${policies}/web/status`, { status: rolling }, 'merge');
     const reloaded = await openPage(kube, namespace, size);
-    await kube.patch(`${policies}/web`, [{ op: 'replace', path: '/spec/handle', value: { restart: {} } }], 'json');
+    await kube.patch(
+      `${policies}/web`,
+      [{ op: 'replace', path: '/spec/handle', value: { restart: {} } }],
+      'json',
+    );
     const replaced = await openPage(kube, namespace, size);
     // A second read of some logs may begin before the page has heard of the first.
-    if (replaced.logs > 0 || reloaded.logs > size * 1.5) broken.push(`the dashboard of ${size} pods reads too many logs`);
+    if (replaced.logs > 0 || reloaded.logs > size * 1.5)
+      broken.push(`the dashboard of ${size} pods reads too many logs`);
     measured.set(`${size} pods`, [
       ['pods that are replaced, s', '3', replaced.seconds],
       ['… CPU, s', '', replaced.cpuSeconds],
@@ -39,27 +44,49 @@ export async function dashboardBench(): Promise<Findings> {
     ]);
   }
   await kube.close();
-  const description = 'From the start until the page has the state of each pod. No kubelet runs, so each request for a log gets an error.';
+  const description =
+    'From the start until the page has the state of each pod. No kubelet runs, so each request for a log gets an error.';
   return { tables: [{ title: 'Dashboard', description, ...bySize(measured) }], broken };
 }
 
 /** Starts a dashboard, and reads its updates as the page does, until each pod has a state or an error. */
 async function openPage(kube: Kube, namespace: string, size: number) {
-  const [ended, startedAt, cpuBefore] = [new AbortController(), performance.now(), cpuMsOf(process.pid)];
+  const [ended, startedAt, cpuBefore] = [
+    new AbortController(),
+    performance.now(),
+    cpuMsOf(process.pid),
+  ];
   let logs = 0;
   const watch: Kube['watch'] = (path, options) => {
     if (path.endsWith('/log')) logs += 1;
     return kube.watch(path, options);
   };
-  const url = new URL((await createDashboard({ kube: { ...kube, watch } }, namespace, { port: 0, signal: ended.signal })).url);
-  const { body } = await fetch(`${url.origin}/live`, { headers: { authorization: url.hash.replace('#token=', 'Bearer ') } });
+  const url = new URL(
+    (
+      await createDashboard({ kube: { ...kube, watch } }, namespace, {
+        port: 0,
+        signal: ended.signal,
+      })
+    ).url,
+  );
+  const { body } = await fetch(`${url.origin}/live`, {
+    headers: { authorization: url.hash.replace('#token=', 'Bearer ') },
+  });
   const updates = Readable.from(body ?? []);
   for await (const line of createInterface(updates)) {
     const { pods = '' } = (JSON.parse(line) as PageUpdate).policies[0] ?? {};
-    if (typeof pods !== 'string' && pods.filter(({ mark, message }) => mark !== '?' || message).length === size) break;
+    if (
+      typeof pods !== 'string' &&
+      pods.filter(({ mark, message }) => mark !== '?' || message).length === size
+    )
+      break;
   }
   // The end of the server breaks the stream.
   updates.removeAllListeners('error').on('error', () => {});
   ended.abort();
-  return { seconds: (performance.now() - startedAt) / 1000, cpuSeconds: (cpuMsOf(process.pid) - cpuBefore) / 1000, logs };
+  return {
+    seconds: (performance.now() - startedAt) / 1000,
+    cpuSeconds: (cpuMsOf(process.pid) - cpuBefore) / 1000,
+    logs,
+  };
 }

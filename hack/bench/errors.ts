@@ -15,15 +15,34 @@ export function errorsBench(): Findings {
       ['all limits reached', 3, MAX_LOG_BYTES, 2 << 20],
     ] as const
   ).map(([name, containers, logBytes, pageBytes]) => {
-    const [log, page] = [LINE.repeat(logBytes / LINE.length), SERIES.repeat(pageBytes / SERIES.length)];
+    const [log, page] = [
+      LINE.repeat(logBytes / LINE.length),
+      SERIES.repeat(pageBytes / SERIES.length),
+    ];
     const cpuMs = Array.from({ length: 3 * PODS }, () => {
       const before = process.threadCpuUsage();
       for (let i = 0; i < containers; i += 1) countLog(parseLog(log, Infinity)?.lines ?? [], 10);
       countPage(page);
       return process.threadCpuUsage(before).user / 1000;
     });
-    return [name, PODS * containers, Math.round((PODS * containers * logBytes) / 1024), Math.round(PODS * median(cpuMs))];
+    return [
+      name,
+      PODS * containers,
+      Math.round((PODS * containers * logBytes) / 1024),
+      Math.round(PODS * median(cpuMs)),
+    ];
   });
-  const description = 'One round in 10 s. The CPU time is that of counting, and has no network. The API server passes the logs on.';
-  return { tables: [{ title: 'The gate errors', description, columns: ['pods', 'log requests', 'log KiB', 'CPU ms'], rows }], broken: [] };
+  const description =
+    'One round in 10 s. The CPU time is that of counting, and has no network. The API server passes the logs on.';
+  return {
+    tables: [
+      {
+        title: 'The gate errors',
+        description,
+        columns: ['pods', 'log requests', 'log KiB', 'CPU ms'],
+        rows,
+      },
+    ],
+    broken: [],
+  };
 }

@@ -15,48 +15,116 @@ const TIMEOUT_MS = 60_000;
 
 /** Writes a version to the external server, and resolves when that server has it. */
 type Change = (version: number) => Promise<void>;
-type ExternalSource = { readonly name: string; readonly promisedMs: number; readonly from: object; readonly change: Change };
+type ExternalSource = {
+  readonly name: string;
+  readonly promisedMs: number;
+  readonly from: object;
+  readonly change: Change;
+};
 
 /** Measures the time from a change in etcd, Consul or Git (behind Spring Cloud Config) until the first pod serves it. */
 export async function externalBench(cluster: BenchCluster): Promise<Findings> {
   const hostIp = machine();
-  cluster.after(() => kubectl(['delete', 'namespace', NAMESPACE, '--ignore-not-found', '--wait=false']));
+  cluster.after(() =>
+    kubectl(['delete', 'namespace', NAMESPACE, '--ignore-not-found', '--wait=false']),
+  );
   await applyOperator(['externalConfig.enabled=true', `externalConfig.allow={${hostIp}}`]);
   const rows: (readonly (string | number)[])[] = [];
-  const starts = [() => startStore(cluster, etcdAt(hostIp)), () => startStore(cluster, consulAt(hostIp)), () => startGit(cluster, hostIp)];
+  const starts = [
+    () => startStore(cluster, etcdAt(hostIp)),
+    () => startStore(cluster, consulAt(hostIp)),
+    () => startGit(cluster, hostIp),
+  ];
   for (const start of starts) {
     const { name, promisedMs, from, change } = await start();
     await change(0);
     await kubectl(['delete', 'namespace', NAMESPACE, '--ignore-not-found', '--timeout=120s']);
     await kubectl(['apply', '-n', NAMESPACE, '-f', '-'], manifests(from));
-    await kubectl(['wait', '-n', NAMESPACE, 'externalconfig/shop', '--for=condition=Ready', '--timeout=60s']);
-    await kubectl(['wait', '-n', NAMESPACE, '--for=create', 'configmap/fleetreload-ca', '--timeout=60s']);
+    await kubectl([
+      'wait',
+      '-n',
+      NAMESPACE,
+      'externalconfig/shop',
+      '--for=condition=Ready',
+      '--timeout=60s',
+    ]);
+    await kubectl([
+      'wait',
+      '-n',
+      NAMESPACE,
+      '--for=create',
+      'configmap/fleetreload-ca',
+      '--timeout=60s',
+    ]);
     await kubectl(['apply', '-n', NAMESPACE, '-f', '-'], DEPLOYMENT);
     await kubectl(['rollout', 'status', '-n', NAMESPACE, 'deployment/shop', '--timeout=120s']);
-    await kubectl(['wait', '-n', NAMESPACE, 'rp/shop', '--for=jsonpath={.status.pods.applied}=3', '--timeout=60s']);
+    await kubectl([
+      'wait',
+      '-n',
+      NAMESPACE,
+      'rp/shop',
+      '--for=jsonpath={.status.pods.applied}=3',
+      '--timeout=60s',
+    ]);
     const durationsMs: number[] = [];
-    for (let version = 1; version <= ROUNDS; version++) durationsMs.push(await msUntilFirstPodServes(change, version));
-    rows.push([name, Math.round(median(durationsMs)), Math.round(Math.max(...durationsMs)), promisedMs]);
+    for (let version = 1; version <= ROUNDS; version++)
+      durationsMs.push(await msUntilFirstPodServes(change, version));
+    rows.push([
+      name,
+      Math.round(median(durationsMs)),
+      Math.round(Math.max(...durationsMs)),
+      promisedMs,
+    ]);
   }
   const columns = ['change', 'median ms', 'longest ms', 'promised ms'];
   const description = `Until the first of three pods serves it, by a handle that reloads. ${ROUNDS} rounds.`;
-  return { tables: [{ title: 'From a change elsewhere to the canary', description, columns, rows }], broken: [] };
+  return {
+    tables: [{ title: 'From a change elsewhere to the canary', description, columns, rows }],
+    broken: [],
+  };
 }
 
-async function startStore(cluster: BenchCluster, store: ReturnType<typeof etcdAt>): Promise<ExternalSource> {
+async function startStore(
+  cluster: BenchCluster,
+  store: ReturnType<typeof etcdAt>,
+): Promise<ExternalSource> {
   await startServer(cluster, store);
   const { name, address, put } = store;
   const change: Change = (version) => put(KEY, textOf(version));
-  return { name: `a key in ${name}`, promisedMs: 1_000, from: { [name]: { address, key: KEY } }, change };
+  return {
+    name: `a key in ${name}`,
+    promisedMs: 1_000,
+    from: { [name]: { address, key: KEY } },
+    change,
+  };
 }
 
 async function startGit(cluster: BenchCluster, hostIp: string): Promise<ExternalSource> {
-  const { address, commit } = await startSpringConfig(cluster, hostIp, 'shop.properties', textOf(-1));
-  const webhookServiceIp = await kubectl(['get', 'service', '-n', SYSTEM, 'fleet-reload-external', '-o', 'jsonpath={.spec.clusterIP}']);
-  const headers = { 'x-hub-signature-256': `sha256=${createHmac('sha256', WEBHOOK_SECRET).update('{}').digest('hex')}` };
+  const { address, commit } = await startSpringConfig(
+    cluster,
+    hostIp,
+    'shop.properties',
+    textOf(-1),
+  );
+  const webhookServiceIp = await kubectl([
+    'get',
+    'service',
+    '-n',
+    SYSTEM,
+    'fleet-reload-external',
+    '-o',
+    'jsonpath={.spec.clusterIP}',
+  ]);
+  const headers = {
+    'x-hub-signature-256': `sha256=${createHmac('sha256', WEBHOOK_SECRET).update('{}').digest('hex')}`,
+  };
   const change: Change = async (version) => {
     commit(textOf(version));
-    await fetch(`http://${webhookServiceIp}/look/${NAMESPACE}/shop`, { method: 'POST', headers, body: '{}' });
+    await fetch(`http://${webhookServiceIp}/look/${NAMESPACE}/shop`, {
+      method: 'POST',
+      headers,
+      body: '{}',
+    });
   };
   const from = { springCloudConfig: { address, application: 'shop' } };
   return { name: 'a push to Git, with a webhook', promisedMs: 2_000, from, change };
@@ -65,10 +133,13 @@ async function startGit(cluster: BenchCluster, hostIp: string): Promise<External
 async function msUntilFirstPodServes(change: Change, version: number): Promise<number> {
   // Wait until the previous rollout is over.
   await sleep(5_000);
-  const ips = (await kubectl(['get', 'pods', '-n', NAMESPACE, '-o', 'jsonpath={.items[*].status.podIP}'])).split(' ');
+  const ips = (
+    await kubectl(['get', 'pods', '-n', NAMESPACE, '-o', 'jsonpath={.items[*].status.podIP}'])
+  ).split(' ');
   const start = performance.now();
   await change(version);
-  const serves = async (ip: string) => (await (await fetch(`http://${ip}:8080/`)).text()) === textOf(version);
+  const serves = async (ip: string) =>
+    (await (await fetch(`http://${ip}:8080/`)).text()) === textOf(version);
   while (!(await Promise.all(ips.map(serves))).includes(true)) {
     if (performance.now() - start > TIMEOUT_MS) throw new Error(`no pod serves version ${version}`);
     await sleep(10);
@@ -81,16 +152,35 @@ function textOf(version: number): string {
 }
 
 function manifests(from: object): string {
-  const spec = { from, to: { configMap: { name: 'shop-config' } }, refresh: '24h', refreshOn: [{ webhook: { secret: { name: 'hook' } } }] };
+  const spec = {
+    from,
+    to: { configMap: { name: 'shop-config' } },
+    refresh: '24h',
+    refreshOn: [{ webhook: { secret: { name: 'hook' } } }],
+  };
   const policy = {
     sources: [{ configMap: { name: 'shop-config' } }],
     handle: { http: { port: 8080, path: '/', method: 'GET' } },
     waves: [{ upTo: 1, bake: '1s' }, { upTo: '100%' }],
   };
   const items = [
-    { apiVersion: 'v1', kind: 'Namespace', metadata: { name: NAMESPACE, labels: { 'fleetreload.dev/inject': 'true' } } },
-    { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'hook' }, stringData: { webhookSecret: WEBHOOK_SECRET } },
-    { apiVersion: 'fleetreload.dev/v1alpha1', kind: 'ExternalConfig', metadata: { name: 'shop' }, spec },
+    {
+      apiVersion: 'v1',
+      kind: 'Namespace',
+      metadata: { name: NAMESPACE, labels: { 'fleetreload.dev/inject': 'true' } },
+    },
+    {
+      apiVersion: 'v1',
+      kind: 'Secret',
+      metadata: { name: 'hook' },
+      stringData: { webhookSecret: WEBHOOK_SECRET },
+    },
+    {
+      apiVersion: 'fleetreload.dev/v1alpha1',
+      kind: 'ExternalConfig',
+      metadata: { name: 'shop' },
+      spec,
+    },
     sidecarPolicy('shop', policy),
   ];
   return JSON.stringify({ apiVersion: 'v1', kind: 'List', items });

@@ -21,25 +21,51 @@ type Round = { readonly leadsMs: number; readonly nextMs: number; readonly twice
 /** Kills the leader during a rollout. Measures the time until another replica leads, and until the next pod gets the edit. */
 export async function failoverBench(cluster: BenchCluster): Promise<Findings> {
   const operator = await installOperator(cluster, USUAL_LEASE);
-  const kind = appFleet({ replicas: PODS, waves: '[{ upTo: 100%, bake: 0s }]', maxUnavailable: 1, reloadMs: 700, source: 'ConfigMap' });
+  const kind = appFleet({
+    replicas: PODS,
+    waves: '[{ upTo: 100%, bake: 0s }]',
+    maxUnavailable: 1,
+    reloadMs: 700,
+    source: 'ConfigMap',
+  });
   const hotReloadFleet = await createFleet('bench-failover-hot', kind, cluster, operator);
   const hotReloads = await runRounds((version) => measureHotReload(hotReloadFleet, `v${version}`));
   await cluster.kube.remove(`/api/v1/namespaces/${hotReloadFleet.namespace}`);
   const waves = [{ upTo: '100%', bake: '0s' }];
-  const restartFleet = await createStartingFleet('bench-failover-new', { replicas: PODS, policy: { waves } }, cluster);
+  const restartFleet = await createStartingFleet(
+    'bench-failover-new',
+    { replicas: PODS, policy: { waves } },
+    cluster,
+  );
   cluster.after(restartFleet.close);
   const restarts = await runRounds((version) => measureRestart(restartFleet, operator, version));
 
   const description = `\`kill -9\` of its process when ${PODS_BEFORE_KILL} of ${PODS} pods have had their turn, ${ROUNDS} rounds. Seconds until another replica leads, and until the next pod is told, or the next pod is replaced.`;
-  const columns = ['handle', 'leads: median s', 'longest', 'next pod: median s', 'longest', 'twice'];
+  const columns = [
+    'handle',
+    'leads: median s',
+    'longest',
+    'next pod: median s',
+    'longest',
+    'twice',
+  ];
   const rows = [toRow('hot reload', hotReloads), toRow('restart', restarts)];
   // Only hot reloads count. A pod that is created without a leader starts on stable, so it may be replaced twice.
-  const broken = hotReloads.filter(({ twice }) => twice > 0).map(({ twice }) => `${twice} pods were told twice`);
-  return { tables: [{ title: 'The leader is killed in the middle of a rollout', description, columns, rows }], broken };
+  const broken = hotReloads
+    .filter(({ twice }) => twice > 0)
+    .map(({ twice }) => `${twice} pods were told twice`);
+  return {
+    tables: [
+      { title: 'The leader is killed in the middle of a rollout', description, columns, rows },
+    ],
+    broken,
+  };
 }
 
 /** On a busy machine an app may respond too late, and the edit is rolled back. Such a round is null, and is repeated. */
-async function runRounds(runRound: (version: string) => Promise<Round | null>): Promise<readonly Round[]> {
+async function runRounds(
+  runRound: (version: string) => Promise<Round | null>,
+): Promise<readonly Round[]> {
   const rounds: Round[] = [];
   for (let version = 2; rounds.length < ROUNDS; version++) {
     const round = await runRound(`${version}`);
@@ -62,15 +88,25 @@ async function measureHotReload(fleet: Fleet, version: string): Promise<Round | 
   return status?.outcome === 'Succeeded' ? { ...times, twice } : null;
 }
 
-async function measureRestart(fleet: StartingFleet, operator: Operator, version: string): Promise<Round | null> {
+async function measureRestart(
+  fleet: StartingFleet,
+  operator: Operator,
+  version: string,
+): Promise<Round | null> {
   await operator.settle();
   await fleet.whole(PODS);
   const { rollout = 0 } = fleet.status();
   const before = fleet.pods().map(({ metadata }) => metadata.uid);
   const podsSeenBefore = fleet.seen().size;
   await fleet.edit(version);
-  const times = await killWhen(operator, () => before.filter((uid) => isReplaced(fleet.seen().get(uid))).length);
-  await fleet.until('the rollout has ended', (status) => status.rollout === rollout + 1 && status.outcome !== undefined);
+  const times = await killWhen(
+    operator,
+    () => before.filter((uid) => isReplaced(fleet.seen().get(uid))).length,
+  );
+  await fleet.until(
+    'the rollout has ended',
+    (status) => status.rollout === rollout + 1 && status.outcome !== undefined,
+  );
   await fleet.whole(PODS);
   const twice = fleet.seen().size - podsSeenBefore - PODS;
   return fleet.status().outcome === 'Succeeded' ? { ...times, twice } : null;
@@ -78,11 +114,17 @@ async function measureRestart(fleet: StartingFleet, operator: Operator, version:
 
 /** Returns true if the operator has detached or deleted the pod. */
 function isReplaced(pod: Pod | undefined): boolean {
-  return pod?.metadata.deletionTimestamp !== undefined || pod?.metadata.labels?.['pod-template-hash']?.startsWith('released-') === true;
+  return (
+    pod?.metadata.deletionTimestamp !== undefined ||
+    pod?.metadata.labels?.['pod-template-hash']?.startsWith('released-') === true
+  );
 }
 
 /** Kills the leader when `count` reaches PODS_BEFORE_KILL. */
-async function killWhen(operator: Operator, count: () => number): Promise<Pick<Round, 'leadsMs' | 'nextMs'>> {
+async function killWhen(
+  operator: Operator,
+  count: () => number,
+): Promise<Pick<Round, 'leadsMs' | 'nextMs'>> {
   await until('enough pods have the edit', () => count() >= PODS_BEFORE_KILL, TIMEOUT_MS);
   const leader = operator.identity();
   operator.killLeader();
@@ -95,7 +137,13 @@ async function killWhen(operator: Operator, count: () => number): Promise<Pick<R
 }
 
 function toRow(handle: string, rounds: readonly Round[]) {
-  const seconds = (values: readonly number[]) => [median(values), Math.max(...values)].map((ms) => (ms / 1000).toFixed(1));
+  const seconds = (values: readonly number[]) =>
+    [median(values), Math.max(...values)].map((ms) => (ms / 1000).toFixed(1));
   const twice = rounds.reduce((sum, round) => sum + round.twice, 0);
-  return [handle, ...seconds(rounds.map(({ leadsMs }) => leadsMs)), ...seconds(rounds.map(({ nextMs }) => nextMs)), twice];
+  return [
+    handle,
+    ...seconds(rounds.map(({ leadsMs }) => leadsMs)),
+    ...seconds(rounds.map(({ nextMs }) => nextMs)),
+    twice,
+  ];
 }

@@ -14,7 +14,9 @@ import type { Dial } from './fake-sidecar.ts';
 import type { BenchCluster } from './findings.ts';
 import { waitUntil } from './measure.ts';
 
-export type FakePod = { readonly metadata: { readonly namespace: string; readonly name: string; readonly uid: string } };
+export type FakePod = {
+  readonly metadata: { readonly namespace: string; readonly name: string; readonly uid: string };
+};
 
 /** This node has no kubelet, so its pods never run. They have no grace period, so they can still be deleted. */
 const NODE = 'made-up';
@@ -22,8 +24,12 @@ const MAX_CONCURRENT_REQUESTS = 32;
 
 /** Creates the fake node and a namespace, and waits for the namespace's ServiceAccount. */
 export async function makeNamespace(kube: Kube, name: string): Promise<void> {
-  await kube.create('/api/v1/nodes', { apiVersion: 'v1', kind: 'Node', metadata: { name: NODE } }).catch(nullIf('AlreadyExists'));
-  await kube.create('/api/v1/namespaces', { apiVersion: 'v1', kind: 'Namespace', metadata: { name } }).catch(nullIf('AlreadyExists'));
+  await kube
+    .create('/api/v1/nodes', { apiVersion: 'v1', kind: 'Node', metadata: { name: NODE } })
+    .catch(nullIf('AlreadyExists'));
+  await kube
+    .create('/api/v1/namespaces', { apiVersion: 'v1', kind: 'Namespace', metadata: { name } })
+    .catch(nullIf('AlreadyExists'));
   await waitUntil(
     `${name} has its ServiceAccount`,
     async () => (await kube.get(`/api/v1/namespaces/${name}/serviceaccounts/default`)) !== null,
@@ -31,28 +37,53 @@ export async function makeNamespace(kube: Kube, name: string): Promise<void> {
 }
 
 /** Creates Ready pods with a sidecar and an app. */
-export async function makePods(namespace: string, names: readonly string[], labels: object): Promise<readonly FakePod[]> {
+export async function makePods(
+  namespace: string,
+  names: readonly string[],
+  labels: object,
+): Promise<readonly FakePod[]> {
   const initContainers = [{ ...containerNamed(SIDECAR_CONTAINER), restartPolicy: 'Always' }];
   const pods = names.map((name) =>
-    readyPod(metadataFor(namespace, name, { labels }), { initContainers, containers: [containerNamed('app')] }),
+    readyPod(metadataFor(namespace, name, { labels }), {
+      initContainers,
+      containers: [containerNamed('app')],
+    }),
   );
   await store(pods);
   return pods;
 }
 
-export function metadataFor(namespace: string, name: string, more: object = {}): FakePod['metadata'] {
-  const metadata = { namespace, name, uid: randomUUID(), creationTimestamp: timestamp(), generation: 1, ...more };
+export function metadataFor(
+  namespace: string,
+  name: string,
+  more: object = {},
+): FakePod['metadata'] {
+  const metadata = {
+    namespace,
+    name,
+    uid: randomUUID(),
+    creationTimestamp: timestamp(),
+    generation: 1,
+    ...more,
+  };
   return metadata;
 }
 
 export function containerNamed(name: string) {
-  return { name, image: 'localhost/none:1', resources: { requests: { cpu: '50m', memory: '64Mi' } } };
+  return {
+    name,
+    image: 'localhost/none:1',
+    resources: { requests: { cpu: '50m', memory: '64Mi' } },
+  };
 }
 
 type Containers = readonly { readonly name: string; readonly image: string }[];
 
 /** The object is as large as a small real pod without its managedFields. */
-export function readyPod(metadata: FakePod['metadata'], spec: { readonly initContainers?: Containers; readonly containers: Containers }) {
+export function readyPod(
+  metadata: FakePod['metadata'],
+  spec: { readonly initContainers?: Containers; readonly containers: Containers },
+) {
   const now = timestamp();
   const statusOf = ({ name, image }: Containers[number]) => ({
     name,
@@ -67,7 +98,10 @@ export function readyPod(metadata: FakePod['metadata'], spec: { readonly initCon
     status: 'True',
     lastTransitionTime: now,
   }));
-  const statuses = { initContainerStatuses: spec.initContainers?.map(statusOf), containerStatuses: spec.containers.map(statusOf) };
+  const statuses = {
+    initContainerStatuses: spec.initContainers?.map(statusOf),
+    containerStatuses: spec.containers.map(statusOf),
+  };
   return {
     apiVersion: 'v1',
     kind: 'Pod',
@@ -94,7 +128,9 @@ const OBJECTS_PER_PROCESS = 500;
  * Writes objects of built-in kinds straight into etcd, with their status. That takes far less CPU time than the API.
  * Each object gets its own write. Objects of one transaction would share a resourceVersion, and a watch that resumes there would miss some.
  */
-export async function store(objects: readonly (FakePod & { readonly kind: string })[]): Promise<void> {
+export async function store(
+  objects: readonly (FakePod & { readonly kind: string })[],
+): Promise<void> {
   const base64 = (text: string) => Buffer.from(text).toString('base64');
   for (let from = 0; from < objects.length; from += OBJECTS_PER_PROCESS) {
     const requests = objects.slice(from, from + OBJECTS_PER_PROCESS).map((object) => {
@@ -103,30 +139,56 @@ export async function store(objects: readonly (FakePod & { readonly kind: string
       return `url = http://127.0.0.1:2379/v3/kv/put\nfail\ndata = ${body}\n`;
     });
     // etcd listens only inside the node's network.
-    const curl = promisify(execFile)('test/cluster/cluster', ['in', 'curl', '-sS', '--fail-early', '--config', '-']);
+    const curl = promisify(execFile)('test/cluster/cluster', [
+      'in',
+      'curl',
+      '-sS',
+      '--fail-early',
+      '--config',
+      '-',
+    ]);
     curl.child.stdin?.end(requests.join('next\n'));
     await curl;
   }
 }
 
 /** Returns the address, the CA and the token that the kubelet would give to the sidecar of each pod. */
-export async function dialsFor(kube: Kube, pods: readonly FakePod[], operator: string): Promise<readonly Dial[]> {
+export async function dialsFor(
+  kube: Kube,
+  pods: readonly FakePod[],
+  operator: string,
+): Promise<readonly Dial[]> {
   const path = `/api/v1/namespaces/${pods[0]?.metadata.namespace}`;
   let ca = '';
   await waitUntil('the CA is published', async () => {
-    ca = (await kube.get<{ readonly data: Readonly<Record<string, string>> }>(`${path}/configmaps/fleetreload-ca`))?.data['ca.crt'] ?? '';
+    ca =
+      (
+        await kube.get<{ readonly data: Readonly<Record<string, string>> }>(
+          `${path}/configmaps/fleetreload-ca`,
+        )
+      )?.data['ca.crt'] ?? '';
     return ca !== '';
   });
   return await mapConcurrently(pods, async ({ metadata: { name, uid } }) => {
-    const spec = { audiences: [AUDIENCE], expirationSeconds: 3607, boundObjectRef: { kind: 'Pod', apiVersion: 'v1', name, uid } };
+    const spec = {
+      audiences: [AUDIENCE],
+      expirationSeconds: 3607,
+      boundObjectRef: { kind: 'Pod', apiVersion: 'v1', name, uid },
+    };
     const body = { apiVersion: 'authentication.k8s.io/v1', kind: 'TokenRequest', spec };
-    const { status } = await kube.create<{ readonly status: { readonly token: string } }>(`${path}/serviceaccounts/default/token`, body);
+    const { status } = await kube.create<{ readonly status: { readonly token: string } }>(
+      `${path}/serviceaccounts/default/token`,
+      body,
+    );
     return { operator, ca, token: status.token };
   });
 }
 
 /** Runs `work` for all items with limited concurrency. The results keep the order of the items. */
-export async function mapConcurrently<A, B>(items: readonly A[], work: (item: A, index: number) => Promise<B>): Promise<readonly B[]> {
+export async function mapConcurrently<A, B>(
+  items: readonly A[],
+  work: (item: A, index: number) => Promise<B>,
+): Promise<readonly B[]> {
   return await pLimit(MAX_CONCURRENT_REQUESTS).map(items, work);
 }
 
@@ -137,20 +199,37 @@ export function sidecarPolicy(name: string, spec: object): object {
     apiVersion: 'fleetreload.dev/v1alpha1',
     kind: 'ReloadPolicy',
     metadata: { name },
-    spec: { sources: [{ configMap: { name } }], targets: { selector: { matchLabels: { app: name } } }, handle, ...spec },
+    spec: {
+      sources: [{ configMap: { name } }],
+      targets: { selector: { matchLabels: { app: name } } },
+      handle,
+      ...spec,
+    },
   };
 }
 
 /** Creates a namespace with the ConfigMap `web` and its policy, and waits until the operator has adopted that source. */
-export async function makeTenant({ kube, follow, after }: BenchCluster, namespace: string, waves: readonly object[]) {
+export async function makeTenant(
+  { kube, follow, after }: BenchCluster,
+  namespace: string,
+  waves: readonly object[],
+) {
   await makeNamespace(kube, namespace);
   after(() => kube.remove(`/api/v1/namespaces/${namespace}`));
   const sources = `/api/v1/namespaces/${namespace}/configmaps`;
-  await kube.create(sources, { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'web' }, data: { app: 'first' } });
+  await kube.create(sources, {
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
+    metadata: { name: 'web' },
+    data: { app: 'first' },
+  });
   await kube.create(pathIn(POLICIES, namespace), sidecarPolicy('web', { waves }));
   const policies = await follow<ReloadPolicy>(pathIn(POLICIES, namespace));
   const status = () => policies.get(`${namespace}/web`)?.status ?? {};
   await waitUntil('the source is adopted', () => status().stableRevision !== undefined);
   // The timeout is long, because the API server may be busy.
-  return { status, edit: (data: object) => kube.patch(`${sources}/web`, { data }, 'merge', { timeoutMs: 120_000 }) };
+  return {
+    status,
+    edit: (data: object) => kube.patch(`${sources}/web`, { data }, 'merge', { timeoutMs: 120_000 }),
+  };
 }

@@ -34,11 +34,20 @@ export type Watch = {
   readonly acked: (fired: boolean) => void;
 };
 
-type Running = { readonly content: string; readonly revision: string; readonly proof: Proof; readonly at: number };
+type Running = {
+  readonly content: string;
+  readonly revision: string;
+  readonly proof: Proof;
+  readonly at: number;
+};
 type Refused = { readonly assign: Assign; readonly because: string; readonly at: number };
 
 /** Starts a fake sidecar. It speaks the real protocol over a real session, but has no files and no app. */
-export function startFakeSidecar({ operator, token, ca }: Dial, watch: Watch, ackDelayMs: Range): OperatorStream {
+export function startFakeSidecar(
+  { operator, token, ca }: Dial,
+  watch: Watch,
+  ackDelayMs: Range,
+): OperatorStream {
   let epoch: Epoch | null = null;
   let running: Running | null = null;
   /** The previous revision. A real sidecar still has its files, so a rollback sends no bytes. */
@@ -83,8 +92,13 @@ export function startFakeSidecar({ operator, token, ca }: Dial, watch: Watch, ac
     if (frame.content === refused?.assign.content && frame.attempt === refused.assign.attempt)
       return sendAck(frame, refusal(refused), null);
     trying = { assign: frame, missing: frame.files.reduce((sum, { bytes }) => sum + bytes, 0) };
-    if (frame.content === previous?.content || trying.missing === 0 || frame.enclosed !== undefined) return finishAfterDelay(frame);
-    const want: Want = { type: 'want', epoch: frame.epoch, files: frame.files.map(({ source, key }) => ({ source, key })) };
+    if (frame.content === previous?.content || trying.missing === 0 || frame.enclosed !== undefined)
+      return finishAfterDelay(frame);
+    const want: Want = {
+      type: 'want',
+      epoch: frame.epoch,
+      files: frame.files.map(({ source, key }) => ({ source, key })),
+    };
     stream.send(want);
   }
 
@@ -111,8 +125,19 @@ export function startFakeSidecar({ operator, token, ca }: Dial, watch: Watch, ac
     sendAck(assign, applied(running), proof === 'Booted' ? null : Date.now());
   }
 
-  function sendAck({ epoch, revision, content, attempt }: Assign, outcome: Outcome, firedAt: number | null): void {
-    const fields = { epoch, revision, content, attempt, outcome, running: running?.content ?? null };
+  function sendAck(
+    { epoch, revision, content, attempt }: Assign,
+    outcome: Outcome,
+    firedAt: number | null,
+  ): void {
+    const fields = {
+      epoch,
+      revision,
+      content,
+      attempt,
+      outcome,
+      running: running?.content ?? null,
+    };
     const ack: Ack = { type: 'ack', ...fields, firedAt, tookMs: firedAt === null ? null : 5 };
     stream.send(ack);
     watch.acked(firedAt !== null);
@@ -123,7 +148,12 @@ function hello(epoch: Epoch | null, running: Running | null, refused: Refused | 
   const protocol = { type: 'hello', protocol: PROTOCOL_VERSION, sidecar: 'bench', epoch } as const;
   return {
     ...protocol,
-    running: running && { content: running.content, revision: running.revision, proof: running.proof, agoMs: ago(running.at) },
+    running: running && {
+      content: running.content,
+      revision: running.revision,
+      proof: running.proof,
+      agoMs: ago(running.at),
+    },
     refused: refused && {
       content: refused.assign.content,
       revision: refused.assign.revision,

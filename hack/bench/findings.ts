@@ -31,9 +31,15 @@ export function renderTable({ title, description, columns, rows }: Table): strin
 export type Figure = readonly [what: string, target: string, value: number];
 
 /** Returns the cells of a table with a row for each figure, and a column for each size at which the figures were measured. */
-export function bySize(measured: ReadonlyMap<string, readonly Figure[]>): Pick<Table, 'columns' | 'rows'> {
+export function bySize(
+  measured: ReadonlyMap<string, readonly Figure[]>,
+): Pick<Table, 'columns' | 'rows'> {
   const columns = [...measured.values()];
-  const rows = columns[0]?.map(([what, target], i) => [what, target, ...columns.map((figures) => +(figures[i]?.[2] ?? 0).toFixed(2))]);
+  const rows = columns[0]?.map(([what, target], i) => [
+    what,
+    target,
+    ...columns.map((figures) => +(figures[i]?.[2] ?? 0).toFixed(2)),
+  ]);
   return { columns: ['', 'target', ...measured.keys()], rows: rows ?? [] };
 }
 
@@ -47,6 +53,10 @@ export function p99(values: readonly number[]): number {
   return quantile(values, 0.99, Math.ceil);
 }
 
-function quantile(values: readonly number[], fraction: number, round: (index: number) => number): number {
+function quantile(
+  values: readonly number[],
+  fraction: number,
+  round: (index: number) => number,
+): number {
   return values.toSorted((a, b) => a - b)[round((values.length - 1) * fraction)] ?? Number.NaN;
 }

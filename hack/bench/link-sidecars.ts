@@ -25,7 +25,13 @@ export type Count = {
 /** The pause keeps the dials below the operator's rate limit. */
 const BETWEEN_DIALS_MS = 20;
 const PODS_PER_NODE = 100;
-const ZERO_COUNT: Count = { connected: 0, acked: 0, fired: 0, firstAssignedAt: Number.POSITIVE_INFINITY, lastAckedAt: 0 };
+const ZERO_COUNT: Count = {
+  connected: 0,
+  acked: 0,
+  fired: 0,
+  firstAssignedAt: Number.POSITIVE_INFINITY,
+  lastAckedAt: 0,
+};
 
 const sessions: OperatorStream[] = [];
 let count: { -readonly [field in keyof Count]: Count[field] } = { ...ZERO_COUNT };

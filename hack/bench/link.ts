@@ -27,7 +27,9 @@ export async function linkBench(): Promise<Findings> {
     await cluster.close();
   }
   const description = `Each fake sidecar has its own TLS session and pod-bound token. Rollouts are medians of ${ROUNDS}. The targets are for 10,000.`;
-  const hasSignalled = [...measured.values()].flat().some(([what, , value]) => what === SIGNALS && value > 0);
+  const hasSignalled = [...measured.values()]
+    .flat()
+    .some(([what, , value]) => what === SIGNALS && value > 0);
   return {
     tables: [{ title: 'Link', description, ...bySize(measured) }],
     broken: hasSignalled ? ['a restart of the operator signalled pods'] : [],
@@ -38,8 +40,16 @@ async function measure(kube: Kube, size: number): Promise<readonly Figure[]> {
   const namespace = `link-${size}`;
   const sources = `/api/v1/namespaces/${namespace}/configmaps`;
   await makeNamespace(kube, namespace);
-  await kube.create(sources, { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'web' }, data: dataOf(0) });
-  await kube.create(pathIn(POLICIES, namespace), sidecarPolicy('web', { waves: [{ upTo: '100%', bake: '1s' }], maxUnavailable: '100%' }));
+  await kube.create(sources, {
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
+    metadata: { name: 'web' },
+    data: dataOf(0),
+  });
+  await kube.create(
+    pathIn(POLICIES, namespace),
+    sidecarPolicy('web', { waves: [{ upTo: '100%', bake: '1s' }], maxUnavailable: '100%' }),
+  );
   const names = Array.from({ length: size }, (_, i) => `web-${i}`);
   const pods = await makePods(namespace, names, { app: 'web' });
   const { pid, link, ports, stop } = await startOperator(kube);
@@ -63,7 +73,10 @@ async function measure(kube: Kube, size: number): Promise<readonly Figure[]> {
     await waitUntil('all have acked', async () => (await crowd.count()).acked >= size);
     const { firstAssignedAt, lastAckedAt } = await crowd.count();
     await untilIdle(pid);
-    rollouts.push({ ms: lastAckedAt - firstAssignedAt, cpuMs: cpuMsOf(pid) - cpuBefore - (performance.now() - from) * restingShare });
+    rollouts.push({
+      ms: lastAckedAt - firstAssignedAt,
+      cpuMs: cpuMsOf(pid) - cpuBefore - (performance.now() - from) * restingShare,
+    });
   }
 
   await stop();

@@ -52,7 +52,9 @@ if (unknown !== undefined) {
   process.exit(2);
 }
 const memoryGib = Math.round(totalmem() / 2 ** 30);
-console.log(`${cpus().length} × ${cpus()[0]?.model.trim()}, ${memoryGib} GiB, Linux ${release()}, Node ${process.version}`);
+console.log(
+  `${cpus().length} × ${cpus()[0]?.model.trim()}, ${memoryGib} GiB, Linux ${release()}, Node ${process.version}`,
+);
 const broken: string[] = [];
 for (const [name, bench] of Object.entries(BENCHES)) {
   if (requested.length > 0 && !requested.includes(name)) continue;
@@ -63,7 +65,9 @@ for (const [name, bench] of Object.entries(BENCHES)) {
 for (const promise of broken) console.error(`\nbroken: ${promise}`);
 if (broken.length > 0) process.exitCode = 1;
 
-async function runOnCluster(bench: (cluster: BenchCluster) => Promise<Findings>): Promise<Findings> {
+async function runOnCluster(
+  bench: (cluster: BenchCluster) => Promise<Findings>,
+): Promise<Findings> {
   const cluster = await createCluster();
   const cleanups: (() => unknown)[] = [cluster.close];
   try {

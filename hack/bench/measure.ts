@@ -6,7 +6,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 /** Resident memory of a process in MB (10^6 bytes); `peakMb` since its start. */
 export function memoryOf(pid: number): { readonly rssMb: number; readonly peakMb: number } {
   const status = readFileSync(`/proc/${pid}/status`, 'utf8');
-  const mb = (field: string) => (Number(new RegExp(`^${field}:\\s+(\\d+) kB`, 'm').exec(status)?.[1]) * 1024) / 1e6;
+  const mb = (field: string) =>
+    (Number(new RegExp(`^${field}:\\s+(\\d+) kB`, 'm').exec(status)?.[1]) * 1024) / 1e6;
   return { rssMb: mb('VmRSS'), peakMb: mb('VmHWM') };
 }
 
@@ -33,7 +34,10 @@ export async function untilIdle(pid: number): Promise<void> {
 /** Pages that no other process has, in MB of 10^6 bytes. */
 export function privateMb(pid: number): number {
   const text = readFileSync(`/proc/${pid}/smaps_rollup`, 'utf8');
-  const kb = [...text.matchAll(/^Private_(?:Clean|Dirty):\s+(\d+) kB$/gm)].reduce((sum, [, each]) => sum + Number(each), 0);
+  const kb = [...text.matchAll(/^Private_(?:Clean|Dirty):\s+(\d+) kB$/gm)].reduce(
+    (sum, [, each]) => sum + Number(each),
+    0,
+  );
   return (kb * 1024) / 1e6;
 }
 
@@ -50,10 +54,14 @@ const POLL_MS = 250;
 const TIMEOUT_MS = 900_000;
 
 /** Polls slowly, to leave the CPU to the measured process. Throws after 15 minutes, with `description` in the message. */
-export async function waitUntil(description: string, condition: () => boolean | Promise<boolean>): Promise<void> {
+export async function waitUntil(
+  description: string,
+  condition: () => boolean | Promise<boolean>,
+): Promise<void> {
   const deadline = performance.now() + TIMEOUT_MS;
   while (!(await condition())) {
-    if (performance.now() > deadline) throw new Error(`waited ${TIMEOUT_MS} ms in vain until ${description}`);
+    if (performance.now() > deadline)
+      throw new Error(`waited ${TIMEOUT_MS} ms in vain until ${description}`);
     await sleep(POLL_MS);
   }
 }

@@ -42,7 +42,11 @@ export async function startOperator(kube: Kube, ports?: Ports): Promise<Operator
   mkdirSync(`${FOLDER}/serviceaccount`, { recursive: true });
   writeFileSync(`${FOLDER}/operator.mjs`, await bundle('operator/main.ts', 'esm'));
   await writeAccount(kube);
-  const { link, http, metrics } = ports ?? { link: await freePort(), http: await freePort(), metrics: await freePort() };
+  const { link, http, metrics } = ports ?? {
+    link: await freePort(),
+    http: await freePort(),
+    metrics: await freePort(),
+  };
   // The Lease is long, so that the operator keeps it on a busy machine.
   const lease = '--lease-duration 120s --renew-deadline 100s';
   const flags = `--link-port ${link} --http-port ${metrics} --probe-port ${http} --place-port 0 ${lease}`;
@@ -64,19 +68,31 @@ export async function startOperator(kube: Kube, ports?: Ports): Promise<Operator
   };
   process.once('exit', () => child.kill('SIGKILL'));
   await waitUntil('the operator is ready', () => child.exitCode !== null || isReady(http));
-  if (child.exitCode !== null) throw new Error(`the operator ended with ${child.exitCode}: see ${FOLDER}/operator.log`);
-  return { pid: child.pid ?? 0, link: `localhost:${link}`, ports: { link, http, metrics }, syncMs: performance.now() - startedAt, stop };
+  if (child.exitCode !== null)
+    throw new Error(`the operator ended with ${child.exitCode}: see ${FOLDER}/operator.log`);
+  return {
+    pid: child.pid ?? 0,
+    link: `localhost:${link}`,
+    ports: { link, http, metrics },
+    syncMs: performance.now() - startedAt,
+    stop,
+  };
 }
 
 /** Writes a token of the operator's ServiceAccount, so that RBAC applies and the audit log shows that user. */
 async function writeAccount(kube: Kube): Promise<void> {
   const path = `/api/v1/namespaces/${NAMESPACE}/serviceaccounts/${ACCOUNT}/token`;
-  const body = { apiVersion: 'authentication.k8s.io/v1', kind: 'TokenRequest', spec: { expirationSeconds: 24 * 3600 } };
+  const body = {
+    apiVersion: 'authentication.k8s.io/v1',
+    kind: 'TokenRequest',
+    spec: { expirationSeconds: 24 * 3600 },
+  };
   const { status } = await kube.create<{ readonly status: { readonly token: string } }>(path, body);
   const config = await kube.get<{ readonly data: Readonly<Record<string, string>> }>(
     `/api/v1/namespaces/${NAMESPACE}/configmaps/kube-root-ca.crt`,
   );
-  const write = (name: string, text: string) => writeFileSync(`${FOLDER}/serviceaccount/${name}`, text, { mode: 0o600 });
+  const write = (name: string, text: string) =>
+    writeFileSync(`${FOLDER}/serviceaccount/${name}`, text, { mode: 0o600 });
   write('token', status.token);
   write('ca.crt', config?.data['ca.crt'] ?? '');
   write('namespace', NAMESPACE);
@@ -103,7 +119,11 @@ async function isReady(port: number): Promise<boolean> {
 }
 
 /** One request of the operator, from the audit log. */
-export type ApiRequest = { readonly verb: string; readonly resource: string; readonly namespace: string };
+export type ApiRequest = {
+  readonly verb: string;
+  readonly resource: string;
+  readonly namespace: string;
+};
 
 type AuditEntry = {
   readonly stage: string;
@@ -127,5 +147,9 @@ export function operatorsRequests(): readonly ApiRequest[] {
     .filter((line) => line !== '')
     .map((line) => JSON.parse(line) as AuditEntry)
     .filter(({ stage, user }) => stage === 'ResponseComplete' && user.username === OPERATOR_USER)
-    .map(({ verb, objectRef }) => ({ verb, resource: objectRef?.resource ?? '', namespace: objectRef?.namespace ?? '' }));
+    .map(({ verb, objectRef }) => ({
+      verb,
+      resource: objectRef?.resource ?? '',
+      namespace: objectRef?.namespace ?? '',
+    }));
 }

@@ -1,7 +1,15 @@
 import { plan } from '../../operator/plan/plan.ts';
 import { sayReasons } from '../../operator/plan/reasons.ts';
 import type { TargetPod, Situation } from '../../operator/plan/situation.ts';
-import { aFleet, aPolicy, apply, askedPods, type Fleet, join, refuse } from '../../test/fleet/index.ts';
+import {
+  aFleet,
+  aPolicy,
+  apply,
+  askedPods,
+  type Fleet,
+  join,
+  refuse,
+} from '../../test/fleet/index.ts';
 import { type Findings, median } from './findings.ts';
 
 const PODS = 10_000;
@@ -12,9 +20,15 @@ const PROMISED_MS = 50;
 
 /** Measures `plan` for 10,000 pods, at each moment of a rollout. */
 export function planBench(): Findings {
-  const rows = [...moments()].map(([name, situation]) => [name, median(measurePlan(situation)).toFixed(1)]);
+  const rows = [...moments()].map(([name, situation]) => [
+    name,
+    median(measurePlan(situation)).toFixed(1),
+  ]);
   const description = `\`plan()\` over ${PODS} pods in waves 1, 50%, 100%, in ms of the thread's CPU time. Promised: ${PROMISED_MS} ms.`;
-  return { tables: [{ title: 'Planning', description, columns: ['moment', 'median CPU'], rows }], broken: [] };
+  return {
+    tables: [{ title: 'Planning', description, columns: ['moment', 'median CPU'], rows }],
+    broken: [],
+  };
 }
 
 /** Returns the CPU time of each round, in ms. Other load on the machine would distort the wall time. */
@@ -57,7 +71,9 @@ function moments(): ReadonlyMap<string, Situation> {
   recordMoment('wave 3: 5,000 to ask');
   fleet.reconcile();
   recordMoment('wave 3: 5,000 asked');
-  answerAll(fleet, (it, pod) => refuse(it, pod, `unknown key "timeout" in line ${it.scriptedPods.size}`));
+  answerAll(fleet, (it, pod) =>
+    refuse(it, pod, `unknown key "timeout" in line ${it.scriptedPods.size}`),
+  );
   recordMoment('wave 3: all refused');
   fleet.reconcile();
   recordMoment('way back: 10,000 to ask');
@@ -80,7 +96,9 @@ function createFleet(maxUnavailable: '25%' | '100%'): Fleet {
   fleet.reconcile();
   for (let i = 0; i < PODS; i++) {
     const hex = (i * 2_654_435_761).toString(16).padStart(12, '0').slice(-12);
-    join(fleet, `checkout-7d4b9c6f58-${hex.slice(-5)}-${i}`, { uid: `0f8fad5b-d9cb-469f-a165-${hex}` });
+    join(fleet, `checkout-7d4b9c6f58-${hex.slice(-5)}-${i}`, {
+      uid: `0f8fad5b-d9cb-469f-a165-${hex}`,
+    });
   }
   fleet.reconcile();
   fleet.now += 1000;
@@ -96,7 +114,8 @@ function answerAll(fleet: Fleet, answer: (fleet: Fleet, pod: TargetPod) => void)
 function advanceToNextWave(fleet: Fleet): void {
   const wave = fleet.progress?.wave ?? 0;
   for (let tries = 0; fleet.progress?.wave === wave; tries++) {
-    if (tries === 5) throw new Error(`wave ${wave + 1} does not end: ${sayReasons(fleet.progress.reasons)}`);
+    if (tries === 5)
+      throw new Error(`wave ${wave + 1} does not end: ${sayReasons(fleet.progress.reasons)}`);
     fleet.now += 30_000;
     fleet.progress = plan(fleet.situation()).progress;
   }

@@ -26,23 +26,47 @@ export async function podBench(): Promise<Findings> {
   for (let i = 0; i < ROUNDS; i++) rounds.push(await oneRound(program));
   const medianOf = (pick: (round: Round) => number) => median(rounds.map(pick));
   const rows: readonly (readonly [string, string, string])[] = [
-    ['private memory when its app has started, MB', '15', medianOf(({ startMb }) => startMb).toFixed(1)],
-    [`… right after ${RELOADS} reloads, MB`, '', medianOf(({ reloadedMb }) => reloadedMb).toFixed(1)],
+    [
+      'private memory when its app has started, MB',
+      '15',
+      medianOf(({ startMb }) => startMb).toFixed(1),
+    ],
+    [
+      `… right after ${RELOADS} reloads, MB`,
+      '',
+      medianOf(({ reloadedMb }) => reloadedMb).toFixed(1),
+    ],
     ['… when it was quiet for a minute, MB', '15', medianOf(({ quietMb }) => quietMb).toFixed(1)],
-    ['CPU at rest, with pings, % of a core', '0.02', medianOf(({ idleCpuMs }) => (idleCpuMs * 100) / IDLE_MS).toFixed(3)],
+    [
+      'CPU at rest, with pings, % of a core',
+      '0.02',
+      medianOf(({ idleCpuMs }) => (idleCpuMs * 100) / IDLE_MS).toFixed(3),
+    ],
     ['CPU of a reload, ms', '', medianOf(({ reloadCpuMs }) => reloadCpuMs).toFixed(1)],
   ];
   const description = `The sidecar as a process of its own, as its image starts it, beside a real app that is told by HTTP and answers with what it runs: ${RELOADS.toLocaleString('en')} reloads of 1 KiB, one after the other. Private memory is what nobody else has a share of: node's own program is one for all pods of a node. Medians of ${ROUNDS}.`;
-  return { tables: [{ title: 'Sidecar', description, columns: ['', 'promised', 'measured'], rows }], broken: [] };
+  return {
+    tables: [{ title: 'Sidecar', description, columns: ['', 'promised', 'measured'], rows }],
+    broken: [],
+  };
 }
 
-type Round = Readonly<Record<'startMb' | 'reloadedMb' | 'quietMb' | 'idleCpuMs' | 'reloadCpuMs', number>>;
+type Round = Readonly<
+  Record<'startMb' | 'reloadedMb' | 'quietMb' | 'idleCpuMs' | 'reloadCpuMs', number>
+>;
 
 async function oneRound(program: string): Promise<Round> {
   const pod = await aPod(['configmaps/web'], [...SIDECAR_FLAGS, program]);
   // Ping like the operator does. A sidecar reconnects if it gets no ping.
-  const pings = setInterval(() => pod.operator.streams().forEach((stream) => stream.ping()), PING_MS);
-  const appArguments = [REPORTING_APP, join(pod.root, 'volumes/configmaps/web/files'), join(pod.root, 'app.log')];
+  const pings = setInterval(
+    () => pod.operator.streams().forEach((stream) => stream.ping()),
+    PING_MS,
+  );
+  const appArguments = [
+    REPORTING_APP,
+    join(pod.root, 'volumes/configmaps/web/files'),
+    join(pod.root, 'app.log'),
+  ];
   let app;
   try {
     const sidecar = await pod.start(MALLOC_ENV);
@@ -74,8 +98,13 @@ async function oneRound(program: string): Promise<Round> {
 
 /** Assigns version `n` and waits for the ack. Throws if the sidecar refuses the revision. */
 async function reload({ operator }: Pod, n: number, handle: Handle): Promise<void> {
-  const bytes: Bytes = { 'configmaps/web': { 'app.conf': `version: ${n}\n`.padEnd(1024, 'key: value\n') } };
-  operator.assign(anAssignment(bytes, { handle, epoch: [1, n + 1], attempt: `${n}.1`, timeoutMs: 20_000 }), bytes);
+  const bytes: Bytes = {
+    'configmaps/web': { 'app.conf': `version: ${n}\n`.padEnd(1024, 'key: value\n') },
+  };
+  operator.assign(
+    anAssignment(bytes, { handle, epoch: [1, n + 1], attempt: `${n}.1`, timeoutMs: 20_000 }),
+    bytes,
+  );
   const { outcome } = await operator.next('ack');
   if (outcome.kind !== 'applied') throw new Error(`reload ${n}: ${outcome.because}`);
 }

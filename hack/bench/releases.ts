@@ -1,7 +1,13 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Cluster, createCluster } from '../../test/support/cluster.ts';
 import { installOperator } from '../../test/support/operator.ts';
-import { APPROVAL, all, createReleasedFleet, ORDERS, type ReleasedFleet } from '../../test/support/released-fleet.ts';
+import {
+  APPROVAL,
+  all,
+  createReleasedFleet,
+  ORDERS,
+  type ReleasedFleet,
+} from '../../test/support/released-fleet.ts';
 import { type Findings, median } from './findings.ts';
 import { operatorsRequests } from './operator.ts';
 
@@ -12,7 +18,10 @@ const SETTLE_MS = 110_000;
 const REST_MS = 30_000;
 const CHANGES = {
   'a new version, the same config': (round: number) => ({ version: `v${round}` }),
-  'a new version and new config': (round: number) => ({ version: `w${round}`, config: `${round + 1}` }),
+  'a new version and new config': (round: number) => ({
+    version: `w${round}`,
+    config: `${round + 1}`,
+  }),
 };
 
 /** Compares a release under a policy with the same release in plain Kubernetes, and counts the requests for a Deployment that is held. */
@@ -22,7 +31,11 @@ export async function releasesBench(): Promise<Findings> {
     await installOperator(cluster);
     const policy = { waves: [{ upTo: '100%', bake: '0s' }] };
     // Both fleets and their surge have to fit on a node with two cores.
-    const shape = { values: { replicas: PODS, cpu: '20m' }, spec: { strategy: { type: 'RollingUpdate' } }, policy };
+    const shape = {
+      values: { replicas: PODS, cpu: '20m' },
+      spec: { strategy: { type: 'RollingUpdate' } },
+      policy,
+    };
     const plain = await createReleasedFleet('restart', 'bench-plain', shape, cluster);
     await plain.kubectl('delete', 'reloadpolicy', 'web');
     const ours = await createReleasedFleet('restart', 'bench-ours', shape, cluster);
@@ -30,14 +43,27 @@ export async function releasesBench(): Promise<Findings> {
     for (const [change, valuesOf] of Object.entries(CHANGES)) {
       const rounds: { plain: number; ours: number }[] = [];
       for (let round = 2; round < 2 + ROUNDS; round++)
-        rounds.push({ plain: await timeRelease(plain, valuesOf(round)), ours: await timeRelease(ours, valuesOf(round)) });
-      const [without, withUs] = [median(rounds.map((it) => it.plain)), median(rounds.map((it) => it.ours))];
+        rounds.push({
+          plain: await timeRelease(plain, valuesOf(round)),
+          ours: await timeRelease(ours, valuesOf(round)),
+        });
+      const [without, withUs] = [
+        median(rounds.map((it) => it.plain)),
+        median(rounds.map((it) => it.ours)),
+      ];
       rows.push([change, without.toFixed(1), withUs.toFixed(1), (withUs / without).toFixed(2)]);
     }
     const requests = await countAtRest(cluster);
     const description = `Kubernetes' default strategy, one wave, no bake. Median seconds of ${ROUNDS} rounds, until kubectl rollout status ends. Two held Deployments, one refused and one that waits for approval, caused ${requests} requests of the operator in ${REST_MS / 1000} s.`;
     return {
-      tables: [{ title: `A release of ${PODS} pods`, description, columns: ['change', 'without a policy', 'with one', 'ratio'], rows }],
+      tables: [
+        {
+          title: `A release of ${PODS} pods`,
+          description,
+          columns: ['change', 'without a policy', 'with one', 'ratio'],
+          rows,
+        },
+      ],
       broken: requests > 0 ? [`held Deployments caused ${requests} requests at rest`] : [],
     };
   } finally {
@@ -56,10 +82,22 @@ async function timeRelease(fleet: ReleasedFleet, values: Record<string, string>)
 }
 
 async function countAtRest(cluster: Cluster): Promise<number> {
-  const count = () => operatorsRequests().filter(({ namespace }) => namespace.startsWith('bench-held')).length;
-  const waiting = await createReleasedFleet('restart', 'bench-held-waiting', { policy: APPROVAL }, cluster);
-  const refused = await createReleasedFleet('restart', 'bench-held-refused', { policy: ORDERS }, cluster);
-  for (const fleet of [waiting, refused]) await fleet.upgrade({ version: 'v2', config: 'wrong' }, { wait: false });
+  const count = () =>
+    operatorsRequests().filter(({ namespace }) => namespace.startsWith('bench-held')).length;
+  const waiting = await createReleasedFleet(
+    'restart',
+    'bench-held-waiting',
+    { policy: APPROVAL },
+    cluster,
+  );
+  const refused = await createReleasedFleet(
+    'restart',
+    'bench-held-refused',
+    { policy: ORDERS },
+    cluster,
+  );
+  for (const fleet of [waiting, refused])
+    await fleet.upgrade({ version: 'v2', config: 'wrong' }, { wait: false });
   await waiting.awaitsApproval();
   await refused.isRefused(...all(2, 'v1 1'));
   await sleep(SETTLE_MS);

@@ -12,22 +12,39 @@ export async function rolloutBench(cluster: BenchCluster): Promise<Findings> {
   await installOperator(cluster);
   const createFleet = async (namespace: string, handle: object) => {
     const policy = { handle, waves: [{ upTo: '100%', bake: '0s' }] };
-    const fleet = await createStartingFleet(namespace, { replicas: PODS, policy, filesAlone: true }, cluster);
+    const fleet = await createStartingFleet(
+      namespace,
+      { replicas: PODS, policy, filesAlone: true },
+      cluster,
+    );
     cluster.after(fleet.close);
     return fleet;
   };
-  const reloading = await createFleet('bench-hot-reload', { http: { port: 8080, path: '/', method: 'GET' } });
+  const reloading = await createFleet('bench-hot-reload', {
+    http: { port: 8080, path: '/', method: 'GET' },
+  });
   const restarting = await createFleet('bench-restart', { restart: { timeout: '5m' } });
-  const seconds = { 'hot reload': [] as number[], restart: [] as number[], 'kubectl rollout restart': [] as number[] };
+  const seconds = {
+    'hot reload': [] as number[],
+    restart: [] as number[],
+    'kubectl rollout restart': [] as number[],
+  };
   for (let round = 1; round <= ROUNDS; round++) {
     seconds['hot reload'].push(await rollOut(reloading, `${round + 1}`));
     seconds.restart.push(await rollOut(restarting, `${round + 1}`));
     seconds['kubectl rollout restart'].push(await restartByHand(restarting));
   }
-  const rows = Object.entries(seconds).map(([handle, each]) => [handle, median(each).toFixed(1), Math.max(...each).toFixed(1)]);
+  const rows = Object.entries(seconds).map(([handle, each]) => [
+    handle,
+    median(each).toFixed(1),
+    Math.max(...each).toFixed(1),
+  ]);
   const description = `On one node, ${ROUNDS} rounds, the two in turn. Seconds from kubectl apply until the rollout has succeeded.`;
   const columns = ['handle', 'median s', 'longest s'];
-  return { tables: [{ title: `A rollout to ${PODS} pods in one wave`, description, columns, rows }], broken: [] };
+  return {
+    tables: [{ title: `A rollout to ${PODS} pods in one wave`, description, columns, rows }],
+    broken: [],
+  };
 }
 
 /** Returns seconds. */
@@ -35,10 +52,14 @@ async function rollOut(fleet: StartingFleet, version: string): Promise<number> {
   const { rollout = 0 } = fleet.status();
   const start = performance.now();
   await fleet.edit(version);
-  await waitUntil(`${fleet.namespace} has the edit`, () => fleet.status().rollout === rollout + 1 && fleet.status().outcome !== undefined);
+  await waitUntil(
+    `${fleet.namespace} has the edit`,
+    () => fleet.status().rollout === rollout + 1 && fleet.status().outcome !== undefined,
+  );
   const seconds = (performance.now() - start) / 1000;
   const { outcome, message } = fleet.status();
-  if (outcome !== 'Succeeded') throw new Error(`the rollout in ${fleet.namespace} ended ${outcome}: ${message}`);
+  if (outcome !== 'Succeeded')
+    throw new Error(`the rollout in ${fleet.namespace} ended ${outcome}: ${message}`);
   return seconds;
 }
 

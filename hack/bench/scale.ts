@@ -4,12 +4,26 @@ import { loadavg } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { type Kube, pathIn, PODS, policiesAt, type KubeObject } from '../../lib/kube/client.ts';
-import { DETACHED_PREFIX, PROTECT_LABEL, SLOT_ANNOTATION, TEMPLATE_HASH } from '../../lib/kube/pod-marks.ts';
+import {
+  DETACHED_PREFIX,
+  PROTECT_LABEL,
+  SLOT_ANNOTATION,
+  TEMPLATE_HASH,
+} from '../../lib/kube/pod-marks.ts';
 import { SET_ANNOTATIONS } from '../../lib/kube/replica-sets.ts';
 import { digestKeyOf, digestOf } from '../../lib/sources/content.ts';
 import { KEPT_LABEL, keptName, SOURCE_ANNOTATION } from '../../lib/sources/revisions.ts';
 import { type Cluster, createCluster } from '../../test/support/cluster.ts';
-import { containerNamed, type FakePod, makeNamespace, makePods, mapConcurrently, metadataFor, readyPod, store } from './fake-pods.ts';
+import {
+  containerNamed,
+  type FakePod,
+  makeNamespace,
+  makePods,
+  mapConcurrently,
+  metadataFor,
+  readyPod,
+  store,
+} from './fake-pods.ts';
 import { bySize, type Figure, type Findings, median, p99 } from './findings.ts';
 import { cpuMsOf, memoryOf, untilIdle, waitUntil } from './measure.ts';
 import { operatorsWrites, startOperator } from './operator.ts';
@@ -42,7 +56,9 @@ export async function scaleBench(): Promise<Findings> {
     description: `Deployments of ${REPLICAS} pods, ${WORKLOADS_PER_NAMESPACE} in a namespace. The first action of an edit is the detached canary pod.`,
     ...bySize(measured),
   };
-  const hasWritten = [...measured.values()].flat().some(([what, , value]) => what === 'writes at rest' && value > 0);
+  const hasWritten = [...measured.values()]
+    .flat()
+    .some(([what, , value]) => what === 'writes at rest' && value > 0);
   return { tables: [table], broken: hasWritten ? ['the operator writes at rest'] : [] };
 }
 
@@ -50,10 +66,15 @@ async function measure({ kube, follow }: Cluster, size: number): Promise<readonl
   const leader = await startOperator(kube);
   await untilIdle(leader.pid);
   const startCpuMs = cpuMsOf(leader.pid);
-  const countWrites = () => operatorsWrites().filter(({ resource }) => resource !== 'leases').length;
+  const countWrites = () =>
+    operatorsWrites().filter(({ resource }) => resource !== 'leases').length;
   const writesBefore = countWrites();
   await sleep(IDLE_MS);
-  const [restCpuMs, restMb, writes] = [cpuMsOf(leader.pid), memoryOf(leader.pid).rssMb, countWrites() - writesBefore];
+  const [restCpuMs, restMb, writes] = [
+    cpuMsOf(leader.pid),
+    memoryOf(leader.pid).rssMb,
+    countWrites() - writesBefore,
+  ];
   const page = await (await fetch(`http://127.0.0.1:${leader.ports.metrics}/metrics`)).text();
   await untilIdle(leader.pid);
   const scrapedCpuMs = cpuMsOf(leader.pid);
@@ -82,15 +103,25 @@ async function measure({ kube, follow }: Cluster, size: number): Promise<readonl
   await leader.stop();
   // A new leader that went through the policies in order would come to this one last.
   await edit(size - 1);
-  const [takeoverMs, takeoverCpuMs] = [performance.now() - stoppedAt, cpuMsOf(standby.pid) - standbyCpuMs];
+  const [takeoverMs, takeoverCpuMs] = [
+    performance.now() - stoppedAt,
+    cpuMsOf(standby.pid) - standbyCpuMs,
+  ];
   await untilIdle(standby.pid);
-  const [sweepMs, sweepCpuMs] = [performance.now() - stoppedAt, cpuMsOf(standby.pid) - standbyCpuMs];
+  const [sweepMs, sweepCpuMs] = [
+    performance.now() - stoppedAt,
+    cpuMsOf(standby.pid) - standbyCpuMs,
+  ];
 
   // No controller makes successors here, so the edits are taken back.
   await mapConcurrently(edited, (path) => kube.patch(path, { data: { edited: null } }, 'merge'));
   await untilIdle(standby.pid);
   await mapConcurrently(detached.list(), ({ metadata: { namespace, name } }) =>
-    kube.patch(`/api/v1/namespaces/${namespace}/pods/${name}`, { metadata: { labels: { [TEMPLATE_HASH]: HASH } } }, 'merge'),
+    kube.patch(
+      `/api/v1/namespaces/${namespace}/pods/${name}`,
+      { metadata: { labels: { [TEMPLATE_HASH]: HASH } } },
+      'merge',
+    ),
   );
   await untilIdle(standby.pid);
   await standby.stop();
@@ -101,7 +132,11 @@ async function measure({ kube, follow }: Cluster, size: number): Promise<readonl
     ['highest RSS, MB', '500', peakMb],
     ['CPU at rest, % of a core', '2', ((restCpuMs - startCpuMs) * 100) / IDLE_MS],
     ['writes at rest', '0', writes],
-    ['a scrape of /metrics, series', '', page.split('\n').filter((line) => /^\w/.test(line)).length],
+    [
+      'a scrape of /metrics, series',
+      '',
+      page.split('\n').filter((line) => /^\w/.test(line)).length,
+    ],
     ['… CPU, s', '', (scrapedCpuMs - restCpuMs) / 1000],
     ['edit to first action, median, ms', '', median(editMs)],
     ['… p99, ms', '1000', p99(editMs)],
@@ -114,27 +149,39 @@ async function measure({ kube, follow }: Cluster, size: number): Promise<readonl
   ];
 }
 
-const namespaceOf = (workload: number) => `scale-${`${Math.floor(workload / WORKLOADS_PER_NAMESPACE)}`.padStart(3, '0')}`;
+const namespaceOf = (workload: number) =>
+  `scale-${`${Math.floor(workload / WORKLOADS_PER_NAMESPACE)}`.padStart(3, '0')}`;
 const nameOf = (workload: number) => `app-${`${workload}`.padStart(5, '0')}`;
 
 /** Adds workloads until there are `size`. The operator generates their policies. */
 async function grow(kube: Kube, size: number): Promise<void> {
   const isThere = async (workload: number) =>
-    (await kube.get(`/api/v1/namespaces/${namespaceOf(workload)}/pods/${nameOf(workload)}-${HASH}-0`)) !== null;
+    (await kube.get(
+      `/api/v1/namespaces/${namespaceOf(workload)}/pods/${nameOf(workload)}-${HASH}-0`,
+    )) !== null;
   let first = 0;
   while (first < size && (await isThere(first))) first += WORKLOADS_PER_NAMESPACE;
   const workloads = Array.from({ length: Math.max(0, size - first) }, (_, i) => first + i);
   if (workloads.length === 0) return;
   await mapConcurrently([...new Set(workloads.map(namespaceOf))], async (namespace) => {
     await makeNamespace(kube, namespace);
-    await kube.patch(`/api/v1/namespaces/${namespace}`, { metadata: { labels: { [PROTECT_LABEL]: 'true' } } }, 'merge');
+    await kube.patch(
+      `/api/v1/namespaces/${namespace}`,
+      { metadata: { labels: { [PROTECT_LABEL]: 'true' } } },
+      'merge',
+    );
   });
   const digestKey = await digestKeyOf(kube, SYSTEM);
-  await store(workloads.flatMap((workload) => objectsOf(namespaceOf(workload), nameOf(workload), digestKey)));
+  await store(
+    workloads.flatMap((workload) => objectsOf(namespaceOf(workload), nameOf(workload), digestKey)),
+  );
   const operator = await startOperator(kube);
   for (const workload of workloads) {
     const path = policiesAt(namespaceOf(workload), `deployment-${nameOf(workload)}`);
-    await waitUntil(`${path} protects its pods`, async () => (await kube.get<ReloadPolicy>(path))?.status?.pods?.applied === REPLICAS);
+    await waitUntil(
+      `${path} protects its pods`,
+      async () => (await kube.get<ReloadPolicy>(path))?.status?.pods?.applied === REPLICAS,
+    );
   }
   await untilIdle(operator.pid);
   await operator.stop();
@@ -145,26 +192,54 @@ function objectsOf(namespace: string, name: string, digestKey: Buffer) {
   const labels = { app: name, 'app.kubernetes.io/managed-by': 'Helm' };
   const hashed = { ...labels, [TEMPLATE_HASH]: HASH };
   const specWith = (configMap: string) => ({
-    containers: [{ ...containerNamed('app'), volumeMounts: [{ name: 'config', mountPath: '/etc/app' }] }],
+    containers: [
+      { ...containerNamed('app'), volumeMounts: [{ name: 'config', mountPath: '/etc/app' }] },
+    ],
     volumes: [{ name: 'config', configMap: { name: configMap } }],
   });
   const controller = (kind: string, metadata: FakePod['metadata'], matchLabels: object) => ({
     apiVersion: 'apps/v1',
     kind,
     metadata,
-    spec: { replicas: REPLICAS, selector: { matchLabels }, template: { metadata: { labels: matchLabels }, spec: specWith(name) } },
-    status: { observedGeneration: 1, replicas: REPLICAS, readyReplicas: REPLICAS, availableReplicas: REPLICAS },
+    spec: {
+      replicas: REPLICAS,
+      selector: { matchLabels },
+      template: { metadata: { labels: matchLabels }, spec: specWith(name) },
+    },
+    status: {
+      observedGeneration: 1,
+      replicas: REPLICAS,
+      readyReplicas: REPLICAS,
+      availableReplicas: REPLICAS,
+    },
   });
   const ownedBy = ({ apiVersion, kind, metadata }: ReturnType<typeof controller>) => ({
     labels: hashed,
-    ownerReferences: [{ apiVersion, kind, name: metadata.name, uid: metadata.uid, controller: true }],
+    ownerReferences: [
+      { apiVersion, kind, name: metadata.name, uid: metadata.uid, controller: true },
+    ],
   });
   const deployment = controller('Deployment', metadataFor(namespace, name), labels);
   const annotations = { [SET_ANNOTATIONS.revision]: '1', [SET_ANNOTATIONS.desired]: `${REPLICAS}` };
-  const set = controller('ReplicaSet', metadataFor(namespace, `${name}-${HASH}`, { ...ownedBy(deployment), annotations }), hashed);
-  const source = { apiVersion: 'v1', kind: 'ConfigMap', metadata: metadataFor(namespace, name), data: { app: `# ${name}\n${CONTENT}` } };
-  const copyName = keptName(name, digestOf([{ key: 'app', bytes: Buffer.from(source.data.app) }], digestKey));
-  const marks = { labels: { [KEPT_LABEL]: 'revision' }, annotations: { [SOURCE_ANNOTATION]: name } };
+  const set = controller(
+    'ReplicaSet',
+    metadataFor(namespace, `${name}-${HASH}`, { ...ownedBy(deployment), annotations }),
+    hashed,
+  );
+  const source = {
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
+    metadata: metadataFor(namespace, name),
+    data: { app: `# ${name}\n${CONTENT}` },
+  };
+  const copyName = keptName(
+    name,
+    digestOf([{ key: 'app', bytes: Buffer.from(source.data.app) }], digestKey),
+  );
+  const marks = {
+    labels: { [KEPT_LABEL]: 'revision' },
+    annotations: { [SOURCE_ANNOTATION]: name },
+  };
   const copy = { ...source, immutable: true, metadata: metadataFor(namespace, copyName, marks) };
   const pods = Array.from({ length: REPLICAS }, (_, i) => {
     const metadata = metadataFor(namespace, `${name}-${HASH}-${i}`, {

@@ -23,9 +23,16 @@ export async function connectCrowd(dials: readonly Dial[], ackDelayMs: Range): P
   for (let from = 0; from < dials.length; from += SESSIONS_PER_PROCESS) {
     const child = fork(`${import.meta.dirname}/link-sidecars.ts`);
     processes.push(child);
-    send(child, { kind: 'dial', dials: dials.slice(from, from + SESSIONS_PER_PROCESS), ackDelayMs });
+    send(child, {
+      kind: 'dial',
+      dials: dials.slice(from, from + SESSIONS_PER_PROCESS),
+      ackDelayMs,
+    });
   }
-  await waitUntil(`${dials.length} sidecars are connected`, async () => (await count()).connected === dials.length);
+  await waitUntil(
+    `${dials.length} sidecars are connected`,
+    async () => (await count()).connected === dials.length,
+  );
   return {
     count,
     resetCounts: () => {
@@ -44,7 +51,8 @@ async function countOf(child: ChildProcess): Promise<Count> {
 }
 
 function sum(counts: readonly Count[]): Count {
-  const sumOf = (field: 'connected' | 'acked' | 'fired') => counts.reduce((total, count) => total + count[field], 0);
+  const sumOf = (field: 'connected' | 'acked' | 'fired') =>
+    counts.reduce((total, count) => total + count[field], 0);
   return {
     connected: sumOf('connected'),
     acked: sumOf('acked'),

@@ -29,7 +29,11 @@ test('a span is found with its times, its texts and what it reached, whatever st
 
 test('a request has spans of several places, and each of them several', () => {
   const named = (name: string) => [bytes(5, name), time(7, NOON_MS), time(8, NOON_MS)];
-  const request = Buffer.concat([aRequest([named('a'), named('b')]), aRequest([]), aRequest([named('c')])]);
+  const request = Buffer.concat([
+    aRequest([named('a'), named('b')]),
+    aRequest([]),
+    aRequest([named('c')]),
+  ]);
   assert.deepEqual(
     spansIn(request).map(({ name }) => name),
     ['a', 'b', 'c'],

@@ -24,7 +24,11 @@ export async function connectTraced(): Promise<Kube> {
 const GRPC_PREFIX_BYTES = 5;
 
 /** Receives OTLP over gRPC at `unix://SOCKET`, until the benchmark ends. The returned list grows by the spans that `isWanted` accepts. */
-export async function collectSpans(socket: string, isWanted: (span: Span) => boolean, { after }: BenchCluster): Promise<readonly Span[]> {
+export async function collectSpans(
+  socket: string,
+  isWanted: (span: Span) => boolean,
+  { after }: BenchCluster,
+): Promise<readonly Span[]> {
   const spans: Span[] = [];
   const server = createServer();
   server.on('stream', (stream) => {
@@ -36,7 +40,9 @@ export async function collectSpans(socket: string, isWanted: (span: Span) => boo
     });
   });
   rmSync(socket, { force: true }); // A killed run leaves its socket behind.
-  await new Promise<void>((resolve, reject) => server.once('error', reject).listen(socket, resolve));
+  await new Promise<void>((resolve, reject) =>
+    server.once('error', reject).listen(socket, resolve),
+  );
   after(() => server.close());
   return spans;
 }
@@ -65,9 +71,14 @@ function spanOf(span: Buffer): Span {
     startMs: timeOf(span, 7),
     endMs: timeOf(span, 8),
     attributes: Object.fromEntries(
-      fieldValues(span, 9).map((attribute) => [textOf(attribute, 1), textOf(lastFieldValue(attribute, 2), 1)]),
+      fieldValues(span, 9).map((attribute) => [
+        textOf(attribute, 1),
+        textOf(lastFieldValue(attribute, 2), 1),
+      ]),
     ),
-    events: Object.fromEntries(fieldValues(span, 11).map((event) => [textOf(event, 2), timeOf(event, 1)])),
+    events: Object.fromEntries(
+      fieldValues(span, 11).map((event) => [textOf(event, 2), timeOf(event, 1)]),
+    ),
   };
 }
 
@@ -97,7 +108,11 @@ function fieldValues(message: Buffer, field: number): readonly Buffer[] {
 }
 
 /** Returns the offsets of a value, which depend on its wire type. */
-function valueOffsets(message: Buffer, offset: number, wireType: number): [from: number, to: number] {
+function valueOffsets(
+  message: Buffer,
+  offset: number,
+  wireType: number,
+): [from: number, to: number] {
   switch (wireType) {
     case 0:
       return [offset, varint(message, offset)[1]];

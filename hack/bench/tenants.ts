@@ -2,7 +2,14 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import { nullIf } from '../../lib/kube/errors.ts';
-import { dialsFor, makeNamespace, makePods, makeTenant, mapConcurrently, sidecarPolicy } from './fake-pods.ts';
+import {
+  dialsFor,
+  makeNamespace,
+  makePods,
+  makeTenant,
+  mapConcurrently,
+  sidecarPolicy,
+} from './fake-pods.ts';
 import { type BenchCluster, type Findings, median } from './findings.ts';
 import { startOperator } from './operator.ts';
 import { waitUntil } from './measure.ts';
@@ -29,29 +36,61 @@ export async function tenantsBench(cluster: BenchCluster): Promise<Findings> {
   await makeNamespace(kube, NOISY_NAMESPACE);
   after(() => kube.remove(`/api/v1/namespaces/${NOISY_NAMESPACE}`));
   const names = Array.from({ length: POLICIES }, (_, i) => `app-${i}`);
-  await mapConcurrently(names, (name, i) => kube.create(NOISY_SOURCES_PATH, sourceOf(name, i)).catch(nullIf('AlreadyExists')));
+  await mapConcurrently(names, (name, i) =>
+    kube.create(NOISY_SOURCES_PATH, sourceOf(name, i)).catch(nullIf('AlreadyExists')),
+  );
   // The API server, etcd and this benchmark share the cores. This phase measures their load without the operator's work.
   const withEdits = await whileEditing(kube, names, measureQuietTenant);
-  const createPolicy = (name: string) => kube.create(NOISY_POLICIES_PATH, sidecarPolicy(name, { waves: WAVES }));
+  const createPolicy = (name: string) =>
+    kube.create(NOISY_POLICIES_PATH, sidecarPolicy(name, { waves: WAVES }));
   await mapConcurrently(names, (name) => createPolicy(name).catch(nullIf('AlreadyExists')));
-  await waitUntil('the policies have been looked at', async () => (await countUnreconciled(kube)) === 0);
+  await waitUntil(
+    'the policies have been looked at',
+    async () => (await countUnreconciled(kube)) === 0,
+  );
   const withPolicies = await whileEditing(kube, names, measureQuietTenant);
 
-  const phases = { nothing: alone, 'edits that no policy sees': withEdits, [`the same edits, and ${POLICIES} policies`]: withPolicies };
+  const phases = {
+    nothing: alone,
+    'edits that no policy sees': withEdits,
+    [`the same edits, and ${POLICIES} policies`]: withPolicies,
+  };
   const rows = Object.entries(phases).map(([beside, { editsASecond, times }]) => {
-    const ratios = [alone, withEdits].map((baseline) => `${(median(times) / median(baseline.times)).toFixed(2)} ×`);
-    return [beside, editsASecond.toFixed(0), median(times).toFixed(0), Math.max(...times).toFixed(0), ...ratios];
+    const ratios = [alone, withEdits].map(
+      (baseline) => `${(median(times) / median(baseline.times)).toFixed(2)} ×`,
+    );
+    return [
+      beside,
+      editsASecond.toFixed(0),
+      median(times).toFixed(0),
+      Math.max(...times).toFixed(0),
+      ...ratios,
+    ];
   });
   const description = `From the edit of a source until the first of three pods is told, median of ${ROLLOUTS} rollouts. In another namespace ${EDITS_PER_SECOND} edits a second are tried, every ${LARGE_EVERY}th of a source of 1 MiB. Promised: ${PROMISED_SLOWDOWN} × at most.`;
-  const columns = ['beside', 'edits a second', 'median ms', 'most ms', 'of nothing', 'of edits alone'];
-  return { tables: [{ title: 'A quiet tenant beside a noisy one', description, columns, rows }], broken: [] };
+  const columns = [
+    'beside',
+    'edits a second',
+    'median ms',
+    'most ms',
+    'of nothing',
+    'of edits alone',
+  ];
+  return {
+    tables: [{ title: 'A quiet tenant beside a noisy one', description, columns, rows }],
+    broken: [],
+  };
 }
 
 const NOISY_SOURCES_PATH = `/api/v1/namespaces/${NOISY_NAMESPACE}/configmaps`;
 const NOISY_POLICIES_PATH = `/apis/fleetreload.dev/v1alpha1/namespaces/${NOISY_NAMESPACE}/reloadpolicies`;
 
 /** Keeps editing the sources while `measure` runs. Returns its times, and the rate of edits that was reached during the warm-up. */
-async function whileEditing(kube: Kube, names: readonly string[], measure: () => Promise<readonly number[]>) {
+async function whileEditing(
+  kube: Kube,
+  names: readonly string[],
+  measure: () => Promise<readonly number[]>,
+) {
   let isOver = false;
   let [next, edits] = [0, 0];
   const worker = async () => {
@@ -59,8 +98,15 @@ async function whileEditing(kube: Kube, names: readonly string[], measure: () =>
       const startedAt = performance.now();
       const name = names[next++ % names.length] ?? '';
       // A failed edit is ignored, because a slow API server is part of the load.
-      if (await kube.patch(`${NOISY_SOURCES_PATH}/${name}`, { data: { app: `edit ${next}` } }, 'merge').catch(() => null)) edits++;
-      await sleep(Math.max(0, (WORKERS * 1000) / EDITS_PER_SECOND - (performance.now() - startedAt)));
+      if (
+        await kube
+          .patch(`${NOISY_SOURCES_PATH}/${name}`, { data: { app: `edit ${next}` } }, 'merge')
+          .catch(() => null)
+      )
+        edits++;
+      await sleep(
+        Math.max(0, (WORKERS * 1000) / EDITS_PER_SECOND - (performance.now() - startedAt)),
+      );
     }
   };
   const workers = Array.from({ length: WORKERS }, worker);
@@ -84,10 +130,20 @@ async function createQuietTenant(cluster: BenchCluster, link: string) {
   const { status, edit } = await makeTenant(cluster, QUIET_NAMESPACE, WAVES);
   const pods = await makePods(QUIET_NAMESPACE, ['web-0', 'web-1', 'web-2'], { app: 'web' });
   let firstAssignment = Promise.withResolvers<void>();
-  const watch = { connected() {}, lost() {}, acked() {}, assigned: () => firstAssignment.resolve() };
-  const sessions = (await dialsFor(cluster.kube, pods, link)).map((dial) => startFakeSidecar(dial, watch, { least: 5, most: 20 }));
+  const watch = {
+    connected() {},
+    lost() {},
+    acked() {},
+    assigned: () => firstAssignment.resolve(),
+  };
+  const sessions = (await dialsFor(cluster.kube, pods, link)).map((dial) =>
+    startFakeSidecar(dial, watch, { least: 5, most: 20 }),
+  );
   cluster.after(() => sessions.forEach((session) => session.close()));
-  await waitUntil('its sidecars are connected, and counted', () => status().pods?.applied === pods.length);
+  await waitUntil(
+    'its sidecars are connected, and counted',
+    () => status().pods?.applied === pods.length,
+  );
   return async () => {
     const times: number[] = [];
     while (times.length < ROLLOUTS) {
@@ -97,13 +153,19 @@ async function createQuietTenant(cluster: BenchCluster, link: string) {
       await edit({ app: `quiet ${rollout}` });
       await firstAssignment.promise;
       times.push(performance.now() - startedAt);
-      await waitUntil(`rollout ${rollout} ends`, () => status().rollout === rollout && status().outcome !== undefined);
+      await waitUntil(
+        `rollout ${rollout} ends`,
+        () => status().rollout === rollout && status().outcome !== undefined,
+      );
     }
     return times;
   };
 }
 
 function sourceOf(name: string, index: number): object {
-  const data = { app: 'first', ...(index % LARGE_EVERY === 0 && { more: 'x'.repeat(LARGE_BYTES - 1024) }) };
+  const data = {
+    app: 'first',
+    ...(index % LARGE_EVERY === 0 && { more: 'x'.repeat(LARGE_BYTES - 1024) }),
+  };
   return { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data };
 }

@@ -21,7 +21,11 @@ const SPAN_FLUSH_MS = 6_000;
 
 type PodCase = { readonly name: string; readonly pod: PodManifest; readonly creates: number };
 
-const APP = { name: 'app-0', image: 'localhost/none:1', volumeMounts: [{ name: 'conf', mountPath: '/etc/app' }] };
+const APP = {
+  name: 'app-0',
+  image: 'localhost/none:1',
+  volumeMounts: [{ name: 'conf', mountPath: '/etc/app' }],
+};
 const SMALL: PodCase = {
   name: 'small',
   creates: CREATES,
@@ -47,7 +51,10 @@ export async function webhookBench(cluster: BenchCluster): Promise<Findings> {
   const rounds: Round[] = [];
   for (const podCase of [SMALL, LARGE]) {
     const isReady = async () => (await isInjected(traced, podCase.pod)) && spans.length > 0;
-    await waitUntil(`a ${podCase.name} pod is injected, and the API server sends its spans`, isReady);
+    await waitUntil(
+      `a ${podCase.name} pod is injected, and the API server sends its spans`,
+      isReady,
+    );
     await runRound(traced, { ...podCase, creates: Math.min(WARM_UP, podCase.creates) });
     for (let round = 1; round <= ROUNDS; round++) rounds.push(await runRound(traced, podCase));
   }
@@ -56,22 +63,38 @@ export async function webhookBench(cluster: BenchCluster): Promise<Findings> {
 }
 
 /** `injected` counts the pods that got the sidecar. Times are in ms since 1970. */
-type Round = PodCase & { readonly startMs: number; readonly endMs: number; readonly injected: number };
+type Round = PodCase & {
+  readonly startMs: number;
+  readonly endMs: number;
+  readonly injected: number;
+};
 
 async function runRound(kube: Kube, podCase: PodCase): Promise<Round> {
   const startMs = Date.now();
   // A pod without the label must not reach the webhook. Otherwise the round has one call too many.
-  if (await isInjected(kube, podCase.pod, {})) throw new Error(`a ${podCase.name} pod that did not ask for the sidecar has it`);
+  if (await isInjected(kube, podCase.pod, {}))
+    throw new Error(`a ${podCase.name} pod that did not ask for the sidecar has it`);
   let injected = 0;
   for (let i = 0; i < podCase.creates; i++) if (await isInjected(kube, podCase.pod)) injected += 1;
   return { ...podCase, startMs, endMs: Date.now(), injected };
 }
 
 /** Creates the pod as a dry run, which goes through admission and needs no node. */
-async function isInjected(kube: Kube, { metadata, spec }: PodManifest, extraLabels: object = INJECT_LABELS): Promise<boolean> {
+async function isInjected(
+  kube: Kube,
+  { metadata, spec }: PodManifest,
+  extraLabels: object = INJECT_LABELS,
+): Promise<boolean> {
   const labels = { ...metadata?.labels, ...extraLabels };
-  const body = { apiVersion: 'v1', kind: 'Pod', metadata: { generateName: 'tried-', labels }, spec };
-  const created = await kube.create<PodManifest>(`/api/v1/namespaces/${NAMESPACE}/pods`, body, { query: { dryRun: 'All' } });
+  const body = {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { generateName: 'tried-', labels },
+    spec,
+  };
+  const created = await kube.create<PodManifest>(`/api/v1/namespaces/${NAMESPACE}/pods`, body, {
+    query: { dryRun: 'All' },
+  });
   return created.spec.initContainers?.[0]?.name === SIDECAR_CONTAINER;
 }
 
@@ -83,15 +106,30 @@ function isWebhookCall({ name, attributes }: Span): boolean {
 function findings(all: readonly Round[], spans: readonly Span[]): Findings {
   const rounds = all.map((round) => ({ ...round, calls: callsOf(round, spans) }));
   const rows = rounds.map(({ name, calls }) => {
-    const answered = calls.map(({ startMs, endMs, events }) => (events['Request completed'] ?? endMs) - startMs);
-    return [name, calls.length, ...[median(answered), p99(answered), Math.max(...answered)].map((ms) => ms.toFixed(1))];
+    const answered = calls.map(
+      ({ startMs, endMs, events }) => (events['Request completed'] ?? endMs) - startMs,
+    );
+    return [
+      name,
+      calls.length,
+      ...[median(answered), p99(answered), Math.max(...answered)].map((ms) => ms.toFixed(1)),
+    ];
   });
   const description = `Dry-run creates, one after another; a row for each round. A small pod has one volume, a large one 15 containers, 40 volumes and 1,500 variables. The times are from the API server's own spans: from the review that it sends to the answer that it has read. Promised: an answer within ${PROMISED_MS} ms (p99).`;
   return {
-    tables: [{ title: 'Injection by the webhook', description, columns: ['pod', 'calls', 'median ms', 'p99 ms', 'longest ms'], rows }],
+    tables: [
+      {
+        title: 'Injection by the webhook',
+        description,
+        columns: ['pod', 'calls', 'median ms', 'p99 ms', 'longest ms'],
+        rows,
+      },
+    ],
     broken: rounds.flatMap(({ name, creates, injected, calls }) => [
       ...(injected === creates ? [] : [`a ${name} pod that asked for the sidecar came without it`]),
-      ...(calls.length === creates ? [] : [`the webhook was called ${calls.length} times for ${creates} ${name} pods`]),
+      ...(calls.length === creates
+        ? []
+        : [`the webhook was called ${calls.length} times for ${creates} ${name} pods`]),
     ]),
   };
 }
@@ -103,28 +141,44 @@ function callsOf(round: Round, spans: readonly Span[]): readonly Span[] {
 
 async function makePolicies({ kube, after }: BenchCluster): Promise<void> {
   await kubectl(['delete', 'namespace', NAMESPACE, '--ignore-not-found', '--timeout=120s']);
-  await kube.create('/api/v1/namespaces', { apiVersion: 'v1', kind: 'Namespace', metadata: { name: NAMESPACE } });
+  await kube.create('/api/v1/namespaces', {
+    apiVersion: 'v1',
+    kind: 'Namespace',
+    metadata: { name: NAMESPACE },
+  });
   after(() => kube.remove(`/api/v1/namespaces/${NAMESPACE}`));
   const sources = Array.from({ length: 16 }, (_, i) => ({ configMap: { name: `config-${i}` } }));
   const spec = { sources, handle: { signal: { container: 'app-0', process: 'nginx' } } };
-  for (const { name } of [SMALL, LARGE]) await kube.create(pathIn(POLICIES, NAMESPACE), sidecarPolicy(name, spec));
+  for (const { name } of [SMALL, LARGE])
+    await kube.create(pathIn(POLICIES, NAMESPACE), sidecarPolicy(name, spec));
 }
 
 /** Returns a pod with 15 containers and 40 volumes. Half of the volumes use the sources `config-0` to `config-15`. */
 function largePod(): PodManifest {
-  const items = Array.from({ length: 20 }, (_, i) => ({ key: `key-${i}.conf`, path: `sites/${i}/key-${i}.conf` }));
+  const items = Array.from({ length: 20 }, (_, i) => ({
+    key: `key-${i}.conf`,
+    path: `sites/${i}/key-${i}.conf`,
+  }));
   const volumes = Array.from({ length: 40 }, (_, i) => ({
     name: `volume-${i}`,
-    configMap: { name: i % 2 === 0 ? `config-${(i / 2) % 16}` : `other-${i}`, items, defaultMode: 0o644 },
+    configMap: {
+      name: i % 2 === 0 ? `config-${(i / 2) % 16}` : `other-${i}`,
+      items,
+      defaultMode: 0o644,
+    },
   }));
   const containers = Array.from({ length: 15 }, (_, i) => ({
     name: `app-${i}`,
-    image: 'registry.example.com/shop/app@sha256:0f8fad5bd9cb469fa16570867728950e0f8fad5bd9cb469fa16570867728950e',
+    image:
+      'registry.example.com/shop/app@sha256:0f8fad5bd9cb469fa16570867728950e0f8fad5bd9cb469fa16570867728950e',
     env: Array.from({ length: 100 }, (_, e) => ({
       name: `VARIABLE_${e}`,
       valueFrom: { configMapKeyRef: { name: `other-${e}`, key: `key-${e}` } },
     })),
-    volumeMounts: Array.from({ length: 10 }, (_, m) => ({ name: `volume-${(i + m) % 40}`, mountPath: `/etc/app/${m}` })),
+    volumeMounts: Array.from({ length: 10 }, (_, m) => ({
+      name: `volume-${(i + m) % 40}`,
+      mountPath: `/etc/app/${m}`,
+    })),
   }));
   const spec = { securityContext: { runAsUser: 101, fsGroup: 101 }, containers, volumes };
   return { metadata: { labels: { app: 'large', tier: 'front' } }, spec };

@@ -35,21 +35,51 @@ export async function writesBench(cluster: BenchCluster): Promise<Findings> {
         rollouts.push({ pods, kind, waves, ...countWrites(inNamespace, countSourceEvents()) });
       }
     }
-  const broken = rollouts.flatMap(({ pods, kind, waves, statusWrites, events, sourceEvents, other }) => [
-    ...(statusWrites > 2 * waves + 4 ? [`${statusWrites} writes in a ${kind} rollout of ${pods} pods in ${waves} waves`] : []),
-    ...(events > waves + 2 ? [`${events} Events in a ${kind} rollout of ${pods} pods in ${waves} waves`] : []),
-    ...(sourceEvents > 3 ? [`${sourceEvents} Events on the ConfigMap in a ${kind} rollout of ${pods} pods`] : []),
-    ...(other > 0 ? [`${other} writes of another kind in a ${kind} rollout of ${pods} pods`] : []),
-  ]);
+  const broken = rollouts.flatMap(
+    ({ pods, kind, waves, statusWrites, events, sourceEvents, other }) => [
+      ...(statusWrites > 2 * waves + 4
+        ? [`${statusWrites} writes in a ${kind} rollout of ${pods} pods in ${waves} waves`]
+        : []),
+      ...(events > waves + 2
+        ? [`${events} Events in a ${kind} rollout of ${pods} pods in ${waves} waves`]
+        : []),
+      ...(sourceEvents > 3
+        ? [`${sourceEvents} Events on the ConfigMap in a ${kind} rollout of ${pods} pods`]
+        : []),
+      ...(other > 0
+        ? [`${other} writes of another kind in a ${kind} rollout of ${pods} pods`]
+        : []),
+    ],
+  );
   const description = `A row for each rollout, by the API server's audit log, up to ${QUIET_MS / 1000} s of silence. Waves are those that opened. Promised: at most 2 per wave + 4 to policies and Reloads, Events at most 1 per wave + 2, at any size. The edited ConfigMap gets at most 3 more.`;
-  const columns = ['pods', 'kind', 'waves', 'policy and Reload', 'Events', 'on the ConfigMap', 'other'];
-  return { tables: [{ title: 'Writes to the API server', description, columns, rows: rollouts.map(Object.values) }], broken };
+  const columns = [
+    'pods',
+    'kind',
+    'waves',
+    'policy and Reload',
+    'Events',
+    'on the ConfigMap',
+    'other',
+  ];
+  return {
+    tables: [
+      {
+        title: 'Writes to the API server',
+        description,
+        columns,
+        rows: rollouts.map(Object.values),
+      },
+    ],
+    broken,
+  };
 }
 
 function countWrites(writes: readonly ApiRequest[], sourceEvents: number) {
   return {
     // Deletes come from garbage collection, and are not counted.
-    statusWrites: writes.filter(({ resource, verb }) => ['reloadpolicies', 'reloads'].includes(resource) && verb !== 'delete').length,
+    statusWrites: writes.filter(
+      ({ resource, verb }) => ['reloadpolicies', 'reloads'].includes(resource) && verb !== 'delete',
+    ).length,
     events: writes.filter(({ resource }) => resource === 'events').length - sourceEvents,
     sourceEvents,
     other: writes.filter(({ resource }) => !EXPECTED_RESOURCES.includes(resource)).length,
@@ -72,21 +102,37 @@ async function createFleet(pods: number, link: string, cluster: BenchCluster) {
   const namespace = `writes-${pods}`;
   const { status, edit } = await makeTenant(cluster, namespace, WAVES);
   const reloads = await cluster.follow<Reload>(reloadsAt(namespace));
-  const events = await cluster.follow<KubeObject & { readonly involvedObject: { readonly kind: string } }>(
-    `/api/v1/namespaces/${namespace}/events`,
-  );
-  const countOnSource = () => events.list().filter(({ involvedObject }) => involvedObject.kind === 'ConfigMap').length;
+  const events = await cluster.follow<
+    KubeObject & { readonly involvedObject: { readonly kind: string } }
+  >(`/api/v1/namespaces/${namespace}/events`);
+  const countOnSource = () =>
+    events.list().filter(({ involvedObject }) => involvedObject.kind === 'ConfigMap').length;
   const names = Array.from({ length: pods }, (_, i) => `web-${i}`);
-  const crowd = await connectCrowd(await dialsFor(cluster.kube, await makePods(namespace, names, { app: 'web' }), link), ACK_DELAY_MS);
+  const crowd = await connectCrowd(
+    await dialsFor(cluster.kube, await makePods(namespace, names, { app: 'web' }), link),
+    ACK_DELAY_MS,
+  );
   cluster.after(crowd.close);
-  await waitUntil(`${pods} sidecars are connected, and counted`, () => status().pods?.applied === pods);
+  await waitUntil(
+    `${pods} sidecars are connected, and counted`,
+    () => status().pods?.applied === pods,
+  );
   return async (kind: Kind, round: number) => {
     const key = `${namespace}/web-${(status().rollout ?? 0) + 1}`;
     const eventsBefore = countOnSource();
     await edit({ app: `${kind} ${round}`, [REFUSED_KEY]: kind === 'refused' ? 'yes' : null });
-    await waitUntil(`the rollout ${key} ends`, () => reloads.get(key)?.status?.outcome !== undefined);
+    await waitUntil(
+      `the rollout ${key} ends`,
+      () => reloads.get(key)?.status?.outcome !== undefined,
+    );
     const { outcome, waves = [] } = reloads.get(key)?.status ?? {};
-    if (outcome !== (kind === 'good' ? 'Succeeded' : 'RolledBack')) throw new Error(`a ${kind} rollout of ${pods} pods: ${outcome}`);
-    return { namespace, pods, waves: waves.length, countSourceEvents: () => countOnSource() - eventsBefore };
+    if (outcome !== (kind === 'good' ? 'Succeeded' : 'RolledBack'))
+      throw new Error(`a ${kind} rollout of ${pods} pods: ${outcome}`);
+    return {
+      namespace,
+      pods,
+      waves: waves.length,
+      countSourceEvents: () => countOnSource() - eventsBefore,
+    };
   };
 }

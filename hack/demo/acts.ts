@@ -5,7 +5,14 @@
 
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import type { Reload } from '../../crds/reload.ts';
-import { type LoggedAck, type Observer, countServing, installCheckout, podUrls, readReload } from './cluster.ts';
+import {
+  type LoggedAck,
+  type Observer,
+  countServing,
+  installCheckout,
+  podUrls,
+  readReload,
+} from './cluster.ts';
 import { type Applied, apply, until, follow, readPolicyStatus, patchPolicy } from './kubectl.ts';
 import { type Load, fetchOnce } from './load.ts';
 import { live } from './screen.ts';
@@ -49,17 +56,28 @@ export type Facts = {
 const ACT_TIMEOUT_S = 90;
 
 export async function perform(act: Act, observer: Observer, load: Load): Promise<Facts> {
-  const before = { rollout: observer.status().rollout ?? 0, requests: load.requests(), failed: load.failed() };
-  if (act.checker) await patchPolicy('web', 'shop', { preflight: { command: { command: act.checker } } });
+  const before = {
+    rollout: observer.status().rollout ?? 0,
+    requests: load.requests(),
+    failed: load.failed(),
+  };
+  if (act.checker)
+    await patchPolicy('web', 'shop', { preflight: { command: { command: act.checker } } });
   const applied = await apply(act.edit);
   const hasSeen = () =>
-    (observer.status().observedSources ?? []).some(({ resourceVersion }) => resourceVersion === applied.resourceVersion);
+    (observer.status().observedSources ?? []).some(
+      ({ resourceVersion }) => resourceVersion === applied.resourceVersion,
+    );
   await until(() => {
     const { rollout = 0, outcome, phase, message = '', reasons = [] } = observer.status();
     const isPreflightOver = reasons.every(({ reason }) => reason !== 'PreflightRunning');
     live(rollout > before.rollout ? message : 'the edit is in the cluster');
     // The act is over when its rollout has ended, or when the operator has seen the edit and started no rollout.
-    return (rollout > before.rollout ? outcome !== undefined : hasSeen() && isPreflightOver && phase !== 'Progressing') || null;
+    return (
+      (rollout > before.rollout
+        ? outcome !== undefined
+        : hasSeen() && isPreflightOver && phase !== 'Progressing') || null
+    );
   }, ACT_TIMEOUT_S);
   const rollout = observer.status().rollout ?? 0;
   const reload = rollout > before.rollout ? await waitForFinishedReload(rollout) : null;
@@ -72,8 +90,14 @@ export async function perform(act: Act, observer: Observer, load: Load): Promise
     quarantined: observer.status().quarantined ?? [],
     message: reload?.status?.message ?? observer.status().message ?? '',
     answers,
-    fired: observer.answers().filter(({ firedAt }) => firedAt !== null && firedAt >= applied.answeredAt).length,
-    reached: Math.max(servedBy, reload?.status?.podCounts?.asked ?? 0, new Set(answers.map(({ pod }) => pod)).size),
+    fired: observer
+      .answers()
+      .filter(({ firedAt }) => firedAt !== null && firedAt >= applied.answeredAt).length,
+    reached: Math.max(
+      servedBy,
+      reload?.status?.podCounts?.asked ?? 0,
+      new Set(answers.map(({ pod }) => pod)).size,
+    ),
     servedBy,
     serving: await countServing(),
     requests: load.requests() - before.requests,
@@ -102,21 +126,42 @@ const PODS = 10;
 const FIRST_BAKE_MS = 8000;
 
 export const ACTS: readonly Act[] = [
-  { title: 'A good edit', edit: 'hack/demo/edits/1-good.yaml', version: 'v2', promises: (facts) => promisesOfSuccess(facts, 'v2') },
+  {
+    title: 'A good edit',
+    edit: 'hack/demo/edits/1-good.yaml',
+    version: 'v2',
+    promises: (facts) => promisesOfSuccess(facts, 'v2'),
+  },
   {
     title: 'A bad edit, which nginx refuses',
     edit: 'hack/demo/edits/2-bad.yaml',
     version: 'v3',
-    promises: (facts) => ({ ...promisesOfRollback(facts, 'v2'), 'no pod ever served it': facts.servedBy === 0 }),
+    promises: (facts) => ({
+      ...promisesOfRollback(facts, 'v2'),
+      'no pod ever served it': facts.servedBy === 0,
+    }),
   },
-  { title: 'Git applies the bad edit again', edit: 'hack/demo/edits/3-bad-again.yaml', version: 'v3', promises: promisesOfQuarantine },
+  {
+    title: 'Git applies the bad edit again',
+    edit: 'hack/demo/edits/3-bad-again.yaml',
+    version: 'v3',
+    promises: promisesOfQuarantine,
+  },
   {
     title: 'A slow poison, which nginx takes',
     edit: 'hack/demo/edits/4-poison.yaml',
     version: 'v4',
-    promises: (facts) => ({ ...promisesOfRollback(facts, 'v2'), 'the canary alone served it': facts.servedBy === 1 }),
+    promises: (facts) => ({
+      ...promisesOfRollback(facts, 'v2'),
+      'the canary alone served it': facts.servedBy === 1,
+    }),
   },
-  { title: 'The fix', edit: 'hack/demo/edits/5-fix.yaml', version: 'v5', promises: (facts) => promisesOfSuccess(facts, 'v5') },
+  {
+    title: 'The fix',
+    edit: 'hack/demo/edits/5-fix.yaml',
+    version: 'v5',
+    promises: (facts) => promisesOfSuccess(facts, 'v5'),
+  },
   {
     title: 'A bad edit, and nginx -t is asked before any pod',
     edit: 'hack/demo/edits/6-bad-before-any-pod.yaml',
@@ -132,13 +177,17 @@ function promisesOfSuccess(facts: Facts, version: string): Promises {
   return {
     'it succeeded': facts.reload?.status?.outcome === 'Succeeded',
     'in waves of 1, 3, 10': podsPerWave === '1, 3, 10',
-    'the canary ran it alone through its bake': Boolean(first && second && second - first >= FIRST_BAKE_MS),
+    'the canary ran it alone through its bake': Boolean(
+      first && second && second - first >= FIRST_BAKE_MS,
+    ),
     ...commonPromises(facts, version),
   };
 }
 
 function promisesOfRollback(facts: Facts, stable: string): Promises {
-  const isQuarantined = facts.quarantined.some(({ revision }) => revision === facts.reload?.spec.revision);
+  const isQuarantined = facts.quarantined.some(
+    ({ revision }) => revision === facts.reload?.spec.revision,
+  );
   return {
     'it was rolled back': facts.reload?.status?.outcome === 'RolledBack',
     'one pod was asked': facts.reached === 1,
@@ -149,7 +198,9 @@ function promisesOfRollback(facts: Facts, stable: string): Promises {
 
 function promisesOfQuarantine(facts: Facts): Promises {
   // The quarantine keeps only the beginning of a long message.
-  const hasQuarantineMessage = facts.quarantined.some(({ message }) => facts.message.includes(message.replace(/…$/, '')));
+  const hasQuarantineMessage = facts.quarantined.some(({ message }) =>
+    facts.message.includes(message.replace(/…$/, '')),
+  );
   return {
     'the operator saw it': facts.seen,
     'no rollout began': facts.reload === null,
@@ -169,17 +220,30 @@ function promisesOfPreflight(facts: Facts): Promises {
 }
 
 function commonPromises(facts: Facts, version: string): Promises {
-  return { [`all ten serve ${version}`]: facts.serving.get(version) === PODS, 'no request failed': facts.failed === 0 };
+  return {
+    [`all ten serve ${version}`]: facts.serving.get(version) === PODS,
+    'no request failed': facts.failed === 0,
+  };
 }
 
 /**
  * The demo's last act, which runs beside the others: a `helm upgrade` with a mistake, of a chart with the usual checksum annotation.
  * Returns the policy's message and the promises when the upgrade has been rolled back.
  */
-export async function releaseBadly(signal: AbortSignal): Promise<{ readonly message: string; readonly promises: Promises }> {
+export async function releaseBadly(
+  signal: AbortSignal,
+): Promise<{ readonly message: string; readonly promises: Promises }> {
   const seenPods = new Set<string>();
-  const watch = ['--watch', '-o', 'jsonpath={.metadata.name} {.metadata.annotations.fleetreload\\.dev/revision}{"\\n"}'];
-  follow(['get', 'pods', '-n', 'shop', '-l', 'app=checkout', ...watch], (line) => seenPods.add(line), signal);
+  const watch = [
+    '--watch',
+    '-o',
+    'jsonpath={.metadata.name} {.metadata.annotations.fleetreload\\.dev/revision}{"\\n"}',
+  ];
+  follow(
+    ['get', 'pods', '-n', 'shop', '-l', 'app=checkout', ...watch],
+    (line) => seenPods.add(line),
+    signal,
+  );
   const hasHelmFailed = await installCheckout('version=v2,more=keepalive_timeot 65;', '45s').then(
     () => false,
     () => true,
@@ -187,7 +251,9 @@ export async function releaseBadly(signal: AbortSignal): Promise<{ readonly mess
   await until(async () => (await readPolicyStatus('checkout', 'shop')).outcome ?? null, 90);
   const { outcome, message = '', quarantined = [] } = await readPolicyStatus('checkout', 'shop');
   const reached = [...seenPods].filter((line) => line.endsWith(` ${quarantined[0]?.revision}`));
-  const answers = await Promise.all((await podUrls('checkout')).map((url) => fetchOnce(url).catch(() => '')));
+  const answers = await Promise.all(
+    (await podUrls('checkout')).map((url) => fetchOnce(url).catch(() => '')),
+  );
   const promises = {
     'one pod got it': reached.length === 1,
     'it was rolled back': outcome === 'RolledBack',

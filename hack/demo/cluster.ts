@@ -23,7 +23,11 @@ const IMAGE_VALUES = `image.repository=${registry}/fleet-reload-operator,sidecar
 
 /** Runs `kubectl apply`, after it has replaced the registry of the images in the files. */
 async function applyFiles(...files: readonly string[]): Promise<void> {
-  await applyText(files.map((it) => readFileSync(it, 'utf8').replaceAll('image: localhost/', `image: ${registry}/`)).join('\n---\n'));
+  await applyText(
+    files
+      .map((it) => readFileSync(it, 'utf8').replaceAll('image: localhost/', `image: ${registry}/`))
+      .join('\n---\n'),
+  );
 }
 
 export async function serviceUrl(): Promise<string> {
@@ -33,22 +37,35 @@ export async function serviceUrl(): Promise<string> {
 
 /** Returns the URL of each pod of the app that has an IP address. */
 export async function podUrls(app: string): Promise<readonly string[]> {
-  const { items } = JSON.parse(await kubectl('get', 'pods', '-n', 'shop', '-l', `app=${app}`, '-o', 'json')) as {
-    readonly items: readonly { readonly metadata: { readonly name: string }; readonly status: { readonly podIP?: string } }[];
+  const { items } = JSON.parse(
+    await kubectl('get', 'pods', '-n', 'shop', '-l', `app=${app}`, '-o', 'json'),
+  ) as {
+    readonly items: readonly {
+      readonly metadata: { readonly name: string };
+      readonly status: { readonly podIP?: string };
+    }[];
   };
   return items.flatMap(({ metadata, status: { podIP } }) => {
     if (podIP === undefined) return [];
-    return proxy === undefined ? `http://${podIP}:8080/` : `${PROXIED_NAMESPACE_URL}/pods/${metadata.name}:8080/proxy/`;
+    return proxy === undefined
+      ? `http://${podIP}:8080/`
+      : `${PROXIED_NAMESPACE_URL}/pods/${metadata.name}:8080/proxy/`;
   });
 }
 
 /** Installs the operator, the nginx pods and the plain pods. Throws if they do not become ready. */
 export async function install(): Promise<void> {
-  const rolledOut = (name: string) => kubectl('rollout', 'status', `deployment/${name}`, '-n', 'shop', '--timeout=120s');
+  const rolledOut = (name: string) =>
+    kubectl('rollout', 'status', `deployment/${name}`, '-n', 'shop', '--timeout=120s');
   live('the operator');
   // `nginx -t` runs in a Job.
   await installOperator('--set', 'jobGate=true', '--set', 'crds.keep=false', '--set', IMAGE_VALUES);
-  await applyFiles(`${EXAMPLE}/1-namespace.yaml`, `${EXAMPLE}/2-config.yaml`, `${EXAMPLE}/3-policy.yaml`, 'hack/demo/checkout-policy.yaml');
+  await applyFiles(
+    `${EXAMPLE}/1-namespace.yaml`,
+    `${EXAMPLE}/2-config.yaml`,
+    `${EXAMPLE}/3-policy.yaml`,
+    'hack/demo/checkout-policy.yaml',
+  );
   // Wait for the CA first. If an optional ConfigMap is missing when a pod starts, the kubelet retries only after a minute or more.
   await kubectl('wait', '--for=create', 'configmap/fleetreload-ca', '-n', 'shop', '--timeout=60s');
   live('ten nginx pods with the sidecar, five plain pods, and a chart of four pods');
@@ -60,7 +77,14 @@ export async function install(): Promise<void> {
 
 /** Installs or upgrades hack/demo/chart, and waits for its pods. Throws if Helm fails. */
 export async function installCheckout(values: string, timeout: string): Promise<void> {
-  const options = ['-n', 'shop', '--set', `registry=${registry},${values}`, '--wait', `--timeout=${timeout}`];
+  const options = [
+    '-n',
+    'shop',
+    '--set',
+    `registry=${registry},${values}`,
+    '--wait',
+    `--timeout=${timeout}`,
+  ];
   await helm('upgrade', '--install', 'checkout', 'hack/demo/chart', ...options);
 }
 
@@ -91,18 +115,34 @@ export function createObserver(signal: AbortSignal): Observer {
     if (ack) answers.set(`${ack.msg} ${ack.pod} ${ack.revision} ${ack.attempt}`, ack);
   };
   const operatorPods = ['-n', 'fleet-reload-system', '-l', 'app.kubernetes.io/name=fleet-reload'];
-  follow(['get', 'reloadpolicy', 'web', '-n', 'shop', '--watch', '-o', 'jsonpath={.status}{"\\n"}'], onStatus, signal);
-  follow(['logs', ...operatorPods, '--tail=-1', '--follow', '--max-log-requests=10'], onLogLine, signal);
+  follow(
+    ['get', 'reloadpolicy', 'web', '-n', 'shop', '--watch', '-o', 'jsonpath={.status}{"\\n"}'],
+    onStatus,
+    signal,
+  );
+  follow(
+    ['logs', ...operatorPods, '--tail=-1', '--follow', '--max-log-requests=10'],
+    onLogLine,
+    signal,
+  );
   return { status: () => status, answers: () => [...answers.values()] };
 }
 
 export async function readReload(rollout: number): Promise<Reload> {
-  return JSON.parse(await kubectl('get', 'reload', `web-${rollout}`, '-n', 'shop', '-o', 'json')) as Reload;
+  return JSON.parse(
+    await kubectl('get', 'reload', `web-${rollout}`, '-n', 'shop', '-o', 'json'),
+  ) as Reload;
 }
 
 /** Asks each pod, and returns the number of pods for each version, such as `v2 → 10`. */
 export async function countServing(): Promise<ReadonlyMap<string, number>> {
   const versionAt = async (url: string) => (await fetchOnce(url)).split(' ')[0] ?? '';
-  const versions = await Promise.all((await podUrls('web')).map((url) => versionAt(url).catch(() => 'no answer')));
-  return new Map([...new Set(versions)].toSorted().map((version) => [version, versions.filter((other) => other === version).length]));
+  const versions = await Promise.all(
+    (await podUrls('web')).map((url) => versionAt(url).catch(() => 'no answer')),
+  );
+  return new Map(
+    [...new Set(versions)]
+      .toSorted()
+      .map((version) => [version, versions.filter((other) => other === version).length]),
+  );
 }

@@ -8,20 +8,39 @@ import { openBrowser, openTab } from '../../test/support/browser.ts';
 
 /** `last` selects the element that the page renders last. */
 const PICTURES = [
-  { path: 'docs/pictures/dashboard.png', shop: () => aBakingShop(14), colorScheme: 'light', last: '.chart' },
-  { path: 'docs/pictures/dashboard-failed.png', shop: () => aFailedShop(3000), colorScheme: 'dark', last: '.legend .failed' },
+  {
+    path: 'docs/pictures/dashboard.png',
+    shop: () => aBakingShop(14),
+    colorScheme: 'light',
+    last: '.chart',
+  },
+  {
+    path: 'docs/pictures/dashboard-failed.png',
+    shop: () => aFailedShop(3000),
+    colorScheme: 'dark',
+    last: '.legend .failed',
+  },
 ] as const;
 
 const browser = await openBrowser();
 const ended = new AbortController();
 try {
   for (const { path, shop, colorScheme, last } of PICTURES) {
-    const { url } = await createDashboard(shop(), 'shop', { port: 0, canAct: true, signal: ended.signal });
+    const { url } = await createDashboard(shop(), 'shop', {
+      port: 0,
+      canAct: true,
+      signal: ended.signal,
+    });
     const { page } = await openTab(browser, url, { colorScheme, reducedMotion: 'reduce' });
     for (const part of ['.deeds', '.diff', last]) await page.locator(part).waitFor();
     await page.locator('.legend .unknown').waitFor({ state: 'detached' });
     // With 256 colours the file has a third of the size.
-    writeFileSync(path, execFileSync('pngquant', ['--nofs', '--strip', '-'], { input: await page.screenshot({ fullPage: true }) }));
+    writeFileSync(
+      path,
+      execFileSync('pngquant', ['--nofs', '--strip', '-'], {
+        input: await page.screenshot({ fullPage: true }),
+      }),
+    );
     await page.close();
     console.log(path);
   }

@@ -21,20 +21,48 @@ export async function helm(...args: readonly string[]): Promise<void> {
 }
 
 /** The status is empty until the operator has seen the policy. */
-export async function readPolicyStatus(name: string, namespace: string): Promise<ReloadPolicyStatus> {
-  const json = await kubectl('get', 'reloadpolicy', name, '-n', namespace, '-o', 'jsonpath={.status}');
+export async function readPolicyStatus(
+  name: string,
+  namespace: string,
+): Promise<ReloadPolicyStatus> {
+  const json = await kubectl(
+    'get',
+    'reloadpolicy',
+    name,
+    '-n',
+    namespace,
+    '-o',
+    'jsonpath={.status}',
+  );
   return JSON.parse(json || '{}') as ReloadPolicyStatus;
 }
 
 /** Throws, with the policy's status, if the policy is not Healthy on a stable revision in time. */
-export async function waitUntilAdopted(name: string, namespace: string, seconds: number): Promise<void> {
-  const isAdopted = ({ phase, stableRevision }: ReloadPolicyStatus) => phase === 'Healthy' && stableRevision !== undefined;
-  if (await until(async () => isAdopted(await readPolicyStatus(name, namespace)) || null, seconds)) return;
-  throw new Error(`the policy is not Healthy: ${JSON.stringify(await readPolicyStatus(name, namespace))}`);
+export async function waitUntilAdopted(
+  name: string,
+  namespace: string,
+  seconds: number,
+): Promise<void> {
+  const isAdopted = ({ phase, stableRevision }: ReloadPolicyStatus) =>
+    phase === 'Healthy' && stableRevision !== undefined;
+  if (await until(async () => isAdopted(await readPolicyStatus(name, namespace)) || null, seconds))
+    return;
+  throw new Error(
+    `the policy is not Healthy: ${JSON.stringify(await readPolicyStatus(name, namespace))}`,
+  );
 }
 
 export async function patchPolicy(name: string, namespace: string, spec: object): Promise<void> {
-  await kubectl('patch', 'reloadpolicy', name, '-n', namespace, '--type=merge', '-p', JSON.stringify({ spec }));
+  await kubectl(
+    'patch',
+    'reloadpolicy',
+    name,
+    '-n',
+    namespace,
+    '--type=merge',
+    '-p',
+    JSON.stringify({ spec }),
+  );
 }
 
 /** `kubectl apply` of manifests that are in no file. */
@@ -53,16 +81,33 @@ export type Applied = { readonly answeredAt: number; readonly resourceVersion: s
 
 /** `kubectl apply -f FILE` of one object. */
 export async function apply(file: string): Promise<Applied> {
-  const { stdout, stderr } = await run(KUBECTL, ['apply', '-f', file, '-v=6', '-o', 'jsonpath={.metadata.resourceVersion}']);
+  const { stdout, stderr } = await run(KUBECTL, [
+    'apply',
+    '-f',
+    file,
+    '-v=6',
+    '-o',
+    'jsonpath={.metadata.resourceVersion}',
+  ]);
   const answers = stderr.split('\n').filter((line) => /verb="PATCH".* status="200 OK"/.test(line));
   const time = /^I(\d\d)(\d\d) ([\d:.]+) /.exec(answers.at(-1) ?? '');
-  if (!time) throw new Error(`kubectl apply -f ${file} patched nothing:\n${stderr.split('\n').slice(-8).join('\n')}`);
+  if (!time)
+    throw new Error(
+      `kubectl apply -f ${file} patched nothing:\n${stderr.split('\n').slice(-8).join('\n')}`,
+    );
   const [, month, day, clock] = time;
-  return { answeredAt: Date.parse(`${new Date().getUTCFullYear()}-${month}-${day}T${clock}Z`), resourceVersion: stdout.trim() };
+  return {
+    answeredAt: Date.parse(`${new Date().getUTCFullYear()}-${month}-${day}T${clock}Z`),
+    resourceVersion: stdout.trim(),
+  };
 }
 
 /** Calls `onLine` for each line of a long-running kubectl, such as a watch. Restarts kubectl until `signal` aborts. */
-export function follow(args: readonly string[], onLine: (line: string) => void, signal: AbortSignal): void {
+export function follow(
+  args: readonly string[],
+  onLine: (line: string) => void,
+  signal: AbortSignal,
+): void {
   if (signal.aborted) return;
   const child = spawn(KUBECTL, args, { env: ENV, stdio: ['ignore', 'pipe', 'ignore'], signal });
   child.on('error', (error) => {
@@ -79,13 +124,18 @@ async function run(program: string, args: readonly string[], stdin = '') {
     running.child.stdin?.on('error', () => {}).end(stdin);
     return await running;
   } catch (cause) {
-    const stderr = (cause as { stderr?: string }).stderr?.trim().split('\n').slice(-8).join('\n') ?? String(cause);
+    const stderr =
+      (cause as { stderr?: string }).stderr?.trim().split('\n').slice(-8).join('\n') ??
+      String(cause);
     throw new Error(`${basename(program)} ${args.join(' ')}: ${stderr}`, { cause });
   }
 }
 
 /** Polls until `ask` returns a value other than null or undefined, and returns that value. Returns null after the timeout. */
-export async function until<T>(ask: () => T | null | undefined | Promise<T | null | undefined>, seconds: number): Promise<T | null> {
+export async function until<T>(
+  ask: () => T | null | undefined | Promise<T | null | undefined>,
+  seconds: number,
+): Promise<T | null> {
   for (const end = Date.now() + seconds * 1000; Date.now() < end; await sleep(50)) {
     const answer = await ask();
     if (answer !== null && answer !== undefined) return answer;

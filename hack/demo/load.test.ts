@@ -17,7 +17,11 @@ test('every request has a connection of its own, and what is not answered 200 is
   server.on('connection', () => (connections += 1)).listen(0, '127.0.0.1');
   await once(server, 'listening');
   const end = new AbortController();
-  const running = startLoad(`http://127.0.0.1:${(server.address() as AddressInfo).port}/`, 100, end.signal);
+  const running = startLoad(
+    `http://127.0.0.1:${(server.address() as AddressInfo).port}/`,
+    100,
+    end.signal,
+  );
   assert.ok(await until(() => running.failed() >= 3 || null, 20));
   end.abort();
   assert.ok(await until(() => answered === running.requests() || null, 20));

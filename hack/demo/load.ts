@@ -19,10 +19,14 @@ export function startLoad(url: string, perSecond: number, signal: AbortSignal) {
     const [version = '', pod = ''] = body.trim().split(' ');
     podsByVersion.set(version, (podsByVersion.get(version) ?? new Set()).add(pod));
   };
-  void callAtFixedRate(perSecond, AbortSignal.any([signal, AbortSignal.timeout(MAX_DURATION_MS)]), () => {
-    requests += 1;
-    fetchOnce(url).then(recordResponse, (error: Error) => failures.push(error.message));
-  });
+  void callAtFixedRate(
+    perSecond,
+    AbortSignal.any([signal, AbortSignal.timeout(MAX_DURATION_MS)]),
+    () => {
+      requests += 1;
+      fetchOnce(url).then(recordResponse, (error: Error) => failures.push(error.message));
+    },
+  );
   return {
     requests: () => requests,
     /** Counts responses other than 200, timeouts, and broken connections. */
@@ -43,15 +47,25 @@ export async function fetchOnce(url: string): Promise<string> {
 /** Sends a GET, or a POST if there is a `body`, on a new connection. */
 export async function sendOnce(url: string, timeoutMs: number, body?: string) {
   const response = await new Promise<IncomingMessage>((resolve, reject) => {
-    const sent = request(url, { method: body === undefined ? 'GET' : 'POST', agent: false, timeout: timeoutMs }, resolve);
-    sent.on('error', reject).on('timeout', () => sent.destroy(new Error(`no answer within ${timeoutMs} ms`)));
+    const sent = request(
+      url,
+      { method: body === undefined ? 'GET' : 'POST', agent: false, timeout: timeoutMs },
+      resolve,
+    );
+    sent
+      .on('error', reject)
+      .on('timeout', () => sent.destroy(new Error(`no answer within ${timeoutMs} ms`)));
     sent.end(body);
   });
   return { status: response.statusCode, body: await text(response) };
 }
 
 /** Calls `call` at a fixed rate. Calls that a busy machine delayed are dropped, so there is no burst. */
-async function callAtFixedRate(perSecond: number, signal: AbortSignal, call: () => void): Promise<void> {
+async function callAtFixedRate(
+  perSecond: number,
+  signal: AbortSignal,
+  call: () => void,
+): Promise<void> {
   const stepMs = 1000 / perSecond;
   for (let next = Date.now(); !signal.aborted; next = Math.max(next + stepMs, Date.now() - 50)) {
     const wait = next - Date.now();

@@ -20,9 +20,12 @@ async function runDemo(signal: AbortSignal): Promise<boolean> {
   await install();
   const requests = startLoad(await serviceUrl(), REQUESTS_A_SECOND, signal);
   const observer = createObserver(signal);
-  if (!(await until(() => observer.status().phase, 20))) throw new Error("the policy's status cannot be watched");
+  if (!(await until(() => observer.status().phase, 20)))
+    throw new Error("the policy's status cannot be watched");
   say(styleText('bold', 'Fleet Reload: ten nginx pods, six edits of the ConfigMap that they read'));
-  say(`   Ready after ${seconds(Date.now() - startedAt)}. ${REQUESTS_A_SECOND} requests a second; +t counts from the PATCH's answer.`);
+  say(
+    `   Ready after ${seconds(Date.now() - startedAt)}. ${REQUESTS_A_SECOND} requests a second; +t counts from the PATCH's answer.`,
+  );
   const reportPlainPods = await editPlainPods(signal);
 
   const badRelease = releaseBadly(signal);
@@ -36,7 +39,8 @@ async function runDemo(signal: AbortSignal): Promise<boolean> {
     reportAct(act, facts);
     broken.push(...reportPromises(act.promises(facts)));
     const first = msUntilFirstReload(facts);
-    if (facts.reload?.status?.outcome === 'Succeeded' && first !== null) firstPodTimesMs.push(first);
+    if (facts.reload?.status?.outcome === 'Succeeded' && first !== null)
+      firstPodTimesMs.push(first);
   }
 
   title(ACTS.length + 1, 'Meanwhile, a bad release of another app', 'helm upgrade --wait');
@@ -50,7 +54,11 @@ async function runDemo(signal: AbortSignal): Promise<boolean> {
   line('in all', `${requests.requests()} requests, ${requests.failed()} failed; ${firstPod}`);
   if (requests.failed() > 0) line('', `the last failure: ${requests.lastFailure()}`);
   const allKept = broken.length === 0 && requests.failed() === 0;
-  say(allKept ? styleText('green', 'Every promise was kept.') : styleText('red', `Broken: ${broken.join('; ') || 'no request fails'}.`));
+  say(
+    allKept
+      ? styleText('green', 'Every promise was kept.')
+      : styleText('red', `Broken: ${broken.join('; ') || 'no request fails'}.`),
+  );
   return allKept;
 }
 
@@ -58,7 +66,10 @@ function reportAct(act: Act, facts: Facts): void {
   const { reload } = facts;
   const succeeded = reload?.status?.outcome === 'Succeeded';
   const runs = [...facts.serving].map(([version, pods]) => `${version} on ${pods}`).join(', ');
-  line('runs', `${runs}; ${reload ? `${reload.status?.outcome ?? 'not ended'} after ${describeWaves(facts)}` : 'no rollout'}`);
+  line(
+    'runs',
+    `${runs}; ${reload ? `${reload.status?.outcome ?? 'not ended'} after ${describeWaves(facts)}` : 'no rollout'}`,
+  );
   line('message', facts.message);
   const first = msUntilFirstReload(facts);
   const requests = `${facts.failed}/${facts.requests} requests failed`;
@@ -69,7 +80,9 @@ function reportAct(act: Act, facts: Facts): void {
 
 /** Prints the promises, and returns the broken ones. */
 function reportPromises(promises: Promises): readonly string[] {
-  const { kept = [], broken = [] } = Object.groupBy(Object.keys(promises), (says) => (promises[says] ? 'kept' : 'broken'));
+  const { kept = [], broken = [] } = Object.groupBy(Object.keys(promises), (says) =>
+    promises[says] ? 'kept' : 'broken',
+  );
   line('kept', kept.join('; '));
   for (const says of broken) line(styleText('red', 'BROKEN'), says);
   return broken;
@@ -110,11 +123,21 @@ async function editPlainPods(signal: AbortSignal): Promise<() => Promise<void>> 
   for (const url of urls) void waitFor(url);
   return async () => {
     const isComplete = await until(() => {
-      live(`waiting for the kubelet: ${delaysSeconds.length} of ${urls.length} plainly mounted ConfigMaps are rewritten`);
+      live(
+        `waiting for the kubelet: ${delaysSeconds.length} of ${urls.length} plainly mounted ConfigMaps are rewritten`,
+      );
       return delaysSeconds.length === urls.length || null;
     }, 150);
     const range = `${Math.min(...delaysSeconds).toFixed(0)} to ${Math.max(...delaysSeconds).toFixed(0)} s`;
-    if (isComplete) line('contrast', `a plain mount: all ${urls.length} pods got its edit unchecked, after ${range}`);
-    else line('contrast', `a plain mount: ${delaysSeconds.length} of ${urls.length} pods were rewritten within the time`);
+    if (isComplete)
+      line(
+        'contrast',
+        `a plain mount: all ${urls.length} pods got its edit unchecked, after ${range}`,
+      );
+    else
+      line(
+        'contrast',
+        `a plain mount: ${delaysSeconds.length} of ${urls.length} pods were rewritten within the time`,
+      );
   };
 }

@@ -4,11 +4,19 @@ import { test } from 'node:test';
 import { picture, tracePicture } from './picture.ts';
 
 test('the terminal in README.md shows what the quickstart types and what a cluster answered', () => {
-  assert.equal(readFileSync('docs/pictures/bad-edit.svg', 'utf8'), picture(), 'make generate draws it again');
+  assert.equal(
+    readFileSync('docs/pictures/bad-edit.svg', 'utf8'),
+    picture(),
+    'make generate draws it again',
+  );
   assert.match(picture(), /class="mistake"[^]*class="printed"[^\n]*container nginx/);
 });
 
 test('docs/operations/traces.md shows the spans that the operator sends', () => {
-  assert.equal(readFileSync('docs/pictures/trace.svg', 'utf8'), tracePicture(), 'make generate draws it again');
+  assert.equal(
+    readFileSync('docs/pictures/trace.svg', 'utf8'),
+    tracePicture(),
+    'make generate draws it again',
+  );
   assert.match(tracePicture(), /AwaitingApproval[^]*unknown key "timeot"[^]*way back/);
 });

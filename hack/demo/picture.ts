@@ -19,7 +19,8 @@ export function picture(): string {
   const at = blocks.findIndex(({ text }) => text.includes(MISTAKE));
   const typed = commandsIn(blocks[at]?.text ?? '');
   const printed = (blocks[at + 1]?.text ?? '').trimEnd().split('\n');
-  if (typed.length !== printed.length) throw new Error(`${PAGE}: each command of the bad edit has to print one line`);
+  if (typed.length !== printed.length)
+    throw new Error(`${PAGE}: each command of the bad edit has to print one line`);
   const lines = typed.flatMap((command, i) => {
     // Readers do not need the output of `kubectl wait`.
     if (command.startsWith('kubectl wait')) return [];
@@ -45,9 +46,13 @@ function wrapLine(text: string): readonly string[] {
 }
 
 function drawTerminal(lines: readonly Line[]): string {
-  const [width, height] = [Math.ceil(COLUMNS * CHARACTER_WIDTH + 2 * MARGIN), lines.length * LINE_HEIGHT + 2 * MARGIN];
+  const [width, height] = [
+    Math.ceil(COLUMNS * CHARACTER_WIDTH + 2 * MARGIN),
+    lines.length * LINE_HEIGHT + 2 * MARGIN,
+  ];
   const rows = lines.map(
-    ({ kind, text }, i) => `  <text class="${kind}" x="${MARGIN}" y="${MARGIN + 14 + i * LINE_HEIGHT}">${escapeXml(text)}</text>\n`,
+    ({ kind, text }, i) =>
+      `  <text class="${kind}" x="${MARGIN}" y="${MARGIN + 14 + i * LINE_HEIGHT}">${escapeXml(text)}</text>\n`,
   );
   return `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${width} ${height}" font-family="ui-monospace, Menlo, Consolas, 'DejaVu Sans Mono', monospace" font-size="13" xml:space="preserve">
   <style>text { white-space: pre } .typed { fill: #f0f6fc } .printed { fill: #7ee787 } .mistake { fill: #ff7b72 }</style>
@@ -79,14 +84,25 @@ function spansOfRollout(): readonly Span[] {
   ] as const;
   const fleet = aFleet(4, aPolicy({ waves, gates: [{ kind: 'job', name: 'errors' }] as never }));
   fleet.reconcile();
-  for (const { name } of fleet.scriptedPods.values()) change(fleet, name, { running: { revision: 'r1', at: fleet.now, proof: 'Booted' } });
+  for (const { name } of fleet.scriptedPods.values())
+    change(fleet, name, { running: { revision: 'r1', at: fleet.now, proof: 'Booted' } });
   fleet.reconcile();
   fleet.source = { kind: 'present', revision: 'r2' };
   return trace(fleet, 40, {
     answer: ({ name, asked }, second) => {
       const isRefusal = name === 'pod-3' && second >= APPROVAL_SECOND && asked?.revision === 'r2';
-      const stepsMs = { assign: 40, swap: 5, fire: 30, verify: 125 + 90 * Number(name.at(-1)), ...(isRefusal && { back: 150 }) };
-      return { tookMs: Object.values(stepsMs).reduce((sum, ms) => sum + ms), stepsMs, ...(isRefusal && { refusal: REFUSAL }) };
+      const stepsMs = {
+        assign: 40,
+        swap: 5,
+        fire: 30,
+        verify: 125 + 90 * Number(name.at(-1)),
+        ...(isRefusal && { back: 150 }),
+      };
+      return {
+        tookMs: Object.values(stepsMs).reduce((sum, ms) => sum + ms),
+        stepsMs,
+        ...(isRefusal && { refusal: REFUSAL }),
+      };
     },
     happen: (second) => {
       const approve = second < APPROVAL_SECOND ? null : { by: 'alice', reason: null, wave: 2 };
@@ -98,12 +114,19 @@ function spansOfRollout(): readonly Span[] {
 type Row = { readonly span: Span; readonly depth: number };
 
 /** Only two reloads show their steps: the canary's, and the one that was refused. */
-function rowsOf(spans: readonly Span[], parentSpanId: string | null, depth: number): readonly Row[] {
+function rowsOf(
+  spans: readonly Span[],
+  parentSpanId: string | null,
+  depth: number,
+): readonly Row[] {
   return spans
     .filter(({ parentId }) => parentId === parentSpanId)
     .toSorted((a, b) => a.start - b.start || b.end - a.end)
     .flatMap((span) => {
-      const isFolded = span.name === 'reload' && span.error === null && span !== spans.find(({ name }) => name === 'reload');
+      const isFolded =
+        span.name === 'reload' &&
+        span.error === null &&
+        span !== spans.find(({ name }) => name === 'reload');
       return [{ span, depth }, ...(isFolded ? [] : rowsOf(spans, span.spanId, depth + 1))];
     });
 }
@@ -123,7 +146,10 @@ function drawTrace(rows: readonly Row[]): string {
     const details = pod === undefined ? [] : [pod, ...(span.error === null ? [] : [span.error])];
     const label = [formatDuration(span.end - span.start), ...details].join(', ');
     // If the label does not fit after the bar, it goes before the bar.
-    const [at, anchor] = x + width > TRACE_WIDTH - 200 && x > NAME_COLUMN_WIDTH + 200 ? [x - 6, 'end'] : [x + width + 6, 'start'];
+    const [at, anchor] =
+      x + width > TRACE_WIDTH - 200 && x > NAME_COLUMN_WIDTH + 200
+        ? [x - 6, 'end']
+        : [x + width + 6, 'start'];
     return `  <text class="text" x="${TRACE_MARGIN + depth * 16}" y="${y + 16}">${span.name}</text>
   <rect class="${kind}" x="${round(x)}" y="${y + 5}" width="${round(width)}" height="14" rx="2"/>
   <text class="soft" x="${round(at)}" y="${y + 16}" text-anchor="${anchor}" font-size="12">${escapeXml(label)}</text>

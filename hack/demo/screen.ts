@@ -17,7 +17,10 @@ export function line(label: string, text: string): void {
 
 /** Shows a progress line, which the next line replaces. Prints nothing if the output is not a terminal. */
 export function live(text: string): void {
-  if (process.stdout.isTTY) process.stdout.write(`\r   ${styleText('gray', text.slice(0, WIDTH - 4))}${ERASE_REST_OF_LINE}`);
+  if (process.stdout.isTTY)
+    process.stdout.write(
+      `\r   ${styleText('gray', text.slice(0, WIDTH - 4))}${ERASE_REST_OF_LINE}`,
+    );
 }
 
 /** Prints the heading of an act, after an empty line. */
@@ -45,7 +48,9 @@ export function seconds(ms: number): string {
 export async function runAsMain(runDemo: (signal: AbortSignal) => Promise<boolean>): Promise<void> {
   process.chdir(`${import.meta.dirname}/../..`);
   const stop = new AbortController();
-  const isKept = await runDemo(stop.signal).catch((error: Error) => say(styleText('red', `The demo could not go on: ${error.message}`)));
+  const isKept = await runDemo(stop.signal).catch((error: Error) =>
+    say(styleText('red', `The demo could not go on: ${error.message}`)),
+  );
   stop.abort();
   process.exitCode = isKept ? 0 : 1;
 }

@@ -17,20 +17,26 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
     'The rollout made no progress within `spec.deadline`. The message says what it waited for. Fix that, then [retry the edit](#an-edit-failed).',
   Aborted: 'A person aborted the rollout. The source still has the edit: revert it.',
   Undone: 'A person went back to an earlier revision. The source still has the edit: revert it.',
-  ReleaseUndone: 'The workload went back to an earlier template, so its config went back, too. Revert the source if its content is wrong.',
-  RenewalFailed: 'Correct the value in the program that writes the Secret. The corrected Secret rolls out at once.',
-  ComparingPods: 'Wait: the edit is refused only if its pod alone fails. If both pods fail, look for a shared cause, such as a database.',
-  MembersNotBack: 'These pods may still run the bad edit. Follow [FleetReloadRollbackFailed](#fleetreloadrollbackfailed).',
+  ReleaseUndone:
+    'The workload went back to an earlier template, so its config went back, too. Revert the source if its content is wrong.',
+  RenewalFailed:
+    'Correct the value in the program that writes the Secret. The corrected Secret rolls out at once.',
+  ComparingPods:
+    'Wait: the edit is refused only if its pod alone fails. If both pods fail, look for a shared cause, such as a database.',
+  MembersNotBack:
+    'These pods may still run the bad edit. Follow [FleetReloadRollbackFailed](#fleetreloadrollbackfailed).',
   PreflightFailed:
     'No pod got the edit. Fix the source, or `spec.preflight`. `kubectl logs job/POLICY-preflight` has the output of a command; delete that Job to check again.',
-  WindowInvalid: 'An entry of `spec.windows` has a mistake, so no edit rolls out. Correct it. `kubectl reload lint` finds such mistakes.',
+  WindowInvalid:
+    'An entry of `spec.windows` has a mistake, so no edit rolls out. Correct it. `kubectl reload lint` finds such mistakes.',
   RefusedEditLive: 'Follow [FleetReloadRefusedEditLive](#fleetreloadrefusededitlive).',
   TemplateRefused:
     'A [release](../guides/releases.md) failed, and the old pods serve. `helm rollback` and `git revert` work, too. **Do not delete the policy first: Kubernetes would roll the template out.**',
   InQuarantine: `The source still has content that failed. ${FIX_OR_RETRY}`,
   NoStable: 'The first config of this policy failed, so nothing is rolled back. Fix the source.',
 
-  Unmanaged: 'These pods get each edit directly. Follow [FleetReloadUnmanagedMembers](#fleetreloadunmanagedmembers).',
+  Unmanaged:
+    'These pods get each edit directly. Follow [FleetReloadUnmanagedMembers](#fleetreloadunmanagedmembers).',
   BudgetExhausted:
     'Repair pods that are not Ready, add a replica, or relax the budget. One replica with `minAvailable: 1` never allows an eviction.',
   RefusedElsewhere: 'Fix the source, or retry the edit in the other policy.',
@@ -39,12 +45,16 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
   Frozen:
     "Somebody froze the namespace. `kubectl reload unfreeze NAMESPACE` ends that. A freeze of the cluster is on the operator's namespace.",
   WindowClosed: 'Wait, or change `spec.windows`. `undo` and `retry` do not wait for a window.',
-  AwaitingApproval: 'Check the pods that have the edit. Then run `kubectl reload approve POLICY`, or `abort`.',
-  NoWayBack: 'No earlier state is known to be better. Read the log of a failing pod, and fix the cause.',
-  BringsBackUndone: 'Remove that change from the source. If you want the change, run `kubectl reload approve POLICY`.',
+  AwaitingApproval:
+    'Check the pods that have the edit. Then run `kubectl reload approve POLICY`, or `abort`.',
+  NoWayBack:
+    'No earlier state is known to be better. Read the log of a failing pod, and fix the cause.',
+  BringsBackUndone:
+    'Remove that change from the source. If you want the change, run `kubectl reload approve POLICY`.',
   AwaitingDecision:
     'The rollout failed with `onFailure: Pause`, so its pods keep the edit. `abort` rolls back. **`promote` gives the failed edit to more pods.**',
-  AwaitingGateFix: 'A gate cannot be measured. Correct the gate, or the Secret that the message names.',
+  AwaitingGateFix:
+    'A gate cannot be measured. Correct the gate, or the Secret that the message names.',
   WebhookUnreachable: 'Repair the webhook. The rollout continues when a new pod gets a pin.',
   PodUnpinnable:
     'The webhook cannot pin a new pod, for the reason in the message. Often the pod reads keys that `spec.sources[].keys` leaves out. Fix that, and delete the pod.',
@@ -52,28 +62,36 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
     'A pod cannot be created, started or replaced. Run `kubectl describe` on the pod or workload in the message. Usual causes are a quota, a missing image, a dead node, and the strategy `OnDelete`.',
   SourceMissing:
     'A source does not exist, and pods keep their config. Create it, correct its name in `spec.sources`, or mark it `optional`.',
-  SourceTooLarge: 'The sources exceed [a limit](limits.md#size-limits). Remove content, or list only the needed objects in `spec.sources`.',
+  SourceTooLarge:
+    'The sources exceed [a limit](limits.md#size-limits). Remove content, or list only the needed objects in `spec.sources`.',
   RevisionsTooLarge:
     'The revisions of this namespace exceed [their memory](limits.md#size-limits). Abort paused rollouts, and revert refused edits.',
   RightMissing:
     'The operator may not read [Secrets](install.md#secrets) here, or the [Nodes](install.md#some-namespaces-only) for `waves[].spread`. Grant the right, or change the policy.',
-  ClassUnusable: "The policy's class is missing or wrong, so no edit rolls out. See `kubectl get reloadclasses`.",
+  ClassUnusable:
+    "The policy's class is missing or wrong, so no edit rolls out. See `kubectl get reloadclasses`.",
   PolicyTooLarge: 'The spec or its selector exceeds [a limit](limits.md#size-limits). Shorten it.',
-  RevisionGone: 'A copy of a revision was deleted or changed, so a rollback may fail. [Restore the copy](#a-copy-is-gone).',
+  RevisionGone:
+    'A copy of a revision was deleted or changed, so a rollback may fail. [Restore the copy](#a-copy-is-gone).',
   RevisionNotKept:
     'The operator cannot create its copy of a revision. Fix the quota or admission rule in the message. The Helm value `copyLabels` adds labels that a rule demands.',
   PolicyConflict:
     'An older policy manages the same pods or volume, so this policy does nothing. Merge the two, or give each app its own volume.',
-  HeldByUndo: 'A person undid this content. Revert it in the source, or [retry it](#an-edit-failed).',
+  HeldByUndo:
+    'A person undid this content. Revert it in the source, or [retry it](#an-edit-failed).',
   AwaitingRetry: 'Retry only if the edit was not the cause of the failure.',
 
-  AwaitingSources: "The policy is new. If this stays, read [the operator's log](#the-operator-logs-an-error).",
-  AwaitingReports: 'The leader has changed. If this lasts over a minute, see [FleetReloadNoLeader](#fleetreloadnoleader).',
+  AwaitingSources:
+    "The policy is new. If this stays, read [the operator's log](#the-operator-logs-an-error).",
+  AwaitingReports:
+    'The leader has changed. If this lasts over a minute, see [FleetReloadNoLeader](#fleetreloadnoleader).',
   AwaitingMembers: 'Wait. `kubectl reload get POLICY` lists the pods.',
   NoMembers: 'Start the app, or correct `spec.targets`.',
-  NoMemberReady: 'Run `kubectl describe pod POD`. If pods are Ready, [their sidecars are not connected](#a-sidecar-is-not-connected).',
+  NoMemberReady:
+    'Run `kubectl describe pod POD`. If pods are Ready, [their sidecars are not connected](#a-sidecar-is-not-connected).',
   Baking: 'Wait. `kubectl reload promote POLICY` skips this bake and its gates.',
-  MemberRestarting: 'The policy allows this restart. The pod fails if it does not become Ready again.',
+  MemberRestarting:
+    'The policy allows this restart. The pod fails if it does not become Ready again.',
   MembersNotReady: 'Repair these pods, and the rollout continues.',
   ReleaseInProgress: 'Wait. If this stays, run `kubectl describe` on the workload.',
   AwaitingStablePods: 'The second try starts by itself. Repair pods that are not Ready.',
@@ -99,10 +117,13 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
   SourcesWentBack: 'Somebody reverted the edit, which ended its rollout.',
   SourcesFailedBefore: `The rollout has ended. ${FIX_OR_RETRY}`,
   GoingBack: 'The rollback is running. `kubectl reload get POLICY` shows which pods are back.',
-  Suspected: 'A pod with the edit had more [errors](../concepts/errors.md), and went back. Another pod tries the edit by itself.',
-  Undecided: 'A pod failed, but the edit may not be the cause. The edit gets a second try. Look for a cause that all pods share.',
+  Suspected:
+    'A pod with the edit had more [errors](../concepts/errors.md), and went back. Another pod tries the edit by itself.',
+  Undecided:
+    'A pod failed, but the edit may not be the cause. The edit gets a second try. Look for a cause that all pods share.',
   CanaryFailing: 'Read `kubectl logs POD --previous` now: a rollback deletes the pod.',
-  NoWaves: 'All pods change at the pace of their workload, and a failure may not be rolled back. Watch the app.',
+  NoWaves:
+    'All pods change at the pace of their workload, and a failure may not be rolled back. Watch the app.',
   Unclassified: 'Another version of the operator wrote this reason. Read the message.',
 
   UpToDate: 'Nothing to do.',
@@ -115,14 +136,18 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
 };
 
 /** The codes that come from a look at the pods. Their messages are not in the table of reasons. */
-export const ADVICE_ON_PODS: Readonly<Record<Exclude<(typeof FINDINGS)[number], ReasonCode> | 'Protected', string>> = {
+export const ADVICE_ON_PODS: Readonly<
+  Record<Exclude<(typeof FINDINGS)[number], ReasonCode> | 'Protected', string>
+> = {
   PodsFailing:
     'At least a tenth of the pods crash again and again, or stopped being Ready. The operator does not act on this. If the last edit is the cause, run `kubectl reload undo POLICY`.',
   Outage: 'Pods on stable fail a gate, too. Repair the app or its dependency, or correct the gate.',
-  PodsMayBeOlder: 'Pods without a pin started before the last edit. `kubectl reload pin POLICY` replaces them in waves.',
+  PodsMayBeOlder:
+    'Pods without a pin started before the last edit. `kubectl reload pin POLICY` replaces them in waves.',
   SecretsUnseen:
     'Pods read Secrets that the operator may not see. [Grant the right](install.md#secrets), or list the other sources in `spec.sources`.',
-  PodsUnpinned: 'Pods read the live sources, so a bad edit reaches them. Run `kubectl reload pin POLICY` before the next edit.',
+  PodsUnpinned:
+    'Pods read the live sources, so a bad edit reaches them. Run `kubectl reload pin POLICY` before the next edit.',
   NoPods: 'The selector matches no pod. Correct `spec.targets`, unless the app is scaled to zero.',
   Protected: 'Every pod is pinned or has the sidecar, and the operator sees the sources.',
 };

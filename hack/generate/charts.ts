@@ -6,7 +6,11 @@ import { basename, dirname } from 'node:path';
 import { GROUP } from '../../crds/kind.ts';
 
 /** One value of the chart. `fallback` is its default, as JSON. `says` is the comment above it, or null if only its parent has a comment. */
-export type Value = { readonly path: string; readonly fallback: string; readonly says: string | null };
+export type Value = {
+  readonly path: string;
+  readonly fallback: string;
+  readonly says: string | null;
+};
 
 export const README = new URL('../../charts/fleet-reload/README.md', import.meta.url);
 const HEADING = '## Values\n';
@@ -14,29 +18,41 @@ const HEADING = '## Values\n';
 /** Returns the whole README. The text above the heading is written by hand, and is kept. */
 export function readme(): string {
   const [handWritten] = readFileSync(README, 'utf8').split(HEADING);
-  const rows = values().map(({ path, fallback, says }) => `| \`${path}\` | \`${fallback}\` | ${says ?? ''} |`);
+  const rows = values().map(
+    ({ path, fallback, says }) => `| \`${path}\` | \`${fallback}\` | ${says ?? ''} |`,
+  );
   return `${handWritten}${HEADING}\n| value | default | |\n|---|---|---|\n${rows.join('\n')}\n`;
 }
 
 /** Returns the values in the order of the file. A map counts as one value, unless its entries have comments. */
 export function values(): readonly Value[] {
-  const document = parseDocument(readFileSync(new URL('../../charts/fleet-reload/values.yaml', import.meta.url), 'utf8'));
+  const document = parseDocument(
+    readFileSync(new URL('../../charts/fleet-reload/values.yaml', import.meta.url), 'utf8'),
+  );
   return valuesOfMap(document.contents as YAMLMap, '');
 }
 
 function valuesOfMap({ items, commentBefore }: YAMLMap, pathPrefix: string): readonly Value[] {
   return items.flatMap((pair, i) => {
     // The yaml package attaches the comment above a nested map's first key to the map itself.
-    const says = commentOf(pair) ?? (i === 0 && pathPrefix !== '' && commentBefore ? toTableCell(commentBefore) : null);
+    const says =
+      commentOf(pair) ??
+      (i === 0 && pathPrefix !== '' && commentBefore ? toTableCell(commentBefore) : null);
     const path = `${pathPrefix}${String(pair.key)}`;
     const { value } = pair;
-    if (isMap(value) && value.items.length > 0 && hasComments(value)) return valuesOfMap(value, `${path}.`);
-    return [{ path, fallback: JSON.stringify((value as { toJSON: () => unknown }).toJSON()), says }];
+    if (isMap(value) && value.items.length > 0 && hasComments(value))
+      return valuesOfMap(value, `${path}.`);
+    return [
+      { path, fallback: JSON.stringify((value as { toJSON: () => unknown }).toJSON()), says },
+    ];
   });
 }
 
 function hasComments({ items, commentBefore }: YAMLMap): boolean {
-  return Boolean(commentBefore) || items.some((pair) => commentOf(pair) !== null || (isMap(pair.value) && hasComments(pair.value)));
+  return (
+    Boolean(commentBefore) ||
+    items.some((pair) => commentOf(pair) !== null || (isMap(pair.value) && hasComments(pair.value)))
+  );
 }
 
 function commentOf({ key }: Pair): string | null {
@@ -65,7 +81,10 @@ function actionsOf(kind: string): string {
   const definitions = globSync(`${kind}/actions/*/action.lua`, { cwd: `${FOLDER}/${GROUP}` })
     .toSorted()
     .map((file) => ({ name: basename(dirname(file)), 'action.lua': scriptOf(file) }));
-  return stringify({ 'discovery.lua': scriptOf(`${kind}/actions/discovery.lua`), definitions }, { lineWidth: 0 });
+  return stringify(
+    { 'discovery.lua': scriptOf(`${kind}/actions/discovery.lua`), definitions },
+    { lineWidth: 0 },
+  );
 }
 
 function scriptOf(file: string): string {

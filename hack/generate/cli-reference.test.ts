@@ -5,7 +5,8 @@ import { commands, createProgram } from '../../cli/program.ts';
 import { commandsReference } from './reference-pages.ts';
 
 const FILE = 'docs/reference/kubectl-reload.md';
-const MARK = '<!-- From here on made of the help: UPDATE=1 node --test hack/generate/cli-reference.test.ts -->\n';
+const MARK =
+  '<!-- From here on made of the help: UPDATE=1 node --test hack/generate/cli-reference.test.ts -->\n';
 
 test('docs/reference/kubectl-reload.md says of each command what its help says', () => {
   const [byHand = '', made = ''] = readFileSync(FILE, 'utf8').split(MARK);
@@ -17,8 +18,12 @@ test('each command has an example that it takes', () => {
   for (const { help } of commands) {
     const name = help.usage.split(' ')[0] ?? '';
     assert.ok(help.example.includes(`kubectl reload ${name}`), help.example);
-    const typed = help.example.slice(help.example.indexOf(`reload ${name}`) + 'reload '.length).replace(/ > .*$/, '');
-    const args = [...typed.matchAll(/'([^']*)'|(\S+)/g)].map(([, quoted, word = '']) => quoted ?? word);
+    const typed = help.example
+      .slice(help.example.indexOf(`reload ${name}`) + 'reload '.length)
+      .replace(/ > .*$/, '');
+    const args = [...typed.matchAll(/'([^']*)'|(\S+)/g)].map(
+      ([, quoted, word = '']) => quoted ?? word,
+    );
     const whole = createProgram();
     // Parsed as it is typed, and not done.
     const command = whole.commands.find((it) => it.name() === name)?.exitOverride();

@@ -1,7 +1,12 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { CONDITIONS_PAGE, conditionsPage, TROUBLESHOOTING, troubleshooting } from './reference-pages.ts';
+import {
+  CONDITIONS_PAGE,
+  conditionsPage,
+  TROUBLESHOOTING,
+  troubleshooting,
+} from './reference-pages.ts';
 
 test('docs/reference/conditions.md has the conditions that the operator writes: else run `make generate`', () => {
   assert.equal(readFileSync(CONDITIONS_PAGE, 'utf8'), conditionsPage());

@@ -11,7 +11,9 @@ const fields = KINDS.flatMap(({ kind, spec, status }) => [
 
 test('every field says what it is', () => {
   // The entries of a list are described by the list.
-  const silent = fields.filter(([path, { description }]) => !description && !path.endsWith(']')).map(([path]) => path);
+  const silent = fields
+    .filter(([path, { description }]) => !description && !path.endsWith(']'))
+    .map(([path]) => path);
   assert.deepEqual(silent, []);
 });
 
@@ -27,15 +29,21 @@ test('the files in the tree are those that the types make: else run `make genera
 test('generating twice gives the same bytes', () => assert.deepEqual(generated(), generated()));
 
 function isBounded(schema: Structural): boolean {
-  if (schema.type === 'string') return (schema.maxLength ?? schema.enum ?? schema.format) !== undefined;
+  if (schema.type === 'string')
+    return (schema.maxLength ?? schema.enum ?? schema.format) !== undefined;
   if (schema.type === 'array') return schema.maxItems !== undefined;
   return schema.additionalProperties === undefined || schema.maxProperties !== undefined;
 }
 
-function below(schema: Structural, path: string): readonly (readonly [path: string, schema: Structural])[] {
+function below(
+  schema: Structural,
+  path: string,
+): readonly (readonly [path: string, schema: Structural])[] {
   return [
     [path, schema] as const,
-    ...Object.entries(schema.properties ?? {}).flatMap(([name, property]) => below(property, `${path}.${name}`)),
+    ...Object.entries(schema.properties ?? {}).flatMap(([name, property]) =>
+      below(property, `${path}.${name}`),
+    ),
     ...(schema.items ? below(schema.items, `${path}[]`) : []),
     ...(schema.additionalProperties ? below(schema.additionalProperties, `${path}[*]`) : []),
   ];

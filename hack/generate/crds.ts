@@ -12,7 +12,12 @@ import { reloadClassKind, reloadPolicyKind } from '../../crds/reload-policy.ts';
 
 export type Generated = { readonly path: URL; readonly text: string };
 
-export const KINDS: readonly Kind[] = [reloadPolicyKind, reloadClassKind, reloadKind, externalConfigKind];
+export const KINDS: readonly Kind[] = [
+  reloadPolicyKind,
+  reloadClassKind,
+  reloadKind,
+  externalConfigKind,
+];
 
 export function generated(): readonly Generated[] {
   return [...KINDS.flatMap(filesOf), guide()];
@@ -25,7 +30,14 @@ function filesOf(kind: Kind): readonly Generated[] {
     { path: fromRoot(`crds/${name}`), text },
     { path: fromRoot(`charts/fleet-reload/definitions/${name}`), text },
     // A class has no fields of its own, so the page of the policy describes it.
-    ...(kind.status ? [{ path: fromRoot(`docs/reference/${kind.kind.toLowerCase()}.md`), text: reference(kind, kind.status) }] : []),
+    ...(kind.status
+      ? [
+          {
+            path: fromRoot(`docs/reference/${kind.kind.toLowerCase()}.md`),
+            text: reference(kind, kind.status),
+          },
+        ]
+      : []),
   ];
 }
 
@@ -33,18 +45,29 @@ function filesOf(kind: Kind): readonly Generated[] {
 function guide(): Generated {
   const path = fromRoot('docs/guides/reloadpolicy.md');
   const rows = Object.entries(HANDLES).map(
-    ([name, { docs }]) => `| [\`${name}\`](../reference/reloadpolicy.md#spec.handle.${name}) | ${docs.when} | ${docs.needs} |`,
+    ([name, { docs }]) =>
+      `| [\`${name}\`](../reference/reloadpolicy.md#spec.handle.${name}) | ${docs.when} | ${docs.needs} |`,
   );
   const handles = ['| field | when | what the pod needs |', '|---|---|---|', ...rows];
   const gates = Object.entries(GATES).map(
-    ([name, { docs }]) => `- [\`gates.${name}\`](../reference/reloadpolicy.md#spec.gates.${name}): ${docs}`,
+    ([name, { docs }]) =>
+      `- [\`gates.${name}\`](../reference/reloadpolicy.md#spec.gates.${name}): ${docs}`,
   );
-  return { path, text: replaceSection(replaceSection(readFileSync(path, 'utf8'), 'handles', handles), 'gates', gates) };
+  return {
+    path,
+    text: replaceSection(
+      replaceSection(readFileSync(path, 'utf8'), 'handles', handles),
+      'gates',
+      gates,
+    ),
+  };
 }
 
 /** Replaces the text between the comments `<!-- SECTION: … -->` and `<!-- end -->` with `lines`. */
 function replaceSection(page: string, section: string, lines: readonly string[]): string {
-  const [start = '', comment = '', after = ''] = page.split(new RegExp(`(<!-- ${section}: .* -->\\n)`));
+  const [start = '', comment = '', after = ''] = page.split(
+    new RegExp(`(<!-- ${section}: .* -->\\n)`),
+  );
   return `${start}${comment}\n${lines.join('\n')}\n\n${after.slice(after.indexOf('<!-- end -->'))}`;
 }
 
@@ -55,7 +78,10 @@ function fromRoot(path: string): URL {
 }
 
 /** The reference page of a kind, in Markdown. */
-function reference({ kind, plural, shortName, description, rules = [], spec, columns }: Kind, status: Kind['spec']): string {
+function reference(
+  { kind, plural, shortName, description, rules = [], spec, columns }: Kind,
+  status: Kind['spec'],
+): string {
   const specSchema = structural(spec, 'spec');
   const statusSchema = structural(status, 'status');
   return `<!-- Made by hack/generate/crds.ts from the zod types in crds/: change those. -->
@@ -83,13 +109,21 @@ ${table(fields(statusSchema, 'status'))}
 `;
 }
 
-export type Field = { readonly path: string; readonly schema: Structural; readonly required: boolean };
+export type Field = {
+  readonly path: string;
+  readonly schema: Structural;
+  readonly required: boolean;
+};
 
 /** Every field below a schema, parents first: `spec.waves[].upTo`. */
 export function fields(schema: Structural, path: string): readonly Field[] {
   if (schema.items) return fields(schema.items, `${path}[]`);
   return Object.entries(schema.properties ?? {}).flatMap(([name, property]) => [
-    { path: `${path}.${name}`, schema: property, required: schema.required?.includes(name) ?? false },
+    {
+      path: `${path}.${name}`,
+      schema: property,
+      required: schema.required?.includes(name) ?? false,
+    },
     ...fields(property, `${path}.${name}`),
   ]);
 }
@@ -107,13 +141,16 @@ function typeOf(schema: Structural): string {
   if (schema.enum) return schema.enum.map((value) => `\`${value}\``).join(' or ');
   if (schema.items) return `${schema.minItems ?? 0}–${schema.maxItems} × ${typeOf(schema.items)}`;
   if (schema.additionalProperties) return `map of ${typeOf(schema.additionalProperties)}`;
-  if (schema.type === 'integer' && schema.maximum !== undefined) return `integer, ${schema.minimum ?? 0}–${schema.maximum}`;
+  if (schema.type === 'integer' && schema.maximum !== undefined)
+    return `integer, ${schema.minimum ?? 0}–${schema.maximum}`;
   return schema.format === 'date-time' ? 'time' : (schema.type ?? '');
 }
 
 function defaultOf(schema: Structural, required: boolean): string {
   if (required) return 'required';
-  return schema.default === undefined ? '' : `\`${JSON.stringify(schema.default).replaceAll('"', '')}\``;
+  return schema.default === undefined
+    ? ''
+    : `\`${JSON.stringify(schema.default).replaceAll('"', '')}\``;
 }
 
 function fieldRules(schema: Structural, path: string): string {
@@ -125,7 +162,9 @@ function fieldRules(schema: Structural, path: string): string {
 }
 
 function messages(path: string, schema: Structural): readonly string[] {
-  return (schema['x-kubernetes-validations'] ?? []).map(({ message }) => `- \`${path}\`: ${cell(message)}`);
+  return (schema['x-kubernetes-validations'] ?? []).map(
+    ({ message }) => `- \`${path}\`: ${cell(message)}`,
+  );
 }
 
 /** Escapes `<` and `|`, which Markdown would read as HTML and as the end of a cell. */

@@ -9,5 +9,9 @@ test('docs/reference/metrics.md has what the operator registers: else run `make 
 
 test('no metric has a label that grows with the fleet', () => {
   for (const { name, labelNames } of listMetrics())
-    for (const label of labelNames) assert.ok(!/^(pod|member|uid|node|container|because|message)$/.test(label), `${name}: ${label}`);
+    for (const label of labelNames)
+      assert.ok(
+        !/^(pod|member|uid|node|container|because|message)$/.test(label),
+        `${name}: ${label}`,
+      );
 });

@@ -17,7 +17,12 @@ const { phase, outcome } = ReloadPolicyStatus.shape;
 const { type } = Conditions.element.shape;
 
 /** The condition that is True in each phase. */
-const TRUE_IN = { Healthy: 'Ready', Progressing: 'Reconciling', Paused: 'Reconciling', Degraded: 'Stalled' };
+const TRUE_IN = {
+  Healthy: 'Ready',
+  Progressing: 'Reconciling',
+  Paused: 'Reconciling',
+  Degraded: 'Stalled',
+};
 
 export function conditionsPage(): string {
   const phases = phase.unwrap().options;
@@ -43,7 +48,10 @@ The code is for programs: alerts, scripts and dashboards. It is the reason of th
 metrics; \`status.reasons\` has it with its fields. The words are for people, and may change in any version.
 
 ${groupEntries()
-  .map(({ title, entries }) => `- **${title}**: ${entries.map(({ code }) => linkTo(code)).join(', ')}\n`)
+  .map(
+    ({ title, entries }) =>
+      `- **${title}**: ${entries.map(({ code }) => linkTo(code)).join(', ')}\n`,
+  )
   .join('')}`;
 }
 
@@ -52,7 +60,10 @@ export function troubleshooting(): string {
   const [byHand = ''] = readFileSync(TROUBLESHOOTING, 'utf8').split(MARK);
   const sections = groupEntries().flatMap(({ title, entries }) => [
     `## Reasons: ${title}`,
-    ...entries.flatMap(({ code, words, advice }) => [`### ${code}`, words === '…' ? advice : `> ${words}\n\n${advice}`]),
+    ...entries.flatMap(({ code, words, advice }) => [
+      `### ${code}`,
+      words === '…' ? advice : `> ${words}\n\n${advice}`,
+    ]),
   ]);
   return `${byHand}${MARK}\n${sections.join('\n\n')}\n`;
 }
@@ -62,8 +73,15 @@ function groupEntries() {
   const reasons = listReasons()
     .map((it) => ({ ...it, advice: ADVICE[it.code] }))
     .toSorted((a, b) => a.code.localeCompare(b.code, 'en'));
-  const inPhase = (title: string) => ({ title, entries: reasons.filter((it) => it.phase === title) });
-  const onPods = Object.entries(ADVICE_ON_PODS).map(([code, advice]) => ({ code, words: '…', advice }));
+  const inPhase = (title: string) => ({
+    title,
+    entries: reasons.filter((it) => it.phase === title),
+  });
+  const onPods = Object.entries(ADVICE_ON_PODS).map(([code, advice]) => ({
+    code,
+    words: '…',
+    advice,
+  }));
   return [
     inPhase('Degraded'),
     inPhase('Paused'),
@@ -92,7 +110,12 @@ function row(cells: readonly string[]): string {
   return `| ${cells.join(' | ')} |\n`;
 }
 
-type Described = { readonly name: string; readonly type: string; readonly labelNames: readonly string[]; readonly help: string };
+type Described = {
+  readonly name: string;
+  readonly type: string;
+  readonly labelNames: readonly string[];
+  readonly help: string;
+};
 
 export const METRICS_PAGE = new URL('../../docs/reference/metrics.md', import.meta.url);
 
@@ -113,7 +136,9 @@ function isOurs({ name }: Described): boolean {
 export function metricsPage(): string {
   const rows = listMetrics()
     .filter(isOurs)
-    .map(({ name, type, labelNames, help }) => row([inBackticks(name), type, labelNames.map(inBackticks).join(', '), help]));
+    .map(({ name, type, labelNames, help }) =>
+      row([inBackticks(name), type, labelNames.map(inBackticks).join(', '), help]),
+    );
   return METRICS_HEAD + rows.join('');
 }
 

@@ -24,8 +24,11 @@ test('every blob has the digest and the size by which another one names it', () 
   };
   const index = parse<{ manifests: [{ digest: string }] }>(files.get('index.json'));
   const manifest = parse<{ config: Blob; layers: Blob[] }>(read(index.manifests[0].digest));
-  for (const { digest, size } of [manifest.config, ...manifest.layers]) assert.equal(read(digest).length, size);
-  const config = parse<{ config: { Env: string[] }; rootfs: { diff_ids: string[] } }>(read(manifest.config.digest));
+  for (const { digest, size } of [manifest.config, ...manifest.layers])
+    assert.equal(read(digest).length, size);
+  const config = parse<{ config: { Env: string[] }; rootfs: { diff_ids: string[] } }>(
+    read(manifest.config.digest),
+  );
   assert.deepEqual(
     config.rootfs.diff_ids,
     manifest.layers.map(({ digest }) => digest),
@@ -40,7 +43,10 @@ test('for a cluster that has the base, its layer is named and left out', () => {
 });
 
 test('an image of two platforms names one for each, by the digest that a registry gives the whole', () => {
-  const arm: Image = { ...IMAGE, base: { ...IMAGE.base, architecture: 'arm64', unzipped: `sha256:${'0'.repeat(64)}` } };
+  const arm: Image = {
+    ...IMAGE,
+    base: { ...IMAGE.base, architecture: 'arm64', unzipped: `sha256:${'0'.repeat(64)}` },
+  };
   const { bytes, digest } = archiveOfAll([
     [IMAGE, LAYER],
     [arm, LAYER],
@@ -63,7 +69,10 @@ test('an image of two platforms names one for each, by the digest that a registr
 });
 
 test('the same code gives the same bytes, so nothing is imported twice', () => {
-  assert.deepEqual(archive(IMAGE), archive({ ...IMAGE, files: [{ path: 'app/app.cjs', bytes: Buffer.from('1;') }] }));
+  assert.deepEqual(
+    archive(IMAGE),
+    archive({ ...IMAGE, files: [{ path: 'app/app.cjs', bytes: Buffer.from('1;') }] }),
+  );
 });
 
 type Blob = { readonly digest: string; readonly size: number };
@@ -102,5 +111,8 @@ test("the machine's tar reads it, with the files readable by all", () => {
 });
 
 test('a path that ustar cannot hold is refused, not cut', () => {
-  assert.throws(() => tar([{ path: 'x'.repeat(101), bytes: Buffer.alloc(0) }]), /at most 100 bytes/);
+  assert.throws(
+    () => tar([{ path: 'x'.repeat(101), bytes: Buffer.alloc(0) }]),
+    /at most 100 bytes/,
+  );
 });

@@ -44,12 +44,26 @@ export function archive(image: Image, baseLayer?: Buffer): Buffer {
 }
 
 /** Returns the OCI archive of a multi-platform image, and the digest that the image will have in a registry. */
-export function archiveOfAll(images: readonly (readonly [Image, Buffer])[]): { readonly bytes: Buffer; readonly digest: string } {
-  const all = images.map(([image, baseLayer]) => ({ architecture: image.base.architecture, blobs: blobsOf(image, baseLayer) }));
-  const manifests = all.map(({ architecture, blobs: [{ descriptor }] }) => ({ ...descriptor, platform: { architecture, os: 'linux' } }));
+export function archiveOfAll(images: readonly (readonly [Image, Buffer])[]): {
+  readonly bytes: Buffer;
+  readonly digest: string;
+} {
+  const all = images.map(([image, baseLayer]) => ({
+    architecture: image.base.architecture,
+    blobs: blobsOf(image, baseLayer),
+  }));
+  const manifests = all.map(({ architecture, blobs: [{ descriptor }] }) => ({
+    ...descriptor,
+    platform: { architecture, os: 'linux' },
+  }));
   const index = blob(INDEX, json({ schemaVersion: 2, mediaType: INDEX, manifests }));
-  const parts = new Map(all.flatMap(({ blobs }) => blobs).map((part) => [part.descriptor.digest, part]));
-  return { bytes: layout(images[0]?.[0].ref ?? '', index, [...parts.values()]), digest: index.descriptor.digest };
+  const parts = new Map(
+    all.flatMap(({ blobs }) => blobs).map((part) => [part.descriptor.digest, part]),
+  );
+  return {
+    bytes: layout(images[0]?.[0].ref ?? '', index, [...parts.values()]),
+    digest: index.descriptor.digest,
+  };
 }
 
 /** Returns the manifest first, then the blobs that it refers to. */
@@ -62,22 +76,48 @@ function blobsOf(image: Image, baseLayer?: Buffer): readonly [Blob, ...Blob[]] {
       architecture: base.architecture,
       os: 'linux',
       created: '1970-01-01T00:00:00Z',
-      config: { User: image.user, WorkingDir: image.dir, Env: [...base.env, ...image.env], Entrypoint: image.entrypoint },
+      config: {
+        User: image.user,
+        WorkingDir: image.dir,
+        Env: [...base.env, ...image.env],
+        Entrypoint: image.entrypoint,
+      },
       rootfs: { type: 'layers', diff_ids: [base.unzipped ?? base.digest, layer.descriptor.digest] },
     }),
   );
-  const baseDescriptor = { mediaType: base.unzipped === undefined ? LAYER : `${LAYER}+gzip`, digest: base.digest, size: base.size };
+  const baseDescriptor = {
+    mediaType: base.unzipped === undefined ? LAYER : `${LAYER}+gzip`,
+    digest: base.digest,
+    size: base.size,
+  };
   const layers = [baseDescriptor, layer.descriptor];
-  const manifest = blob(MANIFEST, json({ schemaVersion: 2, mediaType: MANIFEST, config: config.descriptor, layers }));
-  return [manifest, config, layer, ...(baseLayer ? [{ descriptor: baseDescriptor, bytes: baseLayer }] : [])];
+  const manifest = blob(
+    MANIFEST,
+    json({ schemaVersion: 2, mediaType: MANIFEST, config: config.descriptor, layers }),
+  );
+  return [
+    manifest,
+    config,
+    layer,
+    ...(baseLayer ? [{ descriptor: baseDescriptor, bytes: baseLayer }] : []),
+  ];
 }
 
 function layout(ref: string, main: Blob, parts: readonly Blob[]): Buffer {
-  const annotations = { 'io.containerd.image.name': ref, 'org.opencontainers.image.ref.name': ref.replace(/^.*:/, '') };
+  const annotations = {
+    'io.containerd.image.name': ref,
+    'org.opencontainers.image.ref.name': ref.replace(/^.*:/, ''),
+  };
   return tar([
     { path: 'oci-layout', bytes: json({ imageLayoutVersion: '1.0.0' }) },
-    { path: 'index.json', bytes: json({ schemaVersion: 2, manifests: [{ ...main.descriptor, annotations }] }) },
-    ...[main, ...parts].map(({ descriptor, bytes }) => ({ path: `blobs/${descriptor.digest.replace(':', '/')}`, bytes })),
+    {
+      path: 'index.json',
+      bytes: json({ schemaVersion: 2, manifests: [{ ...main.descriptor, annotations }] }),
+    },
+    ...[main, ...parts].map(({ descriptor, bytes }) => ({
+      path: `blobs/${descriptor.digest.replace(':', '/')}`,
+      bytes,
+    })),
   ]);
 }
 
@@ -94,20 +134,30 @@ function json(value: unknown): Buffer {
 }
 
 /** One file in a tar. The path has at most 100 bytes. The file is owned by root and readable by all. */
-export type Entry = { readonly path: string; readonly bytes: Buffer; readonly isExecutable?: boolean };
+export type Entry = {
+  readonly path: string;
+  readonly bytes: Buffer;
+  readonly isExecutable?: boolean;
+};
 
 const BLOCK = 512;
 
 /** Returns a ustar archive. Equal entries give equal bytes. */
 export function tar(entries: readonly Entry[]): Buffer {
-  const blocks = entries.flatMap((entry) => [header(entry), entry.bytes, padding(entry.bytes.length)]);
+  const blocks = entries.flatMap((entry) => [
+    header(entry),
+    entry.bytes,
+    padding(entry.bytes.length),
+  ]);
   return Buffer.concat([...blocks, Buffer.alloc(2 * BLOCK)]);
 }
 
 function header({ path, bytes, isExecutable }: Entry): Buffer {
-  if (Buffer.byteLength(path) > 100) throw new Error(`a path in a tar is at most 100 bytes: ${path}`);
+  if (Buffer.byteLength(path) > 100)
+    throw new Error(`a path in a tar is at most 100 bytes: ${path}`);
   const block = Buffer.alloc(BLOCK);
-  const octal = (value: number, at: number, digits: number) => block.write(value.toString(8).padStart(digits, '0'), at);
+  const octal = (value: number, at: number, digits: number) =>
+    block.write(value.toString(8).padStart(digits, '0'), at);
   block.write(path, 0);
   octal(isExecutable ? 0o755 : 0o644, 100, 7);
   octal(0, 108, 7); // uid
@@ -131,9 +181,11 @@ function padding(size: number): Buffer {
 export function untar(archive: Buffer): ReadonlyMap<string, Buffer> {
   const files = new Map<string, Buffer>();
   for (let at = 0; at + BLOCK <= archive.length && archive[at] !== 0; ) {
-    const text = (from: number, length: number) => archive.toString('utf8', at + from, at + from + length).replace(/\0.*$/s, '');
+    const text = (from: number, length: number) =>
+      archive.toString('utf8', at + from, at + from + length).replace(/\0.*$/s, '');
     const size = Number.parseInt(text(124, 12), 8);
-    if (text(156, 1) === '0') files.set(text(0, 100), archive.subarray(at + BLOCK, at + BLOCK + size));
+    if (text(156, 1) === '0')
+      files.set(text(0, 100), archive.subarray(at + BLOCK, at + BLOCK + size));
     at += BLOCK + Math.ceil(size / BLOCK) * BLOCK;
   }
   return files;

@@ -15,16 +15,28 @@ import { bundledFiles, imageOf, PROGRAMS } from './programs.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 const includesBase = process.argv.includes('--whole');
-const { base, layer } = readBase(join(process.env.XDG_CACHE_HOME ?? join(homedir(), '.cache'), 'fleet-reload/images/node.tar'));
+const { base, layer } = readBase(
+  join(process.env.XDG_CACHE_HOME ?? join(homedir(), '.cache'), 'fleet-reload/images/node.tar'),
+);
 
 // The images are named as in the chart's default values.
 type WithImage = { readonly image: { readonly repository: string; readonly tag: string } };
-const values = parse(readFileSync(join(ROOT, 'charts/fleet-reload/values.yaml'), 'utf8')) as WithImage & { readonly sidecar: WithImage };
+const values = parse(
+  readFileSync(join(ROOT, 'charts/fleet-reload/values.yaml'), 'utf8'),
+) as WithImage & { readonly sidecar: WithImage };
 await writeImage('operator', values);
 await writeImage('sidecar', values.sidecar);
 
-async function writeImage(name: keyof typeof PROGRAMS, { image: { repository, tag } }: WithImage): Promise<void> {
-  const image = imageOf(PROGRAMS[name], await bundledFiles(PROGRAMS[name]), `${repository}:${tag}`, base);
+async function writeImage(
+  name: keyof typeof PROGRAMS,
+  { image: { repository, tag } }: WithImage,
+): Promise<void> {
+  const image = imageOf(
+    PROGRAMS[name],
+    await bundledFiles(PROGRAMS[name]),
+    `${repository}:${tag}`,
+    base,
+  );
   const file = join(ROOT, 'dist/images', includesBase ? 'whole' : '', `${name}.tar`);
   const bytes = archive(image, includesBase ? layer : undefined);
   if (existsSync(file) && readFileSync(file).equals(bytes)) return;
@@ -40,8 +52,13 @@ type Config = { architecture: string; config: { Env: string[] }; rootfs: { diff_
 function readBase(file: string): { readonly base: Base; readonly layer: Buffer } {
   const files = untar(readFileSync(file));
   const read = (path: string) => files.get(path) ?? assert.fail(`${file} has no ${path}`);
-  const [manifest] = JSON.parse(read('manifest.json').toString()) as [{ Config: string; Layers: [string] }];
+  const [manifest] = JSON.parse(read('manifest.json').toString()) as [
+    { Config: string; Layers: [string] },
+  ];
   const { architecture, config, rootfs } = JSON.parse(read(manifest.Config).toString()) as Config;
   const layer = read(manifest.Layers[0]);
-  return { base: { digest: rootfs.diff_ids[0], size: layer.length, architecture, env: config.Env }, layer };
+  return {
+    base: { digest: rootfs.diff_ids[0], size: layer.length, architecture, env: config.Env },
+    layer,
+  };
 }

@@ -67,16 +67,33 @@ export const PROGRAMS = {
     path: 'app/operator.mjs',
     flags: OPERATOR_FLAGS,
   },
-  sidecar: { files: { 'app/sidecar.cjs': 'sidecar/program.ts' }, path: 'app/sidecar.cjs', flags: SIDECAR_FLAGS },
+  sidecar: {
+    files: { 'app/sidecar.cjs': 'sidecar/program.ts' },
+    path: 'app/sidecar.cjs',
+    flags: SIDECAR_FLAGS,
+  },
 } as const satisfies Readonly<Record<string, Program>>;
 
 /** Builds the files that the image adds to its base. */
-export async function bundledFiles({ files }: Program): Promise<readonly (Bundle & { readonly path: string })[]> {
-  const buildFile = (path: string, source: string) => buildBundle(join(ROOT, source), path.endsWith('.cjs') ? 'cjs' : 'esm');
-  return await Promise.all(Object.entries(files).map(async ([path, source]) => ({ path, ...(await buildFile(path, source)) })));
+export async function bundledFiles({
+  files,
+}: Program): Promise<readonly (Bundle & { readonly path: string })[]> {
+  const buildFile = (path: string, source: string) =>
+    buildBundle(join(ROOT, source), path.endsWith('.cjs') ? 'cjs' : 'esm');
+  return await Promise.all(
+    Object.entries(files).map(async ([path, source]) => ({
+      path,
+      ...(await buildFile(path, source)),
+    })),
+  );
 }
 
-export function imageOf({ path, flags }: Program, files: Image['files'], ref: string, base: Base): Image {
+export function imageOf(
+  { path, flags }: Program,
+  files: Image['files'],
+  ref: string,
+  base: Base,
+): Image {
   return {
     ref,
     base,
@@ -100,7 +117,11 @@ export async function bundle(...args: Parameters<typeof buildBundle>): Promise<B
 }
 
 /** `variables` replace `process.env.NAME` in the code. Throws esbuild's error, with file and line, if the build fails. */
-export async function buildBundle(entry: string, format: 'cjs' | 'esm', variables: Readonly<Record<string, string>> = {}): Promise<Bundle> {
+export async function buildBundle(
+  entry: string,
+  format: 'cjs' | 'esm',
+  variables: Readonly<Record<string, string>> = {},
+): Promise<Bundle> {
   const { outputFiles, metafile } = await build({
     entryPoints: [entry],
     // The bundle names modules by their paths from ROOT, so its bytes do not depend on the current directory.
@@ -121,13 +142,22 @@ export async function buildBundle(entry: string, format: 'cjs' | 'esm', variable
     alias: { '@platformatic/wasm-utils': '@platformatic/wasm-utils/bundled' },
     // Some files of client-node use `require`, and others use `import.meta.url`. Each format lacks one of the two.
     ...(format === 'esm'
-      ? { banner: { js: "import { createRequire as $require } from 'node:module'; const require = $require(import.meta.url);" } }
+      ? {
+          banner: {
+            js: "import { createRequire as $require } from 'node:module'; const require = $require(import.meta.url);",
+          },
+        }
       : { banner: { js: "const $url = require('node:url').pathToFileURL(__filename).href;" } }),
     define: {
       ...(format === 'cjs' && { 'import.meta.url': '$url' }),
       // Failpoints are only for tests. With this constant, esbuild removes their code.
       'process.env.FLEETRELOAD_FAILPOINT': '""',
-      ...Object.fromEntries(Object.entries(variables).map(([name, value]) => [`process.env.${name}`, JSON.stringify(value)])),
+      ...Object.fromEntries(
+        Object.entries(variables).map(([name, value]) => [
+          `process.env.${name}`,
+          JSON.stringify(value),
+        ]),
+      ),
     },
   });
   const [file] = outputFiles;
@@ -136,9 +166,13 @@ export async function buildBundle(entry: string, format: 'cjs' | 'esm', variable
 }
 
 function packagesOf(files: readonly string[]): readonly string[] {
-  const folders = new Set(files.flatMap((file) => /^.*node_modules\/(@[^/]+\/)?[^/]+/.exec(file)?.[0] ?? []));
+  const folders = new Set(
+    files.flatMap((file) => /^.*node_modules\/(@[^/]+\/)?[^/]+/.exec(file)?.[0] ?? []),
+  );
   const named = [...folders].map((folder) => {
-    const { name, version } = JSON.parse(readFileSync(join(ROOT, folder, 'package.json'), 'utf8')) as { name: string; version: string };
+    const { name, version } = JSON.parse(
+      readFileSync(join(ROOT, folder, 'package.json'), 'utf8'),
+    ) as { name: string; version: string };
     return `${name}@${version}`;
   });
   return named.toSorted();

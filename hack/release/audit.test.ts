@@ -5,7 +5,9 @@ import { listVulnerabilities } from './audit.ts';
 test('a known fault is named with what is known of it', () => {
   const via = [{ title: 'DoS by many headers', url: 'https://example.com/1' }, 'other'];
   const answer = { vulnerabilities: { ws: { severity: 'high', range: '<8.17.1', via } } };
-  assert.deepEqual(listVulnerabilities(JSON.stringify(answer)), ['ws <8.17.1, high: DoS by many headers https://example.com/1; by other']);
+  assert.deepEqual(listVulnerabilities(JSON.stringify(answer)), [
+    'ws <8.17.1, high: DoS by many headers https://example.com/1; by other',
+  ]);
   assert.deepEqual(listVulnerabilities('{"vulnerabilities":{}}'), []);
 });
 

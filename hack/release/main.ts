@@ -19,11 +19,17 @@ const OUT = join(ROOT, 'dist/release');
 const read = (path: string) => readFileSync(join(ROOT, path), 'utf8');
 /** Returns the program's stdout. Throws with its stderr. */
 const run = (program: string, ...args: readonly string[]) =>
-  execFileSync(program, args, { cwd: ROOT, encoding: 'utf8', stdio: 'pipe', maxBuffer: 1 << 26 }).trim();
+  execFileSync(program, args, {
+    cwd: ROOT,
+    encoding: 'utf8',
+    stdio: 'pipe',
+    maxBuffer: 1 << 26,
+  }).trim();
 
 const { version } = JSON.parse(read('package.json')) as { version: string };
 const notes = notesOf(read('CHANGELOG.md'), version);
-if (run('git', 'status', '--porcelain') !== '') throw new Error('there are changes that are in no commit: a release is made of one');
+if (run('git', 'status', '--porcelain') !== '')
+  throw new Error('there are changes that are in no commit: a release is made of one');
 const commit = run('git', 'rev-parse', 'HEAD');
 const npmSbom = run('npm', 'sbom', '--omit=dev', '--package-lock-only', '--sbom-format=cyclonedx');
 const { components } = JSON.parse(npmSbom) as { components: readonly Component[] };
@@ -33,8 +39,18 @@ mkdirSync(OUT, { recursive: true });
 const workFolder = mkdtempSync(join(ROOT, 'dist/.release-'));
 try {
   const digests = await writeImages();
-  writeArtifact(`fleet-reload-${version}.tgz`, packagedChart(digests, process.env['REGISTRY']), [], []);
-  runStep('install.yaml', 'hack/release/manifests.sh', join(OUT, `fleet-reload-${version}.tgz`), OUT);
+  writeArtifact(
+    `fleet-reload-${version}.tgz`,
+    packagedChart(digests, process.env['REGISTRY']),
+    [],
+    [],
+  );
+  runStep(
+    'install.yaml',
+    'hack/release/manifests.sh',
+    join(OUT, `fleet-reload-${version}.tgz`),
+    OUT,
+  );
   await writePlugins();
   writeFileSync(join(OUT, 'NOTES.md'), notes);
   const sums = readdirSync(OUT)
@@ -47,27 +63,54 @@ try {
 
 /** Writes both images, and returns the digests that they will have in a registry. */
 async function writeImages(): Promise<{ readonly operator: string; readonly sidecar: string }> {
-  const { packages } = JSON.parse(read('package-lock.json')) as { packages: Record<string, { version: string }> };
+  const { packages } = JSON.parse(read('package-lock.json')) as {
+    packages: Record<string, { version: string }>;
+  };
   const node = packages['node_modules/node']?.version ?? '';
-  const bases: { readonly bytes: Buffer; readonly fetched: readonly Component[]; readonly base: Base }[] = [];
+  const bases: {
+    readonly bytes: Buffer;
+    readonly fetched: readonly Component[];
+    readonly base: Base;
+  }[] = [];
   for (const architecture of ['amd64', 'arm64']) {
     const folder = join(workFolder, architecture);
     runStep(`the base for ${architecture}`, 'hack/release/base.sh', architecture, node, folder);
     const layer = readFileSync(join(folder, 'layer.tar'));
     const bytes = gzipSync(layer);
-    const env = ['PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin', 'NODE_ENV=production'];
+    const env = [
+      'PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin',
+      'NODE_ENV=production',
+    ];
     const fetched = readPackageRows(folder).map(([name = '', packageVersion = '', sha256 = '']) =>
       fetchedComponent(name, packageVersion, sha256, architecture),
     );
-    bases.push({ bytes, fetched, base: { digest: digestOf(bytes), unzipped: digestOf(layer), size: bytes.length, architecture, env } });
+    bases.push({
+      bytes,
+      fetched,
+      base: {
+        digest: digestOf(bytes),
+        unzipped: digestOf(layer),
+        size: bytes.length,
+        architecture,
+        env,
+      },
+    });
   }
   const fetched = bases.flatMap((base) => base.fetched);
   const image = async (name: keyof typeof PROGRAMS) => {
     const files = await bundledFiles(PROGRAMS[name]);
     const ref = `fleet-reload-${name}:${version}`;
-    const builtImage = archiveOfAll(bases.map(({ base, bytes }) => [imageOf(PROGRAMS[name], files, ref, base), bytes]));
+    const builtImage = archiveOfAll(
+      bases.map(({ base, bytes }) => [imageOf(PROGRAMS[name], files, ref, base), bytes]),
+    );
     const bundled = lookUpNpmComponents(files.flatMap((file) => file.packages));
-    writeArtifact(`fleet-reload-${name}-${version}.oci.tar`, builtImage.bytes, [...fetched, ...bundled], fetched, builtImage.digest);
+    writeArtifact(
+      `fleet-reload-${name}-${version}.oci.tar`,
+      builtImage.bytes,
+      [...fetched, ...bundled],
+      fetched,
+      builtImage.digest,
+    );
     return builtImage.digest;
   };
   return { operator: await image('operator'), sidecar: await image('sidecar') };
@@ -80,24 +123,60 @@ async function writePlugins(): Promise<void> {
   const folder = join(workFolder, 'plugin');
   runStep('the plugin', 'hack/release/plugin.sh', file, folder);
   const platforms = [];
-  for (const [platform = '', name = '', packageVersion = '', sha256 = ''] of readPackageRows(folder)) {
-    const program = { path: 'kubectl-reload', bytes: readFileSync(join(folder, platform)), isExecutable: true };
+  for (const [platform = '', name = '', packageVersion = '', sha256 = ''] of readPackageRows(
+    folder,
+  )) {
+    const program = {
+      path: 'kubectl-reload',
+      bytes: readFileSync(join(folder, platform)),
+      isExecutable: true,
+    };
     const license = { path: 'LICENSE', bytes: Buffer.from(read('LICENSE')) };
-    const bytes = gzipSync(tar([program, license, { path: COMPLETE.path, bytes: Buffer.from(COMPLETE.text), isExecutable: true }]));
+    const bytes = gzipSync(
+      tar([
+        program,
+        license,
+        { path: COMPLETE.path, bytes: Buffer.from(COMPLETE.text), isExecutable: true },
+      ]),
+    );
     const fetched = [fetchedComponent(name, packageVersion, sha256, platform)];
     const archive = `kubectl-reload-${version}-${platform}.tar.gz`;
-    platforms.push({ platform, archive, sha256: writeArtifact(archive, bytes, [...fetched, ...lookUpNpmComponents(packages)], fetched) });
+    platforms.push({
+      platform,
+      archive,
+      sha256: writeArtifact(
+        archive,
+        bytes,
+        [...fetched, ...lookUpNpmComponents(packages)],
+        fetched,
+      ),
+    });
   }
   writeFileSync(join(OUT, 'reload.yaml'), krewManifest(version, platforms));
 }
 
 /** Writes a file with its SBOM and provenance, and returns its SHA-256. For an image, both documents name `digest` instead. */
-function writeArtifact(name: string, bytes: Buffer, bundled: readonly Component[], fetched: readonly Component[], digest?: string): string {
+function writeArtifact(
+  name: string,
+  bytes: Buffer,
+  bundled: readonly Component[],
+  fetched: readonly Component[],
+  digest?: string,
+): string {
   const sha256 = hash('sha256', bytes);
-  const subject = { name: digest === undefined ? name : name.replace(/-[^-]*$/, ''), sha256: digest?.replace('sha256:', '') ?? sha256 };
+  const subject = {
+    name: digest === undefined ? name : name.replace(/-[^-]*$/, ''),
+    sha256: digest?.replace('sha256:', '') ?? sha256,
+  };
   writeFileSync(join(OUT, name), bytes);
-  writeFileSync(join(OUT, `${name}.sbom.json`), `${JSON.stringify(sbom(subject, version, bundled), null, 2)}\n`);
-  writeFileSync(join(OUT, `${name}.provenance.json`), `${JSON.stringify(provenance(subject, version, commit, fetched), null, 2)}\n`);
+  writeFileSync(
+    join(OUT, `${name}.sbom.json`),
+    `${JSON.stringify(sbom(subject, version, bundled), null, 2)}\n`,
+  );
+  writeFileSync(
+    join(OUT, `${name}.provenance.json`),
+    `${JSON.stringify(provenance(subject, version, commit, fetched), null, 2)}\n`,
+  );
   console.log(name);
   return sha256;
 }
@@ -105,7 +184,10 @@ function writeArtifact(name: string, bytes: Buffer, bundled: readonly Component[
 /** Returns npm's SBOM entry for each `name@version`. */
 function lookUpNpmComponents(packages: readonly string[]): readonly Component[] {
   const find = (name: string) => components.findLast((component) => component['bom-ref'] === name);
-  return packages.map((name) => find(name) ?? assert.fail(`${name} is in a bundle, and no dependency of package.json has it`));
+  return packages.map(
+    (name) =>
+      find(name) ?? assert.fail(`${name} is in a bundle, and no dependency of package.json has it`),
+  );
 }
 
 /** Prints `what` as progress, then runs the script. */

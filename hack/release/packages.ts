@@ -25,7 +25,12 @@ export function krewManifest(version: string, archives: readonly Archive[]): str
       shortDescription: 'Roll config out over running pods in canary waves',
       platforms: archives.map(({ platform, archive, sha256 }) => {
         const [os, arch] = platform.split('-');
-        return { selector: { matchLabels: { os, arch } }, uri: `${downloads}/${archive}`, sha256, bin: 'kubectl-reload' };
+        return {
+          selector: { matchLabels: { os, arch } },
+          uri: `${downloads}/${archive}`,
+          sha256,
+          bin: 'kubectl-reload',
+        };
       }),
     },
   });
@@ -34,10 +39,15 @@ export function krewManifest(version: string, archives: readonly Archive[]): str
 const DIST = join(import.meta.dirname, '../../dist');
 
 /** kubectl runs a program with this name to complete `kubectl reload <TAB>`. */
-export const COMPLETE = { path: 'kubectl_complete-reload', text: '#!/bin/sh\nexec kubectl-reload __complete "$@"\n' } as const;
+export const COMPLETE = {
+  path: 'kubectl_complete-reload',
+  text: '#!/bin/sh\nexec kubectl-reload __complete "$@"\n',
+} as const;
 
 export function bundlePlugin(): Promise<Bundle> {
-  return buildBundle(join(import.meta.dirname, '../../cli/main.ts'), 'esm', { FLEETRELOAD_PAGE: JSON.stringify(readPage()) });
+  return buildBundle(join(import.meta.dirname, '../../cli/main.ts'), 'esm', {
+    FLEETRELOAD_PAGE: JSON.stringify(readPage()),
+  });
 }
 
 const CHARTS = join(import.meta.dirname, '../../charts');
@@ -52,14 +62,28 @@ export function packagedChart(digests: Digests, registry?: string): Buffer {
     .toSorted((a, b) => Number(b.endsWith('/Chart.yaml')) - Number(a.endsWith('/Chart.yaml')))
     .map((path): Entry => {
       const bytes = readFileSync(join(CHARTS, path));
-      return { path, bytes: path === 'fleet-reload/values.yaml' ? Buffer.from(withImages(bytes.toString(), digests, registry)) : bytes };
+      return {
+        path,
+        bytes:
+          path === 'fleet-reload/values.yaml'
+            ? Buffer.from(withImages(bytes.toString(), digests, registry))
+            : bytes,
+      };
     });
-  return gzipSync(tar([...entries, { path: 'fleet-reload/LICENSE', bytes: readFileSync(join(CHARTS, '../LICENSE')) }]));
+  return gzipSync(
+    tar([
+      ...entries,
+      { path: 'fleet-reload/LICENSE', bytes: readFileSync(join(CHARTS, '../LICENSE')) },
+    ]),
+  );
 }
 
 function withImages(values: string, digests: Digests, registry?: string): string {
   const document = parseDocument(values);
-  for (const [name, ...path] of [['operator', 'image'] as const, ['sidecar', 'sidecar', 'image'] as const]) {
+  for (const [name, ...path] of [
+    ['operator', 'image'] as const,
+    ['sidecar', 'sidecar', 'image'] as const,
+  ]) {
     if (registry) document.setIn([...path, 'repository'], `${registry}/fleet-reload-${name}`);
     document.setIn([...path, 'tag'], '');
     document.setIn([...path, 'digest'], digests[name]);
@@ -71,5 +95,7 @@ if (import.meta.main) {
   mkdirSync(DIST, { recursive: true });
   writeFileSync(join(DIST, 'kubectl-reload'), (await bundlePlugin()).bytes, { mode: 0o755 });
   writeFileSync(join(DIST, COMPLETE.path), COMPLETE.text, { mode: 0o755 });
-  console.log(`${join(DIST, 'kubectl-reload')}: put it on the PATH, and \`kubectl reload\` is there`);
+  console.log(
+    `${join(DIST, 'kubectl-reload')}: put it on the PATH, and \`kubectl reload\` is there`,
+  );
 }

@@ -31,22 +31,39 @@ test('provenance names the commit and all that was fetched, by digests', () => {
 });
 
 test('the notes are those of one version, and end before the next', () => {
-  assert.equal(notesOf('# Changelog\n\n## 0.2.0\n\n- new\n\n## 0.1.0: the first\n\n- old\n', '0.2.0'), '## 0.2.0\n\n- new\n');
+  assert.equal(
+    notesOf('# Changelog\n\n## 0.2.0\n\n- new\n\n## 0.1.0: the first\n\n- old\n', '0.2.0'),
+    '## 0.2.0\n\n- new\n',
+  );
 });
 
 test('the released chart names its images by digest, and keeps every other value and comment', () => {
   const files = untar(gunzipSync(packagedChart({ operator: 'sha256:1', sidecar: 'sha256:2' })));
   const text = files.get('fleet-reload/values.yaml')?.toString() ?? '';
   const { image, sidecar } = parse(text) as { image: unknown; sidecar: { image: unknown } };
-  assert.deepEqual(image, { repository: 'localhost/fleet-reload-operator', tag: '', digest: 'sha256:1', pullPolicy: 'IfNotPresent' });
-  assert.deepEqual(sidecar.image, { repository: 'localhost/fleet-reload-sidecar', tag: '', digest: 'sha256:2' });
+  assert.deepEqual(image, {
+    repository: 'localhost/fleet-reload-operator',
+    tag: '',
+    digest: 'sha256:1',
+    pullPolicy: 'IfNotPresent',
+  });
+  assert.deepEqual(sidecar.image, {
+    repository: 'localhost/fleet-reload-sidecar',
+    tag: '',
+    digest: 'sha256:2',
+  });
   assert.match(text, /# debug, info, warn or error\./);
   assert.equal([...files.keys()][0], 'fleet-reload/Chart.yaml');
 });
 
 test('a chart that is released for a registry names both images there, and has the licence', () => {
-  const files = untar(gunzipSync(packagedChart({ operator: 'sha256:1', sidecar: 'sha256:2' }, 'example.com/team')));
+  const files = untar(
+    gunzipSync(packagedChart({ operator: 'sha256:1', sidecar: 'sha256:2' }, 'example.com/team')),
+  );
   const repositories = String(files.get('fleet-reload/values.yaml')).match(/(?<=repository: ).*/g);
-  assert.deepEqual(repositories, ['example.com/team/fleet-reload-operator', 'example.com/team/fleet-reload-sidecar']);
+  assert.deepEqual(repositories, [
+    'example.com/team/fleet-reload-operator',
+    'example.com/team/fleet-reload-sidecar',
+  ]);
   assert.ok(files.has('fleet-reload/LICENSE'));
 });

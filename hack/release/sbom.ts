@@ -14,19 +14,36 @@ export type Component = {
 /** A file, or an image by the digest that a registry will give it. */
 export type Subject = { readonly name: string; readonly sha256: string };
 
-export function sbom({ name, sha256 }: Subject, version: string, components: readonly Component[]): object {
+export function sbom(
+  { name, sha256 }: Subject,
+  version: string,
+  components: readonly Component[],
+): object {
   const unique = new Map(components.map((component) => [component['bom-ref'], component]));
   return {
     bomFormat: 'CycloneDX',
     specVersion: '1.5',
     version: 1,
-    metadata: { component: { 'bom-ref': name, type: 'application', name, version, hashes: [{ alg: 'SHA-256', content: sha256 }] } },
+    metadata: {
+      component: {
+        'bom-ref': name,
+        type: 'application',
+        name,
+        version,
+        hashes: [{ alg: 'SHA-256', content: sha256 }],
+      },
+    },
     components: [...unique.values()],
   };
 }
 
 /** Returns an unsigned in-toto statement. `fetched` has the downloads other than npm packages, which the commit's lock file pins. */
-export function provenance({ name, sha256 }: Subject, version: string, commit: string, fetched: readonly Component[]): object {
+export function provenance(
+  { name, sha256 }: Subject,
+  version: string,
+  commit: string,
+  fetched: readonly Component[],
+): object {
   const unique = new Map(fetched.map((component) => [component.purl, component]));
   return {
     _type: 'https://in-toto.io/Statement/v1',
@@ -38,7 +55,10 @@ export function provenance({ name, sha256 }: Subject, version: string, commit: s
         externalParameters: { version },
         resolvedDependencies: [
           { name: 'fleet-reload', digest: { gitCommit: commit } },
-          ...[...unique.values()].map(({ purl, hashes = [] }) => ({ uri: purl, digest: { sha256: hashes[0]?.content } })),
+          ...[...unique.values()].map(({ purl, hashes = [] }) => ({
+            uri: purl,
+            digest: { sha256: hashes[0]?.content },
+          })),
         ],
       },
       runDetails: { builder: { id: 'https://fleetreload.dev/make-release' } },
@@ -47,7 +67,12 @@ export function provenance({ name, sha256 }: Subject, version: string, commit: s
 }
 
 /** A package that hack/release/base.sh or hack/release/plugin.sh fetched. */
-export function fetchedComponent(name: string, version: string, sha256: string, architecture: string): Component {
+export function fetchedComponent(
+  name: string,
+  version: string,
+  sha256: string,
+  architecture: string,
+): Component {
   const isNpm = /^(node-|@oven\/bun-)/.test(name);
   const deb = `pkg:deb/debian/${name}@${encodeURIComponent(version)}?arch=${architecture}`;
   return {

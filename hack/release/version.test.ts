@@ -17,7 +17,8 @@ const PLACES = {
 };
 
 for (const [place, line] of Object.entries(PLACES)) {
-  test(`${place.trim()} has the version of package.json: ${line.source}`, () => assert.equal(line.exec(read(place.trim()))?.[1], version));
+  test(`${place.trim()} has the version of package.json: ${line.source}`, () =>
+    assert.equal(line.exec(read(place.trim()))?.[1], version));
 }
 
 test('the changelog says what is new in this version', () => {

@@ -5,7 +5,12 @@
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { GateQuestion } from '../protocol/protocol.ts';
-import type { Gate as Planned, Measure, Measurement, Millis } from '../../operator/plan/situation.ts';
+import type {
+  Gate as Planned,
+  Measure,
+  Measurement,
+  Millis,
+} from '../../operator/plan/situation.ts';
 import type { Kube } from '../kube/client.ts';
 import type { Pod } from '../kube/pods.ts';
 import type { Ask, InTurn } from '../http/ask.ts';
@@ -37,7 +42,11 @@ export type Gate = {
 export type Bake = { readonly policy: ReloadPolicy; readonly measure: Measure };
 
 /** A measurement without its time. */
-export type Outcome = Measurement extends infer Each ? (Each extends unknown ? Omit<Each, 'at'> : never) : never;
+export type Outcome = Measurement extends infer Each
+  ? Each extends unknown
+    ? Omit<Each, 'at'>
+    : never
+  : never;
 
 /** The clients and limits that gates use. */
 export type GateContext = {
@@ -54,7 +63,10 @@ type AskPod = (uid: string, question: Omit<GateQuestion, 'type' | 'id'>) => Prom
 
 export type PodOf = (
   uid: string,
-) => (Pick<Pod, 'name' | 'ip'> & Partial<Pick<Pod, 'refersTo' | 'owner' | 'controller' | 'readySince'>>) | undefined;
+) =>
+  | (Pick<Pod, 'name' | 'ip'> &
+      Partial<Pick<Pod, 'refersTo' | 'owner' | 'controller' | 'readySince'>>)
+  | undefined;
 
 /** A Job or an HTTP gate gets at most this many pods: the first ones in the order of the rollout. */
 const MAX_PODS = 256;

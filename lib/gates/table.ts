@@ -20,5 +20,7 @@ export function mapGates<Result>(
   use: <Entry>(runner: GateRunner<Entry>, entry: Entry, name: GateName) => Result,
 ): readonly Result[] {
   // The compiler does not see that the runner and the entry are of one kind.
-  return gatesIn(gates, (_kind, entry, name) => use(RUNNERS[name] as GateRunner<unknown>, entry, name));
+  return gatesIn(gates, (_kind, entry, name) =>
+    use(RUNNERS[name] as GateRunner<unknown>, entry, name),
+  );
 }

@@ -8,22 +8,50 @@ import { aServer } from '../gates/testing/a-bake.ts';
 const never = new AbortController().signal;
 
 const misbehaving: readonly [string, http.RequestListener, RegExp][] = [
-  ['a redirect is an answer, and not followed', (_, to) => to.writeHead(301, { location: '/elsewhere' }).end('moved'), /^301 moved$/],
-  ['an error is an answer', (_, to) => to.writeHead(500).end('out of memory'), /^500 out of memory$/],
-  ['a body that is too large is not read on', (_, to) => flood(to), /^answered 200 with more than 64 KiB$/],
-  ['a reset is no answer', (from) => from.socket.resetAndDestroy(), /^does not answer: ECONNRESET$/],
-  ['a reset in the body is no answer', (from, to) => void to.write('half', () => from.socket.resetAndDestroy()), /^does not answer: ./],
+  [
+    'a redirect is an answer, and not followed',
+    (_, to) => to.writeHead(301, { location: '/elsewhere' }).end('moved'),
+    /^301 moved$/,
+  ],
+  [
+    'an error is an answer',
+    (_, to) => to.writeHead(500).end('out of memory'),
+    /^500 out of memory$/,
+  ],
+  [
+    'a body that is too large is not read on',
+    (_, to) => flood(to),
+    /^answered 200 with more than 64 KiB$/,
+  ],
+  [
+    'a reset is no answer',
+    (from) => from.socket.resetAndDestroy(),
+    /^does not answer: ECONNRESET$/,
+  ],
+  [
+    'a reset in the body is no answer',
+    (from, to) => void to.write('half', () => from.socket.resetAndDestroy()),
+    /^does not answer: ./,
+  ],
   [
     'a body that ends too early is no answer',
-    (from, to) => void to.writeHead(200, { 'content-length': 9 }).write('half', () => from.socket.end()),
+    (from, to) =>
+      void to.writeHead(200, { 'content-length': 9 }).write('half', () => from.socket.end()),
     /^does not answer: .*content-length/,
   ],
-  ['what is no HTTP is no answer', (from) => void from.socket.end('hello\r\n\r\n'), /^does not answer: .*HTTP/],
+  [
+    'what is no HTTP is no answer',
+    (from) => void from.socket.end('hello\r\n\r\n'),
+    /^does not answer: .*HTTP/,
+  ],
 ];
 for (const [title, answer, expected] of misbehaving) {
   test(title, async (t) => {
     const server = await aServer(t, answer);
-    assert.match(told(await createAsk(turnedClock(), () => true)(to(server.port), never)), expected);
+    assert.match(
+      told(await createAsk(turnedClock(), () => true)(to(server.port), never)),
+      expected,
+    );
     assert.equal(server.asked.length, 1);
   });
 }
@@ -45,7 +73,10 @@ for (const [title, answer] of hanging) {
 
 test('who is not there does not answer', async (t) => {
   const { port } = await aServer(t, () => {}, { host: '127.0.0.2' });
-  assert.equal(told(await createAsk(turnedClock(), () => true)(to(port), never)), 'does not answer: ECONNREFUSED');
+  assert.equal(
+    told(await createAsk(turnedClock(), () => true)(to(port), never)),
+    'does not answer: ECONNREFUSED',
+  );
 });
 
 test('of many questions, 32 are under way at once, and all are answered', async (t) => {
@@ -75,7 +106,14 @@ test('a bake that ends cuts its questions off', async (t) => {
 });
 
 function to(port: number): HttpRequest {
-  return { origin: `http://127.0.0.1:${port}`, path: '/health', method: 'GET', tls: {}, timeoutMs: 5_000, maxBytes: 64 * 1024 };
+  return {
+    origin: `http://127.0.0.1:${port}`,
+    path: '/health',
+    method: 'GET',
+    tls: {},
+    timeoutMs: 5_000,
+    maxBytes: 64 * 1024,
+  };
 }
 
 function told(answer: Awaited<ReturnType<ReturnType<typeof createAsk>>>): string {
@@ -117,17 +155,37 @@ for (const [address, expected] of [
   ['fd00::7', true],
   ['64:ff9b::a00:7', true],
 ] as const)
-  test(`a gate ${expected ? 'may' : 'may not'} ask at ${address}`, () => assert.equal(isAllowedAddress(address), expected));
+  test(`a gate ${expected ? 'may' : 'may not'} ask at ${address}`, () =>
+    assert.equal(isAllowedAddress(address), expected));
 
 test("nobody at the operator's own addresses is asked, however they are written, and it is not told who listens there", async (t) => {
   const { port, asked } = await aServer(t, (_, response) => response.end('ok'));
   const ask = createAsk(turnedClock());
-  for (const host of ['127.0.0.1', 'localhost', '2130706433', '0x7f.1', '[::1]', '[::ffff:127.0.0.1]', '0'])
+  for (const host of [
+    '127.0.0.1',
+    'localhost',
+    '2130706433',
+    '0x7f.1',
+    '[::1]',
+    '[::ffff:127.0.0.1]',
+    '0',
+  ])
     for (const at of [port, 1]) {
       const { origin } = new URL(`http://${host}:${at}`);
-      const question = { origin, path: '/', method: 'GET', tls: {}, timeoutMs: 5_000, maxBytes: 1024 } as const;
+      const question = {
+        origin,
+        path: '/',
+        method: 'GET',
+        tls: {},
+        timeoutMs: 5_000,
+        maxBytes: 1024,
+      } as const;
       const answer = await ask(question, new AbortController().signal);
-      assert.match(answer.kind === 'never asked' ? answer.message : answer.kind, /^is never asked: /, `${host}:${at}`);
+      assert.match(
+        answer.kind === 'never asked' ? answer.message : answer.kind,
+        /^is never asked: /,
+        `${host}:${at}`,
+      );
     }
   assert.equal(asked.length, 0);
 });
@@ -135,7 +193,12 @@ test("nobody at the operator's own addresses is asked, however they are written,
 test('a server that sends 64 KB around each byte of its body is cut off', async (t) => {
   const chunk = `1;a=${'x'.repeat(65_000)}\r\nX\r\n`;
   const server = await aServer(t, ({ socket }) =>
-    socket.end(`HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\n${chunk.repeat(200)}0\r\n\r\n`),
+    socket.end(
+      `HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\n${chunk.repeat(200)}0\r\n\r\n`,
+    ),
   );
-  assert.match(told(await createAsk(turnedClock(), () => true)(to(server.port), never)), /far more bytes than its body has/);
+  assert.match(
+    told(await createAsk(turnedClock(), () => true)(to(server.port), never)),
+    /far more bytes than its body has/,
+  );
 });

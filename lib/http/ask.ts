@@ -37,7 +37,9 @@ export type HttpRequest = {
   readonly isEnough?: (latest: string) => boolean;
 };
 
-export type HttpAnswer = { readonly kind: 'answer'; readonly status: number; readonly body: string } | Unanswered;
+export type HttpAnswer =
+  | { readonly kind: 'answer'; readonly status: number; readonly body: string }
+  | Unanswered;
 
 export type Unanswered =
   /** `answered 200 with more than 64 KiB`. */
@@ -64,7 +66,11 @@ export const TOO_SLOW = 'ERR_TOO_SLOW';
 const MAX_CONCURRENT_REQUESTS = 32;
 
 /** Creates a client for untrusted servers. Each request has its own connection, follows no redirect, and is limited in time and size. */
-export function createAsk(clock: Clock, mayAsk: MayAsk = isAllowedAddress, maxConcurrent = MAX_CONCURRENT_REQUESTS): Ask {
+export function createAsk(
+  clock: Clock,
+  mayAsk: MayAsk = isAllowedAddress,
+  maxConcurrent = MAX_CONCURRENT_REQUESTS,
+): Ask {
   const inSlot = pLimit(maxConcurrent);
   return (request, signal) =>
     inSlot(async () => {
@@ -79,7 +85,10 @@ export function createAsk(clock: Clock, mayAsk: MayAsk = isAllowedAddress, maxCo
         return answer;
       } catch (error) {
         signal.throwIfAborted();
-        if (controller.signal.aborted) return noAnswer(`does not answer within ${request.timeoutMs / 1000}s`, { code: TOO_SLOW });
+        if (controller.signal.aborted)
+          return noAnswer(`does not answer within ${request.timeoutMs / 1000}s`, {
+            code: TOO_SLOW,
+          });
         return failureOf(error);
       } finally {
         cancel();
@@ -89,17 +98,45 @@ export function createAsk(clock: Clock, mayAsk: MayAsk = isAllowedAddress, maxCo
 }
 
 async function sendRequest(
-  { origin, path, method, headers, body, tls, timeoutMs, maxBytes, onHeaders, onBody, fits, isEnough }: HttpRequest,
+  {
+    origin,
+    path,
+    method,
+    headers,
+    body,
+    tls,
+    timeoutMs,
+    maxBytes,
+    onHeaders,
+    onBody,
+    fits,
+    isEnough,
+  }: HttpRequest,
   mayAsk: MayAsk,
   signal: AbortSignal,
 ): Promise<HttpAnswer> {
   assertMayAsk(origin, mayAsk);
-  const connect = buildConnector({ ...tls, allowH2: false, timeout: Math.min(timeoutMs, CONNECT_TIMEOUT_MS), lookup: lookupOf(mayAsk) });
+  const connect = buildConnector({
+    ...tls,
+    allowH2: false,
+    timeout: Math.min(timeoutMs, CONNECT_TIMEOUT_MS),
+    lookup: lookupOf(mayAsk),
+  });
   // A chunked body takes more bytes on the wire, so half of `maxBytes` is allowed on top.
-  const client = new Client(origin, { allowH2: false, connect: limitBytesRead(connect, 1.5 * maxBytes + FRAMING_BYTES) });
+  const client = new Client(origin, {
+    allowH2: false,
+    connect: limitBytesRead(connect, 1.5 * maxBytes + FRAMING_BYTES),
+  });
   try {
     const allHeaders = { 'user-agent': 'fleet-reload', ...headers };
-    const response = await client.request({ path, method, headers: allHeaders, body: body ?? null, reset: true, signal });
+    const response = await client.request({
+      path,
+      method,
+      headers: allHeaders,
+      body: body ?? null,
+      reset: true,
+      signal,
+    });
     onHeaders?.(response.headers);
     // Copy into one buffer. In a list of chunks, a chunk of one byte would keep a whole read of 64 KiB in memory.
     let received = Buffer.alloc(0);
@@ -109,9 +146,14 @@ async function sendRequest(
     try {
       for await (const chunk of response.body as AsyncIterable<Buffer>) {
         const size = bytes + chunk.length;
-        if (size > maxBytes) return { kind: 'too large', message: `answered ${status} with more than ${maxBytes / 1024} KiB` };
+        if (size > maxBytes)
+          return {
+            kind: 'too large',
+            message: `answered ${status} with more than ${maxBytes / 1024} KiB`,
+          };
         if (fits?.(size) === false) return noAnswer('has to wait: too much is read at this moment');
-        if (size > received.length) received = Buffer.concat([received], Math.min(2 * size, maxBytes));
+        if (size > received.length)
+          received = Buffer.concat([received], Math.min(2 * size, maxBytes));
         bytes += chunk.copy(received, bytes);
         // Pass only the end: an answer may come byte by byte, and searching all of it each time is quadratic.
         latest = latest.slice(-OVERLAP_CHARS) + chunk.toString('latin1');
@@ -132,12 +174,16 @@ async function sendRequest(
 const FRAMING_BYTES = 512 * 1024;
 
 /** Cuts a connection that brings more bytes. A server may send gigabytes around a body of a few bytes. */
-function limitBytesRead(connect: buildConnector.connector, maxBytes: number): buildConnector.connector {
+function limitBytesRead(
+  connect: buildConnector.connector,
+  maxBytes: number,
+): buildConnector.connector {
   return (options, done) =>
     connect(options, (...connected) => {
       const [, socket] = connected;
       socket?.on('readable', () => {
-        if (socket.bytesRead > maxBytes) socket.destroy(new Error('it sends far more bytes than its body has'));
+        if (socket.bytesRead > maxBytes)
+          socket.destroy(new Error('it sends far more bytes than its body has'));
       });
       done(...connected);
     });
@@ -145,7 +191,8 @@ function limitBytesRead(connect: buildConnector.connector, maxBytes: number): bu
 
 /** Describes the error of a connection that could not be made, or broke. */
 export function failureOf(error: unknown): Unanswered {
-  if (codeOf(error) === NEVER_ASKED) return { kind: 'never asked', message: `is never asked: ${reasonOf(error)}` };
+  if (codeOf(error) === NEVER_ASKED)
+    return { kind: 'never asked', message: `is never asked: ${reasonOf(error)}` };
   return noAnswer(`does not answer: ${reasonOf(error)}`, error);
 }
 
@@ -169,14 +216,24 @@ const LOCAL_NETWORKS = ['0.0.0.0/8', '127.0.0.0/8', '169.254.0.0/16', '::/96', '
 /** These metadata services are outside 169.254.0.0/16. */
 const METADATA_SERVICES = ['100.100.100.200', '168.63.129.16', '192.0.0.192'];
 /** AWS, Google, Oracle, Scaleway, Akamai. */
-const IPV6_METADATA_SERVICES = ['fd00:ec2::/32', 'fd20:ce::254', 'fd00:c1::a9fe:a9fe', 'fd00:42::42', 'fd00:a9fe:a9fe::1'];
+const IPV6_METADATA_SERVICES = [
+  'fd00:ec2::/32',
+  'fd20:ce::254',
+  'fd00:c1::a9fe:a9fe',
+  'fd00:42::42',
+  'fd00:a9fe:a9fe::1',
+];
 
 /**
  * Addresses that a policy must not reach through the operator: the operator's pod, its node, and the cloud's metadata service.
  * IPv4 addresses are also blocked in their IPv6 forms: mapped (`::ffff:127.0.0.1`, which BlockList handles), compatible (`::127.0.0.1`) and
  * translated (`64:ff9b::127.0.0.1`).
  */
-const isBlocked = createNetworkCheck([...LOCAL_NETWORKS, ...METADATA_SERVICES, ...IPV6_METADATA_SERVICES]);
+const isBlocked = createNetworkCheck([
+  ...LOCAL_NETWORKS,
+  ...METADATA_SERVICES,
+  ...IPV6_METADATA_SERVICES,
+]);
 
 /** Whether an IP address is outside the blocked ranges. */
 export function isAllowedAddress(address: string): boolean {
@@ -213,21 +270,30 @@ export function lookupOf(mayAsk: MayAsk): LookupFunction {
     dns.lookup(name, { ...options, all: true }, (error, found) => {
       if (error !== null) return done(error, '');
       const [first] = found;
-      if (first === undefined || !found.every(({ address }) => mayAsk(address))) return done(neverAsked(name), '');
+      if (first === undefined || !found.every(({ address }) => mayAsk(address)))
+        return done(neverAsked(name), '');
       return options.all ? done(null, found) : done(null, first.address, first.family);
     });
 }
 
 function neverAsked(host: string): NodeJS.ErrnoException {
-  return Object.assign(new Error(`${host} is a loopback, link-local, unspecified or cloud metadata address`), { code: NEVER_ASKED });
+  return Object.assign(
+    new Error(`${host} is a loopback, link-local, unspecified or cloud metadata address`),
+    { code: NEVER_ASKED },
+  );
 }
 
 /** All public CAs together fit into this size. Parsing them blocks the event loop for 100 ms. */
 const MAX_CA_KIB = 256;
 
 /** Reads a gate's CA certificates (PEM) once for all requests of a round, in its namespace's turn. Returns a message if they are too large. */
-export async function loadCa(certificates: string, inTurn: InTurn): Promise<SecureContext | string> {
-  return caFault(certificates) ?? (await inTurn(async () => createSecureContext({ ca: certificates })));
+export async function loadCa(
+  certificates: string,
+  inTurn: InTurn,
+): Promise<SecureContext | string> {
+  return (
+    caFault(certificates) ?? (await inTurn(async () => createSecureContext({ ca: certificates })))
+  );
 }
 
 /** Why CA certificates are too large to read; null if they are not. */

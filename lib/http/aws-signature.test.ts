@@ -12,7 +12,12 @@ const examples = {
 };
 for (const [path, signature] of Object.entries(examples)) {
   test(`a request is signed as AWS signs it: ${path}`, () => {
-    const { authorization = '' } = signS3Request(new URL(`${bucket}${path}`), 'us-east-1', login, new Date('2013-05-24T00:00:00Z'));
+    const { authorization = '' } = signS3Request(
+      new URL(`${bucket}${path}`),
+      'us-east-1',
+      login,
+      new Date('2013-05-24T00:00:00Z'),
+    );
     assert.equal(authorization.split('Signature=')[1], signature);
   });
 }

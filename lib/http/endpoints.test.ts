@@ -3,7 +3,14 @@ import { once } from 'node:events';
 import { get } from 'node:http';
 import { connect, type Socket } from 'node:net';
 import { test, type TestContext } from 'node:test';
-import { METRICS_LIMITS, metricsEndpoints, type Endpoints, PROBE_LIMITS, probeEndpoints, serveHttp } from './endpoints.ts';
+import {
+  METRICS_LIMITS,
+  metricsEndpoints,
+  type Endpoints,
+  PROBE_LIMITS,
+  probeEndpoints,
+  serveHttp,
+} from './endpoints.ts';
 import { type Clock, machineClock } from '../process/process.ts';
 import type { Limits } from './listener.ts';
 import { turnedClock } from '../../operator/link/testing/turned-clock.ts';
@@ -22,7 +29,12 @@ for (const [what, path, endpoints, limits] of [
 
   test(`${what}: strangers of ten addresses who fill it all make room for one who has no connection`, async (t) => {
     // None of them is cut because it takes too long.
-    const { ask, crowd } = await served(t, endpoints, { ...limits, timeoutMs: 3_600_000 }, machineClock);
+    const { ask, crowd } = await served(
+      t,
+      endpoints,
+      { ...limits, timeoutMs: 3_600_000 },
+      machineClock,
+    );
     for (let i = 10; i < 20; i++) await crowd(`127.0.0.${i}`, 40);
     assert.equal(await ask(path), 200);
   });
@@ -59,11 +71,18 @@ test('metrics are made anew for a tenth of the time at most, however many ask', 
 
 test('where there is a token, the metrics are told to nobody without it', async () => {
   const endpoint = metricsEndpoints(metrics, Date.now, 's3cret')['/metrics'];
-  const asked = [undefined, 'Bearer other', 'Bearer s3cret'].map(async (authorization) => (await endpoint?.(authorization))?.status);
+  const asked = [undefined, 'Bearer other', 'Bearer s3cret'].map(
+    async (authorization) => (await endpoint?.(authorization))?.status,
+  );
   assert.deepEqual(await Promise.all(asked), [401, 401, 200]);
 });
 
-async function served(t: TestContext, endpoints: Endpoints, limits: Limits, clock: Clock = turnedClock()) {
+async function served(
+  t: TestContext,
+  endpoints: Endpoints,
+  limits: Limits,
+  clock: Clock = turnedClock(),
+) {
   const http = await serveHttp(0, endpoints, limits, clock);
   const sockets: Socket[] = [];
   t.after(() => {
@@ -73,13 +92,19 @@ async function served(t: TestContext, endpoints: Endpoints, limits: Limits, cloc
   return {
     port: http.port,
     ask: async (path: string) => {
-      const [response] = await once(get({ port: http.port, host: '127.0.0.1', path, agent: false }), 'response');
+      const [response] = await once(
+        get({ port: http.port, host: '127.0.0.1', path, agent: false }),
+        'response',
+      );
       response.resume();
       return response.statusCode as number;
     },
     crowd: async (localAddress: string, many: number) => {
       const more = Array.from({ length: many }, (_, i) => {
-        const socket = connect({ port: http.port, host: '127.0.0.1', localAddress }).on('error', () => {});
+        const socket = connect({ port: http.port, host: '127.0.0.1', localAddress }).on(
+          'error',
+          () => {},
+        );
         if (i % 2) socket.write('GET /healthz HTTP/1.1\r\nhost:');
         return socket;
       });
@@ -91,7 +116,11 @@ async function served(t: TestContext, endpoints: Endpoints, limits: Limits, cloc
 
 test('a connection gets one page, however many requests it sends at once', async (t) => {
   let made = 0;
-  const { port } = await served(t, { '/': () => ({ status: 200, type: 'text/plain', body: `${++made}` }) }, METRICS_LIMITS);
+  const { port } = await served(
+    t,
+    { '/': () => ({ status: 200, type: 'text/plain', body: `${++made}` }) },
+    METRICS_LIMITS,
+  );
   const client = connect({ port, host: '127.0.0.1' }).on('error', () => {});
   client.write('GET / HTTP/1.1\r\nhost: a\r\n\r\n'.repeat(1_000));
   await new Promise((closed) => client.resume().once('close', closed));

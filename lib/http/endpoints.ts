@@ -4,12 +4,21 @@ import { type IncomingMessage, createServer } from 'node:http';
 import { timingSafeEqual, hash } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { type Clock, machineClock } from '../process/process.ts';
-import { createListener, type Limits, type Listener, readHead, sendAnswer, type HttpReply } from './listener.ts';
+import {
+  createListener,
+  type Limits,
+  type Listener,
+  readHead,
+  sendAnswer,
+  type HttpReply,
+} from './listener.ts';
 import { Registry, collectDefaultMetrics, Gauge, Counter, Histogram } from 'prom-client';
 import type { Health } from '../kube/reflector.ts';
 
 /** By path: the function that answers. `authorization` is the request's header. */
-export type Endpoints = Readonly<Record<string, (authorization?: string) => HttpReply | Promise<HttpReply>>>;
+export type Endpoints = Readonly<
+  Record<string, (authorization?: string) => HttpReply | Promise<HttpReply>>
+>;
 export type OpenPort = Pick<Listener, 'port' | 'close'>;
 
 /** Prometheus times out after 10 s by default. A client that reads more slowly keeps the response in our memory. */
@@ -54,11 +63,16 @@ export function probeEndpoints(unready: () => string | null): Endpoints {
 type MetricsSource = { metrics: () => Promise<string>; contentType: string };
 
 /** `token` is the bearer token that Prometheus must send. Without one, any client can read the names of all policies. */
-export function metricsEndpoints(registry: MetricsSource, now: () => number, token: string | null = null): Endpoints {
+export function metricsEndpoints(
+  registry: MetricsSource,
+  now: () => number,
+  token: string | null = null,
+): Endpoints {
   const cachedText = limitCpuShare(() => registry.metrics(), now);
   return {
     '/metrics': async (authorization = '') => {
-      if (token !== null && !isSameSecret(authorization, `Bearer ${token}`)) return { status: 401, body: 'a bearer token is needed\n' };
+      if (token !== null && !isSameSecret(authorization, `Bearer ${token}`))
+        return { status: 401, body: 'a bearer token is needed\n' };
       return { status: 200, type: registry.contentType, body: await cachedText() };
     },
   };
@@ -69,10 +83,18 @@ export function isSameSecret(a: string, b: string): boolean {
   return timingSafeEqual(hash('sha256', a, 'buffer'), hash('sha256', b, 'buffer'));
 }
 
-type MonitoringOptions = { readonly httpPort: number; readonly probePort: number; readonly metricsToken: string | null };
+type MonitoringOptions = {
+  readonly httpPort: number;
+  readonly probePort: number;
+  readonly metricsToken: string | null;
+};
 
 /** Serves /metrics and the probes of a program, each on its own port. */
-export async function serveMonitoring(options: MonitoringOptions, registry: MetricsSource, unready: () => string | null) {
+export async function serveMonitoring(
+  options: MonitoringOptions,
+  registry: MetricsSource,
+  unready: () => string | null,
+) {
   const metrics = metricsEndpoints(registry, () => performance.now(), options.metricsToken);
   return [
     await serveHttp(options.httpPort, metrics, METRICS_LIMITS, machineClock),
@@ -81,13 +103,22 @@ export async function serveMonitoring(options: MonitoringOptions, registry: Metr
 }
 
 /** Serves read-only endpoints to any client. Each connection gets one answer, within `limits`. */
-export async function serveHttp(port: number, endpoints: Endpoints, limits: Limits, clock: Clock): Promise<OpenPort> {
+export async function serveHttp(
+  port: number,
+  endpoints: Endpoints,
+  limits: Limits,
+  clock: Clock,
+): Promise<OpenPort> {
   const notFound = `there is ${Object.keys(endpoints).join(' and ')}\n`;
   const answer = async (path: string, authorization?: string): Promise<HttpReply> =>
-    (Object.hasOwn(endpoints, path) ? await endpoints[path]?.(authorization) : null) ?? { status: 404, body: notFound };
+    (Object.hasOwn(endpoints, path) ? await endpoints[path]?.(authorization) : null) ?? {
+      status: 404,
+      body: notFound,
+    };
   const enter = (socket: Socket) =>
     readHead(socket, (head) => {
-      if (typeof head === 'string') return sendAnswer(socket, { status: 400, body: `the request is ${head}\n` });
+      if (typeof head === 'string')
+        return sendAnswer(socket, { status: 400, body: `the request is ${head}\n` });
       answer(head.url.replace(/\?.*/, ''), head.headers.authorization).then(
         (reply) => sendAnswer(socket, reply),
         (error: unknown) => sendAnswer(socket, { status: 500, body: `${String(error)}\n` }),
@@ -112,9 +143,14 @@ function limitCpuShare(make: () => Promise<string>, now: () => number): () => Pr
 export type Reply = readonly [status: number, text: string];
 
 /** Like `serveHttp`, for requests with a body. Each connection carries one request. If `reply` throws, the answer is 503. */
-export async function serveRequests(port: number, clock: Clock, reply: (request: IncomingMessage) => Promise<Reply>): Promise<OpenPort> {
+export async function serveRequests(
+  port: number,
+  clock: Clock,
+  reply: (request: IncomingMessage) => Promise<Reply>,
+): Promise<OpenPort> {
   const server = createServer((request, response) => {
-    const answer = ([status, text]: Reply) => response.writeHead(status, { connection: 'close' }).end(`${text}\n`);
+    const answer = ([status, text]: Reply) =>
+      response.writeHead(status, { connection: 'close' }).end(`${text}\n`);
     reply(request).then(answer, () => answer([503, 'the request cannot be checked now']));
   });
   server.maxRequestsPerSocket = 1;
@@ -145,12 +181,24 @@ export function createRegistry() {
     };
   return {
     registry,
-    gauge: <L extends string = never>(name: string, labelNames: readonly L[], help: string, collect?: (gauge: Gauge<L>) => void) =>
-      new Gauge<L>({ name, help, labelNames, registers, ...collecting(collect) }),
-    counter: <L extends string = never>(name: string, labelNames: readonly L[], help: string, collect?: (counter: Counter<L>) => void) =>
-      new Counter<L>({ name, help, labelNames, registers, ...collecting(collect) }),
-    histogram: <L extends string = never>(name: string, labelNames: readonly L[], help: string, buckets: number[]) =>
-      new Histogram<L>({ name, help, labelNames, buckets, registers }),
+    gauge: <L extends string = never>(
+      name: string,
+      labelNames: readonly L[],
+      help: string,
+      collect?: (gauge: Gauge<L>) => void,
+    ) => new Gauge<L>({ name, help, labelNames, registers, ...collecting(collect) }),
+    counter: <L extends string = never>(
+      name: string,
+      labelNames: readonly L[],
+      help: string,
+      collect?: (counter: Counter<L>) => void,
+    ) => new Counter<L>({ name, help, labelNames, registers, ...collecting(collect) }),
+    histogram: <L extends string = never>(
+      name: string,
+      labelNames: readonly L[],
+      help: string,
+      buckets: number[],
+    ) => new Histogram<L>({ name, help, labelNames, buckets, registers }),
   };
 }
 
@@ -159,7 +207,12 @@ type Watched = Readonly<Record<string, { readonly health: () => Health }>>;
 /** Registers the metrics about the health of watches. Returns a function that sets the watches, by resource. */
 export function watchMetrics(metered: Metered): (stores: Watched) => void {
   let watched: Watched = {};
-  const register = (type: 'gauge' | 'counter', name: string, help: string, read: (health: Health) => number | null) =>
+  const register = (
+    type: 'gauge' | 'counter',
+    name: string,
+    help: string,
+    read: (health: Health) => number | null,
+  ) =>
     metered[type](name, ['resource'], help, (metric: Pick<Counter, 'inc'>) => {
       for (const [resource, { health }] of Object.entries(watched)) {
         const value = read(health());
@@ -173,12 +226,30 @@ export function watchMetrics(metered: Metered): (stores: Watched) => void {
     'When the API server last sent an event, a bookmark or a list. Each replica; under a minute old.',
     ({ lastHeardAt }) => lastHeardAt && lastHeardAt / 1000,
   );
-  register('gauge', 'watch_failing', 'Whether the last try to list or watch failed; the log has the reason. Each replica.', (it) =>
-    Number(it.failing !== null),
+  register(
+    'gauge',
+    'watch_failing',
+    'Whether the last try to list or watch failed; the log has the reason. Each replica.',
+    (it) => Number(it.failing !== null),
   );
-  register('counter', 'watch_relists_total', 'Lists after the first one, because a watch expired. Each replica.', (it) => it.relists);
-  register('counter', 'watch_reconnects_total', 'Watches that were opened again. Each replica; about one a minute.', (it) => it.reconnects);
-  register('counter', 'watch_stalls_total', 'Watches that were silent for too long, and were closed. Each replica.', (it) => it.stalls);
+  register(
+    'counter',
+    'watch_relists_total',
+    'Lists after the first one, because a watch expired. Each replica.',
+    (it) => it.relists,
+  );
+  register(
+    'counter',
+    'watch_reconnects_total',
+    'Watches that were opened again. Each replica; about one a minute.',
+    (it) => it.reconnects,
+  );
+  register(
+    'counter',
+    'watch_stalls_total',
+    'Watches that were silent for too long, and were closed. Each replica.',
+    (it) => it.stalls,
+  );
   register(
     'counter',
     'watch_garbled_total',

@@ -19,11 +19,17 @@ export type JudgeOptions = {
 export type MatchResult = 'matches' | 'differs' | 'too long';
 
 /** Returns what is wrong with an answer, such as `answered 500: out of memory`. Returns null if it is as expected. */
-export async function checkAnswer({ status, body }: Answered, expect: Expect, options: JudgeOptions): Promise<string | null> {
+export async function checkAnswer(
+  { status, body }: Answered,
+  expect: Expect,
+  options: JudgeOptions,
+): Promise<string | null> {
   const { quote, login, match } = options;
-  const isExpected = expect.status === null ? status >= 200 && status < 300 : expect.status.includes(status);
+  const isExpected =
+    expect.status === null ? status >= 200 && status < 300 : expect.status.includes(status);
   if (!isExpected) {
-    if (status === 401 && login !== null) return `answered 401 to the login in Secret ${login}: correct the Secret`;
+    if (status === 401 && login !== null)
+      return `answered 401 to the login in Secret ${login}: correct the Secret`;
     if (status === 403 && login !== null)
       return `answered 403 to the login in Secret ${login}: correct the Secret, or give its user the right to do this`;
     if (status === 401) return 'answered 401, which asks for a login: name its Secret in auth';
@@ -40,7 +46,9 @@ export async function checkAnswer({ status, body }: Answered, expect: Expect, op
       return null;
     case 'differs': {
       const quoted = quote(value);
-      return quoted === null ? 'answered what does not match' : `answered "${summaryLine(quoted, 60)}", which does not match`;
+      return quoted === null
+        ? 'answered what does not match'
+        : `answered "${summaryLine(quoted, 60)}", which does not match`;
     }
     case 'too long':
       return `answered ${value.length} characters, too many for this expression: use jsonPath, or a shorter one`;

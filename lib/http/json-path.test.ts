@@ -16,9 +16,11 @@ for (const [path, found] of [
   ['$.constructor', undefined],
   ['$.length.x', undefined],
 ] as const) {
-  test(`${path} is ${JSON.stringify(found)?.slice(0, 20)}`, () => assert.deepEqual(atPath(value, path), found));
+  test(`${path} is ${JSON.stringify(found)?.slice(0, 20)}`, () =>
+    assert.deepEqual(atPath(value, path), found));
 }
 
 for (const path of ['', 'a', '.a', '$a', '$..a', '$.a[*]', '$.a[', "$['a]", '$.a b', '$[?(@.x)]']) {
-  test(`${JSON.stringify(path)} is no path`, () => assert.throws(() => atPath(value, path), /is none: write such as/));
+  test(`${JSON.stringify(path)} is no path`, () =>
+    assert.throws(() => atPath(value, path), /is none: write such as/));
 }

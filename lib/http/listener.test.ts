@@ -7,7 +7,12 @@ import { turnedClock } from '../../operator/link/testing/turned-clock.ts';
 
 /** A connection, and whether it was cut. */
 function aSocket(remoteAddress: string, remotePort: number) {
-  const socket = Object.assign(new EventEmitter(), { remoteAddress, remotePort, cut: false, destroy: () => void (socket.cut = true) });
+  const socket = Object.assign(new EventEmitter(), {
+    remoteAddress,
+    remotePort,
+    cut: false,
+    destroy: () => void (socket.cut = true),
+  });
   return socket as unknown as Socket & { readonly cut: boolean };
 }
 
@@ -19,9 +24,15 @@ test('a handshake under way is not cut to make room: only one that had a second 
   for (const socket of many) gate.admit(socket, () => completeHandshake.push('one of many'));
   gate.admit(aSocket('10.0.0.2', 1), () => completeHandshake.push('another'));
   clock.turn(980);
-  assert.deepEqual([completeHandshake.length, many.map(({ cut }) => cut)], [3, [false, false, false]]);
+  assert.deepEqual(
+    [completeHandshake.length, many.map(({ cut }) => cut)],
+    [3, [false, false, false]],
+  );
   clock.turn(20);
-  assert.deepEqual([completeHandshake.at(-1), many.map(({ cut }) => cut)], ['another', [true, false, false]]);
+  assert.deepEqual(
+    [completeHandshake.at(-1), many.map(({ cut }) => cut)],
+    ['another', [true, false, false]],
+  );
 });
 
 test('who has a place already waits for one that is slow, and no longer', () => {

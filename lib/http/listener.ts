@@ -29,13 +29,26 @@ const BACKLOG = 4096;
 /** TCP keepalive probes start after this time. Then ten probes follow, one a second. */
 export const KEEPALIVE_MS = 16_000;
 
-const TCP = { noDelay: true, keepAlive: true, keepAliveInitialDelay: KEEPALIVE_MS, allowHalfOpen: true, pauseOnConnect: true } as const;
+const TCP = {
+  noDelay: true,
+  keepAlive: true,
+  keepAliveInitialDelay: KEEPALIVE_MS,
+  allowHalfOpen: true,
+  pauseOnConnect: true,
+} as const;
 
 /**
  * Listens on a port that untrusted clients can reach, and hands connections to a server. Every port of the operator has a listener.
  * Connections are limited before TLS, so a refused connection costs no handshake.
  */
-export async function createListener({ host, port, limits, clock, enter, onBusy }: ListenerOptions) {
+export async function createListener({
+  host,
+  port,
+  limits,
+  clock,
+  enter,
+  onBusy,
+}: ListenerOptions) {
   const admission = createAdmission(clock, limits);
   const open = new Set<Socket>();
   const listener = createServer(TCP, (socket) => {
@@ -47,7 +60,9 @@ export async function createListener({ host, port, limits, clock, enter, onBusy 
     open.add(socket);
     socket.once('close', () => open.delete(socket));
   });
-  await new Promise<void>((resolve, reject) => listener.once('error', reject).listen({ port, host, backlog: BACKLOG }, resolve));
+  await new Promise<void>((resolve, reject) =>
+    listener.once('error', reject).listen({ port, host, backlog: BACKLOG }, resolve),
+  );
 
   const closed = new Promise<void>((resolve) => listener.once('close', resolve));
   const shut = () => {
@@ -69,7 +84,10 @@ export async function createListener({ host, port, limits, clock, enter, onBusy 
 }
 
 /** The TCP connection and the TLS socket on top of it are different objects: their address is the same. */
-type Address = { readonly remoteAddress?: string | undefined; readonly remotePort?: number | undefined };
+type Address = {
+  readonly remoteAddress?: string | undefined;
+  readonly remotePort?: number | undefined;
+};
 
 export type Limits = Rate & {
   /** The most handshakes under way: in all, and from one address. */
@@ -186,7 +204,12 @@ export function createAdmission(clock: Clock, limits: Limits = LISTENER_LIMITS) 
   };
 }
 
-type Handshake = { readonly socket: Socket; readonly from: string; readonly cancel: Cancel; readonly since: number };
+type Handshake = {
+  readonly socket: Socket;
+  readonly from: string;
+  readonly cancel: Cancel;
+  readonly since: number;
+};
 
 /** Tracks the handshakes of admitted connections. A handshake is TLS, the request and the TokenReview together. */
 function createHandshakes(clock: Clock, limits: Limits, onEnd: () => void) {
@@ -195,7 +218,8 @@ function createHandshakes(clock: Clock, limits: Limits, onEnd: () => void) {
   /** By address, the oldest first. */
   const byAddress = new Map<string, Set<Socket>>();
 
-  const isSlow = (handshake: Handshake | undefined) => handshake !== undefined && clock.now() - handshake.since >= limits.slowAfterMs;
+  const isSlow = (handshake: Handshake | undefined) =>
+    handshake !== undefined && clock.now() - handshake.since >= limits.slowAfterMs;
   const forget = (name: string): void => {
     const handshake = underWay.get(name);
     if (handshake === undefined) return;
@@ -237,7 +261,12 @@ function createHandshakes(clock: Clock, limits: Limits, onEnd: () => void) {
       let busiest: Set<Socket> = new Set();
       for (const sockets of byAddress.values()) if (sockets.size > busiest.size) busiest = sockets;
       const [oldest] = busiest;
-      if (oldest === undefined || busiest.size <= count || !isSlow(underWay.get(addressKey(oldest)))) return false;
+      if (
+        oldest === undefined ||
+        busiest.size <= count ||
+        !isSlow(underWay.get(addressKey(oldest)))
+      )
+        return false;
       forget(addressKey(oldest));
       oldest.destroy();
       return true;
@@ -253,7 +282,11 @@ function addressKey({ remoteAddress, remotePort }: Address): string {
 }
 
 /** The request line and the headers. Header names are in lower case. Of a repeated header, the last one counts. */
-export type RequestHead = { readonly method: string; readonly url: string; readonly headers: IncomingHttpHeaders };
+export type RequestHead = {
+  readonly method: string;
+  readonly url: string;
+  readonly headers: IncomingHttpHeaders;
+};
 
 /** The same limit as in Node's HTTP server. */
 const MAX_HEAD_BYTES = 16 * 1024;
@@ -265,7 +298,10 @@ const REQUEST_LINE = /^([A-Z]+) (\S+) HTTP\/1\.[01]$/;
  * The socket is then paused, and its bytes can be read again from the start. The listener limits the time.
  * Node's HTTP server is not safe before authentication: it parses all bytes of a read at once, and 2,500 requests take 200 ms of CPU.
  */
-export function readHead(socket: Socket, onHead: (head: RequestHead | 'too large' | 'malformed') => void): void {
+export function readHead(
+  socket: Socket,
+  onHead: (head: RequestHead | 'too large' | 'malformed') => void,
+): void {
   let received = Buffer.alloc(0);
   const onEnd = () => socket.destroy();
   const onData = (chunk: Buffer) => {
@@ -288,16 +324,28 @@ function parseHead(text: string): RequestHead | 'too large' | 'malformed' {
   const [requestLine = '', ...lines] = text.split('\r\n');
   const [, method, url] = REQUEST_LINE.exec(requestLine) ?? [];
   if (lines.length > MAX_HEADERS) return 'too large';
-  if (method === undefined || url === undefined || !lines.every((line) => line.includes(':'))) return 'malformed';
-  const headers = lines.map((line) => [line.slice(0, line.indexOf(':')).toLowerCase(), line.slice(line.indexOf(':') + 1).trim()]);
+  if (method === undefined || url === undefined || !lines.every((line) => line.includes(':')))
+    return 'malformed';
+  const headers = lines.map((line) => [
+    line.slice(0, line.indexOf(':')).toLowerCase(),
+    line.slice(line.indexOf(':') + 1).trim(),
+  ]);
   return { method, url, headers: Object.fromEntries(headers) as IncomingHttpHeaders };
 }
 
 /** `type` is the content type. Default: plain text. `reason` follows the status. Default: the usual words for the status. */
-export type HttpReply = { readonly status: number; readonly body: string; readonly type?: string; readonly reason?: string };
+export type HttpReply = {
+  readonly status: number;
+  readonly body: string;
+  readonly type?: string;
+  readonly reason?: string;
+};
 
 /** Sends the answer, and closes the connection. */
-export function sendAnswer(socket: Socket, { status, body, type = 'text/plain', reason = STATUS_CODES[status] }: HttpReply): void {
+export function sendAnswer(
+  socket: Socket,
+  { status, body, type = 'text/plain', reason = STATUS_CODES[status] }: HttpReply,
+): void {
   const headers = `connection: close\r\ncontent-type: ${type}\r\ncontent-length: ${Buffer.byteLength(body)}`;
   socket.end(`HTTP/1.1 ${status} ${reason}\r\n${headers}\r\n\r\n${body}`, () => socket.destroy());
 }

@@ -7,7 +7,12 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { type Source, sourcesOf, sourcesOfPolicy } from '../../crds/source.ts';
 import { ownerOf, type Pod } from '../kube/pods.ts';
 import { type Selectable, selects } from '../kube/selector.ts';
-import { GENERATED_LABEL, SIDECAR_CONTAINER, sidecarNameFor, hasOptedIn } from '../kube/pod-marks.ts';
+import {
+  GENERATED_LABEL,
+  SIDECAR_CONTAINER,
+  sidecarNameFor,
+  hasOptedIn,
+} from '../kube/pod-marks.ts';
 import { indexReferences, stableName, stableNameFor } from '../sources/revisions.ts';
 import type { Metadata } from '../kube/client.ts';
 
@@ -17,14 +22,25 @@ export function identify(metadata: Metadata = {}): Selectable {
 }
 
 /** The policies that select the pod, the oldest first. */
-export function policiesSelecting(pod: Selectable, policies: readonly ReloadPolicy[]): readonly ReloadPolicy[] {
+export function policiesSelecting(
+  pod: Selectable,
+  policies: readonly ReloadPolicy[],
+): readonly ReloadPolicy[] {
   return policies
-    .filter((policy) => policy.metadata.deletionTimestamp === undefined && !takesNoPods(policy) && selects(policy.spec.targets, pod))
+    .filter(
+      (policy) =>
+        policy.metadata.deletionTimestamp === undefined &&
+        !takesNoPods(policy) &&
+        selects(policy.spec.targets, pod),
+    )
     .toSorted((a, b) => (isOlder(a, b) ? -1 : 1));
 }
 
 /** The policy that replaces the pod. A pod is made with one revision, so it is the oldest such policy. */
-export function replacingPolicy(pod: Selectable, policies: readonly ReloadPolicy[]): ReloadPolicy | null {
+export function replacingPolicy(
+  pod: Selectable,
+  policies: readonly ReloadPolicy[],
+): ReloadPolicy | null {
   return policiesSelecting(pod, policies).find(replacesPods) ?? null;
 }
 
@@ -32,23 +48,38 @@ export function replacingPolicy(pod: Selectable, policies: readonly ReloadPolicy
  * The one policy that rolls out a workload's new pod templates in waves: the policy that replaces the pods, or else the oldest.
  * Null if that policy is not ready for it, or has turned it off. `isLabelled`: the namespace has our label.
  */
-export function boundingPolicy({ labels, owner }: Selectable, policies: readonly ReloadPolicy[], isLabelled: boolean): ReloadPolicy | null {
+export function boundingPolicy(
+  { labels, owner }: Selectable,
+  policies: readonly ReloadPolicy[],
+  isLabelled: boolean,
+): ReloadPolicy | null {
   const selecting = policiesSelecting({ labels, owner }, policies);
   const policy = selecting.find(replacesPods) ?? selecting[0];
   if (policy === undefined || !hasOptedIn(labels, isLabelled)) return null;
   const { spec, status } = policy;
   const hasConflict = hasReason(policy, 'PolicyConflict');
-  return spec.releases === 'None' || spec.leave === true || status?.stableRevision === undefined || hasConflict ? null : policy;
+  return spec.releases === 'None' ||
+    spec.leave === true ||
+    status?.stableRevision === undefined ||
+    hasConflict
+    ? null
+    : policy;
 }
 
 /**
  * Whether a controller replaces the pod when it ends. Only then may the pod be pinned: a pod of a Job or a game server would keep its revision for ever.
  * For controllers of other kinds, the policy's status has the answer.
  */
-export function isRecreatedByController(metadata: Metadata | undefined, { status }: ReloadPolicy): boolean {
+export function isRecreatedByController(
+  metadata: Metadata | undefined,
+  { status }: ReloadPolicy,
+): boolean {
   const { owner, controller } = ownerOf(metadata);
   if (owner !== null) return true;
-  return controller !== undefined && (status?.memory?.otherWorkloads ?? []).includes(`${controller.kind} ${controller.name}`);
+  return (
+    controller !== undefined &&
+    (status?.memory?.otherWorkloads ?? []).includes(`${controller.kind} ${controller.name}`)
+  );
 }
 
 /** The policy replaces pods: for each edit, or for some (`handle.restartOn`). */
@@ -95,8 +126,13 @@ export function isOlder({ metadata: a }: ReloadPolicy, { metadata: b }: ReloadPo
 }
 
 /** The sources of all older policies, such as `ConfigMap/web`. */
-export function sourcesOfOlder(policy: ReloadPolicy, policies: readonly ReloadPolicy[]): ReadonlySet<string> {
-  const older = policies.filter((other) => other.metadata.deletionTimestamp === undefined && isOlder(other, policy));
+export function sourcesOfOlder(
+  policy: ReloadPolicy,
+  policies: readonly ReloadPolicy[],
+): ReadonlySet<string> {
+  const older = policies.filter(
+    (other) => other.metadata.deletionTimestamp === undefined && isOlder(other, policy),
+  );
   return new Set(older.flatMap(sourcesOfPolicy).map(({ kind, name }) => `${kind}/${name}`));
 }
 
@@ -105,9 +141,14 @@ export function sourcesOfOlder(policy: ReloadPolicy, policies: readonly ReloadPo
  * A policy without a stable revision has written no object of its own, and may be waiting for these very pods. They start on the older
  * policy's object.
  */
-export function startsOn(policy: ReloadPolicy, policies: readonly ReloadPolicy[]): (source: Pick<Source, 'kind' | 'name'>) => string {
-  const shared = policy.status?.stableRevision === undefined ? new Set() : sourcesOfOlder(policy, policies);
-  return ({ kind, name }) => (shared.has(`${kind}/${name}`) ? stableNameFor(name, policy.metadata.name) : stableName(name));
+export function startsOn(
+  policy: ReloadPolicy,
+  policies: readonly ReloadPolicy[],
+): (source: Pick<Source, 'kind' | 'name'>) => string {
+  const shared =
+    policy.status?.stableRevision === undefined ? new Set() : sourcesOfOlder(policy, policies);
+  return ({ kind, name }) =>
+    shared.has(`${kind}/${name}`) ? stableNameFor(name, policy.metadata.name) : stableName(name);
 }
 
 /** The name of the policy's sidecar container in a pod; null where it has none there. */
@@ -134,7 +175,10 @@ export function sidecarOf({ metadata, spec }: Pick<ReloadPolicy, 'metadata' | 's
     if (!managed) return null;
     const stableReferences = refersTo.filter((ref) => ref.endsWith('-stable'));
     // A sidecar that was written by hand may have no source to start on.
-    return stableReferences.length === 0 || sources.some(indexReferences(stableReferences).hasStable) ? SIDECAR_CONTAINER : null;
+    return stableReferences.length === 0 ||
+      sources.some(indexReferences(stableReferences).hasStable)
+      ? SIDECAR_CONTAINER
+      : null;
   };
 }
 
@@ -142,28 +186,48 @@ export function sidecarOf({ metadata, spec }: Pick<ReloadPolicy, 'metadata' | 's
  * Returns why the older policy keeps this policy from these pods. Returns null if both can share the pods.
  * They conflict if both replace a pod, if both need the same volume, or if both claim the same sidecar.
  */
-export function conflictWith(older: ReloadPolicy, policy: ReloadPolicy, pods: readonly Pod[]): string | null {
+export function conflictWith(
+  older: ReloadPolicy,
+  policy: ReloadPolicy,
+  pods: readonly Pod[],
+): string | null {
   const { metadata, spec } = older;
   if (metadata.deletionTimestamp !== undefined || takesNoPods(older)) return null;
   const sharedPods = pods.filter((pod) => selects(spec.targets, pod));
   const [first] = sharedPods;
   if (first === undefined) return null;
-  const message = (pod: Pod, what: string) => `conflict: pod ${pod.name} ${what}. This policy rolls out nothing`;
+  const message = (pod: Pod, what: string) =>
+    `conflict: pod ${pod.name} ${what}. This policy rolls out nothing`;
   if (isReplacing(older) && isReplacing(policy))
-    return message(first, `is replaced by the older policy ${metadata.name}, which rolls out the sources of both`);
-  if (replacesPods(older) && replacesPods(policy)) return message(first, `is replaced by the older policy ${metadata.name} too`);
+    return message(
+      first,
+      `is replaced by the older policy ${metadata.name}, which rolls out the sources of both`,
+    );
+  if (replacesPods(older) && replacesPods(policy))
+    return message(first, `is replaced by the older policy ${metadata.name} too`);
 
   const [sidecarOfOlder, sidecarOfPolicy] = [sidecarOf(older), sidecarOf(policy)];
   const sources = sourcesOf(policy.spec.sources);
-  const sharedSources = sourcesOf(spec.sources).filter(({ kind, name }) => sources.some((it) => it.kind === kind && it.name === name));
+  const sharedSources = sourcesOf(spec.sources).filter(({ kind, name }) =>
+    sources.some((it) => it.kind === kind && it.name === name),
+  );
   for (const pod of sharedPods) {
     const container = isReplacing(policy) ? null : sidecarOfPolicy(pod);
-    const sharesSidecar = container !== null && !isReplacing(older) && container === sidecarOfOlder(pod);
+    const sharesSidecar =
+      container !== null && !isReplacing(older) && container === sidecarOfOlder(pod);
     // A policy with its own sidecar has its own volumes too.
-    const source = container === null || sharesSidecar ? sharedSources.find(isUsedBy(pod)) : undefined;
+    const source =
+      container === null || sharesSidecar ? sharedSources.find(isUsedBy(pod)) : undefined;
     if (source !== undefined)
-      return message(pod, `has ${source.kind} ${source.name} in a volume that belongs to the older policy ${metadata.name}`);
-    if (sharesSidecar) return message(pod, `has one sidecar, and it belongs to the older policy ${metadata.name}: recreate the pod`);
+      return message(
+        pod,
+        `has ${source.kind} ${source.name} in a volume that belongs to the older policy ${metadata.name}`,
+      );
+    if (sharesSidecar)
+      return message(
+        pod,
+        `has one sidecar, and it belongs to the older policy ${metadata.name}: recreate the pod`,
+      );
   }
   return null;
 }

@@ -23,7 +23,9 @@ spec:
 
 const aged = (name: string, age: number, spec: object) =>
   aPolicy(spec, { name, uid: name, creationTimestamp: `2026-01-0${age}T00:00:00Z` });
-const signals = (container: string) => ({ signal: { signal: 'SIGHUP', process: container, container } });
+const signals = (container: string) => ({
+  signal: { signal: 'SIGHUP', process: container, container },
+});
 const maps = (...names: string[]) => names.map((name) => ({ configMap: { name } }));
 const web = aged('web', 1, { sources: maps('web-config'), handle: signals('nginx') });
 const proxy = aged('proxy', 2, { sources: maps('proxy-config'), handle: signals('haproxy') });
@@ -37,7 +39,9 @@ const sidecarsIn = ({ spec }: PodManifest) =>
   (spec.initContainers ?? []).map(({ name, securityContext, env = [] }) => ({
     name,
     user: securityContext?.runAsUser,
-    fills: JSON.parse(env.find((it) => it.name === 'FLEETRELOAD_VOLUMES')?.value ?? '[]').map((it: { name: string }) => it.name),
+    fills: JSON.parse(env.find((it) => it.name === 'FLEETRELOAD_VOLUMES')?.value ?? '[]').map(
+      (it: { name: string }) => it.name,
+    ),
   }));
 
 test('of two apps in a pod each has a sidecar, which runs as its user and fills its volumes', () => {
@@ -56,13 +60,21 @@ test('of two apps in a pod each has a sidecar, which runs as its user and fills 
   ]);
   const names = (pod.spec.volumes ?? []).map(({ name }) => name);
   assert.equal(new Set(names).size, names.length, `each volume once: ${names.join()}`);
-  const mounted = new Set((pod.spec.initContainers ?? []).flatMap(({ volumeMounts = [] }) => volumeMounts.map(({ name }) => name)));
+  const mounted = new Set(
+    (pod.spec.initContainers ?? []).flatMap(({ volumeMounts = [] }) =>
+      volumeMounts.map(({ name }) => name),
+    ),
+  );
   assert.deepEqual(
     [...mounted].filter((name) => !names.includes(name)),
     [],
     'all that is mounted is there',
   );
-  assert.deepEqual(podIn(injectEach(pod, [proxy, web], OPTIONS)), pod, 'injected again, nothing changes');
+  assert.deepEqual(
+    podIn(injectEach(pod, [proxy, web], OPTIONS)),
+    pod,
+    'injected again, nothing changes',
+  );
 });
 
 test('a pod that was made for one policy keeps its sidecar, and a policy that is new to it gets one more', () => {
@@ -72,7 +84,10 @@ test('a pod that was made for one policy keeps its sidecar, and a policy that is
     ['fleet-reload'],
   );
   assert.deepEqual(
-    sidecarsIn(podIn(injectEach(before, [proxy, web], OPTIONS))).map(({ name, fills }) => [name, fills]),
+    sidecarsIn(podIn(injectEach(before, [proxy, web], OPTIONS))).map(({ name, fills }) => [
+      name,
+      fills,
+    ]),
     [
       ['fleet-reload-for-proxy', ['proxy']],
       ['fleet-reload', ['web']],
@@ -93,15 +108,24 @@ const certified = (ofProxy: string): PodManifest => ({
   spec: {
     containers: POD.spec.containers.map((it) => ({
       ...it,
-      volumeMounts: [...(it.volumeMounts ?? []), { name: it.name === 'nginx' ? 'tls' : ofProxy, mountPath: '/tls' }],
+      volumeMounts: [
+        ...(it.volumeMounts ?? []),
+        { name: it.name === 'nginx' ? 'tls' : ofProxy, mountPath: '/tls' },
+      ],
     })),
-    volumes: [...(POD.spec.volumes ?? []), ...[...new Set(['tls', ofProxy])].map((name) => ({ name, configMap: { name: 'cert' } }))],
+    volumes: [
+      ...(POD.spec.volumes ?? []),
+      ...[...new Set(['tls', ofProxy])].map((name) => ({ name, configMap: { name: 'cert' } })),
+    ],
   },
 });
 
 for (const [handles, how] of [
   [[signals('nginx'), signals('haproxy')], 'each names its container'],
-  [[{ http: { port: 80, path: '/' } }, { http: { port: 81, path: '/' } }], 'each has another source, which its app mounts'],
+  [
+    [{ http: { port: 80, path: '/' } }, { http: { port: 81, path: '/' } }],
+    'each has another source, which its app mounts',
+  ],
 ] as const)
   test(`two apps with one certificate: each sidecar fills the volume that only its app mounts, where ${how}`, () => {
     const policies = [
@@ -109,7 +133,9 @@ for (const [handles, how] of [
       aged('proxy', 2, { sources: maps('proxy-config', 'cert'), handle: handles[1] }),
     ];
     assert.deepEqual(
-      sidecarsIn(podIn(injectEach(certified('tls-of-proxy'), policies, OPTIONS))).map(({ fills }) => fills),
+      sidecarsIn(podIn(injectEach(certified('tls-of-proxy'), policies, OPTIONS))).map(
+        ({ fills }) => fills,
+      ),
       [
         ['proxy', 'tls-of-proxy'],
         ['web', 'tls'],

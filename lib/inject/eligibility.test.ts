@@ -25,7 +25,8 @@ const REFUSED: readonly {
 }[] = [
   {
     title: 'a file mounted alone',
-    policy: 'handle: { fileWatch: {}, verify: { http: { port: 8080, path: /, equals: { revision: Name } } } }',
+    policy:
+      'handle: { fileWatch: {}, verify: { http: { port: 8080, path: /, equals: { revision: Name } } } }',
     spec: 'containers: [{ name: nginx, volumeMounts: [{ name: conf, mountPath: /etc/nginx/nginx.conf, subPath: nginx.conf }] }]',
     says: 'container nginx mounts volume conf with subPath nginx.conf, and a file that is mounted alone is not swapped at once, as fileWatch needs it: mount the folder whole',
   },
@@ -137,13 +138,15 @@ volumes: [{ name: conf, configMap: { name: web-config, items: [{ key: a, path: a
   },
   {
     title: 'no volume for the files of models',
-    policy: 'handle: { model: { port: 8000, server: Triton, fetch: { volume: models, hosts: [models.example.com] } } }',
+    policy:
+      'handle: { model: { port: 8000, server: Triton, fetch: { volume: models, hosts: [models.example.com] } } }',
     spec: '',
     says: 'the pod has no volume models, which handle.model.fetch names: add one, such as an emptyDir',
   },
   {
     title: 'a volume for the files of models that nobody can write',
-    policy: 'handle: { model: { port: 8000, server: Triton, fetch: { volume: info, hosts: [models.example.com] } } }',
+    policy:
+      'handle: { model: { port: 8000, server: Triton, fetch: { volume: info, hosts: [models.example.com] } } }',
     spec: 'volumes: [{ name: conf, configMap: { name: web-config } }, { name: info, downwardAPI: {} }]',
     says: 'volume info cannot be written, and handle.model.fetch names it: name another one, such as an emptyDir',
   },
@@ -217,7 +220,10 @@ containers: [{ name: nginx, volumeMounts: [{ name: conf, mountPath: /c }, { name
 for (const { title, spec = '{}', policy = '{}', user, says } of REFUSED) {
   test(`refused: ${title}`, () => {
     const annotations = user === undefined ? {} : { 'fleetreload.dev/run-as-user': user };
-    const pod = { metadata: { labels: { app: 'web' }, annotations }, spec: { ...parse(SPEC), ...parse(spec) } };
+    const pod = {
+      metadata: { labels: { app: 'web' }, annotations },
+      spec: { ...parse(SPEC), ...parse(spec) },
+    };
     assert.deepEqual(inject(pod, [aPolicy({ ...parse(POLICY), ...parse(policy) })], OPTIONS), {
       kind: 'refused',
       policy: 'web',
@@ -236,29 +242,48 @@ function injected(spec: PodManifest['spec'] = parse(SPEC)): PodManifest {
 
 test('not refused: a file of a filled volume that somebody mounts alone, after the pod was injected', () => {
   const pod = injected();
-  const late = { name: 'late', volumeMounts: [{ name: 'conf', mountPath: '/a.conf', subPath: 'a.conf' }] };
-  const again = inject({ ...pod, spec: { ...pod.spec, containers: [...pod.spec.containers, late] } }, [policy], OPTIONS);
+  const late = {
+    name: 'late',
+    volumeMounts: [{ name: 'conf', mountPath: '/a.conf', subPath: 'a.conf' }],
+  };
+  const again = inject(
+    { ...pod, spec: { ...pod.spec, containers: [...pod.spec.containers, late] } },
+    [policy],
+    OPTIONS,
+  );
   assert.equal(again.kind, 'injected');
   const [sidecar] = again.pod.spec.initContainers ?? [];
-  assert.match(sidecar?.env?.find(({ name }) => name === 'FLEETRELOAD_VOLUMES')?.value ?? '', /"alone":\["a\.conf"\]/);
+  assert.match(
+    sidecar?.env?.find(({ name }) => name === 'FLEETRELOAD_VOLUMES')?.value ?? '',
+    /"alone":\["a\.conf"\]/,
+  );
   assert.equal(again.pod.spec.containers.at(-1)?.volumeMounts?.[0]?.subPath, 'alone/a.conf');
 });
 
 test('refused: a folder that somebody mounts where a filled volume shows an item, after the pod was injected', () => {
   const items = [{ key: 'a', path: 'a/b' }];
-  const spec = { ...parse(SPEC), volumes: [{ name: 'conf', configMap: { name: 'web-config', items } }] };
+  const spec = {
+    ...parse(SPEC),
+    volumes: [{ name: 'conf', configMap: { name: 'web-config', items } }],
+  };
   const pod = injected(spec);
   const volumeMounts = [
     { name: 'conf', mountPath: '/c' },
     { name: 'certs', mountPath: '/c/a' },
   ];
   const again = inject(
-    { ...pod, spec: { ...pod.spec, containers: [...pod.spec.containers, { name: 'late', volumeMounts }] } },
+    {
+      ...pod,
+      spec: { ...pod.spec, containers: [...pod.spec.containers, { name: 'late', volumeMounts }] },
+    },
     [policy],
     OPTIONS,
   );
   assert.equal(again.kind, 'refused');
-  assert.match(again.message, /^the pod mounts something at a inside volume conf, which hides the volume's item a\/b/);
+  assert.match(
+    again.message,
+    /^the pod mounts something at a inside volume conf, which hides the volume's item a\/b/,
+  );
 });
 
 test('not refused: a folder mounted where the keys that a volume shows are not known, or another one’s item is', () => {
@@ -268,13 +293,19 @@ test('not refused: a folder mounted where the keys that a volume shows are not k
   ];
   const volumes = [
     { name: 'conf', configMap: { name: 'web-config' } },
-    { name: 'tls', secret: { secretName: 'web-tls', items: [{ key: 'tls.crt', path: 'tls.crt' }] } },
+    {
+      name: 'tls',
+      secret: { secretName: 'web-tls', items: [{ key: 'tls.crt', path: 'tls.crt' }] },
+    },
   ];
   injected({ ...parse(SPEC), containers: [{ name: 'nginx', volumeMounts }], volumes });
 });
 
 test("not refused: the node's DNS, where the operator is told by its address", () => {
-  const pod = { metadata: { labels: { app: 'web' } }, spec: { ...parse(SPEC), dnsPolicy: 'Default' } };
+  const pod = {
+    metadata: { labels: { app: 'web' } },
+    spec: { ...parse(SPEC), dnsPolicy: 'Default' },
+  };
   assert.equal(inject(pod, [policy], { ...OPTIONS, operator: '10.0.0.1:8443' }).kind, 'injected');
 });
 

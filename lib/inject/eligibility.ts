@@ -6,9 +6,22 @@
 import { posix } from 'node:path';
 import { handleKindIn, signalTarget } from '../../crds/handles/handle.ts';
 import { isSidecar } from '../kube/pod-marks.ts';
-import { singlePathOf, MAX_VARIABLE_KIB, shownBy, sourceIn, allFilledBy, alreadyFilled } from './filled-volumes.ts';
+import {
+  singlePathOf,
+  MAX_VARIABLE_KIB,
+  shownBy,
+  sourceIn,
+  allFilledBy,
+  alreadyFilled,
+} from './filled-volumes.ts';
 import { ownVolumes, filledVariable, type InjectionInput } from './sidecar-container.ts';
-import { allContainers, type Container, type PodManifest, variableSources, type Volume } from '../kube/pod-spec.ts';
+import {
+  allContainers,
+  type Container,
+  type PodManifest,
+  variableSources,
+  type Volume,
+} from '../kube/pod-spec.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { appsOf } from './identity.ts';
 import type { Source } from '../../crds/source.ts';
@@ -32,8 +45,11 @@ export function checkEligibility(input: InjectionInput): string | null {
 }
 
 function checkNode({ pod: { spec } }: InjectionInput): string | null {
-  const windows = spec.os?.name === 'windows' || spec.nodeSelector?.['kubernetes.io/os'] === 'windows';
-  return windows ? 'the pod is for Windows nodes, and the sidecar is a Linux program: let a policy with no such pods select it' : null;
+  const windows =
+    spec.os?.name === 'windows' || spec.nodeSelector?.['kubernetes.io/os'] === 'windows';
+  return windows
+    ? 'the pod is for Windows nodes, and the sidecar is a Linux program: let a policy with no such pods select it'
+    : null;
 }
 
 /** Containers and volumes of ours are known by their names alone, so nobody else may use these names. */
@@ -50,20 +66,28 @@ function checkNames(input: InjectionInput): string | null {
       .flatMap(({ volumeMounts = [] }) => volumeMounts.map(({ name }) => name)),
   );
   const taken = pod.spec.volumes?.find(({ name }) => sidecarVolumes.has(name) && !shared.has(name));
-  return taken ? `the pod has a volume ${taken.name}, and the sidecar brings one of that name: give it another one` : null;
+  return taken
+    ? `the pod has a volume ${taken.name}, and the sidecar brings one of that name: give it another one`
+    : null;
 }
 
 /** Refuses a pod without a writable volume for downloaded models. `writes` is that volume's name, or null if none is needed. */
 function checkModelVolume({ pod: { spec }, writes }: InjectionInput): string | null {
   if (writes === null) return null;
   const volume = spec.volumes?.find(({ name }) => name === writes);
-  if (volume === undefined) return `the pod has no volume ${writes}, which handle.model.fetch names: add one, such as an emptyDir`;
-  const isReadOnly = ['configMap', 'secret', 'projected', 'downwardAPI', 'image'].some((kind) => kind in volume);
-  return isReadOnly ? `volume ${writes} cannot be written, and handle.model.fetch names it: name another one, such as an emptyDir` : null;
+  if (volume === undefined)
+    return `the pod has no volume ${writes}, which handle.model.fetch names: add one, such as an emptyDir`;
+  const isReadOnly = ['configMap', 'secret', 'projected', 'downwardAPI', 'image'].some(
+    (kind) => kind in volume,
+  );
+  return isReadOnly
+    ? `volume ${writes} cannot be written, and handle.model.fetch names it: name another one, such as an emptyDir`
+    : null;
 }
 
 function checkProcesses({ pod: { spec }, handle }: InjectionInput): string | null {
-  if (spec.hostPID === true) return 'the pod has hostPID: true, with which the sidecar would see every process of the node: take it out';
+  if (spec.hostPID === true)
+    return 'the pod has hostPID: true, with which the sidecar would see every process of the node: take it out';
   if (signalTarget(handle) !== null && spec.shareProcessNamespace === false)
     return 'the pod has shareProcessNamespace: false, and the handle of its policy is a signal, which would not reach the app: take it out, or reload by http';
   return null;
@@ -72,7 +96,11 @@ function checkProcesses({ pod: { spec }, handle }: InjectionInput): string | nul
 /** Only the cluster's DNS knows the operator's name. */
 function checkDns({ pod: { spec }, options: { operator } }: InjectionInput): string | null {
   const { hostNetwork = false, dnsPolicy = 'ClusterFirst' } = spec;
-  if (!operator.includes('.svc') || !(dnsPolicy === 'Default' || (hostNetwork && dnsPolicy === 'ClusterFirst'))) return null;
+  if (
+    !operator.includes('.svc') ||
+    !(dnsPolicy === 'Default' || (hostNetwork && dnsPolicy === 'ClusterFirst'))
+  )
+    return null;
   return `the pod asks its node's DNS (${hostNetwork ? 'hostNetwork: true, ' : ''}dnsPolicy: ${dnsPolicy}), which does not know ${operator}: set dnsPolicy to ${hostNetwork ? 'ClusterFirstWithHostNet' : 'ClusterFirst'}`;
 }
 
@@ -81,7 +109,11 @@ const MAX_VOLUMES_KIB = 256;
 
 /** Refuses a pod that is so large that its review would delay other pods. */
 function checkPodSize({ pod, found }: InjectionInput): string | null {
-  const relevant = [pod.spec.volumes, allContainers(pod).map(({ volumeMounts }) => volumeMounts), found];
+  const relevant = [
+    pod.spec.volumes,
+    allContainers(pod).map(({ volumeMounts }) => volumeMounts),
+    found,
+  ];
   const kib = Math.ceil(JSON.stringify(relevant).length / 1024);
   return kib <= MAX_VOLUMES_KIB
     ? null
@@ -91,10 +123,15 @@ function checkPodSize({ pod, found }: InjectionInput): string | null {
 /** Refuses a mount inside a filled volume if the sidecar cannot create its folder, because the name is taken. */
 function checkMountPoints({ pod, sources, found }: InjectionInput): string | null {
   for (const { name, sources: shown, mountPoints = [] } of allFilledBy(sources, pod, found)) {
-    const items = new Map(shown.flatMap(({ items = [] }) => items.map(({ path }) => [firstSegment(posix.normalize(path)), path])));
+    const items = new Map(
+      shown.flatMap(({ items = [] }) =>
+        items.map(({ path }) => [firstSegment(posix.normalize(path)), path]),
+      ),
+    );
     for (const mountPoint of mountPoints) {
       const inside = `the pod mounts something at ${mountPoint} inside volume ${name}`;
-      if (mountPoint.startsWith('..')) return `${inside}, and names that begin with '..' are the sidecar's there: mount it elsewhere`;
+      if (mountPoint.startsWith('..'))
+        return `${inside}, and names that begin with '..' are the sidecar's there: mount it elsewhere`;
       const hidden = items.get(firstSegment(mountPoint));
       if (hidden !== undefined)
         return `${inside}, which hides the volume's item ${hidden}: mount it elsewhere, or give the item another path`;
@@ -121,7 +158,9 @@ function checkInitOnlyReaders({ pod, sources, found }: InjectionInput): string |
   const names = new Set(volumesWithSources(pod, sources).map(({ name }) => name));
   // A reader mounts a source, or takes a variable from one.
   const readers = allContainers(pod).filter(
-    (container) => container.volumeMounts?.some(({ name }) => names.has(name)) || checkVariables(container, sources) !== null,
+    (container) =>
+      container.volumeMounts?.some(({ name }) => names.has(name)) ||
+      checkVariables(container, sources) !== null,
   );
   const apps = new Set(appsOf(pod));
   const [first] = readers;
@@ -151,7 +190,10 @@ function checkReadOnce({ pod, sources, handle, found }: InjectionInput): string 
   return null;
 }
 
-function volumesWithSources({ spec: { volumes = [] } }: PodManifest, sources: readonly Source[]): readonly Volume[] {
+function volumesWithSources(
+  { spec: { volumes = [] } }: PodManifest,
+  sources: readonly Source[],
+): readonly Volume[] {
   return volumes.filter((volume) => shownBy(volume).some((shown) => sourceIn(sources, shown)));
 }
 
@@ -160,7 +202,8 @@ function checkVariables(container: Container, sources: readonly Source[]): strin
   for (const { what, kind, name, key } of variableSources(container)) {
     const source = sourceIn(sources, { kind, name });
     // The policy does not roll out keys that it does not take.
-    if (source === undefined || (key !== undefined && source.keys?.includes(key) === false)) continue;
+    if (source === undefined || (key !== undefined && source.keys?.includes(key) === false))
+      continue;
     return `container ${container.name} takes its ${what} from ${describeSource(source)}, and variables never change in a running container: read a file instead, take it from an object that is no source, or set handle.restartOn.variables`;
   }
   return null;
@@ -188,7 +231,9 @@ function checkProjection({ name, projected }: Volume, sources: readonly Source[]
   const shown = shownBy({ name, projected } as Volume);
   const otherIndex = shown.findIndex((each) => !sourceIn(sources, each));
   if (otherIndex === -1) return null;
-  const other = shown[otherIndex] ? describeSource(shown[otherIndex]) : `a ${Object.keys(projected?.sources?.[otherIndex] ?? {}).join()}`;
+  const other = shown[otherIndex]
+    ? describeSource(shown[otherIndex])
+    : `a ${Object.keys(projected?.sources?.[otherIndex] ?? {}).join()}`;
   return `the projected volume ${name} shows ${other} beside the policy's sources, and the sidecar has these only: split it into two volumes`;
 }
 
@@ -206,9 +251,15 @@ export function checkVolumeKeys(volume: Volume, sources: readonly Source[]): str
 }
 
 /** Returns why pods of this template get no sidecar or pin, or null. An earlier pod did not start with it, or was refused. */
-export function exemptedBy({ status }: ReloadPolicy, { metadata = {} }: PodManifest, part: 'sidecar' | 'pin'): string | null {
+export function exemptedBy(
+  { status }: ReloadPolicy,
+  { metadata = {} }: PodManifest,
+  part: 'sidecar' | 'pin',
+): string | null {
   const template = templateOf(metadata);
-  const exemption = status?.memory?.exemptions?.find((it) => it.template === template && it.verdict !== 'Cleared');
+  const exemption = status?.memory?.exemptions?.find(
+    (it) => it.template === template && it.verdict !== 'Cleared',
+  );
   if (exemption === undefined) return null;
   return `with the ${part} ${exemption.message}. Pods of the workload's next template, as after kubectl rollout restart, get it again`;
 }

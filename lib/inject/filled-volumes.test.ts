@@ -44,24 +44,41 @@ test('whoever mounts it counts, be it an init container', () => {
     { name: 'conf', mountPath: '/etc/app' },
     { name: 'tls', mountPath: '/etc/app/tls' },
   ];
-  const pod = { spec: { initContainers: [{ name: 'check', volumeMounts }], containers: [{ name: 'app' }] } };
+  const pod = {
+    spec: { initContainers: [{ name: 'check', volumeMounts }], containers: [{ name: 'app' }] },
+  };
   assert.deepEqual(withMountPoints([{ name: 'conf', sources: [] }], pod)[0]?.mountPoints, ['tls']);
 });
 
 test('what others mount inside since is made room for, too, and nothing else of the sidecar changes', () => {
-  const policy = aPolicy({ sources: [{ configMap: { name: 'web' } }], handle: { http: { port: 8080, path: '/' } } });
+  const policy = aPolicy({
+    sources: [{ configMap: { name: 'web' } }],
+    handle: { http: { port: 8080, path: '/' } },
+  });
   const conf = { name: 'conf', mountPath: '/etc/app' };
   const given: PodManifest = {
     metadata: { labels: { app: 'web' } },
-    spec: { containers: [{ name: 'app', volumeMounts: [conf] }], volumes: [{ name: 'conf', configMap: { name: 'web' } }] },
+    spec: {
+      containers: [{ name: 'app', volumeMounts: [conf] }],
+      volumes: [{ name: 'conf', configMap: { name: 'web' } }],
+    },
   };
   const injected = podIn(inject(given, [policy], OPTIONS));
-  const mesh = { name: 'mesh', volumeMounts: [conf, { name: 'certs', mountPath: '/etc/app/certs' }] };
-  const added = { ...injected, spec: { ...injected.spec, containers: [...injected.spec.containers, mesh] } };
+  const mesh = {
+    name: 'mesh',
+    volumeMounts: [conf, { name: 'certs', mountPath: '/etc/app/certs' }],
+  };
+  const added = {
+    ...injected,
+    spec: { ...injected.spec, containers: [...injected.spec.containers, mesh] },
+  };
   const [before] = injected.spec.initContainers ?? [];
   const [now] = podIn(inject(added, [policy], OPTIONS)).spec.initContainers ?? [];
-  const filled = (container = before) => container?.env?.find(({ name }) => name === 'FLEETRELOAD_VOLUMES')?.value ?? '';
-  assert.deepEqual(JSON.parse(filled(now)), [{ ...JSON.parse(filled())[0], mountPoints: ['certs'] }]);
+  const filled = (container = before) =>
+    container?.env?.find(({ name }) => name === 'FLEETRELOAD_VOLUMES')?.value ?? '';
+  assert.deepEqual(JSON.parse(filled(now)), [
+    { ...JSON.parse(filled())[0], mountPoints: ['certs'] },
+  ]);
   assert.deepEqual({ ...now, env: [] }, { ...before, env: [] });
 });
 
@@ -73,10 +90,17 @@ function podIn(injection: Injection): PodManifest {
 /** The mode of the file that a sidecar of user 999 writes for a volume. */
 const modeFor = (
   defaultMode: number,
-  { fsGroup, users }: { readonly fsGroup?: number; readonly users: readonly (number | undefined)[] },
+  {
+    fsGroup,
+    users,
+  }: { readonly fsGroup?: number; readonly users: readonly (number | undefined)[] },
 ) => {
   const volumeMounts = [{ name: 'tls', mountPath: '/tls' }];
-  const containers = users.map((runAsUser, i) => ({ name: `c${i}`, volumeMounts, securityContext: { runAsUser } }));
+  const containers = users.map((runAsUser, i) => ({
+    name: `c${i}`,
+    volumeMounts,
+    securityContext: { runAsUser },
+  }));
   const pod: PodManifest = {
     spec: {
       ...(fsGroup !== undefined && { securityContext: { fsGroup } }),
@@ -84,17 +108,38 @@ const modeFor = (
       volumes: [{ name: 'tls', secret: { secretName: 'tls', defaultMode } }],
     },
   };
-  return filledBy([{ kind: 'Secret', name: 'tls', keys: null, optional: false }], pod, 999)[0]?.sources[0]?.mode;
+  return filledBy([{ kind: 'Secret', name: 'tls', keys: null, optional: false }], pod, 999)[0]
+    ?.sources[0]?.mode;
 };
 
 for (const [defaultMode, pod, expected, why] of [
-  [0o640, { fsGroup: 999, users: [999] }, 0o600, 'PostgreSQL takes a key of its own user only if nobody else may read it'],
-  [0o400, { fsGroup: 999, users: [999] }, 0o400, 'the kubelet would let the group read it, and no group needs it here'],
+  [
+    0o640,
+    { fsGroup: 999, users: [999] },
+    0o600,
+    'PostgreSQL takes a key of its own user only if nobody else may read it',
+  ],
+  [
+    0o400,
+    { fsGroup: 999, users: [999] },
+    0o400,
+    'the kubelet would let the group read it, and no group needs it here',
+  ],
   [0o640, { users: [999] }, 0o600, 'without an fsGroup as well'],
-  [0o640, { users: [undefined] }, 0o600, 'the sidecar has the user of the only container, also where its image alone says it'],
+  [
+    0o640,
+    { users: [undefined] },
+    0o600,
+    'the sidecar has the user of the only container, also where its image alone says it',
+  ],
   [0o644, { fsGroup: 999, users: [999] }, 0o644, 'a file for everybody stays one'],
   [0o400, { fsGroup: 999, users: [999, 101] }, 0o440, 'another user reads it by the group'],
-  [0o400, { fsGroup: 999, users: [999, undefined] }, 0o440, 'another container may run as another user'],
+  [
+    0o400,
+    { fsGroup: 999, users: [999, undefined] },
+    0o440,
+    'another container may run as another user',
+  ],
 ] as const) {
   const readers = pod.users.map((user) => user ?? 'its image says').join(' and ');
   const group = 'fsGroup' in pod ? ` in group ${pod.fsGroup}` : '';

@@ -7,7 +7,15 @@ import { posix } from 'node:path';
 import type { Source } from '../../crds/source.ts';
 import type { SourcePath } from '../protocol/protocol.ts';
 import { isSidecar } from '../kube/pod-marks.ts';
-import { allContainers, type Container, type Item, type ShownKeys, type Mount, type PodManifest, type Volume } from '../kube/pod-spec.ts';
+import {
+  allContainers,
+  type Container,
+  type Item,
+  type ShownKeys,
+  type Mount,
+  type PodManifest,
+  type Volume,
+} from '../kube/pod-spec.ts';
 import { pathOfSource } from '../sources/content.ts';
 
 /** The sidecar's environment variable with the volumes that it fills, as JSON. */
@@ -43,31 +51,57 @@ export function shownBy({ configMap, secret, projected }: Volume): readonly (Sho
   if (configMap) return [{ ...configMap, kind: 'ConfigMap', name: configMap.name ?? '' }];
   if (secret) return [{ ...secret, kind: 'Secret', name: secret.secretName ?? '' }];
   return (projected?.sources ?? []).map((each) => {
-    if (each.configMap) return { ...each.configMap, kind: 'ConfigMap', name: each.configMap.name ?? '' };
+    if (each.configMap)
+      return { ...each.configMap, kind: 'ConfigMap', name: each.configMap.name ?? '' };
     return each.secret ? { ...each.secret, kind: 'Secret', name: each.secret.name ?? '' } : null;
   });
 }
 
-export function sourceIn(sources: readonly Source[], shown: { readonly kind: string; readonly name: string } | null): Source | undefined {
+export function sourceIn(
+  sources: readonly Source[],
+  shown: { readonly kind: string; readonly name: string } | null,
+): Source | undefined {
   return sources.find(({ kind, name }) => kind === shown?.kind && name === shown.name);
 }
 
 /** The volumes that show sources, which the sidecar is going to fill. `owner`: the user that the sidecar runs as. Files are that user's. */
-export function filledBy(sources: readonly Source[], pod: PodManifest, owner?: number): readonly FilledVolume[] {
+export function filledBy(
+  sources: readonly Source[],
+  pod: PodManifest,
+  owner?: number,
+): readonly FilledVolume[] {
   const isReadByOwnerAlone = readByOwnerAlone(pod, owner);
   return (pod.spec.volumes ?? []).flatMap((volume) => {
-    const shown = shownBy(volume).filter((each) => each !== null && sourceIn(sources, each) !== undefined) as readonly Shown[];
+    const shown = shownBy(volume).filter(
+      (each) => each !== null && sourceIn(sources, each) !== undefined,
+    ) as readonly Shown[];
     if (shown.length === 0) return [];
     const modeOf = modeFor(pod.spec.securityContext?.fsGroup, isReadByOwnerAlone(volume.name));
-    const mode = modeOf((volume.configMap ?? volume.secret ?? volume.projected)?.defaultMode ?? 0o644);
-    const describe = (it: Shown) => ({ source: pathOfSource(it), optional: it.optional ?? false, mode, ...itemsOf(it, modeOf) });
+    const mode = modeOf(
+      (volume.configMap ?? volume.secret ?? volume.projected)?.defaultMode ?? 0o644,
+    );
+    const describe = (it: Shown) => ({
+      source: pathOfSource(it),
+      optional: it.optional ?? false,
+      mode,
+      ...itemsOf(it, modeOf),
+    });
     return [{ name: volume.name, sources: shown.map(describe) }];
   });
 }
 
-function itemsOf({ items = [] }: Shown, modeOf: (mode: number) => number): { readonly items?: readonly Item[] } {
+function itemsOf(
+  { items = [] }: Shown,
+  modeOf: (mode: number) => number,
+): { readonly items?: readonly Item[] } {
   if (items.length === 0) return {};
-  return { items: items.map(({ key, path, mode }) => ({ key, path, ...(typeof mode === 'number' && { mode: modeOf(mode) }) })) };
+  return {
+    items: items.map(({ key, path, mode }) => ({
+      key,
+      path,
+      ...(typeof mode === 'number' && { mode: modeOf(mode) }),
+    })),
+  };
 }
 
 /**
@@ -76,15 +110,23 @@ function itemsOf({ items = [] }: Shown, modeOf: (mode: number) => number): { rea
  * their own user's key only with 0600.
  * So a file that is not world-readable loses its group's rights if its owner is the only reader.
  */
-function modeFor(fsGroup: number | undefined, isReadByOwnerAlone: boolean): (mode: number) => number {
+function modeFor(
+  fsGroup: number | undefined,
+  isReadByOwnerAlone: boolean,
+): (mode: number) => number {
   return (mode) => {
     const kubeletMode = typeof fsGroup === 'number' ? mode | 0o440 : mode;
-    return isReadByOwnerAlone && (kubeletMode & 0o007) === 0 ? (kubeletMode & 0o700) | 0o400 : kubeletMode;
+    return isReadByOwnerAlone && (kubeletMode & 0o007) === 0
+      ? (kubeletMode & 0o700) | 0o400
+      : kubeletMode;
   };
 }
 
 /** Whether all containers that mount a volume run as the owner of its files. It is false for root, whose files keep the kubelet's modes. */
-function readByOwnerAlone(pod: PodManifest, owner: number | undefined): (volume: string) => boolean {
+function readByOwnerAlone(
+  pod: PodManifest,
+  owner: number | undefined,
+): (volume: string) => boolean {
   if (owner === undefined || owner === 0) return () => false;
   // The sidecar runs as the user of the pod's only container, also where the image alone says which user that is.
   const hasOneContainer = allContainers(pod).filter(({ name }) => !isSidecar(name)).length === 1;
@@ -92,7 +134,9 @@ function readByOwnerAlone(pod: PodManifest, owner: number | undefined): (volume:
     const user = securityContext?.runAsUser ?? pod.spec.securityContext?.runAsUser;
     return user === undefined ? !hasOneContainer : user !== owner;
   });
-  const readByOthers = new Set(otherUsersContainers.flatMap(({ volumeMounts = [] }) => volumeMounts.map(({ name }) => name)));
+  const readByOthers = new Set(
+    otherUsersContainers.flatMap(({ volumeMounts = [] }) => volumeMounts.map(({ name }) => name)),
+  );
   return (volume) => !readByOthers.has(volume);
 }
 
@@ -100,7 +144,11 @@ function readByOwnerAlone(pod: PodManifest, owner: number | undefined): (volume:
 export type FoundSidecar =
   | { readonly kind: 'nothing' }
   /** We injected it before. `filled`: the volumes that it fills. */
-  | { readonly kind: 'injected'; readonly sidecar: Container; readonly filled: readonly FilledVolume[] }
+  | {
+      readonly kind: 'injected';
+      readonly sidecar: Container;
+      readonly filled: readonly FilledVolume[];
+    }
   /** Somebody wrote our sidecar into the manifest: we change nothing of it. */
   | { readonly kind: 'byHand' }
   /** Another container has that name. */
@@ -111,9 +159,15 @@ export function findSidecar(pod: PodManifest, container: string): FoundSidecar {
   if (!sidecar) return { kind: 'nothing' };
   const text = sidecar.env?.find(({ name }) => name === VOLUMES_VARIABLE)?.value;
   if (text === undefined)
-    return { kind: sidecar.volumeMounts?.some(({ mountPath }) => mountPath === '/fleet/state') ? 'byHand' : 'stranger' };
+    return {
+      kind: sidecar.volumeMounts?.some(({ mountPath }) => mountPath === '/fleet/state')
+        ? 'byHand'
+        : 'stranger',
+    };
   const filled = filledVolumesIn(text);
-  return filled !== null && pod.spec.initContainers?.includes(sidecar) ? { kind: 'injected', sidecar, filled } : { kind: 'stranger' };
+  return filled !== null && pod.spec.initContainers?.includes(sidecar)
+    ? { kind: 'injected', sidecar, filled }
+    : { kind: 'stranger' };
 }
 
 /** The volumes in a sidecar's variable; null where the text is no such list. */
@@ -129,7 +183,13 @@ export function filledVolumesIn(text: string): readonly FilledVolume[] | null {
   }
 }
 
-function isFilledVolume({ name, sources }: { readonly name?: unknown; readonly sources?: unknown }): boolean {
+function isFilledVolume({
+  name,
+  sources,
+}: {
+  readonly name?: unknown;
+  readonly sources?: unknown;
+}): boolean {
   return typeof name === 'string' && Array.isArray(sources) && sources.every(hasPaths);
 }
 
@@ -147,7 +207,11 @@ const SINGLE_PATH_PREFIX = 'alone/';
  */
 export function singlePathOf({ subPath }: Mount, hasSidecarLayout: boolean): string | null {
   if (!subPath || (hasSidecarLayout && subPath === ALL_FILES_SUB_PATH)) return null;
-  return posix.normalize(hasSidecarLayout && subPath.startsWith(SINGLE_PATH_PREFIX) ? subPath.slice(SINGLE_PATH_PREFIX.length) : subPath);
+  return posix.normalize(
+    hasSidecarLayout && subPath.startsWith(SINGLE_PATH_PREFIX)
+      ? subPath.slice(SINGLE_PATH_PREFIX.length)
+      : subPath,
+  );
 }
 
 /** Names of the volumes that the sidecar fills already. */
@@ -156,19 +220,35 @@ export function alreadyFilled(found: FoundSidecar): ReadonlySet<string> {
 }
 
 /** All volumes that the sidecar fills after the injection, with their mount points and the paths that containers mount alone. */
-export function allFilledBy(sources: readonly Source[], pod: PodManifest, found: FoundSidecar, owner?: number): readonly FilledVolume[] {
+export function allFilledBy(
+  sources: readonly Source[],
+  pod: PodManifest,
+  found: FoundSidecar,
+  owner?: number,
+): readonly FilledVolume[] {
   const filled = alreadyFilled(found);
   const mounts = allContainers(pod).flatMap(({ volumeMounts = [] }) => volumeMounts);
   const mountsByVolume = Map.groupBy(mounts, ({ name }) => name);
-  const volumes = [...(found.kind === 'injected' ? found.filled : []), ...filledBy(sources, pod, owner)];
+  const volumes = [
+    ...(found.kind === 'injected' ? found.filled : []),
+    ...filledBy(sources, pod, owner),
+  ];
   return withMountPoints(volumes, pod).map((volume) => {
-    const paths = new Set(mountsByVolume.get(volume.name)?.flatMap((mount) => singlePathOf(mount, filled.has(volume.name)) ?? []));
+    const paths = new Set(
+      mountsByVolume
+        .get(volume.name)
+        ?.flatMap((mount) => singlePathOf(mount, filled.has(volume.name)) ?? []),
+    );
     return paths.size === 0 ? volume : { ...volume, alone: [...paths].toSorted() };
   });
 }
 
 /** Makes mounts of filled volumes read-only, since only the sidecar writes there. */
-export function withReadOnlyMounts(container: Container, volumes: ReadonlySet<string>, filled: ReadonlySet<string>): Container {
+export function withReadOnlyMounts(
+  container: Container,
+  volumes: ReadonlySet<string>,
+  filled: ReadonlySet<string>,
+): Container {
   const asReadOnly = (mount: Mount): Mount => {
     if (!volumes.has(mount.name)) return mount;
     const alone = singlePathOf(mount, filled.has(mount.name));
@@ -177,28 +257,40 @@ export function withReadOnlyMounts(container: Container, volumes: ReadonlySet<st
     return { ...mount, readOnly: true, subPath };
   };
   const volumeMounts = container.volumeMounts?.map(asReadOnly);
-  return (volumeMounts?.every((mount, i) => mount === container.volumeMounts?.[i]) ?? true) ? container : { ...container, volumeMounts };
+  return (volumeMounts?.every((mount, i) => mount === container.volumeMounts?.[i]) ?? true)
+    ? container
+    : { ...container, volumeMounts };
 }
 
 /**
  * Adds to each volume the paths where the pod mounts something inside it, such as `tls`: /etc/app/tls is inside a volume at /etc/app.
  * The kubelet cannot make folders in a read-only volume, so the sidecar makes them.
  */
-export function withMountPoints(volumes: readonly FilledVolume[], pod: PodManifest): readonly FilledVolume[] {
+export function withMountPoints(
+  volumes: readonly FilledVolume[],
+  pod: PodManifest,
+): readonly FilledVolume[] {
   const inside = new Map<string, Set<string>>();
   for (const container of allContainers(pod))
-    for (const [volume, path] of nestedIn(container)) inside.set(volume, (inside.get(volume) ?? new Set()).add(path));
+    for (const [volume, path] of nestedIn(container))
+      inside.set(volume, (inside.get(volume) ?? new Set()).add(path));
   return volumes.map((volume) => {
     const mountPoints = inside.get(volume.name);
-    return mountPoints === undefined ? volume : { ...volume, mountPoints: [...mountPoints].toSorted() };
+    return mountPoints === undefined
+      ? volume
+      : { ...volume, mountPoints: [...mountPoints].toSorted() };
   });
 }
 
 /** Each mount that is inside another one, with the volume of the innermost mount around it. */
-function* nestedIn({ volumeMounts = [] }: Container): Generator<readonly [volume: string, path: string]> {
+function* nestedIn({
+  volumeMounts = [],
+}: Container): Generator<readonly [volume: string, path: string]> {
   // Sorted paths have a folder before its content: /etc/app/, /etc/app/tls/, /etc/app/tls/keys/, /srv/.
   // So the last of `enclosing` is the innermost mount.
-  const mounts = new Map(volumeMounts.map(({ name, mountPath }) => [`${posix.resolve('/', mountPath)}/`, name]));
+  const mounts = new Map(
+    volumeMounts.map(({ name, mountPath }) => [`${posix.resolve('/', mountPath)}/`, name]),
+  );
   const enclosing: { readonly path: string; readonly volume: string }[] = [];
   for (const path of [...mounts.keys()].toSorted()) {
     while (enclosing.length > 0 && !path.startsWith(enclosing.at(-1)?.path ?? '')) enclosing.pop();

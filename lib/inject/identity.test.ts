@@ -8,7 +8,10 @@ import { aPolicy, OPTIONS } from './testing/shapes.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { PodManifest } from '../kube/pod-spec.ts';
 
-const POLICY = aPolicy({ sources: [{ configMap: { name: 'web' } }], handle: { signal: { container: 'nginx', process: 'nginx' } } });
+const POLICY = aPolicy({
+  sources: [{ configMap: { name: 'web' } }],
+  handle: { signal: { container: 'nginx', process: 'nginx' } },
+});
 const SPEC = {
   securityContext: { runAsNonRoot: true },
   containers: [{ name: 'nginx', volumeMounts: [{ name: 'conf', mountPath: '/conf' }] }],
@@ -26,11 +29,21 @@ const podOf = (deployment: string, status?: object) => ({
   spec: SPEC,
   ...(status && { status }),
 });
-const runningAs = (uid: number) => ({ containerStatuses: [{ name: 'nginx', ready: true, user: { linux: { uid, gid: 102 } } }] });
+const runningAs = (uid: number) => ({
+  containerStatuses: [{ name: 'nginx', ready: true, user: { linux: { uid, gid: 102 } } }],
+});
 
 for (const [what, running, user] of [
-  ['a pod of the same owner runs as 101', podOf('web', runningAs(101)), { runAsUser: 101, runAsGroup: 102 }],
-  ['the runtime does not report users', podOf('web', { containerStatuses: [{ name: 'nginx', ready: true }] }), null],
+  [
+    'a pod of the same owner runs as 101',
+    podOf('web', runningAs(101)),
+    { runAsUser: 101, runAsGroup: 102 },
+  ],
+  [
+    'the runtime does not report users',
+    podOf('web', { containerStatuses: [{ name: 'nginx', ready: true }] }),
+    null,
+  ],
   ['a pod of another owner runs as 101', podOf('other', runningAs(101)), null],
 ] as const)
   test(`a user whom the image alone knows is ${user ? 'that of the pods that run' : 'asked for'}, where ${what}`, () => {
@@ -48,12 +61,23 @@ for (const [what, reported, outcome] of [
   ['a user that no pod has reported', [], /^container nginx has no runAsUser/],
 ] as const)
   test(`one container declares user 101, and the image of another has ${what}`, () => {
-    const policy = aPolicy({ sources: [{ configMap: { name: 'web' } }], handle: { signal: { process: 'nginx' } } });
-    const running = reported.map((uid) => stripPod(podOf('web', runningAs(uid)) as unknown as RawPod));
+    const policy = aPolicy({
+      sources: [{ configMap: { name: 'web' } }],
+      handle: { signal: { process: 'nginx' } },
+    });
+    const running = reported.map((uid) =>
+      stripPod(podOf('web', runningAs(uid)) as unknown as RawPod),
+    );
     const containers = [{ name: 'log', securityContext: { runAsUser: 101 } }, ...SPEC.containers];
     const pod = { ...podOf('web'), spec: { ...SPEC, containers } };
-    const injection = inject(pod, [{ ...policy, status: { memory: { users: usersOf(policy, running) } } }], OPTIONS);
-    const user = injection.kind === 'injected' && injection.pod.spec.initContainers?.[0]?.securityContext?.runAsUser;
+    const injection = inject(
+      pod,
+      [{ ...policy, status: { memory: { users: usersOf(policy, running) } } }],
+      OPTIONS,
+    );
+    const user =
+      injection.kind === 'injected' &&
+      injection.pod.spec.initContainers?.[0]?.securityContext?.runAsUser;
     assert.match(injection.kind === 'injected' ? `user ${user}` : injection.message, outcome);
   });
 
@@ -67,7 +91,12 @@ for (const [title, pod, handle, mayShare] of [
     SIGNAL,
     false,
   ],
-  ['two that have no Secret', 'spec: { containers: [{ name: nginx }, { name: log }] }', SIGNAL, true],
+  [
+    'two that have no Secret',
+    'spec: { containers: [{ name: nginx }, { name: log }] }',
+    SIGNAL,
+    true,
+  ],
   [
     'two, one of which mounts a Secret',
     'spec: { volumes: [{ name: tls, secret: { secretName: tls } }], containers: [{ name: nginx, volumeMounts: [{ name: tls, mountPath: /tls }] }, { name: log }] }',
@@ -98,7 +127,12 @@ for (const [title, pod, handle, mayShare] of [
     SIGNAL,
     false,
   ],
-  ['one, after an init container', 'spec: { containers: [{ name: nginx }], initContainers: [{ name: init }] }', SIGNAL, true],
+  [
+    'one, after an init container',
+    'spec: { containers: [{ name: nginx }], initContainers: [{ name: init }] }',
+    SIGNAL,
+    true,
+  ],
   [
     'two that share already',
     'spec: { shareProcessNamespace: true, containers: [{ name: nginx, envFrom: [{ secretRef: { name: login } }] }, { name: log }] }',
@@ -119,6 +153,9 @@ for (const [title, pod, handle, mayShare] of [
   ],
 ] as const)
   test(`a pod of ${title} ${mayShare ? 'gets' : 'is asked before it gets'} the sidecar`, () => {
-    const message = checkProcessSharing(parse(pod) as PodManifest, parse(handle) as ReloadPolicy['spec']['handle']);
+    const message = checkProcessSharing(
+      parse(pod) as PodManifest,
+      parse(handle) as ReloadPolicy['spec']['handle'],
+    );
     assert.equal(message === null, mayShare, message ?? '');
   });

@@ -25,28 +25,44 @@ export type ReportedUser = (container: string) => string | undefined;
  * 2. The pod's spec: the `runAsUser` that all target containers share, or else root if one of them may run as root.
  * 3. With a signal: the user that all targets share, counting what earlier pods reported. Without a signal, any user will do.
  */
-export function identityOf(pod: PodManifest, handle: ReloadPolicy['spec']['handle'], reportedUser: ReportedUser): Identity {
+export function identityOf(
+  pod: PodManifest,
+  handle: ReloadPolicy['spec']['handle'],
+  reportedUser: ReportedUser,
+): Identity {
   const apps = appsOf(pod);
   const signal = signalTarget(handle);
-  const targets = signal?.container === undefined ? apps : apps.filter(({ name }) => name === signal.container);
+  const targets =
+    signal?.container === undefined ? apps : apps.filter(({ name }) => name === signal.container);
   if (targets.length === 0)
     return `the policy signals container ${signal?.container}, and the pod has none of that name: let handle.${signal?.handle}.container be one of ${apps.map(({ name }) => name).join(', ')}`;
   const users = targets.map((each) => userOf(pod, each));
   const annotation = pod.metadata?.annotations?.[RUN_AS_USER];
   const declared = annotation === undefined ? identityFromSpec(users) : parseUser(annotation);
-  const identity = declared ?? (signal ? identityForSignal(users, signal.handle, reportedUser) : null);
+  const identity =
+    declared ?? (signal ? identityForSignal(users, signal.handle, reportedUser) : null);
   // No user is set, so the sidecar inherits the pod's `runAsUser`, or else the user of its own image.
   if (identity === null) return { runAsNonRoot: pod.spec.securityContext?.runAsUser !== 0 };
-  if (typeof identity !== 'string' && !identity.runAsNonRoot && users.some(({ runAsNonRoot }) => runAsNonRoot))
+  if (
+    typeof identity !== 'string' &&
+    !identity.runAsNonRoot &&
+    users.some(({ runAsNonRoot }) => runAsNonRoot)
+  )
     return 'the pod says runAsNonRoot: true, and the sidecar would have to run as root: take the one or the other out';
   return identity;
 }
 
 /** The user that all containers share, or a refusal. A container without `runAsUser` has the user that earlier pods reported for it. */
-function identityForSignal(declared: readonly ContainerUser[], handle: string, reportedUser: ReportedUser): Identity | null {
+function identityForSignal(
+  declared: readonly ContainerUser[],
+  handle: string,
+  reportedUser: ReportedUser,
+): Identity | null {
   const users = declared.map((user) => {
     const reported = parseUser(reportedUser(user.name) ?? '');
-    return typeof user.runAsUser === 'number' || typeof reported === 'string' ? user : { name: user.name, ...reported };
+    return typeof user.runAsUser === 'number' || typeof reported === 'string'
+      ? user
+      : { name: user.name, ...reported };
   });
   const [first, ...others] = users.filter(({ runAsUser }) => typeof runAsUser === 'number');
   const differing = others.find(({ runAsUser }) => runAsUser !== first?.runAsUser);
@@ -60,14 +76,21 @@ function identityForSignal(declared: readonly ContainerUser[], handle: string, r
 /** The `runAsUser` that all containers share, or else root if one of them may be root. Without `runAsUser` and `runAsNonRoot`, it may. */
 function identityFromSpec(users: readonly User[]): Identity | null {
   const [first] = users;
-  if (typeof first?.runAsUser === 'number' && users.every(({ runAsUser }) => runAsUser === first.runAsUser))
+  if (
+    typeof first?.runAsUser === 'number' &&
+    users.every(({ runAsUser }) => runAsUser === first.runAsUser)
+  )
     return knownIdentity(first.runAsUser, first.runAsGroup);
-  return users.some(({ runAsUser, runAsNonRoot }) => (runAsUser ?? 0) === 0 && !runAsNonRoot) ? knownIdentity(0, undefined) : null;
+  return users.some(({ runAsUser, runAsNonRoot }) => (runAsUser ?? 0) === 0 && !runAsNonRoot)
+    ? knownIdentity(0, undefined)
+    : null;
 }
 
 /** The containers that run as long as the pod does: also native sidecars, which are among the init containers. */
 export function appsOf({ spec }: PodManifest): readonly Container[] {
-  const nativeSidecars = (spec.initContainers ?? []).filter(({ name, restartPolicy }) => restartPolicy === 'Always' && !isSidecar(name));
+  const nativeSidecars = (spec.initContainers ?? []).filter(
+    ({ name, restartPolicy }) => restartPolicy === 'Always' && !isSidecar(name),
+  );
   return [...spec.containers, ...nativeSidecars];
 }
 
@@ -79,7 +102,11 @@ function parseUser(annotation: string): Identity {
 }
 
 function knownIdentity(runAsUser: number, runAsGroup: number | undefined): Identity {
-  return { runAsUser, ...(typeof runAsGroup === 'number' && { runAsGroup }), runAsNonRoot: runAsUser !== 0 };
+  return {
+    runAsUser,
+    ...(typeof runAsGroup === 'number' && { runAsGroup }),
+    runAsNonRoot: runAsUser !== 0,
+  };
 }
 
 type ContainerUser = User & { readonly name: string };
@@ -104,9 +131,14 @@ export function usersOf({ spec }: ReloadPolicy, pods: readonly RunningPod[]): Co
 }
 
 /** The user of that container in earlier pods of the same owner. */
-export function userSeen({ status }: ReloadPolicy, { metadata }: PodManifest, container: string): string | undefined {
+export function userSeen(
+  { status }: ReloadPolicy,
+  { metadata }: PodManifest,
+  container: string,
+): string | undefined {
   const { owner } = ownerOf(metadata);
-  return status?.memory?.users?.find((it) => it.owner === owner && it.container === container)?.user;
+  return status?.memory?.users?.find((it) => it.owner === owner && it.container === container)
+    ?.user;
 }
 
 /** A pod's annotation: `true` lets containers see each other's processes, as `shareProcessNamespace: true` does. */
@@ -118,9 +150,17 @@ const SHARE_PROCESSES_ANNOTATION = 'fleetreload.dev/share-processes';
  * The pod need not agree if no container has a Secret, or if all users differ.
  * An unset `runAsUser` counts as one more user, so an app without one may run beside a service mesh.
  */
-export function checkProcessSharing(pod: PodManifest, { signal }: ReloadPolicy['spec']['handle']): string | null {
+export function checkProcessSharing(
+  pod: PodManifest,
+  { signal }: ReloadPolicy['spec']['handle'],
+): string | null {
   const { spec, metadata } = pod;
-  if (!signal || spec.shareProcessNamespace === true || metadata?.annotations?.[SHARE_PROCESSES_ANNOTATION] === 'true') return null;
+  if (
+    !signal ||
+    spec.shareProcessNamespace === true ||
+    metadata?.annotations?.[SHARE_PROCESSES_ANNOTATION] === 'true'
+  )
+    return null;
   if (!appsOf(pod).some((app) => hasSecret(pod, app))) return null;
   const apps = appsOf(pod).map((app) => userOf(pod, app));
   if (new Set(apps.map(({ runAsUser }) => runAsUser)).size === apps.length) return null;
@@ -129,8 +169,12 @@ export function checkProcessSharing(pod: PodManifest, { signal }: ReloadPolicy['
 }
 
 function hasSecret({ spec: { volumes = [] } }: PodManifest, app: Container): boolean {
-  const mounted = volumes.filter(({ name }) => app.volumeMounts?.some((mount) => mount.name === name));
-  return referencesIn({ containers: [app], volumes: mounted }).some((source) => source.startsWith('Secret/'));
+  const mounted = volumes.filter(({ name }) =>
+    app.volumeMounts?.some((mount) => mount.name === name),
+  );
+  return referencesIn({ containers: [app], volumes: mounted }).some((source) =>
+    source.startsWith('Secret/'),
+  );
 }
 
 /** The warning where injection sets shareProcessNamespace. */

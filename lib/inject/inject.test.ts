@@ -27,15 +27,26 @@ test('of many small files each takes a page of memory: a pod gets room for as ma
     const injection = inject(pod, [{ ...policy, status }], OPTIONS);
     assert.equal(injection.kind, 'injected');
     const { volumes = [], initContainers = [] } = injection.pod.spec;
-    const limits = ['web-config', 'fleet-state'].map((name) => volumes.find((volume) => volume.name === name)?.emptyDir?.sizeLimit);
+    const limits = ['web-config', 'fleet-state'].map(
+      (name) => volumes.find((volume) => volume.name === name)?.emptyDir?.sizeLimit,
+    );
     return [...limits, initContainers[0]?.resources?.limits?.memory];
   };
-  const roomWith = (files: number) => roomAt({ observedGeneration: 1, stableRevision: '0123456789abcdef', memory: { files } });
+  const roomWith = (files: number) =>
+    roomAt({ observedGeneration: 1, stableRevision: '0123456789abcdef', memory: { files } });
   assert.deepEqual(roomWith(350), ['24Mi', '8Mi', '104Mi']);
   assert.deepEqual(roomWith(5_000), ['122Mi', '29Mi', '202Mi']);
-  assert.deepEqual(roomAt({ observedGeneration: 0 }), roomWith(5_000), 'nobody has looked at the policy yet');
+  assert.deepEqual(
+    roomAt({ observedGeneration: 0 }),
+    roomWith(5_000),
+    'nobody has looked at the policy yet',
+  );
   const reasons = [{ reason: 'SourceMissing', text: 'ConfigMap web-config is not there' }];
-  assert.deepEqual(roomAt({ observedGeneration: 1, reasons }), roomWith(5_000), 'the operator saw the policy before its source');
+  assert.deepEqual(
+    roomAt({ observedGeneration: 1, reasons }),
+    roomWith(5_000),
+    'the operator saw the policy before its source',
+  );
 });
 
 test('a pod whose sources are no revision starts on the live objects; with a stable one it starts on that', () => {
@@ -48,14 +59,23 @@ test('a pod whose sources are no revision starts on the live objects; with a sta
   ];
   const message =
     'it starts on the live objects, since no revision can be made of them: ConfigMap web-config has more than 5000 keys, the limit for all sources of a policy together: remove keys';
-  assert.deepEqual(inject(pod, [{ ...policy, status: { reasons } }], OPTIONS), { kind: 'refused', policy: 'web', message });
+  assert.deepEqual(inject(pod, [{ ...policy, status: { reasons } }], OPTIONS), {
+    kind: 'refused',
+    policy: 'web',
+    message,
+  });
   const noRoom = reasons.map((it) => ({ ...it, reason: 'RevisionsTooLarge' }));
   assert.equal(inject(pod, [{ ...policy, status: { reasons: noRoom } }], OPTIONS).kind, 'refused');
-  assert.equal(inject(pod, [{ ...policy, status: { reasons, stableRevision: 'r1' } }], OPTIONS).kind, 'injected');
+  assert.equal(
+    inject(pod, [{ ...policy, status: { reasons, stableRevision: 'r1' } }], OPTIONS).kind,
+    'injected',
+  );
 });
 
 test('the pod of examples/nginx comes out as it stands there with a sidecar by hand, but for what injection says itself', () => {
-  const [deployment] = parseAllDocuments(readFileSync('examples/nginx/4-web.yaml', 'utf8'), { merge: true });
+  const [deployment] = parseAllDocuments(readFileSync('examples/nginx/4-web.yaml', 'utf8'), {
+    merge: true,
+  });
   const byHand = deployment?.toJS().spec.template.spec;
   const nginx = shapes().find(({ name }) => name === 'nginx')?.answer;
   assert.equal(nginx?.kind, 'injected');
@@ -74,7 +94,11 @@ test('the pod of examples/nginx comes out as it stands there with a sidecar by h
   room.sizeLimit = '24Mi'; // by hand, for what one knows of the config; here for the largest revision there may be
   assert.deepEqual(byName(volumes ?? []), byName(byHand.volumes));
   assert.deepEqual(containers[0]?.volumeMounts, byHand.containers[0].volumeMounts);
-  assert.deepEqual(spec, { ...spec, shareProcessNamespace: true, securityContext: byHand.securityContext });
+  assert.deepEqual(spec, {
+    ...spec,
+    shareProcessNamespace: true,
+    securityContext: byHand.securityContext,
+  });
 });
 
 function nginxShape(): Shape {
@@ -100,8 +124,12 @@ spec:
   volumes: [{ name: conf, configMap: { name: web } }]
 `;
 const policyOf = (restartOn: object) =>
-  aPolicy({ sources: [{ configMap: { name: 'web' } }], handle: { http: { port: 80, path: '/' }, restartOn } });
-const refsIn = ({ spec }: PodManifest) => referencesIn(spec as Referring).filter((ref) => ref !== 'ConfigMap/fleetreload-ca');
+  aPolicy({
+    sources: [{ configMap: { name: 'web' } }],
+    handle: { http: { port: 80, path: '/' }, restartOn },
+  });
+const refsIn = ({ spec }: PodManifest) =>
+  referencesIn(spec as Referring).filter((ref) => ref !== 'ConfigMap/fleetreload-ca');
 const PINNED = 'ConfigMap/web-aaaaaaaaaaaaaaaa';
 
 async function made(pod: PodManifest, restartOn: object): Promise<PodManifest> {
@@ -111,8 +139,18 @@ async function made(pod: PodManifest, restartOn: object): Promise<PodManifest> {
   if (injection.kind !== 'injected') return pod;
   assert.ok(hasSidecarOf(policy, injection.pod));
   const slots = createSlots({ now: () => 0, newSlot: () => 'p-1' });
-  const stable = { revision: 'r1', sources: [{ kind: 'ConfigMap', name: 'web', digest: 'aaaaaaaaaaaaaaaa' } as const] };
-  slots.offer('web', { stable, candidate: null, freeSlots: 0, seen: new Set(), known: null, templates: new Map() });
+  const stable = {
+    revision: 'r1',
+    sources: [{ kind: 'ConfigMap', name: 'web', digest: 'aaaaaaaaaaaaaaaa' } as const],
+  };
+  slots.offer('web', {
+    stable,
+    candidate: null,
+    freeSlots: 0,
+    seen: new Set(),
+    known: null,
+    templates: new Map(),
+  });
   const pin = createPinning({ askSlot: () => slots.take('web'), newSlot: () => 'p-1' });
   const pinning = await pin({ policy, pod: injection.pod, dryRun: false });
   assert.equal(pinning.kind, 'pinned', JSON.stringify(pinning));
@@ -122,7 +160,10 @@ async function made(pod: PodManifest, restartOn: object): Promise<PodManifest> {
 test('its variables, and what its sidecar starts on, are of one revision', async () => {
   const pod = await made(parse(POD), { variables: true });
   assert.deepEqual(refsIn(pod), [PINNED]);
-  assert.equal(pod.spec.containers[0]?.env?.[0]?.valueFrom?.configMapKeyRef?.name, 'web-aaaaaaaaaaaaaaaa');
+  assert.equal(
+    pod.spec.containers[0]?.env?.[0]?.valueFrom?.configMapKeyRef?.name,
+    'web-aaaaaaaaaaaaaaaa',
+  );
 });
 
 test('the webhook may be asked again', async () => {
@@ -132,7 +173,10 @@ test('the webhook may be asked again', async () => {
 
 test('a variable of a source is refused, unless the policy restarts pods for it', () => {
   const injection = inject(parse(POD), [policyOf({ keys: ['listen.conf'] })], OPTIONS);
-  assert.match(injection.kind === 'refused' ? injection.message : '', /variables never change .*, or set handle.restartOn.variables$/);
+  assert.match(
+    injection.kind === 'refused' ? injection.message : '',
+    /variables never change .*, or set handle.restartOn.variables$/,
+  );
 });
 
 test('a variable of a key that the policy does not take stays as it is', async () => {
@@ -140,20 +184,38 @@ test('a variable of a key that the policy does not take stays as it is', async (
     sources: [{ configMap: { name: 'web', keys: ['listen.conf'] } }],
     handle: { http: { port: 80, path: '/' }, restartOn: { keys: ['listen.conf'] } },
   });
-  const volumes = [{ name: 'conf', configMap: { name: 'web', items: [{ key: 'listen.conf', path: 'listen.conf' }] } }];
+  const volumes = [
+    {
+      name: 'conf',
+      configMap: { name: 'web', items: [{ key: 'listen.conf', path: 'listen.conf' }] },
+    },
+  ];
   const pod: PodManifest = parse(POD);
   const injection = inject({ ...pod, spec: { ...pod.spec, volumes } }, [policy], OPTIONS);
   assert.ok(injection.kind === 'injected');
   const slots = createSlots({ now: () => 0, newSlot: () => 'p-1' });
-  const stable = { revision: 'r1', sources: [{ kind: 'ConfigMap', name: 'web', digest: 'aaaaaaaaaaaaaaaa' } as const] };
-  slots.offer('web', { stable, candidate: null, freeSlots: 0, seen: new Set(), known: null, templates: new Map() });
+  const stable = {
+    revision: 'r1',
+    sources: [{ kind: 'ConfigMap', name: 'web', digest: 'aaaaaaaaaaaaaaaa' } as const],
+  };
+  slots.offer('web', {
+    stable,
+    candidate: null,
+    freeSlots: 0,
+    seen: new Set(),
+    known: null,
+    templates: new Map(),
+  });
   const pin = createPinning({ askSlot: () => slots.take('web'), newSlot: () => 'p-1' });
   const pinning = await pin({ policy, pod: injection.pod, dryRun: false });
   assert.deepEqual(pinning.kind === 'pinned' && refsIn(pinning.pod), ['ConfigMap/web', PINNED]);
 });
 
 test('pods of a template whose first one did not start with the sidecar come without it, and say why', () => {
-  const policy = aPolicy({ sources: [{ configMap: { name: 'web' } }], handle: { http: { port: 8080, path: '/' } } });
+  const policy = aPolicy({
+    sources: [{ configMap: { name: 'web' } }],
+    handle: { http: { port: 8080, path: '/' } },
+  });
   const answerTo = (template: string, verdict: 'Trying' | 'Proved' | 'Cleared') => {
     const exemption = {
       template: 'web-1a',
@@ -174,7 +236,10 @@ test('pods of a template whose first one did not start with the sidecar come wit
     return inject(pod, [{ ...policy, status: { memory: { exemptions: [exemption] } } }], OPTIONS);
   };
   const refused = answerTo('web-1a', 'Trying');
-  assert.match(refused.kind === 'refused' ? refused.message : refused.kind, /^with the sidecar the pod did not start/);
+  assert.match(
+    refused.kind === 'refused' ? refused.message : refused.kind,
+    /^with the sidecar the pod did not start/,
+  );
   assert.equal(answerTo('web-1a', 'Proved').kind, 'refused');
   assert.equal(answerTo('web-1a', 'Cleared').kind, 'injected');
   assert.equal(answerTo('web-2b', 'Proved').kind, 'injected');

@@ -5,13 +5,45 @@ import type { ReloadPolicy, ReloadPolicySpec } from '../../crds/reload-policy.ts
 import { sourcesOf } from '../../crds/source.ts';
 import { MAX_REVISION_FILES, type MountedKey } from '../protocol/protocol.ts';
 import { isJob } from '../kube/pods.ts';
-import { referencesIn, allContainers, type Container, type PodManifest, type User, type Volume } from '../kube/pod-spec.ts';
+import {
+  referencesIn,
+  allContainers,
+  type Container,
+  type PodManifest,
+  type User,
+  type Volume,
+} from '../kube/pod-spec.ts';
 import { INJECT_LABEL, isSidecar, SIDECAR_CONTAINER, sidecarNameFor } from '../kube/pod-marks.ts';
-import { identify, policiesSelecting, isReplacing, sidecarOf, startsOn as stableOf } from './claim.ts';
-import { type Contested, contestedIn, checkContested, withoutVolumes } from './contested-volumes.ts';
-import { findSidecar, withReadOnlyMounts, allFilledBy, alreadyFilled, shownBy, sourceIn } from './filled-volumes.ts';
+import {
+  identify,
+  policiesSelecting,
+  isReplacing,
+  sidecarOf,
+  startsOn as stableOf,
+} from './claim.ts';
+import {
+  type Contested,
+  contestedIn,
+  checkContested,
+  withoutVolumes,
+} from './contested-volumes.ts';
+import {
+  findSidecar,
+  withReadOnlyMounts,
+  allFilledBy,
+  alreadyFilled,
+  shownBy,
+  sourceIn,
+} from './filled-volumes.ts';
 import { identityOf, checkProcessSharing, userSeen } from './identity.ts';
-import { inMemory, ownVolumes, withMoreVolumes, type InjectOptions, sidecarFor, type InjectionInput } from './sidecar-container.ts';
+import {
+  inMemory,
+  ownVolumes,
+  withMoreVolumes,
+  type InjectOptions,
+  sidecarFor,
+  type InjectionInput,
+} from './sidecar-container.ts';
 import { withoutHashes } from './pin.ts';
 import { exemptedBy, checkEligibility } from './eligibility.ts';
 import { gatesIn } from '../../crds/gates/gates.ts';
@@ -43,23 +75,40 @@ export function injectEach(
   owner = identify(pod.metadata).owner,
 ): readonly [Injection, ...Injection[]] {
   const labels = pod.metadata?.labels ?? {};
-  if (labels[INJECT_LABEL] === 'false') return [{ kind: 'none', message: `the label ${INJECT_LABEL} is "false"` }];
+  if (labels[INJECT_LABEL] === 'false')
+    return [{ kind: 'none', message: `the label ${INJECT_LABEL} is "false"` }];
   const selecting = policiesSelecting({ labels, owner }, policies);
   const replacing = selecting.find(isReplacing);
-  const [oldest, ...others] = selecting.filter((policy) => !isReplacing(policy)).slice(0, MAX_SIDECARS);
+  const [oldest, ...others] = selecting
+    .filter((policy) => !isReplacing(policy))
+    .slice(0, MAX_SIDECARS);
   if (selecting.length === 0) return [{ kind: 'none', message: 'no ReloadPolicy selects the pod' }];
-  if (oldest === undefined) return [{ kind: 'none', message: `policy ${replacing?.metadata.name} restarts pods: they need no sidecar` }];
+  if (oldest === undefined)
+    return [
+      {
+        kind: 'none',
+        message: `policy ${replacing?.metadata.name} restarts pods: they need no sidecar`,
+      },
+    ];
 
   if (isJob(pod.spec)) return [{ kind: 'none', message: JOB_POD_MESSAGE }];
 
   const allSources = selecting.flatMap(({ spec }) => sourcesOf(spec.sources));
   // References lose kustomize's hash while the sidecars are added, so that they match the sources.
   const { pod: plainPod, restore } = withoutHashes(pod, allSources);
-  const acting = selecting.filter((policy) => policy === replacing || policy === oldest || others.includes(policy));
+  const acting = selecting.filter(
+    (policy) => policy === replacing || policy === oldest || others.includes(policy),
+  );
   const contestedFor = contestedIn(plainPod, acting);
   let injected = plainPod;
   const injectNext = (policy: ReloadPolicy): Injection => {
-    const claim = { policy, contested: contestedFor(policy), startsOn: stableOf(policy, policies), isAlone: others.length === 0, options };
+    const claim = {
+      policy,
+      contested: contestedFor(policy),
+      startsOn: stableOf(policy, policies),
+      isAlone: others.length === 0,
+      options,
+    };
     const injection = injectFor(claim, injected);
     if (injection.kind !== 'injected') return injection;
     injected = injection.pod;
@@ -69,9 +118,17 @@ export function injectEach(
 }
 
 /** Like `injectEach`, with one result: the pod with all its sidecars, or why it gets none. */
-export function inject(pod: PodManifest, policies: readonly ReloadPolicy[], options: InjectOptions): Injection {
+export function inject(
+  pod: PodManifest,
+  policies: readonly ReloadPolicy[],
+  options: InjectOptions,
+): Injection {
   const results = injectEach(pod, policies, options);
-  return results.findLast(({ kind }) => kind === 'injected') ?? results.find(({ kind }) => kind === 'refused') ?? results[0];
+  return (
+    results.findLast(({ kind }) => kind === 'injected') ??
+    results.find(({ kind }) => kind === 'refused') ??
+    results[0]
+  );
 }
 
 /** One policy's claim on a pod. `contested`: the volumes with its sources that another policy owns. */
@@ -91,18 +148,28 @@ type Claim = {
  * 3. There is a user that the sidecar can run as.
  * 4. The containers may share their processes, if the app is reloaded by a signal.
  */
-function injectFor({ policy, contested, startsOn, isAlone, options }: Claim, pod: PodManifest): Injection {
+function injectFor(
+  { policy, contested, startsOn, isAlone, options }: Claim,
+  pod: PodManifest,
+): Injection {
   const { handle } = policy.spec;
   const { name } = policy.metadata;
-  const container = findSidecarName(policy, pod) ?? (isAlone ? SIDECAR_CONTAINER : sidecarNameFor(name));
+  const container =
+    findSidecarName(policy, pod) ?? (isAlone ? SIDECAR_CONTAINER : sidecarNameFor(name));
   const found = findSidecar(pod, container);
-  if (found.kind === 'byHand') return { kind: 'none', message: `the manifest has the container ${container} already, written by hand` };
+  if (found.kind === 'byHand')
+    return {
+      kind: 'none',
+      message: `the manifest has the container ${container} already, written by hand`,
+    };
 
   const sources = sourcesOf(policy.spec.sources);
   const refused = (message: string): Injection => ({ kind: 'refused', policy: name, message });
   const refusal =
     checkContested(pod, sources, contested) ??
-    (found.kind === 'injected' ? null : (whyNoRevision(policy) ?? exemptedBy(policy, pod, 'sidecar')));
+    (found.kind === 'injected'
+      ? null
+      : (whyNoRevision(policy) ?? exemptedBy(policy, pod, 'sidecar')));
   if (refusal !== null) return refused(refusal);
   const { pod: uncontestedPod, restore } = withoutVolumes(pod, contested);
   const input: InjectionInput = {
@@ -133,7 +200,11 @@ export function hasSidecarOf(policy: ReloadPolicy, pod: PodManifest): boolean {
 
 function findSidecarName(policy: ReloadPolicy, { spec }: PodManifest): string | null {
   const names = allContainers({ spec }).flatMap(({ name }) => (isSidecar(name) ? name : []));
-  return sidecarOf(policy)({ managed: names.includes(SIDECAR_CONTAINER), sidecars: names, refersTo: referencesIn(spec) });
+  return sidecarOf(policy)({
+    managed: names.includes(SIDECAR_CONTAINER),
+    sidecars: names,
+    refersTo: referencesIn(spec),
+  });
 }
 
 /** How many files the largest revision has. Until the policy has a stable revision, this number is unknown. A volume never grows, so assume the maximum. */
@@ -145,30 +216,46 @@ function maxFileCount({ status }: ReloadPolicy): number {
 /** Why no revision can be made of the sources. Without a stable revision, the sidecar would keep the pod from its start. */
 function whyNoRevision({ status }: ReloadPolicy): string | null {
   if (status?.stableRevision !== undefined) return null;
-  const why = status?.reasons?.find(({ reason }) => ['SourceTooLarge', 'RevisionsTooLarge', 'RevisionNotKept'].includes(reason));
-  return why === undefined ? null : `it starts on the live objects, since no revision can be made of them: ${why.text}`;
+  const why = status?.reasons?.find(({ reason }) =>
+    ['SourceTooLarge', 'RevisionsTooLarge', 'RevisionNotKept'].includes(reason),
+  );
+  return why === undefined
+    ? null
+    : `it starts on the live objects, since no revision can be made of them: ${why.text}`;
 }
 
 function withSidecar(input: InjectionInput, user: User): PodManifest {
   const { pod, found, sources } = input;
   const { spec } = pod;
   const filled = allFilledBy(sources, pod, found, user.runAsUser);
-  const sidecar = found.kind === 'injected' ? withMoreVolumes(found, filled) : sidecarFor(input, filled, user);
-  const [filledNames, alreadyFilledNames] = [new Set(filled.map(({ name }) => name)), alreadyFilled(found)];
+  const sidecar =
+    found.kind === 'injected' ? withMoreVolumes(found, filled) : sidecarFor(input, filled, user);
+  const [filledNames, alreadyFilledNames] = [
+    new Set(filled.map(({ name }) => name)),
+    alreadyFilled(found),
+  ];
   const showsSource = (volume: Volume) => shownBy(volume).some((shown) => sourceIn(sources, shown));
   const newVolumes = found.kind === 'injected' ? [] : ownVolumes(input).map(({ volume }) => volume);
   const existingVolumes = new Set((spec.volumes ?? []).map(({ name }) => name));
-  const mountReadOnly = (container: Container) => withReadOnlyMounts(container, filledNames, alreadyFilledNames);
+  const mountReadOnly = (container: Container) =>
+    withReadOnlyMounts(container, filledNames, alreadyFilledNames);
   return {
     ...pod,
     spec: {
       ...spec,
       ...(signalTarget(input.handle) !== null && { shareProcessNamespace: true }),
       // The sidecar comes first, so that all other containers find their files.
-      initContainers: [sidecar, ...(spec.initContainers ?? []).filter(({ name }) => name !== input.container).map(mountReadOnly)],
+      initContainers: [
+        sidecar,
+        ...(spec.initContainers ?? [])
+          .filter(({ name }) => name !== input.container)
+          .map(mountReadOnly),
+      ],
       containers: spec.containers.map(mountReadOnly),
       volumes: [
-        ...(spec.volumes ?? []).map((volume) => (showsSource(volume) ? inMemory(volume, input.files) : volume)),
+        ...(spec.volumes ?? []).map((volume) =>
+          showsSource(volume) ? inMemory(volume, input.files) : volume,
+        ),
         ...newVolumes.filter(({ name }) => !existingVolumes.has(name)),
       ],
     },
@@ -176,7 +263,16 @@ function withSidecar(input: InjectionInput, user: User): PodManifest {
 }
 
 /** Keys of logins and certificates with which the sidecar asks the app, each once. */
-function loginsFor({ handle, gates }: Pick<ReloadPolicySpec, 'handle' | 'gates'>): readonly MountedKey[] {
-  const keys = [...handleKeys(handle), ...gatesIn(gates, (kind, entry) => kind.mounts?.(entry) ?? []).flat()];
-  return keys.filter(({ source, key }, i) => keys.findIndex((each) => each.source === source && each.key === key) === i);
+function loginsFor({
+  handle,
+  gates,
+}: Pick<ReloadPolicySpec, 'handle' | 'gates'>): readonly MountedKey[] {
+  const keys = [
+    ...handleKeys(handle),
+    ...gatesIn(gates, (kind, entry) => kind.mounts?.(entry) ?? []).flat(),
+  ];
+  return keys.filter(
+    ({ source, key }, i) =>
+      keys.findIndex((each) => each.source === source && each.key === key) === i,
+  );
 }

@@ -12,11 +12,17 @@ import { aPolicy, OPTIONS } from './testing/shapes.ts';
 
 /** The API server reads no request that is longer. */
 const LARGEST = 3 << 20;
-const policy = aPolicy({ sources: [{ configMap: { name: 'web' } }], handle: { http: { port: 8080, path: '/' } } });
+const policy = aPolicy({
+  sources: [{ configMap: { name: 'web' } }],
+  handle: { http: { port: 8080, path: '/' } },
+});
 
 /** As many as fit into the largest pod. */
 function fill<T>(each: (i: number) => T): T[] {
-  return Array.from({ length: Math.floor(LARGEST / (JSON.stringify(each(99_999)).length + 1)) }, (_, i) => each(i));
+  return Array.from(
+    { length: Math.floor(LARGEST / (JSON.stringify(each(99_999)).length + 1)) },
+    (_, i) => each(i),
+  );
 }
 
 const conf = { name: 'conf', configMap: { name: 'web' } };
@@ -25,47 +31,104 @@ const app = { name: 'app', volumeMounts: [at] };
 
 const pods: Readonly<Record<string, PodManifest['spec']>> = {
   'mounts inside a volume': {
-    containers: [{ name: 'app', volumeMounts: [at, ...fill((i) => ({ name: 'x', mountPath: `/a/${i}` }))] }],
+    containers: [
+      { name: 'app', volumeMounts: [at, ...fill((i) => ({ name: 'x', mountPath: `/a/${i}` }))] },
+    ],
     volumes: [conf],
   },
   'mounts inside each other': {
     containers: [
-      { name: 'app', volumeMounts: [at, ...Array.from({ length: 1700 }, (_, i) => ({ name: 'conf', mountPath: `/a${'/b'.repeat(i)}` }))] },
+      {
+        name: 'app',
+        volumeMounts: [
+          at,
+          ...Array.from({ length: 1700 }, (_, i) => ({
+            name: 'conf',
+            mountPath: `/a${'/b'.repeat(i)}`,
+          })),
+        ],
+      },
     ],
     volumes: [conf],
   },
   'one mount of many folders': {
-    containers: [{ name: 'app', volumeMounts: [at, { name: 'x', mountPath: `/a${'/b'.repeat(LARGEST / 2)}` }] }],
+    containers: [
+      {
+        name: 'app',
+        volumeMounts: [at, { name: 'x', mountPath: `/a${'/b'.repeat(LARGEST / 2)}` }],
+      },
+    ],
     volumes: [conf],
   },
   'mounts of the volume itself': {
-    containers: [{ name: 'app', volumeMounts: fill((i) => ({ name: 'conf', mountPath: `/${i}` })) }],
+    containers: [
+      { name: 'app', volumeMounts: fill((i) => ({ name: 'conf', mountPath: `/${i}` })) },
+    ],
     volumes: [conf],
   },
   containers: { containers: fill((i) => ({ name: `${i}`, volumeMounts: [at] })), volumes: [conf] },
-  'volumes of the source': { containers: [app], volumes: [conf, ...fill((i) => ({ name: `${i}`, configMap: { name: 'web' } }))] },
+  'volumes of the source': {
+    containers: [app],
+    volumes: [conf, ...fill((i) => ({ name: `${i}`, configMap: { name: 'web' } }))],
+  },
   'volumes of the source, each with a mount': {
-    containers: [{ name: 'app', volumeMounts: fill((i) => ({ name: `${i}`, mountPath: `/${i}` })).slice(0, 35_000) }],
+    containers: [
+      {
+        name: 'app',
+        volumeMounts: fill((i) => ({ name: `${i}`, mountPath: `/${i}` })).slice(0, 35_000),
+      },
+    ],
     volumes: fill((i) => ({ name: `${i}`, configMap: { name: 'web' } })).slice(0, 35_000),
   },
   'times that one volume shows the source': {
     containers: [app],
-    volumes: [{ name: 'conf', projected: { sources: fill(() => ({ configMap: { name: 'web' } })) } }],
+    volumes: [
+      { name: 'conf', projected: { sources: fill(() => ({ configMap: { name: 'web' } })) } },
+    ],
   },
   'items, and as many mounts beside them': {
-    containers: [{ name: 'app', volumeMounts: [at, ...fill((i) => ({ name: 'x', mountPath: `/a/m${i}` })).slice(0, 40_000)] }],
-    volumes: [{ name: 'conf', configMap: { name: 'web', items: fill((i) => ({ key: 'k', path: `${i}` })).slice(0, 40_000) } }],
+    containers: [
+      {
+        name: 'app',
+        volumeMounts: [at, ...fill((i) => ({ name: 'x', mountPath: `/a/m${i}` })).slice(0, 40_000)],
+      },
+    ],
+    volumes: [
+      {
+        name: 'conf',
+        configMap: {
+          name: 'web',
+          items: fill((i) => ({ key: 'k', path: `${i}` })).slice(0, 40_000),
+        },
+      },
+    ],
   },
   variables: {
-    containers: [{ ...app, env: fill((i) => ({ name: `${i}`, valueFrom: { configMapKeyRef: { name: 'x', key: 'k' } } })) }],
+    containers: [
+      {
+        ...app,
+        env: fill((i) => ({
+          name: `${i}`,
+          valueFrom: { configMapKeyRef: { name: 'x', key: 'k' } },
+        })),
+      },
+    ],
     volumes: [conf],
   },
-  ports: { containers: [{ ...app, ports: fill((i) => ({ containerPort: i % 65_536 })) }], volumes: [conf] },
+  ports: {
+    containers: [{ ...app, ports: fill((i) => ({ containerPort: i % 65_536 })) }],
+    volumes: [conf],
+  },
   'volumes that a sidecar is said to fill': {
     initContainers: [
       {
         name: 'fleet-reload',
-        env: [{ name: 'FLEETRELOAD_VOLUMES', value: JSON.stringify(fill((i) => ({ name: `${i}`, sources: [] })).slice(0, 4_500)) }],
+        env: [
+          {
+            name: 'FLEETRELOAD_VOLUMES',
+            value: JSON.stringify(fill((i) => ({ name: `${i}`, sources: [] })).slice(0, 4_500)),
+          },
+        ],
       },
     ],
     containers: [app],
@@ -79,13 +142,20 @@ for (const [many, spec] of Object.entries(pods)) {
     const pod = { metadata: { labels: { app: 'web' } }, spec };
     const injection = inject(pod, [policy], OPTIONS);
     if (injection.kind === 'injected') patchOf(pod, injection.pod);
-    else assert.match(injection.message, /^the pod's volumes and mounts are \d+ KiB of JSON, and 256 is the most/);
+    else
+      assert.match(
+        injection.message,
+        /^the pod's volumes and mounts are \d+ KiB of JSON, and 256 is the most/,
+      );
   });
 }
 
 test('a pod with as many sidecars as fit into it, which two policies select, keeps nobody waiting', () => {
   const initContainers = fill((i) => ({ name: `fleet-reload-for-x${i}` }));
-  const pod = { metadata: { labels: { app: 'web' } }, spec: { initContainers, containers: [app], volumes: [conf] } };
+  const pod = {
+    metadata: { labels: { app: 'web' } },
+    spec: { initContainers, containers: [app], volumes: [conf] },
+  };
   const other = { ...policy, metadata: { ...policy.metadata, name: 'other', uid: 'other' } };
   assert.equal(contestedIn(pod, [policy, other])(other).size, 1);
 });
@@ -93,30 +163,59 @@ test('a pod with as many sidecars as fit into it, which two policies select, kee
 test('where a pod mounts something is found in one look at its mounts, however many they are', () => {
   const inside = fill((i) => ({ name: `${i}`, mountPath: `/a/${i}` }));
   const pod = { spec: { containers: [{ name: 'app', volumeMounts: [at, ...inside] }] } };
-  assert.equal(withMountPoints([{ name: 'conf', sources: [] }], pod)[0]?.mountPoints?.length, inside.length);
+  assert.equal(
+    withMountPoints([{ name: 'conf', sources: [] }], pod)[0]?.mountPoints?.length,
+    inside.length,
+  );
 });
 
 test('a thousand policies with the longest selectors are asked about the pod one after the other', () => {
   const values = Array.from({ length: 64 }, (_, i) => `w${i}`);
-  const matchExpressions = Array.from({ length: 16 }, () => ({ key: 'app', operator: 'NotIn', values }));
-  const spec = { sources: [{ configMap: { name: 'web' } }], handle: { http: { port: 8080, path: '/' } } };
-  const [longest, ours] = [{ matchExpressions: [...matchExpressions.slice(1), { key: 'app', operator: 'In', values }] }, policy];
+  const matchExpressions = Array.from({ length: 16 }, () => ({
+    key: 'app',
+    operator: 'NotIn',
+    values,
+  }));
+  const spec = {
+    sources: [{ configMap: { name: 'web' } }],
+    handle: { http: { port: 8080, path: '/' } },
+  };
+  const [longest, ours] = [
+    { matchExpressions: [...matchExpressions.slice(1), { key: 'app', operator: 'In', values }] },
+    policy,
+  ];
   const others = Array.from({ length: 1000 }, (_, i) =>
     aPolicy({ ...spec, targets: { selector: longest } }, { name: `${i}`, uid: `${i}` }),
   );
-  const pod = { metadata: { labels: { app: 'web' } }, spec: { containers: [app], volumes: [conf] } };
-  assert.partialDeepStrictEqual(inject(pod, [...others, ours], OPTIONS), { kind: 'injected', policy: 'web' });
+  const pod = {
+    metadata: { labels: { app: 'web' } },
+    spec: { containers: [app], volumes: [conf] },
+  };
+  assert.partialDeepStrictEqual(inject(pod, [...others, ours], OPTIONS), {
+    kind: 'injected',
+    policy: 'web',
+  });
 });
 
 test('what does not fit into a variable is said, and the sidecar is not left unable to start', () => {
-  const items = Array.from({ length: 2000 }, (_, i) => ({ key: `${i}.conf`, path: `${'long/'.repeat(8)}${i}.conf` }));
+  const items = Array.from({ length: 2000 }, (_, i) => ({
+    key: `${i}.conf`,
+    path: `${'long/'.repeat(8)}${i}.conf`,
+  }));
   const volumes = [{ name: 'conf', configMap: { name: 'web', items } }];
-  assert.deepEqual(inject({ metadata: { labels: { app: 'web' } }, spec: { containers: [app], volumes } }, [policy], OPTIONS), {
-    kind: 'refused',
-    policy: 'web',
-    message:
-      "the sidecar's list of the pod's volumes is 153 KiB, and an environment variable holds at most 127 KiB: mount whole folders, without items",
-  });
+  assert.deepEqual(
+    inject(
+      { metadata: { labels: { app: 'web' } }, spec: { containers: [app], volumes } },
+      [policy],
+      OPTIONS,
+    ),
+    {
+      kind: 'refused',
+      policy: 'web',
+      message:
+        "the sidecar's list of the pod's volumes is 153 KiB, and an environment variable holds at most 127 KiB: mount whole folders, without items",
+    },
+  );
 });
 
 test('a variable that is longer than ours is not parsed: it may hold a million values', (t) => {
@@ -135,7 +234,10 @@ test('the readers of a thousand volumes are found in one look at the containers'
     },
   }));
   const volumes = Array.from({ length: 1_000 }, (_, i) => ({ ...conf, name: `${i}` }));
-  assert.equal(filledBy(sourcesOf(policy.spec.sources), { spec: { containers, volumes } }, 1).length, 1_000);
+  assert.equal(
+    filledBy(sourcesOf(policy.spec.sources), { spec: { containers, volumes } }, 1).length,
+    1_000,
+  );
   assert.equal(looks, 100);
 });
 
@@ -161,7 +263,15 @@ test('a pod with 50,000 references is pinned to 64 sources with long names of da
     name: `a${'-'.repeat(195)}b${i}`,
     digest: 'f'.repeat(16),
   }));
-  const envFrom = [...Array(50_000).fill('x-0123456789abcdef'), sources[0]?.name].map((name: string) => ({ configMapRef: { name } }));
-  const pod = pinPod({ spec: { containers: [{ name: 'app', envFrom }] } }, { revision: 'r1', slot: 'p', sources });
-  assert.equal(pod?.spec.containers[0]?.envFrom?.at(-1)?.configMapRef?.name, `${sources[0]?.name}-${'f'.repeat(16)}`);
+  const envFrom = [...Array(50_000).fill('x-0123456789abcdef'), sources[0]?.name].map(
+    (name: string) => ({ configMapRef: { name } }),
+  );
+  const pod = pinPod(
+    { spec: { containers: [{ name: 'app', envFrom }] } },
+    { revision: 'r1', slot: 'p', sources },
+  );
+  assert.equal(
+    pod?.spec.containers[0]?.envFrom?.at(-1)?.configMapRef?.name,
+    `${sources[0]?.name}-${'f'.repeat(16)}`,
+  );
 });

@@ -11,7 +11,14 @@ import {
   type Volume,
 } from '../kube/pod-spec.ts';
 import type { SourceKind } from '../sources/content.ts';
-import { isPin, pinnedName, type SourceRef, stableName, stableNameFor, withoutDigest } from '../sources/revisions.ts';
+import {
+  isPin,
+  pinnedName,
+  type SourceRef,
+  stableName,
+  stableNameFor,
+  withoutDigest,
+} from '../sources/revisions.ts';
 import { SLOT_ANNOTATION, RENEWED_ANNOTATION } from '../kube/pod-marks.ts';
 import { type Source, withoutHash } from '../../crds/source.ts';
 import type { Names } from '../sources/names.ts';
@@ -47,24 +54,37 @@ export function pinPod(
   const optional = new Set(optionalIn(pod.spec));
   /** The names by which the pod refers to a source before it is pinned. */
   const namesOf = (source: SourceRef): readonly string[] => {
-    const live = [source.name, ...(objects[`${source.kind}/${source.name}`] ?? []).map((object) => object.slice(source.kind.length + 1))];
+    const live = [
+      source.name,
+      ...(objects[`${source.kind}/${source.name}`] ?? []).map((object) =>
+        object.slice(source.kind.length + 1),
+      ),
+    ];
     if (sidecar === undefined) return live;
     const own = stableNameFor(source.name, sidecar.policy);
     const bootstrapName = refersTo.has(`${source.kind}/${own}`) ? own : stableName(source.name);
     return sidecar.variables ? [bootstrapName, ...live] : [bootstrapName];
   };
   // A pod may have thousands of references, so the names of each source are worked out once.
-  const candidates = sources.map((source) => ({ source, names: namesOf(source), pinPrefix: withoutDigest(pinnedName(source.name, null)) }));
+  const candidates = sources.map((source) => ({
+    source,
+    names: namesOf(source),
+    pinPrefix: withoutDigest(pinnedName(source.name, null)),
+  }));
   const renamed = withRenamedSources(pod, (kind, name) => {
     const prefix = isPin(name) ? withoutDigest(name) : null;
     const source = candidates.find(
-      ({ source, names, pinPrefix }) => source.kind === kind && (pinPrefix === prefix || names.includes(name)),
+      ({ source, names, pinPrefix }) =>
+        source.kind === kind && (pinPrefix === prefix || names.includes(name)),
     )?.source;
     // A required source that is absent keeps its name. The pod then waits for it, and starts as soon as it is created.
-    if (source === undefined || (source.digest == null && !optional.has(`${kind}/${name}`))) return null;
+    if (source === undefined || (source.digest == null && !optional.has(`${kind}/${name}`)))
+      return null;
     return pinnedName(source.name, source.digest);
   });
-  const renewedDigests = renewed.filter(({ source }) => refersTo.has(source)).map(({ source, digest }) => `${source}=${digest}`);
+  const renewedDigests = renewed
+    .filter(({ source }) => refersTo.has(source))
+    .map(({ source, digest }) => `${source}=${digest}`);
   if (renamed === null && renewedDigests.length === 0) return null;
   const annotations = {
     ...pod.metadata?.annotations,
@@ -79,10 +99,18 @@ export function pinPod(
  * Renames the ConfigMaps and Secrets that a pod refers to. Returns null if none is renamed.
  * `newNameFor` gives the new name, or null to keep an object.
  */
-export function withRenamedSources(pod: PodManifest, newNameFor: (kind: SourceKind, name: string) => string | null): PodManifest | null {
+export function withRenamedSources(
+  pod: PodManifest,
+  newNameFor: (kind: SourceKind, name: string) => string | null,
+): PodManifest | null {
   let hasRenamed = false;
   /** Returns `holder` with a new name in its reference `field`. A volume calls the name of a Secret `secretName`. */
-  const renameIn = <T extends object>(holder: T, field: keyof T, kind: SourceKind, nameField = 'name'): T => {
+  const renameIn = <T extends object>(
+    holder: T,
+    field: keyof T,
+    kind: SourceKind,
+    nameField = 'name',
+  ): T => {
     const ref = holder[field] as Readonly<Record<string, string | undefined>> | undefined;
     const name = ref?.[nameField];
     const newName = name === undefined ? null : newNameFor(kind, name);
@@ -93,18 +121,29 @@ export function withRenamedSources(pod: PodManifest, newNameFor: (kind: SourceKi
   const renameInEnv = (variable: EnvVar): EnvVar => {
     const { valueFrom } = variable;
     return valueFrom
-      ? { ...variable, valueFrom: renameIn(renameIn(valueFrom, 'configMapKeyRef', 'ConfigMap'), 'secretKeyRef', 'Secret') }
+      ? {
+          ...variable,
+          valueFrom: renameIn(
+            renameIn(valueFrom, 'configMapKeyRef', 'ConfigMap'),
+            'secretKeyRef',
+            'Secret',
+          ),
+        }
       : variable;
   };
   const renameInContainer = (before: Container): Container => ({
     ...before,
     ...(before.env && { env: before.env.map(renameInEnv) }),
     ...(before.envFrom && {
-      envFrom: before.envFrom.map((it) => renameIn(renameIn(it, 'configMapRef', 'ConfigMap'), 'secretRef', 'Secret')),
+      envFrom: before.envFrom.map((it) =>
+        renameIn(renameIn(it, 'configMapRef', 'ConfigMap'), 'secretRef', 'Secret'),
+      ),
     }),
   });
   const renameInVolume = (volume: Volume): Volume => {
-    const sources = volume.projected?.sources?.map((it) => renameIn(renameIn(it, 'configMap', 'ConfigMap'), 'secret', 'Secret'));
+    const sources = volume.projected?.sources?.map((it) =>
+      renameIn(renameIn(it, 'configMap', 'ConfigMap'), 'secret', 'Secret'),
+    );
     if (sources) return { ...volume, projected: { ...volume.projected, sources } };
     return renameIn(renameIn(volume, 'configMap', 'ConfigMap'), 'secret', 'Secret', 'secretName');
   };
@@ -126,11 +165,17 @@ export function withoutHashes(pod: PodManifest, sources: readonly Source[]) {
     const source = withoutHash(name);
     const ref = `${kind}/${source}`;
     // A pod that uses two objects of one name does not mean the same source by them.
-    if (references.has(ref) || (objects.get(ref) ?? name) !== name || !sourceIn(sources, { kind, name: source })) return null;
+    if (
+      references.has(ref) ||
+      (objects.get(ref) ?? name) !== name ||
+      !sourceIn(sources, { kind, name: source })
+    )
+      return null;
     objects.set(ref, name);
     return source;
   });
-  const restore = (changed: PodManifest) => withRenamedSources(changed, (kind, name) => objects.get(`${kind}/${name}`) ?? null) ?? changed;
+  const restore = (changed: PodManifest) =>
+    withRenamedSources(changed, (kind, name) => objects.get(`${kind}/${name}`) ?? null) ?? changed;
   return { pod: renamed ?? pod, restore };
 }
 

@@ -33,7 +33,9 @@ export type InjectOptions = {
  * An HTTP probe would need a port. That port would be open to other pods, and may be taken on the host's network.
  */
 const STARTUP_PROBE = {
-  exec: { command: ['/usr/bin/node', '--disable-sigusr1', '--jitless', '/app/sidecar.cjs', 'startup'] },
+  exec: {
+    command: ['/usr/bin/node', '--disable-sigusr1', '--jitless', '/app/sidecar.cjs', 'startup'],
+  },
   periodSeconds: 1,
   timeoutSeconds: 15,
   failureThreshold: 86_400,
@@ -61,7 +63,10 @@ export function sidecarFor(input: InjectionInput, filled: readonly FilledVolume[
       allowPrivilegeEscalation: false,
       readOnlyRootFilesystem: true,
       // As root, the sidecar needs the capability KILL to signal the app.
-      capabilities: { drop: ['ALL'], ...(signalTarget(input.handle) !== null && user.runAsUser === 0 && { add: ['KILL'] }) },
+      capabilities: {
+        drop: ['ALL'],
+        ...(signalTarget(input.handle) !== null && user.runAsUser === 0 && { add: ['KILL'] }),
+      },
       seccompProfile: { type: 'RuntimeDefault' },
     },
     volumeMounts: [...filled.map(fileMount), ...ownMounts(input)],
@@ -69,11 +74,16 @@ export function sidecarFor(input: InjectionInput, filled: readonly FilledVolume[
 }
 
 /** Lets a sidecar that is there fill more volumes. All its other fields stay as they are. */
-export function withMoreVolumes({ sidecar, filled }: Extract<FoundSidecar, { kind: 'injected' }>, all: readonly FilledVolume[]): Container {
+export function withMoreVolumes(
+  { sidecar, filled }: Extract<FoundSidecar, { kind: 'injected' }>,
+  all: readonly FilledVolume[],
+): Container {
   if (filledVariable(all) === filledVariable(filled)) return sidecar;
   return {
     ...sidecar,
-    env: sidecar.env?.map((each) => (each.name === VOLUMES_VARIABLE ? { ...each, value: filledVariable(all) } : each)),
+    env: sidecar.env?.map((each) =>
+      each.name === VOLUMES_VARIABLE ? { ...each, value: filledVariable(all) } : each,
+    ),
     volumeMounts: [...(sidecar.volumeMounts ?? []), ...all.slice(filled.length).map(fileMount)],
   };
 }
@@ -96,17 +106,29 @@ type RequestAndLimit = { readonly request: number; readonly limit: number | null
  * The sidecar's requests and limits. A pod of the class Guaranteed stays in it. The sidecar has a CPU limit where all other containers have one, since a quota
  * may demand it. `bounds`: what the namespace's LimitRanges demand of a container.
  */
-export function resourcesFor(pod: PodManifest, filled: readonly FilledVolume[], files: number, bounds: ContainerBounds): Resources {
+export function resourcesFor(
+  pod: PodManifest,
+  filled: readonly FilledVolume[],
+  files: number,
+  bounds: ContainerBounds,
+): Resources {
   // The pod has resources as a whole. The requests of its containers have to fit into these.
   if (pod.spec.resources !== undefined) return {};
   const memoryLimitMib = PROGRAM_MIB + volumeSizeMib(files) * maxCopiesOfSource(filled);
   const isGuaranteedPod = isGuaranteed(pod);
   const cpu = withinBounds(
-    { request: isGuaranteedPod ? CPU_LIMIT_MILLICORES : 5, limit: isGuaranteedPod || hasCpuLimits(pod) ? CPU_LIMIT_MILLICORES : null },
+    {
+      request: isGuaranteedPod ? CPU_LIMIT_MILLICORES : 5,
+      limit: isGuaranteedPod || hasCpuLimits(pod) ? CPU_LIMIT_MILLICORES : null,
+    },
     bounds.cpu,
     CPU_LIMIT_MILLICORES,
   );
-  const memory = withinBounds({ request: isGuaranteedPod ? memoryLimitMib : 24, limit: memoryLimitMib }, bounds.memory, memoryLimitMib);
+  const memory = withinBounds(
+    { request: isGuaranteedPod ? memoryLimitMib : 24, limit: memoryLimitMib },
+    bounds.memory,
+    memoryLimitMib,
+  );
   return {
     requests: { cpu: `${cpu.request}m`, memory: `${memory.request}Mi` },
     limits: { memory: `${memory.limit}Mi`, ...(cpu.limit !== null && { cpu: `${cpu.limit}m` }) },
@@ -122,7 +144,10 @@ function withinBounds(
   const wanted = limit ?? (max < Infinity || ratio < Infinity ? defaultLimit : null);
   if (wanted === null) return { request: Math.max(request, min), limit: null };
   const highest = Math.min(max, Math.max(min, wanted));
-  return { request: Math.min(highest, Math.max(request, min, Math.ceil(highest / ratio))), limit: highest };
+  return {
+    request: Math.min(highest, Math.max(request, min, Math.ceil(highest / ratio))),
+    limit: highest,
+  };
 }
 
 /** Returns the most volumes that show one source. Each volume has its own copy, which counts as the sidecar's memory. */
@@ -139,7 +164,9 @@ function hasCpuLimits(pod: PodManifest): boolean {
 /** Without a request, the limit is the request. */
 function isGuaranteed(pod: PodManifest): boolean {
   return allContainers(pod).every(({ resources: { requests = {}, limits = {} } = {} }) =>
-    (['cpu', 'memory'] as const).every((what) => limits[what] !== undefined && (requests[what] ?? limits[what]) === limits[what]),
+    (['cpu', 'memory'] as const).every(
+      (what) => limits[what] !== undefined && (requests[what] ?? limits[what]) === limits[what],
+    ),
   );
 }
 
@@ -171,20 +198,41 @@ export type InjectionInput = {
 };
 
 /** The volumes that the pod gets for the sidecar itself, each with the sidecar's mount. */
-export function ownVolumes({ container, sources, files, startsOn, logins }: InjectionInput): readonly OwnVolume[] {
+export function ownVolumes({
+  container,
+  sources,
+  files,
+  startsOn,
+  logins,
+}: InjectionInput): readonly OwnVolume[] {
   const bootstrap = sources.map((source) => {
-    const volume = bootstrapVolume(bootstrapVolumeName(source, sources, container), source, startsOn(source));
+    const volume = bootstrapVolume(
+      bootstrapVolumeName(source, sources, container),
+      source,
+      startsOn(source),
+    );
     return readOnlyAt(`/fleet/bootstrap/${pathOfSource(source)}`, volume);
   });
   // This volume has the sidecar's journal: its state across restarts. That has digests of Secrets, so it must not be on a disk.
-  const state = { name: ownVolumeName(container, 'state'), emptyDir: { medium: 'Memory', sizeLimit: `${journalSizeMib(files)}Mi` } };
+  const state = {
+    name: ownVolumeName(container, 'state'),
+    emptyDir: { medium: 'Memory', sizeLimit: `${journalSizeMib(files)}Mi` },
+  };
   return [
     ...bootstrap,
     { volume: state, mount: { name: state.name, mountPath: '/fleet/state' } },
     // All sidecars of a pod share the volumes of the token and the CA.
-    readOnlyAt('/fleet/token', { name: 'fleet-token', projected: { sources: [{ serviceAccountToken: OPERATOR_TOKEN }] } }),
-    readOnlyAt('/fleet/ca', { name: 'fleet-ca', configMap: { name: 'fleetreload-ca', optional: true } }),
-    ...(logins.length === 0 ? [] : [readOnlyAt('/fleet/logins', loginVolume(ownVolumeName(container, 'logins'), logins))]),
+    readOnlyAt('/fleet/token', {
+      name: 'fleet-token',
+      projected: { sources: [{ serviceAccountToken: OPERATOR_TOKEN }] },
+    }),
+    readOnlyAt('/fleet/ca', {
+      name: 'fleet-ca',
+      configMap: { name: 'fleetreload-ca', optional: true },
+    }),
+    ...(logins.length === 0
+      ? []
+      : [readOnlyAt('/fleet/logins', loginVolume(ownVolumeName(container, 'logins'), logins))]),
   ];
 }
 
@@ -200,7 +248,9 @@ function ownMounts(input: InjectionInput): readonly Mount[] {
     ...ownVolumes(input).map(({ mount }) => mount),
     ...(writes === null ? [] : [{ name: writes, mountPath: '/fleet/models' }]),
     // The API server would mount a token for its API at this path, which the sidecar does not need. Our mount prevents that.
-    ...(pod.spec.automountServiceAccountToken === false ? [] : [{ name: 'fleet-token', mountPath: API_TOKEN_PATH, readOnly: true }]),
+    ...(pod.spec.automountServiceAccountToken === false
+      ? []
+      : [{ name: 'fleet-token', mountPath: API_TOKEN_PATH, readOnly: true }]),
   ];
 }
 
@@ -215,7 +265,9 @@ const OPERATOR_TOKEN = { audience: 'fleetreload.dev', expirationSeconds: 3600, p
 
 /** A volume with the needed keys only. It is optional: a missing login refuses a reload, but must not keep a pod from its start. */
 function loginVolume(name: string, keys: readonly MountedKey[]): Volume {
-  const sources = keys.map(({ source, key }) => projectionOf(source, { optional: true, items: [{ key, path: `${source}/${key}` }] }));
+  const sources = keys.map(({ source, key }) =>
+    projectionOf(source, { optional: true, items: [{ key, path: `${source}/${key}` }] }),
+  );
   return { name, projected: { sources } };
 }
 
@@ -236,16 +288,27 @@ function bootstrapVolume(name: string, source: Source, stable: string): Volume {
 
 /** A volume's name, such as `fleet-state`. It has a digest where the pod has several sidecars. */
 function ownVolumeName(container: string, use: 'state' | 'logins'): string {
-  return container === SIDECAR_CONTAINER ? `fleet-${use}` : `fleet-${shortHash(container, 8)}-${use}`;
+  return container === SIDECAR_CONTAINER
+    ? `fleet-${use}`
+    : `fleet-${shortHash(container, 8)}-${use}`;
 }
 
 /** A volume's name, such as `web-config-stable`. It has a digest where that is no valid name, or where two sources or sidecars would have the same. */
-function bootstrapVolumeName(source: Source, sources: readonly Source[], container: string): string {
+function bootstrapVolumeName(
+  source: Source,
+  sources: readonly Source[],
+  container: string,
+): string {
   const plain = `${source.name}-stable`;
   const isOnlySidecar = container === SIDECAR_CONTAINER;
-  const isNameAmbiguous = sources.some(({ kind, name }) => name === source.name && kind !== source.kind);
+  const isNameAmbiguous = sources.some(
+    ({ kind, name }) => name === source.name && kind !== source.kind,
+  );
   if (isOnlySidecar && !isNameAmbiguous && plain.length <= 63 && !plain.includes('.')) return plain;
-  const digest = shortHash(isOnlySidecar ? pathOfSource(source) : `${container}/${pathOfSource(source)}`, 8);
+  const digest = shortHash(
+    isOnlySidecar ? pathOfSource(source) : `${container}/${pathOfSource(source)}`,
+    8,
+  );
   return `${source.name.replaceAll('.', '-').slice(0, 40)}-${digest}-stable`;
 }
 

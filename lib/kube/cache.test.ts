@@ -21,7 +21,10 @@ test('an object is added, changed and removed under namespace/name', () => {
   cache.put(object('a', '2'));
   assert.equal(cache.get('shop/a'), 'uid-of-a@2');
   cache.drop(object('a', '3'));
-  assert.deepEqual([told(), cache.list()], [['added shop/a', 'changed shop/a', 'removed shop/a'], []]);
+  assert.deepEqual(
+    [told(), cache.list()],
+    [['added shop/a', 'changed shop/a', 'removed shop/a'], []],
+  );
 });
 
 test('a list that names the same again tells nothing', () => {
@@ -57,7 +60,9 @@ test('what a list does not name is removed', () => {
 
 test('a list of one namespace has no object of another, nor of one whose name begins alike', () => {
   const { cache } = start();
-  const of = (namespace: string, name: string) => ({ metadata: { ...object(name, '1').metadata, namespace, uid: `${namespace}-${name}` } });
+  const of = (namespace: string, name: string) => ({
+    metadata: { ...object(name, '1').metadata, namespace, uid: `${namespace}-${name}` },
+  });
   for (const [namespace, name] of [
     ['shop', 'a'],
     ['shop-2', 'b'],
@@ -70,7 +75,10 @@ test('a list of one namespace has no object of another, nor of one whose name be
 });
 
 test('what is kept of an object may go on from what was kept before, of the same uid alone', () => {
-  const versions = ({ metadata }: ReturnType<typeof object>, before: readonly string[] = []) => [...before, metadata.resourceVersion];
+  const versions = ({ metadata }: ReturnType<typeof object>, before: readonly string[] = []) => [
+    ...before,
+    metadata.resourceVersion,
+  ];
   const cache = createCache<ReturnType<typeof object>, readonly string[]>(versions, () => {});
   cache.put(object('a', '1'));
   cache.put(object('a', '2'));

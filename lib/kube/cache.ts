@@ -9,7 +9,11 @@ export type Change<T> =
   | { readonly kind: 'removed'; readonly key: string; readonly object: T };
 
 /** `namespace/name`; a cluster-wide object's key is its name. */
-export function keyOf({ metadata: { namespace, name } }: { metadata: { namespace?: string | undefined; name: string } }): string {
+export function keyOf({
+  metadata: { namespace, name },
+}: {
+  metadata: { namespace?: string | undefined; name: string };
+}): string {
   return namespace ? `${namespace}/${name}` : name;
 }
 
@@ -19,7 +23,10 @@ type Entry<T> = { readonly uid: string; readonly version: string; readonly objec
  * Creates the cache of one watched collection. `strip` returns the part of an object that is kept. Its `before` is the cached part.
  * An object that comes again with the same uid and resourceVersion is no change.
  */
-export function createCache<R extends KubeObject, T>(strip: (object: R, before?: T) => T, onChange: (change: Change<T>) => void) {
+export function createCache<R extends KubeObject, T>(
+  strip: (object: R, before?: T) => T,
+  onChange: (change: Change<T>) => void,
+) {
   // Objects are kept by namespace, so that listing one namespace does not scan the others.
   const byNamespace = new Map<string, Map<string, Entry<T>>>();
   const find = (key: string) => byNamespace.get(namespaceOf(key))?.get(key);
@@ -38,7 +45,10 @@ export function createCache<R extends KubeObject, T>(strip: (object: R, before?:
     get: (key: string): T | undefined => find(key)?.object,
     /** The objects of one namespace, or of all. */
     list: (namespace?: string): readonly T[] => {
-      const chosen = namespace === undefined ? byNamespace.values() : [byNamespace.get(namespace) ?? new Map<string, Entry<T>>()];
+      const chosen =
+        namespace === undefined
+          ? byNamespace.values()
+          : [byNamespace.get(namespace) ?? new Map<string, Entry<T>>()];
       const objects: T[] = [];
       for (const entries of chosen) for (const { object } of entries.values()) objects.push(object);
       return objects;
@@ -53,7 +63,11 @@ export function createCache<R extends KubeObject, T>(strip: (object: R, before?:
       const namespace = namespaceOf(key);
       const objects = byNamespace.get(namespace) ?? new Map<string, Entry<T>>();
       byNamespace.set(namespace, objects.set(key, { uid, version, object }));
-      onChange(cached?.uid === uid ? { kind: 'changed', key, object, before: cached.object } : { kind: 'added', key, object });
+      onChange(
+        cached?.uid === uid
+          ? { kind: 'changed', key, object, before: cached.object }
+          : { kind: 'added', key, object },
+      );
     },
     drop: (raw: R): void => {
       const key = keyOf(raw);
@@ -61,7 +75,8 @@ export function createCache<R extends KubeObject, T>(strip: (object: R, before?:
     },
     /** Removes all other objects. Called after a list, which names all that exist. */
     keepOnly: (keys: ReadonlySet<string>): void => {
-      for (const objects of byNamespace.values()) for (const key of objects.keys()) if (!keys.has(key)) remove(key);
+      for (const objects of byNamespace.values())
+        for (const key of objects.keys()) if (!keys.has(key)) remove(key);
     },
   };
 }
@@ -96,7 +111,8 @@ export function createInterner(maxRecent = MAX_RECENT_VALUES): Interner {
     const known = (recent.get(json) ?? older.get(json) ?? value) as V;
     if (recent.has(json)) return known;
     // Two generations limit the memory: when `recent` is full, it replaces `older`.
-    if (recent.size >= maxRecent || chars >= MAX_RECENT_CHARS) [recent, older, chars] = [new Map(), recent, 0];
+    if (recent.size >= maxRecent || chars >= MAX_RECENT_CHARS)
+      [recent, older, chars] = [new Map(), recent, 0];
     recent.set(json, known);
     chars += json.length;
     return known;

@@ -1,7 +1,14 @@
 /** The client for the API server, and the paths of its resources. */
 
 import type { Readable } from 'node:stream';
-import { type Credentials, findCredentials, type CallOptions, createTransport, openWatch, createCall } from './transport.ts';
+import {
+  type Credentials,
+  findCredentials,
+  type CallOptions,
+  createTransport,
+  openWatch,
+  createCall,
+} from './transport.ts';
 import { isKube, nullIf } from './errors.ts';
 import { API_VERSION } from '../../crds/kind.ts';
 
@@ -32,12 +39,20 @@ export type Metadata = {
 };
 
 /** An object that the API server has stored. */
-export type KubeObject = { readonly metadata: Metadata & Readonly<Record<'name' | 'uid' | 'resourceVersion', string>> };
+export type KubeObject = {
+  readonly metadata: Metadata & Readonly<Record<'name' | 'uid' | 'resourceVersion', string>>;
+};
 
-export type Condition = Readonly<Record<'type' | 'status', string> & Partial<Record<'reason' | 'message' | 'lastTransitionTime', string>>>;
+export type Condition = Readonly<
+  Record<'type' | 'status', string> &
+    Partial<Record<'reason' | 'message' | 'lastTransitionTime', string>>
+>;
 
 /** The condition of that type, if its status is True. */
-export function findTrueCondition(type: string, conditions: readonly Condition[] = []): Condition | undefined {
+export function findTrueCondition(
+  type: string,
+  conditions: readonly Condition[] = [],
+): Condition | undefined {
   return conditions.find((it) => it.type === type && it.status === 'True');
 }
 
@@ -68,15 +83,26 @@ export type Kube = {
   /** PUT. A `metadata.resourceVersion` makes it a compare-and-swap: KubeError 'Conflict' where another was faster. */
   readonly replace: <T>(path: string, body: object, options?: CallOptions) => Promise<T>;
   /** `apply` is server-side apply; say `query: { force: true }` to take fields from other managers. */
-  readonly patch: <T>(path: string, body: object, kind: keyof typeof PATCHES, options?: CallOptions) => Promise<T>;
+  readonly patch: <T>(
+    path: string,
+    body: object,
+    kind: keyof typeof PATCHES,
+    options?: CallOptions,
+  ) => Promise<T>;
   /** False where it was gone already. `body` has DeleteOptions such as `preconditions` and `propagationPolicy`. */
   readonly remove: (path: string, body?: object, options?: CallOptions) => Promise<boolean>;
   /** The stream's bytes, one event a line. Ends with the signal, never with a timeout of ours. */
-  readonly watch: (path: string, options: CallOptions & { readonly signal: AbortSignal }) => Promise<Readable>;
+  readonly watch: (
+    path: string,
+    options: CallOptions & { readonly signal: AbortSignal },
+  ) => Promise<Readable>;
   readonly close: () => Promise<void>;
 };
 
-export type List<T> = { readonly metadata: { readonly resourceVersion: string; readonly continue?: string }; readonly items: readonly T[] };
+export type List<T> = {
+  readonly metadata: { readonly resourceVersion: string; readonly continue?: string };
+  readonly items: readonly T[];
+};
 
 const FIELD_MANAGER = 'fleet-reload';
 const PATCHES = {
@@ -100,29 +126,49 @@ export function connectAs(credentials: Credentials, options: ConnectOptions): Ku
     namespace: credentials.namespace,
     get: (path, callOptions) => call<never>('GET', path, callOptions).catch(nullIf('NotFound')),
     list: async <T>(path: string, callOptions?: CallOptions) => {
-      const list = await call<List<T>>('GET', path, { maxSize: options.maxListSize, ...callOptions, isList: true });
+      const list = await call<List<T>>('GET', path, {
+        maxSize: options.maxListSize,
+        ...callOptions,
+        isList: true,
+      });
       // An empty PartialObjectMetadataList has `items: null`.
       return { ...list, items: list.items ?? [] };
     },
     create: (path, body, callOptions) => call('POST', path, { ...callOptions, body }),
     replace: (path, body, callOptions) => call('PUT', path, { ...callOptions, body }),
     patch: (path, body, kind, callOptions) => {
-      const query = kind === 'apply' ? { fieldManager: FIELD_MANAGER, ...callOptions?.query } : callOptions?.query;
+      const query =
+        kind === 'apply'
+          ? { fieldManager: FIELD_MANAGER, ...callOptions?.query }
+          : callOptions?.query;
       return call('PATCH', path, { ...callOptions, query, body, type: PATCHES[kind] });
     },
-    remove: async (path, body, callOptions) => (await call('DELETE', path, { ...callOptions, body }).catch(nullIf('NotFound'))) !== null,
+    remove: async (path, body, callOptions) =>
+      (await call('DELETE', path, { ...callOptions, body }).catch(nullIf('NotFound'))) !== null,
     watch: (path, callOptions) => openWatch(transport, path, callOptions),
     close: transport.close,
   };
 }
 
 /** Reads one object of the collection by a list. The operator may list what it watches, but it has no right to get those objects. */
-export async function findByName<T>(kube: Pick<Kube, 'list'>, path: string, name: string, options?: CallOptions): Promise<T | undefined> {
-  return (await kube.list<T>(path, { ...options, query: { fieldSelector: `metadata.name=${name}` } })).items[0];
+export async function findByName<T>(
+  kube: Pick<Kube, 'list'>,
+  path: string,
+  name: string,
+  options?: CallOptions,
+): Promise<T | undefined> {
+  return (
+    await kube.list<T>(path, { ...options, query: { fieldSelector: `metadata.name=${name}` } })
+  ).items[0];
 }
 
 /** Reads an object of the collection, and creates it if it is missing. If two replicas create it at once, both get the first one. */
-export async function getOrCreate<T>(kube: Pick<Kube, 'get' | 'create'>, path: string, name: string, build: () => Promise<object>) {
+export async function getOrCreate<T>(
+  kube: Pick<Kube, 'get' | 'create'>,
+  path: string,
+  name: string,
+  build: () => Promise<object>,
+) {
   const found = await kube.get<T>(`${path}/${name}`);
   if (found !== null) return found;
   return await kube.create<T>(path, await build()).catch(async (error: unknown) => {
@@ -163,18 +209,26 @@ export async function* listInPages<T>(
 /** A kind, as its path names it: `{ apiVersion: 'apps/v1', plural: 'deployments' }`; the core group is `v1` alone. */
 export type Resource = { readonly apiVersion: string; readonly plural: string };
 
-export type At = { readonly namespace?: string | undefined; readonly name?: string; readonly subresource?: string };
+export type At = {
+  readonly namespace?: string | undefined;
+  readonly name?: string;
+  readonly subresource?: string;
+};
 
 /**
  * `pathOf({ apiVersion: 'v1', plural: 'pods' }, { namespace: 'shop', name: 'a' })` is `/api/v1/namespaces/shop/pods/a`.
  * Throws where a part is there and empty: a DELETE of a name that is missing would be a DELETE of all.
  */
 export function pathOf(resource: Resource, at: At = {}): string {
-  const root = resource.apiVersion.includes('/') ? `/apis/${resource.apiVersion}` : `/api/${resource.apiVersion}`;
-  const namespace = at.namespace === undefined ? '' : `/namespaces/${segment('namespace', at.namespace)}`;
+  const root = resource.apiVersion.includes('/')
+    ? `/apis/${resource.apiVersion}`
+    : `/api/${resource.apiVersion}`;
+  const namespace =
+    at.namespace === undefined ? '' : `/namespaces/${segment('namespace', at.namespace)}`;
   const name = at.name === undefined ? '' : `/${segment('name', at.name)}`;
   if (at.subresource === undefined) return `${root}${namespace}/${resource.plural}${name}`;
-  if (name === '') throw new Error(`the subresource ${at.subresource} of ${resource.plural} needs a name`);
+  if (name === '')
+    throw new Error(`the subresource ${at.subresource} of ${resource.plural} needs a name`);
   return `${root}${namespace}/${resource.plural}${name}/${segment('subresource', at.subresource)}`;
 }
 
@@ -184,7 +238,8 @@ export function pathIn(resource: Resource, namespace: string | null): string {
 }
 
 function segment(what: string, text: string): string {
-  if (text === '' || text === '.' || text === '..') throw new Error(`'${text}' is no ${what} of a Kubernetes object`);
+  if (text === '' || text === '.' || text === '..')
+    throw new Error(`'${text}' is no ${what} of a Kubernetes object`);
   return encodeURIComponent(text);
 }
 
@@ -201,5 +256,9 @@ export function policiesAt(namespace: string, name: string, subresource?: 'statu
 }
 
 export function reloadsAt(namespace: string, name?: string, subresource?: 'status'): string {
-  return pathOf(RELOADS, { namespace, ...(name !== undefined && { name }), ...(subresource !== undefined && { subresource }) });
+  return pathOf(RELOADS, {
+    namespace,
+    ...(name !== undefined && { name }),
+    ...(subresource !== undefined && { subresource }),
+  });
 }

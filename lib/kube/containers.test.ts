@@ -8,6 +8,12 @@ for (const [message, cause] of [
   ["couldn't find key LEVEL in ConfigMap shop/web", 'config'],
 ] as const)
   test(`a container ${cause === undefined ? 'is still starting' : 'fails by its config'} if the kubelet says: ${message}`, () => {
-    const containerStatuses = [{ name: 'app', ready: false, state: { waiting: { reason: 'CreateContainerConfigError', message } } }];
+    const containerStatuses = [
+      {
+        name: 'app',
+        ready: false,
+        state: { waiting: { reason: 'CreateContainerConfigError', message } },
+      },
+    ];
     assert.equal(troubleOf({ containerStatuses })?.cause, cause);
   });

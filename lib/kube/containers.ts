@@ -50,7 +50,10 @@ export type PodStatus = {
 };
 
 /** The statuses of the init containers, and then of the others. */
-export function allStatuses({ initContainerStatuses = [], containerStatuses = [] }: PodStatus = {}): readonly ContainerStatus[] {
+export function allStatuses({
+  initContainerStatuses = [],
+  containerStatuses = [],
+}: PodStatus = {}): readonly ContainerStatus[] {
   return [...initContainerStatuses, ...containerStatuses];
 }
 
@@ -59,18 +62,29 @@ export function containerOf(
   { name, ready = false, containerID, restartCount = 0, state, lastState }: ContainerStatus,
   before: ReadonlyMap<string, Container>,
 ): Container {
-  const lastRunMs = Date.parse(lastState?.terminated?.finishedAt ?? '') - Date.parse(lastState?.terminated?.startedAt ?? '');
+  const lastRunMs =
+    Date.parse(lastState?.terminated?.finishedAt ?? '') -
+    Date.parse(lastState?.terminated?.startedAt ?? '');
   return {
     name,
     ready,
-    id: state?.running?.startedAt === undefined ? null : (containerID?.replace(/^[a-z-]+:\/\//, '') ?? null),
+    id:
+      state?.running?.startedAt === undefined
+        ? null
+        : (containerID?.replace(/^[a-z-]+:\/\//, '') ?? null),
     starts: startsOf([lastState, state], before.get(name)?.starts),
-    endedAt: state?.running === undefined ? Date.parse((state?.terminated ?? lastState?.terminated)?.finishedAt ?? '') || null : null,
+    endedAt:
+      state?.running === undefined
+        ? Date.parse((state?.terminated ?? lastState?.terminated)?.finishedAt ?? '') || null
+        : null,
     ...(restartCount > 1 && lastRunMs >= 0 && { lastRunMs }),
   };
 }
 
-export function startsOf(states: readonly (ContainerState | undefined)[], before: readonly number[] = []): readonly number[] {
+export function startsOf(
+  states: readonly (ContainerState | undefined)[],
+  before: readonly number[] = [],
+): readonly number[] {
   const reported = states
     .flatMap((state) => state?.running?.startedAt ?? state?.terminated?.startedAt ?? [])
     .map((time) => Date.parse(time));
@@ -81,7 +95,9 @@ export function startsOf(states: readonly (ContainerState | undefined)[], before
 }
 
 /** Indexes containers by name. A pod may have 20,000 containers, so searching a list for each would be too slow. */
-export function byName<T extends { readonly name: string }>(containers: readonly T[] = []): ReadonlyMap<string, T> {
+export function byName<T extends { readonly name: string }>(
+  containers: readonly T[] = [],
+): ReadonlyMap<string, T> {
   return new Map(containers.map((container) => [container.name, container]));
 }
 
@@ -118,10 +134,17 @@ const MAX_MESSAGE_LENGTH = 120;
 
 /** Returns why a pod does not run. Returns null while it runs or starts normally. */
 export function troubleOf(podStatus: PodStatus): Trouble | null {
-  const unscheduled = podStatus.conditions?.find(({ type, status }) => type === 'PodScheduled' && status === 'False');
+  const unscheduled = podStatus.conditions?.find(
+    ({ type, status }) => type === 'PodScheduled' && status === 'False',
+  );
   if (unscheduled) {
     const message = `no node takes it (${unscheduled.reason})`;
-    return { cause: 'outside', message, words: cleanMessage(unscheduled.message), isUnschedulable: true };
+    return {
+      cause: 'outside',
+      message,
+      words: cleanMessage(unscheduled.message),
+      isUnschedulable: true,
+    };
   }
   const troubles = allStatuses(podStatus).flatMap((status) => containerTrouble(status) ?? []);
   // A problem that the config may have caused counts first.
@@ -139,12 +162,22 @@ function containerTrouble({ name, state, lastState }: ContainerStatus): Trouble 
     };
   const ended = state?.terminated ?? (waiting ? lastState?.terminated : undefined);
   if (ended && ended.exitCode !== 0) {
-    const reason = ended.reason === undefined || ended.reason === 'Error' ? '' : ` (${ended.reason})`;
+    const reason =
+      ended.reason === undefined || ended.reason === 'Error' ? '' : ` (${ended.reason})`;
     const message = `container ${name} ended with exit code ${ended.exitCode}${reason}`;
     return { cause: 'ended', message, words: cleanMessage(ended.message) };
   }
-  if (!waiting || STARTING_REASONS.has(waiting.reason) || SLOW_CACHE_MESSAGE.test(waiting.message ?? '')) return null;
-  return { cause: 'config', message: `container ${name} does not start (${waiting.reason})`, words: cleanMessage(waiting.message) };
+  if (
+    !waiting ||
+    STARTING_REASONS.has(waiting.reason) ||
+    SLOW_CACHE_MESSAGE.test(waiting.message ?? '')
+  )
+    return null;
+  return {
+    cause: 'config',
+    message: `container ${name} does not start (${waiting.reason})`,
+    words: cleanMessage(waiting.message),
+  };
 }
 
 /** Returns the message as one short line without control characters, or null if it is empty. */

@@ -19,7 +19,17 @@ for (const [status, left, why] of cases) {
 }
 
 test('no selector covers no pod, an empty one covers all, and another one those that it matches', () => {
-  const of = (spec: RawBudget['spec']) => covers(stripBudget(budget({ ...(spec && { spec }) })), { app: 'web' });
-  assert.deepEqual([of(undefined), of({}), of({ selector: null }), of({ selector: {} })], [false, false, false, true]);
-  assert.deepEqual([of({ selector: { matchLabels: { app: 'web' } } }), of({ selector: { matchLabels: { app: 'db' } } })], [true, false]);
+  const of = (spec: RawBudget['spec']) =>
+    covers(stripBudget(budget({ ...(spec && { spec }) })), { app: 'web' });
+  assert.deepEqual(
+    [of(undefined), of({}), of({ selector: null }), of({ selector: {} })],
+    [false, false, false, true],
+  );
+  assert.deepEqual(
+    [
+      of({ selector: { matchLabels: { app: 'web' } } }),
+      of({ selector: { matchLabels: { app: 'db' } } }),
+    ],
+    [true, false],
+  );
 });

@@ -27,7 +27,11 @@ export type ApiStatus = {
     /** The object's name; absent where the server does not know the kind. */
     readonly name?: string;
     readonly retryAfterSeconds?: number;
-    readonly causes?: readonly { readonly reason?: string; readonly field?: string; readonly message?: string }[];
+    readonly causes?: readonly {
+      readonly reason?: string;
+      readonly field?: string;
+      readonly message?: string;
+    }[];
   };
 };
 
@@ -55,7 +59,10 @@ export class KubeError extends Error {
 
   constructor(message: string, details: ErrorDetails) {
     super(message, { cause: details.cause });
-    this.kind = details.status === null || details.status === 429 || details.status >= 500 ? 'outage' : 'refusal';
+    this.kind =
+      details.status === null || details.status === 429 || details.status >= 500
+        ? 'outage'
+        : 'refusal';
     this.status = details.status;
     this.reason = details.reason;
     this.retryAfterMs = details.retryAfterMs ?? null;
@@ -77,7 +84,12 @@ export function nullIf(...reasons: readonly ErrorReason[]): (error: unknown) => 
 
 /** The API server said no, and would say it again. A conflict (409) is tried again, and a namespace that is being deleted is nobody's mistake. */
 export function isRefused(error: unknown): error is KubeError {
-  return error instanceof KubeError && error.kind === 'refusal' && error.status !== 409 && error.reason !== NAMESPACE_TERMINATING;
+  return (
+    error instanceof KubeError &&
+    error.kind === 'refusal' &&
+    error.status !== 409 &&
+    error.reason !== NAMESPACE_TERMINATING
+  );
 }
 
 /** The resourceVersion is too old (410), or too new (etcd was restored from a backup). The caller must list again. */
@@ -86,7 +98,12 @@ export function isExpired(error: unknown): boolean {
 }
 
 /** Builds the error for an error response. `request` is such as `GET /api/v1/pods`. `retryAfter` is the Retry-After header. */
-export function refusalOf(request: string, httpStatus: number, status: ApiStatus | null, retryAfter?: string | null): KubeError {
+export function refusalOf(
+  request: string,
+  httpStatus: number,
+  status: ApiStatus | null,
+  retryAfter?: string | null,
+): KubeError {
   const code = status?.code ?? httpStatus;
   const reason = reasonOf(code, status);
   const seconds = status?.details?.retryAfterSeconds ?? Number(retryAfter || Number.NaN);
@@ -99,7 +116,9 @@ export function refusalOf(request: string, httpStatus: number, status: ApiStatus
 }
 
 function reasonOf(code: number, status: ApiStatus | null): ErrorReason {
-  const cause = [VERSION_TOO_LARGE, NAMESPACE_TERMINATING].find((known) => status?.details?.causes?.some(({ reason }) => reason === known));
+  const cause = [VERSION_TOO_LARGE, NAMESPACE_TERMINATING].find((known) =>
+    status?.details?.causes?.some(({ reason }) => reason === known),
+  );
   if (cause !== undefined) return cause;
   if (code === 404 && !status?.details?.name) return 'UnknownKind';
   // A `test` of a JSON patch failed. A schema violation is a 422 too, but it names the object.
@@ -115,7 +134,8 @@ export function outageOf(request: string, error: unknown): KubeError {
 }
 
 /** The part of a denial that names the webhook or policy. The rest may quote the object. */
-const DENIAL = /admission webhook "[^"]*" denied the request|ValidatingAdmissionPolicy '[^']*' with binding '[^']*' denied request/;
+const DENIAL =
+  /admission webhook "[^"]*" denied the request|ValidatingAdmissionPolicy '[^']*' with binding '[^']*' denied request/;
 
 /** Returns the server's message. A message about a Secret may quote it, so only the invalid fields or the denying webhook are named. */
 function safeMessage(request: string, code: number, status: ApiStatus | null): string {
@@ -123,7 +143,11 @@ function safeMessage(request: string, code: number, status: ApiStatus | null): s
   if (!/\/secrets(\/|\?|$)/.test(request)) return message && `: ${message}`;
   const denial = DENIAL.exec(message);
   if (denial) return `: ${denial[0]}`;
-  if (code !== 400 && code !== 422) return message && `: ${message.replace(/(denied (?:the )?request|failed calling webhook).*$/s, '$1')}`;
+  if (code !== 400 && code !== 422)
+    return (
+      message &&
+      `: ${message.replace(/(denied (?:the )?request|failed calling webhook).*$/s, '$1')}`
+    );
   const fields = (status?.details?.causes ?? []).flatMap((cause) => cause.field ?? []);
   return fields.length > 0 ? `: ${fields.join(', ')}` : '';
 }

@@ -21,7 +21,11 @@ export const MADE_FOR_ANNOTATION = 'fleetreload.dev/made-for';
 
 /** Returns the Job's final condition, or null while it runs. */
 export function finalCondition({ status }: Job): Condition | null {
-  return status?.conditions?.find((it) => it.status === 'True' && (it.type === 'Complete' || it.type === 'Failed')) ?? null;
+  return (
+    status?.conditions?.find(
+      (it) => it.status === 'True' && (it.type === 'Complete' || it.type === 'Failed'),
+    ) ?? null
+  );
 }
 
 /** A finished Job is kept for this time, so that people can read its log. */
@@ -31,7 +35,11 @@ const JOB_TTL_SECONDS = 3600;
 export function buildJobSpec(timeout: string, template: object): object {
   return {
     backoffLimit: 0,
-    podFailurePolicy: { rules: [{ action: 'Ignore', onPodConditions: [{ type: 'DisruptionTarget', status: 'True' }] }] },
+    podFailurePolicy: {
+      rules: [
+        { action: 'Ignore', onPodConditions: [{ type: 'DisruptionTarget', status: 'True' }] },
+      ],
+    },
     activeDeadlineSeconds: Math.ceil(millis(timeout) / 1000),
     ttlSecondsAfterFinished: JOB_TTL_SECONDS,
     template,
@@ -41,28 +49,44 @@ export function buildJobSpec(timeout: string, template: object): object {
 /** Shortens a policy's name to 40 characters, for the start of a Job's name. A Job's name becomes a label, which has at most 63. */
 export function shortPolicyName(policy: string): string {
   // Two long names may begin alike.
-  return policy.length <= 40 ? policy : `${policy.slice(0, 31).replace(/[-.]+$/, '')}-${shortHash(policy, 8)}`;
+  return policy.length <= 40
+    ? policy
+    : `${policy.slice(0, 31).replace(/[-.]+$/, '')}-${shortHash(policy, 8)}`;
 }
 
 const MAX_LINES = 3;
 const MAX_MESSAGE_LENGTH = 160;
 
 /** Returns the status of each pod of the Job. */
-export async function listJobPods(kube: Pick<Kube, 'list'>, { metadata: { namespace = '', uid } }: Job): Promise<readonly PodStatus[]> {
+export async function listJobPods(
+  kube: Pick<Kube, 'list'>,
+  { metadata: { namespace = '', uid } }: Job,
+): Promise<readonly PodStatus[]> {
   const query = { labelSelector: `batch.kubernetes.io/controller-uid=${uid}` };
-  return (await kube.list<{ readonly status?: PodStatus }>(pathOf(PODS, { namespace }), { query })).items.map(({ status = {} }) => status);
+  return (
+    await kube.list<{ readonly status?: PodStatus }>(pathOf(PODS, { namespace }), { query })
+  ).items.map(({ status = {} }) => status);
 }
 
 /** Returns the last output of a failed Job's container if `mayQuoteOutput`, else its exit code. Returns null if no failed pod is left. */
-export async function readLastOutput(kube: Pick<Kube, 'list'>, job: Job, mayQuoteOutput: boolean): Promise<string | null> {
+export async function readLastOutput(
+  kube: Pick<Kube, 'list'>,
+  job: Job,
+  mayQuoteOutput: boolean,
+): Promise<string | null> {
   const failed = (await listJobPods(kube, job))
     .flatMap((status) => allStatuses(status))
-    .flatMap(({ name, state }) => (state?.terminated && state.terminated.exitCode !== 0 ? [{ name, ...state.terminated }] : []))
+    .flatMap(({ name, state }) =>
+      state?.terminated && state.terminated.exitCode !== 0 ? [{ name, ...state.terminated }] : [],
+    )
     .at(-1);
   if (failed === undefined) return null;
   return (
     lastLines(mayQuoteOutput ? (failed.message ?? '') : '') ??
-    cut(`container ${escaped(failed.name)} ended with ${failed.exitCode} (${failed.reason ?? 'Error'})`, MAX_MESSAGE_LENGTH)
+    cut(
+      `container ${escaped(failed.name)} ended with ${failed.exitCode} (${failed.reason ?? 'Error'})`,
+      MAX_MESSAGE_LENGTH,
+    )
   );
 }
 
@@ -79,8 +103,11 @@ export function lastLines(text: string): string | null {
 
 /** Returns why the API server refuses a Job, and what to do. Returns null if a retry may succeed. */
 export function refusalIn(error: KubeError): string | null {
-  if (isJobForbidden(error)) return 'the operator may not make Jobs here: set jobGate: true in the values of its Helm release';
-  return error.status === 400 || error.status === 403 || error.status === 422 ? `its Job is refused: ${messageForUser(error)}` : null;
+  if (isJobForbidden(error))
+    return 'the operator may not make Jobs here: set jobGate: true in the values of its Helm release';
+  return error.status === 400 || error.status === 403 || error.status === 422
+    ? `its Job is refused: ${messageForUser(error)}`
+    : null;
 }
 
 /** Whether RBAC denied the request for a Job. */

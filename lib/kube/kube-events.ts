@@ -12,7 +12,11 @@ import { stuckFor, type Workload } from './workloads.ts';
  */
 export type Refusals = ReturnType<typeof createRefusals>;
 
-type FailedCreateEvent = { readonly message?: string; readonly firstTimestamp?: string; readonly lastTimestamp?: string };
+type FailedCreateEvent = {
+  readonly message?: string;
+  readonly firstTimestamp?: string;
+  readonly lastTimestamp?: string;
+};
 
 const EVENTS = { apiVersion: 'v1', plural: 'events' };
 
@@ -30,7 +34,11 @@ const MAX_EVENTS_SIZE = 1 << 20;
 /** Whether a StatefulSet or DaemonSet should have created another pod by now. A StatefulSet waits until its other pods are Ready. */
 export function lacksPods({ owner, wanted }: Workload, pods: readonly Pod[]): boolean {
   const hasNoFailureCondition = owner.startsWith('StatefulSet ') || owner.startsWith('DaemonSet ');
-  return hasNoFailureCondition && pods.length < wanted && pods.every(({ readySince }) => readySince !== undefined);
+  return (
+    hasNoFailureCondition &&
+    pods.length < wanted &&
+    pods.every(({ readySince }) => readySince !== undefined)
+  );
 }
 
 export function createRefusals(kube: Pick<Kube, 'list'>, now: () => number = Date.now) {
@@ -41,18 +49,31 @@ export function createRefusals(kube: Pick<Kube, 'list'>, now: () => number = Dat
      * It asks the API server at most every 10 s for each workload.
      */
     withStuckReason: async (workload: Workload, pods: readonly Pod[]): Promise<Workload> => {
-      const newest = await cache(`${workload.namespace}/${workload.owner}`, () => readNewest(workload));
+      const newest = await cache(`${workload.namespace}/${workload.owner}`, () =>
+        readNewest(workload),
+      );
       const newestPodAt = Math.max(0, ...pods.map(({ bornAt }) => bornAt));
-      return newest !== null && newest.at > Math.max(newestPodAt, now() - MAX_EVENT_AGE_MS) ? { ...workload, ...newest.why } : workload;
+      return newest !== null && newest.at > Math.max(newestPodAt, now() - MAX_EVENT_AGE_MS)
+        ? { ...workload, ...newest.why }
+        : workload;
     },
   };
 
   async function readNewest({ namespace, owner }: Workload): Promise<NewestEvent | null> {
     const [kind, name] = owner.split(' ');
-    const query = { fieldSelector: `involvedObject.kind=${kind},involvedObject.name=${name},reason=FailedCreate`, limit: MAX_EVENTS };
+    const query = {
+      fieldSelector: `involvedObject.kind=${kind},involvedObject.name=${name},reason=FailedCreate`,
+      limit: MAX_EVENTS,
+    };
     try {
-      const { items } = await kube.list<FailedCreateEvent>(pathIn(EVENTS, namespace), { query, maxSize: MAX_EVENTS_SIZE });
-      const all = items.map((it) => ({ at: Date.parse(it.lastTimestamp ?? '') || 0, why: stuckFor(it.message, it.firstTimestamp) }));
+      const { items } = await kube.list<FailedCreateEvent>(pathIn(EVENTS, namespace), {
+        query,
+        maxSize: MAX_EVENTS_SIZE,
+      });
+      const all = items.map((it) => ({
+        at: Date.parse(it.lastTimestamp ?? '') || 0,
+        why: stuckFor(it.message, it.firstTimestamp),
+      }));
       return all.toSorted((a, b) => b.at - a.at)[0] ?? null;
     } catch (error) {
       // A missing explanation must not fail the reconcile, which may be a rollback.
@@ -62,7 +83,11 @@ export function createRefusals(kube: Pick<Kube, 'list'>, now: () => number = Dat
   }
 }
 
-export type Event = { readonly type: 'Normal' | 'Warning'; readonly reason: string; readonly message: string };
+export type Event = {
+  readonly type: 'Normal' | 'Warning';
+  readonly reason: string;
+  readonly message: string;
+};
 
 type InvolvedObject = {
   readonly apiVersion: string;

@@ -3,9 +3,21 @@ import { once } from 'node:events';
 import { setImmediate as turn } from 'node:timers/promises';
 import { type TestContext, test } from 'node:test';
 import type { CallOptions, Kube } from './client.ts';
-import { elect, isHeld, type Lease, createLeadership, observe, isFree, taken, released, renewed } from './lease.ts';
+import {
+  elect,
+  isHeld,
+  type Lease,
+  createLeadership,
+  observe,
+  isFree,
+  taken,
+  released,
+  renewed,
+} from './lease.ts';
 
-test('a leader whose renewal hangs has lost at its deadline, not when the call ends', { timeout: 10_000 }, async (t) => {
+test('a leader whose renewal hangs has lost at its deadline, not when the call ends', {
+  timeout: 10_000,
+}, async (t) => {
   const { leading, election } = stand(t, { hang: true, renewDeadlineMs: 50 });
   const signal = await leading;
   if (!signal.aborted) await once(signal, 'abort');
@@ -14,7 +26,8 @@ test('a leader whose renewal hangs has lost at its deadline, not when the call e
 });
 
 test('a process that was frozen beyond its deadline does not lead, before any timer has told it', () => {
-  const heldFor = (ms: number) => createLeadership({ metadata: { name: 'l' } }, performance.now() + ms);
+  const heldFor = (ms: number) =>
+    createLeadership({ metadata: { name: 'l' } }, performance.now() + ms);
   assert.deepEqual([isHeld(heldFor(10_000)), isHeld(heldFor(-1))], [true, false]);
 });
 
@@ -37,9 +50,14 @@ test('the Lease is released when the work has ended, not before', async (t) => {
   );
 });
 
-test('the Lease of a process that has ended is taken at once, and no other', { timeout: 10_000 }, async (t) => {
+test('the Lease of a process that has ended is taken at once, and no other', {
+  timeout: 10_000,
+}, async (t) => {
   const ended = new Set<string>();
-  const { leading, election, writes } = stand(t, { heldBy: 'other', hasEnded: (identity) => ended.has(identity) });
+  const { leading, election, writes } = stand(t, {
+    heldBy: 'other',
+    hasEnded: (identity) => ended.has(identity),
+  });
   const look = async () => {
     election.poll();
     for (let i = 0; i < 20; i++) await turn();
@@ -51,22 +69,38 @@ test('the Lease of a process that has ended is taken at once, and no other', { t
   ended.add('other');
   await look();
   await leading;
-  assert.deepEqual([writes[0]?.spec?.holderIdentity, writes[0]?.spec?.leaseTransitions], [election.identity, 8]);
+  assert.deepEqual(
+    [writes[0]?.spec?.holderIdentity, writes[0]?.spec?.leaseTransitions],
+    [election.identity, 8],
+  );
 });
 
 /** A candidate before a Lease that nobody holds; `hang`: no renewal is ever answered. */
-function stand(t: TestContext, { hang = false, renewDeadlineMs = 60_000, work = Promise.resolve() as Promise<void>, ...given }: Standing) {
+function stand(
+  t: TestContext,
+  {
+    hang = false,
+    renewDeadlineMs = 60_000,
+    work = Promise.resolve() as Promise<void>,
+    ...given
+  }: Standing,
+) {
   const ours = new AbortController();
   t.after(() => ours.abort());
   const writes: Lease[] = [];
   let lease: Lease | null =
-    given.heldBy === undefined ? null : { metadata: { name: 'l' }, spec: { holderIdentity: given.heldBy, leaseTransitions: 7 } };
+    given.heldBy === undefined
+      ? null
+      : { metadata: { name: 'l' }, spec: { holderIdentity: given.heldBy, leaseTransitions: 7 } };
   const kube = {
     get: async () => lease,
     create: async (_: string, body: Lease) => (lease = body),
     replace: async (_: string, body: Lease, { signal }: CallOptions = {}) => {
       writes.push(body);
-      if (hang) await new Promise((_, reject) => signal?.addEventListener('abort', () => reject(signal.reason as Error)));
+      if (hang)
+        await new Promise((_, reject) =>
+          signal?.addEventListener('abort', () => reject(signal.reason as Error)),
+        );
       return (lease = body);
     },
   } as unknown as Pick<Kube, 'get' | 'create' | 'replace'>;
@@ -101,8 +135,16 @@ type Standing = {
 };
 
 const NOON = Date.parse('2026-11-24T12:00:00.123Z');
-const lease = (spec: Lease['spec']): Lease => ({ metadata: { name: 'l', resourceVersion: '1' }, ...(spec && { spec }) });
-const held = lease({ holderIdentity: 'other', leaseDurationSeconds: 15, renewTime: '1999-01-01T00:00:00.000000Z', leaseTransitions: 4 });
+const lease = (spec: Lease['spec']): Lease => ({
+  metadata: { name: 'l', resourceVersion: '1' },
+  ...(spec && { spec }),
+});
+const held = lease({
+  holderIdentity: 'other',
+  leaseDurationSeconds: 15,
+  renewTime: '1999-01-01T00:00:00.000000Z',
+  leaseTransitions: 4,
+});
 
 test('a Lease whose times are long past is held as long as it was seen to change', () => {
   const first = observe(null, held, 1_000);

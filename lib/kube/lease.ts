@@ -42,7 +42,10 @@ export type Election = ReturnType<typeof elect>;
 export function elect(options: ElectOptions) {
   const { kube, namespace, name, signal, log, durations = DURATIONS } = options;
   const identity = `${options.identity}_${randomUUID()}`;
-  const [collectionPath, path] = [pathOf(LEASES, { namespace }), pathOf(LEASES, { namespace, name })];
+  const [collectionPath, path] = [
+    pathOf(LEASES, { namespace }),
+    pathOf(LEASES, { namespace, name }),
+  ];
   /** A request has half of the deadline, so that one that hangs does not lose the Lease. */
   const timeoutMs = durations.renewDeadlineMs / 2;
   let current: Leadership | null = null;
@@ -61,7 +64,8 @@ export function elect(options: ElectOptions) {
      */
     raise: async (transitions: number): Promise<number> => {
       const leadership = current;
-      if (!isHeld(leadership)) throw new Error('only the leader may raise the transitions of the Lease');
+      if (!isHeld(leadership))
+        throw new Error('only the leader may raise the transitions of the Lease');
       await queueRenewal(leadership, transitions);
       return leadership.transitions;
     },
@@ -89,11 +93,17 @@ export function elect(options: ElectOptions) {
         if (lease) observed = observe(observed, lease, performance.now());
         holder = lease?.spec?.holderIdentity ?? null;
         const hasEnded = holder !== null && options.hasEnded?.(holder) === true;
-        if (!lease || !observed || hasEnded || isFree(lease, identity, observed, performance.now(), durations.leaseMs))
+        if (
+          !lease ||
+          !observed ||
+          hasEnded ||
+          isFree(lease, identity, observed, performance.now(), durations.leaseMs)
+        )
           return createLeadership(await take(lease), heldUntil);
       } catch (error) {
         if (signal.aborted) return null;
-        if (isKube(error, 'Conflict', 'AlreadyExists')) log.debug({ path, err: error }, 'another took the Lease first');
+        if (isKube(error, 'Conflict', 'AlreadyExists'))
+          log.debug({ path, err: error }, 'another took the Lease first');
         else log.warn({ path, err: error }, 'the Lease could not be read or taken');
       }
       await waitForRetry(signal);
@@ -102,14 +112,22 @@ export function elect(options: ElectOptions) {
   }
 
   function take(lease: Lease | null): Promise<Lease> {
-    const acquired = taken(lease ?? { metadata: { name, namespace } }, identity, durations.leaseMs, Date.now());
-    return lease ? kube.replace(path, acquired, { signal, timeoutMs }) : kube.create(collectionPath, acquired, { signal, timeoutMs });
+    const acquired = taken(
+      lease ?? { metadata: { name, namespace } },
+      identity,
+      durations.leaseMs,
+      Date.now(),
+    );
+    return lease
+      ? kube.replace(path, acquired, { signal, timeoutMs })
+      : kube.create(collectionPath, acquired, { signal, timeoutMs });
   }
 
   /** Leads until the Lease is lost or released. */
   async function lead(leadership: Leadership): Promise<void> {
     const { over } = leadership;
-    const expire = () => over.abort(new Error(`the Lease could not be renewed for ${durations.renewDeadlineMs} ms`));
+    const expire = () =>
+      over.abort(new Error(`the Lease could not be renewed for ${durations.renewDeadlineMs} ms`));
     const onStop = () => over.abort(signal.reason);
     signal.addEventListener('abort', onStop, { once: true });
     if (signal.aborted) onStop();
@@ -124,7 +142,10 @@ export function elect(options: ElectOptions) {
       cancelExpiry();
       expire();
       current = null;
-      log.info({ path, transitions: leadership.transitions, message: String(over.signal.reason) }, 'we lead no more');
+      log.info(
+        { path, transitions: leadership.transitions, message: String(over.signal.reason) },
+        'we lead no more',
+      );
       await options.onLost();
       // Release the Lease only if we were told to stop. In any other case it is lost already.
       if (signal.aborted && over.signal.reason === signal.reason) await release(leadership);
@@ -145,11 +166,22 @@ export function elect(options: ElectOptions) {
     return leadership.inTurn(() => renew(leadership, minTransitions, 3));
   }
 
-  async function renew(leadership: Leadership, minTransitions: number, triesLeft: number): Promise<void> {
+  async function renew(
+    leadership: Leadership,
+    minTransitions: number,
+    triesLeft: number,
+  ): Promise<void> {
     const heldUntil = performance.now() + durations.renewDeadlineMs;
-    const next = renewed(leadership.lease, Math.max(minTransitions, leadership.transitions), Date.now());
+    const next = renewed(
+      leadership.lease,
+      Math.max(minTransitions, leadership.transitions),
+      Date.now(),
+    );
     try {
-      leadership.lease = await kube.replace<Lease>(path, next, { signal: leadership.over.signal, timeoutMs });
+      leadership.lease = await kube.replace<Lease>(path, next, {
+        signal: leadership.over.signal,
+        timeoutMs,
+      });
       leadership.transitions = leadership.lease.spec?.leaseTransitions ?? leadership.transitions;
       leadership.heldUntil = heldUntil;
     } catch (error) {
@@ -163,7 +195,8 @@ export function elect(options: ElectOptions) {
   async function readAgain({ lease: ours, over }: Leadership): Promise<Lease> {
     const callOptions = { signal: over.signal, timeoutMs };
     const lease = await kube.get<Lease>(path, callOptions);
-    if (lease === null) return kube.create(collectionPath, { ...ours, metadata: { name, namespace } }, callOptions);
+    if (lease === null)
+      return kube.create(collectionPath, { ...ours, metadata: { name, namespace } }, callOptions);
     if (lease.spec?.holderIdentity === identity) return lease;
     holder = lease.spec?.holderIdentity ?? null;
     over.abort(new Error(`the Lease is held by ${holder ?? 'nobody'}`));
@@ -179,7 +212,10 @@ export function elect(options: ElectOptions) {
       await kube.replace(path, released(lease, Date.now()), { timeoutMs });
       holder = null;
     } catch (error) {
-      log.warn({ path, err: error }, 'the Lease could not be released; the next leader waits until it runs out');
+      log.warn(
+        { path, err: error },
+        'the Lease could not be released; the next leader waits until it runs out',
+      );
     }
   }
 
@@ -225,12 +261,20 @@ export function createLeadership(lease: Lease, heldUntil: number) {
 
 /** Compares with the clock, since timers are late in a process that was frozen. */
 export function isHeld(leadership: Leadership | null): leadership is Leadership {
-  return leadership !== null && !leadership.over.signal.aborted && performance.now() < leadership.heldUntil;
+  return (
+    leadership !== null &&
+    !leadership.over.signal.aborted &&
+    performance.now() < leadership.heldUntil
+  );
 }
 
 /** A coordination.k8s.io/v1 Lease. Fields that are not named here are kept as they are. */
 export type Lease = {
-  readonly metadata: { readonly name: string; readonly namespace?: string; readonly resourceVersion?: string };
+  readonly metadata: {
+    readonly name: string;
+    readonly namespace?: string;
+    readonly resourceVersion?: string;
+  };
   readonly spec?: LeaseSpec;
 };
 
@@ -246,13 +290,23 @@ export type LeaseSpec = {
 /** The last change of the Lease that we saw, by our own monotonic clock. The times in the Lease are not used, since clocks differ. */
 type LeaseObservation = { readonly fingerprint: string; readonly at: number };
 
-export function observe(before: LeaseObservation | null, { spec = {} }: Lease, now: number): LeaseObservation {
+export function observe(
+  before: LeaseObservation | null,
+  { spec = {} }: Lease,
+  now: number,
+): LeaseObservation {
   const fingerprint = JSON.stringify([spec.holderIdentity, spec.renewTime, spec.leaseTransitions]);
   return before?.fingerprint === fingerprint ? before : { fingerprint, at: now };
 }
 
 /** Whether we may take the Lease. It was released, or not renewed in time, or it is ours already, since the answer to our write was lost. */
-export function isFree({ spec = {} }: Lease, identity: string, observed: LeaseObservation, now: number, leaseMs: number): boolean {
+export function isFree(
+  { spec = {} }: Lease,
+  identity: string,
+  observed: LeaseObservation,
+  now: number,
+  leaseMs: number,
+): boolean {
   if (!spec.holderIdentity || spec.holderIdentity === identity) return true;
   const durationMs = spec.leaseDurationSeconds ? spec.leaseDurationSeconds * 1000 : leaseMs;
   return now - observed.at >= durationMs;
@@ -262,8 +316,15 @@ export function isFree({ spec = {} }: Lease, identity: string, observed: LeaseOb
 export function taken(lease: Lease, identity: string, leaseMs: number, wallClockMs: number): Lease {
   const leaseTransitions = (lease.spec?.leaseTransitions ?? 0) + 1;
   const time = microTime(wallClockMs);
-  const times = { leaseDurationSeconds: Math.ceil(leaseMs / 1000), acquireTime: time, renewTime: time };
-  return { ...lease, spec: { ...lease.spec, holderIdentity: identity, ...times, leaseTransitions } };
+  const times = {
+    leaseDurationSeconds: Math.ceil(leaseMs / 1000),
+    acquireTime: time,
+    renewTime: time,
+  };
+  return {
+    ...lease,
+    spec: { ...lease.spec, holderIdentity: identity, ...times, leaseTransitions },
+  };
 }
 
 /** The Lease, renewed. `transitions` is never lowered. */
@@ -273,7 +334,15 @@ export function renewed(lease: Lease, transitions: number, wallClockMs: number):
 }
 
 export function released(lease: Lease, wallClockMs: number): Lease {
-  return { ...lease, spec: { ...lease.spec, holderIdentity: null, leaseDurationSeconds: 1, renewTime: microTime(wallClockMs) } };
+  return {
+    ...lease,
+    spec: {
+      ...lease.spec,
+      holderIdentity: null,
+      leaseDurationSeconds: 1,
+      renewTime: microTime(wallClockMs),
+    },
+  };
 }
 
 /** The API server wants exactly six digits after the second. */

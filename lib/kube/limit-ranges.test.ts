@@ -4,12 +4,27 @@ import { joinBounds, type RawLimitRange, stripLimitRange } from './namespace-lim
 
 type Item = NonNullable<NonNullable<RawLimitRange['spec']>['limits']>[number];
 const aRange = (...limits: readonly Item[]) =>
-  stripLimitRange({ metadata: { name: 'sizes', namespace: 'shop', uid: 'sizes', resourceVersion: '1' }, spec: { limits } });
+  stripLimitRange({
+    metadata: { name: 'sizes', namespace: 'shop', uid: 'sizes', resourceVersion: '1' },
+    spec: { limits },
+  });
 
 for (const [item, expected, why] of [
-  [{ min: { cpu: '50m', memory: '64Mi' } }, { cpu: { min: 50 }, memory: { min: 64 } }, 'CPU in thousandths, memory in MiB'],
-  [{ min: { cpu: '0.1', memory: '64M' } }, { cpu: { min: 100 }, memory: { min: 62 } }, 'a minimum is rounded up'],
-  [{ max: { cpu: '2', memory: '1G' } }, { cpu: { max: 2000 }, memory: { max: 953 } }, 'a maximum is rounded down'],
+  [
+    { min: { cpu: '50m', memory: '64Mi' } },
+    { cpu: { min: 50 }, memory: { min: 64 } },
+    'CPU in thousandths, memory in MiB',
+  ],
+  [
+    { min: { cpu: '0.1', memory: '64M' } },
+    { cpu: { min: 100 }, memory: { min: 62 } },
+    'a minimum is rounded up',
+  ],
+  [
+    { max: { cpu: '2', memory: '1G' } },
+    { cpu: { max: 2000 }, memory: { max: 953 } },
+    'a maximum is rounded down',
+  ],
   [{ maxLimitRequestRatio: { cpu: '2500m' } }, { cpu: { ratio: 2 } }, 'so is a ratio'],
   [{ min: { 'ephemeral-storage': '1Gi' } }, {}, 'the sidecar asks for no storage'],
 ] as const)
@@ -17,13 +32,24 @@ for (const [item, expected, why] of [
     assert.deepEqual(aRange({ type: 'Container', ...item }).bounds, expected));
 
 test('what a LimitRange says of whole pods and of claims is not about a container', () => {
-  assert.deepEqual(aRange({ type: 'Pod', max: { cpu: '1' } }, { type: 'PersistentVolumeClaim', min: { storage: '1Gi' } }).bounds, {});
+  assert.deepEqual(
+    aRange(
+      { type: 'Pod', max: { cpu: '1' } },
+      { type: 'PersistentVolumeClaim', min: { storage: '1Gi' } },
+    ).bounds,
+    {},
+  );
 });
 
 test('of several LimitRanges the tightest bounds count', () => {
   const [one, two] = [
     aRange({ type: 'Container', min: { cpu: '50m' }, max: { cpu: '1' } }),
-    aRange({ type: 'Container', min: { cpu: '100m' }, max: { cpu: '2' }, maxLimitRequestRatio: { cpu: 4 } }),
+    aRange({
+      type: 'Container',
+      min: { cpu: '100m' },
+      max: { cpu: '2' },
+      maxLimitRequestRatio: { cpu: 4 },
+    }),
   ];
   assert.deepEqual(joinBounds([one, two]), { cpu: { min: 100, max: 1000, ratio: 4 } });
   assert.deepEqual(joinBounds([]), {});

@@ -4,40 +4,60 @@ import type { KubeObject } from './client.ts';
 import { conditionsIn, matches, type Selector } from './selector.ts';
 
 /** What a LimitRange demands of a container's CPU in thousandths, or of its memory in MiB. `ratio`: the limit is at most so many times the request. */
-export type Bounds = { readonly min?: number | undefined; readonly max?: number | undefined; readonly ratio?: number | undefined };
-export type ContainerBounds = { readonly cpu?: Bounds | undefined; readonly memory?: Bounds | undefined };
+export type Bounds = {
+  readonly min?: number | undefined;
+  readonly max?: number | undefined;
+  readonly ratio?: number | undefined;
+};
+export type ContainerBounds = {
+  readonly cpu?: Bounds | undefined;
+  readonly memory?: Bounds | undefined;
+};
 
 /** What the operator keeps of a LimitRange. */
 export type LimitRange = { readonly namespace: string; readonly bounds: ContainerBounds };
 
 type Quantities = Readonly<Record<string, string | number>>;
-type LimitRangeItem = { readonly type: string } & Readonly<Partial<Record<'min' | 'max' | 'maxLimitRequestRatio', Quantities>>>;
-export type RawLimitRange = KubeObject & { readonly spec?: { readonly limits?: readonly LimitRangeItem[] } };
+type LimitRangeItem = { readonly type: string } & Readonly<
+  Partial<Record<'min' | 'max' | 'maxLimitRequestRatio', Quantities>>
+>;
+export type RawLimitRange = KubeObject & {
+  readonly spec?: { readonly limits?: readonly LimitRangeItem[] };
+};
 
 /** The units of `Bounds`: a millicore in cores, and a MiB in bytes. */
 const UNIT_SIZES = { cpu: 1 / 1000, memory: 2 ** 20 } as const;
 
 export function stripLimitRange({ metadata, spec }: RawLimitRange): LimitRange {
   const items = (spec?.limits ?? []).filter(({ type }) => type === 'Container');
-  const readBounds = ({ min, max, maxLimitRequestRatio }: LimitRangeItem, resource: keyof typeof UNIT_SIZES) => ({
+  const readBounds = (
+    { min, max, maxLimitRequestRatio }: LimitRangeItem,
+    resource: keyof typeof UNIT_SIZES,
+  ) => ({
     min: Math.ceil(parseQuantity(min?.[resource]) / UNIT_SIZES[resource]),
     max: Math.floor(parseQuantity(max?.[resource]) / UNIT_SIZES[resource]),
     ratio: Math.floor(parseQuantity(maxLimitRequestRatio?.[resource])),
   });
-  const ranges = items.map((item) => ({ bounds: { cpu: readBounds(item, 'cpu'), memory: readBounds(item, 'memory') } }));
+  const ranges = items.map((item) => ({
+    bounds: { cpu: readBounds(item, 'cpu'), memory: readBounds(item, 'memory') },
+  }));
   return { namespace: metadata.namespace ?? '', bounds: joinBounds(ranges) };
 }
 
 /** Returns the tightest bounds, because a container must satisfy every LimitRange of its namespace. A resource without bounds is left out. */
 export function joinBounds(ranges: readonly Pick<LimitRange, 'bounds'>[]): ContainerBounds {
-  const tightestFor = (resource: keyof typeof UNIT_SIZES) => tightest(ranges.flatMap(({ bounds }) => bounds[resource] ?? []));
+  const tightestFor = (resource: keyof typeof UNIT_SIZES) =>
+    tightest(ranges.flatMap(({ bounds }) => bounds[resource] ?? []));
   const joined = { cpu: tightestFor('cpu'), memory: tightestFor('memory') };
-  return Object.fromEntries(Object.entries(joined).filter(([, limits]) => Object.keys(limits).length > 0));
+  return Object.fromEntries(
+    Object.entries(joined).filter(([, limits]) => Object.keys(limits).length > 0),
+  );
 }
 
 function tightest(all: readonly Bounds[]): Bounds {
   // 0 stands for a bound that is not set.
-  const valuesOf = (field: keyof Bounds) => all.flatMap((bounds) => (bounds[field] ? [bounds[field]] : []));
+  const valuesOf = (field: keyof Bounds) =>
+    all.flatMap((bounds) => (bounds[field] ? [bounds[field]] : []));
   const [mins, maxes, ratios] = [valuesOf('min'), valuesOf('max'), valuesOf('ratio')];
   return {
     ...(mins.length > 0 && { min: Math.max(...mins) }),
@@ -47,11 +67,18 @@ function tightest(all: readonly Bounds[]): Bounds {
 }
 
 const DECIMAL_UNITS = { m: 1e-3, k: 1e3, M: 1e6, G: 1e9, T: 1e12 };
-const UNITS: Readonly<Record<string, number>> = { ...DECIMAL_UNITS, Ki: 2 ** 10, Mi: 2 ** 20, Gi: 2 ** 30, Ti: 2 ** 40 };
+const UNITS: Readonly<Record<string, number>> = {
+  ...DECIMAL_UNITS,
+  Ki: 2 ** 10,
+  Mi: 2 ** 20,
+  Gi: 2 ** 30,
+  Ti: 2 ** 40,
+};
 
 /** Parses a quantity such as `50m` or `64Mi`. Returns 0 if it is absent or invalid. */
 function parseQuantity(quantity: string | number = 0): number {
-  const [, number = '0', unit = ''] = /^([0-9.]+(?:e[0-9]+)?)([a-zA-Z]*)$/.exec(String(quantity)) ?? [];
+  const [, number = '0', unit = ''] =
+    /^([0-9.]+(?:e[0-9]+)?)([a-zA-Z]*)$/.exec(String(quantity)) ?? [];
   return Number(number) * (UNITS[unit] ?? 1) || 0;
 }
 
@@ -75,13 +102,22 @@ const MAX_CONDITIONS = 100;
 /** A budget whose selector is too large counts as one that covers all pods, and lets none be disrupted. */
 export function stripBudget({ metadata, spec, status }: RawBudget): DisruptionBudget {
   const { name, namespace = '' } = metadata;
-  if (conditionsIn(spec?.selector ?? {}) > MAX_CONDITIONS) return { name, namespace, selector: {}, left: 0 };
+  if (conditionsIn(spec?.selector ?? {}) > MAX_CONDITIONS)
+    return { name, namespace, selector: {}, left: 0 };
   // The controller's count is of no use until it is for the present spec.
   const isStatusCurrent = (status?.observedGeneration ?? 0) >= (metadata.generation ?? 0);
-  return { name, namespace, selector: spec?.selector ?? null, left: isStatusCurrent ? (status?.disruptionsAllowed ?? 0) : 0 };
+  return {
+    name,
+    namespace,
+    selector: spec?.selector ?? null,
+    left: isStatusCurrent ? (status?.disruptionsAllowed ?? 0) : 0,
+  };
 }
 
 /** Whether the budget covers a pod with these labels. As in policy/v1, no selector covers no pod, and an empty one covers all. */
-export function covers({ selector }: DisruptionBudget, labels: Readonly<Record<string, string>>): boolean {
+export function covers(
+  { selector }: DisruptionBudget,
+  labels: Readonly<Record<string, string>>,
+): boolean {
   return selector !== null && matches(selector, labels);
 }

@@ -7,23 +7,47 @@ const POLICIES = { apiVersion: 'fleetreload.dev/v1alpha1', plural: 'reloadpolici
 
 for (const [resource, at, path, message] of [
   [PODS, {}, '/api/v1/pods', 'the core group has no name'],
-  [PODS, { namespace: 'shop', name: 'a' }, '/api/v1/namespaces/shop/pods/a', 'an object lives in a namespace'],
-  [POLICIES, { namespace: 'shop' }, '/apis/fleetreload.dev/v1alpha1/namespaces/shop/reloadpolicies', 'other groups are below /apis'],
+  [
+    PODS,
+    { namespace: 'shop', name: 'a' },
+    '/api/v1/namespaces/shop/pods/a',
+    'an object lives in a namespace',
+  ],
+  [
+    POLICIES,
+    { namespace: 'shop' },
+    '/apis/fleetreload.dev/v1alpha1/namespaces/shop/reloadpolicies',
+    'other groups are below /apis',
+  ],
   [
     POLICIES,
     { namespace: 'shop', name: 'a', subresource: 'status' },
     '/apis/fleetreload.dev/v1alpha1/namespaces/shop/reloadpolicies/a/status',
     'a subresource comes last',
   ],
-  [PODS, { namespace: 'shop', name: 'a/../b?x' }, '/api/v1/namespaces/shop/pods/a%2F..%2Fb%3Fx', 'a name cannot leave its place'],
+  [
+    PODS,
+    { namespace: 'shop', name: 'a/../b?x' },
+    '/api/v1/namespaces/shop/pods/a%2F..%2Fb%3Fx',
+    'a name cannot leave its place',
+  ],
 ] as const) {
   test(`a path is ${path}, since ${message}`, () => assert.equal(pathOf(resource, at), path));
 }
 
-for (const at of [{ name: '' }, { namespace: '', name: 'a' }, { name: '..' }, { subresource: 'status' }] satisfies At[]) {
-  test(`no path is made of ${JSON.stringify(at)}, which would mean other objects`, () => assert.throws(() => pathOf(PODS, at)));
+for (const at of [
+  { name: '' },
+  { namespace: '', name: 'a' },
+  { name: '..' },
+  { subresource: 'status' },
+] satisfies At[]) {
+  test(`no path is made of ${JSON.stringify(at)}, which would mean other objects`, () =>
+    assert.throws(() => pathOf(PODS, at)));
 }
 
 test('a collection is that of one namespace, or of all', () => {
-  assert.deepEqual([pathIn(PODS, 'shop'), pathIn(PODS, null)], ['/api/v1/namespaces/shop/pods', '/api/v1/pods']);
+  assert.deepEqual(
+    [pathIn(PODS, 'shop'), pathIn(PODS, null)],
+    ['/api/v1/namespaces/shop/pods', '/api/v1/pods'],
+  );
 });

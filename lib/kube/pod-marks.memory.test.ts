@@ -13,7 +13,17 @@ const LONG = 'x'.repeat(20_000);
 test('ten thousand large pods that are made and deleted leave nothing behind', async () => {
   const once = createInterner();
   const cache = createCache<RawPod, Pod>(
-    (raw, before) => once(stripPod(raw, before), 'labels', 'owner', 'refersTo', 'startsOn', 'optional', 'variables', 'leftOut'),
+    (raw, before) =>
+      once(
+        stripPod(raw, before),
+        'labels',
+        'owner',
+        'refersTo',
+        'startsOn',
+        'optional',
+        'variables',
+        'leftOut',
+      ),
     () => {},
   );
   const churn = (from: number, to: number) => {
@@ -37,10 +47,21 @@ const META = { name: 'web', namespace: 'shop', uid: '1', resourceVersion: '1' };
 
 for (const [what, keep] of [
   ['annotations', (i) => stripPod(aLargePod(i, aText(i), 1))],
-  ['why no node takes a pod', (i) => stripPod({ metadata: META, status: { conditions: [aCondition('PodScheduled', 'False', i)] } })],
+  [
+    'why no node takes a pod',
+    (i) =>
+      stripPod({
+        metadata: META,
+        status: { conditions: [aCondition('PodScheduled', 'False', i)] },
+      }),
+  ],
   [
     'why a Deployment makes no pod',
-    (i) => stripWorkload('Deployment', { metadata: META, status: { conditions: [aCondition('ReplicaFailure', 'True', i)] } }),
+    (i) =>
+      stripWorkload('Deployment', {
+        metadata: META,
+        status: { conditions: [aCondition('ReplicaFailure', 'True', i)] },
+      }),
   ],
 ] satisfies readonly (readonly [string, (i: number) => object])[])
   test(`a text that is cut does not keep the whole text in memory: ${what}`, async () => {

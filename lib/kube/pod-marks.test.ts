@@ -31,5 +31,7 @@ test('a pod with more references than are kept still has a Secret, so that nobod
 });
 
 test('a pod with more variables than are kept takes all keys of their objects', () => {
-  assert.deepEqual(boundVariables(many(1_000, (i) => `ConfigMap/web/KEY_${i}`)), ['ConfigMap/web/*']);
+  assert.deepEqual(boundVariables(many(1_000, (i) => `ConfigMap/web/KEY_${i}`)), [
+    'ConfigMap/web/*',
+  ]);
 });

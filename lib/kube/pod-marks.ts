@@ -31,7 +31,9 @@ export const INJECT_LABEL = 'fleetreload.dev/inject';
 
 /** Whether the webhook is asked about a pod with these labels. `isNamespaceLabelled`: its Namespace has the inject or protect label. */
 export function hasOptedIn(labels: Labels, isNamespaceLabelled: boolean): boolean {
-  return labels[INJECT_LABEL] === 'true' || (isNamespaceLabelled && labels[INJECT_LABEL] !== 'false');
+  return (
+    labels[INJECT_LABEL] === 'true' || (isNamespaceLabelled && labels[INJECT_LABEL] !== 'false')
+  );
 }
 
 /** As a label of a Namespace, `true` gives each workload a policy. As an annotation of a workload, `false` leaves that workload out. */
@@ -90,11 +92,15 @@ export function controllerIn(owners: readonly OwnerReference[]): OwnerReference 
 
 /** The uid of the object's controller. The API server lets in a uid of any length. */
 export function controllerUid(owners: readonly OwnerReference[] = []): string | undefined {
-  return owners.find(({ controller, uid = '' }) => controller === true && uid.length <= MAX_NAME_LENGTH)?.uid;
+  return owners.find(
+    ({ controller, uid = '' }) => controller === true && uid.length <= MAX_NAME_LENGTH,
+  )?.uid;
 }
 
 /** Returns all labels if they fit. Otherwise it returns the shortest ones, because selectors usually name short labels. */
-export function boundLabels(labels: Readonly<Record<string, string>> = {}): Readonly<Record<string, string>> {
+export function boundLabels(
+  labels: Readonly<Record<string, string>> = {},
+): Readonly<Record<string, string>> {
   const entries = Object.entries(labels);
   const sizeOf = ([key, value]: readonly [string, string]) => key.length + value.length;
   if (fitsAll(entries, sizeOf, LABEL_LIMIT)) return labels;
@@ -105,7 +111,9 @@ export function boundLabels(labels: Readonly<Record<string, string>> = {}): Read
 /** Limits a list of references such as `ConfigMap/web`. Secrets are kept first, because a pod with a Secret must never be quoted. */
 export function boundReferences(references: readonly string[]): readonly string[] {
   if (fitsAll(references, sizeOfText, REFERENCE_LIMIT)) return references;
-  const { secrets = [], others = [] } = Object.groupBy(references, (it) => (it.startsWith('Secret/') ? 'secrets' : 'others'));
+  const { secrets = [], others = [] } = Object.groupBy(references, (it) =>
+    it.startsWith('Secret/') ? 'secrets' : 'others',
+  );
   return takeFitting([...secrets, ...others], sizeOfText, REFERENCE_LIMIT);
 }
 
@@ -124,11 +132,17 @@ export function sizeOfText(text: string): number {
 }
 
 function fitsAll<T>(items: readonly T[], sizeOf: (item: T) => number, limit: ListLimit): boolean {
-  return items.length <= limit.items && items.reduce((sum, item) => sum + sizeOf(item), 0) <= limit.bytes;
+  return (
+    items.length <= limit.items && items.reduce((sum, item) => sum + sizeOf(item), 0) <= limit.bytes
+  );
 }
 
 /** Takes the items that fit. An item that is too long is skipped, and later items may still fit. */
-function takeFitting<T>(items: readonly T[], sizeOf: (item: T) => number, limit: ListLimit): readonly T[] {
+function takeFitting<T>(
+  items: readonly T[],
+  sizeOf: (item: T) => number,
+  limit: ListLimit,
+): readonly T[] {
   let bytesLeft = limit.bytes;
   const fitting = items.filter((item) => {
     const isFitting = sizeOf(item) <= bytesLeft;

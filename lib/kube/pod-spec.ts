@@ -38,11 +38,18 @@ export type Container = {
   readonly restartPolicy?: string | undefined;
   readonly env?: readonly EnvVar[] | undefined;
   readonly envFrom?: readonly EnvFrom[] | undefined;
-  readonly ports?: readonly { readonly name?: string; readonly containerPort: number }[] | undefined;
+  readonly ports?:
+    | readonly { readonly name?: string; readonly containerPort: number }[]
+    | undefined;
   readonly resources?: Resources | undefined;
   readonly securityContext?: User;
   readonly startupProbe?: Readonly<
-    Partial<Record<'initialDelaySeconds' | 'periodSeconds' | 'failureThreshold' | 'timeoutSeconds', number>>
+    Partial<
+      Record<
+        'initialDelaySeconds' | 'periodSeconds' | 'failureThreshold' | 'timeoutSeconds',
+        number
+      >
+    >
   >;
   readonly volumeMounts?: readonly Mount[] | undefined;
 };
@@ -53,7 +60,9 @@ export type Resources = { readonly requests?: Quantities; readonly limits?: Quan
 export type EnvVar = {
   readonly name: string;
   readonly value?: string | undefined;
-  readonly valueFrom?: { readonly configMapKeyRef?: KeyRef | undefined; readonly secretKeyRef?: KeyRef | undefined } | undefined;
+  readonly valueFrom?:
+    | { readonly configMapKeyRef?: KeyRef | undefined; readonly secretKeyRef?: KeyRef | undefined }
+    | undefined;
 };
 type Ref = { readonly name?: string; readonly optional?: boolean | undefined };
 type KeyRef = Ref & { readonly key: string };
@@ -84,7 +93,10 @@ export type Projection = {
 };
 
 /** The keys that a volume shows, and their paths. Without `items` it shows all keys under their own names. */
-export type ShownKeys = { readonly items?: readonly Item[] | undefined; readonly optional?: boolean | undefined };
+export type ShownKeys = {
+  readonly items?: readonly Item[] | undefined;
+  readonly optional?: boolean | undefined;
+};
 export type Item = { readonly key: string; readonly path: string; readonly mode?: number };
 
 export function allContainers({ spec }: PodManifest): readonly Container[] {
@@ -95,35 +107,62 @@ export function allContainers({ spec }: PodManifest): readonly Container[] {
 export type Referring = Partial<Pick<PodSpec, 'volumes' | 'initContainers' | 'containers'>>;
 
 /** References that a container reads only as it starts: variables, and files that are mounted by subPath. */
-export function readOnceIn({ volumes = [], initContainers = [], containers = [] }: Referring): readonly string[] {
+export function readOnceIn({
+  volumes = [],
+  initContainers = [],
+  containers = [],
+}: Referring): readonly string[] {
   const all = [...initContainers, ...containers];
   const subPathVolumes = new Set(
-    all.flatMap(({ volumeMounts = [] }) => volumeMounts.flatMap((it) => (it.subPath || it.subPathExpr ? it.name : []))),
+    all.flatMap(({ volumeMounts = [] }) =>
+      volumeMounts.flatMap((it) => (it.subPath || it.subPathExpr ? it.name : [])),
+    ),
   );
-  return referencesIn({ containers: all, volumes: volumes.filter(({ name }) => subPathVolumes.has(name)) });
+  return referencesIn({
+    containers: all,
+    volumes: volumes.filter(({ name }) => subPathVolumes.has(name)),
+  });
 }
 
 /** The keys that containers take variables from: `ConfigMap/NAME/KEY`, or `ConfigMap/NAME/*` for all keys. */
-export function variablesIn({ initContainers = [], containers = [] }: Referring): readonly string[] {
+export function variablesIn({
+  initContainers = [],
+  containers = [],
+}: Referring): readonly string[] {
   const keys = new Set<string>();
   for (const container of [...initContainers, ...containers])
-    for (const { kind, name, key = '*' } of variableSources(container)) keys.add(`${kind}/${name}/${key}`);
+    for (const { kind, name, key = '*' } of variableSources(container))
+      keys.add(`${kind}/${name}/${key}`);
   return [...keys].toSorted();
 }
 
 /** `what` names the variable for a message. Without a `key`, the container takes all keys. */
-type VariableSource = { readonly what: string; readonly kind: 'ConfigMap' | 'Secret'; readonly name: string; readonly key?: string };
+type VariableSource = {
+  readonly what: string;
+  readonly kind: 'ConfigMap' | 'Secret';
+  readonly name: string;
+  readonly key?: string;
+};
 
 /** The ConfigMaps and Secrets that a container takes variables from: first those of `env`, and then those of `envFrom`. */
 export function* variableSources({ env = [], envFrom = [] }: Container): Generator<VariableSource> {
   for (const { name, valueFrom } of env) {
     const { configMapKeyRef: configMap, secretKeyRef: secret } = valueFrom ?? {};
-    if (configMap?.name) yield { what: `variable ${name}`, kind: 'ConfigMap', name: configMap.name, key: configMap.key };
-    if (secret?.name) yield { what: `variable ${name}`, kind: 'Secret', name: secret.name, key: secret.key };
+    if (configMap?.name)
+      yield {
+        what: `variable ${name}`,
+        kind: 'ConfigMap',
+        name: configMap.name,
+        key: configMap.key,
+      };
+    if (secret?.name)
+      yield { what: `variable ${name}`, kind: 'Secret', name: secret.name, key: secret.key };
   }
   for (const { configMapRef, secretRef } of envFrom) {
-    if (configMapRef?.name) yield { what: 'variables (envFrom)', kind: 'ConfigMap', name: configMapRef.name };
-    if (secretRef?.name) yield { what: 'variables (envFrom)', kind: 'Secret', name: secretRef.name };
+    if (configMapRef?.name)
+      yield { what: 'variables (envFrom)', kind: 'ConfigMap', name: configMapRef.name };
+    if (secretRef?.name)
+      yield { what: 'variables (envFrom)', kind: 'Secret', name: secretRef.name };
   }
 }
 
@@ -134,13 +173,17 @@ export function referencesIn(spec: Referring): readonly string[] {
 
 /** Returns the references that are optional everywhere in the pod. */
 export function optionalIn(spec: Referring): readonly string[] {
-  return [...optionalByReference(spec)].flatMap(([name, isOptional]) => (isOptional ? name : [])).toSorted();
+  return [...optionalByReference(spec)]
+    .flatMap(([name, isOptional]) => (isOptional ? name : []))
+    .toSorted();
 }
 
 /** By `ConfigMap/NAME`: whether every reference to it is optional. */
 function optionalByReference(spec: Referring): ReadonlyMap<string, boolean> {
   const found = new Map<string, boolean>();
-  forEachReference(spec, (name, { optional = false }) => found.set(name, optional && found.get(name) !== false));
+  forEachReference(spec, (name, { optional = false }) =>
+    found.set(name, optional && found.get(name) !== false),
+  );
   return found;
 }
 
@@ -162,17 +205,26 @@ function forEachReference(
   { volumes = [], initContainers = [], containers = [] }: Referring,
   visit: (name: string, ref: Ref, place: string) => void,
 ): void {
-  const add = (place: string, configMap: Ref | undefined, secret: (Ref & { readonly secretName?: string }) | undefined) => {
+  const add = (
+    place: string,
+    configMap: Ref | undefined,
+    secret: (Ref & { readonly secretName?: string }) | undefined,
+  ) => {
     const secretName = secret?.secretName ?? secret?.name;
     if (configMap?.name !== undefined) visit(`ConfigMap/${configMap.name}`, configMap, place);
     if (secretName !== undefined) visit(`Secret/${secretName}`, secret ?? {}, place);
   };
   for (const volume of volumes)
-    for (const [i, { configMap, secret }] of [volume, ...(volume.projected?.sources ?? [])].entries())
+    for (const [i, { configMap, secret }] of [
+      volume,
+      ...(volume.projected?.sources ?? []),
+    ].entries())
       add(`${volume.name}/${i}`, configMap, secret);
   for (const { name, env = [], envFrom = [] } of [...initContainers, ...containers]) {
-    for (const [i, { configMapRef, secretRef }] of envFrom.entries()) add(`${name}.${i}`, configMapRef, secretRef);
-    for (const { name: variable, valueFrom } of env) add(`${name}:${variable}`, valueFrom?.configMapKeyRef, valueFrom?.secretKeyRef);
+    for (const [i, { configMapRef, secretRef }] of envFrom.entries())
+      add(`${name}.${i}`, configMapRef, secretRef);
+    for (const { name: variable, valueFrom } of env)
+      add(`${name}:${variable}`, valueFrom?.configMapKeyRef, valueFrom?.secretKeyRef);
   }
 }
 
@@ -182,9 +234,16 @@ export function hasSecret({ refersTo = [] }: { readonly refersTo?: readonly stri
 }
 
 /** ConfigMaps that the cluster itself puts into every namespace. */
-export const CLUSTER_CONFIG_MAPS = new Set(['kube-root-ca.crt', 'openshift-service-ca.crt', 'istio-ca-root-cert', 'fleetreload-ca']);
+export const CLUSTER_CONFIG_MAPS = new Set([
+  'kube-root-ca.crt',
+  'openshift-service-ca.crt',
+  'istio-ca-root-cert',
+  'fleetreload-ca',
+]);
 
 /** Like `referencesIn`, without the cluster's own ConfigMaps. */
 export function configIn(spec: Referring): readonly string[] {
-  return referencesIn(spec).filter((reference) => !CLUSTER_CONFIG_MAPS.has(reference.slice(reference.indexOf('/') + 1)));
+  return referencesIn(spec).filter(
+    (reference) => !CLUSTER_CONFIG_MAPS.has(reference.slice(reference.indexOf('/') + 1)),
+  );
 }

@@ -22,7 +22,16 @@ import {
   UNPINNABLE_ANNOTATION,
 } from './pod-marks.ts';
 import { optionalIn, readOnceIn, referencesIn, variablesIn, type PodSpec } from './pod-spec.ts';
-import { byName, type Container, containerOf, startsOf, type Trouble, troubleOf, type PodStatus, allStatuses } from './containers.ts';
+import {
+  byName,
+  type Container,
+  containerOf,
+  startsOf,
+  type Trouble,
+  troubleOf,
+  type PodStatus,
+  allStatuses,
+} from './containers.ts';
 import type { KubeObject, Metadata } from './client.ts';
 
 /** What the operator keeps of a pod: usually about half a kilobyte. pod-marks.ts has the limits. */
@@ -101,7 +110,11 @@ export type Pod = {
 };
 
 /** As a pod refers to it: `{ apiVersion: 'argoproj.io/v1alpha1', kind: 'Rollout', name: 'web' }`. */
-export type Controller = { readonly apiVersion: string; readonly kind: string; readonly name: string };
+export type Controller = {
+  readonly apiVersion: string;
+  readonly kind: string;
+  readonly name: string;
+};
 
 export type RawPod = KubeObject & {
   readonly spec?: Partial<PodSpec>;
@@ -117,9 +130,16 @@ export function stripPod({ metadata, spec, status }: RawPod, before?: Pod): Pod 
     name: metadata.name,
     namespace: metadata.namespace ?? '',
     labels: boundLabels(metadata.labels),
-    phase: status?.phase === 'Running' ? 'Running' : status?.phase === 'Succeeded' || status?.phase === 'Failed' ? 'ended' : 'Pending',
+    phase:
+      status?.phase === 'Running'
+        ? 'Running'
+        : status?.phase === 'Succeeded' || status?.phase === 'Failed'
+          ? 'ended'
+          : 'Pending',
     terminating: metadata.deletionTimestamp !== undefined,
-    ...(metadata.deletionTimestamp !== undefined && { graceEndsAt: Date.parse(metadata.deletionTimestamp) }),
+    ...(metadata.deletionTimestamp !== undefined && {
+      graceEndsAt: Date.parse(metadata.deletionTimestamp),
+    }),
     bornAt: Date.parse(metadata.creationTimestamp ?? '') || 0,
     unreadySince: unreadySince(status),
     node: spec?.nodeName ?? null,
@@ -134,7 +154,8 @@ export function stripPod({ metadata, spec, status }: RawPod, before?: Pod): Pod 
     ...configOf(metadata, spec, sidecars.managed || sidecars.sidecars !== undefined, before),
     ...healthOf(status, before),
     // Under pressure on the node, the message begins with "The node".
-    ...(status?.reason === 'Evicted' && /exceed(s|ed) .*limit/.test(status.message ?? '') && { isEvicted: true }),
+    ...(status?.reason === 'Evicted' &&
+      /exceed(s|ed) .*limit/.test(status.message ?? '') && { isEvicted: true }),
     ...usersIn(spec, status),
   };
 }
@@ -142,22 +163,36 @@ export function stripPod({ metadata, spec, status }: RawPod, before?: Pod): Pod 
 /** Adds `scheduledAt`. Only traces need it, so other installations save the memory. */
 export function withScheduledAt(pod: Pod, { status }: RawPod): Pod {
   const condition = status?.conditions?.find(({ type }) => type === 'PodScheduled');
-  const scheduledAt = condition?.status === 'True' ? Date.parse(condition.lastTransitionTime ?? '') : Number.NaN;
+  const scheduledAt =
+    condition?.status === 'True' ? Date.parse(condition.lastTransitionTime ?? '') : Number.NaN;
   return scheduledAt > 0 ? { ...pod, scheduledAt } : pod;
 }
 
-function sidecarsIn({ initContainers = [], containers = [] }: Partial<PodSpec> = {}): Pick<Pod, 'managed' | 'sidecars'> {
-  const names = [...initContainers, ...containers].flatMap(({ name }) => (isSidecar(name) ? name : []));
+function sidecarsIn({
+  initContainers = [],
+  containers = [],
+}: Partial<PodSpec> = {}): Pick<Pod, 'managed' | 'sidecars'> {
+  const names = [...initContainers, ...containers].flatMap(({ name }) =>
+    isSidecar(name) ? name : [],
+  );
   const sidecars = names.filter((name) => name !== SIDECAR_CONTAINER);
-  return { managed: names.length > sidecars.length, ...(sidecars.length > 0 && { sidecars: sidecars.slice(0, MAX_SIDECARS) }) };
+  return {
+    managed: names.length > sidecars.length,
+    ...(sidecars.length > 0 && { sidecars: sidecars.slice(0, MAX_SIDECARS) }),
+  };
 }
 
 /** Most pods set their user in the spec, or run as root. Nothing is cached for those. */
-function usersIn(spec: RawPod['spec'], { containerStatuses = [], initContainerStatuses = [] }: RawPod['status'] = {}): Pick<Pod, 'users'> {
+function usersIn(
+  spec: RawPod['spec'],
+  { containerStatuses = [], initContainerStatuses = [] }: RawPod['status'] = {},
+): Pick<Pod, 'users'> {
   if (spec?.securityContext?.runAsUser !== undefined) return {};
   const users = [...containerStatuses, ...initContainerStatuses].flatMap((container) => {
     const { uid = 0, gid = 0 } = container.user?.linux ?? {};
-    return uid === 0 || isSidecar(container.name) ? [] : [[container.name, `${uid}:${gid}`] as const];
+    return uid === 0 || isSidecar(container.name)
+      ? []
+      : [[container.name, `${uid}:${gid}`] as const];
   });
   return users.length === 0 ? {} : { users: Object.fromEntries(users.slice(0, MAX_CONTAINERS)) };
 }
@@ -166,7 +201,12 @@ function usersIn(spec: RawPod['spec'], { containerStatuses = [], initContainerSt
 const MAX_RENEWED_BYTES = 8_192;
 
 /** Returns the fields that come from a pod's spec and annotations. References never change, so they are taken from `before` if possible. */
-function configOf({ annotations = {} }: Metadata, spec: Partial<PodSpec> = {}, hasSidecar: boolean, before?: Pod): Partial<Pod> {
+function configOf(
+  { annotations = {} }: Metadata,
+  spec: Partial<PodSpec> = {},
+  hasSidecar: boolean,
+  before?: Pod,
+): Partial<Pod> {
   const refersTo = before?.refersTo ?? boundReferences(referencesIn(spec));
   const startsOn = before?.startsOn ?? intersect(refersTo, readOnceIn(spec));
   const optional = before?.optional ?? intersect(refersTo, optionalIn(spec));
@@ -184,10 +224,14 @@ function configOf({ annotations = {} }: Metadata, spec: Partial<PodSpec> = {}, h
     ...(variables.length > 0 && { variables }),
     ...(slot !== undefined && { slot }),
     ...(renewed !== undefined && sizeOfText(renewed) <= MAX_RENEWED_BYTES && { renewed }),
-    ...(unpinnable !== undefined && slot === undefined && { unpinnable: cut(unpinnable, MAX_REASON_LENGTH) }),
+    ...(unpinnable !== undefined &&
+      slot === undefined && { unpinnable: cut(unpinnable, MAX_REASON_LENGTH) }),
     ...(leftOut !== undefined && { leftOut: cut(leftOut, MAX_REASON_LENGTH) }),
     // Only the first state counts: the operator sets this annotation itself when it detaches a pod.
-    ...((before?.hadSafeToEvict ?? (before === undefined && annotations[SAFE_TO_EVICT] !== undefined)) && { hadSafeToEvict: true }),
+    ...((before?.hadSafeToEvict ??
+      (before === undefined && annotations[SAFE_TO_EVICT] !== undefined)) && {
+      hadSafeToEvict: true,
+    }),
     ...(isJob(spec) && { isJob: true }),
     ...(spec?.activeDeadlineSeconds !== undefined && { hasDeadline: true }),
   };
@@ -204,10 +248,18 @@ function startupMsIn({ initContainers = [], containers = [] }: Partial<PodSpec> 
   const allowedMs = (container: PodSpec['containers'][number]) => {
     const { startupProbe } = container;
     if (startupProbe === undefined || isSidecar(container.name)) return 0;
-    const { initialDelaySeconds = 0, periodSeconds = 10, failureThreshold = 3, timeoutSeconds = 1 } = startupProbe;
+    const {
+      initialDelaySeconds = 0,
+      periodSeconds = 10,
+      failureThreshold = 3,
+      timeoutSeconds = 1,
+    } = startupProbe;
     return (initialDelaySeconds + periodSeconds * failureThreshold + timeoutSeconds) * 1000;
   };
-  return initContainers.reduce((sum, it) => sum + allowedMs(it), 0) + Math.max(0, ...containers.map(allowedMs));
+  return (
+    initContainers.reduce((sum, it) => sum + allowedMs(it), 0) +
+    Math.max(0, ...containers.map(allowedMs))
+  );
 }
 
 /** Whether the pod runs to completion, and so needs no reload. Deployments, StatefulSets and DaemonSets create no such pods. */
@@ -215,9 +267,13 @@ export function isJob(spec: { readonly restartPolicy?: string | undefined } = {}
   return spec.restartPolicy === 'Never' || spec.restartPolicy === 'OnFailure';
 }
 
-function healthOf(status: RawPod['status'], before?: Pod): Pick<Pod, 'readySince' | 'firstReadyAt' | 'begunAt' | 'trouble'> {
+function healthOf(
+  status: RawPod['status'],
+  before?: Pod,
+): Pick<Pod, 'readySince' | 'firstReadyAt' | 'begunAt' | 'trouble'> {
   const ready = status?.conditions?.find(({ type }) => type === 'Ready');
-  const readySince = ready?.status === 'True' ? Date.parse(ready.lastTransitionTime ?? '') : Number.NaN;
+  const readySince =
+    ready?.status === 'True' ? Date.parse(ready.lastTransitionTime ?? '') : Number.NaN;
   const states = allStatuses(status).flatMap(({ state, lastState }) => [state, lastState]);
   const begunAt = before?.begunAt ?? startsOf(states)[0];
   const trouble = readySince > 0 ? null : troubleOf(status ?? {});
@@ -230,36 +286,65 @@ function healthOf(status: RawPod['status'], before?: Pod): Pick<Pod, 'readySince
   };
 }
 
-function nativeSidecarsOf(spec: RawPod['spec'], status: RawPod['status'], before?: readonly Container[]): Pick<Pod, 'nativeSidecars'> {
+function nativeSidecarsOf(
+  spec: RawPod['spec'],
+  status: RawPod['status'],
+  before?: readonly Container[],
+): Pick<Pod, 'nativeSidecars'> {
   const nativeSidecars = (spec?.initContainers ?? [])
     .filter(({ name, restartPolicy }) => restartPolicy === 'Always' && !isSidecar(name))
     .slice(0, MAX_SIDECARS);
   if (nativeSidecars.length === 0) return {};
   const statuses = byName(status?.initContainerStatuses);
   const known = byName(before);
-  return { nativeSidecars: nativeSidecars.map(({ name }) => containerOf(statuses.get(name) ?? { name, ready: false }, known)) };
+  return {
+    nativeSidecars: nativeSidecars.map(({ name }) =>
+      containerOf(statuses.get(name) ?? { name, ready: false }, known),
+    ),
+  };
 }
 
 function unreadySince(status: RawPod['status']): number | null {
   const condition = status?.conditions?.find(({ type }) => type === 'Ready');
-  return condition?.status === 'False' ? Date.parse(condition.lastTransitionTime ?? '') || null : null;
+  return condition?.status === 'False'
+    ? Date.parse(condition.lastTransitionTime ?? '') || null
+    : null;
 }
 
 /** Returns the pod's workload, such as `Deployment web`, and the hash of the template that the pod was created from. */
-export function ownerOf(metadata: Metadata = {}): Pick<Pod, 'owner' | 'templateHash' | 'isDetached' | 'isOrphan' | 'controller'> {
+export function ownerOf(
+  metadata: Metadata = {},
+): Pick<Pod, 'owner' | 'templateHash' | 'isDetached' | 'isOrphan' | 'controller'> {
   const { labels = {}, ownerReferences = [], generateName = '' } = metadata;
-  const detachedHash = labels[TEMPLATE_HASH]?.startsWith(DETACHED_PREFIX) ? labels[TEMPLATE_HASH].slice(DETACHED_PREFIX.length) : null;
+  const detachedHash = labels[TEMPLATE_HASH]?.startsWith(DETACHED_PREFIX)
+    ? labels[TEMPLATE_HASH].slice(DETACHED_PREFIX.length)
+    : null;
   const controller = controllerIn(ownerReferences);
   // A detached pod changes its controller. So its generateName tells which Deployment it belongs to.
   if (detachedHash !== null && generateName.endsWith(`-${detachedHash}-`)) {
     const owner = `Deployment ${generateName.slice(0, -detachedHash.length - 2)}`;
-    return { owner, templateHash: detachedHash, isDetached: true, ...(controller === undefined && { isOrphan: true }) };
+    return {
+      owner,
+      templateHash: detachedHash,
+      isDetached: true,
+      ...(controller === undefined && { isOrphan: true }),
+    };
   }
   const { [TEMPLATE_HASH]: replicaSetHash, 'controller-revision-hash': revisionHash } = labels;
   // A ReplicaSet is named `<deployment>-<hash>`, so the pod alone tells its Deployment.
-  if (controller?.kind === 'ReplicaSet' && replicaSetHash !== undefined && controller.name.endsWith(`-${replicaSetHash}`))
-    return { owner: `Deployment ${controller.name.slice(0, -replicaSetHash.length - 1)}`, templateHash: replicaSetHash };
-  if ((controller?.kind === 'StatefulSet' || controller?.kind === 'DaemonSet') && revisionHash !== undefined)
+  if (
+    controller?.kind === 'ReplicaSet' &&
+    replicaSetHash !== undefined &&
+    controller.name.endsWith(`-${replicaSetHash}`)
+  )
+    return {
+      owner: `Deployment ${controller.name.slice(0, -replicaSetHash.length - 1)}`,
+      templateHash: replicaSetHash,
+    };
+  if (
+    (controller?.kind === 'StatefulSet' || controller?.kind === 'DaemonSet') &&
+    revisionHash !== undefined
+  )
     return { owner: `${controller.kind} ${controller.name}`, templateHash: revisionHash };
   if (controller?.apiVersion === undefined) return { owner: null, templateHash: null };
   const { apiVersion, kind, name } = controller;

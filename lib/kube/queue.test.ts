@@ -147,7 +147,10 @@ test('a key that fails comes again after a wait of its own that doubles, until i
 test('a server that asks to stay away is obeyed, whatever happens to the key meanwhile', async () => {
   const { queue, started, waits, fail, pass } = open({});
   queue.add('a');
-  await fail('a', new KubeError('busy', { status: 429, reason: 'TooManyRequests', retryAfterMs: 5_000 }));
+  await fail(
+    'a',
+    new KubeError('busy', { status: 429, reason: 'TooManyRequests', retryAfterMs: 5_000 }),
+  );
   queue.add('a');
   assert.deepEqual(waits, [5_500]);
   await pass(5_499);
@@ -220,7 +223,10 @@ test('how many are due is told, and how long each of them waited for a worker', 
   assert.equal(queue.depth(), 0);
 });
 
-function open({ workers = 4, ...more }: Partial<Pick<QueueOptions, 'workers' | 'restMs' | 'perNamespace'>>) {
+function open({
+  workers = 4,
+  ...more
+}: Partial<Pick<QueueOptions, 'workers' | 'restMs' | 'perNamespace'>>) {
   const started: string[] = [];
   const waits: number[] = [];
   const waited: number[] = [];
@@ -303,7 +309,11 @@ test('work that waits for nothing lets timers and sockets have their turn betwee
 
 test('work that has not begun when the queue stops does not begin', async () => {
   const begun: string[] = [];
-  const queue = createQueue({ workers: 1, work: async (key) => void begun.push(key), onError: () => {} });
+  const queue = createQueue({
+    workers: 1,
+    work: async (key) => void begun.push(key),
+    onError: () => {},
+  });
   queue.add('a');
   await queue.stop();
   assert.deepEqual(begun, []);

@@ -41,7 +41,15 @@ const MIN_RETRY_MS = 1_000;
 const MAX_TIMEOUT_MS = 2 ** 31 - 1;
 
 export function createQueue(options: QueueOptions) {
-  const { work, onError, restMs = () => 0, onStart = () => {}, workers, time = REAL_TIME, random = Math.random } = options;
+  const {
+    work,
+    onError,
+    restMs = () => 0,
+    onStart = () => {},
+    workers,
+    time = REAL_TIME,
+    random = Math.random,
+  } = options;
   const perNamespace = options.perNamespace ?? workers;
   const limiter = createLimiter({ perNamespace, total: workers });
   const backgroundLimiter = createLimiter({ perNamespace, total: workers });
@@ -90,7 +98,10 @@ export function createQueue(options: QueueOptions) {
       timers.delete(key);
       add(key);
     };
-    timers.set(key, { at, cancel: time.after(Math.min(Math.max(0, Math.ceil(at - time.now())), MAX_TIMEOUT_MS), due) });
+    timers.set(key, {
+      at,
+      cancel: time.after(Math.min(Math.max(0, Math.ceil(at - time.now())), MAX_TIMEOUT_MS), due),
+    });
   };
 
   const start = (key: string): void => {
@@ -118,7 +129,8 @@ export function createQueue(options: QueueOptions) {
   /** After a success: clears the key's failures, and delays its next turn by `restMs`. */
   const rest = (key: string): void => {
     const now = time.now();
-    for (const [other, { times, until }] of delayed) if (times === 0 && until <= now) delayed.delete(other);
+    for (const [other, { times, until }] of delayed)
+      if (times === 0 && until <= now) delayed.delete(other);
     delayed.delete(key);
     const ms = restMs(key);
     if (ms <= 0) return;
@@ -129,7 +141,10 @@ export function createQueue(options: QueueOptions) {
   /** After a failure: the key runs again after its backoff, or sooner if it is added meanwhile. Retry-After is never shortened. */
   const retry = (key: string, error: unknown): void => {
     const times = (delayed.get(key)?.times ?? 0) + 1;
-    const retryAfterMs = error instanceof KubeError && error.retryAfterMs !== null ? error.retryAfterMs * (1 + random() / 10) : 0;
+    const retryAfterMs =
+      error instanceof KubeError && error.retryAfterMs !== null
+        ? error.retryAfterMs * (1 + random() / 10)
+        : 0;
     const waitMs = retryAfterMs || backoffMs(times, { ...BACKOFF, random });
     const delayMs = retryAfterMs || Math.min(waitMs, MIN_RETRY_MS);
     delayed.set(key, { times, until: time.now() + delayMs });

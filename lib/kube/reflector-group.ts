@@ -31,29 +31,46 @@ type StartedReflector = {
   readonly givenUp: Promise<unknown>;
 };
 
-export function createReflectors(base: Pick<ReflectOptions<never, never>, 'kube' | 'signal' | 'log'>) {
+export function createReflectors(
+  base: Pick<ReflectOptions<never, never>, 'kube' | 'signal' | 'log'>,
+) {
   const started: StartedReflector[] = [];
   const missing = new Map<Promise<unknown>, string>();
 
   return {
-    watch: <R extends KubeObject, T>(watched: Watched<R, T>) => joinCaches(watched.in.map((scope) => start(watched, scope, []))),
+    watch: <R extends KubeObject, T>(watched: Watched<R, T>) =>
+      joinCaches(watched.in.map((scope) => start(watched, scope, []))),
     /** Like `watch`, but starts in a scope only after its other collections are synced. So a policy is never seen before its pods. */
     watchLast: <R extends KubeObject, T>(watched: Watched<R, T>) => {
       const prerequisites = [...started];
-      const startedIn = (scope: Scope) => prerequisites.filter((it) => scope === null || it.scope === scope);
+      const startedIn = (scope: Scope) =>
+        prerequisites.filter((it) => scope === null || it.scope === scope);
       return joinCaches(watched.in.map((scope) => start(watched, scope, startedIn(scope))));
     },
     /** Since when the collection is synced for the namespace, in ms since 1970. Null before that. */
     seesSince: (name: string, namespace: string) =>
-      started.find((it) => it.name === name && (it.scope === null || it.scope === namespace))?.since() ?? null,
+      started
+        .find((it) => it.name === name && (it.scope === null || it.scope === namespace))
+        ?.since() ?? null,
     /** Resolves when every collection is synced or forbidden. */
     known: async (): Promise<void> => void (await Promise.all(missing.keys())),
     /** The collections that are not synced yet, such as `pods in shop`. */
     missing: (): readonly string[] => [...missing.values()],
   };
 
-  function start<R extends KubeObject, T>(watched: Watched<R, T>, scope: Scope, prerequisites: readonly StartedReflector[]) {
-    const { name, at, ifRefused = 'skip namespace', strip, onChange, metadataOnly = false } = watched;
+  function start<R extends KubeObject, T>(
+    watched: Watched<R, T>,
+    scope: Scope,
+    prerequisites: readonly StartedReflector[],
+  ) {
+    const {
+      name,
+      at,
+      ifRefused = 'skip namespace',
+      strip,
+      onChange,
+      metadataOnly = false,
+    } = watched;
     const label = scope === null ? name : `${name} in ${scope}`;
     const refused = Promise.withResolvers<void>();
     // A refusal is handled once. It is ignored if the collection must be waited for.
@@ -62,16 +79,40 @@ export function createReflectors(base: Pick<ReflectOptions<never, never>, 'kube'
       if (ignoresRefusal) return;
       ignoresRefusal = true;
       refused.resolve();
-      const consequence = ifRefused === 'do without' ? 'policies that name them are paused' : 'its policies are left alone';
-      base.log.error({ namespace: scope }, `there is no right to list ${label}: ${consequence}, until a Role there grants it`);
+      const consequence =
+        ifRefused === 'do without'
+          ? 'policies that name them are paused'
+          : 'its policies are left alone';
+      base.log.error(
+        { namespace: scope },
+        `there is no right to list ${label}: ${consequence}, until a Role there grants it`,
+      );
     };
     const after = Promise.all(prerequisites.map((it) => it.ready));
-    const store = reflect<R, T>({ ...base, ...at(scope), strip, onChange, metadataOnly, after, onRefused });
+    const store = reflect<R, T>({
+      ...base,
+      ...at(scope),
+      strip,
+      onChange,
+      metadataOnly,
+      after,
+      onRefused,
+    });
     const givenUp = ifRefused === 'do without' ? NEVER_RESOLVES : refused.promise;
     // The wait ends when the list is complete or forbidden, or when its namespace is given up.
-    const known = Promise.race([store.synced, refused.promise, ...prerequisites.map((it) => it.givenUp)]);
+    const known = Promise.race([
+      store.synced,
+      refused.promise,
+      ...prerequisites.map((it) => it.givenUp),
+    ]);
     let since: number | null = null;
-    started.push({ name, scope, since: () => since, givenUp, ready: ifRefused === 'do without' ? known : store.synced });
+    started.push({
+      name,
+      scope,
+      since: () => since,
+      givenUp,
+      ready: ifRefused === 'do without' ? known : store.synced,
+    });
     missing.set(known, label);
     // Both promises reject only at shutdown.
     known.then(() => missing.delete(known)).catch(() => {});
@@ -99,7 +140,8 @@ export function joinCaches<T>(stores: readonly WatchCache<T>[]): WatchCache<T> {
 /** The health of all: the oldest `lastHeardAt`, the first failure, and sums of the counts. */
 function joinHealth(healths: readonly Health[]): Health {
   const times = healths.flatMap(({ lastHeardAt }) => lastHeardAt ?? []);
-  const sum = (count: (health: Health) => number) => healths.reduce((all, health) => all + count(health), 0);
+  const sum = (count: (health: Health) => number) =>
+    healths.reduce((all, health) => all + count(health), 0);
   return {
     lastHeardAt: times.length === 0 ? null : Math.min(...times),
     failing: healths.find(({ failing }) => failing !== null)?.failing ?? null,

@@ -27,7 +27,11 @@ test('a watch that ends goes on from the last version, events and bookmarks alik
   first.cut();
   const second = await server.watched();
   assert.deepEqual(
-    [second.query.resourceVersion, second.query.sendInitialEvents, second.query.allowWatchBookmarks],
+    [
+      second.query.resourceVersion,
+      second.query.sendInitialEvents,
+      second.query.allowWatchBookmarks,
+    ],
     ['6', undefined, true],
   );
   second.say(bookmark('9'));
@@ -55,16 +59,35 @@ test('an object that is too large to read is counted, and the same watch goes on
 });
 
 for (const [how, act] of [
-  ['in the stream', (watch: Watched) => watch.say({ type: 'ERROR', object: { kind: 'Status', code: 410, reason: 'Expired' } })],
-  ['as an answer', (watch: Watched, server: Server) => (watch.cut(), server.refuseNext(refusalOf('WATCH', 410, null)))],
+  [
+    'in the stream',
+    (watch: Watched) =>
+      watch.say({ type: 'ERROR', object: { kind: 'Status', code: 410, reason: 'Expired' } }),
+  ],
+  [
+    'as an answer',
+    (watch: Watched, server: Server) => (
+      watch.cut(), server.refuseNext(refusalOf('WATCH', 410, null))
+    ),
+  ],
 ] as const) {
   test(`a version that is too old (410 ${how}) makes a new list, which tells only what differs`, async (t) => {
     const { server, store, told } = start(t);
-    const first = await server.synced(put('same', '1'), put('old', '2'), put('gone', '3'), put('replaced', '4'));
+    const first = await server.synced(
+      put('same', '1'),
+      put('old', '2'),
+      put('gone', '3'),
+      put('replaced', '4'),
+    );
     await told('added shop/same', 'added shop/old', 'added shop/gone', 'added shop/replaced');
     act(first, server);
     await server.synced(put('same', '1'), put('old', '8'), put('replaced', '9', 'another'));
-    await told('changed shop/old', 'removed shop/replaced', 'added shop/replaced', 'removed shop/gone');
+    await told(
+      'changed shop/old',
+      'removed shop/replaced',
+      'added shop/replaced',
+      'removed shop/gone',
+    );
     assert.deepEqual([store.health().relists, store.list().length], [1, 3]);
   });
 }
@@ -85,7 +108,10 @@ test('a server without WatchList is listed in pages, of one consistent version',
 });
 
 for (const [how, error] of [
-  ['500, since its etcd is too old', { code: 500, message: 'the required storage feature RequestWatchProgress is disabled' }],
+  [
+    '500, since its etcd is too old',
+    { code: 500, message: 'the required storage feature RequestWatchProgress is disabled' },
+  ],
   ['410', { code: 410 }],
 ] as const)
   test(`a server that ends a streaming list with ${how} is listed in pages, without a warning`, async (t) => {
@@ -130,7 +156,9 @@ test('a list that breaks off removes nothing', async (t) => {
 
 test('a streaming list that ends in order before it is whole is not taken for whole: an ordinary list follows', async (t) => {
   const { server, store } = start(t);
-  server.pages = [{ metadata: { resourceVersion: '5' }, items: [object('a', '1'), object('b', '2')] }];
+  server.pages = [
+    { metadata: { resourceVersion: '5' }, items: [object('a', '1'), object('b', '2')] },
+  ];
   const first = await server.watched();
   first.say(put('a', '1'));
   first.end();
@@ -160,7 +188,11 @@ test('a watch is asked to end before its silence would look like a stall', async
 
 test('failures in a row wait longer and longer, up to the longest, and an event ends that', async (t) => {
   const refusals = [1, 2, 3, 4].map(() => refusalOf('WATCH', 503, null));
-  const { server, waits, told } = start(t, { refusals }, { baseBackoffMs: 1, maxBackoffMs: 4, random: () => 1 });
+  const { server, waits, told } = start(
+    t,
+    { refusals },
+    { baseBackoffMs: 1, maxBackoffMs: 4, random: () => 1 },
+  );
   const watch = await server.synced();
   watch.say(put('a', '6'));
   await told('added shop/a');
@@ -170,7 +202,11 @@ test('failures in a row wait longer and longer, up to the longest, and an event 
 });
 
 test('a server that asks to stay away is obeyed', async (t) => {
-  const { waits } = start(t, { refusals: [refusalOf('WATCH', 429, null, '7')] }, { random: () => 0 });
+  const { waits } = start(
+    t,
+    { refusals: [refusalOf('WATCH', 429, null, '7')] },
+    { random: () => 0 },
+  );
   await until('the reflector waits', () => waits.length > 0);
   assert.deepEqual(waits, [7_000]);
 });
@@ -211,7 +247,10 @@ test('after the signal nothing is asked or told, and a waiter for the first list
 const object = (name: string, version: string, uid = `uid-of-${name}`) => ({
   metadata: { name, namespace: 'shop', uid, resourceVersion: version },
 });
-const put = (name: string, version: string, uid?: string) => ({ type: 'ADDED', object: object(name, version, uid) });
+const put = (name: string, version: string, uid?: string) => ({
+  type: 'ADDED',
+  object: object(name, version, uid),
+});
 const bookmark = (version: string, annotations = {}) => ({
   type: 'BOOKMARK',
   object: { metadata: { resourceVersion: version, annotations } },
@@ -228,7 +267,11 @@ type Watched = {
   readonly cut: () => void;
 };
 
-function start(t: TestContext, given: { streaming?: boolean; refusals?: KubeError[] } = {}, tuning: Partial<Tuning> = {}) {
+function start(
+  t: TestContext,
+  given: { streaming?: boolean; refusals?: KubeError[] } = {},
+  tuning: Partial<Tuning> = {},
+) {
   const server = scriptedServer(given.streaming ?? true, given.refusals ?? []);
   const ours = new AbortController();
   const heard: string[] = [];
@@ -247,31 +290,54 @@ function start(t: TestContext, given: { streaming?: boolean; refusals?: KubeErro
       heard.push(`${kind} ${key}`);
     },
     signal: ours.signal,
-    log: { debug: silent, info: silent, error: silent, warn: (fields) => waits.push((fields as { awayMs: number }).awayMs) },
+    log: {
+      debug: silent,
+      info: silent,
+      error: silent,
+      warn: (fields) => waits.push((fields as { awayMs: number }).awayMs),
+    },
     tuning: { paceMs: 0, baseBackoffMs: 1, maxBackoffMs: 1, ...tuning },
   });
   // Its timers are gone before the next test mocks the clock.
   t.after(() => (ours.abort(), store.ended));
   const told = async (...changes: string[]) => {
-    await until(`the changes are told: ${changes.join(', ')}`, () => heard.length >= changes.length);
+    await until(
+      `the changes are told: ${changes.join(', ')}`,
+      () => heard.length >= changes.length,
+    );
     assert.deepEqual(heard.splice(0), changes);
   };
-  return { server, store, told, waits, stop: () => ours.abort(), breakOn: (key: string) => void (broken = key) };
+  return {
+    server,
+    store,
+    told,
+    waits,
+    stop: () => ours.abort(),
+    breakOn: (key: string) => void (broken = key),
+  };
 }
 
 /** Answers watches and lists as the test says; a watch waits in `watched` until the test takes it. */
 function scriptedServer(streaming: boolean, refusals: KubeError[]) {
   const watches: Watched[] = [];
   const listed: object[] = [];
-  const watch = async (_: string, { query = {}, signal }: CallOptions & { signal: AbortSignal }) => {
-    const refusal = refusals.shift() ?? (query['sendInitialEvents'] && !streaming ? refusalOf('WATCH', 422, null) : null);
+  const watch = async (
+    _: string,
+    { query = {}, signal }: CallOptions & { signal: AbortSignal },
+  ) => {
+    const refusal =
+      refusals.shift() ??
+      (query['sendInitialEvents'] && !streaming ? refusalOf('WATCH', 422, null) : null);
     if (refusal) throw refusal;
     const body = new PassThrough();
     signal.addEventListener('abort', () => body.destroy(signal.reason as Error), { once: true });
     watches.push({
       query,
       signal,
-      say: (...lines) => lines.forEach((line) => body.write(`${typeof line === 'string' ? line : JSON.stringify(line)}\n`)),
+      say: (...lines) =>
+        lines.forEach((line) =>
+          body.write(`${typeof line === 'string' ? line : JSON.stringify(line)}\n`),
+        ),
       end: () => body.end(),
       cut: () => body.destroy(new KubeError('reset', { status: null, reason: 'ECONNRESET' })),
     });
@@ -297,7 +363,8 @@ function scriptedServer(streaming: boolean, refusals: KubeError[]) {
       watch,
       list: async (_: string, { query }: CallOptions = {}) => {
         listed.push(query ?? {});
-        if (Number(query?.['limit']) > server.maxItems) throw new KubeError('too large', { status: null, reason: 'AnswerTooLarge' });
+        if (Number(query?.['limit']) > server.maxItems)
+          throw new KubeError('too large', { status: null, reason: 'AnswerTooLarge' });
         return server.pages.shift() ?? assert.fail('no page is left');
       },
     } as Pick<Kube, 'list' | 'watch'>,
@@ -305,11 +372,21 @@ function scriptedServer(streaming: boolean, refusals: KubeError[]) {
   return server;
 }
 
-const FINE: Health = { lastHeardAt: 9, failing: null, relists: 0, reconnects: 0, stalls: 0, garbled: 0 };
+const FINE: Health = {
+  lastHeardAt: 9,
+  failing: null,
+  relists: 0,
+  reconnects: 0,
+  stalls: 0,
+  garbled: 0,
+};
 
 test('of no collection there is nothing, and nothing to wait for', () => {
   const none = joinCaches([]);
-  assert.deepEqual([none.isSynced(), none.list(), none.get('shop/a'), none.health().lastHeardAt], [true, [], undefined, null]);
+  assert.deepEqual(
+    [none.isSynced(), none.list(), none.get('shop/a'), none.health().lastHeardAt],
+    [true, [], undefined, null],
+  );
 });
 
 test('several are whole when each is', () => {
@@ -333,7 +410,11 @@ test('together they have the oldest word, the first complaint, and the sum of wh
   });
 });
 
-function aStore<T>(objects: Readonly<Record<string, T>>, health = FINE, isSynced = true): WatchCache<T> {
+function aStore<T>(
+  objects: Readonly<Record<string, T>>,
+  health = FINE,
+  isSynced = true,
+): WatchCache<T> {
   return {
     get: (key) => objects[key],
     list: () => Object.values(objects),

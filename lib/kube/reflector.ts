@@ -101,7 +101,10 @@ export function reflect<R extends KubeObject, T>(options: ReflectOptions<R, T>):
     try {
       options.onChange(change);
     } catch (error) {
-      log.error({ path, key: change.key, err: error }, 'the handler of a change failed; the change is not delivered again');
+      log.error(
+        { path, key: change.key, err: error },
+        'the handler of a change failed; the change is not delivered again',
+      );
     }
   });
 
@@ -136,7 +139,8 @@ export function reflect<R extends KubeObject, T>(options: ReflectOptions<R, T>):
       await watchOnce();
     } catch (error) {
       // Without the right to watch, a list would give a copy that looks synced and never changes.
-      const mustWait = error instanceof KubeError && (error.retryAfterMs !== null || error.reason === 'Forbidden');
+      const mustWait =
+        error instanceof KubeError && (error.retryAfterMs !== null || error.reason === 'Forbidden');
       if (version !== null || signal.aborted || mustWait) throw error;
       // Streaming lists fail in many ways: a server refuses their options, ignores them, or has an etcd that is too old.
       // So an ordinary list follows any other failure, as in client-go.
@@ -150,7 +154,12 @@ export function reflect<R extends KubeObject, T>(options: ReflectOptions<R, T>):
   async function listPages(): Promise<void> {
     const listedKeys = new Set<string>();
     let listVersion = '';
-    for await (const page of listInPages<R>(kube, path, PAGE_SIZE, { query, metadataOnly, signal, timeoutMs: tuning.stallMs })) {
+    for await (const page of listInPages<R>(kube, path, PAGE_SIZE, {
+      query,
+      metadataOnly,
+      signal,
+      timeoutMs: tuning.stallMs,
+    })) {
       for (const object of page.items) put(object, listedKeys);
       listVersion = page.metadata.resourceVersion;
     }
@@ -160,19 +169,35 @@ export function reflect<R extends KubeObject, T>(options: ReflectOptions<R, T>):
   /** Watches until the stream ends, from the version that we have. Without a version, the same stream lists first. */
   async function watchOnce(): Promise<void> {
     const startedAt = performance.now();
-    const watchdog = createDeadline(tuning.stallMs, () => interrupted(path, 'Stalled', `silent for ${tuning.stallMs} ms`), signal);
+    const watchdog = createDeadline(
+      tuning.stallMs,
+      () => interrupted(path, 'Stalled', `silent for ${tuning.stallMs} ms`),
+      signal,
+    );
     const listedKeys = new Set<string>();
     try {
       const start = version === null ? WATCH_LIST : { resourceVersion: version };
-      const watchQuery = { ...query, ...start, allowWatchBookmarks: true, timeoutSeconds: timeoutSeconds(tuning) };
-      const body = await kube.watch(path, { query: watchQuery, metadataOnly, signal: watchdog.signal });
+      const watchQuery = {
+        ...query,
+        ...start,
+        allowWatchBookmarks: true,
+        timeoutSeconds: timeoutSeconds(tuning),
+      };
+      const body = await kube.watch(path, {
+        query: watchQuery,
+        metadataOnly,
+        signal: watchdog.signal,
+      });
       for await (const event of eventsOf<R>(`WATCH ${path}`, body)) {
         watchdog.reset();
         [lastHeardAt, failing] = [Date.now(), null];
         if (event.kind !== 'too long') applyEvent(event, version === null ? listedKeys : null);
         else {
           counts.garbled += 1;
-          log.error({ path, maxBytes: MAX_LINE_BYTES }, 'an object is too large to read; the watch goes on without it');
+          log.error(
+            { path, maxBytes: MAX_LINE_BYTES },
+            'an object is too large to read; the watch goes on without it',
+          );
         }
       }
     } catch (error) {
@@ -182,7 +207,8 @@ export function reflect<R extends KubeObject, T>(options: ReflectOptions<R, T>):
       watchdog.end();
     }
     if (version === null) throw interrupted(path, 'Closed', 'ended before its list was whole');
-    if (performance.now() - startedAt < tuning.paceMs) throw interrupted(path, 'Closed', 'closed at once');
+    if (performance.now() - startedAt < tuning.paceMs)
+      throw interrupted(path, 'Closed', 'closed at once');
     failuresInARow = 0;
   }
 
@@ -205,7 +231,10 @@ export function reflect<R extends KubeObject, T>(options: ReflectOptions<R, T>):
     try {
       cache.put(object);
     } catch (error) {
-      log.error({ path, key, err: error }, 'an object could not be stripped; its last state is kept');
+      log.error(
+        { path, key, err: error },
+        'an object could not be stripped; its last state is kept',
+      );
     }
   }
 
@@ -220,15 +249,22 @@ export function reflect<R extends KubeObject, T>(options: ReflectOptions<R, T>):
   /** Notes a failure, and returns the wait before the next try, in ms. */
   function recordFailure(error: unknown): number {
     const { baseBackoffMs: baseMs, maxBackoffMs: maxMs, random } = tuning;
-    const { reason, retryAfterMs } = error instanceof KubeError ? error : { reason: 'Unexpected', retryAfterMs: null };
+    const { reason, retryAfterMs } =
+      error instanceof KubeError ? error : { reason: 'Unexpected', retryAfterMs: null };
     failuresInARow += 1;
     failing = error instanceof Error ? error.message : String(error);
     if (reason === 'Garbled') counts.garbled += 1;
     if (reason === 'Stalled') counts.stalls += 1;
     if (isExpired(error)) version = null;
     if (reason === 'Forbidden' && counts.lists === 0) options.onRefused?.();
-    const waitMs = retryAfterMs === null ? backoffMs(failuresInARow, { baseMs, maxMs, random }) : retryAfterMs * (1 + random() / 10);
-    log.warn({ path, reason, failures: failuresInARow, awayMs: waitMs }, `watch interrupted: ${failing}`);
+    const waitMs =
+      retryAfterMs === null
+        ? backoffMs(failuresInARow, { baseMs, maxMs, random })
+        : retryAfterMs * (1 + random() / 10);
+    log.warn(
+      { path, reason, failures: failuresInARow, awayMs: waitMs },
+      `watch interrupted: ${failing}`,
+    );
     return waitMs;
   }
 }
@@ -253,7 +289,10 @@ export async function* eventsOf<R extends KubeObject>(
   }
 }
 
-type Line = { readonly type?: string; readonly object?: { readonly metadata?: Partial<KubeObject['metadata']> } };
+type Line = {
+  readonly type?: string;
+  readonly object?: { readonly metadata?: Partial<KubeObject['metadata']> };
+};
 
 function eventOf<R extends KubeObject>(requestLabel: string, text: string): WatchEvent<R> {
   const line = parseJson(text);
@@ -262,9 +301,15 @@ function eventOf<R extends KubeObject>(requestLabel: string, text: string): Watc
   if (type === 'ERROR') throw refusalOf(requestLabel, 500, (object ?? null) as ApiStatus | null);
   const { name, uid, resourceVersion: version, annotations } = object?.metadata ?? {};
   if (!version) throw garbled('has no resourceVersion');
-  if (type === 'BOOKMARK') return { kind: 'bookmark', version, whole: annotations?.['k8s.io/initial-events-end'] === 'true' };
+  if (type === 'BOOKMARK')
+    return {
+      kind: 'bookmark',
+      version,
+      whole: annotations?.['k8s.io/initial-events-end'] === 'true',
+    };
   if (!name || !uid) throw garbled('has no name or uid');
-  if (type === 'ADDED' || type === 'MODIFIED') return { kind: 'put', object: object as unknown as R, version };
+  if (type === 'ADDED' || type === 'MODIFIED')
+    return { kind: 'put', object: object as unknown as R, version };
   if (type === 'DELETED') return { kind: 'drop', object: object as unknown as R, version };
   throw garbled('is of no known type');
 }
@@ -279,13 +324,19 @@ export const MAX_LINE_BYTES = 16 * 1024 * 1024;
  * One tenant's object must not end the watch, because each new watch would meet the same object. So bytes that are no UTF-8 become U+FFFD: the API server sends
  * such bytes in managedFields, if a client wrote them with protobuf.
  */
-export async function* linesOf(body: AsyncIterable<Uint8Array>, maxBytes = MAX_LINE_BYTES): AsyncGenerator<string | null> {
+export async function* linesOf(
+  body: AsyncIterable<Uint8Array>,
+  maxBytes = MAX_LINE_BYTES,
+): AsyncGenerator<string | null> {
   let parts: Uint8Array[] = [];
   let bytes = 0;
   for await (const chunk of body) {
     let from = 0;
     for (let to = chunk.indexOf(10); to !== -1; to = chunk.indexOf(10, from)) {
-      const line = bytes + to - from > maxBytes ? null : Buffer.concat([...parts, chunk.subarray(from, to)]).toString('utf8');
+      const line =
+        bytes + to - from > maxBytes
+          ? null
+          : Buffer.concat([...parts, chunk.subarray(from, to)]).toString('utf8');
       [parts, bytes, from] = [[], 0, to + 1];
       yield line;
     }

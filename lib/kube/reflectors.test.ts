@@ -10,7 +10,10 @@ test('of several namespaces each is watched by itself, and all are one copy', as
   const pods = watch('pods', ['shop', 'blog']);
   await known();
   assert.deepEqual(asked, ['pods in shop', 'pods in blog']);
-  assert.deepEqual([pods.list(), pods.list('blog'), pods.get('shop/a'), pods.get('shop/b')], [['a', 'b'], ['b'], 'a', undefined]);
+  assert.deepEqual(
+    [pods.list(), pods.list('blog'), pods.get('shop/a'), pods.get('shop/b')],
+    [['a', 'b'], ['b'], 'a', undefined],
+  );
 });
 
 test('what comes last is asked for in a namespace when all else of it is known', async (t) => {
@@ -26,14 +29,19 @@ test('what comes last is asked for in a namespace when all else of it is known',
 });
 
 test('a namespace that does not let us in holds up no other, and is named once', async (t) => {
-  const { asked, said, watch, watchLast, known, seesSince } = open(t, {}, ['pods in shop', 'policies in shop']);
+  const { asked, said, watch, watchLast, known, seesSince } = open(t, {}, [
+    'pods in shop',
+    'policies in shop',
+  ]);
   watch('pods', ['shop', 'blog']);
   watchLast('policies', ['shop', 'blog']);
   await known();
   assert.equal(seesSince('policies', 'shop'), null);
   assert.notEqual(seesSince('policies', 'blog'), null);
   await until(() => asked.filter((it) => it === 'pods in shop').length > 1);
-  assert.deepEqual(said, ['there is no right to list pods in shop: its policies are left alone, until a Role there grants it']);
+  assert.deepEqual(said, [
+    'there is no right to list pods in shop: its policies are left alone, until a Role there grants it',
+  ]);
 });
 
 test('without a right to its Secrets a namespace is known all the same', async (t) => {
@@ -43,10 +51,17 @@ test('without a right to its Secrets a namespace is known all the same', async (
   watchLast('policies', [null]);
   await known();
   assert.deepEqual(
-    [sees('policies', 'shop'), sees('secrets', 'shop'), sees('secrets', 'blog'), sees('secrets', 'any')],
+    [
+      sees('policies', 'shop'),
+      sees('secrets', 'shop'),
+      sees('secrets', 'blog'),
+      sees('secrets', 'any'),
+    ],
     [true, false, true, false],
   );
-  assert.deepEqual(said, ['there is no right to list secrets in shop: policies that name them are paused, until a Role there grants it']);
+  assert.deepEqual(said, [
+    'there is no right to list secrets in shop: policies that name them are paused, until a Role there grants it',
+  ]);
 });
 
 for (const [what, place, ifRefused] of [
@@ -67,7 +82,11 @@ for (const [what, place, ifRefused] of [
   });
 
 /** An API server with these objects, that refuses what is named in `refused` until it is granted. */
-function open(t: TestContext, objects: Readonly<Record<string, readonly string[]>>, refused: readonly string[] = []) {
+function open(
+  t: TestContext,
+  objects: Readonly<Record<string, readonly string[]>>,
+  refused: readonly string[] = [],
+) {
   const ending = new AbortController();
   t.after(() => ending.abort());
   const [asked, said, refusing]: [string[], string[], Set<string>] = [[], [], new Set(refused)];
@@ -76,17 +95,33 @@ function open(t: TestContext, objects: Readonly<Record<string, readonly string[]
     list: () => assert.fail('nothing is listed by pages'),
     watch: async (path: string, { signal }: CallOptions & { readonly signal: AbortSignal }) => {
       asked.push(path);
-      if (refusing.has(path)) throw new KubeError(`${path} is forbidden`, { status: 403, reason: 'Forbidden' });
+      if (refusing.has(path))
+        throw new KubeError(`${path} is forbidden`, { status: 403, reason: 'Forbidden' });
       const body = new PassThrough();
       signal.addEventListener('abort', () => body.destroy(signal.reason as Error), { once: true });
       const namespace = path.split(' in ')[1];
-      for (const name of objects[path] ?? []) body.write(line('ADDED', { name, namespace, uid: name, resourceVersion: '1' }));
-      body.write(line('BOOKMARK', { resourceVersion: '5', annotations: { 'k8s.io/initial-events-end': 'true' } }));
+      for (const name of objects[path] ?? [])
+        body.write(line('ADDED', { name, namespace, uid: name, resourceVersion: '1' }));
+      body.write(
+        line('BOOKMARK', {
+          resourceVersion: '5',
+          annotations: { 'k8s.io/initial-events-end': 'true' },
+        }),
+      );
       return body;
     },
   };
-  const log = { debug: nothing, info: nothing, warn: nothing, error: (_: object, message: string) => said.push(message) };
-  const { watch, watchLast, ...reflectors } = createReflectors({ kube: kube as never, log: log as never, signal: ending.signal });
+  const log = {
+    debug: nothing,
+    info: nothing,
+    warn: nothing,
+    error: (_: object, message: string) => said.push(message),
+  };
+  const { watch, watchLast, ...reflectors } = createReflectors({
+    kube: kube as never,
+    log: log as never,
+    signal: ending.signal,
+  });
   const of = (name: string, where: readonly Scope[]) => ({
     name,
     in: where,
@@ -99,13 +134,22 @@ function open(t: TestContext, objects: Readonly<Record<string, readonly string[]
     asked,
     said,
     grant: (what: string) => void refusing.delete(what),
-    watch: (name: string, where: readonly Scope[], ifRefused: 'wait' | 'skip namespace' | 'do without' = 'skip namespace') =>
-      watch<Raw, string>({ ...of(name, where), ifRefused }),
+    watch: (
+      name: string,
+      where: readonly Scope[],
+      ifRefused: 'wait' | 'skip namespace' | 'do without' = 'skip namespace',
+    ) => watch<Raw, string>({ ...of(name, where), ifRefused }),
     watchLast: (name: string, where: readonly Scope[]) => watchLast<Raw, string>(of(name, where)),
   };
 }
 
-type Raw = { readonly metadata: { readonly name: string; readonly uid: string; readonly resourceVersion: string } };
+type Raw = {
+  readonly metadata: {
+    readonly name: string;
+    readonly uid: string;
+    readonly resourceVersion: string;
+  };
+};
 
 function line(type: string, metadata: object): string {
   return `${JSON.stringify({ type, object: { metadata } })}\n`;

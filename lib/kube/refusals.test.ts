@@ -6,7 +6,8 @@ import type { Workload } from './workloads.ts';
 
 const AT = Date.parse('2026-02-01T00:10:00Z');
 const db = { namespace: 'shop', owner: 'StatefulSet db', wanted: 2, stuck: null } as Workload;
-const pod = (bornAt: number, readySince: number | undefined = bornAt) => ({ bornAt, readySince }) as Pod;
+const pod = (bornAt: number, readySince: number | undefined = bornAt) =>
+  ({ bornAt, readySince }) as Pod;
 
 for (const [workload, pods, expected, why] of [
   [db, [], true, 'it has none'],
@@ -31,7 +32,10 @@ test('a StatefulSet is stuck for the reason in its newest Event, unless it has m
       return {
         items: [
           event(4, 'exceeded quota'),
-          event(5, 'create Pod db-0 in StatefulSet db failed error: pods "db-0" is forbidden: no such class'),
+          event(
+            5,
+            'create Pod db-0 in StatefulSet db failed error: pods "db-0" is forbidden: no such class',
+          ),
         ],
       };
     },
@@ -41,7 +45,8 @@ test('a StatefulSet is stuck for the reason in its newest Event, unless it has m
   const stuck = async (pods: readonly Pod[]) => (await refusals.withStuckReason(db, pods)).stuck;
   assert.equal(await stuck([]), 'no such class');
   assert.equal(await stuck([pod(AT - 60_000)]), null);
-  const fieldSelector = 'involvedObject.kind=StatefulSet,involvedObject.name=db,reason=FailedCreate';
+  const fieldSelector =
+    'involvedObject.kind=StatefulSet,involvedObject.name=db,reason=FailedCreate';
   assert.deepEqual(
     asked,
     [['/api/v1/namespaces/shop/events', { query: { fieldSelector, limit: 50 }, maxSize: 1 << 20 }]],

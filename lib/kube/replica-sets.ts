@@ -43,12 +43,22 @@ export function boundedSize(bound: Bound, size: number, desired: number): number
 export const UNATTENDED_MS = 600_000;
 
 /** Whether a workload stays held while the operator or the webhook is away: its rollout has failed, or waits for a person. */
-export function staysHeld({ status }: ReloadPolicy, sets: readonly { readonly bound?: Bound }[] = []): boolean {
-  return sets.some(({ bound }) => bound?.role === 'refused') || status?.phase === 'Paused' || status?.phase === 'Degraded';
+export function staysHeld(
+  { status }: ReloadPolicy,
+  sets: readonly { readonly bound?: Bound }[] = [],
+): boolean {
+  return (
+    sets.some(({ bound }) => bound?.role === 'refused') ||
+    status?.phase === 'Paused' ||
+    status?.phase === 'Degraded'
+  );
 }
 
 /** Removes the label. This write also makes the Deployment's controller look at its ReplicaSets again. */
-export async function removeBound(kube: Pick<Kube, 'patch'>, at: { readonly namespace: string; readonly name: string }): Promise<void> {
+export async function removeBound(
+  kube: Pick<Kube, 'patch'>,
+  at: { readonly namespace: string; readonly name: string },
+): Promise<void> {
   const path = pathOf(REPLICA_SETS, { namespace: at.namespace, name: at.name });
   await kube.patch(path, { metadata: { labels: { [BOUND_LABEL]: null } } }, 'merge');
 }
@@ -61,8 +71,11 @@ export function warnOfDeadline(
   owner: string,
   deadlineSeconds: number,
 ): readonly string[] {
-  const waitsLong = (windows ?? []).length > 0 || waves.some(({ approval }) => approval === 'Required');
-  const needed = waitsLong ? DAY_SECONDS : Math.ceil(Math.max(...waves.map(({ bake }) => millis(bake))) / 1000) + 60;
+  const waitsLong =
+    (windows ?? []).length > 0 || waves.some(({ approval }) => approval === 'Required');
+  const needed = waitsLong
+    ? DAY_SECONDS
+    : Math.ceil(Math.max(...waves.map(({ bake }) => millis(bake))) / 1000) + 60;
   if (deadlineSeconds >= needed || releases === 'None' || mode === 'Observe') return [];
   const cause = waitsLong ? 'an approval or a window' : 'a bake';
   return [

@@ -29,7 +29,10 @@ function anApi(selector = 'app=web') {
         { name: 'rollouts/scale', kind: 'Scale' },
       ],
     },
-    '/apis/argoproj.io/v1alpha1/namespaces/shop/rollouts/web/scale': { spec: { replicas: 3 }, status: { selector } },
+    '/apis/argoproj.io/v1alpha1/namespaces/shop/rollouts/web/scale': {
+      spec: { replicas: 3 },
+      status: { selector },
+    },
     '/apis/agones.dev/v1': { resources: [{ name: 'gameservers', kind: 'GameServer' }] },
   };
   const get = async <T>(path: string): Promise<T> => {
@@ -47,7 +50,11 @@ test('a controller with a scale that selects the pod makes it again, and is aske
   const rollout = { apiVersion: 'argoproj.io/v1alpha1', kind: 'Rollout', name: 'web' };
   const workload = await scales.workloadFor({ namespace: 'shop', labels }, rollout);
   assert.deepEqual([workload?.owner, workload?.wanted, workload?.surge], ['Rollout web', 3, 0]);
-  assert.equal(await scales.workloadFor({ namespace: 'shop', labels: { app: 'api' } }, rollout), null, 'it selects other pods');
+  assert.equal(
+    await scales.workloadFor({ namespace: 'shop', labels: { app: 'api' } }, rollout),
+    null,
+    'it selects other pods',
+  );
   assert.equal(asked.length, 2);
   time = 30_000;
   await scales.workloadFor({ namespace: 'shop', labels }, rollout);
@@ -69,6 +76,12 @@ test('a selector with a hundred thousand values is compared with no pod', async 
 for (const apiVersion of ['v1%2Fconfigmaps', 'apps/v1?watch=true', '../api', 'apps/v1/deployments'])
   test(`the maker of a pod does not choose what the operator asks for: ${apiVersion}`, async () => {
     const { asked, kube } = anApi();
-    assert.equal(await createScales(kube).workloadFor({ namespace: 'shop', labels }, { apiVersion, kind: 'A', name: 'a' }), null);
+    assert.equal(
+      await createScales(kube).workloadFor(
+        { namespace: 'shop', labels },
+        { apiVersion, kind: 'A', name: 'a' },
+      ),
+      null,
+    );
     assert.deepEqual(asked, []);
   });

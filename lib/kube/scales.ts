@@ -11,8 +11,13 @@ import { nullIf } from './errors.ts';
 
 export type Scales = ReturnType<typeof createScales>;
 
-type Scale = { readonly spec?: { readonly replicas?: number }; readonly status?: { readonly selector?: string } };
-type Resources = { readonly resources?: readonly { readonly name: string; readonly kind: string }[] };
+type Scale = {
+  readonly spec?: { readonly replicas?: number };
+  readonly status?: { readonly selector?: string };
+};
+type Resources = {
+  readonly resources?: readonly { readonly name: string; readonly kind: string }[];
+};
 
 const SCALE_CACHE_MS = 30_000;
 const RESOURCES_CACHE_MS = 600_000;
@@ -28,30 +33,53 @@ export function createScales(kube: Pick<Kube, 'get'>, now: () => number = Date.n
 
   return {
     /** The workload that makes the pod; null where its controller has no such scale, and would not make it again. Asks the API server at most every 30 s. */
-    workloadFor: async ({ namespace, labels }: Pick<Pod, 'namespace' | 'labels'>, controller: Controller): Promise<Workload | null> => {
+    workloadFor: async (
+      { namespace, labels }: Pick<Pod, 'namespace' | 'labels'>,
+      controller: Controller,
+    ): Promise<Workload | null> => {
       const { kind, name } = controller;
       if (!API_VERSION.test(controller.apiVersion)) return null;
       const key = `${namespace}/${controller.apiVersion}/${kind}/${name}`;
       const scale = await scales(key, () => readScale(namespace, controller));
       if (scale === null || !selects(scale.status?.selector ?? '', labels)) return null;
       const owner = `${kind} ${name}`;
-      return { namespace, owner, wanted: scale.spec?.replicas ?? 0, surge: 0, unavailable: 1, firstOrdinal: 0, minReadyMs: 0, stuck: null };
+      return {
+        namespace,
+        owner,
+        wanted: scale.spec?.replicas ?? 0,
+        surge: 0,
+        unavailable: 1,
+        firstOrdinal: 0,
+        minReadyMs: 0,
+        stuck: null,
+      };
     },
   };
 
-  async function readScale(namespace: string, { apiVersion, kind, name }: Controller): Promise<Scale | null> {
+  async function readScale(
+    namespace: string,
+    { apiVersion, kind, name }: Controller,
+  ): Promise<Scale | null> {
     const plural = (await plurals(apiVersion, () => readPlurals(apiVersion))).get(kind);
     if (plural === undefined) return null;
-    const scale = await kube.get<Scale>(pathOf({ apiVersion, plural }, { namespace, name, subresource: 'scale' })).catch(nullIfRefused);
+    const scale = await kube
+      .get<Scale>(pathOf({ apiVersion, plural }, { namespace, name, subresource: 'scale' }))
+      .catch(nullIfRefused);
     return (scale?.status?.selector ?? '').length > MAX_SELECTOR_LENGTH ? null : scale;
   }
 
   /** The plural names of kinds that have a `scale`. */
   async function readPlurals(apiVersion: string): Promise<ReadonlyMap<string, string>> {
-    const found = await kube.get<Resources>(apiVersion.includes('/') ? `/apis/${apiVersion}` : `/api/${apiVersion}`).catch(nullIfRefused);
+    const found = await kube
+      .get<Resources>(apiVersion.includes('/') ? `/apis/${apiVersion}` : `/api/${apiVersion}`)
+      .catch(nullIfRefused);
     const resources = found?.resources ?? [];
     const resourceNames = new Set(resources.map(({ name }) => name));
-    return new Map(resources.filter(({ name }) => resourceNames.has(`${name}/scale`)).map(({ name, kind }) => [kind, name]));
+    return new Map(
+      resources
+        .filter(({ name }) => resourceNames.has(`${name}/scale`))
+        .map(({ name, kind }) => [kind, name]),
+    );
   }
 }
 

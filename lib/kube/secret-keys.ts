@@ -8,7 +8,10 @@ import { isKube } from './errors.ts';
 const PROMETHEUS_ANNOTATION = 'fleetreload.dev/prometheus';
 
 type SecretKeyRef = { readonly secret: { readonly name: string; readonly key: string } };
-export type Secret = { readonly metadata: Metadata; readonly data?: Readonly<Record<string, string>> };
+export type Secret = {
+  readonly metadata: Metadata;
+  readonly data?: Readonly<Record<string, string>>;
+};
 /** The trimmed value, or a message that says why it cannot be read. */
 type ValueOrMessage = { readonly value: string } | string;
 
@@ -22,17 +25,28 @@ export async function readKeys(
   for (const { source, key } of keys) {
     const [kind, name = ''] = source.split('/');
     const found =
-      kind === 'secrets' ? await readSecret(kube, namespace, { secret: { name, key } }) : await readConfigMap(kube, namespace, name, key);
+      kind === 'secrets'
+        ? await readSecret(kube, namespace, { secret: { name, key } })
+        : await readConfigMap(kube, namespace, name, key);
     if (typeof found === 'string') return found;
     values.push(found.value);
   }
   return { values };
 }
 
-async function readConfigMap(kube: Pick<Kube, 'get'>, namespace: string, name: string, key: string): Promise<ValueOrMessage> {
+async function readConfigMap(
+  kube: Pick<Kube, 'get'>,
+  namespace: string,
+  name: string,
+  key: string,
+): Promise<ValueOrMessage> {
   const path = pathOf({ apiVersion: 'v1', plural: 'configmaps' }, { namespace, name });
-  const value = (await kube.get<{ readonly data?: Readonly<Record<string, string>> }>(path))?.data?.[key]?.trim();
-  return value === undefined || value === '' ? `ConfigMap ${name} has no key ${key}: write it there` : { value };
+  const value = (
+    await kube.get<{ readonly data?: Readonly<Record<string, string>> }>(path)
+  )?.data?.[key]?.trim();
+  return value === undefined || value === ''
+    ? `ConfigMap ${name} has no key ${key}: write it there`
+    : { value };
 }
 
 /**
@@ -72,7 +86,8 @@ export async function readSecret(
     const value = Buffer.from(base64, 'base64').toString('utf8').trim();
     return value === '' ? `the key ${key} of Secret ${name} is empty` : { value };
   } catch (error) {
-    if (isKube(error, 'Forbidden')) return `the operator has no right to Secret ${name}: grant it by the chart's value secrets`;
+    if (isKube(error, 'Forbidden'))
+      return `the operator has no right to Secret ${name}: grant it by the chart's value secrets`;
     throw error;
   }
 }
@@ -89,10 +104,17 @@ function originOf(text: string): string | null {
 export type SecretTexts = Readonly<Record<string, string | undefined>>;
 
 export function decodeSecret({ data = {} }: Secret): SecretTexts {
-  return Object.fromEntries(Object.entries(data).map(([key, value]) => [key, Buffer.from(value, 'base64').toString('utf8')]));
+  return Object.fromEntries(
+    Object.entries(data).map(([key, value]) => [
+      key,
+      Buffer.from(value, 'base64').toString('utf8'),
+    ]),
+  );
 }
 
 /** Returns the `data` of a Secret with these values. */
 export function encodeSecret(texts: SecretTexts): Readonly<Record<string, string>> {
-  return Object.fromEntries(Object.entries(texts).map(([key, text = '']) => [key, Buffer.from(text).toString('base64')]));
+  return Object.fromEntries(
+    Object.entries(texts).map(([key, text = '']) => [key, Buffer.from(text).toString('base64')]),
+  );
 }

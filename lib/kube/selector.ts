@@ -16,7 +16,9 @@ export type Targets = ReloadPolicySpec['targets'];
 export function selects({ workload, selector }: Targets, { labels, owner }: Selectable): boolean {
   if (workload === undefined) return selector !== undefined && matches(selector, labels);
   // `endsWith` is a shortcut: most pods fail it, and then no string is built.
-  return owner !== null && owner.endsWith(workload.name) && owner === `${workload.kind} ${workload.name}`;
+  return (
+    owner !== null && owner.endsWith(workload.name) && owner === `${workload.kind} ${workload.name}`
+  );
 }
 
 export function matches({ matchLabels, matchExpressions = [] }: Selector, labels: Labels): boolean {
@@ -40,5 +42,8 @@ export function matches({ matchLabels, matchExpressions = [] }: Selector, labels
 
 /** How many labels, conditions and values a pod is compared with at most. */
 export function conditionsIn({ matchLabels = {}, matchExpressions = [] }: Selector): number {
-  return Object.keys(matchLabels).length + matchExpressions.reduce((sum, { values = [] }) => sum + 1 + values.length, 0);
+  return (
+    Object.keys(matchLabels).length +
+    matchExpressions.reduce((sum, { values = [] }) => sum + 1 + values.length, 0)
+  );
 }

@@ -15,7 +15,9 @@ test('a token that was refused is read again, and the new one rides on the old c
   assert.ok(seen().connections <= connections + 1, `${seen().connections} connections`);
 });
 
-test('other certificates make other connections, and the old ones are closed', { timeout: 10_000 }, async (t) => {
+test('other certificates make other connections, and the old ones are closed', {
+  timeout: 10_000,
+}, async (t) => {
   const { ask, seen } = await start(t, [token('old'), { ...token('new'), tls: { ca: 'another' } }]);
   assert.equal(await ask(), 401);
   const closed = once(seen().socket, 'close');

@@ -46,7 +46,14 @@ export function createTransport(credentials: Credentials, userAgent: string) {
   };
 
   return {
-    send: async ({ method, path, headers, body, over, signal }: RawRequest): Promise<Dispatcher.ResponseData> => {
+    send: async ({
+      method,
+      path,
+      headers,
+      body,
+      over,
+      signal,
+    }: RawRequest): Promise<Dispatcher.ResponseData> => {
       const usedSession = await currentSession();
       const agent = over === 'watch' ? usedSession.watches : usedSession.calls;
       const response = await agent.request({
@@ -58,7 +65,8 @@ export function createTransport(credentials: Credentials, userAgent: string) {
         signal,
       });
       // The token may have been rotated, so the next request reads the credentials again.
-      if (response.statusCode === 401 && session === usedSession) session = { ...usedSession, readAt: Number.NEGATIVE_INFINITY };
+      if (response.statusCode === 401 && session === usedSession)
+        session = { ...usedSession, readAt: Number.NEGATIVE_INFINITY };
       return response;
     },
     /** Waits for running calls, and cuts the watches. */
@@ -71,7 +79,12 @@ export function createTransport(credentials: Credentials, userAgent: string) {
   };
 }
 
-type Session = { readonly credential: Credential; readonly readAt: number; readonly calls: Agent; readonly watches: Agent };
+type Session = {
+  readonly credential: Credential;
+  readonly readAt: number;
+  readonly calls: Agent;
+  readonly watches: Agent;
+};
 
 /** Reads the credentials again. New certificates need new connections. A new token uses the old ones. */
 async function renew(last: Session | null, credentials: Credentials): Promise<Session> {
@@ -81,18 +94,39 @@ async function renew(last: Session | null, credentials: Credentials): Promise<Se
   // Running requests and watches finish on the old connections.
   if (last) void Promise.all([last.calls.close(), last.watches.close()]).catch(() => {});
   // HTTP/1.1: a stalled connection then stalls one watch, not all.
-  const connect = { ...credential.tls, allowH2: false, timeout: TIMEOUT_MS, keepAlive: true, keepAliveInitialDelay: 30_000 };
+  const connect = {
+    ...credential.tls,
+    allowH2: false,
+    timeout: TIMEOUT_MS,
+    keepAlive: true,
+    keepAliveInitialDelay: 30_000,
+  };
   return {
     credential,
     readAt,
-    calls: new Agent({ connect, allowH2: false, connections: CONNECTIONS, keepAliveTimeout: 30_000 }),
-    watches: new Agent({ connect, allowH2: false, headersTimeout: TIMEOUT_MS, bodyTimeout: 0, keepAliveTimeout: 5_000 }),
+    calls: new Agent({
+      connect,
+      allowH2: false,
+      connections: CONNECTIONS,
+      keepAliveTimeout: 30_000,
+    }),
+    watches: new Agent({
+      connect,
+      allowH2: false,
+      headersTimeout: TIMEOUT_MS,
+      bodyTimeout: 0,
+      keepAliveTimeout: 5_000,
+    }),
   };
 }
 
 function sameTls(a: Tls, b: Tls): boolean {
   const text = (tls: Tls) =>
-    JSON.stringify([tls.ca, tls.cert, tls.key].map(String).concat(String(tls.servername), String(tls.rejectUnauthorized)));
+    JSON.stringify(
+      [tls.ca, tls.cert, tls.key]
+        .map(String)
+        .concat(String(tls.servername), String(tls.rejectUnauthorized)),
+    );
   return text(a) === text(b);
 }
 
@@ -109,27 +143,55 @@ export type CallOptions = {
 export type Query = Readonly<Record<string, string | number | boolean | undefined>>;
 
 /** `type` is the body's content type. `isList`: the answer is a list of objects. */
-type JsonOptions = CallOptions & { readonly body?: object | undefined; readonly type?: string; readonly isList?: boolean };
+type JsonOptions = CallOptions & {
+  readonly body?: object | undefined;
+  readonly type?: string;
+  readonly isList?: boolean;
+};
 
 /** Returns the function that sends one request and parses its JSON answer. That function throws KubeError. */
 export function createCall(transport: Transport, defaultTimeoutMs: number) {
-  return async <T>(method: RawRequest['method'], resourcePath: string, options: JsonOptions = {}): Promise<T> => {
-    const { body, type = 'application/json', isList, maxSize, timeoutMs = defaultTimeoutMs } = options;
+  return async <T>(
+    method: RawRequest['method'],
+    resourcePath: string,
+    options: JsonOptions = {},
+  ): Promise<T> => {
+    const {
+      body,
+      type = 'application/json',
+      isList,
+      maxSize,
+      timeoutMs = defaultTimeoutMs,
+    } = options;
     const path = withQuery(resourcePath, options.query);
     const label = `${method} ${path}`;
-    const accept = acceptOf(isList ? 'PartialObjectMetadataList' : 'PartialObjectMetadata', options);
-    const content = body ? { headers: { ...accept, 'content-type': type }, body: JSON.stringify(body) } : { headers: accept };
+    const accept = acceptOf(
+      isList ? 'PartialObjectMetadataList' : 'PartialObjectMetadata',
+      options,
+    );
+    const content = body
+      ? { headers: { ...accept, 'content-type': type }, body: JSON.stringify(body) }
+      : { headers: accept };
     options.signal?.throwIfAborted();
-    const timeoutError = () => new KubeError(`${label}: no answer within ${timeoutMs} ms`, { status: null, reason: 'Timeout' });
+    const timeoutError = () =>
+      new KubeError(`${label}: no answer within ${timeoutMs} ms`, {
+        status: null,
+        reason: 'Timeout',
+      });
     const { signal, end } = createDeadline(timeoutMs, timeoutError, options.signal);
     try {
       const response = await transport.send({ method, path, ...content, over: 'call', signal });
-      const text = await (maxSize === undefined ? response.body.text() : readUpTo(maxSize, response.body, label));
+      const text = await (maxSize === undefined
+        ? response.body.text()
+        : readUpTo(maxSize, response.body, label));
       if (response.statusCode >= 400) throw refusalIn(label, response, text);
       const json = parseJson(text);
       if (json !== undefined) return json as T;
       // The error does not quote the text, which may be a part of a Secret.
-      throw new KubeError(`${label}: the answer of ${text.length} characters is no JSON`, { status: null, reason: 'Garbled' });
+      throw new KubeError(`${label}: the answer of ${text.length} characters is no JSON`, {
+        status: null,
+        reason: 'Garbled',
+      });
     } catch (error) {
       signal.throwIfAborted();
       throw error instanceof KubeError ? error : outageOf(label, error);
@@ -139,19 +201,36 @@ export function createCall(transport: Transport, defaultTimeoutMs: number) {
   };
 }
 
-async function readUpTo(maxSize: number, body: AsyncIterable<Buffer>, label: string): Promise<string> {
+async function readUpTo(
+  maxSize: number,
+  body: AsyncIterable<Buffer>,
+  label: string,
+): Promise<string> {
   const json = await readAtMost(body, maxSize);
   if (json !== null && sizeOfJson(json) <= maxSize) return json.toString();
-  throw new KubeError(`${label}: the answer is larger than ${maxSize} bytes`, { status: null, reason: 'AnswerTooLarge' });
+  throw new KubeError(`${label}: the answer is larger than ${maxSize} bytes`, {
+    status: null,
+    reason: 'AnswerTooLarge',
+  });
 }
 
 /** Opens a watch, and returns its body when the headers have come. Throws KubeError. */
-export async function openWatch(transport: Transport, path: string, options: CallOptions & { signal: AbortSignal }): Promise<Readable> {
+export async function openWatch(
+  transport: Transport,
+  path: string,
+  options: CallOptions & { signal: AbortSignal },
+): Promise<Readable> {
   const full = withQuery(path, { watch: true, ...options.query });
   const label = `WATCH ${full}`;
   try {
     const headers = acceptOf('PartialObjectMetadata', options);
-    const response = await transport.send({ method: 'GET', path: full, headers, over: 'watch', signal: options.signal });
+    const response = await transport.send({
+      method: 'GET',
+      path: full,
+      headers,
+      over: 'watch',
+      signal: options.signal,
+    });
     if (response.statusCode < 400) return response.body;
     throw refusalIn(label, response, await response.body.text());
   } catch (error) {
@@ -182,17 +261,29 @@ export function createDeadline(ms: number, timeoutError: () => Error, outer?: Ab
 
 function withQuery(path: string, query: Query = {}): string {
   const params = new URLSearchParams();
-  for (const [key, value] of Object.entries(query)) if (value !== undefined) params.set(key, String(value));
+  for (const [key, value] of Object.entries(query))
+    if (value !== undefined) params.set(key, String(value));
   return params.size === 0 ? path : `${path}?${params.toString()}`;
 }
 
 function acceptOf(as: string, { metadataOnly }: CallOptions): { accept: string } {
-  return { accept: metadataOnly ? `application/json;as=${as};g=meta.k8s.io;v=v1` : 'application/json' };
+  return {
+    accept: metadataOnly ? `application/json;as=${as};g=meta.k8s.io;v=v1` : 'application/json',
+  };
 }
 
-function refusalIn(label: string, { statusCode, headers }: Dispatcher.ResponseData, text: string): KubeError {
+function refusalIn(
+  label: string,
+  { statusCode, headers }: Dispatcher.ResponseData,
+  text: string,
+): KubeError {
   const body = parseJson(text) as ApiStatus | null | undefined;
-  return refusalOf(label, statusCode, body?.kind === 'Status' ? body : null, [headers['retry-after']].flat()[0]);
+  return refusalOf(
+    label,
+    statusCode,
+    body?.kind === 'Status' ? body : null,
+    [headers['retry-after']].flat()[0],
+  );
 }
 
 /** The API server's address, and our login. */
@@ -222,21 +313,38 @@ export type Tls = {
 const ACCOUNT = '/var/run/secrets/kubernetes.io/serviceaccount';
 
 /** Uses the first that exists: the given kubeconfig, $KUBECONFIG, the pod's ServiceAccount, ~/.kube/config. Throws if there is none. */
-export async function findCredentials(kubeconfig: string | undefined, env: NodeJS.ProcessEnv): Promise<Credentials> {
+export async function findCredentials(
+  kubeconfig: string | undefined,
+  env: NodeJS.ProcessEnv,
+): Promise<Credentials> {
   const named = kubeconfig || env['KUBECONFIG'];
   if (!named && env['KUBERNETES_SERVICE_HOST']) return serviceAccount(env);
   if (!named && !existsSync(`${homedir()}/.kube/config`))
-    throw new Error('no API server found: set KUBECONFIG to a kubeconfig file, or run in a pod with a ServiceAccount token');
+    throw new Error(
+      'no API server found: set KUBECONFIG to a kubeconfig file, or run in a pod with a ServiceAccount token',
+    );
   return loadKubeconfig(kubeconfig);
 }
 
 /** `folder` has the kubelet's files token, ca.crt and namespace. */
-export async function serviceAccount(env: NodeJS.ProcessEnv, folder = ACCOUNT): Promise<Credentials> {
+export async function serviceAccount(
+  env: NodeJS.ProcessEnv,
+  folder = ACCOUNT,
+): Promise<Credentials> {
   return {
-    server: new URL(originAt('https', env['KUBERNETES_SERVICE_HOST'] ?? '', env['KUBERNETES_SERVICE_PORT'] ?? '443')),
+    server: new URL(
+      originAt(
+        'https',
+        env['KUBERNETES_SERVICE_HOST'] ?? '',
+        env['KUBERNETES_SERVICE_PORT'] ?? '443',
+      ),
+    ),
     namespace: (await readFile(`${folder}/namespace`, 'utf8')).trim(),
     read: async () => {
-      const [token, ca] = await Promise.all([readFile(`${folder}/token`, 'utf8'), readFile(`${folder}/ca.crt`)]);
+      const [token, ca] = await Promise.all([
+        readFile(`${folder}/token`, 'utf8'),
+        readFile(`${folder}/ca.crt`),
+      ]);
       return { headers: { authorization: `Bearer ${token.trim()}` }, tls: { ca } };
     },
   };
@@ -250,14 +358,19 @@ export async function loadKubeconfig(file?: string, context?: string): Promise<C
   const config = await readKubeconfig(file);
   const names = config.getContexts().map(({ name }) => name);
   if (context && !names.includes(context))
-    throw new Error(`the kubeconfig has no context '${context}': it has ${names.join(', ') || 'none'}`);
+    throw new Error(
+      `the kubeconfig has no context '${context}': it has ${names.join(', ') || 'none'}`,
+    );
   if (context) config.setCurrentContext(context);
   const cluster = config.getCurrentCluster();
   if (!cluster)
     throw new Error(
       `the kubeconfig has no cluster for its current-context '${config.getCurrentContext()}'; set one with: kubectl config use-context`,
     );
-  if (cluster.proxyUrl) throw new Error(`the kubeconfig's cluster '${cluster.name}' has a proxy-url, which is not supported`);
+  if (cluster.proxyUrl)
+    throw new Error(
+      `the kubeconfig's cluster '${cluster.name}' has a proxy-url, which is not supported`,
+    );
   return {
     server: new URL(cluster.server),
     namespace: config.getContextObject(config.getCurrentContext())?.namespace ?? 'default',
@@ -279,7 +392,10 @@ async function readCredential(config: KubeConfig): Promise<Credential> {
   await config.applyToHTTPSOptions(options as Parameters<KubeConfig['applyToHTTPSOptions']>[0]);
   const { ca, cert, key, servername, rejectUnauthorized, headers, auth } = options;
   return {
-    headers: { ...(auth && { authorization: `Basic ${Buffer.from(auth).toString('base64')}` }), ...headers },
+    headers: {
+      ...(auth && { authorization: `Basic ${Buffer.from(auth).toString('base64')}` }),
+      ...headers,
+    },
     tls: {
       ...(ca && { ca }),
       ...(cert && { cert }),

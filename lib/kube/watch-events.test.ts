@@ -19,22 +19,34 @@ for (const [type, kind] of [
   ['DELETED', 'drop'],
 ] as const) {
   test(`${type} is a ${kind}`, async () => {
-    assert.deepEqual(await read({ type, object: { metadata } }), [{ kind, object: { metadata }, version: '7' }]);
+    assert.deepEqual(await read({ type, object: { metadata } }), [
+      { kind, object: { metadata }, version: '7' },
+    ]);
   });
 }
 
 test('a bookmark says up to where nothing of ours happened, and whether the list is whole', async () => {
   const whole = { 'k8s.io/initial-events-end': 'true' };
-  assert.deepEqual(await read({ type: 'BOOKMARK', object: { metadata: { resourceVersion: '9' } } }), [
-    { kind: 'bookmark', version: '9', whole: false },
-  ]);
-  assert.deepEqual(await read({ type: 'BOOKMARK', object: { metadata: { resourceVersion: '9', annotations: whole } } }), [
-    { kind: 'bookmark', version: '9', whole: true },
-  ]);
+  assert.deepEqual(
+    await read({ type: 'BOOKMARK', object: { metadata: { resourceVersion: '9' } } }),
+    [{ kind: 'bookmark', version: '9', whole: false }],
+  );
+  assert.deepEqual(
+    await read({
+      type: 'BOOKMARK',
+      object: { metadata: { resourceVersion: '9', annotations: whole } },
+    }),
+    [{ kind: 'bookmark', version: '9', whole: true }],
+  );
 });
 
 test('an ERROR line is what its Status says', async () => {
-  const object = { kind: 'Status', code: 410, reason: 'Expired', message: 'too old resource version: 1 (7)' };
+  const object = {
+    kind: 'Status',
+    code: 410,
+    reason: 'Expired',
+    message: 'too old resource version: 1 (7)',
+  };
   await assert.rejects(read({ type: 'ERROR', object }), {
     status: 410,
     reason: 'Expired',
@@ -56,7 +68,8 @@ for (const [line, message] of [
 }
 
 const TEXT = '{"a":"ü"}\n{"b":"日本語 🚀"}\n\n{"c":1}\n';
-const readLines = (chunks: readonly Uint8Array[]) => Readable.from(linesOf(Readable.from(chunks))).toArray();
+const readLines = (chunks: readonly Uint8Array[]) =>
+  Readable.from(linesOf(Readable.from(chunks))).toArray();
 
 test('lines are the same wherever the network cuts them, also within a character', async () => {
   const bytes = Buffer.from(TEXT);
@@ -89,11 +102,15 @@ for (const [what, chunks] of [
 ] as const) {
   test(`a line beyond the bound is left out, and the next one is read (${what})`, async () => {
     const lines = [];
-    for await (const line of linesOf(Readable.from(chunks.map((chunk) => Buffer.from(chunk))), 10)) lines.push(line);
+    for await (const line of linesOf(Readable.from(chunks.map((chunk) => Buffer.from(chunk))), 10))
+      lines.push(line);
     assert.deepEqual(lines, [null, '1234567890']);
   });
 }
 
 test('bytes that are no UTF-8 do not end the stream', async () => {
-  assert.deepEqual(await readLines([Buffer.from([0x22, 0xff, 0x22, 10, 0x31, 10])]), ['"\ufffd"', '1']);
+  assert.deepEqual(await readLines([Buffer.from([0x22, 0xff, 0x22, 10, 0x31, 10])]), [
+    '"\ufffd"',
+    '1',
+  ]);
 });

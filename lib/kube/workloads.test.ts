@@ -3,10 +3,18 @@ import { test } from 'node:test';
 import { type RawTemplate, stripTemplate, templateName, templateOf } from './workloads.ts';
 
 const DIGEST = 'b1946ac92492d2347c6235b4d2611184';
-type Part = { readonly image?: string; readonly env?: string; readonly config?: string; readonly annotation?: string };
+type Part = {
+  readonly image?: string;
+  readonly env?: string;
+  readonly config?: string;
+  readonly annotation?: string;
+};
 
 /** A ReplicaSet of Deployment web, the second one. */
-function replicaSet({ image = 'app:1', env = 'blue', config = 'web', annotation = 'a' }: Part = {}, more: object = {}): RawTemplate {
+function replicaSet(
+  { image = 'app:1', env = 'blue', config = 'web', annotation = 'a' }: Part = {},
+  more: object = {},
+): RawTemplate {
   const spec = {
     containers: [{ name: 'app', image, env: [{ name: 'COLOUR', value: env }] }],
     volumes: [{ name: 'config', configMap: { name: config } }],
@@ -27,8 +35,18 @@ function replicaSet({ image = 'app:1', env = 'blue', config = 'web', annotation 
 const strip = (raw: RawTemplate) => stripTemplate(raw);
 
 for (const [a, b, isSame, why] of [
-  [{ annotation: 'a' }, { annotation: 'b' }, true, 'an annotation is another one, such as checksum/config'],
-  [{ config: 'web-9mb24f7hkt' }, { config: 'web-2c5d8g6tmk' }, true, 'kustomize has given the ConfigMap another hash'],
+  [
+    { annotation: 'a' },
+    { annotation: 'b' },
+    true,
+    'an annotation is another one, such as checksum/config',
+  ],
+  [
+    { config: 'web-9mb24f7hkt' },
+    { config: 'web-2c5d8g6tmk' },
+    true,
+    'kustomize has given the ConfigMap another hash',
+  ],
   [{ env: DIGEST }, { env: DIGEST.replace('b', 'c') }, true, 'a variable is a digest'],
   [{ image: 'app:1' }, { image: 'app:2' }, false, 'the image is another one'],
   [{ env: 'blue' }, { env: 'green' }, false, 'a variable is another one'],
@@ -40,11 +58,17 @@ for (const [a, b, isSame, why] of [
 
 test('a template says whose it is, and since when', () => {
   const { owner, number, isBack, since, labels } = strip(replicaSet());
-  assert.deepEqual([owner, number, isBack, since, labels], ['Deployment web', 2, false, Date.parse('2026-01-01'), { app: 'web' }]);
+  assert.deepEqual(
+    [owner, number, isBack, since, labels],
+    ['Deployment web', 2, false, Date.parse('2026-01-01'), { app: 'web' }],
+  );
 });
 
 test('a ReplicaSet to which its Deployment went back remembers that', () => {
-  assert.equal(strip(replicaSet({}, { 'deployment.kubernetes.io/revision-history': '1' })).isBack, true);
+  assert.equal(
+    strip(replicaSet({}, { 'deployment.kubernetes.io/revision-history': '1' })).isBack,
+    true,
+  );
 });
 
 test('a ControllerRevision to which its StatefulSet goes back gets a new number', () => {
@@ -60,7 +84,10 @@ test('a ControllerRevision to which its StatefulSet goes back gets a new number'
   const first = stripTemplate(revision(1), undefined, () => 5);
   const again = stripTemplate(revision(1), first, () => 6);
   const back = stripTemplate(revision(3), again, () => 7);
-  assert.deepEqual([first.owner, first.isBack, again.isBack, again.since], ['StatefulSet db', false, false, first.since]);
+  assert.deepEqual(
+    [first.owner, first.isBack, again.isBack, again.since],
+    ['StatefulSet db', false, false, first.since],
+  );
   assert.deepEqual([back.number, back.isBack, back.since], [3, true, 7]);
   assert.equal(stripTemplate(revision(3), back).isBack, true);
 });
@@ -70,7 +97,13 @@ test('the name of the template is read off the pod, also of one that is being ma
   assert.equal(templateName('StatefulSet db', 'db-5c9d'), 'db-5c9d');
   assert.equal(templateName('DaemonSet log', '5c9d'), 'log-5c9d');
   const madeBy = (kind: string, hash: string) =>
-    templateOf({ labels: { 'controller-revision-hash': hash }, ownerReferences: [{ kind, name: 'x', controller: true }] });
-  assert.deepEqual([madeBy('ReplicaSet', ''), madeBy('StatefulSet', 'x-5c9d'), madeBy('DaemonSet', '5c9d')], ['x', 'x-5c9d', 'x-5c9d']);
+    templateOf({
+      labels: { 'controller-revision-hash': hash },
+      ownerReferences: [{ kind, name: 'x', controller: true }],
+    });
+  assert.deepEqual(
+    [madeBy('ReplicaSet', ''), madeBy('StatefulSet', 'x-5c9d'), madeBy('DaemonSet', '5c9d')],
+    ['x', 'x-5c9d', 'x-5c9d'],
+  );
   assert.equal(templateOf({}), null);
 });

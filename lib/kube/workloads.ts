@@ -3,14 +3,30 @@
 import type { Bound, Owner, Template as PlannedTemplate } from '../../operator/plan/situation.ts';
 import { withoutHash } from '../../crds/source.ts';
 import { cut } from '../text/cut.ts';
-import { boundLabels, controllerIn, controllerUid, SIDECAR_CONTAINER, TEMPLATE_HASH, shortHash } from './pod-marks.ts';
+import {
+  boundLabels,
+  controllerIn,
+  controllerUid,
+  SIDECAR_CONTAINER,
+  TEMPLATE_HASH,
+  shortHash,
+} from './pod-marks.ts';
 import { placesIn, type Referring } from './pod-spec.ts';
 import type { Selector } from './selector.ts';
 import { BOUND_LABEL, parseBound, SET_ANNOTATIONS } from './replica-sets.ts';
-import { type KubeObject, findTrueCondition, type Metadata, type Condition, type Labels } from './client.ts';
+import {
+  type KubeObject,
+  findTrueCondition,
+  type Metadata,
+  type Condition,
+  type Labels,
+} from './client.ts';
 
 /** What the operator keeps of a Deployment, StatefulSet or DaemonSet. */
-export type Workload = Pick<Owner, 'wanted' | 'surge' | 'unavailable' | 'firstOrdinal' | 'stuck'> & {
+export type Workload = Pick<
+  Owner,
+  'wanted' | 'surge' | 'unavailable' | 'firstOrdinal' | 'stuck'
+> & {
   readonly namespace: string;
   /** `Deployment web`, as pods name their owner. */
   readonly owner: string;
@@ -48,7 +64,11 @@ export const WORKLOADS = [
 type WorkloadKind = (typeof WORKLOADS)[number]['kind'];
 
 /** `updateRevision`: the template of new pods; null where only the ControllerRevisions tell. Pods with a number below `partition` get `currentRevision`. */
-export type KeepsPods = { readonly updateRevision: string | null; readonly currentRevision: string | null; readonly partition: number };
+export type KeepsPods = {
+  readonly updateRevision: string | null;
+  readonly currentRevision: string | null;
+  readonly partition: number;
+};
 
 const MAX_MESSAGE_LENGTH = 120;
 
@@ -76,11 +96,19 @@ export type RawWorkload = KubeObject & {
 
 type RawStrategy = {
   readonly type?: string;
-  readonly rollingUpdate?: { readonly maxSurge?: IntOrPercent; readonly maxUnavailable?: IntOrPercent; readonly partition?: number };
+  readonly rollingUpdate?: {
+    readonly maxSurge?: IntOrPercent;
+    readonly maxUnavailable?: IntOrPercent;
+    readonly partition?: number;
+  };
 };
 
-export function stripWorkload(kind: WorkloadKind, { metadata, spec, status }: RawWorkload): Workload {
-  const wanted = kind === 'DaemonSet' ? (status?.desiredNumberScheduled ?? 0) : (spec?.replicas ?? 1);
+export function stripWorkload(
+  kind: WorkloadKind,
+  { metadata, spec, status }: RawWorkload,
+): Workload {
+  const wanted =
+    kind === 'DaemonSet' ? (status?.desiredNumberScheduled ?? 0) : (spec?.replicas ?? 1);
   const keepsPods = keepsPodsOf(kind, spec, status);
   const failure = findTrueCondition('ReplicaFailure', status?.conditions);
   const controller = controllerUid(metadata.ownerReferences);
@@ -96,15 +124,26 @@ export function stripWorkload(kind: WorkloadKind, { metadata, spec, status }: Ra
     ...strategyLimits(kind, spec, wanted),
     firstOrdinal: spec?.ordinals?.start ?? 0,
     ...(keepsPods !== null && { keepsPods }),
-    ...(kind === 'DaemonSet' && { nodes: nodeSelectors(spec?.template?.spec as Placement | undefined) }),
+    ...(kind === 'DaemonSet' && {
+      nodes: nodeSelectors(spec?.template?.spec as Placement | undefined),
+    }),
     minReadyMs: (spec?.minReadySeconds ?? 0) * 1000,
-    ...(failure === undefined ? { stuck: null } : stuckFor(failure.message, failure.lastTransitionTime)),
+    ...(failure === undefined
+      ? { stuck: null }
+      : stuckFor(failure.message, failure.lastTransitionTime)),
     ...((status?.observedGeneration ?? 0) < (metadata.generation ?? 0) && { isChanging: true }),
-    ...(spec?.progressDeadlineSeconds !== undefined && { deadlineSeconds: spec.progressDeadlineSeconds }),
+    ...(spec?.progressDeadlineSeconds !== undefined && {
+      deadlineSeconds: spec.progressDeadlineSeconds,
+    }),
     ...(spec?.paused === true && { isPaused: true }),
-    ...(spec?.strategy?.type === 'Recreate' && { ownPace: 'Recreate', digest: digestTemplate(spec.template) }),
+    ...(spec?.strategy?.type === 'Recreate' && {
+      ownPace: 'Recreate',
+      digest: digestTemplate(spec.template),
+    }),
     ...(isDriven && { ownPace: 'Driven' }),
-    ...(spec?.template?.spec?.initContainers?.some(({ name }) => name === SIDECAR_CONTAINER) && { hasSidecar: true }),
+    ...(spec?.template?.spec?.initContainers?.some(({ name }) => name === SIDECAR_CONTAINER) && {
+      hasSidecar: true,
+    }),
   };
 }
 
@@ -112,39 +151,61 @@ type Placement = {
   readonly nodeSelector?: Labels;
   readonly affinity?: {
     readonly nodeAffinity?: {
-      readonly requiredDuringSchedulingIgnoredDuringExecution?: { readonly nodeSelectorTerms: readonly Selector[] };
+      readonly requiredDuringSchedulingIgnoredDuringExecution?: {
+        readonly nodeSelectorTerms: readonly Selector[];
+      };
     };
   };
 };
 
-function nodeSelectors({ nodeSelector: matchLabels, affinity }: Placement = {}): readonly Selector[] {
-  const terms = affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms ?? [{}];
+function nodeSelectors({
+  nodeSelector: matchLabels,
+  affinity,
+}: Placement = {}): readonly Selector[] {
+  const terms = affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution
+    ?.nodeSelectorTerms ?? [{}];
   return terms.map(({ matchExpressions }) => ({ matchLabels, matchExpressions }));
 }
 
 /** This prefix is cut from a message. The pod's name is of no use, because the pod was never created. */
 const FORBIDDEN_PREFIX = /^.*?pods "[^"]*" is forbidden: /;
 
-export function stuckFor(message: string | undefined, since: string | undefined): Pick<Workload, 'stuck' | 'stuckSince'> {
-  return { stuck: cut((message ?? '').replace(FORBIDDEN_PREFIX, ''), MAX_MESSAGE_LENGTH), stuckSince: Date.parse(since ?? '') || 0 };
+export function stuckFor(
+  message: string | undefined,
+  since: string | undefined,
+): Pick<Workload, 'stuck' | 'stuckSince'> {
+  return {
+    stuck: cut((message ?? '').replace(FORBIDDEN_PREFIX, ''), MAX_MESSAGE_LENGTH),
+    stuckSince: Date.parse(since ?? '') || 0,
+  };
 }
 
 /** What the workload's own strategy allows while it replaces pods, with the defaults and the rounding of Kubernetes. */
-function strategyLimits(kind: WorkloadKind, spec: RawWorkload['spec'], wanted: number): Pick<Workload, 'surge' | 'unavailable'> {
-  const { rollingUpdate = {}, type } = (kind === 'Deployment' ? spec?.strategy : spec?.updateStrategy) ?? {};
+function strategyLimits(
+  kind: WorkloadKind,
+  spec: RawWorkload['spec'],
+  wanted: number,
+): Pick<Workload, 'surge' | 'unavailable'> {
+  const { rollingUpdate = {}, type } =
+    (kind === 'Deployment' ? spec?.strategy : spec?.updateStrategy) ?? {};
   const { maxSurge, maxUnavailable } = rollingUpdate;
   switch (kind) {
     case 'Deployment': {
       if (type === 'Recreate') return { surge: 0, unavailable: wanted };
       const surge = countOf(maxSurge ?? '25%', wanted, Math.ceil);
       const unavailable = countOf(maxUnavailable ?? '25%', wanted, Math.floor);
-      return surge === 0 && unavailable === 0 ? { surge: 0, unavailable: 1 } : { surge, unavailable };
+      return surge === 0 && unavailable === 0
+        ? { surge: 0, unavailable: 1 }
+        : { surge, unavailable };
     }
     case 'StatefulSet':
       return { surge: 0, unavailable: 1 };
     // The operator cannot make a DaemonSet create a second pod on a node, so `maxSurge` is ignored.
     case 'DaemonSet':
-      return { surge: 0, unavailable: Math.max(1, countOf(maxUnavailable ?? 1, wanted, Math.ceil)) };
+      return {
+        surge: 0,
+        unavailable: Math.max(1, countOf(maxUnavailable ?? 1, wanted, Math.ceil)),
+      };
   }
 }
 
@@ -153,9 +214,14 @@ function countOf(value: IntOrPercent, total: number, round: (count: number) => n
 }
 
 /** Null where the controller replaces pods of older templates by itself. */
-function keepsPodsOf(kind: WorkloadKind, spec: RawWorkload['spec'], status: RawWorkload['status']): KeepsPods | null {
+function keepsPodsOf(
+  kind: WorkloadKind,
+  spec: RawWorkload['spec'],
+  status: RawWorkload['status'],
+): KeepsPods | null {
   const { type, rollingUpdate } = spec?.updateStrategy ?? {};
-  const partition = kind === 'StatefulSet' && type !== 'OnDelete' ? (rollingUpdate?.partition ?? 0) : 0;
+  const partition =
+    kind === 'StatefulSet' && type !== 'OnDelete' ? (rollingUpdate?.partition ?? 0) : 0;
   if (kind === 'Deployment' || (type !== 'OnDelete' && partition === 0)) return null;
   return {
     updateRevision: status?.updateRevision ?? null,
@@ -165,7 +231,10 @@ function keepsPodsOf(kind: WorkloadKind, spec: RawWorkload['spec'], status: RawW
 }
 
 /** What the operator keeps of a ReplicaSet or ControllerRevision: the template that pods are made from. */
-export type Template = Pick<PlannedTemplate, 'name' | 'spec' | 'since' | 'isBack' | 'restartedAt' | 'size'> & {
+export type Template = Pick<
+  PlannedTemplate,
+  'name' | 'spec' | 'since' | 'isBack' | 'restartedAt' | 'size'
+> & {
   readonly namespace: string;
   /** `Deployment web`, as pods name their owner. */
   readonly owner: string;
@@ -198,7 +267,11 @@ export type RawTemplate = KubeObject & {
 };
 
 /** `before` is what was kept of the same object. */
-export function stripTemplate({ metadata, spec, data, revision }: RawTemplate, before?: Template, now: () => number = Date.now): Template {
+export function stripTemplate(
+  { metadata, spec, data, revision }: RawTemplate,
+  before?: Template,
+  now: () => number = Date.now,
+): Template {
   const { annotations = {}, ownerReferences = [] } = metadata;
   const controller = controllerIn(ownerReferences);
   const template = spec?.template ?? data?.spec?.template;
@@ -216,8 +289,11 @@ export function stripTemplate({ metadata, spec, data, revision }: RawTemplate, b
     spec: before?.spec ?? digestSpec(template?.spec ?? {}),
     places: before?.places ?? placesIn(template?.spec ?? {}),
     ...(restartedAt !== undefined && { restartedAt: cut(restartedAt, 40) }),
-    isBack: annotations[SET_ANNOTATIONS.history] !== undefined || before?.isBack === true || isRenumbered,
-    since: isRenumbered ? now() : (before?.since ?? (Date.parse(metadata.creationTimestamp ?? '') || 0)),
+    isBack:
+      annotations[SET_ANNOTATIONS.history] !== undefined || before?.isBack === true || isRenumbered,
+    since: isRenumbered
+      ? now()
+      : (before?.since ?? (Date.parse(metadata.creationTimestamp ?? '') || 0)),
     ...(spec !== undefined && {
       size: spec.replicas ?? 1,
       desired: Number(annotations[SET_ANNOTATIONS.desired]) || 0,
@@ -240,7 +316,9 @@ export function templateOf({ labels = {}, ownerReferences = [] }: Metadata): str
   if (controller?.kind === 'ReplicaSet') return controller.name;
   const { 'controller-revision-hash': hash } = labels;
   const isKnown = controller?.kind === 'StatefulSet' || controller?.kind === 'DaemonSet';
-  return isKnown && hash !== undefined ? templateName(`${controller.kind} ${controller.name}`, hash) : null;
+  return isKnown && hash !== undefined
+    ? templateName(`${controller.kind} ${controller.name}`, hash)
+    : null;
 }
 
 const DIGEST = /^(sha256:)?([0-9a-f]{32}|[0-9a-f]{40}|[0-9a-f]{64})$/;
@@ -257,6 +335,9 @@ function digestSpec(spec: object): string {
 
 /** Equal for a Deployment's template and for the ReplicaSet that was made from it, which has one label more. */
 function digestTemplate({ metadata, spec }: PodTemplate = {}): string {
-  const text = JSON.stringify([{ ...metadata, labels: { ...metadata?.labels, [TEMPLATE_HASH]: undefined } }, spec]);
+  const text = JSON.stringify([
+    { ...metadata, labels: { ...metadata?.labels, [TEMPLATE_HASH]: undefined } },
+    spec,
+  ]);
   return shortHash(text, 16);
 }

@@ -16,14 +16,21 @@ test('namespaces take turns, however much work one of them has, and work that th
   const limiter = createLimiter({ perNamespace: 1, total: 1 });
   const started: string[] = [];
   const work = ['a0', 'a1', 'a2', 'a3', 'b0', 'b1', 'c0'];
-  await Promise.allSettled(work.map((name) => limiter.run(name.charAt(0), () => Promise.reject(new Error(`${started.push(name)}`)))));
+  await Promise.allSettled(
+    work.map((name) =>
+      limiter.run(name.charAt(0), () => Promise.reject(new Error(`${started.push(name)}`))),
+    ),
+  );
   assert.deepEqual(started, ['a0', 'a1', 'b0', 'c0', 'a2', 'b1', 'a3']);
 });
 
 test('a reservation is refused over the limit of its namespace, or over the total, until another one shrinks', () => {
   const { reserve } = createLimiter({ perNamespace: 8, total: 10 });
   const [first, second, other] = [reserve('shop'), reserve('shop'), reserve('blog')];
-  assert.deepEqual([first.fits(8), second.fits(1), other.fits(3), other.fits(2)], [true, false, false, true]);
+  assert.deepEqual(
+    [first.fits(8), second.fits(1), other.fits(3), other.fits(2)],
+    [true, false, false, true],
+  );
   assert.deepEqual([first.fits(4), second.fits(4), second.fits(5)], [true, true, false]);
   first.release();
   assert.ok(second.fits(8));

@@ -68,7 +68,10 @@ export function createLimiter({ perNamespace, total }: Limit) {
 }
 
 /** Reads a whole stream. Returns null as soon as it has more than `maxBytes`. */
-export async function readAtMost(stream: AsyncIterable<Buffer>, maxBytes: number): Promise<Buffer | null> {
+export async function readAtMost(
+  stream: AsyncIterable<Buffer>,
+  maxBytes: number,
+): Promise<Buffer | null> {
   const chunks: Buffer[] = [];
   let bytes = 0;
   for await (const chunk of stream) {
@@ -104,7 +107,8 @@ export function sizeOfJson(json: Uint8Array): number {
     const byte = json[at];
     if (byte === BACKSLASH) at += 1;
     else if (byte === QUOTE) isInString = !isInString;
-    else if (!isInString && (byte === OBJECT || byte === LIST || byte === COMMA || byte === COLON)) values += 1;
+    else if (!isInString && (byte === OBJECT || byte === LIST || byte === COMMA || byte === COLON))
+      values += 1;
   }
   return Math.max(json.length, values * BYTES_PER_VALUE);
 }
@@ -145,11 +149,15 @@ export function createAllowance(clock: Pick<Clock, 'now'>, allowed: typeof ALLOW
   const [pods, namespaces] = [bucketsFor(allowed.pod), bucketsFor(allowed.namespace)];
   return {
     /** Whether the pod may have a stream now. */
-    mayDial: ({ uid, namespace }: Sender): boolean => pods.dials(uid) && namespaces.dials(namespace),
+    mayDial: ({ uid, namespace }: Sender): boolean =>
+      pods.dials(uid) && namespaces.dials(namespace),
     /**
      * Counts a frame, and returns the limit that the pod is over, or null. All streams of a pod count together, so a new dial gains nothing.
      */
-    countFrame: ({ uid, namespace }: Sender, bytes: number): 'too_many_frames' | 'too_many_bytes' | null => {
+    countFrame: (
+      { uid, namespace }: Sender,
+      bytes: number,
+    ): 'too_many_frames' | 'too_many_bytes' | null => {
       if (!pods.frames(uid) || !namespaces.frames(namespace)) return 'too_many_frames';
       return pods.bytes(uid, bytes) && namespaces.bytes(namespace, bytes) ? null : 'too_many_bytes';
     },
@@ -160,7 +168,10 @@ export function createAllowance(clock: Pick<Clock, 'now'>, allowed: typeof ALLOW
 export type Rate = { readonly perSecond: number; readonly burst: number };
 
 /** A token bucket. `take(3)` is false, and takes nothing, where three would be over the rate. */
-export function createBucket({ perSecond, burst }: Rate, clock: Pick<Clock, 'now'>): (count?: number) => boolean {
+export function createBucket(
+  { perSecond, burst }: Rate,
+  clock: Pick<Clock, 'now'>,
+): (count?: number) => boolean {
   let tokens = burst;
   let refilledAt = clock.now();
   return (count = 1) => {
@@ -177,7 +188,10 @@ export function createBucket({ perSecond, burst }: Rate, clock: Pick<Clock, 'now
 const MAX_BUCKETS = 100_000;
 
 /** A token bucket for each key. A bucket that has become full again is forgotten. */
-export function createBuckets(rate: Rate, clock: Pick<Clock, 'now'>): (key: string, count?: number) => boolean {
+export function createBuckets(
+  rate: Rate,
+  clock: Pick<Clock, 'now'>,
+): (key: string, count?: number) => boolean {
   const buckets = createExpiring<(count?: number) => boolean>(MAX_BUCKETS, clock.now);
   return (key, count) => {
     const until = clock.now() + (rate.burst / rate.perSecond) * 1000;

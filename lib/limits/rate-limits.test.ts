@@ -1,10 +1,20 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createAllowance, ALLOWED, createBucket, createBuckets, createExpiring } from './limiters.ts';
+import {
+  createAllowance,
+  ALLOWED,
+  createBucket,
+  createBuckets,
+  createExpiring,
+} from './limiters.ts';
 import type { LinkPod } from '../../operator/link/authenticate.ts';
 import { turnedClock } from '../../operator/link/testing/turned-clock.ts';
 
-const pod = (n: number, namespace = 'shop'): LinkPod => ({ uid: `${namespace}-${n}`, namespace, name: `web-${n}` });
+const pod = (n: number, namespace = 'shop'): LinkPod => ({
+  uid: `${namespace}-${n}`,
+  namespace,
+  name: `web-${n}`,
+});
 
 test('a pod that talks and talks is over its own bounds, and nobody else is', () => {
   const { countFrame } = createAllowance(turnedClock());
@@ -27,7 +37,8 @@ test('few large frames are too many bytes', () => {
 test('a namespace whose pods all shout leaves the others what they need', () => {
   const { countFrame, mayDial } = createAllowance(turnedClock());
   let heard = 0;
-  for (let n = 0; n < 2_000; n++) for (let i = 0; i < 100; i++) if (countFrame(pod(n), 100) === null) heard += 1;
+  for (let n = 0; n < 2_000; n++)
+    for (let i = 0; i < 100; i++) if (countFrame(pod(n), 100) === null) heard += 1;
   assert.equal(heard, ALLOWED.namespace.frames.burst);
   let dialled = 0;
   for (let n = 0; n < 2_000; n++) if (mayDial(pod(n))) dialled += 1;
@@ -38,7 +49,8 @@ test('a namespace whose pods all shout leaves the others what they need', () => 
 
 test('a fleet of 20,000 may say hello, ask for files and answer at once', () => {
   const { countFrame } = createAllowance(turnedClock());
-  for (let n = 0; n < 20_000; n++) for (const bytes of [1_000, 600, 1_200]) assert.equal(countFrame(pod(n), bytes), null);
+  for (let n = 0; n < 20_000; n++)
+    for (const bytes of [1_000, 600, 1_200]) assert.equal(countFrame(pod(n), bytes), null);
 });
 
 test('a bucket gives its burst at once, then its rate, and never more than the burst', () => {
@@ -55,7 +67,8 @@ test('a bucket gives its burst at once, then its rate, and never more than the b
 test('each has its own bucket, which is full again when it was left alone for so long', () => {
   const clock = turnedClock();
   const take = createBuckets({ perSecond: 1, burst: 3 }, clock);
-  const taken = (whose: string) => Array.from({ length: 10 }, () => take(whose)).filter(Boolean).length;
+  const taken = (whose: string) =>
+    Array.from({ length: 10 }, () => take(whose)).filter(Boolean).length;
   assert.deepEqual([taken('a'), taken('b'), taken('a')], [3, 3, 0]);
   clock.turn(1_000);
   assert.equal(taken('a'), 1);
@@ -71,7 +84,10 @@ test('what is extended lives on, and keeps nobody behind it', () => {
   kept.extend('nobody', clock.now() + 5_000);
   clock.turn(2_000);
   kept.set('d', 'd', clock.now() + 1_000);
-  assert.deepEqual([kept.get('a'), kept.get('b'), kept.get('c'), kept.get('d'), kept.size], ['a', undefined, undefined, 'd', 2]);
+  assert.deepEqual(
+    [kept.get('a'), kept.get('b'), kept.get('c'), kept.get('d'), kept.size],
+    ['a', undefined, undefined, 'd', 2],
+  );
   // Over the bound somebody has to go, extended or not.
   for (const key of ['e', 'f', 'g', 'h']) {
     kept.set(key, key, clock.now() + 1_000);

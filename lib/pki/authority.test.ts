@@ -3,7 +3,13 @@ import { test } from 'node:test';
 import { X509Certificate } from 'node:crypto';
 import { KubeError } from '../kube/errors.ts';
 import { keepAuthority, type CaClient, publishCa, OVERLAP_MS } from './authority.ts';
-import { keepServing, type Trusted, certificatesIn, makeAuthority, type Serving } from './certificates.ts';
+import {
+  keepServing,
+  type Trusted,
+  certificatesIn,
+  makeAuthority,
+  type Serving,
+} from './certificates.ts';
 import { until } from '../../operator/link/testing/a-link.ts';
 import { turnedClock } from '../../operator/link/testing/turned-clock.ts';
 
@@ -30,7 +36,10 @@ test('of two replicas that make a CA, both take the first', async () => {
 test('while a CA is changed, pods trust the old and the next', async () => {
   const [old, next] = [await makeAuthority(NOW), await makeAuthority(NOW)];
   const { kube } = someObjects({
-    [SECRET]: { metadata, data: base64({ 'tls.crt': old.cert, 'tls.key': old.key, 'ca.crt': old.cert + next.cert }) },
+    [SECRET]: {
+      metadata,
+      data: base64({ 'tls.crt': old.cert, 'tls.key': old.key, 'ca.crt': old.cert + next.cert }),
+    },
   });
   const { authority, bundle } = await keepAuthority(kube, 'fleet-reload-system', NOW);
   assert.deepEqual(authority, old);
@@ -39,7 +48,9 @@ test('while a CA is changed, pods trust the old and the next', async () => {
 
 test('a Secret that cannot sign is named, with what is wrong and what to do; its key is not quoted', async () => {
   const [one, two] = [await makeAuthority(NOW), await makeAuthority(NOW)];
-  const { kube } = someObjects({ [SECRET]: { metadata, data: base64({ 'tls.crt': one.cert, 'tls.key': two.key }) } });
+  const { kube } = someObjects({
+    [SECRET]: { metadata, data: base64({ 'tls.crt': one.cert, 'tls.key': two.key }) },
+  });
   await assert.rejects(keepAuthority(kube, 'fleet-reload-system', NOW), {
     message:
       'Secret fleet-reload-system/fleet-reload-ca: tls.key does not belong to tls.crt. Put a CA there, or delete it: then a new one is made, and pods dial again once they have it',
@@ -61,7 +72,11 @@ test('the CA is changed in time: told first, used when the overlap is over, and 
   now.ms += 1;
   await look(now.ms - OVERLAP_MS);
   assert.equal(await signer(), next);
-  assert.deepEqual(await bundle(), [next, old], 'who was told nothing yet is connected by the old one');
+  assert.deepEqual(
+    await bundle(),
+    [next, old],
+    'who was told nothing yet is connected by the old one',
+  );
   now.ms += 10 * MINUTE;
   assert.deepEqual(await bundle(), [next], 'nobody needs what has expired');
   await look(now.ms);
@@ -73,7 +88,10 @@ test('who does not lead changes no CA, and somebody else’s is never changed', 
   await look(null);
   now.ms += 50 * MINUTE;
   await look(null);
-  objects[SECRET] = { ...objects[SECRET], metadata: { ...metadata, labels: { 'app.kubernetes.io/managed-by': 'cert-manager' } } };
+  objects[SECRET] = {
+    ...objects[SECRET],
+    metadata: { ...metadata, labels: { 'app.kubernetes.io/managed-by': 'cert-manager' } },
+  };
   await look(0);
   assert.equal((await bundle()).length, 1);
   assert.deepEqual(writes, [`create ${SECRET}`]);
@@ -97,7 +115,10 @@ test('a leader that dies before or after any write of the change leaves a CA tha
         if (!alive || said.join('') !== told.bundle.join('')) {
           const known = told.bundle;
           told = { bundle: said, since: now.ms };
-          assert.ok(known.includes(await signer()), `killed ${dies} write ${write}: pods did not know what signs`);
+          assert.ok(
+            known.includes(await signer()),
+            `killed ${dies} write ${write}: pods did not know what signs`,
+          );
         }
       }
       assert.equal((await bundle()).length, 1);
@@ -128,10 +149,19 @@ test('the bundle is published once, and again only where it differs', async () =
 });
 
 test('what others keep on the ConfigMap’s metadata stays, and what was written in between is not overwritten', async () => {
-  const metadata = { name: 'fleetreload-ca', namespace: 'shop', labels: { team: 'web' }, annotations: { a: 'b' }, resourceVersion: '7' };
+  const metadata = {
+    name: 'fleetreload-ca',
+    namespace: 'shop',
+    labels: { team: 'web' },
+    annotations: { a: 'b' },
+    resourceVersion: '7',
+  };
   const { kube, objects } = someObjects({ [CONFIG_MAP]: { metadata, data: { 'ca.crt': 'old' } } });
   await publishCa(kube, 'shop', 'new');
-  assert.deepEqual(objects[CONFIG_MAP]?.metadata, { ...metadata, labels: { team: 'web', 'app.kubernetes.io/managed-by': 'fleet-reload' } });
+  assert.deepEqual(objects[CONFIG_MAP]?.metadata, {
+    ...metadata,
+    labels: { team: 'web', 'app.kubernetes.io/managed-by': 'fleet-reload' },
+  });
 });
 
 test('of two that publish at once, the second looks again', async () => {
@@ -150,15 +180,23 @@ for (const [verb, status, reason] of [
     const { kube } = someObjects();
     if (verb === 'replace') await publishCa(kube, 'shop', 'old');
     const refusing = { ...kube, [verb]: throws(status, reason) };
-    assert.equal(await publishCa(refusing, 'shop', 'new'), `ConfigMap fleetreload-ca could not be written: ${status} ${reason}`);
+    assert.equal(
+      await publishCa(refusing, 'shop', 'new'),
+      `ConfigMap fleetreload-ca could not be written: ${status} ${reason}`,
+    );
   });
 }
 
 test('an outage, and what was written in between, is tried again', async () => {
   const { kube } = someObjects();
-  await assert.rejects(publishCa({ ...kube, create: throws(null, 'ECONNREFUSED') }, 'shop', 'one'), { reason: 'ECONNREFUSED' });
+  await assert.rejects(
+    publishCa({ ...kube, create: throws(null, 'ECONNREFUSED') }, 'shop', 'one'),
+    { reason: 'ECONNREFUSED' },
+  );
   await publishCa(kube, 'shop', 'one');
-  await assert.rejects(publishCa({ ...kube, replace: throws(409, 'Conflict') }, 'shop', 'two'), { reason: 'Conflict' });
+  await assert.rejects(publishCa({ ...kube, replace: throws(409, 'Conflict') }, 'shop', 'two'), {
+    reason: 'Conflict',
+  });
 });
 
 const MINUTE = 60_000;
@@ -185,7 +223,10 @@ function aSuccession() {
     objects,
     writes,
     look: (toldSince: number | null) =>
-      keepAuthority(mortal, 'fleet-reload-system', now.ms, { publishedSince: toldSince, lifeMs: 60 * MINUTE }),
+      keepAuthority(mortal, 'fleet-reload-system', now.ms, {
+        publishedSince: toldSince,
+        lifeMs: 60 * MINUTE,
+      }),
     bundle: async () => certificatesIn((await seen()).bundle),
     signer: async () => (await seen()).authority.cert,
     kill: (at: number, when: 'before' | 'after') => Object.assign(dying, { at, when }),
@@ -201,7 +242,11 @@ function someObjects(objects: Record<string, Stored> = {}) {
     get: async <T>(path: string) => (objects[path] ?? null) as T | null,
     create: async <T>(path: string, body: object) => {
       const at = `${path}/${(body as { metadata: { name: string } }).metadata.name}`;
-      if (objects[at]) throw new KubeError(`POST ${path}: 409 AlreadyExists`, { status: 409, reason: 'AlreadyExists' });
+      if (objects[at])
+        throw new KubeError(`POST ${path}: 409 AlreadyExists`, {
+          status: 409,
+          reason: 'AlreadyExists',
+        });
       objects[at] = body;
       writes.push(`create ${at}`);
       return body as T;
@@ -226,7 +271,9 @@ function throws(status: number | null, reason: string): () => Promise<never> {
 }
 
 function base64(texts: Record<string, string>): Record<string, string> {
-  return Object.fromEntries(Object.entries(texts).map(([key, text]) => [key, Buffer.from(text).toString('base64')]));
+  return Object.fromEntries(
+    Object.entries(texts).map(([key, text]) => [key, Buffer.from(text).toString('base64')]),
+  );
 }
 
 const HOUR = 3_600_000;
@@ -289,5 +336,14 @@ async function aRenewal() {
     onServing: (serving) => served.push(serving),
     onBundle: (bundle) => bundles.push(bundle),
   });
-  return { clock, served, bundles, trusted, logged, first: renewal.serving, bundle: () => renewal.trusted.bundle, looks: () => reads - 1 };
+  return {
+    clock,
+    served,
+    bundles,
+    trusted,
+    logged,
+    first: renewal.serving,
+    bundle: () => renewal.trusted.bundle,
+    looks: () => reads - 1,
+  };
 }

@@ -1,7 +1,14 @@
 /** Keeps the operator's own CA in a Secret, replaces the CA before it expires, and publishes the CA bundle to the namespaces of pods. */
 
 import { isKube, isRefused } from '../kube/errors.ts';
-import { type Authority, faultOf, makeAuthority, certificatesIn, BACKDATE_MS, type Trusted } from './certificates.ts';
+import {
+  type Authority,
+  faultOf,
+  makeAuthority,
+  certificatesIn,
+  BACKDATE_MS,
+  type Trusted,
+} from './certificates.ts';
 import { X509Certificate } from 'node:crypto';
 import { MANAGED_BY } from '../kube/pod-marks.ts';
 import { getOrCreate, type Kube } from '../kube/client.ts';
@@ -30,15 +37,25 @@ export async function keepAuthority(
   { publishedSince, lifeMs }: RotationOptions = { publishedSince: null },
 ): Promise<Trusted> {
   const path = `/api/v1/namespaces/${namespace}/secrets`;
-  const buildFirst = async () => buildCaSecret({ authority: await makeAuthority(now, lifeMs), next: null, others: [] }, namespace);
+  const buildFirst = async () =>
+    buildCaSecret(
+      { authority: await makeAuthority(now, lifeMs), next: null, others: [] },
+      namespace,
+    );
   let secret = await getOrCreate<Secret>(kube, path, CA_SECRET, buildFirst);
   // Takes rotation steps until none is due. Only the leader rotates, and only a Secret that the operator created.
   for (;;) {
     const state = readCaSecret(secret);
-    const rotated = publishedSince === null || !state.ours ? null : await rotate(state, publishedSince, now, lifeMs);
+    const rotated =
+      publishedSince === null || !state.ours
+        ? null
+        : await rotate(state, publishedSince, now, lifeMs);
     if (rotated === null) return trustedOf(state, namespace, now);
     // The write has the Secret's resourceVersion: of two leaders only one takes the step.
-    secret = await kube.replace<Secret>(`${path}/${CA_SECRET}`, buildCaSecret(rotated, namespace, secret));
+    secret = await kube.replace<Secret>(
+      `${path}/${CA_SECRET}`,
+      buildCaSecret(rotated, namespace, secret),
+    );
   }
 }
 
@@ -46,16 +63,30 @@ export async function keepAuthority(
  * The CA after the step that is due; null where no step is due. The steps: make the next CA, sign with it, forget expired CAs.
  * All CAs are in one Secret, so that each step is one write: a crash cannot leave half of a step.
  */
-export async function rotate(state: CaState, publishedSince: number, now: number, lifeMs?: number): Promise<CaState | null> {
+export async function rotate(
+  state: CaState,
+  publishedSince: number,
+  now: number,
+  lifeMs?: number,
+): Promise<CaState | null> {
   const { authority, next, others } = state;
   const { renewAt, expiresAt } = lifeOf(authority.cert);
-  if (next === null && now >= renewAt) return { ...state, next: { ...(await makeAuthority(now, lifeMs)), since: now } };
+  if (next === null && now >= renewAt)
+    return { ...state, next: { ...(await makeAuthority(now, lifeMs)), since: now } };
 
   // An expired CA is of no use to pods, whatever they have been told.
-  if (next !== null && (expiresAt <= now || now - Math.max(next.since, publishedSince) >= OVERLAP_MS)) {
+  if (
+    next !== null &&
+    (expiresAt <= now || now - Math.max(next.since, publishedSince) >= OVERLAP_MS)
+  ) {
     // Somebody damaged the next CA: another one is made.
     if (faultOf(next, now) !== null) return { ...state, next: null };
-    return { ...state, authority: { cert: next.cert, key: next.key }, next: null, others: unexpired([authority.cert, ...others], now) };
+    return {
+      ...state,
+      authority: { cert: next.cert, key: next.key },
+      next: null,
+      others: unexpired([authority.cert, ...others], now),
+    };
   }
 
   const stillValid = unexpired(others, now);
@@ -72,7 +103,12 @@ function trustedOf(state: CaState, namespace: string, now: number): Trusted {
 }
 
 /** Writes the bundle to the ConfigMap that a namespace's pods mount, where it differs. The answer is null, or why the API server refuses the write. */
-export async function publishCa(kube: CaClient, namespace: string, bundle: string, labels: object = {}): Promise<string | null> {
+export async function publishCa(
+  kube: CaClient,
+  namespace: string,
+  bundle: string,
+  labels: object = {},
+): Promise<string | null> {
   const path = `/api/v1/namespaces/${namespace}/configmaps`;
   try {
     const found = await kube.get<ConfigMap>(`${path}/${CA_CONFIG_MAP}`);
@@ -85,7 +121,8 @@ export async function publishCa(kube: CaClient, namespace: string, bundle: strin
     return null;
   } catch (error) {
     if (isKube(error, 'AlreadyExists')) return await publishCa(kube, namespace, bundle, labels);
-    if (isRefused(error)) return `ConfigMap ${CA_CONFIG_MAP} could not be written: ${error.message}`;
+    if (isRefused(error))
+      return `ConfigMap ${CA_CONFIG_MAP} could not be written: ${error.message}`;
     throw error;
   }
 }
@@ -122,14 +159,23 @@ function readCaSecret(secret: Secret): CaState {
   return {
     authority: { cert, key: text('tls.key') },
     // Without a readable date, the overlap counts from when pods were told.
-    next: next === undefined ? null : { cert: next, key: text('next.key'), since: Number.isNaN(since) ? 0 : since },
-    others: certificatesIn(text('tls.crt') + text(CA_KEY)).filter((pem) => pem !== cert && pem !== next),
+    next:
+      next === undefined
+        ? null
+        : { cert: next, key: text('next.key'), since: Number.isNaN(since) ? 0 : since },
+    others: certificatesIn(text('tls.crt') + text(CA_KEY)).filter(
+      (pem) => pem !== cert && pem !== next,
+    ),
     ours: metadata.labels?.[MANAGED_BY] === LABELS[MANAGED_BY],
   };
 }
 
 /** The Secret with this content. It has the metadata of `before`, and so its resourceVersion. */
-function buildCaSecret({ authority, next, others }: Omit<CaState, 'ours'>, namespace: string, before?: Secret): object {
+function buildCaSecret(
+  { authority, next, others }: Omit<CaState, 'ours'>,
+  namespace: string,
+  before?: Secret,
+): object {
   const { [NEXT_SINCE_ANNOTATION]: _, ...annotations } = before?.metadata.annotations ?? {};
   const texts = {
     'tls.crt': authority.cert,
@@ -143,7 +189,9 @@ function buildCaSecret({ authority, next, others }: Omit<CaState, 'ours'>, names
     type: 'kubernetes.io/tls',
     metadata: {
       ...(before?.metadata ?? { name: CA_SECRET, namespace, labels: LABELS }),
-      annotations: next ? { ...annotations, [NEXT_SINCE_ANNOTATION]: new Date(next.since).toISOString() } : annotations,
+      annotations: next
+        ? { ...annotations, [NEXT_SINCE_ANNOTATION]: new Date(next.since).toISOString() }
+        : annotations,
     },
     data: encodeSecret(texts),
   };

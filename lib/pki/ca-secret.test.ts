@@ -16,15 +16,34 @@ for (const [step, state, toldSince, now, why] of [
   ['nothing', alone, 0, 2 * HOUR - 1, 'two thirds of its life are not over'],
   ['make the next', alone, 0, 2 * HOUR, 'two thirds of its life are over'],
   ['make the next', alone, 0, 9 * HOUR, 'nobody looked for long, and it has expired'],
-  ['nothing', both, 2 * HOUR, 2 * HOUR + OVERLAP_MS - 1, 'pods have known the next for less than the overlap'],
-  ['sign with the next', both, 2 * HOUR, 2 * HOUR + OVERLAP_MS, 'pods have known the next for the overlap'],
-  ['nothing', both, 2 * HOUR + 5 * MINUTE, 2 * HOUR + OVERLAP_MS, 'the leader that made it may have died before it told anybody'],
+  [
+    'nothing',
+    both,
+    2 * HOUR,
+    2 * HOUR + OVERLAP_MS - 1,
+    'pods have known the next for less than the overlap',
+  ],
+  [
+    'sign with the next',
+    both,
+    2 * HOUR,
+    2 * HOUR + OVERLAP_MS,
+    'pods have known the next for the overlap',
+  ],
+  [
+    'nothing',
+    both,
+    2 * HOUR + 5 * MINUTE,
+    2 * HOUR + OVERLAP_MS,
+    'the leader that made it may have died before it told anybody',
+  ],
   ['nothing', both, 0, 2 * HOUR + 1, 'what was told before it was made, was told without it'],
   ['sign with the next', both, 3 * HOUR, 3 * HOUR, 'the old one has expired, and serves nobody'],
   ['nothing', withOlder, 0, HOUR - 1, 'the one before is good still'],
   ['forget the expired', withOlder, 0, HOUR, 'the one before has expired'],
 ] as const)
-  test(`${step}, where ${why}`, async () => assert.equal(stepBetween(state, await rotate(state, toldSince, now)), step));
+  test(`${step}, where ${why}`, async () =>
+    assert.equal(stepBetween(state, await rotate(state, toldSince, now)), step));
 
 function stepBetween(before: CaState, after: CaState | null): string {
   if (after === null) return 'nothing';

@@ -22,8 +22,14 @@ test('a serving certificate names the Service, is signed by the CA, and is renew
   const parsed = new X509Certificate(cert);
   assert.ok(parsed.verify(new X509Certificate(authority.cert).publicKey));
   assert.ok(parsed.checkIssued(new X509Certificate(authority.cert)));
-  assert.equal(parsed.subjectAltName, 'DNS:fleet-reload.fleet-reload-system.svc, DNS:localhost, IP Address:10.101.0.1');
-  assert.deepEqual([parsed.validFromDate.getTime(), parsed.validToDate.getTime()], [NOW - 3_600_000, NOW + 30 * DAY]);
+  assert.equal(
+    parsed.subjectAltName,
+    'DNS:fleet-reload.fleet-reload-system.svc, DNS:localhost, IP Address:10.101.0.1',
+  );
+  assert.deepEqual(
+    [parsed.validFromDate.getTime(), parsed.validToDate.getTime()],
+    [NOW - 3_600_000, NOW + 30 * DAY],
+  );
   assert.equal(renewAt, NOW + 20 * DAY);
   assert.ok(!parsed.ca);
 });
@@ -31,7 +37,10 @@ test('a serving certificate names the Service, is signed by the CA, and is renew
 test('two certificates of one CA have different serial numbers and keys', async () => {
   const authority = await makeAuthority(NOW);
   const [one, two] = [await issue(authority, ['a'], NOW), await issue(authority, ['a'], NOW)];
-  assert.notEqual(new X509Certificate(one.cert).serialNumber, new X509Certificate(two.cert).serialNumber);
+  assert.notEqual(
+    new X509Certificate(one.cert).serialNumber,
+    new X509Certificate(two.cert).serialNumber,
+  );
   assert.notEqual(one.key, two.key);
 });
 
@@ -48,9 +57,17 @@ test('a text of several PEMs is read as several, each once, whatever stands betw
 
 test('what cannot sign is told apart', async () => {
   const [one, two] = [await makeAuthority(NOW), await makeAuthority(NOW)];
-  assert.equal(faultOf({ cert: one.cert, key: two.key }, NOW), 'tls.key does not belong to tls.crt');
-  const rsa = generateKeyPairSync('rsa', { modulusLength: 1024 }).privateKey.export({ type: 'pkcs1', format: 'pem' }).toString();
-  assert.equal(faultOf({ cert: one.cert, key: rsa }, NOW), 'tls.key must be an ECDSA key of the curve P-256');
+  assert.equal(
+    faultOf({ cert: one.cert, key: two.key }, NOW),
+    'tls.key does not belong to tls.crt',
+  );
+  const rsa = generateKeyPairSync('rsa', { modulusLength: 1024 })
+    .privateKey.export({ type: 'pkcs1', format: 'pem' })
+    .toString();
+  assert.equal(
+    faultOf({ cert: one.cert, key: rsa }, NOW),
+    'tls.key must be an ECDSA key of the curve P-256',
+  );
   assert.equal(faultOf({ cert: '', key: '' }, NOW), 'tls.crt or tls.key is not readable PEM');
   assert.equal(faultOf(await issue(one, ['a'], NOW), NOW), 'tls.crt is not a CA');
   assert.equal(faultOf(one, NOW + 3650 * DAY), 'tls.crt expired at 2036-11-21T12:00:00.000Z');
@@ -58,6 +75,10 @@ test('what cannot sign is told apart', async () => {
 
 test('a CA signs, too, where its key is written as cert-manager and openssl write it', async () => {
   const { cert, key } = await makeAuthority(NOW);
-  const serving = await issue({ cert, key: createPrivateKey(key).export({ type: 'sec1', format: 'pem' }).toString() }, ['a'], NOW);
+  const serving = await issue(
+    { cert, key: createPrivateKey(key).export({ type: 'sec1', format: 'pem' }).toString() },
+    ['a'],
+    NOW,
+  );
   assert.ok(new X509Certificate(serving.cert).verify(new X509Certificate(cert).publicKey));
 });

@@ -32,7 +32,10 @@ export async function makeAuthority(now: number, lifeMs = AUTHORITY_LIFE_MS): Pr
     ...validity(now, lifeMs),
     extensions: [
       new x509.BasicConstraintsExtension(true, 0, true),
-      new x509.KeyUsagesExtension(x509.KeyUsageFlags.keyCertSign | x509.KeyUsageFlags.cRLSign, true),
+      new x509.KeyUsagesExtension(
+        x509.KeyUsageFlags.keyCertSign | x509.KeyUsageFlags.cRLSign,
+        true,
+      ),
       await x509.SubjectKeyIdentifierExtension.create(keys.publicKey),
     ],
   });
@@ -40,7 +43,12 @@ export async function makeAuthority(now: number, lifeMs = AUTHORITY_LIFE_MS): Pr
 }
 
 /** Makes a key, and a certificate for these DNS names or IP addresses. It never outlives its CA. `renewAt`: a third of its life is left. */
-export async function issue(authority: Authority, names: readonly string[], now: number, lifeMs = SERVING_MS) {
+export async function issue(
+  authority: Authority,
+  names: readonly string[],
+  now: number,
+  lifeMs = SERVING_MS,
+) {
   const issuer = new x509.X509Certificate(authority.cert);
   const caKey = createPrivateKey(authority.key).export({ type: 'pkcs8', format: 'der' });
   const validMs = Math.min(lifeMs, issuer.notAfter.getTime() - now);
@@ -56,7 +64,9 @@ export async function issue(authority: Authority, names: readonly string[], now:
       new x509.BasicConstraintsExtension(false, undefined, true),
       new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, true),
       new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage.serverAuth]),
-      new x509.SubjectAlternativeNameExtension(names.map((value) => ({ type: isIP(value) ? 'ip' : 'dns', value }))),
+      new x509.SubjectAlternativeNameExtension(
+        names.map((value) => ({ type: isIP(value) ? 'ip' : 'dns', value })),
+      ),
       await x509.SubjectKeyIdentifierExtension.create(keys.publicKey),
       await x509.AuthorityKeyIdentifierExtension.create(await issuer.publicKey.export()),
     ],
@@ -75,9 +85,11 @@ export function faultOf({ cert, key }: Authority, now: number): string | null {
   try {
     const parsed = new Parsed(cert);
     if (!parsed.ca) return 'tls.crt is not a CA';
-    if (parsed.validToDate.getTime() <= now) return `tls.crt expired at ${parsed.validToDate.toISOString()}`;
+    if (parsed.validToDate.getTime() <= now)
+      return `tls.crt expired at ${parsed.validToDate.toISOString()}`;
     const privateKey = createPrivateKey(key);
-    if (privateKey.asymmetricKeyDetails?.namedCurve !== 'prime256v1') return 'tls.key must be an ECDSA key of the curve P-256';
+    if (privateKey.asymmetricKeyDetails?.namedCurve !== 'prime256v1')
+      return 'tls.key must be an ECDSA key of the curve P-256';
     return parsed.checkPrivateKey(privateKey) ? null : 'tls.key does not belong to tls.crt';
   } catch {
     return 'tls.crt or tls.key is not readable PEM';
@@ -131,7 +143,10 @@ export async function keepServing(options: RenewOptions) {
     trusted = await authority(publishedSince);
     if (trusted.bundle !== before.bundle) {
       publishedSince = clock.now();
-      log.info({ certificates: trusted.bundle.split('BEGIN CERTIFICATE').length - 1 }, 'the CA bundle for pods has changed');
+      log.info(
+        { certificates: trusted.bundle.split('BEGIN CERTIFICATE').length - 1 },
+        'the CA bundle for pods has changed',
+      );
       onBundle(trusted.bundle);
     }
     if (clock.now() < serving.renewAt && trusted.authority.cert === before.authority.cert) return;
@@ -144,7 +159,9 @@ export async function keepServing(options: RenewOptions) {
   const refresh = () => inTurn(refreshOnce);
   const stop = clock.every(Math.min(REFRESH_INTERVAL_MS, lifeMs / 12), () => {
     // The current certificate has a third of its life left, so the next refresh is soon enough.
-    refresh().catch((error: unknown) => log.warn({ error: String(error) }, 'serving certificate could not be renewed yet'));
+    refresh().catch((error: unknown) =>
+      log.warn({ error: String(error) }, 'serving certificate could not be renewed yet'),
+    );
   });
   return {
     /** The first certificate. The next ones come by `onServing`. */

@@ -18,15 +18,28 @@ test('the fullest status of two sources is under 16 KiB', () => {
   assert.ok(progress);
   const rewritten = buildStatus({ ...nobody, progress }, undefined);
   for (const [field, value] of Object.entries(rewritten))
-    if (!MADE_OF_OTHER_FACTS.includes(field)) assert.deepEqual(value, status[field as keyof ReloadPolicyStatus], field);
+    if (!MADE_OF_OTHER_FACTS.includes(field))
+      assert.deepEqual(value, status[field as keyof ReloadPolicyStatus], field);
 });
 
 test('10,000 pods that all refuse and 17 gates that all fail make a status under 32 KiB, and nothing that the planner remembers is lost', () => {
   const progress = progressOf(fullStatus());
   assert.ok(progress?.candidate);
-  const pods = Array.from({ length: 10_000 }, (_, i) => refusing(`${i}`.padStart(63, 'p'), progress.candidate ?? ''));
-  const gates = Array.from({ length: 17 }, (_, i) => ({ gate: `gate-${i}`, kind: 'fail' as const, message: 'x'.repeat(500) }));
-  const facts = { ...nobody, revisions: fullStatus().revisions ?? [], observed: fullStatus().observedSources ?? [], pods, gates };
+  const pods = Array.from({ length: 10_000 }, (_, i) =>
+    refusing(`${i}`.padStart(63, 'p'), progress.candidate ?? ''),
+  );
+  const gates = Array.from({ length: 17 }, (_, i) => ({
+    gate: `gate-${i}`,
+    kind: 'fail' as const,
+    message: 'x'.repeat(500),
+  }));
+  const facts = {
+    ...nobody,
+    revisions: fullStatus().revisions ?? [],
+    observed: fullStatus().observedSources ?? [],
+    pods,
+    gates,
+  };
 
   const fullest = buildStatus({ ...facts, progress }, undefined);
   assert.ok(bytesOf(fullest) < 32 * 1024, `${bytesOf(fullest)} bytes`);
@@ -37,24 +50,42 @@ test('a status of the version without `memory` gives stable, candidate, rollout,
   const { memory: _, ...old } = fullStatus();
   const read = progressOf(ReloadPolicyStatus.parse({ ...old, epoch: 3, forgiven: 1, heard: [] }));
   assert.deepEqual(read, { ...progressOf(fullStatus()), progressedAt: null, startedBy: null });
-  assert.deepEqual([read?.stable, read?.rollout, read?.quarantined.length], [old.stableRevision, 1234, QUARANTINED_MAX]);
+  assert.deepEqual(
+    [read?.stable, read?.rollout, read?.quarantined.length],
+    [old.stableRevision, 1234, QUARANTINED_MAX],
+  );
 });
 
 test('the memory takes a field that it does not know, cuts long texts, and leaves out what has its initial value', () => {
   const progress = { ...INITIAL_PROGRESS, added: [{ text: 'x'.repeat(1000), at: null }] };
   const { memory } = ReloadPolicyStatus.parse(buildStatus({ ...nobody, progress }, undefined));
-  assert.deepEqual(memory?.progress, { added: [{ text: `${'x'.repeat(MESSAGE_MAX - 1)}…`, at: null }] });
+  assert.deepEqual(memory?.progress, {
+    added: [{ text: `${'x'.repeat(MESSAGE_MAX - 1)}…`, at: null }],
+  });
 });
 
 test('a finding changes the public phase, and the planner still reads its own', () => {
-  const progress: Progress = { ...INITIAL_PROGRESS, phase: 'Paused', reasons: [{ reason: 'PolicyPaused' }] };
-  const status = buildStatus({ ...nobody, progress }, undefined, { phase: 'Degraded', findings: [{ reason: 'PodsFailing', text: 'all' }] });
-  assert.deepEqual([status.phase, status.reasons?.map(({ reason }) => reason)], ['Degraded', ['PodsFailing', 'PolicyPaused']]);
+  const progress: Progress = {
+    ...INITIAL_PROGRESS,
+    phase: 'Paused',
+    reasons: [{ reason: 'PolicyPaused' }],
+  };
+  const status = buildStatus({ ...nobody, progress }, undefined, {
+    phase: 'Degraded',
+    findings: [{ reason: 'PodsFailing', text: 'all' }],
+  });
+  assert.deepEqual(
+    [status.phase, status.reasons?.map(({ reason }) => reason)],
+    ['Degraded', ['PodsFailing', 'PolicyPaused']],
+  );
   assert.deepEqual(progressOf(status), progress);
 });
 
 test('a detached pod that still serves is counted', () => {
-  const status = buildStatus({ ...nobody, progress: INITIAL_PROGRESS, pods: [refusing('web-1', 'r2')], departing: 1 }, undefined);
+  const status = buildStatus(
+    { ...nobody, progress: INITIAL_PROGRESS, pods: [refusing('web-1', 'r2')], departing: 1 },
+    undefined,
+  );
   assert.deepEqual([status.pods?.total, status.pods?.ready, status.protected], [2, 2, '0/2']);
 });
 
@@ -68,13 +99,28 @@ test('all that the planner remembers can be written to a status and read back wi
 });
 
 /** Not of the planner's memory. */
-const MADE_OF_OTHER_FACTS = ['observedGeneration', 'revisions', 'pods', 'protected', 'observedSources', 'offenders', 'conditions'];
+const MADE_OF_OTHER_FACTS = [
+  'observedGeneration',
+  'revisions',
+  'pods',
+  'protected',
+  'observedSources',
+  'offenders',
+  'conditions',
+];
 
 /** With a verdict that has no findings. */
-function buildStatus(facts: Omit<StatusFacts, 'verdict'>, before: undefined, found: Partial<StatusFacts['verdict']> = {}) {
+function buildStatus(
+  facts: Omit<StatusFacts, 'verdict'>,
+  before: undefined,
+  found: Partial<StatusFacts['verdict']> = {},
+) {
   const { phase, reasons } = facts.progress;
   const empty = { findings: [], conditions: [], failing: [], protectedCount: 0, changesAt: null };
-  return build({ ...facts, verdict: { phase, message: sayReasons(reasons), ...empty, ...found } }, before);
+  return build(
+    { ...facts, verdict: { phase, message: sayReasons(reasons), ...empty, ...found } },
+    before,
+  );
 }
 
 const nobody = {
@@ -90,9 +136,12 @@ const nobody = {
 
 function progresses(): fc.Arbitrary<Progress> {
   const count = fc.nat(999_999_999);
-  const revision = fc.bigInt({ min: 0n, max: 2n ** 64n - 1n }).map((n) => n.toString(16).padStart(16, '0'));
+  const revision = fc
+    .bigInt({ min: 0n, max: 2n ** 64n - 1n })
+    .map((n) => n.toString(16).padStart(16, '0'));
   const at = fc.integer({ min: 0, max: Date.parse('2999-12-31T23:59:59.999Z') });
-  const words = (maxLength: number) => fc.string({ maxLength, unit: 'binary' }).filter((text) => text.length <= maxLength);
+  const words = (maxLength: number) =>
+    fc.string({ maxLength, unit: 'binary' }).filter((text) => text.length <= maxLength);
   const failure = fc.constantFrom('MemberRefused', 'GateFailed', 'DeadlineExceeded');
   const upTo = fc.oneof(
     fc.integer({ min: 1, max: 100_000 }),
@@ -107,14 +156,29 @@ function progresses(): fc.Arbitrary<Progress> {
     startedAt: fc.option(at),
     bakeStartedAt: fc.option(at),
     trialStartedAt: fc.option(at),
-    waves: fc.array(plain({ upTo, pods: count, openedAt: at, passedAt: fc.option(at), approvedBy: fc.option(words(APPROVED_BY_MAX)) }), {
-      maxLength: WAVES_MAX,
-    }),
-    quarantined: fc.array(plain({ revision, at, reason: failure, message: words(LISTED_MESSAGE_MAX), rollout: count })),
+    waves: fc.array(
+      plain({
+        upTo,
+        pods: count,
+        openedAt: at,
+        passedAt: fc.option(at),
+        approvedBy: fc.option(words(APPROVED_BY_MAX)),
+      }),
+      {
+        maxLength: WAVES_MAX,
+      },
+    ),
+    quarantined: fc.array(
+      plain({ revision, at, reason: failure, message: words(LISTED_MESSAGE_MAX), rollout: count }),
+    ),
     startedBy: fc.option(
       fc.oneof(
         plain({ kind: fc.constantFrom('Edit' as const, 'Renewal' as const, 'SecondTry' as const) }),
-        plain({ kind: fc.constantFrom('Retry', 'Undo', 'Rollback'), by: words(BY_MAX), reason: fc.option(words(LISTED_MESSAGE_MAX)) }),
+        plain({
+          kind: fc.constantFrom('Retry', 'Undo', 'Rollback'),
+          by: words(BY_MAX),
+          reason: fc.option(words(LISTED_MESSAGE_MAX)),
+        }),
       ),
     ),
     noWaves: fc.constantFrom(null, 'GoingBack'),
@@ -133,7 +197,9 @@ function progresses(): fc.Arbitrary<Progress> {
         isPassed: fc.boolean(),
       }),
     ),
-    earlier: fc.array(plain({ revision, specs: revision, templates: fc.option(revision), leftAt: at })),
+    earlier: fc.array(
+      plain({ revision, specs: revision, templates: fc.option(revision), leftAt: at }),
+    ),
     edits: fc.array(
       plain({
         revision,
@@ -161,7 +227,9 @@ function progresses(): fc.Arbitrary<Progress> {
       { maxLength: 4 },
     ),
     undone: fc.option(revision),
-    renewed: fc.array(plain({ source: words(60), digest: revision, at: fc.option(at) }), { maxLength: 5 }),
+    renewed: fc.array(plain({ source: words(60), digest: revision, at: fc.option(at) }), {
+      maxLength: 5,
+    }),
     request: fc.option(words(253)),
     outcome: fc.option(fc.constantFrom(...Outcome.options)),
     phase: fc.constantFrom('Healthy', 'Progressing', 'Paused', 'Degraded'),
@@ -169,7 +237,11 @@ function progresses(): fc.Arbitrary<Progress> {
       fc.oneof(
         plain({ reason: fc.constant('PolicyPaused' as const) }),
         plain({ reason: fc.constant('AwaitingApproval' as const), wave: count, waves: count }),
-        plain({ reason: fc.constant('MembersBehind' as const), revision, names: fc.array(words(253), { maxLength: 4 }) }),
+        plain({
+          reason: fc.constant('MembersBehind' as const),
+          revision,
+          names: fc.array(words(253), { maxLength: 4 }),
+        }),
         plain({ reason: failure, revision, text: words(LISTED_MESSAGE_MAX) }),
       ),
       { minLength: 1, maxLength: 5 },

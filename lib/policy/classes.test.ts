@@ -16,22 +16,39 @@ function read(spec: object, found: ClassEntry | undefined) {
   return entry;
 }
 const health = { name: 'health', port: 80, path: '/' };
-const metric = (name: string) => ({ name, prometheus: { address: 'http://prometheus:9090', query: 'up' }, min: 1 });
+const metric = (name: string) => ({
+  name,
+  prometheus: { address: 'http://prometheus:9090', query: 'up' },
+  min: 1,
+});
 
 test('a policy inherits from its class, and its own field wins even where that equals the default', () => {
-  const { spec } = read({ maxFailures: 0, mode: 'Enforce' }, aClass({ maxFailures: 3, deadline: '5h', mode: 'Observe' })).policy;
+  const { spec } = read(
+    { maxFailures: 0, mode: 'Enforce' },
+    aClass({ maxFailures: 3, deadline: '5h', mode: 'Observe' }),
+  ).policy;
   assert.deepEqual([spec.maxFailures, spec.deadline, spec.mode], [0, '5h', 'Enforce']);
 });
 
 test('a gate of the policy drops no gate of another kind that the class has', () => {
-  const { gates } = read({ gates: { http: [health] } }, aClass({ gates: { readiness: { restarts: 2 }, metrics: [metric('up')] } })).policy
-    .spec;
-  assert.deepEqual([gates.readiness.restarts, gates.http?.[0]?.name, gates.metrics?.[0]?.name], [2, 'health', 'up']);
+  const { gates } = read(
+    { gates: { http: [health] } },
+    aClass({ gates: { readiness: { restarts: 2 }, metrics: [metric('up')] } }),
+  ).policy.spec;
+  assert.deepEqual(
+    [gates.readiness.restarts, gates.http?.[0]?.name, gates.metrics?.[0]?.name],
+    [2, 'health', 'up'],
+  );
 });
 
 for (const [why, spec, found, fault] of [
   ['is missing', {}, undefined, /there is no ReloadClass slow/],
-  ['is not valid', {}, aClass({ deadline: 'soon' }), /ReloadClass slow is not valid: spec.deadline/],
+  [
+    'is not valid',
+    {},
+    aClass({ deadline: 'soon' }),
+    /ReloadClass slow is not valid: spec.deadline/,
+  ],
   [
     'has a gate of the same name',
     { gates: { http: [health] } },
@@ -39,10 +56,14 @@ for (const [why, spec, found, fault] of [
     /a name is there twice/,
   ],
 ] as const)
-  test(`a policy says that its class ${why}`, () => assert.match(read(spec, found).classFault ?? '', fault));
+  test(`a policy says that its class ${why}`, () =>
+    assert.match(read(spec, found).classFault ?? '', fault));
 
 test('a policy without className inherits nothing', () => {
-  assert.equal(read({ className: undefined }, aClass({ mode: 'Observe' })).policy.spec.mode, undefined);
+  assert.equal(
+    read({ className: undefined }, aClass({ mode: 'Observe' })).policy.spec.mode,
+    undefined,
+  );
 });
 
 test('a field that is taken out of the class leaves its policies, also after a write of their status', () => {

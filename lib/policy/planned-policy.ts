@@ -23,7 +23,9 @@ export function toPlannerPolicy(spec: ReloadPolicySpec, files = 0): Policy {
       approval: approval === 'Required',
       spread: spread ?? null,
     })),
-    timeoutMs: millis(spec.handle.restart?.timeout ?? spec.handle.timeout) + (files > FEW_FILES ? files * FILE_MS : 0),
+    timeoutMs:
+      millis(spec.handle.restart?.timeout ?? spec.handle.timeout) +
+      (files > FEW_FILES ? files * FILE_MS : 0),
     retries: spec.handle.retries,
     restarts: spec.gates.readiness.restarts,
     maxUnavailable: spec.maxUnavailable,
@@ -61,19 +63,34 @@ const MAX_JOINED = 20;
 const YEARS_AHEAD = 4;
 
 /** A cached result with its input. It is valid until the window opens or closes. */
-export type KnownWindows = { readonly specs: readonly Spec[]; readonly since: Millis; readonly window: Window };
+export type KnownWindows = {
+  readonly specs: readonly Spec[];
+  readonly since: Millis;
+  readonly window: Window;
+};
 
 /** Returns the state of the policy's windows. `known` is the leader's cache, by the policy's uid. */
-export function windowNow(known: Map<string, KnownWindows>, { metadata, spec }: ReloadPolicy, now: Millis): Window {
+export function windowNow(
+  known: Map<string, KnownWindows>,
+  { metadata, spec }: ReloadPolicy,
+  now: Millis,
+): Window {
   const answer = knownWindows(known.get(metadata.uid), spec.windows ?? [], now);
   known.set(metadata.uid, answer);
   return answer.window;
 }
 
 /** Returns `known` while it is valid. A search costs milliseconds, and every reconcile asks. */
-export function knownWindows(known: KnownWindows | undefined, specs: readonly Spec[], now: Millis): KnownWindows {
-  const isCurrent = known !== undefined && now >= known.since && now < (known.window.changesAt ?? Infinity);
-  return isCurrent && isDeepStrictEqual(known.specs, specs) ? known : { specs, since: now, window: windowOf(specs, now) };
+export function knownWindows(
+  known: KnownWindows | undefined,
+  specs: readonly Spec[],
+  now: Millis,
+): KnownWindows {
+  const isCurrent =
+    known !== undefined && now >= known.since && now < (known.window.changesAt ?? Infinity);
+  return isCurrent && isDeepStrictEqual(known.specs, specs)
+    ? known
+    : { specs, since: now, window: windowOf(specs, now) };
 }
 
 /**
@@ -117,15 +134,25 @@ function lastClosingTime({ cron, lastsMs }: Opening, time: Millis): Millis {
 }
 
 /** Returns a message if the window is invalid, or never opens. */
-function parseOpening({ cron: text, duration, timeZone }: Spec, index: number, now: Millis): Opening | string {
+function parseOpening(
+  { cron: text, duration, timeZone }: Spec,
+  index: number,
+  now: Millis,
+): Opening | string {
   const field = `spec.windows[${index}]`;
   const timezone = canonicalZone(timeZone);
-  if (timezone === null) return `${field}.timeZone "${timeZone}" is not understood: it is no time zone such as Europe/Berlin`;
+  if (timezone === null)
+    return `${field}.timeZone "${timeZone}" is not understood: it is no time zone such as Europe/Berlin`;
   const year = new Date(now).getUTCFullYear();
   try {
     // Daylight saving works as in Vixie cron: a skipped time opens right after the skip, and a repeated time opens the first time.
     // Without a range of years, croner searches 400 years for a date that never comes. That takes up to a second.
-    const options = { timezone, mode: '7-part', fixedTimeRule: 'no-wildcard', paused: true } as const;
+    const options = {
+      timezone,
+      mode: '7-part',
+      fixedTimeRule: 'no-wildcard',
+      paused: true,
+    } as const;
     const cron = new Cron(`0 ${text} ${year - 1}-${year + YEARS_AHEAD}`, options);
     if (cron.nextRun(new Date(now)) !== null) return { cron, lastsMs: millis(duration) };
     return `${field}.cron "${text}" never opens in the next ${YEARS_AHEAD} years: name a day and a time that come, or remove it`;

@@ -17,10 +17,16 @@ const MAX_AHEAD_OF_NEW_POLICY = 1_000_000;
  * Returns the highest n of the Reloads named `<policy>-<n>`, or 0. `rollout` is the policy's own last rollout.
  * Requests for other policies count too: a request for `web` may be named `web-1-2`, which takes the name of rollout 2 of `web-1`.
  */
-export function lastReloadOf(policy: ReloadPolicy, reloads: readonly Reload[], rollout: number | null): number {
+export function lastReloadOf(
+  policy: ReloadPolicy,
+  reloads: readonly Reload[],
+  rollout: number | null,
+): number {
   const highest = rollout ? rollout + MAX_AHEAD : MAX_AHEAD_OF_NEW_POLICY;
   const { namespace, name } = policy.metadata;
-  const numbers = reloads.flatMap(({ metadata }) => (metadata.namespace === namespace ? (numberIn(metadata.name, name) ?? []) : []));
+  const numbers = reloads.flatMap(({ metadata }) =>
+    metadata.namespace === namespace ? (numberIn(metadata.name, name) ?? []) : [],
+  );
   // Math.max(...numbers) would fail with more than about 100,000 arguments.
   return numbers.reduce((last, number) => (number > last && number <= highest ? number : last), 0);
 }
@@ -32,8 +38,14 @@ export const MAX_RELOADS = 500;
  * Returns the policy's Reloads: the operator's records and people's requests.
  * Above MAX_RELOADS, it returns the newest records and the oldest requests. The others follow when these are answered and collected.
  */
-export function reloadsOf({ metadata, status }: ReloadPolicy, reloads: readonly Reload[]): readonly Reload[] {
-  const own = reloads.filter((reload) => reload.metadata.namespace === metadata.namespace && reload.spec.policy === metadata.name);
+export function reloadsOf(
+  { metadata, status }: ReloadPolicy,
+  reloads: readonly Reload[],
+): readonly Reload[] {
+  const own = reloads.filter(
+    (reload) =>
+      reload.metadata.namespace === metadata.namespace && reload.spec.policy === metadata.name,
+  );
   if (own.length <= MAX_RELOADS) return own;
   const last = status?.rollout ?? Number.POSITIVE_INFINITY;
   const numbered = own.map((reload) => ({ reload, rollout: rolloutOf(reload) }));
@@ -71,18 +83,26 @@ type Sources = readonly SourceRef[];
  * - It consists of the policy's own sources. Otherwise it could expose another Secret.
  * - Its name matches its digests. Otherwise quarantined content could return under a new name.
  */
-export function keptRevisions(policy: ReloadPolicy, reloads: readonly Reload[]): ReadonlyMap<Revision, Sources> {
+export function keptRevisions(
+  policy: ReloadPolicy,
+  reloads: readonly Reload[],
+): ReadonlyMap<Revision, Sources> {
   const recorded = reloadsOf(policy, reloads)
     .filter((reload) => rolloutOf(reload) !== null)
     .toSorted((a, b) => (rolloutOf(b) ?? 0) - (rolloutOf(a) ?? 0))
-    .flatMap(({ spec: { revision, sources, from, fromSources } }): (readonly [Revision, Sources])[] => [
-      ...(sources ? [[revision, sources] as const] : []),
-      ...(from && fromSources ? [[from, fromSources] as const] : []),
-    ]);
+    .flatMap(
+      ({ spec: { revision, sources, from, fromSources } }): (readonly [Revision, Sources])[] => [
+        ...(sources ? [[revision, sources] as const] : []),
+        ...(from && fromSources ? [[from, fromSources] as const] : []),
+      ],
+    );
   const own = new Set(sourcesOfPolicy(policy).map(({ kind, name }) => `${kind}/${name}`));
   const isOwn = ({ kind, name }: SourceRef) => own.has(`${kind}/${name}`);
-  const inUse = (policy.status?.revisions ?? []).map(({ name, sources }) => [name, sources] as const);
-  const isGenuine = (name: Revision, sources: Sources) => sources.length > 0 && sources.every(isOwn) && revisionName(sources) === name;
+  const inUse = (policy.status?.revisions ?? []).map(
+    ({ name, sources }) => [name, sources] as const,
+  );
+  const isGenuine = (name: Revision, sources: Sources) =>
+    sources.length > 0 && sources.every(isOwn) && revisionName(sources) === name;
   return new Map([...inUse, ...recorded.filter(([name, sources]) => isGenuine(name, sources))]);
 }
 
@@ -125,7 +145,10 @@ const SEALED_STATUS = [
 ] as const satisfies readonly (keyof ReloadStatus)[];
 
 /** Returns the digest of a rollout's record. It covers the digest of the previous record, so the records form a hash chain. */
-export function sealOf({ metadata, spec }: Pick<Reload, 'metadata' | 'spec'>, status: ReloadStatus): string {
+export function sealOf(
+  { metadata, spec }: Pick<Reload, 'metadata' | 'spec'>,
+  status: ReloadStatus,
+): string {
   const record = [
     metadata.namespace,
     metadata.name,

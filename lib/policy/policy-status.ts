@@ -6,9 +6,20 @@
 
 import { LISTED_MESSAGE_MAX, MESSAGE_MAX, timeOf } from '../../crds/kind.ts';
 import { cut } from '../text/cut.ts';
-import { type Memory, OFFENDERS_MAX, type ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
+import {
+  type Memory,
+  OFFENDERS_MAX,
+  type ReloadPolicyStatus,
+} from '../../crds/reload-policy-status.ts';
 import type { Verdict } from '../../operator/plan/status.ts';
-import type { Assignment, GateVerdict, Millis, Progress, TargetPod, Share } from '../../operator/plan/situation.ts';
+import type {
+  Assignment,
+  GateVerdict,
+  Millis,
+  Progress,
+  TargetPod,
+  Share,
+} from '../../operator/plan/situation.ts';
 import type { ObservedSource } from '../sources/read.ts';
 import type { SourceRef } from '../sources/revisions.ts';
 import { isDeepStrictEqual } from 'node:util';
@@ -16,7 +27,13 @@ import { WAVES_MAX, APPROVED_BY_MAX } from '../../crds/rollout.ts';
 import { INITIAL_PROGRESS } from '../../operator/plan/progress.ts';
 import { readFailure, readReason } from '../../operator/plan/reasons.ts';
 
-const VERDICTS = { pass: 'Pass', wait: 'Wait', fail: 'Fail', unknown: 'Unknown', pause: 'Pause' } as const;
+const VERDICTS = {
+  pass: 'Pass',
+  wait: 'Wait',
+  fail: 'Fail',
+  unknown: 'Unknown',
+  pause: 'Pause',
+} as const;
 
 /**
  * Whether another digest key named the revisions in this status. Stored content cannot be checked against such names.
@@ -48,14 +65,19 @@ export type StatusFacts = {
 };
 
 /** Builds the status that a reconcile writes. Each list and text is cut to its limit in the CRD. */
-export function buildStatus(facts: StatusFacts, before: ReloadPolicyStatus | undefined): ReloadPolicyStatus {
+export function buildStatus(
+  facts: StatusFacts,
+  before: ReloadPolicyStatus | undefined,
+): ReloadPolicyStatus {
   const { progress, verdict, generation, gates = [], now } = facts;
   const stored = storeProgress(progress);
   const { phase, reasons = [] } = stored;
   // The public phase and reasons then differ from the planner's own, which go into the memory.
   const hasFindings = verdict.phase !== phase || verdict.findings.length > 0;
   const pods = countPods(facts);
-  const nonEmptyMemory = Object.entries(facts.memory).filter(([, value]) => typeof value !== 'object' || Object.keys(value).length > 0);
+  const nonEmptyMemory = Object.entries(facts.memory).filter(
+    ([, value]) => typeof value !== 'object' || Object.keys(value).length > 0,
+  );
   return {
     observedGeneration: generation,
     ...(facts.change !== undefined && { change: facts.change }),
@@ -78,9 +100,16 @@ export function buildStatus(facts: StatusFacts, before: ReloadPolicyStatus | und
     }),
     offenders: listOffenders(facts),
     conditions: verdict.conditions.map((it) => {
-      const last = before?.conditions?.find(({ type, status }) => type === it.type && status === it.status);
+      const last = before?.conditions?.find(
+        ({ type, status }) => type === it.type && status === it.status,
+      );
       const lastTransitionTime = last?.lastTransitionTime ?? timeOf(now);
-      return { ...it, message: cut(it.message, MESSAGE_MAX), observedGeneration: generation, lastTransitionTime };
+      return {
+        ...it,
+        message: cut(it.message, MESSAGE_MAX),
+        observedGeneration: generation,
+        lastTransitionTime,
+      };
     }),
     memory: {
       progress: { ...stored.memory?.progress, ...(hasFindings && { phase, reasons }) },
@@ -91,16 +120,37 @@ export function buildStatus(facts: StatusFacts, before: ReloadPolicyStatus | und
 
 /** A revision as `status.revisions` lists it: without its files. */
 export function revisionInStatus({ name, sources }: StatusFacts['revisions'][number]) {
-  return { name, sources: sources.map(({ kind, name: source, digest }) => ({ kind, name: source, ...(digest != null && { digest }) })) };
+  return {
+    name,
+    sources: sources.map(({ kind, name: source, digest }) => ({
+      kind,
+      name: source,
+      ...(digest != null && { digest }),
+    })),
+  };
 }
 
 /** Counts the pods for `status.pods`, in one loop: there may be thousands. A pod with an open attempt is neither applied nor confirmed. */
-function countPods({ pods, departing, assignments, progress, verdict }: StatusFacts): NonNullable<ReloadPolicyStatus['pods']> {
+function countPods({
+  pods,
+  departing,
+  assignments,
+  progress,
+  verdict,
+}: StatusFacts): NonNullable<ReloadPolicyStatus['pods']> {
   const wanted = progress.candidate ?? progress.stable;
-  const assigned = new Set(assignments.filter(({ revision }) => revision === wanted).map(({ uid }) => uid));
+  const assigned = new Set(
+    assignments.filter(({ revision }) => revision === wanted).map(({ uid }) => uid),
+  );
   const zeroCounts = { managed: 0, connected: 0, applied: 0, confirmed: 0, unknown: 0, refused: 0 };
   const judged = { protected: verdict.protectedCount, failing: verdict.failing.length };
-  const counts = { ...zeroCounts, ...judged, total: pods.length + departing, ready: departing, assigned: assigned.size };
+  const counts = {
+    ...zeroCounts,
+    ...judged,
+    total: pods.length + departing,
+    ready: departing,
+    assigned: assigned.size,
+  };
   const isObserving = progress.reasons[0]?.reason === 'Observing';
   for (const { uid, managed, link, ready, running, asked, refused, pin } of pods) {
     if (managed) counts.managed += 1;
@@ -129,12 +179,25 @@ function countPods({ pods, departing, assignments, progress, verdict }: StatusFa
 }
 
 /** Lists the pods that refused the candidate, stable, or the revision that was quarantined last, and then the pods that fail. */
-function listOffenders({ pods, progress, verdict }: StatusFacts): NonNullable<ReloadPolicyStatus['offenders']> {
-  const relevantRevisions = [progress.candidate, progress.stable, progress.quarantined.at(-1)?.revision];
+function listOffenders({
+  pods,
+  progress,
+  verdict,
+}: StatusFacts): NonNullable<ReloadPolicyStatus['offenders']> {
+  const relevantRevisions = [
+    progress.candidate,
+    progress.stable,
+    progress.quarantined.at(-1)?.revision,
+  ];
   const refusing = pods
     .flatMap(({ name, refused }) =>
       refused && relevantRevisions.includes(refused.revision)
-        ? [{ member: name, message: cut(`refused ${refused.revision}: ${refused.message}`, LISTED_MESSAGE_MAX) }]
+        ? [
+            {
+              member: name,
+              message: cut(`refused ${refused.revision}: ${refused.message}`, LISTED_MESSAGE_MAX),
+            },
+          ]
         : [],
     )
     .toSorted((a, b) => (a.member < b.member ? -1 : 1));
@@ -175,25 +238,44 @@ export function progressOf(status: ReloadPolicyStatus | undefined): Progress | n
       passedAt: parseTime(passedAt),
       approvedBy: approvedBy ?? null,
     })),
-    quarantined: (status.quarantined ?? []).map(({ at, reason, rollout = 0, isFinal, ...entry }) => ({
-      ...entry,
-      at: Date.parse(at),
-      reason: readFailure(reason),
-      rollout,
-      ...(isFinal && { isFinal }),
-    })),
+    quarantined: (status.quarantined ?? []).map(
+      ({ at, reason, rollout = 0, isFinal, ...entry }) => ({
+        ...entry,
+        at: Date.parse(at),
+        reason: readFailure(reason),
+        rollout,
+        ...(isFinal && { isFinal }),
+      }),
+    ),
     undone: status.undone ?? null,
     outcome: status.outcome ?? null,
     phase,
-    reasons: reasons.map((it) => readReason(it) ?? { reason: 'Unclassified', text: status.message ?? '' }),
+    reasons: reasons.map(
+      (it) => readReason(it) ?? { reason: 'Unclassified', text: status.message ?? '' },
+    ),
   };
 }
 
 /** The inverse of `progressOf`. */
 function storeProgress(progress: Progress): ReloadPolicyStatus {
-  const { rollout, stable, candidate, wave, startedAt, bakeStartedAt, waves, quarantined, undone, outcome, phase, reasons, ...rest } =
-    progress;
-  const changed = Object.entries(rest).filter(([field, value]) => !isDeepStrictEqual(value, INITIAL_PROGRESS[field as keyof Progress]));
+  const {
+    rollout,
+    stable,
+    candidate,
+    wave,
+    startedAt,
+    bakeStartedAt,
+    waves,
+    quarantined,
+    undone,
+    outcome,
+    phase,
+    reasons,
+    ...rest
+  } = progress;
+  const changed = Object.entries(rest).filter(
+    ([field, value]) => !isDeepStrictEqual(value, INITIAL_PROGRESS[field as keyof Progress]),
+  );
   return {
     phase,
     reasons: cutTexts(reasons.slice(0, REASONS_MAX)) as ReloadPolicyStatus['reasons'],
@@ -219,7 +301,9 @@ function storeProgress(progress: Progress): ReloadPolicyStatus {
 
 /** Returns a copy as JSON gives it back, with each text cut to MESSAGE_MAX: texts quote apps and people. */
 function cutTexts<T>(value: T): T {
-  return JSON.parse(JSON.stringify(value, (_, it: unknown) => (typeof it === 'string' ? cut(it, MESSAGE_MAX) : it))) as T;
+  return JSON.parse(
+    JSON.stringify(value, (_, it: unknown) => (typeof it === 'string' ? cut(it, MESSAGE_MAX) : it)),
+  ) as T;
 }
 
 export function wavesOf({ waves }: Progress): NonNullable<ReloadPolicyStatus['waves']> {

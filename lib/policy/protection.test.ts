@@ -1,13 +1,25 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { classOfNamespace, generatedName, type NamespaceState, planGeneratedPolicies, readProtectable } from './protection.ts';
+import {
+  classOfNamespace,
+  generatedName,
+  type NamespaceState,
+  planGeneratedPolicies,
+  readProtectable,
+} from './protection.ts';
 
 const WEB = { kind: 'Deployment', name: 'web' } as const;
 
 function aWorkload(metadata: object = {}, configMap = 'web') {
-  const template = { metadata: { labels: { app: 'web' } }, spec: { volumes: [{ name: 'config', configMap: { name: configMap } }] } };
-  return readProtectable('Deployment', { metadata: { name: 'web', uid: 'web-1', resourceVersion: '1', ...metadata }, spec: { template } });
+  const template = {
+    metadata: { labels: { app: 'web' } },
+    spec: { volumes: [{ name: 'config', configMap: { name: configMap } }] },
+  };
+  return readProtectable('Deployment', {
+    metadata: { name: 'web', uid: 'web-1', resourceVersion: '1', ...metadata },
+    spec: { template },
+  });
 }
 
 function aPolicy(name: string, spec: object, metadata: object = {}, status: object = {}) {
@@ -24,39 +36,95 @@ const MARKS = {
   labels: { 'fleetreload.dev/generated': 'deployment-web' },
   ownerReferences: [{ apiVersion: 'apps/v1', ...WEB, uid: 'web-1' }],
 };
-const generated = (spec: object = {}, status: object = {}) => aPolicy('deployment-web', { className: 'default', ...spec }, MARKS, status);
+const generated = (spec: object = {}, status: object = {}) =>
+  aPolicy('deployment-web', { className: 'default', ...spec }, MARKS, status);
 const bySelector = aPolicy('mine', { targets: { selector: { matchLabels: { app: 'web' } } } });
-const reloading = aPolicy('mine', { sources: [{ configMap: { name: 'web' } }], handle: { fileWatch: {} } });
+const reloading = aPolicy('mine', {
+  sources: [{ configMap: { name: 'web' } }],
+  handle: { fileWatch: {} },
+});
 const optedOut = aWorkload({ annotations: { 'fleetreload.dev/protect': 'false' } });
 const LEAVE = { leave: true, mode: 'Enforce' };
 
-const CASES: readonly (readonly [state: Partial<NamespaceState>, writes: readonly unknown[], why: string])[] = [
+const CASES: readonly (readonly [
+  state: Partial<NamespaceState>,
+  writes: readonly unknown[],
+  why: string,
+])[] = [
   [{}, [], 'at rest nothing is written'],
   [{ policies: [] }, ['create'], 'a workload that reads config gets a policy'],
-  [{ policies: [], workloads: [aWorkload({}, 'kube-root-ca.crt')] }, [], "the cluster's own ConfigMaps are no config"],
+  [
+    { policies: [], workloads: [aWorkload({}, 'kube-root-ca.crt')] },
+    [],
+    "the cluster's own ConfigMaps are no config",
+  ],
   [{ policies: [], workloads: [optedOut] }, [], 'a workload may opt out'],
-  [{ policies: [], workloads: [aWorkload({ deletionTimestamp: 'now' })] }, [], 'a new policy does not hold up a deletion'],
+  [
+    { policies: [], workloads: [aWorkload({ deletionTimestamp: 'now' })] },
+    [],
+    'a new policy does not hold up a deletion',
+  ],
   [{ policies: [], className: null }, [], 'a namespace without the label gets none'],
   [{ policies: [bySelector] }, [], "a person's policy is enough"],
-  [{ policies: [generated(), bySelector] }, ['delete'], "a person's policy takes the pinned pods as they are"],
-  [{ policies: [generated(), aPolicy('copy', {}, MARKS)] }, ['delete'], "a copy of a generated policy is a person's policy"],
-  [{ policies: [generated(), reloading] }, [LEAVE], 'a policy that reloads cannot reach pinned pods, so they are replaced'],
+  [
+    { policies: [generated(), bySelector] },
+    ['delete'],
+    "a person's policy takes the pinned pods as they are",
+  ],
+  [
+    { policies: [generated(), aPolicy('copy', {}, MARKS)] },
+    ['delete'],
+    "a copy of a generated policy is a person's policy",
+  ],
+  [
+    { policies: [generated(), reloading] },
+    [LEAVE],
+    'a policy that reloads cannot reach pinned pods, so they are replaced',
+  ],
   [{ className: null }, [LEAVE], 'pinned pods are replaced when the label goes'],
   [{ workloads: [optedOut] }, [LEAVE], 'pinned pods are replaced when their workload opts out'],
   [{ className: null, policies: [generated(LEAVE)] }, [], 'the policy stays while it leaves'],
-  [{ className: null, policies: [generated(LEAVE, { reasons: [{ reason: 'Left' }] })] }, ['delete'], 'the policy goes when it has left'],
-  [{ policies: [generated(LEAVE)] }, [{ className: 'default', leave: null, mode: null }], 'a label that comes back ends the leaving'],
+  [
+    { className: null, policies: [generated(LEAVE, { reasons: [{ reason: 'Left' }] })] },
+    ['delete'],
+    'the policy goes when it has left',
+  ],
+  [
+    { policies: [generated(LEAVE)] },
+    [{ className: 'default', leave: null, mode: null }],
+    'a label that comes back ends the leaving',
+  ],
   [
     { workloads: [aWorkload({ annotations: { 'fleetreload.dev/class': 'slow' } })] },
     [{ className: 'slow' }],
     'an annotation picks the class',
   ],
-  [{ policies: [generated({ mode: 'Observe' })] }, [LEAVE], 'a policy that only observes would give pinned pods no edit'],
-  [{ policies: [generated({ mode: 'Observe' })], hasPinnedPods: () => false }, [], 'a policy may observe pods without a pin'],
-  [{ policies: [generated(LEAVE)], isObserving: () => true }, [], 'the leaving goes on while the class observes'],
-  [{ workloads: [aWorkload({ uid: 'web-2' })] }, ['delete'], 'a new workload of the same name starts afresh'],
+  [
+    { policies: [generated({ mode: 'Observe' })] },
+    [LEAVE],
+    'a policy that only observes would give pinned pods no edit',
+  ],
+  [
+    { policies: [generated({ mode: 'Observe' })], hasPinnedPods: () => false },
+    [],
+    'a policy may observe pods without a pin',
+  ],
+  [
+    { policies: [generated(LEAVE)], isObserving: () => true },
+    [],
+    'the leaving goes on while the class observes',
+  ],
+  [
+    { workloads: [aWorkload({ uid: 'web-2' })] },
+    ['delete'],
+    'a new workload of the same name starts afresh',
+  ],
   [{ workloads: [] }, [], 'a workload that the watch does not show is no reason to delete'],
-  [{ policies: [aPolicy('deployment-web', {}, { labels: MARKS.labels })] }, ['delete'], 'nothing else would delete an orphan'],
+  [
+    { policies: [aPolicy('deployment-web', {}, { labels: MARKS.labels })] },
+    ['delete'],
+    'nothing else would delete an orphan',
+  ],
 ];
 
 for (const [state, writes, why] of CASES)
@@ -68,17 +136,23 @@ for (const [state, writes, why] of CASES)
       isObserving: () => false,
       hasPinnedPods: () => true,
     };
-    const planned = planGeneratedPolicies({ ...atRest, ...state }).map((write) => (write.kind === 'patch' ? write.spec : write.kind));
+    const planned = planGeneratedPolicies({ ...atRest, ...state }).map((write) =>
+      write.kind === 'patch' ? write.spec : write.kind,
+    );
     assert.deepEqual(planned, writes);
   });
 
 test('long names that begin alike give different names, which the API server accepts', () => {
-  const names = ['a', 'b'].map((end) => generatedName({ kind: 'Deployment', name: `${'x'.repeat(41)}.${'y'.repeat(60)}${end}` }));
+  const names = ['a', 'b'].map((end) =>
+    generatedName({ kind: 'Deployment', name: `${'x'.repeat(41)}.${'y'.repeat(60)}${end}` }),
+  );
   assert.notEqual(names[0], names[1]);
   for (const name of names) assert.match(name, /^[a-z][-a-z0-9]{61}[a-z0-9]?$/);
 });
 
 test('only the value true protects a namespace', () => {
-  const classes = ['true', 'false', ''].map((value) => classOfNamespace({ labels: { 'fleetreload.dev/protect': value } }));
+  const classes = ['true', 'false', ''].map((value) =>
+    classOfNamespace({ labels: { 'fleetreload.dev/protect': value } }),
+  );
   assert.deepEqual(classes, ['default', null, null]);
 });

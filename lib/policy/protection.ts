@@ -6,7 +6,14 @@
 import { API_VERSION } from '../../crds/kind.ts';
 import type { ReloadPolicy, WorkloadRef } from '../../crds/reload-policy.ts';
 import { hasLeft, isGenerated, replacesPods, takesNoPods } from '../inject/claim.ts';
-import { boundLabels, CLASS_ANNOTATION, GENERATED_LABEL, INJECT_LABEL, PROTECT_LABEL, shortHash } from '../kube/pod-marks.ts';
+import {
+  boundLabels,
+  CLASS_ANNOTATION,
+  GENERATED_LABEL,
+  INJECT_LABEL,
+  PROTECT_LABEL,
+  shortHash,
+} from '../kube/pod-marks.ts';
 import { configIn } from '../kube/pod-spec.ts';
 import { selects } from '../kube/selector.ts';
 import type { KubeObject, Metadata } from '../kube/client.ts';
@@ -26,7 +33,8 @@ export function readProtectable(kind: WorkloadRef['kind'], { metadata, spec }: R
     uid: metadata.uid,
     labels,
     readsConfig: configIn(spec?.template?.spec ?? {}).length > 0,
-    isOptedOut: metadata.annotations?.[PROTECT_LABEL] === 'false' || labels[INJECT_LABEL] === 'false',
+    isOptedOut:
+      metadata.annotations?.[PROTECT_LABEL] === 'false' || labels[INJECT_LABEL] === 'false',
     isDeleted: metadata.deletionTimestamp !== undefined,
     className: classIn(metadata),
   };
@@ -44,7 +52,9 @@ function classIn({ annotations }: Metadata): string | null {
 /** `deployment-web`. A policy's name has at most 63 characters, so a long name ends in a hash. */
 export function generatedName({ kind, name }: WorkloadRef): string {
   const whole = `${kind.toLowerCase()}-${name}`;
-  return whole.length <= 63 ? whole : `${whole.slice(0, 53).replaceAll('.', '-')}-${shortHash(whole, 8)}`;
+  return whole.length <= 63
+    ? whole
+    : `${whole.slice(0, 53).replaceAll('.', '-')}-${shortHash(whole, 8)}`;
 }
 
 /** For a policy that is gone, only its name says that it was generated. */
@@ -56,9 +66,16 @@ export function isGeneratedName(name: string): boolean {
 export function indexPolicies(
   policies: readonly ReloadPolicy[],
 ): (workload: Pick<Protectable, 'owner' | 'labels'>) => readonly ReloadPolicy[] {
-  const byOwner = Map.groupBy(policies, ({ spec: { targets } }) => targets.workload && `${targets.workload.kind} ${targets.workload.name}`);
+  const byOwner = Map.groupBy(
+    policies,
+    ({ spec: { targets } }) =>
+      targets.workload && `${targets.workload.kind} ${targets.workload.name}`,
+  );
   const withSelector = byOwner.get(undefined) ?? [];
-  return (workload) => [...(byOwner.get(workload.owner) ?? []), ...withSelector.filter(({ spec }) => selects(spec.targets, workload))];
+  return (workload) => [
+    ...(byOwner.get(workload.owner) ?? []),
+    ...withSelector.filter(({ spec }) => selects(spec.targets, workload)),
+  ];
 }
 
 export type PolicyWrite =
@@ -78,34 +95,53 @@ export type NamespaceState = {
 
 /** Returns the writes that bring the generated policies of a namespace up to date. At rest there are none. */
 export function planGeneratedPolicies(state: NamespaceState): readonly PolicyWrite[] {
-  const policies = state.policies.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
+  const policies = state.policies.filter(
+    ({ metadata }) => metadata.deletionTimestamp === undefined,
+  );
   const policiesOf = indexPolicies(policies);
   // Kubernetes deletes a policy with its workload, unless `kubectl delete --cascade=orphan` took the owner away.
-  const orphans = policies.filter((policy) => isGenerated(policy) && workloadUidOf(policy) === undefined);
+  const orphans = policies.filter(
+    (policy) => isGenerated(policy) && workloadUidOf(policy) === undefined,
+  );
   return [
     ...orphans.map((policy) => ({ kind: 'delete' as const, policy })),
-    ...state.workloads.flatMap((workload) => (workload.isDeleted ? [] : (planFor(workload, policiesOf(workload), state) ?? []))),
+    ...state.workloads.flatMap((workload) =>
+      workload.isDeleted ? [] : (planFor(workload, policiesOf(workload), state) ?? []),
+    ),
   ];
 }
 
-function planFor(workload: Protectable, policies: readonly ReloadPolicy[], state: NamespaceState): PolicyWrite | null {
+function planFor(
+  workload: Protectable,
+  policies: readonly ReloadPolicy[],
+  state: NamespaceState,
+): PolicyWrite | null {
   const policy = policies.find(isGenerated);
   const handWritten = policies.filter((it) => it !== policy);
   const isWanted = state.className !== null && !workload.isOptedOut && handWritten.length === 0;
   const className = workload.className ?? state.className ?? '';
-  if (policy === undefined) return isWanted && workload.readsConfig ? { kind: 'create', body: generatePolicy(workload, className) } : null;
+  if (policy === undefined)
+    return isWanted && workload.readsConfig
+      ? { kind: 'create', body: generatePolicy(workload, className) }
+      : null;
   if (workloadUidOf(policy) === undefined) return null;
 
   // A policy that replaces pods takes over the pinned pods as they are. The config of an earlier workload of this name must not reach the new one.
   const isTakenOver = handWritten.some((it) => replacesPods(it) && !takesNoPods(it));
-  if (isTakenOver || workloadUidOf(policy) !== workload.uid || hasLeft(policy)) return { kind: 'delete', policy };
+  if (isTakenOver || workloadUidOf(policy) !== workload.uid || hasLeft(policy))
+    return { kind: 'delete', policy };
 
   // A pinned pod gets no edit unless a policy replaces it. So the policy leaves before it is deleted, and before it only observes.
   const isLeaving = policy.spec.leave === true;
-  const mustUnpin = isLeaving ? state.isObserving(className) : policy.spec.mode === 'Observe' && state.hasPinnedPods(workload.owner);
-  if (!isWanted || mustUnpin) return isLeaving ? null : { kind: 'patch', policy, spec: { leave: true, mode: 'Enforce' } };
+  const mustUnpin = isLeaving
+    ? state.isObserving(className)
+    : policy.spec.mode === 'Observe' && state.hasPinnedPods(workload.owner);
+  if (!isWanted || mustUnpin)
+    return isLeaving ? null : { kind: 'patch', policy, spec: { leave: true, mode: 'Enforce' } };
   if (isLeaving) return { kind: 'patch', policy, spec: { className, leave: null, mode: null } };
-  return policy.spec.className === className ? null : { kind: 'patch', policy, spec: { className } };
+  return policy.spec.className === className
+    ? null
+    : { kind: 'patch', policy, spec: { className } };
 }
 
 function workloadUidOf({ metadata }: ReloadPolicy): string | undefined {
@@ -118,7 +154,11 @@ function generatePolicy({ ref, uid }: Protectable, className: string) {
   return {
     apiVersion: API_VERSION,
     kind: 'ReloadPolicy',
-    metadata: { name, labels: { [GENERATED_LABEL]: name }, ownerReferences: [{ apiVersion: 'apps/v1', ...ref, uid }] },
+    metadata: {
+      name,
+      labels: { [GENERATED_LABEL]: name },
+      ownerReferences: [{ apiVersion: 'apps/v1', ...ref, uid }],
+    },
     spec: { targets: { workload: ref }, className },
   };
 }
@@ -131,11 +171,17 @@ export function whyUnprotected({ status }: ReloadPolicy): string | null {
 }
 
 /** Counts the workloads of one namespace whose pods a bad edit would reach all at once. */
-export function countUnprotected(workloads: readonly Protectable[], policies: readonly ReloadPolicy[]) {
+export function countUnprotected(
+  workloads: readonly Protectable[],
+  policies: readonly ReloadPolicy[],
+) {
   const policiesOf = indexPolicies(policies);
-  const ofEach = workloads.filter(({ readsConfig, isOptedOut }) => readsConfig && !isOptedOut).map(policiesOf);
+  const ofEach = workloads
+    .filter(({ readsConfig, isOptedOut }) => readsConfig && !isOptedOut)
+    .map(policiesOf);
   return {
     NoPolicy: ofEach.filter(({ length }) => length === 0).length,
-    NotProtected: ofEach.filter((found) => found.some((policy) => whyUnprotected(policy) !== null)).length,
+    NotProtected: ofEach.filter((found) => found.some((policy) => whyUnprotected(policy) !== null))
+      .length,
   };
 }

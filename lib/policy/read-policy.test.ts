@@ -10,5 +10,8 @@ test('of a policy, all is kept that says what it is and wants, and nothing of wh
     managedFields: [{ manager: 'kubectl', fieldsV1: { 'f:spec': {} } }],
     annotations: { 'kubectl.kubernetes.io/last-applied': '{}' },
   };
-  assert.deepEqual(stripPolicy({ ...policy, metadata: { ...metadata, ...written } }), { ...policy, metadata });
+  assert.deepEqual(stripPolicy({ ...policy, metadata: { ...metadata, ...written } }), {
+    ...policy,
+    metadata,
+  });
 });

@@ -3,7 +3,12 @@
  * A policy inherits fields from its ReloadClass here. All other code sees only the effective spec.
  */
 
-import { ReloadPolicy, ReloadPolicySpec, MERGED_FIELDS, ReloadClassSpec } from '../../crds/reload-policy.ts';
+import {
+  ReloadPolicy,
+  ReloadPolicySpec,
+  MERGED_FIELDS,
+  ReloadClassSpec,
+} from '../../crds/reload-policy.ts';
 import { isGenerated } from '../inject/claim.ts';
 import { GENERATED_LABEL } from '../kube/pod-marks.ts';
 import { conditionsIn } from '../kube/selector.ts';
@@ -40,7 +45,10 @@ export function policyIn(entry: PolicyEntry | undefined): ReloadPolicy | undefin
   return entry?.kind === 'policy' ? entry.policy : undefined;
 }
 
-export function policyWithUid(entries: readonly PolicyEntry[], uid: string): ReloadPolicy | undefined {
+export function policyWithUid(
+  entries: readonly PolicyEntry[],
+  uid: string,
+): ReloadPolicy | undefined {
   return policyIn(entries.find((it) => policyIn(it)?.metadata.uid === uid));
 }
 
@@ -66,15 +74,22 @@ export function readPolicy(
 ): PolicyEntry {
   const { spec, metadata } = raw as KubeObject & { readonly spec?: unknown };
   const isSpecUnchanged =
-    before?.kind === 'policy' && metadata.generation !== undefined && before.policy.metadata.generation === metadata.generation;
+    before?.kind === 'policy' &&
+    metadata.generation !== undefined &&
+    before.policy.metadata.generation === metadata.generation;
   const otherEntries = () => cachedIn(metadata.namespace ?? '').filter((entry) => entry !== before);
   const { refused, size = 0 } = isSpecUnchanged ? before : admitSpec(spec, otherEntries());
   // EMPTY_SPEC skips the parsing of the spec. An unchanged spec is put back below.
-  const parsed = ReloadPolicy.safeParse(isSpecUnchanged || refused !== undefined ? { ...raw, spec: EMPTY_SPEC } : raw);
+  const parsed = ReloadPolicy.safeParse(
+    isSpecUnchanged || refused !== undefined ? { ...raw, spec: EMPTY_SPEC } : raw,
+  );
   if (!parsed.success) return { kind: 'unreadable', message: describeIssues(parsed.error) };
-  const policy = stripPolicy(isSpecUnchanged ? { ...parsed.data, spec: before.policy.spec } : parsed.data);
+  const policy = stripPolicy(
+    isSpecUnchanged ? { ...parsed.data, spec: before.policy.spec } : parsed.data,
+  );
   if (isSpecUnchanged) return { ...before, policy };
-  if (policy.spec.className === undefined) return { kind: 'policy', policy, size, ...(refused !== undefined && { refused }) };
+  if (policy.spec.className === undefined)
+    return { kind: 'policy', policy, size, ...(refused !== undefined && { refused }) };
   const own = splitOwnSpec(policy.spec, spec);
   return { kind: 'policy', size, own, ...withClass(policy, own, classOf) };
 }
@@ -85,7 +100,11 @@ function withClass(policy: ReloadPolicy, own: OwnSpec, classOf: ClassLookup) {
 }
 
 /** Call this when a class has changed. It updates the cached entries that name the class in place, and returns their policies. */
-export function inheritAgain(entries: readonly PolicyEntry[], className: string, classOf: ClassLookup): readonly ReloadPolicy[] {
+export function inheritAgain(
+  entries: readonly PolicyEntry[],
+  className: string,
+  classOf: ClassLookup,
+): readonly ReloadPolicy[] {
   return entries.flatMap((entry) =>
     entry.kind === 'policy' && entry.own?.spec.className === className
       ? Object.assign(entry, withClass(entry.policy, entry.own, classOf)).policy
@@ -93,11 +112,17 @@ export function inheritAgain(entries: readonly PolicyEntry[], className: string,
   );
 }
 
-function admitSpec(spec: unknown, others: readonly PolicyEntry[]): { readonly refused?: string; readonly size?: number } {
+function admitSpec(
+  spec: unknown,
+  others: readonly PolicyEntry[],
+): { readonly refused?: string; readonly size?: number } {
   const refused = tooLarge(spec);
   if (refused !== undefined) return { refused };
   const size = sizeOfJson(Buffer.from(JSON.stringify(spec ?? null)));
-  const namespaceSize = others.reduce((sum, entry) => sum + (entry.kind === 'policy' ? (entry.size ?? 0) : 0), size);
+  const namespaceSize = others.reduce(
+    (sum, entry) => sum + (entry.kind === 'policy' ? (entry.size ?? 0) : 0),
+    size,
+  );
   if (namespaceSize <= MAX_NAMESPACE_MIB << 20) return { size };
   return {
     refused: `the policies of this namespace need more than ${MAX_NAMESPACE_MIB} MiB of memory: shorten or delete others, then delete this one and apply it again`,
@@ -116,7 +141,9 @@ export function tooLarge(spec: unknown): string | undefined {
   const bytes = JSON.stringify(spec ?? null).length;
   if (bytes > MAX_SPEC_BYTES)
     return `spec has ${bytes} characters, and at most ${MAX_SPEC_BYTES} are served: shorten it, and the template of gates.job first`;
-  const conditions = conditionsIn((spec as Partial<ReloadPolicySpec> | undefined)?.targets?.selector ?? {});
+  const conditions = conditionsIn(
+    (spec as Partial<ReloadPolicySpec> | undefined)?.targets?.selector ?? {},
+  );
   if (conditions > MAX_CONDITIONS)
     return `spec.targets.selector has ${conditions} labels and values, and at most ${MAX_CONDITIONS} are served: give these pods one label in common`;
   return undefined;
@@ -129,20 +156,39 @@ export async function listPolicies(
   timeoutMs: number,
   classOf?: ClassLookup,
 ): Promise<readonly ReloadPolicy[] | null> {
-  const page = await kube.list<KubeObject>(pathIn(POLICIES, namespace), { ...LIST_OPTIONS, timeoutMs }).catch(nullIf('AnswerTooLarge'));
+  const page = await kube
+    .list<KubeObject>(pathIn(POLICIES, namespace), { ...LIST_OPTIONS, timeoutMs })
+    .catch(nullIf('AnswerTooLarge'));
   if (page === null || page.metadata.continue) return null;
-  const objects = page.items.map((item) => ({ apiVersion: API_VERSION, kind: 'ReloadPolicy', ...item }));
+  const objects = page.items.map((item) => ({
+    apiVersion: API_VERSION,
+    kind: 'ReloadPolicy',
+    ...item,
+  }));
   return policiesIn(objects.map((raw) => readPolicy(raw, undefined, undefined, classOf)));
 }
 
 /** The metadata that the operator caches of each policy and Reload. */
-export const CACHED_METADATA = ['name', 'namespace', 'uid', 'resourceVersion', 'creationTimestamp', 'deletionTimestamp'] as const;
+export const CACHED_METADATA = [
+  'name',
+  'namespace',
+  'uid',
+  'resourceVersion',
+  'creationTimestamp',
+  'deletionTimestamp',
+] as const;
 
 /** Drops the metadata that the operator does not need. managedFields and kubectl's last-applied annotation are as large as the policy. */
 export function stripPolicy(policy: ReloadPolicy): ReloadPolicy {
   const { name, ownerReferences } = policy.metadata;
-  const generated = isGenerated(policy) && { labels: { [GENERATED_LABEL]: name }, ownerReferences: ownerReferences?.slice(0, 1) };
-  return { ...policy, metadata: { ...pickFields(policy.metadata, [...CACHED_METADATA, 'generation']), ...generated } };
+  const generated = isGenerated(policy) && {
+    labels: { [GENERATED_LABEL]: name },
+    ownerReferences: ownerReferences?.slice(0, 1),
+  };
+  return {
+    ...policy,
+    metadata: { ...pickFields(policy.metadata, [...CACHED_METADATA, 'generation']), ...generated },
+  };
 }
 
 /** The spec of a class, or the reason why this version cannot read it. */
@@ -150,7 +196,12 @@ export type ClassEntry = ReloadClassSpec | string;
 export type ClassLookup = (name: string) => ClassEntry | undefined;
 
 /** The options for a watch of all classes. */
-export const CLASS_WATCH = { name: CLASSES.plural, in: [null], at: () => ({ path: pathIn(CLASSES, null) }), strip: readClass };
+export const CLASS_WATCH = {
+  name: CLASSES.plural,
+  in: [null],
+  at: () => ({ path: pathIn(CLASSES, null) }),
+  strip: readClass,
+};
 
 export function readClass(raw: KubeObject): ClassEntry {
   const { data, error } = ReloadClassSpec.safeParse((raw as { readonly spec?: unknown }).spec);
@@ -164,30 +215,51 @@ export type OwnSpec = { readonly spec: ReloadPolicySpec; readonly overrides: Fie
 
 /** `written` is the spec as it is stored, or as it is in a file. */
 export function splitOwnSpec(spec: ReloadPolicySpec, written: unknown): OwnSpec {
-  const pickWritten = (parsed: Fields, raw: unknown) => Object.entries(parsed).filter(([field]) => field in ((raw ?? {}) as Fields));
-  const overrides = Object.fromEntries(pickWritten(spec, written).filter(([field]) => field in ReloadClassSpec.shape));
-  for (const field of MERGED_FIELDS) overrides[field] = Object.fromEntries(pickWritten(spec[field], (written as Fields)[field]));
+  const pickWritten = (parsed: Fields, raw: unknown) =>
+    Object.entries(parsed).filter(([field]) => field in ((raw ?? {}) as Fields));
+  const overrides = Object.fromEntries(
+    pickWritten(spec, written).filter(([field]) => field in ReloadClassSpec.shape),
+  );
+  for (const field of MERGED_FIELDS)
+    overrides[field] = Object.fromEntries(pickWritten(spec[field], (written as Fields)[field]));
   return { spec, overrides };
 }
 
 /** `classFault` tells the user why the class cannot be used. `spec` is then the policy's own, and no rollout may go forward on it. */
-export type Inherited = { readonly spec: ReloadPolicySpec; readonly classFault: string | undefined };
+export type Inherited = {
+  readonly spec: ReloadPolicySpec;
+  readonly classFault: string | undefined;
+};
 
 export function inherit({ spec, overrides }: OwnSpec, classOf: ClassLookup): Inherited {
   const { className } = spec;
   if (className === undefined) return { spec, classFault: undefined };
   const found = classOf(className);
-  if (found === undefined) return { spec, classFault: `there is no ReloadClass ${className}: create it, or name another class` };
-  if (typeof found === 'string') return { spec, classFault: `ReloadClass ${className} is not valid: ${found}` };
+  if (found === undefined)
+    return {
+      spec,
+      classFault: `there is no ReloadClass ${className}: create it, or name another class`,
+    };
+  if (typeof found === 'string')
+    return { spec, classFault: `ReloadClass ${className} is not valid: ${found}` };
   const effective = overlay({ ...spec, ...found } as ReloadPolicySpec, overrides);
   // Each object is valid alone. Only the names of gates can clash between them.
-  const clash = Object.keys(overrides['gates'] ?? {}).length > 0 ? Gates.safeParse(effective.gates).error?.issues[0] : undefined;
+  const clash =
+    Object.keys(overrides['gates'] ?? {}).length > 0
+      ? Gates.safeParse(effective.gates).error?.issues[0]
+      : undefined;
   if (clash === undefined) return { spec: effective, classFault: undefined };
-  return { spec, classFault: `the gates of this policy and of ReloadClass ${className} do not fit together: ${clash.message}` };
+  return {
+    spec,
+    classFault: `the gates of this policy and of ReloadClass ${className} do not fit together: ${clash.message}`,
+  };
 }
 
 /** Lays `fields` over a complete spec. */
 export function overlay(spec: ReloadPolicySpec, fields: Fields): ReloadPolicySpec {
-  const merged = MERGED_FIELDS.map((field) => [field, { ...spec[field], ...(fields[field] as Fields | undefined) }]);
+  const merged = MERGED_FIELDS.map((field) => [
+    field,
+    { ...spec[field], ...(fields[field] as Fields | undefined) },
+  ]);
   return { ...spec, ...fields, ...Object.fromEntries(merged) } as ReloadPolicySpec;
 }

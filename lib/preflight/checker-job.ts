@@ -73,23 +73,35 @@ export function createCheck(
   let podRunningSince: number | null = null;
   let podProblem: string | null = null;
 
-  return { poll, end: async () => void (await kube.remove(path, { propagationPolicy: 'Background' })) };
+  return {
+    poll,
+    end: async () => void (await kube.remove(path, { propagationPolicy: 'Background' })),
+  };
 
   /** Creates the Job, or replaces one that was made for other input. Then creates missing source copies, and reads the verdict. */
   async function poll(): Promise<CheckVerdict> {
     if (selects(policy.spec.targets, { labels: CHECKER_LABELS, owner: null }))
-      return failed('spec.targets selects all pods, and so this one, too: name labels of the app there');
+      return failed(
+        'spec.targets selects all pods, and so this one, too: name labels of the app there',
+      );
     const template = owner === null ? null : await readTemplate(owner);
-    if (template === null) return failed('no Deployment, StatefulSet or DaemonSet makes the pods, which would say what to run');
+    if (template === null)
+      return failed(
+        'no Deployment, StatefulSet or DaemonSet makes the pods, which would say what to run',
+      );
     const spec = buildPodSpec(template, '');
     if (typeof spec === 'string') return failed(spec);
     const fingerprint = shortHash(JSON.stringify([content.name, checker, spec]), 16);
     const job = await kube.get<Job>(path);
     if (job === null) return await createJob(template, fingerprint);
     if (job.metadata.deletionTimestamp !== undefined) return RUNNING;
-    if (job.metadata.labels?.[MANAGED_BY] !== 'fleet-reload') return failed(`a Job ${name} is there that is not ours: delete it`);
+    if (job.metadata.labels?.[MANAGED_BY] !== 'fleet-reload')
+      return failed(`a Job ${name} is there that is not ours: delete it`);
     if (job.metadata.annotations?.[MADE_FOR_ANNOTATION] !== fingerprint) {
-      await kube.remove(path, { propagationPolicy: 'Background', preconditions: { uid: job.metadata.uid } });
+      await kube.remove(path, {
+        propagationPolicy: 'Background',
+        preconditions: { uid: job.metadata.uid },
+      });
       return RUNNING;
     }
     if (completeJobUid !== job.metadata.uid) {
@@ -103,17 +115,27 @@ export function createCheck(
   async function judge(job: Job, mayQuoteOutput: boolean): Promise<CheckVerdict> {
     const condition = finalCondition(job);
     if (condition?.type === 'Complete')
-      return checker.staysUp === undefined ? { kind: 'passed' } : failed('it ended by itself, with exit code 0');
+      return checker.staysUp === undefined
+        ? { kind: 'passed' }
+        : failed('it ended by itself, with exit code 0');
     if (condition?.reason === 'DeadlineExceeded')
-      return failed(`it had not passed after ${checker.timeout}${podProblem === null ? '' : `: ${podProblem}`}`);
-    if (condition !== null) {
-      const detail = (await readLastOutput(kube, job, mayQuoteOutput)) ?? condition.message ?? 'its pod is gone';
       return failed(
-        mayQuoteOutput ? detail : `${detail}; its pod reads a Secret, so only kubectl logs -n ${namespace} job/${name} says more`,
+        `it had not passed after ${checker.timeout}${podProblem === null ? '' : `: ${podProblem}`}`,
+      );
+    if (condition !== null) {
+      const detail =
+        (await readLastOutput(kube, job, mayQuoteOutput)) ?? condition.message ?? 'its pod is gone';
+      return failed(
+        mayQuoteOutput
+          ? detail
+          : `${detail}; its pod reads a Secret, so only kubectl logs -n ${namespace} job/${name} says more`,
       );
     }
     const [pod] = await listJobPods(kube, job);
-    podProblem = pod === undefined ? 'no pod was made for it, which kubectl describe job explains' : (troubleOf(pod)?.message ?? null);
+    podProblem =
+      pod === undefined
+        ? 'no pod was made for it, which kubectl describe job explains'
+        : (troubleOf(pod)?.message ?? null);
     if (checker.staysUp === undefined || pod?.phase !== 'Running') return RUNNING;
     podRunningSince ??= Date.now();
     return Date.now() - podRunningSince < millis(checker.staysUp) ? RUNNING : { kind: 'passed' };
@@ -129,9 +151,14 @@ export function createCheck(
         labels: { [MANAGED_BY]: 'fleet-reload', ...(!isManual && { [POLICY_LABEL]: policyName }) },
         annotations: { [MADE_FOR_ANNOTATION]: fingerprint, [COPY_SUFFIX_ANNOTATION]: copySuffix },
         // The Job is deleted with its policy.
-        ownerReferences: isManual ? [] : [{ apiVersion: policy.apiVersion, kind: policy.kind, name: policyName, uid }],
+        ownerReferences: isManual
+          ? []
+          : [{ apiVersion: policy.apiVersion, kind: policy.kind, name: policyName, uid }],
       },
-      spec: buildJobSpec(checker.timeout, { metadata: { labels: CHECKER_LABELS }, spec: buildPodSpec(template, copySuffix) }),
+      spec: buildJobSpec(checker.timeout, {
+        metadata: { labels: CHECKER_LABELS },
+        spec: buildPodSpec(template, copySuffix),
+      }),
     });
     podRunningSince = null;
     return await createSourceCopies(job);
@@ -140,13 +167,19 @@ export function createCheck(
   /** Creates the source copies that the Job's pod waits for. The Job owns them, so they are deleted with it. */
   async function createSourceCopies({ metadata }: Job): Promise<CheckVerdict> {
     const copySuffix = metadata.annotations?.[COPY_SUFFIX_ANNOTATION] ?? '';
-    const ownerReferences = [{ apiVersion: 'batch/v1', kind: 'Job', name, uid: metadata.uid, controller: true }];
+    const ownerReferences = [
+      { apiVersion: 'batch/v1', kind: 'Job', name, uid: metadata.uid, controller: true },
+    ];
     for (const [i, source] of sources.entries()) {
       if (source.digest === null && source.files.length === 0) continue;
       const object = {
         ...kinds[source.kind].bodyOf(source.files),
         immutable: true,
-        metadata: { name: copyName(copySuffix, i), labels: { ...source.labels, ...copyLabels }, ownerReferences },
+        metadata: {
+          name: copyName(copySuffix, i),
+          labels: { ...source.labels, ...copyLabels },
+          ownerReferences,
+        },
       };
       try {
         await kube.create(sourcePath(source.kind, namespace), object);
@@ -154,8 +187,13 @@ export function createCheck(
         if (!isKube(error, 'AlreadyExists')) throw error;
         // The previous leader created the copy, or a user who wants the check to read other content. The next Job uses other names.
         if (await hasOurLabels(source.kind, copyName(copySuffix, i))) continue;
-        await kube.remove(path, { propagationPolicy: 'Background', preconditions: { uid: metadata.uid } });
-        return failed(`somebody else made ${source.kind} ${copyName(copySuffix, i)}, which the check would read`);
+        await kube.remove(path, {
+          propagationPolicy: 'Background',
+          preconditions: { uid: metadata.uid },
+        });
+        return failed(
+          `somebody else made ${source.kind} ${copyName(copySuffix, i)}, which the check would read`,
+        );
       }
     }
     completeJobUid = metadata.uid;
@@ -164,10 +202,15 @@ export function createCheck(
 
   async function hasOurLabels(kind: SourceKind, object: string): Promise<boolean> {
     const found = await kube.get<SourceData>(sourcePath(kind, namespace, object));
-    return Object.entries(copyLabels).every(([label, value]) => found?.metadata.labels?.[label] === value);
+    return Object.entries(copyLabels).every(
+      ([label, value]) => found?.metadata.labels?.[label] === value,
+    );
   }
 
-  function buildPodSpec(template: PodManifest, copySuffix: string): Readonly<Record<string, unknown>> | string {
+  function buildPodSpec(
+    template: PodManifest,
+    copySuffix: string,
+  ): Readonly<Record<string, unknown>> | string {
     // A volume that a sidecar fills is empty in a template.
     const app = withoutSidecars(template);
     if (app === null)
@@ -189,12 +232,22 @@ export function createCheck(
     const plural = WORKLOADS.find((it) => it.kind === kind)?.plural;
     if (plural === undefined) return null;
     type Workload = { readonly spec: { readonly template: PodManifest } };
-    return (await findByName<Workload>(kube, pathIn({ apiVersion: 'apps/v1', plural }, namespace), workloadName))?.spec.template ?? null;
+    return (
+      (
+        await findByName<Workload>(
+          kube,
+          pathIn({ apiVersion: 'apps/v1', plural }, namespace),
+          workloadName,
+        )
+      )?.spec.template ?? null
+    );
   }
 
   function failed(detail: string): CheckVerdict {
     const what =
-      checker.staysUp === undefined ? `${checker.command?.join(' ')} failed` : `a trial start did not stay up for ${checker.staysUp}`;
+      checker.staysUp === undefined
+        ? `${checker.command?.join(' ')} failed`
+        : `a trial start did not stay up for ${checker.staysUp}`;
     return { kind: 'failed', message: `${what}: ${detail}` };
   }
 }

@@ -13,7 +13,11 @@ const app = {
     hostPID: true,
     shareProcessNamespace: true,
     priorityClassName: 'high',
-    securityContext: { runAsUser: 101, sysctls: [{ name: 'net.core.somaxconn', value: '1' }], seccompProfile: { type: 'Unconfined' } },
+    securityContext: {
+      runAsUser: 101,
+      sysctls: [{ name: 'net.core.somaxconn', value: '1' }],
+      seccompProfile: { type: 'Unconfined' },
+    },
     initContainers: [{ name: 'migrate', image: 'web:1' }],
     containers: [
       { name: 'logs', image: 'logs:1' },
@@ -25,7 +29,10 @@ const app = {
         ports: [{ containerPort: 80, hostPort: 80 }],
         livenessProbe: { httpGet: { port: 80 } },
         lifecycle: { postStart: { exec: { command: ['register'] } } },
-        securityContext: { privileged: true, capabilities: { add: ['NET_BIND_SERVICE', 'SYS_ADMIN'], drop: ['ALL'] } },
+        securityContext: {
+          privileged: true,
+          capabilities: { add: ['NET_BIND_SERVICE', 'SYS_ADMIN'], drop: ['ALL'] },
+        },
         volumeMounts: [
           { name: 'config', mountPath: '/etc/nginx' },
           { name: 'data', mountPath: '/data' },
@@ -36,7 +43,12 @@ const app = {
     volumes: [
       { name: 'config', configMap: { name: 'web-config' } },
       { name: 'data', persistentVolumeClaim: { claimName: 'data' } },
-      { name: 'token', projected: { sources: [{ serviceAccountToken: { path: 'token' } }, { configMap: { name: 'ca' } }] } },
+      {
+        name: 'token',
+        projected: {
+          sources: [{ serviceAccountToken: { path: 'token' } }, { configMap: { name: 'ca' } }],
+        },
+      },
       { name: 'host', hostPath: { path: '/' } },
     ],
   },
@@ -70,11 +82,17 @@ test('a check has what the app reads, and nothing by which it would be a second 
 });
 
 test('a trial start runs what the app runs', () => {
-  const spec = checkerPod(template, { staysUp: '10s', timeout: '2m' }) as { readonly containers: readonly object[] };
-  assert.partialDeepStrictEqual(spec.containers[0], { command: ['nginx'], args: ['-g', 'daemon off;'] });
+  const spec = checkerPod(template, { staysUp: '10s', timeout: '2m' }) as {
+    readonly containers: readonly object[];
+  };
+  assert.partialDeepStrictEqual(spec.containers[0], {
+    command: ['nginx'],
+    args: ['-g', 'daemon off;'],
+  });
 });
 
 test('a container that is not there is said, with those that are', () => {
-  const message = 'preflight.command.container: the pod has no container nginx, but migrate, logs, web';
+  const message =
+    'preflight.command.container: the pod has no container nginx, but migrate, logs, web';
   assert.equal(checkerPod(template, { ...COMMAND, container: 'nginx' }), message);
 });

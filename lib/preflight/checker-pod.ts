@@ -15,7 +15,12 @@ import {
 } from '../kube/pod-spec.ts';
 import type { SourcePath } from '../protocol/protocol.ts';
 import { isSidecar } from '../kube/pod-marks.ts';
-import { singlePathOf, VOLUMES_VARIABLE, type FilledVolume, filledVolumesIn } from '../inject/filled-volumes.ts';
+import {
+  singlePathOf,
+  VOLUMES_VARIABLE,
+  type FilledVolume,
+  filledVolumesIn,
+} from '../inject/filled-volumes.ts';
 import { VOLUMES_FOLDER, projectionOf } from '../inject/sidecar-container.ts';
 import { pickFields } from '../text/json.ts';
 
@@ -37,7 +42,16 @@ const POD_FIELDS = [
   'hostAliases',
 ];
 /** The fields that are copied from the container. Probes, ports and lifecycle hooks are not among them. */
-const CONTAINER_FIELDS = ['name', 'image', 'imagePullPolicy', 'workingDir', 'env', 'envFrom', 'resources', 'volumeMounts'];
+const CONTAINER_FIELDS = [
+  'name',
+  'image',
+  'imagePullPolicy',
+  'workingDir',
+  'env',
+  'envFrom',
+  'resources',
+  'volumeMounts',
+];
 /** The fields that are copied from a securityContext. `privileged` is not among them. */
 const SECURITY_FIELDS = [
   'runAsUser',
@@ -53,7 +67,9 @@ const SECURITY_FIELDS = [
 const SAFE_VOLUME_TYPES = ['configMap', 'secret', 'emptyDir', 'downwardAPI'];
 /** The capabilities that the Pod Security Standard `baseline` lets a container add. */
 const BASELINE_CAPABILITIES = new Set(
-  'AUDIT_WRITE CHOWN DAC_OVERRIDE FOWNER FSETID KILL MKNOD NET_BIND_SERVICE SETFCAP SETGID SETPCAP SETUID SYS_CHROOT'.split(' '),
+  'AUDIT_WRITE CHOWN DAC_OVERRIDE FOWNER FSETID KILL MKNOD NET_BIND_SERVICE SETFCAP SETGID SETPCAP SETUID SYS_CHROOT'.split(
+    ' ',
+  ),
 );
 
 /**
@@ -61,10 +77,16 @@ const BASELINE_CAPABILITIES = new Set(
  * The container is the one that the policy names, else the first that reads config, else the first.
  * Returns a message if the template has no container of that name.
  */
-export function checkerPod(template: PodManifest, { container: wanted, command }: Checker): Fields | string {
+export function checkerPod(
+  template: PodManifest,
+  { container: wanted, command }: Checker,
+): Fields | string {
   const containers = allContainers(template);
   const readsConfig = readsConfigIn(template);
-  const container = wanted === undefined ? (containers.find(readsConfig) ?? containers[0]) : containers.find(({ name }) => name === wanted);
+  const container =
+    wanted === undefined
+      ? (containers.find(readsConfig) ?? containers[0])
+      : containers.find(({ name }) => name === wanted);
   if (container === undefined)
     return `preflight.command.container: the pod has no container ${wanted ?? ''}, but ${containers.map(({ name }) => name).join(', ')}`;
   const mounted = new Set(container.volumeMounts?.map(({ name }) => name));
@@ -78,7 +100,9 @@ export function checkerPod(template: PodManifest, { container: wanted, command }
     containers: [
       {
         ...pickFields(container as Fields, CONTAINER_FIELDS),
-        ...(command === undefined ? pickFields(container as Fields, ['command', 'args']) : { command }),
+        ...(command === undefined
+          ? pickFields(container as Fields, ['command', 'args'])
+          : { command }),
         securityContext: safeSecurityContext(container.securityContext),
         // The pod's status then has the last log lines, so the operator needs no right to read logs.
         terminationMessagePolicy: 'FallbackToLogsOnError',
@@ -90,8 +114,12 @@ export function checkerPod(template: PodManifest, { container: wanted, command }
 /** Whether a container reads a ConfigMap or Secret. Each volume is looked at once, however many containers there are. */
 function readsConfigIn({ spec: { volumes = [] } }: PodManifest): (container: Container) => boolean {
   const refers = (part: object) => referencesIn(part as Referring).length > 0;
-  const withConfig = new Set(volumes.filter((volume) => refers({ volumes: [volume] })).map(({ name }) => name));
-  return (container) => refers({ containers: [container] }) || (container.volumeMounts ?? []).some(({ name }) => withConfig.has(name));
+  const withConfig = new Set(
+    volumes.filter((volume) => refers({ volumes: [volume] })).map(({ name }) => name),
+  );
+  return (container) =>
+    refers({ containers: [container] }) ||
+    (container.volumeMounts ?? []).some(({ name }) => withConfig.has(name));
 }
 
 /** Removes ServiceAccount tokens from a projected volume, and replaces a volume of an unsafe type by an emptyDir. */
@@ -112,7 +140,10 @@ function safeSecurityContext(context: Fields | undefined): Fields {
   };
 }
 
-type Privileges = { readonly seccompProfile?: { readonly type?: string }; readonly capabilities?: { readonly add?: readonly string[] } };
+type Privileges = {
+  readonly seccompProfile?: { readonly type?: string };
+  readonly capabilities?: { readonly add?: readonly string[] };
+};
 
 /**
  * Undoes sidecars that were written into a manifest, by `kubectl reload inject -f` or by hand.
@@ -134,7 +165,11 @@ export function withoutSidecars(pod: PodManifest): PodManifest | null {
   const appContainers = (all: readonly Container[]) =>
     all
       .filter((it) => !sidecars.includes(it))
-      .map((it) => (it.volumeMounts === undefined ? it : { ...it, volumeMounts: it.volumeMounts.map(restoreMount) }));
+      .map((it) =>
+        it.volumeMounts === undefined
+          ? it
+          : { ...it, volumeMounts: it.volumeMounts.map(restoreMount) },
+      );
   const { initContainers, volumes = [] } = pod.spec;
   return {
     ...pod,
@@ -155,7 +190,9 @@ function volumesFilledBy({ env = [], volumeMounts = [] }: Container): readonly F
   const optional = (valueOf('FLEETRELOAD_OPTIONAL') ?? '').split(',');
   return volumeMounts.flatMap(({ name, mountPath }) => {
     const path = mountPath.replace(VOLUMES_FOLDER, '');
-    return isSourcePath(path) ? [{ name, sources: [{ source: path, optional: optional.includes(path), mode: 0o644 }] }] : [];
+    return isSourcePath(path)
+      ? [{ name, sources: [{ source: path, optional: optional.includes(path), mode: 0o644 }] }]
+      : [];
   });
 }
 
@@ -166,6 +203,8 @@ function isSourcePath(path: string): path is SourcePath {
 function restoreVolume(filled: FilledVolume | undefined): Volume | undefined {
   const [first] = filled?.sources ?? [];
   if (filled === undefined || first === undefined) return undefined;
-  const sources = filled.sources.map(({ source, optional, items }) => projectionOf(source, { optional, ...(items && { items }) }));
+  const sources = filled.sources.map(({ source, optional, items }) =>
+    projectionOf(source, { optional, ...(items && { items }) }),
+  );
   return { name: filled.name, projected: { defaultMode: first.mode, sources } };
 }

@@ -5,7 +5,11 @@ import { compareWithStable, findUndoneChange } from './content-faults.ts';
 
 type Files = Readonly<Record<string, string>>;
 const sources = (files: Files, name = 'web-config') => [
-  { kind: 'ConfigMap' as const, name, files: Object.entries(files).map(([key, text]) => ({ key, bytes: Buffer.from(text) })) },
+  {
+    kind: 'ConfigMap' as const,
+    name,
+    files: Object.entries(files).map(([key, text]) => ({ key, bytes: Buffer.from(text) })),
+  },
 ];
 const KIB = 'x'.repeat(1024);
 
@@ -13,10 +17,34 @@ for (const [before, after, limits, says, message] of [
   [{ a: 'v1' }, { a: 'v2', b: '' }, {}, null, 'an ordinary edit, and a new key that is empty'],
   [{ a: 'v1', b: '1' }, { a: 'v1' }, {}, null, 'a key is removed'],
   [{ a: 'v1' }, {}, {}, null, 'the only key is removed'],
-  [{ a: 'v1', b: '1' }, {}, {}, /^ConfigMap web-config: the edit leaves it empty/, 'all keys are removed'],
-  [{ a: KIB, b: KIB }, {}, { allow: ['Empty'] }, null, 'a source may lose all keys where the policy allows it'],
-  [{ a: KIB, b: KIB, c: KIB }, { a: KIB }, {}, /shrink from 3072 to 1024 bytes/, 'a generated set lost most of its files'],
-  [{ a: 'v1' }, { a: ' \n' }, {}, /^ConfigMap web-config, key a: the edit leaves it empty/, 'a template that rendered nothing'],
+  [
+    { a: 'v1', b: '1' },
+    {},
+    {},
+    /^ConfigMap web-config: the edit leaves it empty/,
+    'all keys are removed',
+  ],
+  [
+    { a: KIB, b: KIB },
+    {},
+    { allow: ['Empty'] },
+    null,
+    'a source may lose all keys where the policy allows it',
+  ],
+  [
+    { a: KIB, b: KIB, c: KIB },
+    { a: KIB },
+    {},
+    /shrink from 3072 to 1024 bytes/,
+    'a generated set lost most of its files',
+  ],
+  [
+    { a: 'v1' },
+    { a: ' \n' },
+    {},
+    /^ConfigMap web-config, key a: the edit leaves it empty/,
+    'a template that rendered nothing',
+  ],
   [{ a: 'v1' }, { a: '' }, { allow: ['Empty'] }, null, 'which the policy allows'],
   [{ a: '' }, { a: ' ' }, {}, null, 'it was empty before'],
   [
@@ -26,7 +54,13 @@ for (const [before, after, limits, says, message] of [
     /grow from 51200 to 102400 bytes, by more than preflight\.maxGrowth, which is 90%$/,
     'a doubled file',
   ],
-  [{ a: KIB.repeat(50) }, { a: KIB.repeat(100) }, { maxGrowth: '100%' }, null, 'which the policy allows'],
+  [
+    { a: KIB.repeat(50) },
+    { a: KIB.repeat(100) },
+    { maxGrowth: '100%' },
+    null,
+    'which the policy allows',
+  ],
   [{ a: 'x' }, { a: KIB.repeat(16) }, {}, null, 'a small file may have any size'],
   [
     { a: KIB.repeat(2) },
@@ -39,7 +73,13 @@ for (const [before, after, limits, says, message] of [
   [{ a: KIB.repeat(2) }, { a: 'x' }, { maxShrink: '100%' }, null, 'which the policy allows'],
   [{ a: KIB }, { a: 'x' }, {}, null, 'a small source may shrink'],
   [{ a: KIB.repeat(2), b: 'x' }, { b: 'x' }, {}, null, 'one large key is removed'],
-  [{ a: KIB.repeat(2) }, { a: KIB.slice(1), b: KIB }, {}, null, 'a part of a file has moved to another key'],
+  [
+    { a: KIB.repeat(2) },
+    { a: KIB.slice(1), b: KIB },
+    {},
+    null,
+    'a part of a file has moved to another key',
+  ],
 ] as const)
   test(`${message}: ${says === null ? 'nothing is said' : 'it is held'}`, () => {
     const said = compareWithStable(sources(before), sources(after), Preflight.parse(limits));
@@ -48,11 +88,20 @@ for (const [before, after, limits, says, message] of [
   });
 
 test('a source that the policy does not name any more has not lost its keys', () => {
-  assert.equal(compareWithStable(sources({ a: '1' }, 'old'), sources({ b: '1' }, 'new'), Preflight.parse({})), null);
+  assert.equal(
+    compareWithStable(sources({ a: '1' }, 'old'), sources({ b: '1' }, 'new'), Preflight.parse({})),
+    null,
+  );
 });
 
 for (const [base, undone, next, expected, why] of [
-  [{ a: 'pool: 9\nlog: 1' }, { a: 'pool: 0\nlog: 1' }, { a: 'pool: 0\nlog: 2' }, 'key a +"pool: 0" -"pool: 9"', 'another line is edited'],
+  [
+    { a: 'pool: 9\nlog: 1' },
+    { a: 'pool: 0\nlog: 1' },
+    { a: 'pool: 0\nlog: 2' },
+    'key a +"pool: 0" -"pool: 9"',
+    'another line is edited',
+  ],
   [
     { a: '{"pool":9,"log":1}' },
     { a: '{"pool":0,"log":1}' },
@@ -61,15 +110,28 @@ for (const [base, undone, next, expected, why] of [
     'JSON has one line',
   ],
   [{ a: 'x', b: 'y' }, { a: 'x' }, { a: 'z' }, 'key b -"y"', 'the removed key is still missing'],
-  [{ a: 'on\noff' }, { a: 'on\noff\non' }, { a: 'on\noff\nnew' }, null, 'an equal line was there before'],
+  [
+    { a: 'on\noff' },
+    { a: 'on\noff\non' },
+    { a: 'on\noff\nnew' },
+    null,
+    'an equal line was there before',
+  ],
   [{ a: 'x\ny' }, { a: 'y\nx' }, { a: 'y\nx', b: '1' }, 'key a', 'only the order had changed'],
   [{ a: 'pool: 9' }, { a: 'pool: 0' }, { a: 'pool: 5' }, null, 'the line is fixed'],
   [{ a: '1', b: '1' }, { a: '2', b: '2' }, { a: '2', b: '1' }, null, 'only a part comes back'],
 ] as const)
   test(`an undone change ${expected === null ? 'stays away' : 'comes back'}: ${why}`, () =>
-    assert.equal(findUndoneChange(sources(base), sources(undone), sources(next)), expected && `ConfigMap web-config, ${expected}`));
+    assert.equal(
+      findUndoneChange(sources(base), sources(undone), sources(next)),
+      expected && `ConfigMap web-config, ${expected}`,
+    ));
 
 test("an undone change of a Secret is named by its key, and never by the Secret's bytes", () => {
-  const secret = (password: string) => sources({ password }).map((it) => ({ ...it, kind: 'Secret' as const }));
-  assert.equal(findUndoneChange(secret('old'), secret('new'), secret('new')), 'Secret web-config, key password');
+  const secret = (password: string) =>
+    sources({ password }).map((it) => ({ ...it, kind: 'Secret' as const }));
+  assert.equal(
+    findUndoneChange(secret('old'), secret('new'), secret('new')),
+    'Secret web-config, key password',
+  );
 });

@@ -22,17 +22,25 @@ const MAY_SHRINK_BYTES = 1024;
  * Returns what is suspicious in an edit, compared with stable, or null. The message has key names and sizes, never content.
  * Added and removed sources are not checked: they come from an edit of the policy.
  */
-export function compareWithStable(stable: readonly Source[], next: readonly Source[], limits: Limits): string | null {
+export function compareWithStable(
+  stable: readonly Source[],
+  next: readonly Source[],
+  limits: Limits,
+): string | null {
   const found = stable.flatMap((before) => {
     const after = next.find(({ kind, name }) => kind === before.kind && name === before.name);
-    return after === undefined ? [] : [...changesIn(before, after, limits), ...shrinkingIn(before, after, limits)];
+    return after === undefined
+      ? []
+      : [...changesIn(before, after, limits), ...shrinkingIn(before, after, limits)];
   });
   return found.length === 0 ? null : sentence(found);
 }
 
 function changesIn(before: Source, after: Source, { maxGrowth, allow }: Limits): readonly string[] {
   if (after.files.length === 0 && before.files.length > 1 && !allow.includes('Empty'))
-    return [`${before.kind} ${before.name}: the edit leaves it empty (preflight.allow: Empty lets it)`];
+    return [
+      `${before.kind} ${before.name}: the edit leaves it empty (preflight.allow: Empty lets it)`,
+    ];
   const files = new Map(after.files.map((file) => [file.key, file]));
   const maxGrowthFactor = 1 + Number.parseInt(maxGrowth, 10) / 100;
   return before.files.flatMap((oldFile) => {
@@ -41,22 +49,42 @@ function changesIn(before: Source, after: Source, { maxGrowth, allow }: Limits):
     // A removed key is an ordinary edit: the first pod shows whether it was needed.
     if (newFile === undefined) return [];
     if (isBlank(newFile) && !isBlank(oldFile))
-      return allow.includes('Empty') ? [] : [`${label}: the edit leaves it empty (preflight.allow: Empty lets it)`];
-    if (newFile.bytes.length <= SMALL_BYTES || newFile.bytes.length <= oldFile.bytes.length * maxGrowthFactor) return [];
+      return allow.includes('Empty')
+        ? []
+        : [`${label}: the edit leaves it empty (preflight.allow: Empty lets it)`];
+    if (
+      newFile.bytes.length <= SMALL_BYTES ||
+      newFile.bytes.length <= oldFile.bytes.length * maxGrowthFactor
+    )
+      return [];
     const size = `from ${oldFile.bytes.length} to ${newFile.bytes.length} bytes`;
-    return [`${label}: the edit makes it grow ${size}, by more than preflight.maxGrowth, which is ${maxGrowth}`];
+    return [
+      `${label}: the edit makes it grow ${size}, by more than preflight.maxGrowth, which is ${maxGrowth}`,
+    ];
   });
 }
 
 /** Blank keys do not count here, because `changesIn` judges them. Removed keys count only if several are removed. */
 function shrinkingIn(before: Source, after: Source, { maxShrink }: Limits): readonly string[] {
-  const sizes = new Map(after.files.map((file) => [file.key, isBlank(file) ? 0 : file.bytes.length]));
-  const areSeveralRemoved = sizes.size > 0 && before.files.filter(({ key }) => !sizes.has(key)).length > 1;
-  const oldBytes = before.files.reduce((sum, { key, bytes }) => sum + ((sizes.get(key) ?? areSeveralRemoved) ? bytes.length : 0), 0);
+  const sizes = new Map(
+    after.files.map((file) => [file.key, isBlank(file) ? 0 : file.bytes.length]),
+  );
+  const areSeveralRemoved =
+    sizes.size > 0 && before.files.filter(({ key }) => !sizes.has(key)).length > 1;
+  const oldBytes = before.files.reduce(
+    (sum, { key, bytes }) => sum + ((sizes.get(key) ?? areSeveralRemoved) ? bytes.length : 0),
+    0,
+  );
   const newBytes = [...sizes.values()].reduce((sum, size) => sum + size, 0);
-  if (oldBytes <= MAY_SHRINK_BYTES || newBytes >= oldBytes * (1 - Number.parseInt(maxShrink, 10) / 100)) return [];
+  if (
+    oldBytes <= MAY_SHRINK_BYTES ||
+    newBytes >= oldBytes * (1 - Number.parseInt(maxShrink, 10) / 100)
+  )
+    return [];
   const size = `from ${oldBytes} to ${newBytes} bytes`;
-  return [`${before.kind} ${before.name}: the edit makes it shrink ${size}, by more than preflight.maxShrink, which is ${maxShrink}`];
+  return [
+    `${before.kind} ${before.name}: the edit makes it shrink ${size}, by more than preflight.maxShrink, which is ${maxShrink}`,
+  ];
 }
 
 function isBlank({ bytes }: SourceFile): boolean {
@@ -68,32 +96,60 @@ function isBlank({ bytes }: SourceFile): boolean {
  * Returns the names of its parts if `next` has all of them, and otherwise null. Keys are compared line by line, and JSON member by
  * member, so other edits of the same key hide nothing. A Secret's lines are never quoted.
  */
-export function findUndoneChange(base: readonly Source[], undone: readonly Source[], next: readonly Source[]): string | null {
+export function findUndoneChange(
+  base: readonly Source[],
+  undone: readonly Source[],
+  next: readonly Source[],
+): string | null {
   const names: string[] = [];
   for (const source of undone) {
-    const [baseFiles, undoneFiles, nextFiles] = [filesOf(base, source), filesOf(undone, source), filesOf(next, source)];
+    const [baseFiles, undoneFiles, nextFiles] = [
+      filesOf(base, source),
+      filesOf(undone, source),
+      filesOf(next, source),
+    ];
     for (const key of new Set([...baseFiles.keys(), ...undoneFiles.keys()])) {
-      const [baseText, undoneText, nextText] = [baseFiles.get(key), undoneFiles.get(key), nextFiles.get(key)];
+      const [baseText, undoneText, nextText] = [
+        baseFiles.get(key),
+        undoneFiles.get(key),
+        nextFiles.get(key),
+      ];
       if (baseText === undoneText) continue;
-      const [baseLines, undoneLines, nextLines] = [countLines(baseText), countLines(undoneText), countLines(nextText)];
+      const [baseLines, undoneLines, nextLines] = [
+        countLines(baseText),
+        countLines(undoneText),
+        countLines(nextText),
+      ];
       /** 1 if the line was added since `base`, -1 if it was removed, and 0 otherwise. */
-      const change = (counts: ReadonlyMap<string, number>, line: string) => Math.sign((counts.get(line) ?? 0) - (baseLines.get(line) ?? 0));
-      const changed = [...new Set([...undoneLines.keys(), ...baseLines.keys()])].filter((line) => change(undoneLines, line) !== 0);
+      const change = (counts: ReadonlyMap<string, number>, line: string) =>
+        Math.sign((counts.get(line) ?? 0) - (baseLines.get(line) ?? 0));
+      const changed = [...new Set([...undoneLines.keys(), ...baseLines.keys()])].filter(
+        (line) => change(undoneLines, line) !== 0,
+      );
       const hasSameChange = (line: string) => change(nextLines, line) === change(undoneLines, line);
-      if (changed.length === 0 ? nextText !== undoneText : !changed.every(hasSameChange)) return null;
-      const quote = (line: string) => ` ${change(undoneLines, line) > 0 ? '+' : '-'}"${firstLine(line, 40)}"`;
-      names.push(`${source.kind} ${source.name}, key ${key}${source.kind === 'Secret' ? '' : changed.slice(0, 2).map(quote).join('')}`);
+      if (changed.length === 0 ? nextText !== undoneText : !changed.every(hasSameChange))
+        return null;
+      const quote = (line: string) =>
+        ` ${change(undoneLines, line) > 0 ? '+' : '-'}"${firstLine(line, 40)}"`;
+      names.push(
+        `${source.kind} ${source.name}, key ${key}${source.kind === 'Secret' ? '' : changed.slice(0, 2).map(quote).join('')}`,
+      );
     }
   }
   return names.length === 0 ? null : sentence(names);
 }
 
 function filesOf(sources: readonly Source[], { kind, name }: Source): ReadonlyMap<string, string> {
-  return new Map(sources.find((it) => it.kind === kind && it.name === name)?.files.map(({ key, bytes }) => [key, bytes.toString()]));
+  return new Map(
+    sources
+      .find((it) => it.kind === kind && it.name === name)
+      ?.files.map(({ key, bytes }) => [key, bytes.toString()]),
+  );
 }
 
 function countLines(text = ''): ReadonlyMap<string, number> {
   const counts = new Map<string, number>();
-  for (const line of text.split(/[\n,;{}]/).map((it) => it.trim())) if (line !== '') counts.set(line, (counts.get(line) ?? 0) + 1);
+  for (const line of text.split(/[\n,;{}]/).map((it) => it.trim()))
+    if (line !== '') counts.set(line, (counts.get(line) ?? 0) + 1);
   return counts;
 }

@@ -43,7 +43,10 @@ test('a check does not read what somebody else made under the name of its conten
   jobs.reads = { metadata: { labels: {} } };
   verdict();
   await pass(0);
-  assert.match(JSON.stringify(verdict()), /somebody else made ConfigMap web-preflight-[0-9a-f]{8}-0, which the check would read/);
+  assert.match(
+    JSON.stringify(verdict()),
+    /somebody else made ConfigMap web-preflight-[0-9a-f]{8}-0, which the check would read/,
+  );
   assert.equal(jobs.isThere, false, 'the next Job reads an object of another name');
 
   jobs.reads = { metadata: { labels: { 'fleetreload.dev/kept': 'check' } } };
@@ -64,7 +67,8 @@ test('what a schema says of an edit stays true: it is asked once', async () => {
 test('a namespace with many checks keeps no other one waiting', async () => {
   const { checks, jobs, pass } = open();
   jobs.hangs = 'noisy';
-  for (let i = 0; i < 20; i++) checks.verdictOn(aPolicy(COMMAND, `noisy-${i}`, 'noisy'), contentOf('one'), PODS);
+  for (let i = 0; i < 20; i++)
+    checks.verdictOn(aPolicy(COMMAND, `noisy-${i}`, 'noisy'), contentOf('one'), PODS);
   checks.verdictOn(aPolicy(COMMAND, 'web', 'quiet'), contentOf('one'), PODS);
   await pass(0);
   assert.equal(jobs.made, 1);
@@ -75,7 +79,11 @@ function aPolicy(preflight: object, name = 'web', namespace = 'shop'): ReloadPol
     apiVersion: 'fleetreload.dev/v1alpha1',
     kind: 'ReloadPolicy',
     metadata: { name, namespace, uid: `${namespace}-${name}`, resourceVersion: '1' },
-    spec: { sources: [{ configMap: { name: 'web' } }], targets: { selector: { matchLabels: { app: 'web' } } }, preflight },
+    spec: {
+      sources: [{ configMap: { name: 'web' } }],
+      targets: { selector: { matchLabels: { app: 'web' } } },
+      preflight,
+    },
   });
 }
 
@@ -99,15 +107,24 @@ function open() {
   const kube = {
     list: async (path: string) => {
       await answers(path);
-      return { metadata: { resourceVersion: '1' }, items: path.includes('/deployments') ? [{ spec: { template } }] : [] };
+      return {
+        metadata: { resourceVersion: '1' },
+        items: path.includes('/deployments') ? [{ spec: { template } }] : [],
+      };
     },
     get: async (path: string) => {
       if (path.includes('/configmaps/')) return jobs.reads;
-      return job && { ...job, status: { conditions: jobs.end === null ? [] : [{ type: jobs.end, status: 'True' }] } };
+      return (
+        job && {
+          ...job,
+          status: { conditions: jobs.end === null ? [] : [{ type: jobs.end, status: 'True' }] },
+        }
+      );
     },
     create: async (path: string, body: { readonly metadata: object }) => {
       if (!path.endsWith('/jobs')) {
-        if (jobs.reads !== null) throw new KubeError('exists', { status: 409, reason: 'AlreadyExists' });
+        if (jobs.reads !== null)
+          throw new KubeError('exists', { status: 409, reason: 'AlreadyExists' });
         return body;
       }
       jobs.made++;
@@ -127,6 +144,12 @@ function open() {
     judged.times++;
     return { kind: 'bad', message: 'it is no number' } as const;
   };
-  const checks = createChecks({ kube: kube as never, onNews() {}, log: { warn() {} }, judgeSchemas, time });
+  const checks = createChecks({
+    kube: kube as never,
+    onNews() {},
+    log: { warn() {} },
+    judgeSchemas,
+    time,
+  });
   return { checks, jobs, judged, pass };
 }

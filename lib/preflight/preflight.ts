@@ -51,29 +51,49 @@ const PASSED: CheckVerdict = { kind: 'passed' };
  * Runs the checks that are too slow for a reconcile. Content is first checked against its JSON Schemas.
  * If it passes, a Job runs the app's own checker. Each step has its own queue, whose keys are `NAMESPACE/UID` of the policy.
  */
-export function createChecks({ kube, onNews, log, judgeSchemas = validateInChildProcess, time }: ChecksOptions) {
+export function createChecks({
+  kube,
+  onNews,
+  log,
+  judgeSchemas = validateInChildProcess,
+  time,
+}: ChecksOptions) {
   const byUid = new Map<string, Entry>();
   const entryAt = (key: string) => byUid.get(key.slice(key.indexOf('/') + 1));
   const onError = (key: string, error: unknown) => {
     const { namespace, name } = entryAt(key)?.policy.metadata ?? {};
-    log.warn({ namespace, policy: name, err: error }, 'a preflight check could not be polled; trying again');
+    log.warn(
+      { namespace, policy: name, err: error },
+      'a preflight check could not be polled; trying again',
+    );
   };
   // A schema check takes much CPU and memory, so only one runs at a time.
   const schemaQueue = createQueue({ onError, time, workers: 1, work: checkSchemas });
-  const jobQueue = createQueue({ onError, time, workers: WORKERS, perNamespace: WORKERS_PER_NAMESPACE, work: pollJob });
+  const jobQueue = createQueue({
+    onError,
+    time,
+    workers: WORKERS,
+    perNamespace: WORKERS_PER_NAMESPACE,
+    work: pollJob,
+  });
 
   return {
     verdictOn,
     forget,
     /** Stops when the leadership ends. Running Jobs are left to the next leader. */
-    stop: async (): Promise<void> => void (await Promise.all([schemaQueue.stop(), jobQueue.stop()])),
+    stop: async (): Promise<void> =>
+      void (await Promise.all([schemaQueue.stop(), jobQueue.stop()])),
   };
 
   /**
    * Returns the current verdict on the content. The first call starts the check. Other content, or null, cancels it.
    * The owner of `pods` provides the pod template. `onNews` is called when the verdict changes.
    */
-  function verdictOn(policy: ReloadPolicy, content: RevisionContent | null, pods: readonly Pod[]): CheckVerdict {
+  function verdictOn(
+    policy: ReloadPolicy,
+    content: RevisionContent | null,
+    pods: readonly Pod[],
+  ): CheckVerdict {
     const { namespace, uid } = policy.metadata;
     const { jsonSchema, command } = policy.spec.preflight;
     const hasSchemas = jsonSchema.length > 0;
@@ -88,8 +108,16 @@ export function createChecks({ kube, onNews, log, judgeSchemas = validateInChild
     const before = byUid.get(uid);
     if (before?.fingerprint === fingerprint) return before.verdict;
     forget(uid);
-    const check = command === undefined ? null : createCheck(kube, { policy, content, owner: owner ?? null });
-    byUid.set(uid, { policy, content, fingerprint, check, passedSchemas: !hasSchemas, verdict: RUNNING });
+    const check =
+      command === undefined ? null : createCheck(kube, { policy, content, owner: owner ?? null });
+    byUid.set(uid, {
+      policy,
+      content,
+      fingerprint,
+      check,
+      passedSchemas: !hasSchemas,
+      verdict: RUNNING,
+    });
     (hasSchemas ? schemaQueue : jobQueue).add(`${namespace}/${uid}`);
     return RUNNING;
   }
@@ -97,12 +125,18 @@ export function createChecks({ kube, onNews, log, judgeSchemas = validateInChild
   async function checkSchemas(key: string): Promise<void> {
     const entry = entryAt(key);
     if (entry === undefined) return;
-    const schemaVerdict = await judgeSchemas(entry.content.sources, entry.policy.spec.preflight.jsonSchema);
+    const schemaVerdict = await judgeSchemas(
+      entry.content.sources,
+      entry.policy.spec.preflight.jsonSchema,
+    );
     // Newer content replaced this entry meanwhile, and waits in the queue.
     if (entryAt(key) !== entry) return;
     entry.passedSchemas = schemaVerdict.kind === 'good';
     if (entry.passedSchemas && entry.check !== null) return jobQueue.add(key);
-    setVerdict(entry, schemaVerdict.kind === 'good' ? PASSED : { kind: 'failed', message: schemaVerdict.message });
+    setVerdict(
+      entry,
+      schemaVerdict.kind === 'good' ? PASSED : { kind: 'failed', message: schemaVerdict.message },
+    );
     // A schema violation is not checked again. Only another edit or another schema can change the verdict.
     if (schemaVerdict.kind === 'too slow') schemaQueue.addAfter(key, TOO_SLOW_POLL_MS);
   }
@@ -115,7 +149,8 @@ export function createChecks({ kube, onNews, log, judgeSchemas = validateInChild
       const verdict = await entry.check.poll().catch(failIfRefused);
       if (entryAt(key) !== entry) return;
       setVerdict(entry, verdict);
-      if (verdict.kind !== 'passed') return jobQueue.addAfter(key, verdict.kind === 'running' ? POLL_MS : FAILED_POLL_MS);
+      if (verdict.kind !== 'passed')
+        return jobQueue.addAfter(key, verdict.kind === 'running' ? POLL_MS : FAILED_POLL_MS);
     }
     await entry.check.end();
     entry.check = null;
@@ -133,7 +168,10 @@ export function createChecks({ kube, onNews, log, judgeSchemas = validateInChild
     byUid.delete(uid);
     entry?.check?.end().catch((error: unknown) => {
       const { namespace, name } = entry.policy.metadata;
-      log.warn({ namespace, policy: name, err: error }, "preflight's Job could not be deleted; Kubernetes deletes it within an hour");
+      log.warn(
+        { namespace, policy: name, err: error },
+        "preflight's Job could not be deleted; Kubernetes deletes it within an hour",
+      );
     });
   }
 }

@@ -14,7 +14,12 @@ const schema = {
 };
 const WHERE = 'ConfigMap app-config, key';
 
-const rows: readonly (readonly [title: string, key: string, text: string, expected: string | null])[] = [
+const rows: readonly (readonly [
+  title: string,
+  key: string,
+  text: string,
+  expected: string | null,
+])[] = [
   ['JSON that is as it should be', 'app.json', '{"limits":{"rate":10},"zones":["a"]}', null],
   ['YAML that is as it should be', 'app.yaml', 'limits: { rate: 10 }\n', null],
   [
@@ -23,42 +28,93 @@ const rows: readonly (readonly [title: string, key: string, text: string, expect
     '{"limits":{"rate":"10"}}',
     `${WHERE} app.json: /limits/rate: Instance type "string" is invalid. Expected "number"`,
   ],
-  ['a field that is missing', 'app.json', '{}', `${WHERE} app.json: /: Instance does not have required property "limits"`],
-  ['a mistyped field', 'app.json', '{"limits":{},"zone":[]}', `${WHERE} app.json: /zone: the schema allows no such field`],
+  [
+    'a field that is missing',
+    'app.json',
+    '{}',
+    `${WHERE} app.json: /: Instance does not have required property "limits"`,
+  ],
+  [
+    'a mistyped field',
+    'app.json',
+    '{"limits":{},"zone":[]}',
+    `${WHERE} app.json: /zone: the schema allows no such field`,
+  ],
   [
     'what a definition says',
     'app.yaml',
     'limits: {}\nzones: [a, c]',
     `${WHERE} app.yaml: /zones/1: Instance does not match any of ["a","b"]`,
   ],
-  ['half a file', 'app.json', '{"limits":', `${WHERE} app.json: it is no JSON: Unexpected end of JSON input`],
-  ['a key that no source has', 'other.json', '', 'preflight.jsonSchema: no source app-config has a key app.json'],
+  [
+    'half a file',
+    'app.json',
+    '{"limits":',
+    `${WHERE} app.json: it is no JSON: Unexpected end of JSON input`,
+  ],
+  [
+    'a key that no source has',
+    'other.json',
+    '',
+    'preflight.jsonSchema: no source app-config has a key app.json',
+  ],
 ];
 for (const [title, key, text, expected] of rows) {
   test(`a JSON Schema tells ${title}`, () => {
-    const sources = [{ kind: 'ConfigMap' as const, name: 'app-config', files: [{ key, bytes: Buffer.from(text) }] }];
+    const sources = [
+      {
+        kind: 'ConfigMap' as const,
+        name: 'app-config',
+        files: [{ key, bytes: Buffer.from(text) }],
+      },
+    ];
     const asked = key === 'other.json' ? 'app.json' : key;
-    assert.equal(faultsBySchema(buildSchemaInput(sources, [{ source: 'app-config', key: asked, schema }])), expected);
+    assert.equal(
+      faultsBySchema(buildSchemaInput(sources, [{ source: 'app-config', key: asked, schema }])),
+      expected,
+    );
   });
 }
 
 test('a JSON Schema repeats nothing of a Secret', () => {
-  const sources = [{ kind: 'Secret' as const, name: 'login', files: [{ key: 'users.json', bytes: Buffer.from('{"alice":1}') }] }];
-  const message = faultsBySchema(buildSchemaInput(sources, [{ source: 'login', key: 'users.json', schema }]));
+  const sources = [
+    {
+      kind: 'Secret' as const,
+      name: 'login',
+      files: [{ key: 'users.json', bytes: Buffer.from('{"alice":1}') }],
+    },
+  ];
+  const message = faultsBySchema(
+    buildSchemaInput(sources, [{ source: 'login', key: 'users.json', schema }]),
+  );
   assert.equal(message, 'Secret login, key users.json: it is not what its JSON Schema asks for');
 });
 
 test('a JSON Schema that refers to what it does not have is said to be wrong', () => {
-  const sources = [{ kind: 'ConfigMap' as const, name: 'c', files: [{ key: 'a.json', bytes: Buffer.from('1') }] }];
+  const sources = [
+    { kind: 'ConfigMap' as const, name: 'c', files: [{ key: 'a.json', bytes: Buffer.from('1') }] },
+  ];
   const message = faultsBySchema(
-    buildSchemaInput(sources, [{ source: 'c', key: 'a.json', schema: { $ref: 'https://example.com/other' } }]),
+    buildSchemaInput(sources, [
+      { source: 'c', key: 'a.json', schema: { $ref: 'https://example.com/other' } },
+    ]),
   );
-  assert.match(message ?? '', /^ConfigMap c, key a\.json: its JSON Schema cannot be used: Unresolved \$ref/);
+  assert.match(
+    message ?? '',
+    /^ConfigMap c, key a\.json: its JSON Schema cannot be used: Unresolved \$ref/,
+  );
 });
 
 const judge = (text: string, schema: Readonly<Record<string, unknown>>, maxMs?: number) =>
   validateInChildProcess(
-    [{ kind: 'ConfigMap', name: 'web', digest: null, files: [{ key: 'a.json', bytes: Buffer.from(text) }] }],
+    [
+      {
+        kind: 'ConfigMap',
+        name: 'web',
+        digest: null,
+        files: [{ key: 'a.json', bytes: Buffer.from(text) }],
+      },
+    ],
     [{ source: 'web', key: 'a.json', schema }],
     maxMs,
   );
@@ -73,14 +129,25 @@ test('a process of its own says what a JSON Schema says', async () => {
 
 const ALTERNATIVES = '.+|'.repeat(9_700);
 for (const [what, text, schema] of [
-  ['a pattern that takes years to match', JSON.stringify(`${'a'.repeat(60)}!`), { pattern: '^(a+)+$' }],
+  [
+    'a pattern that takes years to match',
+    JSON.stringify(`${'a'.repeat(60)}!`),
+    { pattern: '^(a+)+$' },
+  ],
   // V8 does not hear of any deadline while it compiles a regular expression.
-  ['a pattern that takes minutes to compile', '"é€"', { pattern: `(?:${ALTERNATIVES}x)(?:${ALTERNATIVES}x)` }],
+  [
+    'a pattern that takes minutes to compile',
+    '"é€"',
+    { pattern: `(?:${ALTERNATIVES}x)(?:${ALTERNATIVES}x)` },
+  ],
   ['a schema that never ends', '[]', { anyOf: [{ $ref: '#' }, { $ref: '#' }] }],
 ] as const)
   test(`${what} is given up`, async () => {
     const judged = await judge(text, schema, 1_000);
-    assert.match(judged.kind === 'good' ? '' : judged.message, /needs more than 5 s or 128 MiB|cannot be used/);
+    assert.match(
+      judged.kind === 'good' ? '' : judged.message,
+      /needs more than 5 s or 128 MiB|cannot be used/,
+    );
   });
 
 test('a process is killed that takes too much memory outside of its heap', async () => {

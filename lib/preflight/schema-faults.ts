@@ -15,7 +15,9 @@ export type SchemaEntry = ReloadPolicySpec['preflight']['jsonSchema'][number];
 
 /** JSON Schemas and their sources. Files are text, because the input goes to another process as JSON. */
 export type SchemaInput = {
-  readonly sources: readonly (Pick<SourceContent, 'kind' | 'name'> & { readonly files: readonly { key: string; text: string }[] })[];
+  readonly sources: readonly (Pick<SourceContent, 'kind' | 'name'> & {
+    readonly files: readonly { key: string; text: string }[];
+  })[];
   readonly schemas: readonly SchemaEntry[];
 };
 
@@ -24,11 +26,14 @@ export function buildSchemaInput(
   sources: readonly Pick<SourceContent, 'kind' | 'name' | 'files'>[],
   schemas: readonly SchemaEntry[],
 ): SchemaInput {
-  const hasSchema = (name: string, key: string) => schemas.some((entry) => entry.source === name && entry.key === key);
+  const hasSchema = (name: string, key: string) =>
+    schemas.some((entry) => entry.source === name && entry.key === key);
   const texts = sources.map(({ kind, name, files }) => ({
     kind,
     name,
-    files: files.filter(({ key }) => hasSchema(name, key)).map(({ key, bytes }) => ({ key, text: bytes.toString('utf8') })),
+    files: files
+      .filter(({ key }) => hasSchema(name, key))
+      .map(({ key, bytes }) => ({ key, text: bytes.toString('utf8') })),
   }));
   return { sources: texts, schemas };
 }
@@ -45,13 +50,20 @@ const MAX_MESSAGE_LENGTH = 120;
 export function faultsBySchema({ sources, schemas }: SchemaInput): string | null {
   const found = schemas.flatMap((entry) => {
     const { source: name, key, schema } = entry;
-    const source = sources.find((it) => it.name === name && it.files.some((file) => file.key === key));
+    const source = sources.find(
+      (it) => it.name === name && it.files.some((file) => file.key === key),
+    );
     const file = source?.files.find((it) => it.key === key);
-    if (source === undefined || file === undefined) return [`preflight.jsonSchema: no source ${name} has a key ${key}`];
+    if (source === undefined || file === undefined)
+      return [`preflight.jsonSchema: no source ${name} has a key ${key}`];
     const what = `${source.kind} ${name}, key ${key}`;
     const fault = faultIn(file.text, key, schema);
     if (fault === null) return [];
-    return [source.kind === 'Secret' ? `${what}: it is not what its JSON Schema asks for` : `${what}: ${fault}`];
+    return [
+      source.kind === 'Secret'
+        ? `${what}: it is not what its JSON Schema asks for`
+        : `${what}: ${fault}`,
+    ];
   });
   return found.length === 0 ? null : sentence(found);
 }
@@ -88,15 +100,21 @@ const WRAPPER_KEYWORDS = { $ref: true, $dynamicRef: true, allOf: true };
 
 /** Keeps the innermost errors. The validator reports `/limits/rate is no number`, and also `/limits does not match`. */
 function innermost(errors: readonly OutputUnit[]): readonly OutputUnit[] {
-  const isInside = (inner: OutputUnit, outer: OutputUnit) => inner.instanceLocation.startsWith(`${outer.instanceLocation}/`);
+  const isInside = (inner: OutputUnit, outer: OutputUnit) =>
+    inner.instanceLocation.startsWith(`${outer.instanceLocation}/`);
   return errors.filter(
-    (it) => CONTAINER_KEYWORDS.has(it.keyword) || !(it.keyword in WRAPPER_KEYWORDS || errors.some((other) => isInside(other, it))),
+    (it) =>
+      CONTAINER_KEYWORDS.has(it.keyword) ||
+      !(it.keyword in WRAPPER_KEYWORDS || errors.some((other) => isInside(other, it))),
   );
 }
 
 /** `/limits/rate: Instance type "string" is invalid. Expected "number".` */
 function describeError({ instanceLocation, keyword, error }: OutputUnit): string {
-  const why = keyword === 'false' ? 'the schema allows no such field' : firstLine(error, MAX_MESSAGE_LENGTH).replace(/\.$/, '');
+  const why =
+    keyword === 'false'
+      ? 'the schema allows no such field'
+      : firstLine(error, MAX_MESSAGE_LENGTH).replace(/\.$/, '');
   return `${escaped(instanceLocation.replace(/^#/, '') || '/')}: ${why}`;
 }
 
@@ -108,9 +126,13 @@ const MAX_RESIDENT_MIB = 256;
 const MEMORY_POLL_MS = 50;
 
 /** The program is next to this file, both in a checkout and in the image. */
-const PROGRAM = fileURLToPath(new URL(`schema-program${extname(import.meta.url)}`, import.meta.url));
+const PROGRAM = fileURLToPath(
+  new URL(`schema-program${extname(import.meta.url)}`, import.meta.url),
+);
 
-export type SchemaVerdict = { readonly kind: 'good' } | { readonly kind: 'bad' | 'too slow'; readonly message: string };
+export type SchemaVerdict =
+  | { readonly kind: 'good' }
+  | { readonly kind: 'bad' | 'too slow'; readonly message: string };
 
 /**
  * Validates sources in a child process. Tenants write the schemas and documents, so validation may take unlimited time or memory.
@@ -130,7 +152,10 @@ export function validateInChildProcess(
         const message = JSON.parse(answer) as string | null;
         resolve(message === null ? { kind: 'good' } : { kind: 'bad', message });
       } else if (error.signal != null) resolve({ kind: 'too slow', message: TOO_SLOW_MESSAGE });
-      else reject(new Error(`the JSON Schemas could not be asked: ${stderr.slice(-500) || error.message}`));
+      else
+        reject(
+          new Error(`the JSON Schemas could not be asked: ${stderr.slice(-500) || error.message}`),
+        );
     });
     killWhenLarge(child);
     // A killed process does not read all of its input, which causes EPIPE.
@@ -142,7 +167,8 @@ export function validateInChildProcess(
 function killWhenLarge(child: ChildProcess): void {
   const checkMemory = async () => {
     const status = await readFile(`/proc/${child.pid}/status`, 'utf8').catch(() => '');
-    if (Number(/^VmRSS:\s+(\d+) kB/m.exec(status)?.[1]) > MAX_RESIDENT_MIB * 1024) child.kill('SIGKILL');
+    if (Number(/^VmRSS:\s+(\d+) kB/m.exec(status)?.[1]) > MAX_RESIDENT_MIB * 1024)
+      child.kill('SIGKILL');
   };
   const timer = setInterval(() => void checkMemory(), MEMORY_POLL_MS);
   child.once('close', () => clearInterval(timer));

@@ -16,7 +16,9 @@ for (const { name, pod, answer } of shapes()) {
 }
 
 test('a sidecar that was written by hand goes, too, and what it fills shows the ConfigMap again', () => {
-  const [deployment] = parseAllDocuments(readFileSync('examples/nginx/4-web.yaml', 'utf8'), { merge: true });
+  const [deployment] = parseAllDocuments(readFileSync('examples/nginx/4-web.yaml', 'utf8'), {
+    merge: true,
+  });
   const pod = shownWithout(deployment?.toJS().spec.template);
   assert.deepEqual(
     allContainers(pod).map(({ name }) => name),
@@ -24,14 +26,23 @@ test('a sidecar that was written by hand goes, too, and what it fills shows the 
   );
   const [config] = pod.spec.containers[0]?.volumeMounts ?? [];
   assert.deepEqual(config, { name: 'web-config', mountPath: '/etc/nginx/conf.d', readOnly: true });
-  assert.deepEqual(referencesIn({ volumes: pod.spec.volumes?.filter(({ name }) => name === 'web-config') } as Referring), [
-    'ConfigMap/web-config',
-  ]);
+  assert.deepEqual(
+    referencesIn({
+      volumes: pod.spec.volumes?.filter(({ name }) => name === 'web-config'),
+    } as Referring),
+    ['ConfigMap/web-config'],
+  );
 });
 
 test('a sidecar that does not say what it fills leaves nothing to show', () => {
-  const sidecar = { name: 'fleet-reload', volumeMounts: [{ name: 'state', mountPath: '/fleet/state' }] };
-  assert.equal(withoutSidecars({ spec: { initContainers: [sidecar], containers: [{ name: 'app' }] } }), null);
+  const sidecar = {
+    name: 'fleet-reload',
+    volumeMounts: [{ name: 'state', mountPath: '/fleet/state' }],
+  };
+  assert.equal(
+    withoutSidecars({ spec: { initContainers: [sidecar], containers: [{ name: 'app' }] } }),
+    null,
+  );
 });
 
 test('one that was written by hand says which sources are optional', () => {
@@ -41,9 +52,16 @@ test('one that was written by hand says which sources are optional', () => {
     volumeMounts: [{ name: 'extra', mountPath: '/fleet/volumes/secrets/extra' }],
   };
   const volumes = [{ name: 'extra', emptyDir: {} }];
-  assert.deepEqual(shownWithout({ spec: { initContainers: [sidecar], containers: [{ name: 'app' }], volumes } }).spec.volumes, [
-    { name: 'extra', projected: { defaultMode: 0o644, sources: [{ secret: { name: 'extra', optional: true } }] } },
-  ]);
+  assert.deepEqual(
+    shownWithout({ spec: { initContainers: [sidecar], containers: [{ name: 'app' }], volumes } })
+      .spec.volumes,
+    [
+      {
+        name: 'extra',
+        projected: { defaultMode: 0o644, sources: [{ secret: { name: 'extra', optional: true } }] },
+      },
+    ],
+  );
 });
 
 function shownWithout(pod: PodManifest): PodManifest {
@@ -57,12 +75,19 @@ function seenIn(pod: PodManifest): object {
     name,
     mounts: volumeMounts.map(({ name, mountPath, subPath = '' }) => {
       const volume = volumes.get(name);
-      const shown = volume === undefined ? [] : shownBy(volume).map((it) => it && { kind: it.kind, name: it.name, items: pathsOf(it) });
+      const shown =
+        volume === undefined
+          ? []
+          : shownBy(volume).map((it) => it && { kind: it.kind, name: it.name, items: pathsOf(it) });
       return { mountPath, subPath: posix.normalize(subPath), shown };
     }),
   }));
 }
 
-function pathsOf({ items = [] }: { readonly items?: readonly { readonly key: string; readonly path: string }[] | undefined }): object {
+function pathsOf({
+  items = [],
+}: {
+  readonly items?: readonly { readonly key: string; readonly path: string }[] | undefined;
+}): object {
   return items.map(({ key, path }) => [key, path]);
 }

@@ -5,7 +5,9 @@ import { destination, pino } from 'pino';
 import { Command, CommanderError, InvalidArgumentError, Option } from 'commander';
 
 /** The part of a pino logger that we use. A test can pass four functions. */
-export type Log = Readonly<Record<'debug' | 'info' | 'warn' | 'error', (fields: object, message: string) => void>>;
+export type Log = Readonly<
+  Record<'debug' | 'info' | 'warn' | 'error', (fields: object, message: string) => void>
+>;
 
 /** JSON lines on stdout: `level` as a word, `ts` in ISO 8601, `msg`, and the ids `namespace`, `policy`, `pod`, `revision`, `attempt`. */
 export function createLog(level: string, identity: string): Log {
@@ -82,7 +84,12 @@ export const machineClock: Clock = {
 };
 
 /** One flag. `fallback` is the default, as a user would type it. `parse` throws an Error that says what is wrong with a value. */
-export type Flag<T> = { readonly name: string; readonly fallback: string; readonly help: string; readonly parse: (text: string) => T };
+export type Flag<T> = {
+  readonly name: string;
+  readonly fallback: string;
+  readonly help: string;
+  readonly parse: (text: string) => T;
+};
 
 type Flags = Readonly<Record<string, Flag<unknown>>>;
 
@@ -96,12 +103,22 @@ export function isUsage(parsed: object): parsed is Usage {
   return 'exitCode' in parsed;
 }
 
-export function flag<T>(name: string, fallback: string, parse: (text: string) => T, help: string): Flag<T> {
+export function flag<T>(
+  name: string,
+  fallback: string,
+  parse: (text: string) => T,
+  help: string,
+): Flag<T> {
   return { name, fallback, parse, help };
 }
 
 /** Parses `args`, which do not include the program's name. Prints nothing and never exits. */
-export function parseFlags<F extends Flags>(name: string, description: string, flags: F, args: readonly string[]): FlagValues<F> | Usage {
+export function parseFlags<F extends Flags>(
+  name: string,
+  description: string,
+  flags: F,
+  args: readonly string[],
+): FlagValues<F> | Usage {
   let output = '';
   const write = (text: string) => (output += text);
   const command = new Command(name)
@@ -110,7 +127,11 @@ export function parseFlags<F extends Flags>(name: string, description: string, f
     .configureHelp({ helpWidth: Infinity })
     .showHelpAfterError('See --help')
     .exitOverride();
-  const options = Object.entries(flags).map(([key, it]) => ({ key, option: createOption(it), flag: it }));
+  const options = Object.entries(flags).map(([key, it]) => ({
+    key,
+    option: createOption(it),
+    flag: it,
+  }));
   for (const { option } of options) command.addOption(option);
   // commander suggests the nearest flag for `--leas x`, but not for `--leas=x`.
   const words = args.flatMap((arg) => /^(--[^=]+)=(.*)$/s.exec(arg)?.slice(1) ?? arg);
@@ -129,14 +150,16 @@ export function parseFlags<F extends Flags>(name: string, description: string, f
 
 /** The option checks a value and keeps its text: commander would turn a parsed null into ''. */
 function createOption({ name, fallback, parse, help }: Flag<unknown>): Option {
-  return new Option(`${name} <value>`, fallback === '' ? help : `${help} (${fallback})`).argParser((text) => {
-    try {
-      parse(text);
-      return text;
-    } catch (error) {
-      throw new InvalidArgumentError((error as Error).message);
-    }
-  });
+  return new Option(`${name} <value>`, fallback === '' ? help : `${help} (${fallback})`).argParser(
+    (text) => {
+      try {
+        parse(text);
+        return text;
+      } catch (error) {
+        throw new InvalidArgumentError((error as Error).message);
+      }
+    },
+  );
 }
 
 export function textOrNull(text: string): string | null {
@@ -145,7 +168,8 @@ export function textOrNull(text: string): string | null {
 
 export function port(text: string): number {
   const number = Number(text);
-  if (!Number.isInteger(number) || number < 0 || number > 65535) throw new Error('A port is a number from 0 to 65535.');
+  if (!Number.isInteger(number) || number < 0 || number > 65535)
+    throw new Error('A port is a number from 0 to 65535.');
   return number;
 }
 
@@ -169,20 +193,35 @@ export function namespacesOrAll(text: string): readonly string[] | null {
 }
 
 function logLevel(text: string): string {
-  if (!['debug', 'info', 'warn', 'error'].includes(text)) throw new Error('The levels are debug, info, warn and error.');
+  if (!['debug', 'info', 'warn', 'error'].includes(text))
+    throw new Error('The levels are debug, info, warn and error.');
   return text;
 }
 
 /** The flags that all three programs have. */
 export const COMMON_FLAGS = {
-  httpPort: flag('--http-port', '9090', port, '/metrics, for Prometheus; it requires the bearer token $METRICS_TOKEN, if that is set'),
+  httpPort: flag(
+    '--http-port',
+    '9090',
+    port,
+    '/metrics, for Prometheus; it requires the bearer token $METRICS_TOKEN, if that is set',
+  ),
   probePort: flag('--probe-port', '9091', port, '/healthz and /readyz, for the kubelet alone'),
   logLevel: flag('--log-level', 'info', logLevel, 'debug, info, warn or error'),
-  kubeconfig: flag('--kubeconfig', '', textOrNull, "a file; default: $KUBECONFIG, or the pod's own ServiceAccount"),
+  kubeconfig: flag(
+    '--kubeconfig',
+    '',
+    textOrNull,
+    "a file; default: $KUBECONFIG, or the pod's own ServiceAccount",
+  ),
 };
 
 /** The settings that come from the environment. The bearer token for /metrics is not a flag, because others can read a command line. */
 export function readEnvironment(env: NodeJS.ProcessEnv) {
   const metricsToken = env['METRICS_TOKEN']?.trim() || null;
-  return { metricsToken, podName: env['POD_NAME'] ?? `pid-${process.pid}`, namespace: env['POD_NAMESPACE'] ?? null };
+  return {
+    metricsToken,
+    podName: env['POD_NAME'] ?? `pid-${process.pid}`,
+    namespace: env['POD_NAMESPACE'] ?? null,
+  };
 }

@@ -42,7 +42,11 @@ export type Epoch = readonly [transitions: number, sequence: number];
 export type Attempt = string;
 
 /** One attempt of one pod at one revision. */
-export type Try = { readonly content: string; readonly revision: string; readonly attempt: Attempt };
+export type Try = {
+  readonly content: string;
+  readonly revision: string;
+  readonly attempt: Attempt;
+};
 
 export type FileEntry = {
   readonly source: SourcePath;
@@ -90,7 +94,11 @@ export type Assign = {
 export const TOO_OLD = 'this sidecar is too old for the handle of its policy: restart the pod';
 
 /** How the app is told to reload. `kind` is a key of the table in sidecar/handles/index.ts, and the other fields depend on it. */
-export type Handle = { readonly kind: string; readonly verify: Verify | null; readonly [field: string]: unknown };
+export type Handle = {
+  readonly kind: string;
+  readonly verify: Verify | null;
+  readonly [field: string]: unknown;
+};
 
 export type Verify =
   | { readonly kind: 'workers' }
@@ -113,7 +121,10 @@ export type Verify =
 export type Want = {
   readonly type: 'want';
   readonly epoch: Epoch;
-  readonly files: readonly { readonly source: SourcePath; readonly key: string }[] | readonly number[] | 'list';
+  readonly files:
+    | readonly { readonly source: SourcePath; readonly key: string }[]
+    | readonly number[]
+    | 'list';
 };
 
 /**
@@ -127,7 +138,11 @@ export type Proof = 'Delivered' | 'Confirmed' | 'Booted' | 'Adopted';
 
 /** The result of one (revision, attempt). `agoMs` comes from the sidecar's monotonic clock, so no two wall clocks are compared. */
 export type Outcome =
-  | { readonly kind: 'applied'; readonly proof: Proof /** When the app took it, or the files were in place. */; readonly agoMs: number }
+  | {
+      readonly kind: 'applied';
+      readonly proof: Proof /** When the app took it, or the files were in place. */;
+      readonly agoMs: number;
+    }
   | {
       readonly kind: 'refused';
       readonly because: string;
@@ -176,7 +191,12 @@ export type Hello = {
    * The files that the app runs. Null if there are none yet, or if a return to the last good files failed.
    * `revision` is null for files from the bootstrap volume.
    */
-  readonly running: { readonly content: string; readonly revision: string | null; readonly proof: Proof; readonly agoMs: number } | null;
+  readonly running: {
+    readonly content: string;
+    readonly revision: string | null;
+    readonly proof: Proof;
+    readonly agoMs: number;
+  } | null;
   /** The last attempt, if it was refused. It comes from the journal. */
   readonly refused: (Try & { readonly because: string; readonly agoMs: number }) | null;
   /** The attempt that is under way. Its ack will follow, so a new leader must not treat the pod as unassigned. */
@@ -201,13 +221,19 @@ export type GateQuestion = {
 };
 
 /** The one answer to a `GateQuestion`. `wrong` is null if the app answered as expected. */
-export type GateAnswer = { readonly type: 'answer'; readonly id: number; readonly wrong: string | null };
+export type GateAnswer = {
+  readonly type: 'answer';
+  readonly id: number;
+  readonly wrong: string | null;
+};
 
 export type FromSidecar = Hello | Want | Ack | GateAnswer;
 export type FromOperator = Assign | TrustCa | GateQuestion;
 
 /** Sorts files by source and key. Both sides use this order for the indexes in a `Want`. */
-export function inOrder<F extends Pick<FileEntry, 'source' | 'key'>>(files: readonly F[]): readonly F[] {
+export function inOrder<F extends Pick<FileEntry, 'source' | 'key'>>(
+  files: readonly F[],
+): readonly F[] {
   const named = files.map((file) => ({ file, name: `${file.source}/${file.key}` }));
   return named.toSorted((a, b) => (a.name < b.name ? -1 : 1)).map(({ file }) => file);
 }

@@ -1,7 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { configMap, secret } from './source-kinds.ts';
-import { ENCLOSED_BYTES, enclosedOf, revisionOf, type SourceContent, type SourceFile } from './content.ts';
+import {
+  ENCLOSED_BYTES,
+  enclosedOf,
+  revisionOf,
+  type SourceContent,
+  type SourceFile,
+} from './content.ts';
 import { digestOf } from './content.ts';
 import { keptName, stableName } from './revisions.ts';
 
@@ -27,7 +33,10 @@ test('an optional source that is not there is another revision than one that is 
 });
 
 test('bytes that move from one key to the next give another digest', () => {
-  assert.notEqual(digestOf([file('a', 'bc'), file('d', '')], key), digestOf([file('a', 'b'), file('d', 'c')], key));
+  assert.notEqual(
+    digestOf([file('a', 'bc'), file('d', '')], key),
+    digestOf([file('a', 'b'), file('d', 'c')], key),
+  );
 });
 
 test('a digest is keyed: it says nothing to somebody who tries contents against it', () => {
@@ -64,12 +73,20 @@ test('the names of what is kept fit into 253 characters and end well', () => {
 });
 
 const aRevision = (...files: readonly Buffer[]) =>
-  revisionOf([{ kind: 'ConfigMap', name: 'web', digest: 'abc', files: files.map((bytes, i) => ({ key: `${i}`, bytes })) }]);
+  revisionOf([
+    {
+      kind: 'ConfigMap',
+      name: 'web',
+      digest: 'abc',
+      files: files.map((bytes, i) => ({ key: `${i}`, bytes })),
+    },
+  ]);
 
 test('a small revision goes out with its assignment, byte for byte', () => {
   const revision = aRevision(Buffer.from('one'), Buffer.from([0, 255, 10]), Buffer.alloc(0));
   const enclosed = enclosedOf(revision) ?? {};
-  for (const file of revision.files) assert.deepEqual(Buffer.from(enclosed[file.sha256] ?? '-', 'base64'), revision.bytes(file));
+  for (const file of revision.files)
+    assert.deepEqual(Buffer.from(enclosed[file.sha256] ?? '-', 'base64'), revision.bytes(file));
 });
 
 test('a large one is asked for', () => {

@@ -48,7 +48,13 @@ export function revisionOf(sources: readonly SourceContent[]): RevisionContent {
     source.files.map(({ key, bytes }): FileEntry => {
       const path = pathOfSource(source);
       bytesOf.set(`${path}/${key}`, bytes);
-      return { source: path, key, sha256: hash('sha256', bytes), bytes: bytes.length, mode: FILE_MODE };
+      return {
+        source: path,
+        key,
+        sha256: hash('sha256', bytes),
+        bytes: bytes.length,
+        mode: FILE_MODE,
+      };
     }),
   );
   return {
@@ -64,7 +70,9 @@ type Named = Pick<SourceContent, 'kind' | 'name'> & { readonly digest?: string |
 
 /** Returns a digest of the sources' digests. Their order does not matter, so equal content gives an equal revision. */
 export function revisionName(sources: readonly Named[]): Revision {
-  const lines = sources.map(({ kind, name, digest }) => `${kind}/${name} ${digest ?? '-'}\n`).toSorted();
+  const lines = sources
+    .map(({ kind, name, digest }) => `${kind}/${name} ${digest ?? '-'}\n`)
+    .toSorted();
   return shortHash(lines.join(''), 16);
 }
 
@@ -78,11 +86,20 @@ export function maxFilesIn(contents: readonly RevisionContent[]): number {
 }
 
 /** The entry for the same ConfigMap or Secret. */
-export function findSource<T extends Named>(sources: readonly T[] | undefined, { kind, name }: Named): T | undefined {
+export function findSource<T extends Named>(
+  sources: readonly T[] | undefined,
+  { kind, name }: Named,
+): T | undefined {
   return sources?.find((it) => it.kind === kind && it.name === name);
 }
 
-export function pathOfSource({ kind, name }: { readonly kind: SourceKind; readonly name: string }): SourcePath {
+export function pathOfSource({
+  kind,
+  name,
+}: {
+  readonly kind: SourceKind;
+  readonly name: string;
+}): SourcePath {
   return kind === 'ConfigMap' ? `configmaps/${name}` : `secrets/${name}`;
 }
 
@@ -92,7 +109,9 @@ export const ENCLOSED_BYTES = 16 * 1024;
 /** Returns the content of all files for `Assign.enclosed`. Returns null if it is too large, and must be sent in binary frames. */
 export function enclosedOf(content: RevisionContent): Assign['enclosed'] | null {
   if (sizeOf(content) > ENCLOSED_BYTES) return null;
-  return Object.fromEntries(content.files.map((file) => [file.sha256, content.bytes(file).toString('base64')]));
+  return Object.fromEntries(
+    content.files.map((file) => [file.sha256, content.bytes(file).toString('base64')]),
+  );
 }
 
 /**
@@ -110,27 +129,45 @@ export function digestOf(files: readonly SourceFile[], key: Buffer): string {
 
 /** Returns a fingerprint that identifies the digest key without revealing it. */
 export function keyPrint(key: Buffer): string {
-  return createHash('sha256').update('fleet-reload digest key').update(key).digest('hex').slice(0, 8);
+  return createHash('sha256')
+    .update('fleet-reload digest key')
+    .update(key)
+    .digest('hex')
+    .slice(0, 8);
 }
 
 const DIGEST_KEY_SECRET = 'fleet-reload-digest-key';
 
 /** Reads the digest key from the operator's namespace, or creates it. It is never rotated: every revision's name would change. */
-export async function digestKeyOf(kube: Pick<Kube, 'get' | 'create'>, namespace: string): Promise<Buffer> {
-  const secret = await getOrCreate<{ data?: { key?: string } }>(kube, pathOf(SECRETS, { namespace }), DIGEST_KEY_SECRET, async () => ({
-    apiVersion: 'v1',
-    kind: 'Secret',
-    metadata: { name: DIGEST_KEY_SECRET, labels: { [MANAGED_BY]: 'fleet-reload' } },
-    immutable: true,
-    data: { key: randomBytes(32).toString('base64') },
-  }));
+export async function digestKeyOf(
+  kube: Pick<Kube, 'get' | 'create'>,
+  namespace: string,
+): Promise<Buffer> {
+  const secret = await getOrCreate<{ data?: { key?: string } }>(
+    kube,
+    pathOf(SECRETS, { namespace }),
+    DIGEST_KEY_SECRET,
+    async () => ({
+      apiVersion: 'v1',
+      kind: 'Secret',
+      metadata: { name: DIGEST_KEY_SECRET, labels: { [MANAGED_BY]: 'fleet-reload' } },
+      immutable: true,
+      data: { key: randomBytes(32).toString('base64') },
+    }),
+  );
   const key = Buffer.from(secret.data?.key ?? '', 'base64');
-  if (key.length < 32) throw new Error(`Secret ${DIGEST_KEY_SECRET} has no usable key: delete it, and the next start makes one`);
+  if (key.length < 32)
+    throw new Error(
+      `Secret ${DIGEST_KEY_SECRET} has no usable key: delete it, and the next start makes one`,
+    );
   return key;
 }
 
 /** A cache that holds its values weakly. Callers with the same key share one value, and one call of `make`. */
-export type WeakCache<T extends object> = (key: string, make: () => Promise<T | string>) => Promise<T | string>;
+export type WeakCache<T extends object> = (
+  key: string,
+  make: () => Promise<T | string>,
+) => Promise<T | string>;
 
 /** If `make` returns a string, that is an error message. It is not cached. */
 export function createWeakCache<T extends object>(): WeakCache<T> {

@@ -1,8 +1,23 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { indexReferences, isPinOf, isStableOf, pinnedName, stableName, stableNameFor } from './revisions.ts';
+import {
+  indexReferences,
+  isPinOf,
+  isStableOf,
+  pinnedName,
+  stableName,
+  stableNameFor,
+} from './revisions.ts';
 
-const NAMES = ['web', 'web-for', 'web-for-proxy', 'web-stable', 'web-0123456789abcdef', 'a'.repeat(253), `${'a'.repeat(199)}-b`];
+const NAMES = [
+  'web',
+  'web-for',
+  'web-for-proxy',
+  'web-stable',
+  'web-0123456789abcdef',
+  'a'.repeat(253),
+  `${'a'.repeat(199)}-b`,
+];
 const OBJECTS = NAMES.flatMap((name) => [
   name,
   pinnedName(name, 'f'.repeat(16)),
@@ -16,16 +31,26 @@ test('the index says of each name what a comparison with each reference would sa
   for (const object of OBJECTS) {
     const { isLive, pinsOf, hasStable } = indexReferences([`ConfigMap/${object}`]);
     for (const name of NAMES) {
-      const answers = (['ConfigMap', 'Secret'] as const).map((kind) => [isLive, hasStable, pinsOf].map((ask) => ask({ kind, name })));
-      const expected = [object === name, isStableOf(name, object), isPinOf(name, object) ? [`ConfigMap/${object}`] : []];
+      const answers = (['ConfigMap', 'Secret'] as const).map((kind) =>
+        [isLive, hasStable, pinsOf].map((ask) => ask({ kind, name })),
+      );
+      const expected = [
+        object === name,
+        isStableOf(name, object),
+        isPinOf(name, object) ? [`ConfigMap/${object}`] : [],
+      ];
       assert.deepEqual(answers, [expected, [false, false, []]], `source ${name}, object ${object}`);
     }
   }
 });
 
 test('among many references, the one that stands for a source is found', () => {
-  const { hasStable } = indexReferences(['d', 'b', 'f', 'h'].map((name) => `ConfigMap/${stableNameFor(name, 'proxy')}`));
-  const found = ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'h', 'i'].filter((name) => hasStable({ kind: 'ConfigMap', name }));
+  const { hasStable } = indexReferences(
+    ['d', 'b', 'f', 'h'].map((name) => `ConfigMap/${stableNameFor(name, 'proxy')}`),
+  );
+  const found = ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'h', 'i'].filter((name) =>
+    hasStable({ kind: 'ConfigMap', name }),
+  );
   assert.deepEqual(found, ['b', 'd', 'f', 'h']);
 });
 
@@ -36,6 +61,7 @@ test('the references are not read again for each source', () => {
     { get: (list, key) => (reads++, Reflect.get(list, key)) },
   );
   const { isLive, pinsOf, hasStable } = indexReferences(references);
-  for (let i = 0; i < 64; i++) for (const ask of [isLive, pinsOf, hasStable]) ask({ kind: 'ConfigMap', name: `b${i}` });
+  for (let i = 0; i < 64; i++)
+    for (const ask of [isLive, pinsOf, hasStable]) ask({ kind: 'ConfigMap', name: `b${i}` });
   assert.ok(reads < 10 * 256, `${reads} reads`);
 });

@@ -10,7 +10,9 @@ import type { Template } from '../kube/workloads.ts';
 /** By source, such as `ConfigMap/web`: its objects, such as `ConfigMap/web-7c8d9bk4t2`. The first one is read. A source with only its own name has no entry. */
 export type Names = NonNullable<Memory['names']>;
 
-type PolicyWithNames = Sourced & { readonly status?: { readonly memory?: Pick<Memory, 'names'> | undefined } | undefined };
+type PolicyWithNames = Sourced & {
+  readonly status?: { readonly memory?: Pick<Memory, 'names'> | undefined } | undefined;
+};
 
 /** Kubernetes keeps ten old templates by default. */
 const MAX_OBJECTS = 12;
@@ -31,10 +33,13 @@ export function followNames(policy: PolicyWithNames, templates: readonly Templat
   const known = new Set(sources.map(({ kind, name }) => `${kind}/${name}`));
   // Pods read a renewed source by its own name. A policy that names its sources means these names, whatever else a volume had before.
   const renewed = new Set(policy.status?.memory?.progress?.renewed?.map(({ source }) => source));
-  const lineages = [...Map.groupBy(templates, ({ owner }) => owner).values()].flatMap((own) => findLineages(own, !namesItsSources));
+  const lineages = [...Map.groupBy(templates, ({ owner }) => owner).values()].flatMap((own) =>
+    findLineages(own, !namesItsSources),
+  );
   const sourceOf = ({ objects }: Lineage) =>
-    objects.flatMap((object) => [object, sourceFor(before, object), withoutHash(object)]).find((it) => known.has(it)) ??
-    withoutHash(objects[0]);
+    objects
+      .flatMap((object) => [object, sourceFor(before, object), withoutHash(object)])
+      .find((it) => known.has(it)) ?? withoutHash(objects[0]);
   const names: Record<string, readonly string[]> = {};
   // A source that no template uses keeps its object.
   for (const { kind, name, object } of sources) {
@@ -46,9 +51,13 @@ export function followNames(policy: PolicyWithNames, templates: readonly Templat
     if ((namesItsSources && !known.has(source)) || renewed.has(source)) continue;
     const newestFirst = all.toSorted((a, b) => b.since - a.since).map(({ objects }) => objects);
     // Two workloads may use different objects on purpose. Unless the policy says that they are one source, it keeps its object, and the other is a new source.
-    const kept = [source, before[source]?.[0]].find((object) => object !== undefined && inUse.has(object) && !namesItsSources);
+    const kept = [source, before[source]?.[0]].find(
+      (object) => object !== undefined && inUse.has(object) && !namesItsSources,
+    );
     const [current = source] = kept === undefined ? (newestFirst[0] ?? []) : [kept];
-    const others = newestFirst.flat().filter((object) => !known.has(object) && (namesItsSources || !inUse.has(object)));
+    const others = newestFirst
+      .flat()
+      .filter((object) => !known.has(object) && (namesItsSources || !inUse.has(object)));
     const objects = [...new Set([current, ...others])].slice(0, MAX_OBJECTS);
     if (objects.some((object) => object !== source)) names[source] = objects;
     else delete names[source];
@@ -66,7 +75,10 @@ function findLineages(templates: readonly Template[], byPlace: boolean): readonl
       const olderPlaces = Object.entries(template.places ?? {});
       const found =
         olderPlaces.find(([other]) => withoutHash(other) === withoutHash(object)) ??
-        olderPlaces.find(([other, otherPlace]) => byPlace && otherPlace === place && !stems.has(withoutHash(other)));
+        olderPlaces.find(
+          ([other, otherPlace]) =>
+            byPlace && otherPlace === place && !stems.has(withoutHash(other)),
+        );
       return found?.[0] ?? [];
     });
     return { objects: [object, ...predecessors], since: newest?.since ?? 0 };
@@ -90,6 +102,11 @@ export function sourceFor(names: Names, object: string): string {
 }
 
 /** The name of the object that has the source's present content. */
-export function objectFor(names: Names | undefined, source: Pick<Source, 'kind' | 'name' | 'object'>): string {
-  return names?.[`${source.kind}/${source.name}`]?.[0]?.split('/')[1] ?? source.object ?? source.name;
+export function objectFor(
+  names: Names | undefined,
+  source: Pick<Source, 'kind' | 'name' | 'object'>,
+): string {
+  return (
+    names?.[`${source.kind}/${source.name}`]?.[0]?.split('/')[1] ?? source.object ?? source.name
+  );
 }

@@ -8,7 +8,8 @@ import { aStore, at } from './testing/a-store.ts';
 const nameOf = (reading: Awaited<ReturnType<ReturnType<typeof start>['read']>>) =>
   reading.kind === 'present' ? reading.revision.name : reading.message;
 
-const revisionIn = (reading: Reading) => (reading.kind === 'present' ? reading.revision : assert.fail(reading.message));
+const revisionIn = (reading: Reading) =>
+  reading.kind === 'present' ? reading.revision : assert.fail(reading.message);
 
 test('what did not change is neither read nor digested again', async () => {
   const { edit, read, reads } = start();
@@ -27,7 +28,8 @@ test('a fresh reading has the edit that the watch did not tell of yet', async ()
   edit('web', { a: '1' });
   const first = await read(web);
   const { get } = kube;
-  kube.get = async <T>() => ({ metadata: { name: 'web', namespace: 'shop', resourceVersion: '7' }, data: { a: '2' } }) as T;
+  kube.get = async <T>() =>
+    ({ metadata: { name: 'web', namespace: 'shop', resourceVersion: '7' }, data: { a: '2' } }) as T;
   assert.equal(revisionIn(await read(web)), revisionIn(first));
   assert.notEqual(nameOf(await reader.read('shop/web', [web], { isFresh: true })), nameOf(first));
   kube.get = get;
@@ -35,7 +37,12 @@ test('a fresh reading has the edit that the watch did not tell of yet', async ()
 
 test('a fresh reading finds a source that the watch does not know yet, with its change, and the next reading keeps it', async () => {
   const { kube, read, reader } = start();
-  const metadata = { name: 'extra', namespace: 'shop', resourceVersion: '7', annotations: { 'fleetreload.dev/change': '4f1c' } };
+  const metadata = {
+    name: 'extra',
+    namespace: 'shop',
+    resourceVersion: '7',
+    annotations: { 'fleetreload.dev/change': '4f1c' },
+  };
   const without = await read(extra);
   kube.get = async <T>() => ({ metadata, data: { a: '2' } }) as T;
   const fresh = await reader.read('shop/web', [extra], { isFresh: true });
@@ -48,7 +55,9 @@ test('a fresh reading finds a source that the watch does not know yet, with its 
 test('another source, or other keys of the same one, make another revision', async () => {
   const { edit, read } = start();
   edit('web', { a: '1', b: '2' });
-  const names = [await read(web, extra), await read(web), await read({ ...web, keys: ['a'] })].map(nameOf);
+  const names = [await read(web, extra), await read(web), await read({ ...web, keys: ['a'] })].map(
+    nameOf,
+  );
   edit('extra', { c: '3' });
   names.push(nameOf(await read(web, extra)));
   assert.equal(new Set(names).size, 4);
@@ -101,7 +110,10 @@ test('the sources of a namespace have so much room together; who comes last is h
     const { kind } = await readBy(`${i}`, { ...web, name: `web-${i}` });
     assert.equal(kind, i < 64 ? 'present' : 'held');
   }
-  assert.match(nameOf(await readBy('64', { ...web, name: 'web-64' })), /^there is no room for ConfigMap web-64/);
+  assert.match(
+    nameOf(await readBy('64', { ...web, name: 'web-64' })),
+    /^there is no room for ConfigMap web-64/,
+  );
   reader.forget('shop/7');
   assert.equal((await readBy('64', { ...web, name: 'web-64' })).kind, 'present');
 });
@@ -136,8 +148,15 @@ test('what a machine renews is no part of the revision where pods are replaced, 
 test('sources with too many keys together are refused before any key is digested', async () => {
   const store = aStore();
   const data = Object.fromEntries(Array.from({ length: 3_000 }, (_, i) => [`key-${i}`, '']));
-  for (const name of ['web', 'extra']) store.objects.set(at(name), { metadata: { name, namespace: 'shop', resourceVersion: '1' }, data });
+  for (const name of ['web', 'extra'])
+    store.objects.set(at(name), {
+      metadata: { name, namespace: 'shop', resourceVersion: '1' },
+      data,
+    });
   const unusableKey = null as unknown as Buffer;
   const reading = await sourceReader(store, () => '1', unusableKey).read('shop/web', [web, extra]);
-  assert.equal(nameOf(reading), 'the sources have 6000 keys together, and a revision is at most 5000');
+  assert.equal(
+    nameOf(reading),
+    'the sources have 6000 keys together, and a revision is at most 5000',
+  );
 });

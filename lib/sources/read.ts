@@ -6,9 +6,23 @@ import { MAX_REVISION_BYTES, MAX_REVISION_FILES } from '../protocol/protocol.ts'
 import type { Kube } from '../kube/client.ts';
 import type { SourceFault } from '../../operator/plan/reasons.ts';
 import { KubeError } from '../kube/errors.ts';
-import { createWeakCache, digestOf, type RevisionContent, revisionOf, type SourceContent, type SourceFile } from './content.ts';
+import {
+  createWeakCache,
+  digestOf,
+  type RevisionContent,
+  revisionOf,
+  type SourceContent,
+  type SourceFile,
+} from './content.ts';
 import { MAX_KEYS, type VersionOf } from './source-kinds.ts';
-import { createSourceCache, latestEdit, MAX_NAMESPACE_BYTES, keyOfSource, type ReadObject, sizeOfValues } from './source-cache.ts';
+import {
+  createSourceCache,
+  latestEdit,
+  MAX_NAMESPACE_BYTES,
+  keyOfSource,
+  type ReadObject,
+  sizeOfValues,
+} from './source-cache.ts';
 import { namespaceOf } from '../kube/cache.ts';
 
 /**
@@ -30,13 +44,22 @@ export type Reading = { readonly renewed?: readonly Renewed[] } & (
       readonly editedAt: ReadonlyMap<string, number>;
     }
   | { readonly kind: 'unknown'; readonly message: string }
-  | { readonly kind: 'held'; readonly reason: SourceFault; readonly message: string; readonly observed: readonly ObservedSource[] }
+  | {
+      readonly kind: 'held';
+      readonly reason: SourceFault;
+      readonly message: string;
+      readonly observed: readonly ObservedSource[];
+    }
 );
 
 /** `source`: as pods refer to it, such as `Secret/app-tls`. */
 export type Renewed = { readonly source: string; readonly digest: string };
 
-export type ObservedSource = { readonly kind: 'ConfigMap' | 'Secret'; readonly name: string; readonly resourceVersion: string };
+export type ObservedSource = {
+  readonly kind: 'ConfigMap' | 'Secret';
+  readonly name: string;
+  readonly resourceVersion: string;
+};
 
 type ReadOptions = {
   /** Leaves the sources that a controller renews out of the revision. */
@@ -52,7 +75,12 @@ export type SourceReader = ReturnType<typeof sourceReader>;
 type SourceObjects = readonly (ReadObject | null)[];
 
 /** Only changed objects are read again. */
-export function sourceReader(kube: Pick<Kube, 'get'>, versionOf: VersionOf, digestKey: Buffer, labelRules: readonly string[] = []) {
+export function sourceReader(
+  kube: Pick<Kube, 'get'>,
+  versionOf: VersionOf,
+  digestKey: Buffer,
+  labelRules: readonly string[] = [],
+) {
   const objects = createSourceCache(kube, versionOf, labelRules);
   /** This cache keeps no revision alive. A revision stays in it while the leader keeps it for a policy, and there it counts against the namespace's limit. */
   const revisions = createWeakCache<RevisionContent>();
@@ -60,11 +88,22 @@ export function sourceReader(kube: Pick<Kube, 'get'>, versionOf: VersionOf, dige
   return {
     /** Drops the cached objects that only this policy names. */
     forget: objects.forget,
-    read: async (policy: string, sources: readonly Source[], { isRenewedApart, isFresh = false }: ReadOptions = {}): Promise<Reading> => {
+    read: async (
+      policy: string,
+      sources: readonly Source[],
+      { isRenewedApart, isFresh = false }: ReadOptions = {},
+    ): Promise<Reading> => {
       try {
-        const byObjectName = sources.map(({ object, ...source }) => ({ ...source, name: object ?? source.name }));
+        const byObjectName = sources.map(({ object, ...source }) => ({
+          ...source,
+          name: object ?? source.name,
+        }));
         const found = await objects.read(policy, byObjectName, isFresh);
-        return await (isRenewedApart ? withoutRenewed : buildReading)(namespaceOf(policy), sources, found);
+        return await (isRenewedApart ? withoutRenewed : buildReading)(
+          namespaceOf(policy),
+          sources,
+          found,
+        );
       } catch (error) {
         // A read error is never a change.
         if (error instanceof KubeError) return { kind: 'unknown', message: error.message };
@@ -74,42 +113,88 @@ export function sourceReader(kube: Pick<Kube, 'get'>, versionOf: VersionOf, dige
   };
 
   /** Builds the revision of the sources that people edit. Of the renewed sources it reports only the digests. */
-  async function withoutRenewed(namespace: string, sources: readonly Source[], found: SourceObjects): Promise<Reading> {
+  async function withoutRenewed(
+    namespace: string,
+    sources: readonly Source[],
+    found: SourceObjects,
+  ): Promise<Reading> {
     const isRenewedAt = (_: unknown, i: number) => found[i]?.isRenewed === true;
     const isEditedAt = (_: unknown, i: number) => found[i]?.isRenewed !== true;
-    const renewed = await buildReading(namespace, sources.filter(isRenewedAt), found.filter(isRenewedAt));
-    const edited = await buildReading(namespace, sources.filter(isEditedAt), found.filter(isEditedAt));
+    const renewed = await buildReading(
+      namespace,
+      sources.filter(isRenewedAt),
+      found.filter(isRenewedAt),
+    );
+    const edited = await buildReading(
+      namespace,
+      sources.filter(isEditedAt),
+      found.filter(isEditedAt),
+    );
     // If the renewed sources give no revision, for example because one is too large, no renewal is reported.
     if (edited.kind === 'unknown' || renewed.kind !== 'present') return edited;
-    const contents = renewed.revision.sources.map(({ kind, name, digest }) => ({ source: `${kind}/${name}`, digest: digest ?? '' }));
+    const contents = renewed.revision.sources.map(({ kind, name, digest }) => ({
+      source: `${kind}/${name}`,
+      digest: digest ?? '',
+    }));
     const observed = [...edited.observed, ...renewed.observed];
     if (edited.kind === 'held') return { ...edited, observed, renewed: contents };
-    return { ...edited, observed, editedAt: new Map([...edited.editedAt, ...renewed.editedAt]), renewed: contents };
+    return {
+      ...edited,
+      observed,
+      editedAt: new Map([...edited.editedAt, ...renewed.editedAt]),
+      renewed: contents,
+    };
   }
 
   /** The same objects are digested once, however many reconciles and policies look at them. */
   function cachedRevision(namespace: string, sources: readonly Source[], found: SourceObjects) {
-    const key = hash('sha256', JSON.stringify([namespace, sources, found.map((object) => object?.resourceVersion)]));
+    const key = hash(
+      'sha256',
+      JSON.stringify([namespace, sources, found.map((object) => object?.resourceVersion)]),
+    );
     return revisions(key, async () => buildRevision(sources, found, digestKey));
   }
 
-  async function buildReading(namespace: string, sources: readonly Source[], objects: SourceObjects): Promise<Reading> {
+  async function buildReading(
+    namespace: string,
+    sources: readonly Source[],
+    objects: SourceObjects,
+  ): Promise<Reading> {
     const found = sources.map((source, i) => ({ source, object: objects[i] ?? null }));
     const observed = found.flatMap(({ source, object }) =>
-      object === null ? [] : [{ kind: source.kind, name: source.object ?? source.name, resourceVersion: object.resourceVersion }],
+      object === null
+        ? []
+        : [
+            {
+              kind: source.kind,
+              name: source.object ?? source.name,
+              resourceVersion: object.resourceVersion,
+            },
+          ],
     );
-    const held = (reason: SourceFault, message: string): Reading => ({ kind: 'held', reason, message, observed });
+    const held = (reason: SourceFault, message: string): Reading => ({
+      kind: 'held',
+      reason,
+      message,
+      observed,
+    });
     const missing = found
       .filter(({ source, object }) => object === null && !source.optional)
       .map(({ source }) => `${source.kind} ${source.object ?? source.name}`);
-    if (missing.length > 0) return held('SourceMissing', `${missing.toSorted().join(', ')} is not there: the pods keep their config`);
+    if (missing.length > 0)
+      return held(
+        'SourceMissing',
+        `${missing.toSorted().join(', ')} is not there: the pods keep their config`,
+      );
 
     const overMemoryLimit = found.find(({ object }) => object?.isLeftOut)?.source;
     if (overMemoryLimit !== undefined) {
       const message = `there is no room for ${overMemoryLimit.kind} ${overMemoryLimit.name}: the sources of a namespace have at most ${MAX_NAMESPACE_BYTES} bytes together`;
       return held('SourceTooLarge', message);
     }
-    const withTooManyKeys = found.find(({ object }) => object !== null && object.files.length > MAX_KEYS)?.source;
+    const withTooManyKeys = found.find(
+      ({ object }) => object !== null && object.files.length > MAX_KEYS,
+    )?.source;
     if (withTooManyKeys !== undefined) {
       const message = `${withTooManyKeys.kind} ${withTooManyKeys.name} has more than ${MAX_KEYS} keys, the limit for all sources of a policy together: remove keys`;
       return held('SourceTooLarge', message);
@@ -118,22 +203,42 @@ export function sourceReader(kube: Pick<Kube, 'get'>, versionOf: VersionOf, dige
     const revision = await cachedRevision(namespace, sources, objects);
     if (typeof revision === 'string') return held('SourceTooLarge', revision);
     const changes = [...new Set(objects.flatMap((object) => object?.change || []))];
-    return { kind: 'present', revision, observed, changes, changedBy: changedBy(objects), editedAt: editTimes(sources, objects) };
+    return {
+      kind: 'present',
+      revision,
+      observed,
+      changes,
+      changedBy: changedBy(objects),
+      editedAt: editTimes(sources, objects),
+    };
   }
 }
 
 /** The revision, or why it would be too large. The size is checked first: to digest 300,000 keys takes seconds. */
-function buildRevision(sources: readonly Source[], objects: SourceObjects, digestKey: Buffer): RevisionContent | string {
+function buildRevision(
+  sources: readonly Source[],
+  objects: SourceObjects,
+  digestKey: Buffer,
+): RevisionContent | string {
   const selected = sources.map(({ keys }, i) => selectFiles(objects[i]?.files ?? [], keys));
   const size = selected.reduce((sum, files) => sum + sizeOfValues(files), 0);
-  if (size > MAX_REVISION_BYTES) return `the sources have ${size} bytes together, and a revision is at most ${MAX_REVISION_BYTES}`;
+  if (size > MAX_REVISION_BYTES)
+    return `the sources have ${size} bytes together, and a revision is at most ${MAX_REVISION_BYTES}`;
   const keys = selected.reduce((sum, { length }) => sum + length, 0);
-  if (keys > MAX_REVISION_FILES) return `the sources have ${keys} keys together, and a revision is at most ${MAX_REVISION_FILES}`;
+  if (keys > MAX_REVISION_FILES)
+    return `the sources have ${keys} keys together, and a revision is at most ${MAX_REVISION_FILES}`;
   return revisionOf(
     sources.map(({ kind, name }, i): SourceContent => {
       const [object = null, files = []] = [objects[i], selected[i]];
       if (object === null) return { kind, name, digest: null, files };
-      return { kind, name, digest: digestOf(files, digestKey), files, labels: object.labels, ...(object.isRenewed && { isRenewed: true }) };
+      return {
+        kind,
+        name,
+        digest: digestOf(files, digestKey),
+        files,
+        labels: object.labels,
+        ...(object.isRenewed && { isRenewed: true }),
+      };
     }),
   );
 }
@@ -146,7 +251,9 @@ function selectFiles(files: readonly SourceFile[], keys: Source['keys']): readon
 
 /** Returns who last edited the sources, if they still give this revision. Otherwise nobody edited them to get it: null. */
 export function editorOfRevision(reading: Reading, revision: string | null): string | null {
-  return reading.kind === 'present' && reading.revision.name === revision ? reading.changedBy : null;
+  return reading.kind === 'present' && reading.revision.name === revision
+    ? reading.changedBy
+    : null;
 }
 
 /** Returns the field manager of the last edit, such as `kubectl-client-side-apply` or `argocd-controller`. */
@@ -154,7 +261,10 @@ function changedBy(objects: SourceObjects): string | null {
   return latestEdit(objects.flatMap((object) => object?.lastEdit ?? []))?.manager ?? null;
 }
 
-function editTimes(sources: readonly Source[], objects: SourceObjects): ReadonlyMap<string, number> {
+function editTimes(
+  sources: readonly Source[],
+  objects: SourceObjects,
+): ReadonlyMap<string, number> {
   return new Map(
     sources.flatMap((source, i) => {
       const time = objects[i]?.lastEdit?.time;

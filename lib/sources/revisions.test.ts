@@ -21,9 +21,20 @@ test('an object with other bytes than its name says is refused, and said', async
   const { sources } = contentOf('good');
   const name = `web-${sources[0]?.digest}`;
   store.objects.set(at(name), { metadata: { name, labels: MARK }, data: { 'app.conf': 'evil' } });
-  assert.match(String(await revisions.store('shop', sourceOf('good'))), /has other content than its name says/);
-  assert.match(JSON.stringify(await revisions.load('shop', sources)), /has other content than its name says/);
-  assert.match(JSON.stringify(await revisions.load('shop', [{ kind: 'ConfigMap', name: 'web', digest: '0'.repeat(16) }])), /is gone/);
+  assert.match(
+    String(await revisions.store('shop', sourceOf('good'))),
+    /has other content than its name says/,
+  );
+  assert.match(
+    JSON.stringify(await revisions.load('shop', sources)),
+    /has other content than its name says/,
+  );
+  assert.match(
+    JSON.stringify(
+      await revisions.load('shop', [{ kind: 'ConfigMap', name: 'web', digest: '0'.repeat(16) }]),
+    ),
+    /is gone/,
+  );
 });
 
 test('an object of somebody else is no revision, whatever is in it: they could change it under the pods that run on it', async () => {
@@ -33,7 +44,10 @@ test('an object of somebody else is no revision, whatever is in it: they could c
   const name = `web-${sources[0]?.digest}`;
   store.objects.set(at(name), { metadata: { name }, data: { 'app.conf': 'good' } });
   const message = `ConfigMap ${name} is not ours, and has the name of a revision`;
-  assert.equal(await revisions.store('shop', sourceOf('good')), `${message}: delete it, and it is made anew`);
+  assert.equal(
+    await revisions.store('shop', sourceOf('good')),
+    `${message}: delete it, and it is made anew`,
+  );
   assert.equal(await revisions.load('shop', sources), message);
 });
 
@@ -45,7 +59,11 @@ test('who replaces what is kept by other content, and says that another key name
   const [[path, kept] = ['', {}]] = store.objects;
   const { metadata } = kept as { metadata: object };
   const annotations = { 'fleetreload.dev/digest-key': 'deadbeef' };
-  store.objects.set(path, { ...kept, data: { 'app.conf': 'evil' }, metadata: { ...metadata, annotations } });
+  store.objects.set(path, {
+    ...kept,
+    data: { 'app.conf': 'evil' },
+    metadata: { ...metadata, annotations },
+  });
   assert.match(
     JSON.stringify(await revisions.load('shop', sources)),
     /was named with another digest key, and so its content cannot be checked"$/,
@@ -63,7 +81,9 @@ test('what twenty policies have is read once, and is one in memory', async () =>
   const revisions = createRevisions(counted, key, () => false);
   const revision = contentOf('good');
   await revisions.store('shop', sourceOf('good'));
-  const loaded = await Promise.all(Array.from({ length: 20 }, () => revisions.load('shop', revision.sources)));
+  const loaded = await Promise.all(
+    Array.from({ length: 20 }, () => revisions.load('shop', revision.sources)),
+  );
   loaded.push(await revisions.load('shop', revision.sources));
   assert.deepEqual([new Set(loaded).size, reads], [1, 1]);
 });

@@ -7,7 +7,15 @@ import type { Kube } from '../kube/client.ts';
 import { isKube, KubeError } from '../kube/errors.ts';
 import { MAX_WATCH_LAG_MS } from '../kube/cache.ts';
 import { createExpiring } from '../limits/limiters.ts';
-import { createWeakCache, digestOf, keyPrint, type RevisionContent, revisionOf, type SourceContent, type SourceKind } from './content.ts';
+import {
+  createWeakCache,
+  digestOf,
+  keyPrint,
+  type RevisionContent,
+  revisionOf,
+  type SourceContent,
+  type SourceKind,
+} from './content.ts';
 import { kinds, type SourceData, sourcePath } from './source-kinds.ts';
 import { MANAGED_BY, shortHash } from '../kube/pod-marks.ts';
 
@@ -21,7 +29,11 @@ export const SOURCE_ANNOTATION = 'fleetreload.dev/source';
 const KEY_ANNOTATION = 'fleetreload.dev/digest-key';
 
 /** One source of a revision, as the status lists it. */
-export type SourceRef = { readonly kind: SourceKind; readonly name: string; readonly digest?: string | null | undefined };
+export type SourceRef = {
+  readonly kind: SourceKind;
+  readonly name: string;
+  readonly digest?: string | null | undefined;
+};
 
 type CopyRef = SourceRef & { readonly digest: string };
 
@@ -54,7 +66,10 @@ export function stableNameFor(source: string, policy: string): string {
 
 /** Whether pods of any policy start on that object in place of the source. */
 export function isStableOf(source: string, object: string): boolean {
-  return object.endsWith('-stable') && (object === stableName(source) || object.startsWith(ownStablePrefix(source)));
+  return (
+    object.endsWith('-stable') &&
+    (object === stableName(source) || object.startsWith(ownStablePrefix(source)))
+  );
 }
 
 /** `web-for-`: each name that `stableNameFor` gives for the source begins with this prefix. */
@@ -84,13 +99,21 @@ export function createRevisions(
     store: storeSource,
     /** Loads the copies and checks their digests. Returns a message if a copy is gone or has other content. */
     load: (namespace: string, refs: readonly SourceRef[]): Promise<RevisionContent | string> =>
-      loadShared(`${namespace} ${JSON.stringify(refs.map(({ kind, name, digest }) => [kind, name, digest]))}`, async () => {
-        const loaded = await Promise.all(refs.map((ref) => loadSource(namespace, ref)));
-        const failures = loaded.filter((it) => typeof it === 'string');
-        return failures.length > 0 ? failures.join('; ') : revisionOf(loaded.filter((it) => typeof it !== 'string'));
-      }),
+      loadShared(
+        `${namespace} ${JSON.stringify(refs.map(({ kind, name, digest }) => [kind, name, digest]))}`,
+        async () => {
+          const loaded = await Promise.all(refs.map((ref) => loadSource(namespace, ref)));
+          const failures = loaded.filter((it) => typeof it === 'string');
+          return failures.length > 0
+            ? failures.join('; ')
+            : revisionOf(loaded.filter((it) => typeof it !== 'string'));
+        },
+      ),
     /** Loads the copy that pods are pinned to, whichever digest key named it. The result has our own digest. Null if there is no such copy. */
-    loadPin: async (namespace: string, { kind, name, digest }: SourceRef): Promise<SourceContent | null> => {
+    loadPin: async (
+      namespace: string,
+      { kind, name, digest }: SourceRef,
+    ): Promise<SourceContent | null> => {
       if (digest == null) return { kind, name, digest: null, files: [] };
       const copy = await readPin(namespace, kind, keptName(name, digest));
       return copy && { kind, name, ...copy };
@@ -100,7 +123,10 @@ export function createRevisions(
       const [kind, name] = pin.split('/') as [SourceKind, string];
       if (!hasOurLabel(kind, namespace, name)) return pin;
       const digest =
-        ownDigests.get(`${namespace}/${pin}`) ?? (await readPin(namespace, kind, name))?.digest ?? digestIn(pin) ?? ABSENT_DIGEST;
+        ownDigests.get(`${namespace}/${pin}`) ??
+        (await readPin(namespace, kind, name))?.digest ??
+        digestIn(pin) ??
+        ABSENT_DIGEST;
       ownDigests.set(`${namespace}/${pin}`, digest, Number.POSITIVE_INFINITY);
       return `${withoutDigest(pin)}${digest}`;
     },
@@ -124,7 +150,10 @@ export function createRevisions(
     return { digest: digestOf(files, digestKey), files, labels: object.metadata.labels };
   }
 
-  async function storeSource(namespace: string, { kind, name, digest, files, labels }: SourceContent): Promise<string | null> {
+  async function storeSource(
+    namespace: string,
+    { kind, name, digest, files, labels }: SourceContent,
+  ): Promise<string | null> {
     if (digest === null) return null;
     const copyName = keptName(name, digest);
     const cacheKey = `${kind}/${namespace}/${copyName}`;
@@ -136,7 +165,11 @@ export function createRevisions(
     try {
       const annotations = { [SOURCE_ANNOTATION]: name, [KEY_ANNOTATION]: keyFingerprint };
       const metadata = { ...metadataOf(copyName, 'revision', labels), annotations };
-      await kube.create(sourcePath(kind, namespace), { ...kinds[kind].bodyOf(files), immutable: true, metadata });
+      await kube.create(sourcePath(kind, namespace), {
+        ...kinds[kind].bodyOf(files),
+        immutable: true,
+        metadata,
+      });
       recentlyCreated.set(cacheKey, true, now() + MAX_WATCH_LAG_MS);
       return null;
     } catch (error) {
@@ -144,26 +177,38 @@ export function createRevisions(
         const existing = await readSource(namespace, { kind, name, digest });
         return typeof existing === 'string' ? `${existing}: delete it, and it is made anew` : null;
       }
-      if (error instanceof KubeError && error.kind === 'refusal') return `${kind} ${copyName} could not be kept: ${error.message}`;
+      if (error instanceof KubeError && error.kind === 'refusal')
+        return `${kind} ${copyName} could not be kept: ${error.message}`;
       throw error;
     }
   }
 
-  async function loadSource(namespace: string, { kind, name, digest }: SourceRef): Promise<SourceContent | string> {
+  async function loadSource(
+    namespace: string,
+    { kind, name, digest }: SourceRef,
+  ): Promise<SourceContent | string> {
     if (digest == null) return { kind, name, digest: null, files: [] };
     const copy = await readSource(namespace, { kind, name, digest });
-    return copy ?? `${kind} ${keptName(name, digest)} is gone: somebody deleted a revision that is in use`;
+    return (
+      copy ??
+      `${kind} ${keptName(name, digest)} is gone: somebody deleted a revision that is in use`
+    );
   }
 
   /** Returns null if the copy does not exist, and a message if it is not ours or does not match its digest. */
-  async function readSource(namespace: string, { kind, name, digest }: CopyRef): Promise<SourceContent | string | null> {
+  async function readSource(
+    namespace: string,
+    { kind, name, digest }: CopyRef,
+  ): Promise<SourceContent | string | null> {
     const copyName = keptName(name, digest);
     const object = await kube.get<SourceData>(sourcePath(kind, namespace, copyName));
     if (object === null) return null;
     // The user who created the object could replace it later, while pods run on it.
-    if (object.metadata.labels?.[KEPT_LABEL] === undefined) return `${kind} ${copyName} is not ours, and has the name of a revision`;
+    if (object.metadata.labels?.[KEPT_LABEL] === undefined)
+      return `${kind} ${copyName} is not ours, and has the name of a revision`;
     const files = kinds[kind].filesOf(object);
-    if (digestOf(files, digestKey) === digest) return { kind, name, digest, files, labels: object.metadata.labels };
+    if (digestOf(files, digestKey) === digest)
+      return { kind, name, digest, files, labels: object.metadata.labels };
     const copyKeyFingerprint = object.metadata.annotations?.[KEY_ANNOTATION];
     return copyKeyFingerprint === undefined || copyKeyFingerprint === keyFingerprint
       ? `${kind} ${copyName} has other content than its name says`
@@ -171,7 +216,11 @@ export function createRevisions(
   }
 }
 
-export function metadataOf(name: string, role: 'revision' | 'stable', labels: SourceContent['labels'] = {}) {
+export function metadataOf(
+  name: string,
+  role: 'revision' | 'stable',
+  labels: SourceContent['labels'] = {},
+) {
   return { name, labels: { ...labels, [KEPT_LABEL]: role, [MANAGED_BY]: 'fleet-reload' } };
 }
 
@@ -224,11 +273,17 @@ export function indexReferences(references: readonly string[]) {
     /** The references name the source itself. */
     isLive: ({ kind, name }: Named) => has(`${kind}/${name}`),
     /** The references to copies of the source, such as `ConfigMap/web-0123456789abcdef`, in their order. */
-    pinsOf: (source: Named) => (pins ??= Map.groupBy(references.filter(isPin), withoutDigest)).get(pinPrefixOf(source)) ?? [],
+    pinsOf: (source: Named) =>
+      (pins ??= Map.groupBy(references.filter(isPin), withoutDigest)).get(pinPrefixOf(source)) ??
+      [],
     /** The references name an object that pods start on in place of the source, such as `ConfigMap/web-stable`. */
     hasStable: ({ kind, name }: Named) => {
       stables ??= references.filter((reference) => reference.endsWith('-stable')).toSorted();
-      return stables.length > 0 && (has(`${kind}/${stableName(name)}`) || hasPrefix(stables, `${kind}/${ownStablePrefix(name)}`));
+      return (
+        stables.length > 0 &&
+        (has(`${kind}/${stableName(name)}`) ||
+          hasPrefix(stables, `${kind}/${ownStablePrefix(name)}`))
+      );
     },
   };
 }

@@ -4,7 +4,15 @@ import { CHANGE, CHANGE_MAX } from '../../crds/names.ts';
 import type { Source } from '../../crds/source.ts';
 import type { Kube, Labels } from '../kube/client.ts';
 import type { SourceFile } from './content.ts';
-import { editorOf, isRenewed, kinds, labelsForCopy, type SourceData, sourcePath, type VersionOf } from './source-kinds.ts';
+import {
+  editorOf,
+  isRenewed,
+  kinds,
+  labelsForCopy,
+  type SourceData,
+  sourcePath,
+  type VersionOf,
+} from './source-kinds.ts';
 import { cut } from '../text/cut.ts';
 import { namespaceOf } from '../kube/cache.ts';
 
@@ -37,7 +45,11 @@ type NamespaceCache = {
 };
 
 /** Each object is kept once, for as long as a policy names it. */
-export function createSourceCache(kube: Pick<Kube, 'get'>, versionOf: VersionOf, labelRules: readonly string[]) {
+export function createSourceCache(
+  kube: Pick<Kube, 'get'>,
+  versionOf: VersionOf,
+  labelRules: readonly string[],
+) {
   const caches = new Map<string, NamespaceCache>();
   const inFlight = new Map<string, Promise<ReadObject | null>>();
 
@@ -46,9 +58,17 @@ export function createSourceCache(kube: Pick<Kube, 'get'>, versionOf: VersionOf,
      * Returns the object of each source, or null if it does not exist. `policy` is `NAMESPACE/NAME`.
      * An object is read once for each resourceVersion, unless `isFresh` is set.
      */
-    read: async (policy: string, sources: readonly Source[], isFresh: boolean): Promise<readonly (ReadObject | null)[]> => {
+    read: async (
+      policy: string,
+      sources: readonly Source[],
+      isFresh: boolean,
+    ): Promise<readonly (ReadObject | null)[]> => {
       const namespace = namespaceOf(policy);
-      const cache: NamespaceCache = caches.get(namespace) ?? { objects: new Map(), named: new Map(), readers: new Map() };
+      const cache: NamespaceCache = caches.get(namespace) ?? {
+        objects: new Map(),
+        named: new Map(),
+        readers: new Map(),
+      };
       caches.set(namespace, cache);
       const sourceKeys = sources.map(keyOfSource);
       const before = cache.named.get(policy) ?? [];
@@ -56,7 +76,9 @@ export function createSourceCache(kube: Pick<Kube, 'get'>, versionOf: VersionOf,
       countReaders(cache, sourceKeys, 1);
       countReaders(cache, before, -1);
       if (before.some((sourceKey) => !sourceKeys.includes(sourceKey))) dropUnused(cache);
-      return await Promise.all(sources.map((source) => readIfChanged(namespace, cache, source, isFresh)));
+      return await Promise.all(
+        sources.map((source) => readIfChanged(namespace, cache, source, isFresh)),
+      );
     },
     /** Drops the objects that only this policy names. */
     forget: (policy: string): void => {
@@ -71,7 +93,12 @@ export function createSourceCache(kube: Pick<Kube, 'get'>, versionOf: VersionOf,
     },
   };
 
-  async function readIfChanged(namespace: string, cache: NamespaceCache, source: Source, isFresh: boolean): Promise<ReadObject | null> {
+  async function readIfChanged(
+    namespace: string,
+    cache: NamespaceCache,
+    source: Source,
+    isFresh: boolean,
+  ): Promise<ReadObject | null> {
     const sourceKey = keyOfSource(source);
     const version = versionOf(source.kind, namespace, source.name);
     const cached = cache.objects.get(sourceKey);
@@ -81,25 +108,37 @@ export function createSourceCache(kube: Pick<Kube, 'get'>, versionOf: VersionOf,
     if (cached?.resourceVersion === version) return cached;
     // Concurrent reads share one request: many policies may name the object, and a new leader reconciles them all at once.
     const key = `${namespace}/${sourceKey} ${version}`;
-    const pending = inFlight.get(key) ?? fetchObject(namespace, cache, source).finally(() => inFlight.delete(key));
+    const pending =
+      inFlight.get(key) ??
+      fetchObject(namespace, cache, source).finally(() => inFlight.delete(key));
     inFlight.set(key, pending);
     return await pending;
   }
 
   /** Reads the object from the API server. The watch has only metadata. */
-  async function fetchObject(namespace: string, { objects }: NamespaceCache, { kind, name }: Source): Promise<ReadObject | null> {
+  async function fetchObject(
+    namespace: string,
+    { objects }: NamespaceCache,
+    { kind, name }: Source,
+  ): Promise<ReadObject | null> {
     const raw = await kube.get<SourceData>(sourcePath(kind, namespace, name));
     const sourceKey = keyOfSource({ kind, name });
     objects.delete(sourceKey);
     if (raw === null) return null;
     const { resourceVersion, managedFields = [], annotations = {} } = raw.metadata;
     const files = kinds[kind].filesOf(raw);
-    const isLeftOut = [...objects.values()].reduce((sum, object) => sum + bytesOf(object.files), bytesOf(files)) > MAX_NAMESPACE_BYTES;
+    const isLeftOut =
+      [...objects.values()].reduce((sum, object) => sum + bytesOf(object.files), bytesOf(files)) >
+      MAX_NAMESPACE_BYTES;
     const object = {
       resourceVersion,
       files: isLeftOut ? [] : files,
       lastEdit: latestEdit(
-        managedFields.map((edit) => (edit.manager === undefined ? edit : { ...edit, manager: editorOf(edit.manager, raw.metadata) })),
+        managedFields.map((edit) =>
+          edit.manager === undefined
+            ? edit
+            : { ...edit, manager: editorOf(edit.manager, raw.metadata) },
+        ),
       ),
       change: cut(annotations[CHANGE] ?? '', CHANGE_MAX),
       isLeftOut,
@@ -111,7 +150,11 @@ export function createSourceCache(kube: Pick<Kube, 'get'>, versionOf: VersionOf,
   }
 }
 
-function countReaders({ readers }: NamespaceCache, sourceKeys: readonly string[], change: 1 | -1): void {
+function countReaders(
+  { readers }: NamespaceCache,
+  sourceKeys: readonly string[],
+  change: 1 | -1,
+): void {
   for (const sourceKey of sourceKeys) {
     const count = (readers.get(sourceKey) ?? 0) + change;
     if (count > 0) readers.set(sourceKey, count);
@@ -121,7 +164,8 @@ function countReaders({ readers }: NamespaceCache, sourceKeys: readonly string[]
 
 /** Drops the objects that no policy names. It also drops those that were left out, so that they are read again. */
 function dropUnused({ objects, readers }: NamespaceCache): void {
-  for (const [sourceKey, { isLeftOut }] of objects) if (isLeftOut || !readers.has(sourceKey)) objects.delete(sourceKey);
+  for (const [sourceKey, { isLeftOut }] of objects)
+    if (isLeftOut || !readers.has(sourceKey)) objects.delete(sourceKey);
 }
 
 /** Returns the newest of an object's managedFields entries. */

@@ -15,7 +15,12 @@ for (const [text, encoding, bytes] of [
 }
 
 test('a copy has the labels of people, and not those of tools, unless a rule says otherwise', () => {
-  const ofPeople = { team: 'shop', owner: 'alice', 'app.kubernetes.io/name': 'web', 'example.com/cost-center': '42' };
+  const ofPeople = {
+    team: 'shop',
+    owner: 'alice',
+    'app.kubernetes.io/name': 'web',
+    'example.com/cost-center': '42',
+  };
   const ofTools = {
     'app.kubernetes.io/instance': 'shop',
     'app.kubernetes.io/part-of': 'argocd',
@@ -28,5 +33,9 @@ test('a copy has the labels of people, and not those of tools, unless a rule say
   };
   assert.deepEqual(labelsForCopy({ ...ofPeople, ...ofTools }, []), ofPeople);
   const rules = ['load_me', 'owner-', 'team=none', 'tier=config'];
-  assert.deepEqual(labelsForCopy({ team: 'shop', owner: 'alice', load_me: '1' }, rules), { team: 'shop', load_me: '1', tier: 'config' });
+  assert.deepEqual(labelsForCopy({ team: 'shop', owner: 'alice', load_me: '1' }, rules), {
+    team: 'shop',
+    load_me: '1',
+    tier: 'config',
+  });
 });

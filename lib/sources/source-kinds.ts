@@ -29,7 +29,11 @@ export type SourceData = {
 export const MAX_KEYS = MAX_REVISION_FILES;
 
 /** Reads at most MAX_KEYS + 1 keys. The extra key shows that the object is too large, so a part of it is never taken for the whole. */
-function filesIn(data: Readonly<Record<string, string>>, encoding: 'utf8' | 'base64', keysReadBefore = 0): readonly SourceFile[] {
+function filesIn(
+  data: Readonly<Record<string, string>>,
+  encoding: 'utf8' | 'base64',
+  keysReadBefore = 0,
+): readonly SourceFile[] {
   const files: SourceFile[] = [];
   for (const key in data) {
     if (keysReadBefore + files.length > MAX_KEYS) break;
@@ -48,8 +52,16 @@ export const configMap: SourceObject = {
   bodyOf: (files) => ({
     apiVersion: 'v1',
     kind: 'ConfigMap',
-    data: Object.fromEntries(files.filter(({ bytes }) => isUtf8(bytes)).map(({ key, bytes }) => [key, bytes.toString('utf8')])),
-    binaryData: Object.fromEntries(files.filter(({ bytes }) => !isUtf8(bytes)).map(({ key, bytes }) => [key, bytes.toString('base64')])),
+    data: Object.fromEntries(
+      files
+        .filter(({ bytes }) => isUtf8(bytes))
+        .map(({ key, bytes }) => [key, bytes.toString('utf8')]),
+    ),
+    binaryData: Object.fromEntries(
+      files
+        .filter(({ bytes }) => !isUtf8(bytes))
+        .map(({ key, bytes }) => [key, bytes.toString('base64')]),
+    ),
   }),
 };
 
@@ -65,14 +77,20 @@ export const secret: SourceObject = {
   }),
 };
 
-export const kinds: Readonly<Record<SourceKind, SourceObject>> = { ConfigMap: configMap, Secret: secret };
+export const kinds: Readonly<Record<SourceKind, SourceObject>> = {
+  ConfigMap: configMap,
+  Secret: secret,
+};
 
 /** Returns an object's resourceVersion from the watch, which may lag. Null if there is no such object. */
 export type VersionOf = (kind: SourceKind, namespace: string, name: string) => string | null;
 
 /** The path of a ConfigMap or Secret. Without a name, it is the path of all of that kind in the namespace. */
 export function sourcePath(kind: SourceKind, namespace: string, name?: string): string {
-  return pathOf({ apiVersion: 'v1', plural: kinds[kind].plural }, { namespace, ...(name !== undefined && { name }) });
+  return pathOf(
+    { apiVersion: 'v1', plural: kinds[kind].plural },
+    { namespace, ...(name !== undefined && { name }) },
+  );
 }
 
 /** Decodes a text into a buffer with its own memory. A small buffer from `Buffer.from` keeps a shared pool of some KiB alive. */
@@ -82,7 +100,11 @@ export function ownBytes(text: string, encoding: 'utf8' | 'base64'): Buffer {
 }
 
 /** `owner`: the API group of the object that owns the Secret. `mark`: an annotation or a label of the Secret. */
-type Writer = { readonly by: 'people' | 'machine'; readonly owner?: string; readonly mark?: string };
+type Writer = {
+  readonly by: 'people' | 'machine';
+  readonly owner?: string;
+  readonly mark?: string;
+};
 
 /**
  * Known writers of sources, and how their default installations mark an object. The first match counts.
@@ -102,9 +124,13 @@ export function isRenewed(object: Metadata): boolean {
   const { labels = {}, annotations = {}, ownerReferences = [] } = object;
   const groups = ownerReferences.map(({ apiVersion = '' }) => apiVersion.split('/')[0]);
   const writer = WRITERS.find(
-    ({ owner, mark }) => (owner !== undefined && groups.includes(owner)) || (mark !== undefined && (mark in annotations || mark in labels)),
+    ({ owner, mark }) =>
+      (owner !== undefined && groups.includes(owner)) ||
+      (mark !== undefined && (mark in annotations || mark in labels)),
   );
-  return writer === undefined ? ownerReferences.some(({ controller }) => controller === true) : writer.by === 'machine';
+  return writer === undefined
+    ? ownerReferences.some(({ controller }) => controller === true)
+    : writer.by === 'machine';
 }
 
 /** Returns the editor to show to people. For a copy by an ExternalConfig, the annotations name the original editor and version. */
@@ -134,10 +160,13 @@ const MAX_LABELS = 32;
  * `rules` overrides the choice, in the syntax of `kubectl label`: `team` is always copied, `team=shop` is added where it is missing, and `team-` is never copied.
  */
 export function labelsForCopy(source: Labels, rules: readonly string[]): Labels {
-  const isOfTool = (key: string, value: string) => TOOL_VALUES.test(value) || TOOL_KEYS.some((pattern) => pattern.test(key));
+  const isOfTool = (key: string, value: string) =>
+    TOOL_VALUES.test(value) || TOOL_KEYS.some((pattern) => pattern.test(key));
   const copied = Object.entries(source).filter(
     ([key, value]) => rules.includes(key) || !(rules.includes(`${key}-`) || isOfTool(key, value)),
   );
-  const added = rules.filter((rule) => rule.includes('=')).map((rule) => rule.split('=') as [string, string]);
+  const added = rules
+    .filter((rule) => rule.includes('='))
+    .map((rule) => rule.split('=') as [string, string]);
   return Object.fromEntries([...added, ...copied.slice(0, MAX_LABELS)]);
 }

@@ -9,7 +9,11 @@ import { owner, versionsOf, web } from './testing/stable-objects.ts';
 test("a tenant's large objects that are named like ours are not kept, and only the first one is read", async () => {
   let reads = 0;
   const get = async () =>
-    (reads++, { metadata: { name: 'a', resourceVersion: '1' }, data: { a: randomBytes(500_000).toString('hex') } }) as never;
+    (reads++,
+    {
+      metadata: { name: 'a', resourceVersion: '1' },
+      data: { a: randomBytes(500_000).toString('hex') },
+    }) as never;
   const { loadStable } = createStables({ ...aStore(), get }, key, () => '1');
   const before = heldBytes();
   for (let policy = 0; policy < 20; policy++) {

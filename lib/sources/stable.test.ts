@@ -23,13 +23,19 @@ test('of two policies with one source each has what its pods start on; when the 
   const second = owner('b', 'web');
   assert.equal(await writeStable(owner('a'), contentOf('good')), null);
   assert.equal(await writeStable(second, contentOf('other')), null);
-  assert.deepEqual([dataOf('web-stable'), dataOf('web-for-b-stable')], [{ 'app.conf': 'good' }, { 'app.conf': 'other' }]);
+  assert.deepEqual(
+    [dataOf('web-stable'), dataOf('web-for-b-stable')],
+    [{ 'app.conf': 'good' }, { 'app.conf': 'other' }],
+  );
   assert.ok(isStableWritten(second, contentOf('other')));
   assert.equal((await loadStable(second, [web]))?.content.name, contentOf('other').name);
 
   assert.ok(!isStableWritten(owner('b'), contentOf('other')));
   assert.equal(await writeStable(owner('b'), contentOf('next')), null);
-  assert.deepEqual([dataOf('web-stable'), dataOf('web-for-b-stable')], [{ 'app.conf': 'next' }, { 'app.conf': 'next' }]);
+  assert.deepEqual(
+    [dataOf('web-stable'), dataOf('web-for-b-stable')],
+    [{ 'app.conf': 'next' }, { 'app.conf': 'next' }],
+  );
 });
 
 test('a source that another policy has too does not keep the others from being written', async () => {
@@ -43,7 +49,12 @@ test('a source that another policy has too does not keep the others from being w
 test("a user's own object of that name is never rewritten", async () => {
   const store = aStore();
   store.put(at('web-stable'), { metadata: { name: 'web-stable' }, data: {} });
-  assert.match(String(await createStables(store, key, versionsOf(store)).writeStable(owner('a'), contentOf('good'))), /is not ours/);
+  assert.match(
+    String(
+      await createStables(store, key, versionsOf(store)).writeStable(owner('a'), contentOf('good')),
+    ),
+    /is not ours/,
+  );
 });
 
 for (const [verb, status, reason] of [
@@ -53,9 +64,17 @@ for (const [verb, status, reason] of [
 ] as const) {
   test(`what the API server refuses to ${verb} is said, with its words`, async () => {
     const store = aStore();
-    if (verb === 'replace') await createStables(store, key, versionsOf(store)).writeStable(owner('a'), contentOf('good'));
-    const { writeStable } = createStables({ ...store, [verb]: throws(status, reason) }, key, versionsOf(store));
-    assert.equal(await writeStable(owner('a'), contentOf('next')), `ConfigMap web-stable could not be written: ${status} ${reason}`);
+    if (verb === 'replace')
+      await createStables(store, key, versionsOf(store)).writeStable(owner('a'), contentOf('good'));
+    const { writeStable } = createStables(
+      { ...store, [verb]: throws(status, reason) },
+      key,
+      versionsOf(store),
+    );
+    assert.equal(
+      await writeStable(owner('a'), contentOf('next')),
+      `ConfigMap web-stable could not be written: ${status} ${reason}`,
+    );
   });
 }
 
@@ -66,7 +85,11 @@ for (const [status, reason, why] of [
 ] as const) {
   test(`what pods start on is tried again where ${why}`, async () => {
     const store = aStore();
-    const { writeStable } = createStables({ ...store, create: throws(status, reason) }, key, versionsOf(store));
+    const { writeStable } = createStables(
+      { ...store, create: throws(status, reason) },
+      key,
+      versionsOf(store),
+    );
     await assert.rejects(writeStable(owner('a'), contentOf('good')), { reason });
   });
 }
@@ -81,7 +104,10 @@ test('what pods start on is read for a policy that knows no stable, once for eac
   await writeStable(owner('a'), contentOf('good'));
   reads = 0;
   const loaded = await loadStable(owner('a'), [web]);
-  assert.deepEqual([loaded?.content.name, loaded?.content.content], [contentOf('good').name, contentOf('good').content]);
+  assert.deepEqual(
+    [loaded?.content.name, loaded?.content.content],
+    [contentOf('good').name, contentOf('good').content],
+  );
   await loadStable(owner('a'), [web]);
   assert.equal(reads, 1);
   await writeStable(owner('a'), contentOf('next'));
@@ -93,7 +119,10 @@ test('a policy that has another name now takes up what pods started on, if no po
   const { writeStable, loadStable } = createStables(store, key, versionsOf(store));
   await writeStable(owner('a'), contentOf('good'));
   assert.equal(await loadStable(owner('b'), [web]), null);
-  assert.equal((await loadStable({ ...owner('b'), isGone: (policy) => policy === 'a' }, [web]))?.content.name, contentOf('good').name);
+  assert.equal(
+    (await loadStable({ ...owner('b'), isGone: (policy) => policy === 'a' }, [web]))?.content.name,
+    contentOf('good').name,
+  );
 });
 
 test('a required source that has none makes it none, an optional one is empty', async () => {
@@ -103,12 +132,20 @@ test('a required source that has none makes it none, an optional one is empty', 
   assert.equal(await loadStable(owner('a'), [web, tls]), null);
   const loaded = await loadStable(owner('a'), [web, { ...tls, optional: true }]);
   assert.equal(loaded?.content.content, contentOf('good').content);
-  assert.equal(await loadStable(owner('a'), [{ ...tls, optional: true }]), null, 'nothing at all is no stable');
+  assert.equal(
+    await loadStable(owner('a'), [{ ...tls, optional: true }]),
+    null,
+    'nothing at all is no stable',
+  );
 });
 
 test('of a policy that is gone, neither what it read nor what it wrote is remembered', async () => {
   const store = aStore();
-  const { writeStable, loadStable, isStableWritten, forgetStable } = createStables(store, key, versionsOf(store));
+  const { writeStable, loadStable, isStableWritten, forgetStable } = createStables(
+    store,
+    key,
+    versionsOf(store),
+  );
   await writeStable(owner('a'), contentOf('good'));
   const loaded = await loadStable(owner('a'), [web]);
   assert.equal(await loadStable(owner('a'), [web]), loaded);
@@ -151,9 +188,18 @@ test('where one source alone became another, both say that they are together', a
 test('a restore with another digest key finds stable, and that the live content was refused', async () => {
   const store = aStore();
   const { sources } = contentOf('bad');
-  await createStables(store, key, versionsOf(store)).writeStable(owner('a'), contentOf('good'), { sources, isRefused: true });
-  const found = await createStables(store, Buffer.alloc(32, 8), versionsOf(store)).loadStable(owner('a'), [web]);
-  assert.deepEqual([found?.content.content, found?.hasOtherKey, found?.isLiveRefused], [contentOf('good').content, true, true]);
+  await createStables(store, key, versionsOf(store)).writeStable(owner('a'), contentOf('good'), {
+    sources,
+    isRefused: true,
+  });
+  const found = await createStables(store, Buffer.alloc(32, 8), versionsOf(store)).loadStable(
+    owner('a'),
+    [web],
+  );
+  assert.deepEqual(
+    [found?.content.content, found?.hasOtherKey, found?.isLiveRefused],
+    [contentOf('good').content, true, true],
+  );
   assert.equal(found?.live.get('ConfigMap/web'), sources[0]?.digest);
 });
 
@@ -161,8 +207,13 @@ test('what was written for another policy is no stable', async () => {
   const store = aStore();
   const { loadStable, writeStable } = createStables(store, key, versionsOf(store));
   await writeStable(owner('b'), contentOf('evil'));
-  const { metadata, ...evil } = store.objects.get(at('web-stable')) as { metadata: { labels: object } };
-  store.put(at('web-stable'), { ...evil, metadata: { ...metadata, labels: { ...metadata.labels, 'fleetreload.dev/policy': 'a' } } });
+  const { metadata, ...evil } = store.objects.get(at('web-stable')) as {
+    metadata: { labels: object };
+  };
+  store.put(at('web-stable'), {
+    ...evil,
+    metadata: { ...metadata, labels: { ...metadata.labels, 'fleetreload.dev/policy': 'a' } },
+  });
   assert.equal(await loadStable(owner('a'), [web]), null);
 });
 
@@ -182,7 +233,10 @@ test('what pods start on is written again where somebody else wrote or deleted i
 test('what cannot be written for one source keeps no other from being written', async () => {
   const store = aStore();
   store.put(at('web-stable'), { metadata: { name: 'web-stable' }, data: {} });
-  const message = await createStables(store, key, versionsOf(store)).writeStable(owner('a'), bothOf('good'));
+  const message = await createStables(store, key, versionsOf(store)).writeStable(
+    owner('a'),
+    bothOf('good'),
+  );
   assert.equal(message, 'ConfigMap web-stable is not ours, and pods may start on it: delete it');
   assert.ok(store.objects.has(at('tls-stable', 'secrets')));
 });
@@ -195,10 +249,16 @@ test('in place of a source that is not there an empty object is kept, so that no
   assert.equal(await writeStable(owner('a'), revision), null);
   assert.ok(store.objects.has(at('tls-stable', 'secrets')));
   assert.ok(isStableWritten(owner('a'), revision));
-  assert.equal((await loadStable(owner('a'), [web, { ...tls, optional: true }]))?.content.name, revision.name);
+  assert.equal(
+    (await loadStable(owner('a'), [web, { ...tls, optional: true }]))?.content.name,
+    revision.name,
+  );
   assert.equal(await loadStable(owner('a'), [web, tls]), null, 'it is required by now');
 
-  const empty = revisionOf([...contentOf('good').sources, { ...absent, digest: digestOf([], key) }]);
+  const empty = revisionOf([
+    ...contentOf('good').sources,
+    { ...absent, digest: digestOf([], key) },
+  ]);
   await writeStable(owner('a'), empty);
   assert.equal((await loadStable(owner('a'), [web, tls]))?.content.name, empty.name);
 });

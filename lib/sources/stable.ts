@@ -6,9 +6,23 @@
 import type { Source } from '../../crds/source.ts';
 import type { Kube, Labels } from '../kube/client.ts';
 import { isRefused } from '../kube/errors.ts';
-import { digestOf, type RevisionContent, revisionOf, type SourceContent, type SourceFile, type SourceKind, findSource } from './content.ts';
+import {
+  digestOf,
+  type RevisionContent,
+  revisionOf,
+  type SourceContent,
+  type SourceFile,
+  type SourceKind,
+  findSource,
+} from './content.ts';
 import { kinds, type SourceData, sourcePath, type VersionOf } from './source-kinds.ts';
-import { KEPT_LABEL, metadataOf, SOURCE_ANNOTATION, stableName, stableNameFor } from './revisions.ts';
+import {
+  KEPT_LABEL,
+  metadataOf,
+  SOURCE_ANNOTATION,
+  stableName,
+  stableNameFor,
+} from './revisions.ts';
 import { POLICY_LABEL } from '../kube/pod-marks.ts';
 
 /** This annotation has a keyed digest of the policy's name and all its sources. Users cannot forge it, or copy it from another policy. */
@@ -43,9 +57,20 @@ export type StableOwner = {
   readonly isGone?: (policy: string) => boolean;
 };
 
-export function createStables(kube: Pick<Kube, 'get' | 'create' | 'replace'>, digestKey: Buffer, versionOf: VersionOf) {
+export function createStables(
+  kube: Pick<Kube, 'get' | 'create' | 'replace'>,
+  digestKey: Buffer,
+  versionOf: VersionOf,
+) {
   /** By the policy's key: the revision that was found, and the objects and versions that were read. This cache keeps no content alive. */
-  const loaded = new Map<string, { readonly requestKey: string; readonly policy: string | null; readonly found?: WeakRef<StoredStable> }>();
+  const loaded = new Map<
+    string,
+    {
+      readonly requestKey: string;
+      readonly policy: string | null;
+      readonly found?: WeakRef<StoredStable>;
+    }
+  >();
   /** By the policy's key, then by kind and name: the resourceVersion of each object that we wrote, or found as we would write it. */
   const writtenVersions = new Map<string, Map<string, string>>();
 
@@ -61,7 +86,11 @@ export function createStables(kube: Pick<Kube, 'get' | 'create' | 'replace'>, di
         }),
       ),
     /** Returns null, or a message if an object belongs to a user or the API server refuses the write. */
-    writeStable: async (owner: StableOwner, { sources }: RevisionContent, live: LiveContent = { sources, isRefused: false }) => {
+    writeStable: async (
+      owner: StableOwner,
+      { sources }: RevisionContent,
+      live: LiveContent = { sources, isRefused: false },
+    ) => {
       const signature = signSources(owner, sources, digestKey);
       // A policy that writes its stable knows it, and does not read it again.
       loaded.delete(keyOf(owner));
@@ -71,10 +100,15 @@ export function createStables(kube: Pick<Kube, 'get' | 'create' | 'replace'>, di
       for (const source of sources) {
         const { digest, labels = source.labels ?? {} } = findSource(live.sources, source) ?? {};
         const record = `${source.digest ?? '-'} ${digest ?? '-'}${live.isRefused ? ' refused' : ''}`;
-        const ownAnnotations = { [SIGNATURE_ANNOTATION]: signature, [RECORD_ANNOTATION]: record, [SOURCE_ANNOTATION]: source.name };
+        const ownAnnotations = {
+          [SIGNATURE_ANNOTATION]: signature,
+          [RECORD_ANNOTATION]: record,
+          [SOURCE_ANNOTATION]: source.name,
+        };
         for (const stable of namesFor(owner, source))
           try {
-            refused = (await write(owner, { ...source, labels }, stable, ownAnnotations)) ?? refused;
+            refused =
+              (await write(owner, { ...source, labels }, stable, ownAnnotations)) ?? refused;
           } catch (error) {
             if (!isRefused(error)) throw error;
             refused = `${source.kind} ${stable} could not be written: ${error.message}`;
@@ -83,24 +117,38 @@ export function createStables(kube: Pick<Kube, 'get' | 'create' | 'replace'>, di
       return refused;
     },
     /** Returns null if a required source has no stable object, or if the objects belong to another policy or to different revisions. */
-    loadStable: async (owner: StableOwner, sources: readonly Source[]): Promise<StoredStable | null> => {
+    loadStable: async (
+      owner: StableOwner,
+      sources: readonly Source[],
+    ): Promise<StoredStable | null> => {
       const stables = sources.map((source) => {
         const [stable] = namesFor(owner, source);
         return { source, stable, version: versionOf(source.kind, owner.namespace, stable) };
       });
       if (stables.some(({ source, version }) => version === null && !source.optional)) return null;
       const requestKey = JSON.stringify(
-        stables.map(({ source, stable, version }) => [source.kind, source.name, source.optional, stable, version]),
+        stables.map(({ source, stable, version }) => [
+          source.kind,
+          source.name,
+          source.optional,
+          stable,
+          version,
+        ]),
       );
       const last = loaded.get(keyOf(owner));
-      const isOwn = (policy: string | null) => policy !== null && (policy === owner.policy || owner.isGone?.(policy) === true);
+      const isOwn = (policy: string | null) =>
+        policy !== null && (policy === owner.policy || owner.isGone?.(policy) === true);
       if (last?.requestKey === requestKey) {
         // Null: the objects are not this policy's. Undefined: the content was garbage-collected, and is read again.
         const known = isOwn(last.policy) ? last.found?.deref() : null;
         if (known !== undefined) return known;
       }
       const found = await readStables(owner.namespace, stables);
-      loaded.set(keyOf(owner), { requestKey, policy: found?.policy ?? null, ...(found && { found: new WeakRef(found) }) });
+      loaded.set(keyOf(owner), {
+        requestKey,
+        policy: found?.policy ?? null,
+        ...(found && { found: new WeakRef(found) }),
+      });
       return found !== null && isOwn(found.policy) ? found : null;
     },
     /** Forgets a deleted policy. `policy` is `NAMESPACE/NAME`. */
@@ -111,13 +159,23 @@ export function createStables(kube: Pick<Kube, 'get' | 'create' | 'replace'>, di
   };
 
   /** Returns the stable objects of a source. The policy's own object stays up to date after the older policy is gone: pods may mount it. */
-  function namesFor(owner: StableOwner, source: Pick<SourceContent, 'kind' | 'name'>): readonly [string, ...string[]] {
+  function namesFor(
+    owner: StableOwner,
+    source: Pick<SourceContent, 'kind' | 'name'>,
+  ): readonly [string, ...string[]] {
     const own = stableNameFor(source.name, owner.policy);
     if (owner.isSecondOn(source)) return [own];
-    return versionOf(source.kind, owner.namespace, own) === null ? [stableName(source.name)] : [stableName(source.name), own];
+    return versionOf(source.kind, owner.namespace, own) === null
+      ? [stableName(source.name)]
+      : [stableName(source.name), own];
   }
 
-  async function write(owner: StableOwner, source: SourceContent, stable: string, ownAnnotations: Labels): Promise<string | null> {
+  async function write(
+    owner: StableOwner,
+    source: SourceContent,
+    stable: string,
+    ownAnnotations: Labels,
+  ): Promise<string | null> {
     const { namespace, policy } = owner;
     const { kind, digest, files, labels: copied } = source;
     const { bodyOf, filesOf } = kinds[kind];
@@ -126,22 +184,36 @@ export function createStables(kube: Pick<Kube, 'get' | 'create' | 'replace'>, di
     const path = sourcePath(kind, namespace, stable);
     const existing = await kube.get<SourceData>(path);
     const { labels } = metadataOf(stable, 'stable', copied);
-    const annotations = { ...ownAnnotations, ...(digest === null && { [ABSENT_ANNOTATION]: 'true' }) };
-    const body = { ...bodyOf(files), metadata: { name: stable, labels: { ...labels, [POLICY_LABEL]: policy }, annotations } };
+    const annotations = {
+      ...ownAnnotations,
+      ...(digest === null && { [ABSENT_ANNOTATION]: 'true' }),
+    };
+    const body = {
+      ...bodyOf(files),
+      metadata: { name: stable, labels: { ...labels, [POLICY_LABEL]: policy }, annotations },
+    };
     if (existing === null) {
       rememberVersion(await kube.create<SourceData>(sourcePath(kind, namespace), body));
       return null;
     }
-    if (!isOurs(existing)) return `${kind} ${stable} is not ours, and pods may start on it: delete it`;
+    if (!isOurs(existing))
+      return `${kind} ${stable} is not ours, and pods may start on it: delete it`;
     const writtenFor = existing.metadata.labels?.[POLICY_LABEL];
     const isUpToDate =
       writtenFor === policy &&
-      Object.entries(ownAnnotations).every(([key, value]) => existing.metadata.annotations?.[key] === value) &&
+      Object.entries(ownAnnotations).every(
+        ([key, value]) => existing.metadata.annotations?.[key] === value,
+      ) &&
       isAbsent(existing) === (digest === null) &&
       digestOf(filesOf(existing), digestKey) === digestOf(files, digestKey);
     const { resourceVersion } = existing.metadata;
     rememberVersion(
-      isUpToDate ? existing : await kube.replace<SourceData>(path, { ...body, metadata: { ...body.metadata, resourceVersion } }),
+      isUpToDate
+        ? existing
+        : await kube.replace<SourceData>(path, {
+            ...body,
+            metadata: { ...body.metadata, resourceVersion },
+          }),
     );
     return null;
   }
@@ -149,7 +221,11 @@ export function createStables(kube: Pick<Kube, 'get' | 'create' | 'replace'>, di
   /** Reads the objects one by one, because a tenant may have made 64 large ones. Stops at the first object that is not part of the same revision. */
   async function readStables(
     namespace: string,
-    stables: readonly { readonly source: Source; readonly stable: string; readonly version: string | null }[],
+    stables: readonly {
+      readonly source: Source;
+      readonly stable: string;
+      readonly version: string | null;
+    }[],
   ): Promise<StoredStable | null> {
     const contents: SourceContent[] = [];
     const live = new Map<string, string | null>();
@@ -160,22 +236,41 @@ export function createStables(kube: Pick<Kube, 'get' | 'create' | 'replace'>, di
       const object = version === null ? null : await kube.get<SourceData>(path);
       if (object !== null) {
         const { labels, annotations } = object.metadata;
-        const origin = { policy: labels?.[POLICY_LABEL] ?? '', signature: annotations?.[SIGNATURE_ANNOTATION] };
+        const origin = {
+          policy: labels?.[POLICY_LABEL] ?? '',
+          signature: annotations?.[SIGNATURE_ANNOTATION],
+        };
         first ??= origin;
-        if (!isOurs(object) || origin.policy !== first.policy || origin.signature !== first.signature) return null;
+        if (
+          !isOurs(object) ||
+          origin.policy !== first.policy ||
+          origin.signature !== first.signature
+        )
+          return null;
       }
       const content = contentOf(source.kind, source.name, object);
       if (content.digest === null && !source.optional) return null;
       contents.push(content);
       // If no object's recorded digest matches its content, another installation's key made those digests.
-      const [written, liveDigest = '-', refused] = object?.metadata.annotations?.[RECORD_ANNOTATION]?.split(' ') ?? [];
+      const [written, liveDigest = '-', refused] =
+        object?.metadata.annotations?.[RECORD_ANNOTATION]?.split(' ') ?? [];
       live.set(`${source.kind}/${source.name}`, liveDigest === '-' ? null : liveDigest);
       hasOtherKey &&= written !== content.digest;
       isLiveRefused ||= refused !== undefined;
     }
     // Objects of our own installation must have a valid signature.
-    if (first === undefined || (!hasOtherKey && first.signature !== signSources(first, contents, digestKey))) return null;
-    return { policy: first.policy, content: revisionOf(contents), live, isLiveRefused, hasOtherKey };
+    if (
+      first === undefined ||
+      (!hasOtherKey && first.signature !== signSources(first, contents, digestKey))
+    )
+      return null;
+    return {
+      policy: first.policy,
+      content: revisionOf(contents),
+      live,
+      isLiveRefused,
+      hasOtherKey,
+    };
   }
 
   function contentOf(kind: SourceKind, name: string, object: SourceData | null): SourceContent {
@@ -186,7 +281,11 @@ export function createStables(kube: Pick<Kube, 'get' | 'create' | 'replace'>, di
   }
 }
 
-function signSources({ policy }: Pick<StableOwner, 'policy'>, sources: readonly SourceContent[], digestKey: Buffer): string {
+function signSources(
+  { policy }: Pick<StableOwner, 'policy'>,
+  sources: readonly SourceContent[],
+  digestKey: Buffer,
+): string {
   const owner = { key: 'policy', bytes: Buffer.from(policy) };
   const files = sources.flatMap(({ kind, name, files: sourceFiles }): readonly SourceFile[] =>
     sourceFiles.map(({ key, bytes }) => ({ key: `${kind}/${name}/${key}`, bytes })),

@@ -7,25 +7,70 @@ for (const [writer, metadata, renewed] of [
   ['a person', {}, false],
   [
     'an ExternalConfig, of what a person wrote elsewhere',
-    { ownerReferences: [{ apiVersion: 'fleetreload.dev/v1alpha1', kind: 'ExternalConfig', name: 'db', uid: '1', controller: true }] },
+    {
+      ownerReferences: [
+        {
+          apiVersion: 'fleetreload.dev/v1alpha1',
+          kind: 'ExternalConfig',
+          name: 'db',
+          uid: '1',
+          controller: true,
+        },
+      ],
+    },
     false,
   ],
-  ['Helm', { labels: { 'app.kubernetes.io/managed-by': 'Helm' }, annotations: { 'meta.helm.sh/release-name': 'web' } }, false],
-  ['cert-manager', { annotations: { 'cert-manager.io/certificate-name': 'web', 'cert-manager.io/issuer-kind': 'Issuer' } }, true],
+  [
+    'Helm',
+    {
+      labels: { 'app.kubernetes.io/managed-by': 'Helm' },
+      annotations: { 'meta.helm.sh/release-name': 'web' },
+    },
+    false,
+  ],
+  [
+    'cert-manager',
+    {
+      annotations: {
+        'cert-manager.io/certificate-name': 'web',
+        'cert-manager.io/issuer-kind': 'Issuer',
+      },
+    },
+    true,
+  ],
   [
     'External Secrets',
     {
       labels: { 'reconcile.external-secrets.io/managed': 'true' },
-      ownerReferences: [{ apiVersion: 'external-secrets.io/v1', kind: 'ExternalSecret', name: 'db', uid: '1', controller: true }],
+      ownerReferences: [
+        {
+          apiVersion: 'external-secrets.io/v1',
+          kind: 'ExternalSecret',
+          name: 'db',
+          uid: '1',
+          controller: true,
+        },
+      ],
     },
     true,
   ],
-  ['External Secrets with creationPolicy: Orphan', { labels: { 'reconcile.external-secrets.io/managed': 'true' } }, true],
+  [
+    'External Secrets with creationPolicy: Orphan',
+    { labels: { 'reconcile.external-secrets.io/managed': 'true' } },
+    true,
+  ],
   [
     'Vault Secrets Operator, which is no controller in ownerReferences',
     {
       labels: { 'app.kubernetes.io/managed-by': 'hashicorp-vso' },
-      ownerReferences: [{ apiVersion: 'secrets.hashicorp.com/v1beta1', kind: 'VaultDynamicSecret', name: 'db', uid: '1' }],
+      ownerReferences: [
+        {
+          apiVersion: 'secrets.hashicorp.com/v1beta1',
+          kind: 'VaultDynamicSecret',
+          name: 'db',
+          uid: '1',
+        },
+      ],
     },
     true,
   ],
@@ -33,18 +78,34 @@ for (const [writer, metadata, renewed] of [
     'the Secrets Store CSI driver, which names the ReplicaSet as an owner that is no controller',
     {
       labels: { 'secrets-store.csi.k8s.io/managed': 'true' },
-      ownerReferences: [{ apiVersion: 'apps/v1', kind: 'ReplicaSet', name: 'web-5d9c7b', uid: '1' }],
+      ownerReferences: [
+        { apiVersion: 'apps/v1', kind: 'ReplicaSet', name: 'web-5d9c7b', uid: '1' },
+      ],
     },
     true,
   ],
   [
     'Sealed Secrets, of what a person wrote',
-    { ownerReferences: [{ apiVersion: 'bitnami.com/v1alpha1', kind: 'SealedSecret', name: 'db', uid: '1', controller: true }] },
+    {
+      ownerReferences: [
+        {
+          apiVersion: 'bitnami.com/v1alpha1',
+          kind: 'SealedSecret',
+          name: 'db',
+          uid: '1',
+          controller: true,
+        },
+      ],
+    },
     false,
   ],
   [
     'another controller',
-    { ownerReferences: [{ apiVersion: 'example.com/v1', kind: 'Login', name: 'db', uid: '1', controller: true }] },
+    {
+      ownerReferences: [
+        { apiVersion: 'example.com/v1', kind: 'Login', name: 'db', uid: '1', controller: true },
+      ],
+    },
     true,
   ],
 ] as const)
@@ -54,7 +115,10 @@ for (const [writer, metadata, renewed] of [
 test('what was copied from elsewhere was changed by whom its annotations name, until somebody else writes it', () => {
   const annotations = { 'fleetreload.dev/changed-by': 'alice', 'fleetreload.dev/version': '4f1c' };
   assert.equal(editorOf('fleet-reload-external', { annotations }), 'alice (4f1c)');
-  assert.equal(editorOf('fleet-reload-external', { annotations: { 'fleetreload.dev/version': '7' } }), 'fleet-reload-external (7)');
+  assert.equal(
+    editorOf('fleet-reload-external', { annotations: { 'fleetreload.dev/version': '7' } }),
+    'fleet-reload-external (7)',
+  );
   assert.equal(editorOf('fleet-reload-external', {}), 'fleet-reload-external');
   assert.equal(editorOf('kubectl-edit', { annotations }), 'kubectl-edit');
 });

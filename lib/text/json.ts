@@ -17,12 +17,20 @@ export function isObject(value: unknown): value is Readonly<Record<string, unkno
 }
 
 /** A copy of the object with only these fields. A field that is undefined is left out. */
-export function pickFields<T extends object, const Field extends keyof T>(from: T, fields: readonly Field[]): Pick<T, Field> {
-  return Object.fromEntries(fields.flatMap((field) => (from[field] === undefined ? [] : [[field, from[field]]]))) as Pick<T, Field>;
+export function pickFields<T extends object, const Field extends keyof T>(
+  from: T,
+  fields: readonly Field[],
+): Pick<T, Field> {
+  return Object.fromEntries(
+    fields.flatMap((field) => (from[field] === undefined ? [] : [[field, from[field]]])),
+  ) as Pick<T, Field>;
 }
 
 /** Parses the JSON value of a flag. Throws an error that names the invalid fields. */
-export function parseJsonFlag<Schema extends z.ZodType>(schema: Schema, text: string): z.output<Schema> {
+export function parseJsonFlag<Schema extends z.ZodType>(
+  schema: Schema,
+  text: string,
+): z.output<Schema> {
   const json = parseJson(text);
   if (json === undefined) throw new Error('is no JSON');
   const parsed = schema.safeParse(json);
@@ -46,17 +54,24 @@ export function toText(value: unknown): string | null {
 
 /** Returns the value at a simple JSONPath, such as `$.a.b[0]['c']`, or undefined. Throws if the path has any other syntax. */
 export function atPath(value: unknown, path: string): unknown {
-  return parsePath(path).reduce<unknown>((at, key) => (isObject(at) && Object.hasOwn(at, key) ? at[key] : undefined), value);
+  return parsePath(path).reduce<unknown>(
+    (at, key) => (isObject(at) && Object.hasOwn(at, key) ? at[key] : undefined),
+    value,
+  );
 }
 
 function parsePath(path: string): string[] {
   const steps: string[] = [];
-  const rest = path.slice(1).replace(PATH_STEP, (_, name?: string, index?: string, quoted?: string) => {
-    steps.push(name ?? index ?? quoted ?? '');
-    return '';
-  });
+  const rest = path
+    .slice(1)
+    .replace(PATH_STEP, (_, name?: string, index?: string, quoted?: string) => {
+      steps.push(name ?? index ?? quoted ?? '');
+      return '';
+    });
   if (!path.startsWith('$') || rest !== '')
-    throw new Error(`jsonPath ${JSON.stringify(path.slice(0, 80))} is none: write such as $.a.b[0]['c']`);
+    throw new Error(
+      `jsonPath ${JSON.stringify(path.slice(0, 80))} is none: write such as $.a.b[0]['c']`,
+    );
   return steps;
 }
 

@@ -3,28 +3,44 @@ import { test } from 'node:test';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { escaped, mayQuote, oneLine, withoutQuotes } from './one-line.ts';
 
-const policy = (sources: object, revisions: object[] = []) => ({ spec: { sources }, status: { revisions } }) as unknown as ReloadPolicy;
+const policy = (sources: object, revisions: object[] = []) =>
+  ({ spec: { sources }, status: { revisions } }) as unknown as ReloadPolicy;
 const web = { configMap: { name: 'web' } };
 
 for (const [why, of, expected] of [
   ['its sources are ConfigMaps', policy([web]), true],
   ['a Secret is among its sources', policy([web, { secret: { name: 'db' } }]), false],
-  ['a Secret was, and pods still have it', policy([web], [{ name: 'r1', sources: [{ kind: 'Secret', name: 'db' }] }]), false],
+  [
+    'a Secret was, and pods still have it',
+    policy([web], [{ name: 'r1', sources: [{ kind: 'Secret', name: 'db' }] }]),
+    false,
+  ],
 ] as const)
-  test(`an app ${expected ? 'may' : 'may not'} be quoted where ${why}`, () => assert.equal(mayQuote(of), expected));
+  test(`an app ${expected ? 'may' : 'may not'} be quoted where ${why}`, () =>
+    assert.equal(mayQuote(of), expected));
 
 for (const [message, expected] of [
   [
     'POST 127.0.0.1:80/reload answered 500: {"user":"x","password":"hunter2"}; going back to r1 failed: POST 127.0.0.1:80/reload answered 500: hunter1',
     'POST 127.0.0.1:80/reload answered 500',
   ],
-  ['GET 127.0.0.1:80/ answered "hunter2 \\"x" for 3s, not "r2"', 'GET 127.0.0.1:80/ answered … for 3s, not "r2"'],
-  ['GET 127.0.0.1:80/ answered no JSON ("hunter2") for 3s, not "r2"', 'GET 127.0.0.1:80/ answered no JSON (…) for 3s, not "r2"'],
+  [
+    'GET 127.0.0.1:80/ answered "hunter2 \\"x" for 3s, not "r2"',
+    'GET 127.0.0.1:80/ answered … for 3s, not "r2"',
+  ],
+  [
+    'GET 127.0.0.1:80/ answered no JSON ("hunter2") for 3s, not "r2"',
+    'GET 127.0.0.1:80/ answered no JSON (…) for 3s, not "r2"',
+  ],
   ['GET 127.0.0.1:80/ answered "hunter2 that was cut', 'GET 127.0.0.1:80/ answered …'],
   ['no process named nginx runs', 'no process named nginx runs'],
-  ['POST 127.0.0.1:80/reload did not answer within 5s', 'POST 127.0.0.1:80/reload did not answer within 5s'],
+  [
+    'POST 127.0.0.1:80/reload did not answer within 5s',
+    'POST 127.0.0.1:80/reload did not answer within 5s',
+  ],
 ] as const)
-  test(`of "${message}" remains "${expected}"`, () => assert.equal(withoutQuotes(message), expected));
+  test(`of "${message}" remains "${expected}"`, () =>
+    assert.equal(withoutQuotes(message), expected));
 
 test('U+FFFE and U+FFFF are kept out: SQS refuses a message that has them', () => {
   assert.equal(oneLine('a\ufffe\uffffb'), 'a b');

@@ -24,7 +24,10 @@ export function oneLine(text: string): string {
  * The result cannot break a log line or control a terminal.
  */
 export function escaped(text: string): string {
-  return text.replace(/[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}\p{NChar}]/gu, (char) => `\\u{${char.codePointAt(0)?.toString(16)}}`);
+  return text.replace(
+    /[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}\p{NChar}]/gu,
+    (char) => `\\u{${char.codePointAt(0)?.toString(16)}}`,
+  );
 }
 
 /** The first `max` characters, escaped. The rest of the text is not kept in memory. */
@@ -36,13 +39,23 @@ export function escapedStart(text: string, max: number): string {
 export function reasonOf(error: unknown): string {
   if (!(error instanceof Error)) return firstLine(String(error), 120);
   const { code } = error as { code?: unknown };
-  const isOfNetwork = typeof code === 'string' && /^E[A-Z_]+$/.test(code) && !code.startsWith('ERR_');
-  return isOfNetwork ? code : firstLine(error.message || (typeof code === 'string' ? code : error.name), 120);
+  const isOfNetwork =
+    typeof code === 'string' && /^E[A-Z_]+$/.test(code) && !code.startsWith('ERR_');
+  return isOfNetwork
+    ? code
+    : firstLine(error.message || (typeof code === 'string' ? code : error.name), 120);
 }
 
 /** The part of a policy's status that lists the sources of stable and the candidate. */
-export type QuotedStatus = { readonly revisions?: readonly { readonly sources: readonly { readonly kind: string }[] }[] | undefined };
-type Quoted = { readonly spec: { readonly sources: z.output<typeof Sources> }; readonly status?: QuotedStatus | undefined };
+export type QuotedStatus = {
+  readonly revisions?:
+    | readonly { readonly sources: readonly { readonly kind: string }[] }[]
+    | undefined;
+};
+type Quoted = {
+  readonly spec: { readonly sources: z.output<typeof Sources> };
+  readonly status?: QuotedStatus | undefined;
+};
 
 /**
  * Whether output of the policy's apps and tests may be quoted in status, Events, logs, metrics and the CLI.
@@ -51,7 +64,9 @@ type Quoted = { readonly spec: { readonly sources: z.output<typeof Sources> }; r
  */
 export function mayQuote({ spec, status }: Quoted): boolean {
   if (spec.sources.some(({ secret }) => secret !== undefined)) return false;
-  return (status?.revisions ?? []).every(({ sources }) => sources.every(({ kind }) => kind !== 'Secret'));
+  return (status?.revisions ?? []).every(({ sources }) =>
+    sources.every(({ kind }) => kind !== 'Secret'),
+  );
 }
 
 /**
@@ -59,7 +74,9 @@ export function mayQuote({ spec, status }: Quoted): boolean {
  * A sidecar quotes the app unless a source is a Secret. It does not know about the pod's other Secrets.
  */
 export function withoutQuotes(message: string): string {
-  return message.replace(/( answered \d{3}): .*$/s, '$1').replace(/( answered (?:in |no JSON \()?)"(?:[^"\\]|\\.)*(?:"|$)/gs, '$1…');
+  return message
+    .replace(/( answered \d{3}): .*$/s, '$1')
+    .replace(/( answered (?:in |no JSON \()?)"(?:[^"\\]|\\.)*(?:"|$)/gs, '$1…');
 }
 
 /**
@@ -69,7 +86,10 @@ export function withoutQuotes(message: string): string {
 export function summaryLine(text: string, limit = 200): string {
   const [first = '', next = ''] = text.trim().split(/\r?\n/, 2);
   const line = first.endsWith(':') ? `${first} ${next.trim()}`.trimEnd() : first;
-  const plain = line.replace(/[\p{Cc}\p{Cf}\u2028\u2029]/gu, (char) => `\\u${char.codePointAt(0)?.toString(16).padStart(4, '0')}`);
+  const plain = line.replace(
+    /[\p{Cc}\p{Cf}\u2028\u2029]/gu,
+    (char) => `\\u${char.codePointAt(0)?.toString(16).padStart(4, '0')}`,
+  );
   return cut(plain, limit);
 }
 

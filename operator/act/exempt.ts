@@ -10,7 +10,13 @@ import { lacksPods, EVENT_POLL_MS } from '../../lib/kube/kube-events.ts';
 import { templateName, type Workload } from '../../lib/kube/workloads.ts';
 import { newestTemplates } from '../observe/observe-workloads.ts';
 import type { Observed } from '../observe/observe.ts';
-import { decideExemptions, EMPTY_PLAN, type ExemptionPlan, type StartingPod, type StartingWorkload } from '../plan/exemptions.ts';
+import {
+  decideExemptions,
+  EMPTY_PLAN,
+  type ExemptionPlan,
+  type StartingPod,
+  type StartingWorkload,
+} from '../plan/exemptions.ts';
 import type { Plan } from '../plan/situation.ts';
 import { earliest } from '../plan/words.ts';
 import { tryTo, deletePod } from './restart.ts';
@@ -24,7 +30,11 @@ const UNRELATED_REFUSALS = /error looking up|failed calling webhook/;
 const REFUSALS_UNRELATED_TO_PIN = /exceeded quota|failed quota|violates PodSecurity/;
 
 /** Decides which templates get pods without the sidecar or the pin. It converts the observed pods for `decideExemptions`. */
-export function planExemptions(observed: Observed, { progress }: Plan, context: Context): ExemptionPlan {
+export function planExemptions(
+  observed: Observed,
+  { progress }: Plan,
+  context: Context,
+): ExemptionPlan {
   const { policy, templates, selected, situation, workloadOf } = observed;
   const { now, source } = situation;
   if (situation.isLeaving === true || situation.isObserving === true) return EMPTY_PLAN;
@@ -33,17 +43,27 @@ export function planExemptions(observed: Observed, { progress }: Plan, context: 
   const activePods = selected.filter((pod) => isAlive(pod) && pod.isJob !== true);
   const pollTimes: number[] = [];
   const podsByOwner = Map.groupBy(activePods, ({ owner }) => owner);
-  const workloads = [...newestTemplates(templates)].flatMap(([owner, { name: template, labels }]): readonly StartingWorkload[] => {
-    if (owner === '' || !hasOptedIn(labels, isNamespaceLabelled)) return [];
-    const ownerPods = podsByOwner.get(owner) ?? [];
-    // The sidecar depends on the template. A pin is the same for all.
-    const isOfTemplate = (pod: Pod) => templateName(owner, pod.templateHash ?? '') === template && !pod.isDetached;
-    const pods = isPinning ? ownerPods : ownerPods.filter(isOfTemplate);
-    const workload = workloadOf(owner);
-    // The reason for missing pods may be only in an Event, so the policy polls.
-    if (workload !== undefined && lacksPods(workload, ownerPods)) pollTimes.push(now + EVENT_POLL_MS);
-    return [{ template, pods: pods.map((pod) => startingPod(pod, policy)), refused: readRefusal(workload, isPinning) }];
-  });
+  const workloads = [...newestTemplates(templates)].flatMap(
+    ([owner, { name: template, labels }]): readonly StartingWorkload[] => {
+      if (owner === '' || !hasOptedIn(labels, isNamespaceLabelled)) return [];
+      const ownerPods = podsByOwner.get(owner) ?? [];
+      // The sidecar depends on the template. A pin is the same for all.
+      const isOfTemplate = (pod: Pod) =>
+        templateName(owner, pod.templateHash ?? '') === template && !pod.isDetached;
+      const pods = isPinning ? ownerPods : ownerPods.filter(isOfTemplate);
+      const workload = workloadOf(owner);
+      // The reason for missing pods may be only in an Event, so the policy polls.
+      if (workload !== undefined && lacksPods(workload, ownerPods))
+        pollTimes.push(now + EVENT_POLL_MS);
+      return [
+        {
+          template,
+          pods: pods.map((pod) => startingPod(pod, policy)),
+          refused: readRefusal(workload, isPinning),
+        },
+      ];
+    },
+  );
   const decided = decideExemptions({
     before: policy.status?.memory?.exemptions ?? [],
     handle: shortHash(JSON.stringify(policy.spec.handle), 8),
@@ -56,14 +76,31 @@ export function planExemptions(observed: Observed, { progress }: Plan, context: 
   return { ...decided, wakeAt: earliest([decided.wakeAt, ...pollTimes]) };
 }
 
-function readRefusal(workload: Workload | undefined, isPinning: boolean): StartingWorkload['refused'] {
+function readRefusal(
+  workload: Workload | undefined,
+  isPinning: boolean,
+): StartingWorkload['refused'] {
   const { stuck = null, stuckSince = 0 } = workload ?? {};
-  if (stuck === null || UNRELATED_REFUSALS.test(stuck) || (isPinning && REFUSALS_UNRELATED_TO_PIN.test(stuck))) return null;
+  if (
+    stuck === null ||
+    UNRELATED_REFUSALS.test(stuck) ||
+    (isPinning && REFUSALS_UNRELATED_TO_PIN.test(stuck))
+  )
+    return null;
   return { since: stuckSince, message: stuck };
 }
 
 function startingPod(pod: Pod, policy: ReloadPolicy): StartingPod {
-  const { uid, name, bornAt, containers, trouble, readySince = null, unreadySince, begunAt = null } = pod;
+  const {
+    uid,
+    name,
+    bornAt,
+    containers,
+    trouble,
+    readySince = null,
+    unreadySince,
+    begunAt = null,
+  } = pod;
   return {
     uid,
     name,
@@ -79,9 +116,14 @@ function startingPod(pod: Pod, policy: ReloadPolicy): StartingPod {
 }
 
 /** Deletes pods that do not start, so that their workload creates new ones. The status must have the exemptions by then, because the webhook reads them. */
-export async function removeFailed({ selected }: Observed, { remove }: ExemptionPlan, context: Context): Promise<void> {
+export async function removeFailed(
+  { selected }: Observed,
+  { remove }: ExemptionPlan,
+  context: Context,
+): Promise<void> {
   for (const { uid } of remove) {
     const pod = selected.find((it) => it.uid === uid);
-    if (pod !== undefined && context.lead.isLeading()) await tryTo('delete', pod, () => deletePod(pod, context.kube), context);
+    if (pod !== undefined && context.lead.isLeading())
+      await tryTo('delete', pod, () => deletePod(pod, context.kube), context);
   }
 }

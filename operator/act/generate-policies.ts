@@ -7,7 +7,12 @@ import { isKube } from '../../lib/kube/errors.ts';
 import { pathIn, POLICIES, policiesAt } from '../../lib/kube/client.ts';
 import { createQueue, type Queue } from '../../lib/kube/queue.ts';
 import { type ClassLookup, policiesIn } from '../../lib/policy/read-policy.ts';
-import { countUnprotected, planGeneratedPolicies, type PolicyWrite, type Protectable } from '../../lib/policy/protection.ts';
+import {
+  countUnprotected,
+  planGeneratedPolicies,
+  type PolicyWrite,
+  type Protectable,
+} from '../../lib/policy/protection.ts';
 import type { Context } from '../runtime/context.ts';
 import { isAlive } from '../observe/selected-pods.ts';
 
@@ -19,31 +24,47 @@ export type Protection = {
   readonly isOptedOut: (namespace: string) => boolean;
   readonly classOf: ClassLookup;
   /** Without a namespace: the workloads of all namespaces. */
-  readonly workloadsIn: (namespace?: string) => readonly (Protectable & { readonly namespace: string })[];
+  readonly workloadsIn: (
+    namespace?: string,
+  ) => readonly (Protectable & { readonly namespace: string })[];
 };
 
-type GeneratorContext = Pick<Context, 'kube' | 'namespace' | 'policies' | 'pods' | 'sees' | 'lead' | 'metrics' | 'log'>;
+type GeneratorContext = Pick<
+  Context,
+  'kube' | 'namespace' | 'policies' | 'pods' | 'sees' | 'lead' | 'metrics' | 'log'
+>;
 
 /** The pause after a run, for each workload of the namespace. Many changes in a large namespace then share one run. */
 const REST_MS_PER_WORKLOAD = 0.2;
 
 /** Returns the queue of namespaces. It also gives the metrics their count of unprotected workloads. */
-export function createPolicyGenerator({ classNameIn, isOptedOut, classOf, workloadsIn }: Protection, context: GeneratorContext): Queue {
+export function createPolicyGenerator(
+  { classNameIn, isOptedOut, classOf, workloadsIn }: Protection,
+  context: GeneratorContext,
+): Queue {
   const { kube, log } = context;
   const listPolicies = (namespace: string) => policiesIn(context.policies.list(namespace));
   // The webhook is never asked about pods of these two namespaces.
   const isServed = (namespace: string) =>
-    !['kube-system', context.namespace].includes(namespace) && context.sees.policiesSince(namespace) !== null;
+    !['kube-system', context.namespace].includes(namespace) &&
+    context.sees.policiesSince(namespace) !== null;
   context.metrics.unprotected(() =>
     [...Map.groupBy(workloadsIn(), ({ namespace }) => namespace)]
       .filter(([namespace]) => isServed(namespace) && !isOptedOut(namespace))
-      .map(([namespace, workloads]) => [namespace, countUnprotected(workloads, listPolicies(namespace))]),
+      .map(([namespace, workloads]) => [
+        namespace,
+        countUnprotected(workloads, listPolicies(namespace)),
+      ]),
   );
   const queue = createQueue({
     workers: 2,
     work: updateNamespace,
     restMs: (namespace) => workloadsIn(namespace).length * REST_MS_PER_WORKLOAD,
-    onError: (namespace, error) => log.warn({ namespace, message: String(error) }, 'a generated policy could not be written: trying again'),
+    onError: (namespace, error) =>
+      log.warn(
+        { namespace, message: String(error) },
+        'a generated policy could not be written: trying again',
+      ),
   });
   for (const { namespace } of workloadsIn()) queue.add(namespace);
   for (const { metadata } of policiesIn(context.policies.list())) queue.add(metadata.namespace);
@@ -52,7 +73,8 @@ export function createPolicyGenerator({ classNameIn, isOptedOut, classOf, worklo
   async function updateNamespace(namespace: string): Promise<void> {
     if (!isServed(namespace)) return;
     let pinnedOwners: ReadonlySet<string | null> | undefined;
-    const pinnedPods = () => context.pods.list(namespace).filter((pod) => pod.slot !== undefined && isAlive(pod));
+    const pinnedPods = () =>
+      context.pods.list(namespace).filter((pod) => pod.slot !== undefined && isAlive(pod));
     const writes = planGeneratedPolicies({
       className: classNameIn(namespace),
       workloads: workloadsIn(namespace),
@@ -61,7 +83,8 @@ export function createPolicyGenerator({ classNameIn, isOptedOut, classOf, worklo
         const found = classOf(className);
         return typeof found === 'object' && found.mode === 'Observe';
       },
-      hasPinnedPods: (owner) => (pinnedOwners ??= new Set(pinnedPods().map((pod) => pod.owner))).has(owner),
+      hasPinnedPods: (owner) =>
+        (pinnedOwners ??= new Set(pinnedPods().map((pod) => pod.owner))).has(owner),
     });
     // One refused write does not stop the others.
     const errors: unknown[] = [];
@@ -69,7 +92,8 @@ export function createPolicyGenerator({ classNameIn, isOptedOut, classOf, worklo
       if (!context.lead.isLeading()) return;
       await carryOut(namespace, write).catch((error: unknown) => {
         // The watch is behind the cluster. Its next event starts another run.
-        if (!isKube(error, 'AlreadyExists', 'NotFound', 'Conflict', 'NamespaceTerminating')) errors.push(error);
+        if (!isKube(error, 'AlreadyExists', 'NotFound', 'Conflict', 'NamespaceTerminating'))
+          errors.push(error);
       });
     }
     if (errors.length > 0) throw errors[0];
@@ -81,7 +105,12 @@ export function createPolicyGenerator({ classNameIn, isOptedOut, classOf, worklo
       return log.info({ namespace, policy: write.body.metadata.name }, 'a policy was generated');
     }
     const { name, uid } = write.policy.metadata;
-    if (write.kind === 'patch') await kube.patch(policiesAt(namespace, name), { metadata: { uid }, spec: write.spec }, 'merge');
+    if (write.kind === 'patch')
+      await kube.patch(
+        policiesAt(namespace, name),
+        { metadata: { uid }, spec: write.spec },
+        'merge',
+      );
     else await kube.remove(policiesAt(namespace, name), { preconditions: { uid } });
     log.info({ namespace, policy: name, action: write.kind }, 'a generated policy was updated');
   }

@@ -9,9 +9,12 @@ import type { RevisionContent } from '../../lib/sources/content.ts';
 import { contentOf } from '../../lib/sources/testing/a-store.ts';
 import type { Context } from '../runtime/context.ts';
 
-const pod = (id: string | null) => ({ containers: [{ name: 'nginx', id, ready: id !== null, starts: [] }] }) as unknown as Pod;
+const pod = (id: string | null) =>
+  ({ containers: [{ name: 'nginx', id, ready: id !== null, starts: [] }] }) as unknown as Pod;
 const policy = (container: string) =>
-  ({ handle: { signal: { signal: 'SIGHUP', process: 'nginx', container } } }) as unknown as ReloadPolicySpec;
+  ({
+    handle: { signal: { signal: 'SIGHUP', process: 'nginx', container } },
+  }) as unknown as ReloadPolicySpec;
 
 test('an app whose container does not run starts on its files; one that no container has is a mistake, and is told to be refused', () => {
   assert.deepEqual(appOf(pod('abc'), policy('nginx')), { containerId: 'abc', appRuns: true });
@@ -20,14 +23,22 @@ test('an app whose container does not run starts on its files; one that no conta
 });
 
 test('the app may be a native sidecar of the user’s own', () => {
-  const proxied = { ...pod('abc'), nativeSidecars: [{ name: 'proxy', ready: true, id: 'def', starts: [], endedAt: null }] };
+  const proxied = {
+    ...pod('abc'),
+    nativeSidecars: [{ name: 'proxy', ready: true, id: 'def', starts: [], endedAt: null }],
+  };
   assert.deepEqual(appOf(proxied, policy('proxy')), { containerId: 'def', appRuns: true });
 });
 
 test('the candidate’s bytes go out with it; who goes back has them, and who is gone or not ours any more is told nothing', async () => {
   const [stable, candidate] = [contentOf('one'), contentOf('two')];
   const seen = ['forward', 'back', 'gone', 'another', 'unclaimed'].map((uid) => named(uid));
-  const now = [named('forward'), named('back'), { ...named('new'), name: 'web-another' }, named('unclaimed', 'api')];
+  const now = [
+    named('forward'),
+    named('back'),
+    { ...named('new'), name: 'web-another' },
+    named('unclaimed', 'api'),
+  ];
   const { said, context } = aContext(now, () => true);
   await publish(
     seenAs(seen, [stable, candidate]),
@@ -52,7 +63,12 @@ test('a leader that loses its Lease between two portions tells nobody the second
   await publish(
     seenAs(all, [large]),
     {
-      assignments: all.map(({ uid, name }) => ({ uid, pod: name, revision: large.name, attempt: '2.1' })),
+      assignments: all.map(({ uid, name }) => ({
+        uid,
+        pod: name,
+        revision: large.name,
+        attempt: '2.1',
+      })),
       progress: { candidate: large.name } as Progress,
     },
     context,
@@ -66,7 +82,10 @@ function named(uid: string, app = 'web'): Pod {
 
 /** As the reconcile saw them, all connected. */
 function seenAs(pods: readonly Pod[], contents: readonly RevisionContent[]): Observed {
-  const spec = { sources: [{ configMap: { name: 'web' } }], handle: { timeout: '20s', signal: { signal: 'SIGHUP', process: 'nginx' } } };
+  const spec = {
+    sources: [{ configMap: { name: 'web' } }],
+    handle: { timeout: '20s', signal: { signal: 'SIGHUP', process: 'nginx' } },
+  };
   const fleet = pods.map(({ uid }) => ({ uid, managed: true, link: { kind: 'connected' } }));
   return {
     policy: { spec },
@@ -81,7 +100,12 @@ function seenAs(pods: readonly Pod[], contents: readonly RevisionContent[]): Obs
 function aContext(pods: readonly Pod[], isLeading: () => boolean) {
   const said: string[] = [];
   const byKey = new Map(pods.map((it) => [`shop/${it.name}`, it]));
-  const assign = (uid: string, { enclosed = {} }: { enclosed?: object }) => said.push(`${uid}: ${Object.keys(enclosed).length} enclosed`);
-  const context = { link: { assign, withdraw: () => {} }, lead: { isLeading }, pods: { get: (key: string) => byKey.get(key) } };
+  const assign = (uid: string, { enclosed = {} }: { enclosed?: object }) =>
+    said.push(`${uid}: ${Object.keys(enclosed).length} enclosed`);
+  const context = {
+    link: { assign, withdraw: () => {} },
+    lead: { isLeading },
+    pods: { get: (key: string) => byKey.get(key) },
+  };
   return { said, context: context as unknown as Context };
 }

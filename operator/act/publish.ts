@@ -12,7 +12,12 @@ import type { Attempt, Handle, Verify, Assign } from '../../lib/protocol/protoco
 import type { Pod } from '../../lib/kube/pods.ts';
 import type { Observed } from '../observe/observe.ts';
 import type { Plan } from '../plan/situation.ts';
-import { enclosedOf, pathOfSource, type RevisionContent, sizeOf } from '../../lib/sources/content.ts';
+import {
+  enclosedOf,
+  pathOfSource,
+  type RevisionContent,
+  sizeOf,
+} from '../../lib/sources/content.ts';
 import { traceparentOf } from '../report/traces/spans.ts';
 import type { Context } from '../runtime/context.ts';
 
@@ -28,7 +33,9 @@ export async function publish(
   { link, lead, pods: currentPods, traces }: Pick<Context, 'link' | 'lead' | 'pods' | 'traces'>,
 ): Promise<void> {
   const { spec } = policy;
-  const connected = new Set(situation.pods.filter((pod) => pod.link.kind === 'connected').map(({ uid }) => uid));
+  const connected = new Set(
+    situation.pods.filter((pod) => pod.link.kind === 'connected').map(({ uid }) => uid),
+  );
   const toSend = assignments.filter(({ uid }) => connected.has(uid));
   const assigned = new Set(toSend.map(({ uid }) => uid));
   // A disconnected pod must not get an old assignment when it returns. The next reconcile decides its revision.
@@ -36,18 +43,27 @@ export async function publish(
   const policyHandle = handleOf(spec);
   const handleFor = (pod: Pod, attempt: Attempt) => {
     if (traces === null || spec.handle.http === undefined) return policyHandle;
-    const traceparent = traceparentOf({ uid: policy.metadata.uid, pods: pods.size, waves: progress.waves, pod }, attempt);
+    const traceparent = traceparentOf(
+      { uid: policy.metadata.uid, pods: pods.size, waves: progress.waves, pod },
+      attempt,
+    );
     return withHeader(policyHandle, 'traceparent', traceparent);
   };
   const timeoutMs = millis(spec.handle.timeout);
   const policySources = sourcesOf(spec.sources).map(pathOfSource);
   // A source that was removed from the policy is still part of the stable revision.
-  const sourcesIn = (content: RevisionContent) => [...new Set([...policySources, ...content.sources.map(pathOfSource)])];
+  const sourcesIn = (content: RevisionContent) => [
+    ...new Set([...policySources, ...content.sources.map(pathOfSource)]),
+  ];
   // Small files travel inside the assignment, but only the candidate's. A pod that goes back to stable has those files on its disk.
-  const enclosedIn = (content: RevisionContent) => (content.name === progress.candidate ? (enclosedOf(content) ?? undefined) : undefined);
+  const enclosedIn = (content: RevisionContent) =>
+    content.name === progress.candidate ? (enclosedOf(content) ?? undefined) : undefined;
   // This is computed once for each revision, because there may be thousands of pods.
   const payloads = new Map(
-    contents.map((content) => [content.name, { content, sources: sourcesIn(content), enclosed: enclosedIn(content) }]),
+    contents.map((content) => [
+      content.name,
+      { content, sources: sourcesIn(content), enclosed: enclosedIn(content) },
+    ]),
   );
   let bytesWritten = 0;
   for (const { uid, revision, attempt } of toSend) {
@@ -64,20 +80,35 @@ export async function publish(
     const { content, sources, enclosed } = payload;
     const handle = handleFor(pod, attempt);
     bytesWritten += ASSIGNMENT_BYTES + (enclosed === undefined ? 0 : sizeOf(content));
-    const assignment = { revision, content: content.content, attempt, sources, files: content.files, enclosed, handle, timeoutMs };
+    const assignment = {
+      revision,
+      content: content.content,
+      attempt,
+      sources,
+      files: content.files,
+      enclosed,
+      handle,
+      timeoutMs,
+    };
     link.assign(address, { ...assignment, ...appOf(pod, spec) }, content.bytes);
   }
 }
 
 /** The pod still exists and has the same labels. A pod that has left the policy since it was observed must get no assignment. */
 function isUnchanged({ uid, labels }: Pod, current: Pod | undefined): boolean {
-  return current?.uid === uid && (current.labels === labels || isDeepStrictEqual(current.labels, labels));
+  return (
+    current?.uid === uid && (current.labels === labels || isDeepStrictEqual(current.labels, labels))
+  );
 }
 
 /** Finds the container that the handle names. Without a name, `appRuns` is true if any app container runs. */
-export function appOf({ containers, nativeSidecars = [] }: Pod, { handle }: ReloadPolicySpec): Pick<Assign, 'containerId' | 'appRuns'> {
+export function appOf(
+  { containers, nativeSidecars = [] }: Pod,
+  { handle }: ReloadPolicySpec,
+): Pick<Assign, 'containerId' | 'appRuns'> {
   const name = signalTarget(handle)?.container;
-  if (name === undefined) return { containerId: null, appRuns: containers.some(({ id }) => id !== null) };
+  if (name === undefined)
+    return { containerId: null, appRuns: containers.some(({ id }) => id !== null) };
   const isMatch = (container: Container) => container.name === name;
   const found = containers.find(isMatch) ?? nativeSidecars.find(isMatch);
   // An unknown container name is a mistake in the policy. It must not look like an app that has yet to start.
@@ -91,17 +122,33 @@ export function handleOf({ handle, sources }: ReloadPolicySpec): Handle {
 
 /** Adds the header, unless the policy sets it already. */
 function withHeader(handle: Handle, name: string, value: string | null): Handle {
-  const headers = (handle['headers'] ?? []) as readonly { readonly name: string; readonly value: string }[];
+  const headers = (handle['headers'] ?? []) as readonly {
+    readonly name: string;
+    readonly value: string;
+  }[];
   if (value === null || headers.some((header) => header.name.toLowerCase() === name)) return handle;
   return { ...handle, headers: [...headers, { name, value }] };
 }
 
-function verifyToWire(verify: ReloadPolicySpec['handle']['verify'], sources: ReloadPolicySpec['sources']): Verify | null {
+function verifyToWire(
+  verify: ReloadPolicySpec['handle']['verify'],
+  sources: ReloadPolicySpec['sources'],
+): Verify | null {
   if (verify?.workers) return { kind: 'workers' };
   if (!verify?.http) return null;
   const { port, path, jsonPath, equals } = verify.http;
   const source = sourcesOf(sources).find(({ name, object = name }) => object === equals?.source);
-  const expected = source && equals?.key !== undefined ? { source: pathOfSource(source), key: equals.key } : 'Revision';
+  const expected =
+    source && equals?.key !== undefined
+      ? { source: pathOfSource(source), key: equals.key }
+      : 'Revision';
   const access = accessToWire(verify.http);
-  return { kind: 'http', port, path, jsonPath: jsonPath ?? null, equals: equals === undefined ? null : expected, access };
+  return {
+    kind: 'http',
+    port,
+    path,
+    jsonPath: jsonPath ?? null,
+    equals: equals === undefined ? null : expected,
+    access,
+  };
 }

@@ -20,9 +20,16 @@ import { earliest } from '../plan/words.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 
 /** `policy`: the policy after the write. `status` is newer if its write is postponed. `requeueAt`: when the status changes or is due, or null. */
-export type Recorded = { readonly policy: ReloadPolicy; readonly status: ReloadPolicyStatus; readonly requeueAt: Millis | null };
+export type Recorded = {
+  readonly policy: ReloadPolicy;
+  readonly status: ReloadPolicyStatus;
+  readonly requeueAt: Millis | null;
+};
 
-type PatchedPolicy = { readonly metadata: { readonly resourceVersion: string }; readonly status: unknown };
+type PatchedPolicy = {
+  readonly metadata: { readonly resourceVersion: string };
+  readonly status: unknown;
+};
 
 /** Counts, and messages that contain counts, are written at most once in this time. */
 const COUNTS_INTERVAL_MS: Millis = 10_000;
@@ -63,14 +70,24 @@ export async function record(
       otherWorkloads: observed.otherWorkloads.toSorted().slice(0, LISTED_MAX),
       users: usersOf(policy, observed.selected).slice(0, LISTED_MAX),
       exemptions: exemptions.slice(0, EXEMPTIONS_MAX),
-      containerBounds: isReplacing(policy) ? {} : joinBounds(context.limitRanges.list(policy.metadata.namespace)),
+      containerBounds: isReplacing(policy)
+        ? {}
+        : joinBounds(context.limitRanges.list(policy.metadata.namespace)),
     },
     revisions: activeRevisions.flatMap(
-      (name) => contents.find((it) => it.name === name) ?? before?.revisions?.find((it) => it.name === name) ?? [],
+      (name) =>
+        contents.find((it) => it.name === name) ??
+        before?.revisions?.find((it) => it.name === name) ??
+        [],
     ),
     observed: observed.observedSources,
     pods: situation.pods,
-    sourceRevision: reading.kind === 'present' ? reading.revision.name : reading.kind === 'unknown' ? before?.sourceRevision : undefined,
+    sourceRevision:
+      reading.kind === 'present'
+        ? reading.revision.name
+        : reading.kind === 'unknown'
+          ? before?.sourceRevision
+          : undefined,
     departing: sight.serving.length - situation.pods.length,
     verdict,
     assignments,
@@ -81,7 +98,8 @@ export async function record(
   const { changesAt } = verdict;
   // A change of counts alone is written at most every 10 s. The comparison is by value: the API server reorders keys.
   if (isDeepStrictEqual(urgentFields(before), urgentFields(status))) {
-    if (isDeepStrictEqual(countsOf(before), countsOf(status))) return { policy, status, requeueAt: changesAt };
+    if (isDeepStrictEqual(countsOf(before), countsOf(status)))
+      return { policy, status, requeueAt: changesAt };
     const due = (context.cache.wroteAt(policy.metadata.uid) ?? 0) + COUNTS_INTERVAL_MS;
     if (situation.now < due) return { policy, status, requeueAt: earliest([due, changesAt]) };
   }
@@ -90,12 +108,24 @@ export async function record(
   async function write(next: ReloadPolicyStatus): Promise<ReloadPolicy> {
     const { metadata } = policy;
     const { namespace, name, uid, generation } = metadata;
-    const expected = { '/metadata/uid': uid, '/metadata/generation': generation, ...statusPreconditions(observed.statusRead) };
+    const expected = {
+      '/metadata/uid': uid,
+      '/metadata/generation': generation,
+      ...statusPreconditions(observed.statusRead),
+    };
     const tests = Object.entries(expected).map(([path, value]) => ({ op: 'test', path, value }));
     const operations = [...tests, { op: 'add', path: '/status', value: next }];
-    const answer = await context.kube.patch<PatchedPolicy>(policiesAt(namespace, name, 'status'), operations, 'json');
+    const answer = await context.kube.patch<PatchedPolicy>(
+      policiesAt(namespace, name, 'status'),
+      operations,
+      'json',
+    );
     const { resourceVersion } = answer.metadata;
-    const written = { ...policy, metadata: { ...metadata, resourceVersion }, status: ReloadPolicyStatus.parse(answer.status) };
+    const written = {
+      ...policy,
+      metadata: { ...metadata, resourceVersion },
+      status: ReloadPolicyStatus.parse(answer.status),
+    };
     context.cache.wrote(written, context.now());
     return written;
   }
@@ -105,15 +135,39 @@ export async function record(
  * The fields that the patch tests, to detect a concurrent write. A test of resourceVersion would let frequent annotation writes block every status write. A test
  * of the whole status would fail on fields that another operator version wrote.
  */
-function statusPreconditions(status: ReloadPolicyStatus | undefined): Readonly<Record<string, unknown>> {
+function statusPreconditions(
+  status: ReloadPolicyStatus | undefined,
+): Readonly<Record<string, unknown>> {
   if (status === undefined) return { '/status': null };
-  const { memory, observedGeneration, phase, message, stableRevision, candidateRevision, rollout, wave } = status;
+  const {
+    memory,
+    observedGeneration,
+    phase,
+    message,
+    stableRevision,
+    candidateRevision,
+    rollout,
+    wave,
+  } = status;
   // The API server compares JSON as text, and escapes some characters only in its own copy. A test of such a message would never hold.
   const plainMessage = !/[^ -~]|[<>&]/.test(message ?? '') && { message };
-  const testedFields = { observedGeneration, phase, ...plainMessage, stableRevision, candidateRevision, rollout, wave };
+  const testedFields = {
+    observedGeneration,
+    phase,
+    ...plainMessage,
+    stableRevision,
+    candidateRevision,
+    rollout,
+    wave,
+  };
   // The API server cannot test a field of an object that is absent.
   const epoch = memory === undefined ? { memory } : { 'memory/epoch': memory.epoch };
-  return Object.fromEntries(Object.entries({ ...testedFields, ...epoch }).map(([field, value]) => [`/status/${field}`, value ?? null]));
+  return Object.fromEntries(
+    Object.entries({ ...testedFields, ...epoch }).map(([field, value]) => [
+      `/status/${field}`,
+      value ?? null,
+    ]),
+  );
 }
 
 /** Collects what the status says beside the rollout: which pods serve, which of them the policy protects (`guarded`), and why not the others. */
@@ -122,9 +176,12 @@ function sightOf(observed: Observed, { sees }: Context): Sight {
   const targets = new Map(situation.pods.map((pod) => [pod.uid, pod]));
   const serving = selected.filter((pod) => targets.has(pod.uid) || isDeparting(pod));
   const isGuarded = (pod: Pod) =>
-    targets.get(pod.uid)?.managed !== false && (addresses.has(pod.uid) || pod.slot !== undefined || (pod.managed && isDeparting(pod)));
+    targets.get(pod.uid)?.managed !== false &&
+    (addresses.has(pod.uid) || pod.slot !== undefined || (pod.managed && isDeparting(pod)));
   // A policy that names no sources leaves out Secrets that the operator may not see.
-  const unseen = sees.secrets(policy.metadata.namespace) ? [] : [...(references ?? [])].filter((ref) => ref.startsWith('Secret/'));
+  const unseen = sees.secrets(policy.metadata.namespace)
+    ? []
+    : [...(references ?? [])].filter((ref) => ref.startsWith('Secret/'));
   return {
     serving,
     guarded: new Set(serving.filter(isGuarded).map(({ uid }) => uid)),
@@ -149,8 +206,21 @@ function countsOf({ pods, offenders, conditions, memory }: ReloadPolicyStatus = 
 
 /** The status without the fields that cause no write by themselves: counts, measurements, the epoch, and the time of the last progress. */
 function urgentFields(status: ReloadPolicyStatus | undefined) {
-  const { pods: _pods, protected: _protected, offenders: _offenders, message: _message, ...uncounted } = status ?? {};
-  const { reasons = [], conditions = [], gates = [], waves = [], memory = {}, ...others } = uncounted;
+  const {
+    pods: _pods,
+    protected: _protected,
+    offenders: _offenders,
+    message: _message,
+    ...uncounted
+  } = status ?? {};
+  const {
+    reasons = [],
+    conditions = [],
+    gates = [],
+    waves = [],
+    memory = {},
+    ...others
+  } = uncounted;
   const { epoch: _epoch, progress = {}, exemptions = [], ...notes } = memory;
   const { progressedAt: _at, edits = [], ...remembered } = progress as Partial<Progress>;
   return [

@@ -11,12 +11,25 @@ import { aPolicy } from '../../lib/inject/testing/shapes.ts';
 import { passingTime } from '../../lib/kube/testing/passing-time.ts';
 import type { Workload } from '../../lib/kube/workloads.ts';
 
-const DENIED = 'POST /api/v1/namespaces/shop/pods/web-1/eviction: 403 Forbidden: admission webhook "drain" denied the request';
+const DENIED =
+  'POST /api/v1/namespaces/shop/pods/web-1/eviction: 403 Forbidden: admission webhook "drain" denied the request';
 
 for (const [error, refused, why] of [
-  [{ status: 403, reason: 'Forbidden' }, 'admission webhook "drain" denied the request', 'a webhook does not let it go'],
-  [{ status: 500, reason: 'InternalError' }, 'admission webhook "drain" denied the request', 'two PodDisruptionBudgets cover it, say'],
-  [{ status: 429, reason: 'TooManyRequests' }, undefined, 'its PodDisruptionBudget, or a busy API server, says not now'],
+  [
+    { status: 403, reason: 'Forbidden' },
+    'admission webhook "drain" denied the request',
+    'a webhook does not let it go',
+  ],
+  [
+    { status: 500, reason: 'InternalError' },
+    'admission webhook "drain" denied the request',
+    'two PodDisruptionBudgets cover it, say',
+  ],
+  [
+    { status: 429, reason: 'TooManyRequests' },
+    undefined,
+    'its PodDisruptionBudget, or a busy API server, says not now',
+  ],
   [{ status: 409, reason: 'Conflict' }, undefined, 'another pod took its name'],
 ] as const)
   test(`a pod that cannot be evicted keeps no other from it, and is tried again soon: ${why}`, async () => {
@@ -33,7 +46,9 @@ test('where all are evicted, nothing is to be tried again', async () => {
 });
 
 test('where nobody answers, the pass ends', async () => {
-  const { evict, evicted } = aCluster({ 'web-1': new KubeError('no answer', { status: null, reason: 'ECONNREFUSED' }) });
+  const { evict, evicted } = aCluster({
+    'web-1': new KubeError('no answer', { status: null, reason: 'ECONNREFUSED' }),
+  });
   await assert.rejects(evict('web-1', 'web-2'), /no answer/);
   assert.deepEqual(evicted, []);
 });
@@ -43,7 +58,10 @@ function aCluster(errors: Readonly<Record<string, KubeError>>) {
   const cache = createLeaderCache(Date.now);
   const context = {
     kube: {
-      create: async (_: string, { metadata: { name } }: { readonly metadata: { readonly name: string } }) => {
+      create: async (
+        _: string,
+        { metadata: { name } }: { readonly metadata: { readonly name: string } },
+      ) => {
         if (errors[name]) throw errors[name];
         evicted.push(name);
       },
@@ -66,7 +84,12 @@ function aCluster(errors: Readonly<Record<string, KubeError>>) {
     };
     const replace = names.map((uid) => ({ uid, pod: uid, way: 'evict' as const }));
     const progress = { stable: null, candidate: null } as Progress;
-    return restart(observed as unknown as Observed, { progress }, { slots: 0, startsOn: new Map(), replace, deleteDetached: [] }, context);
+    return restart(
+      observed as unknown as Observed,
+      { progress },
+      { slots: 0, startsOn: new Map(), replace, deleteDetached: [] },
+      context,
+    );
   };
   return { evict, evicted, cache };
 }
@@ -76,9 +99,18 @@ const GIVEN_BACK = `patch ${POD} {"metadata":{"uid":"old","labels":{"pod-templat
 const EVICTED = `create ${POD}/eviction`;
 
 const restarts = aPolicy({ handle: { restart: {} } });
-const signals = aPolicy({ sources: [{ configMap: { name: 'web' } }], handle: { signal: { process: 'nginx' } } });
-const ofOthers = aPolicy({ handle: { restart: {} }, targets: { selector: { matchLabels: { app: 'other' } } } });
-const inConflict = { ...restarts, status: { reasons: [{ reason: 'PolicyConflict' }] } } as unknown as ReloadPolicy;
+const signals = aPolicy({
+  sources: [{ configMap: { name: 'web' } }],
+  handle: { signal: { process: 'nginx' } },
+});
+const ofOthers = aPolicy({
+  handle: { restart: {} },
+  targets: { selector: { matchLabels: { app: 'other' } } },
+});
+const inConflict = {
+  ...restarts,
+  status: { reasons: [{ reason: 'PolicyConflict' }] },
+} as unknown as ReloadPolicy;
 
 for (const [policies, ready, calls, why] of [
   [[restarts], true, [], 'its policy replaces it'],
@@ -144,7 +176,13 @@ test('once its ReplicaSet has let go of it, and no sooner, its Deployment become
   context.old = { ...context.old, isOrphan: true };
   touch('shop/old');
   await pass(1);
-  const deployment = { apiVersion: 'apps/v1', kind: 'Deployment', name: 'web', uid: 'd', controller: true };
+  const deployment = {
+    apiVersion: 'apps/v1',
+    kind: 'Deployment',
+    name: 'web',
+    uid: 'd',
+    controller: true,
+  };
   const patch = [
     { op: 'test', path: '/metadata/uid', value: 'old' },
     { op: 'test', path: '/metadata/labels/pod-template-hash', value: 'released-5d9c7b' },
@@ -192,7 +230,8 @@ function open() {
   const context = {
     kube: {
       list: async () => {
-        if (state.deployments === null) throw new KubeError('no right', { status: 403, reason: 'Forbidden' });
+        if (state.deployments === null)
+          throw new KubeError('no right', { status: 403, reason: 'Forbidden' });
         return { items: state.deployments };
       },
       patch: (path: string, body: object) => call(`patch ${path} ${JSON.stringify(body)}`),

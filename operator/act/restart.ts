@@ -53,7 +53,9 @@ function offer(
     ...(progress.candidate !== null && isCatchingUp(situation) && { isEarly: true }),
     seen: new Set(selected.flatMap(({ slot }) => slot ?? [])),
     known: references,
-    templates: new Map(templates.map((template) => [template.name, startsOn.get(template.name) ?? 'waves'])),
+    templates: new Map(
+      templates.map((template) => [template.name, startsOn.get(template.name) ?? 'waves']),
+    ),
   });
 }
 
@@ -68,8 +70,16 @@ export async function restart(
   const { replace, deleteDetached } = restarts;
   const { policy, selected } = observed;
   const steps = [
-    ...replace.map((it) => ({ uid: it.uid, what: it.way, run: (pod: Pod) => REPLACE[it.way](pod, context.kube) })),
-    ...deleteDetached.map((uid) => ({ uid, what: 'delete detached', run: (pod: Pod) => endDetachedPod(pod, context) })),
+    ...replace.map((it) => ({
+      uid: it.uid,
+      what: it.way,
+      run: (pod: Pod) => REPLACE[it.way](pod, context.kube),
+    })),
+    ...deleteDetached.map((uid) => ({
+      uid,
+      what: 'delete detached',
+      run: (pod: Pod) => endDetachedPod(pod, context),
+    })),
   ];
   const refused = new Map<string, string>();
   let isDone = true;
@@ -88,7 +98,10 @@ export async function restart(
 /** The ways in which the planner replaces a pod. */
 const REPLACE = { detach: detachPod, evict: evictPod, delete: deletePod };
 
-export async function deletePod({ namespace, name, uid }: Pod, kube: RestartContext['kube']): Promise<void> {
+export async function deletePod(
+  { namespace, name, uid }: Pod,
+  kube: RestartContext['kube'],
+): Promise<void> {
   await kube.remove(pathOf(PODS, { namespace, name }), { preconditions: { uid } });
 }
 
@@ -97,19 +110,40 @@ export async function deletePod({ namespace, name, uid }: Pod, kube: RestartCont
  * reference is left for the ReplicaSet to remove. The ReplicaSet may be deleting this very pod, and then waits to see its own pod go. If the pod had another owner
  * by then, the ReplicaSet would create and delete no pod for at least five minutes.
  */
-export async function detachPod({ namespace, name, uid, templateHash, hadSafeToEvict }: Pod, kube: RestartContext['kube']): Promise<void> {
+export async function detachPod(
+  { namespace, name, uid, templateHash, hadSafeToEvict }: Pod,
+  kube: RestartContext['kube'],
+): Promise<void> {
   const labels = { [TEMPLATE_HASH]: `${DETACHED_PREFIX}${templateHash}` };
-  const metadata = { uid, labels, ...(!hadSafeToEvict && { annotations: { [SAFE_TO_EVICT]: 'true' } }) };
+  const metadata = {
+    uid,
+    labels,
+    ...(!hadSafeToEvict && { annotations: { [SAFE_TO_EVICT]: 'true' } }),
+  };
   await kube.patch(pathOf(PODS, { namespace, name }), { metadata }, 'merge');
 }
 
 /** `kubectl drain` refuses a node with a pod that has no controller, and a cluster autoscaler keeps it. So the Deployment itself controls the pod now. */
-async function adopt({ namespace, name, uid, owner, templateHash }: Pod, ownerUid: string, kube: RestartContext['kube']): Promise<void> {
-  const deployment = { apiVersion: 'apps/v1', kind: 'Deployment', name: deploymentName(owner), uid: ownerUid, controller: true };
+async function adopt(
+  { namespace, name, uid, owner, templateHash }: Pod,
+  ownerUid: string,
+  kube: RestartContext['kube'],
+): Promise<void> {
+  const deployment = {
+    apiVersion: 'apps/v1',
+    kind: 'Deployment',
+    name: deploymentName(owner),
+    uid: ownerUid,
+    controller: true,
+  };
   const patch = [
     { op: 'test', path: '/metadata/uid', value: uid },
     // The pod may have been given back to its ReplicaSet in the meantime.
-    { op: 'test', path: `/metadata/labels/${TEMPLATE_HASH}`, value: `${DETACHED_PREFIX}${templateHash}` },
+    {
+      op: 'test',
+      path: `/metadata/labels/${TEMPLATE_HASH}`,
+      value: `${DETACHED_PREFIX}${templateHash}`,
+    },
     { op: 'add', path: '/metadata/ownerReferences', value: [deployment] },
   ];
   await kube.patch(pathOf(PODS, { namespace, name }), patch, 'json');
@@ -120,21 +154,38 @@ function deploymentName(owner: Pod['owner']): string {
 }
 
 /** Ends a pod whose successor serves. Its activeDeadlineSeconds ends it also if the eviction fails. */
-async function endDetachedPod(pod: Pod, { kube, now }: Pick<RestartContext, 'kube' | 'now'>): Promise<void> {
+async function endDetachedPod(
+  pod: Pod,
+  { kube, now }: Pick<RestartContext, 'kube' | 'now'>,
+): Promise<void> {
   const { namespace, name, uid, bornAt } = pod;
   const activeDeadlineSeconds = Math.ceil((now() - bornAt) / 1000) + DETACHED_DEADLINE_S;
   if (!pod.hasDeadline)
-    await kube.patch(pathOf(PODS, { namespace, name }), { metadata: { uid }, spec: { activeDeadlineSeconds } }, 'merge');
+    await kube.patch(
+      pathOf(PODS, { namespace, name }),
+      { metadata: { uid }, spec: { activeDeadlineSeconds } },
+      'merge',
+    );
   await evictPod(pod, kube);
 }
 
-async function evictPod({ namespace, name, uid }: Pod, kube: RestartContext['kube']): Promise<void> {
-  const body = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name, namespace }, deleteOptions: { preconditions: { uid } } };
+async function evictPod(
+  { namespace, name, uid }: Pod,
+  kube: RestartContext['kube'],
+): Promise<void> {
+  const body = {
+    apiVersion: 'policy/v1',
+    kind: 'Eviction',
+    metadata: { name, namespace },
+    deleteOptions: { preconditions: { uid } },
+  };
   await kube.create(pathOf(PODS, { namespace, name, subresource: 'eviction' }), body);
 }
 
 /** `not yet`: the pod is gone, another one has its name, or a PodDisruptionBudget forbids it now. `refused`: a person has to fix something. */
-type Tried = { readonly kind: 'done' | 'not yet' } | { readonly kind: 'refused'; readonly message: string };
+type Tried =
+  | { readonly kind: 'done' | 'not yet' }
+  | { readonly kind: 'refused'; readonly message: string };
 
 /** Runs one operation on a pod, and logs the result. A refusal is returned, so that other pods are still replaced. Throws if the API server does not answer. */
 export async function tryTo(
@@ -157,7 +208,10 @@ export async function tryTo(
   }
 }
 
-export type DetachedContext = Pick<Context, 'kube' | 'pods' | 'policies' | 'workloadOf' | 'lead' | 'log' | 'now'>;
+export type DetachedContext = Pick<
+  Context,
+  'kube' | 'pods' | 'policies' | 'workloadOf' | 'lead' | 'log' | 'now'
+>;
 
 const POLL_MS = 10_000;
 
@@ -174,19 +228,32 @@ export function createDetached(context: DetachedContext, time?: Time) {
       const pod = pods.get(key);
       if (pod === undefined || !isActiveDetached(pod) || !lead.isLeading()) return;
       const ownerUid = adopterUid(pod, context);
-      const adopted = ownerUid === undefined ? null : await tryTo('adopt', pod, () => adopt(pod, ownerUid, context.kube), context);
+      const adopted =
+        ownerUid === undefined
+          ? null
+          : await tryTo('adopt', pod, () => adopt(pod, ownerUid, context.kube), context);
       if (adopted?.kind !== 'done' && !isReplacedByPolicy(pod, context)) {
         const next = await nextAction(pod, context);
         if (next !== 'wait')
-          await tryTo(next, pod, () => (next === 'delete' ? endDetachedPod(pod, context) : returnToReplicaSet(pod, context)), context);
+          await tryTo(
+            next,
+            pod,
+            () =>
+              next === 'delete' ? endDetachedPod(pod, context) : returnToReplicaSet(pod, context),
+            context,
+          );
       }
       queue.addAfter(key, POLL_MS);
     },
     onError: (pod, error, retryMs) =>
-      log.warn({ pod, message: String(error), retryInMs: Math.round(retryMs) }, 'a pod without its ReplicaSet could not be ended yet'),
+      log.warn(
+        { pod, message: String(error), retryInMs: Math.round(retryMs) },
+        'a pod without its ReplicaSet could not be ended yet',
+      ),
   });
   /** Queues a pod by its `namespace/name`. */
-  const touch = (key: string) => queue.addAfter(key, adopterUid(pods.get(key), context) === undefined ? POLL_MS : 0);
+  const touch = (key: string) =>
+    queue.addAfter(key, adopterUid(pods.get(key), context) === undefined ? POLL_MS : 0);
   for (const pod of pods.list()) if (isActiveDetached(pod)) touch(`${pod.namespace}/${pod.name}`);
   return { touch, stop: queue.stop };
 }
@@ -209,14 +276,21 @@ function isReplacedByPolicy(pod: Pod, { policies }: DetachedContext): boolean {
 }
 
 /** Collects the facts about a detached pod that no policy handles. The pod leaves if its Deployment is gone. */
-async function nextAction({ namespace, owner, templateHash }: Pod, { kube, pods, workloadOf, now }: DetachedContext) {
+async function nextAction(
+  { namespace, owner, templateHash }: Pod,
+  { kube, pods, workloadOf, now }: DetachedContext,
+) {
   const workload = workloadOf(namespace, owner ?? '');
   if (workload === undefined) {
     // Without a right to see Deployments, this list is refused too, and the pod stays.
     const deployments = pathIn({ apiVersion: 'apps/v1', plural: 'deployments' }, namespace);
-    return (await findByName(kube, deployments, deploymentName(owner))) === undefined ? 'delete' : 'wait';
+    return (await findByName(kube, deployments, deploymentName(owner))) === undefined
+      ? 'delete'
+      : 'wait';
   }
-  const attachedPods = pods.list(namespace).filter((pod) => pod.owner === owner && isTargetPod(pod));
+  const attachedPods = pods
+    .list(namespace)
+    .filter((pod) => pod.owner === owner && isTargetPod(pod));
   const attached = attachedPods.map((pod) => ({
     isReady: pod.readySince !== undefined && pod.readySince + workload.minReadyMs <= now(),
     hasSameTemplate: pod.templateHash === templateHash,
@@ -225,8 +299,16 @@ async function nextAction({ namespace, owner, templateHash }: Pod, { kube, pods,
 }
 
 /** Gives the pod its old label back, so that its ReplicaSet owns it again. The ReplicaSet then deletes one pod, and prefers one that is not Ready. */
-async function returnToReplicaSet({ namespace, name, uid, templateHash, hadSafeToEvict }: Pod, { kube }: DetachedContext): Promise<void> {
+async function returnToReplicaSet(
+  { namespace, name, uid, templateHash, hadSafeToEvict }: Pod,
+  { kube }: DetachedContext,
+): Promise<void> {
   const annotations = !hadSafeToEvict && { annotations: { [SAFE_TO_EVICT]: null } };
-  const metadata = { uid, labels: { [TEMPLATE_HASH]: templateHash }, ownerReferences: null, ...annotations };
+  const metadata = {
+    uid,
+    labels: { [TEMPLATE_HASH]: templateHash },
+    ownerReferences: null,
+    ...annotations,
+  };
   await kube.patch(pathOf(PODS, { namespace, name }), { metadata }, 'merge');
 }

@@ -14,11 +14,46 @@ const NOW = 60 * MINUTE_MS;
 // Times are minutes before now.
 for (const [phase, failingFor, bound, age, stays, why] of [
   ['Progressing', null, 'candidate.1', 30, true, 'a bound stays while the reconciles succeed'],
-  ['Progressing', 9, 'candidate.1', 30, true, 'a bound stays while the reconciles have failed for less than ten minutes'],
-  ['Progressing', 11, 'candidate.1', 30, false, 'a release goes on alone when the reconciles have failed for ten minutes'],
-  ['Paused', 11, 'candidate.1', 30, true, 'a release that waits for a person stays held when the reconciles fail'],
-  ['Degraded', 11, 'refused.0', 30, true, 'a refused template stays refused when the reconciles fail'],
-  ['Degraded', 11, 'candidate.0', 5, false, 'a template that no reconcile has seen does not wait for ever'],
+  [
+    'Progressing',
+    9,
+    'candidate.1',
+    30,
+    true,
+    'a bound stays while the reconciles have failed for less than ten minutes',
+  ],
+  [
+    'Progressing',
+    11,
+    'candidate.1',
+    30,
+    false,
+    'a release goes on alone when the reconciles have failed for ten minutes',
+  ],
+  [
+    'Paused',
+    11,
+    'candidate.1',
+    30,
+    true,
+    'a release that waits for a person stays held when the reconciles fail',
+  ],
+  [
+    'Degraded',
+    11,
+    'refused.0',
+    30,
+    true,
+    'a refused template stays refused when the reconciles fail',
+  ],
+  [
+    'Degraded',
+    11,
+    'candidate.0',
+    5,
+    false,
+    'a template that no reconcile has seen does not wait for ever',
+  ],
 ] as const)
   test(why, async (t) => {
     const policy = { ...POLICY, status: { stableRevision: 'a', phase } };
@@ -37,7 +72,11 @@ for (const [phase, failingFor, bound, age, stays, why] of [
       policies: { list: () => [{ kind: 'policy', policy }] },
       isLabelled: () => true,
       webhookPods: { areDown: () => false },
-      cache: { failingSince: new Map(failingFor === null ? [] : [[POLICY.metadata.uid, NOW - failingFor * MINUTE_MS]]) },
+      cache: {
+        failingSince: new Map(
+          failingFor === null ? [] : [[POLICY.metadata.uid, NOW - failingFor * MINUTE_MS]],
+        ),
+      },
       lead: { isLeading: () => true },
       log: { info: () => {} },
       now: () => NOW,

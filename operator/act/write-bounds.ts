@@ -39,13 +39,24 @@ export async function writeSets(
   { kube, lead, log, now }: Pick<Context, 'kube' | 'lead' | 'log' | 'now'>,
 ): Promise<Millis | null> {
   for (const change of sets) {
-    const set = templates.find(({ owner, name }) => owner === change.owner && name === change.template);
+    const set = templates.find(
+      ({ owner, name }) => owner === change.owner && name === change.template,
+    );
     const workload = workloadOf(change.owner);
     if (set === undefined || workload === undefined || !lead.isLeading()) return null;
     const { namespace, name } = set;
-    const fields = { namespace, replicaSet: name, bound: change.bound && formatBound(change.bound), size: change.size };
+    const fields = {
+      namespace,
+      replicaSet: name,
+      bound: change.bound && formatBound(change.bound),
+      size: change.size,
+    };
     try {
-      await kube.patch(pathOf(REPLICA_SETS, { namespace, name }), setPatch(set, change, workload), 'json');
+      await kube.patch(
+        pathOf(REPLICA_SETS, { namespace, name }),
+        setPatch(set, change, workload),
+        'json',
+      );
       log.info(fields, 'ReplicaSet is sized');
     } catch (error) {
       if (!(error instanceof KubeError) || error.status === null) throw error;
@@ -95,29 +106,42 @@ export function judgeDeletions(
       const index = Number(name.slice(name.lastIndexOf('-') + 1)) - firstOrdinal;
       // A DaemonSet may leave a node whose labels no longer fit. It does not count a node with a NoSchedule taint either, but keeps its pod there.
       const labels = labelsOf(node ?? '');
-      const isMisplaced = selectors?.every((selector) => labels === undefined || !matches(selector, labels));
+      const isMisplaced = selectors?.every(
+        (selector) => labels === undefined || !matches(selector, labels),
+      );
       if (isMisplaced === true && nodes > wanted) deletions.set(name, 'surplus');
-      else if (owner.startsWith('StatefulSet') && (index < 0 || index >= wanted)) deletions.set(name, 'allowed');
+      else if (owner.startsWith('StatefulSet') && (index < 0 || index >= wanted))
+        deletions.set(name, 'allowed');
       else if (templateName(owner, templateHash ?? '') !== newest.get(owner)?.name)
-        deletions.set(name, hold === undefined ? 'allowed' : hold.isDeciding ? 'deciding' : 'refused');
+        deletions.set(
+          name,
+          hold === undefined ? 'allowed' : hold.isDeciding ? 'deciding' : 'refused',
+        );
     }
   }
   return deletions;
 }
 
-type SweepContext = Pick<Context, 'kube' | 'policies' | 'isLabelled' | 'webhookPods' | 'cache' | 'lead' | 'log' | 'now'>;
+type SweepContext = Pick<
+  Context,
+  'kube' | 'policies' | 'isLabelled' | 'webhookPods' | 'cache' | 'lead' | 'log' | 'now'
+>;
 
 /**
  * Removes the bounds that no planner would lift: no policy bounds the Deployment any more, its reconciles keep failing, or the webhook is away.
  * It reads only the watches' caches.
  */
-export function sweepBounds(allTemplates: () => readonly Template[], context: SweepContext): Pick<Queue, 'stop'> {
+export function sweepBounds(
+  allTemplates: () => readonly Template[],
+  context: SweepContext,
+): Pick<Queue, 'stop'> {
   const { kube, policies, isLabelled, webhookPods, cache, lead, log, now } = context;
   const queue = createQueue({
     workers: 1,
     work: async (key) => {
       const bounded = allTemplates().filter(({ bound }) => bound !== undefined);
-      for (const [namespace, inNamespace] of Map.groupBy(bounded, (set) => set.namespace)) await sweep(namespace, inNamespace);
+      for (const [namespace, inNamespace] of Map.groupBy(bounded, (set) => set.namespace))
+        await sweep(namespace, inNamespace);
       queue.addAfter(key, RETRY_MS);
     },
     onError: (_, error) => warn(error),
@@ -131,8 +155,15 @@ export function sweepBounds(allTemplates: () => readonly Template[], context: Sw
     const byOwner = Map.groupBy(sets, ({ owner }) => owner);
     for (const set of sets) {
       const policy = boundingPolicy(set, policiesOf(set), isLabelled(namespace));
-      if ((policy !== null && staysBounded(policy, byOwner.get(set.owner) ?? [])) || !lead.isLeading()) continue;
-      log.info({ namespace, replicaSet: set.name }, 'no rollout looks after the ReplicaSet: it loses its bound');
+      if (
+        (policy !== null && staysBounded(policy, byOwner.get(set.owner) ?? [])) ||
+        !lead.isLeading()
+      )
+        continue;
+      log.info(
+        { namespace, replicaSet: set.name },
+        'no rollout looks after the ReplicaSet: it loses its bound',
+      );
       // A refusal for one set does not stop the others.
       await removeBound(kube, set).catch(warn);
       policiesOf = indexNow();
@@ -141,9 +172,15 @@ export function sweepBounds(allTemplates: () => readonly Template[], context: Sw
 
   function staysBounded(policy: ReloadPolicy, sets: readonly Template[]): boolean {
     const failingSince = cache.failingSince.get(policy.metadata.uid) ?? Number.POSITIVE_INFINITY;
-    if (now() < failingSince + UNATTENDED_MS) return !webhookPods.areDown() || staysHeld(policy, sets);
+    if (now() < failingSince + UNATTENDED_MS)
+      return !webhookPods.areDown() || staysHeld(policy, sets);
     // The status is old, so it says nothing about a template that came later. That template may be a fix.
-    return staysHeld(policy, sets) && !sets.some(({ bound, since }) => bound?.role === 'candidate' && since >= failingSince - RETRY_MS);
+    return (
+      staysHeld(policy, sets) &&
+      !sets.some(
+        ({ bound, since }) => bound?.role === 'candidate' && since >= failingSince - RETRY_MS,
+      )
+    );
   }
 
   function warn(error: unknown): void {

@@ -28,17 +28,32 @@ test('a gate is measured at once, then at its interval, and each measurement is 
 test('only 16 gates of a namespace measure at once, and other namespaces do not wait for them', async () => {
   const clock = turnedClock(SINCE);
   const read: unknown[] = [];
-  const hang = (path: string, options?: object) => new Promise<never>(() => read.push([path.split('/')[4], options]));
+  const hang = (path: string, options?: object) =>
+    new Promise<never>(() => read.push([path.split('/')[4], options]));
   const kube = { get: hang, list: hang, create: hang, remove: hang, watch: hang };
-  const gates = createGates({ kube, podOf: () => undefined, askPod: hang, onNews: () => {}, clock, log: { warn: () => {} } });
-  const prometheus = { address: 'https://prometheus', query: 'up', ca: { secret: { name: 'ca', key: 'ca.crt' } } };
+  const gates = createGates({
+    kube,
+    podOf: () => undefined,
+    askPod: hang,
+    onNews: () => {},
+    clock,
+    log: { warn: () => {} },
+  });
+  const prometheus = {
+    address: 'https://prometheus',
+    query: 'up',
+    ca: { secret: { name: 'ca', key: 'ca.crt' } },
+  };
   const { policy, measure } = aBake({ gates: { metrics: [{ name: 'up', prometheus, min: 1 }] } });
   for (const [i, namespace] of [...Array<string>(100).fill('large'), 'shop'].entries())
     gates.keep({ ...policy, metadata: { ...policy.metadata, uid: `${i}`, namespace } }, measure);
   clock.turn(60_000);
   await settled();
   const capped = { maxSize: 2 << 20 };
-  assert.deepEqual(read, [...Array.from({ length: 16 }, () => ['large', capped]), ['shop', capped]]);
+  assert.deepEqual(read, [
+    ...Array.from({ length: 16 }, () => ['large', capped]),
+    ['shop', capped],
+  ]);
 });
 
 test('to say the same again changes nothing', async () => {
@@ -112,7 +127,9 @@ test('what throws is unknown, and is tried again in ten seconds', async () => {
   keep();
   clock.turn(0);
   await fail(new TypeError('no such\nthing'));
-  assert.deepEqual(measurements(), [{ kind: 'unknown', message: 'could not be measured: no such', mistake: false, at: SINCE }]);
+  assert.deepEqual(measurements(), [
+    { kind: 'unknown', message: 'could not be measured: no such', mistake: false, at: SINCE },
+  ]);
   clock.turn(9_999);
   assert.equal(begun.length, 1);
   clock.turn(1);
@@ -195,7 +212,16 @@ test('a gate that is edited begins anew, one that is added begins, and the other
   clock.turn(0);
   await answer({ kind: 'values', values: [1] });
   await answer({ kind: 'values', values: [2] });
-  keep({}, { http: [...HTTP.http, { name: 'more', port: 81, path: '/other' }, { name: 'third', port: 82, path: '/' }] });
+  keep(
+    {},
+    {
+      http: [
+        ...HTTP.http,
+        { name: 'more', port: 81, path: '/other' },
+        { name: 'third', port: 82, path: '/' },
+      ],
+    },
+  );
   const kept = measured()?.measurements;
   assert.deepEqual(
     [...(kept ?? [])].map(([name, list]) => [name, list.length]),
@@ -237,7 +263,9 @@ test('a Job is looked at until it has ended; that it still runs is no news', asy
 });
 
 test('what cannot be taken away is said, and stops nobody', async () => {
-  const { keep, gates, warned } = gatesUnderTest({ leaving: () => Promise.reject(new Error('503')) });
+  const { keep, gates, warned } = gatesUnderTest({
+    leaving: () => Promise.reject(new Error('503')),
+  });
   keep();
   gates.forget('policy-1');
   await settled();
@@ -255,7 +283,11 @@ function gatesUnderTest({
   leaving?: () => Promise<void>;
 } = {}) {
   const clock = turnedClock(SINCE);
-  const begun: { readonly bake: Bake; readonly signal: AbortSignal; readonly answer: PromiseWithResolvers<Outcome> }[] = [];
+  const begun: {
+    readonly bake: Bake;
+    readonly signal: AbortSignal;
+    readonly answer: PromiseWithResolvers<Outcome>;
+  }[] = [];
   const left: number[] = [];
   const news: string[] = [];
   const warned: string[] = [];

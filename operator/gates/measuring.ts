@@ -6,7 +6,13 @@
 import type { GatesSpec } from '../../crds/gates/gates.ts';
 import type { Cancel, Clock, Log } from '../../lib/process/process.ts';
 import { createAsk, isAllowedAddress } from '../../lib/http/ask.ts';
-import { type Bake, type GateContext, type Gate, type Outcome, unknown } from '../../lib/gates/gate.ts';
+import {
+  type Bake,
+  type GateContext,
+  type Gate,
+  type Outcome,
+  unknown,
+} from '../../lib/gates/gate.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Measure, Measured, Measurement } from '../plan/situation.ts';
 import { reasonOf } from '../../lib/text/one-line.ts';
@@ -15,7 +21,8 @@ import { setImmediate } from 'node:timers/promises';
 import { createLimiter } from '../../lib/limits/limiters.ts';
 import { keyOf } from '../../lib/kube/cache.ts';
 
-type GatesOptions = Pick<GateContext, 'kube' | 'podOf' | 'askPod'> & Omit<MeasuringOptions, 'gatesOf'>;
+type GatesOptions = Pick<GateContext, 'kube' | 'podOf' | 'askPod'> &
+  Omit<MeasuringOptions, 'gatesOf'>;
 
 /** The most measurements in flight. Each may keep 4 MB. There is no total: a measurement of silent pods holds its slot for a minute. */
 const MEASUREMENTS = { perNamespace: 16, total: Infinity };
@@ -31,7 +38,11 @@ export function createGates(options: GatesOptions): Gates {
   const cpu = createLimiter({ perNamespace: 1, total: 1 });
   const contextOf = (namespace: string): GateContext => ({
     ...options,
-    kube: { ...options.kube, get: (path, callOptions) => options.kube.get(path, { maxSize: MAX_OBJECT_SIZE, ...callOptions }) },
+    kube: {
+      ...options.kube,
+      get: (path, callOptions) =>
+        options.kube.get(path, { maxSize: MAX_OBJECT_SIZE, ...callOptions }),
+    },
     ask: (request, signal) => requests.run(namespace, () => ask(request, signal)),
     // The operator does its other work between two turns.
     inTurn: (work) => cpu.run(namespace, () => setImmediate().then(work)),
@@ -46,7 +57,10 @@ export function createGates(options: GatesOptions): Gates {
   });
   return keepMeasuring({
     ...options,
-    gatesOf: (spec, namespace) => mapGates(spec, (kind, entry) => withLimit(kind.measure(entry, contextOf(namespace)), namespace)),
+    gatesOf: (spec, namespace) =>
+      mapGates(spec, (kind, entry) =>
+        withLimit(kind.measure(entry, contextOf(namespace)), namespace),
+      ),
   });
 }
 
@@ -75,7 +89,11 @@ export function keepMeasuring({ gatesOf, onNews, clock, log }: MeasuringOptions)
       const before = byUid.get(uid);
       if (before && (measure === null || !isSameBake(before.bake.measure, measure))) forget(uid);
       if (measure === null || isStopped) return;
-      const measuring: Measuring = byUid.get(uid) ?? { bake: { policy, measure }, spec: '', gates: new Map() };
+      const measuring: Measuring = byUid.get(uid) ?? {
+        bake: { policy, measure },
+        spec: '',
+        gates: new Map(),
+      };
       byUid.set(uid, measuring);
       // Pods come and go during a bake. The next measurement uses the current ones.
       measuring.bake = { policy, measure };
@@ -89,7 +107,9 @@ export function keepMeasuring({ gatesOf, onNews, clock, log }: MeasuringOptions)
       const measuring = byUid.get(metadata.uid);
       if (measuring?.spec !== JSON.stringify(spec.gates)) return null;
       const { rollout, wave, since } = measuring.bake.measure;
-      const measurements = new Map([...measuring.gates].map(([name, { rounds }]) => [name, rounds.measurements()]));
+      const measurements = new Map(
+        [...measuring.gates].map(([name, { rounds }]) => [name, rounds.measurements()]),
+      );
       return { rollout, wave, since, measurements };
     },
     /** The policy is gone. */
@@ -115,7 +135,10 @@ export function keepMeasuring({ gatesOf, onNews, clock, log }: MeasuringOptions)
     for (const gate of wanted) {
       if (gates.has(gate.name)) continue;
       const notify = () => onNews(keyOf(measuring.bake.policy));
-      gates.set(gate.name, { gate, rounds: measureInRounds(gate, () => measuring.bake, clock, notify) });
+      gates.set(gate.name, {
+        gate,
+        rounds: measureInRounds(gate, () => measuring.bake, clock, notify),
+      });
     }
   }
 
@@ -130,13 +153,21 @@ export function keepMeasuring({ gatesOf, onNews, clock, log }: MeasuringOptions)
     rounds.end();
     gate.leave?.(bake).catch((error: unknown) => {
       const { namespace, name: policy } = bake.policy.metadata;
-      log.warn({ namespace, policy, gate: gate.name, err: error }, 'what a gate left behind could not be taken away');
+      log.warn(
+        { namespace, policy, gate: gate.name, err: error },
+        'what a gate left behind could not be taken away',
+      );
     });
   }
 }
 
 function isSameBake(a: Measure, b: Measure): boolean {
-  return a.rollout === b.rollout && a.wave === b.wave && a.since === b.since && a.candidate === b.candidate;
+  return (
+    a.rollout === b.rollout &&
+    a.wave === b.wave &&
+    a.since === b.since &&
+    a.candidate === b.candidate
+  );
 }
 
 type Rounds = ReturnType<typeof measureInRounds>;
@@ -151,7 +182,10 @@ function measureInRounds(gate: Gate, bakeOf: () => Bake, clock: Clock, onNews: (
   const abortController = new AbortController();
   let measurements: readonly Measurement[] = [];
   const { since } = bakeOf().measure;
-  let cancel: Cancel = clock.after(clampDelay(since + gate.firstMs - clock.now(), gate.firstMs), runRound);
+  let cancel: Cancel = clock.after(
+    clampDelay(since + gate.firstMs - clock.now(), gate.firstMs),
+    runRound,
+  );
 
   return {
     /** The latest measurements, oldest first. */
@@ -173,8 +207,14 @@ function measureInRounds(gate: Gate, bakeOf: () => Bake, clock: Clock, onNews: (
       const measurement = { ...outcome, at: clock.now() };
       const isStillRunning = isRunning(measurement) && isRunning(measurements.at(-1));
       // Polls of a Job that still runs replace each other, so that they do not push out earlier results.
-      measurements = [...(isStillRunning ? measurements.slice(0, -1) : measurements), measurement].slice(-MAX_MEASUREMENTS);
-      const everyMs = measurement.kind === 'unknown' ? Math.max(gate.everyMs, MIN_PAUSE_AFTER_UNKNOWN_MS) : gate.everyMs;
+      measurements = [
+        ...(isStillRunning ? measurements.slice(0, -1) : measurements),
+        measurement,
+      ].slice(-MAX_MEASUREMENTS);
+      const everyMs =
+        measurement.kind === 'unknown'
+          ? Math.max(gate.everyMs, MIN_PAUSE_AFTER_UNKNOWN_MS)
+          : gate.everyMs;
       if (measurement.kind !== 'job' || isRunning(measurement))
         cancel = clock.after(clampDelay(startedAt + everyMs - clock.now(), everyMs), runRound);
       // A Job that is still running needs no reconcile.

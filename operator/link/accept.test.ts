@@ -10,7 +10,17 @@ import { LINK_PATH, SUBPROTOCOL } from '../../lib/protocol/protocol.ts';
 import { issue } from '../../lib/pki/certificates.ts';
 import type { Review } from './authenticate.ts';
 import { GOODBYE_MS } from './pod-stream.ts';
-import { anAssignment, aPod, aSidecar, cut, leading, managed, refusal, tokenOf, until } from './testing/a-link.ts';
+import {
+  anAssignment,
+  aPod,
+  aSidecar,
+  cut,
+  leading,
+  managed,
+  refusal,
+  tokenOf,
+  until,
+} from './testing/a-link.ts';
 import { createRefusalLog } from './accept.ts';
 import { turnedClock } from './testing/turned-clock.ts';
 
@@ -18,7 +28,13 @@ const noBytes = () => Buffer.alloc(0);
 
 for (const [what, authorization, given, says, counted] of [
   ['no token', undefined, {}, '401 no bearer token, or one that is too long', 'refused no_token'],
-  ['an invalid token', 'Bearer bad', {}, '401 the token is not valid for the audience fleetreload.dev', 'refused invalid_token'],
+  [
+    'an invalid token',
+    'Bearer bad',
+    {},
+    '401 the token is not valid for the audience fleetreload.dev',
+    'refused invalid_token',
+  ],
   [
     'a token of no pod',
     `Bearer ${tokenOf('1')}`,
@@ -57,7 +73,10 @@ for (const [what, authorization, given, says, counted] of [
   test(`a dial with ${what} gets no stream: ${says}`, async () => {
     const made = await leading(given);
     const headers = authorization === undefined ? {} : { authorization };
-    assert.equal(await refusal(new WebSocket(made.url, SUBPROTOCOL, { ...made.tls, headers })), says);
+    assert.equal(
+      await refusal(new WebSocket(made.url, SUBPROTOCOL, { ...made.tls, headers })),
+      says,
+    );
     assert.equal(made.counted.at(-1), counted);
     assert.equal(made.streams(), 0);
     await made.link.close();
@@ -66,9 +85,15 @@ for (const [what, authorization, given, says, counted] of [
 test('another path, another subprotocol or plain HTTP is no sidecar', async () => {
   const { link, url, tls, counted } = await leading();
   const headers = { authorization: `Bearer ${tokenOf('1')}` };
-  assert.match(await refusal(new WebSocket(url.replace(LINK_PATH, '/'), SUBPROTOCOL, { ...tls, headers })), /^400 /);
+  assert.match(
+    await refusal(new WebSocket(url.replace(LINK_PATH, '/'), SUBPROTOCOL, { ...tls, headers })),
+    /^400 /,
+  );
   assert.match(await refusal(new WebSocket(url, 'fleetreload.v9', { ...tls, headers })), /^400 /);
-  const [response] = await once(get(url.replace('wss:', 'https:'), { ...tls, agent: false }), 'response');
+  const [response] = await once(
+    get(url.replace('wss:', 'https:'), { ...tls, agent: false }),
+    'response',
+  );
   assert.equal(response.statusCode, 400);
   response.resume();
   assert.deepEqual(
@@ -121,7 +146,11 @@ test('a second stream of a pod takes the place of the first', async () => {
   link.assign('1', anAssignment('r1', {}), noBytes);
   await first.assigned();
   const second = await join('1');
-  assert.deepEqual(await first.closed, { code: 1006, says: '' }, 'nobody reads it any more, so it is cut');
+  assert.deepEqual(
+    await first.closed,
+    { code: 1006, says: '' },
+    'nobody reads it any more, so it is cut',
+  );
   assert.equal((await second.assigned()).revision, 'r1');
   assert.equal(link.report('1')?.link.kind, 'connected');
   assert.ok(!logged.some(({ message }) => message === 'pod away'));
@@ -133,7 +162,10 @@ test('a pod gets its own assignment and nobody else’s', async () => {
   const [one, two] = [await join('1'), await join('2')];
   link.assign('2', anAssignment('r2', {}), noBytes);
   link.assign('1', anAssignment('r1', {}), noBytes);
-  assert.deepEqual([(await one.assigned()).revision, (await two.assigned()).revision], ['r1', 'r2']);
+  assert.deepEqual(
+    [(await one.assigned()).revision, (await two.assigned()).revision],
+    ['r1', 'r2'],
+  );
   assert.deepEqual([one.unread, two.unread], [[], []]);
   await link.close();
 });
@@ -184,7 +216,9 @@ test('a pod that goes takes its stream with it', async () => {
 
 test('a token that is used from another address while its pod has a stream is refused; the pod itself always gets in', async () => {
   const own = '127.0.0.3';
-  const { link, dial, join, counted, logged } = await leading({ podOf: (uid) => ({ ...aPod(uid), managed: true, ip: own }) });
+  const { link, dial, join, counted, logged } = await leading({
+    podOf: (uid) => ({ ...aPod(uid), managed: true, ip: own }),
+  });
   const first = await join('1');
   assert.equal(
     await refusal(dial(tokenOf('1'), { localAddress: '127.0.0.2' })),
@@ -199,7 +233,8 @@ test('a token that is used from another address while its pod has a stream is re
         pod: 'web-1',
         from: '127.0.0.2',
         reason: 'replayed',
-        message: 'the pod is already connected from another address, and this connection does not come from the pod IP',
+        message:
+          'the pod is already connected from another address, and this connection does not come from the pod IP',
       },
     ],
   );
@@ -214,11 +249,18 @@ test('a token that is used from another address while its pod has a stream is re
 });
 
 test('a refused dial is one line in the log, however often it comes; nothing of its token is in it', async () => {
-  const { link, dial, logged, clock } = await leading({ review: async () => ({ kind: 'refused', reason: 'invalid_token' }) });
-  const said = () => logged.filter(({ message }) => message === 'stream refused').map(({ fields }) => fields);
+  const { link, dial, logged, clock } = await leading({
+    review: async () => ({ kind: 'refused', reason: 'invalid_token' }),
+  });
+  const said = () =>
+    logged.filter(({ message }) => message === 'stream refused').map(({ fields }) => fields);
   for (let i = 0; i < 5; i++) await refusal(dial(tokenOf('1')));
   assert.deepEqual(said(), [
-    { from: '127.0.0.1', reason: 'invalid_token', message: 'the token is not valid for the audience fleetreload.dev' },
+    {
+      from: '127.0.0.1',
+      reason: 'invalid_token',
+      message: 'the token is not valid for the audience fleetreload.dev',
+    },
   ]);
   clock.turn(60_000);
   await refusal(dial(tokenOf('1')));
@@ -239,7 +281,9 @@ test('a pod that dials and dials is sent away after ten, keeps one stream, and i
 });
 
 test('a pod without our sidecar outranks nobody, whatever it says', async () => {
-  const { link, join } = await leading({ podOf: (uid) => ({ ...aPod(uid), managed: uid === '2' }) });
+  const { link, join } = await leading({
+    podOf: (uid) => ({ ...aPod(uid), managed: uid === '2' }),
+  });
   await join('1', { epoch: [9, 1] });
   await until(() => link.report('1') !== undefined);
   assert.equal(link.outrankedBy(), null);
@@ -313,12 +357,17 @@ test('ten thousand strangers fill no log', () => {
 
 test('what is dialled again and goes well is no line', () => {
   const { complain, lines } = aComplainer();
-  for (const reason of ['busy', 'not_leader', 'unknown_pod', 'review_failed'] as const) complain(reason, '10.0.0.1');
+  for (const reason of ['busy', 'not_leader', 'unknown_pod', 'review_failed'] as const)
+    complain(reason, '10.0.0.1');
   assert.deepEqual(lines, []);
 });
 
 function aComplainer() {
   const clock = turnedClock();
   const lines: object[] = [];
-  return { clock, lines, complain: createRefusalLog({ warn: (fields) => void lines.push(fields) }, clock) };
+  return {
+    clock,
+    lines,
+    complain: createRefusalLog({ warn: (fields) => void lines.push(fields) }, clock),
+  };
 }

@@ -9,7 +9,14 @@ import { type Authenticate, linkAddress, type LinkPod } from './authenticate.ts'
 import type { Serving } from '../../lib/pki/certificates.ts';
 import type { Clock, Log } from '../../lib/process/process.ts';
 import { type Counters, type Refusal, REFUSALS } from './counters.ts';
-import { createListener, type Limits, LISTENER_LIMITS, readHead, type RequestHead, sendAnswer } from '../../lib/http/listener.ts';
+import {
+  createListener,
+  type Limits,
+  LISTENER_LIMITS,
+  readHead,
+  type RequestHead,
+  sendAnswer,
+} from '../../lib/http/listener.ts';
 import { MAX_FRAME_BYTES } from './sidecar-frames.ts';
 import { createBucket, createBuckets } from '../../lib/limits/limiters.ts';
 
@@ -40,7 +47,8 @@ export async function accept(options: AcceptOptions) {
   const server = createServer({ ...tls, ...options.serving }, (socket) =>
     readHead(socket, (head) => {
       // Headers that are too long count as a token that is too long.
-      if (typeof head === 'string') return refuse(socket, head === 'too large' ? 'no_token' : 'bad_request');
+      if (typeof head === 'string')
+        return refuse(socket, head === 'too large' ? 'no_token' : 'bad_request');
       // `authenticate` rejects if the API server does not answer the TokenReview. The sidecar gets 503, and connects again.
       upgrade(head, socket).catch(() => refuse(socket, 'review_failed'));
     }),
@@ -58,7 +66,11 @@ export async function accept(options: AcceptOptions) {
   const refuse = (socket: Socket, reason: Refusal, pod?: LinkPod) => {
     counters.refused(reason);
     logRefusal(reason, addressOf(socket), pod);
-    sendAnswer(socket, { status: REFUSALS[reason].status, reason, body: `${REFUSALS[reason].says}\n` });
+    sendAnswer(socket, {
+      status: REFUSALS[reason].status,
+      reason,
+      body: `${REFUSALS[reason].says}\n`,
+    });
   };
 
   const upgrade = async (request: RequestHead, socket: Socket) => {
@@ -69,16 +81,24 @@ export async function accept(options: AcceptOptions) {
     const verdict = await options.authenticate(request.headers.authorization);
     if (verdict.kind === 'refused') return refuse(socket, verdict.reason, verdict.pod);
     // A pod can have several sidecars. Then the container's name is added to the uid, to tell them apart.
-    const pod = container === null ? verdict.pod : { ...verdict.pod, uid: linkAddress(verdict.pod.uid, container) };
+    const pod =
+      container === null
+        ? verdict.pod
+        : { ...verdict.pod, uid: linkAddress(verdict.pod.uid, container) };
     const refusal = options.findRefusal(pod, from);
     if (refusal !== null) return refuse(socket, refusal, pod);
     // A sidecar sends nothing before our answer, so the bytes so far are only its request.
     socket.read();
-    webSocketServer.handleUpgrade(Object.assign(new IncomingMessage(socket), request), socket, Buffer.alloc(0), (stream) => {
-      listener.completeHandshake(socket);
-      options.onStream(stream, pod, from);
-      socket.resume();
-    });
+    webSocketServer.handleUpgrade(
+      Object.assign(new IncomingMessage(socket), request),
+      socket,
+      Buffer.alloc(0),
+      (stream) => {
+        listener.completeHandshake(socket);
+        options.onStream(stream, pod, from);
+        socket.resume();
+      },
+    );
   };
 
   const listener = await createListener({
@@ -103,15 +123,22 @@ export async function accept(options: AcceptOptions) {
 
 /** The sidecar's container, from the request's path. Null if the path names none. Undefined if the request is not for the link. */
 function containerIn({ method, url, headers }: RequestHead): string | null | undefined {
-  const offeredProtocols = (headers['sec-websocket-protocol'] ?? '').split(',').map((name) => name.trim());
+  const offeredProtocols = (headers['sec-websocket-protocol'] ?? '')
+    .split(',')
+    .map((name) => name.trim());
   const isUpgrade = method === 'GET' && headers.upgrade?.toLowerCase() === 'websocket';
-  if (!isUpgrade || !offeredProtocols.includes(SUBPROTOCOL) || !url.startsWith(LINK_PATH)) return undefined;
+  if (!isUpgrade || !offeredProtocols.includes(SUBPROTOCOL) || !url.startsWith(LINK_PATH))
+    return undefined;
   const rest = url.slice(LINK_PATH.length);
   return rest === '' ? null : /^\/([-a-z0-9]{1,63})$/.exec(rest)?.[1];
 }
 
 /** The client's IP address. A server that listens on all addresses sees IPv4 addresses with an IPv6 prefix. */
-function addressOf({ remoteAddress = '' }: { readonly remoteAddress?: string | undefined }): string {
+function addressOf({
+  remoteAddress = '',
+}: {
+  readonly remoteAddress?: string | undefined;
+}): string {
   return remoteAddress.replace(/^::ffff:/, '');
 }
 
@@ -127,7 +154,8 @@ export function createRefusalLog(log: Pick<Log, 'warn'>, clock: Pick<Clock, 'now
   const mayLogAny = createBucket(LOG_RATE_TOTAL, clock);
   return (reason, from, pod) => {
     // A 503 is normal: the sidecar tries again soon.
-    if (REFUSALS[reason].status === 503 || !mayLogAddress(`${reason} ${from}`) || !mayLogAny()) return;
+    if (REFUSALS[reason].status === 503 || !mayLogAddress(`${reason} ${from}`) || !mayLogAny())
+      return;
     const podFields = pod && { namespace: pod.namespace, pod: pod.name };
     log.warn({ ...podFields, from, reason, message: REFUSALS[reason].says }, 'stream refused');
   };

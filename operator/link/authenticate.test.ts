@@ -1,6 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createAuthenticator, type LinkPod, parseTokenReview, type Review, type TokenReview, tokenReview } from './authenticate.ts';
+import {
+  createAuthenticator,
+  type LinkPod,
+  parseTokenReview,
+  type Review,
+  type TokenReview,
+  tokenReview,
+} from './authenticate.ts';
 import { aPod, tokenOf } from './testing/a-link.ts';
 import { turnedClock } from './testing/turned-clock.ts';
 
@@ -28,10 +35,22 @@ test('a token that comes twice at once is reviewed once', async () => {
 
 for (const [what, token, reason] of [
   ['is none of the API server', () => 'opaque', 'invalid_token'],
-  ['is for somebody else', (exp) => tokenOf('1', { exp, aud: ['https://kubernetes.default.svc'] }), 'invalid_token'],
+  [
+    'is for somebody else',
+    (exp) => tokenOf('1', { exp, aud: ['https://kubernetes.default.svc'] }),
+    'invalid_token',
+  ],
   ['does not say when it expires', () => tokenOf('1', { exp: undefined }), 'invalid_token'],
-  ['has expired for more than a minute', (exp) => tokenOf('1', { exp: exp - 3660 }), 'invalid_token'],
-  ['is bound to no pod', (exp) => tokenOf('1', { exp, 'kubernetes.io': { node: { name: 'n', uid: '1' } } }), 'not_a_pod'],
+  [
+    'has expired for more than a minute',
+    (exp) => tokenOf('1', { exp: exp - 3660 }),
+    'invalid_token',
+  ],
+  [
+    'is bound to no pod',
+    (exp) => tokenOf('1', { exp, 'kubernetes.io': { node: { name: 'n', uid: '1' } } }),
+    'not_a_pod',
+  ],
 ] as const satisfies readonly (readonly [string, (exp: number) => string, string])[])
   test(`the API server is not asked about a token that ${what}`, async () => {
     const { clock, check, reviews } = aGate();
@@ -45,7 +64,10 @@ test('what a token says of itself is no proof: the pod is the one that the API s
   answer.review = async () => ({ kind: 'pod', pod: aPod('2') });
   assert.deepEqual(await check(aToken(clock.now() + 60 * MINUTE)), { kind: 'pod', pod: aPod('2') });
   answer.review = async () => ({ kind: 'refused', reason: 'invalid_token' });
-  assert.deepEqual(await check(aToken(clock.now() + 61 * MINUTE)), { kind: 'refused', reason: 'invalid_token' });
+  assert.deepEqual(await check(aToken(clock.now() + 61 * MINUTE)), {
+    kind: 'refused',
+    reason: 'invalid_token',
+  });
 });
 
 test('a token whose pod we do not see is asked about: a new pod is known in a moment, a deleted one is refused', async () => {
@@ -58,7 +80,10 @@ test('a token whose pod we do not see is asked about: a new pod is known in a mo
   assert.equal(reviews.length, 1);
   pods.clear();
   answer.review = async () => ({ kind: 'refused', reason: 'invalid_token' });
-  assert.deepEqual(await check(aToken(clock.now() + 61 * MINUTE)), { kind: 'refused', reason: 'invalid_token' });
+  assert.deepEqual(await check(aToken(clock.now() + 61 * MINUTE)), {
+    kind: 'refused',
+    reason: 'invalid_token',
+  });
 });
 
 test('tokens of pods that nobody sees use up their own reviews only', async () => {
@@ -75,7 +100,11 @@ test('tokens of pods that nobody sees use up their own reviews only', async () =
 test('a pod that has ended gets no stream, though its object is there and its token good', async () => {
   const { clock, check, pods } = aGate();
   pods.set('1', { ...aPod('1'), phase: 'ended' });
-  assert.deepEqual(await check(aToken(clock.now() + 60 * MINUTE)), { kind: 'refused', reason: 'ended_pod', pod: aPod('1') });
+  assert.deepEqual(await check(aToken(clock.now() + 60 * MINUTE)), {
+    kind: 'refused',
+    reason: 'ended_pod',
+    pod: aPod('1'),
+  });
 });
 
 test('a refused token is not asked about again for ten seconds, then it is', async () => {
@@ -115,7 +144,8 @@ test('each use looks for the pod: one that is gone, or has another name, gets no
 test('more than 500 new tokens a second are sent away without a review', async () => {
   const { clock, check, reviews } = aGate();
   const verdicts = [];
-  for (let i = 0; i < 510; i++) verdicts.push(await check(aToken(clock.now() + 60 * MINUTE + i * 1_000)));
+  for (let i = 0; i < 510; i++)
+    verdicts.push(await check(aToken(clock.now() + 60 * MINUTE + i * 1_000)));
   assert.equal(reviews.length, 500);
   assert.deepEqual(verdicts.at(-1), { kind: 'refused', reason: 'busy' });
   clock.turn(1_000);
@@ -123,7 +153,14 @@ test('more than 500 new tokens a second are sent away without a review', async (
   assert.equal(reviews.length, 501);
 });
 
-for (const authorization of [undefined, '', 'Basic dXNlcjpwYXNz', 'Bearer', 'Bearer two words', `Bearer ${'x'.repeat(20_000)}`])
+for (const authorization of [
+  undefined,
+  '',
+  'Basic dXNlcjpwYXNz',
+  'Bearer',
+  'Bearer two words',
+  `Bearer ${'x'.repeat(20_000)}`,
+])
   test(`no review for: ${authorization?.slice(0, 20) ?? 'no header'}`, async () => {
     const { authenticate, reviews } = aGate();
     assert.deepEqual(await authenticate(authorization), { kind: 'refused', reason: 'no_token' });
@@ -145,7 +182,14 @@ function aGate() {
     clock,
     counters: { reviewed: () => {} },
   });
-  return { clock, pods, reviews, answer, authenticate, check: (token: string) => authenticate(`Bearer ${token}`) };
+  return {
+    clock,
+    pods,
+    reviews,
+    answer,
+    authenticate,
+    check: (token: string) => authenticate(`Bearer ${token}`),
+  };
 }
 
 function aToken(expiresAt: number): string {
@@ -157,7 +201,10 @@ const status = {
   audiences: ['fleetreload.dev'],
   user: {
     username: 'system:serviceaccount:shop:default',
-    extra: { 'authentication.kubernetes.io/pod-name': ['web-1'], 'authentication.kubernetes.io/pod-uid': ['1'] },
+    extra: {
+      'authentication.kubernetes.io/pod-name': ['web-1'],
+      'authentication.kubernetes.io/pod-uid': ['1'],
+    },
   },
 };
 
@@ -166,9 +213,21 @@ const table: [why: string, status: TokenReview['status'], answer: string][] = [
   ['refused by the API server', { ...status, authenticated: false }, 'invalid_token'],
   ['no status', undefined, 'invalid_token'],
   ['a server that knows no audiences', { ...status, audiences: [] }, 'invalid_token'],
-  ['for another audience', { ...status, audiences: ['https://kubernetes.default.svc'] }, 'invalid_token'],
-  ['bound to no pod', { ...status, user: { username: status.user.username, extra: {} } }, 'not_a_pod'],
-  ['a user with the words of a pod', { ...status, user: { ...status.user, username: 'mallory' } }, 'not_a_pod'],
+  [
+    'for another audience',
+    { ...status, audiences: ['https://kubernetes.default.svc'] },
+    'invalid_token',
+  ],
+  [
+    'bound to no pod',
+    { ...status, user: { username: status.user.username, extra: {} } },
+    'not_a_pod',
+  ],
+  [
+    'a user with the words of a pod',
+    { ...status, user: { ...status.user, username: 'mallory' } },
+    'not_a_pod',
+  ],
 ];
 for (const [why, given, answer] of table)
   test(`a token review of ${why} is ${answer}`, () => {
@@ -184,7 +243,10 @@ test('the review asks for our audience, and names the pod by the API server alon
       return { status } as T;
     },
   });
-  assert.deepEqual(await review('abc'), { kind: 'pod', pod: { uid: '1', namespace: 'shop', name: 'web-1' } });
+  assert.deepEqual(await review('abc'), {
+    kind: 'pod',
+    pod: { uid: '1', namespace: 'shop', name: 'web-1' },
+  });
   assert.deepEqual(asked, [
     {
       path: '/apis/authentication.k8s.io/v1/tokenreviews',

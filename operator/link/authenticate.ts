@@ -40,14 +40,23 @@ const UNKNOWN_POD_REVIEW_RATE = { perSecond: 20, burst: 100 };
  * Authenticates sidecars with one TokenReview for each new token. The result is cached by the token's hash until the token expires.
  * A token whose claims name another audience is refused without a review. The function rejects if the API server does not answer.
  */
-export function createAuthenticator({ review, podOf, clock, counters }: AuthenticateOptions): Authenticate {
+export function createAuthenticator({
+  review,
+  podOf,
+  clock,
+  counters,
+}: AuthenticateOptions): Authenticate {
   const mayReview = createBucket(REVIEW_RATE, clock);
   const mayReviewUnknownPod = createBucket(UNKNOWN_POD_REVIEW_RATE, clock);
   const accepted = createExpiring<AuthResult>(MAX_ACCEPTED, clock.now);
   const refused = createExpiring<AuthResult>(MAX_REFUSED, clock.now);
   const inFlight = new Map<string, Promise<AuthResult>>();
 
-  const reviewAndCache = async (token: string, tokenHash: string, { expiresAt }: Claims): Promise<AuthResult> => {
+  const reviewAndCache = async (
+    token: string,
+    tokenHash: string,
+    { expiresAt }: Claims,
+  ): Promise<AuthResult> => {
     counters.reviewed();
     const answer = await review(token);
     if (answer.kind !== 'pod') refused.set(tokenHash, answer, clock.now() + REFUSAL_CACHE_MS);
@@ -55,13 +64,19 @@ export function createAuthenticator({ review, podOf, clock, counters }: Authenti
     return answer;
   };
 
-  const lookUp = async (token: string, claims: Claims, isPodKnown: boolean): Promise<AuthResult> => {
+  const lookUp = async (
+    token: string,
+    claims: Claims,
+    isPodKnown: boolean,
+  ): Promise<AuthResult> => {
     const tokenHash = hash('sha256', token, 'base64');
     const cached = accepted.get(tokenHash) ?? refused.get(tokenHash) ?? inFlight.get(tokenHash);
     if (cached) return cached;
     if (!isPodKnown && !mayReviewUnknownPod()) return { kind: 'refused', reason: 'unknown_pod' };
     if (!mayReview()) return { kind: 'refused', reason: 'busy' };
-    const answer = reviewAndCache(token, tokenHash, claims).finally(() => inFlight.delete(tokenHash));
+    const answer = reviewAndCache(token, tokenHash, claims).finally(() =>
+      inFlight.delete(tokenHash),
+    );
     inFlight.set(tokenHash, answer);
     return answer;
   };
@@ -84,7 +99,8 @@ export function createAuthenticator({ review, podOf, clock, counters }: Authenti
 function checkPod(pod: LinkPod, podOf: AuthenticateOptions['podOf']): AuthResult {
   const watchedPod = podOf(pod.uid);
   if (!watchedPod) return { kind: 'refused', reason: 'unknown_pod', pod };
-  if (watchedPod.namespace !== pod.namespace || watchedPod.name !== pod.name) return { kind: 'refused', reason: 'other_pod', pod };
+  if (watchedPod.namespace !== pod.namespace || watchedPod.name !== pod.name)
+    return { kind: 'refused', reason: 'other_pod', pod };
   // The API server still accepts the token of an ended pod, as long as the pod's object is there.
   if (watchedPod.phase === 'ended') return { kind: 'refused', reason: 'ended_pod', pod };
   return { kind: 'pod', pod };
@@ -107,10 +123,16 @@ const claimsSchema = z.object({
 
 /** Null if the token does not look like one that the API server makes. */
 export function claimsOf(token: string): Claims | null {
-  const parsed = claimsSchema.safeParse(parseJson(Buffer.from(token.split('.')[1] ?? '', 'base64url').toString('utf8')));
+  const parsed = claimsSchema.safeParse(
+    parseJson(Buffer.from(token.split('.')[1] ?? '', 'base64url').toString('utf8')),
+  );
   if (!parsed.success) return null;
   const { aud, exp, 'kubernetes.io': kubernetes } = parsed.data;
-  return { forUs: [aud].flat().includes(AUDIENCE), expiresAt: exp * 1000, podUid: kubernetes?.pod?.uid ?? null };
+  return {
+    forUs: [aud].flat().includes(AUDIENCE),
+    expiresAt: exp * 1000,
+    podUid: kubernetes?.pod?.uid ?? null,
+  };
 }
 
 /** The pod of a stream. Only the token decides which pod it is, and nothing that the sidecar sends. */
@@ -123,26 +145,38 @@ export type TokenReview = {
   readonly status?: {
     readonly authenticated?: boolean;
     readonly audiences?: readonly string[];
-    readonly user?: { readonly username?: string; readonly extra?: Readonly<Record<string, readonly string[]>> };
+    readonly user?: {
+      readonly username?: string;
+      readonly extra?: Readonly<Record<string, readonly string[]>>;
+    };
   };
 };
 
 /** Asks the API server, by a TokenReview for our audience. */
 export function tokenReview(kube: { create<T>(path: string, body: object): Promise<T> }): Review {
   return async (token) => {
-    const body = { apiVersion: 'authentication.k8s.io/v1', kind: 'TokenReview', spec: { token, audiences: [AUDIENCE] } };
-    return parseTokenReview(await kube.create<TokenReview>('/apis/authentication.k8s.io/v1/tokenreviews', body));
+    const body = {
+      apiVersion: 'authentication.k8s.io/v1',
+      kind: 'TokenReview',
+      spec: { token, audiences: [AUDIENCE] },
+    };
+    return parseTokenReview(
+      await kube.create<TokenReview>('/apis/authentication.k8s.io/v1/tokenreviews', body),
+    );
   };
 }
 
 export function parseTokenReview({ status }: TokenReview): AuthResult {
   // A server that does not know audiences leaves them out: then the token may be for anybody.
-  if (!status?.authenticated || !status.audiences?.includes(AUDIENCE)) return { kind: 'refused', reason: 'invalid_token' };
+  if (!status?.authenticated || !status.audiences?.includes(AUDIENCE))
+    return { kind: 'refused', reason: 'invalid_token' };
   const extra = (name: string) => status.user?.extra?.[`authentication.kubernetes.io/${name}`]?.[0];
   const namespace = /^system:serviceaccount:([^:]+):[^:]+$/.exec(status.user?.username ?? '')?.[1];
   const [name, uid] = [extra('pod-name'), extra('pod-uid')];
   // A pod has a ServiceAccount of its own namespace, so the user's name tells the pod's namespace.
-  return namespace && name && uid ? { kind: 'pod', pod: { uid, namespace, name } } : { kind: 'refused', reason: 'not_a_pod' };
+  return namespace && name && uid
+    ? { kind: 'pod', pod: { uid, namespace, name } }
+    : { kind: 'refused', reason: 'not_a_pod' };
 }
 
 /**
@@ -153,7 +187,10 @@ export function linkAddress(podUid: string, container: string): string {
   return `${podUid}/${container}`;
 }
 
-export function partsOf(address: string): { readonly podUid: string; readonly container: string | null } {
+export function partsOf(address: string): {
+  readonly podUid: string;
+  readonly container: string | null;
+} {
   const [podUid = '', container = null] = address.split('/');
   return { podUid, container };
 }

@@ -7,10 +7,19 @@ import { LISTENER_LIMITS } from '../../lib/http/listener.ts';
 import { anAssignment, aSidecar, cut, leading, tokenOf, until } from './testing/a-link.ts';
 
 /** Nobody is slowed down by the rate. */
-const WIDE = { ...LISTENER_LIMITS, perSecond: 100, burst: 100, maxHandshakes: 10, maxHandshakesPerAddress: 10, timeoutMs: 5_000 };
+const WIDE = {
+  ...LISTENER_LIMITS,
+  perSecond: 100,
+  burst: 100,
+  maxHandshakes: 10,
+  maxHandshakesPerAddress: 10,
+  timeoutMs: 5_000,
+};
 
 test('connections that become no stream are bounded in number and in time, and so are those that wait for their place', async () => {
-  const { link, clock, counted, join } = await leading({ limits: { ...WIDE, maxHandshakes: 1, maxWaiting: 1 } });
+  const { link, clock, counted, join } = await leading({
+    limits: { ...WIDE, maxHandshakes: 1, maxWaiting: 1 },
+  });
   const idle = await strangerOf(link.port);
   const waits = join('1');
   await strangerOf(link.port).then(cut);
@@ -22,7 +31,9 @@ test('connections that become no stream are bounded in number and in time, and s
 });
 
 test('one address cannot fill the entrance, and has its place back when a connection goes or becomes a stream', async () => {
-  const { link, clock, join, dial, counted } = await leading({ limits: { ...WIDE, maxHandshakesPerAddress: 2 } });
+  const { link, clock, join, dial, counted } = await leading({
+    limits: { ...WIDE, maxHandshakesPerAddress: 2 },
+  });
   const idle = [await strangerOf(link.port), await strangerOf(link.port)];
   const itsThird = join('1');
   // It came later, and is in sooner.
@@ -36,7 +47,9 @@ test('one address cannot fill the entrance, and has its place back when a connec
 });
 
 test('addresses take turns, however many of one wait, and so many of one may wait', async () => {
-  const { link, clock, counted, join } = await leading({ limits: { ...WIDE, perSecond: 1, burst: 1, maxWaitingPerAddress: 5 } });
+  const { link, clock, counted, join } = await leading({
+    limits: { ...WIDE, perSecond: 1, burst: 1, maxWaitingPerAddress: 5 },
+  });
   const greedy = [];
   for (let i = 0; i < 8; i++) greedy.push(await strangerOf(link.port, '127.0.0.2'));
   // The first one is in, five wait.
@@ -64,7 +77,9 @@ test('where the entrance is full, the address that holds most of it makes room f
 });
 
 test('a stream holds no place in the entrance, and is not timed by it', async () => {
-  const { link, clock, join, counted } = await leading({ limits: { ...WIDE, maxHandshakes: 1, maxWaiting: 1 } });
+  const { link, clock, join, counted } = await leading({
+    limits: { ...WIDE, maxHandshakes: 1, maxWaiting: 1 },
+  });
   const first = await join('1');
   await until(() => link.report('1') !== undefined);
   await join('2');
@@ -76,7 +91,9 @@ test('a stream holds no place in the entrance, and is not timed by it', async ()
 });
 
 test('more connections than the rate wait for their turn, and no TLS is spoken with them before it', async () => {
-  const { link, clock, dial, join } = await leading({ limits: { ...WIDE, perSecond: 1, burst: 1 } });
+  const { link, clock, dial, join } = await leading({
+    limits: { ...WIDE, perSecond: 1, burst: 1 },
+  });
   await join('1');
   const second = dial(tokenOf('2'));
   const spoken = once(second, 'upgrade');
@@ -90,7 +107,9 @@ test('more connections than the rate wait for their turn, and no TLS is spoken w
 });
 
 test('who gives up while it waits holds up nobody', async () => {
-  const { link, clock, join } = await leading({ limits: { ...WIDE, perSecond: 1, burst: 1, maxWaiting: 2 } });
+  const { link, clock, join } = await leading({
+    limits: { ...WIDE, perSecond: 1, burst: 1, maxWaiting: 2 },
+  });
   await join('1');
   const gone = await strangerOf(link.port, '127.0.0.2');
   const own = join('2');
@@ -101,7 +120,9 @@ test('who gives up while it waits holds up nobody', async () => {
   await link.close();
 });
 
-test('a dial that was given up is closed at once, and not at the timeout of its handshake', { timeout: 10_000 }, async (t) => {
+test('a dial that was given up is closed at once, and not at the timeout of its handshake', {
+  timeout: 10_000,
+}, async (t) => {
   const { link, url } = await leading();
   t.after(link.close);
   await cut(connect(Number(new URL(url).port), '127.0.0.1').end());
@@ -109,7 +130,11 @@ test('a dial that was given up is closed at once, and not at the timeout of its 
 
 /** A connection that says nothing. */
 async function strangerOf(port: number, localAddress?: string): Promise<Socket> {
-  const socket = connect({ port, host: '127.0.0.1', ...(localAddress === undefined ? {} : { localAddress }) });
+  const socket = connect({
+    port,
+    host: '127.0.0.1',
+    ...(localAddress === undefined ? {} : { localAddress }),
+  });
   socket.on('error', () => {});
   await once(socket, 'connect');
   return socket;

@@ -44,7 +44,10 @@ export const REFUSALS = {
   not_a_pod: { status: 403, says: 'the token is not bound to a pod' },
   other_pod: { status: 403, says: 'the pod of this uid has another name or namespace' },
   ended_pod: { status: 403, says: 'the pod has ended' },
-  replayed: { status: 403, says: 'the pod is already connected from another address, and this connection does not come from the pod IP' },
+  replayed: {
+    status: 403,
+    says: 'the pod is already connected from another address, and this connection does not come from the pod IP',
+  },
   unknown_pod: { status: 503, says: 'the pod is not known here yet' },
   review_failed: { status: 503, says: 'the token could not be reviewed' },
   busy: { status: 503, says: 'too many dial at once' },

@@ -27,7 +27,8 @@ export function createSeenEpochs({ log, counters, isManaged }: SeenEpochsOptions
   let highest: Epoch | null = null;
 
   /** True means that a later leader has sent the pod an assignment, or that the pod lies. */
-  const isAboveOurs = (seen: Epoch | null) => ours !== null && seen !== null && compareEpochs(seen, ours) > 0;
+  const isAboveOurs = (seen: Epoch | null) =>
+    ours !== null && seen !== null && compareEpochs(seen, ours) > 0;
   const recordIfBelievable = (uid: string, seen: Epoch | null): boolean => {
     const isBelieved = isManaged(uid) && isBelievable(seen, ours);
     if (isBelieved) highest = higherEpoch(highest, seen);
@@ -52,13 +53,20 @@ export function createSeenEpochs({ log, counters, isManaged }: SeenEpochsOptions
     isAboveOurs,
     recordIfBelievable,
     /** Records the epoch that a pod has seen. Returns true, and logs a warning, if it is above ours. */
-    record: ({ uid, namespace, name }: LinkPod, seen: Epoch | null, by: 'hello' | 'ack'): boolean => {
+    record: (
+      { uid, namespace, name }: LinkPod,
+      seen: Epoch | null,
+      by: 'hello' | 'ack',
+    ): boolean => {
       const isBelieved = recordIfBelievable(uid, seen);
       if (!isAboveOurs(seen)) return false;
       const consequence = isBelieved
         ? 'the pod gets no edits until the operator has raised the epoch in its Lease'
         : 'the epoch of this pod is not trusted, so the pod gets no edits. If the Lease was deleted, raise its leaseTransitions and restart the operator: see the steps in docs/operations/troubleshooting.md';
-      log.warn({ namespace, pod: name, seen, epoch: ours }, `pod has seen a higher epoch than ours: ${consequence}`);
+      log.warn(
+        { namespace, pod: name, seen, epoch: ours },
+        `pod has seen a higher epoch than ours: ${consequence}`,
+      );
       counters.outranked(by);
       return true;
     },
@@ -91,7 +99,10 @@ const RETRY_MS = 60_000;
 type EpochOptions = {
   readonly transitions: number;
   readonly election: Pick<Election, 'raise'>;
-  readonly link: { readonly lead: (transitions: number) => void; readonly outrankedBy: () => Epoch | null };
+  readonly link: {
+    readonly lead: (transitions: number) => void;
+    readonly outrankedBy: () => Epoch | null;
+  };
   readonly log: Pick<Log, 'warn'>;
   readonly clock: Pick<Clock, 'now' | 'after'>;
 };
@@ -106,7 +117,10 @@ export function createEpoch({ transitions, election, link, log, clock }: EpochOp
 
   const raiseLease = async (seenTransitions: number): Promise<void> => {
     currentTransitions = await election.raise(seenTransitions + 1);
-    log.warn({ epoch: currentTransitions }, 'a higher epoch than ours was seen: the Lease was raised above it');
+    log.warn(
+      { epoch: currentTransitions },
+      'a higher epoch than ours was seen: the Lease was raised above it',
+    );
     link.lead(currentTransitions);
   };
 
@@ -125,7 +139,13 @@ export function createEpoch({ transitions, election, link, log, clock }: EpochOp
   /** Raises `leaseTransitions` if a sidecar reports a higher epoch than ours. Over the rate limit, it tries again in a minute. */
   const checkPods = (): void => {
     const highestReportedEpoch = link.outrankedBy();
-    if (isStopped || highestReportedEpoch === null || raiseInFlight !== null || cancelRetry !== null) return;
+    if (
+      isStopped ||
+      highestReportedEpoch === null ||
+      raiseInFlight !== null ||
+      cancelRetry !== null
+    )
+      return;
     if (takeRateLimitToken()) {
       // Check again after the raise: a report that was ignored as too high may now be within 100 of our value.
       raiseAbove(highestReportedEpoch[0]).then(checkPods, (error: unknown) =>

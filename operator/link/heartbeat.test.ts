@@ -66,7 +66,11 @@ test('streams are pinged in turn, and not all at once', async () => {
 });
 
 /** The link has read what was sent before when it has read what is sent behind it. */
-async function isRead(sidecar: ReturnType<typeof aSidecar>, counted: readonly string[], times: number): Promise<void> {
+async function isRead(
+  sidecar: ReturnType<typeof aSidecar>,
+  counted: readonly string[],
+  times: number,
+): Promise<void> {
   sidecar.say({ type: 'want', epoch: [0, 0], files: [] });
   await until(() => counted.filter((each) => each === 'ignored want').length === times);
 }

@@ -26,7 +26,11 @@ export type LinkOptions = Pick<AcceptOptions, 'host' | 'port' | 'serving' | 'gro
     readonly clock?: Clock | undefined;
   };
 
-export type SeenPod = Omit<LinkPod, 'uid'> & { readonly managed: boolean; readonly phase?: string; readonly ip?: string | null };
+export type SeenPod = Omit<LinkPod, 'uid'> & {
+  readonly managed: boolean;
+  readonly phase?: string;
+  readonly ip?: string | null;
+};
 
 /** The most pods that receive files at once. For each, one frame of 256 KiB waits in memory. */
 const MAX_CONCURRENT_TRANSFERS = { total: 256, perNamespace: 64 };
@@ -56,7 +60,8 @@ export async function createLink(options: LinkOptions) {
     // The sidecar named a container that its pod does not have.
     if (podOf(pod.uid) === undefined) return 'unknown_pod';
     const existing = addresses.get(pod.uid);
-    if (existing && existing.from !== remoteIp && podOf(pod.uid)?.ip !== remoteIp) return 'replayed';
+    if (existing && existing.from !== remoteIp && podOf(pod.uid)?.ip !== remoteIp)
+      return 'replayed';
     return rateLimits.mayDial(pod) ? null : 'busy';
   };
 
@@ -93,7 +98,15 @@ export async function createLink(options: LinkOptions) {
   };
 
   const authenticate = createAuthenticator({ review: options.review, podOf, clock, counters });
-  const acceptor = await accept({ ...options, clock, counters, isLeading, findRefusal, authenticate, onStream: handleStream });
+  const acceptor = await accept({
+    ...options,
+    clock,
+    counters,
+    isLeading,
+    findRefusal,
+    authenticate,
+    onStream: handleStream,
+  });
 
   return {
     ...roster,
@@ -107,7 +120,10 @@ export async function createLink(options: LinkOptions) {
       roster.follow();
       heartbeat.stop();
       const allClosed = Promise.all([...openStreams].map((stream) => once(stream, 'close')));
-      await Promise.race([allClosed, new Promise<void>((resolve) => clock.after(GOODBYE_MS, resolve))]);
+      await Promise.race([
+        allClosed,
+        new Promise<void>((resolve) => clock.after(GOODBYE_MS, resolve)),
+      ]);
       await acceptor.close();
     },
   };
@@ -118,15 +134,20 @@ const ANSWER_GRACE_MS = 1_000;
 
 /** Requests of gates that a sidecar sends to its app. */
 function createQuestions(send: Roster['ask'], clock: Pick<Clock, 'after'>) {
-  const pending = new Map<number, { readonly uid: string; readonly settle: (errorMessage: string | null) => void }>();
+  const pending = new Map<
+    number,
+    { readonly uid: string; readonly settle: (errorMessage: string | null) => void }
+  >();
   let lastId = 0;
   return {
     /** Makes the pod's sidecar send a gate's request to its app. Resolves to an error message, or null on success. */
     ask: (uid: string, question: Omit<GateQuestion, 'type' | 'id'>) =>
       new Promise<string | null>((resolve) => {
         const id = ++lastId;
-        if (!send(uid, { type: 'question', id, ...question })) return resolve('its sidecar is not connected');
-        const onTimeout = () => settle(`its sidecar does not answer within ${question.timeoutMs / 1000}s`);
+        if (!send(uid, { type: 'question', id, ...question }))
+          return resolve('its sidecar is not connected');
+        const onTimeout = () =>
+          settle(`its sidecar does not answer within ${question.timeoutMs / 1000}s`);
         const cancel = clock.after(question.timeoutMs + ANSWER_GRACE_MS, onTimeout);
         const settle = (errorMessage: string | null) => {
           cancel();
@@ -144,7 +165,11 @@ function createQuestions(send: Roster['ask'], clock: Pick<Clock, 'after'>) {
 }
 
 /** `isPinged`: a ping was sent, and nothing has arrived since. */
-type Watched = { readonly batch: number; isPinged: boolean; readonly lost: (why: 'silent' | 'slow') => void };
+type Watched = {
+  readonly batch: number;
+  isPinged: boolean;
+  readonly lost: (why: 'silent' | 'slow') => void;
+};
 
 const BATCHES = 10;
 

@@ -2,7 +2,14 @@ import assert from 'node:assert/strict';
 import { hash, randomBytes } from 'node:crypto';
 import type { Duplex } from 'node:stream';
 import { test } from 'node:test';
-import { type Ack, type Assign, CHUNK_BYTES, contentOf, type FileEntry, inOrder } from '../../lib/protocol/protocol.ts';
+import {
+  type Ack,
+  type Assign,
+  CHUNK_BYTES,
+  contentOf,
+  type FileEntry,
+  inOrder,
+} from '../../lib/protocol/protocol.ts';
 import type { Link } from './link.ts';
 import { ALLOWED } from '../../lib/limits/limiters.ts';
 import { aHello, aLink, anAssignment, type aSidecar, until } from './testing/a-link.ts';
@@ -13,7 +20,11 @@ const noBytes = () => {
 
 test('files come byte for byte, in the order wanted, in frames of at most 256 KiB', async () => {
   const { link, join } = await leading();
-  const files: Record<string, Buffer> = { big: randomBytes(1024 * 1024), odd: randomBytes(CHUNK_BYTES + 1), none: Buffer.alloc(0) };
+  const files: Record<string, Buffer> = {
+    big: randomBytes(1024 * 1024),
+    odd: randomBytes(CHUNK_BYTES + 1),
+    none: Buffer.alloc(0),
+  };
   const sidecar = await join('1');
   link.assign('1', anAssignment('r1', files), ({ key }) => files[key] ?? noBytes());
   const { epoch } = await sidecar.assigned();
@@ -25,7 +36,9 @@ test('files come byte for byte, in the order wanted, in frames of at most 256 Ki
     frames.map(({ length }) => length),
     [CHUNK_BYTES, 1, ...Array.from({ length: 4 }, () => CHUNK_BYTES)],
   );
-  assert.ok(Buffer.concat(frames).equals(Buffer.concat([files['odd'] as Buffer, files['big'] as Buffer])));
+  assert.ok(
+    Buffer.concat(frames).equals(Buffer.concat([files['odd'] as Buffer, files['big'] as Buffer])),
+  );
   await link.close();
 });
 
@@ -43,7 +56,8 @@ for (const [what, files] of [
 
     sidecar.say({ type: 'want', epoch, files: 'list' });
     const pieces: Buffer[] = [];
-    while (Buffer.concat(pieces).length < (list?.bytes ?? 0)) pieces.push((await sidecar.next()) as Buffer);
+    while (Buffer.concat(pieces).length < (list?.bytes ?? 0))
+      pieces.push((await sidecar.next()) as Buffer);
     assert.ok(pieces.every(({ length }) => length <= CHUNK_BYTES));
     assert.equal(hash('sha256', Buffer.concat(pieces)), list?.sha256);
     const listed = inOrder(JSON.parse(Buffer.concat(pieces).toString()) as FileEntry[]);
@@ -65,7 +79,10 @@ test('a place that the list does not have ends the stream; a list that there is 
   await until(() => counted.includes('ignored want'));
   link.assign('2', anAssignment('r1', manyFiles(400)), noBytes);
   long.say({ type: 'want', epoch: (await long.assigned()).epoch, files: [400] });
-  assert.deepEqual(await long.closed, { code: 1008, says: 'wanted a file that is not in its assignment' });
+  assert.deepEqual(await long.closed, {
+    code: 1008,
+    says: 'wanted a file that is not in its assignment',
+  });
   await link.close();
 });
 
@@ -96,7 +113,10 @@ test('only files of the assignment in flight are given out', async () => {
   const { epoch } = await sidecar.assigned();
   sidecar.say({ type: 'want', epoch: [epoch[0], epoch[1] - 1], files: wanted('conf') });
   sidecar.say({ type: 'want', epoch, files: [{ source: 'secrets/others', key: 'tls.key' }] });
-  assert.deepEqual(await sidecar.closed, { code: 1008, says: 'wanted a file that is not in its assignment' });
+  assert.deepEqual(await sidecar.closed, {
+    code: 1008,
+    says: 'wanted a file that is not in its assignment',
+  });
   assert.deepEqual(counted, ['reviewed', 'ignored want', 'ended not_its_file']);
   await link.close();
 });
@@ -105,7 +125,11 @@ test('a sidecar that wants one file twice loses its stream', async () => {
   const { link, join } = await leading();
   const sidecar = await join('1');
   link.assign('1', anAssignment('r1', { conf: 'one', other: 'two' }), noBytes);
-  sidecar.say({ type: 'want', epoch: (await sidecar.assigned()).epoch, files: [...wanted('conf'), ...wanted('conf')] });
+  sidecar.say({
+    type: 'want',
+    epoch: (await sidecar.assigned()).epoch,
+    files: [...wanted('conf'), ...wanted('conf')],
+  });
   assert.equal((await sidecar.closed).says, 'wanted a file that is not in its assignment');
 });
 
@@ -113,7 +137,8 @@ for (const frame of ['ping', 'pong'] as const)
   test(`${frame}s count against the limit of frames`, async () => {
     const { join, counted } = await leading();
     const { stream } = await join('1');
-    for (let i = 0; i < ALLOWED.pod.frames.burst; i++) await new Promise((sent) => stream[frame]('', true, () => setImmediate(sent)));
+    for (let i = 0; i < ALLOWED.pod.frames.burst; i++)
+      await new Promise((sent) => stream[frame]('', true, () => setImmediate(sent)));
     await until(() => counted.includes('ended too_many_frames'));
   });
 
@@ -125,7 +150,10 @@ test('a refusal of an epoch that comes when the same was stated anew is not its 
   link.lead(first.epoch[0] + 2);
   const again = await sidecar.assigned();
   const seen = [first.epoch[0] + 1, 1] as const;
-  sidecar.say({ ...ackOf(first), outcome: { kind: 'refused', because: 'too low', seen, agoMs: 0 } });
+  sidecar.say({
+    ...ackOf(first),
+    outcome: { kind: 'refused', because: 'too low', seen, agoMs: 0 },
+  });
   await until(() => counted.includes('ignored ack'));
   assert.equal(link.report('1')?.refused, null);
   sidecar.say(ackOf(again));
@@ -219,18 +247,46 @@ for (const [what, say, code, says] of [
     1008,
     'unreadable frame: booted',
   ],
-  ['binary', (stream) => stream.send(Buffer.from('hello')), 1003, 'a sidecar sends text frames only'],
+  [
+    'binary',
+    (stream) => stream.send(Buffer.from('hello')),
+    1003,
+    'a sidecar sends text frames only',
+  ],
   ['more than 64 KiB', (stream) => stream.send('x'.repeat(64 * 1024 + 1)), 1009, ''],
-  ['text that is no UTF-8', (stream) => stream.send(Buffer.from([0xff, 0xfe]), { binary: false }), 1007, ''],
-  ['bytes that are no frame', (stream) => socketOf(stream).write(Buffer.from([0xff, 0xff, 0xff, 0xff])), 1002, ''],
-  ['another version', (stream) => stream.send(JSON.stringify({ ...aHello(), protocol: 7 })), 4003, 'protocol 7 is not ours'],
+  [
+    'text that is no UTF-8',
+    (stream) => stream.send(Buffer.from([0xff, 0xfe]), { binary: false }),
+    1007,
+    '',
+  ],
+  [
+    'bytes that are no frame',
+    (stream) => socketOf(stream).write(Buffer.from([0xff, 0xff, 0xff, 0xff])),
+    1002,
+    '',
+  ],
+  [
+    'another version',
+    (stream) => stream.send(JSON.stringify({ ...aHello(), protocol: 7 })),
+    4003,
+    'protocol 7 is not ours',
+  ],
   [
     'an ack before its hello',
-    (stream) => stream.send(JSON.stringify(ackOf({ type: 'assign', epoch: [1, 1], ...anAssignment('r1', {}) }))),
+    (stream) =>
+      stream.send(
+        JSON.stringify(ackOf({ type: 'assign', epoch: [1, 1], ...anAssignment('r1', {}) })),
+      ),
     1008,
     'ack before hello',
   ],
-] as const satisfies readonly (readonly [string, (stream: ReturnType<typeof aSidecar>['stream']) => void, number, string])[])
+] as const satisfies readonly (readonly [
+  string,
+  (stream: ReturnType<typeof aSidecar>['stream']) => void,
+  number,
+  string,
+])[])
   test(`${what} ends the stream, and nothing else`, async () => {
     const { link, join } = await leading();
     const other = await join('2');
@@ -344,7 +400,9 @@ async function leading() {
 }
 
 function manyFiles(count: number, nameLength = 1): Record<string, string> {
-  return Object.fromEntries(Array.from({ length: count }, (_, i) => [`${i}`.padEnd(nameLength, '-'), `text ${i}`]));
+  return Object.fromEntries(
+    Array.from({ length: count }, (_, i) => [`${i}`.padEnd(nameLength, '-'), `text ${i}`]),
+  );
 }
 
 function wanted(...keys: string[]): Pick<FileEntry, 'source' | 'key'>[] {
@@ -353,7 +411,17 @@ function wanted(...keys: string[]): Pick<FileEntry, 'source' | 'key'>[] {
 
 function ackOf({ epoch, revision, content, attempt }: Assign): Ack {
   const outcome = { kind: 'applied', proof: 'Confirmed', agoMs: 0 } as const;
-  return { type: 'ack', epoch, revision, content, attempt, outcome, running: content, firedAt: 1, tookMs: 1 };
+  return {
+    type: 'ack',
+    epoch,
+    revision,
+    content,
+    attempt,
+    outcome,
+    running: content,
+    firedAt: 1,
+    tookMs: 1,
+  };
 }
 
 /** Below the frames. */

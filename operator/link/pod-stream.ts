@@ -24,7 +24,16 @@ import {
 import type { LinkPod } from './authenticate.ts';
 import type { Cancel, Clock, Log } from '../../lib/process/process.ts';
 import { type Counters, type Ending, ENDINGS } from './counters.ts';
-import { type BytesOf, type FileList, frameOf, framesOf, type ListOf, piecesOf, transfer, type TransferTurn } from './send-files.ts';
+import {
+  type BytesOf,
+  type FileList,
+  frameOf,
+  framesOf,
+  type ListOf,
+  piecesOf,
+  transfer,
+  type TransferTurn,
+} from './send-files.ts';
 import { parseFrame } from './sidecar-frames.ts';
 import { isSameTry } from './report.ts';
 
@@ -147,7 +156,8 @@ export function createSession(options: SessionOptions) {
   });
 
   function handleFrame(frame: FromSidecar): void {
-    if (hellos === 0 && frame.type !== 'hello') return end('unreadable', `${frame.type} before hello`);
+    if (hellos === 0 && frame.type !== 'hello')
+      return end('unreadable', `${frame.type} before hello`);
     switch (frame.type) {
       case 'hello':
         cancelHelloTimeout();
@@ -178,16 +188,24 @@ export function createSession(options: SessionOptions) {
       return options.ack(frame);
     }
     // Only the first ack of the current assignment counts.
-    if (!sent || sent.answered || !isSameTry(sent.assign, frame) || !isEpochOfAttempt(frame.epoch, sent)) return counters.ignored('ack');
+    if (
+      !sent ||
+      sent.answered ||
+      !isSameTry(sent.assign, frame) ||
+      !isEpochOfAttempt(frame.epoch, sent)
+    )
+      return counters.ignored('ack');
     // A refusal of an epoch applies to one frame only. The assignment may have been sent again since.
-    if (isEpochRefusal(frame) && compareEpochs(frame.epoch, sent.assign.epoch) !== 0) return counters.ignored('ack');
+    if (isEpochRefusal(frame) && compareEpochs(frame.epoch, sent.assign.epoch) !== 0)
+      return counters.ignored('ack');
     sent.answered = true;
     options.ack(frame);
   }
 
   function handleWant(frame: Want): void {
     const sent = inFlight;
-    if (!sent || sent.answered || !isEpochOfAttempt(frame.epoch, sent)) return counters.ignored('want');
+    if (!sent || sent.answered || !isEpochOfAttempt(frame.epoch, sent))
+      return counters.ignored('want');
     const { assign, list, bytesOf } = sent;
     if (frame.files === 'list') {
       if (list === null || sent.listed) return counters.ignored('want');
@@ -195,22 +213,30 @@ export function createSession(options: SessionOptions) {
       return void sendFiles(sent, framesOf(list.bytes));
     }
     if (sent.wanted) return counters.ignored('want');
-    const files = list === null ? findByName(assign.files, frame.files) : findByIndex(list.files, frame.files);
+    const files =
+      list === null ? findByName(assign.files, frame.files) : findByIndex(list.files, frame.files);
     if (!files) return end('not_its_file');
     sent.wanted = true;
     void sendFiles(sent, piecesOf(files, bytesOf, list !== null));
   }
 
-  async function sendFiles(sent: SentAssignment, pieces: Parameters<typeof transfer>[1]): Promise<void> {
+  async function sendFiles(
+    sent: SentAssignment,
+    pieces: Parameters<typeof transfer>[1],
+  ): Promise<void> {
     // A newer assignment stops the files of the old one: after its `assign`, all binary frames are its own.
     const isCurrent = () => sent === inFlight && stream.readyState === stream.OPEN;
     const releaseTurn = await options.turn(pod);
     try {
-      if (isCurrent()) counters.sentBytes(await transfer(stream, pieces, clock, isCurrent, () => end('slow')));
+      if (isCurrent())
+        counters.sentBytes(await transfer(stream, pieces, clock, isCurrent, () => end('slow')));
     } catch (error) {
       if (!isCurrent()) return;
       const { namespace, name: podName } = pod;
-      log.error({ namespace, pod: podName, error: String(error), revision: sent.assign.revision }, 'files could not be sent');
+      log.error(
+        { namespace, pod: podName, error: String(error), revision: sent.assign.revision },
+        'files could not be sent',
+      );
       end('no_files');
     } finally {
       releaseTurn();
@@ -231,7 +257,15 @@ export function createSession(options: SessionOptions) {
       if (endReason) return false;
       // The assignment is kept until the next one, without the bytes that it encloses.
       const list = options.listOf(assign.files);
-      inFlight = { assign: { ...assign, enclosed: undefined }, since, bytesOf, list, listed: false, wanted: false, answered: false };
+      inFlight = {
+        assign: { ...assign, enclosed: undefined },
+        since,
+        bytesOf,
+        list,
+        listed: false,
+        wanted: false,
+        answered: false,
+      };
       sendFrame(frameOf(assign, list));
       return !endReason;
     },
@@ -247,7 +281,9 @@ type Wanted = Exclude<Want['files'], 'list'>;
 /** The wanted files, by name. Null if one is not in the assignment. */
 function findByName(files: readonly FileEntry[], wanted: Wanted): readonly FileEntry[] | null {
   const known = new Map(files.map((file) => [`${file.source}/${file.key}`, file]));
-  return findAll(wanted, (it) => (typeof it === 'number' ? undefined : known.get(`${it.source}/${it.key}`)));
+  return findAll(wanted, (it) =>
+    typeof it === 'number' ? undefined : known.get(`${it.source}/${it.key}`),
+  );
 }
 
 function findByIndex(files: readonly FileEntry[], wanted: Wanted): readonly FileEntry[] | null {
@@ -255,7 +291,10 @@ function findByIndex(files: readonly FileEntry[], wanted: Wanted): readonly File
 }
 
 /** Null if a file is unknown, or is wanted twice: 5,000 times the largest file would be 5 GB. */
-function findAll(wanted: Wanted, find: (it: Wanted[number]) => FileEntry | undefined): readonly FileEntry[] | null {
+function findAll(
+  wanted: Wanted,
+  find: (it: Wanted[number]) => FileEntry | undefined,
+): readonly FileEntry[] | null {
   const found = new Set(wanted.flatMap((it) => find(it) ?? []));
   return found.size === wanted.length ? [...found] : null;
 }

@@ -9,8 +9,15 @@ const r1 = anAssignment('r1', { conf: 'one' }, { attempt: '1.1' });
 const r2 = anAssignment('r2', { conf: 'two' }, { attempt: '2.1' });
 const r2Again = { ...r2, attempt: '2.2' };
 
-const runs = (of: typeof r1, agoMs = 5_000) => ({ content: of.content, revision: of.revision, proof: 'Confirmed', agoMs }) as const;
-const refuses = ({ content, revision, attempt }: typeof r1) => ({ content, revision, attempt, because: 'unknown key', agoMs: 1_000 });
+const runs = (of: typeof r1, agoMs = 5_000) =>
+  ({ content: of.content, revision: of.revision, proof: 'Confirmed', agoMs }) as const;
+const refuses = ({ content, revision, attempt }: typeof r1) => ({
+  content,
+  revision,
+  attempt,
+  because: 'unknown key',
+  agoMs: 1_000,
+});
 const hello = (given: Partial<Hello>, before?: Report) => afterHello(before, aHello(given), NOW);
 const assign = (of: typeof r1): Assign => ({ type: 'assign', epoch: [1, 1], ...of });
 const ack = (
@@ -18,11 +25,27 @@ const ack = (
   outcome: Ack['outcome'],
   running: string | null,
   firedAt: number | null = 7,
-): Ack => ({ type: 'ack', epoch: [1, 1], content, revision, attempt, outcome, running, firedAt, tookMs: firedAt && 20 });
+): Ack => ({
+  type: 'ack',
+  epoch: [1, 1],
+  content,
+  revision,
+  attempt,
+  outcome,
+  running,
+  firedAt,
+  tookMs: firedAt && 20,
+});
 const applied = (of: typeof r1, agoMs = 0, firedAt: number | null = 7) =>
   ack(of, { kind: 'applied', proof: 'Confirmed', agoMs }, of.content, firedAt);
-const refused = (of: typeof r1, running: string | null) => ack(of, { kind: 'refused', because: 'unknown key', agoMs: 0 }, running);
-const askedFor = ({ content, revision, attempt }: typeof r1, at = NOW) => ({ content, revision, attempt, at });
+const refused = (of: typeof r1, running: string | null) =>
+  ack(of, { kind: 'refused', because: 'unknown key', agoMs: 0 }, running);
+const askedFor = ({ content, revision, attempt }: typeof r1, at = NOW) => ({
+  content,
+  revision,
+  attempt,
+  at,
+});
 
 test('a hello says what runs, by how long ago it was: no two wall clocks are compared', () => {
   const report = hello({ running: runs(r1, 5_000), booted: false });
@@ -64,30 +87,71 @@ for (const [what, said, next, isAsked] of [
   ['these files', hello({ running: runs(r1) }), r1, false],
   ['these files under another attempt', hello({ running: runs(r2) }), r2Again, false],
   ['a refusal at this attempt', hello({ running: runs(r1), refused: refuses(r2) }), r2, false],
-  ['a refusal at the attempt before', hello({ running: runs(r1), refused: refuses(r2) }), r2Again, true],
-  ['these files, refused by the app at the attempt before', hello({ running: runs(r2), refused: refuses(r2) }), r2Again, true],
-  ['these files, while another try is in flight', afterAssign(hello({ running: runs(r1) }), assign(r2), NOW), r1, true],
+  [
+    'a refusal at the attempt before',
+    hello({ running: runs(r1), refused: refuses(r2) }),
+    r2Again,
+    true,
+  ],
+  [
+    'these files, refused by the app at the attempt before',
+    hello({ running: runs(r2), refused: refuses(r2) }),
+    r2Again,
+    true,
+  ],
+  [
+    'these files, while another try is in flight',
+    afterAssign(hello({ running: runs(r1) }), assign(r2), NOW),
+    r1,
+    true,
+  ],
 ] as const)
   test(`an assignment to a pod that shows ${what} is ${isAsked ? 'asked' : 'a repetition'}`, () => {
     assert.deepEqual(afterAssign(said, assign(next), NOW).asked, isAsked ? askedFor(next) : null);
   });
 
 test('an ack of success says what runs and since when, and ends an older refusal', () => {
-  const before = afterAssign(hello({ running: runs(r1), refused: refuses(r2) }), assign(r2Again), NOW);
+  const before = afterAssign(
+    hello({ running: runs(r1), refused: refuses(r2) }),
+    assign(r2Again),
+    NOW,
+  );
   const report = afterAck(before, applied(r2Again, 30), NOW + 100);
-  assert.deepEqual(report.running, { content: r2.content, revision: 'r2', at: NOW + 70, proof: 'Confirmed' });
+  assert.deepEqual(report.running, {
+    content: r2.content,
+    revision: 'r2',
+    at: NOW + 70,
+    proof: 'Confirmed',
+  });
   assert.equal(report.refused, null);
 });
 
 test('a pod that says again that it runs what it once refused is no refuser any more', () => {
-  const before = afterAssign(hello({ running: runs(r2, 0), refused: refuses(r2) }), assign(r2Again), NOW);
+  const before = afterAssign(
+    hello({ running: runs(r2, 0), refused: refuses(r2) }),
+    assign(r2Again),
+    NOW,
+  );
   assert.equal(afterAck(before, applied(r2Again), NOW).refused, null);
 });
 
 test('a refusal keeps what ran', () => {
-  const report = afterAck(afterAssign(hello({ running: runs(r1) }), assign(r2), NOW), refused(r2, r1.content), NOW + 100);
-  assert.deepEqual(report.running, { content: r1.content, revision: 'r1', at: NOW - 5_000, proof: 'Confirmed' });
-  assert.deepEqual(report.refused, { ...askedFor(r2, NOW + 100), because: 'unknown key', askedAt: NOW });
+  const report = afterAck(
+    afterAssign(hello({ running: runs(r1) }), assign(r2), NOW),
+    refused(r2, r1.content),
+    NOW + 100,
+  );
+  assert.deepEqual(report.running, {
+    content: r1.content,
+    revision: 'r1',
+    at: NOW - 5_000,
+    proof: 'Confirmed',
+  });
+  assert.deepEqual(report.refused, {
+    ...askedFor(r2, NOW + 100),
+    because: 'unknown key',
+    askedAt: NOW,
+  });
   assert.equal(report.asked, null);
 });
 
@@ -103,7 +167,11 @@ test('a refusal says what the files are now, be it none or others', () => {
 });
 
 test('after its refusal, being told the stable revision that it runs anyway does not make it forget', () => {
-  const after = afterAck(afterAssign(hello({ running: runs(r1) }), assign(r2), NOW), refused(r2, r1.content), NOW + 100);
+  const after = afterAck(
+    afterAssign(hello({ running: runs(r1) }), assign(r2), NOW),
+    refused(r2, r1.content),
+    NOW + 100,
+  );
   const told = afterAssign(after, assign(r1), NOW + 200);
   assert.equal(told, after);
   assert.equal(afterAck(told, applied(r1, 5_200, null), NOW + 200), told, 'its answer is no news');
@@ -116,6 +184,13 @@ test('the answer to a repetition is news where the sidecar had to do something a
 });
 
 test('a handle that was fired shows that the app has started', () => {
-  assert.equal(afterAck(afterAssign(hello({ booted: false }), assign(r1), NOW), applied(r1), NOW).booted, true);
-  assert.equal(afterAck(afterAssign(hello({ booted: false }), assign(r1), NOW), applied(r1, 0, null), NOW).booted, false);
+  assert.equal(
+    afterAck(afterAssign(hello({ booted: false }), assign(r1), NOW), applied(r1), NOW).booted,
+    true,
+  );
+  assert.equal(
+    afterAck(afterAssign(hello({ booted: false }), assign(r1), NOW), applied(r1, 0, null), NOW)
+      .booted,
+    false,
+  );
 });

@@ -13,11 +13,18 @@ export type Report = {
   /** Whether the app has started. */
   readonly booted: boolean;
   /** The files that the pod has, or null before its first files. `revision` is null if no leader assigned them. */
-  readonly running: { readonly content: string; readonly revision: string | null; readonly at: number; readonly proof: Proof } | null;
+  readonly running: {
+    readonly content: string;
+    readonly revision: string | null;
+    readonly at: number;
+    readonly proof: Proof;
+  } | null;
   /** The assignment that was sent and has no ack yet. It outlives the stream. */
   readonly asked: (Try & { readonly at: number }) | null;
   /** The last refusal, until another attempt succeeds. `askedAt` is set if this leader sent the attempt. */
-  readonly refused: (Try & { readonly at: number; readonly because: string; readonly askedAt?: number }) | null;
+  readonly refused:
+    | (Try & { readonly at: number; readonly because: string; readonly askedAt?: number })
+    | null;
 };
 
 export function isSameTry(a: Try, b: Try): boolean {
@@ -30,14 +37,23 @@ export function afterHello(before: Report | undefined, hello: Hello, now: number
   const report: Report = {
     link: { kind: 'connected' },
     booted: hello.booted,
-    running: running && { content: running.content, revision: running.revision, proof: running.proof, at: now - running.agoMs },
+    running: running && {
+      content: running.content,
+      revision: running.revision,
+      proof: running.proof,
+      at: now - running.agoMs,
+    },
     asked: null,
     refused: refused && { ...tryOf(refused), because: refused.because, at: now - refused.agoMs },
   };
   const asked = before?.asked ?? null;
   const { trying } = hello;
   // The sidecar is still working on an attempt. If we sent that attempt, its time is kept.
-  if (trying !== null) return { ...report, asked: asked !== null && isSameTry(asked, trying) ? asked : { ...tryOf(trying), at: now } };
+  if (trying !== null)
+    return {
+      ...report,
+      asked: asked !== null && isSameTry(asked, trying) ? asked : { ...tryOf(trying), at: now },
+    };
   return asked === null || isSettled(report, asked) ? report : { ...report, asked };
 }
 
@@ -46,14 +62,19 @@ export function afterHello(before: Report | undefined, hello: Hello, now: number
  * While another assignment is in flight, the pod may have applied that one, so its old answer does not count.
  */
 export function afterAssign(report: Report, assignment: Assign, now: number): Report {
-  if (report.asked === null ? isSettled(report, assignment) : isSameTry(report.asked, assignment)) return report;
+  if (report.asked === null ? isSettled(report, assignment) : isSameTry(report.asked, assignment))
+    return report;
   return { ...report, asked: { ...tryOf(assignment), at: now } };
 }
 
 /** The report after the ack of the assignment in flight. Returns the same object if the ack changes nothing. */
 export function afterAck(report: Report, ack: Ack, now: number): Report {
   const after = withOutcome(report, ack, now);
-  return after.asked === report.asked && after.running === report.running && after.refused === report.refused ? report : after;
+  return after.asked === report.asked &&
+    after.running === report.running &&
+    after.refused === report.refused
+    ? report
+    : after;
 }
 
 function withOutcome(report: Report, ack: Ack, now: number): Report {
@@ -65,13 +86,27 @@ function withOutcome(report: Report, ack: Ack, now: number): Report {
       const refused = report.refused?.content === ack.content ? null : report.refused;
       // The ack repeats what the report has. Only a refusal of this same content is cleared.
       if (isSameRun(report.running, running)) return { ...report, asked: null, refused };
-      return { ...report, booted: report.booted || ack.firedAt !== null, asked: null, refused: null, running };
+      return {
+        ...report,
+        booted: report.booted || ack.firedAt !== null,
+        asked: null,
+        refused: null,
+        running,
+      };
     }
     case 'refused': {
-      const askedAt = report.asked && isSameTry(report.asked, ack) ? { askedAt: report.asked.at } : {};
+      const askedAt =
+        report.asked && isSameTry(report.asked, ack) ? { askedAt: report.asked.at } : {};
       const refused =
-        report.refused && isSameTry(report.refused, ack) ? report.refused : { ...tryOf(ack), at, because: outcome.because, ...askedAt };
-      return { ...report, asked: null, refused, running: runningAfterRefusal(report, ack.running, now) };
+        report.refused && isSameTry(report.refused, ack)
+          ? report.refused
+          : { ...tryOf(ack), at, because: outcome.because, ...askedAt };
+      return {
+        ...report,
+        asked: null,
+        refused,
+        running: runningAfterRefusal(report, ack.running, now),
+      };
     }
   }
 }
@@ -92,7 +127,11 @@ function isSettled({ running, refused }: Report, attempt: Try): boolean {
 }
 
 /** The files that the pod has after a refusal. If they are not the files that we knew, their revision is unknown. */
-function runningAfterRefusal({ running }: Report, content: string | null, now: number): Report['running'] {
+function runningAfterRefusal(
+  { running }: Report,
+  content: string | null,
+  now: number,
+): Report['running'] {
   if (content === null || content === running?.content) return content === null ? null : running;
   return { content, revision: null, at: now, proof: 'Adopted' };
 }
@@ -116,7 +155,13 @@ export function isNews(before: Report | undefined, after: Report): boolean {
   );
 }
 
-function isSameExceptJitter<T extends { readonly at: number }>(before: T | null, after: T | null): boolean {
+function isSameExceptJitter<T extends { readonly at: number }>(
+  before: T | null,
+  after: T | null,
+): boolean {
   if (before === null || after === null) return before === after;
-  return Math.abs(before.at - after.at) < SAME_MOMENT_MS && isDeepStrictEqual({ ...before, at: 0 }, { ...after, at: 0 });
+  return (
+    Math.abs(before.at - after.at) < SAME_MOMENT_MS &&
+    isDeepStrictEqual({ ...before, at: 0 }, { ...after, at: 0 })
+  );
 }

@@ -70,9 +70,15 @@ test('what was in flight is sent again on the next stream, and its ack counts fr
 
 test('a pod that is told what it runs already is not waited for', () => {
   const { pods, connect, acks, changed } = aRoster();
-  const stream = connect('1', { running: { content: r1.content, revision: 'r1', proof: 'Confirmed', agoMs: 60_000 } });
+  const stream = connect('1', {
+    running: { content: r1.content, revision: 'r1', proof: 'Confirmed', agoMs: 60_000 },
+  });
   pods.assign('1', r1, bytes);
-  assert.deepEqual(stream.sent, ['r1 at 5.1'], 'from now on it refuses what the leader before says');
+  assert.deepEqual(
+    stream.sent,
+    ['r1 at 5.1'],
+    'from now on it refuses what the leader before says',
+  );
   const report = pods.report('1');
   assert.equal(report?.asked, null);
   changed.length = 0;
@@ -86,14 +92,24 @@ test('an ack is told once, be it that the hello before it said the same', () => 
   const { pods, connect, acks, logged } = aRoster();
   connect('1');
   pods.assign('1', r1, bytes);
-  const second = connect('1', { running: { content: r1.content, revision: 'r1', proof: 'Confirmed', agoMs: 0 } });
+  const second = connect('1', {
+    running: { content: r1.content, revision: 'r1', proof: 'Confirmed', agoMs: 0 },
+  });
   assert.equal(pods.report('1')?.asked, null);
   second.ack(r1, { kind: 'applied', proof: 'Confirmed', agoMs: 0 });
   second.ack(r1, { kind: 'applied', proof: 'Confirmed', agoMs: 0 });
   assert.deepEqual(acks, ['1 r1 applied']);
   assert.deepEqual(logged.at(-1), {
     message: 'pod applied',
-    fields: { namespace: 'shop', pod: 'web-1', revision: 'r1', attempt: '1.1', firedAt: 17, tookMs: 20, proof: 'Confirmed' },
+    fields: {
+      namespace: 'shop',
+      pod: 'web-1',
+      revision: 'r1',
+      attempt: '1.1',
+      firedAt: 17,
+      tookMs: 20,
+      proof: 'Confirmed',
+    },
   });
 });
 
@@ -108,12 +124,15 @@ test('a refusal is told with what the app answered', () => {
 
 test('neither digests nor tokens are logged', () => {
   const { pods, connect, logged } = aRoster();
-  const stream = connect('1', { running: { content: r2.content, revision: 'r2', proof: 'Confirmed', agoMs: 0 } });
+  const stream = connect('1', {
+    running: { content: r2.content, revision: 'r2', proof: 'Confirmed', agoMs: 0 },
+  });
   pods.assign('1', r1, bytes);
   stream.ack(r1, { kind: 'applied', proof: 'Confirmed', agoMs: 0 });
   stream.leave();
   const text = JSON.stringify(logged);
-  for (const digest of [r1.content, r2.content, r1.files[0]?.sha256 ?? '?']) assert.ok(!text.includes(digest));
+  for (const digest of [r1.content, r2.content, r1.files[0]?.sha256 ?? '?'])
+    assert.ok(!text.includes(digest));
   assert.equal(logged.length, 3);
 });
 
@@ -157,7 +176,12 @@ test('a pod that refuses since it has seen a higher epoch has refused no revisio
   const { pods, connect, counted, acks } = aRoster();
   const stream = connect('1');
   pods.assign('1', r1, bytes);
-  stream.ack(r1, { kind: 'refused', because: 'epoch 5.1 is lower than 6.3', seen: [6, 3], agoMs: 0 });
+  stream.ack(r1, {
+    kind: 'refused',
+    because: 'epoch 5.1 is lower than 6.3',
+    seen: [6, 3],
+    agoMs: 0,
+  });
   assert.deepEqual(counted, ['outranked ack']);
   const { refused, asked } = pods.report('1') ?? {};
   assert.deepEqual([refused, asked?.attempt, acks], [null, '1.1', []]);
@@ -172,7 +196,12 @@ test('that an epoch was too low is no answer about the revision, also where ours
   const stream = connect('1');
   pods.assign('1', r1, bytes);
   pods.lead(7);
-  stream.ack(r1, { kind: 'refused', because: 'epoch 5.1 is lower than 6.3', seen: [6, 3], agoMs: 0 });
+  stream.ack(r1, {
+    kind: 'refused',
+    because: 'epoch 5.1 is lower than 6.3',
+    seen: [6, 3],
+    agoMs: 0,
+  });
   const { refused, asked } = pods.report('1') ?? {};
   assert.deepEqual([refused, asked?.attempt, acks], [null, '1.1', []]);
 });
@@ -248,7 +277,11 @@ test('a hello that says what the one before said is told to nobody', () => {
   clock.turn(10_000);
   stream.events.hello(aHello({ running: { ...running, agoMs: 10_000 } }));
   assert.deepEqual([changed.length, logged.length], [1, 1]);
-  for (const news of [{ running: { ...running, agoMs: 5 } }, { running: { ...running, agoMs: 5 }, booted: false }, {}])
+  for (const news of [
+    { running: { ...running, agoMs: 5 } },
+    { running: { ...running, agoMs: 5 }, booted: false },
+    {},
+  ])
     stream.events.hello(aHello(news));
   assert.deepEqual([changed.length, logged.length], [4, 4]);
   assert.equal(pods.report('1')?.running, null);
@@ -345,6 +378,16 @@ function aStream() {
     },
     leave: () => events?.left(),
     ack: ({ revision, content, attempt }: Assignment, outcome: Ack['outcome'], running = content) =>
-      events?.ack({ type: 'ack', epoch: [5, 1], revision, content, attempt, outcome, running, firedAt: 17, tookMs: 20 }),
+      events?.ack({
+        type: 'ack',
+        epoch: [5, 1],
+        revision,
+        content,
+        attempt,
+        outcome,
+        running,
+        firedAt: 17,
+        tookMs: 20,
+      }),
   };
 }

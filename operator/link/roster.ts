@@ -19,7 +19,15 @@ import type { Clock, Log } from '../../lib/process/process.ts';
 import type { LinkPod } from './authenticate.ts';
 import { type Counters, type Ending, NO_COUNTERS } from './counters.ts';
 import type { Session } from './pod-stream.ts';
-import { isSameTry, type Report, afterDisconnect, afterAssign, afterHello, isNews, afterAck } from './report.ts';
+import {
+  isSameTry,
+  type Report,
+  afterDisconnect,
+  afterAssign,
+  afterHello,
+  isNews,
+  afterAck,
+} from './report.ts';
 import { createSeenEpochs, type SeenEpochs } from './epochs.ts';
 import { type BytesOf, isLong } from './send-files.ts';
 
@@ -42,7 +50,11 @@ export type Roster = ReturnType<typeof createRoster>;
 type FrameContext = RosterOptions & { readonly epochs: SeenEpochs };
 
 /** The callbacks of one stream. */
-export type StreamEvents = { readonly hello: (hello: Hello) => void; readonly ack: (ack: Ack) => void; readonly left: () => void };
+export type StreamEvents = {
+  readonly hello: (hello: Hello) => void;
+  readonly ack: (ack: Ack) => void;
+  readonly left: () => void;
+};
 
 export function createRoster(options: RosterOptions) {
   const { clock, log, counters = NO_COUNTERS, isManaged = () => true, onChange } = options;
@@ -53,7 +65,13 @@ export function createRoster(options: RosterOptions) {
   let ca: { readonly pem: string; readonly digest: string } | null = null;
 
   const stateOf = (uid: string): PodState => {
-    const pod = pods.get(uid) ?? { report: undefined, session: null, seen: null, assigned: null, unanswered: null };
+    const pod = pods.get(uid) ?? {
+      report: undefined,
+      session: null,
+      seen: null,
+      assigned: null,
+      unanswered: null,
+    };
     pods.set(uid, pod);
     return pod;
   };
@@ -124,7 +142,8 @@ export function createRoster(options: RosterOptions) {
      * Pods that saw it get no assignment until the Lease is raised above it and `lead` is called again.
      * Claims of pods without our sidecar are ignored, and so are epochs more than 100 above ours.
      */
-    outrankedBy: (): Epoch | null => (epochs.isAboveOurs(epochs.highest()) ? epochs.highest() : null),
+    outrankedBy: (): Epoch | null =>
+      epochs.isAboveOurs(epochs.highest()) ? epochs.highest() : null,
     /** Sends CAs to all pods, now and in future, so that sidecars trust the next CA before it signs. One PEM or more. */
     trust: (pem: string): void => {
       ca = { pem, digest: hash('sha256', pem) };
@@ -166,7 +185,11 @@ type PodState = {
   /** The highest epoch that its sidecar has seen. */
   seen: Epoch | null;
   /** The pod's assignment, and the epoch at which it was first sent. */
-  assigned: { readonly assignment: Assignment; readonly bytes: BytesOf; since: Epoch | null } | null;
+  assigned: {
+    readonly assignment: Assignment;
+    readonly bytes: BytesOf;
+    since: Epoch | null;
+  } | null;
   /** An attempt that was sent and has no ack yet. A hello may have reported its outcome already. */
   unanswered: Try | null;
 };
@@ -182,7 +205,11 @@ function assignPod(pod: PodState, epochs: SeenEpochs, now: number): boolean {
   const lastSent = session.lastAssign();
   // Nothing is sent if this leader has sent the same attempt on this stream, or if the pod already runs that content.
   const isSentByUs = lastSent !== null && epochs.isOfThisLeadership(lastSent.epoch);
-  if (isSentByUs && (isSameTry(lastSent, assignment) || alreadyRunsContent(report, lastSent, assignment))) return false;
+  if (
+    isSentByUs &&
+    (isSameTry(lastSent, assignment) || alreadyRunsContent(report, lastSent, assignment))
+  )
+    return false;
 
   // The sidecar would refuse it: nothing is sent until the Lease is raised.
   if (epochs.isAboveOurs(pod.seen)) return false;
@@ -190,7 +217,12 @@ function assignPod(pod: PodState, epochs: SeenEpochs, now: number): boolean {
   if (epoch === null) return false;
   // `enclosed` has the bytes of files. A pod that already has the content does not need them.
   const hasContent = report.running?.content === assignment.content;
-  const assign: Assign = { type: 'assign', epoch, ...assignment, ...(hasContent && { enclosed: undefined }) };
+  const assign: Assign = {
+    type: 'assign',
+    epoch,
+    ...assignment,
+    ...(hasContent && { enclosed: undefined }),
+  };
   if (!session.sendAssign(assign, assigned.since ?? epoch, assigned.bytes)) return false;
   assigned.since ??= epoch;
   pod.report = afterAssign(report, assign, now);
@@ -202,8 +234,17 @@ function assignPod(pod: PodState, epochs: SeenEpochs, now: number): boolean {
  * The pod already runs the content that this stream sent.
  * A new attempt with that content is not sent, so only canaries notice a rollout's start.
  */
-function alreadyRunsContent({ running, asked, refused }: Report, lastSent: Assign, assignment: Assignment): boolean {
-  return asked === null && refused === null && running?.content === assignment.content && lastSent.content === assignment.content;
+function alreadyRunsContent(
+  { running, asked, refused }: Report,
+  lastSent: Assign,
+  assignment: Assignment,
+): boolean {
+  return (
+    asked === null &&
+    refused === null &&
+    running?.content === assignment.content &&
+    lastSent.content === assignment.content
+  );
 }
 
 /** Returns a check that throws RangeError if an assignment is too large for the link. It measures the same files once for all pods. */
@@ -222,13 +263,26 @@ function createFitCheck(): (assignment: Assignment) => void {
 function assertFits(assign: Assign): void {
   const { revision, files } = assign;
   if (files.length > MAX_REVISION_FILES)
-    throw new RangeError(`the assignment of ${revision} has ${files.length} files; the link carries ${MAX_REVISION_FILES}: use fewer keys`);
-  const bytes = Buffer.byteLength(JSON.stringify(isLong(files) ? { ...assign, files: [], enclosed: undefined } : assign));
-  if (bytes > MAX_TEXT_BYTES) throw new RangeError(`the assignment of ${revision} is ${bytes} bytes; the link carries ${MAX_TEXT_BYTES}`);
+    throw new RangeError(
+      `the assignment of ${revision} has ${files.length} files; the link carries ${MAX_REVISION_FILES}: use fewer keys`,
+    );
+  const bytes = Buffer.byteLength(
+    JSON.stringify(isLong(files) ? { ...assign, files: [], enclosed: undefined } : assign),
+  );
+  if (bytes > MAX_TEXT_BYTES)
+    throw new RangeError(
+      `the assignment of ${revision} is ${bytes} bytes; the link carries ${MAX_TEXT_BYTES}`,
+    );
 }
 
 /** Handles a sidecar's hello. `sendCa` sends the CA if the sidecar trusts another one. */
-function handleHello(pod: LinkPod, state: PodState, frame: Hello, sendCa: (trusted: Hello['trusts']) => void, context: FrameContext): void {
+function handleHello(
+  pod: LinkPod,
+  state: PodState,
+  frame: Hello,
+  sendCa: (trusted: Hello['trusts']) => void,
+  context: FrameContext,
+): void {
   const { clock, log, epochs, onChange } = context;
   const hello = { ...frame, refused: frame.refused && redacted(pod, frame.refused, context) };
   const before = state.report;
@@ -236,7 +290,11 @@ function handleHello(pod: LinkPod, state: PodState, frame: Hello, sendCa: (trust
   state.seen = hello.epoch;
   const isChanged = isNews(before, state.report);
   const revision = hello.running?.revision ?? null;
-  if (isChanged) log.info({ namespace: pod.namespace, pod: pod.name, revision, sidecar: hello.sidecar }, 'pod connected');
+  if (isChanged)
+    log.info(
+      { namespace: pod.namespace, pod: pod.name, revision, sidecar: hello.sidecar },
+      'pod connected',
+    );
   const hasSeenHigherEpoch = epochs.record(pod, hello.epoch, 'hello');
   sendCa(hello.trusts);
   if (assignPod(state, epochs, clock.now()) || isChanged || hasSeenHigherEpoch) onChange(pod.uid);
@@ -245,7 +303,10 @@ function handleHello(pod: LinkPod, state: PodState, frame: Hello, sendCa: (trust
 /** Handles a sidecar's answer to its assignment. */
 function handleAck(pod: LinkPod, state: PodState, frame: Ack, context: FrameContext): void {
   const { clock, log, counters, epochs, onChange, onAck } = context;
-  const ack = frame.outcome.kind === 'refused' ? { ...frame, outcome: redacted(pod, frame.outcome, context) } : frame;
+  const ack =
+    frame.outcome.kind === 'refused'
+      ? { ...frame, outcome: redacted(pod, frame.outcome, context) }
+      : frame;
   const before = state.report;
   if (!before) return;
   const higherEpochSeen = ack.outcome.kind === 'refused' ? ack.outcome.seen : undefined;
@@ -262,18 +323,30 @@ function handleAck(pod: LinkPod, state: PodState, frame: Ack, context: FrameCont
   if (wasAwaited || isChanged) {
     logAck(log, pod, ack);
     counters?.acked(ack.outcome.kind === 'applied' ? ack.outcome.proof : 'refused');
-    onAck?.(pod, ack, before.asked !== null && isSameTry(before.asked, ack) ? before.asked.at : undefined);
+    onAck?.(
+      pod,
+      ack,
+      before.asked !== null && isSameTry(before.asked, ack) ? before.asked.at : undefined,
+    );
   }
   if (isChanged) onChange(pod.uid);
 }
 
 /** Every refusal must pass through here before it is stored, logged or reported. */
-function redacted<T extends { readonly because: string }>({ uid }: LinkPod, refusal: T, { redact }: FrameContext): T {
+function redacted<T extends { readonly because: string }>(
+  { uid }: LinkPod,
+  refusal: T,
+  { redact }: FrameContext,
+): T {
   return redact ? { ...refusal, because: redact(uid, refusal.because) } : refusal;
 }
 
 /** `firedAt` is the pod's clock, for reports only. */
-function logAck(log: Log, { namespace, name }: LinkPod, { revision, attempt, outcome, firedAt, tookMs }: Ack): void {
+function logAck(
+  log: Log,
+  { namespace, name }: LinkPod,
+  { revision, attempt, outcome, firedAt, tookMs }: Ack,
+): void {
   const fields = { namespace, pod: name, revision, attempt, firedAt, tookMs };
   switch (outcome.kind) {
     case 'applied':

@@ -44,12 +44,19 @@ export async function transfer(
  * Yields the bytes of the files in order, in pieces of at most one frame. With `mayCombineFiles`, small files share a piece.
  * Throws if a file cannot be read or has the wrong length, because the sidecar splits the bytes by length.
  */
-export async function* piecesOf(files: readonly FileEntry[], bytesOf: BytesOf, mayCombineFiles: boolean): AsyncGenerator<Buffer> {
+export async function* piecesOf(
+  files: readonly FileEntry[],
+  bytesOf: BytesOf,
+  mayCombineFiles: boolean,
+): AsyncGenerator<Buffer> {
   let buffered: Buffer[] = [];
   let bufferedBytes = 0;
   for (const file of files) {
     const bytes = await bytesOf(file);
-    if (bytes.length !== file.bytes) throw new Error(`${file.source}/${file.key} has ${bytes.length} bytes in place of ${file.bytes}`);
+    if (bytes.length !== file.bytes)
+      throw new Error(
+        `${file.source}/${file.key} has ${bytes.length} bytes in place of ${file.bytes}`,
+      );
     if (bufferedBytes > 0 && bufferedBytes + bytes.length > CHUNK_BYTES) {
       yield Buffer.concat(buffered);
       [buffered, bufferedBytes] = [[], 0];
@@ -63,7 +70,8 @@ export async function* piecesOf(files: readonly FileEntry[], bytesOf: BytesOf, m
 }
 
 export function* framesOf(bytes: Buffer): Generator<Buffer> {
-  for (let from = 0; from < bytes.length; from += CHUNK_BYTES) yield bytes.subarray(from, from + CHUNK_BYTES);
+  for (let from = 0; from < bytes.length; from += CHUNK_BYTES)
+    yield bytes.subarray(from, from + CHUNK_BYTES);
 }
 
 function send(stream: WebSocket, piece: Buffer): Promise<void> {
@@ -79,7 +87,11 @@ const MAX_NAMES_BYTES = 60 * 1024;
 const NAME_FRAME_BYTES = 32;
 
 /** A list of files as sidecars get it. They request files by their index in `files`. */
-export type FileList = { readonly files: readonly FileEntry[]; readonly bytes: Buffer; readonly sha256: string };
+export type FileList = {
+  readonly files: readonly FileEntry[];
+  readonly bytes: Buffer;
+  readonly sha256: string;
+};
 
 /** Returns the list of the files if their names do not fit into an assignment. Otherwise null. */
 export type ListOf = (files: readonly FileEntry[]) => FileList | null;
@@ -101,25 +113,42 @@ export function createFileLists(): ListOf {
 /** Whether the names of the files do not fit into an assignment. */
 export function isLong(files: readonly FileEntry[]): boolean {
   if (files.length > MAX_NAMED) return true;
-  return files.reduce((sum, { source, key }) => sum + source.length + key.length + NAME_FRAME_BYTES, 0) > MAX_NAMES_BYTES;
+  return (
+    files.reduce((sum, { source, key }) => sum + source.length + key.length + NAME_FRAME_BYTES, 0) >
+    MAX_NAMES_BYTES
+  );
 }
 
 /** The assignment as it is sent. */
 export function frameOf(assign: Assign, list: FileList | null): Assign {
   if (list === null) return assign;
-  return { ...assign, files: [], enclosed: undefined, list: { sha256: list.sha256, bytes: list.bytes.length } };
+  return {
+    ...assign,
+    files: [],
+    enclosed: undefined,
+    list: { sha256: list.sha256, bytes: list.bytes.length },
+  };
 }
 
 /** Waits for a pod's turn to be sent files. The caller ends the turn by calling the function that it gets. */
-export type TransferTurn = (pod: { readonly uid: string; readonly namespace: string }) => Promise<() => void>;
+export type TransferTurn = (pod: {
+  readonly uid: string;
+  readonly namespace: string;
+}) => Promise<() => void>;
 
 /**
  * Gives turns in the order of the requests. A pod has one turn at a time, however often it dials. A namespace has fewer turns than all together, so pods
  * that stall do not hold up other namespaces.
  */
 export function createTransferTurns(limit: Limit): TransferTurn {
-  const [pods, namespaces] = [createLimiter({ perNamespace: 1, total: Infinity }), createLimiter(limit)];
+  const [pods, namespaces] = [
+    createLimiter({ perNamespace: 1, total: Infinity }),
+    createLimiter(limit),
+  ];
   // The turn lasts until the innermost promise resolves. The caller gets its `resolve` as the function that ends the turn.
   return ({ uid, namespace }) =>
-    new Promise((grantTurn) => void pods.run(uid, () => namespaces.run(namespace, () => new Promise<void>(grantTurn))));
+    new Promise(
+      (grantTurn) =>
+        void pods.run(uid, () => namespaces.run(namespace, () => new Promise<void>(grantTurn))),
+    );
 }

@@ -6,7 +6,11 @@ import { escaped } from '../../lib/text/one-line.ts';
 import { aHello, anAssignment } from './testing/a-link.ts';
 
 const { content } = anAssignment('r1', { conf: 'one' });
-const want: Want = { type: 'want', epoch: [1, 2], files: [{ source: 'secrets/tls', key: 'tls.key' }] };
+const want: Want = {
+  type: 'want',
+  epoch: [1, 2],
+  files: [{ source: 'secrets/tls', key: 'tls.key' }],
+};
 const ack: Ack = {
   type: 'ack',
   epoch: [1, 2],
@@ -18,7 +22,10 @@ const ack: Ack = {
   firedAt: null,
   tookMs: null,
 };
-const hello = aHello({ epoch: [1, 2], running: { content, revision: null, proof: 'Booted', agoMs: 3 } });
+const hello = aHello({
+  epoch: [1, 2],
+  running: { content, revision: null, proof: 'Booted', agoMs: 3 },
+});
 
 for (const frame of [hello, want, ack] satisfies FromSidecar[])
   test(`reads a ${frame.type} as it was said`, () => {
@@ -27,9 +34,15 @@ for (const frame of [hello, want, ack] satisfies FromSidecar[])
 
 test('of the steps in an ack, only those that we know are kept, and each is a whole number of ms', () => {
   const withSteps = (stepsMs: unknown) => parseFrame(bytesOf({ ...ack, stepsMs }));
-  assert.deepEqual(withSteps({ assign: 3, dance: 1 }), { kind: 'frame', frame: { ...ack, stepsMs: { assign: 3 } } });
+  assert.deepEqual(withSteps({ assign: 3, dance: 1 }), {
+    kind: 'frame',
+    frame: { ...ack, stepsMs: { assign: 3 } },
+  });
   for (const swap of [-1, 1e300, '3'])
-    assert.deepEqual(withSteps({ swap }), { kind: 'unreadable', because: 'unreadable frame: stepsMs.swap' });
+    assert.deepEqual(withSteps({ swap }), {
+      kind: 'unreadable',
+      because: 'unreadable frame: stepsMs.swap',
+    });
 });
 
 test('fields of a newer sidecar are passed over', () => {
@@ -37,7 +50,10 @@ test('fields of a newer sidecar are passed over', () => {
 });
 
 test('another version is told apart before anything else of its hello is read', () => {
-  assert.deepEqual(parseFrame(bytesOf({ type: 'hello', protocol: 2, news: [] })), { kind: 'other version', theirs: 2 });
+  assert.deepEqual(parseFrame(bytesOf({ type: 'hello', protocol: 2, news: [] })), {
+    kind: 'other version',
+    theirs: 2,
+  });
 });
 
 for (const [what, frame, because] of [
@@ -50,11 +66,31 @@ for (const [what, frame, because] of [
   ['an epoch below zero', { ...ack, epoch: [-1, 0] }, 'unreadable frame: epoch.0'],
   ['an epoch of words', { ...hello, epoch: 'high' }, 'unreadable frame: epoch'],
   ['a content that is no digest', { ...ack, content: '../../etc' }, 'unreadable frame: content'],
-  ['a path that climbs', { ...want, files: [{ source: 'secrets/../x', key: 'k' }] }, 'unreadable frame: files.0.source'],
-  ['a key with a slash', { ...want, files: [{ source: 'secrets/tls', key: 'a/b' }] }, 'unreadable frame: files.0.key'],
-  ['more files than a revision has', { ...want, files: Array.from({ length: 351 }, () => want.files[0]) }, 'unreadable frame: files'],
-  ['an unknown proof', { ...ack, outcome: { kind: 'applied', proof: 'Trust me', agoMs: 0 } }, 'unreadable frame: outcome.proof'],
-  ['an outcome of tomorrow', { ...ack, outcome: { kind: 'refused', because: 'no', agoMs: -1 } }, 'unreadable frame: outcome.agoMs'],
+  [
+    'a path that climbs',
+    { ...want, files: [{ source: 'secrets/../x', key: 'k' }] },
+    'unreadable frame: files.0.source',
+  ],
+  [
+    'a key with a slash',
+    { ...want, files: [{ source: 'secrets/tls', key: 'a/b' }] },
+    'unreadable frame: files.0.key',
+  ],
+  [
+    'more files than a revision has',
+    { ...want, files: Array.from({ length: 351 }, () => want.files[0]) },
+    'unreadable frame: files',
+  ],
+  [
+    'an unknown proof',
+    { ...ack, outcome: { kind: 'applied', proof: 'Trust me', agoMs: 0 } },
+    'unreadable frame: outcome.proof',
+  ],
+  [
+    'an outcome of tomorrow',
+    { ...ack, outcome: { kind: 'refused', because: 'no', agoMs: -1 } },
+    'unreadable frame: outcome.agoMs',
+  ],
   ['a revision with a newline', { ...ack, revision: 'r1\nr2' }, 'unreadable frame: revision'],
 ] as const)
   test(`refuses ${what}`, () => {
@@ -62,9 +98,16 @@ for (const [what, frame, because] of [
   });
 
 test("an app's words cannot break a log line, colour a terminal or fill the memory", () => {
-  assert.equal(escaped('a\n\u001b[31mred\u202e \u{1f600}'), 'a\\u{a}\\u{1b}[31mred\\u{202e} \u{1f600}');
-  const long = parseFrame(bytesOf({ ...ack, outcome: { kind: 'refused', because: 'x'.repeat(100_000), agoMs: 0 } }));
-  assert.ok(long.kind === 'frame' && long.frame.type === 'ack' && long.frame.outcome.kind === 'refused');
+  assert.equal(
+    escaped('a\n\u001b[31mred\u202e \u{1f600}'),
+    'a\\u{a}\\u{1b}[31mred\\u{202e} \u{1f600}',
+  );
+  const long = parseFrame(
+    bytesOf({ ...ack, outcome: { kind: 'refused', because: 'x'.repeat(100_000), agoMs: 0 } }),
+  );
+  assert.ok(
+    long.kind === 'frame' && long.frame.type === 'ack' && long.frame.outcome.kind === 'refused',
+  );
   assert.equal(long.frame.outcome.because.length, 1024);
 });
 

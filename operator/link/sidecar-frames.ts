@@ -28,9 +28,11 @@ export const MAX_FRAME_BYTES = 64 * 1024;
 
 export function parseFrame(bytes: Buffer): ParsedFrame {
   const json = parseJson(bytes.toString('utf8'));
-  const greeting = isObject(json) && json.type === 'hello' ? helloOfAnyVersionSchema.safeParse(json) : null;
+  const greeting =
+    isObject(json) && json.type === 'hello' ? helloOfAnyVersionSchema.safeParse(json) : null;
   // The hello of another version may look different, so its version is read first.
-  if (greeting?.success && greeting.data.protocol !== PROTOCOL_VERSION) return { kind: 'other version', theirs: greeting.data.protocol };
+  if (greeting?.success && greeting.data.protocol !== PROTOCOL_VERSION)
+    return { kind: 'other version', theirs: greeting.data.protocol };
 
   const parsed = frameSchema.safeParse(json);
   if (parsed.success) return { kind: 'frame', frame: parsed.data };
@@ -92,7 +94,9 @@ const ackSchema = z.object({
   running: sha256.nullable(),
   firedAt: z.number().nullable(),
   tookMs: z.number().min(0).nullable(),
-  stepsMs: z.object({ assign: stepMs, swap: stepMs, fire: stepMs, verify: stepMs, back: stepMs }).optional(),
+  stepsMs: z
+    .object({ assign: stepMs, swap: stepMs, fire: stepMs, verify: stepMs, back: stepMs })
+    .optional(),
 }) satisfies z.ZodType<Ack>;
 
 const gateAnswerSchema = z.object({
@@ -101,4 +105,9 @@ const gateAnswerSchema = z.object({
   wrong: safeText.nullable(),
 }) satisfies z.ZodType<GateAnswer>;
 
-const frameSchema: z.ZodType<FromSidecar> = z.discriminatedUnion('type', [helloSchema, wantSchema, ackSchema, gateAnswerSchema]);
+const frameSchema: z.ZodType<FromSidecar> = z.discriminatedUnion('type', [
+  helloSchema,
+  wantSchema,
+  ackSchema,
+  gateAnswerSchema,
+]);

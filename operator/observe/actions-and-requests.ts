@@ -37,7 +37,10 @@ function isAnswered(reload: Reload, { answer, outcome }: ReloadStatus): boolean 
   // A Reload without a rollout number was created by a person, and is a request itself.
   if (rolloutOf(reload) === null) return answer !== undefined || outcome !== undefined;
   if (spec.retry === undefined) return true;
-  return answer !== undefined && (answer.reason ?? null) === readAttribution(reload, 'retry', spec.retry).reason;
+  return (
+    answer !== undefined &&
+    (answer.reason ?? null) === readAttribution(reload, 'retry', spec.retry).reason
+  );
 }
 
 /**
@@ -47,13 +50,17 @@ function isAnswered(reload: Reload, { answer, outcome }: ReloadStatus): boolean 
 export function requestName(reload: Reload): string {
   const { metadata, spec } = reload;
   const name = `${metadata.name.slice(0, NAME_MAX)} (${metadata.uid.slice(0, UID_MAX)})`;
-  return spec.retry === undefined ? name : `${name}: ${readAttribution(reload, 'retry', spec.retry).reason ?? ''}`;
+  return spec.retry === undefined
+    ? name
+    : `${name}: ${readAttribution(reload, 'retry', spec.retry).reason ?? ''}`;
 }
 
 /** Renders a request name for people: `Reload web-undo-x7k2p`, or `the retry on Reload web-7 (the disk is larger now)`. */
 export function sayRequest(request: string): string {
   const [, name = request, reason] = /^(\S+) \(\S+\)(?:: (.*))?$/s.exec(request) ?? [];
-  return reason === undefined ? `Reload ${name}` : `the retry on Reload ${name}${reason === '' ? '' : ` (${reason})`}`;
+  return reason === undefined
+    ? `Reload ${name}`
+    : `the retry on Reload ${name}${reason === '' ? '' : ` (${reason})`}`;
 }
 
 function readRequest(reload: Reload, kept: readonly Revision[]): RevisionRequest {
@@ -62,15 +69,32 @@ function readRequest(reload: Reload, kept: readonly Revision[]): RevisionRequest
   const rollout = rolloutOf(reload);
   if (rollout !== null && spec.retry) {
     const { by, reason } = readAttribution(reload, 'retry', spec.retry);
-    return { reload: requestName(reload), kind: 'retry', revision, rollout, by, reason: reason ?? '', missing: null };
+    return {
+      reload: requestName(reload),
+      kind: 'retry',
+      revision,
+      rollout,
+      by,
+      reason: reason ?? '',
+      missing: null,
+    };
   }
   const { by, reason } = readAttribution(reload, 'revision', { by: spec.by, reason: spec.because });
   const missing = kept.includes(revision) ? null : notKept(revision, kept);
-  return { reload: requestName(reload), kind: 'goTo', revision, rollout: null, by, reason: reason ?? '', missing };
+  return {
+    reload: requestName(reload),
+    kind: 'goTo',
+    revision,
+    rollout: null,
+    by,
+    reason: reason ?? '',
+    missing,
+  };
 }
 
 function notKept(revision: Revision, kept: readonly Revision[]): string {
-  const more = kept.length > MAX_NAMED_REVISIONS ? `, and ${kept.length - MAX_NAMED_REVISIONS} more` : '';
+  const more =
+    kept.length > MAX_NAMED_REVISIONS ? `, and ${kept.length - MAX_NAMED_REVISIONS} more` : '';
   return `revision ${revision} is not kept: ${kept.length === 0 ? 'none is' : `kept are ${kept.slice(0, MAX_NAMED_REVISIONS).join(', ')}${more}`}`;
 }
 
@@ -87,8 +111,12 @@ export function readActions(reload: Reload | undefined, policy: string): Actions
   return {
     abort: abort ? readAttribution(reload, 'abort', abort) : null,
     pause: pause ? readAttribution(reload, 'pause', pause) : null,
-    promote: promote ? { ...readAttribution(reload, 'promote', promote), wave: promote.wave ?? null } : null,
-    approve: approve ? { ...readAttribution(reload, 'approve', approve), wave: approve.wave } : null,
+    promote: promote
+      ? { ...readAttribution(reload, 'promote', promote), wave: promote.wave ?? null }
+      : null,
+    approve: approve
+      ? { ...readAttribution(reload, 'approve', approve), wave: approve.wave }
+      : null,
   };
 }
 
@@ -98,24 +126,49 @@ export function readAttribution(
   field: UserField,
   { by, reason }: { readonly by?: string | undefined; readonly reason?: string | undefined },
 ): Attribution {
-  return { by: oneLine(by ?? '') || lastWriter(metadata, field), reason: oneLine(reason ?? '') || null };
+  return {
+    by: oneLine(by ?? '') || lastWriter(metadata, field),
+    reason: oneLine(reason ?? '') || null,
+  };
 }
 
 /** Whether this entry of managedFields covers the field. */
-function ownsField(fieldsV1: Readonly<Record<string, unknown>> | undefined, field: UserField): boolean {
+function ownsField(
+  fieldsV1: Readonly<Record<string, unknown>> | undefined,
+  field: UserField,
+): boolean {
   const spec = fieldsV1?.['f:spec'];
   return typeof spec === 'object' && spec !== null && `f:${field}` in spec;
 }
 
 function lastWriter({ managedFields = [] }: Reload['metadata'], field: UserField): string {
-  const writes = managedFields.filter(({ fieldsV1, manager }) => manager !== undefined && ownsField(fieldsV1, field));
+  const writes = managedFields.filter(
+    ({ fieldsV1, manager }) => manager !== undefined && ownsField(fieldsV1, field),
+  );
   const manager = latestEdit(writes)?.manager;
   return manager === undefined ? 'unknown' : `field manager ${oneLine(manager)}`;
 }
 
-const USER_FIELDS: readonly UserField[] = ['abort', 'pause', 'promote', 'approve', 'retry', 'revision'];
+const USER_FIELDS: readonly UserField[] = [
+  'abort',
+  'pause',
+  'promote',
+  'approve',
+  'retry',
+  'revision',
+];
 
-const CACHED_STATUS = ['outcome', 'heard', 'answer', 'templates', 'change', 'awaitsApproval', 'undoneIn', 'messages', 'digest'] as const;
+const CACHED_STATUS = [
+  'outcome',
+  'heard',
+  'answer',
+  'templates',
+  'change',
+  'awaitsApproval',
+  'undoneIn',
+  'messages',
+  'digest',
+] as const;
 
 /** A Reload normally has a few field managers, but its writer can list thousands. */
 const MAX_MANAGERS = 32;
@@ -123,17 +176,30 @@ const MAX_MANAGERS = 32;
 /** Parses a Reload, and keeps only the fields that the operator reads. Throws if the object does not match the schema. */
 export function stripReload(raw: unknown): Reload {
   const { apiVersion, kind, metadata, spec, status } = Reload.parse(raw);
-  const writtenFields = USER_FIELDS.filter((field) => spec[field] !== undefined && (field !== 'revision' || spec.rollout === undefined));
-  const managedFields = (metadata.managedFields ?? []).slice(-MAX_MANAGERS).flatMap(({ manager, time, fieldsV1 }) => {
-    const owned = writtenFields.filter((field) => ownsField(fieldsV1, field));
-    return owned.length === 0
-      ? []
-      : [{ manager, time, fieldsV1: { 'f:spec': Object.fromEntries(owned.map((field) => [`f:${field}`, {}])) } }];
-  });
+  const writtenFields = USER_FIELDS.filter(
+    (field) => spec[field] !== undefined && (field !== 'revision' || spec.rollout === undefined),
+  );
+  const managedFields = (metadata.managedFields ?? [])
+    .slice(-MAX_MANAGERS)
+    .flatMap(({ manager, time, fieldsV1 }) => {
+      const owned = writtenFields.filter((field) => ownsField(fieldsV1, field));
+      return owned.length === 0
+        ? []
+        : [
+            {
+              manager,
+              time,
+              fieldsV1: { 'f:spec': Object.fromEntries(owned.map((field) => [`f:${field}`, {}])) },
+            },
+          ];
+    });
   return {
     apiVersion,
     kind,
-    metadata: { ...pickFields(metadata, CACHED_METADATA), ...(managedFields.length > 0 && { managedFields }) },
+    metadata: {
+      ...pickFields(metadata, CACHED_METADATA),
+      ...(managedFields.length > 0 && { managedFields }),
+    },
     spec,
     ...(status !== undefined && { status: pickFields(status, CACHED_STATUS) }),
   };

@@ -8,7 +8,8 @@ import { contentOf } from '../../lib/sources/testing/a-store.ts';
 import { loadContents, type Wanted } from './contents.ts';
 
 const [r1, r2, r3] = [contentOf('one'), contentOf('two'), contentOf('three')];
-const refs = ({ sources }: RevisionContent) => sources.map(({ kind, name, digest }) => ({ kind, name, digest: digest ?? '' }));
+const refs = ({ sources }: RevisionContent) =>
+  sources.map(({ kind, name, digest }) => ({ kind, name, digest: digest ?? '' }));
 
 const aPolicy = (status: object): ReloadPolicy =>
   ReloadPolicy.parse({
@@ -24,15 +25,27 @@ const aPolicy = (status: object): ReloadPolicy =>
   });
 const stableIs = (revision: RevisionContent, name = revision.name) =>
   aPolicy({ stableRevision: name, revisions: [{ name, sources: refs(revision) }] });
-const saying = (revision: RevisionContent): Reading => ({ kind: 'present', revision, observed: [], changedBy: null, editedAt: new Map() });
+const saying = (revision: RevisionContent): Reading => ({
+  kind: 'present',
+  revision,
+  observed: [],
+  changedBy: null,
+  editedAt: new Map(),
+});
 
-type Kept = { kept?: readonly RevisionContent[]; boots?: RevisionContent | null; live?: RevisionContent; pods?: readonly object[] };
+type Kept = {
+  kept?: readonly RevisionContent[];
+  boots?: RevisionContent | null;
+  live?: RevisionContent;
+  pods?: readonly object[];
+};
 
 /** What is kept is found by its digest. */
 function start({ kept = [], boots = null, live = r2, pods = [] }: Kept = {}) {
   const asked: string[] = [];
   const revisions: Pick<Context['revisions'], 'load' | 'loadPin' | 'loadStable'> = {
-    loadPin: async (_, { digest }) => kept.flatMap(({ sources }) => sources).find((it) => it.digest === digest) ?? null,
+    loadPin: async (_, { digest }) =>
+      kept.flatMap(({ sources }) => sources).find((it) => it.digest === digest) ?? null,
     load: async (_, [ref]) => {
       asked.push(ref?.digest ?? '');
       return kept.find(({ sources }) => sources[0]?.digest === ref?.digest) ?? 'it is gone';
@@ -40,7 +53,15 @@ function start({ kept = [], boots = null, live = r2, pods = [] }: Kept = {}) {
     loadStable: async () => {
       asked.push('stable');
       const digests = new Map([['ConfigMap/web', live.sources[0]?.digest ?? null]]);
-      return boots && { policy: 'web', content: boots, live: digests, isLiveRefused: true, hasOtherKey: false };
+      return (
+        boots && {
+          policy: 'web',
+          content: boots,
+          live: digests,
+          isLiveRefused: true,
+          hasOtherKey: false,
+        }
+      );
     },
   };
   const context = {
@@ -70,20 +91,29 @@ test('a stable that is gone is said, and the sources are still seen', async () =
 });
 
 test('equal bytes keep the name that they have', async () => {
-  const { said, names } = await start({ kept: [r1] }).look(stableIs(r1, 'f'.repeat(16)), saying(r1));
+  const { said, names } = await start({ kept: [r1] }).look(
+    stableIs(r1, 'f'.repeat(16)),
+    saying(r1),
+  );
   assert.deepEqual([said, names], ['f'.repeat(16), ['f'.repeat(16)]]);
 });
 
 test('what pods start on is looked for only where no stable is known', async () => {
   const { look } = start({ boots: r1, kept: [r1] });
   const unknown = await look(aPolicy({}), saying(r2));
-  assert.deepEqual([unknown.bootable, unknown.names, unknown.asked], [r1.name, [r2.name, r1.name], ['stable']]);
+  assert.deepEqual(
+    [unknown.bootable, unknown.names, unknown.asked],
+    [r1.name, [r2.name, r1.name], ['stable']],
+  );
   const known = await look(stableIs(r1), saying(r2));
   assert.deepEqual([known.bootable, known.asked.includes('stable')], [null, false]);
 });
 
 test('what pods start on is the revision of the sources where its bytes are the same', async () => {
-  const { bootable, names } = await start({ boots: { ...r1, name: 'e'.repeat(16) }, live: r1 }).look(aPolicy({}), saying(r1));
+  const { bootable, names } = await start({
+    boots: { ...r1, name: 'e'.repeat(16) },
+    live: r1,
+  }).look(aPolicy({}), saying(r1));
   assert.deepEqual([bootable, names], [r1.name, [r1.name]]);
 });
 
@@ -100,18 +130,32 @@ test('a kept revision that is wanted comes along, and one that is gone is missin
   const { look } = start({ kept: [r1, r3] });
   const there = await look(stableIs(r1), saying(r2), new Map([[r3.name, refs(r3)]]));
   assert.deepEqual([there.names, there.missing.size], [[r1.name, r3.name, r2.name], 0]);
-  const { gone, missing } = await start({ kept: [r1] }).look(stableIs(r1), saying(r2), new Map([[r3.name, refs(r3)]]));
+  const { gone, missing } = await start({ kept: [r1] }).look(
+    stableIs(r1),
+    saying(r2),
+    new Map([[r3.name, refs(r3)]]),
+  );
   assert.deepEqual([gone, missing.get(r3.name)], [null, 'it is gone']);
 });
 
 test('a kept revision that is wanted is missing where its objects make another one', async () => {
-  const { missing, names } = await start({ kept: [r1, r3] }).look(stableIs(r1), saying(r2), new Map([['f'.repeat(16), refs(r3)]]));
-  assert.equal(missing.get('f'.repeat(16)), `revision ${'f'.repeat(16)} is not what it says: its content is that of ${r3.name}`);
+  const { missing, names } = await start({ kept: [r1, r3] }).look(
+    stableIs(r1),
+    saying(r2),
+    new Map([['f'.repeat(16), refs(r3)]]),
+  );
+  assert.equal(
+    missing.get('f'.repeat(16)),
+    `revision ${'f'.repeat(16)} is not what it says: its content is that of ${r3.name}`,
+  );
   assert.deepEqual(names, [r1.name, r2.name]);
 });
 
 test('a policy that knows no stable takes what an earlier policy pinned most of its pods to', async () => {
-  const policy = ReloadPolicy.parse({ ...aPolicy({}), spec: { ...aPolicy({}).spec, handle: { restart: {} } } });
+  const policy = ReloadPolicy.parse({
+    ...aPolicy({}),
+    spec: { ...aPolicy({}).spec, handle: { restart: {} } },
+  });
   const pinned = ({ sources }: RevisionContent, more: object = {}) => ({
     labels: { app: 'web' },
     phase: 'Running',
@@ -126,13 +170,28 @@ test('a policy that knows no stable takes what an earlier policy pinned most of 
     [[canary, pinned(r1), pinned(r1)], 'most pods have it'],
     [[canary, pinned(r1)], 'the older of two pods has it'],
     [[unhealthy, unhealthy, pinned(r1)], 'the pods that have another one are not Ready'],
-    [[unhealthy, pinned(r1, { isDetached: true })], 'the only pod that serves waits for its successor'],
+    [
+      [unhealthy, pinned(r1, { isDetached: true })],
+      'the only pod that serves waits for its successor',
+    ],
   ] as const)
-    assert.equal((await start({ kept: [r1, r3], pods }).look(policy, saying(r2))).bootable, r1.name, why);
-  assert.equal((await start({ kept: [r1, r3] }).look(policy, saying(r2))).bootable, null, 'no pod is there');
+    assert.equal(
+      (await start({ kept: [r1, r3], pods }).look(policy, saying(r2))).bootable,
+      r1.name,
+      why,
+    );
+  assert.equal(
+    (await start({ kept: [r1, r3] }).look(policy, saying(r2))).bootable,
+    null,
+    'no pod is there',
+  );
   assert.match(
     (await start({ pods: [pinned(r1)] }).look(policy, saying(r2))).gone ?? '',
     /^pods are pinned to ConfigMap web-\w+, which is gone/,
   );
-  assert.equal((await start({ pods: [unhealthy] }).look(policy, saying(r2))).gone, null, 'a pod that cannot start holds nothing');
+  assert.equal(
+    (await start({ pods: [unhealthy] }).look(policy, saying(r2))).gone,
+    null,
+    'a pod that cannot start holds nothing',
+  );
 });

@@ -21,19 +21,34 @@ import { policiesIn } from '../../lib/policy/read-policy.ts';
 export type Wanted = ReadonlyMap<Revision, readonly SourceRef[]>;
 
 /** Loads stable, the candidate and the `wanted` revisions, and adds the sources' revision. The contents that fit the budget are cached. */
-export async function loadContents(policy: ReloadPolicy, read: Reading, wanted: Wanted, context: Context) {
+export async function loadContents(
+  policy: ReloadPolicy,
+  read: Reading,
+  wanted: Wanted,
+  context: Context,
+) {
   const { metadata, status } = policy;
   const liveRevision = read.kind === 'present' ? read.revision : undefined;
-  const activeNames = [status?.stableRevision, status?.candidateRevision].filter((name) => name !== undefined);
+  const activeNames = [status?.stableRevision, status?.candidateRevision].filter(
+    (name) => name !== undefined,
+  );
   const loaded: RevisionContent[] = [];
   const missing = new Map<Revision, string>();
   const fitsAsEarlier = (revision: RevisionContent) =>
-    fitsBudget(policy, revision, [...loaded, ...context.cache.contentsOf(metadata.uid)], MAX_BYTES.earlier, context);
+    fitsBudget(
+      policy,
+      revision,
+      [...loaded, ...context.cache.contentsOf(metadata.uid)],
+      MAX_BYTES.earlier,
+      context,
+    );
   let isFull = false;
   // Revisions load one by one, because each has to fit beside the earlier ones.
   for (const name of new Set([...activeNames, ...wanted.keys()])) {
-    const known = name === liveRevision?.name ? liveRevision : context.cache.content(metadata.uid, name);
-    const revision = known ?? (isFull ? OVER_BUDGET : await loadRevision(policy, name, wanted, context));
+    const known =
+      name === liveRevision?.name ? liveRevision : context.cache.content(metadata.uid, name);
+    const revision =
+      known ?? (isFull ? OVER_BUDGET : await loadRevision(policy, name, wanted, context));
     if (typeof revision === 'string') missing.set(name, revision);
     else if (activeNames.includes(name) || fitsAsEarlier(revision)) loaded.push(revision);
     else {
@@ -46,18 +61,29 @@ export async function loadContents(policy: ReloadPolicy, read: Reading, wanted: 
   const found = await findEarlierStable(policy, read, stable, context);
   const [earlier, unreadable] = typeof found === 'string' ? [null, [found]] : [found, []];
   const bootable = status?.stableRevision === undefined ? (earlier?.content ?? null) : null;
-  const liveAndBootable = [...(liveRevision ? [liveRevision] : []), ...(bootable ? [bootable] : [])];
-  const contents = liveAndBootable.reduce((all, it) => (findEqual(it, all) ? all : [...all, it]), loaded);
-  const fitsAsEdit = (revision: RevisionContent) => fitsBudget(policy, revision, loaded, MAX_BYTES.edit, context);
+  const liveAndBootable = [
+    ...(liveRevision ? [liveRevision] : []),
+    ...(bootable ? [bootable] : []),
+  ];
+  const contents = liveAndBootable.reduce(
+    (all, it) => (findEqual(it, all) ? all : [...all, it]),
+    loaded,
+  );
+  const fitsAsEdit = (revision: RevisionContent) =>
+    fitsBudget(policy, revision, loaded, MAX_BYTES.edit, context);
   // A revision over the budget is visible in this reconcile. It is not cached, and its rollout does not begin.
   const toCache = contents.filter((it) => (it === bootable ? fitsAsEarlier(it) : fitsAsEdit(it)));
   context.cache.keep(metadata.uid, toCache);
   return {
-    reading: read.kind === 'present' ? { ...read, revision: findEqual(read.revision, contents) ?? read.revision } : read,
+    reading:
+      read.kind === 'present'
+        ? { ...read, revision: findEqual(read.revision, contents) ?? read.revision }
+        : read,
     /** The content of every revision that this reconcile may use. */
     contents,
     /** Why stable or the candidate cannot be loaded, or null. */
-    gone: [...activeNames.flatMap((name) => missing.get(name) ?? []), ...unreadable].join('; ') || null,
+    gone:
+      [...activeNames.flatMap((name) => missing.get(name) ?? []), ...unreadable].join('; ') || null,
     /** What was stable before the policy lost its status, or null. */
     earlier,
     /** The revision that pods start on, for a policy without a stable revision. */
@@ -73,7 +99,12 @@ export async function loadContents(policy: ReloadPolicy, read: Reading, wanted: 
 }
 
 /** Loads a revision from the objects that keep it. Returns a message if that is not possible. */
-async function loadRevision(policy: ReloadPolicy, name: Revision, wanted: Wanted, context: Context): Promise<RevisionContent | string> {
+async function loadRevision(
+  policy: ReloadPolicy,
+  name: Revision,
+  wanted: Wanted,
+  context: Context,
+): Promise<RevisionContent | string> {
   const { metadata, status } = policy;
   const recorded = status?.revisions?.find((revision) => revision.name === name)?.sources;
   const sources = recorded ?? wanted.get(name);
@@ -95,15 +126,23 @@ async function loadRevision(policy: ReloadPolicy, name: Revision, wanted: Wanted
 }
 
 /** Finds a revision with equal bytes. The names may differ: an optional source may be empty in one revision and absent in the other. */
-function findEqual({ content }: RevisionContent, contents: readonly RevisionContent[]): RevisionContent | undefined {
+function findEqual(
+  { content }: RevisionContent,
+  contents: readonly RevisionContent[],
+): RevisionContent | undefined {
   return contents.find((it) => it.content === content);
 }
 
 /** Returns the unanswered requests, and the kept revision that the first one needs. The planner handles one request at a time. */
-export function observeRequests(policy: ReloadPolicy, reloads: readonly Reload[], { cache }: Pick<Context, 'cache'>) {
+export function observeRequests(
+  policy: ReloadPolicy,
+  reloads: readonly Reload[],
+  { cache }: Pick<Context, 'cache'>,
+) {
   const requests = openRequests(policy, reloads, (reload) => knownStatus(reload, cache.reloads));
   const [first] = requests;
-  const sources = first?.kind === 'goTo' ? keptRevisions(policy, reloads).get(first.revision) : undefined;
+  const sources =
+    first?.kind === 'goTo' ? keptRevisions(policy, reloads).get(first.revision) : undefined;
   return { requests, wanted: new Map(first && sources ? [[first.revision, sources]] : []) };
 }
 
@@ -122,17 +161,27 @@ export function wantedByWorkloads(
   { link }: Pick<Context, 'link'>,
 ): Wanted {
   const progress = progressOf(policy.status);
-  const earlier = progress && owners.some(isChangingTemplate) ? earlierOfTemplates(progress, owners) : null;
-  const takenBack = read.kind === 'present' && read.revision.name !== progress?.stable ? (progress?.takenBack ?? []) : [];
+  const earlier =
+    progress && owners.some(isChangingTemplate) ? earlierOfTemplates(progress, owners) : null;
+  const takenBack =
+    read.kind === 'present' && read.revision.name !== progress?.stable
+      ? (progress?.takenBack ?? [])
+      : [];
   const rollbackRevisions = [
     ...(earlier === null ? [] : [earlier.revision]),
     ...takenBack.flatMap(({ base, revision }) => [base, revision]),
   ];
-  const addresses = policy.spec.handle.restartOn === undefined ? [] : [...addressesIn(selected, policy).values()];
-  const running = new Set(addresses.flatMap((address) => link.report(address)?.running?.revision ?? []));
+  const addresses =
+    policy.spec.handle.restartOn === undefined ? [] : [...addressesIn(selected, policy).values()];
+  const running = new Set(
+    addresses.flatMap((address) => link.report(address)?.running?.revision ?? []),
+  );
   if (rollbackRevisions.length === 0 && running.size === 0) return new Map();
   const kept = keptRevisions(policy, reloads);
-  const names = new Set([...rollbackRevisions, ...[...running].filter((name) => kept.has(name)).slice(0, MAX_RUNNING)]);
+  const names = new Set([
+    ...rollbackRevisions,
+    ...[...running].filter((name) => kept.has(name)).slice(0, MAX_RUNNING),
+  ]);
   return new Map([...kept].filter(([name]) => names.has(name)));
 }
 
@@ -155,12 +204,21 @@ function fitsBudget(
   maxBytes: number,
   { policies, cache }: Context,
 ): boolean {
-  if ([...beside, ...cache.contentsOf(metadata.uid)].some(({ content }) => content === revision.content)) return true;
-  const otherPolicies = policiesIn(policies.list(metadata.namespace)).filter((it) => it.metadata.uid !== metadata.uid);
+  if (
+    [...beside, ...cache.contentsOf(metadata.uid)].some(
+      ({ content }) => content === revision.content,
+    )
+  )
+    return true;
+  const otherPolicies = policiesIn(policies.list(metadata.namespace)).filter(
+    (it) => it.metadata.uid !== metadata.uid,
+  );
   const otherPoliciesRevisions = otherPolicies.flatMap((it) => cache.contentsOf(it.metadata.uid));
   const counted = new Set<Buffer>();
   let total = 0;
-  for (const sources of new Set([revision, ...beside, ...otherPoliciesRevisions].map((it) => it.sources))) {
+  for (const sources of new Set(
+    [revision, ...beside, ...otherPoliciesRevisions].map((it) => it.sources),
+  )) {
     for (const { bytes } of sources.flatMap(({ files }) => files)) {
       total += KEY_BYTES + (counted.has(bytes) ? 0 : bytes.length);
       counted.add(bytes);

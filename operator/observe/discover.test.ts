@@ -6,7 +6,10 @@ import type { Pod } from '../../lib/kube/pods.ts';
 import { createDiscovery } from './discover.ts';
 
 const ownedBy = (uid: string) => ({ metadata: { ownerReferences: [{ uid, controller: true }] } });
-const CERTIFICATE = { type: 'kubernetes.io/tls', metadata: { annotations: { 'cert-manager.io/certificate-name': 'web' } } };
+const CERTIFICATE = {
+  type: 'kubernetes.io/tls',
+  metadata: { annotations: { 'cert-manager.io/certificate-name': 'web' } },
+};
 
 for (const [ref, object, isSource, why] of [
   ['ConfigMap/web', {}, true, 'it is config'],
@@ -20,11 +23,26 @@ for (const [ref, object, isSource, why] of [
     false,
     'it is the lock of a leader',
   ],
-  ['ConfigMap/web', { metadata: { labels: { 'trust.cert-manager.io/bundle': 'ca' } } }, false, 'it is a bundle of certificates'],
+  [
+    'ConfigMap/web',
+    { metadata: { labels: { 'trust.cert-manager.io/bundle': 'ca' } } },
+    false,
+    'it is a bundle of certificates',
+  ],
   ['Secret/db', { type: 'Opaque' }, true, 'an app reads it as it starts'],
   ['Secret/db', { type: 'kubernetes.io/dockerconfigjson' }, false, 'it is a credential'],
-  ['Secret/tls', { type: 'kubernetes.io/tls' }, false, 'a certificate renews by itself in a volume'],
-  ['Secret/tls', { type: 'kubernetes.io/tls', isOnce: true }, true, 'the pod reads the certificate as it starts, and never again'],
+  [
+    'Secret/tls',
+    { type: 'kubernetes.io/tls' },
+    false,
+    'a certificate renews by itself in a volume',
+  ],
+  [
+    'Secret/tls',
+    { type: 'kubernetes.io/tls', isOnce: true },
+    true,
+    'the pod reads the certificate as it starts, and never again',
+  ],
 ] as const)
   test(`${ref} is ${isSource ? 'a' : 'no'} source of a policy that names none: ${why}`, async () => {
     const { find } = aNamespace(object);
@@ -45,12 +63,17 @@ test('an object is asked for once, and again after a while: it may have been mad
 test('a ConfigMap that is not there is a source where all pods start without it, so that it is an edit when it is made', async () => {
   const { find } = aNamespace(null);
   const optional = ['ConfigMap/web'];
-  assert.deepEqual(await find({ refersTo: optional, optional }), [{ kind: 'ConfigMap', name: 'web', keys: null, optional: true }]);
+  assert.deepEqual(await find({ refersTo: optional, optional }), [
+    { kind: 'ConfigMap', name: 'web', keys: null, optional: true },
+  ]);
   assert.deepEqual(await find({ refersTo: optional }), []);
 });
 
 test('the source behind a pin of an earlier policy is known by the copy that the pod refers to', async () => {
-  const copy = { labels: { 'fleetreload.dev/kept': 'revision' }, annotations: { 'fleetreload.dev/source': 'web' } };
+  const copy = {
+    labels: { 'fleetreload.dev/kept': 'revision' },
+    annotations: { 'fleetreload.dev/source': 'web' },
+  };
   const refersTo = ['ConfigMap/web-0123456789abcdef'];
   const found = async (metadata: object) => {
     const { find } = aNamespace({ metadata }, { 'configmaps/web': {} });
@@ -84,7 +107,10 @@ function aNamespace(first: object | null, others: Readonly<Record<string, object
   return state;
 
   function find(pod: Pick<Pod, 'refersTo' | 'startsOn' | 'optional'>) {
-    const policy = { metadata: { namespace: 'shop' }, spec: { sources: [] } } as unknown as ReloadPolicy;
+    const policy = {
+      metadata: { namespace: 'shop' },
+      spec: { sources: [] },
+    } as unknown as ReloadPolicy;
     return discovery.sourcesFor(policy, [pod as Pod], new Set(), new Set(['prometheus']));
   }
 }

@@ -12,8 +12,21 @@ import { CLUSTER_CONFIG_MAPS } from '../../lib/kube/pod-spec.ts';
 import { createExpiring, inBatches } from '../../lib/limits/limiters.ts';
 import type { Sees } from './rights.ts';
 import { type Names, objectFor, sourceFor } from '../../lib/sources/names.ts';
-import { isRenewed, type SourceData, sourcePath, type VersionOf } from '../../lib/sources/source-kinds.ts';
-import { absentIn, isPin, isPinOf, KEPT_LABEL, pinPrefixOf, SOURCE_ANNOTATION, withoutDigest } from '../../lib/sources/revisions.ts';
+import {
+  isRenewed,
+  type SourceData,
+  sourcePath,
+  type VersionOf,
+} from '../../lib/sources/source-kinds.ts';
+import {
+  absentIn,
+  isPin,
+  isPinOf,
+  KEPT_LABEL,
+  pinPrefixOf,
+  SOURCE_ANNOTATION,
+  withoutDigest,
+} from '../../lib/sources/revisions.ts';
 import { type SourceKind, findSource } from '../../lib/sources/content.ts';
 
 /** Finds the sources of a policy that names none: the ConfigMaps and Secrets that its pods refer to. */
@@ -39,7 +52,12 @@ const CREDENTIAL_TYPES = new Set([
 /** An object keeps its category until it is recreated. Only the category is cached, because annotations may hold the whole content. */
 const CACHE = { max: 10_000, ttlMs: 600_000 };
 
-export function createDiscovery(kube: Pick<Kube, 'get'>, versionOf: VersionOf, sees: Pick<Sees, 'secrets'>, now: () => number = Date.now) {
+export function createDiscovery(
+  kube: Pick<Kube, 'get'>,
+  versionOf: VersionOf,
+  sees: Pick<Sees, 'secrets'>,
+  now: () => number = Date.now,
+) {
   /** The key is `kind/namespace/name`. */
   const categories = createExpiring<Categorized>(CACHE.max, now);
   /** The source's name for each pinned copy, or '' if the object is no copy. */
@@ -56,26 +74,37 @@ export function createDiscovery(kube: Pick<Kube, 'get'>, versionOf: VersionOf, s
     ): Promise<readonly Source[]> => {
       const { namespace } = policy.metadata;
       const previousSources = sourcesOfPolicy(policy);
-      const pinned = new Map(previousSources.toReversed().map((source) => [pinPrefixOf(source), `${source.kind}/${source.name}`]));
-      for await (const references of inBatches([expected, ...new Set(pods.map(({ refersTo = [] }) => refersTo))]))
+      const pinned = new Map(
+        previousSources
+          .toReversed()
+          .map((source) => [pinPrefixOf(source), `${source.kind}/${source.name}`]),
+      );
+      for await (const references of inBatches([
+        expected,
+        ...new Set(pods.map(({ refersTo = [] }) => refersTo)),
+      ]))
         await addPinnedEarlier(pinned, namespace, references);
       /** The source behind a reference: a pinned pod refers to a copy with another name. */
-      const sourceIn = (ref: string) => sourceFor(names, (isPin(ref) ? pinned.get(withoutDigest(ref)) : undefined) ?? ref);
+      const sourceIn = (ref: string) =>
+        sourceFor(names, (isPin(ref) ? pinned.get(withoutDigest(ref)) : undefined) ?? ref);
       // 1. Collect what the pods refer to, what they read only at startup, and what they cannot start without.
       const required = new Set([...expected].map(sourceIn));
       const [refs, readAtStartup] = [new Set(required), new Set<string>()];
       for await (const { refersTo = [], startsOn = [], optional = [] } of inBatches(pods)) {
         for (const ref of refersTo) refs.add(sourceIn(ref));
         for (const ref of startsOn) readAtStartup.add(sourceIn(ref));
-        for (const ref of new Set(refersTo).difference(new Set(optional))) required.add(sourceIn(ref));
+        for (const ref of new Set(refersTo).difference(new Set(optional)))
+          required.add(sourceIn(ref));
       }
       // A workload that is scaled to zero keeps its sources.
-      if (pods.length === 0) for (const { kind, name } of previousSources) refs.add(`${kind}/${name}`);
+      if (pods.length === 0)
+        for (const { kind, name } of previousSources) refs.add(`${kind}/${name}`);
       // 2. Keep the objects that are config.
       const sources: Source[] = [];
       for await (const ref of inBatches([...refs].toSorted())) {
         const [kind, name] = ref.split('/') as [Source['kind'], string];
-        if (CLUSTER_CONFIG_MAPS.has(name) || (kind === 'Secret' && !sees.secrets(namespace))) continue;
+        if (CLUSTER_CONFIG_MAPS.has(name) || (kind === 'Secret' && !sees.secrets(namespace)))
+          continue;
         const last = findSource(previousSources, { kind, name });
         const isOptional = pods.length > 0 && !required.has(ref);
         const found = await findCategory(kind, namespace, objectFor(names, { kind, name }));
@@ -83,51 +112,82 @@ export function createDiscovery(kube: Pick<Kube, 'get'>, versionOf: VersionOf, s
         if (found !== null && workloadUids.has(found.controller ?? '')) continue;
         const category = found?.category ?? null;
         // A deleted renewed source is skipped, because a machine will create it again.
-        if (category === null && policy.status?.memory?.progress?.renewed?.some(({ source }) => source === ref)) continue;
+        if (
+          category === null &&
+          policy.status?.memory?.progress?.renewed?.some(({ source }) => source === ref)
+        )
+          continue;
         // A missing object is a source if it was one before, or if it is optional and may be created later.
         const isSource =
           category === null
             ? last !== undefined || isOptional
             : category === 'config' || (category === 'certificate' && readAtStartup.has(ref));
-        if (isSource) sources.push({ kind, name, keys: null, optional: isOptional || last?.optional !== false });
+        if (isSource)
+          sources.push({
+            kind,
+            name,
+            keys: null,
+            optional: isOptional || last?.optional !== false,
+          });
       }
       return sources;
     },
   };
 
   /** Adds the sources whose copies an earlier policy pinned the pods to. `pinned` maps the prefix of a copy to its source, such as `ConfigMap/web`. */
-  async function addPinnedEarlier(pinned: Map<string, string>, namespace: string, refs: Iterable<string>): Promise<void> {
+  async function addPinnedEarlier(
+    pinned: Map<string, string>,
+    namespace: string,
+    refs: Iterable<string>,
+  ): Promise<void> {
     for (const ref of refs) {
       const [kind, pin] = ref.split('/') as [Source['kind'], string];
-      if (!isPin(pin) || pinned.has(withoutDigest(ref)) || (kind === 'Secret' && !sees.secrets(namespace))) continue;
+      if (
+        !isPin(pin) ||
+        pinned.has(withoutDigest(ref)) ||
+        (kind === 'Secret' && !sees.secrets(namespace))
+      )
+        continue;
       const name = absentIn(pin) ?? (await findCopiedSource(kind, namespace, pin));
       if (name !== null && isPinOf(name, pin)) pinned.set(withoutDigest(ref), `${kind}/${name}`);
     }
   }
 
   /** The name of the source that the object is a copy of, or null. */
-  async function findCopiedSource(kind: Source['kind'], namespace: string, pin: string): Promise<string | null> {
+  async function findCopiedSource(
+    kind: Source['kind'],
+    namespace: string,
+    pin: string,
+  ): Promise<string | null> {
     const key = `${kind}/${namespace}/${pin}`;
     const last = sourceNamesByCopy.get(key);
     if (last !== undefined) return last || null;
     if (versionOf(kind, namespace, pin) === null) return null;
     const object = await kube.get<SourceData>(sourcePath(kind, namespace, pin));
     const { labels = {}, annotations = {} } = object?.metadata ?? {};
-    const annotated = labels[KEPT_LABEL] === 'revision' ? (annotations[SOURCE_ANNOTATION] ?? '') : '';
+    const annotated =
+      labels[KEPT_LABEL] === 'revision' ? (annotations[SOURCE_ANNOTATION] ?? '') : '';
     const name = annotated.length <= MAX_NAME_LENGTH ? annotated : '';
     sourceNamesByCopy.set(key, name, now() + CACHE.ttlMs);
     return name || null;
   }
 
   /** Null where there is no such object. */
-  async function findCategory(kind: SourceKind, namespace: string, name: string): Promise<Categorized | null> {
+  async function findCategory(
+    kind: SourceKind,
+    namespace: string,
+    name: string,
+  ): Promise<Categorized | null> {
     const key = `${kind}/${namespace}/${name}`;
     if (versionOf(kind, namespace, name) === null) return null;
     const last = categories.get(key);
     if (last !== undefined) return last;
     const object = await kube.get<SourceData>(sourcePath(kind, namespace, name));
     if (object === null) return null;
-    const found = { category: categorize(object), controller: controllerUid(object.metadata.ownerReferences) };
+    const found = {
+      category: categorize(object),
+      controller: controllerUid(object.metadata.ownerReferences),
+    };
     categories.set(key, found, now() + CACHE.ttlMs);
     return found;
   }
@@ -135,7 +195,12 @@ export function createDiscovery(kube: Pick<Kube, 'get'>, versionOf: VersionOf, s
 
 function categorize({ type = '', metadata }: SourceData): Category {
   const { labels = {}, annotations = {} } = metadata;
-  if (CREDENTIAL_TYPES.has(type) || KEPT_LABEL in labels || TRUST_BUNDLE_LABEL in labels || LEADER_LOCK_ANNOTATION in annotations)
+  if (
+    CREDENTIAL_TYPES.has(type) ||
+    KEPT_LABEL in labels ||
+    TRUST_BUNDLE_LABEL in labels ||
+    LEADER_LOCK_ANNOTATION in annotations
+  )
     return 'ignored';
   return type === TLS_SECRET_TYPE && !isRenewed(metadata) ? 'certificate' : 'config';
 }

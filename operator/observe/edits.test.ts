@@ -8,10 +8,15 @@ const progress = {
   stable: 'r1',
   candidate: 'r2',
   undone: 'r4',
-  quarantined: [{ revision: 'r3', at: 0, reason: 'GateFailed' as const, message: 'bad', rollout: 1 }],
+  quarantined: [
+    { revision: 'r3', at: 0, reason: 'GateFailed' as const, message: 'bad', rollout: 1 },
+  ],
 };
 const bursts = (...revisions: readonly string[]) =>
-  revisions.reduce<Burst | null>((before, revision, i) => burstOf(before, revision, progress, i), null);
+  revisions.reduce<Burst | null>(
+    (before, revision, i) => burstOf(before, revision, progress, i),
+    null,
+  );
 
 test('a burst lasts from its first edit, and its last edit is that of the content', () => {
   assert.deepEqual(bursts('r1', 'a'), { revision: 'a', first: 1, last: 1 });
@@ -43,13 +48,19 @@ const say = (name: string, digest: number | null) =>
 /** The source `cache` says something else every so many minutes. */
 function edited(times: number, everyMs: number): Changes {
   let changes: Changes = new Map();
-  for (let i = 0; i <= times; i++) changes = changesOf(changes, [say('cache', i), say('web', 1)], i * everyMs);
+  for (let i = 0; i <= times; i++)
+    changes = changesOf(changes, [say('cache', i), say('web', 1)], i * everyMs);
   return changes;
 }
 
 for (const [times, everyMs, restless, why] of [
   [20, MINUTE, [], 'twenty changes in an hour are as many as may be'],
-  [21, MINUTE, ['ConfigMap cache'], 'one more is too many, and the source that is quiet is not named'],
+  [
+    21,
+    MINUTE,
+    ['ConfigMap cache'],
+    'one more is too many, and the source that is quiet is not named',
+  ],
   [200, 4 * MINUTE, [], 'fifteen an hour are fine, however long that goes on'],
 ] as const)
   test(why, () => assert.deepEqual(restlessIn(edited(times, everyMs)), restless));

@@ -31,14 +31,20 @@ export function editedSince(
 ): Situation['edited'] {
   const before = bursts.get(uid) ?? null;
   // Unreadable or missing sources neither start nor end a burst.
-  const burst = reading.kind === 'present' ? burstOf(before, reading.revision.name, progress, now) : before;
+  const burst =
+    reading.kind === 'present' ? burstOf(before, reading.revision.name, progress, now) : before;
   if (burst === null) bursts.delete(uid);
   else bursts.set(uid, burst);
   return burst === null ? null : { first: burst.first, last: burst.last };
 }
 
 /** Returns the burst after the sources were read as `revision`. Null if that revision needs no new rollout. */
-export function burstOf(before: Burst | null, revision: Revision, progress: Progress | null, now: Millis): Burst | null {
+export function burstOf(
+  before: Burst | null,
+  revision: Revision,
+  progress: Progress | null,
+  now: Millis,
+): Burst | null {
   if (needsNoRollout(revision, progress)) return null;
   if (before === null) return { revision, first: now, last: now };
   return before.revision === revision ? before : { ...before, revision, last: now };
@@ -49,12 +55,19 @@ function needsNoRollout(revision: Revision, progress: Progress | null): boolean 
   if (progress === null) return false;
   const { stable, candidate, undone, quarantined, releases } = progress;
   // Any other content tries a template that has not passed again.
-  if (revision !== undone && releases.some((it) => !it.isPassed && it.revision !== revision)) return false;
-  return [stable, candidate, undone].includes(revision) || quarantined.some((it) => it.revision === revision);
+  if (revision !== undone && releases.some((it) => !it.isPassed && it.revision !== revision))
+    return false;
+  return (
+    [stable, candidate, undone].includes(revision) ||
+    quarantined.some((it) => it.revision === revision)
+  );
 }
 
 /** For each source, keyed like `ConfigMap web`: its digest, and the times of the changes that this leader saw in the last hour. */
-export type Changes = ReadonlyMap<string, { readonly digest: string | null; readonly times: readonly Millis[] }>;
+export type Changes = ReadonlyMap<
+  string,
+  { readonly digest: string | null; readonly times: readonly Millis[] }
+>;
 
 const HOUR_MS: Millis = 3_600_000;
 const MAX_PER_HOUR = 20;
@@ -67,8 +80,13 @@ export function restlessSources(
   now: Millis,
 ): readonly string[] {
   const overLimit = { digest: null, times: Array<Millis>(MAX_PER_HOUR + 1).fill(now) };
-  const before: Changes = changesByPolicy.get(uid) ?? new Map((status?.memory?.restless ?? []).map((source) => [source, overLimit]));
-  const changes = reading.kind === 'present' ? changesOf(before, [...reading.revision.sources, ...renewedSources(reading)], now) : before;
+  const before: Changes =
+    changesByPolicy.get(uid) ??
+    new Map((status?.memory?.restless ?? []).map((source) => [source, overLimit]));
+  const changes =
+    reading.kind === 'present'
+      ? changesOf(before, [...reading.revision.sources, ...renewedSources(reading)], now)
+      : before;
   changesByPolicy.set(uid, changes);
   return restlessIn(changes);
 }
@@ -88,7 +106,10 @@ export function changesOf(before: Changes, sources: readonly SourceDigest[], now
       const source = `${kind} ${name}`;
       const last = before.get(source);
       const recent = (last?.times ?? []).filter((time) => time > now - HOUR_MS);
-      const times = last === undefined || last.digest === digest ? recent : [...recent, now].slice(-MAX_PER_HOUR - 1);
+      const times =
+        last === undefined || last.digest === digest
+          ? recent
+          : [...recent, now].slice(-MAX_PER_HOUR - 1);
       return [source, { digest, times }];
     }),
   );
@@ -96,7 +117,9 @@ export function changesOf(before: Changes, sources: readonly SourceDigest[], now
 
 /** Sources with more than `MAX_PER_HOUR` changes. A program probably writes them. */
 export function restlessIn(changes: Changes): readonly string[] {
-  return [...changes].flatMap(([source, { times }]) => (times.length > MAX_PER_HOUR ? [source] : []));
+  return [...changes].flatMap(([source, { times }]) =>
+    times.length > MAX_PER_HOUR ? [source] : [],
+  );
 }
 
 /** The spec that the status describes: its `observedGeneration` and its `change`. */
@@ -112,7 +135,9 @@ export function isNewChange({ spec, status }: ReloadPolicy): boolean {
  */
 export function judgedSpec(policy: ReloadPolicy, reading: Reading): Judged {
   const { metadata, spec, status } = policy;
-  const sourcesLag = reading.kind === 'unknown' || (reading.kind === 'present' && reading.changes?.some((it) => it !== spec.change));
+  const sourcesLag =
+    reading.kind === 'unknown' ||
+    (reading.kind === 'present' && reading.changes?.some((it) => it !== spec.change));
   return isNewChange(policy) && sourcesLag
     ? { generation: status?.observedGeneration ?? 0, change: status?.change }
     : { generation: metadata.generation ?? 0, change: spec.change };
@@ -122,9 +147,12 @@ export function judgedSpec(policy: ReloadPolicy, reading: Reading): Judged {
 export function changesTogether({ spec, status }: ReloadPolicy, reading: Reading): boolean {
   const stable = stableIn(status);
   if (reading.kind !== 'present' || stable === undefined) return false;
-  const digestIn = (sources: readonly SourceRef[], source: SourceRef) => findSource(sources, source)?.digest ?? null;
+  const digestIn = (sources: readonly SourceRef[], source: SourceRef) =>
+    findSource(sources, source)?.digest ?? null;
   return sourcesOf(spec.sources).some(
-    (it) => it.together === true && digestIn(stable.sources, it) !== digestIn(reading.revision.sources, it),
+    (it) =>
+      it.together === true &&
+      digestIn(stable.sources, it) !== digestIn(reading.revision.sources, it),
   );
 }
 
@@ -143,28 +171,54 @@ type Edit = {
 };
 
 /** Holds an edit that preflight is checking or has rejected. Only a new edit is checked. A revision that is rolling out has passed, even if a newer operator would hold it. */
-export function heldByPreflight({ policy, reading, contents, pods, isReleasing }: Edit, checks: Pick<Checks, 'verdictOn'>) {
+export function heldByPreflight(
+  { policy, reading, contents, pods, isReleasing }: Edit,
+  checks: Pick<Checks, 'verdictOn'>,
+) {
   const { spec, status } = policy;
   const stable = contents.find(({ name }) => name === status?.stableRevision);
-  const edit = reading.kind === 'present' && stable !== undefined && !isKnown(reading.revision.name, status) ? reading.revision : null;
+  const edit =
+    reading.kind === 'present' && stable !== undefined && !isKnown(reading.revision.name, status)
+      ? reading.revision
+      : null;
   // Preflight has two parts. The comparison with stable comes first, and the other checks run only if it finds no fault.
-  const comparisonFault = edit && stable && !isReleasing ? compareWithStable(stable.sources, edit.sources, spec.preflight) : null;
+  const comparisonFault =
+    edit && stable && !isReleasing
+      ? compareWithStable(stable.sources, edit.sources, spec.preflight)
+      : null;
   const verdict = checks.verdictOn(policy, comparisonFault === null ? edit : null, pods);
-  if (verdict.kind === 'running') return heldBy('PreflightRunning', 'preflight checks the edit before any pod gets it');
-  return heldBy('PreflightFailed', comparisonFault ?? (verdict.kind === 'failed' ? verdict.message : null));
+  if (verdict.kind === 'running')
+    return heldBy('PreflightRunning', 'preflight checks the edit before any pod gets it');
+  return heldBy(
+    'PreflightFailed',
+    comparisonFault ?? (verdict.kind === 'failed' ? verdict.message : null),
+  );
 }
 
 /** Names the keys or lines of a change that a person undid, if the live sources would bring that change back to the pods. */
-export function findBroughtBack(progress: Progress | null, reading: Reading, contents: readonly RevisionContent[]): string | undefined {
-  if (progress === null || reading.kind !== 'present' || reading.revision.name === progress.stable) return undefined;
+export function findBroughtBack(
+  progress: Progress | null,
+  reading: Reading,
+  contents: readonly RevisionContent[],
+): string | undefined {
+  if (progress === null || reading.kind !== 'present' || reading.revision.name === progress.stable)
+    return undefined;
   const live = reading.revision.sources;
-  const podsGoTo = progress.startedBy?.kind === 'Undo' ? (progress.candidate ?? progress.stable) : progress.stable;
+  const podsGoTo =
+    progress.startedBy?.kind === 'Undo' ? (progress.candidate ?? progress.stable) : progress.stable;
   // Renewed sources are left out: a new certificate is no part of the change.
   const sourcesIn = (revision: string | null) =>
-    contents.find(({ name }) => name === revision)?.sources.filter(({ name }) => !live.some((it) => it.name === name && it.isRenewed));
+    contents
+      .find(({ name }) => name === revision)
+      ?.sources.filter(({ name }) => !live.some((it) => it.name === name && it.isRenewed));
   return progress.takenBack.flatMap(({ base, revision }) => {
     const [before, undone] = [sourcesIn(base), sourcesIn(revision)];
-    if (before === undefined || undone === undefined || findUndoneChange(before, undone, sourcesIn(podsGoTo) ?? []) !== null) return [];
+    if (
+      before === undefined ||
+      undone === undefined ||
+      findUndoneChange(before, undone, sourcesIn(podsGoTo) ?? []) !== null
+    )
+      return [];
     return findUndoneChange(before, undone, live) ?? [];
   })[0];
 }
@@ -177,8 +231,13 @@ function isKnown(revision: string, status: ReloadPolicy['status']): boolean {
 }
 
 /** The sources whose content differs from stable. An absent source is no edit. Empty without a stable revision, or without content. */
-export function editedSources({ status }: ReloadPolicy, reading: Reading): readonly SourceContent[] {
+export function editedSources(
+  { status }: ReloadPolicy,
+  reading: Reading,
+): readonly SourceContent[] {
   const stable = stableIn(status);
   if (reading.kind !== 'present' || stable === undefined) return [];
-  return reading.revision.sources.filter((it) => it.digest !== null && findSource(stable.sources, it)?.digest !== it.digest);
+  return reading.revision.sources.filter(
+    (it) => it.digest !== null && findSource(stable.sources, it)?.digest !== it.digest,
+  );
 }

@@ -7,7 +7,12 @@ import { withSources } from './list-sources.ts';
 test('a live source is left to the app: it is in no revision, and no pod is replaced for it', async () => {
   const sources = [{ configMap: { name: 'web' } }, { secret: { name: 'tls', live: true } }];
   const context = { pods: { list: () => [] }, policies: { list: () => [] } } as unknown as Context;
-  const { policy } = await withSources(aPolicy({ sources, handle: { restart: {} } }), [], {}, context);
+  const { policy } = await withSources(
+    aPolicy({ sources, handle: { restart: {} } }),
+    [],
+    {},
+    context,
+  );
   assert.deepEqual(
     policy.spec.sources.map(({ configMap, secret }) => [configMap?.name, secret?.name]),
     [['web', undefined]],

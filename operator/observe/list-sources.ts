@@ -1,7 +1,13 @@
 /** Lists the ConfigMaps and Secrets (sources) that a policy rolls out. This step of observe.ts comes before the sources are read. */
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { entriesOf, type Source, SOURCES_MAX, sourcesOf, sourcesOfPolicy } from '../../crds/source.ts';
+import {
+  entriesOf,
+  type Source,
+  SOURCES_MAX,
+  sourcesOf,
+  sourcesOfPolicy,
+} from '../../crds/source.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import type { Template } from '../../lib/kube/workloads.ts';
 import type { Context } from '../runtime/context.ts';
@@ -21,22 +27,46 @@ type Listed = {
 };
 
 /** Only a policy that replaces pods gets another list than its spec has. */
-export async function withSources(policy: ReloadPolicy, templates: readonly Template[], names: Names, context: Context): Promise<Listed> {
-  if (policy.spec.handle.restart === undefined) return { policy, found: null, tooManyMessage: null };
+export async function withSources(
+  policy: ReloadPolicy,
+  templates: readonly Template[],
+  names: Names,
+  context: Context,
+): Promise<Listed> {
+  if (policy.spec.handle.restart === undefined)
+    return { policy, found: null, tooManyMessage: null };
   const pods = selectedPods(policy, context.pods.list(policy.metadata.namespace));
-  if (policy.spec.sources.length > 0) return { policy: await withNamedSources(policy, pods, context), found: null, tooManyMessage: null };
+  if (policy.spec.sources.length > 0)
+    return {
+      policy: await withNamedSources(policy, pods, context),
+      found: null,
+      tooManyMessage: null,
+    };
   return await withDiscoveredSources(policy, pods, templates, names, context);
 }
 
 /** Drops the sources with `live: true`. Adds the sources of younger policies for the same pods. */
-async function withNamedSources(policy: ReloadPolicy, pods: readonly Pod[], context: Context): Promise<ReloadPolicy> {
+async function withNamedSources(
+  policy: ReloadPolicy,
+  pods: readonly Pod[],
+  context: Context,
+): Promise<ReloadPolicy> {
   const { namespace } = policy.metadata;
   const own = sourcesOf(policy.spec.sources);
   const younger = await sourcesOfYounger(policy, pods, context);
   // A younger policy's mistake must not hold this policy. So its sources are optional, and Secrets that the operator may not read are left out.
-  const readable = younger.filter(({ kind }) => kind !== 'Secret' || context.sees.secrets(namespace));
-  const all = new Map([...readable.map((it) => ({ ...it, optional: true })), ...own].map((it) => [keyOfSource(it), it]));
-  const followed = (all.size <= SOURCES_MAX ? [...all.values()] : own).filter(({ live }) => live !== true);
+  const readable = younger.filter(
+    ({ kind }) => kind !== 'Secret' || context.sees.secrets(namespace),
+  );
+  const all = new Map(
+    [...readable.map((it) => ({ ...it, optional: true })), ...own].map((it) => [
+      keyOfSource(it),
+      it,
+    ]),
+  );
+  const followed = (all.size <= SOURCES_MAX ? [...all.values()] : own).filter(
+    ({ live }) => live !== true,
+  );
   const isUnchanged = followed.length === own.length && followed.every((it) => own.includes(it));
   return isUnchanged ? policy : withSourceList(policy, followed);
 }
@@ -50,7 +80,9 @@ async function withDiscoveredSources(
   context: Context,
 ): Promise<Listed> {
   const { namespace, uid } = policy.metadata;
-  const pods = (await withOtherWorkloads(selected, context.scales)).pods.filter(({ phase, owner }) => phase !== 'ended' && owner !== null);
+  const pods = (await withOtherWorkloads(selected, context.scales)).pods.filter(
+    ({ phase, owner }) => phase !== 'ended' && owner !== null,
+  );
   const newPodReferences = new Set(context.slots.expected(uid));
   const found = collectReferences(pods, newPodReferences);
   const tooMany = (count: string): Listed => ({
@@ -60,17 +92,33 @@ async function withDiscoveredSources(
     tooManyMessage: `its pods refer to ${count} ConfigMaps and Secrets, and a policy has at most ${SOURCES_MAX} sources: name those that matter in spec.sources, or make a policy for each app`,
   });
   if (found.size > MAX_REFERENCES) return tooMany(`more than ${MAX_REFERENCES}`);
-  const workloads = [...new Set(pods.map(({ owner }) => owner ?? ''))].flatMap((owner) => context.workloadOf(namespace, owner) ?? []);
-  const workloadUids = new Set(workloads.flatMap((it) => [it.uid, it.controller]).filter((it) => it !== undefined));
-  const discovered = await context.discovery.sourcesFor(policy, pods, newPodReferences, workloadUids, names);
+  const workloads = [...new Set(pods.map(({ owner }) => owner ?? ''))].flatMap(
+    (owner) => context.workloadOf(namespace, owner) ?? [],
+  );
+  const workloadUids = new Set(
+    workloads.flatMap((it) => [it.uid, it.controller]).filter((it) => it !== undefined),
+  );
+  const discovered = await context.discovery.sourcesFor(
+    policy,
+    pods,
+    newPodReferences,
+    workloadUids,
+    names,
+  );
   const reloadedByOthers = await reloadedIn(pods, namespace, context);
   // A release may delete a source that only the old template uses. If that source were required, it would hold the release for ever.
   const inNewest = new Set(
-    [...newestTemplates(templates).values()].flatMap(({ places = {} }) => Object.keys(places).map((it) => sourceFor(names, it))),
+    [...newestTemplates(templates).values()].flatMap(({ places = {} }) =>
+      Object.keys(places).map((it) => sourceFor(names, it)),
+    ),
   );
   const sources = discovered
     .filter((source) => !reloadedByOthers.has(keyOfSource(source)))
-    .map((source) => (templates.length === 0 || inNewest.has(keyOfSource(source)) ? source : { ...source, optional: true }));
+    .map((source) =>
+      templates.length === 0 || inNewest.has(keyOfSource(source))
+        ? source
+        : { ...source, optional: true },
+    );
   return sources.length <= SOURCES_MAX
     ? { policy: withSourceList(policy, sources), found, tooManyMessage: null }
     : tooMany(`${sources.length}`);
@@ -84,7 +132,8 @@ function withSourceList(policy: ReloadPolicy, sources: readonly Source[]): Reloa
 export function withSourceNames(pods: readonly Pod[], names: Names): readonly Pod[] {
   if (Object.keys(names).length === 0) return pods;
   // A variable is written `ConfigMap/NAME/KEY`.
-  const rename = (refs: readonly string[]) => refs.map((ref) => ref.replace(/^[^/]+\/[^/]+/, (object) => sourceFor(names, object)));
+  const rename = (refs: readonly string[]) =>
+    refs.map((ref) => ref.replace(/^[^/]+\/[^/]+/, (object) => sourceFor(names, object)));
   return pods.map((pod) => ({
     ...pod,
     ...(pod.refersTo && { refersTo: rename(pod.refersTo) }),
@@ -96,7 +145,10 @@ export function withSourceNames(pods: readonly Pod[], names: Names): readonly Po
 const MAX_REFERENCES = 20_000;
 
 /** Collects the objects that the pods refer to. The search stops soon after MAX_REFERENCES. */
-function collectReferences(pods: readonly Pod[], newPodReferences: ReadonlySet<string>): ReadonlySet<string> {
+function collectReferences(
+  pods: readonly Pod[],
+  newPodReferences: ReadonlySet<string>,
+): ReadonlySet<string> {
   const references = new Set(newPodReferences);
   for (const { refersTo = [] } of pods) {
     if (references.size > MAX_REFERENCES) break;

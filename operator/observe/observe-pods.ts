@@ -4,7 +4,11 @@ import { type RestartOn, signalTarget } from '../../crds/handles/handle.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { isGenerated, ownedBy } from '../../lib/inject/claim.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
-import { pathOfSource, type RevisionContent, type SourceContent } from '../../lib/sources/content.ts';
+import {
+  pathOfSource,
+  type RevisionContent,
+  type SourceContent,
+} from '../../lib/sources/content.ts';
 import type { Reading } from '../../lib/sources/read.ts';
 import { isPin, pinnedName, withoutDigest } from '../../lib/sources/revisions.ts';
 import { newestTemplates, templateOfPod, type Workloads } from './observe-workloads.ts';
@@ -18,7 +22,15 @@ import {
   systemPod,
   withOwner,
 } from './restarting-pods.ts';
-import { addressesIn, budgetsOver, isTargetPod, type Naming, sidecarPod, topologyOf, isAlive } from './selected-pods.ts';
+import {
+  addressesIn,
+  budgetsOver,
+  isTargetPod,
+  type Naming,
+  sidecarPod,
+  topologyOf,
+  isAlive,
+} from './selected-pods.ts';
 import { replacesNow } from '../plan/drivers/replace.ts';
 import { isQuarantined } from '../plan/progress.ts';
 import { isReleased } from '../plan/releases.ts';
@@ -39,7 +51,16 @@ type ReconcileInput = {
 
 /** Pods get a revision in one of three ways: their sidecar reloads the app, they are replaced, or they leave the policy by being replaced. */
 export function observePods(
-  { policy, progress, workloads, reading, contents, hasConflict, isHeldByPreflight, now }: ReconcileInput,
+  {
+    policy,
+    progress,
+    workloads,
+    reading,
+    contents,
+    hasConflict,
+    isHeldByPreflight,
+    now,
+  }: ReconcileInput,
   context: Context,
 ) {
   const { uid, namespace } = policy.metadata;
@@ -48,9 +69,12 @@ export function observePods(
   const pods = hasConflict ? [] : selected.filter(isTargetPod);
   const addresses = addressesIn(pods, policy);
   // A new leader does not read failed revisions. It knows their pods by the name that the sidecar was told.
-  const failed = progress?.quarantined.map(({ revision }) => revision).filter((name) => !contents.some((it) => it.name === name));
+  const failed = progress?.quarantined
+    .map(({ revision }) => revision)
+    .filter((name) => !contents.some((it) => it.name === name));
   const revisionNameOf: Naming = ({ content, revision }) =>
-    contents.find((it) => it.content === content)?.name ?? failed?.find((name) => name === revision);
+    contents.find((it) => it.content === content)?.name ??
+    failed?.find((name) => name === revision);
   const reportOf = (pod: Pod) => context.link.report(addresses.get(pod.uid) ?? '');
   const runningOf = (pod: Pod) => {
     const running = reportOf(pod)?.running;
@@ -60,16 +84,24 @@ export function observePods(
   const isOurs = ownedBy(policy);
   // Without its label, the namespace gets no pins, so a pending edit cannot roll out. The pods get that edit by leaving, unless it was refused.
   const awaitsDecision = progress?.failed != null && progress.candidate !== progress.stable;
-  const isLiveUnusable = reading.kind !== 'present' || (progress !== null && isQuarantined(progress, reading.revision.name));
+  const isLiveUnusable =
+    reading.kind !== 'present' ||
+    (progress !== null && isQuarantined(progress, reading.revision.name));
   const isRefused = isHeldByPreflight || awaitsDecision || isLiveUnusable;
   const mustLeaveNow = isGenerated(policy) && !context.isLabelled(namespace) && !isRefused;
-  const isLeaving = policy.spec.leave === true && (!pods.some(isOurs) || mayLeave(reading, progress) || mustLeaveNow);
+  const isLeaving =
+    policy.spec.leave === true &&
+    (!pods.some(isOurs) || mayLeave(reading, progress) || mustLeaveNow);
   const running = pods.flatMap((pod) => runningOf(pod) ?? []);
   // With `restartOn`, pods reload for most edits, and are replaced only if a key that the app reads at startup differs.
   const needsReplacement = (revisions: readonly string[]) =>
-    restartOn !== undefined && isReplacedNow(restartOn, { contents, progress, selected, running: revisions });
+    restartOn !== undefined &&
+    isReplacedNow(restartOn, { contents, progress, selected, running: revisions });
   const isReplacing = needsReplacement(running);
-  const isReplacingNext = !isReplacing && reading.kind === 'present' && needsReplacement([...running, reading.revision.name]);
+  const isReplacingNext =
+    !isReplacing &&
+    reading.kind === 'present' &&
+    needsReplacement([...running, reading.revision.name]);
   const isObserving = policy.spec.mode === 'Observe';
   const usesReplacement = isObserving || isLeaving || restart !== undefined || isReplacing;
 
@@ -79,7 +111,9 @@ export function observePods(
   const input: PodInput = {
     contents,
     isLabelled: context.isLabelled(namespace),
-    stable: progress?.stable ?? (progress?.candidate == null && reading.kind === 'present' ? reading.revision.name : null),
+    stable:
+      progress?.stable ??
+      (progress?.candidate == null && reading.kind === 'present' ? reading.revision.name : null),
     editedAt: reading.kind === 'present' ? reading.editedAt : new Map(),
     ...(reading.renewed !== undefined && { renewed: reading.renewed }),
     workloadOf,
@@ -93,14 +127,26 @@ export function observePods(
   const convertPod = (pod: Pod): TargetPod => {
     // Pods need no label to be observed.
     if (isObserving) return { ...restartingPod(pod, input), managed: true };
-    if (usesReplacement && ['kube-system', context.namespace].includes(namespace)) return systemPod(pod, input);
+    if (usesReplacement && ['kube-system', context.namespace].includes(namespace))
+      return systemPod(pod, input);
     if (isLeaving) return leavingPod(pod, isOurs(pod), input);
     const hasSidecar = addresses.has(pod.uid);
-    const reloaded = () => ({ hasSidecar, running: runningOf(pod), startedAt: progress?.startedAt ?? null });
+    const reloaded = () => ({
+      hasSidecar,
+      running: runningOf(pod),
+      startedAt: progress?.startedAt ?? null,
+    });
     if (isReplacing) return reloadedPod(pod, reloaded(), input);
     if (usesReplacement) return restartingPod(pod, input);
     if (isReleased(progress, templateOfPod(pod))) return podOfRelease(pod, reloaded(), input);
-    return sidecarPod(pod, hasSidecar, reportOf(pod), topologyIn(pod), revisionNameOf, signalledContainer);
+    return sidecarPod(
+      pod,
+      hasSidecar,
+      reportOf(pod),
+      topologyIn(pod),
+      revisionNameOf,
+      signalledContainer,
+    );
   };
   return {
     /** The link address of the policy's sidecar, by pod uid. */
@@ -135,7 +181,10 @@ type RestartInput = {
 };
 
 /** For `handle.restartOn`: true if pods are replaced now, false if they reload. */
-export function isReplacedNow(restartOn: RestartOn, { contents, progress, selected, running }: RestartInput): boolean {
+export function isReplacedNow(
+  restartOn: RestartOn,
+  { contents, progress, selected, running }: RestartInput,
+): boolean {
   const startupKeysOf = startReader(restartOn, selected);
   return replacesNow({
     startOf: (revision) => {
@@ -149,7 +198,10 @@ export function isReplacedNow(restartOn: RestartOn, { contents, progress, select
 }
 
 /** Returns a function that reduces a revision's startup keys to one comparable value. The value has digests of Secrets, so it must never be shown. */
-export function startReader({ keys = [], variables }: RestartOn, pods: readonly Pod[]): (content: RevisionContent) => string {
+export function startReader(
+  { keys = [], variables }: RestartOn,
+  pods: readonly Pod[],
+): (content: RevisionContent) => string {
   const patterns = keys.map(compilePattern);
   const variablesOf = createVariableTest(variables ? pods : []);
   return ({ sources, files }) => {
@@ -157,7 +209,9 @@ export function startReader({ keys = [], variables }: RestartOn, pods: readonly 
     const startupFiles = sources.flatMap((source) => {
       const isVariable = variablesOf(source);
       const sourceFiles = filesOf.get(pathOfSource(source)) ?? [];
-      return sourceFiles.filter(({ key }) => patterns.some((matchesKey) => matchesKey(key)) || isVariable(key));
+      return sourceFiles.filter(
+        ({ key }) => patterns.some((matchesKey) => matchesKey(key)) || isVariable(key),
+      );
     });
     return startupFiles
       .map(({ source, key, sha256 }) => `${source}/${key} ${sha256}`)
@@ -171,7 +225,8 @@ type KeyTest = (key: string) => boolean;
 /** Returns a test for the keys of a source that pods use as environment variables. It uses sets, because there may be thousands of variables and keys. */
 function createVariableTest(pods: readonly Pod[]): (source: SourceContent) => KeyTest {
   const keysOf = new Map<string, Set<string>>();
-  const add = (object: string, key: string) => keysOf.set(object, (keysOf.get(object) ?? new Set()).add(key));
+  const add = (object: string, key: string) =>
+    keysOf.set(object, (keysOf.get(object) ?? new Set()).add(key));
   // Pods of one workload share one list.
   for (const variable of new Set([...new Set(pods.map((pod) => pod.variables ?? []))].flat())) {
     const [kind = '', object = '', key = ''] = variable.split('/');
@@ -180,7 +235,9 @@ function createVariableTest(pods: readonly Pod[]): (source: SourceContent) => Ke
     if (isPin(object)) add(`${kind}/${withoutDigest(object)}`, key);
   }
   return ({ kind, name }) => {
-    const keySets = [name, withoutDigest(pinnedName(name, null))].flatMap((object) => keysOf.get(`${kind}/${object}`) ?? []);
+    const keySets = [name, withoutDigest(pinnedName(name, null))].flatMap(
+      (object) => keysOf.get(`${kind}/${object}`) ?? [],
+    );
     return (key) => keySets.some((usedKeys) => usedKeys.has('*') || usedKeys.has(key));
   };
 }
@@ -189,5 +246,6 @@ function createVariableTest(pods: readonly Pod[]): (source: SourceContent) => Ke
 function compilePattern(pattern: string): KeyTest {
   const [before = '', after] = pattern.split('*');
   if (after === undefined) return (key) => key === pattern;
-  return (key) => key.length >= before.length + after.length && key.startsWith(before) && key.endsWith(after);
+  return (key) =>
+    key.length >= before.length + after.length && key.startsWith(before) && key.endsWith(after);
 }

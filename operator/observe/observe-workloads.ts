@@ -28,7 +28,9 @@ export type Workloads = {
 export async function observeWorkloads(policy: ReloadPolicy, context: Context): Promise<Workloads> {
   const { namespace } = policy.metadata;
   const pods = selectedPods(policy, context.pods.list(namespace));
-  const found = replacesPods(policy) ? await withOtherWorkloads(pods, context.scales) : { pods, workloads: new Map<string, Workload>() };
+  const found = replacesPods(policy)
+    ? await withOtherWorkloads(pods, context.scales)
+    : { pods, workloads: new Map<string, Workload>() };
   const withPods = new Set(found.pods.map(({ owner }) => owner));
   // A workload that has no pod yet is known by the labels that its pods will have.
   const templates = context
@@ -39,24 +41,46 @@ export async function observeWorkloads(policy: ReloadPolicy, context: Context): 
   for (const owner of new Set(templates.map((template) => template.owner))) {
     const workload = context.workloadOf(namespace, owner);
     const pods = (podsByOwner.get(owner) ?? []).filter(({ phase }) => phase !== 'ended');
-    if (workload !== undefined && lacksPods(workload, pods)) stuck.set(owner, await context.refusals.withStuckReason(workload, pods));
+    if (workload !== undefined && lacksPods(workload, pods))
+      stuck.set(owner, await context.refusals.withStuckReason(workload, pods));
   }
-  const workloadOf = (owner: string) => found.workloads.get(owner) ?? stuck.get(owner) ?? context.workloadOf(namespace, owner);
-  const policies = context.policies.list(namespace).flatMap((entry) => (entry.kind === 'policy' ? context.cache.newest(entry.policy) : []));
+  const workloadOf = (owner: string) =>
+    found.workloads.get(owner) ?? stuck.get(owner) ?? context.workloadOf(namespace, owner);
+  const policies = context.policies
+    .list(namespace)
+    .flatMap((entry) => (entry.kind === 'policy' ? context.cache.newest(entry.policy) : []));
   const isBounded = (newest: Template) =>
-    boundingPolicy(newest, policies, context.isLabelled(namespace))?.metadata.uid === policy.metadata.uid;
-  const owners = observeOwners(found.pods, templates, { workloadOf, isBounded, now: context.now() });
+    boundingPolicy(newest, policies, context.isLabelled(namespace))?.metadata.uid ===
+    policy.metadata.uid;
+  const owners = observeOwners(found.pods, templates, {
+    workloadOf,
+    isBounded,
+    now: context.now(),
+  });
   const isChanging = owners.some(({ name }) => workloadOf(name)?.isChanging === true);
-  return { selected: found.pods, otherWorkloads: [...found.workloads.keys()], workloadOf, templates, owners, isChanging };
+  return {
+    selected: found.pods,
+    otherWorkloads: [...found.workloads.keys()],
+    workloadOf,
+    templates,
+    owners,
+    isChanging,
+  };
 }
 
 /** The name of the pod's ReplicaSet or ControllerRevision, if it has one. */
-export function templateOfPod({ owner, templateHash }: Pick<Pod, 'owner' | 'templateHash'>): string | undefined {
+export function templateOfPod({
+  owner,
+  templateHash,
+}: Pick<Pod, 'owner' | 'templateHash'>): string | undefined {
   return owner === null || templateHash === null ? undefined : templateName(owner, templateHash);
 }
 
 /** `isBounded`: this policy is the one that holds the workload of that newest template to waves. */
-type OwnerInput = Pick<Workloads, 'workloadOf'> & { readonly isBounded: (newest: Template) => boolean; readonly now: Millis };
+type OwnerInput = Pick<Workloads, 'workloadOf'> & {
+  readonly isBounded: (newest: Template) => boolean;
+  readonly now: Millis;
+};
 
 /** Describes the workloads of the pods and of the templates. `selected` includes terminating and detached pods. */
 export function observeOwners(
@@ -66,21 +90,41 @@ export function observeOwners(
 ): readonly Owner[] {
   const podsByOwner = Map.groupBy(selected, ({ owner }) => owner);
   const templatesByOwner = Map.groupBy(allTemplates, ({ owner }) => owner);
-  const names = new Set([...podsByOwner.keys(), ...[...templatesByOwner.keys()].filter((name) => workloadOf(name) !== undefined)]);
+  const names = new Set([
+    ...podsByOwner.keys(),
+    ...[...templatesByOwner.keys()].filter((name) => workloadOf(name) !== undefined),
+  ]);
   return [...names].flatMap((name): readonly Owner[] => {
     if (name === null) return [];
     const pods = (podsByOwner.get(name) ?? []).filter(({ phase }) => phase !== 'ended');
     const active = pods.filter(({ terminating }) => !terminating);
-    const detached = active.filter(({ isDetached }) => isDetached).toSorted((a, b) => a.bornAt - b.bornAt);
+    const detached = active
+      .filter(({ isDetached }) => isDetached)
+      .toSorted((a, b) => a.bornAt - b.bornAt);
     const workload = workloadOf(name);
-    const { wanted = 0, surge = 0, unavailable = 0, firstOrdinal = 0, stuck = null, keepsPods, ownPace, isPaused } = workload ?? {};
-    const templates = workload === undefined || keepsPods ? [] : (templatesByOwner.get(name) ?? []).toSorted((a, b) => b.number - a.number);
+    const {
+      wanted = 0,
+      surge = 0,
+      unavailable = 0,
+      firstOrdinal = 0,
+      stuck = null,
+      keepsPods,
+      ownPace,
+      isPaused,
+    } = workload ?? {};
+    const templates =
+      workload === undefined || keepsPods
+        ? []
+        : (templatesByOwner.get(name) ?? []).toSorted((a, b) => b.number - a.number);
     const withPods = new Set(pods.map(templateOfPod));
     return [
       {
         name,
         kind: name.slice(0, name.indexOf(' ')),
-        templates: templates.map((template) => ({ ...template, hasPods: withPods.has(template.name) })),
+        templates: templates.map((template) => ({
+          ...template,
+          hasPods: withPods.has(template.name),
+        })),
         ownPace: templates[0] === undefined || isBounded(templates[0]) ? ownPace : 'Unbounded',
         wanted,
         surge,
@@ -106,15 +150,22 @@ const TERMINATION_MS: Millis = 60_000;
 function whyBlockedByTermination(owner: string, pods: readonly Pod[], now: Millis): string | null {
   if (!/^(StatefulSet|DaemonSet) /.test(owner)) return null;
   const pod = pods.find((it) => it.terminating && now >= (it.graceEndsAt ?? now) + TERMINATION_MS);
-  return pod === undefined ? null : `${pod.name} was deleted, and is still there. If its node is gone, delete the pod with --force`;
+  return pod === undefined
+    ? null
+    : `${pod.name} was deleted, and is still there. If its node is gone, delete the pod with --force`;
 }
 
 /** Maps each owner to its template with the highest number. */
 export function newestTemplates(templates: readonly Template[]): ReadonlyMap<string, Template> {
-  return new Map(templates.toSorted((a, b) => a.number - b.number).map((template) => [template.owner, template]));
+  return new Map(
+    templates.toSorted((a, b) => a.number - b.number).map((template) => [template.owner, template]),
+  );
 }
 
 /** A workload's pods are moving to its newest template, or wait for that. */
 export function isChangingTemplate({ templates: [newest, ...older] }: Owner): boolean {
-  return newest !== undefined && ((newest.bound?.role ?? 'rest') !== 'rest' || older.some(({ hasPods }) => hasPods));
+  return (
+    newest !== undefined &&
+    ((newest.bound?.role ?? 'rest') !== 'rest' || older.some(({ hasPods }) => hasPods))
+  );
 }

@@ -39,7 +39,10 @@ import { withSourceNames, withSources } from './list-sources.ts';
 import { hasReason } from '../../lib/inject/claim.ts';
 
 /** The whole input of a reconcile, collected before any decision. */
-export type Observed = Pick<Workloads, 'selected' | 'otherWorkloads' | 'templates' | 'workloadOf'> & {
+export type Observed = Pick<
+  Workloads,
+  'selected' | 'otherWorkloads' | 'templates' | 'workloadOf'
+> & {
   readonly policy: ReloadPolicy;
   /** The status as it was read, even if `policy` has a reset status. */
   readonly statusRead: ReloadPolicy['status'];
@@ -66,7 +69,8 @@ const FRESH_MS = 3_000;
 /** `key` is `namespace/name`. Null if the policy does not exist or is being deleted. Its pods then keep their revisions. */
 export async function observe(key: string, context: Context): Promise<Observed | null> {
   const entry = context.policies.get(key);
-  if (entry?.kind !== 'policy' || entry.policy.metadata.deletionTimestamp !== undefined) return null;
+  if (entry?.kind !== 'policy' || entry.policy.metadata.deletionTimestamp !== undefined)
+    return null;
   const newest = context.cache.newest(entry.policy);
   const ownPolicy = resetStaleStatus(newest, context);
 
@@ -75,10 +79,21 @@ export async function observe(key: string, context: Context): Promise<Observed |
   const allNames = followNames(ownPolicy, seen.templates);
   const workloads = {
     ...seen,
-    selected: withSourceNames(await withOwnDigests(ownPolicy.metadata.namespace, seen.selected, context), allNames),
+    selected: withSourceNames(
+      await withOwnDigests(ownPolicy.metadata.namespace, seen.selected, context),
+      allNames,
+    ),
   };
-  const { policy, found, tooManyMessage } = await withSources(ownPolicy, seen.templates, allNames, context);
-  const sources = sourcesOf(policy.spec.sources).map((source) => ({ ...source, object: objectFor(allNames, source) }));
+  const { policy, found, tooManyMessage } = await withSources(
+    ownPolicy,
+    seen.templates,
+    allNames,
+    context,
+  );
+  const sources = sourcesOf(policy.spec.sources).map((source) => ({
+    ...source,
+    object: objectFor(allNames, source),
+  }));
   const names = namesOfSources(allNames, sources);
   const { uid, name, namespace, creationTimestamp } = policy.metadata;
 
@@ -93,33 +108,64 @@ export async function observe(key: string, context: Context): Promise<Observed |
     isNewChange(policy) ||
     !isDeepStrictEqual(names, policy.status?.memory?.names ?? {}) ||
     changing.some(({ templates }) => context.now() < (templates[0]?.since ?? 0) + FRESH_MS);
-  const readOptions = { isRenewedApart: policy.spec.handle.restart !== undefined, isFresh: needsFreshRead };
+  const readOptions = {
+    isRenewedApart: policy.spec.handle.restart !== undefined,
+    isFresh: needsFreshRead,
+  };
   // Sources that are not read keep the versions that the status has.
   const lastObserved = policy.status?.observedSources ?? [];
   const read =
-    holdBeforeRead === null ? await context.sources.read(key, sources, readOptions) : { ...holdBeforeRead, observed: lastObserved };
+    holdBeforeRead === null
+      ? await context.sources.read(key, sources, readOptions)
+      : { ...holdBeforeRead, observed: lastObserved };
 
   // 3. The stored revisions, and the revision that would roll out next.
   const reloads = context.reloads.list(namespace);
   const { requests, wanted } = observeRequests(policy, reloads, context);
   const neededByWorkloads = wantedByWorkloads(policy, workloads, reloads, read, context);
-  const loaded = await loadContents(policy, read, new Map([...wanted, ...neededByWorkloads]), context);
-  const regrouped = loaded.gone === null ? regroup(policy, read, loaded.contents, loaded.earlier?.content.sources) : null;
-  const { reading, contents, isRenewal, hidesEdit = false } = renewalFirst(policy, reloads, read, regrouped ?? loaded);
+  const loaded = await loadContents(
+    policy,
+    read,
+    new Map([...wanted, ...neededByWorkloads]),
+    context,
+  );
+  const regrouped =
+    loaded.gone === null
+      ? regroup(policy, read, loaded.contents, loaded.earlier?.content.sources)
+      : null;
+  const {
+    reading,
+    contents,
+    isRenewal,
+    hidesEdit = false,
+  } = renewalFirst(policy, reloads, read, regrouped ?? loaded);
   const { gone, bootable, missing } = loaded;
   const regroupedPolicy = regrouped?.policy ?? policy;
-  const progress = withEarlierRefusal(progressOf(regroupedPolicy.status), loaded.earlier, reading, context.now());
+  const progress = withEarlierRefusal(
+    progressOf(regroupedPolicy.status),
+    loaded.earlier,
+    reading,
+    context.now(),
+  );
 
   // 4. The problems that hold a rollout. The search for conflicts yields to the event loop.
   // The code after it is synchronous, so it sees one consistent state.
   const isObserving = policy.spec.mode === 'Observe';
   const conflict = isObserving
     ? null
-    : await findConflict(policy, selectedPods(policy, context.pods.list(namespace)).filter(isTargetPod), context);
+    : await findConflict(
+        policy,
+        selectedPods(policy, context.pods.list(namespace)).filter(isTargetPod),
+        context,
+      );
 
   const now = context.now();
   // A recreated policy, or a namespace that has just become visible, is treated like a leader change: its pods have not reported yet.
-  const leaderSince = Math.max(context.lead.since, Date.parse(creationTimestamp ?? '') || 0, context.sees.policiesSince(namespace) ?? now);
+  const leaderSince = Math.max(
+    context.lead.since,
+    Date.parse(creationTimestamp ?? '') || 0,
+    context.sees.policiesSince(namespace) ?? now,
+  );
   const plannerPolicy = toPlannerPolicy(policy.spec, maxFilesIn(contents));
   const pods = workloads.selected.filter(isTargetPod);
   const holdBeforePreflight =
@@ -129,18 +175,35 @@ export async function observe(key: string, context: Context): Promise<Observed |
     heldBy('RevisionGone', gone) ??
     heldBy('RevisionsTooLarge', loaded.isOverBudget(reading) ? OVER_BUDGET : null);
   const runsPreflight = holdBeforePreflight === null && !isObserving;
-  const edit = { policy: regroupedPolicy, reading, contents, pods, isReleasing: changing.length > 0 || isRenewal };
+  const edit = {
+    policy: regroupedPolicy,
+    reading,
+    contents,
+    pods,
+    isReleasing: changing.length > 0 || isRenewal,
+  };
   // Preflight checks an edit before any pod gets it. A call without an edit makes it drop the edit that it was checking.
   if (!runsPreflight) context.checks.verdictOn(regroupedPolicy, null, pods);
   const held = runsPreflight ? heldByPreflight(edit, context.checks) : holdBeforePreflight;
   const restless = restlessSources(context.cache.changes, policy, reading, now);
   // Restless sources are left out, because each of their changes would replace all pods.
-  const renewed = reading.renewed?.filter(({ source }) => !restless.includes(source.replace('/', ' ')));
+  const renewed = reading.renewed?.filter(
+    ({ source }) => !restless.includes(source.replace('/', ' ')),
+  );
 
   // 5. The pods, as the planner sees them.
   const hasConflict = conflict !== null;
   const isHeldByPreflight = runsPreflight && held !== null;
-  const podInput = { policy, progress, workloads, reading, contents, hasConflict, isHeldByPreflight, now };
+  const podInput = {
+    policy,
+    progress,
+    workloads,
+    reading,
+    contents,
+    hasConflict,
+    isHeldByPreflight,
+    now,
+  };
   const { addresses, isReplacing, situation } = observePods(podInput, context);
   const { restart, restartOn } = policy.spec.handle;
   return {
@@ -158,9 +221,13 @@ export async function observe(key: string, context: Context): Promise<Observed |
     addresses,
     situation: {
       ...situation,
-      policy: isReplacing && restartOn ? { ...plannerPolicy, timeoutMs: millis(restartOn.timeout) } : plannerPolicy,
+      policy:
+        isReplacing && restartOn
+          ? { ...plannerPolicy, timeoutMs: millis(restartOn.timeout) }
+          : plannerPolicy,
       edited: editedSince(context.cache.bursts, uid, reading, progress, now),
-      source: (isObserving ? null : held) ?? sourceOf(regroupedPolicy, reading, { isRenewal, hidesEdit }),
+      source:
+        (isObserving ? null : held) ?? sourceOf(regroupedPolicy, reading, { isRenewal, hidesEdit }),
       ...(renewed !== undefined && { renewed }),
       ...(policy.spec.pin === true && restart !== undefined && { isPinning: true }),
       ...(context.webhookPods.areDown() && { isWebhookAway: true }),
@@ -169,11 +236,18 @@ export async function observe(key: string, context: Context): Promise<Observed |
       leaderSince,
       ...(leaderSince === context.lead.since && context.lead.hasCaughtUp() && { isCaughtUp: true }),
       now,
-      actions: readActions(context.reloads.get(`${namespace}/${name}-${progress?.rollout ?? 0}`), name),
-      requests: requests.map((request) => ({ ...request, missing: request.missing ?? missing.get(request.revision) ?? null })),
+      actions: readActions(
+        context.reloads.get(`${namespace}/${name}-${progress?.rollout ?? 0}`),
+        name,
+      ),
+      requests: requests.map((request) => ({
+        ...request,
+        missing: request.missing ?? missing.get(request.revision) ?? null,
+      })),
       freeze: freezeOf(namespace, context.namespace, context.freezes.get),
       window: windowNow(context.cache.windows, policy, now),
-      turn: held === null && !isRenewal ? waitForTurn(regroupedPolicy, reading, context, now) : null,
+      turn:
+        held === null && !isRenewal ? waitForTurn(regroupedPolicy, reading, context, now) : null,
       kept: contents.map((it) => it.name),
       ...(workloads.isChanging && { isChanging: true }),
       broughtBack: findBroughtBack(progress, reading, contents),
@@ -184,20 +258,38 @@ export async function observe(key: string, context: Context): Promise<Observed |
 }
 
 /** Converts the reading for the planner. */
-function sourceOf(policy: ReloadPolicy, reading: Reading, traits: Record<'isRenewal' | 'hidesEdit', boolean>): Situation['source'] {
+function sourceOf(
+  policy: ReloadPolicy,
+  reading: Reading,
+  traits: Record<'isRenewal' | 'hidesEdit', boolean>,
+): Situation['source'] {
   if (reading.kind === 'unknown') return { kind: 'unknown', message: reading.message };
-  if (reading.kind === 'held') return { kind: 'held', reason: reading.reason, message: reading.message };
-  return { kind: 'present', revision: reading.revision.name, ...traits, isTogether: changesTogether(policy, reading) };
+  if (reading.kind === 'held')
+    return { kind: 'held', reason: reading.reason, message: reading.message };
+  return {
+    kind: 'present',
+    revision: reading.revision.name,
+    ...traits,
+    isTogether: changesTogether(policy, reading),
+  };
 }
 
 /** Resets the status if it names revisions that are no longer kept. The policy then starts from the beginning. */
-function resetStaleStatus(policy: ReloadPolicy, { revisions, log }: Pick<Context, 'revisions' | 'log'>): ReloadPolicy {
+function resetStaleStatus(
+  policy: ReloadPolicy,
+  { revisions, log }: Pick<Context, 'revisions' | 'log'>,
+): ReloadPolicy {
   const { status, spec, metadata } = policy;
   const hasOtherKey = status !== undefined && hasOtherDigestKey(status, revisions.digestKey);
   // The kept revisions of a policy are deleted when it has left.
   const isBack = spec.leave !== true && hasReason(policy, 'Left');
   if (!hasOtherKey && !isBack) return policy;
-  const why = hasOtherKey ? 'the revisions of the policy were named with another digest key' : 'the policy had left and is active again';
-  log.warn({ namespace: metadata.namespace, policy: metadata.name }, `${why}: the operator resets the status of the policy`);
+  const why = hasOtherKey
+    ? 'the revisions of the policy were named with another digest key'
+    : 'the policy had left and is active again';
+  log.warn(
+    { namespace: metadata.namespace, policy: metadata.name },
+    `${why}: the operator resets the status of the policy`,
+  );
   return { ...policy, status: { memory: { epoch: status?.memory?.epoch ?? 0 } } };
 }

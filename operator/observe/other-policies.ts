@@ -25,7 +25,11 @@ type Policies = Pick<Context, 'policies'>;
  * Returns the conflict with an older policy, or null. Several policies may select one pod if they claim different volumes. In a conflict the older policy wins,
  * and the younger one sends nothing.
  */
-export async function findConflict(policy: ReloadPolicy, pods: readonly Pod[], { policies }: Policies): Promise<string | null> {
+export async function findConflict(
+  policy: ReloadPolicy,
+  pods: readonly Pod[],
+  { policies }: Policies,
+): Promise<string | null> {
   // A namespace with 1,000 policies and 1,000 pods has a million pairs.
   for await (const entry of inBatches(policies.list(policy.metadata.namespace))) {
     if (entry.kind !== 'policy' || !isOlder(entry.policy, policy)) continue;
@@ -36,18 +40,37 @@ export async function findConflict(policy: ReloadPolicy, pods: readonly Pod[], {
 }
 
 /** The sources of younger policies that would replace these pods, too. A pod is made with one revision, so the oldest policy rolls out the sources of all. */
-export function sourcesOfYounger(policy: ReloadPolicy, pods: readonly Pod[], context: Policies): Promise<readonly Source[]> {
-  return sourcesOver(pods, policy.metadata.namespace, (other) => isReplacing(other) && isOlder(policy, other), context);
+export function sourcesOfYounger(
+  policy: ReloadPolicy,
+  pods: readonly Pod[],
+  context: Policies,
+): Promise<readonly Source[]> {
+  return sourcesOver(
+    pods,
+    policy.metadata.namespace,
+    (other) => isReplacing(other) && isOlder(policy, other),
+    context,
+  );
 }
 
 /** The sources that other policies reload in these pods, such as `ConfigMap/web`. A policy that names no sources leaves these out. */
-export async function reloadedIn(pods: readonly Pod[], namespace: string, context: Policies): Promise<ReadonlySet<string>> {
-  const reloads = (other: ReloadPolicy) => !isReplacing(other) && other.metadata.deletionTimestamp === undefined;
+export async function reloadedIn(
+  pods: readonly Pod[],
+  namespace: string,
+  context: Policies,
+): Promise<ReadonlySet<string>> {
+  const reloads = (other: ReloadPolicy) =>
+    !isReplacing(other) && other.metadata.deletionTimestamp === undefined;
   return new Set((await sourcesOver(pods, namespace, reloads, context)).map(keyOfSource));
 }
 
 /** The sources of the policies that `isWanted` accepts, and that select one of the pods. */
-async function sourcesOver(pods: readonly Pod[], namespace: string, isWanted: (other: ReloadPolicy) => boolean, { policies }: Policies) {
+async function sourcesOver(
+  pods: readonly Pod[],
+  namespace: string,
+  isWanted: (other: ReloadPolicy) => boolean,
+  { policies }: Policies,
+) {
   const found: Source[] = [];
   for await (const entry of inBatches(policies.list(namespace))) {
     if (entry.kind !== 'policy' || takesNoPods(entry.policy) || !isWanted(entry.policy)) continue;
@@ -72,24 +95,32 @@ export function waitForTurn(
 ): Situation['turn'] {
   const { uid, namespace } = policy.metadata;
   const edited = editedSources(policy, reading);
-  if (edited.length === 0 || (reading.kind === 'present' && reading.revision.name === policy.status?.stableRevision)) return null;
+  if (
+    edited.length === 0 ||
+    (reading.kind === 'present' && reading.revision.name === policy.status?.stableRevision)
+  )
+    return null;
 
   const reloads = context.reloads.list(namespace);
-  const others = policiesIn(context.policies.list(namespace)).flatMap((it) => (it.metadata.uid === uid ? [] : context.cache.newest(it)));
+  const others = policiesIn(context.policies.list(namespace)).flatMap((it) =>
+    it.metadata.uid === uid ? [] : context.cache.newest(it),
+  );
   const { turns } = context.cache;
   const keys = edited.map(({ kind, name, digest }) => `${kind}/${name}/${digest}`);
   const claimants = keys.flatMap((key) => turns.get(key) ?? []);
   const describe = (other: ReloadPolicy): OtherPolicy => {
     let kept: ReadonlyMap<string, readonly SourceRef[]> | undefined;
     const sourcesIn = (revision: string) =>
-      other.status?.revisions?.find(({ name }) => name === revision)?.sources ?? (kept ??= keptRevisions(other, reloads)).get(revision);
+      other.status?.revisions?.find(({ name }) => name === revision)?.sources ??
+      (kept ??= keptRevisions(other, reloads)).get(revision);
     return {
       name: other.metadata.name,
       progress: progressOf(other.status) ?? INITIAL_PROGRESS,
       hasPods: (other.status?.pods?.managed ?? 0) > 0,
       hasClaimed: claimants.includes(other.metadata.uid),
       containsEdit: (revision) =>
-        revision !== null && edited.some((source) => findSource(sourcesIn(revision), source)?.digest === source.digest),
+        revision !== null &&
+        edited.some((source) => findSource(sourcesIn(revision), source)?.digest === source.digest),
     };
   };
   const turn = whoseTurn(others.map(describe), now);

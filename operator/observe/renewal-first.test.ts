@@ -10,13 +10,22 @@ function made(config: string, certificate: string): RevisionContent {
   const files = (text: string) => [{ key: 'text', bytes: Buffer.from(text) }];
   return revisionOf([
     { kind: 'ConfigMap', name: 'web', digest: config, files: files(config) },
-    { kind: 'Secret', name: 'tls', digest: certificate, files: files(certificate), isRenewed: true },
+    {
+      kind: 'Secret',
+      name: 'tls',
+      digest: certificate,
+      files: files(certificate),
+      isRenewed: true,
+    },
   ]);
 }
 
 const stable = made('good', 'may');
 
-function nextOf(live: RevisionContent, failed: readonly { readonly content: RevisionContent; readonly reason: string }[] = []) {
+function nextOf(
+  live: RevisionContent,
+  failed: readonly { readonly content: RevisionContent; readonly reason: string }[] = [],
+) {
   const sources = [{ configMap: { name: 'web' } }, { secret: { name: 'tls' } }];
   const refs = ({ sources: its }: RevisionContent) =>
     its.map(({ kind, name, digest }) => ({ kind, name, ...(digest !== null && { digest }) }));
@@ -24,11 +33,25 @@ function nextOf(live: RevisionContent, failed: readonly { readonly content: Revi
     ...aPolicy({ sources, handle: { signal: { process: 'nginx' } } }),
     status: {
       stableRevision: stable.name,
-      revisions: [stable, ...failed.map(({ content }) => content)].map((it) => ({ name: it.name, sources: refs(it) })),
-      quarantined: failed.map(({ content, reason }) => ({ revision: content.name, at: '2026-12-22T00:00:00Z', reason, message: '' })),
+      revisions: [stable, ...failed.map(({ content }) => content)].map((it) => ({
+        name: it.name,
+        sources: refs(it),
+      })),
+      quarantined: failed.map(({ content, reason }) => ({
+        revision: content.name,
+        at: '2026-12-22T00:00:00Z',
+        reason,
+        message: '',
+      })),
     },
   };
-  const reading: Reading = { kind: 'present', revision: live, observed: [], changedBy: null, editedAt: new Map() };
+  const reading: Reading = {
+    kind: 'present',
+    revision: live,
+    observed: [],
+    changedBy: null,
+    editedAt: new Map(),
+  };
   const next = renewalFirst(policy, [], reading, { reading, contents: [stable] });
   return {
     revision: next.reading.kind === 'present' ? next.reading.revision.name : null,

@@ -13,7 +13,12 @@ import type { DepartedPod, TargetPod, Millis, Pin, Revision } from '../plan/situ
 import { templateOfPod } from './observe-workloads.ts';
 import type { RevisionContent, SourceKind } from '../../lib/sources/content.ts';
 import type { Renewed } from '../../lib/sources/read.ts';
-import { digestIn, indexReferences, pinnedName, type SourceRef } from '../../lib/sources/revisions.ts';
+import {
+  digestIn,
+  indexReferences,
+  pinnedName,
+  type SourceRef,
+} from '../../lib/sources/revisions.ts';
 import { hasOptedIn } from '../../lib/kube/pod-marks.ts';
 
 export type PodInput = {
@@ -37,14 +42,27 @@ export type PodInput = {
 
 /** Converts a pod that gets a new revision by being replaced. */
 export function restartingPod(pod: Pod, input: PodInput): TargetPod {
-  const { owner, containers, slot, unpinnable, readySince, trouble, begunAt, startupMs = 0, firstReadyAt = null } = pod;
+  const {
+    owner,
+    containers,
+    slot,
+    unpinnable,
+    readySince,
+    trouble,
+    begunAt,
+    startupMs = 0,
+    firstReadyAt = null,
+  } = pod;
   const workload = owner === null ? undefined : input.workloadOf(owner);
   const readyAt = readySince === undefined ? null : readySince + (workload?.minReadyMs ?? 0);
   return {
     uid: pod.uid,
     name: pod.name,
     bornAt: pod.bornAt,
-    managed: workload !== undefined && (slot !== undefined || (unpinnable === undefined && hasOptedIn(pod.labels, input.isLabelled))),
+    managed:
+      workload !== undefined &&
+      (slot !== undefined ||
+        (unpinnable === undefined && hasOptedIn(pod.labels, input.isLabelled))),
     // Such a pod has its revision from its creation on, so it is never `booting`.
     phase: 'running',
     ready: readyAt !== null && readyAt <= input.now,
@@ -67,33 +85,51 @@ export function restartingPod(pod: Pod, input: PodInput): TargetPod {
       startupMs,
       firstReadyAt,
       readyAt,
-      blocked: workload === undefined ? null : sayPendingRelease(pod, workload, input.newestTemplateOf),
+      blocked:
+        workload === undefined ? null : sayPendingRelease(pod, workload, input.newestTemplateOf),
       unreplaced: input.unreplaced.get(pod.uid) ?? null,
       trouble:
         trouble === undefined
           ? null
-          : { cause: trouble.cause, message: sayTrouble(trouble, pod), isUnschedulable: trouble.isUnschedulable === true },
+          : {
+              cause: trouble.cause,
+              message: sayTrouble(trouble, pod),
+              isUnschedulable: trouble.isUnschedulable === true,
+            },
     },
   };
 }
 
 /** `running`: the revision that the pod's sidecar reported, or undefined. `startedAt`: the start of the rollout. */
-type Reloaded = { readonly hasSidecar: boolean; readonly running: Revision | undefined; readonly startedAt: Millis | null };
+type Reloaded = {
+  readonly hasSidecar: boolean;
+  readonly running: Revision | undefined;
+  readonly startedAt: Millis | null;
+};
 
 /** Converts a pod of a policy with `handle.restartOn`, while the policy replaces its pods. */
-export function reloadedPod(pod: Pod, { hasSidecar, running, startedAt }: Reloaded, input: PodInput): TargetPod {
+export function reloadedPod(
+  pod: Pod,
+  { hasSidecar, running, startedAt }: Reloaded,
+  input: PodInput,
+): TargetPod {
   const converted = restartingPod(pod, input);
   const { pin } = converted;
   if (pin === undefined) return converted;
   // A new pod without a sidecar missed the webhook, and stays managed. An older pod, or one that the webhook left out, is unmanaged.
-  const isLeftOut = pod.leftOut !== undefined || startedAt === null || !isSince(pod.bornAt, startedAt);
+  const isLeftOut =
+    pod.leftOut !== undefined || startedAt === null || !isSince(pod.bornAt, startedAt);
   if (!hasSidecar) return { ...converted, managed: converted.managed && !isLeftOut };
   const isStarting = pod.phase !== 'Running';
   const pinnedRevisions = pod.slot === undefined ? null : pin.on;
   // A running pod that has not reported to this leader may have reloaded since its creation. An unknown revision is no reason to replace it.
   const assumedRevisions = isStarting || pinnedRevisions?.length ? pinnedRevisions : null;
   const isManaged = pod.owner !== null && input.workloadOf(pod.owner) !== undefined;
-  return { ...converted, managed: isManaged, pin: { ...pin, isStarting, on: running === undefined ? assumedRevisions : [running] } };
+  return {
+    ...converted,
+    managed: isManaged,
+    pin: { ...pin, isStarting, on: running === undefined ? assumedRevisions : [running] },
+  };
 }
 
 /** The timeout of a handle is for a reload. A pod of a release has to start, and gets as long as a pod that is replaced. */
@@ -103,23 +139,37 @@ const RELEASE_STARTUP_MS: Millis = 300_000;
 export function podOfRelease(pod: Pod, reloaded: Reloaded, input: PodInput): TargetPod {
   const { pin, ...converted } = reloadedPod(pod, reloaded, input);
   const startupMs = Math.max(pin?.startupMs ?? 0, RELEASE_STARTUP_MS);
-  return { ...converted, ...(pin && { pin: { ...pin, isPinned: reloaded.hasSidecar, mayBeOlder: false, startupMs } }) };
+  return {
+    ...converted,
+    ...(pin && { pin: { ...pin, isPinned: reloaded.hasSidecar, mayBeOlder: false, startupMs } }),
+  };
 }
 
 /** Converts a pod of a policy that leaves. The pod is `managed` while it has the policy's sidecar or pin. */
 export function leavingPod(pod: Pod, managed: boolean, input: PodInput): TargetPod {
   const converted = restartingPod(pod, input);
   const workload = pod.owner === null ? undefined : input.workloadOf(pod.owner);
-  const withSidecar = workload?.hasSidecar ? `${pod.owner} has the sidecar in its own template: take it out there` : null;
-  const stranded = workload === undefined ? 'no controller recreates it: delete the pod yourself' : withSidecar;
+  const withSidecar = workload?.hasSidecar
+    ? `${pod.owner} has the sidecar in its own template: take it out there`
+    : null;
+  const stranded =
+    workload === undefined ? 'no controller recreates it: delete the pod yourself' : withSidecar;
   // Whatever such a pod reads equals stable, and no webhook is expected to pin its successor.
-  const pin = converted.pin && { ...converted.pin, on: null, isPinned: true, unpinnable: null, blocked: stranded ?? converted.pin.blocked };
+  const pin = converted.pin && {
+    ...converted.pin,
+    on: null,
+    isPinned: true,
+    unpinnable: null,
+    blocked: stranded ?? converted.pin.blocked,
+  };
   return { ...converted, managed, ...(pin && { pin }) };
 }
 
 /** Adds the pod's workload, its template, and its number in a StatefulSet. */
 export function withOwner(converted: TargetPod, pod: Pod): TargetPod {
-  const ordinal = pod.owner?.startsWith('StatefulSet ') ? (ordinalIn(pod.name) ?? undefined) : undefined;
+  const ordinal = pod.owner?.startsWith('StatefulSet ')
+    ? (ordinalIn(pod.name) ?? undefined)
+    : undefined;
   return { ...converted, owner: pod.owner ?? undefined, template: templateOfPod(pod), ordinal };
 }
 
@@ -131,11 +181,24 @@ export function departedPods(
 ): readonly DepartedPod[] {
   return selected.flatMap((pod): readonly DepartedPod[] => {
     const { uid, name, bornAt, phase, terminating, isDetached, isEvicted, readySince, slot } = pod;
-    const stillServes = phase !== 'ended' && (terminating || isDetached) && readySince !== undefined;
+    const stillServes =
+      phase !== 'ended' && (terminating || isDetached) && readySince !== undefined;
     if (!isEvicted && !stillServes) return [];
     const running = runningOf(pod);
-    const on = running !== undefined ? [running] : ((slot === undefined ? null : podRevisions(pod, input)) ?? [input.stable ?? '']);
-    return [{ uid, name, bornAt, template: templateOfPod(pod), state: isEvicted ? 'evicted' : 'serving', on }];
+    const on =
+      running !== undefined
+        ? [running]
+        : ((slot === undefined ? null : podRevisions(pod, input)) ?? [input.stable ?? '']);
+    return [
+      {
+        uid,
+        name,
+        bornAt,
+        template: templateOfPod(pod),
+        state: isEvicted ? 'evicted' : 'serving',
+        on,
+      },
+    ];
   });
 }
 
@@ -149,19 +212,28 @@ export function systemPod(pod: Pod, input: PodInput): TargetPod {
 function readsNoSource({ refersTo = [] }: Pod, { contents, renewed = [] }: PodInput): boolean {
   const { isLive } = indexReferences(refersTo);
   return (
-    contents.length > 0 && !contents.some(({ sources }) => sources.some(isLive)) && !renewed.some(({ source }) => refersTo.includes(source))
+    contents.length > 0 &&
+    !contents.some(({ sources }) => sources.some(isLive)) &&
+    !renewed.some(({ source }) => refersTo.includes(source))
   );
 }
 
 /** An app's last output may quote its Secrets, so it is left out for a pod with Secrets. With the cause `outside`, the text is not from the app. */
 function sayTrouble({ cause, message, words }: NonNullable<Pod['trouble']>, pod: Pod): string {
-  return words === null || (cause !== 'outside' && hasSecret(pod)) ? message : `${message}: ${words}`;
+  return words === null || (cause !== 'outside' && hasSecret(pod))
+    ? message
+    : `${message}: ${words}`;
 }
 
 /** The renewed sources that the pod reads, each with the digest that the webhook recorded. A pod may also be pinned to a copy from before a machine took the object over. */
-function renewedIn({ refersTo = [], renewed: recordedDigests = '' }: Pod, { renewed = [] }: PodInput): Partial<Pick<Pin, 'renewed'>> {
+function renewedIn(
+  { refersTo = [], renewed: recordedDigests = '' }: Pod,
+  { renewed = [] }: PodInput,
+): Partial<Pick<Pin, 'renewed'>> {
   if (renewed.length === 0) return {};
-  const digests = new Map(recordedDigests.split(',').map((entry) => entry.split('=', 2) as [string, string | undefined]));
+  const digests = new Map(
+    recordedDigests.split(',').map((entry) => entry.split('=', 2) as [string, string | undefined]),
+  );
   const { isLive, pinsOf } = indexReferences(refersTo);
   const readSources = renewed.flatMap(({ source }) => {
     const [kind, name] = source.split('/') as [SourceKind, string];
@@ -184,19 +256,29 @@ function podRevisions(
   const matchesPod = (source: SourceRef) => {
     const { kind, name, digest } = source;
     // If stable does not have this source, the live object counts for every revision.
-    const inStable = isLive(source) ? stableSources.find((it) => it.kind === kind && it.name === name) : undefined;
+    const inStable = isLive(source)
+      ? stableSources.find((it) => it.kind === kind && it.name === name)
+      : undefined;
     return (
-      (inStable === undefined || inStable.digest === digest) && pinsOf(source).every((ref) => ref === `${kind}/${pinnedName(name, digest)}`)
+      (inStable === undefined || inStable.digest === digest) &&
+      pinsOf(source).every((ref) => ref === `${kind}/${pinnedName(name, digest)}`)
     );
   };
   return contents.filter(({ sources }) => sources.every(matchesPod)).map(({ name }) => name);
 }
 
 /** The pod reads a live object that was edited after the pod started. A pinned pod can do so if the object was added to the policy later. */
-function isOlderThanEdit({ refersTo = [], begunAt, slot }: Pod, { editedAt, renewed = [] }: PodInput): boolean {
+function isOlderThanEdit(
+  { refersTo = [], begunAt, slot }: Pod,
+  { editedAt, renewed = [] }: PodInput,
+): boolean {
   // A pinned pod has recorded digests for the renewed sources.
-  const isRecorded = (ref: string) => slot !== undefined && renewed.some(({ source }) => source === ref);
-  return begunAt !== undefined && refersTo.some((ref) => begunAt < (editedAt.get(ref) ?? 0) && !isRecorded(ref));
+  const isRecorded = (ref: string) =>
+    slot !== undefined && renewed.some(({ source }) => source === ref);
+  return (
+    begunAt !== undefined &&
+    refersTo.some((ref) => begunAt < (editedAt.get(ref) ?? 0) && !isRecorded(ref))
+  );
 }
 
 /** Says that the pod's successor would have another template, or returns null. This applies only if the controller does not update old pods by itself. */

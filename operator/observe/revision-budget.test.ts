@@ -12,7 +12,11 @@ const STABLE = aRevision('stable', SMALL);
 
 /** Each `subarray` counts as other bytes. */
 function aRevision(name: string, bytes: Buffer = FOUR_MB.subarray()): RevisionContent {
-  return { name, content: name, sources: [{ name: 'web', digest: null, files: [{ key: 'a', bytes }] }] } as unknown as RevisionContent;
+  return {
+    name,
+    content: name,
+    sources: [{ name: 'web', digest: null, files: [{ key: 'a', bytes }] }],
+  } as unknown as RevisionContent;
 }
 
 function saying(revision: RevisionContent): Reading {
@@ -23,20 +27,33 @@ function saying(revision: RevisionContent): Reading {
 function aNamespace(others: number, bytes?: Buffer, stored = aRevision('earlier')) {
   const cache = createLeaderCache(Date.now);
   const base = aPolicy({ stableRevision: STABLE.name });
-  const policy = { ...base, spec: { ...base.spec, handle: {}, targets: { selector: {} } } } as typeof base;
+  const policy = {
+    ...base,
+    spec: { ...base.spec, handle: {}, targets: { selector: {} } },
+  } as typeof base;
   cache.keep(policy.metadata.uid, [STABLE]);
   const entries = Array.from({ length: others }, (_, i) => {
     cache.keep(`other-${i}`, [aRevision(`r${i}`, bytes)]);
-    return { kind: 'policy', policy: { ...policy, metadata: { ...policy.metadata, uid: `other-${i}` } } };
+    return {
+      kind: 'policy',
+      policy: { ...policy, metadata: { ...policy.metadata, uid: `other-${i}` } },
+    };
   });
-  const revisions = { load: async () => stored, loadStable: async () => ({ content: stored, live: new Map() }) };
+  const revisions = {
+    load: async () => stored,
+    loadStable: async () => ({ content: stored, live: new Map() }),
+  };
   const context = {
     cache,
     revisions,
     pods: { list: () => [] },
     policies: { list: () => [...entries, { kind: 'policy', policy }] },
   } as unknown as Context;
-  return { policy, context, kept: () => cache.contentsOf(policy.metadata.uid).map(({ name }) => name) };
+  return {
+    policy,
+    context,
+    kept: () => cache.contentsOf(policy.metadata.uid).map(({ name }) => name),
+  };
 }
 
 for (const [others, bytes, edit, kind, message] of [
@@ -44,8 +61,20 @@ for (const [others, bytes, edit, kind, message] of [
   [50, undefined, aRevision('new'), 'held', 'the next large one does not fit'],
   [50, undefined, aRevision('new', SMALL), 'present', 'a small one still fits'],
   [70, undefined, STABLE, 'present', 'stable always has room'],
-  [70, undefined, { ...STABLE, name: 'renamed' }, 'present', 'the content of stable has room under any name'],
-  [500, FOUR_MB, aRevision('new'), 'present', 'policies that read the same ConfigMap share its bytes'],
+  [
+    70,
+    undefined,
+    { ...STABLE, name: 'renamed' },
+    'present',
+    'the content of stable has room under any name',
+  ],
+  [
+    500,
+    FOUR_MB,
+    aRevision('new'),
+    'present',
+    'policies that read the same ConfigMap share its bytes',
+  ],
 ] as const)
   test(`an edit beside ${others} revisions of 4 MB is ${kind}: ${message}`, async () => {
     const { policy, context, kept } = aNamespace(others, bytes);
@@ -56,14 +85,23 @@ for (const [others, bytes, edit, kind, message] of [
 
 test('an edit takes the room of the edit before it', async () => {
   const { policy, context, kept } = aNamespace(49);
-  for (const name of ['first', 'second']) await loadContents(policy, saying(aRevision(name)), new Map(), context);
+  for (const name of ['first', 'second'])
+    await loadContents(policy, saying(aRevision(name)), new Map(), context);
   assert.deepEqual(kept(), ['stable', 'second']);
 });
 
 test('a small renewal has room while a large edit waits', async () => {
   const { policy, context } = aNamespace(50);
-  const { reading, isOverBudget } = await loadContents(policy, saying(aRevision('new')), new Map(), context);
-  assert.deepEqual([isOverBudget(reading), isOverBudget(saying(aRevision('renewal', SMALL)))], [true, false]);
+  const { reading, isOverBudget } = await loadContents(
+    policy,
+    saying(aRevision('new')),
+    new Map(),
+    context,
+  );
+  assert.deepEqual(
+    [isOverBudget(reading), isOverBudget(saying(aRevision('renewal', SMALL)))],
+    [true, false],
+  );
 });
 
 for (const [others, isHeld, what] of [
@@ -72,13 +110,26 @@ for (const [others, isHeld, what] of [
 ] as const) {
   test(`a revision to go back to ${what}`, async () => {
     const { policy, context } = aNamespace(others);
-    const { reading, isOverBudget, missing } = await loadContents(policy, saying(STABLE), new Map([['earlier', []]]), context);
-    assert.deepEqual([isOverBudget(reading), missing.get('earlier')], [isHeld, isHeld ? OVER_BUDGET : undefined]);
+    const { reading, isOverBudget, missing } = await loadContents(
+      policy,
+      saying(STABLE),
+      new Map([['earlier', []]]),
+      context,
+    );
+    assert.deepEqual(
+      [isOverBudget(reading), missing.get('earlier')],
+      [isHeld, isHeld ? OVER_BUDGET : undefined],
+    );
   });
 
   test(`the revision that pods of a new policy start on ${what}`, async () => {
     const { policy, context, kept } = aNamespace(others);
-    const { reading, isOverBudget } = await loadContents({ ...policy, status: {} }, saying(STABLE), new Map(), context);
+    const { reading, isOverBudget } = await loadContents(
+      { ...policy, status: {} },
+      saying(STABLE),
+      new Map(),
+      context,
+    );
     assert.deepEqual([isOverBudget(reading), kept().includes('earlier')], [isHeld, !isHeld]);
   });
 }
@@ -90,7 +141,10 @@ test('earlier revisions that are wanted at once share the room, and none is load
   const wanted = new Map(Array.from({ length: 200 }, (_, i) => [`earlier-${i}`, []]));
   for (const expected of [8, 1]) {
     loads = 0;
-    const { missing } = await loadContents(policy, saying(STABLE), wanted, { ...context, revisions } as unknown as Context);
+    const { missing } = await loadContents(policy, saying(STABLE), wanted, {
+      ...context,
+      revisions,
+    } as unknown as Context);
     assert.deepEqual([loads, kept().length, missing.size], [expected, 8, 193]);
   }
 });

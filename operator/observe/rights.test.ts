@@ -4,13 +4,23 @@ import { SEES_ALL, type Sees } from './rights.ts';
 import { aPolicy } from '../report/history/testing/a-shop.ts';
 import { missingRight } from './rights.ts';
 
-const BY_SECRET = { sources: [{ configMap: { name: 'web', optional: false } }, { secret: { name: 'tls', optional: true } }] };
+const BY_SECRET = {
+  sources: [
+    { configMap: { name: 'web', optional: false } },
+    { secret: { name: 'tls', optional: true } },
+  ],
+};
 const noSecrets = { ...SEES_ALL, secrets: (namespace: string) => namespace === 'elsewhere' };
 const noNodes = { ...SEES_ALL, nodes: false };
 const over = (spread: string) => ({ waves: [{ upTo: 1 }, { upTo: '100%', spread }] });
 
 const cases: readonly (readonly [why: string, spec: object, sees: Sees, says: RegExp | null])[] = [
-  ['who sees all lacks nothing', { ...BY_SECRET, ...over('topology.kubernetes.io/zone') }, SEES_ALL, null],
+  [
+    'who sees all lacks nothing',
+    { ...BY_SECRET, ...over('topology.kubernetes.io/zone') },
+    SEES_ALL,
+    null,
+  ],
   ['a policy of ConfigMaps needs no Secrets', {}, noSecrets, null],
   [
     'a Secret that is optional is none to pass over either',
@@ -31,7 +41,13 @@ const cases: readonly (readonly [why: string, spec: object, sees: Sees, says: Re
 for (const [why, spec, sees, says] of cases)
   test(why, () => {
     const { metadata, spec: plain } = aPolicy({});
-    const message = missingRight({ metadata, spec: { ...plain, waves: [{ upTo: '100%' }], ...spec } as unknown as typeof plain }, sees);
+    const message = missingRight(
+      {
+        metadata,
+        spec: { ...plain, waves: [{ upTo: '100%' }], ...spec } as unknown as typeof plain,
+      },
+      sees,
+    );
     if (says === null) assert.equal(message, null);
     else assert.match(message ?? '', says);
   });

@@ -22,19 +22,33 @@ export type Sees = {
 };
 
 export const ALL_RIGHTS: Rights = Object.freeze({ namespaces: null, secretsIn: null });
-export const SEES_ALL: Sees = Object.freeze({ policiesSince: () => 0, secrets: () => true, nodes: true });
+export const SEES_ALL: Sees = Object.freeze({
+  policiesSince: () => 0,
+  secrets: () => true,
+  nodes: true,
+});
 
 /** The namespaces to watch for that kind. `[null]` means one watch over all namespaces. */
-export function watchedNamespaces({ namespaces, secretsIn }: Rights, kind?: Source['kind']): readonly (string | null)[] {
+export function watchedNamespaces(
+  { namespaces, secretsIn }: Rights,
+  kind?: Source['kind'],
+): readonly (string | null)[] {
   return (kind === 'Secret' ? (secretsIn ?? namespaces) : namespaces) ?? [null];
 }
 
 /** Returns a message with advice if the policy needs a right that the operator lacks. Otherwise null. */
-export function missingRight({ metadata: { namespace }, spec }: Pick<ReloadPolicy, 'metadata' | 'spec'>, sees: Sees): string | null {
-  const secrets = sourcesOf(spec.sources).flatMap(({ kind, name }) => (kind === 'Secret' ? [name] : []));
+export function missingRight(
+  { metadata: { namespace }, spec }: Pick<ReloadPolicy, 'metadata' | 'spec'>,
+  sees: Sees,
+): string | null {
+  const secrets = sourcesOf(spec.sources).flatMap(({ kind, name }) =>
+    kind === 'Secret' ? [name] : [],
+  );
   if (secrets.length > 0 && !sees.secrets(namespace))
     return `the operator has no right to Secrets in ${namespace}, such as the source ${secrets[0]}: grant it by the chart's value secrets`;
-  const spread = spec.waves.find((wave) => wave.spread !== undefined && wave.spread !== HOSTNAME)?.spread;
+  const spread = spec.waves.find(
+    (wave) => wave.spread !== undefined && wave.spread !== HOSTNAME,
+  )?.spread;
   if (spread !== undefined && !sees.nodes)
     return `the operator has no right to Nodes, and so knows no ${spread} to spread a wave over: spread it over ${HOSTNAME}`;
   return null;

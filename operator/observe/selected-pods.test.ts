@@ -4,27 +4,64 @@ import type { Container } from '../../lib/kube/containers.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { type Pod, type RawPod, stripPod } from '../../lib/kube/pods.ts';
 import type { TargetPod } from '../plan/situation.ts';
-import { budgetsOver, isTargetPod, countJobPods, sidecarPod, topologyOf, whyLeftOut } from './selected-pods.ts';
+import {
+  budgetsOver,
+  isTargetPod,
+  countJobPods,
+  sidecarPod,
+  topologyOf,
+  whyLeftOut,
+} from './selected-pods.ts';
 
-const runs = (name: string, ...starts: number[]): Container => ({ name, ready: true, id: `${name}-id`, starts, endedAt: null });
+const runs = (name: string, ...starts: number[]): Container => ({
+  name,
+  ready: true,
+  id: `${name}-id`,
+  starts,
+  endedAt: null,
+});
 const app = runs('app', 10);
 const dying: Container = { name: 'proxy', ready: false, id: null, starts: [5, 20], endedAt: 30 };
 
 /** How a pod stands whose policy signals that container. */
 const targetPodIn = (nativeSidecars: readonly Container[], signalled?: string) => {
-  const pod = { uid: 'u', name: 'web-1', phase: 'Running', containers: [app], nativeSidecars } as unknown as Pod;
-  const { ready, startedAt, endedAt } = sidecarPod(pod, true, undefined, {}, () => undefined, signalled);
+  const pod = {
+    uid: 'u',
+    name: 'web-1',
+    phase: 'Running',
+    containers: [app],
+    nativeSidecars,
+  } as unknown as Pod;
+  const { ready, startedAt, endedAt } = sidecarPod(
+    pod,
+    true,
+    undefined,
+    {},
+    () => undefined,
+    signalled,
+  );
   return { ready, startedAt, endedAt };
 };
 const appAlone = { ready: true, startedAt: [10], endedAt: [] };
 
 for (const [nativeSidecars, signalled, expected, why] of [
-  [[dying], 'proxy', { ready: false, startedAt: [10, 5, 20], endedAt: [30] }, 'a native sidecar that is signalled is of the app'],
+  [
+    [dying],
+    'proxy',
+    { ready: false, startedAt: [10, 5, 20], endedAt: [30] },
+    'a native sidecar that is signalled is of the app',
+  ],
   [[dying], 'app', appAlone, 'one that is not signalled is none of the policy’s'],
   [[dying], undefined, appAlone, 'nor is one where no container is named'],
-  [[runs('proxy', 5)], 'proxy', { ready: true, startedAt: [10, 5], endedAt: [] }, 'one that runs is well'],
+  [
+    [runs('proxy', 5)],
+    'proxy',
+    { ready: true, startedAt: [10, 5], endedAt: [] },
+    'one that runs is well',
+  ],
 ] as const)
-  test(`${signalled ?? 'no container'} is signalled: ${why}`, () => assert.deepEqual(targetPodIn(nativeSidecars, signalled), expected));
+  test(`${signalled ?? 'no container'} is signalled: ${why}`, () =>
+    assert.deepEqual(targetPodIn(nativeSidecars, signalled), expected));
 
 const aPod = (spec: RawPod['spec'], annotations: Record<string, string> = {}): Pod =>
   stripPod({
@@ -60,18 +97,33 @@ const HOST = 'kubernetes.io/hostname';
 const labelsOf = (node: string) => ({ 'node-1': { [ZONE]: 'eu-1', [HOST]: 'other' } })[node];
 
 const cases: [node: string | null, topology: Record<string, string>, why: string][] = [
-  ['node-1', { [ZONE]: 'eu-1', [HOST]: 'node-1' }, 'a host is the node itself, whatever its label says'],
-  ['node-2', { [ZONE]: '', [HOST]: 'node-2' }, 'a node without the label, or that is not known, has an empty value'],
+  [
+    'node-1',
+    { [ZONE]: 'eu-1', [HOST]: 'node-1' },
+    'a host is the node itself, whatever its label says',
+  ],
+  [
+    'node-2',
+    { [ZONE]: '', [HOST]: 'node-2' },
+    'a node without the label, or that is not known, has an empty value',
+  ],
   [null, { [ZONE]: '', [HOST]: '' }, 'so has a pod that waits for its node'],
 ];
 for (const [node, topology, why] of cases) {
-  test(`topology of a pod on ${node}: ${why}`, () => assert.deepEqual(topologyOf({ node } as Pod, [ZONE, HOST], labelsOf), topology));
+  test(`topology of a pod on ${node}: ${why}`, () =>
+    assert.deepEqual(topologyOf({ node } as Pod, [ZONE, HOST], labelsOf), topology));
 }
 
-test('what no wave is spread over is not asked', () => assert.deepEqual(topologyOf({ node: 'node-1' } as Pod, [], labelsOf), {}));
+test('what no wave is spread over is not asked', () =>
+  assert.deepEqual(topologyOf({ node: 'node-1' } as Pod, [], labelsOf), {}));
 
 const pod = (uid: string, app: string) => ({ uid, labels: { app } }) as unknown as Pod;
-const budget = (name: string, app: string, left: number) => ({ name, namespace: 'shop', selector: { matchLabels: { app } }, left });
+const budget = (name: string, app: string, left: number) => ({
+  name,
+  namespace: 'shop',
+  selector: { matchLabels: { app } },
+  left,
+});
 
 test('a budget counts with the pods that it covers, and one that covers none does not count', () => {
   const fleet = [pod('a', 'web'), pod('b', 'web'), pod('c', 'db')];

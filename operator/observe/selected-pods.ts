@@ -69,7 +69,10 @@ export function isAlive({ terminating, phase }: Pod): boolean {
 }
 
 /** Returns the revision name for the files that a sidecar reports, if the reconcile knows them. `content` is their digest. */
-export type Naming = (files: { readonly content: string; readonly revision: string | null }) => Revision | undefined;
+export type Naming = (files: {
+  readonly content: string;
+  readonly revision: string | null;
+}) => Revision | undefined;
 
 /**
  * Converts a pod that gets its config from a sidecar. This runs for every pod in every reconcile, so equal values are shared. `managed`: the pod has the policy's
@@ -93,22 +96,36 @@ export function sidecarPod(
     ready: containers.length > 0 && containers.every(isReady),
     unreadySince: pod.unreadySince,
     readySince: pod.readySince,
-    startedAt: containers.length === 1 && containers[0] ? containers[0].starts : containers.flatMap(({ starts }) => starts),
+    startedAt:
+      containers.length === 1 && containers[0]
+        ? containers[0].starts
+        : containers.flatMap(({ starts }) => starts),
     endedAt: containers.some(hasEnded) ? containers.flatMap(({ endedAt }) => endedAt ?? []) : NONE,
     topology,
     link: report?.link ?? UNREPORTED,
     running: report
-      ? { revision: runningRevision(report, revisionNameOf), at: report.running?.at ?? 0, proof: report.running?.proof ?? 'Booted' }
+      ? {
+          revision: runningRevision(report, revisionNameOf),
+          at: report.running?.at ?? 0,
+          proof: report.running?.proof ?? 'Booted',
+        }
       : null,
     asked: report?.asked
-      ? { revision: revisionNameOf(report.asked) ?? report.asked.revision, attempt: report.asked.attempt, at: report.asked.at }
+      ? {
+          revision: revisionNameOf(report.asked) ?? report.asked.revision,
+          attempt: report.asked.attempt,
+          at: report.asked.at,
+        }
       : null,
     refused: report?.refused ? readRefusal(report.refused, revisionNameOf(report.refused)) : null,
   };
 }
 
 /** A native sidecar that the policy signals counts as an app container, because a reload may break it. */
-function appContainers({ containers, nativeSidecars }: Pod, signalled: string | undefined): readonly Container[] {
+function appContainers(
+  { containers, nativeSidecars }: Pod,
+  signalled: string | undefined,
+): readonly Container[] {
   const native = nativeSidecars?.find(({ name }) => name === signalled);
   return native ? [...containers, native] : containers;
 }
@@ -131,9 +148,14 @@ function runningRevision({ running }: Report, revisionNameOf: Naming): Revision 
 export const HOSTNAME = 'kubernetes.io/hostname';
 
 /** The values of the `spreads` labels on the pod's node. A value is '' if the label or the node is missing. */
-export function topologyOf({ node }: Pod, spreads: readonly string[], labelsOf: (node: string) => Labels | undefined): Labels {
+export function topologyOf(
+  { node }: Pod,
+  spreads: readonly string[],
+  labelsOf: (node: string) => Labels | undefined,
+): Labels {
   if (spreads.length === 0) return NO_TOPOLOGY;
-  const valueOf = (key: string) => (node === null ? undefined : key === HOSTNAME ? node : labelsOf(node)?.[key]);
+  const valueOf = (key: string) =>
+    node === null ? undefined : key === HOSTNAME ? node : labelsOf(node)?.[key];
   return Object.fromEntries(spreads.map((key) => [key, valueOf(key) ?? '']));
 }
 
@@ -144,7 +166,10 @@ const NO_TOPOLOGY: Labels = {};
 const MAX_BUDGETS = 200;
 
 /** The PodDisruptionBudgets that cover one of the pods. Above `MAX_BUDGETS`, none is checked, and no pod may be disrupted. */
-export function budgetsOver(pods: readonly Pod[], budgets: readonly DisruptionBudget[]): readonly Budget[] {
+export function budgetsOver(
+  pods: readonly Pod[],
+  budgets: readonly DisruptionBudget[],
+): readonly Budget[] {
   if (budgets.length > MAX_BUDGETS && pods.length > 0) {
     const name = `(not checked: the namespace has ${budgets.length} budgets, and the limit is ${MAX_BUDGETS})`;
     return [{ name, left: 0, uids: new Set(pods.map(({ uid }) => uid)) }];
@@ -156,7 +181,10 @@ export function budgetsOver(pods: readonly Pod[], budgets: readonly DisruptionBu
 }
 
 /** The link address of the policy's sidecar, by pod uid. Pods without that sidecar are left out. */
-export function addressesIn(pods: readonly Pod[], policy: ReloadPolicy): ReadonlyMap<string, string> {
+export function addressesIn(
+  pods: readonly Pod[],
+  policy: ReloadPolicy,
+): ReadonlyMap<string, string> {
   const findSidecar = sidecarOf(policy);
   const addresses = new Map<string, string>();
   for (const pod of pods) {
@@ -167,7 +195,9 @@ export function addressesIn(pods: readonly Pod[], policy: ReloadPolicy): Readonl
 }
 
 /** All addresses that may connect for a pod. The default address is always included, because a pod without our sidecar has a token too. */
-export function sidecarsIn(pod: Pod): readonly { readonly container: string; readonly address: string }[] {
+export function sidecarsIn(
+  pod: Pod,
+): readonly { readonly container: string; readonly address: string }[] {
   const containers = [SIDECAR_CONTAINER, ...(pod.sidecars ?? [])];
   return containers.map((container) => ({ container, address: addressIn(pod, container) }));
 }
@@ -178,6 +208,9 @@ function addressIn({ uid }: Pod, container: string): string {
 }
 
 /** Sidecars call the message of a refusal `because`. `revision` is the operator's name for the refused content, if it has one. */
-function readRefusal({ because, ...refusal }: NonNullable<Report['refused']>, revision: string | null | undefined) {
+function readRefusal(
+  { because, ...refusal }: NonNullable<Report['refused']>,
+  revision: string | null | undefined,
+) {
   return { ...refusal, message: because, revision: revision ?? refusal.revision };
 }

@@ -7,7 +7,13 @@ import { waitForTurn } from './other-policies.ts';
 const sourcesAt = (digest: string) => [{ kind: 'ConfigMap' as const, name: 'shared', digest }];
 const OLD = { name: 'r1', sources: sourcesAt('1') };
 const NEW = { name: 'r2', sources: sourcesAt('2') };
-const AT_REST: ReloadPolicyStatus = { rollout: 1, phase: 'Healthy', stableRevision: 'r1', revisions: [OLD], pods: { managed: 3 } as never };
+const AT_REST: ReloadPolicyStatus = {
+  rollout: 1,
+  phase: 'Healthy',
+  stableRevision: 'r1',
+  revisions: [OLD],
+  pods: { managed: 3 } as never,
+};
 const ROLLING: ReloadPolicyStatus = {
   ...AT_REST,
   phase: 'Progressing',
@@ -17,7 +23,10 @@ const ROLLING: ReloadPolicyStatus = {
 };
 
 /** Policy web sees the edit, and policy api, which reads the same ConfigMap, has that status. */
-function ask(status: ReloadPolicyStatus, { now = 0, turns = createExpiring<string>(10, () => now), who = 'web' } = {}) {
+function ask(
+  status: ReloadPolicyStatus,
+  { now = 0, turns = createExpiring<string>(10, () => now), who = 'web' } = {},
+) {
   const policies = [aPolicy('web', AT_REST), aPolicy('api', status)];
   const asking = policies.find(({ metadata }) => metadata.name === who);
   const context = {
@@ -25,7 +34,12 @@ function ask(status: ReloadPolicyStatus, { now = 0, turns = createExpiring<strin
     reloads: { list: () => [] },
     cache: { newest: (policy: unknown) => policy, turns },
   };
-  return waitForTurn(asking as never, { kind: 'present', revision: NEW } as never, context as never, now);
+  return waitForTurn(
+    asking as never,
+    { kind: 'present', revision: NEW } as never,
+    context as never,
+    now,
+  );
 }
 
 function aPolicy(name: string, status: ReloadPolicyStatus) {
@@ -35,39 +49,74 @@ function aPolicy(name: string, status: ReloadPolicyStatus) {
 
 const cases: [what: string, status: ReloadPolicyStatus, expected: ReturnType<typeof ask>][] = [
   ['has not begun: this one begins', AT_REST, null],
-  ['rolls it out, and its first wave has not passed: this one waits', ROLLING, { kind: 'begun', policy: 'api' }],
-  ['has passed its first wave: this one follows', { ...ROLLING, waves: [{ upTo: '1', passedAt: 'now' } as never] }, null],
+  [
+    'rolls it out, and its first wave has not passed: this one waits',
+    ROLLING,
+    { kind: 'begun', policy: 'api' },
+  ],
+  [
+    'has passed its first wave: this one follows',
+    { ...ROLLING, waves: [{ upTo: '1', passedAt: 'now' } as never] },
+    null,
+  ],
   [
     'is held for long: it gives up its turn',
-    { ...ROLLING, phase: 'Paused', waves: [{ upTo: '1', openedAt: '1969-12-31T23:50:00Z' } as never] },
+    {
+      ...ROLLING,
+      phase: 'Paused',
+      waves: [{ upTo: '1', openedAt: '1969-12-31T23:50:00Z' } as never],
+    },
     null,
   ],
   [
     'is held, and one of its pods has the edit: this one waits',
-    { ...ROLLING, phase: 'Paused', waves: [{ upTo: '1', openedAt: '1969-12-31T23:50:01Z' } as never] },
+    {
+      ...ROLLING,
+      phase: 'Paused',
+      waves: [{ upTo: '1', openedAt: '1969-12-31T23:50:01Z' } as never],
+    },
     { kind: 'begun', policy: 'api' },
   ],
   ['has no pods: it proves nothing', { ...ROLLING, pods: { managed: 0 } as never }, null],
-  ['has it as stable: this one follows', { ...AT_REST, stableRevision: 'r2', revisions: [NEW] }, null],
+  [
+    'has it as stable: this one follows',
+    { ...AT_REST, stableRevision: 'r2', revisions: [NEW] },
+    null,
+  ],
   [
     'refused it: this one waits for another edit',
-    { ...AT_REST, revisions: [OLD, NEW], quarantined: [{ revision: 'r2', reason: 'MemberRefused', message: '', at: '' }] },
+    {
+      ...AT_REST,
+      revisions: [OLD, NEW],
+      quarantined: [{ revision: 'r2', reason: 'MemberRefused', message: '', at: '' }],
+    },
     { kind: 'refused', policy: 'api' },
   ],
   [
     'tries it once more: this one waits',
-    { ...AT_REST, revisions: [OLD, NEW], quarantined: [{ revision: 'r2', reason: 'Undecided', message: '', at: '1970-01-01T00:00:00Z' }] },
+    {
+      ...AT_REST,
+      revisions: [OLD, NEW],
+      quarantined: [
+        { revision: 'r2', reason: 'Undecided', message: '', at: '1970-01-01T00:00:00Z' },
+      ],
+    },
     { kind: 'begun', policy: 'api' },
   ],
   [
     'was told by a person to go back: that says nothing of the edit',
-    { ...AT_REST, revisions: [OLD, NEW], quarantined: [{ revision: 'r2', reason: 'Undone', message: '', at: '' }] },
+    {
+      ...AT_REST,
+      revisions: [OLD, NEW],
+      quarantined: [{ revision: 'r2', reason: 'Undone', message: '', at: '' }],
+    },
     null,
   ],
 ];
 
 for (const [what, status, expected] of cases)
-  test(`of two policies that read the edited source, the other one ${what}`, () => assert.deepEqual(ask(status), expected));
+  test(`of two policies that read the edited source, the other one ${what}`, () =>
+    assert.deepEqual(ask(status), expected));
 
 test('of two passes at the same time one takes the turn, and loses it if it does not begin', () => {
   let now = 0;

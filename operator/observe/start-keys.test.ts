@@ -8,15 +8,19 @@ import { startReader } from './observe-pods.ts';
 type Data = Readonly<Record<string, string>>;
 const contentOf = (data: Data, secret: Data = {}) =>
   revisionOf(
-    [['ConfigMap', 'web', data] as const, ['Secret', 'login', secret] as const].map(([kind, name, its]) => ({
-      kind,
-      name,
-      digest: JSON.stringify(its),
-      files: Object.entries(its).map(([key, text]) => ({ key, bytes: Buffer.from(text) })),
-    })),
+    [['ConfigMap', 'web', data] as const, ['Secret', 'login', secret] as const].map(
+      ([kind, name, its]) => ({
+        kind,
+        name,
+        digest: JSON.stringify(its),
+        files: Object.entries(its).map(([key, text]) => ({ key, bytes: Buffer.from(text) })),
+      }),
+    ),
   );
 
-const env = (name: string, key: string) => ({ env: [{ valueFrom: { configMapKeyRef: { name, key } } }] });
+const env = (name: string, key: string) => ({
+  env: [{ valueFrom: { configMapKeyRef: { name, key } } }],
+});
 const all = { envFrom: [{ secretRef: { name: 'login' } }] };
 /** As the API server has a pod with our sidecar. */
 const aPod = (app: object) =>
@@ -34,12 +38,47 @@ const cases: readonly (readonly [
   secret: Data,
   is: boolean,
 ])[] = [
-  ['a key that is named', { keys: ['listen.conf'] }, {}, { ...BEFORE, 'listen.conf': '81' }, {}, true],
-  ['a key that a pattern names', { keys: ['listen.*'] }, {}, { ...BEFORE, 'listen.conf': '81' }, {}, true],
-  ['a new key that a pattern names', { keys: ['listen.*'] }, {}, { ...BEFORE, 'listen.yaml': '81' }, {}, true],
+  [
+    'a key that is named',
+    { keys: ['listen.conf'] },
+    {},
+    { ...BEFORE, 'listen.conf': '81' },
+    {},
+    true,
+  ],
+  [
+    'a key that a pattern names',
+    { keys: ['listen.*'] },
+    {},
+    { ...BEFORE, 'listen.conf': '81' },
+    {},
+    true,
+  ],
+  [
+    'a new key that a pattern names',
+    { keys: ['listen.*'] },
+    {},
+    { ...BEFORE, 'listen.yaml': '81' },
+    {},
+    true,
+  ],
   ['another key', { keys: ['listen.*'] }, {}, { ...BEFORE, 'app.conf': 'b' }, {}, false],
-  ['a key that is shorter than the pattern', { keys: ['app.c*.conf'] }, {}, { ...BEFORE, 'app.conf': 'b' }, {}, false],
-  ['a key of a variable', { variables: true }, env('web', 'LEVEL'), { ...BEFORE, LEVEL: 'debug' }, {}, true],
+  [
+    'a key that is shorter than the pattern',
+    { keys: ['app.c*.conf'] },
+    {},
+    { ...BEFORE, 'app.conf': 'b' },
+    {},
+    false,
+  ],
+  [
+    'a key of a variable',
+    { variables: true },
+    env('web', 'LEVEL'),
+    { ...BEFORE, LEVEL: 'debug' },
+    {},
+    true,
+  ],
   [
     'a key of a variable of a pinned pod',
     { variables: true },
@@ -48,10 +87,31 @@ const cases: readonly (readonly [
     {},
     true,
   ],
-  ['a key beside that of a variable', { variables: true }, env('web', 'LEVEL'), { ...BEFORE, 'app.conf': 'b' }, {}, false],
-  ['a variable of another object', { variables: true }, env('other', 'LEVEL'), { ...BEFORE, LEVEL: 'debug' }, {}, false],
+  [
+    'a key beside that of a variable',
+    { variables: true },
+    env('web', 'LEVEL'),
+    { ...BEFORE, 'app.conf': 'b' },
+    {},
+    false,
+  ],
+  [
+    'a variable of another object',
+    { variables: true },
+    env('other', 'LEVEL'),
+    { ...BEFORE, LEVEL: 'debug' },
+    {},
+    false,
+  ],
   ['a Secret whose keys are all variables', { variables: true }, all, BEFORE, { TOKEN: 'x' }, true],
-  ['a variable, where keys alone are meant', { keys: ['listen.*'] }, env('web', 'LEVEL'), { ...BEFORE, LEVEL: 'debug' }, {}, false],
+  [
+    'a variable, where keys alone are meant',
+    { keys: ['listen.*'] },
+    env('web', 'LEVEL'),
+    { ...BEFORE, LEVEL: 'debug' },
+    {},
+    false,
+  ],
 ];
 for (const [what, { keys, variables = false }, app, edit, secret, isStart] of cases)
   test(`an edit of ${what} ${isStart ? 'needs a restart' : 'needs none'}`, () => {
@@ -59,9 +119,14 @@ for (const [what, { keys, variables = false }, app, edit, secret, isStart] of ca
     assert.equal(startOf(contentOf(BEFORE)) !== startOf(contentOf(edit, secret)), isStart);
   });
 
-test('a hundred thousand variables are not compared with each of ten thousand keys', { timeout: 60_000 }, () => {
+test('a hundred thousand variables are not compared with each of ten thousand keys', {
+  timeout: 60_000,
+}, () => {
   const pods = Array.from({ length: 20 }, (_, pod) => ({
-    variables: Array.from({ length: 5_000 }, (_, i) => `ConfigMap/web-0123456789abcdef/${pod}.${i}`),
+    variables: Array.from(
+      { length: 5_000 },
+      (_, i) => `ConfigMap/web-0123456789abcdef/${pod}.${i}`,
+    ),
   })) as unknown as Pod[];
   const data = Object.fromEntries(Array.from({ length: 10_000 }, (_, i) => [`0.${i}`, '']));
   const starts = startReader({ variables: true, timeout: '5m' }, pods)(contentOf(data));
@@ -70,6 +135,11 @@ test('a hundred thousand variables are not compared with each of ten thousand ke
 
 test('the keys of a revision are looked at once, however many pods run it', () => {
   let looks = 0;
-  replacesNow({ startOf: () => `${++looks}`, progress: null, running: Array(300).fill('r1'), hasDetached: false });
+  replacesNow({
+    startOf: () => `${++looks}`,
+    progress: null,
+    running: Array(300).fill('r1'),
+    hasDetached: false,
+  });
   assert.equal(looks, 1);
 });

@@ -74,7 +74,8 @@ export const CAUSES: Readonly<Record<StartCause['kind'], Cause>> = {
     ...EDIT,
     restart: {
       concerns: ({ managed }) => managed,
-      isBehind: (_, { managed, pin }) => managed && (pin?.isPinned === false || pin?.mayBeOlder === true),
+      isBehind: (_, { managed, pin }) =>
+        managed && (pin?.isPinned === false || pin?.mayBeOlder === true),
       isWanted: ({ isPinning = false }) => isPinning,
       say: () => ({ reason: 'Pinning' }),
     },
@@ -112,6 +113,8 @@ export function hasWayBack({ progress, releases }: Snapshot): boolean {
   return (
     currentRestart(progress) === undefined &&
     goesBack(progress.noWaves) &&
-    open.every(({ noWaves, isSameSpec }) => goesBack(noWaves) || (noWaves === 'Recreate' && isSameSpec))
+    open.every(
+      ({ noWaves, isSameSpec }) => goesBack(noWaves) || (noWaves === 'Recreate' && isSameSpec),
+    )
   );
 }

@@ -32,7 +32,8 @@ const exemption: Exemption = {
   cause: 'NotStarted',
   message: 'the pod did not start',
 };
-const without = (changes: Partial<StartingPod>) => aPod({ uid: 'web-2', name: 'web-2', isManaged: false, bornAt: AT + 3_000, ...changes });
+const without = (changes: Partial<StartingPod>) =>
+  aPod({ uid: 'web-2', name: 'web-2', isManaged: false, bornAt: AT + 3_000, ...changes });
 
 type Given = {
   readonly pods?: readonly StartingPod[];
@@ -47,24 +48,67 @@ type Given = {
   readonly live?: string;
 };
 const atRest: Progress = { ...INITIAL_PROGRESS, stable: 'r1', outcome: 'Succeeded' };
-const decide = ({ pods = [], refused, before = [], now = AT, template = 'web-1a', handle = 'h1', isPinning = false, ...given }: Given) => {
-  const workloads = [{ template, pods, refused: refused === undefined ? null : { since: AT - 10_000, message: refused } }];
+const decide = ({
+  pods = [],
+  refused,
+  before = [],
+  now = AT,
+  template = 'web-1a',
+  handle = 'h1',
+  isPinning = false,
+  ...given
+}: Given) => {
+  const workloads = [
+    {
+      template,
+      pods,
+      refused: refused === undefined ? null : { since: AT - 10_000, message: refused },
+    },
+  ];
   const progress = { ...atRest, ...given.progress };
   const source = { kind: 'present', revision: given.live ?? 'r1' } as const;
-  const { exemptions, remove } = decideExemptions({ before, handle, workloads, isPinning, progress, source, now });
+  const { exemptions, remove } = decideExemptions({
+    before,
+    handle,
+    workloads,
+    isPinning,
+    progress,
+    source,
+    now,
+  });
   return [exemptions[0]?.verdict ?? null, remove.map(({ name }) => name)];
 };
 
 for (const [given, expected, why] of [
-  [{ pods: [aPod()] }, ['Trying', []], 'three starts in vain are a reason to try without the sidecar'],
-  [{ pods: [aPod({ starts: [AT - 60_000, AT - 59_000] })] }, [null, []], 'two are not: its database may come late'],
-  [{ pods: [aPod(), aPod(ready())] }, [null, []], 'another pod of the template started with the sidecar'],
+  [
+    { pods: [aPod()] },
+    ['Trying', []],
+    'three starts in vain are a reason to try without the sidecar',
+  ],
+  [
+    { pods: [aPod({ starts: [AT - 60_000, AT - 59_000] })] },
+    [null, []],
+    'two are not: its database may come late',
+  ],
+  [
+    { pods: [aPod(), aPod(ready())] },
+    [null, []],
+    'another pod of the template started with the sidecar',
+  ],
   [{ pods: [aPod({ begunAt: AT - 600_000 })] }, [null, []], 'it ran for minutes before it failed'],
-  [{ pods: [aPod(), aPod({ starts: [], trouble: null, begunAt: AT - 600_000 })] }, [null, []], 'another pod was Ready long after it began'],
+  [
+    { pods: [aPod(), aPod({ starts: [], trouble: null, begunAt: AT - 600_000 })] },
+    [null, []],
+    'another pod was Ready long after it began',
+  ],
   [{ pods: [aPod({ trouble: null })] }, [null, []], 'a pod that runs is not suspected'],
   [{ refused: 'forbidden' }, ['Trying', []], 'the API server refused the first pod'],
   [{ refused: 'forbidden', now: AT - 1 }, [null, []], 'the API server may take the next one'],
-  [{ refused: 'exceeded quota', pods: [aPod(ready())] }, [null, []], 'it let others in, so it refuses for another reason'],
+  [
+    { refused: 'exceeded quota', pods: [aPod(ready())] },
+    [null, []],
+    'it let others in, so it refuses for another reason',
+  ],
 ] as const)
   test(`is the sidecar suspected? ${why}`, () => assert.deepEqual(decide(given), expected));
 
@@ -74,15 +118,40 @@ test('while a revision rolls out, a pod that does not start speaks against that 
 
 for (const [given, expected, why] of [
   [{ pods: [aPod()], now: AT + 1_000 }, ['Trying', []], 'the webhook may not know yet'],
-  [{ pods: [aPod(), aPod({ uid: 'web-3' })], now: AT + 2_000 }, ['Trying', ['web-1']], 'one pod is replaced to find out'],
-  [{ pods: [without({ starts: [AT], trouble: null })], now: AT + 4_000 }, ['Trying', []], 'its successor is starting'],
-  [{ pods: [aPod(), without(ready())] }, ['Proved', ['web-1']], 'without the sidecar it starts at once: the others follow'],
-  [{ pods: [without(ready(1, AT - 1_000))] }, ['Trying', []], 'without a readiness probe a pod is Ready for a moment before it fails'],
+  [
+    { pods: [aPod(), aPod({ uid: 'web-3' })], now: AT + 2_000 },
+    ['Trying', ['web-1']],
+    'one pod is replaced to find out',
+  ],
+  [
+    { pods: [without({ starts: [AT], trouble: null })], now: AT + 4_000 },
+    ['Trying', []],
+    'its successor is starting',
+  ],
+  [
+    { pods: [aPod(), without(ready())] },
+    ['Proved', ['web-1']],
+    'without the sidecar it starts at once: the others follow',
+  ],
+  [
+    { pods: [without(ready(1, AT - 1_000))] },
+    ['Trying', []],
+    'without a readiness probe a pod is Ready for a moment before it fails',
+  ],
   [{ pods: [without(ready(2))] }, ['Cleared', []], 'it needed two starts without the sidecar, too'],
-  [{ pods: [without({})] }, ['Cleared', ['web-2']], 'it does not start without the sidecar either, so the next pod has it again'],
-  [{ pods: [aPod(ready()), without({})] }, ['Cleared', []], 'it started with the sidecar after all'],
+  [
+    { pods: [without({})] },
+    ['Cleared', ['web-2']],
+    'it does not start without the sidecar either, so the next pod has it again',
+  ],
+  [
+    { pods: [aPod(ready()), without({})] },
+    ['Cleared', []],
+    'it started with the sidecar after all',
+  ],
 ] as const)
-  test(`was the sidecar the cause? ${why}`, () => assert.deepEqual(decide({ before: [exemption], ...given }), expected));
+  test(`was the sidecar the cause? ${why}`, () =>
+    assert.deepEqual(decide({ before: [exemption], ...given }), expected));
 
 test('a cause that was cleared is not suspected again, and another template or handle begins anew', () => {
   const before = [{ ...exemption, verdict: 'Cleared' } as const];
@@ -90,40 +159,94 @@ test('a cause that was cleared is not suspected again, and another template or h
   assert.deepEqual(decide(given), ['Cleared', []]);
   assert.deepEqual(decide({ ...given, template: 'web-2b' }), ['Trying', []]);
   assert.deepEqual(decide({ ...given, handle: 'h2' }), ['Trying', []]);
-  assert.deepEqual(decide({ before: [{ ...exemption, verdict: 'Proved' }], template: 'web-2b' }), [null, []]);
+  assert.deepEqual(decide({ before: [{ ...exemption, verdict: 'Proved' }], template: 'web-2b' }), [
+    null,
+    [],
+  ]);
 });
 
 const refusal: Exemption = { ...exemption, cause: 'Refused' };
 
 for (const [given, expected, why] of [
-  [{ refused: 'forbidden', now: AT + 299_000 }, ['Trying', []], 'a ReplicaSet tries again after a while'],
-  [{ refused: 'exceeded quota', now: AT + 300_000 }, ['Cleared', []], 'the unmanaged pod is refused, too'],
-  [{ pods: [without({})], now: AT + 4_000 }, ['Proved', []], 'the unmanaged pod was made, whatever becomes of it'],
-  [{ pods: [aPod({ bornAt: AT })], now: AT + 4_000 }, ['Cleared', []], 'a managed pod was made after all'],
+  [
+    { refused: 'forbidden', now: AT + 299_000 },
+    ['Trying', []],
+    'a ReplicaSet tries again after a while',
+  ],
+  [
+    { refused: 'exceeded quota', now: AT + 300_000 },
+    ['Cleared', []],
+    'the unmanaged pod is refused, too',
+  ],
+  [
+    { pods: [without({})], now: AT + 4_000 },
+    ['Proved', []],
+    'the unmanaged pod was made, whatever becomes of it',
+  ],
+  [
+    { pods: [aPod({ bornAt: AT })], now: AT + 4_000 },
+    ['Cleared', []],
+    'a managed pod was made after all',
+  ],
 ] as const)
   test(`was the sidecar or the pin why pods were refused? ${why}`, () =>
     assert.deepEqual(decide({ before: [refusal], ...given }), expected));
 
 for (const [given, expected, why] of [
-  [{ pods: [aPod(ready())], refused: 'forbidden' }, ['Trying', []], 'the API server may refuse pins since a while'],
-  [{ refused: 'forbidden', progress: { candidate: 'r2' }, live: 'r2' }, ['Trying', []], 'no content makes the API server refuse a pod'],
   [
-    { pods: [aPod(ready())], refused: 'forbidden', progress: { quarantined: [{ revision: 'r2' } as never] }, live: 'r2' },
+    { pods: [aPod(ready())], refused: 'forbidden' },
+    ['Trying', []],
+    'the API server may refuse pins since a while',
+  ],
+  [
+    { refused: 'forbidden', progress: { candidate: 'r2' }, live: 'r2' },
+    ['Trying', []],
+    'no content makes the API server refuse a pod',
+  ],
+  [
+    {
+      pods: [aPod(ready())],
+      refused: 'forbidden',
+      progress: { quarantined: [{ revision: 'r2' } as never] },
+      live: 'r2',
+    },
     ['Cleared', []],
     'a pod without a pin would start on an edit that was refused, and others serve',
   ],
-  [{ pods: [aPod()] }, ['Trying', []], 'three starts in vain on stable are a reason to try without the pin'],
-  [{ pods: [aPod()], live: 'r2' }, [null, []], 'without the pin the pod would start on another edit'],
+  [
+    { pods: [aPod()] },
+    ['Trying', []],
+    'three starts in vain on stable are a reason to try without the pin',
+  ],
+  [
+    { pods: [aPod()], live: 'r2' },
+    [null, []],
+    'without the pin the pod would start on another edit',
+  ],
 ] as const)
-  test(`is the pin suspected? ${why}`, () => assert.deepEqual(decide({ isPinning: true, ...given }), expected));
+  test(`is the pin suspected? ${why}`, () =>
+    assert.deepEqual(decide({ isPinning: true, ...given }), expected));
 
 test('a workload does without the sidecar while its image is not there, though other pods have it', () => {
-  const noImage = aPod({ starts: [], begunAt: null, trouble: null, noImage: 'the image is not there' });
+  const noImage = aPod({
+    starts: [],
+    begunAt: null,
+    trouble: null,
+    noImage: 'the image is not there',
+  });
   const pods = [aPod({ ...ready(), uid: 'web-3' }), noImage];
-  assert.deepEqual(decide({ pods, now: AT - 1 }), [null, []], 'the registry may be away for a moment');
+  assert.deepEqual(
+    decide({ pods, now: AT - 1 }),
+    [null, []],
+    'the registry may be away for a moment',
+  );
   assert.deepEqual(decide({ pods }), ['Proved', []]);
   const before = [{ ...exemption, verdict: 'Proved', cause: 'NoImage' } as const];
-  assert.deepEqual(decide({ pods, before, now: AT + 1_000 }), ['Proved', []], 'the webhook may not know yet');
+  assert.deepEqual(
+    decide({ pods, before, now: AT + 1_000 }),
+    ['Proved', []],
+    'the webhook may not know yet',
+  );
   assert.deepEqual(decide({ pods, before, now: AT + 2_000 }), ['Proved', ['web-1']]);
 });
 
@@ -131,8 +254,15 @@ test('a template whose pinned pod was ever Ready keeps its pin, also when that p
   const crashing = aPod({ unreadySince: AT - 59_000 });
   assert.deepEqual(decide({ isPinning: true, pods: [aPod()] }), ['Trying', []]);
   assert.deepEqual(decide({ isPinning: true, pods: [crashing] }), ['Cleared', []]);
-  assert.deepEqual(decide({ isPinning: true, pods: [crashing, without(ready())], before: [exemption] }), ['Cleared', []]);
+  assert.deepEqual(
+    decide({ isPinning: true, pods: [crashing, without(ready())], before: [exemption] }),
+    ['Cleared', []],
+  );
   const before = [{ ...exemption, verdict: 'Cleared' } as const];
   assert.deepEqual(decide({ isPinning: true, pods: [aPod()], before }), ['Cleared', []]);
-  assert.deepEqual(decide({ isPinning: true, refused: 'forbidden', before }), ['Trying', []], 'unless the cluster refuses the pin');
+  assert.deepEqual(
+    decide({ isPinning: true, refused: 'forbidden', before }),
+    ['Trying', []],
+    'unless the cluster refuses the pin',
+  );
 });

@@ -92,29 +92,62 @@ type ExemptionInput = {
  * For each workload: exempts it at once if the sidecar's image cannot be pulled, or else judges its exemption, or else begins one if its pods do not
  * start.
  */
-export function decideExemptions({ before, handle, workloads, now, ...input }: ExemptionInput): ExemptionPlan {
+export function decideExemptions({
+  before,
+  handle,
+  workloads,
+  now,
+  ...input
+}: ExemptionInput): ExemptionPlan {
   const plans = workloads.map((workload) => {
-    const exemption = before.find((it) => it.template === workload.template && it.handle === handle && !hasExpired(it, now));
-    const podWithoutImage = workload.pods.find(({ noImage, bornAt }) => noImage !== null && now >= bornAt + IMAGE_TIMEOUT_MS);
+    const exemption = before.find(
+      (it) => it.template === workload.template && it.handle === handle && !hasExpired(it, now),
+    );
+    const podWithoutImage = workload.pods.find(
+      ({ noImage, bornAt }) => noImage !== null && now >= bornAt + IMAGE_TIMEOUT_MS,
+    );
     if (exemption?.verdict !== 'Proved' && podWithoutImage !== undefined) {
       const message = `the pod did not start: ${podWithoutImage.noImage}`;
-      return planWith({ template: workload.template, handle, at: now, verdict: 'Proved', cause: 'NoImage', message }, now + WEBHOOK_LAG_MS);
+      return planWith(
+        {
+          template: workload.template,
+          handle,
+          at: now,
+          verdict: 'Proved',
+          cause: 'NoImage',
+          message,
+        },
+        now + WEBHOOK_LAG_MS,
+      );
     }
     // A pinned pod that was Ready proves that the pin lets pods start. The proof is recorded, because that pod may go.
-    const isPinProved = input.isPinning && (exemption?.verdict === 'Cleared' || workload.pods.some(wasReadyWithPin));
-    if (exemption !== undefined && !(isPinProved && exemption.cause === 'NotStarted')) return judgeExemption(exemption, workload, now);
+    const isPinProved =
+      input.isPinning && (exemption?.verdict === 'Cleared' || workload.pods.some(wasReadyWithPin));
+    if (exemption !== undefined && !(isPinProved && exemption.cause === 'NotStarted'))
+      return judgeExemption(exemption, workload, now);
     const symptom = findSymptom(workload, input, now);
     const graceEndsAt = earliest([
       workload.refused === null ? null : workload.refused.since + REFUSAL_GRACE_MS,
-      ...workload.pods.map(({ noImage, bornAt }) => (noImage === null ? null : bornAt + IMAGE_TIMEOUT_MS)),
+      ...workload.pods.map(({ noImage, bornAt }) =>
+        noImage === null ? null : bornAt + IMAGE_TIMEOUT_MS,
+      ),
     ]);
     const wakeAt = graceEndsAt !== null && graceEndsAt > now ? graceEndsAt : null;
     if (isPinProved && symptom?.cause !== 'Refused') {
-      const proof = { template: workload.template, handle, at: now, cause: 'NotStarted', message: 'a pinned pod was Ready' } as const;
+      const proof = {
+        template: workload.template,
+        handle,
+        at: now,
+        cause: 'NotStarted',
+        message: 'a pinned pod was Ready',
+      } as const;
       return planWith({ ...proof, ...exemption, verdict: 'Cleared' }, wakeAt);
     }
     if (symptom === null) return { ...EMPTY_PLAN, wakeAt };
-    return planWith({ template: workload.template, handle, at: now, verdict: 'Trying', ...symptom }, now + WEBHOOK_LAG_MS);
+    return planWith(
+      { template: workload.template, handle, at: now, verdict: 'Trying', ...symptom },
+      now + WEBHOOK_LAG_MS,
+    );
   });
   return {
     // The status has room for a limited number, so those that change new pods come first.
@@ -133,7 +166,11 @@ function hasExpired({ cause, at }: Exemption, now: Millis): boolean {
   return cause === 'NoImage' && now >= at + IMAGE_RETRY_MS;
 }
 
-function planWith(exemption: Exemption, wakeAt: Millis | null = null, remove: ExemptionPlan['remove'] = []): ExemptionPlan {
+function planWith(
+  exemption: Exemption,
+  wakeAt: Millis | null = null,
+  remove: ExemptionPlan['remove'] = [],
+): ExemptionPlan {
   return { exemptions: [exemption], remove, wakeAt };
 }
 
@@ -146,35 +183,55 @@ function findSymptom(
   const managed = pods.filter(({ isManaged }) => isManaged);
   const live = source.kind === 'present' ? source.revision : null;
   // A pod without a pin reads the live objects. It must not get a refused edit while other pods serve.
-  const isLiveRefused = isPinning && live !== null && isQuarantined(progress, live) && pods.some(({ readySince }) => readySince !== null);
+  const isLiveRefused =
+    isPinning &&
+    live !== null &&
+    isQuarantined(progress, live) &&
+    pods.some(({ readySince }) => readySince !== null);
   // A new admission rule may refuse pins although pinned pods exist. If pods with a sidecar exist, a full quota is the more likely cause.
   const mayBeRefused = !isLiveRefused && (isPinning || managed.length === 0);
   if (refused !== null && now >= refused.since + REFUSAL_GRACE_MS && mayBeRefused)
     return { cause: 'Refused', message: `the pod was refused: ${refused.message}` };
   if (managed.some((pod) => hasStarted(pod, now))) return null;
   // A bad revision may be the reason why a pod does not start.
-  if (progress.candidate !== null || isReturning(progress) || (isPinning && live !== progress.stable)) return null;
+  if (
+    progress.candidate !== null ||
+    isReturning(progress) ||
+    (isPinning && live !== progress.stable)
+  )
+    return null;
   const failed = managed.find(hasFailed);
-  return failed === undefined ? null : { cause: 'NotStarted', message: `the pod did not start: ${failed.trouble}` };
+  return failed === undefined
+    ? null
+    : { cause: 'NotStarted', message: `the pod did not start: ${failed.trouble}` };
 }
 
 /**
  * Moves a `Trying` exemption to `Proved` if an unmanaged pod starts, or to `Cleared` if the sidecar or the pin makes no difference. Failed pods are
  * deleted, so that their successors show the result.
  */
-function judgeExemption(exemption: Exemption, { pods }: StartingWorkload, now: Millis): ExemptionPlan {
+function judgeExemption(
+  exemption: Exemption,
+  { pods }: StartingWorkload,
+  now: Millis,
+): ExemptionPlan {
   const { at, verdict, cause } = exemption;
   const failed = pods.filter((pod) => pod.isManaged && (hasFailed(pod) || pod.noImage !== null));
   if (verdict === 'Cleared') return planWith(exemption);
   const isWebhookInformed = now >= at + WEBHOOK_LAG_MS;
-  if (verdict === 'Proved') return isWebhookInformed ? planWith(exemption, null, failed) : planWith(exemption, at + WEBHOOK_LAG_MS);
+  if (verdict === 'Proved')
+    return isWebhookInformed
+      ? planWith(exemption, null, failed)
+      : planWith(exemption, at + WEBHOOK_LAG_MS);
   const cleared = { ...exemption, verdict: 'Cleared' } as const;
   const proved = { ...exemption, verdict: 'Proved' } as const;
   // Kubernetes rounds creation times down to the second.
   const unmanaged = pods.filter(({ isManaged, bornAt }) => !isManaged && bornAt >= at - 1000);
   if (cause === 'Refused') {
     if (unmanaged.length > 0) return planWith(proved);
-    const hasTrialEnded = now >= at + TRIAL_TIMEOUT_MS || pods.some(({ isManaged, bornAt }) => isManaged && bornAt >= at);
+    const hasTrialEnded =
+      now >= at + TRIAL_TIMEOUT_MS ||
+      pods.some(({ isManaged, bornAt }) => isManaged && bornAt >= at);
     return hasTrialEnded ? planWith(cleared) : planWith(exemption, at + TRIAL_TIMEOUT_MS);
   }
   // A managed pod started after all, or an unmanaged one needed several starts, too: the cause was something else.
@@ -189,7 +246,9 @@ function judgeExemption(exemption: Exemption, { pods }: StartingWorkload, now: M
   if (pods.length === 0 && now >= at + TRIAL_TIMEOUT_MS) return planWith(cleared);
   if (!isWebhookInformed) return planWith(exemption, at + WEBHOOK_LAG_MS);
   // No result yet. One failed pod is deleted, so that one unmanaged pod is created.
-  const settleTimes = pods.flatMap(({ readySince }) => (readySince === null ? [] : [readySince + SETTLED_MS])).filter((time) => time > now);
+  const settleTimes = pods
+    .flatMap(({ readySince }) => (readySince === null ? [] : [readySince + SETTLED_MS]))
+    .filter((time) => time > now);
   return planWith(
     exemption,
     earliest([pods.length === 0 ? at + TRIAL_TIMEOUT_MS : null, ...settleTimes]),
@@ -199,18 +258,31 @@ function judgeExemption(exemption: Exemption, { pods }: StartingWorkload, now: M
 
 /** A pod that was never Ready has been unready since before its first container started. */
 function wasReadyWithPin({ isManaged, readySince, unreadySince, begunAt }: StartingPod): boolean {
-  return isManaged && (readySince !== null || (unreadySince !== null && begunAt !== null && unreadySince > begunAt));
+  return (
+    isManaged &&
+    (readySince !== null || (unreadySince !== null && begunAt !== null && unreadySince > begunAt))
+  );
 }
 
 /** The pod is not Ready, and its container started three times soon after the pod began. */
 function hasFailed({ readySince, begunAt, starts, trouble }: StartingPod): boolean {
   const third = starts[FAILED_STARTS - 1];
-  return readySince === null && trouble !== null && third !== undefined && third <= (begunAt ?? third) + STARTUP_PERIOD_MS;
+  return (
+    readySince === null &&
+    trouble !== null &&
+    third !== undefined &&
+    third <= (begunAt ?? third) + STARTUP_PERIOD_MS
+  );
 }
 
 /** The pod has been Ready for `SETTLED_MS`, or it stopped being Ready long after its start. */
 function hasStarted(pod: StartingPod, now: Millis): boolean {
   const { readySince, unreadySince, begunAt } = pod;
   if (readySince !== null) return now >= readySince + SETTLED_MS;
-  return !hasFailed(pod) && unreadySince !== null && begunAt !== null && unreadySince > begunAt + STARTUP_PERIOD_MS;
+  return (
+    !hasFailed(pod) &&
+    unreadySince !== null &&
+    begunAt !== null &&
+    unreadySince > begunAt + STARTUP_PERIOD_MS
+  );
 }

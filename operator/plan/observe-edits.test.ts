@@ -9,14 +9,22 @@ const MINUTE = 60_000;
 const EDITED = 10 * MINUTE;
 /** 1 for 2 minutes, 50% and 100% for 1 minute. */
 const POLICY = aPolicy({
-  waves: ([1, '50%', '100%'] as const).map((upTo, i) => ({ upTo, bakeMs: i === 0 ? 2 * MINUTE : MINUTE, approval: false, spread: null })),
+  waves: ([1, '50%', '100%'] as const).map((upTo, i) => ({
+    upTo,
+    bakeMs: i === 0 ? 2 * MINUTE : MINUTE,
+    approval: false,
+    spread: null,
+  })),
 });
 
 /** Started at that minute, and well; or what else is the matter. */
 function pod(
   name: string,
   minute: number,
-  { ready = true, ...pin }: Partial<Pin> & { readonly ready?: boolean; readonly lostAt?: number } = {},
+  {
+    ready = true,
+    ...pin
+  }: Partial<Pin> & { readonly ready?: boolean; readonly lostAt?: number } = {},
 ): TargetPod {
   const at = minute * MINUTE;
   const { lostAt, ...rest } = pin;
@@ -47,11 +55,23 @@ function pod(
     running: null,
     asked: null,
     refused: null,
-    pin: { ...known, begunAt: at, firstReadyAt: ready || lostAt !== undefined ? at : null, readyAt, trouble: null, ...rest },
+    pin: {
+      ...known,
+      begunAt: at,
+      firstReadyAt: ready || lostAt !== undefined ? at : null,
+      readyAt,
+      trouble: null,
+      ...rest,
+    },
   };
 }
 
-function look(before: Progress, revision: string, minute: number, fleet: readonly TargetPod[] = []): Progress {
+function look(
+  before: Progress,
+  revision: string,
+  minute: number,
+  fleet: readonly TargetPod[] = [],
+): Progress {
   const owner = {
     name: 'Deployment web',
     wanted: fleet.length,
@@ -77,7 +97,11 @@ function look(before: Progress, revision: string, minute: number, fleet: readonl
     leaderSince: 0,
   };
   const plan = observeEdits(situation as unknown as Situation, before);
-  assert.deepEqual([plan.assignments, plan.restarts, plan.measure], [[], null, null], 'nobody is told or replaced');
+  assert.deepEqual(
+    [plan.assignments, plan.restarts, plan.measure],
+    [[], null, null],
+    'nobody is told or replaced',
+  );
   return plan.progress;
 }
 
@@ -101,7 +125,12 @@ test('pods that started on it and are Ready speak for it', () => {
 
 test('the first pod fails on it, and others are healthy: the canary would have stopped it', () => {
   const message = 'new failed on r2: no such key; 3 of 3 pods on stable are healthy';
-  assert.deepEqual(editSeenBy([...old, pod('new', 11, { ready: false, trouble: config })], 12), [1, 0, 1, message]);
+  assert.deepEqual(editSeenBy([...old, pod('new', 11, { ready: false, trouble: config })], 12), [
+    1,
+    0,
+    1,
+    message,
+  ]);
 });
 
 test('a pod that was well for longer than the first bake would have failed in the second wave', () => {
@@ -110,14 +139,22 @@ test('a pod that was well for longer than the first bake would have failed in th
 });
 
 test('what fails after all bakes no wave would have stopped', () => {
-  const [, , wave, message] = editSeenBy([...old, pod('new', 11, { ready: false, lostAt: 30 })], 40);
+  const [, , wave, message] = editSeenBy(
+    [...old, pod('new', 11, { ready: false, lostAt: 30 })],
+    40,
+  );
   assert.equal(wave, null);
   assert.match(String(message), /it failed after 19m, when all waves had passed$/);
 });
 
 test('where pods on the content before are unhealthy, too, the edit is not blamed', () => {
   const unhealthy = [1, 2, 3].map((n) => pod(`old-${n}`, 1, { ready: false, lostAt: 11 }));
-  assert.deepEqual(editSeenBy([...unhealthy, pod('new', 11, { ready: false, lostAt: 12 })], 20), [1, 0, null, null]);
+  assert.deepEqual(editSeenBy([...unhealthy, pod('new', 11, { ready: false, lostAt: 12 })], 20), [
+    1,
+    0,
+    null,
+    null,
+  ]);
 });
 
 test('records last for 30 days, and the present content for longer', () => {

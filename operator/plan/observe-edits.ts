@@ -5,7 +5,15 @@ import { weighFailures } from './pods/evidence.ts';
 import { countReached } from './pods/limits.ts';
 import { isSince } from './pods/state.ts';
 import { INITIAL_PROGRESS, type ObservedEdit } from './progress.ts';
-import type { TargetPod, Millis, Plan, Policy, Progress, Situation, Snapshot } from './situation.ts';
+import type {
+  TargetPod,
+  Millis,
+  Plan,
+  Policy,
+  Progress,
+  Situation,
+  Snapshot,
+} from './situation.ts';
 import { earliest, formatDuration } from './words.ts';
 
 const RETENTION_MS: Millis = 30 * 24 * 3_600_000;
@@ -21,7 +29,15 @@ export function observeEdits(situation: Situation, before: Progress): Plan {
   const edits = isNewEdit
     ? [
         ...before.edits,
-        { revision: source.revision, at: now, isFirst: previousEdit === undefined, pods: 0, ready: 0, wave: null, message: null },
+        {
+          revision: source.revision,
+          at: now,
+          isFirst: previousEdit === undefined,
+          pods: 0,
+          ready: 0,
+          wave: null,
+          message: null,
+        },
       ]
     : before.edits;
   const last = edits.at(-1);
@@ -30,15 +46,19 @@ export function observeEdits(situation: Situation, before: Progress): Plan {
   return {
     progress: {
       ...before,
-      edits: [...edits.slice(0, -1).filter(({ at }) => at > now - RETENTION_MS), ...(judged === null ? [] : [judged.edit])].slice(
-        -MAX_EDITS,
-      ),
+      edits: [
+        ...edits.slice(0, -1).filter(({ at }) => at > now - RETENTION_MS),
+        ...(judged === null ? [] : [judged.edit]),
+      ].slice(-MAX_EDITS),
       phase: 'Healthy',
       reasons: [{ reason: 'Observing' }],
     },
     assignments: [],
     forSidecars: [],
-    answer: request === undefined ? null : { reload: request.reload, refused: 'the policy only observes (mode)' },
+    answer:
+      request === undefined
+        ? null
+        : { reload: request.reload, refused: 'the policy only observes (mode)' },
     measure: null,
     gates: [],
     restarts: null,
@@ -49,7 +69,10 @@ export function observeEdits(situation: Situation, before: Progress): Plan {
 }
 
 /** Judges an edit like a canary: compares the pods that started on the edit with the pods that started before it. */
-function judgeEdit(situation: Situation, edit: ObservedEdit): { readonly edit: ObservedEdit; readonly wakeAt: Millis | null } {
+function judgeEdit(
+  situation: Situation,
+  edit: ObservedEdit,
+): { readonly edit: ObservedEdit; readonly wakeAt: Millis | null } {
   const { revision, at } = edit;
   const startedAfterEdit = ({ pin }: TargetPod) => pin?.begunAt != null && isSince(pin.begunAt, at);
   // Builds the rollout that would have run, so that the usual code can judge the pods.
@@ -57,11 +80,27 @@ function judgeEdit(situation: Situation, edit: ObservedEdit): { readonly edit: O
     (pod): TargetPod => ({
       ...pod,
       managed: true,
-      running: { revision: startedAfterEdit(pod) ? revision : REVISION_BEFORE_EDIT, at: pod.bornAt, proof: 'Booted' },
+      running: {
+        revision: startedAfterEdit(pod) ? revision : REVISION_BEFORE_EDIT,
+        at: pod.bornAt,
+        proof: 'Booted',
+      },
     }),
   );
-  const progress: Progress = { ...INITIAL_PROGRESS, rollout: 1, stable: REVISION_BEFORE_EDIT, candidate: revision, startedAt: at };
-  const snapshot: Snapshot = { ...situation, pods, progress, releases: [], owners: situation.workloads };
+  const progress: Progress = {
+    ...INITIAL_PROGRESS,
+    rollout: 1,
+    stable: REVISION_BEFORE_EDIT,
+    candidate: revision,
+    startedAt: at,
+  };
+  const snapshot: Snapshot = {
+    ...situation,
+    pods,
+    progress,
+    releases: [],
+    owners: situation.workloads,
+  };
   const answers = pods
     .filter(startedAfterEdit)
     .toSorted((a, b) => (a.pin?.begunAt ?? 0) - (b.pin?.begunAt ?? 0))
@@ -72,7 +111,9 @@ function judgeEdit(situation: Situation, edit: ObservedEdit): { readonly edit: O
     pods: Math.max(edit.pods, answers.length),
     ready: Math.max(edit.ready, answers.filter(isReady).length),
   };
-  const wakeAt = earliest(answers.map(({ answer }) => (answer.kind === 'awaited' ? answer.until : null)));
+  const wakeAt = earliest(
+    answers.map(({ answer }) => (answer.kind === 'awaited' ? answer.until : null)),
+  );
   const firstFailedIndex = answers.findIndex(({ answer }) => answer.kind === 'failed');
   const failed = answers[firstFailedIndex];
   if (edit.message !== null || failed === undefined) return { edit: counted, wakeAt };
@@ -81,7 +122,13 @@ function judgeEdit(situation: Situation, edit: ObservedEdit): { readonly edit: O
     case 'undecided':
       return { edit: counted, wakeAt };
     case 'compare':
-      return { edit: { ...counted, message: 'pods failed on it, and none on the content before is left to compare them with' }, wakeAt };
+      return {
+        edit: {
+          ...counted,
+          message: 'pods failed on it, and none on the content before is left to compare them with',
+        },
+        wakeAt,
+      };
     case 'fail': {
       const lastedMs = readyDurationMs(failed.pod, situation.now);
       const wave = waveThatStops(situation.policy, {
@@ -89,8 +136,14 @@ function judgeEdit(situation: Situation, edit: ObservedEdit): { readonly edit: O
         healthy: answers.slice(0, firstFailedIndex).filter(isReady).length,
         lastedMs,
       });
-      const lateNote = wave === null ? `; it failed after ${formatDuration(lastedMs)}, when all waves had passed` : '';
-      return { edit: { ...counted, wave, message: `${evidence.failure.message}${lateNote}` }, wakeAt };
+      const lateNote =
+        wave === null
+          ? `; it failed after ${formatDuration(lastedMs)}, when all waves had passed`
+          : '';
+      return {
+        edit: { ...counted, wave, message: `${evidence.failure.message}${lateNote}` },
+        wakeAt,
+      };
     }
   }
 }

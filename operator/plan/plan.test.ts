@@ -1,7 +1,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { aFleet, aPolicy, apply, askedPods, change, type Fleet, join, refuse } from '../../test/fleet/index.ts';
+import {
+  aFleet,
+  aPolicy,
+  apply,
+  askedPods,
+  change,
+  type Fleet,
+  join,
+  refuse,
+} from '../../test/fleet/index.ts';
 import { needsSending } from './pods/state.ts';
 import { plan } from './plan.ts';
 import { allowedUnavailable, countReached } from './pods/limits.ts';
@@ -14,17 +23,40 @@ const share: fc.Arbitrary<Share> = fc.oneof(
 const policy: fc.Arbitrary<Policy> = fc
   .record({
     waves: fc.array(
-      fc.record({ upTo: share, bakeMs: fc.constantFrom(0, 30_000), approval: fc.constant(false), spread: fc.constant(null) }),
+      fc.record({
+        upTo: share,
+        bakeMs: fc.constantFrom(0, 30_000),
+        approval: fc.constant(false),
+        spread: fc.constant(null),
+      }),
       { maxLength: 3 },
     ),
     retries: fc.integer({ min: 0, max: 2 }),
     maxUnavailable: share,
   })
-  .map(({ waves, ...rest }) => aPolicy({ ...rest, waves: [...waves, { upTo: '100%', bakeMs: 30_000, approval: false, spread: null }] }));
+  .map(({ waves, ...rest }) =>
+    aPolicy({
+      ...rest,
+      waves: [...waves, { upTo: '100%', bakeMs: 30_000, approval: false, spread: null }],
+    }),
+  );
 
 /** What happens to a pod, or to all: each is harmless in any order. */
 const happening = fc.record({
-  verb: fc.constantFrom('pass', 'apply', 'refuse', 'unready', 'ready', 'away', 'back', 'restart', 'join', 'edit', 'leader', 'tick'),
+  verb: fc.constantFrom(
+    'pass',
+    'apply',
+    'refuse',
+    'unready',
+    'ready',
+    'away',
+    'back',
+    'restart',
+    'join',
+    'edit',
+    'leader',
+    'tick',
+  ),
   n: fc.integer({ min: 1, max: 8 }),
 });
 type Happening = typeof happening extends fc.Arbitrary<infer T> ? T : never;
@@ -47,7 +79,10 @@ test('the same situation gives the same plan, in whatever order its pods are lis
         .toSorted((a, b) => a.rank - b.rank)
         .map(({ pod }) => pod);
       assert.deepEqual(plan({ ...given, pods: shuffled }), plan(given));
-      assert.deepEqual(plan({ ...given, pods: given.pods.toReversed() }), plan(structuredClone(given)));
+      assert.deepEqual(
+        plan({ ...given, pods: given.pods.toReversed() }),
+        plan(structuredClone(given)),
+      );
     }),
   );
 });
@@ -60,7 +95,10 @@ test('a policy that is paused, or whose source is held, asks nobody new', () => 
         : { ...given, source: { kind: 'held', reason: 'SourceMissing', message: 'it is gone' } };
       const { progress } = plan(held);
       assert.deepEqual(newlyAsked(held), []);
-      assert.ok(progress.candidate === null || progress.candidate === given.progress?.candidate, 'and starts nothing');
+      assert.ok(
+        progress.candidate === null || progress.candidate === given.progress?.candidate,
+        'and starts nothing',
+      );
     }),
     { numRuns: 5_000 },
   );
@@ -80,9 +118,13 @@ test('nobody is newly asked beyond the open wave, nor while more than maxUnavail
       const isBroken = given.pods.every(({ ready }) => !ready);
       const since = progress.startedAt ?? 0;
       const lost = given.pods.filter(
-        ({ uid, startedAt, unreadySince }) => !asked.includes(uid) && (unreadySince ?? 0) > Math.max(since, ...startedAt),
+        ({ uid, startedAt, unreadySince }) =>
+          !asked.includes(uid) && (unreadySince ?? 0) > Math.max(since, ...startedAt),
       );
-      assert.ok((isBroken ? 0 : lost.length) + asked.length <= allowedUnavailable(given.policy.maxUnavailable, live));
+      assert.ok(
+        (isBroken ? 0 : lost.length) + asked.length <=
+          allowedUnavailable(given.policy.maxUnavailable, live),
+      );
     }),
     { numRuns: 5_000 },
   );
@@ -111,7 +153,10 @@ test('a revision that every pod refuses reaches only the canary', () => {
       answer(fleet, () => true);
       fleet.source = { kind: 'present', revision: 'r2' };
       const touched = answer(fleet, (revision) => revision !== 'r2');
-      assert.ok(touched.size <= countReached(given.waves[0]?.upTo ?? 0, size), `${touched.size} of ${size}`);
+      assert.ok(
+        touched.size <= countReached(given.waves[0]?.upTo ?? 0, size),
+        `${touched.size} of ${size}`,
+      );
     }),
   );
 });
@@ -122,8 +167,15 @@ function newlyAsked(given: Situation): readonly string[] {
   const pods = new Map(given.pods.map((pod) => [pod.uid, pod]));
   return assignments.flatMap((assignment) => {
     const pod = pods.get(assignment.uid);
-    const holds = [pod?.running?.revision, pod?.asked?.revision, pod?.refused?.revision].includes(assignment.revision);
-    return pod && assignment.revision === progress.candidate && !holds && needsSending(pod, assignment) ? [pod.uid] : [];
+    const holds = [pod?.running?.revision, pod?.asked?.revision, pod?.refused?.revision].includes(
+      assignment.revision,
+    );
+    return pod &&
+      assignment.revision === progress.candidate &&
+      !holds &&
+      needsSending(pod, assignment)
+      ? [pod.uid]
+      : [];
   });
 }
 

@@ -64,7 +64,10 @@ function advance(view: View): StepResult & Pick<Plan, 'answer'> {
   const owesAnswer = answer !== null && answer.refused === null && next?.rollout !== before.rollout;
   if (next !== null && !owesAnswer) return { progress: next, wakeAt: now, answer };
   const recorded = recordPassed(view);
-  return { ...followPods(recorded === before ? view : createView(situation, recorded, view)), answer };
+  return {
+    ...followPods(recorded === before ? view : createView(situation, recorded, view)),
+    answer,
+  };
 }
 
 /** The step that depends on the pods: move the rollout, check a recent failure again, wait for a rollback, or only update the status. */
@@ -83,12 +86,18 @@ function nextTimerAt(view: View): Millis | null {
   const { source, now, progress, pods, releases, edited } = view;
   const times = [
     // The watch reports an edit only once. After a failed read, a timer has to start the next one.
-    source.kind === 'present' ? null : now + (source.kind === 'held' ? HELD_POLL_MS : READ_AGAIN_MS),
+    source.kind === 'present'
+      ? null
+      : now + (source.kind === 'held' ? HELD_POLL_MS : READ_AGAIN_MS),
     // The status of a rollout changes when its window closes.
     progress.candidate === null ? null : view.window.changesAt,
-    ...pods.map((pod) => (pod.refused?.revision === progress.stable ? nextTryAt(progress, pod) : null)),
+    ...pods.map((pod) =>
+      pod.refused?.revision === progress.stable ? nextTryAt(progress, pod) : null,
+    ),
     ...releases.flatMap((it) => [awaitsEditUntil(it), edited && edited.last + 2_000]),
-    ...(lastRenewal(progress) === null ? [] : [(lastRenewal(progress) ?? 0) + RENEWAL_DELAY_MS, nextRenewalAt(view)]),
+    ...(lastRenewal(progress) === null
+      ? []
+      : [(lastRenewal(progress) ?? 0) + RENEWAL_DELAY_MS, nextRenewalAt(view)]),
     nextReplacementAt(view),
     recoveredAt(view),
   ];
@@ -96,11 +105,15 @@ function nextTimerAt(view: View): Millis | null {
 }
 
 /** The next timeout of a pod that has not answered. No event reports silence, so a timer is needed. */
-function nextSilenceAt({ pods, policy, now }: View, assignments: readonly Assignment[]): Millis | null {
+function nextSilenceAt(
+  { pods, policy, now }: View,
+  assignments: readonly Assignment[],
+): Millis | null {
   const assigned = new Map(assignments.map((assignment) => [assignment.uid, assignment]));
   const times = pods.flatMap((pod) => {
     const assignment = assigned.get(pod.uid);
-    if (assignment !== undefined && pod.link.kind === 'connected' && needsSending(pod, assignment)) return [now + timeoutMs(policy)];
+    if (assignment !== undefined && pod.link.kind === 'connected' && needsSending(pod, assignment))
+      return [now + timeoutMs(policy)];
     return pod.asked === null ? [] : [pod.asked.at + timeoutMs(policy)];
   });
   return earliest(times.filter((time) => time > now));

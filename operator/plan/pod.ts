@@ -80,11 +80,18 @@ export type Pin = {
   /** Why the API server refused to replace the pod, or null. */
   readonly unreplaced: string | null;
   /** Why the pod does not run. `ended`: a container ended. `config`: one cannot start. `outside`: the pod's config cannot be the cause. */
-  readonly trouble: { readonly cause: 'ended' | 'config' | 'outside'; readonly message: string; readonly isUnschedulable?: boolean } | null;
+  readonly trouble: {
+    readonly cause: 'ended' | 'config' | 'outside';
+    readonly message: string;
+    readonly isUnschedulable?: boolean;
+  } | null;
 };
 
 /** The state of the sidecar's stream. `unreported`: the sidecar has not reported to this leader yet. */
-export type Link = { readonly kind: 'unreported' } | { readonly kind: 'connected' } | { readonly kind: 'away'; readonly since: Millis };
+export type Link =
+  | { readonly kind: 'unreported' }
+  | { readonly kind: 'connected' }
+  | { readonly kind: 'away'; readonly since: Millis };
 
 export type Running = {
   /** The name of a known revision, or `other`. Null if the pod has no files yet. */

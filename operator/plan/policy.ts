@@ -48,7 +48,12 @@ export type Trigger = {
 };
 
 /** `approval`: the wave opens only after a person approved it. `spread`: a node label. The wave takes pods from each of its values in turn. */
-export type Wave = { readonly upTo: Share; readonly bakeMs: Millis; readonly approval: boolean; readonly spread: string | null };
+export type Wave = {
+  readonly upTo: Share;
+  readonly bakeMs: Millis;
+  readonly approval: boolean;
+  readonly spread: string | null;
+};
 
 /** A number of pods, or a percentage of all pods. */
 export type Share = number | `${number}%`;

@@ -92,7 +92,11 @@ export type EarlierTarget = {
 };
 
 /** `at`: when the replacement of pods for this digest began. Null for the digest that the policy saw first. */
-export type Renewed = { readonly source: string; readonly digest: string; readonly at: Millis | null };
+export type Renewed = {
+  readonly source: string;
+  readonly digest: string;
+  readonly at: Millis | null;
+};
 
 /** The author of an action or request, and their reason. `by` is the user if admission knows the user, or else the field manager of the write. */
 export type Attribution = { readonly by: string; readonly reason: string | null };
@@ -103,7 +107,14 @@ export type StartCause =
   | ({ readonly kind: 'Retry' | 'Undo' | 'Rollback' } & Attribution);
 
 /** Why a rollout, or the release of one workload, has no waves: causes.ts describes each. */
-export type NoWaves = 'GoingBack' | 'NeverReady' | 'Together' | 'Unhealthy' | 'Recreate' | 'Driven' | 'Unbounded';
+export type NoWaves =
+  | 'GoingBack'
+  | 'NeverReady'
+  | 'Together'
+  | 'Unhealthy'
+  | 'Recreate'
+  | 'Driven'
+  | 'Unbounded';
 
 export type Outcome = 'Succeeded' | 'RolledBack' | 'RollbackFailed' | 'Superseded' | 'Aborted';
 

@@ -27,18 +27,33 @@ type Entry<Field extends keyof Details> = {
 
 /** Every pod runs the present content. */
 const HEALTHY = {
-  UpToDate: reason(['revision'], ({ revision }) => `${revision} is stable, and is what the sources say`),
+  UpToDate: reason(
+    ['revision'],
+    ({ revision }) => `${revision} is stable, and is what the sources say`,
+  ),
   Succeeded: reason(['revision', 'text'], ({ revision, text }) => `${revision} passed: ${text}`),
-  Adopted: reason(['revision'], ({ revision }) => `the sources say ${revision}, and no pod is known to run anything else`),
-  AdoptedUnproved: reason(['revision'], ({ revision }) => `the sources say ${revision}, and the last pod that ran anything else is gone`),
-  AdoptedAgain: reason(['revision'], ({ revision }) => `${revision} is stable again, as it was before: pods start on it`),
+  Adopted: reason(
+    ['revision'],
+    ({ revision }) => `the sources say ${revision}, and no pod is known to run anything else`,
+  ),
+  AdoptedUnproved: reason(
+    ['revision'],
+    ({ revision }) =>
+      `the sources say ${revision}, and the last pod that ran anything else is gone`,
+  ),
+  AdoptedAgain: reason(
+    ['revision'],
+    ({ revision }) => `${revision} is stable again, as it was before: pods start on it`,
+  ),
   Observing: reason(
     [],
-    () => 'it only observes: pods get each edit as without Fleet Reload. kubectl reload history --observed lists what edits did',
+    () =>
+      'it only observes: pods get each edit as without Fleet Reload. kubectl reload history --observed lists what edits did',
   ),
   Left: reason(
     [],
-    () => 'the policy has left: no pod has a sidecar or a pin any more, and what was kept for it is deleted. Delete the policy',
+    () =>
+      'the policy has left: no pod has a sidecar or a pin any more, and what was kept for it is deleted. Delete the policy',
   ),
 } as const;
 
@@ -57,62 +72,108 @@ const PROGRESSING = {
     ({ revision, names, ...wave }) =>
       `${sayWave(wave)} bakes: its pods run ${revision} and are Ready${names.length > 0 ? `, and these gates have to hold: ${names.join(', ')}` : ''}`,
   ),
-  MemberRestarting: reason(['wave', 'waves', 'text'], ({ text, ...wave }) => `${sayWave(wave)} bakes: ${text}`),
+  MemberRestarting: reason(
+    ['wave', 'waves', 'text'],
+    ({ text, ...wave }) => `${sayWave(wave)} bakes: ${text}`,
+  ),
   MembersNotReady: reason(
     ['limit', 'names'],
-    ({ limit, names }) => `maxUnavailable is ${limit}, and these stopped being Ready: ${sayNames(names)}`,
+    ({ limit, names }) =>
+      `maxUnavailable is ${limit}, and these stopped being Ready: ${sayNames(names)}`,
   ),
   ReleaseInProgress: reason(
     ['names'],
-    ({ names }) => `${names.length > 3 ? sayNames(names) : names.join(' and ')} ${names.length === 1 ? 'is' : 'are'} replacing these pods`,
+    ({ names }) =>
+      `${names.length > 3 ? sayNames(names) : names.join(' and ')} ${names.length === 1 ? 'is' : 'are'} replacing these pods`,
   ),
   AwaitingStablePods: reason(
     ['revision'],
-    ({ revision }) => `${revision} is tried once more when the pods on stable have been healthy for a while`,
+    ({ revision }) =>
+      `${revision} is tried once more when the pods on stable have been healthy for a while`,
   ),
   MembersBehind: reason(
     ['revision', 'names'],
-    ({ revision, names }) => `${revision} is stable, and these do not run it yet: ${sayNames(names)}`,
+    ({ revision, names }) =>
+      `${revision} is stable, and these do not run it yet: ${sayNames(names)}`,
   ),
   RevisionWaits: introduction(['revision'], ({ revision }) => `${revision} waits`),
   RevisionComesNext: introduction(['revision'], ({ revision }) => `${revision} comes next`),
-  RevisionComesAfter: reason(['revision'], ({ revision }) => `${revision} comes after it (onNewRevision)`),
+  RevisionComesAfter: reason(
+    ['revision'],
+    ({ revision }) => `${revision} comes after it (onNewRevision)`,
+  ),
   JustBegun: reason([], () => 'the current rollout started only a few seconds ago'),
-  AwaitingTemplate: reason([], () => 'a change of the pod template may follow this edit, as in a helm upgrade'),
+  AwaitingTemplate: reason(
+    [],
+    () => 'a change of the pod template may follow this edit, as in a helm upgrade',
+  ),
   AwaitingQuiet: reason([], () => 'there may be more edits to come (trigger.quiet)'),
-  AwaitingInterval: reason(['at'], ({ at }) => `the next rollout may begin at ${at} (trigger.minInterval)`),
+  AwaitingInterval: reason(
+    ['at'],
+    ({ at }) => `the next rollout may begin at ${at} (trigger.minInterval)`,
+  ),
   AwaitingTurn: reason(
     ['names'],
-    ({ names }) => `policy ${sayNames(names)} reads the same source and has the edit first: its first wave has to pass`,
+    ({ names }) =>
+      `policy ${sayNames(names)} reads the same source and has the edit first: its first wave has to pass`,
   ),
   PromotionHeld: reason(['by'], ({ by }) => `the promotion by ${by} waits for this hold`),
   Renewing: reason(
     ['names'],
-    ({ names }) => `a machine renewed ${sayNames(names)}: pods that started with the older content are replaced in waves`,
+    ({ names }) =>
+      `a machine renewed ${sayNames(names)}: pods that started with the older content are replaced in waves`,
   ),
   RenewalWaits: reason(
     ['names', 'at'],
-    ({ names, at }) => `a machine renewed ${sayNames(names)} again: pods that started with the older content are replaced from ${at} on`,
+    ({ names, at }) =>
+      `a machine renewed ${sayNames(names)} again: pods that started with the older content are replaced from ${at} on`,
   ),
-  Pinning: reason([], () => 'pods that read the live objects are replaced in waves, by pods that have a pin'),
-  Leaving: reason([], () => 'the policy leaves: its pods are replaced in waves by pods that read the live objects'),
+  Pinning: reason(
+    [],
+    () => 'pods that read the live objects are replaced in waves, by pods that have a pin',
+  ),
+  Leaving: reason(
+    [],
+    () => 'the policy leaves: its pods are replaced in waves by pods that read the live objects',
+  ),
   PreflightRunning: reason(['text'], ({ text }) => text),
   GateUnknown: reason(['text'], ({ text }) => text),
-  SourcesWentBack: reason(['revision'], ({ revision }) => `the sources went back to ${revision}, which is stable`),
-  SourcesFailedBefore: reason(['revision'], ({ revision }) => `the sources went on to ${revision}, which failed before`),
-  GoingBack: reason(['revision'], ({ revision }) => `its pods go back to ${revision}, which is stable`),
+  SourcesWentBack: reason(
+    ['revision'],
+    ({ revision }) => `the sources went back to ${revision}, which is stable`,
+  ),
+  SourcesFailedBefore: reason(
+    ['revision'],
+    ({ revision }) => `the sources went on to ${revision}, which failed before`,
+  ),
+  GoingBack: reason(
+    ['revision'],
+    ({ revision }) => `its pods go back to ${revision}, which is stable`,
+  ),
   Suspected: reason(['revision', 'text'], ({ text }) => text),
   Undecided: reason(['revision', 'text'], ({ text }) => text),
   Unclassified: reason(['text'], ({ text }) => text),
   AwaitingEdit: reason([], () => 'an edit may follow the new pod template, as in a helm upgrade'),
-  CanaryFailing: reason(['revision', 'text'], ({ revision, text }) => `pods fail on ${revision}, and get some time to recover: ${text}`),
-  NoWaves: reason(['names', 'text'], ({ names, text }) => `${sayNames(names)} goes without waves: ${text}`),
+  CanaryFailing: reason(
+    ['revision', 'text'],
+    ({ revision, text }) => `pods fail on ${revision}, and get some time to recover: ${text}`,
+  ),
+  NoWaves: reason(
+    ['names', 'text'],
+    ({ names, text }) => `${sayNames(names)} goes without waves: ${text}`,
+  ),
 } as const;
 
 /** The rollout waits for a person, a window or another policy, and nothing is broken. */
 const PAUSED = {
-  Unmanaged: reason([], () => 'none of the pods takes part: kubectl reload doctor, with the name of a pod, says why'),
-  BudgetExhausted: reason(['names'], ({ names }) => `no disruption is left by PodDisruptionBudget ${sayNames(names)}`),
+  Unmanaged: reason(
+    [],
+    () => 'none of the pods takes part: kubectl reload doctor, with the name of a pod, says why',
+  ),
+  BudgetExhausted: reason(
+    ['names'],
+    ({ names }) => `no disruption is left by PodDisruptionBudget ${sayNames(names)}`,
+  ),
   RefusedElsewhere: reason(
     ['names'],
     ({ names }) =>
@@ -125,9 +186,13 @@ const PAUSED = {
   AwaitingApproval: reason(['wave', 'waves'], (wave) => `${sayWave(wave)} waits for approval`),
   NoWayBack: reason(
     [],
-    () => 'this rollout does not go back by itself. It goes on when the pods recover, after a fix, or by kubectl reload promote',
+    () =>
+      'this rollout does not go back by itself. It goes on when the pods recover, after a fix, or by kubectl reload promote',
   ),
-  BringsBackUndone: reason(['text'], ({ text }) => `it brings back a change that was undone: ${text}`),
+  BringsBackUndone: reason(
+    ['text'],
+    ({ text }) => `it brings back a change that was undone: ${text}`,
+  ),
   AwaitingDecision: reason([], () => 'it waits for a person to promote, abort or retry it'),
   AwaitingGateFix: reason([], () => 'it waits for a person'),
   WebhookUnreachable: reason(
@@ -146,8 +211,14 @@ const PAUSED = {
   RevisionGone: reason(['text'], ({ text }) => text),
   RevisionNotKept: reason(['text'], ({ text }) => text),
   PolicyConflict: reason(['text'], ({ text }) => text),
-  HeldByUndo: reason(['revision', 'text'], ({ revision, text }) => `the sources have ${revision}, which is held back: ${text}`),
-  AwaitingRetry: reason(['revision'], ({ revision }) => `kubectl reload retry ${revision} tries it again`),
+  HeldByUndo: reason(
+    ['revision', 'text'],
+    ({ revision, text }) => `the sources have ${revision}, which is held back: ${text}`,
+  ),
+  AwaitingRetry: reason(
+    ['revision'],
+    ({ revision }) => `kubectl reload retry ${revision} tries it again`,
+  ),
 } as const;
 
 /** Something has failed. `text` has the details. */
@@ -163,18 +234,24 @@ const DEGRADED = {
   ReleaseUndone: reason(['revision', 'text'], ({ text }) => text),
   RenewalFailed: reason(
     ['revision', 'text'],
-    ({ text }) => `a pod failed on what a machine renewed, so no other pod is replaced for it: ${text}`,
+    ({ text }) =>
+      `a pod failed on what a machine renewed, so no other pod is replaced for it: ${text}`,
   ),
   ComparingPods: reason(
     ['revision', 'text'],
-    ({ revision, text }) => `no pod is left on stable, so two pods are replaced, one on stable and one on ${revision}: ${text}`,
+    ({ revision, text }) =>
+      `no pod is left on stable, so two pods are replaced, one on stable and one on ${revision}: ${text}`,
   ),
-  MembersNotBack: reason(['revision', 'text'], ({ revision, text }) => `these are not back on ${revision}: ${text}`),
+  MembersNotBack: reason(
+    ['revision', 'text'],
+    ({ revision, text }) => `these are not back on ${revision}: ${text}`,
+  ),
   PreflightFailed: reason(['text'], ({ text }) => `preflight holds the edit: ${text}`),
   WindowInvalid: reason(['text'], ({ text }) => text),
   RefusedEditLive: reason(
     [],
-    () => 'the webhook is down, so new pods start with the refused edit that is still in the sources. Revert the edit, or fix the webhook',
+    () =>
+      'the webhook is down, so new pods start with the refused edit that is still in the sources. Revert the edit, or fix the webhook',
   ),
   TemplateRefused: reason(
     ['names', 'text'],
@@ -182,7 +259,10 @@ const DEGRADED = {
       `the new template of ${text} is held back${names.length > 0 ? `, but Kubernetes made these pods on it: ${sayNames(names)}` : ''}. Run kubectl rollout undo ${text.toLowerCase().replace(' ', '/')}, or release a fix`,
   ),
   InQuarantine: introduction(['revision'], ({ revision }) => `${revision} is in quarantine`),
-  NoStable: introduction(['revision'], ({ revision }) => `${revision} failed, and there is no stable to return to`),
+  NoStable: introduction(
+    ['revision'],
+    ({ revision }) => `${revision} failed, and there is no stable to return to`,
+  ),
 } as const;
 
 /** All reasons that a policy can have. Each has a code, which is stored and compared, its fields, and its message. Add a new reason to its phase above. */
@@ -199,7 +279,9 @@ const PHASES = [
 export function phaseOf(reasons: readonly Reason[]): (typeof PHASES)[number][0] {
   const next = reasons.findIndex(({ reason }, i) => reason === 'RevisionComesNext' && i > 0);
   const own = next === -1 ? reasons : reasons.slice(0, next + 1);
-  return PHASES.find(([, codes]) => own.some(({ reason }) => reason in codes))?.[0] ?? 'Progressing';
+  return (
+    PHASES.find(([, codes]) => own.some(({ reason }) => reason in codes))?.[0] ?? 'Progressing'
+  );
 }
 
 export type ReasonCode = keyof typeof REASONS;
@@ -257,10 +339,14 @@ export type SourceFault =
 
 /** Reads a reason from the status. Null if its code is unknown or a field is missing, for example because a newer version wrote it. */
 export function readReason(
-  stored: Partial<{ readonly [Field in keyof Details]: Details[Field] | undefined }> & { readonly reason: string },
+  stored: Partial<{ readonly [Field in keyof Details]: Details[Field] | undefined }> & {
+    readonly reason: string;
+  },
 ): Reason | null {
   if (!isCode(stored.reason)) return null;
-  return REASONS[stored.reason].fields.every((field) => stored[field] !== undefined) ? (stored as Reason) : null;
+  return REASONS[stored.reason].fields.every((field) => stored[field] !== undefined)
+    ? (stored as Reason)
+    : null;
 }
 
 /** An unknown code is read as `GateFailed`. */
@@ -274,19 +360,35 @@ function isCode(word: string): word is ReasonCode {
 
 /** Renders the reasons as one message. */
 export function sayReasons(reasons: readonly Reason[]): string {
-  const separatorAfter = (before: Reason | undefined) => (before === undefined ? '' : REASONS[before.reason].introduces ? ': ' : '; ');
+  const separatorAfter = (before: Reason | undefined) =>
+    before === undefined ? '' : REASONS[before.reason].introduces ? ': ' : '; ';
   return reasons.map((it, i) => separatorAfter(reasons[i - 1]) + say(it)).join('');
 }
 
 /** Joins the groups in order, without duplicates. */
-export function joinReasons(...groups: readonly (readonly Reason[] | undefined)[]): readonly Reason[] {
+export function joinReasons(
+  ...groups: readonly (readonly Reason[] | undefined)[]
+): readonly Reason[] {
   const all = groups.flatMap((group) => group ?? []);
   return all.filter((it, i) => all.findIndex((other) => isDeepStrictEqual(other, it)) === i);
 }
 
 /** Lists every code with its phase and its message, with … in place of the fields. */
-export function listReasons(): readonly { readonly code: ReasonCode; readonly phase: string; readonly words: string }[] {
-  const details = { revision: '…', wave: '…', waves: '…', names: ['…'], by: '…', at: '…', limit: '…', text: '…' };
+export function listReasons(): readonly {
+  readonly code: ReasonCode;
+  readonly phase: string;
+  readonly words: string;
+}[] {
+  const details = {
+    revision: '…',
+    wave: '…',
+    waves: '…',
+    names: ['…'],
+    by: '…',
+    at: '…',
+    limit: '…',
+    text: '…',
+  };
   return Object.keys(REASONS)
     .filter(isCode)
     .map((code) => ({ ...details, reason: code }) as unknown as Reason)
@@ -306,11 +408,17 @@ function say(it: Reason): string {
   return words(it as unknown as Details);
 }
 
-function reason<const Field extends keyof Details = never>(fields: readonly Field[], say: Entry<Field>['say']): Entry<Field> {
+function reason<const Field extends keyof Details = never>(
+  fields: readonly Field[],
+  say: Entry<Field>['say'],
+): Entry<Field> {
   return { fields, say, introduces: false };
 }
 
-function introduction<const Field extends keyof Details>(fields: readonly Field[], say: Entry<Field>['say']): Entry<Field> {
+function introduction<const Field extends keyof Details>(
+  fields: readonly Field[],
+  say: Entry<Field>['say'],
+): Entry<Field> {
   return { fields, say, introduces: true };
 }
 

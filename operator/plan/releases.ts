@@ -8,7 +8,17 @@ import { isDeepStrictEqual } from 'node:util';
 import { byOwner, isFailing } from './pods/state.ts';
 import { type EarlierTarget, isQuarantined, type ReleaseRecord } from './progress.ts';
 import type { SourceFault } from './reasons.ts';
-import type { Millis, Owner, Progress, Release, Revision, Situation, Snapshot, TargetPod, Template } from './situation.ts';
+import type {
+  Millis,
+  Owner,
+  Progress,
+  Release,
+  Revision,
+  Situation,
+  Snapshot,
+  TargetPod,
+  Template,
+} from './situation.ts';
 
 export type { Release };
 
@@ -26,15 +36,25 @@ const MAX_EARLIER = 10;
 export const MAX_RELEASES = 50;
 
 /** With these faults we cannot know what the pods should get, so no workload waits for us. */
-const OUR_FAULTS: readonly SourceFault[] = ['PolicyConflict', 'RightMissing', 'PolicyTooLarge', 'RevisionGone'];
+const OUR_FAULTS: readonly SourceFault[] = [
+  'PolicyConflict',
+  'RightMissing',
+  'PolicyTooLarge',
+  'RevisionGone',
+];
 
 export function findReleases(input: Input): readonly Release[] {
-  const changed = input.progress.stable === null ? [] : input.workloads.filter(({ templates }) => templates.length > 1);
+  const changed =
+    input.progress.stable === null
+      ? []
+      : input.workloads.filter(({ templates }) => templates.length > 1);
   if (changed.length === 0) return [];
   const podsOf = byOwner(input.pods);
   const wayBack = findWayBack(input);
   const records = new Map(input.progress.releases.map((it) => [it.owner, it]));
-  return changed.flatMap((owner) => findRelease(input, owner, podsOf(owner), records.get(owner.name), wayBack) ?? []);
+  return changed.flatMap(
+    (owner) => findRelease(input, owner, podsOf(owner), records.get(owner.name), wayBack) ?? [],
+  );
 }
 
 function findRelease(
@@ -48,29 +68,45 @@ function findRelease(
   const [template, ...older] = owner.templates;
   if (template === undefined) return null;
   const unfinished = record?.isPassed === false ? record : undefined;
-  const countReady = ({ name }: Template) => pods.filter((pod) => pod.ready && pod.template === name).length;
+  const countReady = ({ name }: Template) =>
+    pods.filter((pod) => pod.ready && pod.template === name).length;
   const hasOlderPods = older.some(({ hasPods }) => hasPods);
   // An edit belongs to a template until one of its pods is Ready.
   const isNew = isHeld(template) || (hasOlderPods && countReady(template) === 0);
   if (record === undefined && !isNew) return null;
 
-  const [busiest = template] = older.toSorted((a, b) => countReady(b) - countReady(a) || Number(isHeld(a)) - Number(isHeld(b)));
-  const from = unfinished === undefined ? busiest : owner.templates.find(({ name }) => name === unfinished.from);
+  const [busiest = template] = older.toSorted(
+    (a, b) => countReady(b) - countReady(a) || Number(isHeld(a)) - Number(isHeld(b)),
+  );
+  const from =
+    unfinished === undefined
+      ? busiest
+      : owner.templates.find(({ name }) => name === unfinished.from);
   const isRecorded = record?.template === template.name;
   const release = {
     owner,
     template,
     from: from ?? template,
     isSameSpec: from?.spec === template.spec,
-    noWaves: owner.ownPace ?? (pods.filter((pod) => isFailing(pod, input)).length > pods.length / 2 ? 'Unhealthy' : null),
+    noWaves:
+      owner.ownPace ??
+      (pods.filter((pod) => isFailing(pod, input)).length > pods.length / 2 ? 'Unhealthy' : null),
     triedWith: isRecorded ? (unfinished?.revision ?? null) : null,
   } as const;
   if (isRecorded && unfinished?.rollout === progress.rollout && progress.candidate !== null)
     return { ...release, state: 'open', noWaves: unfinished.noWaves };
   // The workload went back to the template that serves, or that template is gone.
   const hasNoOtherTemplate = release.from === template;
-  const hasPassed = isRecorded && record.isPassed && !(isNew && source.kind === 'present' && source.revision !== record.revision);
-  if (!hasNoOtherTemplate && !hasPassed && (isNew || unfinished) && needsRollout(input, release, pods, wayBack))
+  const hasPassed =
+    isRecorded &&
+    record.isPassed &&
+    !(isNew && source.kind === 'present' && source.revision !== record.revision);
+  if (
+    !hasNoOtherTemplate &&
+    !hasPassed &&
+    (isNew || unfinished) &&
+    needsRollout(input, release, pods, wayBack)
+  )
     return { ...release, state: 'waiting' };
   return isNew || hasOlderPods ? { ...release, state: 'passed' } : null;
 }
@@ -79,40 +115,80 @@ function isHeld({ bound }: Template): boolean {
   return bound?.role === 'candidate' || bound?.role === 'refused';
 }
 
-function needsRollout(input: Input, release: Omit<Release, 'state'>, pods: readonly TargetPod[], wayBack: EarlierTarget | null): boolean {
+function needsRollout(
+  input: Input,
+  release: Omit<Release, 'state'>,
+  pods: readonly TargetPod[],
+  wayBack: EarlierTarget | null,
+): boolean {
   const { source, progress, policy, edited, now, isLeaving = false } = input;
   const { owner, template, from, triedWith, isSameSpec } = release;
   if (isLeaving) return false;
   if (template.isBack && wayBack !== null) return wayBack.revision !== progress.stable;
-  if (source.kind !== 'present') return source.kind === 'unknown' || !OUR_FAULTS.includes(source.reason);
+  if (source.kind !== 'present')
+    return source.kind === 'unknown' || !OUR_FAULTS.includes(source.reason);
   // A person may need a restart while the sources still have a failed edit. The new pods start on stable.
   // A restart that brought the edit stays held, or its pipeline would be green.
-  const isLaterRestart = isSameSpec && template.restartedAt !== from.restartedAt && triedWith === null;
-  if (isLaterRestart && isQuarantined(progress, source.revision)) return now < awaitsEditUntil(release);
+  const isLaterRestart =
+    isSameSpec && template.restartedAt !== from.restartedAt && triedWith === null;
+  if (isLaterRestart && isQuarantined(progress, source.revision))
+    return now < awaitsEditUntil(release);
   // A template that failed is tried again after any edit. With the same spec and the content of stable, it is no change.
-  if (triedWith !== null) return source.revision !== progress.stable || !isSameSpec || now < (edited?.last ?? 0) + PAIR_MS;
+  if (triedWith !== null)
+    return (
+      source.revision !== progress.stable || !isSameSpec || now < (edited?.last ?? 0) + PAIR_MS
+    );
   // An edit may be of a source that only other workloads read. A renewal goes before an edit, and hides it meanwhile.
   const isUnaffected =
-    pods.length > 0 && pods.every(({ pin }) => pin?.on?.includes(source.revision) && pin.on.includes(progress.stable ?? ''));
-  if (source.isRenewal === true ? source.hidesEdit : source.revision !== progress.stable && !isUnaffected) return true;
-  return (policy.releases === 'All' && owner.ownPace === undefined) || now < awaitsEditUntil(release);
+    pods.length > 0 &&
+    pods.every(
+      ({ pin }) => pin?.on?.includes(source.revision) && pin.on.includes(progress.stable ?? ''),
+    );
+  if (
+    source.isRenewal === true
+      ? source.hidesEdit
+      : source.revision !== progress.stable && !isUnaffected
+  )
+    return true;
+  return (
+    (policy.releases === 'All' && owner.ownPace === undefined) || now < awaitsEditUntil(release)
+  );
 }
 
 /** Until when a new template waits for an edit. The creation time is rounded down by half a second, on average. */
 export function awaitsEditUntil({ owner, template }: Pick<Release, 'owner' | 'template'>): Millis {
-  return template.isBack || owner.ownPace !== undefined ? 0 : template.since + PAIR_MS + SECOND_MS / 2;
+  return template.isBack || owner.ownPace !== undefined
+    ? 0
+    : template.since + PAIR_MS + SECOND_MS / 2;
 }
 
 /** Until when an edit waits for a template, or null. Without the wait, pods of the old template would get the edit. */
 export function awaitsTemplateUntil(snapshot: Snapshot): Millis | null {
-  const { edited, releases, now, driver, isReplacingNext = false, isChanging = false, source, progress } = snapshot;
+  const {
+    edited,
+    releases,
+    now,
+    driver,
+    isReplacingNext = false,
+    isChanging = false,
+    source,
+    progress,
+  } = snapshot;
   if (edited === null || (source.kind === 'present' && source.isRenewal === true)) return null;
   const until = edited.last + (isChanging ? CONTROLLER_TIMEOUT_MS : PAIR_MS);
   const { earlier, stable } = progress;
   const hasHadPair =
-    releases.length > 0 || earlier.some((it, i) => it.templates !== null && it.revision !== (earlier[i - 1]?.revision ?? stable));
+    releases.length > 0 ||
+    earlier.some(
+      (it, i) => it.templates !== null && it.revision !== (earlier[i - 1]?.revision ?? stable),
+    );
   const waits = driver === 'replace' || isReplacingNext || isChanging || hasHadPair;
-  if (now >= until || !waits || releases.some(({ state, template }) => state !== 'passed' && cameWithEdit(template, edited))) return null;
+  if (
+    now >= until ||
+    !waits ||
+    releases.some(({ state, template }) => state !== 'passed' && cameWithEdit(template, edited))
+  )
+    return null;
   return isChanging ? now + SECOND_MS : until;
 }
 
@@ -133,11 +209,16 @@ export function findWayBack(input: Input): EarlierTarget | null {
   const returned = workloads.flatMap(({ templates: [newest] }) => (newest?.isBack ? [newest] : []));
   const hasOtherContent = source.kind === 'present' && source.revision !== found.revision;
   // An old template may also come with new content, as a release like any other.
-  const isPaired = edited !== null && returned.some(({ since }) => Math.abs(since - edited.last) < PAIR_MS + SECOND_MS);
+  const isPaired =
+    edited !== null &&
+    returned.some(({ since }) => Math.abs(since - edited.last) < PAIR_MS + SECOND_MS);
   return hasOtherContent && isPaired ? null : found;
 }
 
-export function earlierOfTemplates({ earlier }: Progress, workloads: readonly Owner[]): EarlierTarget | null {
+export function earlierOfTemplates(
+  { earlier }: Progress,
+  workloads: readonly Owner[],
+): EarlierTarget | null {
   if (!workloads.some(({ templates }) => templates[0]?.isBack)) return null;
   const { templates } = digestTemplates(workloads, []);
   const found = earlier.find((it) => it.templates === null || it.templates === templates);
@@ -145,11 +226,17 @@ export function earlierOfTemplates({ earlier }: Progress, workloads: readonly Ow
 }
 
 /** Whether the revision was stable before, in the pod specs that the workloads have now. `without`: releases that do not get the revision. */
-export function wasStable(snapshot: Snapshot, revision: Revision, without: readonly Release[] = []): boolean {
+export function wasStable(
+  snapshot: Snapshot,
+  revision: Revision,
+  without: readonly Release[] = [],
+): boolean {
   const { progress, workloads, releases } = snapshot;
   const { specs } = digestTemplates(workloads, without);
   if (revision === progress.stable && releases.every(({ isSameSpec }) => isSameSpec)) return false;
-  return progress.earlier.some((it) => it.revision === revision && it.specs === specs && isRecent(snapshot, it));
+  return progress.earlier.some(
+    (it) => it.revision === revision && it.specs === specs && isRecent(snapshot, it),
+  );
 }
 
 /** The target before the present one counts for ever. Older ones count for a day. */
@@ -161,15 +248,28 @@ function isRecent({ progress, now }: Input, { leftAt }: EarlierTarget): boolean 
  * Returns the earlier targets after the pods have moved to `revision` and the templates of `releases`. A target that they go back from is not
  * remembered, so it needs its waves again.
  */
-export function rememberStable(input: Input, revision: Revision, releases: readonly Release[], isBack: boolean): readonly EarlierTarget[] {
+export function rememberStable(
+  input: Input,
+  revision: Revision,
+  releases: readonly Release[],
+  isBack: boolean,
+): readonly EarlierTarget[] {
   const { progress, workloads, now } = input;
   const { earlier, stable } = progress;
   const next = digestTemplates(workloads, []);
   if (isBack)
-    return earlier.filter((it) => it.revision !== revision || it.specs !== next.specs || ![null, next.templates].includes(it.templates));
+    return earlier.filter(
+      (it) =>
+        it.revision !== revision ||
+        it.specs !== next.specs ||
+        ![null, next.templates].includes(it.templates),
+    );
   if (stable === null || (revision === stable && releases.length === 0)) return earlier;
   const { specs, templates } = digestTemplates(workloads, releases);
-  return [{ revision: stable, specs, templates: releases.length === 0 ? null : templates, leftAt: now }, ...earlier].slice(0, MAX_EARLIER);
+  return [
+    { revision: stable, specs, templates: releases.length === 0 ? null : templates, leftAt: now },
+    ...earlier,
+  ].slice(0, MAX_EARLIER);
 }
 
 /** One digest for the names, and one for the specs, of the workloads' newest templates. For `without`, the older template counts. */
@@ -177,17 +277,27 @@ export function digestTemplates(
   workloads: readonly Owner[],
   without: readonly Release[],
 ): { readonly specs: string; readonly templates: string } {
-  const all = workloads.flatMap(({ name, templates }) => without.find(({ owner }) => owner.name === name)?.from ?? templates.slice(0, 1));
+  const all = workloads.flatMap(
+    ({ name, templates }) =>
+      without.find(({ owner }) => owner.name === name)?.from ?? templates.slice(0, 1),
+  );
   const digest = (parts: readonly string[]) => hash('sha256', parts.toSorted().join()).slice(0, 12);
-  return { specs: digest(all.map(({ spec }) => spec)), templates: digest(all.map(({ name }) => name)) };
+  return {
+    specs: digest(all.map(({ spec }) => spec)),
+    templates: digest(all.map(({ name }) => name)),
+  };
 }
 
 /** The digest of the pod specs in which the rollout has tried its candidate. A workload may have a newer template by now. */
 export function triedSpecs({ workloads, releases, progress }: Snapshot): string {
   const others = releases.flatMap((release) => {
-    const record = progress.releases.find((it) => it.owner === release.owner.name && it.rollout === progress.rollout);
+    const record = progress.releases.find(
+      (it) => it.owner === release.owner.name && it.rollout === progress.rollout,
+    );
     const tried = release.owner.templates.find(({ name }) => name === record?.template);
-    return tried === undefined && release.state === 'passed' ? [] : { ...release, from: tried ?? release.from };
+    return tried === undefined && release.state === 'passed'
+      ? []
+      : { ...release, from: tried ?? release.from };
   });
   return digestTemplates(workloads, others).specs;
 }
@@ -200,7 +310,9 @@ export function recordPassed(snapshot: Snapshot): Progress {
   const recordOf = ({ owner }: Release) => progress.releases.find((it) => it.owner === owner.name);
   const followed = releases.slice(0, MAX_RELEASES);
   const passing = followed.filter(
-    (it) => it.state === 'passed' && (recordOf(it)?.isPassed !== true || recordOf(it)?.template !== it.template.name),
+    (it) =>
+      it.state === 'passed' &&
+      (recordOf(it)?.isPassed !== true || recordOf(it)?.template !== it.template.name),
   );
   const revision = source.kind === 'present' ? source.revision : (progress.stable ?? '');
   const records = followed.flatMap((it) =>
@@ -209,28 +321,48 @@ export function recordPassed(snapshot: Snapshot): Progress {
   if (isDeepStrictEqual(new Set(records), new Set(progress.releases))) return progress;
   const moved = passing.filter(({ from, template }) => from !== template);
   const earlier =
-    moved.length === 0 ? progress.earlier : rememberStable(snapshot, progress.stable ?? '', moved, findWayBack(snapshot) !== null);
+    moved.length === 0
+      ? progress.earlier
+      : rememberStable(snapshot, progress.stable ?? '', moved, findWayBack(snapshot) !== null);
   return { ...progress, releases: records, earlier };
 }
 
 /** Adds the releases to the rollout that `progress` describes. */
 export function openReleases(progress: Progress, releases: readonly Release[]): Progress {
   const opened = releases.map((it) => toRecord(it, progress.candidate ?? '', progress.rollout));
-  const others = progress.releases.filter(({ owner, isPassed }) => !isPassed && !opened.some((it) => it.owner === owner));
+  const others = progress.releases.filter(
+    ({ owner, isPassed }) => !isPassed && !opened.some((it) => it.owner === owner),
+  );
   return { ...progress, releases: [...others, ...opened].slice(0, MAX_RELEASES) };
 }
 
-function toRecord({ owner, template, from, noWaves }: Release, revision: Revision, rollout: number): ReleaseRecord {
-  return { owner: owner.name, template: template.name, from: from.name, revision, rollout, noWaves, isPassed: false };
+function toRecord(
+  { owner, template, from, noWaves }: Release,
+  revision: Revision,
+  rollout: number,
+): ReleaseRecord {
+  return {
+    owner: owner.name,
+    template: template.name,
+    from: from.name,
+    revision,
+    rollout,
+    noWaves,
+    isPassed: false,
+  };
 }
 
 /** Whether the rollout that runs brings that template. */
 export function isReleased(progress: Progress | null, template: string | undefined): boolean {
-  return progress?.candidate != null && progress.releases.some((it) => it.template === template && it.rollout === progress.rollout);
+  return (
+    progress?.candidate != null &&
+    progress.releases.some((it) => it.template === template && it.rollout === progress.rollout)
+  );
 }
 
 /** The release's controller moves the pods at its own pace. */
 export function isUnbounded({ state, noWaves, owner }: Release, progress: Progress): boolean {
-  if (state === 'passed' || owner.ownPace === 'Driven' || owner.ownPace === 'Unbounded') return true;
+  if (state === 'passed' || owner.ownPace === 'Driven' || owner.ownPace === 'Unbounded')
+    return true;
   return state === 'open' && progress.waves.length > 0 && (noWaves ?? progress.noWaves) !== null;
 }

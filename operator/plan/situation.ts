@@ -132,7 +132,11 @@ export type Window =
   | { readonly open: false; readonly changesAt: null; readonly mistake: string };
 
 /** `left`: how many of its pods may be disrupted now. */
-export type Budget = { readonly name: string; readonly left: number; readonly uids: ReadonlySet<Uid> };
+export type Budget = {
+  readonly name: string;
+  readonly left: number;
+  readonly uids: ReadonlySet<Uid>;
+};
 
 /** The actions that people write on the Reload of the current rollout. An action stays until it is withdrawn, and is applied once. */
 export type Actions = {
@@ -187,10 +191,18 @@ export type Plan = {
  * - `stable`: at least the Deployment's replicas minus `pods`.
  * - `rest`: like `stable`, between rollouts. A Deployment without surge would lower the set before anybody has decided.
  */
-export type Bound = { readonly role: 'candidate' | 'refused' | 'stable' | 'rest'; readonly pods: number };
+export type Bound = {
+  readonly role: 'candidate' | 'refused' | 'stable' | 'rest';
+  readonly pods: number;
+};
 
 /** The bound and the size that a ReplicaSet should have. `template` is the ReplicaSet's name. */
-export type SetChange = { readonly owner: string; readonly template: string; readonly bound: Bound | null; readonly size: number };
+export type SetChange = {
+  readonly owner: string;
+  readonly template: string;
+  readonly bound: Bound | null;
+  readonly size: number;
+};
 
 export type Restarts = {
   /** How many more new pods may start on the candidate. All others start on stable. */
@@ -204,10 +216,19 @@ export type Restarts = {
 };
 
 /** `detach`: the pod goes after its successor has come. `delete`: the pod does not serve, so no PodDisruptionBudget applies. */
-export type Replacement = { readonly uid: Uid; readonly pod: string; readonly way: 'detach' | 'evict' | 'delete' };
+export type Replacement = {
+  readonly uid: Uid;
+  readonly pod: string;
+  readonly way: 'detach' | 'evict' | 'delete';
+};
 
 /** The revision that a pod should run. Every reconcile assigns one to every pod that has reported, so a lost message does no harm. */
-export type Assignment = { readonly uid: Uid; readonly pod: string; readonly revision: Revision; readonly attempt: Attempt };
+export type Assignment = {
+  readonly uid: Uid;
+  readonly pod: string;
+  readonly revision: Revision;
+  readonly attempt: Attempt;
+};
 
 /** The sources' present content. `unknown`: reading failed. That is never a change. */
 export type Source =
@@ -258,10 +279,21 @@ export type Measurement =
       readonly asked: readonly Uid[];
       readonly wrong: readonly { readonly pod: string; readonly message: string }[];
     }
-  | { readonly kind: 'job'; readonly at: Millis; readonly state: 'running' | 'succeeded' | 'failed'; readonly words: string }
+  | {
+      readonly kind: 'job';
+      readonly at: Millis;
+      readonly state: 'running' | 'succeeded' | 'failed';
+      readonly words: string;
+    }
   | (Comparison & { readonly at: Millis })
   /** The measurement itself failed, which is neither pass nor fail. `mistake`: it will fail until a person fixes the policy. `isOutage`: pods on stable answer, and fail, too. */
-  | { readonly kind: 'unknown'; readonly at: Millis; readonly message: string; readonly mistake: boolean; readonly isOutage?: boolean };
+  | {
+      readonly kind: 'unknown';
+      readonly at: Millis;
+      readonly message: string;
+      readonly mistake: boolean;
+      readonly isOutage?: boolean;
+    };
 
 /** The errors of the canary beside those of pods on stable, over the whole bake so far. As the evidence grows, the state is `rising`, `suspect`, `certain`. */
 export type Comparison = {
@@ -269,7 +301,11 @@ export type Comparison = {
   readonly state: 'certain' | 'suspect' | 'rising' | 'alike' | 'not judged';
   readonly message: string;
   /** The error rates of the last intervals, oldest first. */
-  readonly rates?: { readonly unit: '%' | 'per pod and minute'; readonly canary: number[]; readonly stable: number[] };
+  readonly rates?: {
+    readonly unit: '%' | 'per pod and minute';
+    readonly canary: number[];
+    readonly stable: number[];
+  };
 };
 
 /** The state of a measured gate. `unknown`: measuring failed. `pause`: the gate cannot be judged until a person acts. */

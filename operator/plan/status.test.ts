@@ -7,20 +7,58 @@ import { aRestartingFleet } from '../../test/fleet/index.ts';
 
 const NOW = 1_000_000;
 type Kind = 'pinned' | 'unpinned' | 'older' | 'plain' | 'crashing';
-type Given = { readonly progress?: Partial<Progress>; readonly sight?: Partial<Sight>; readonly situation?: Partial<Situation> };
+type Given = {
+  readonly progress?: Partial<Progress>;
+  readonly sight?: Partial<Sight>;
+  readonly situation?: Partial<Situation>;
+};
 
 /** Pods web-1, web-2, … after the rollout of r2 has succeeded. */
 function judge(kinds: readonly Kind[], { progress, sight, situation }: Given = {}) {
-  const all = kinds.map((kind, i) => ({ kind, uid: `web-${i + 1}`, name: `web-${i + 1}`, bornAt: 0, firstReadyAt: 1, containers: [] }));
-  const pods = all.map(({ kind, ...pod }) => ({ ...pod, managed: kind !== 'plain', pin: { mayBeOlder: kind === 'older' } }));
-  const crashing = { unreadySince: 2, trouble: { cause: 'ended', message: 'container app ended with exit code 1' } } as const;
+  const all = kinds.map((kind, i) => ({
+    kind,
+    uid: `web-${i + 1}`,
+    name: `web-${i + 1}`,
+    bornAt: 0,
+    firstReadyAt: 1,
+    containers: [],
+  }));
+  const pods = all.map(({ kind, ...pod }) => ({
+    ...pod,
+    managed: kind !== 'plain',
+    pin: { mayBeOlder: kind === 'older' },
+  }));
+  const crashing = {
+    unreadySince: 2,
+    trouble: { cause: 'ended', message: 'container app ended with exit code 1' },
+  } as const;
   const reasons = [{ reason: 'UpToDate', revision: 'r2' }] as const;
   const verdict = judgeStatus(
-    { pods, now: NOW, source: { kind: 'present', revision: 'r2' }, measured: null, departed: [], ...situation } as unknown as Situation,
-    { ...INITIAL_PROGRESS, rollout: 1, stable: 'r2', outcome: 'Succeeded', phase: 'Healthy', reasons, ...progress },
     {
-      serving: all.map((pod) => ({ ...pod, ...(pod.kind === 'crashing' ? crashing : { readySince: 1, unreadySince: null }) })),
-      guarded: new Set(all.filter(({ kind }) => kind === 'pinned' || kind === 'crashing').map(({ uid }) => uid)),
+      pods,
+      now: NOW,
+      source: { kind: 'present', revision: 'r2' },
+      measured: null,
+      departed: [],
+      ...situation,
+    } as unknown as Situation,
+    {
+      ...INITIAL_PROGRESS,
+      rollout: 1,
+      stable: 'r2',
+      outcome: 'Succeeded',
+      phase: 'Healthy',
+      reasons,
+      ...progress,
+    },
+    {
+      serving: all.map((pod) => ({
+        ...pod,
+        ...(pod.kind === 'crashing' ? crashing : { readySince: 1, unreadySince: null }),
+      })),
+      guarded: new Set(
+        all.filter(({ kind }) => kind === 'pinned' || kind === 'crashing').map(({ uid }) => uid),
+      ),
       whyLeftOut: () => null,
       jobs: 0,
       unseen: [],
@@ -34,34 +72,118 @@ function judge(kinds: readonly Kind[], { progress, sight, situation }: Given = {
 }
 
 const paused = { progress: { phase: 'Paused', reasons: [{ reason: 'PolicyPaused' }] } } as const;
-const moving = { progress: { candidate: 'r3', outcome: null, phase: 'Progressing', reasons: [{ reason: 'JustBegun' }] } } as const;
+const moving = {
+  progress: {
+    candidate: 'r3',
+    outcome: null,
+    phase: 'Progressing',
+    reasons: [{ reason: 'JustBegun' }],
+  },
+} as const;
 const gateHolds = (isOutage: boolean): Given => ({
-  progress: { candidate: 'r3', outcome: null, phase: 'Paused', reasons: [{ reason: 'GateUnknown', text: 'gate up: it answered 500' }] },
+  progress: {
+    candidate: 'r3',
+    outcome: null,
+    phase: 'Paused',
+    reasons: [{ reason: 'GateUnknown', text: 'gate up: it answered 500' }],
+  },
   situation: {
     measured: {
       rollout: 1,
       wave: 0,
       since: 0,
-      measurements: new Map([['up', [{ kind: 'unknown', at: 0, message: '', mistake: true, isOutage }]]]),
+      measurements: new Map([
+        ['up', [{ kind: 'unknown', at: 0, message: '', mistake: true, isOutage }]],
+      ]),
     },
   },
 });
 
 for (const [kinds, given, summary, why] of [
-  [['pinned', 'pinned'], {}, 'Healthy Ready=True UpToDate, Protected=True 2', 'all pods run stable'],
-  [['crashing', 'crashing', 'pinned'], {}, 'Degraded Ready=False PodsFailing, Protected=True 3', '2 of 3 pods are in a crash loop'],
-  [['crashing'], paused, 'Degraded Ready=False PodsFailing, Protected=True 1', 'pods fail during a pause'],
-  [['crashing'], moving, 'Progressing Ready=False JustBegun, Protected=True 1', 'the rollout may be the fix'],
-  [['crashing', ...Array<Kind>(10).fill('pinned')], {}, 'Healthy Ready=True UpToDate, Protected=True 11', 'one pod of many fails'],
-  [['pinned'], gateHolds(true), 'Degraded Ready=False Outage, Protected=True 1', 'all pods answer 500'],
-  [['pinned'], gateHolds(false), 'Paused Ready=False GateUnknown, Protected=True 1', 'a gate cannot reach the pods'],
-  [['unpinned', 'pinned'], {}, 'Healthy Ready=True UpToDate, Protected=False 1', 'a pod started on the live objects after their last edit'],
-  [['older', 'pinned'], {}, 'Paused Ready=Unknown PodsMayBeOlder, Protected=False 1', 'the ConfigMap was edited before the policy existed'],
-  [['plain', 'pinned'], {}, 'Paused Ready=Unknown Unmanaged, Protected=False 1', 'a pod takes no part'],
-  [['pinned'], { sight: { unseen: ['db'] } }, 'Paused Ready=Unknown SecretsUnseen, Protected=False 0', 'a Secret may be rotated unseen'],
-  [[], {}, 'Healthy Ready=True UpToDate, Protected=False 0', 'the selector matches nothing, as before the workload is applied'],
-  [[], { sight: { jobs: 2 } }, 'Healthy Ready=True UpToDate, Protected=True 0', 'pods of Jobs are left out on purpose'],
-  [['older'], { progress: { reasons: [{ reason: 'Observing' }] } }, 'Healthy Ready=True Observing, Protected=False 0', 'it only observes'],
+  [
+    ['pinned', 'pinned'],
+    {},
+    'Healthy Ready=True UpToDate, Protected=True 2',
+    'all pods run stable',
+  ],
+  [
+    ['crashing', 'crashing', 'pinned'],
+    {},
+    'Degraded Ready=False PodsFailing, Protected=True 3',
+    '2 of 3 pods are in a crash loop',
+  ],
+  [
+    ['crashing'],
+    paused,
+    'Degraded Ready=False PodsFailing, Protected=True 1',
+    'pods fail during a pause',
+  ],
+  [
+    ['crashing'],
+    moving,
+    'Progressing Ready=False JustBegun, Protected=True 1',
+    'the rollout may be the fix',
+  ],
+  [
+    ['crashing', ...Array<Kind>(10).fill('pinned')],
+    {},
+    'Healthy Ready=True UpToDate, Protected=True 11',
+    'one pod of many fails',
+  ],
+  [
+    ['pinned'],
+    gateHolds(true),
+    'Degraded Ready=False Outage, Protected=True 1',
+    'all pods answer 500',
+  ],
+  [
+    ['pinned'],
+    gateHolds(false),
+    'Paused Ready=False GateUnknown, Protected=True 1',
+    'a gate cannot reach the pods',
+  ],
+  [
+    ['unpinned', 'pinned'],
+    {},
+    'Healthy Ready=True UpToDate, Protected=False 1',
+    'a pod started on the live objects after their last edit',
+  ],
+  [
+    ['older', 'pinned'],
+    {},
+    'Paused Ready=Unknown PodsMayBeOlder, Protected=False 1',
+    'the ConfigMap was edited before the policy existed',
+  ],
+  [
+    ['plain', 'pinned'],
+    {},
+    'Paused Ready=Unknown Unmanaged, Protected=False 1',
+    'a pod takes no part',
+  ],
+  [
+    ['pinned'],
+    { sight: { unseen: ['db'] } },
+    'Paused Ready=Unknown SecretsUnseen, Protected=False 0',
+    'a Secret may be rotated unseen',
+  ],
+  [
+    [],
+    {},
+    'Healthy Ready=True UpToDate, Protected=False 0',
+    'the selector matches nothing, as before the workload is applied',
+  ],
+  [
+    [],
+    { sight: { jobs: 2 } },
+    'Healthy Ready=True UpToDate, Protected=True 0',
+    'pods of Jobs are left out on purpose',
+  ],
+  [
+    ['older'],
+    { progress: { reasons: [{ reason: 'Observing' }] } },
+    'Healthy Ready=True Observing, Protected=False 0',
+    'it only observes',
+  ],
   [
     ['pinned'],
     { situation: { source: { kind: 'present', revision: 'r3' } } },
@@ -72,7 +194,9 @@ for (const [kinds, given, summary, why] of [
   test(`${summary}: ${why}`, () => assert.equal(judge(kinds, given).summary, summary));
 
 test('it is not Healthy while a sidecar has yet to answer for stable', () => {
-  const pods = [{ uid: 'web-1', name: 'web-1', managed: true, phase: 'running', running: { revision: 'r1' } }] as never;
+  const pods = [
+    { uid: 'web-1', name: 'web-1', managed: true, phase: 'running', running: { revision: 'r1' } },
+  ] as never;
   assert.equal(judge(['pinned'], { situation: { pods } }).phase, 'Progressing');
 });
 
@@ -87,16 +211,24 @@ test('it is not RolledBack while a detached pod serves the withdrawn edit', asyn
   fleet.text = 'good 2';
   assert.ok(await fleet.runs(60, () => fleet.progress?.bakeStartedAt != null));
   fleet.text = 'good 1';
-  const serves = () => fleet.pods.filter((pod) => pod.readySince !== undefined && fleet.textOf(pod) === 'good 2');
+  const serves = () =>
+    fleet.pods.filter((pod) => pod.readySince !== undefined && fleet.textOf(pod) === 'good 2');
   assert.ok(await fleet.runs(60, () => serves().some(({ isDetached }) => isDetached)));
-  fleet.check = () => assert.ok(serves().length === 0 || (fleet.progress?.outcome === null && fleet.progress.phase !== 'Healthy'));
+  fleet.check = () =>
+    assert.ok(
+      serves().length === 0 ||
+        (fleet.progress?.outcome === null && fleet.progress.phase !== 'Healthy'),
+    );
   assert.ok(await fleet.runs(60, () => fleet.progress?.outcome === 'RolledBack'));
 });
 
 test('a success names what was checked, and what a person skipped', async () => {
   const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves });
   const succeeds = (rollout: number) =>
-    fleet.runs(100, () => fleet.progress?.rollout === rollout && fleet.progress.outcome === 'Succeeded');
+    fleet.runs(
+      100,
+      () => fleet.progress?.rollout === rollout && fleet.progress.outcome === 'Succeeded',
+    );
   fleet.text = 'good 2';
   assert.ok(await succeeds(1));
   assert.match(fleet.message, /passed: 4 pods stayed Ready for \d+s$/);
@@ -125,7 +257,9 @@ test('pods that fail after a success are counted, and the message names the revi
 });
 
 test('Protected names all that is missing, each with its remedy', () => {
-  const { protection } = judge(['plain', 'older', 'unpinned', 'pinned'], { sight: { unseen: ['db'], restless: ['ConfigMap leader'] } });
+  const { protection } = judge(['plain', 'older', 'unpinned', 'pinned'], {
+    sight: { unseen: ['db'], restless: ['ConfigMap leader'] },
+  });
   for (const part of [
     '1 of 4 pods take no part (web-1): kubectl reload doctor web-1 says why',
     "these Secrets: db. Switch the chart's value secrets.enabled on",
@@ -134,35 +268,73 @@ test('Protected names all that is missing, each with its remedy', () => {
     'ConfigMap leader changed more than 20 times',
   ])
     assert.ok(protection.includes(part), `${protection} lacks ${part}`);
-  assert.match(judge(['plain', 'plain'], { sight: { whyLeftOut: () => 'it has hostPID' } }).message, /\(web-1, web-2\): it has hostPID$/);
+  assert.match(
+    judge(['plain', 'plain'], { sight: { whyLeftOut: () => 'it has hostPID' } }).message,
+    /\(web-1, web-2\): it has hostPID$/,
+  );
 });
 
 test('while pods return from a failed edit, the policy is Degraded only if the sources still have that edit', () => {
   const failure = { reason: 'GateFailed', revision: 'r3' } as const;
   const quarantined = [{ ...failure, message: '500', at: NOW, rollout: 1, specs: '' }];
-  const progress = { phase: 'Degraded', reasons: [{ ...failure, text: '500' }], quarantined } as const;
+  const progress = {
+    phase: 'Degraded',
+    reasons: [{ ...failure, text: '500' }],
+    quarantined,
+  } as const;
   const say = (revision: string, outcome: Progress['outcome'] = null) => {
     const situation = { source: { kind: 'present', revision } } as Partial<Situation>;
-    return judge(['pinned'], { progress: { ...progress, outcome }, situation }).summary.split(',')[0];
+    return judge(['pinned'], { progress: { ...progress, outcome }, situation }).summary.split(
+      ',',
+    )[0];
   };
-  assert.deepEqual([say('r3'), say('r2', 'RollbackFailed')], Array(2).fill('Degraded Ready=False GateFailed'));
-  assert.deepEqual([say('r2'), say('r4'), say('r2', 'RolledBack')], Array(3).fill('Progressing Ready=False GoingBack'));
+  assert.deepEqual(
+    [say('r3'), say('r2', 'RollbackFailed')],
+    Array(2).fill('Degraded Ready=False GateFailed'),
+  );
+  assert.deepEqual(
+    [say('r2'), say('r4'), say('r2', 'RolledBack')],
+    Array(3).fill('Progressing Ready=False GoingBack'),
+  );
 });
 
 test('a template that failed with the content of stable keeps the policy Degraded', () => {
   const failure = { reason: 'GateFailed', revision: 'r2' } as const;
   const quarantined = [{ ...failure, message: '500', at: NOW, rollout: 1, specs: '' }];
-  const progress = { phase: 'Degraded', outcome: 'RolledBack', reasons: [{ ...failure, text: '500' }], quarantined } as const;
+  const progress = {
+    phase: 'Degraded',
+    outcome: 'RolledBack',
+    reasons: [{ ...failure, text: '500' }],
+    quarantined,
+  } as const;
   assert.match(judge(['pinned'], { progress }).summary, /^Degraded Ready=False GateFailed/);
 });
 
 for (const [reason, revision, phase, why] of [
-  ['ReleaseUndone', 'r2', 'Progressing', 'a revert brings back the content of stable, and then its template'],
-  ['ReleaseUndone', 'r3', 'Degraded', 'the template went back, and the sources still have the edit'],
+  [
+    'ReleaseUndone',
+    'r2',
+    'Progressing',
+    'a revert brings back the content of stable, and then its template',
+  ],
+  [
+    'ReleaseUndone',
+    'r3',
+    'Degraded',
+    'the template went back, and the sources still have the edit',
+  ],
   ['GateFailed', 'r2', 'Degraded', 'a template failed with the content of stable'],
 ] as const)
   test(`it is ${phase} while pods return: ${why}`, () => {
     const quarantined = [{ reason, revision, rollout: 1, at: NOW, message: '' }];
-    const progress = { outcome: null, phase: 'Degraded', reasons: [{ reason, revision, text: '' }], quarantined } as const;
-    assert.equal(judge(['pinned'], { progress, situation: { source: { kind: 'present', revision } } }).phase, phase);
+    const progress = {
+      outcome: null,
+      phase: 'Degraded',
+      reasons: [{ reason, revision, text: '' }],
+      quarantined,
+    } as const;
+    assert.equal(
+      judge(['pinned'], { progress, situation: { source: { kind: 'present', revision } } }).phase,
+      phase,
+    );
   });

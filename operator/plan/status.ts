@@ -16,7 +16,14 @@ import { CAUSES, currentRestart, NO_WAVES } from './causes.ts';
 import { type Health, judgeHealth, type PodVitals } from './pods/failing.ts';
 import { startedPods } from './pods/state.ts';
 import { isQuarantined } from './progress.ts';
-import { codeOf, isUnproved, joinReasons, phaseOf, type ReasonCode, sayReasons } from './reasons.ts';
+import {
+  codeOf,
+  isUnproved,
+  joinReasons,
+  phaseOf,
+  type ReasonCode,
+  sayReasons,
+} from './reasons.ts';
 import { isUnbounded, type Release } from './releases.ts';
 import type { Millis, Progress, Reason, Situation, TargetPod, Uid } from './situation.ts';
 import { rest } from './steps/between-rollouts.ts';
@@ -25,58 +32,109 @@ import type { View } from './view.ts';
 import { firstNames } from './words.ts';
 
 /** Each plan derives these again. */
-const DERIVED: readonly ReasonCode[] = ['Renewing', 'RenewalWaits', 'Pinning', 'Leaving', 'NoWaves', 'TemplateRefused', 'RefusedEditLive'];
+const DERIVED: readonly ReasonCode[] = [
+  'Renewing',
+  'RenewalWaits',
+  'Pinning',
+  'Leaving',
+  'NoWaves',
+  'TemplateRefused',
+  'RefusedEditLive',
+];
 
 export function withoutDerived(progress: Progress): Progress {
   const reasons = progress.reasons.filter(({ reason }) => !DERIVED.includes(reason));
-  return reasons.length === progress.reasons.length || reasons.length === 0 ? progress : { ...progress, reasons };
+  return reasons.length === progress.reasons.length || reasons.length === 0
+    ? progress
+    : { ...progress, reasons };
 }
 
 export function deriveStatus(view: View): Progress {
   const { progress, situation } = view;
   // A rollout has just succeeded. That says nothing about the sources, which may have moved on, or about old pods that still serve.
   const hasSucceeded =
-    progress.outcome === 'Succeeded' && situation.progress?.outcome === null && progress.reasons[0]?.reason === 'Succeeded';
+    progress.outcome === 'Succeeded' &&
+    situation.progress?.outcome === null &&
+    progress.reasons[0]?.reason === 'Succeeded';
   const atRest = hasSucceeded ? rest(view).progress.reasons : [];
   const restart = sayRestart(view);
-  const own = [...progress.reasons, ...atRest].filter((it) => restart.length === 0 || hasSucceeded || phaseOf([it]) !== 'Healthy');
-  const reasons = joinReasons(own, restart, sayNoWaves(view), sayRefusedTemplates(view), sayLiveRefusal(view));
+  const own = [...progress.reasons, ...atRest].filter(
+    (it) => restart.length === 0 || hasSucceeded || phaseOf([it]) !== 'Healthy',
+  );
+  const reasons = joinReasons(
+    own,
+    restart,
+    sayNoWaves(view),
+    sayRefusedTemplates(view),
+    sayLiveRefusal(view),
+  );
   return { ...progress, reasons, phase: phaseOf(reasons) };
 }
 
 /** The restart that runs, or a renewal that is about to begin. */
 function sayRestart(view: View): readonly Reason[] {
   const { progress, situation, isLeaving } = view;
-  const restart = currentRestart(progress) ?? (progress.candidate === null && isLeaving !== true ? CAUSES.Renewal.restart : undefined);
+  const restart =
+    currentRestart(progress) ??
+    (progress.candidate === null && isLeaving !== true ? CAUSES.Renewal.restart : undefined);
   const reason = restart?.say({ ...view, pods: situation.pods });
   return reason == null || progress.failed?.reason === 'RenewalFailed' ? [] : [reason];
 }
 
 function sayNoWaves({ progress, releases }: View): readonly Reason[] {
   if (progress.candidate === null) return [];
-  if (progress.noWaves !== null) return [{ reason: 'NoWaves', names: [progress.candidate], text: NO_WAVES[progress.noWaves].words }];
-  const [first, ...others] = releases.filter(({ state, noWaves }) => state === 'open' && noWaves !== null);
+  if (progress.noWaves !== null)
+    return [
+      { reason: 'NoWaves', names: [progress.candidate], text: NO_WAVES[progress.noWaves].words },
+    ];
+  const [first, ...others] = releases.filter(
+    ({ state, noWaves }) => state === 'open' && noWaves !== null,
+  );
   if (first?.noWaves == null) return [];
-  const names = firstNames([first, ...others.filter(({ noWaves }) => noWaves === first.noWaves)].map(({ owner }) => owner.name));
+  const names = firstNames(
+    [first, ...others.filter(({ noWaves }) => noWaves === first.noWaves)].map(
+      ({ owner }) => owner.name,
+    ),
+  );
   return [{ reason: 'NoWaves', names, text: NO_WAVES[first.noWaves].words }];
 }
 
 /** A workload stays unfinished on a template that failed. Kubernetes makes the pods of a StatefulSet or DaemonSet on it all the same. */
 function sayRefusedTemplates(view: View): readonly Reason[] {
   const { progress, releases, source, pods } = view;
-  const failure = source.kind === 'present' ? progress.quarantined.find(({ revision }) => revision === source.revision) : undefined;
+  const failure =
+    source.kind === 'present'
+      ? progress.quarantined.find(({ revision }) => revision === source.revision)
+      : undefined;
   const isRefused = (it: Release) => it.state === 'waiting' && !isUnbounded(it, progress);
   const refused = releases.find(isRefused);
-  if (refused === undefined || failure === undefined || isUnproved(failure.reason) || hasOtherTemplate(view, failure)) return [];
+  if (
+    refused === undefined ||
+    failure === undefined ||
+    isUnproved(failure.reason) ||
+    hasOtherTemplate(view, failure)
+  )
+    return [];
   const { owner, template, isSameSpec } = refused;
-  const stranded = owner.kind === 'Deployment' || isSameSpec ? [] : pods.filter((pod) => pod.template === template.name);
-  return [{ reason: 'TemplateRefused', text: owner.name, names: firstNames(stranded.map(({ name }) => name)) }];
+  const stranded =
+    owner.kind === 'Deployment' || isSameSpec
+      ? []
+      : pods.filter((pod) => pod.template === template.name);
+  return [
+    {
+      reason: 'TemplateRefused',
+      text: owner.name,
+      names: firstNames(stranded.map(({ name }) => name)),
+    },
+  ];
 }
 
 /** The live objects have a refused edit, and no webhook answers. New pods would start on that edit. */
 function sayLiveRefusal({ source, progress, isWebhookAway = false }: View): readonly Reason[] {
   const isRefused =
-    source.kind === 'held' ? source.reason === 'PreflightFailed' : source.kind === 'present' && isQuarantined(progress, source.revision);
+    source.kind === 'held'
+      ? source.reason === 'PreflightFailed'
+      : source.kind === 'present' && isQuarantined(progress, source.revision);
   return isWebhookAway && isRefused ? [{ reason: 'RefusedEditLive' }] : [];
 }
 
@@ -99,7 +157,15 @@ export type Sight = {
 };
 
 /** The codes that this file adds to those of reasons.ts. */
-export const FINDINGS = ['PodsFailing', 'Outage', 'PodsMayBeOlder', 'SecretsUnseen', 'Unmanaged', 'PodsUnpinned', 'NoPods'] as const;
+export const FINDINGS = [
+  'PodsFailing',
+  'Outage',
+  'PodsMayBeOlder',
+  'SecretsUnseen',
+  'Unmanaged',
+  'PodsUnpinned',
+  'NoPods',
+] as const;
 type Finding = { readonly reason: (typeof FINDINGS)[number]; readonly text: string };
 
 export type Condition = {
@@ -137,13 +203,29 @@ const INACTIVE: readonly ReasonCode[] = [
 /** Pods return from a failed edit, or have just returned, and the sources have moved on. Degraded would make Flux and Helm fail the revert or the fix. */
 function afterRevert({ source }: Situation, progress: Progress): Progress {
   const { candidate, outcome, stable, reasons, rollout, quarantined } = progress;
-  if (candidate !== null || outcome === 'RollbackFailed' || stable === null || source.kind !== 'present') return progress;
+  if (
+    candidate !== null ||
+    outcome === 'RollbackFailed' ||
+    stable === null ||
+    source.kind !== 'present'
+  )
+    return progress;
   const [first] = reasons;
-  const failure = quarantined.find((it) => it.rollout === rollout && first?.reason === it.reason && first.revision === it.revision);
+  const failure = quarantined.find(
+    (it) => it.rollout === rollout && first?.reason === it.reason && first.revision === it.revision,
+  );
   // A template can fail with the content of stable, which is never in quarantine. Then the template has to go back, and not the sources.
-  const isReverted = failure !== undefined && (source.revision !== failure.revision || failure.reason === 'ReleaseUndone');
+  const isReverted =
+    failure !== undefined &&
+    (source.revision !== failure.revision || failure.reason === 'ReleaseUndone');
   const hasMovedOn = isReverted && !isQuarantined(progress, source.revision);
-  return hasMovedOn ? { ...progress, phase: 'Progressing', reasons: [{ reason: 'GoingBack', revision: stable }, ...reasons] } : progress;
+  return hasMovedOn
+    ? {
+        ...progress,
+        phase: 'Progressing',
+        reasons: [{ reason: 'GoingBack', revision: stable }, ...reasons],
+      }
+    : progress;
 }
 
 export function judgeStatus(situation: Situation, planned: Progress, sight: Sight): Verdict {
@@ -158,43 +240,77 @@ export function judgeStatus(situation: Situation, planned: Progress, sight: Sigh
   const isActive = inactive.length === 0;
   const gaps = isActive ? findGaps(pods, sight) : [];
 
-  const isAtRest = (progress.phase === 'Healthy' || progress.phase === 'Paused') && inactive[0]?.reason !== 'Left';
-  const failures = isAtRest ? [...sayFailing(failing, pods.length, progress), ...sayOutage(situation, progress)] : [];
+  const isAtRest =
+    (progress.phase === 'Healthy' || progress.phase === 'Paused') && inactive[0]?.reason !== 'Left';
+  const failures = isAtRest
+    ? [...sayFailing(failing, pods.length, progress), ...sayOutage(situation, progress)]
+    : [];
   // The sources have moved on, or a sidecar has yet to answer for stable.
-  const isOff = (revision: string | null = null) => revision !== null && revision !== progress.stable;
+  const isOff = (revision: string | null = null) =>
+    revision !== null && revision !== progress.stable;
   const isBehind =
     isActive &&
-    ((source.kind === 'present' && isOff(source.revision)) || startedPods(pods).some(({ running }) => isOff(running?.revision)));
+    ((source.kind === 'present' && isOff(source.revision)) ||
+      startedPods(pods).some(({ running }) => isOff(running?.revision)));
   const rolloutPhase = progress.phase === 'Healthy' && isBehind ? 'Progressing' : progress.phase;
-  const claimsAllIsWell = rolloutPhase === 'Healthy' || (rolloutPhase === 'Paused' && codeOf(progress.reasons) === 'Unmanaged');
-  const doubts = claimsAllIsWell ? gaps.filter(({ reason }) => reason !== 'NoPods' && reason !== 'PodsUnpinned') : [];
+  const claimsAllIsWell =
+    rolloutPhase === 'Healthy' ||
+    (rolloutPhase === 'Paused' && codeOf(progress.reasons) === 'Unmanaged');
+  const doubts = claimsAllIsWell
+    ? gaps.filter(({ reason }) => reason !== 'NoPods' && reason !== 'PodsUnpinned')
+    : [];
   const phase = failures.length > 0 ? 'Degraded' : doubts.length > 0 ? 'Paused' : rolloutPhase;
 
   const findings = failures.length > 0 ? failures : doubts;
-  const reason = findings[0]?.reason ?? (progress === planned ? codeOf(progress.reasons) : 'GoingBack');
+  const reason =
+    findings[0]?.reason ?? (progress === planned ? codeOf(progress.reasons) : 'GoingBack');
   // The reasons of a healthy rollout say that all is well, which a finding contradicts.
-  const message = sayFindings(findings, findings.length > 0 && claimsAllIsWell ? [] : [sayReasons(progress.reasons)]);
+  const message = sayFindings(
+    findings,
+    findings.length > 0 && claimsAllIsWell ? [] : [sayReasons(progress.reasons)],
+  );
   // kstatus reads these three. Reconciling and Stalled have a message only while they are True.
-  const abnormal = (isTrue: boolean) => ({ status: isTrue ? 'True' : 'False', reason, message: isTrue ? message : '' }) as const;
+  const abnormal = (isTrue: boolean) =>
+    ({ status: isTrue ? 'True' : 'False', reason, message: isTrue ? message : '' }) as const;
   const conditions: readonly Condition[] = [
     {
       type: 'Ready',
-      status: phase === 'Healthy' ? 'True' : phase === 'Paused' && doubts.length > 0 ? 'Unknown' : 'False',
+      status:
+        phase === 'Healthy'
+          ? 'True'
+          : phase === 'Paused' && doubts.length > 0
+            ? 'Unknown'
+            : 'False',
       reason,
       message,
     },
     { type: 'Reconciling', ...abnormal(phase === 'Progressing' || phase === 'Paused') },
     { type: 'Stalled', ...abnormal(phase === 'Degraded') },
-    isActive ? sayProtection(gaps, sight) : { type: 'Protected', status: 'False', reason: codeOf(inactive), message: sayReasons(inactive) },
+    isActive
+      ? sayProtection(gaps, sight)
+      : {
+          type: 'Protected',
+          status: 'False',
+          reason: codeOf(inactive),
+          message: sayReasons(inactive),
+        },
   ];
   const protectedCount = isActive && sight.unseen.length === 0 ? sight.guarded.size : 0;
   return { phase, findings, message, conditions, failing, protectedCount, changesAt };
 }
 
-function sayFailing(failing: Health['failing'], total: number, progress: Progress): readonly Finding[] {
+function sayFailing(
+  failing: Health['failing'],
+  total: number,
+  progress: Progress,
+): readonly Finding[] {
   const { candidate, stable, outcome, startedBy } = progress;
   // A renewal and a pin restart pods on the same revision, so there is nothing to undo.
-  const mayUndo = candidate === null && outcome === 'Succeeded' && startedBy?.kind !== 'Renewal' && startedBy?.kind !== 'Pin';
+  const mayUndo =
+    candidate === null &&
+    outcome === 'Succeeded' &&
+    startedBy?.kind !== 'Renewal' &&
+    startedBy?.kind !== 'Pin';
   const [first] = failing;
   if (first === undefined || failing.length < total * FAILING_SHARE) return [];
   const example = `${first.name}: ${first.message}`;
@@ -205,24 +321,41 @@ function sayFailing(failing: Health['failing'], total: number, progress: Progres
 }
 
 function sayOutage({ measured }: Situation, { reasons }: Progress): readonly Finding[] {
-  const last = [...(measured?.measurements.values() ?? [])].map((measurements) => measurements.at(-1));
-  const isOutage = reasons.some(({ reason }) => reason === 'GateUnknown') && last.some((it) => it?.kind === 'unknown' && it.isOutage);
+  const last = [...(measured?.measurements.values() ?? [])].map((measurements) =>
+    measurements.at(-1),
+  );
+  const isOutage =
+    reasons.some(({ reason }) => reason === 'GateUnknown') &&
+    last.some((it) => it?.kind === 'unknown' && it.isOutage);
   return isOutage ? [{ reason: 'Outage', text: 'the app fails a gate on stable, too' }] : [];
 }
 
 /** What keeps a bad edit from being stopped, each with its remedy. */
-function findGaps(pods: readonly TargetPod[], { guarded, whyLeftOut, jobs, unseen }: Sight): readonly Finding[] {
+function findGaps(
+  pods: readonly TargetPod[],
+  { guarded, whyLeftOut, jobs, unseen }: Sight,
+): readonly Finding[] {
   const leftOut = pods.filter(({ managed }) => !managed);
   const older = pods.filter(({ managed, pin }) => managed && pin?.mayBeOlder === true);
-  const unpinned = pods.filter(({ uid, managed, pin }) => managed && !guarded.has(uid) && pin?.mayBeOlder !== true);
+  const unpinned = pods.filter(
+    ({ uid, managed, pin }) => managed && !guarded.has(uid) && pin?.mayBeOlder !== true,
+  );
   const [why = null, ...otherWhys] = new Set(leftOut.map(whyLeftOut));
-  const advice = why === null || otherWhys.length > 0 ? `kubectl reload doctor ${sortedNames(leftOut)[0]} says why` : why;
-  const gap = (count: number, reason: Finding['reason'], text: string) => (count === 0 ? [] : [{ reason, text }]);
+  const advice =
+    why === null || otherWhys.length > 0
+      ? `kubectl reload doctor ${sortedNames(leftOut)[0]} says why`
+      : why;
+  const gap = (count: number, reason: Finding['reason'], text: string) =>
+    count === 0 ? [] : [{ reason, text }];
   const some = (group: readonly TargetPod[]) => `${group.length} of ${pods.length} pods`;
   const names = (group: readonly TargetPod[]) => firstThree(sortedNames(group));
   return [
     ...gap(pods.length + jobs === 0 ? 1 : 0, 'NoPods', 'the selector matches no pod'),
-    ...gap(leftOut.length, 'Unmanaged', `${some(leftOut)} take no part (${names(leftOut)}): ${advice}`),
+    ...gap(
+      leftOut.length,
+      'Unmanaged',
+      `${some(leftOut)} take no part (${names(leftOut)}): ${advice}`,
+    ),
     ...gap(
       unseen.length,
       'SecretsUnseen',
@@ -241,10 +374,19 @@ function findGaps(pods: readonly TargetPod[], { guarded, whyLeftOut, jobs, unsee
   ];
 }
 
-function sayProtection(gaps: readonly Finding[], { jobs, restless, warnings = [] }: Sight): Condition {
+function sayProtection(
+  gaps: readonly Finding[],
+  { jobs, restless, warnings = [] }: Sight,
+): Condition {
   const notes = [
-    ...(gaps.length > 0 ? [] : ['every pod is pinned or has the sidecar, and the operator sees the sources']),
-    ...(jobs === 0 ? [] : [`${jobs === 1 ? '1 pod of a Job takes' : `${jobs} pods of Jobs take`} no part: Job pods are never reloaded`]),
+    ...(gaps.length > 0
+      ? []
+      : ['every pod is pinned or has the sidecar, and the operator sees the sources']),
+    ...(jobs === 0
+      ? []
+      : [
+          `${jobs === 1 ? '1 pod of a Job takes' : `${jobs} pods of Jobs take`} no part: Job pods are never reloaded`,
+        ]),
     ...(restless.length === 0
       ? []
       : [
@@ -253,7 +395,12 @@ function sayProtection(gaps: readonly Finding[], { jobs, restless, warnings = []
     ...warnings.slice(0, 1),
   ];
   const status = gaps.length === 0 ? 'True' : 'False';
-  return { type: 'Protected', status, reason: gaps[0]?.reason ?? 'Protected', message: sayFindings(gaps, notes) };
+  return {
+    type: 'Protected',
+    status,
+    reason: gaps[0]?.reason ?? 'Protected',
+    message: sayFindings(gaps, notes),
+  };
 }
 
 function sayFindings(findings: readonly Finding[], more: readonly string[]): string {

@@ -24,12 +24,18 @@ export function whoseTurn(others: readonly OtherPolicy[], now: Millis): Situatio
   const states = others.map((other) => editState(other, now));
   if (states.includes('passed')) return null;
   const refused = others[states.indexOf('refused')];
-  const first = refused ?? others[states.indexOf('begun')] ?? others.find(({ hasClaimed }) => hasClaimed);
-  return first === undefined ? null : { kind: first === refused ? 'refused' : 'begun', policy: first.name };
+  const first =
+    refused ?? others[states.indexOf('begun')] ?? others.find(({ hasClaimed }) => hasClaimed);
+  return first === undefined
+    ? null
+    : { kind: first === refused ? 'refused' : 'begun', policy: first.name };
 }
 
 /** `begun`: the policy's first wave has not passed. `away`: it has not begun, has been held for long, or has no pods. */
-function editState({ progress, hasPods, containsEdit }: OtherPolicy, now: Millis): 'passed' | 'refused' | 'begun' | 'away' {
+function editState(
+  { progress, hasPods, containsEdit }: OtherPolicy,
+  now: Millis,
+): 'passed' | 'refused' | 'begun' | 'away' {
   const [firstWave] = progress.waves;
   if (hasPods && containsEdit(progress.stable)) return 'passed';
   if (containsEdit(progress.candidate)) {
@@ -40,7 +46,11 @@ function editState({ progress, hasPods, containsEdit }: OtherPolicy, now: Millis
   }
   // Stable is in the list if a pod template failed with it.
   const failed = progress.quarantined.filter(
-    ({ reason, revision }) => reason !== 'Undone' && reason !== 'ReleaseUndone' && revision !== progress.stable && containsEdit(revision),
+    ({ reason, revision }) =>
+      reason !== 'Undone' &&
+      reason !== 'ReleaseUndone' &&
+      revision !== progress.stable &&
+      containsEdit(revision),
   );
   if (failed.some(({ reason }) => !isUnproved(reason))) return 'refused';
   return failed.some(({ at }) => now < at + KEEPS_TURN_MS) ? 'begun' : 'away';

@@ -11,7 +11,10 @@ test('a Deployment may want millions of pods that its quota forbids: a bounded n
   const [owner] = situation.workloads;
   assert.ok(owner);
   const workloads = [owner, { ...owner, name: 'Deployment api' }];
-  assert.equal(createView({ ...situation, workloads }, fleet.progress ?? INITIAL_PROGRESS).pods.length, 2 + MAX_MISSING);
+  assert.equal(
+    createView({ ...situation, workloads }, fleet.progress ?? INITIAL_PROGRESS).pods.length,
+    2 + MAX_MISSING,
+  );
 });
 
 test('the fleet is ordered once in a pass, and again for another candidate', () => {
@@ -22,7 +25,11 @@ test('the fleet is ordered once in a pass, and again for another candidate', () 
   const situation = fleet.situation();
   const first = createView(situation, progress);
   assert.equal(first.order.length, 20);
-  assert.equal(createView(situation, { ...progress, bakeStartedAt: 1 }, first).order, first.order, 'it is not made again');
+  assert.equal(
+    createView(situation, { ...progress, bakeStartedAt: 1 }, first).order,
+    first.order,
+    'it is not made again',
+  );
   const other = { ...progress, candidate: 'r3' };
   const next = createView(situation, other, first);
   assert.notDeepEqual(next.order, first.order);

@@ -24,42 +24,66 @@ export type View = Snapshot & {
 export function createView(situation: Situation, progress: Progress, before?: View): View {
   const { candidate } = progress;
   const releases = findReleases({ ...situation, progress });
-  const policy = candidate === null || progress.noWaves === null ? situation.policy : withoutWaves(situation.policy);
+  const policy =
+    candidate === null || progress.noWaves === null
+      ? situation.policy
+      : withoutWaves(situation.policy);
   const snapshot = withPodsInRollout({ ...situation, policy, progress, releases, owners: [] });
-  if (candidate === null) return { ...snapshot, situation, order: [], reached: [], answers: [], trial: null };
-  const order = before !== undefined && hasSameOrder(snapshot, before) ? before.order : orderPods(snapshot);
+  if (candidate === null)
+    return { ...snapshot, situation, order: [], reached: [], answers: [], trial: null };
+  const order =
+    before !== undefined && hasSameOrder(snapshot, before) ? before.order : orderPods(snapshot);
   const reached = reachedPods(snapshot, order);
   const answers = reached.map((pod) => ({ pod, answer: readAnswer(snapshot, pod, candidate) }));
   return { ...snapshot, situation, order, reached, answers, trial: judgeTrial(snapshot, answers) };
 }
 
 function withoutWaves(policy: Policy): Policy {
-  return { ...policy, waves: [{ upTo: '100%', bakeMs: 0, approval: false, spread: null }], gates: [] };
+  return {
+    ...policy,
+    waves: [{ upTo: '100%', bakeMs: 0, approval: false, spread: null }],
+    gates: [],
+  };
 }
 
 function hasSameOrder({ pods, progress }: Snapshot, before: View): boolean {
   const { candidate, stable, startedAt } = before.progress;
-  return pods === before.pods && candidate === progress.candidate && stable === progress.stable && startedAt === progress.startedAt;
+  return (
+    pods === before.pods &&
+    candidate === progress.candidate &&
+    stable === progress.stable &&
+    startedAt === progress.startedAt
+  );
 }
 
 /** Narrows the snapshot to the workloads whose pods we replace, and says of each pod what it runs and how it takes part. */
 export function withPodsInRollout(snapshot: Snapshot): Snapshot {
   const { driver, progress, releases } = snapshot;
-  if (driver === 'reload' && releases.length === 0 && progress.unhealthy.length === 0) return snapshot;
+  if (driver === 'reload' && releases.length === 0 && progress.unhealthy.length === 0)
+    return snapshot;
   const releaseOf = new Map<string | undefined, Release>(releases.map((it) => [it.owner.name, it]));
   const isOpen = (owner: string | undefined) => releaseOf.get(owner)?.state === 'open';
-  const hasPods = ({ templates }: Owner) => templates.length === 0 || templates.some((it) => it.hasPods);
+  const hasPods = ({ templates }: Owner) =>
+    templates.length === 0 || templates.some((it) => it.hasPods);
   // A workload whose only pod is being replaced has none for a moment. Its next pod needs a slot.
-  const takesPart = (owner: Owner) => hasPods(owner) || (progress.candidate !== null && owner.stuck === null);
-  const owners = snapshot.workloads.filter((owner) => isOpen(owner.name) || (driver === 'replace' && takesPart(owner)));
-  const pods = snapshot.pods.map((pod) => withRole(snapshot, withRevision(snapshot, pod), releaseOf.get(pod.owner)));
+  const takesPart = (owner: Owner) =>
+    hasPods(owner) || (progress.candidate !== null && owner.stuck === null);
+  const owners = snapshot.workloads.filter(
+    (owner) => isOpen(owner.name) || (driver === 'replace' && takesPart(owner)),
+  );
+  const pods = snapshot.pods.map((pod) =>
+    withRole(snapshot, withRevision(snapshot, pod), releaseOf.get(pod.owner)),
+  );
   if (driver === 'reload') return { ...snapshot, owners, pods };
   // Pods for which the candidate changes nothing are left out. If that is so for all pods, they are on it already.
   const affected = pods.filter((pod) => isOpen(pod.owner) || !isUnaffected(pod, progress));
-  const participants = affected.length > 0 || releases.some(({ state }) => state === 'open') ? affected : pods;
+  const participants =
+    affected.length > 0 || releases.some(({ state }) => state === 'open') ? affected : pods;
   const ownersOf = (group: readonly TargetPod[]) => new Set(group.map(({ owner }) => owner));
   const [participating, withPods] = [ownersOf(participants), ownersOf(pods)];
-  const inWaves = owners.filter(({ name }) => !isOpen(name) && (participating.has(name) || !withPods.has(name)));
+  const inWaves = owners.filter(
+    ({ name }) => !isOpen(name) && (participating.has(name) || !withPods.has(name)),
+  );
   return { ...snapshot, owners, pods: [...participants, ...missingPods(inWaves, snapshot.now)] };
 }
 
@@ -81,7 +105,12 @@ function withRole(snapshot: Snapshot, pod: TargetPod, release: Release | undefin
   const restart = currentRestart(progress);
   let placed = release ? inRelease(snapshot, pod, release) : pod;
   // A pod that has left is unmanaged, and still has to be judged.
-  if (restart) placed = { ...placed, isBehind: restart.isBehind(snapshot, pod), managed: pod.managed || snapshot.isLeaving === true };
+  if (restart)
+    placed = {
+      ...placed,
+      isBehind: restart.isBehind(snapshot, pod),
+      managed: pod.managed || snapshot.isLeaving === true,
+    };
   else if (candidate !== null && candidate === progress.stable && release?.state !== 'open')
     placed = { ...placed, role: placed.role ?? 'stable', isBehind: true };
   if (candidate === null || !unhealthy.includes(pod.name)) return placed;
@@ -91,7 +120,9 @@ function withRole(snapshot: Snapshot, pod: TargetPod, release: Release | undefin
     ? !pod.ready
     : hasCandidate && readAnswer(snapshot, placed, candidate).kind === 'failed';
   // With another template or renewed content, its successor would be no different.
-  return isUncured ? { ...placed, role: restart || release?.state === 'open' ? 'ignored' : 'stable', isUncured } : placed;
+  return isUncured
+    ? { ...placed, role: restart || release?.state === 'open' ? 'ignored' : 'stable', isUncured }
+    : placed;
 }
 
 function inRelease({ progress }: Snapshot, pod: TargetPod, release: Release): TargetPod {
@@ -100,7 +131,8 @@ function inRelease({ progress }: Snapshot, pod: TargetPod, release: Release): Ta
   const { pin, running } = pod;
   const isNew = pod.template === template.name;
   // A sidecar that has not reported yet gets the content of its template.
-  const hasCandidate = pin?.isStarting !== undefined && pin.on === null ? true : runsCandidate(pod, progress);
+  const hasCandidate =
+    pin?.isStarting !== undefined && pin.on === null ? true : runsCandidate(pod, progress);
   if (state === 'open' && isNew && hasCandidate)
     return { ...pod, role: 'released', running: running && { ...running, revision: candidate } };
   const isScaled = owner.kind === 'Deployment';
@@ -111,20 +143,36 @@ function inRelease({ progress }: Snapshot, pod: TargetPod, release: Release): Ta
     const onStable = hasStableToo && running !== null ? { ...running, revision: stable } : running;
     return { ...pod, role: goesBack ? 'stable' : 'ignored', isBehind: true, running: onStable };
   }
-  if (state === 'passed') return isNew || candidate !== null || running?.revision === stable ? pod : { ...pod, role: 'ignored' };
+  if (state === 'passed')
+    return isNew || candidate !== null || running?.revision === stable
+      ? pod
+      : { ...pod, role: 'ignored' };
   if (isUnbounded(release, progress)) return pod;
   // The ReplicaSet of such a pod is being scaled down.
   if (isScaled)
-    return pod.template === from.name ? pod : { ...pod, role: 'ignored', running: running && { ...running, revision: 'other' } };
+    return pod.template === from.name
+      ? pod
+      : { ...pod, role: 'ignored', running: running && { ...running, revision: 'other' } };
   if (pin === undefined || isNew || release.isSameSpec) return pod;
-  return { ...pod, pin: { ...pin, blocked: `it would come back on ${template.name}, a template that has not passed` } };
+  return {
+    ...pod,
+    pin: {
+      ...pin,
+      blocked: `it would come back on ${template.name}, a template that has not passed`,
+    },
+  };
 }
 
 function isUnaffected(pod: TargetPod, progress: Progress): boolean {
   const { candidate, stable } = progress;
   const restart = currentRestart(progress);
   if (restart !== undefined) return !restart.concerns(pod);
-  return candidate !== null && stable !== null && pod.pin?.on?.includes(candidate) === true && pod.pin.on.includes(stable);
+  return (
+    candidate !== null &&
+    stable !== null &&
+    pod.pin?.on?.includes(candidate) === true &&
+    pod.pin.on.includes(stable)
+  );
 }
 
 /** How many pods of the waves are yet to be made. Only their placeholders have no `pin`. */

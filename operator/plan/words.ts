@@ -1,6 +1,15 @@
 /** Small helpers of the planner: they build the reasons and messages of the status, and format and compare times. */
 
-import type { Failure, GateVerdict, Millis, Policy, Reason, Revision, Attribution, StartCause } from './situation.ts';
+import type {
+  Failure,
+  GateVerdict,
+  Millis,
+  Policy,
+  Reason,
+  Revision,
+  Attribution,
+  StartCause,
+} from './situation.ts';
 
 /** The reason between the opening of a wave and its bake. It has no times and no counts of pods: these would change status on every reconcile. */
 export function awaitingPods(revision: Revision, wave: number, policy: Policy): Reason {
@@ -9,19 +18,32 @@ export function awaitingPods(revision: Revision, wave: number, policy: Policy): 
 
 /** The reason during a bake. How each gate stands is in `status.gates`. */
 export function baking(revision: Revision, wave: number, policy: Policy): Reason {
-  const waitedFor = policy.gates.filter((gate) => gate.kind !== 'errors' && (gate.kind !== 'values' || !gate.dryRun));
-  return { reason: 'Baking', revision, ...countWave(wave, policy), names: waitedFor.map(({ name }) => name) };
+  const waitedFor = policy.gates.filter(
+    (gate) => gate.kind !== 'errors' && (gate.kind !== 'values' || !gate.dryRun),
+  );
+  return {
+    reason: 'Baking',
+    revision,
+    ...countWave(wave, policy),
+    names: waitedFor.map(({ name }) => name),
+  };
 }
 
 /** `wave` counts from 0, people count from 1. If the policy was edited, more waves may be open than it has now. */
-export function countWave(wave: number, { waves }: Policy): { readonly wave: number; readonly waves: number } {
+export function countWave(
+  wave: number,
+  { waves }: Policy,
+): { readonly wave: number; readonly waves: number } {
   return { wave: wave + 1, waves: Math.max(waves.length, wave + 1) };
 }
 
 /** Joins the failures of several pods. The result has the code of the pod that is named first. */
 export function joinFailures(failures: readonly Failure[]): Failure {
   const [first] = failures.toSorted((a, b) => (a.message < b.message ? -1 : 1));
-  return { reason: first?.reason ?? 'GateFailed', message: sentence(failures.map(({ message }) => message)) };
+  return {
+    reason: first?.reason ?? 'GateFailed',
+    message: sentence(failures.map(({ message }) => message)),
+  };
 }
 
 export function sayVerdict({ gate, message }: GateVerdict): string {

@@ -22,23 +22,42 @@ const acknowledged = (verb: Acknowledged['verb'], refused: string | null = null)
   at: 9,
   refused,
 });
-const saying = (progress: Progress, action: Acknowledged['verb'], refused: string | null = null): Progress => ({
+const saying = (
+  progress: Progress,
+  action: Acknowledged['verb'],
+  refused: string | null = null,
+): Progress => ({
   ...progress,
   heard: [acknowledged(action, refused)],
 });
 const opened = (waves: number): Progress => ({
   ...rolling,
   wave: waves - 1,
-  waves: Array.from({ length: waves }, () => ({ upTo: 1, openedAt: 1, passedAt: null, pods: 1, approvedBy: null })),
+  waves: Array.from({ length: waves }, () => ({
+    upTo: 1,
+    openedAt: 1,
+    passedAt: null,
+    pods: 1,
+    approvedBy: null,
+  })),
 });
-const held: Progress = { ...rolling, phase: 'Paused', reasons: [{ reason: 'RolloutPaused', by: 'alice', text: '' }] };
+const held: Progress = {
+  ...rolling,
+  phase: 'Paused',
+  reasons: [{ reason: 'RolloutPaused', by: 'alice', text: '' }],
+};
 
 const cases: [before: Progress | null, after: Progress, reason: string | null, why: string][] = [
   [null, { ...INITIAL_PROGRESS, stable: 'r1' }, 'Adopted', 'the first content is stable at once'],
   [{ ...INITIAL_PROGRESS, stable: 'r1' }, rolling, 'RolloutStarted', 'a candidate came'],
   [opened(1), opened(2), 'WaveOpened', 'the next wave opened'],
   [held, opened(1), 'WaveOpened', 'the first wave was waited for, and opened'],
-  [rolling, { ...rolling, rollout: 2, candidate: 'r3' }, 'RolloutStarted', 'another candidate superseded it'],
+  [
+    rolling,
+    { ...rolling, rollout: 2, candidate: 'r3' },
+    'RolloutStarted',
+    'another candidate superseded it',
+  ],
   [rolling, failed, 'MemberRefused', 'the candidate is in quarantine'],
   [
     rolling,
@@ -48,14 +67,28 @@ const cases: [before: Progress | null, after: Progress, reason: string | null, w
   ],
   [
     rolling,
-    { ...rolling, phase: 'Degraded', reasons: [{ reason: 'ComparingPods', revision: 'r2', text: 'web-1 is not Ready' }] },
+    {
+      ...rolling,
+      phase: 'Degraded',
+      reasons: [{ reason: 'ComparingPods', revision: 'r2', text: 'web-1 is not Ready' }],
+    },
     'ComparingPods',
     'pods fail, and the rollout goes on',
   ],
   [failed, { ...failed, outcome: 'RolledBack' }, 'RolledBack', 'its pods are back'],
   [rolling, { ...rolling, candidate: null }, 'CalledBack', 'the sources went back'],
-  [rolling, { ...rolling, candidate: null, stable: 'r2', outcome: 'Succeeded' }, 'RolloutSucceeded', 'the last gate was passed'],
-  [rolling, saying(failed, 'abort'), 'Aborted', 'a person ended it, and that it goes to nobody any more needs no second word'],
+  [
+    rolling,
+    { ...rolling, candidate: null, stable: 'r2', outcome: 'Succeeded' },
+    'RolloutSucceeded',
+    'the last gate was passed',
+  ],
+  [
+    rolling,
+    saying(failed, 'abort'),
+    'Aborted',
+    'a person ended it, and that it goes to nobody any more needs no second word',
+  ],
   [rolling, saying(rolling, 'approve'), 'Approved', 'a person approved a wave'],
   [rolling, saying(rolling, 'promote'), 'Promoted', 'a person promoted it'],
   [rolling, saying(rolling, 'pause'), null, 'a pause is told of when it holds'],
@@ -63,39 +96,77 @@ const cases: [before: Progress | null, after: Progress, reason: string | null, w
   [held, saying(held, 'pause'), 'Paused', 'or at once, where something else held it already'],
   [saying(held, 'pause'), rolling, 'Resumed', 'a pause was taken back'],
   [saying(rolling, 'approve'), rolling, 'TakenBack', 'an approval was taken back in time'],
-  [held, { ...held, reasons: [{ reason: 'Frozen', text: 'the cluster is frozen' }] }, null, 'it is held by something else by now'],
-  [rolling, saying(rolling, 'approve', 'wave 2 is open already'), 'VerbRefused', 'an action makes no sense'],
+  [
+    held,
+    { ...held, reasons: [{ reason: 'Frozen', text: 'the cluster is frozen' }] },
+    null,
+    'it is held by something else by now',
+  ],
+  [
+    rolling,
+    saying(rolling, 'approve', 'wave 2 is open already'),
+    'VerbRefused',
+    'an action makes no sense',
+  ],
   [saying(rolling, 'approve'), saying(rolling, 'approve'), null, 'what was heard is heard once'],
   [rolling, { ...rolling, bakeStartedAt: 7 }, null, 'a bake is in status, and no event'],
   [rolling, rolling, null, 'nothing became different'],
 ];
 
 for (const [before, after, reason, why] of cases) {
-  test(`${reason ?? 'no event'}: ${why}`, () => assert.deepEqual(reasons(transitionsOf(before, after)), reason === null ? [] : [reason]));
+  test(`${reason ?? 'no event'}: ${why}`, () =>
+    assert.deepEqual(reasons(transitionsOf(before, after)), reason === null ? [] : [reason]));
 }
 
 test('a request is told of when it is answered: why it is refused, or what came of it', () => {
   const refused = { reload: 'web-undo-x', refused: 'r9 is not kept' };
   const [event] = transitionsOf(rolling, rolling, refused);
-  assert.deepEqual(event, { type: 'Warning', reason: 'RequestRefused', message: 'Reload web-undo-x is refused: r9 is not kept' });
+  assert.deepEqual(event, {
+    type: 'Warning',
+    reason: 'RequestRefused',
+    message: 'Reload web-undo-x is refused: r9 is not kept',
+  });
   const lifted = { ...failed, quarantined: [], request: 'web-1' };
-  const [taken] = transitionsOf(failed, lifted, { reload: 'web-1 (0d9a8b7c): again: now', refused: null });
-  assert.equal(taken?.message, 'the retry on Reload web-1 (again: now) is taken up: r2 may be rolled out again');
-  const again = { ...lifted, rollout: 2, candidate: 'r2', startedBy: { kind: 'Retry', by: 'bob', reason: 'fixed' } } as const;
+  const [taken] = transitionsOf(failed, lifted, {
+    reload: 'web-1 (0d9a8b7c): again: now',
+    refused: null,
+  });
+  assert.equal(
+    taken?.message,
+    'the retry on Reload web-1 (again: now) is taken up: r2 may be rolled out again',
+  );
+  const again = {
+    ...lifted,
+    rollout: 2,
+    candidate: 'r2',
+    startedBy: { kind: 'Retry', by: 'bob', reason: 'fixed' },
+  } as const;
   const [started] = transitionsOf(failed, again, { reload: 'web-1', refused: null });
   assert.equal(started?.message, 'rollout 2: retried by bob: fixed: it goes to r2 (stable is r1)');
-  assert.deepEqual(transitionsOf(lifted, lifted, { reload: 'web-1', refused: null }), [], 'its answer was written late: that is no news');
+  assert.deepEqual(
+    transitionsOf(lifted, lifted, { reload: 'web-1', refused: null }),
+    [],
+    'its answer was written late: that is no news',
+  );
 });
 
 test('who said it, and why, is in the words', () => {
   const [event] = transitionsOf(rolling, saying(rolling, 'approve'));
   assert.equal(event?.message, 'rollout 1: wave 2 approved by alice: late');
   const [refused] = transitionsOf(rolling, saying(rolling, 'approve', 'wave 2 is open already'));
-  assert.equal(refused?.message, 'rollout 1: approve wave 2 by alice: late is refused: wave 2 is open already');
+  assert.equal(
+    refused?.message,
+    'rollout 1: approve wave 2 by alice: late is refused: wave 2 is open already',
+  );
 });
 
 test('the first Event of a rollout says who changed the source, and in which version', () => {
-  const [started] = transitionsOf({ ...INITIAL_PROGRESS, stable: 'r1' }, rolling, null, 'alice (4f1c)');
+  const [started] = transitionsOf(
+    { ...INITIAL_PROGRESS, stable: 'r1' },
+    rolling,
+    null,
+    'alice (4f1c)',
+  );
   assert.equal(started?.message, 'rollout 1: r2 is new (stable is r1); edited by alice (4f1c)');
 });
 
@@ -103,7 +174,10 @@ function reasons(events: ReturnType<typeof transitionsOf>): readonly string[] {
   return events.map((event) => event.reason);
 }
 
-const policy = aPolicy({ sources: [{ configMap: { name: 'web' } }], handle: { http: { port: 8080, path: '/' } } });
+const policy = aPolicy({
+  sources: [{ configMap: { name: 'web' } }],
+  handle: { http: { port: 8080, path: '/' } },
+});
 const HOUR = 3_600_000;
 
 /** As the webhook let it in. */
@@ -128,7 +202,12 @@ function aLeader() {
       told.push(`${reason}: ${message}`);
     },
   };
-  const context = { kube, now: () => clock.now, cache: { leftOutEvents: new Map() }, lead: { transitions: () => 1 } };
+  const context = {
+    kube,
+    now: () => clock.now,
+    cache: { leftOutEvents: new Map() },
+    lead: { transitions: () => 1 },
+  };
   const pass = (...pods: readonly ReturnType<typeof odd>[]) =>
     emitLeftOut(policy, pods, context as unknown as Parameters<typeof emitLeftOut>[2]);
   return { clock, told, pass, away: (yes: boolean) => (isAway = yes) };
@@ -166,6 +245,12 @@ test('a rollout that keeps the revision names no editor, and does not say that s
   const release: Progress = { ...rolling, candidate: 'r1', startedBy: { kind: 'Release' } };
   const [started] = transitionsOf({ ...INITIAL_PROGRESS, stable: 'r1' }, release, null, 'helm');
   assert.equal(started?.message, 'rollout 1: a workload has a new template: the revision stays r1');
-  const [refused] = transitionsOf(release, { ...failed, quarantined: failed.quarantined.map((it) => ({ ...it, revision: 'r1' })) });
-  assert.match(refused?.message ?? '', /^rollout 1: the new pod template goes to nobody any more: /);
+  const [refused] = transitionsOf(release, {
+    ...failed,
+    quarantined: failed.quarantined.map((it) => ({ ...it, revision: 'r1' })),
+  });
+  assert.match(
+    refused?.message ?? '',
+    /^rollout 1: the new pod template goes to nobody any more: /,
+  );
 });

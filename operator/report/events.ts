@@ -34,7 +34,10 @@ export function transitionsOf(
 ): readonly Event[] {
   const last = before ?? INITIAL_PROGRESS;
   const event =
-    rolloutEvent(last, after, changedBy) ?? actionEvent(last, after, answer) ?? failedEvent(last, after) ?? holdEvent(last, after);
+    rolloutEvent(last, after, changedBy) ??
+    actionEvent(last, after, answer) ??
+    failedEvent(last, after) ??
+    holdEvent(last, after);
   return event === null ? [] : [event];
 }
 
@@ -50,25 +53,42 @@ export async function emitOnEditedSources(
   const { namespace, name: policyName } = policy.metadata;
   const message = `${isStart ? `Reload ${policyName}-${rollout}` : `ReloadPolicy ${policyName}`}: ${event.message}`;
   for (const { kind, name: sourceName } of editedSources(policy, reading)) {
-    const name = reading.observed.find((it) => it.kind === kind && withoutHash(it.name) === sourceName)?.name ?? sourceName;
+    const name =
+      reading.observed.find((it) => it.kind === kind && withoutHash(it.name) === sourceName)
+        ?.name ?? sourceName;
     // `kubectl describe` finds Events by the object's uid.
-    const source = await kube.get<KubeObject>(sourcePath(kind, namespace, name), { metadataOnly: true });
+    const source = await kube.get<KubeObject>(sourcePath(kind, namespace, name), {
+      metadataOnly: true,
+    });
     if (source === null) continue;
-    const involved = { apiVersion: 'v1', kind, metadata: { namespace, name, uid: source.metadata.uid } };
+    const involved = {
+      apiVersion: 'v1',
+      kind,
+      metadata: { namespace, name, uid: source.metadata.uid },
+    };
     await emitEvent(kube, involved, { ...event, message }, now(), `epoch-${lead.transitions()}`);
   }
 }
 
 /** The Event for pods that have begun to fail outside of a rollout. */
-export function failingEvents(before: ReloadPolicyStatus | undefined, { reasons, message = '' }: ReloadPolicyStatus): readonly Event[] {
-  const isNew = reasons?.[0]?.reason === 'PodsFailing' && before?.reasons?.[0]?.reason !== 'PodsFailing';
+export function failingEvents(
+  before: ReloadPolicyStatus | undefined,
+  { reasons, message = '' }: ReloadPolicyStatus,
+): readonly Event[] {
+  const isNew =
+    reasons?.[0]?.reason === 'PodsFailing' && before?.reasons?.[0]?.reason !== 'PodsFailing';
   return isNew ? [warning('PodsFailing', message)] : [];
 }
 
 /** The actions that this reconcile acknowledged. */
-export function newlyAcknowledged(before: Progress | null, after: Progress): readonly Acknowledged[] {
+export function newlyAcknowledged(
+  before: Progress | null,
+  after: Progress,
+): readonly Acknowledged[] {
   const known = before?.rollout === after.rollout ? before.heard : [];
-  return after.heard.filter(({ verb, at }) => !known.some((it) => it.verb === verb && it.at === at));
+  return after.heard.filter(
+    ({ verb, at }) => !known.some((it) => it.verb === verb && it.at === at),
+  );
 }
 
 /** The Event for a rollout that started, opened a wave, or ended. */
@@ -78,15 +98,21 @@ function rolloutEvent(before: Progress, after: Progress, changedBy: string | nul
     const { startedBy } = after;
     const isEdit = startedBy === null || startedBy.kind === 'Edit';
     const change = `${isEdit ? `${candidate} is new` : `${sayStart(startedBy)}: it goes to ${candidate}`} (stable is ${stable ?? 'none'})`;
-    const cause = candidate === stable ? `${sayStart(startedBy)}: the revision stays ${stable}` : change;
+    const cause =
+      candidate === stable ? `${sayStart(startedBy)}: the revision stays ${stable}` : change;
     const superseded = before.candidate === null ? '' : `, and supersedes ${before.candidate}`;
-    const edited = changedBy === null || candidate === stable ? '' : `; edited by ${oneLine(changedBy)}`;
+    const edited =
+      changedBy === null || candidate === stable ? '' : `; edited by ${oneLine(changedBy)}`;
     const waits = after.phase === 'Paused' ? `; ${sayReasons(after.reasons)}` : '';
     return normal('RolloutStarted', `rollout ${rollout}: ${cause}${superseded}${edited}${waits}`);
   }
   if (candidate !== null && after.waves.length > before.waves.length)
-    return normal('WaveOpened', `rollout ${rollout}: wave ${after.wave + 1} opened for ${candidate}`);
-  if (outcome !== null && before.outcome === null && rollout === before.rollout && rollout > 0) return outcomeEvent(after, outcome);
+    return normal(
+      'WaveOpened',
+      `rollout ${rollout}: wave ${after.wave + 1} opened for ${candidate}`,
+    );
+  if (outcome !== null && before.outcome === null && rollout === before.rollout && rollout > 0)
+    return outcomeEvent(after, outcome);
   return null;
 }
 
@@ -99,18 +125,27 @@ function actionEvent(before: Progress, after: Progress, answer: Plan['answer']):
   // An action that a person has removed again. A removed pause is left out: `holdEvent` reports it as Resumed.
   const removed =
     before.rollout === after.rollout
-      ? before.heard.find(({ verb }) => verb !== 'pause' && !after.heard.some((it) => it.verb === verb))
+      ? before.heard.find(
+          ({ verb }) => verb !== 'pause' && !after.heard.some((it) => it.verb === verb),
+        )
       : undefined;
   if (removed?.refused === null)
-    return normal('TakenBack', `rollout ${after.rollout}: ${sayAction(actionName(removed), removed)} is taken back`);
+    return normal(
+      'TakenBack',
+      `rollout ${after.rollout}: ${sayAction(actionName(removed), removed)} is taken back`,
+    );
   if (answer === null || before.request === answer.reload) return null;
-  return normal('RequestTaken', `${sayRequest(answer.reload)} is taken up: ${describeRequestEffect(before, after)}`);
+  return normal(
+    'RequestTaken',
+    `${sayRequest(answer.reload)} is taken up: ${describeRequestEffect(before, after)}`,
+  );
 }
 
 function acknowledgedEvent({ rollout, phase }: Progress, acknowledged: Acknowledged): Event | null {
   const { verb, wave, refused } = acknowledged;
   const say = (action: string) => `rollout ${rollout}: ${sayAction(action, acknowledged)}`;
-  if (refused !== null) return warning('VerbRefused', `${say(actionName(acknowledged))} is refused: ${refused}`);
+  if (refused !== null)
+    return warning('VerbRefused', `${say(actionName(acknowledged))} is refused: ${refused}`);
   switch (verb) {
     case 'abort':
       return warning('Aborted', say('aborted'));
@@ -129,8 +164,12 @@ function actionName({ verb, wave }: Acknowledged): string {
 
 /** The effect of an accepted request, in words. */
 function describeRequestEffect(before: Progress, after: Progress): string {
-  const lifted = before.quarantined.filter(({ revision }) => !after.quarantined.some((it) => it.revision === revision));
-  return lifted.length > 0 ? `${lifted.map(({ revision }) => revision).join(', ')} may be rolled out again` : sayReasons(after.reasons);
+  const lifted = before.quarantined.filter(
+    ({ revision }) => !after.quarantined.some((it) => it.revision === revision),
+  );
+  return lifted.length > 0
+    ? `${lifted.map(({ revision }) => revision).join(', ')} may be rolled out again`
+    : sayReasons(after.reasons);
 }
 
 /** The Event for a failure, for a candidate that was dropped, or for the policy's first stable revision. */
@@ -138,16 +177,24 @@ function failedEvent(before: Progress, after: Progress): Event | null {
   const { rollout, candidate, stable, reasons, quarantined, failed } = after;
   const message = sayReasons(reasons);
   const known = before.quarantined;
-  const newlyQuarantined = quarantined.findLast(({ revision, at }) => !known.some((it) => it.revision === revision && it.at === at));
+  const newlyQuarantined = quarantined.findLast(
+    ({ revision, at }) => !known.some((it) => it.revision === revision && it.at === at),
+  );
   if (newlyQuarantined !== undefined) {
-    const refused = newlyQuarantined.revision === stable ? 'the new pod template' : newlyQuarantined.revision;
-    return warning(newlyQuarantined.reason, `rollout ${rollout}: ${refused} goes to nobody any more: ${message}`);
+    const refused =
+      newlyQuarantined.revision === stable ? 'the new pod template' : newlyQuarantined.revision;
+    return warning(
+      newlyQuarantined.reason,
+      `rollout ${rollout}: ${refused} goes to nobody any more: ${message}`,
+    );
   }
-  if (failed !== null && before.failed === null) return warning(failed.reason, `rollout ${rollout}: ${message}`);
+  if (failed !== null && before.failed === null)
+    return warning(failed.reason, `rollout ${rollout}: ${message}`);
   // A failure that waits for a second try, or a failure during the rollback: neither is recorded in `failed`.
   if (candidate !== null && after.phase === 'Degraded' && before.phase !== 'Degraded')
     return warning(codeOf(reasons), `rollout ${rollout}: ${message}`);
-  if (before.candidate !== null && candidate === null) return normal('CalledBack', `rollout ${rollout}: ${message}`);
+  if (before.candidate !== null && candidate === null)
+    return normal('CalledBack', `rollout ${rollout}: ${message}`);
   if (stable !== null && before.stable === null) return normal('Adopted', message);
   return null;
 }
@@ -157,16 +204,25 @@ function holdEvent(before: Progress, after: Progress): Event | null {
   const [wasHeld, isHeld] = [before.phase === 'Paused', after.phase === 'Paused'];
   if (wasHeld === isHeld) return null;
   const prefix = after.candidate === null ? '' : `rollout ${after.rollout}: `;
-  return normal(isHeld ? codeOf(after.reasons) : 'Resumed', `${prefix}${sayReasons(after.reasons)}`);
+  return normal(
+    isHeld ? codeOf(after.reasons) : 'Resumed',
+    `${prefix}${sayReasons(after.reasons)}`,
+  );
 }
 
-function outcomeEvent({ rollout, stable, reasons }: Progress, outcome: NonNullable<Progress['outcome']>): Event {
+function outcomeEvent(
+  { rollout, stable, reasons }: Progress,
+  outcome: NonNullable<Progress['outcome']>,
+): Event {
   const message = sayReasons(reasons);
   switch (outcome) {
     case 'Succeeded':
       return normal('RolloutSucceeded', `rollout ${rollout}: ${message}`);
     case 'RolledBack':
-      return warning('RolledBack', `rollout ${rollout}: all asked pods are back on ${stable}: ${message}`);
+      return warning(
+        'RolledBack',
+        `rollout ${rollout}: all asked pods are back on ${stable}: ${message}`,
+      );
     case 'RollbackFailed':
       return warning('RollbackFailed', `rollout ${rollout}: ${message}`);
     case 'Aborted':
@@ -198,14 +254,26 @@ type EventContext = Pick<Context, 'kube' | 'now'> & {
  * Emits one Event on the policy for each reason why pods have no sidecar. The webhook wrote the reason on the pod.
  * An Event for each pod would be too many, because a ReplicaSet creates pods again and again.
  */
-export async function emitLeftOut(policy: ReloadPolicy, pods: readonly Pod[], { kube, now, cache, lead }: EventContext): Promise<void> {
+export async function emitLeftOut(
+  policy: ReloadPolicy,
+  pods: readonly Pod[],
+  { kube, now, cache, lead }: EventContext,
+): Promise<void> {
   const { uid } = policy.metadata;
-  const emitted = new Map([...(cache.leftOutEvents.get(uid) ?? [])].filter(([, at]) => now() < at + EVENT_TTL_MS));
+  const emitted = new Map(
+    [...(cache.leftOutEvents.get(uid) ?? [])].filter(([, at]) => now() < at + EVENT_TTL_MS),
+  );
   for (const pod of pods) {
     const reason = isTargetPod(pod) ? whyWithoutSidecar(policy, pod) : null;
     if (reason === null || emitted.has(reason) || emitted.size >= MAX_EVENTS) continue;
     const message = `pod ${pod.name} runs without the sidecar: ${reason}`;
-    await emitEvent(kube, policy, { type: 'Warning', reason: 'InjectionRefused', message }, now(), `epoch-${lead.transitions()}`);
+    await emitEvent(
+      kube,
+      policy,
+      { type: 'Warning', reason: 'InjectionRefused', message },
+      now(),
+      `epoch-${lead.transitions()}`,
+    );
     emitted.set(reason, now());
     cache.leftOutEvents.set(uid, emitted);
   }

@@ -22,7 +22,8 @@ const MAX_LOGS_PER_RECONCILE = 3;
 const MAX_BYTES = 64 * 1024;
 const MAX_LINE_LENGTH = 200;
 const TIMEOUT_MS = 2000;
-const ERROR_WORDS = /\b(emerg|alert|crit|critical|err|error|fatal|panic|invalid|unknown|unexpected|cannot|failed|failure|exception)\b/i;
+const ERROR_WORDS =
+  /\b(emerg|alert|crit|critical|err|error|fatal|panic|invalid|unknown|unexpected|cannot|failed|failure|exception)\b/i;
 /** Lines of an access log are skipped, because a request's path may contain such a word. */
 const ACCESS_LOG_LINE = /"[A-Z]+ \S+ HTTP\//;
 /** `stripVTControlCharacters` is not used: it takes seconds for 64 KiB of escapes that never end. */
@@ -35,7 +36,10 @@ const LEADING_TIMESTAMP = /^[-\d/:.,+TZ ]+ /;
  * An app that reloads on a signal or a file change reports errors only there.
  * If the log may not be read or quoted, the message names the command that shows it.
  */
-export async function withAppLogs(observed: Observed, context: Pick<Context, 'kube' | 'policies' | 'cache' | 'now'>): Promise<Observed> {
+export async function withAppLogs(
+  observed: Observed,
+  context: Pick<Context, 'kube' | 'policies' | 'cache' | 'now'>,
+): Promise<Observed> {
   const { policy, situation } = observed;
   const { uid } = policy.metadata;
   // Some kinds of handle, such as an HTTP call, get an answer from the app. Their refusals need no log.
@@ -51,7 +55,10 @@ export async function withAppLogs(observed: Observed, context: Pick<Context, 'ku
   const hints = await Promise.all(
     refusingPods.map(async (pod) => {
       const key = attemptKeyOf(pod);
-      return [key, cachedHints?.get(key) ?? (await logHintFor(pod, observed, readsLeft-- > 0, context))] as const;
+      return [
+        key,
+        cachedHints?.get(key) ?? (await logHintFor(pod, observed, readsLeft-- > 0, context)),
+      ] as const;
     }),
   );
   const hintsByAttempt = new Map(hints);
@@ -59,7 +66,9 @@ export async function withAppLogs(observed: Observed, context: Pick<Context, 'ku
   context.cache.appLogs.set(uid, hintsByAttempt);
   const pods = situation.pods.map((pod) => {
     const hint = pod.refused && hintsByAttempt.get(attemptKeyOf(pod));
-    return hint ? { ...pod, refused: { ...pod.refused, message: `${pod.refused.message}; ${hint}` } } : pod;
+    return hint
+      ? { ...pod, refused: { ...pod.refused, message: `${pod.refused.message}; ${hint}` } }
+      : pod;
   });
   return { ...observed, situation: { ...situation, pods } };
 }
@@ -78,9 +87,12 @@ async function logHintFor(
   const pod = pods.get(uid);
   const container = signalTarget(policy.spec.handle)?.container ?? pod?.containers[0]?.name ?? '';
   const askedAt = refused?.askedAt;
-  const isQuotable = mayRead && askedAt !== undefined && pod !== undefined && mayQuoteLog(pod, policies);
+  const isQuotable =
+    mayRead && askedAt !== undefined && pod !== undefined && mayQuoteLog(pod, policies);
   const line = isQuotable ? await findErrorLine(kube, pod, container, now() - askedAt) : null;
-  return line === null ? `kubectl logs -n ${policy.metadata.namespace} ${name} -c ${container} may say why` : `its log says: ${line}`;
+  return line === null
+    ? `kubectl logs -n ${policy.metadata.namespace} ${name} -c ${container} may say why`
+    : `its log says: ${line}`;
 }
 
 /**
@@ -93,25 +105,52 @@ export async function keepFailedLog(
   { kube, policies, cache }: Pick<Context, 'kube' | 'policies' | 'cache'>,
 ): Promise<void> {
   const { candidate = null, failed: failedBefore = null } = situation.progress ?? {};
-  const failure = failedBefore === null ? (failed ?? quarantined.findLast((it) => it.rollout === situation.progress?.rollout)) : null;
-  if (candidate === null || failure == null || isByPerson(failure.reason) || situation.progress?.rollout !== rollout) return;
+  const failure =
+    failedBefore === null
+      ? (failed ?? quarantined.findLast((it) => it.rollout === situation.progress?.rollout))
+      : null;
+  if (
+    candidate === null ||
+    failure == null ||
+    isByPerson(failure.reason) ||
+    situation.progress?.rollout !== rollout
+  )
+    return;
   const isOnCandidate = ({ pin, running, refused }: TargetPod) =>
-    pin?.on?.includes(candidate) === true || running?.revision === candidate || refused?.revision === candidate;
+    pin?.on?.includes(candidate) === true ||
+    running?.revision === candidate ||
+    refused?.revision === candidate;
   const canaries = situation.pods.filter(isOnCandidate);
-  const pod = pods.get((canaries.find(({ ready, refused }) => !ready || refused !== null) ?? canaries[0])?.uid ?? '');
+  const pod = pods.get(
+    (canaries.find(({ ready, refused }) => !ready || refused !== null) ?? canaries[0])?.uid ?? '',
+  );
   if (pod === undefined || !mayQuoteLog(pod, policies)) return;
-  const { name: container = '', endedAt = null, starts = [] } = pod.containers.find(({ ready }) => !ready) ?? pod.containers[0] ?? {};
+  const {
+    name: container = '',
+    endedAt = null,
+    starts = [],
+  } = pod.containers.find(({ ready }) => !ready) ?? pod.containers[0] ?? {};
   // A container that runs again has the crash in its previous log.
-  const query = { container, previous: endedAt === null && starts.length > 1, tailLines: LOG_LINES_MAX, limitBytes: MAX_BYTES };
+  const query = {
+    container,
+    previous: endedAt === null && starts.length > 1,
+    tailLines: LOG_LINES_MAX,
+    limitBytes: MAX_BYTES,
+  };
   const text = await readLog(kube, pod, query).catch(() => '');
   const lines = text.split('\n').flatMap((line) => firstLine(line, MAX_LINE_LENGTH) || []);
   if (lines.length > 0)
-    cache.failedLogs.set(policy.metadata.uid, { rollout, log: { pod: pod.name, container, lines: lines.slice(-LOG_LINES_MAX) } });
+    cache.failedLogs.set(policy.metadata.uid, {
+      rollout,
+      log: { pod: pod.name, container, lines: lines.slice(-LOG_LINES_MAX) },
+    });
 }
 
 /** Log lines go into a status. So a log is quoted only if the app can know no Secret. */
 function mayQuoteLog(pod: Pod, policies: Context['policies']): boolean {
-  return !hasSecret(pod) && policies.list(pod.namespace).every((entry) => givesNoSecret(entry, pod));
+  return (
+    !hasSecret(pod) && policies.list(pod.namespace).every((entry) => givesNoSecret(entry, pod))
+  );
 }
 
 /** Whether the policy gives no Secret to the pod. False if this version cannot parse the policy. */
@@ -122,7 +161,12 @@ function givesNoSecret(entry: PolicyEntry, pod: Pod): boolean {
 }
 
 /** The first log line that looks like an error, or null. It also reads the previous container's log: the edit may have crashed the app. */
-async function findErrorLine(kube: Pick<Kube, 'watch'>, pod: Pod, container: string, agoMs: Millis): Promise<string | null> {
+async function findErrorLine(
+  kube: Pick<Kube, 'watch'>,
+  pod: Pod,
+  container: string,
+  agoMs: Millis,
+): Promise<string | null> {
   // `sinceSeconds` is relative, so the node's clock may differ from ours.
   const query = { container, sinceSeconds: Math.ceil(agoMs / 1000) + 1, limitBytes: MAX_BYTES };
   for (const previous of [false, true]) {
@@ -135,9 +179,16 @@ async function findErrorLine(kube: Pick<Kube, 'watch'>, pod: Pod, container: str
 }
 
 /** Reads a container's log, and removes colours. `kube.watch` is used because it returns the raw stream. */
-async function readLog(kube: Pick<Kube, 'watch'>, { namespace, name }: Pod, query: Query): Promise<string> {
+async function readLog(
+  kube: Pick<Kube, 'watch'>,
+  { namespace, name }: Pod,
+  query: Query,
+): Promise<string> {
   const path = `/api/v1/namespaces/${namespace}/pods/${name}/log`;
-  const log = await kube.watch(path, { query: { ...query, watch: undefined }, signal: AbortSignal.timeout(TIMEOUT_MS) });
+  const log = await kube.watch(path, {
+    query: { ...query, watch: undefined },
+    signal: AbortSignal.timeout(TIMEOUT_MS),
+  });
   return (await textOf(log)).replaceAll(COLOUR, '');
 }
 
@@ -154,9 +205,13 @@ export function createRedactor(
 ): (address: string, message: string) => string {
   const mayCompare = createBuckets(COMPARISON_RATE, clock);
   const mayQuoteApp = (pod: Pod) => {
-    if (hasSecret(pod) || !mayCompare(pod.namespace, policies.list(pod.namespace).length)) return false;
+    if (hasSecret(pod) || !mayCompare(pod.namespace, policies.list(pod.namespace).length))
+      return false;
     const selecting = policiesOf(pod).map((key) => policies.get(key));
-    return selecting.length > 0 && selecting.every((entry) => entry?.kind === 'policy' && mayQuote(entry.policy));
+    return (
+      selecting.length > 0 &&
+      selecting.every((entry) => entry?.kind === 'policy' && mayQuote(entry.policy))
+    );
   };
   return (address, message) => {
     const pod = podAt(address);

@@ -136,10 +136,14 @@ export function createLeaderCache(now: () => Millis) {
   };
   return {
     /** The files of one revision of a policy. */
-    content: (uid: string, revision: string): RevisionContent | undefined => contents.get(uid)?.get(revision),
-    contentsOf: (uid: string): readonly RevisionContent[] => [...(contents.get(uid)?.values() ?? [])],
+    content: (uid: string, revision: string): RevisionContent | undefined =>
+      contents.get(uid)?.get(revision),
+    contentsOf: (uid: string): readonly RevisionContent[] => [
+      ...(contents.get(uid)?.values() ?? []),
+    ],
     /** The contents of all policies. */
-    contents: (): readonly RevisionContent[] => [...contents.values()].flatMap((ofPolicy) => [...ofPolicy.values()]),
+    contents: (): readonly RevisionContent[] =>
+      [...contents.values()].flatMap((ofPolicy) => [...ofPolicy.values()]),
     /** Replaces the policy's contents: stable, the candidate, and the revision of the live sources. */
     keep: (uid: string, revisions: readonly RevisionContent[]): void =>
       void contents.set(uid, new Map(revisions.map((revision) => [revision.name, revision]))),
@@ -161,12 +165,16 @@ export function createLeaderCache(now: () => Millis) {
     },
     wroteAt: (uid: string): Millis | null => writeTimes.get(uid) ?? null,
     /** Writes that the watch may not show yet: new Reloads by `namespace/name`, and the last status by the Reload's uid. */
-    reloads: { made: createExpiring<true>(Infinity, now), written: new Map<string, ReloadStatus>() },
+    reloads: {
+      made: createExpiring<true>(Infinity, now),
+      written: new Map<string, ReloadStatus>(),
+    },
     ...byPolicy,
     /** By source and digest: the uid of the policy that is about to roll that edit out. Other policies with the same source wait for it. */
     turns: createExpiring<string>(MAX_TURNS, now),
     forget: (uid: string): void => {
-      for (const map of [contents, writtenPolicies, writeTimes, ...Object.values(byPolicy)]) map.delete(uid);
+      for (const map of [contents, writtenPolicies, writeTimes, ...Object.values(byPolicy)])
+        map.delete(uid);
     },
   };
 }

@@ -18,41 +18,74 @@ import { stripWorkload } from '../../lib/kube/workloads.ts';
 import type { Selector } from '../../lib/kube/selector.ts';
 import { budgetsOver } from '../observe/selected-pods.ts';
 import { findConflict } from '../observe/other-policies.ts';
-import { MAX_CONDITIONS, MAX_SPEC_BYTES, type PolicyEntry, readPolicy } from '../../lib/policy/read-policy.ts';
-import { lastReloadOf, MAX_RELOADS, reloadsOf, rolloutOf } from '../../lib/policy/policy-reloads.ts';
+import {
+  MAX_CONDITIONS,
+  MAX_SPEC_BYTES,
+  type PolicyEntry,
+  readPolicy,
+} from '../../lib/policy/read-policy.ts';
+import {
+  lastReloadOf,
+  MAX_RELOADS,
+  reloadsOf,
+  rolloutOf,
+} from '../../lib/policy/policy-reloads.ts';
 import { aPolicy } from '../report/history/testing/a-shop.ts';
 import { sourceReader } from '../../lib/sources/read.ts';
 import { MAX_KEYS } from '../../lib/sources/source-kinds.ts';
 
 const metadata = { name: 'web', namespace: 'shop', uid: 'u', resourceVersion: '1', generation: 1 };
-const many = <T>(count: number, make: (i: number) => T): T[] => Array.from({ length: count }, (_, i) => make(i));
+const many = <T>(count: number, make: (i: number) => T): T[] =>
+  Array.from({ length: count }, (_, i) => make(i));
 
-const raw = (spec: object) => ({ apiVersion: 'fleetreload.dev/v1alpha1', kind: 'ReloadPolicy', metadata, spec });
+const raw = (spec: object) => ({
+  apiVersion: 'fleetreload.dev/v1alpha1',
+  kind: 'ReloadPolicy',
+  metadata,
+  spec,
+});
 const SPEC = {
   sources: [{ configMap: { name: 'web' } }],
   targets: { selector: { matchLabels: { app: 'web' } } },
   handle: { http: { port: 80, path: '/' } },
 };
 const LARGE_SELECTOR: Selector = {
-  matchExpressions: many(16, (i) => ({ key: `k${i}`, operator: 'NotIn', values: many(64, (j) => `v${j}`) })),
+  matchExpressions: many(16, (i) => ({
+    key: `k${i}`,
+    operator: 'NotIn',
+    values: many(64, (j) => `v${j}`),
+  })),
 };
 
 test('a policy with the template of a Job as long as an object may be is kept without it, and says so', () => {
-  const job = { template: { spec: { containers: [{ name: 'a', args: ['x'.repeat(1_400_000)] }] } } };
+  const job = {
+    template: { spec: { containers: [{ name: 'a', args: ['x'.repeat(1_400_000)] }] } },
+  };
   const entry = readPolicy(raw({ ...SPEC, gates: { job } }));
   assert.ok(entry.kind === 'policy' && JSON.stringify(entry).length < MAX_SPEC_BYTES);
-  assert.match(entry.refused ?? '', /^spec has 14\d{5} characters, and at most 65536 are served: shorten it/);
+  assert.match(
+    entry.refused ?? '',
+    /^spec has 14\d{5} characters, and at most 65536 are served: shorten it/,
+  );
 });
 
 test('a policy with the largest selector that its definition allows selects nobody, and says so', () => {
   const entry = readPolicy(raw({ ...SPEC, targets: { selector: LARGE_SELECTOR } }));
-  assert.match((entry.kind === 'policy' && entry.refused) || '', new RegExp(`has 1040 labels and values, and at most ${MAX_CONDITIONS}`));
+  assert.match(
+    (entry.kind === 'policy' && entry.refused) || '',
+    new RegExp(`has 1040 labels and values, and at most ${MAX_CONDITIONS}`),
+  );
 });
 
 test('to read a policy compiles none of its expressions', (t) => {
   const compile = t.mock.method(RE2JS, 'compile');
   assert.equal(
-    readPolicy(raw({ ...SPEC, gates: { http: [{ name: 'a', port: 80, path: '/', expect: { matches: 'ok' } }] } })).kind,
+    readPolicy(
+      raw({
+        ...SPEC,
+        gates: { http: [{ name: 'a', port: 80, path: '/', expect: { matches: 'ok' } }] },
+      }),
+    ).kind,
     'policy',
   );
   assert.equal(compile.mock.callCount(), 0);
@@ -62,20 +95,29 @@ test('the policies of a namespace share their memory: a thousand usual ones fit,
   const refusals = (count: number, spec: object) => {
     const kept: PolicyEntry[] = [];
     while (kept.length < count) kept.push(readPolicy(raw(spec), undefined, () => kept));
-    return kept.flatMap((entry) => (entry.kind === 'policy' ? (entry.refused ?? []) : entry.message));
+    return kept.flatMap((entry) =>
+      entry.kind === 'policy' ? (entry.refused ?? []) : entry.message,
+    );
   };
   assert.deepEqual(refusals(1_000, ReloadPolicySpec.parse(SPEC)), []);
   const refused = refusals(100, {
     ...SPEC,
-    preflight: { jsonSchema: [{ source: 'web', key: 'a.json', schema: { enum: many(21_000, () => ({})) } }] },
+    preflight: {
+      jsonSchema: [{ source: 'web', key: 'a.json', schema: { enum: many(21_000, () => ({})) } }],
+    },
   });
   assert.equal(refused.length, 94);
   assert.match(refused[0] ?? '', /^the policies of this namespace need more than 16 MiB/);
 });
 
 test('a Deployment whose owner has a uid of a megabyte is kept without it', () => {
-  const ownerReferences = [{ kind: 'Prometheus', name: 'web', controller: true, uid: 'x'.repeat(1_000_000) }];
-  assert.ok(JSON.stringify(stripWorkload('Deployment', { metadata: { ...metadata, ownerReferences } })).length < 1_000);
+  const ownerReferences = [
+    { kind: 'Prometheus', name: 'web', controller: true, uid: 'x'.repeat(1_000_000) },
+  ];
+  assert.ok(
+    JSON.stringify(stripWorkload('Deployment', { metadata: { ...metadata, ownerReferences } }))
+      .length < 1_000,
+  );
 });
 
 test('a spec that was read is not read again for each status', () => {
@@ -107,18 +149,30 @@ test('of the 20,000 containers that a pod may have, none is looked for among the
 });
 
 test('a pod that says why it takes no part in 256 KiB is kept with little of it', () => {
-  const annotations = { 'fleetreload.dev/left-out': 'x'.repeat(262_000), 'fleetreload.dev/unpinnable': 'x'.repeat(100) };
+  const annotations = {
+    'fleetreload.dev/left-out': 'x'.repeat(262_000),
+    'fleetreload.dev/unpinnable': 'x'.repeat(100),
+  };
   assert.ok(JSON.stringify(stripPod({ metadata: { ...metadata, annotations } })).length < 4_000);
 });
 
 test('a PodDisruptionBudget with a selector of a megabyte is compared with no pod, and lets none be disrupted', () => {
-  const budget = stripBudget({ metadata, spec: { selector: LARGE_SELECTOR }, status: { disruptionsAllowed: 5, observedGeneration: 1 } });
+  const budget = stripBudget({
+    metadata,
+    spec: { selector: LARGE_SELECTOR },
+    status: { disruptionsAllowed: 5, observedGeneration: 1 },
+  });
   assert.deepEqual(budget, { name: 'web', namespace: 'shop', selector: {}, left: 0 });
 });
 
 test('of 10,000 PodDisruptionBudgets none is compared with any of 1,000 pods, and nobody may be disrupted', () => {
   const fleet = many(1_000, (i) => stripPod({ metadata: { ...metadata, uid: `${i}` } }));
-  const budgets = many(10_000, (i) => ({ name: `b${i}`, namespace: 'shop', selector: {}, left: 1 }));
+  const budgets = many(10_000, (i) => ({
+    name: `b${i}`,
+    namespace: 'shop',
+    selector: {},
+    left: 1,
+  }));
   const [only, ...more] = budgetsOver(fleet, budgets);
   assert.deepEqual([only?.left, only?.uids.size, more.length], [0, 1_000, 0]);
 });
@@ -126,8 +180,14 @@ test('of 10,000 PodDisruptionBudgets none is compared with any of 1,000 pods, an
 test('a ConfigMap with 150,000 keys holds its policy, and few of them are read', async () => {
   const data = Object.fromEntries(many(150_000, (i) => [i.toString(36).padStart(4, 'a'), '']));
   const buffers = mock.method(Buffer, 'allocUnsafeSlow');
-  const reader = sourceReader({ get: async () => ({ metadata, data }) as never }, () => '1', Buffer.alloc(32));
-  const reading = await reader.read('shop/web', [{ kind: 'ConfigMap', name: 'web', keys: null, optional: false }]);
+  const reader = sourceReader(
+    { get: async () => ({ metadata, data }) as never },
+    () => '1',
+    Buffer.alloc(32),
+  );
+  const reading = await reader.read('shop/web', [
+    { kind: 'ConfigMap', name: 'web', keys: null, optional: false },
+  ]);
   assert.equal(
     reading.kind === 'held' && reading.message,
     `ConfigMap web has more than ${MAX_KEYS} keys, the limit for all sources of a policy together: remove keys`,
@@ -137,20 +197,32 @@ test('a ConfigMap with 150,000 keys holds its policy, and few of them are read',
 });
 
 test('among 200,000 Reloads the highest number is found', () => {
-  const reloads = many(200_000, (i) => ({ metadata: { ...metadata, name: `web-${i + 1}` }, spec: { policy: 'web' } }) as Reload);
+  const reloads = many(
+    200_000,
+    (i) => ({ metadata: { ...metadata, name: `web-${i + 1}` }, spec: { policy: 'web' } }) as Reload,
+  );
   assert.equal(lastReloadOf(aPolicy({}), reloads, null), 200_000);
 });
 
 test('of 200,000 Reloads of a policy, a pass looks at the records of the last rollouts and at the oldest requests', () => {
   const reload = (name: string, minute: number) => {
     const creationTimestamp = new Date(minute * 60_000).toISOString();
-    return { metadata: { ...metadata, name, creationTimestamp }, spec: { policy: 'web' } } as Reload;
+    return {
+      metadata: { ...metadata, name, creationTimestamp },
+      spec: { policy: 'web' },
+    } as Reload;
   };
   // Half of the records are of rollouts that are not reached yet.
-  const reloads = many(100_000, (i) => [reload(`web-${i + 1}`, i), reload(`web-undo-${i}`, -i)]).flat();
+  const reloads = many(100_000, (i) => [
+    reload(`web-${i + 1}`, i),
+    reload(`web-undo-${i}`, -i),
+  ]).flat();
   const seen = reloadsOf(aPolicy({ rollout: 50_000 }), reloads);
   const records = seen.map(rolloutOf).filter((rollout) => rollout !== null);
-  assert.deepEqual([records[0], records.length, seen.length], [50_000, MAX_RELOADS, 2 * MAX_RELOADS]);
+  assert.deepEqual(
+    [records[0], records.length, seen.length],
+    [50_000, MAX_RELOADS, 2 * MAX_RELOADS],
+  );
   assert.equal(seen[MAX_RELOADS]?.metadata.name, 'web-undo-99999');
 });
 
@@ -197,7 +269,8 @@ test('an expression that people write is read', () => {
 });
 
 test('an expression with a class that has no end is weighed in one look', () => {
-  for (const text of [`[+-[:alpha:]\\Q][${'\\d'.repeat(100)}`, `[${'\\d'.repeat(100)}`]) assert.equal(isSlowToCompile(text), false);
+  for (const text of [`[+-[:alpha:]\\Q][${'\\d'.repeat(100)}`, `[${'\\d'.repeat(100)}`])
+    assert.equal(isSlowToCompile(text), false);
 });
 
 test('a policy is compared with a thousand others in turns: whoever else waits goes first when one is over', async () => {

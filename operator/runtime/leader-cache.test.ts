@@ -3,7 +3,8 @@ import { test } from 'node:test';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { createLeaderCache } from './context.ts';
 
-const policy = (resourceVersion: string) => ({ metadata: { uid: 'u', resourceVersion } }) as ReloadPolicy;
+const policy = (resourceVersion: string) =>
+  ({ metadata: { uid: 'u', resourceVersion } }) as ReloadPolicy;
 
 test('until the watch tells of it, a pass goes on from what was written', () => {
   const cache = createLeaderCache(Date.now);

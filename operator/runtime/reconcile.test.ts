@@ -40,7 +40,13 @@ const ENDING = ReloadPolicy.parse({
 });
 
 const RECORD = {
-  metadata: { name: 'web-3', namespace: 'shop', uid: 'u3', resourceVersion: '1', creationTimestamp: '2026-01-31T23:59:00Z' },
+  metadata: {
+    name: 'web-3',
+    namespace: 'shop',
+    uid: 'u3',
+    resourceVersion: '1',
+    creationTimestamp: '2026-01-31T23:59:00Z',
+  },
   spec: { policy: 'web', rollout: 3, revision: r2.name, because: 'the sources changed' },
 };
 
@@ -72,7 +78,12 @@ test('of a policy that was deleted meanwhile nothing is counted: nobody would ta
 });
 
 test('what another operator’s key named is not looked for: the policy begins anew, above the epoch that pods have seen', async () => {
-  const revisions = [{ name: 'f'.repeat(16), sources: [{ kind: 'ConfigMap' as const, name: 'web', digest: 'f'.repeat(16) }] }];
+  const revisions = [
+    {
+      name: 'f'.repeat(16),
+      sources: [{ kind: 'ConfigMap' as const, name: 'web', digest: 'f'.repeat(16) }],
+    },
+  ];
   const status = {
     ...ENDING.status,
     stableRevision: 'f'.repeat(16),
@@ -83,12 +94,20 @@ test('what another operator’s key named is not looked for: the policy begins a
   const { pass, status: recorded, raised } = open({ ...ENDING, status });
   await pass();
   const { phase, stableRevision, message, memory: { digestKey } = {} } = recorded() ?? {};
-  assert.deepEqual([phase, stableRevision, digestKey, raised], ['Healthy', r1.name, '01234567', [7]]);
+  assert.deepEqual(
+    [phase, stableRevision, digestKey, raised],
+    ['Healthy', r1.name, '01234567', [7]],
+  );
   assert.match(String(message), /^the sources say /);
 });
 
 test('a policy that comes back after it has left begins anew: what was kept for it is deleted', async () => {
-  const revisions = [{ name: 'f'.repeat(16), sources: [{ kind: 'ConfigMap' as const, name: 'web', digest: 'f'.repeat(16) }] }];
+  const revisions = [
+    {
+      name: 'f'.repeat(16),
+      sources: [{ kind: 'ConfigMap' as const, name: 'web', digest: 'f'.repeat(16) }],
+    },
+  ];
   const reasons = [{ reason: 'Left' }];
   const status = {
     phase: 'Paused' as const,
@@ -105,7 +124,12 @@ test('a policy that comes back after it has left begins anew: what was kept for 
 
 test('pods that refer to more objects than a policy may have as sources hold it, in a status that the API server takes', async () => {
   const spec = { targets: { selector: { matchLabels: { app: 'web' } } } };
-  const found = Array.from({ length: 65 }, (_, i) => ({ kind: 'ConfigMap', name: `app-${i}`, keys: null, optional: false }));
+  const found = Array.from({ length: 65 }, (_, i) => ({
+    kind: 'ConfigMap',
+    name: `app-${i}`,
+    keys: null,
+    optional: false,
+  }));
   const { pass, status } = open(ReloadPolicy.parse({ ...ENDING, spec, status: {} }), {
     slots: { expected: () => new Set(), offer() {}, hold() {} },
     discovery: { sourcesFor: async () => found },
@@ -113,13 +137,22 @@ test('pods that refer to more objects than a policy may have as sources hold it,
   });
   await pass();
   const { phase, reasons, observedSources } = status() ?? {};
-  assert.deepEqual([phase, reasons?.[0]?.reason, observedSources], ['Paused', 'SourceTooLarge', []]);
-  assert.match(reasons?.[0]?.text ?? '', /refer to 65 ConfigMaps and Secrets, and a policy has at most 64 sources: name those that matter/);
+  assert.deepEqual(
+    [phase, reasons?.[0]?.reason, observedSources],
+    ['Paused', 'SourceTooLarge', []],
+  );
+  assert.match(
+    reasons?.[0]?.text ?? '',
+    /refer to 65 ConfigMaps and Secrets, and a policy has at most 64 sources: name those that matter/,
+  );
 });
 
 test('among a quarter of a million references no sources are looked for, and the policy says so', async () => {
   const spec = { targets: { selector: { matchLabels: { app: 'web' } } } };
-  const pods = aFleet(1_000, 1).map((pod, i) => ({ ...pod, refersTo: Array.from({ length: 256 }, (_, n) => `ConfigMap/a${i}-${n}`) }));
+  const pods = aFleet(1_000, 1).map((pod, i) => ({
+    ...pod,
+    refersTo: Array.from({ length: 256 }, (_, n) => `ConfigMap/a${i}-${n}`),
+  }));
   const { pass, status } = open(ReloadPolicy.parse({ ...ENDING, spec, status: {} }), {
     slots: { expected: () => new Set(), offer() {}, hold() {} },
     discovery: { sourcesFor: () => assert.fail('sources were looked for') },
@@ -127,7 +160,10 @@ test('among a quarter of a million references no sources are looked for, and the
     workloadOf: () => undefined,
   });
   await pass();
-  assert.match(status()?.reasons?.[0]?.text ?? '', /refer to more than 20000 ConfigMaps and Secrets/);
+  assert.match(
+    status()?.reasons?.[0]?.text ?? '',
+    /refer to more than 20000 ConfigMaps and Secrets/,
+  );
 });
 
 for (const [what, more] of [
@@ -138,10 +174,28 @@ for (const [what, more] of [
   test(`a policy that ${what} with 1,000 workloads does not look at all pods for each workload`, async () => {
     const pods = aFleet(1_000, 1_000);
     const steps = await countSteps(async () => {
-      const policy = ReloadPolicy.parse({ ...ENDING, spec: { ...ENDING.spec, handle: { restart: {} }, ...more } });
-      const workload = { wanted: 1, surge: 0, unavailable: 1, firstOrdinal: 0, minReadyMs: 0, stuck: null };
+      const policy = ReloadPolicy.parse({
+        ...ENDING,
+        spec: { ...ENDING.spec, handle: { restart: {} }, ...more },
+      });
+      const workload = {
+        wanted: 1,
+        surge: 0,
+        unavailable: 1,
+        firstOrdinal: 0,
+        minReadyMs: 0,
+        stuck: null,
+      };
       const templates = pods.flatMap(({ owner, labels }, i) =>
-        [1, 2].map((number) => ({ name: `web-${i}-${number}`, owner, labels, number, spec: `v${number}`, isBack: false, since: NOW })),
+        [1, 2].map((number) => ({
+          name: `web-${i}-${number}`,
+          owner,
+          labels,
+          number,
+          spec: `v${number}`,
+          isBack: false,
+          since: NOW,
+        })),
       );
       const { pass } = open(policy, {
         slots: { offer() {}, hold() {} },
@@ -158,7 +212,15 @@ for (const [what, more] of [
 function aFleet(pods: number, workloads: number): readonly Pod[] {
   return Array.from({ length: pods }, (_, i) => {
     const labels = { app: 'web', 'fleetreload.dev/inject': 'true' };
-    const pod = stripPod({ metadata: { name: `web-${i}-0`, namespace: 'shop', uid: `${i}`, resourceVersion: '1', labels } });
+    const pod = stripPod({
+      metadata: {
+        name: `web-${i}-0`,
+        namespace: 'shop',
+        uid: `${i}`,
+        resourceVersion: '1',
+        labels,
+      },
+    });
     return {
       ...pod,
       owner: `StatefulSet web-${i % workloads}`,
@@ -173,11 +235,17 @@ function aFleet(pods: number, workloads: number): readonly Pod[] {
 /** How many items the searches in lists look at while `run` runs. */
 async function countSteps(run: () => Promise<void>): Promise<number> {
   let steps = 0;
-  const searches = (['filter', 'find', 'some'] as const).map((name) => [name, Array.prototype[name]] as const);
+  const searches = (['filter', 'find', 'some'] as const).map(
+    (name) => [name, Array.prototype[name]] as const,
+  );
   for (const [name, search] of searches)
-    Reflect.set(Array.prototype, name, function (this: unknown[], test: (...args: unknown[]) => boolean) {
-      return Reflect.apply(search, this, [(...args: unknown[]) => (steps++, test(...args))]);
-    });
+    Reflect.set(
+      Array.prototype,
+      name,
+      function (this: unknown[], test: (...args: unknown[]) => boolean) {
+        return Reflect.apply(search, this, [(...args: unknown[]) => (steps++, test(...args))]);
+      },
+    );
   try {
     await run();
   } finally {
@@ -188,7 +256,9 @@ async function countSteps(run: () => Promise<void>): Promise<number> {
 
 test('preflight is told to forget its edit while the policy only observes', async () => {
   const edits: unknown[] = [];
-  const checks = { verdictOn: (_: unknown, edit: unknown) => (edits.push(edit), { kind: 'passed' }) };
+  const checks = {
+    verdictOn: (_: unknown, edit: unknown) => (edits.push(edit), { kind: 'passed' }),
+  };
   await open(ReloadPolicy.parse({ ...ENDING, spec: { ...ENDING.spec, mode: 'Observe' } }), {
     checks,
     slots: { offer() {}, hold() {} },
@@ -230,12 +300,33 @@ test('where a policy has gained a source, nobody else says what pods start on in
 test("in the operator's own namespace no pod takes part in restarts, and the status says why", async () => {
   const times = { bornAt: 0, begunAt: 0, readySince: 0, unreadySince: null };
   const [namespace, labels, owner] = ['shop', { app: 'web' }, 'Deployment web'];
-  const pod = { uid: 'a', name: 'a', namespace, labels, owner, phase: 'Running', containers: [], refersTo: ['ConfigMap/web'], ...times };
-  const spec = { targets: { selector: { matchLabels: labels } }, sources: [{ configMap: { name: 'web' } }] };
+  const pod = {
+    uid: 'a',
+    name: 'a',
+    namespace,
+    labels,
+    owner,
+    phase: 'Running',
+    containers: [],
+    refersTo: ['ConfigMap/web'],
+    ...times,
+  };
+  const spec = {
+    targets: { selector: { matchLabels: labels } },
+    sources: [{ configMap: { name: 'web' } }],
+  };
   const { pass, status } = open(ReloadPolicy.parse({ ...ENDING, spec, status: {} }), {
     namespace,
     pods: { list: () => [pod] },
-    workloadOf: () => ({ namespace, owner, wanted: 1, surge: 1, unavailable: 0, firstOrdinal: 0, stuck: null }),
+    workloadOf: () => ({
+      namespace,
+      owner,
+      wanted: 1,
+      surge: 1,
+      unavailable: 0,
+      firstOrdinal: 0,
+      stuck: null,
+    }),
     slots: { expected: () => new Set(), offer() {}, hold() {} },
     isLabelled: () => true,
   });
@@ -247,20 +338,43 @@ test('a policy that only observes writes nothing but its status, and says what a
   const pod = (name: string, at: number, more: object = {}) => {
     const [namespace, labels, owner] = ['shop', { app: 'web' }, 'Deployment web'];
     const times = { bornAt: at, begunAt: at, unreadySince: null };
-    return { uid: name, name, namespace, labels, owner, phase: 'Running', containers: [], refersTo: ['ConfigMap/web'], ...times, ...more };
+    return {
+      uid: name,
+      name,
+      namespace,
+      labels,
+      owner,
+      phase: 'Running',
+      containers: [],
+      refersTo: ['ConfigMap/web'],
+      ...times,
+      ...more,
+    };
   };
   const ready = { readySince: NOW - 60_000, firstReadyAt: NOW - 60_000 };
   const pods = [pod('old', NOW - 60_000, ready)];
   const said = { kind: 'present', observed: [], changedBy: null, editedAt: new Map() };
   let content = r1;
   const forbidden = async () => assert.fail('it only observes');
-  const spec = { mode: 'Observe', targets: { selector: { matchLabels: { app: 'web' } } }, sources: [{ configMap: { name: 'web' } }] };
+  const spec = {
+    mode: 'Observe',
+    targets: { selector: { matchLabels: { app: 'web' } } },
+    sources: [{ configMap: { name: 'web' } }],
+  };
   const { pass, status, events } = open(
     ReloadPolicy.parse({ ...ENDING, spec, status: {} }),
     {
       pods: { list: () => pods },
       sources: { read: async () => ({ ...said, revision: content }) },
-      workloadOf: () => ({ namespace: 'shop', owner: 'Deployment web', wanted: 2, surge: 1, unavailable: 0, firstOrdinal: 0, stuck: null }),
+      workloadOf: () => ({
+        namespace: 'shop',
+        owner: 'Deployment web',
+        wanted: 2,
+        surge: 1,
+        unavailable: 0,
+        firstOrdinal: 0,
+        stuck: null,
+      }),
       slots: { expected: () => new Set(), offer: forbidden, hold() {} },
       publishCa: forbidden,
     },
@@ -271,7 +385,10 @@ test('a policy that only observes writes nothing but its status, and says what a
   await pass();
   pods.push(pod('new', NOW, { trouble: { cause: 'config', message: 'no such key', words: null } }));
   await pass();
-  assert.deepEqual([status()?.phase, status()?.reasons?.[0]?.reason, events], ['Healthy', 'Observing', []]);
+  assert.deepEqual(
+    [status()?.phase, status()?.reasons?.[0]?.reason, events],
+    ['Healthy', 'Observing', []],
+  );
   const message = `new failed on ${r2.name}: no such key; 1 of 1 pods on stable are healthy`;
   const at = Date.parse('2026-02-01T00:00:00.000Z');
   assert.deepEqual(rememberedIn(status()).edits, [
@@ -285,11 +402,26 @@ test('a new spec.change counts when the sources were read fresh, and none has an
     { ...ENDING.metadata, generation: 2 },
     { ...ENDING.spec, change: 'new' },
   ];
-  const policy = ReloadPolicy.parse({ ...ENDING, metadata, spec, status: { ...ENDING.status, observedGeneration: 1, change: 'old' } });
-  const present = { kind: 'present', revision: r2, observed: [], changedBy: null, editedAt: new Map() };
+  const policy = ReloadPolicy.parse({
+    ...ENDING,
+    metadata,
+    spec,
+    status: { ...ENDING.status, observedGeneration: 1, change: 'old' },
+  });
+  const present = {
+    kind: 'present',
+    revision: r2,
+    observed: [],
+    changedBy: null,
+    editedAt: new Map(),
+  };
   let reading: object = present;
   let wasFresh = false;
-  const read = async (_key: string, _sources: unknown, { isFresh }: { readonly isFresh: boolean }) => ((wasFresh = isFresh), reading);
+  const read = async (
+    _key: string,
+    _sources: unknown,
+    { isFresh }: { readonly isFresh: boolean },
+  ) => ((wasFresh = isFresh), reading);
   const { pass, status } = open(policy, { sources: { read } });
   for (const [given, expected] of [
     [{ kind: 'unknown', message: 'no answer' }, [true, 1, 'old']],
@@ -322,7 +454,11 @@ function open(given: ReloadPolicy = ENDING, more: object = {}, revisions: object
     const tests = operations.filter(({ op, path }) => op === 'test' && path.startsWith('/status'));
     assert.ok(tests.length > 0, 'the write tests the status');
     for (const { path, value } of tests)
-      assert.equal(value, jsonPatch.getValueByPointer(policy, path) ?? null, `${path} is what the API server has`);
+      assert.equal(
+        value,
+        jsonPatch.getValueByPointer(policy, path) ?? null,
+        `${path} is what the API server has`,
+      );
     const status = operations.find(({ op }) => op === 'add')?.value as ReloadPolicy['status'];
     const written = { ...given, metadata: { ...given.metadata, resourceVersion: '2' }, status };
     policy = written;
@@ -352,7 +488,15 @@ function open(given: ReloadPolicy = ENDING, more: object = {}, revisions: object
     webhookPods: { areDown: () => false },
     checks: { verdictOn: () => ({ kind: 'passed' }) },
     link: { report: () => undefined, assign() {}, withdraw() {} },
-    sources: { read: async () => ({ kind: 'present', revision: r1, observed: [], changedBy: null, editedAt: new Map() }) },
+    sources: {
+      read: async () => ({
+        kind: 'present',
+        revision: r1,
+        observed: [],
+        changedBy: null,
+        editedAt: new Map(),
+      }),
+    },
     revisions: {
       load: async (_: string, [ref]: readonly { readonly digest: string }[]) =>
         [r1, r2].find((it) => it.sources[0]?.digest === ref?.digest) ?? 'it is gone',
@@ -370,7 +514,8 @@ function open(given: ReloadPolicy = ENDING, more: object = {}, revisions: object
     metrics: {
       setPolicy() {},
       acknowledged() {},
-      rolledOut: (_: string, name: string, outcome: string) => void counted.push(`${name} ${outcome}`),
+      rolledOut: (_: string, name: string, outcome: string) =>
+        void counted.push(`${name} ${outcome}`),
     },
     log: { debug() {}, info() {}, warn() {}, error() {} },
     now: () => NOW,

@@ -12,7 +12,13 @@ import { keepFailedLog, withAppLogs } from './app-log.ts';
 import { plan } from '../plan/plan.ts';
 import { codeOf, sayReasons, isUnproved } from '../plan/reasons.ts';
 import type { Millis, Plan, Progress } from '../plan/situation.ts';
-import { failingEvents, newlyAcknowledged, emitLeftOut, emitOnEditedSources, transitionsOf } from '../report/events.ts';
+import {
+  failingEvents,
+  newlyAcknowledged,
+  emitLeftOut,
+  emitOnEditedSources,
+  transitionsOf,
+} from '../report/events.ts';
 import { planExemptions, removeFailed } from '../act/exempt.ts';
 import { publish } from '../act/publish.ts';
 import { record } from '../act/record.ts';
@@ -52,12 +58,19 @@ export async function reconcile(key: string, context: Context): Promise<Millis |
   // This process may have been frozen since the reconcile began, and another replica may lead by now.
   if (!context.lead.isLeading()) return null;
   const wasActiveBefore = !hasPolicyLeft(observed.situation);
-  if (hasLeft && wasActiveBefore && !(await forgetKept(observed.policy, context))) return observed.situation.now + CLEANUP_RETRY_MS;
+  if (hasLeft && wasActiveBefore && !(await forgetKept(observed.policy, context)))
+    return observed.situation.now + CLEANUP_RETRY_MS;
   // The CA comes before the status: once the status is written, new pods get their sidecar, and the sidecar needs the CA.
   const isObserving = observed.situation.isObserving === true;
-  if (!hasLeft && !isObserving) await context.publishCa(observed.policy.metadata.namespace, labelsOf(observed.reading));
+  if (!hasLeft && !isObserving)
+    await context.publishCa(observed.policy.metadata.namespace, labelsOf(observed.reading));
   // The status is written before pods get anything: a crash between them repeats an assignment, and never forgets a wave.
-  const { policy, status, requeueAt } = await record(pinnable, planned, exemptionPlan.exemptions, context);
+  const { policy, status, requeueAt } = await record(
+    pinnable,
+    planned,
+    exemptionPlan.exemptions,
+    context,
+  );
   if (!context.lead.isLeading()) return null;
   const tryAgainAt = await assign(pinnable, planned, context);
   if (!context.lead.isLeading()) return null;
@@ -77,14 +90,28 @@ export async function reconcile(key: string, context: Context): Promise<Millis |
   return earliest([planned.wakeAt, requeueAt, tryAgainAt, exemptionPlan.wakeAt]);
 }
 
-function trace({ policy, situation, pods }: Observed, planned: Plan, { traces, cache, reloads }: Context): void {
+function trace(
+  { policy, situation, pods }: Observed,
+  planned: Plan,
+  { traces, cache, reloads }: Context,
+): void {
   if (traces === null) return;
   const { uid, namespace, name } = policy.metadata;
   const reload = reloads.get(`${namespace}/${name}-${situation.progress?.rollout}`);
   const change = reload?.status?.change ?? reload?.spec.change;
   const stage = cache.stages.get(uid) ?? null;
   const replaced = cache.replaced.get(uid) ?? null;
-  traces.add(rolloutSpans({ policy: policy.metadata, situation, after: planned.progress, stage, replaced, pods, change }));
+  traces.add(
+    rolloutSpans({
+      policy: policy.metadata,
+      situation,
+      after: planned.progress,
+      stage,
+      replaced,
+      pods,
+      change,
+    }),
+  );
   cache.stages.set(uid, stageOf(planned.progress, stage, situation.now));
   cache.replaced.set(uid, noteReplaced(replaced, planned, situation));
 }
@@ -97,9 +124,13 @@ async function assign(observed: Observed, planned: Plan, context: Context): Prom
   // With `restartOn`, whether an edit replaces pods is known only for revisions that this reconcile has observed. A new revision waits for the
   // next reconcile, which comes at once.
   const { stable = null, candidate = null } = situation.progress ?? {};
-  const hasNewRevision = restartOn !== undefined && (progress.stable !== stable || progress.candidate !== candidate);
+  const hasNewRevision =
+    restartOn !== undefined && (progress.stable !== stable || progress.candidate !== candidate);
   if (hasNewRevision) return null;
-  context.slots.hold(policy.metadata.uid, judgeDeletions(observed, planned.held, context.nodes.get));
+  context.slots.hold(
+    policy.metadata.uid,
+    judgeDeletions(observed, planned.held, context.nodes.get),
+  );
   if (restarts === null) return null;
   const tryAgainAt = await restart(observed, planned, restarts, context);
   // A ReplicaSet grows only after the webhook has the offer, which says what its pods start with.
@@ -119,24 +150,40 @@ function hasPolicyLeft({ progress }: { readonly progress: Progress | null }): bo
  * Plans, and stores stable and the candidate as objects before any pod runs them. An edit that cannot be stored is held.
  * In a burst of edits, only the edit that starts a rollout is stored.
  */
-async function planAndStoreRevisions({ policy, contents, situation, reading }: Observed, { revisions, publishCa, lead }: Context) {
+async function planAndStoreRevisions(
+  { policy, contents, situation, reading }: Observed,
+  { revisions, publishCa, lead }: Context,
+) {
   const planned = plan(situation);
   const unstored = new Map<SourceContent, string>();
   const inUse = hasPolicyLeft(planned) ? [] : [planned.progress.stable, planned.progress.candidate];
   // A sidecar without the CA never lets its pod start. So the policy gets no first stable, and its pods get no sidecar.
-  const needsCa = policy.spec.handle.restart === undefined && situation.progress?.stable == null && planned.progress.stable !== null;
+  const needsCa =
+    policy.spec.handle.restart === undefined &&
+    situation.progress?.stable == null &&
+    planned.progress.stable !== null;
   const caRefusal =
-    needsCa && !situation.isObserving && lead.isLeading() ? await publishCa(policy.metadata.namespace, labelsOf(reading)) : null;
-  for (const source of contents.flatMap(({ name, sources }) => (inUse.includes(name) ? sources : []))) {
+    needsCa && !situation.isObserving && lead.isLeading()
+      ? await publishCa(policy.metadata.namespace, labelsOf(reading))
+      : null;
+  for (const source of contents.flatMap(({ name, sources }) =>
+    inUse.includes(name) ? sources : [],
+  )) {
     const message = caRefusal ?? (await revisions.store(policy.metadata.namespace, source));
     if (message !== null) unstored.set(source, message);
   }
   const [[source, refusal] = []] = unstored;
   if (source === undefined) return { planned, unstored };
-  const isOfStable = contents.find(({ name }) => name === planned.progress.stable)?.sources.includes(source);
-  const isUnprotected = isOfStable && (policy.spec.handle.restart !== undefined || situation.progress?.stable == null);
+  const isOfStable = contents
+    .find(({ name }) => name === planned.progress.stable)
+    ?.sources.includes(source);
+  const isUnprotected =
+    isOfStable && (policy.spec.handle.restart !== undefined || situation.progress?.stable == null);
   const message = `${isUnprotected ? `new pods read ${source.kind} ${source.name} itself, and are not protected: ` : ''}${refusal}`;
-  return { planned: plan({ ...situation, source: { kind: 'held', reason: 'RevisionNotKept', message } }), unstored };
+  return {
+    planned: plan({ ...situation, source: { kind: 'held', reason: 'RevisionNotKept', message } }),
+    unstored,
+  };
 }
 
 /**
@@ -149,47 +196,74 @@ function withPinnableSources(
   unstored: ReadonlyMap<SourceContent, string>,
 ): Observed {
   if (observed.policy.spec.handle.restart === undefined) return observed;
-  const isFirstStart = quarantined.length === 0 && observed.selected.every(({ firstReadyAt }) => firstReadyAt === undefined);
+  const isFirstStart =
+    quarantined.length === 0 &&
+    observed.selected.every(({ firstReadyAt }) => firstReadyAt === undefined);
   const isEmptySecret = ({ kind, digest, files }: SourceContent) =>
     kind === 'Secret' && digest !== null && files.every(({ bytes }) => bytes.length === 0);
   const contents = observed.contents.map((content) => ({
     ...content,
-    sources: content.sources.filter((it) => !unstored.has(it) && !(isFirstStart && content.name === stable && isEmptySecret(it))),
+    sources: content.sources.filter(
+      (it) => !unstored.has(it) && !(isFirstStart && content.name === stable && isEmptySecret(it)),
+    ),
   }));
   return { ...observed, contents };
 }
 
 /** The labels of all sources. A cluster that demands labels on ConfigMaps also demands them on the ConfigMap with our CA. */
 function labelsOf(reading: Reading): object {
-  return reading.kind === 'present' ? Object.assign({}, ...reading.revision.sources.map(({ labels }) => labels)) : {};
+  return reading.kind === 'present'
+    ? Object.assign({}, ...reading.revision.sources.map(({ labels }) => labels))
+    : {};
 }
 
 /** Called right after the record: the next reconcile does not see this change any more, and so would not count it. */
-function updateMetrics({ policy, situation }: Observed, planned: Plan, status: ReloadPolicyStatus, { metrics }: Context): void {
+function updateMetrics(
+  { policy, situation }: Observed,
+  planned: Plan,
+  status: ReloadPolicyStatus,
+  { metrics }: Context,
+): void {
   const { namespace, name } = policy.metadata;
   const before = situation.progress;
   const { progress } = planned;
   metrics.setPolicy(namespace, name, takeSnapshot(situation, planned, status));
-  if (before !== null && before.candidate !== null && progress.rollout > before.rollout) metrics.rolledOut(namespace, name, 'Superseded');
+  if (before !== null && before.candidate !== null && progress.rollout > before.rollout)
+    metrics.rolledOut(namespace, name, 'Superseded');
   if (progress.outcome !== null && before?.outcome === null && before.rollout === progress.rollout)
     metrics.rolledOut(namespace, name, progress.outcome);
-  for (const action of newlyAcknowledged(before, progress)) metrics.acknowledged(namespace, name, action);
+  for (const action of newlyAcknowledged(before, progress))
+    metrics.acknowledged(namespace, name, action);
 }
 
 /** Writes the changes of this reconcile to the log, and as Events. */
-async function reportChange(observed: Observed, { progress, answer }: Plan, status: ReloadPolicyStatus, context: Context): Promise<void> {
+async function reportChange(
+  observed: Observed,
+  { progress, answer }: Plan,
+  status: ReloadPolicyStatus,
+  context: Context,
+): Promise<void> {
   const { kube, log, now, lead } = context;
   const { policy, reading, situation } = observed;
   const { namespace, name } = policy.metadata;
   const before = situation.progress;
   const { rollout, candidate, stable, reasons } = progress;
-  const fields = { namespace, policy: name, rollout, candidate, stable, reason: codeOf(reasons), message: sayReasons(reasons) };
+  const fields = {
+    namespace,
+    policy: name,
+    rollout,
+    candidate,
+    stable,
+    reason: codeOf(reasons),
+    message: sayReasons(reasons),
+  };
   const events = [
     ...transitionsOf(before, progress, answer, editorOfRevision(reading, candidate)),
     ...failingEvents(policy.status, status),
   ];
   // A new reason to wait is no Event, and an engineer looks for it in the log.
-  if (events.length === 0 && !isDeepStrictEqual(before?.reasons, reasons)) log.info(fields, 'the reason changed');
+  if (events.length === 0 && !isDeepStrictEqual(before?.reasons, reasons))
+    log.info(fields, 'the reason changed');
   for (const event of events) {
     log.info({ ...fields, event: event.reason }, event.message);
     await emitEvent(kube, policy, event, now(), `epoch-${lead.transitions()}`);
@@ -198,29 +272,51 @@ async function reportChange(observed: Observed, { progress, answer }: Plan, stat
 }
 
 /** Writes `<source>-stable`, on which pods start while no operator answers. It also records the live content, for a restore without the status. */
-async function writeStableCopies(observed: Observed, { stable, quarantined }: Progress, context: Context): Promise<void> {
+async function writeStableCopies(
+  observed: Observed,
+  { stable, quarantined }: Progress,
+  context: Context,
+): Promise<void> {
   const { policy, contents, reading } = observed;
   const { revisions, cache, log } = context;
   const { uid, namespace, name } = policy.metadata;
   const revision = contents.find((it) => it.name === stable);
-  const content = revision && { ...revision, sources: [...revision.sources, ...sourcesAddedSince(revision, policy, reading)] };
+  const content = revision && {
+    ...revision,
+    sources: [...revision.sources, ...sourcesAddedSince(revision, policy, reading)],
+  };
   const owner = ownerOf(policy, context);
   const live = reading.kind === 'present' ? reading.revision : revision;
-  const isRefused = live !== revision && quarantined.some((it) => it.revision === live?.name && !isUnproved(it.reason));
+  const isRefused =
+    live !== revision &&
+    quarantined.some((it) => it.revision === live?.name && !isUnproved(it.reason));
   const version = `${stable} ${live?.name} ${isRefused}`;
-  if (content === undefined || (cache.writtenStables.get(uid) === version && revisions.isStableWritten(owner, content))) return;
-  const message = await revisions.writeStable(owner, content, { sources: live?.sources ?? [], isRefused });
+  if (
+    content === undefined ||
+    (cache.writtenStables.get(uid) === version && revisions.isStableWritten(owner, content))
+  )
+    return;
+  const message = await revisions.writeStable(owner, content, {
+    sources: live?.sources ?? [],
+    isRefused,
+  });
   // The next reconcile tries a refused write again. The log has each reason once.
   if (message === null) cache.writtenStables.set(uid, version);
-  else if (cache.stableRefusals.get(uid) !== message) log.error({ namespace, policy: name, stable, message }, 'pods cannot boot on stable');
+  else if (cache.stableRefusals.get(uid) !== message)
+    log.error({ namespace, policy: name, stable, message }, 'pods cannot boot on stable');
   if (message === null) cache.stableRefusals.delete(uid);
   else cache.stableRefusals.set(uid, message);
 }
 
 /** Sources that the policy names and the revision lacks. Each gets an empty `<source>-stable`, so that nobody else can take the name. */
-function sourcesAddedSince({ sources }: RevisionContent, policy: ReloadPolicy, { renewed = [] }: Reading): readonly SourceContent[] {
+function sourcesAddedSince(
+  { sources }: RevisionContent,
+  policy: ReloadPolicy,
+  { renewed = [] }: Reading,
+): readonly SourceContent[] {
   const isNew = ({ kind, name }: Source) =>
-    !sources.some((it) => it.kind === kind && it.name === name) && !renewed.some(({ source }) => source === `${kind}/${name}`);
+    !sources.some((it) => it.kind === kind && it.name === name) &&
+    !renewed.some(({ source }) => source === `${kind}/${name}`);
   return sourcesOfPolicy(policy)
     .filter(isNew)
     .map(({ kind, name }) => ({ kind, name, digest: null, files: [] }));

@@ -6,7 +6,12 @@ import { buildResponse, parseReview, patchOf } from './admission-review.ts';
 import { answerIn, aPod, aReview } from '../../lib/inject/testing/a-review.ts';
 
 test('the namespace is that of the request: a pod that a controller makes does not say its own', () => {
-  assert.deepEqual(parseReview(aReview()), { uid: 'review-1', namespace: 'shop', dryRun: false, pod: aPod });
+  assert.deepEqual(parseReview(aReview()), {
+    uid: 'review-1',
+    namespace: 'shop',
+    dryRun: false,
+    pod: aPod,
+  });
 });
 
 const malformed: [body: string, says: string, message: string][] = [
@@ -14,14 +19,30 @@ const malformed: [body: string, says: string, message: string][] = [
   ['{"apiVersion":', 'the body', 'it is cut off'],
   ['[]', 'the body', 'a list'],
   ['null', 'the body', 'null'],
-  [aReview().replace('admission.k8s.io/v1', 'admission.k8s.io/v1beta1'), 'apiVersion', 'an older version'],
+  [
+    aReview().replace('admission.k8s.io/v1', 'admission.k8s.io/v1beta1'),
+    'apiVersion',
+    'an older version',
+  ],
   [aReview({ uid: '' }), 'request.uid', 'without a uid'],
-  [aReview({ operation: 'UPDATE' }), 'request.operation', 'a pod that is there already cannot be injected'],
+  [
+    aReview({ operation: 'UPDATE' }),
+    'request.operation',
+    'a pod that is there already cannot be injected',
+  ],
   [aReview({ subResource: 'ephemeralcontainers' }), 'request.subResource', 'only a part of a pod'],
-  [aReview({ resource: { group: 'apps', version: 'v1', resource: 'deployments' } }), 'request.resource.group', 'another kind'],
+  [
+    aReview({ resource: { group: 'apps', version: 'v1', resource: 'deployments' } }),
+    'request.resource.group',
+    'another kind',
+  ],
   [aReview({ namespace: '' }), 'request.namespace', 'without a namespace'],
   [aReview({ object: null }), 'request.object', 'without a pod'],
-  [aReview({ object: { metadata: {}, spec: { containers: 'all' } } }), 'request.object.spec.containers', 'a pod of another shape'],
+  [
+    aReview({ object: { metadata: {}, spec: { containers: 'all' } } }),
+    'request.object.spec.containers',
+    'a pod of another shape',
+  ],
 ];
 
 for (const [body, says, message] of malformed) {
@@ -34,17 +55,29 @@ for (const [body, says, message] of malformed) {
 
 test('thousands of wrong containers are one fault', () => {
   const object = { metadata: {}, spec: { containers: Array(5_000).fill(0) } };
-  assert.equal(parseReview(aReview({ object })), 'no review of a new pod: request.object.spec.containers');
+  assert.equal(
+    parseReview(aReview({ object })),
+    'no review of a new pod: request.object.spec.containers',
+  );
 });
 
 test('what is said of a malformed review quotes nothing of the pod', () => {
-  const secret = { spec: { containers: [{ name: 'a', env: [{ name: 'PASSWORD', value: 'hunter2' }] }] } };
-  assert.doesNotMatch(JSON.stringify(parseReview(aReview({ operation: 'hunter2', object: secret }))), /hunter2/);
+  const secret = {
+    spec: { containers: [{ name: 'a', env: [{ name: 'PASSWORD', value: 'hunter2' }] }] },
+  };
+  assert.doesNotMatch(
+    JSON.stringify(parseReview(aReview({ operation: 'hunter2', object: secret }))),
+    /hunter2/,
+  );
 });
 
 test('without a change there is neither a patch nor its type, which the API server would refuse without the other', () => {
   const answer = JSON.parse(buildResponse({ uid: '1' }, [], null));
-  assert.deepEqual(answer, { apiVersion: 'admission.k8s.io/v1', kind: 'AdmissionReview', response: { uid: '1', allowed: true } });
+  assert.deepEqual(answer, {
+    apiVersion: 'admission.k8s.io/v1',
+    kind: 'AdmissionReview',
+    response: { uid: '1', allowed: true },
+  });
 });
 
 test('a long warning is cut, and the pod is let in', () => {
@@ -56,7 +89,12 @@ test('a long warning is cut, and the pod is let in', () => {
 const cases: [before: object, after: object, patch: readonly Operation[], message: string][] = [
   [{ a: 1 }, { a: 1 }, [], 'nothing is said of what is equal'],
   [{ a: 1 }, { a: 1, b: undefined }, [], 'a key without a value is not there'],
-  [{}, { 'a/b~c': 1 }, [{ op: 'add', path: '/a~1b~0c', value: 1 }], 'slash and tilde of a key are escaped'],
+  [
+    {},
+    { 'a/b~c': 1 },
+    [{ op: 'add', path: '/a~1b~0c', value: 1 }],
+    'slash and tilde of a key are escaped',
+  ],
   [
     { a: 1, b: 2 },
     { b: 3 },
@@ -66,8 +104,18 @@ const cases: [before: object, after: object, patch: readonly Operation[], messag
     ],
     'keys come, go and change',
   ],
-  [['a', 'b'], ['a', 'b', 'c'], [{ op: 'add', path: '/2', value: 'c' }], 'what comes last is added there'],
-  [[{ n: 1, big: 2 }], [{ n: 3, big: 2 }], [{ op: 'replace', path: '/0/n', value: 3 }], 'in a list, only what differs is written'],
+  [
+    ['a', 'b'],
+    ['a', 'b', 'c'],
+    [{ op: 'add', path: '/2', value: 'c' }],
+    'what comes last is added there',
+  ],
+  [
+    [{ n: 1, big: 2 }],
+    [{ n: 3, big: 2 }],
+    [{ op: 'replace', path: '/0/n', value: 3 }],
+    'in a list, only what differs is written',
+  ],
   [
     ['a', 'b', 'c'],
     ['a'],
@@ -77,12 +125,18 @@ const cases: [before: object, after: object, patch: readonly Operation[], messag
     ],
     'from the end',
   ],
-  [{ v: null }, { v: { a: 1 } }, [{ op: 'replace', path: '/v', value: { a: 1 } }], 'null is a value'],
+  [
+    { v: null },
+    { v: { a: 1 } },
+    [{ op: 'replace', path: '/v', value: { a: 1 } }],
+    'null is a value',
+  ],
   [{ v: [] }, { v: {} }, [{ op: 'replace', path: '/v', value: {} }], 'a list is no object'],
 ];
 
 for (const [before, after, patch, message] of cases) {
-  test(`${JSON.stringify(before)} to ${JSON.stringify(after)}: ${message}`, () => assert.deepEqual(patchOf(before, after), patch));
+  test(`${JSON.stringify(before)} to ${JSON.stringify(after)}: ${message}`, () =>
+    assert.deepEqual(patchOf(before, after), patch));
 }
 
 test('the patch of any two values makes the one into the other', () => {
@@ -100,16 +154,23 @@ const { value: aValue } = fc.letrec<{ value: unknown }>((tie) => ({
     { depthSize: 'medium', withCrossShrink: true },
     fc.constantFrom(null, true, 0, 1, 'a'),
     fc.array(tie('value'), { maxLength: 4 }),
-    fc.dictionary(fc.constantFrom('a', 'b', '/', '~', '__proto__'), tie('value'), { maxKeys: 3, noNullPrototype: true }),
+    fc.dictionary(fc.constantFrom('a', 'b', '/', '~', '__proto__'), tie('value'), {
+      maxKeys: 3,
+      noNullPrototype: true,
+    }),
   ),
 }));
 
 /** The copy has no prototypes, so that `__proto__` is a key like any other. */
 function applied(document: object, patch: readonly Operation[]): unknown {
   const copy: unknown = JSON.parse(JSON.stringify(document), (_, value: unknown) =>
-    typeof value === 'object' && value !== null && !Array.isArray(value) ? Object.setPrototypeOf(value, null) : value,
+    typeof value === 'object' && value !== null && !Array.isArray(value)
+      ? Object.setPrototypeOf(value, null)
+      : value,
   );
-  return JSON.parse(JSON.stringify(jsonPatch.applyPatch(copy, [...patch], false, true, false).newDocument));
+  return JSON.parse(
+    JSON.stringify(jsonPatch.applyPatch(copy, [...patch], false, true, false).newDocument),
+  );
 }
 
 test('equal objects that are nested 100 deep are compared in one walk', () => {
@@ -123,12 +184,21 @@ for (const [what, key, count] of [
 ] as const)
   test(`a patch is hardly larger than the pod, also with ${what}`, () => {
     const [before, after] = [{ [key]: Array(count).fill(0) }, { [key]: Array(count).fill(1) }];
-    assert.deepEqual(patchOf(before, after), [{ op: 'replace', path: `/${key}`, value: after[key] }]);
+    assert.deepEqual(patchOf(before, after), [
+      { op: 'replace', path: `/${key}`, value: after[key] },
+    ]);
   });
 
 test('a sidecar before large init containers replaces that list, and no other field', () => {
-  const initContainers = [0, 1].map((i) => ({ name: `init-${i}`, ['k'.repeat(400_000)]: Array(100_000).fill(i) }));
-  const spec = { terminationGracePeriodSeconds: 2 ** 63, containers: [{ name: 'app' }], initContainers };
+  const initContainers = [0, 1].map((i) => ({
+    name: `init-${i}`,
+    ['k'.repeat(400_000)]: Array(100_000).fill(i),
+  }));
+  const spec = {
+    terminationGracePeriodSeconds: 2 ** 63,
+    containers: [{ name: 'app' }],
+    initContainers,
+  };
   const value = [{ name: 'fleet-reload' }, ...initContainers];
   const patch = patchOf({ spec }, { spec: { ...spec, initContainers: value } });
   assert.equal(patch.length, 1);

@@ -27,20 +27,28 @@ const Review = z.object({
   kind: z.literal(KIND),
   request: z.object({
     uid: z.string().min(1).max(128),
-    resource: z.object({ group: z.literal(''), version: z.literal('v1'), resource: z.literal('pods') }),
+    resource: z.object({
+      group: z.literal(''),
+      version: z.literal('v1'),
+      resource: z.literal('pods'),
+    }),
     subResource: z.literal('').optional(),
     operation: z.literal('CREATE'),
     namespace: z.string().min(1).max(63),
     dryRun: z.boolean().optional(),
     // The shape is checked here, because a review may also come from an attacker.
-    object: z.looseObject({ metadata: z.looseObject({}), spec: z.looseObject({ containers: Containers }) }),
+    object: z.looseObject({
+      metadata: z.looseObject({}),
+      spec: z.looseObject({ containers: Containers }),
+    }),
   }),
 });
 
 /** Parses a review, or returns an error message. The message quotes nothing, because the pod may have secrets in its environment. */
 export function parseReview(body: string): PodReview | string {
   const parsed = Review.safeParse(parseJson(body));
-  if (!parsed.success) return `no review of a new pod: ${parsed.error.issues.map(({ path }) => path.join('.') || 'the body').join(', ')}`;
+  if (!parsed.success)
+    return `no review of a new pod: ${parsed.error.issues.map(({ path }) => path.join('.') || 'the body').join(', ')}`;
   const { uid, namespace, dryRun = false, object } = parsed.data.request;
   return { uid, namespace, dryRun, pod: object };
 }
@@ -59,7 +67,10 @@ export function buildResponse(
     uid,
     allowed: refusal === null,
     ...(refusal !== null && { status: { code: 403, message: refusal } }),
-    ...(patch.length > 0 && { patchType: 'JSONPatch', patch: Buffer.from(JSON.stringify(patch)).toString('base64') }),
+    ...(patch.length > 0 && {
+      patchType: 'JSONPatch',
+      patch: Buffer.from(JSON.stringify(patch)).toString('base64'),
+    }),
     ...(warning !== null && { warnings: [cut(warning, MAX_WARNING_LENGTH)] }),
   };
   return JSON.stringify({ apiVersion: API_VERSION, kind: KIND, response });
@@ -75,14 +86,21 @@ const MAX_PATH_LENGTH = 256;
  */
 export function patchOf(before: object, after: object): readonly Operation[] {
   const patch = jsonPatch.compare(before, after);
-  if (patch.length <= MAX_OPERATIONS && patch.every(({ path }) => path.length <= MAX_PATH_LENGTH)) return patch;
+  if (patch.length <= MAX_OPERATIONS && patch.every(({ path }) => path.length <= MAX_PATH_LENGTH))
+    return patch;
   return jsonPatch.compare(blankChangedFields(before, after, 2) as object, after);
 }
 
 /** Copies `before`, with NaN for each changed field at `depth`. No JSON value equals NaN, so `compare` replaces such a field as a whole. */
 function blankChangedFields(before: unknown, after: unknown, depth: number): unknown {
-  if (depth === 0 || !isObject(before) || !isObject(after)) return isDeepStrictEqual(before, after) ? before : Number.NaN;
-  return Object.fromEntries(Object.entries(before).map(([key, value]) => [key, blankChangedFields(value, after[key], depth - 1)]));
+  if (depth === 0 || !isObject(before) || !isObject(after))
+    return isDeepStrictEqual(before, after) ? before : Number.NaN;
+  return Object.fromEntries(
+    Object.entries(before).map(([key, value]) => [
+      key,
+      blankChangedFields(value, after[key], depth - 1),
+    ]),
+  );
 }
 
 function isObject(value: unknown): value is Readonly<Record<string, unknown>> {

@@ -7,7 +7,13 @@ import { createBoundedWait } from './find-policies.ts';
 test('a wait in vain keeps nothing of a long name', async () => {
   const wait = createBoundedWait(turnedClock());
   const before = heldBytes();
-  for (let i = 0; i < 40; i++) await wait('shop', `${'h'.repeat(1_000_000)}-a-name-of-some-length-${i}`.slice(1_000_000), 0, () => false);
+  for (let i = 0; i < 40; i++)
+    await wait(
+      'shop',
+      `${'h'.repeat(1_000_000)}-a-name-of-some-length-${i}`.slice(1_000_000),
+      0,
+      () => false,
+    );
   const grownMb = (heldBytes() - before) / 1e6;
   assert.ok(grownMb < 10, `${grownMb} MB`);
   await wait('shop', 'last', 0, () => true);

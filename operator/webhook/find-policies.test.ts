@@ -6,16 +6,25 @@ import { createPolicyFinder, createBoundedWait } from './find-policies.ts';
 import type { PodManifest } from '../../lib/kube/pod-spec.ts';
 import { aPolicy } from '../../lib/inject/testing/shapes.ts';
 
-const policy = aPolicy({ sources: [{ configMap: { name: 'web-config' } }], handle: { http: { port: 8080, path: '/-/reload' } } });
+const policy = aPolicy({
+  sources: [{ configMap: { name: 'web-config' } }],
+  handle: { http: { port: 8080, path: '/-/reload' } },
+});
 const its: PodManifest = {
   metadata: { generateName: 'web-7d9c5b-', labels: { app: 'web', 'pod-template-hash': '7d9c5b' } },
-  spec: { containers: [{ name: 'nginx' }], volumes: [{ name: 'config', configMap: { name: 'web-config' } }] },
+  spec: {
+    containers: [{ name: 'nginx' }],
+    volumes: [{ name: 'config', configMap: { name: 'web-config' } }],
+  },
 };
 /** It waits for no policy. */
 const itsJob: PodManifest = { ...its, spec: { ...its.spec, restartPolicy: 'Never' } };
 
 /** `lists`: how each list of the API server goes, in turn. */
-function made(known: readonly ReloadPolicy[], ...lists: readonly (() => Promise<readonly ReloadPolicy[]>)[]) {
+function made(
+  known: readonly ReloadPolicy[],
+  ...lists: readonly (() => Promise<readonly ReloadPolicy[]>)[]
+) {
   let listed = 0;
   const list = () => (lists[listed++] ?? assert.fail('one list too many'))();
   const policiesFor = createPolicyFinder({ known: () => known, list, clock: turnedClock() });
@@ -96,7 +105,10 @@ test('a pod of a chart waits for the policy that Helm makes last, and for others
   void policiesFor('shop', its).then((policies) => (answer = policies));
   await pass(clock, 1000);
   const now = new Date(clock.now()).toISOString();
-  const made = ['web', 'too'].map((name) => ({ ...policy, metadata: { ...policy.metadata, name, uid: name, creationTimestamp: now } }));
+  const made = ['web', 'too'].map((name) => ({
+    ...policy,
+    metadata: { ...policy.metadata, name, uid: name, creationTimestamp: now },
+  }));
   known.push(...made.slice(0, 1));
   await pass(clock, 200);
   known.push(...made.slice(1));
@@ -106,7 +118,10 @@ test('a pod of a chart waits for the policy that Helm makes last, and for others
 
 test('a pod waits until the operator has looked once at its new policy: then it is known whether the sources fit, and how much room they take', async () => {
   const clock = turnedClock();
-  const seen = (observedGeneration: number) => ({ ...policy, status: { observedGeneration, memory: { files: 5_000 } } });
+  const seen = (observedGeneration: number) => ({
+    ...policy,
+    status: { observedGeneration, memory: { files: 5_000 } },
+  });
   let known = [seen(0)];
   const policiesFor = createPolicyFinder({ known: () => known, list: async () => [], clock });
   let answer: readonly ReloadPolicy[] | null = null;
@@ -127,7 +142,10 @@ test('where no policy comes, the first pod of a Deployment is let in after three
   assert.equal(answer, null);
   await pass(clock, 100);
   assert.deepEqual(answer, []);
-  const next = { ...its, metadata: { generateName: 'web-58fd7-', labels: { app: 'web', 'pod-template-hash': '58fd7' } } };
+  const next = {
+    ...its,
+    metadata: { generateName: 'web-58fd7-', labels: { app: 'web', 'pod-template-hash': '58fd7' } },
+  };
   assert.deepEqual(await policiesFor('shop', next), []);
 });
 

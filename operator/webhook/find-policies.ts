@@ -13,7 +13,11 @@ import { TEMPLATE_HASH } from '../../lib/kube/pod-marks.ts';
  * Finds the policies of a new pod's namespace. With `isHurried`, it answers at once from the watch.
  * Throws if the policies cannot be read: then the webhook's failurePolicy decides.
  */
-export type FindPolicies = (namespace: string, pod: PodManifest, isHurried?: boolean) => Promise<readonly ReloadPolicy[]>;
+export type FindPolicies = (
+  namespace: string,
+  pod: PodManifest,
+  isHurried?: boolean,
+) => Promise<readonly ReloadPolicy[]>;
 
 export type PolicyFinderOptions = {
   /** The policies that the watch knows. */
@@ -40,7 +44,11 @@ const NEW_POLICY_MS = 3_000;
  * - The policy's first reconcile. It copies the CA into the namespace, and measures the size of the sources.
  * Without the CA, the sidecar could not connect for a minute.
  */
-export function createPolicyFinder({ known: watchedPolicies, list, clock }: PolicyFinderOptions): FindPolicies {
+export function createPolicyFinder({
+  known: watchedPolicies,
+  list,
+  clock,
+}: PolicyFinderOptions): FindPolicies {
   const mayList = createBucket(LIST_RATE, clock);
   const wait = createBoundedWait(clock);
   const waitForWatch = () => new Promise<void>((resolve) => clock.after(WATCH_LAG_MS, resolve));
@@ -50,16 +58,23 @@ export function createPolicyFinder({ known: watchedPolicies, list, clock }: Poli
     await waitForWatch();
     return watchedPolicies(namespace);
   });
-  const isNew = ({ metadata }: ReloadPolicy) => clock.now() - Date.parse(metadata.creationTimestamp ?? '') < NEW_POLICY_MS;
+  const isNew = ({ metadata }: ReloadPolicy) =>
+    clock.now() - Date.parse(metadata.creationTimestamp ?? '') < NEW_POLICY_MS;
   return async (namespace, pod, isHurried = false) => {
     if (isHurried) return watchedPolicies(namespace);
     const deadline = clock.now() + TIMEOUT_MS;
-    const selecting = (policies: readonly ReloadPolicy[]) => policiesSelecting(identify(pod.metadata), policies);
+    const selecting = (policies: readonly ReloadPolicy[]) =>
+      policiesSelecting(identify(pod.metadata), policies);
     let policies = watchedPolicies(namespace);
     if (selecting(policies).length === 0) policies = await listFromApiServer(namespace);
     // The policy may be created in a moment. A pod of a Job, or one without config, needs no reload, so it does not wait.
     if (selecting(policies).length === 0 && !isJob(pod.spec) && configIn(pod.spec).length > 0) {
-      await wait(namespace, namePrefixOf(pod), deadline, () => selecting(watchedPolicies(namespace)).length > 0);
+      await wait(
+        namespace,
+        namePrefixOf(pod),
+        deadline,
+        () => selecting(watchedPolicies(namespace)).length > 0,
+      );
       policies = watchedPolicies(namespace);
     }
     // A new policy may be the first of several that are created together.
@@ -70,12 +85,18 @@ export function createPolicyFinder({ known: watchedPolicies, list, clock }: Poli
     }
     // A policy that replaces pods adds no sidecar, so it needs no CA. For the other policies, wait for their first reconcile.
     if (selecting(policies).every(isReplacing)) return policies;
-    const unreconciled = selecting(policies).filter((policy) => !isReplacing(policy) && awaitsFirstReconcile(policy));
+    const unreconciled = selecting(policies).filter(
+      (policy) => !isReplacing(policy) && awaitsFirstReconcile(policy),
+    );
     for (const { metadata } of unreconciled)
       await wait(namespace, metadata.uid, deadline, () =>
-        watchedPolicies(namespace).some((policy) => policy.metadata.uid === metadata.uid && !awaitsFirstReconcile(policy)),
+        watchedPolicies(namespace).some(
+          (policy) => policy.metadata.uid === metadata.uid && !awaitsFirstReconcile(policy),
+        ),
       );
-    return unreconciled.length === 0 ? policies : withLatestVersions(policies, watchedPolicies(namespace));
+    return unreconciled.length === 0
+      ? policies
+      : withLatestVersions(policies, watchedPolicies(namespace));
   };
 }
 
@@ -84,8 +105,14 @@ function awaitsFirstReconcile({ status }: ReloadPolicy): boolean {
   return status?.observedGeneration === 0 && status.phase === undefined;
 }
 
-function withLatestVersions(policies: readonly ReloadPolicy[], watchedPolicies: readonly ReloadPolicy[]): readonly ReloadPolicy[] {
-  return policies.map((policy) => watchedPolicies.find(({ metadata }) => metadata.uid === policy.metadata.uid) ?? policy);
+function withLatestVersions(
+  policies: readonly ReloadPolicy[],
+  watchedPolicies: readonly ReloadPolicy[],
+): readonly ReloadPolicy[] {
+  return policies.map(
+    (policy) =>
+      watchedPolicies.find(({ metadata }) => metadata.uid === policy.metadata.uid) ?? policy,
+  );
 }
 
 /** The name prefix that all pods of a workload share, such as `web-`, without the template's hash. */
@@ -117,7 +144,12 @@ function oneAtATime<T>(read: (key: string) => Promise<T>): (key: string) => Prom
  * Waits until `isDone` is true, or until `deadline` (ms since 1970).
  * After a timeout, the same `subject` does not wait again for an hour.
  */
-export type BoundedWait = (namespace: string, subject: string, deadline: number, isDone: () => boolean) => Promise<void>;
+export type BoundedWait = (
+  namespace: string,
+  subject: string,
+  deadline: number,
+  isDone: () => boolean,
+) => Promise<void>;
 
 const POLL_MS = 50;
 /** Each wait blocks one of the API server's connections, and other reviews need some too. */
@@ -132,8 +164,10 @@ export function createBoundedWait(clock: Pick<Clock, 'now' | 'after'>): BoundedW
   return async (namespace, subject, deadline, isDone) => {
     const key = `${namespace}/${subject}`;
     const reservation = limiter.reserve(namespace);
-    if (isDone() || key.length > MAX_KEY_LENGTH || timedOut.get(key) || !reservation.fits(1)) return;
-    while (clock.now() < deadline && !isDone()) await new Promise<void>((resolve) => clock.after(POLL_MS, resolve));
+    if (isDone() || key.length > MAX_KEY_LENGTH || timedOut.get(key) || !reservation.fits(1))
+      return;
+    while (clock.now() < deadline && !isDone())
+      await new Promise<void>((resolve) => clock.after(POLL_MS, resolve));
     reservation.release();
     // `subject` may be a slice of a long string. Without a copy, the whole string would stay in memory.
     if (!isDone()) timedOut.set(copyOf(key), true, clock.now() + TIMEOUT_CACHE.ttlMs);

@@ -7,7 +7,10 @@ import type { Kube } from '../../lib/kube/client.ts';
 import { BOUND_LABEL, SET_ANNOTATIONS } from '../../lib/kube/replica-sets.ts';
 import { createHolding } from './hold-workloads.ts';
 
-const POLICY = { ...aPolicy({ handle: { restart: {} } }), status: { stableRevision: 'a', phase: 'Progressing' } } as ReloadPolicy;
+const POLICY = {
+  ...aPolicy({ handle: { restart: {} } }),
+  status: { stableRevision: 'a', phase: 'Progressing' },
+} as ReloadPolicy;
 const LABELS = POLICY.spec.targets.selector?.matchLabels ?? {};
 
 /** `text` is the revision, the size and the bound, such as `2 3 candidate.1`. The Deployment wants four pods. */
@@ -26,7 +29,12 @@ function aSet(text: string) {
 }
 
 function aWebhook(t: TestContext, sets: readonly string[] = []) {
-  const world = { leader: false as boolean | 'away', policies: [POLICY], generation: 1, unbound: [] as string[] };
+  const world = {
+    leader: false as boolean | 'away',
+    policies: [POLICY],
+    generation: 1,
+    unbound: [] as string[],
+  };
   t.mock.timers.enable({ apis: ['setTimeout', 'Date'] });
   const kube = {
     get: async () => ({ metadata: { generation: world.generation } }),
@@ -51,7 +59,13 @@ function aWebhook(t: TestContext, sets: readonly string[] = []) {
   t.after(holding.stop);
   const review = async (resource: string, object: object | null, oldObject: object | null) =>
     JSON.parse(
-      (await holding.answer(JSON.stringify({ request: { uid: '1', namespace: 'shop', resource: { resource }, object, oldObject } }))).body,
+      (
+        await holding.answer(
+          JSON.stringify({
+            request: { uid: '1', namespace: 'shop', resource: { resource }, object, oldObject },
+          }),
+        )
+      ).body,
     ).response;
   return { world, review };
 }
@@ -59,21 +73,84 @@ function aWebhook(t: TestContext, sets: readonly string[] = []) {
 for (const [leader, before, written, stored, siblings, why] of [
   [false, null, '1 4', '1 4', [], 'the first template of a Deployment is not held'],
   [false, null, '2 1', '2 0 candidate.0', [], 'a new template is held at zero pods'],
-  [false, '1 1', '3 1', '3 1 candidate.1', [], 'an old template that becomes the newest keeps its size'],
-  [false, '1 4 stable.0', '3 4 stable.0', '3 4 stable.0', [], 'an undo to the stable template is not held'],
-  [false, '2 1 candidate.1', '2 2 candidate.1', '2 1 candidate.1', [], 'a candidate stays within its wave'],
-  [false, '1 3 stable.1', '1 2 stable.1', '1 3 stable.1', [], 'stable keeps the pods that the wave does not reach'],
-  [false, '1 4 rest.0', '1 3 rest.0', '1 4 rest.0', [], 'a Deployment without surge keeps its pods until the leader has decided'],
+  [
+    false,
+    '1 1',
+    '3 1',
+    '3 1 candidate.1',
+    [],
+    'an old template that becomes the newest keeps its size',
+  ],
+  [
+    false,
+    '1 4 stable.0',
+    '3 4 stable.0',
+    '3 4 stable.0',
+    [],
+    'an undo to the stable template is not held',
+  ],
+  [
+    false,
+    '2 1 candidate.1',
+    '2 2 candidate.1',
+    '2 1 candidate.1',
+    [],
+    'a candidate stays within its wave',
+  ],
+  [
+    false,
+    '1 3 stable.1',
+    '1 2 stable.1',
+    '1 3 stable.1',
+    [],
+    'stable keeps the pods that the wave does not reach',
+  ],
+  [
+    false,
+    '1 4 rest.0',
+    '1 3 rest.0',
+    '1 4 rest.0',
+    [],
+    'a Deployment without surge keeps its pods until the leader has decided',
+  ],
   ['away', null, '2 1', '2 1', [], 'without a leader, nothing new is held'],
-  ['away', '1 4 rest.0', '1 3 rest.0', '1 3', [], 'without a leader, the floor at rest does not hold'],
-  ['away', '2 0 refused.0', '2 4 refused.0', '2 0 refused.0', ['1 4 stable.0'], 'without a leader, a refused template stays refused'],
-  ['away', '2 0 refused.0', '2 4 refused.0', '2 4', ['1 0 stable.0'], 'without a leader, no bound keeps a Deployment at zero pods'],
+  [
+    'away',
+    '1 4 rest.0',
+    '1 3 rest.0',
+    '1 3',
+    [],
+    'without a leader, the floor at rest does not hold',
+  ],
+  [
+    'away',
+    '2 0 refused.0',
+    '2 4 refused.0',
+    '2 0 refused.0',
+    ['1 4 stable.0'],
+    'without a leader, a refused template stays refused',
+  ],
+  [
+    'away',
+    '2 0 refused.0',
+    '2 4 refused.0',
+    '2 4',
+    ['1 0 stable.0'],
+    'without a leader, no bound keeps a Deployment at zero pods',
+  ],
 ] as const)
   test(why, async (t) => {
     const { world, review } = aWebhook(t, siblings);
     world.leader = leader;
-    const { patch = btoa('[]') } = await review('replicasets', aSet(written), before && aSet(before));
-    assert.deepEqual(jsonPatch.applyPatch(aSet(written), JSON.parse(atob(patch))).newDocument, aSet(stored));
+    const { patch = btoa('[]') } = await review(
+      'replicasets',
+      aSet(written),
+      before && aSet(before),
+    );
+    assert.deepEqual(
+      jsonPatch.applyPatch(aSet(written), JSON.parse(atob(patch))).newDocument,
+      aSet(stored),
+    );
   });
 
 for (const [sets, unbound, why] of [
@@ -97,13 +174,20 @@ test('a StatefulSet keeps a healthy pod if the leader says so, and without a lea
   const metadata = {
     name: 'web-0',
     labels,
-    ownerReferences: [{ apiVersion: 'apps/v1', kind: 'StatefulSet', name: 'web', controller: true }],
+    ownerReferences: [
+      { apiVersion: 'apps/v1', kind: 'StatefulSet', name: 'web', controller: true },
+    ],
   };
   const mayDelete = async (leader: boolean | 'away', status = 'True') => {
     world.leader = leader;
-    return (await review('pods', null, { metadata, status: { conditions: [{ type: 'Ready', status }] } })).allowed;
+    return (
+      await review('pods', null, { metadata, status: { conditions: [{ type: 'Ready', status }] } })
+    ).allowed;
   };
-  assert.deepEqual([await mayDelete('away'), await mayDelete(false), await mayDelete(true, 'False')], [true, true, true]);
+  assert.deepEqual(
+    [await mayDelete('away'), await mayDelete(false), await mayDelete(true, 'False')],
+    [true, true, true],
+  );
   assert.deepEqual([await mayDelete(true), await mayDelete('away')], [false, false]);
   world.generation += 1;
   assert.equal(await mayDelete('away'), true);

@@ -9,7 +9,13 @@
 import { z } from 'zod';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { boundingPolicy, identify } from '../../lib/inject/claim.ts';
-import { type Kube, pathIn, pathOf, type KubeObject, findTrueCondition } from '../../lib/kube/client.ts';
+import {
+  type Kube,
+  pathIn,
+  pathOf,
+  type KubeObject,
+  findTrueCondition,
+} from '../../lib/kube/client.ts';
 import { createQueue, type Time } from '../../lib/kube/queue.ts';
 import {
   BOUND_LABEL,
@@ -41,7 +47,9 @@ type HoldingOptions = {
   readonly time?: Time;
 };
 
-const Reviewed = z.looseObject({ metadata: z.looseObject({ name: z.string().max(253) }) }).nullish();
+const Reviewed = z
+  .looseObject({ metadata: z.looseObject({ name: z.string().max(253) }) })
+  .nullish();
 const Review = z.object({
   request: z.object({
     uid: z.string().min(1).max(128),
@@ -69,20 +77,29 @@ export function createHolding({ askHold, policies, scopes, kube, log, now, time 
     workers: 1,
     time,
     work: async (key) => {
-      if (!(await hasLeader()) && isLongAway()) for (const scope of scopes) await endOldBounds(scope);
+      if (!(await hasLeader()) && isLongAway())
+        for (const scope of scopes) await endOldBounds(scope);
       queue.addAfter(key, POLL_MS);
     },
-    onError: (_, error) => log.warn({ message: String(error) }, 'the bound of a ReplicaSet could not be removed yet'),
+    onError: (_, error) =>
+      log.warn({ message: String(error) }, 'the bound of a ReplicaSet could not be removed yet'),
   });
   queue.addAfter('leader', POLL_MS);
   return { answer, stop: queue.stop };
 
   async function answer(body: string, isHurried = false): Promise<ReviewReply> {
     const request = Review.safeParse(parseJson(body)).data?.request;
-    if (request === undefined) return { status: 400, body: 'no review of a ReplicaSet or of a deleted pod' };
+    if (request === undefined)
+      return { status: 400, body: 'no review of a ReplicaSet or of a deleted pod' };
     if (request.resource.resource === 'pods')
-      return { status: 200, body: buildResponse(request, [], null, await refuseDelete(request, isHurried)) };
-    return { status: 200, body: buildResponse(request, patchOf(request.object ?? {}, await boundSet(request)), null) };
+      return {
+        status: 200,
+        body: buildResponse(request, [], null, await refuseDelete(request, isHurried)),
+      };
+    return {
+      status: 200,
+      body: buildResponse(request, patchOf(request.object ?? {}, await boundSet(request)), null),
+    };
   }
 
   /** Returns the ReplicaSet with the label and the size that it may have. */
@@ -95,18 +112,30 @@ export function createHolding({ askHold, policies, scopes, kube, log, now, time 
       const { [BOUND_LABEL]: _, ...labels } = raw.metadata.labels ?? {};
       return {
         ...raw,
-        metadata: { ...raw.metadata, labels: bound === null ? labels : { ...labels, [BOUND_LABEL]: formatBound(bound) } },
+        metadata: {
+          ...raw.metadata,
+          labels: bound === null ? labels : { ...labels, [BOUND_LABEL]: formatBound(bound) },
+        },
         spec: { ...raw.spec, replicas: bound === null ? size : boundedSize(bound, size, desired) },
       };
     };
     if (!set.owner.startsWith('Deployment ')) return raw;
     if (boundingPolicy(set, policies(namespace), true) === null) return withBound(null);
-    const listSiblings = async () => (await listBounded(namespace)).filter(({ owner, name }) => owner === set.owner && name !== set.name);
+    const listSiblings = async () =>
+      (await listBounded(namespace)).filter(
+        ({ owner, name }) => owner === set.owner && name !== set.name,
+      );
 
     // The Deployment has a new template, or goes back to an old one. Its first template has nothing to be compared with.
     if (set.number > (before?.number ?? 1)) {
-      if (await hasLeader()) return withBound(set.bound && isFloor(set.bound) ? set.bound : { role: 'candidate', pods: before?.size ?? 0 });
-      if (dryRun !== true) for (const sibling of await listSiblings()) await removeBound(kube, sibling);
+      if (await hasLeader())
+        return withBound(
+          set.bound && isFloor(set.bound)
+            ? set.bound
+            : { role: 'candidate', pods: before?.size ?? 0 },
+        );
+      if (dryRun !== true)
+        for (const sibling of await listSiblings()) await removeBound(kube, sibling);
       return withBound(null);
     }
     if (set.bound === undefined) return raw;
@@ -114,31 +143,49 @@ export function createHolding({ askHold, policies, scopes, kube, log, now, time 
     if (allowedSize === size) return raw;
     // Two bounds need a leader: the floor at rest, and a bound of 0 after a scale from zero, when the controller writes only to the newest set.
     const isAtRest = set.bound.role === 'rest';
-    if ((!isAtRest && (allowedSize > 0 || size < desired)) || (await hasLeader())) return withBound(set.bound);
-    return withBound(isAtRest || (await listSiblings()).every((it) => it.size === 0) ? null : set.bound);
+    if ((!isAtRest && (allowedSize > 0 || size < desired)) || (await hasLeader()))
+      return withBound(set.bound);
+    return withBound(
+      isAtRest || (await listSiblings()).every((it) => it.size === 0) ? null : set.bound,
+    );
   }
 
   /**
    * Returns why the pod's controller may not delete it, or null. The leader decides.
    * Without a leader, its last refusal stands for as long as the workload's generation is the same.
    */
-  async function refuseDelete({ namespace, oldObject }: Request, isHurried: boolean): Promise<string | null> {
+  async function refuseDelete(
+    { namespace, oldObject }: Request,
+    isHurried: boolean,
+  ): Promise<string | null> {
     const { metadata, status } = oldObject as unknown as RawPod;
     const pod = identify(metadata);
     const [kind = '', name = ''] = pod.owner?.split(' ') ?? [];
     const isReady = findTrueCondition('Ready', status?.conditions) !== undefined;
-    const policy = isReady && (kind === 'StatefulSet' || kind === 'DaemonSet') ? boundingPolicy(pod, policies(namespace), true) : null;
+    const policy =
+      isReady && (kind === 'StatefulSet' || kind === 'DaemonSet')
+        ? boundingPolicy(pod, policies(namespace), true)
+        : null;
     if (policy === null) return null;
     const key = `${namespace}/${pod.owner}`;
-    const isHeld = await askHold({ policy: policy.metadata.uid, pod: metadata.name, ...(isHurried && { isHurried }) });
+    const isHeld = await askHold({
+      policy: policy.metadata.uid,
+      pod: metadata.name,
+      ...(isHurried && { isHurried }),
+    });
     if (isHeld === false) heldGenerations.set(key, undefined, now());
     if (isHeld === false || (isHeld === 'away' && isLongAway() && !staysHeld(policy))) return null;
-    const path = pathOf({ apiVersion: 'apps/v1', plural: `${kind.toLowerCase()}s` }, { namespace, name });
+    const path = pathOf(
+      { apiVersion: 'apps/v1', plural: `${kind.toLowerCase()}s` },
+      { namespace, name },
+    );
     const read = kube.get<KubeObject>(path, { ...REQUEST_OPTIONS, metadataOnly: true });
     // The leader's refusal holds also if the API server is slow. The generation is needed only for a later time without a leader.
     const generation = (await read.catch(() => null))?.metadata.generation;
-    if (generation !== undefined && isHeld === true) heldGenerations.set(key, generation, now() + GENERATION_CACHE.ttlMs);
-    if (isHeld !== true && (generation === undefined || heldGenerations.get(key) !== generation)) return null;
+    if (generation !== undefined && isHeld === true)
+      heldGenerations.set(key, generation, now() + GENERATION_CACHE.ttlMs);
+    if (isHeld !== true && (generation === undefined || heldGenerations.get(key) !== generation))
+      return null;
     return `this pod waits for its wave: see kubectl reload get ${policy.metadata.name} -n ${namespace}`;
   }
 
@@ -157,12 +204,18 @@ export function createHolding({ askHold, policies, scopes, kube, log, now, time 
   }
 
   async function endOldBounds(scope: string | null): Promise<void> {
-    for (const sets of Map.groupBy(await listBounded(scope), ({ namespace, owner }) => `${namespace}/${owner}`).values())
+    for (const sets of Map.groupBy(
+      await listBounded(scope),
+      ({ namespace, owner }) => `${namespace}/${owner}`,
+    ).values())
       for (const set of sets) {
         const policy = boundingPolicy(set, policies(set.namespace), true);
         if (policy !== null && staysHeld(policy, sets)) continue;
         await removeBound(kube, set);
-        log.info({ namespace: set.namespace, replicaSet: set.name }, 'the operator has no leader: the Deployment goes on without waves');
+        log.info(
+          { namespace: set.namespace, replicaSet: set.name },
+          'the operator has no leader: the Deployment goes on without waves',
+        );
       }
   }
 }

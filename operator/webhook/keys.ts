@@ -19,7 +19,9 @@ export function webhookToken(digestKey: Buffer): string {
 /** The certificate and its key. Null if one is missing, or if they do not belong together. */
 export function servingIn({ 'tls.crt': cert, 'tls.key': key }: SecretTexts): Serving | null {
   try {
-    return cert && key && new X509Certificate(cert).checkPrivateKey(createPrivateKey(key)) ? { cert, key } : null;
+    return cert && key && new X509Certificate(cert).checkPrivateKey(createPrivateKey(key))
+      ? { cert, key }
+      : null;
   } catch {
     return null;
   }

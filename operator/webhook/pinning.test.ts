@@ -5,15 +5,26 @@ import { aPolicy } from '../../lib/inject/testing/shapes.ts';
 import type { SlotQuestion } from './slots/ask-slot.ts';
 import { createPinning } from './webhook.ts';
 
-const policy = aPolicy({ sources: [{ configMap: { name: 'web', keys: ['a', 'b'] } }], handle: { restart: {} } });
-const ref = (key: string) => ({ env: [{ name: 'LEVEL', valueFrom: { configMapKeyRef: { name: 'web', key } } }] });
+const policy = aPolicy({
+  sources: [{ configMap: { name: 'web', keys: ['a', 'b'] } }],
+  handle: { restart: {} },
+});
+const ref = (key: string) => ({
+  env: [{ name: 'LEVEL', valueFrom: { configMapKeyRef: { name: 'web', key } } }],
+});
 const all = { envFrom: [{ configMapRef: { name: 'web' } }] };
-const shows = (...keys: string[]) => [{ name: 'conf', configMap: { name: 'web', items: keys.map((key) => ({ key, path: key })) } }];
+const shows = (...keys: string[]) => [
+  { name: 'conf', configMap: { name: 'web', items: keys.map((key) => ({ key, path: key })) } },
+];
 const ONLY = 'and the policy takes only a, b of it';
 
 const sourcesOf = (digest: string) => [{ kind: 'ConfigMap', name: 'web', digest } as const];
 /** As the leader answers. */
-const R2 = { slot: '0b5a4c9e-58a3-4f0e-9c1d-3b8f3f1c2a11', revision: 'r2', sources: sourcesOf('bbbbbbbbbbbbbbbb') };
+const R2 = {
+  slot: '0b5a4c9e-58a3-4f0e-9c1d-3b8f3f1c2a11',
+  revision: 'r2',
+  sources: sourcesOf('bbbbbbbbbbbbbbbb'),
+};
 
 for (const [what, container, volumes, message] of [
   ['a variable of a key that is kept', ref('a'), [], null],
@@ -38,15 +49,24 @@ for (const [what, container, volumes, message] of [
   ],
 ] as const)
   test(`a source with keys is kept with these alone: a pod with ${what} is ${message === null ? 'pinned' : 'refused'}`, async () => {
-    const pod: PodManifest = { metadata: { labels: { app: 'web' } }, spec: { containers: [{ name: 'app', ...container }], volumes } };
+    const pod: PodManifest = {
+      metadata: { labels: { app: 'web' } },
+      spec: { containers: [{ name: 'app', ...container }], volumes },
+    };
     const pin = createPinning({ askSlot: async () => R2, newSlot: () => 'p-1' });
     const pinning = await pin({ policy, pod, dryRun: false });
     assert.equal(pinning.kind, message === null ? 'pinned' : 'refused');
     if (pinning.kind === 'refused') assert.equal(pinning.message, message);
   });
 
-const its: PodManifest = { metadata: { labels: { app: 'web' } }, spec: { containers: [{ name: 'app', ...ref('a') }] } };
-const status = { stableRevision: 'r1', revisions: [{ name: 'r1', sources: sourcesOf('aaaaaaaaaaaaaaaa') }] };
+const its: PodManifest = {
+  metadata: { labels: { app: 'web' } },
+  spec: { containers: [{ name: 'app', ...ref('a') }] },
+};
+const status = {
+  stableRevision: 'r1',
+  revisions: [{ name: 'r1', sources: sourcesOf('aaaaaaaaaaaaaaaa') }],
+};
 
 test('a new pod starts on what the leader says, and on stable while the leader is away', async () => {
   for (const [answer, revision, slot] of [
@@ -77,13 +97,21 @@ test('what a stranger writes on a pod makes the question no longer', async () =>
     },
     spec: {
       containers: [
-        { name: 'app', envFrom: Array.from({ length: 1_000 }, (_, i) => ({ configMapRef: { name: i === 0 ? long : `c${i}` } })) },
+        {
+          name: 'app',
+          envFrom: Array.from({ length: 1_000 }, (_, i) => ({
+            configMapRef: { name: i === 0 ? long : `c${i}` },
+          })),
+        },
       ],
     },
   };
   const finding = aPolicy({ sources: [], handle: { restart: {} } });
   await createPinning({ askSlot, newSlot: () => 'p-1' })({ policy: finding, pod, dryRun: false });
-  assert.deepEqual([asked[0]?.slot, asked[0]?.template, asked[0]?.refersTo.length], [null, null, 64]);
+  assert.deepEqual(
+    [asked[0]?.slot, asked[0]?.template, asked[0]?.refersTo.length],
+    [null, null, 64],
+  );
   assert.ok(JSON.stringify(asked).length < 2_000);
 });
 
@@ -96,16 +124,28 @@ test('pods of a template that was refused with a pin come without one, and say w
     message: 'the pod was refused: forbidden',
   };
   const pinningOf = async (name: string, verdict: 'Trying' | 'Cleared') => {
-    const pod: PodManifest = { ...its, metadata: { ...its.metadata, ownerReferences: [{ kind: 'ReplicaSet', name, controller: true }] } };
+    const pod: PodManifest = {
+      ...its,
+      metadata: {
+        ...its.metadata,
+        ownerReferences: [{ kind: 'ReplicaSet', name, controller: true }],
+      },
+    };
     const pin = createPinning({ askSlot: async () => R2, newSlot: () => 'p-1' });
     return await pin({
-      policy: { ...policy, status: { memory: { exemptions: [{ ...exemption, verdict }] } } } as typeof policy,
+      policy: {
+        ...policy,
+        status: { memory: { exemptions: [{ ...exemption, verdict }] } },
+      } as typeof policy,
       pod,
       dryRun: false,
     });
   };
   const refused = await pinningOf('web-1a', 'Trying');
-  assert.match(refused.kind === 'refused' ? refused.message : refused.kind, /^with the pin the pod was refused: forbidden/);
+  assert.match(
+    refused.kind === 'refused' ? refused.message : refused.kind,
+    /^with the pin the pod was refused: forbidden/,
+  );
   assert.equal((await pinningOf('web-1a', 'Cleared')).kind, 'pinned');
   assert.equal((await pinningOf('web-2b', 'Trying')).kind, 'pinned');
 });

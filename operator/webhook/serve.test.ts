@@ -16,16 +16,28 @@ import { createBodyReader, type Body, serveWebhook } from './serve.ts';
 import { aReview } from '../../lib/inject/testing/a-review.ts';
 
 const authority = await makeAuthority(Date.now());
-const [first, second] = [await issue(authority, ['localhost'], Date.now()), await issue(authority, ['localhost'], Date.now())];
+const [first, second] = [
+  await issue(authority, ['localhost'], Date.now()),
+  await issue(authority, ['localhost'], Date.now()),
+];
 
 test('reviews are answered over TLS, all on one connection as the API server keeps it', async () => {
   const { ask, agent, sockets } = await aWebhook();
-  for (let i = 0; i < 3; i++) assert.deepEqual(await ask(aReview()), { status: 200, body: `${aReview().length} characters`, close: false });
+  for (let i = 0; i < 3; i++)
+    assert.deepEqual(await ask(aReview()), {
+      status: 200,
+      body: `${aReview().length} characters`,
+      close: false,
+    });
   assert.equal(sockets.size, 1);
   agent.destroy();
 });
 
-const asked: [what: Parameters<Awaited<ReturnType<typeof aWebhook>>['ask']>, status: number, message: string][] = [
+const asked: [
+  what: Parameters<Awaited<ReturnType<typeof aWebhook>>['ask']>,
+  status: number,
+  message: string,
+][] = [
   [['', { path: '/' }], 404, 'another path'],
   [['', { method: 'GET' }], 405, 'no review'],
   [['{', {}], 400, 'malformed'],
@@ -44,14 +56,22 @@ for (const [what, status, message] of asked) {
 test('before the policies were read there is no answer, so that failurePolicy decides', async () => {
   const { ask, state } = await aWebhook();
   state.unready = 'waiting for the first list of policies';
-  assert.deepEqual(await ask(aReview()), { status: 503, body: 'waiting for the first list of policies', close: true });
+  assert.deepEqual(await ask(aReview()), {
+    status: 503,
+    body: 'waiting for the first list of policies',
+    close: true,
+  });
   state.unready = null;
   assert.partialDeepStrictEqual(await ask(aReview()), { status: 200 });
 });
 
 test('who says nothing sensible, breaks off, or hangs up in the middle harms nobody else', async () => {
   const { ask, dial } = await aWebhook();
-  for (const words of ['garbage\r\n\r\n', 'POST /inject HTTP/1.1\r\nhost: a\r\ncontent-length: 100\r\n\r\n{"half":', '']) {
+  for (const words of [
+    'garbage\r\n\r\n',
+    'POST /inject HTTP/1.1\r\nhost: a\r\ncontent-length: 100\r\n\r\n{"half":',
+    '',
+  ]) {
     const socket = await dial();
     const closed = once(socket, 'close');
     socket.end(words);
@@ -63,9 +83,14 @@ test('who says nothing sensible, breaks off, or hangs up in the middle harms nob
 
 test('of bodies that are too much together the one that has been coming for longest is cut off, and the others are read', async () => {
   const whileHeld = createBodyReader(100, 150);
-  const read = (request: Parameters<typeof whileHeld>[0]) => whileHeld(request, async (body) => body);
+  const read = (request: Parameters<typeof whileHeld>[0]) =>
+    whileHeld(request, async (body) => body);
   const [slow, quick, next] = [gated('x'.repeat(90)), gated('x'.repeat(90)), gated('x'.repeat(60))];
-  const [, readsQuick, readsNext] = [read(slow.request).catch(() => null), read(quick.request), read(next.request)];
+  const [, readsQuick, readsNext] = [
+    read(slow.request).catch(() => null),
+    read(quick.request),
+    read(next.request),
+  ];
   slow.send();
   await until(() => slow.isRead());
   assert.equal(slow.isCut(), false);
@@ -103,14 +128,22 @@ test('strangers who hold hundreds of connections, without a word, in a handshake
     for (const socket of sockets) socket.destroy();
   });
   for (const localAddress of ['127.0.0.2', '127.0.0.3', '127.0.0.4'])
-    for (const words of ['', '\x16\x03\x01\x02\x00\x01', 'POST /inject HTTP/1.1\r\nhost: a\r\ncontent-length: 4000000\r\n\r\n{'])
+    for (const words of [
+      '',
+      '\x16\x03\x01\x02\x00\x01',
+      'POST /inject HTTP/1.1\r\nhost: a\r\ncontent-length: 4000000\r\n\r\n{',
+    ])
       for (let i = 0; i < 100; i++) {
         const to = { port, host: '127.0.0.1', localAddress };
-        const socket = words.startsWith('POST') ? connect({ ...to, rejectUnauthorized: false }) : connectTcp(to);
+        const socket = words.startsWith('POST')
+          ? connect({ ...to, rejectUnauthorized: false })
+          : connectTcp(to);
         socket.on('error', () => {}).write(words);
         sockets.push(socket);
       }
-  await Promise.all(sockets.filter(({ connecting }) => connecting).map((socket) => once(socket, 'connect')));
+  await Promise.all(
+    sockets.filter(({ connecting }) => connecting).map((socket) => once(socket, 'connect')),
+  );
   for (let i = 0; i < 3; i++) assert.partialDeepStrictEqual(await ask(aReview()), { status: 200 });
 });
 
@@ -135,7 +168,15 @@ test('where the API server has a certificate of its own, nobody is answered with
   const [clients, strangers] = [await testCa(), await testCa()];
   const { port, webhook } = await aWebhook(turnedClock(), clients.ca);
   const ask = async (shown: object) => {
-    const asking = request({ host: 'localhost', port, path: '/inject', method: 'POST', ca: authority.cert, agent: false, ...shown });
+    const asking = request({
+      host: 'localhost',
+      port,
+      path: '/inject',
+      method: 'POST',
+      ca: authority.cert,
+      agent: false,
+      ...shown,
+    });
     asking.end(aReview());
     const [response] = await once(asking, 'response');
     response.resume();
@@ -174,13 +215,19 @@ test('a replica that ends answers a while longer, so that no review is lost on i
   await assert.rejects(ask(aReview()), /ECONNREFUSED/);
 });
 
-async function aWebhook(clock: Clock & { readonly turn?: (ms: number) => void } = turnedClock(), clientCa: string | null = null) {
+async function aWebhook(
+  clock: Clock & { readonly turn?: (ms: number) => void } = turnedClock(),
+  clientCa: string | null = null,
+) {
   const state = { unready: null as string | null };
   const webhook = await serveWebhook({
     port: 0,
     serving: first,
     clientCa,
-    answer: (body) => (body === '{' ? { status: 400, body: 'malformed' } : { status: 200, body: `${body.length} characters` }),
+    answer: (body) =>
+      body === '{'
+        ? { status: 400, body: 'malformed' }
+        : { status: 200, body: `${body.length} characters` },
     unready: () => state.unready,
     clock,
   });
@@ -195,14 +242,25 @@ async function aWebhook(clock: Clock & { readonly turn?: (ms: number) => void } 
     await closed;
   });
   const ask = async (body: string, { path = '/inject', method = 'POST' } = {}) => {
-    const asking = request({ host: 'localhost', port, path, method, agent, headers: { 'content-length': Buffer.byteLength(body) } });
+    const asking = request({
+      host: 'localhost',
+      port,
+      path,
+      method,
+      agent,
+      headers: { 'content-length': Buffer.byteLength(body) },
+    });
     // Whoever sends too much may be answered, and cut off, before it has sent it all.
     asking.on('socket', (socket) => sockets.add(socket)).on('error', () => {});
     asking.end(body);
     const [response] = await once(asking, 'response');
     let text = '';
     for await (const chunk of response) text += chunk;
-    return { status: response.statusCode as number, body: text, close: response.headers.connection === 'close' };
+    return {
+      status: response.statusCode as number,
+      body: text,
+      close: response.headers.connection === 'close',
+    };
   };
   const dial = async () => {
     const socket = connect({ host: 'localhost', port, ca: authority.cert });
@@ -230,6 +288,8 @@ function gated(text: string) {
     isRead = true;
     await ended;
   }
-  const request = Object.assign(body(), { destroy: () => (isCut = true) }) as unknown as IncomingMessage;
+  const request = Object.assign(body(), {
+    destroy: () => (isCut = true),
+  }) as unknown as IncomingMessage;
   return { request, send, end, isRead: () => isRead, isCut: () => isCut };
 }

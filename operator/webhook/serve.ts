@@ -17,7 +17,11 @@ export type ServeOptions = {
   /** CAs in PEM. The API server must show a client certificate from one of them. With null, every client is answered. */
   readonly clientCa: string | null;
   /** `isHurried`: the review must not wait for a policy or for a reconcile of the leader. */
-  readonly answer: (body: string, isHurried: boolean, path: string) => Promise<ReviewReply> | ReviewReply;
+  readonly answer: (
+    body: string,
+    isHurried: boolean,
+    path: string,
+  ) => Promise<ReviewReply> | ReviewReply;
   /** The reason why reviews cannot be answered yet, or null if they can. */
   readonly unready: () => string | null;
   readonly clock: Clock;
@@ -44,7 +48,12 @@ const WEBHOOK_LIMITS: Limits = {
 /** The most keep-alive connections, in all and from one address. An API server keeps 25, and reconnects if we close one. */
 const MAX_KEPT_ALIVE = { total: 300, perAddress: 100 };
 /** The API server keeps an unused connection for 90 s. If we closed it sooner, a review could be lost. */
-const TIMEOUTS = { headersTimeout: 5_000, requestTimeout: 5_000, connectionsCheckingInterval: 1_000, keepAliveTimeout: 120_000 };
+const TIMEOUTS = {
+  headersTimeout: 5_000,
+  requestTimeout: 5_000,
+  connectionsCheckingInterval: 1_000,
+  keepAliveTimeout: 120_000,
+};
 const TLS = { minVersion: 'TLSv1.2', handshakeTimeout: 5_000 } as const;
 /** This long after a pod begins to terminate, no node routes connections to it any more. */
 const LINGER_MS = 3_000;
@@ -53,12 +62,23 @@ const LINGER_MS = 3_000;
  * Serves `POST /inject` and `POST /hold` for the API server. A review that cannot be answered gets an HTTP error, so that the webhook's failurePolicy decides. With `Fail`, no pod
  * gets in without a sidecar while the policies are not read yet.
  */
-export async function serveWebhook({ port, serving, clientCa, answer, unready, clock }: ServeOptions) {
+export async function serveWebhook({
+  port,
+  serving,
+  clientCa,
+  answer,
+  unready,
+  clock,
+}: ServeOptions) {
   const withBody = createBodyReader();
   let isShuttingDown = false;
-  const tls = { ...TLS, ...(clientCa !== null && { ca: clientCa, requestCert: true, rejectUnauthorized: false }) };
+  const tls = {
+    ...TLS,
+    ...(clientCa !== null && { ca: clientCa, requestCert: true, rejectUnauthorized: false }),
+  };
   const server = createServer({ ...TIMEOUTS, ...tls, ...serving }, (request, response) => {
-    if (clientCa !== null && !(request.socket as TLSSocket).authorized) return void request.socket.destroy();
+    if (clientCa !== null && !(request.socket as TLSSocket).authorized)
+      return void request.socket.destroy();
     respond(request).then(
       (reply) => send(request, response, reply),
       // The body was cut off, or the review failed.
@@ -69,7 +89,12 @@ export async function serveWebhook({ port, serving, clientCa, answer, unready, c
   // The server does not listen itself, and only this event starts its timers.
   server.emit('listening');
   const mayKeepAlive = createKeepAlive();
-  const listener = await createListener({ port, limits: WEBHOOK_LIMITS, clock, enter: (socket) => server.emit('connection', socket) });
+  const listener = await createListener({
+    port,
+    limits: WEBHOOK_LIMITS,
+    clock,
+    enter: (socket) => server.emit('connection', socket),
+  });
   return {
     port: listener.port,
     /** Uses another certificate for new connections. */
@@ -85,21 +110,33 @@ export async function serveWebhook({ port, serving, clientCa, answer, unready, c
 
   async function respond(request: IncomingMessage): Promise<HttpReply> {
     const path = request.url?.replace(/\?.*/, '');
-    if (path !== PATHS.inject && path !== PATHS.hold) return { status: 404, body: `there is ${PATHS.inject} and ${PATHS.hold}\n` };
+    if (path !== PATHS.inject && path !== PATHS.hold)
+      return { status: 404, body: `there is ${PATHS.inject} and ${PATHS.hold}\n` };
     if (request.method !== 'POST') return { status: 405, body: 'a review is POSTed\n' };
     const message = unready();
     if (message !== null) return { status: 503, body: message };
     return await withBody(request, async (body) =>
-      body.kind === 'whole' ? await answer(body.text, body.isHurried, path) : { status: body.status, body: body.message },
+      body.kind === 'whole'
+        ? await answer(body.text, body.isHurried, path)
+        : { status: body.status, body: body.message },
     );
   }
 
   /** Sends the answer. The connection is kept for the next review, unless there was an error, we are ending, or too many are kept. */
-  function send({ socket }: IncomingMessage, response: ServerResponse, { status, body }: HttpReply) {
+  function send(
+    { socket }: IncomingMessage,
+    response: ServerResponse,
+    { status, body }: HttpReply,
+  ) {
     const keepsConnection = status === 200 && !isShuttingDown && mayKeepAlive(socket);
     if (keepsConnection) response.once('finish', () => listener.completeHandshake(socket));
     const close = keepsConnection ? {} : { connection: 'close' };
-    response.writeHead(status, { 'content-type': status === 200 ? 'application/json' : 'text/plain', ...close }).end(body);
+    response
+      .writeHead(status, {
+        'content-type': status === 200 ? 'application/json' : 'text/plain',
+        ...close,
+      })
+      .end(body);
   }
 }
 
@@ -110,7 +147,8 @@ function createKeepAlive(): (socket: Socket) => boolean {
     if (keptAlive.has(socket)) return true;
     const from = socket.remoteAddress ?? '';
     const fromSameAddress = [...keptAlive.values()].filter((other) => other === from).length;
-    if (keptAlive.size >= MAX_KEPT_ALIVE.total || fromSameAddress >= MAX_KEPT_ALIVE.perAddress) return false;
+    if (keptAlive.size >= MAX_KEPT_ALIVE.total || fromSameAddress >= MAX_KEPT_ALIVE.perAddress)
+      return false;
     keptAlive.set(socket, from);
     socket.once('close', () => keptAlive.delete(socket));
     return true;
@@ -163,18 +201,28 @@ export function createBodyReader(maxBodyBytes = MAX_BODY_BYTES, maxTotalBytes = 
     const refusal = admit(request, size);
     if (refusal !== null) return refusal;
     bodies.set(request, { isRead: true, size });
-    return { kind: 'whole', text: json.toString('utf8'), isHurried: totalBytes() > maxTotalBytes / 2 };
+    return {
+      kind: 'whole',
+      text: json.toString('utf8'),
+      isHurried: totalBytes() > maxTotalBytes / 2,
+    };
   }
 
   /** Counts the request's body with that size. Returns the refusal if there is no memory for it. */
   function admit(request: IncomingMessage, size: number): Body | null {
-    if (size > maxBodyBytes) return { kind: 'refused', status: 413, message: `a review may take at most ${maxBodyBytes} bytes of memory` };
+    if (size > maxBodyBytes)
+      return {
+        kind: 'refused',
+        status: 413,
+        message: `a review may take at most ${maxBodyBytes} bytes of memory`,
+      };
     bodies.set(request, { isRead: false, size });
     // An API server sends a body within a few ms, so the slowest upload is dropped first.
     while (totalBytes() > maxTotalBytes) {
       const [slowest] = [...bodies].find(([, { isRead }]) => !isRead) ?? [request];
       bodies.delete(slowest);
-      if (slowest === request) return { kind: 'refused', status: 503, message: 'too many reviews at once' };
+      if (slowest === request)
+        return { kind: 'refused', status: 503, message: 'too many reviews at once' };
       slowest.destroy();
     }
     return null;

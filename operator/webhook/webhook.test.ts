@@ -13,7 +13,10 @@ test('a pod that a policy has is answered with the patch that injects it, and it
   const { status, body } = await answer(aReview());
   assert.equal(status, 200);
   const { warnings, ...said } = answerIn(body);
-  assert.match(String(warnings), /^fleet-reload set shareProcessNamespace: true, for the signal of its policy: /);
+  assert.match(
+    String(warnings),
+    /^fleet-reload set shareProcessNamespace: true, for the signal of its policy: /,
+  );
   assert.deepEqual(said, {
     uid: 'review-1',
     allowed: true,
@@ -21,7 +24,16 @@ test('a pod that a policy has is answered with the patch that injects it, and it
     patch: [{ op: 'add', path: '/spec/shareProcessNamespace', value: true }],
   });
   assert.deepEqual(results, ['injected']);
-  assert.deepEqual(logged, [{ level: 'info', result: 'injected', namespace: 'shop', pod: 'web-7d9c5b-…', policy: 'web', tookMs: 0 }]);
+  assert.deepEqual(logged, [
+    {
+      level: 'info',
+      result: 'injected',
+      namespace: 'shop',
+      pod: 'web-7d9c5b-…',
+      policy: 'web',
+      tookMs: 0,
+    },
+  ]);
 });
 
 test('a pod that is injected already is asked about once more where another webhook changed it, and stays as it is', async () => {
@@ -31,18 +43,33 @@ test('a pod that is injected already is asked about once more where another webh
 });
 
 test('a pod that is refused is let in as it is, with a warning, and a line in the log', async () => {
-  const { answer, results, logged } = aWebhook({ kind: 'refused', policy: 'web', message: 'container nginx mounts by subPath' });
-  const { allowed, patch, warnings } = answerIn((await answer(aReview({ object: { ...aPod, metadata: { name: 'web-1' } } }))).body);
+  const { answer, results, logged } = aWebhook({
+    kind: 'refused',
+    policy: 'web',
+    message: 'container nginx mounts by subPath',
+  });
+  const { allowed, patch, warnings } = answerIn(
+    (await answer(aReview({ object: { ...aPod, metadata: { name: 'web-1' } } }))).body,
+  );
   assert.equal(allowed, true);
   const marked = { 'fleetreload.dev/left-out': 'web: container nginx mounts by subPath' };
-  assert.deepEqual(patch, [{ op: 'add', path: '/metadata/annotations', value: marked }], 'status repeats the reason');
-  assert.deepEqual(warnings, ['fleet-reload leaves this pod as it is: container nginx mounts by subPath']);
+  assert.deepEqual(
+    patch,
+    [{ op: 'add', path: '/metadata/annotations', value: marked }],
+    'status repeats the reason',
+  );
+  assert.deepEqual(warnings, [
+    'fleet-reload leaves this pod as it is: container nginx mounts by subPath',
+  ]);
   assert.deepEqual(results, ['refused']);
   assert.equal(logged[0]?.level, 'warn');
 });
 
 test('a pod that asks for injection and that no policy selects: its maker is told', async () => {
-  const { answer, results } = aWebhook({ kind: 'none', message: 'no ReloadPolicy selects the pod' });
+  const { answer, results } = aWebhook({
+    kind: 'none',
+    message: 'no ReloadPolicy selects the pod',
+  });
   assert.deepEqual(answerIn((await answer(aReview())).body).warnings, [
     'fleet-reload leaves this pod as it is: no ReloadPolicy selects the pod',
   ]);
@@ -65,37 +92,68 @@ test('a fault of ours is an HTTP status, so that failurePolicy decides; it is lo
   const { answer, results, logged } = aWebhook(() => {
     throw new TypeError('cannot read');
   });
-  for (const _time of ['once', 'again']) assert.deepEqual(await answer(aReview()), { status: 500, body: 'injection failed' });
+  for (const _time of ['once', 'again'])
+    assert.deepEqual(await answer(aReview()), { status: 500, body: 'injection failed' });
   assert.deepEqual(results, ['failed', 'failed']);
   assert.equal(logged[0]?.level, 'error');
 });
 
 test('what a pod and its containers are called steers no terminal', async () => {
-  const { answer, logged } = aWebhook({ kind: 'refused', policy: 'web', message: 'container a\u001b[2Jb\nc is odd' });
-  const { warnings } = answerIn((await answer(aReview({ object: { ...aPod, metadata: { name: 'p\u001b[31m' } } }))).body);
-  assert.deepEqual(warnings, ['fleet-reload leaves this pod as it is: container a\\u{1b}[2Jb\\u{a}c is odd']);
-  assert.partialDeepStrictEqual(logged, [{ pod: 'p\\u{1b}[31m', message: 'container a\\u{1b}[2Jb\\u{a}c is odd' }]);
+  const { answer, logged } = aWebhook({
+    kind: 'refused',
+    policy: 'web',
+    message: 'container a\u001b[2Jb\nc is odd',
+  });
+  const { warnings } = answerIn(
+    (await answer(aReview({ object: { ...aPod, metadata: { name: 'p\u001b[31m' } } }))).body,
+  );
+  assert.deepEqual(warnings, [
+    'fleet-reload leaves this pod as it is: container a\\u{1b}[2Jb\\u{a}c is odd',
+  ]);
+  assert.partialDeepStrictEqual(logged, [
+    { pod: 'p\\u{1b}[31m', message: 'container a\\u{1b}[2Jb\\u{a}c is odd' },
+  ]);
 });
 
 test('a pod that cannot be pinned is let in as it is, and is marked with the reason', async () => {
   const message = 'container app takes its variable A from the key c of ConfigMap web';
-  const { answer, results } = aWebhook({ kind: 'none', message: 'nobody' }, { kind: 'refused', message });
+  const { answer, results } = aWebhook(
+    { kind: 'none', message: 'nobody' },
+    { kind: 'refused', message },
+  );
   const metadata = {
     labels: { app: 'web', 'controller-revision-hash': 'web-1' },
-    ownerReferences: [{ apiVersion: 'apps/v1', kind: 'StatefulSet', name: 'web', controller: true }],
+    ownerReferences: [
+      { apiVersion: 'apps/v1', kind: 'StatefulSet', name: 'web', controller: true },
+    ],
   };
-  const { patch, warnings } = answerIn((await answer(aReview({ object: { ...aPod, metadata } }))).body);
-  assert.deepEqual(patch, [{ op: 'add', path: '/metadata/annotations', value: { 'fleetreload.dev/unpinnable': message } }]);
-  assert.deepEqual([warnings, results], [[`fleet-reload leaves this pod as it is: ${message}`], ['refused']]);
+  const { patch, warnings } = answerIn(
+    (await answer(aReview({ object: { ...aPod, metadata } }))).body,
+  );
+  assert.deepEqual(patch, [
+    { op: 'add', path: '/metadata/annotations', value: { 'fleetreload.dev/unpinnable': message } },
+  ]);
+  assert.deepEqual(
+    [warnings, results],
+    [[`fleet-reload leaves this pod as it is: ${message}`], ['refused']],
+  );
 });
 
 test('a pod that nobody makes again is never pinned: it would stay on that config for ever', async () => {
-  const { answer, results } = aWebhook({ kind: 'none', message: 'nobody' }, { kind: 'refused', message: 'it would have been pinned' });
+  const { answer, results } = aWebhook(
+    { kind: 'none', message: 'nobody' },
+    { kind: 'refused', message: 'it would have been pinned' },
+  );
   const metadata = {
     labels: { app: 'web' },
-    ownerReferences: [{ apiVersion: 'agones.dev/v1', kind: 'GameServer', name: 'match-1', controller: true }],
+    ownerReferences: [
+      { apiVersion: 'agones.dev/v1', kind: 'GameServer', name: 'match-1', controller: true },
+    ],
   };
-  assert.deepEqual(answerIn((await answer(aReview({ object: { ...aPod, metadata } }))).body).patch, null);
+  assert.deepEqual(
+    answerIn((await answer(aReview({ object: { ...aPod, metadata } }))).body).patch,
+    null,
+  );
   assert.deepEqual(results, ['none']);
 });
 

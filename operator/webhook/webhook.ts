@@ -9,14 +9,37 @@ import { cut } from '../../lib/text/cut.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { escaped, firstLine } from '../../lib/text/one-line.ts';
 import type { Log } from '../../lib/process/process.ts';
-import { REVISION_ANNOTATION, pinPod, type PinOptions, checkPinnable } from '../../lib/inject/pin.ts';
-import { identify, isRecreatedByController, isReplacing, replacingPolicy, hasReason } from '../../lib/inject/claim.ts';
+import {
+  REVISION_ANNOTATION,
+  pinPod,
+  type PinOptions,
+  checkPinnable,
+} from '../../lib/inject/pin.ts';
+import {
+  identify,
+  isRecreatedByController,
+  isReplacing,
+  replacingPolicy,
+  hasReason,
+} from '../../lib/inject/claim.ts';
 import type { FindPolicies } from './find-policies.ts';
 import { hasSidecarOf, type Injection } from '../../lib/inject/inject.ts';
-import { buildResponse, type PodReview, parseReview, patchOf, type ReviewReply } from './admission-review.ts';
+import {
+  buildResponse,
+  type PodReview,
+  parseReview,
+  patchOf,
+  type ReviewReply,
+} from './admission-review.ts';
 import { type PodManifest, referencesIn } from '../../lib/kube/pod-spec.ts';
 import { SHARED_PROCESSES } from '../../lib/inject/identity.ts';
-import { INJECT_LABEL, LEFT_OUT_ANNOTATION, UNPINNABLE_ANNOTATION, SLOT_ANNOTATION, MAX_NAME_LENGTH } from '../../lib/kube/pod-marks.ts';
+import {
+  INJECT_LABEL,
+  LEFT_OUT_ANNOTATION,
+  UNPINNABLE_ANNOTATION,
+  SLOT_ANNOTATION,
+  MAX_NAME_LENGTH,
+} from '../../lib/kube/pod-marks.ts';
 import { type Source, sourcesOf } from '../../crds/source.ts';
 import { templateOf } from '../../lib/kube/workloads.ts';
 import { exemptedBy } from '../../lib/inject/eligibility.ts';
@@ -42,51 +65,94 @@ export type ReviewOptions = {
  * - `malformed`: the request is not a review of a new pod.
  * - `failed`: the webhook threw an error.
  */
-export type ReviewResult = 'injected' | 'pinned' | 'unchanged' | 'refused' | 'none' | 'malformed' | 'failed';
+export type ReviewResult =
+  | 'injected'
+  | 'pinned'
+  | 'unchanged'
+  | 'refused'
+  | 'none'
+  | 'malformed'
+  | 'failed';
 
 /** Returns the handler for the body of an AdmissionReview. The answer has a patch for the pod, or the reason why the pod stays as it is. */
-export function createWebhook(options: ReviewOptions): (body: string, isHurried?: boolean) => Promise<ReviewReply> {
+export function createWebhook(
+  options: ReviewOptions,
+): (body: string, isHurried?: boolean) => Promise<ReviewReply> {
   const { log, onAnswer, now } = options;
   return async (body, isHurried = false) => {
     const startedAt = now();
     const { answer, result, fields } = await reviewBody(body, isHurried, options);
     const tookMs = now() - startedAt;
     onAnswer(result, tookMs);
-    const level = result === 'failed' ? 'error' : result === 'refused' || result === 'malformed' ? 'warn' : 'info';
+    const level =
+      result === 'failed'
+        ? 'error'
+        : result === 'refused' || result === 'malformed'
+          ? 'warn'
+          : 'info';
     log[level]({ result, ...fields, tookMs: Math.round(tookMs * 10) / 10 }, 'pod reviewed');
     return answer;
   };
 }
 
-type Verdict = { readonly answer: ReviewReply; readonly result: ReviewResult; readonly fields: object };
+type Verdict = {
+  readonly answer: ReviewReply;
+  readonly result: ReviewResult;
+  readonly fields: object;
+};
 
-async function reviewBody(body: string, isHurried: boolean, options: ReviewOptions): Promise<Verdict> {
+async function reviewBody(
+  body: string,
+  isHurried: boolean,
+  options: ReviewOptions,
+): Promise<Verdict> {
   const review = parseReview(body);
-  if (typeof review === 'string') return { answer: { status: 400, body: review }, result: 'malformed', fields: { message: review } };
+  if (typeof review === 'string')
+    return {
+      answer: { status: 400, body: review },
+      result: 'malformed',
+      fields: { message: review },
+    };
   const { namespace, dryRun } = review;
   const podFields = { namespace, pod: nameOf(review), ...(dryRun && { dryRun }) };
   try {
     const verdict = await reviewPod(review, isHurried, options);
     return { ...verdict, fields: { ...podFields, ...verdict.fields } };
   } catch (err) {
-    return { answer: { status: 500, body: 'injection failed' }, result: 'failed', fields: { ...podFields, err } };
+    return {
+      answer: { status: 500, body: 'injection failed' },
+      result: 'failed',
+      fields: { ...podFields, err },
+    };
   }
 }
 
-async function reviewPod(review: PodReview, isHurried: boolean, { inject, pin, policiesFor }: ReviewOptions): Promise<Verdict> {
+async function reviewPod(
+  review: PodReview,
+  isHurried: boolean,
+  { inject, pin, policiesFor }: ReviewOptions,
+): Promise<Verdict> {
   const newPod = review.pod as PodManifest;
   const labels = newPod.metadata?.labels ?? {};
   const policies = await policiesFor(review.namespace, newPod, isHurried);
   const injections = inject(newPod, policies);
   const withSidecars = injections.findLast((it) => it.kind === 'injected')?.pod ?? newPod;
   // One policy may pin the pod, while others give it sidecars.
-  const selectingPolicy = labels[INJECT_LABEL] === 'false' ? null : replacingPolicy(identify(newPod.metadata), policies);
+  const selectingPolicy =
+    labels[INJECT_LABEL] === 'false' ? null : replacingPolicy(identify(newPod.metadata), policies);
   // Only a pod that a controller recreates may be pinned. Any other pod would keep its revision forever.
-  const eligiblePolicy = selectingPolicy && isRecreatedByController(newPod.metadata, selectingPolicy) ? selectingPolicy : null;
+  const eligiblePolicy =
+    selectingPolicy && isRecreatedByController(newPod.metadata, selectingPolicy)
+      ? selectingPolicy
+      : null;
   // With `handle.restartOn` a pod needs both. Without its sidecar it could not reload, so it gets no pin either.
   const pinningPolicy =
-    eligiblePolicy && (isReplacing(eligiblePolicy) || hasSidecarOf(eligiblePolicy, withSidecars)) ? eligiblePolicy : null;
-  const pinning = pinningPolicy && (await pin({ policy: pinningPolicy, pod: withSidecars, dryRun: review.dryRun, isHurried }));
+    eligiblePolicy && (isReplacing(eligiblePolicy) || hasSidecarOf(eligiblePolicy, withSidecars))
+      ? eligiblePolicy
+      : null;
+  const pinning =
+    pinningPolicy &&
+    (await pin({ policy: pinningPolicy, pod: withSidecars, dryRun: review.dryRun, isHurried }));
 
   // Collect the result of each policy, for the pod's annotations, the warning and the log.
   const results = [
@@ -95,16 +161,35 @@ async function reviewPod(review: PodReview, isHurried: boolean, { inject, pin, p
   ];
   const refusals = results.filter(({ result }) => result === 'refused');
   const firstSuccess = results.find(({ result }) => result === 'pinned' || result === 'injected');
-  const noPolicyMessages = results.length > 0 ? [] : injections.flatMap((it) => (it.kind === 'none' ? escaped(it.message) : []));
+  const noPolicyMessages =
+    results.length > 0
+      ? []
+      : injections.flatMap((it) => (it.kind === 'none' ? escaped(it.message) : []));
   const messages = [...noPolicyMessages, ...results.flatMap(({ message }) => message ?? [])];
   const pod = annotateRefusals(pinning?.kind === 'pinned' ? pinning.pod : withSidecars, refusals);
   const patch = patchOf(review.pod, pod);
   return {
-    answer: { status: 200, body: buildResponse(review, patch, firstSuccess ? warningsFor(refusals, newPod, pod) : unchangedWarning()) },
-    result: refusals.length > 0 ? 'refused' : firstSuccess === undefined ? 'none' : patch.length > 0 ? firstSuccess.result : 'unchanged',
+    answer: {
+      status: 200,
+      body: buildResponse(
+        review,
+        patch,
+        firstSuccess ? warningsFor(refusals, newPod, pod) : unchangedWarning(),
+      ),
+    },
+    result:
+      refusals.length > 0
+        ? 'refused'
+        : firstSuccess === undefined
+          ? 'none'
+          : patch.length > 0
+            ? firstSuccess.result
+            : 'unchanged',
     fields: {
       ...(results.length > 0 && { policy: results.map(({ policy }) => policy).join(', ') }),
-      ...(pinning?.kind === 'pinned' && { revision: pinning.pod.metadata?.annotations?.[REVISION_ANNOTATION] }),
+      ...(pinning?.kind === 'pinned' && {
+        revision: pinning.pod.metadata?.annotations?.[REVISION_ANNOTATION],
+      }),
       ...(messages.length > 0 && { message: messages.join('; ') }),
     },
   };
@@ -120,22 +205,34 @@ type PolicyResult = ReturnType<typeof toResult>;
 
 /** The result of one policy for the pod. `reloads` is true if the policy reloads the pod through a sidecar, and false if it pins the pod. */
 function toResult(policy: string, outcome: Pinning | Injection, reloads: boolean) {
-  const message = 'message' in outcome ? cut(escaped(outcome.message), MAX_REASON_LENGTH) : undefined;
+  const message =
+    'message' in outcome ? cut(escaped(outcome.message), MAX_REASON_LENGTH) : undefined;
   return { policy, reloads, result: outcome.kind, message };
 }
 
 /** Warnings about a pod that gets a sidecar or a pin. */
-function warningsFor(refusals: readonly PolicyResult[], originalPod: PodManifest, pod: PodManifest): string | null {
-  const enablesSharedProcesses = originalPod.spec.shareProcessNamespace !== true && pod.spec.shareProcessNamespace === true;
-  const refusalWarnings = refusals.map(({ policy, message }) => `fleet-reload leaves policy ${policy} out of this pod: ${message}`);
-  return [...refusalWarnings, ...(enablesSharedProcesses ? [SHARED_PROCESSES] : [])].join('; ') || null;
+function warningsFor(
+  refusals: readonly PolicyResult[],
+  originalPod: PodManifest,
+  pod: PodManifest,
+): string | null {
+  const enablesSharedProcesses =
+    originalPod.spec.shareProcessNamespace !== true && pod.spec.shareProcessNamespace === true;
+  const refusalWarnings = refusals.map(
+    ({ policy, message }) => `fleet-reload leaves policy ${policy} out of this pod: ${message}`,
+  );
+  return (
+    [...refusalWarnings, ...(enablesSharedProcesses ? [SHARED_PROCESSES] : [])].join('; ') || null
+  );
 }
 
 /** Writes the reasons for refusals to annotations of the pod. The operator copies them to the status of each policy. */
 function annotateRefusals(pod: PodManifest, refusals: readonly PolicyResult[]): PodManifest {
   if (refusals.length === 0) return pod;
   const unpinnable = refusals.find(({ reloads }) => !reloads)?.message;
-  const leftOut = refusals.flatMap(({ policy, reloads, message }) => (reloads ? `${policy}: ${message}` : [])).join('\n');
+  const leftOut = refusals
+    .flatMap(({ policy, reloads, message }) => (reloads ? `${policy}: ${message}` : []))
+    .join('\n');
   const annotations = {
     ...pod.metadata?.annotations,
     ...(unpinnable !== undefined && { [UNPINNABLE_ANNOTATION]: unpinnable }),
@@ -149,9 +246,14 @@ const MAX_REASON_LENGTH = 1024;
 
 /** The pod's name for the log, or `web-7d9c5b-…` if it has only a generateName. The API server has not validated either yet. */
 function nameOf({ pod }: PodReview): string {
-  const { name, generateName } = (pod['metadata'] ?? {}) as { readonly name?: unknown; readonly generateName?: unknown };
+  const { name, generateName } = (pod['metadata'] ?? {}) as {
+    readonly name?: unknown;
+    readonly generateName?: unknown;
+  };
   if (typeof name === 'string' && name !== '') return firstLine(name, MAX_NAME_LENGTH);
-  return typeof generateName === 'string' ? `${firstLine(generateName, MAX_NAME_LENGTH)}…` : 'without a name';
+  return typeof generateName === 'string'
+    ? `${firstLine(generateName, MAX_NAME_LENGTH)}…`
+    : 'without a name';
 }
 
 export type PinningOptions = {
@@ -175,31 +277,48 @@ export type PinRequest = {
 };
 
 /** Pins a new pod to the revision that the leader gives it. If the leader does not answer, the pod gets stable. */
-export function createPinning({ askSlot, newSlot }: PinningOptions): (request: PinRequest) => Promise<Pinning> {
+export function createPinning({
+  askSlot,
+  newSlot,
+}: PinningOptions): (request: PinRequest) => Promise<Pinning> {
   return async ({ policy, pod, dryRun, isHurried = false }) => {
     const { restartOn } = policy.spec.handle;
     // Pods keep reading the original of a `live` source, and of a source that a controller renews, such as a certificate.
     const isPinnedSource = ({ kind, name, live }: Source) =>
-      live !== true && !policy.status?.memory?.progress?.renewed?.some(({ source }) => source === `${kind}/${name}`);
+      live !== true &&
+      !policy.status?.memory?.progress?.renewed?.some(({ source }) => source === `${kind}/${name}`);
     // A copy may have only some keys of its source. A pod that reads another key cannot be pinned.
     const missingKeyMessage =
-      restartOn?.variables === false ? null : checkPinnable(pod, sourcesOf(policy.spec.sources).filter(isPinnedSource));
+      restartOn?.variables === false
+        ? null
+        : checkPinnable(pod, sourcesOf(policy.spec.sources).filter(isPinnedSource));
     // The status exempts a workload whose pods failed to start with the pin. With `restartOn` that is not checked here: an exempted pod
     // gets no sidecar, and only pods with a sidecar are pinned.
-    const refusalMessage = missingKeyMessage ?? (restartOn === undefined ? exemptedBy(policy, pod, 'pin') : null);
+    const refusalMessage =
+      missingKeyMessage ?? (restartOn === undefined ? exemptedBy(policy, pod, 'pin') : null);
     if (refusalMessage !== null) return { kind: 'refused', message: refusalMessage };
     const isInRollout = policy.status?.candidateRevision !== undefined && !dryRun;
-    const answer = await askSlot({ ...questionFor(policy, pod, dryRun), ...(isHurried && { isHurried }) }, isInRollout);
+    const answer = await askSlot(
+      { ...questionFor(policy, pod, dryRun), ...(isHurried && { isHurried }) },
+      isInRollout,
+    );
     const grant = answer === 'away' ? stableOf(policy, newSlot) : answer;
-    if (grant === null) return { kind: 'none', message: `policy ${policy.metadata.name} has no stable revision yet` };
+    if (grant === null)
+      return { kind: 'none', message: `policy ${policy.metadata.name} has no stable revision yet` };
     const sidecar = restartOn && { policy: policy.metadata.name, variables: restartOn.variables };
     const pinnedPod = pinPod(pod, { ...grant, ...(sidecar && { sidecar }) });
-    return pinnedPod === null ? { kind: 'none', message: 'the pod reads no source of its policy' } : { kind: 'pinned', pod: pinnedPod };
+    return pinnedPod === null
+      ? { kind: 'none', message: 'the pod reads no source of its policy' }
+      : { kind: 'pinned', pod: pinnedPod };
   };
 }
 
 /** Builds the question for the leader. Names that are too long for Kubernetes are left out: the API server refuses such a pod later. */
-function questionFor({ metadata, spec }: ReloadPolicy, pod: PodManifest, isDryRun: boolean): SlotQuestion {
+function questionFor(
+  { metadata, spec }: ReloadPolicy,
+  pod: PodManifest,
+  isDryRun: boolean,
+): SlotQuestion {
   const { slot, template, refersTo } = SlotQuestion.shape;
   const parsedSlot = slot.safeParse(pod.metadata?.annotations?.[SLOT_ANNOTATION] ?? null);
   const parsedTemplate = template.safeParse(templateOf(pod.metadata ?? {}));
@@ -209,7 +328,9 @@ function questionFor({ metadata, spec }: ReloadPolicy, pod: PodManifest, isDryRu
     policy: metadata.uid,
     slot: parsedSlot.data ?? null,
     template: parsedTemplate.data ?? null,
-    refersTo: references.filter((ref) => refersTo.element.safeParse(ref).success).slice(0, MAX_REFERENCES),
+    refersTo: references
+      .filter((ref) => refersTo.element.safeParse(ref).success)
+      .slice(0, MAX_REFERENCES),
     isTrial: isDryRun,
   };
 }
@@ -219,5 +340,11 @@ function stableOf(policy: ReloadPolicy, newSlot: () => string): PinOptions | nul
   const stable = stableIn(policy.status);
   if (stable === undefined || hasReason(policy, 'RevisionGone')) return null;
   const { names, progress } = policy.status?.memory ?? {};
-  return { revision: stable.name, sources: stable.sources, slot: newSlot(), names, renewed: progress?.renewed };
+  return {
+    revision: stable.name,
+    sources: stable.sources,
+    slot: newSlot(),
+    names,
+    renewed: progress?.renewed,
+  };
 }

@@ -5,7 +5,12 @@ import { finishUntil, outcomes } from '../testing/ending.ts';
 import type { WorkResult } from '../state/work.ts';
 
 describe('an app that is not there', () => {
-  const nobody: WorkResult = { kind: 'failed', because: 'no process named app runs', appReached: false, absent: true };
+  const nobody: WorkResult = {
+    kind: 'failed',
+    because: 'no process named app runs',
+    appReached: false,
+    absent: true,
+  };
 
   test('and that the operator knows not to run, gets its files, and starts on them', () => {
     const fleet = aRunningPod();
@@ -13,7 +18,10 @@ describe('an app that is not there', () => {
     finishUntil(fleet, 'precheck');
     fleet.finish(nobody);
     fleet.settle();
-    assert.deepEqual([outcomes(fleet), fleet.inPlace(), fleet.fires], [['r2 applied Booted'], 'r2', []]);
+    assert.deepEqual(
+      [outcomes(fleet), fleet.inPlace(), fleet.fires],
+      [['r2 applied Booted'], 'r2', []],
+    );
   });
 
   test('and that the operator takes for running, is a refusal that touches no file', () => {
@@ -22,7 +30,10 @@ describe('an app that is not there', () => {
     finishUntil(fleet, 'precheck');
     fleet.finish(nobody);
     fleet.settle();
-    assert.deepEqual([outcomes(fleet), fleet.inPlace()], [['r2 refused no process named app runs'], 'r1']);
+    assert.deepEqual(
+      [outcomes(fleet), fleet.inPlace()],
+      [['r2 refused no process named app runs'], 'r1'],
+    );
   });
 
   test('and is told over HTTP, has its files already', () => {

@@ -19,7 +19,10 @@ describe('an app that watches its files', () => {
     fleet.post(assigned('bad', '2.1', fleet.handle));
     fleet.settle();
     assert.deepEqual(outcomes(fleet), ['bad refused it kept its workers; back on r1']);
-    assert.deepEqual([fleet.fires, fleet.running(), fleet.journal().unsure], [['bad 2.1', 'r1 after bad 2.1'], 'r1', false]);
+    assert.deepEqual(
+      [fleet.fires, fleet.running(), fleet.journal().unsure],
+      [['bad 2.1', 'r1 after bad 2.1'], 'r1', false],
+    );
   });
 
   for (const [at, when] of [
@@ -80,7 +83,10 @@ describe('an app that watches its files', () => {
     assert.deepEqual(fleet.fires, ['bad 2.1', 'r1 2.r1']);
     assert.equal(outcomes(fleet).at(-1), 'r1 refused it answered "bad"; its files stay in place');
     fleet.crash();
-    assert.deepEqual([fleet.inPlace(), fleet.fires.length, fleet.journal().unsure], ['r1', 2, true]);
+    assert.deepEqual(
+      [fleet.inPlace(), fleet.fires.length, fleet.journal().unsure],
+      ['r1', 2, true],
+    );
     fleet.post(assigned('r1', '2.r2', fleet.handle));
     fleet.settle();
     assert.equal(outcomes(fleet).at(-1), 'r1 applied Confirmed');

@@ -6,7 +6,8 @@ import { assigned, fleetOfOne, type FleetOfOne } from '../testing/fleet-of-one.t
 type Happening = (fleet: FleetOfOne) => void;
 
 const contents = ['r1', 'r2', 'r3', 'bad', 'deadly'] as const;
-const behaviour = (content: string) => (content === 'bad' ? 'keeps' : content === 'deadly' ? 'gone' : 'takes');
+const behaviour = (content: string) =>
+  content === 'bad' ? 'keeps' : content === 'deadly' ? 'gone' : 'takes';
 
 const assign = fc
   .record({ content: fc.constantFrom(...contents), attempt: fc.constantFrom('1.1', '1.2', '1.r1') })
@@ -14,13 +15,16 @@ const assign = fc
     `assign ${content} ${attempt}`,
     (fleet) => fleet.post(assigned(content, attempt, fleet.handle)),
   ]);
-const named = (name: string, happening: Happening): fc.Arbitrary<[string, Happening]> => fc.constant([name, happening]);
+const named = (name: string, happening: Happening): fc.Arbitrary<[string, Happening]> =>
+  fc.constant([name, happening]);
 
 const happening = fc.oneof(
   { arbitrary: assign, weight: 4 },
   { arbitrary: named('finish', (fleet) => fleet.finish()), weight: 10 },
   {
-    arbitrary: named('fail', (fleet) => fleet.finish({ kind: 'failed', because: 'no', appReached: fleet.pending() === 'verify' })),
+    arbitrary: named('fail', (fleet) =>
+      fleet.finish({ kind: 'failed', because: 'no', appReached: fleet.pending() === 'verify' }),
+    ),
     weight: 1,
   },
   { arbitrary: named('finish, unwritten', (fleet) => fleet.finishUnwritten()), weight: 1 },
@@ -51,7 +55,8 @@ for (const [app, watches] of [
         assert.equal(fleet.pending(), null);
         assert.equal(fleet.journal().try, null);
         const { good } = fleet.journal();
-        if (good !== null && !fleet.isStuck()) assert.equal(fleet.inPlace(), good.content, 'the files are the last good');
+        if (good !== null && !fleet.isStuck())
+          assert.equal(fleet.inPlace(), good.content, 'the files are the last good');
       }),
       { numRuns: 3000 },
     );
@@ -64,6 +69,7 @@ function isTrue(fleet: FleetOfOne, from: number): void {
     if (outcome.kind === 'refused') continue;
     assert.equal(running, content);
     // The app runs what is said; it may be down, and then starts on these files.
-    if (runningThen !== null) assert.equal(runningThen, content, `acked ${outcome.proof}, but the app runs ${runningThen}`);
+    if (runningThen !== null)
+      assert.equal(runningThen, content, `acked ${outcome.proof}, but the app runs ${runningThen}`);
   }
 }

@@ -5,7 +5,9 @@ import { buildHello } from '../link/operator-frames.ts';
 import { aRunningPod, assigned, fleetOfOne, type FleetOfOne } from '../testing/fleet-of-one.ts';
 import { finishUntil, outcomes, refuse } from '../testing/ending.ts';
 
-const noVerify = { handle: { kind: 'signal', signal: 'SIGHUP', process: 'app', container: null, verify: null } } as const;
+const noVerify = {
+  handle: { kind: 'signal', signal: 'SIGHUP', process: 'app', container: null, verify: null },
+} as const;
 
 describe('a pod that is given an assignment', () => {
   test('stages, looks for the app, swaps, fires, verifies, and acks Confirmed', () => {
@@ -61,7 +63,10 @@ describe('a pod that is given an assignment', () => {
   test('acks what runs already without an effect, and with the proof that it had', () => {
     const fleet = aRunningPod();
     fleet.post(assigned('r1', '9.1'));
-    assert.deepEqual([outcomes(fleet), fleet.pending(), fleet.done], [['r1 applied Booted'], null, []]);
+    assert.deepEqual(
+      [outcomes(fleet), fleet.pending(), fleet.done],
+      [['r1 applied Booted'], null, []],
+    );
   });
 
   test('adopts the files of the bootstrap volume under their name', () => {
@@ -110,7 +115,10 @@ describe('a pod that is given an assignment', () => {
     assert.deepEqual(outcomes(fleet), [
       'r2 refused epoch 4.99 is lower than 5.1, which this pod has seen: the assignment is from a former leader',
     ]);
-    assert.deepEqual(fleet.acks[0]?.outcome.kind === 'refused' && fleet.acks[0].outcome.seen, [5, 1]);
+    assert.deepEqual(
+      fleet.acks[0]?.outcome.kind === 'refused' && fleet.acks[0].outcome.seen,
+      [5, 1],
+    );
     assert.equal(fleet.pending(), null);
     fleet.post(assigned('r2', '2.1', { epoch: [5, 1] }));
     assert.equal(fleet.pending(), 'stage');
@@ -122,10 +130,30 @@ describe('a refusal', () => {
     ['stage', refuse('ENOSPC: no space left on device'), 'ENOSPC: no space left on device', []],
     ['receive', refuse('other bytes came'), 'other bytes came', []],
     ['precheck', refuse('no process named app runs'), 'no process named app runs', []],
-    ['swap', refuse('EROFS: read-only file system'), 'EROFS: read-only file system; the files are those of r1 again', []],
-    ['fire', refuse('may not send SIGHUP'), 'may not send SIGHUP; the files are those of r1 again', []],
-    ['fire', refuse('POST answered 500', true), 'POST answered 500; back on r1', ['r1 after bad 2.1']],
-    ['verify', refuse('kept its workers', true), 'kept its workers; back on r1', ['bad 2.1', 'r1 after bad 2.1']],
+    [
+      'swap',
+      refuse('EROFS: read-only file system'),
+      'EROFS: read-only file system; the files are those of r1 again',
+      [],
+    ],
+    [
+      'fire',
+      refuse('may not send SIGHUP'),
+      'may not send SIGHUP; the files are those of r1 again',
+      [],
+    ],
+    [
+      'fire',
+      refuse('POST answered 500', true),
+      'POST answered 500; back on r1',
+      ['r1 after bad 2.1'],
+    ],
+    [
+      'verify',
+      refuse('kept its workers', true),
+      'kept its workers; back on r1',
+      ['bad 2.1', 'r1 after bad 2.1'],
+    ],
   ] as const) {
     test(`at ${at} (${result.kind === 'failed' && result.appReached ? 'told' : 'untold'}) leaves the last good in place${fires.length > 0 ? ', and tells the app once' : ''}`, () => {
       const fleet = aRunningPod((content) => (content === 'bad' ? 'keeps' : 'takes'));
@@ -134,7 +162,10 @@ describe('a refusal', () => {
       fleet.finish(result);
       fleet.settle();
       assert.deepEqual(outcomes(fleet), [`bad refused ${because}`]);
-      assert.deepEqual([fleet.inPlace(), fleet.running(), fleet.acks[0]?.running], ['r1', 'r1', 'r1']);
+      assert.deepEqual(
+        [fleet.inPlace(), fleet.running(), fleet.acks[0]?.running],
+        ['r1', 'r1', 'r1'],
+      );
       assert.deepEqual(fleet.fires, fires);
       assert.equal(fleet.journal().unsure, false);
     });
@@ -144,7 +175,9 @@ describe('a refusal', () => {
     const fleet = aRunningPod((content) => (content === 'bad' ? 'gone' : 'takes'));
     fleet.post(assigned('bad', '2.1'));
     fleet.settle();
-    assert.deepEqual(outcomes(fleet), ['bad refused it was gone; going back to r1 failed: no process']);
+    assert.deepEqual(outcomes(fleet), [
+      'bad refused it was gone; going back to r1 failed: no process',
+    ]);
     // Nothing is said to run, so that the operator asks for r1 and does not take the pod for back on it.
     assert.equal(fleet.acks.at(-1)?.running, null);
     assert.equal(buildHello(fleet.journal(), 0, null).running, null);
@@ -291,7 +324,10 @@ describe('killed and started again', () => {
       fleet.crash('after');
       fleet.settle();
       assert.deepEqual(outcomes(fleet), [`bad refused it said no; ${after}`]);
-      assert.deepEqual([fleet.fires, fleet.inPlace(), fleet.journal().unsure], [['r1 after bad 2.1'], 'r1', unsure]);
+      assert.deepEqual(
+        [fleet.fires, fleet.inPlace(), fleet.journal().unsure],
+        [['r1 after bad 2.1'], 'r1', unsure],
+      );
     });
   }
 
@@ -302,7 +338,9 @@ describe('killed and started again', () => {
     fleet.crash('after');
     fleet.finish(refuse('no process named app runs'));
     fleet.settle();
-    assert.deepEqual(outcomes(fleet), ['r2 refused no process named app runs; the files are those of r1 again']);
+    assert.deepEqual(outcomes(fleet), [
+      'r2 refused no process named app runs; the files are those of r1 again',
+    ]);
     assert.equal(fleet.inPlace(), 'r1');
   });
 });
@@ -315,7 +353,10 @@ test('an app that started by itself on files that were never fired for is told o
   fleet.restartApp();
   fleet.post(assigned('r1', '2.r1'));
   fleet.settle();
-  assert.deepEqual([outcomes(fleet), fleet.fires, fleet.running()], [['r1 applied Confirmed'], ['r1 2.r1'], 'r1']);
+  assert.deepEqual(
+    [outcomes(fleet), fleet.fires, fleet.running()],
+    [['r1 applied Confirmed'], ['r1 2.r1'], 'r1'],
+  );
 });
 
 test('work that was abandoned ends unheard', () => {
@@ -333,7 +374,9 @@ describe('a journal that cannot be written', () => {
     const fleet = aRunningPod();
     const lost = assigned('r2', '2.1');
     fleet.post({ kind: 'unwritable', because: 'ENOSPC: no space left on device', lost });
-    assert.deepEqual(outcomes(fleet), ['r2 refused the sidecar could not write its journal: ENOSPC: no space left on device']);
+    assert.deepEqual(outcomes(fleet), [
+      'r2 refused the sidecar could not write its journal: ENOSPC: no space left on device',
+    ]);
     assert.equal(fleet.pending(), null);
   });
 
@@ -343,7 +386,10 @@ describe('a journal that cannot be written', () => {
     finishUntil(fleet, 'swap');
     fleet.finishUnwritten();
     fleet.settle();
-    assert.deepEqual([fleet.fires, fleet.inPlace(), fleet.acks[0]?.outcome.kind], [[], 'r1', 'refused']);
+    assert.deepEqual(
+      [fleet.fires, fleet.inPlace(), fleet.acks[0]?.outcome.kind],
+      [[], 'r1', 'refused'],
+    );
   });
 });
 
@@ -351,7 +397,11 @@ test('a hello in the middle of a try says so, until it is left', () => {
   const fleet = aRunningPod();
   fleet.post(assigned('r2', '2.1'));
   finishUntil(fleet, 'verify');
-  assert.deepEqual(buildHello(fleet.journal(), 0, null).trying, { content: 'r2', revision: 'r2', attempt: '2.1' });
+  assert.deepEqual(buildHello(fleet.journal(), 0, null).trying, {
+    content: 'r2',
+    revision: 'r2',
+    attempt: '2.1',
+  });
   fleet.settle();
   assert.equal(buildHello(fleet.journal(), 0, null).trying, null);
 });
@@ -366,7 +416,12 @@ test('killed on its way back before the app was told, it does not say that the a
   assert.deepEqual([fleet.inPlace(), fleet.acks.at(-1)?.running], ['r1', null]);
 });
 
-function finishAll(fleet: FleetOfOne, content: string, attempt: string, verified: WorkResult): void {
+function finishAll(
+  fleet: FleetOfOne,
+  content: string,
+  attempt: string,
+  verified: WorkResult,
+): void {
   fleet.post(assigned(content, attempt));
   finishUntil(fleet, 'verify');
   fleet.finish(verified);

@@ -18,7 +18,14 @@ import {
 } from './advance.ts';
 import { isUntouched, type Journal, type DiskRevision } from '../state/journal.ts';
 import { type Assign, compareEpochs } from '../../lib/protocol/protocol.ts';
-import { enter, type Decision, type WorkResult, stay, type SidecarState, withEffects } from '../state/work.ts';
+import {
+  enter,
+  type Decision,
+  type WorkResult,
+  stay,
+  type SidecarState,
+  withEffects,
+} from '../state/work.ts';
 
 /** An input of `step`. */
 export type SidecarEvent =
@@ -71,9 +78,16 @@ function onAssign(state: SidecarState, assign: Assign, now: number): Decision {
   const { epoch, try: currentTry } = state.journal;
   if (epoch !== null && compareEpochs(assign.epoch, epoch) < 0) {
     const because = `epoch ${assign.epoch.join('.')} is lower than ${epoch.join('.')}, which this pod has seen: the assignment is from a former leader`;
-    return { state, effects: [ack(state.journal, assign, { kind: 'refused', because, agoMs: 0, seen: epoch })] };
+    return {
+      state,
+      effects: [ack(state.journal, assign, { kind: 'refused', because, agoMs: 0, seen: epoch })],
+    };
   }
-  const withNewEpoch: SidecarState = { ...state, next: null, journal: { ...state.journal, epoch: assign.epoch } };
+  const withNewEpoch: SidecarState = {
+    ...state,
+    next: null,
+    journal: { ...state.journal, epoch: assign.epoch },
+  };
   if (currentTry === null) return beginTry(withNewEpoch, assign, now);
   if (isUntouched(currentTry)) return dropTry(withNewEpoch, assign, now);
   if (currentTry.step !== 'leave' && isSameTry(currentTry.assign, assign)) {
@@ -81,31 +95,60 @@ function onAssign(state: SidecarState, assign: Assign, now: number): Decision {
     return stay({ ...withNewEpoch, journal: { ...withNewEpoch.journal, try: repeated } });
   }
   // The step `verify` changes nothing, so it can stop at any time. Other steps must end first.
-  if (currentTry.step === 'verify') return leaveTry({ ...withNewEpoch, next: assign }, currentTry, true, now);
+  if (currentTry.step === 'verify')
+    return leaveTry({ ...withNewEpoch, next: assign }, currentTry, true, now);
   return stay({ ...withNewEpoch, next: assign });
 }
 
 /** Drops a try that has changed nothing, and starts the next assignment. */
 function dropTry(state: SidecarState, next: Assign | null, now: number): Decision {
-  const idle: SidecarState = { ...state, ticket: state.ticket + 1, journal: { ...state.journal, try: null } };
+  const idle: SidecarState = {
+    ...state,
+    ticket: state.ticket + 1,
+    journal: { ...state.journal, try: null },
+  };
   return withEffects([{ do: 'abandon' }], next === null ? stay(idle) : beginTry(idle, next, now));
 }
 
 function onBootstrapped(state: SidecarState, placed: DiskRevision, now: number): SidecarState {
   const { journal } = state;
   if (journal.good !== null || journal.try !== null) return state;
-  const lastGood = { ...placed, proof: 'Booted', at: now, attempt: null, firedAt: null, tookMs: null } as const;
+  const lastGood = {
+    ...placed,
+    proof: 'Booted',
+    at: now,
+    attempt: null,
+    firedAt: null,
+    tookMs: null,
+  } as const;
   return { ...state, journal: { ...journal, good: lastGood, unsure: journal.booted } };
 }
 
-function onUnwritable(state: SidecarState, because: string, lostEvent: SidecarEvent, now: number): Decision {
+function onUnwritable(
+  state: SidecarState,
+  because: string,
+  lostEvent: SidecarEvent,
+  now: number,
+): Decision {
   const message = `the sidecar could not write its journal: ${because}`;
   if (lostEvent.kind === 'assign')
-    return { state, effects: [ack(state.journal, lostEvent.assign, { kind: 'refused', because: message, agoMs: 0 })] };
+    return {
+      state,
+      effects: [
+        ack(state.journal, lostEvent.assign, { kind: 'refused', because: message, agoMs: 0 }),
+      ],
+    };
   const currentTry = state.journal.try;
-  if (lostEvent.kind !== 'done' || lostEvent.ticket !== state.ticket || currentTry === null) return stay(state);
+  if (lostEvent.kind !== 'done' || lostEvent.ticket !== state.ticket || currentTry === null)
+    return stay(state);
   const { result } = lostEvent;
-  return failTry(state, currentTry, message, result.kind === 'fired' || (result.kind === 'failed' && result.appReached), now);
+  return failTry(
+    state,
+    currentTry,
+    message,
+    result.kind === 'fired' || (result.kind === 'failed' && result.appReached),
+    now,
+  );
 }
 
 /**
@@ -117,7 +160,10 @@ export function resume(journal: Journal, now: number): Decision {
   const { try: currentTry, good: lastGood } = journal;
   const state: SidecarState = { journal, next: null, ticket: 0 };
   // While the sidecar was down, the app may have started with the files that must be replaced.
-  const unsureState: SidecarState = { ...state, journal: { ...journal, unsure: journal.unsure || journal.booted } };
+  const unsureState: SidecarState = {
+    ...state,
+    journal: { ...journal, unsure: journal.unsure || journal.booted },
+  };
   const idle: Decision = { state: { ...state, journal: { ...journal, try: null } }, effects: [] };
   if (currentTry === null) return idle;
   switch (currentTry.step) {
@@ -128,7 +174,17 @@ export function resume(journal: Journal, now: number): Decision {
     case 'swap':
       // The app may have restarted with the old or the new files. Check it again, and complete the swap.
       if (!journal.booted) return enter(state, currentTry, now);
-      return enter(unsureState, { step: 'precheck', assign: currentTry.assign, placed: currentTry.placed, swapped: true, since: now }, now);
+      return enter(
+        unsureState,
+        {
+          step: 'precheck',
+          assign: currentTry.assign,
+          placed: currentTry.placed,
+          swapped: true,
+          since: now,
+        },
+        now,
+      );
     case 'fire':
     case 'verify':
       // The swap was done, and this policy has nothing to verify.
@@ -137,11 +193,21 @@ export function resume(journal: Journal, now: number): Decision {
       return enter(state, { ...currentTry, step: 'verify', firedAt: null, resumed: true }, now);
     case 'back':
     case 'precheckBack':
-      if (lastGood === null) return endAsRefused(state, currentTry, 'there was nothing to go back to', true, now);
-      return enter(unsureState, { ...currentTry, step: 'back', fired: currentTry.step === 'precheckBack' || currentTry.fired }, now);
+      if (lastGood === null)
+        return endAsRefused(state, currentTry, 'there was nothing to go back to', true, now);
+      return enter(
+        unsureState,
+        {
+          ...currentTry,
+          step: 'back',
+          fired: currentTry.step === 'precheckBack' || currentTry.fired,
+        },
+        now,
+      );
     case 'fireBack':
     case 'verifyBack': {
-      if (currentTry.assign.handle.verify !== null) return enter(unsureState, { ...currentTry, step: 'verifyBack', since: now }, now);
+      if (currentTry.assign.handle.verify !== null)
+        return enter(unsureState, { ...currentTry, step: 'verifyBack', since: now }, now);
       const after = `the sidecar was restarted on the way back to ${describeLastGood(journal)}, so whether the app is back is unknown`;
       return endAsRefused(state, currentTry, after, true, now);
     }

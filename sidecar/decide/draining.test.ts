@@ -13,13 +13,17 @@ for (const [who, title] of [
 ] as const)
   test(`the third reload is proved as the first was, though each left workers that drain: ${who}`, (t) => {
     const proc = aProc(t, [{ pid: 7, comm: 'app' }]);
-    const worker = (pid: number, cmdline = 'worker') => addProcess(proc, { pid, comm: 'app', parent: 7, cmdline });
+    const worker = (pid: number, cmdline = 'worker') =>
+      addProcess(proc, { pid, comm: 'app', parent: 7, cmdline });
     const verdict = (before: AppProcesses) => checkWorkers(before, 'SIGHUP', 3000, proc).kind;
     let pod: SidecarState = { journal: EMPTY_JOURNAL, next: null, ticket: 0 };
     let serving = [10, 11, 12];
     serving.forEach((pid) => worker(pid));
     for (const next of [[20, 21], [30], [40, 41]]) {
-      const found = findTarget({ signal: 'SIGHUP', process: 'app', container: null }, null, { proc, self: 1 });
+      const found = findTarget({ signal: 'SIGHUP', process: 'app', container: null }, null, {
+        proc,
+        self: 1,
+      });
       const before = separateDraining(pod.journal, found.kind === 'seen' ? found.before : null);
       assert.ok(before);
       assert.deepEqual(

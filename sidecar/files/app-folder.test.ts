@@ -23,9 +23,16 @@ test('a program that walks the app’s folder finds each file once, though the l
   swap(folders, one);
   swap(folders, two);
   deleteReplacedFiles(folders);
-  const walk = spawnSync('find', ['-L', at('configmaps/web'), '-name', 'a', '-not', '-path', '*/..*'], { encoding: 'utf8' });
+  const walk = spawnSync(
+    'find',
+    ['-L', at('configmaps/web'), '-name', 'a', '-not', '-path', '*/..*'],
+    { encoding: 'utf8' },
+  );
   assert.deepEqual(walk.stdout.trim().split('\n'), [at('configmaps/web', 'a')]);
-  assert.equal(fs.readdirSync(at('configmaps/web')).filter((name) => /^\.\.\d/.test(name)).length, 1);
+  assert.equal(
+    fs.readdirSync(at('configmaps/web')).filter((name) => /^\.\.\d/.test(name)).length,
+    1,
+  );
   collectGarbage(folders, [one, two]);
   assert.equal(kept('configmaps/web').length, 2);
 });
@@ -50,7 +57,10 @@ test('after a restart, an app’s file that was harmed is there again, from what
   swap(folders, placed);
   fs.writeFileSync(at('configmaps/web', 'a'), 'X');
   const { good, unsure } = recoverJournal(runs(placed), folders, say);
-  assert.deepEqual([good?.revision, unsure, read('configmaps/web', 'a'), areInPlace(folders, placed)], ['r1', true, '1', true]);
+  assert.deepEqual(
+    [good?.revision, unsure, read('configmaps/web', 'a'), areInPlace(folders, placed)],
+    ['r1', true, '1', true],
+  );
 });
 
 /** Tells whether the watcher heard that the file went: of one that has another name left, or is moved, it would not. */

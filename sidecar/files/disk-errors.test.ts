@@ -16,15 +16,23 @@ import { aVolume, put } from '../testing/volume.ts';
 import { volumesByHand } from './read-volumes.ts';
 import { withVolumeErrors } from './folder.ts';
 
-const USED_UP = 'ENOSPC: no space left on device (its sizeLimit or its inodes are used up: restart the pod, or make it larger)';
-const IMMUTABLE = 'EPERM: operation not permitted (a file or folder in the volume may be immutable: remove that flag with chattr -i)';
+const USED_UP =
+  'ENOSPC: no space left on device (its sizeLimit or its inodes are used up: restart the pod, or make it larger)';
+const IMMUTABLE =
+  'EPERM: operation not permitted (a file or folder in the volume may be immutable: remove that flag with chattr -i)';
 const READ_ONLY = 'EROFS: read-only file system (the sidecar must mount it without readOnly)';
 
-type Trouble = { readonly begin: (at: string, mount: Mount) => void; readonly end: (at: string, mount: Mount) => void };
+type Trouble = {
+  readonly begin: (at: string, mount: Mount) => void;
+  readonly end: (at: string, mount: Mount) => void;
+};
 
 const FULL: Trouble = {
   begin: (at) => {
-    assert.throws(() => fs.writeFileSync(path.join(at, 'log'), Buffer.alloc(1024 * 1024)), /ENOSPC/);
+    assert.throws(
+      () => fs.writeFileSync(path.join(at, 'log'), Buffer.alloc(1024 * 1024)),
+      /ENOSPC/,
+    );
   },
   end: (at) => fs.rmSync(path.join(at, 'log')),
 };
@@ -63,12 +71,18 @@ describe('an assignment is refused, the old files stay and the app is told nothi
       const before = shown();
       trouble.begin(at, mount);
       const refused = await assign('2', 'x'.repeat(20_000));
-      const where = on === 'state' ? `the sidecar could not write its journal: volume "${at}"` : 'volume "configmaps/web"';
+      const where =
+        on === 'state'
+          ? `the sidecar could not write its journal: volume "${at}"`
+          : 'volume "configmaps/web"';
       assert.deepEqual(refused, { kind: 'refused', because: `${where}: ${because}`, agoMs: 0 });
       assert.deepEqual([shown(), told()], [before, 0]);
       trouble.end(at, mount);
       assert.equal((await assign('3', 'three')).kind, 'applied');
-      assert.deepEqual([fs.readFileSync(pod.file('configmaps/web', 'a'), 'utf8'), told()], ['three', 1]);
+      assert.deepEqual(
+        [fs.readFileSync(pod.file('configmaps/web', 'a'), 'utf8'), told()],
+        ['three', 1],
+      );
     });
   }
 });
@@ -88,18 +102,30 @@ describe('a swap over two volumes leaves both as they were, and is made whole wh
       try {
         const folders = createFolders(root, volumesByHand(mounts, new Set()));
         const shown = () =>
-          ['configmaps/web', 'secrets/tls'].flatMap((source) => fs.readdirSync(at(source)).filter((name) => !name.startsWith('many')));
+          ['configmaps/web', 'secrets/tls'].flatMap((source) =>
+            fs.readdirSync(at(source)).filter((name) => !name.startsWith('many')),
+          );
         const one = put(folders, 'r1', { 'configmaps/web': { a: '1' }, 'secrets/tls': { b: '1' } });
         swap(folders, one);
-        const two = put(folders, 'r2', { 'configmaps/web': { a: '2', c: '2' }, 'secrets/tls': { b: '2', d: '2' } });
+        const two = put(folders, 'r2', {
+          'configmaps/web': { a: '2', c: '2' },
+          'secrets/tls': { b: '2', d: '2' },
+        });
         const before = shown();
         trouble.begin(small, mount);
         assert.throws(() => swap(folders, two), { message: `volume "secrets/tls": ${because}` });
         assert.deepEqual([areInPlace(folders, one), shown()], [true, before]);
         trouble.end(small, mount);
         swap(folders, two);
-        assert.deepEqual([fs.readFileSync(at('configmaps/web', 'c'), 'utf8'), fs.readFileSync(at('secrets/tls', 'd'), 'utf8')], ['2', '2']);
-        for (const { fd, app } of folders.values()) for (const each of [fd, app.fd]) fs.closeSync(each);
+        assert.deepEqual(
+          [
+            fs.readFileSync(at('configmaps/web', 'c'), 'utf8'),
+            fs.readFileSync(at('secrets/tls', 'd'), 'utf8'),
+          ],
+          ['2', '2'],
+        );
+        for (const { fd, app } of folders.values())
+          for (const each of [fd, app.fd]) fs.closeSync(each);
       } finally {
         mount.unmount();
       }
@@ -109,12 +135,18 @@ describe('a swap over two volumes leaves both as they were, and is made whole wh
 
 test('a quota that is used up, and what nobody knows, is told with its volume as well', () => {
   const refuse = (code: string, words: string) => () => {
-    throw Object.assign(new Error(`${code}: ${words}, write '/proc/self/fd/7/..data_tmp'`), { code, syscall: 'write' });
+    throw Object.assign(new Error(`${code}: ${words}, write '/proc/self/fd/7/..data_tmp'`), {
+      code,
+      syscall: 'write',
+    });
   };
   assert.throws(() => withVolumeErrors('conf', refuse('EDQUOT', 'disk quota exceeded')), {
-    message: 'volume "conf": EDQUOT: disk quota exceeded (its quota is used up: make room in it, or raise the quota)',
+    message:
+      'volume "conf": EDQUOT: disk quota exceeded (its quota is used up: make room in it, or raise the quota)',
   });
-  assert.throws(() => withVolumeErrors('conf', refuse('EIO', 'i/o error')), { message: 'volume "conf": EIO: i/o error' });
+  assert.throws(() => withVolumeErrors('conf', refuse('EIO', 'i/o error')), {
+    message: 'volume "conf": EIO: i/o error',
+  });
 });
 
 async function aPodOnASmallDisk(t: TestContext, on: string) {
@@ -129,13 +161,23 @@ async function aPodOnASmallDisk(t: TestContext, on: string) {
     mount.unmount();
     await pod.close();
   });
-  const handle = { kind: 'http', port: (app.address() as AddressInfo).port, path: '/', method: 'POST', headers: [], verify: null } as const;
+  const handle = {
+    kind: 'http',
+    port: (app.address() as AddressInfo).port,
+    path: '/',
+    method: 'POST',
+    headers: [],
+    verify: null,
+  } as const;
   const sidecar = await pod.start();
   await pod.operator.next('hello');
   let sequence = 0;
   const assign = async (rollout: string, text: string): Promise<Ack['outcome']> => {
     const bytes = { 'configmaps/web': { a: text, b: text } };
-    pod.operator.assign(anAssignment(bytes, { handle, epoch: [1, ++sequence], attempt: `${rollout}.1` }), bytes);
+    pod.operator.assign(
+      anAssignment(bytes, { handle, epoch: [1, ++sequence], attempt: `${rollout}.1` }),
+      bytes,
+    );
     return (await pod.operator.next('ack')).outcome;
   };
   /** Of the volume, what is not somebody else's: names, where links lead, bytes. */
@@ -147,7 +189,9 @@ async function aPodOnASmallDisk(t: TestContext, on: string) {
         const it = path.join(below, name);
         const stat = fs.lstatSync(it);
         if (stat.isDirectory()) return [it, ...shown(it)];
-        return [`${it} ${stat.isSymbolicLink() ? fs.readlinkSync(it) : fs.readFileSync(it, 'utf8')}`];
+        return [
+          `${it} ${stat.isSymbolicLink() ? fs.readlinkSync(it) : fs.readFileSync(it, 'utf8')}`,
+        ];
       });
   return { at, mount, state: pod, sidecar, assign, told: () => asked, shown };
 }

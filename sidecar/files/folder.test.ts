@@ -7,7 +7,9 @@ import { test } from 'node:test';
 import { openFolder, removeAll } from './folder.ts';
 import { mountAt, NO_MOUNTS } from '../testing/mount.ts';
 
-test('what may not be removed is said of it, be it no folder: nothing is looked for below a file', { skip: NO_MOUNTS }, (t) => {
+test('what may not be removed is said of it, be it no folder: nothing is looked for below a file', {
+  skip: NO_MOUNTS,
+}, (t) => {
   const root = fs.mkdtempSync(path.join(os.tmpdir(), 'folder-'));
   const mount = mountAt(root, 'size=64k');
   t.after(() => {
@@ -20,7 +22,8 @@ test('what may not be removed is said of it, be it no folder: nothing is looked 
   fs.writeFileSync(path.join(root, 'file'), '');
   fs.symlinkSync('file', path.join(root, 'link'));
   execFileSync('chattr', ['+i', root]);
-  for (const name of ['file', 'link']) assert.throws(() => removeAll(folder, name), { code: 'EPERM', syscall: 'unlink' });
+  for (const name of ['file', 'link'])
+    assert.throws(() => removeAll(folder, name), { code: 'EPERM', syscall: 'unlink' });
 });
 
 test('a folder goes with all that is in it, and what is not there is gone', (t) => {

@@ -43,10 +43,16 @@ export function inSubfolder<T>(folder: Folder, name: string, work: (inner: Folde
 }
 
 /** Runs `work` with the parent folder and the last name of `path`. It follows no symlink on the way. */
-export function inParentFolder<T>(folder: Folder, path: string, work: (inner: Folder, name: string) => T): T {
+export function inParentFolder<T>(
+  folder: Folder,
+  path: string,
+  work: (inner: Folder, name: string) => T,
+): T {
   const slash = path.indexOf('/');
   if (slash < 0) return work(folder, path);
-  return inSubfolder(folder, path.slice(0, slash), (inner) => inParentFolder(inner, path.slice(slash + 1), work));
+  return inSubfolder(folder, path.slice(0, slash), (inner) =>
+    inParentFolder(inner, path.slice(slash + 1), work),
+  );
 }
 
 /** Reads the names one by one, because the app may have created very many files. */
@@ -86,7 +92,9 @@ export function removeAll(folder: Folder, name: string, depth = 0): void {
     if (!isCode(error, 'EISDIR', 'EPERM') || !isFolder(folder, name)) throw error;
   }
   if (depth > MAX_DEPTH) throw new Error(`${name} lies deeper than ${MAX_DEPTH} folders`);
-  inSubfolder(folder, name, (inner) => eachName(inner, (each) => removeAll(inner, each, depth + 1)));
+  inSubfolder(folder, name, (inner) =>
+    eachName(inner, (each) => removeAll(inner, each, depth + 1)),
+  );
   fs.rmdirSync(pathIn(folder, name));
 }
 
@@ -134,7 +142,12 @@ export function finishFile(fd: number, mode: number): void {
 }
 
 /** Creates a file with the bytes that `fill` writes. */
-export function writeWhole(folder: Folder, name: string, mode: number, fill: (write: (piece: Uint8Array) => void) => void): void {
+export function writeWhole(
+  folder: Folder,
+  name: string,
+  mode: number,
+  fill: (write: (piece: Uint8Array) => void) => void,
+): void {
   using file = createFile(folder, name);
   fill((piece) => writePiece(file.fd, piece));
   finishFile(file.fd, mode);
@@ -178,7 +191,8 @@ export function digestOf(folder: Folder, name: string): string {
   return hash.digest('hex');
 }
 
-const CHANGED_BY_OTHER_CONTAINER = 'something else in the pod changes what the sidecar makes there: let it mount the volume readOnly';
+const CHANGED_BY_OTHER_CONTAINER =
+  'something else in the pod changes what the sidecar makes there: let it mount the volume readOnly';
 
 const ADVICE: Readonly<Record<string, string>> = {
   ENOSPC: 'its sizeLimit or its inodes are used up: restart the pod, or make it larger',

@@ -8,8 +8,13 @@ import { injectedVolumes, wantedOf } from '../testing/volume.ts';
 import { collectGarbage, findDamage, readText } from './volume-folders.ts';
 
 const NOW = new Date('2026-11-24T22:48:33Z');
-const conf = (more: object = {}) => ({ name: 'conf', sources: [{ source: 'configmaps/web', ...more }] });
-const items = (...all: [key: string, path: string, mode?: number][]) => ({ items: all.map(([key, path, mode]) => ({ key, path, mode })) });
+const conf = (more: object = {}) => ({
+  name: 'conf',
+  sources: [{ source: 'configmaps/web', ...more }],
+});
+const items = (...all: [key: string, path: string, mode?: number][]) => ({
+  items: all.map(([key, path, mode]) => ({ key, path, mode })),
+});
 
 describe('a volume shows', () => {
   test('every key of its source where it names none, with its mode', (t) => {
@@ -31,7 +36,9 @@ describe('a volume shows', () => {
       ['sites/deep/a.conf', 'sites/b.conf', 'again'].map((path) => read('conf', path)),
       ['A', 'B', 'B'],
     );
-    const modes = ['sites/deep/a.conf', 'sites/b.conf', 'sites/', 'sites/deep/'].map((path) => fs.lstatSync(at('conf', path)).mode & 0o777);
+    const modes = ['sites/deep/a.conf', 'sites/b.conf', 'sites/', 'sites/deep/'].map(
+      (path) => fs.lstatSync(at('conf', path)).mode & 0o777,
+    );
     assert.deepEqual(modes, [0o400, 0o644, 0o755, 0o755]);
     assert.deepEqual([findDamage(folders, placed), areInPlace(folders, placed)], [null, true]);
     assert.equal(readText(folders, placed, 'configmaps/web', 'a'), 'A');
@@ -39,7 +46,13 @@ describe('a volume shows', () => {
 
   test('several sources, of which the later one wins a path', (t) => {
     const { put, folders, read, visible } = injectedVolumes(t, [
-      { name: 'all', sources: [{ source: 'configmaps/web' }, { source: 'secrets/tls', ...items(['key', 'a'], ['key', 'tls/key']) }] },
+      {
+        name: 'all',
+        sources: [
+          { source: 'configmaps/web' },
+          { source: 'secrets/tls', ...items(['key', 'a'], ['key', 'tls/key']) },
+        ],
+      },
     ]);
     swap(folders, put('r1', { 'configmaps/web': { a: 'A', b: 'B' }, 'secrets/tls': { key: 'K' } }));
     assert.deepEqual(visible('all'), ['a', 'b', 'tls']);
@@ -68,11 +81,22 @@ describe('a volume shows', () => {
 });
 
 describe('of what several volumes show', () => {
-  const two = [conf(), { name: 'other', sources: [{ source: 'configmaps/web', mode: 0o600, ...items(['a', 'x/a'], ['a', 'y']) }] }];
+  const two = [
+    conf(),
+    {
+      name: 'other',
+      sources: [{ source: 'configmaps/web', mode: 0o600, ...items(['a', 'x/a'], ['a', 'y']) }],
+    },
+  ];
 
   test('each file is fetched once', (t) => {
     const { folders, read } = injectedVolumes(t, two);
-    const { placed, missingFiles } = stage(folders, wantedOf('r1', { 'configmaps/web': { a: 'AA', b: 'B' } }), [], NOW);
+    const { placed, missingFiles } = stage(
+      folders,
+      wantedOf('r1', { 'configmaps/web': { a: 'AA', b: 'B' } }),
+      [],
+      NOW,
+    );
     assert.deepEqual(
       missingFiles.map(({ key }) => key),
       ['a', 'b'],
@@ -83,7 +107,10 @@ describe('of what several volumes show', () => {
       [false, false, true],
     );
     swap(folders, placed);
-    assert.deepEqual([read('conf', 'a'), read('other', 'x/a'), read('other', 'y'), findDamage(folders, placed)], ['AA', 'AA', 'AA', null]);
+    assert.deepEqual(
+      [read('conf', 'a'), read('other', 'x/a'), read('other', 'y'), findDamage(folders, placed)],
+      ['AA', 'AA', 'AA', null],
+    );
   });
 
   test('nothing is fetched that is on the disk: linked in its volume, and copied where that was lost', (t) => {
@@ -94,46 +121,79 @@ describe('of what several volumes show', () => {
       volume(name, `${all.find((each) => each.volume === name)?.name}/${path}`);
     fs.rmSync(kept(one, 'other', 'x/a'));
     fs.writeFileSync(kept(one, 'other', 'y'), 'X');
-    const { placed, missingFiles } = stage(folders, wantedOf('r2', { 'configmaps/web': { a: 'A', b: 'B', empty: '' } }), [one], NOW);
+    const { placed, missingFiles } = stage(
+      folders,
+      wantedOf('r2', { 'configmaps/web': { a: 'A', b: 'B', empty: '' } }),
+      [one],
+      NOW,
+    );
     assert.deepEqual(missingFiles, []);
     assert.match(findDamage(folders, one) ?? '', /^volume "other": "x\/a" is missing$/);
-    assert.equal(fs.statSync(kept(placed, 'conf', 'a')).ino, fs.statSync(kept(one, 'conf', 'a')).ino, 'linked');
+    assert.equal(
+      fs.statSync(kept(placed, 'conf', 'a')).ino,
+      fs.statSync(kept(one, 'conf', 'a')).ino,
+      'linked',
+    );
     swap(folders, placed);
-    assert.deepEqual([read('conf', 'a'), read('other', 'x/a'), read('other', 'y'), read('conf', 'empty')], ['A', 'A', 'A', '']);
+    assert.deepEqual(
+      [read('conf', 'a'), read('other', 'x/a'), read('other', 'y'), read('conf', 'empty')],
+      ['A', 'A', 'A', ''],
+    );
     assert.equal(fs.statSync(at('other', 'y')).mode & 0o777, 0o600);
   });
 
   test('what no volume shows is neither fetched nor kept, though it counts in the content', (t) => {
     const { folders } = injectedVolumes(t, [conf(items(['a', 'a']))]);
-    const wanted = wantedOf('r1', { 'configmaps/web': { a: 'A', hidden: 'H' }, 'secrets/tls': { key: 'K' } });
+    const wanted = wantedOf('r1', {
+      'configmaps/web': { a: 'A', hidden: 'H' },
+      'secrets/tls': { key: 'K' },
+    });
     const { placed, missingFiles } = stage(folders, wanted, [], NOW);
     assert.deepEqual([missingFiles.map(({ key }) => key), placed.content], [['a'], wanted.content]);
-    assert.throws(() => readText(folders, placed, 'configmaps/web', 'hidden'), /configmaps\/web\/hidden is shown by no volume of this pod/);
+    assert.throws(
+      () => readText(folders, placed, 'configmaps/web', 'hidden'),
+      /configmaps\/web\/hidden is shown by no volume of this pod/,
+    );
   });
 });
 
 describe('a volume whose sources the policy has no longer', () => {
   test('stays as it is', (t) => {
-    const { put, folders, read } = injectedVolumes(t, [conf(), { name: 'tls', sources: [{ source: 'secrets/tls' }] }]);
+    const { put, folders, read } = injectedVolumes(t, [
+      conf(),
+      { name: 'tls', sources: [{ source: 'secrets/tls' }] },
+    ]);
     swap(folders, put('r1', { 'configmaps/web': { a: 'A' }, 'secrets/tls': { key: 'K' } }));
     swap(folders, put('r2', { 'configmaps/web': { a: 'A2' } }));
     assert.deepEqual([read('conf', 'a'), read('tls', 'key')], ['A2', 'K']);
   });
 
   test('is refused where it never had files', (t) => {
-    const { put, folders } = injectedVolumes(t, [conf(), { name: 'tls', sources: [{ source: 'secrets/tls' }] }]);
+    const { put, folders } = injectedVolumes(t, [
+      conf(),
+      { name: 'tls', sources: [{ source: 'secrets/tls' }] },
+    ]);
     assert.throws(
       () => put('r1', { 'configmaps/web': { a: 'A' } }),
       /^Error: volume "tls": secret "tls" not found among the sources of the policy$/,
     );
-    const lenient = injectedVolumes(t, [{ name: 'tls', sources: [{ source: 'secrets/tls', optional: true }] }]);
+    const lenient = injectedVolumes(t, [
+      { name: 'tls', sources: [{ source: 'secrets/tls', optional: true }] },
+    ]);
     swap(lenient.folders, lenient.put('r1', { 'configmaps/web': { a: 'A' } }));
     assert.deepEqual(lenient.visible('tls'), []);
     assert.equal(folders.size, 2);
   });
 });
 
-const http = (key: string) => ({ kind: 'http', port: 1, path: '/', jsonPath: null, equals: { source: 'configmaps/web', key } }) as const;
+const http = (key: string) =>
+  ({
+    kind: 'http',
+    port: 1,
+    path: '/',
+    jsonPath: null,
+    equals: { source: 'configmaps/web', key },
+  }) as const;
 
 for (const [title, volume, texts, because] of [
   [
@@ -157,14 +217,29 @@ for (const [title, volume, texts, because] of [
 ] as const) {
   test(`refused is ${title}, and nothing is left`, (t) => {
     const { folders, list } = injectedVolumes(t, [volume]);
-    const handle = { kind: 'http', port: 1, path: '/', method: 'POST', headers: [], verify: http('version') } as const;
+    const handle = {
+      kind: 'http',
+      port: 1,
+      path: '/',
+      method: 'POST',
+      headers: [],
+      verify: http('version'),
+    } as const;
     const refusal = { message: because };
-    assert.throws(() => stage(folders, { ...wantedOf('r1', { 'configmaps/web': texts }), handle }, [], NOW), refusal);
+    assert.throws(
+      () => stage(folders, { ...wantedOf('r1', { 'configmaps/web': texts }), handle }, [], NOW),
+      refusal,
+    );
     assert.deepEqual(list('conf'), []);
   });
 }
 
 test('a Secret’s missing key is told of in the kubelet’s words for Secrets', (t) => {
-  const { put } = injectedVolumes(t, [{ name: 'tls', sources: [{ source: 'secrets/tls', ...items(['tls.key', 'tls.key']) }] }]);
-  assert.throws(() => put('r1', { 'secrets/tls': {} }), /secret "tls" references non-existent secret key: tls\.key$/);
+  const { put } = injectedVolumes(t, [
+    { name: 'tls', sources: [{ source: 'secrets/tls', ...items(['tls.key', 'tls.key']) }] },
+  ]);
+  assert.throws(
+    () => put('r1', { 'secrets/tls': {} }),
+    /secret "tls" references non-existent secret key: tls\.key$/,
+  );
 });

@@ -22,7 +22,12 @@ export type VolumeSource = {
 export type Item = { readonly key: string; readonly path: string; readonly mode: number | null };
 
 /** The location of a file in a volume. `path` is relative to the volume, such as `sites/default.conf`. */
-export type FileLocation = { readonly volume: string; readonly path: string; readonly mode: number; readonly file: FileEntry };
+export type FileLocation = {
+  readonly volume: string;
+  readonly path: string;
+  readonly mode: number;
+  readonly file: FileEntry;
+};
 
 /** In a manifest written by hand, a volume has the name of its only source, such as `configmaps/web`. An injected pod uses the names in its spec. */
 export function isByHand({ name }: Volume): boolean {
@@ -30,23 +35,35 @@ export function isByHand({ name }: Volume): boolean {
 }
 
 /** Lists all locations of these files. If two sources of a volume have the same path, the later one wins, as with the kubelet. */
-export function locateFiles(volumes: readonly Volume[], files: readonly FileEntry[]): FileLocation[] {
+export function locateFiles(
+  volumes: readonly Volume[],
+  files: readonly FileEntry[],
+): FileLocation[] {
   const bySource = Map.groupBy(files, ({ source }) => source);
   return volumes.flatMap(({ name, sources }) => {
     const locations = new Map<string, FileLocation>();
     for (const volumeSource of sources)
-      for (const location of locateSourceFiles(volumeSource, bySource.get(volumeSource.source) ?? []))
+      for (const location of locateSourceFiles(
+        volumeSource,
+        bySource.get(volumeSource.source) ?? [],
+      ))
         locations.set(location.path, { volume: name, ...location });
     return [...locations.values()];
   });
 }
 
-function locateSourceFiles({ mode, items }: VolumeSource, files: readonly FileEntry[]): Omit<FileLocation, 'volume'>[] {
-  if (items === null) return files.map((file) => ({ path: file.key, mode: mode ?? file.mode, file }));
+function locateSourceFiles(
+  { mode, items }: VolumeSource,
+  files: readonly FileEntry[],
+): Omit<FileLocation, 'volume'>[] {
+  if (items === null)
+    return files.map((file) => ({ path: file.key, mode: mode ?? file.mode, file }));
   const byKey = new Map(files.map((file) => [file.key, file]));
   return items.flatMap((item) => {
     const file = byKey.get(item.key);
-    return file === undefined ? [] : [{ path: item.path, mode: item.mode ?? mode ?? file.mode, file }];
+    return file === undefined
+      ? []
+      : [{ path: item.path, mode: item.mode ?? mode ?? file.mode, file }];
   });
 }
 
@@ -66,7 +83,9 @@ export function parentFolders(locations: readonly FileLocation[]): string[] {
 
 /** A pod cannot start while a required source is missing. */
 export function isRequired(volumes: readonly Volume[], source: SourcePath): boolean {
-  return volumes.some(({ sources }) => sources.some((volumeSource) => volumeSource.source === source && !volumeSource.optional));
+  return volumes.some(({ sources }) =>
+    sources.some((volumeSource) => volumeSource.source === source && !volumeSource.optional),
+  );
 }
 
 /** Uses the kubelet's words: `configmap "web" not found`. */
@@ -92,7 +111,11 @@ export type RevisionFiles = {
 };
 
 /** Explains why the pod's volumes cannot hold these files, or returns null. `changingVolumes` are the volumes that will change. */
-export function findMismatch(volumes: readonly Volume[], changingVolumes: readonly Volume[], wanted: RevisionFiles): string | null {
+export function findMismatch(
+  volumes: readonly Volume[],
+  changingVolumes: readonly Volume[],
+  wanted: RevisionFiles,
+): string | null {
   const locations = locateFiles(volumes, wanted.files);
   return (
     findInvalidFile(volumes, wanted) ??
@@ -102,7 +125,10 @@ export function findMismatch(volumes: readonly Volume[], changingVolumes: readon
   );
 }
 
-function findInvalidFile(volumes: readonly Volume[], { files, sources }: RevisionFiles): string | null {
+function findInvalidFile(
+  volumes: readonly Volume[],
+  { files, sources }: RevisionFiles,
+): string | null {
   const seen = new Set<string>();
   for (const { source, key } of files) {
     const wrong = findKeyError(key);
@@ -122,7 +148,8 @@ function findMissing(volumes: readonly Volume[], { files, sources }: RevisionFil
   for (const volume of volumes.filter((each) => !isByHand(each))) {
     const prefix = `volume ${JSON.stringify(volume.name)}:`;
     for (const { source, items } of volume.sources.filter(({ optional }) => !optional)) {
-      if (!sources.includes(source)) return `${prefix} ${describeMissingSource(source)} among the sources of the policy`;
+      if (!sources.includes(source))
+        return `${prefix} ${describeMissingSource(source)} among the sources of the policy`;
       const missing = items?.find(({ key }) => !keys.has(`${source}/${key}`));
       if (missing !== undefined) return `${prefix} ${describeMissingKey(source, missing.key)}`;
     }
@@ -132,7 +159,11 @@ function findMissing(volumes: readonly Volume[], { files, sources }: RevisionFil
 
 /** One path cannot be a file and a folder. */
 function findPathConflict(locations: readonly FileLocation[]): string | null {
-  const folders = new Set(locations.flatMap((location) => parentFolders([location]).map((folder) => `${location.volume}/${folder}`)));
+  const folders = new Set(
+    locations.flatMap((location) =>
+      parentFolders([location]).map((folder) => `${location.volume}/${folder}`),
+    ),
+  );
   const conflict = locations.find(({ volume, path }) => folders.has(`${volume}/${path}`));
   return conflict === undefined
     ? null
@@ -140,9 +171,13 @@ function findPathConflict(locations: readonly FileLocation[]): string | null {
 }
 
 /** `verify` may expect the app to answer with the value of a key. The app cannot do that if no volume has the key. */
-function findUnmountedVerifyKey(locations: readonly FileLocation[], { files, handle }: RevisionFiles): string | null {
+function findUnmountedVerifyKey(
+  locations: readonly FileLocation[],
+  { files, handle }: RevisionFiles,
+): string | null {
   const verify = handle?.verify;
-  if (verify?.kind !== 'http' || verify.equals === 'Revision' || verify.equals === null) return null;
+  if (verify?.kind !== 'http' || verify.equals === 'Revision' || verify.equals === null)
+    return null;
   const { source, key } = verify.equals;
   const isVerifyKey = (file: FileEntry) => file.source === source && file.key === key;
   if (!files.some(isVerifyKey) || locations.some(({ file }) => isVerifyKey(file))) return null;
@@ -153,7 +188,9 @@ function findUnmountedVerifyKey(locations: readonly FileLocation[], { files, han
 export function findKeyError(key: string): string | null {
   const quoted = JSON.stringify(key.slice(0, 80));
   if (key.length === 0 || key.length > 253) return `key ${quoted} must have 1 to 253 characters`;
-  if (!/^[-._a-zA-Z0-9]+$/.test(key)) return `key ${quoted} must consist of letters, digits, '-', '_' and '.'`;
-  if (key === '.' || key.startsWith('..')) return `key ${quoted} must not be '.' or begin with '..'`;
+  if (!/^[-._a-zA-Z0-9]+$/.test(key))
+    return `key ${quoted} must consist of letters, digits, '-', '_' and '.'`;
+  if (key === '.' || key.startsWith('..'))
+    return `key ${quoted} must not be '.' or begin with '..'`;
   return null;
 }

@@ -8,7 +8,11 @@ import { areInPlace, swap } from './swap.ts';
 import { aPod } from '../testing/pod.ts';
 import { injectedVolumes } from '../testing/volume.ts';
 
-const conf = (mountPoints: readonly string[]) => ({ name: 'conf', sources: [{ source: 'configmaps/web' }], mountPoints });
+const conf = (mountPoints: readonly string[]) => ({
+  name: 'conf',
+  sources: [{ source: 'configmaps/web' }],
+  mountPoints,
+});
 
 /** A volume in which something is mounted there. `make` answers with what could not be made. */
 function mountedIn(t: TestContext, ...mountPoints: string[]) {
@@ -26,7 +30,8 @@ test('each folder that something is mounted on is there, also after a restart, a
   assert.deepEqual([make(), make()], [[], []]);
   const folders = fs.readdirSync(root, { recursive: true }).map(String);
   assert.deepEqual(folders.toSorted(), ['scratch', 'scratch/cache', 'scratch/more', 'tls']);
-  for (const folder of folders) assert.equal(fs.statSync(path.join(root, folder)).mode & 0o777, 0o755);
+  for (const folder of folders)
+    assert.equal(fs.statSync(path.join(root, folder)).mode & 0o777, 0o755);
 });
 
 const MEDDLED =
@@ -38,14 +43,19 @@ test('no folder is made behind a symlink that somebody put there: that is said, 
   const { root, make } = mountedIn(t, 'scratch/cache', 'tls');
   fs.symlinkSync(outside, path.join(root, 'scratch'));
   assert.deepEqual(make(), [MEDDLED]);
-  assert.deepEqual([fs.readdirSync(outside), fs.readdirSync(root).toSorted()], [[], ['scratch', 'tls']]);
+  assert.deepEqual(
+    [fs.readdirSync(outside), fs.readdirSync(root).toSorted()],
+    [[], ['scratch', 'tls']],
+  );
 });
 
 test('a sidecar that cannot make such a folder says so, and starts', async (t) => {
   const pod = await aPod(['conf']);
   t.after(() => pod.close());
   fs.writeFileSync(pod.file('conf', 'scratch'), '');
-  const sidecar = await pod.start({ FLEETRELOAD_VOLUMES: JSON.stringify([conf(['scratch/cache'])]) });
+  const sidecar = await pod.start({
+    FLEETRELOAD_VOLUMES: JSON.stringify([conf(['scratch/cache'])]),
+  });
   const said = sidecar.log().map(({ level, msg }) => [level, msg]);
   assert.deepEqual(said.slice(0, 1), [['error', MEDDLED]]);
   assert.ok(said.some(([, msg]) => msg === 'started'));
@@ -56,10 +66,17 @@ test('what is mounted at the name of a key, or below it, hides that key, as with
   make();
   const one = put('r1', { 'configmaps/web': { tls: 'hidden', sites: 'hidden', a: 'A' } });
   swap(folders, one);
-  assert.deepEqual([areInPlace(folders, one), visible('conf'), read('conf', 'a')], [true, ['a', 'sites', 'tls'], 'A']);
+  assert.deepEqual(
+    [areInPlace(folders, one), visible('conf'), read('conf', 'a')],
+    [true, ['a', 'sites', 'tls'], 'A'],
+  );
   swap(folders, put('r2', { 'configmaps/web': { tls: 'hidden still', a: 'A2' } }));
   assert.deepEqual(
-    [fs.readdirSync(path.join(root, 'tls')), fs.readdirSync(path.join(root, 'sites')), read('conf', 'a')],
+    [
+      fs.readdirSync(path.join(root, 'tls')),
+      fs.readdirSync(path.join(root, 'sites')),
+      read('conf', 'a'),
+    ],
     [[], ['cache'], 'A2'],
   );
 });

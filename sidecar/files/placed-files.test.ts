@@ -18,10 +18,16 @@ describe('files are laid out', () => {
     swap(folders, placed);
     const [folder = ''] = placed.folders.map(({ name }) => name);
     assert.match(folder, /^\.\.2026_11_24_22_48_33\.\w+$/);
-    assert.deepEqual(list('configmaps/web'), [folder, '..data', '..revision', 'a.conf', 'b.conf'].toSorted());
+    assert.deepEqual(
+      list('configmaps/web'),
+      [folder, '..data', '..revision', 'a.conf', 'b.conf'].toSorted(),
+    );
     assert.equal(fs.readlinkSync(at('configmaps/web', '..data')), folder);
     assert.equal(fs.readlinkSync(at('configmaps/web', 'a.conf')), '..data/a.conf');
-    assert.deepEqual([read('configmaps/web', 'a.conf'), read('configmaps/web', '..revision')], ['A', 'r1']);
+    assert.deepEqual(
+      [read('configmaps/web', 'a.conf'), read('configmaps/web', '..revision')],
+      ['A', 'r1'],
+    );
     assert.equal(fs.statSync(at('configmaps/web', 'a.conf')).mode & 0o777, 0o644);
     assert.equal(fs.statSync(at('configmaps/web', folder)).mode & 0o777, 0o755);
     assert.equal(areInPlace(folders, placed), true);
@@ -39,7 +45,8 @@ describe('files are laid out', () => {
       large: Buffer.alloc(1024 * 1024, 7),
     };
     swap(folders, put('r1', web(bytes)));
-    for (const [key, text] of Object.entries(bytes)) assert.deepEqual(fs.readFileSync(at('configmaps/web', key)), Buffer.from(text), key);
+    for (const [key, text] of Object.entries(bytes))
+      assert.deepEqual(fs.readFileSync(at('configmaps/web', key)), Buffer.from(text), key);
   });
 
   test('and a key that is removed really goes, while what others put there stays', (t) => {
@@ -59,9 +66,17 @@ describe('files are laid out', () => {
       fs.mkdirSync(at('configmaps/web', `${name}/deep/er`), { recursive: true });
     const placed = put('r1', web({ a: 'A' }));
     swap(folders, placed);
-    assert.deepEqual([read('configmaps/web', 'a'), read('configmaps/web', '..revision'), list('configmaps/web').length], ['A', 'r1', 4]);
+    assert.deepEqual(
+      [
+        read('configmaps/web', 'a'),
+        read('configmaps/web', '..revision'),
+        list('configmaps/web').length,
+      ],
+      ['A', 'r1', 4],
+    );
     fs.mkdirSync(at('configmaps/web', 'b'));
-    const because = /^Error: volume "configmaps\/web": a folder that is not the sidecar's is in the place of "b": remove it$/;
+    const because =
+      /^Error: volume "configmaps\/web": a folder that is not the sidecar's is in the place of "b": remove it$/;
     assert.throws(() => swap(folders, put('r2', web({ a: 'A2', b: 'B' }))), because);
     assert.equal(read('configmaps/web', 'a'), 'A');
   });
@@ -82,7 +97,12 @@ describe('what is on the disk already', () => {
     const one = put('r1', web({ a: 'A', b: 'B' }));
     const two = put('r2', web({ a: 'A', b: 'B2' }));
     swap(folders, two);
-    const { placed, missingFiles } = stage(folders, wantedOf('r3', web({ a: 'A', b: 'B', c: 'C', renamed: 'B2' })), [two, one], NOW);
+    const { placed, missingFiles } = stage(
+      folders,
+      wantedOf('r3', web({ a: 'A', b: 'B', c: 'C', renamed: 'B2' })),
+      [two, one],
+      NOW,
+    );
     assert.deepEqual(
       missingFiles.map(({ key }) => key),
       ['c'],
@@ -104,7 +124,12 @@ describe('what is on the disk already', () => {
     fs.writeFileSync(volume('configmaps/web', `${folder}/a`), 'X');
     fs.rmSync(volume('configmaps/web', `${folder}/b`));
     fs.symlinkSync('/etc/hostname', volume('configmaps/web', `${folder}/b`));
-    const { missingFiles } = stage(folders, wantedOf('r1', web({ a: 'A', b: 'B', c: 'C' })), [one], NOW);
+    const { missingFiles } = stage(
+      folders,
+      wantedOf('r1', web({ a: 'A', b: 'B', c: 'C' })),
+      [one],
+      NOW,
+    );
     assert.deepEqual(
       missingFiles.map(({ key }) => key),
       ['a', 'b'],
@@ -117,10 +142,18 @@ describe('what is on the disk already', () => {
     const one = put('r1', { 'secrets/db': { password: 'hunter2' } });
     swap(folders, one);
     fs.truncateSync(volume('secrets/db', `${one.folders[0]?.name}/password`), 2 ** 43);
-    const { missingFiles } = stage(folders, wantedOf('r2', { 'secrets/db': { password: 'hunter2' } }), [one], NOW);
+    const { missingFiles } = stage(
+      folders,
+      wantedOf('r2', { 'secrets/db': { password: 'hunter2' } }),
+      [one],
+      NOW,
+    );
     assert.equal(missingFiles.length, 1);
     assert.match(findDamage(folders, one) ?? '', /"password" has 8796093022208 bytes, and had 7$/);
-    assert.throws(() => readText(folders, one, 'secrets/db', 'password'), /^Error: password is longer than a revision may be$/);
+    assert.throws(
+      () => readText(folders, one, 'secrets/db', 'password'),
+      /^Error: password is longer than a revision may be$/,
+    );
   });
 
   test('is collected but for what is kept or in place', (t) => {
@@ -129,7 +162,10 @@ describe('what is on the disk already', () => {
     assert.ok(one && two && three);
     swap(folders, three);
     collectGarbage(folders, [two]);
-    assert.deepEqual(kept('configmaps/web').toSorted(), [two, three].flatMap(({ folders: [folder] }) => folder?.name ?? []).toSorted());
+    assert.deepEqual(
+      kept('configmaps/web').toSorted(),
+      [two, three].flatMap(({ folders: [folder] }) => folder?.name ?? []).toSorted(),
+    );
   });
 });
 
@@ -157,7 +193,10 @@ describe('a file is refused', () => {
       () => stage(folders, wantedOf('r1', { 'secrets/tls': { a: 'A' } }), [], NOW),
       /secrets\/tls has no folder in this pod: mount/,
     );
-    assert.throws(() => stage(folders, { ...wantedOf('r1', web({ a: 'A' })), sources: [] }, [], NOW), /not among the sources/);
+    assert.throws(
+      () => stage(folders, { ...wantedOf('r1', web({ a: 'A' })), sources: [] }, [], NOW),
+      /not among the sources/,
+    );
   });
 
   test('that comes with other bytes, with more, or twice', (t) => {
@@ -167,7 +206,10 @@ describe('a file is refused', () => {
       const { placed, missingFiles } = stage(folders, wanted, [], NOW);
       return receive(folders, placed, missingFiles);
     };
-    assert.throws(() => begin().write(Buffer.from('XXXX')), /configmaps\/web\/a came with other bytes than were announced/);
+    assert.throws(
+      () => begin().write(Buffer.from('XXXX')),
+      /configmaps\/web\/a came with other bytes than were announced/,
+    );
     assert.throws(() => begin().write(Buffer.from('AAAAB')), /came with more than its 4 bytes/);
     const receiver = begin();
     assert.deepEqual(
@@ -175,7 +217,10 @@ describe('a file is refused', () => {
       [false, false, true],
     );
     assert.throws(() => receiver.write(Buffer.from('B')), /more bytes came than were asked for/);
-    const twice = { ...wanted, files: [entryOf('configmaps/web', 'c', ''), entryOf('configmaps/web', 'c', '')] };
+    const twice = {
+      ...wanted,
+      files: [entryOf('configmaps/web', 'c', ''), entryOf('configmaps/web', 'c', '')],
+    };
     assert.throws(() => stage(folders, twice, [], NOW), /configmaps\/web: key "c" is there twice/);
   });
 });
@@ -202,6 +247,9 @@ describe('nothing leads out of the folder', () => {
     fs.writeFileSync(outside, 'precious');
     fs.symlinkSync(outside, at('configmaps/web', 'a'));
     swap(folders, put('r1', web({ a: 'A' })));
-    assert.deepEqual([read('configmaps/web', 'a'), fs.readFileSync(outside, 'utf8')], ['A', 'precious']);
+    assert.deepEqual(
+      [read('configmaps/web', 'a'), fs.readFileSync(outside, 'utf8')],
+      ['A', 'precious'],
+    );
   });
 });

@@ -32,26 +32,51 @@ test('what injection writes is read as it is meant', () => {
   ]);
 });
 
-const source = (more: object) => JSON.stringify([{ name: 'conf', sources: [{ source: 'configmaps/web', ...more }] }]);
+const source = (more: object) =>
+  JSON.stringify([{ name: 'conf', sources: [{ source: 'configmaps/web', ...more }] }]);
 for (const [title, text, because] of [
   ['no JSON', '[{', /it is no JSON/],
   ['no list', '{}', /volumes must be a list, not \{\}/],
   ['an empty list', '[]', /names no volume/],
-  ['a volume whose name leads elsewhere', '[{"name":"../x","sources":[]}]', /a volume has the name "\.\.\/x"/],
+  [
+    'a volume whose name leads elsewhere',
+    '[{"name":"../x","sources":[]}]',
+    /a volume has the name "\.\.\/x"/,
+  ],
   ['a volume without sources', '[{"name":"x","sources":[]}]', /volume x has no sources/],
   [
     'a mount point that leads elsewhere',
     '[{"name":"x","mountPoints":["a/../../b"],"sources":[{"source":"secrets/a"}]}]',
     /volume x: mount point "a\/..\/..\/b": .* must not contain '\.\.'/,
   ],
-  ['a mount point that is no path', '[{"name":"x","mountPoints":[7],"sources":[{"source":"secrets/a"}]}]', /mount point 7: it is no path/],
-  ['the same volume twice', source({}).replace(/^\[(.*)\]$/, '[$1,$1]'), /volume conf is there twice/],
-  ['a source of no known kind', source({ source: 'pods/x' }), /source "pods\/x" is no configmaps\/NAME/],
-  ['a source that leads elsewhere', source({ source: 'configmaps/../x' }), /is no configmaps\/NAME/],
+  [
+    'a mount point that is no path',
+    '[{"name":"x","mountPoints":[7],"sources":[{"source":"secrets/a"}]}]',
+    /mount point 7: it is no path/,
+  ],
+  [
+    'the same volume twice',
+    source({}).replace(/^\[(.*)\]$/, '[$1,$1]'),
+    /volume conf is there twice/,
+  ],
+  [
+    'a source of no known kind',
+    source({ source: 'pods/x' }),
+    /source "pods\/x" is no configmaps\/NAME/,
+  ],
+  [
+    'a source that leads elsewhere',
+    source({ source: 'configmaps/../x' }),
+    /is no configmaps\/NAME/,
+  ],
   ['a mode beyond 0777', source({ mode: 0o1000 }), /mode 512 must be 0 to 511/],
   ['optional as a word', source({ optional: 'yes' }), /has optional "yes"/],
   ['an item without a path', source({ items: [{ key: 'a' }] }), /an item needs a key and a path/],
-  ['an item that leads elsewhere', source({ items: [{ key: 'a', path: 'x/../../y' }] }), /must not contain '\.\.'/],
+  [
+    'an item that leads elsewhere',
+    source({ items: [{ key: 'a', path: 'x/../../y' }] }),
+    /must not contain '\.\.'/,
+  ],
 ] as const) {
   test(`FLEETRELOAD_VOLUMES is refused as ${title}`, () => {
     assert.throws(() => parseVolumes(text), because);

@@ -10,10 +10,13 @@ import type { SourcePath } from '../../lib/protocol/protocol.ts';
 /** Finds the volumes of a manifest written by hand: one for each folder `configmaps/NAME` or `secrets/NAME` below `root`. */
 export function volumesByHand(root: string, optional: ReadonlySet<string>): Volume[] {
   const namesIn = (folder: string) => (fs.existsSync(folder) ? fs.readdirSync(folder) : []);
-  const names = ['configmaps', 'secrets'].flatMap((kind) => namesIn(path.join(root, kind)).map((name) => `${kind}/${name}`));
-  return names
-    .filter(isSourcePath)
-    .map((source) => ({ name: source, sources: [{ source, optional: optional.has(source), mode: null, items: null }] }));
+  const names = ['configmaps', 'secrets'].flatMap((kind) =>
+    namesIn(path.join(root, kind)).map((name) => `${kind}/${name}`),
+  );
+  return names.filter(isSourcePath).map((source) => ({
+    name: source,
+    sources: [{ source, optional: optional.has(source), mode: null, items: null }],
+  }));
 }
 
 /** Parses FLEETRELOAD_VOLUMES, which the webhook sets. Throws on any error, because a pod must not start with only some of its files. */
@@ -32,10 +35,14 @@ function parseVolume(value: unknown): Volume {
   const { name, sources, mountPoints, alone } = requireObject(value, 'a volume');
   if (typeof name !== 'string' || !/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/.test(name))
     throw invalidVolumes(`a volume has the name ${describeValue(name)}`);
-  const parsedSources = requireList(sources, `the sources of volume ${name}`).map((each) => parseSource(each, name));
+  const parsedSources = requireList(sources, `the sources of volume ${name}`).map((each) =>
+    parseSource(each, name),
+  );
   if (parsedSources.length === 0) throw invalidVolumes(`volume ${name} has no sources`);
   const pathsFrom = (value: unknown, what: string) =>
-    requireList(value, `the ${what}s of volume ${name}`).map((each) => parsePath(each, `volume ${name}: ${what}`));
+    requireList(value, `the ${what}s of volume ${name}`).map((each) =>
+      parsePath(each, `volume ${name}: ${what}`),
+    );
   return {
     name,
     sources: parsedSources,
@@ -46,23 +53,39 @@ function parseVolume(value: unknown): Volume {
 
 function parsePath(value: unknown, where: string): string {
   const because = typeof value === 'string' ? findPathError(value) : 'it is no path';
-  if (typeof value !== 'string' || because !== null) throw invalidVolumes(`${where} ${describeValue(value)}: ${because}`);
+  if (typeof value !== 'string' || because !== null)
+    throw invalidVolumes(`${where} ${describeValue(value)}: ${because}`);
   return cleanPath(value);
 }
 
 function parseSource(value: unknown, volume: string): VolumeSource {
-  const { source, optional = false, mode, items } = requireObject(value, `a source of volume ${volume}`);
+  const {
+    source,
+    optional = false,
+    mode,
+    items,
+  } = requireObject(value, `a source of volume ${volume}`);
   const where = `volume ${volume}: source ${describeValue(source)}`;
-  if (typeof source !== 'string' || !isSourcePath(source)) throw invalidVolumes(`${where} is no configmaps/NAME or secrets/NAME`);
-  if (typeof optional !== 'boolean') throw invalidVolumes(`${where} has optional ${describeValue(optional)}`);
-  const itemList = requireList(items ?? [], `${where}: its items`).map((each) => parseItem(each, where));
+  if (typeof source !== 'string' || !isSourcePath(source))
+    throw invalidVolumes(`${where} is no configmaps/NAME or secrets/NAME`);
+  if (typeof optional !== 'boolean')
+    throw invalidVolumes(`${where} has optional ${describeValue(optional)}`);
+  const itemList = requireList(items ?? [], `${where}: its items`).map((each) =>
+    parseItem(each, where),
+  );
   // An empty list of items means all keys, as it does for the kubelet.
-  return { source, optional, mode: parseMode(mode, where) ?? 0o644, items: itemList.length === 0 ? null : itemList };
+  return {
+    source,
+    optional,
+    mode: parseMode(mode, where) ?? 0o644,
+    items: itemList.length === 0 ? null : itemList,
+  };
 }
 
 function parseItem(value: unknown, where: string): Item {
   const { key, path: itemPath, mode } = requireObject(value, `${where}: an item`);
-  if (typeof key !== 'string' || typeof itemPath !== 'string') throw invalidVolumes(`${where}: an item needs a key and a path`);
+  if (typeof key !== 'string' || typeof itemPath !== 'string')
+    throw invalidVolumes(`${where}: an item needs a key and a path`);
   const because = findKeyError(key) ?? findPathError(itemPath);
   if (because !== null) throw invalidVolumes(`${where}: ${because}`);
   return { key, path: cleanPath(itemPath), mode: parseMode(mode, where) };
@@ -76,12 +99,14 @@ function parseMode(mode: unknown, where: string): number | null {
 }
 
 function requireObject(value: unknown, what: string): Record<string, unknown> {
-  if (!isObject(value) || Array.isArray(value)) throw invalidVolumes(`${what} is ${describeValue(value)}`);
+  if (!isObject(value) || Array.isArray(value))
+    throw invalidVolumes(`${what} is ${describeValue(value)}`);
   return value;
 }
 
 function requireList(value: unknown, what: string): unknown[] {
-  if (!Array.isArray(value)) throw invalidVolumes(`${what} must be a list, not ${describeValue(value)}`);
+  if (!Array.isArray(value))
+    throw invalidVolumes(`${what} must be a list, not ${describeValue(value)}`);
   return value;
 }
 
@@ -90,7 +115,9 @@ function describeValue(value: unknown): string {
 }
 
 function invalidVolumes(because: string): Error {
-  return new Error(`FLEETRELOAD_VOLUMES cannot be used: ${because}. Injection writes it: make the pod anew`);
+  return new Error(
+    `FLEETRELOAD_VOLUMES cannot be used: ${because}. Injection writes it: make the pod anew`,
+  );
 }
 
 /** Checks an item's path by the kubelet's rules. Returns an error message, or null. */
@@ -102,9 +129,11 @@ export function findPathError(path: string): string | null {
   if (names[0] === undefined) return `path ${quoted} must name a file`;
   if (names[0].startsWith('..')) return `path ${quoted} must not start with '..'`;
   if (path.includes('\0')) return `path ${quoted} must not have a NUL`;
-  if (names.some((name) => Buffer.byteLength(name) > 255)) return `path ${quoted} must have names of at most 255 bytes`;
+  if (names.some((name) => Buffer.byteLength(name) > 255))
+    return `path ${quoted} must have names of at most 255 bytes`;
   if (Buffer.byteLength(path) > 4096) return `path ${quoted} must have at most 4096 bytes`;
-  if (names.length > MAX_DEPTH) return `path ${quoted} must go through fewer than ${MAX_DEPTH} folders`;
+  if (names.length > MAX_DEPTH)
+    return `path ${quoted} must go through fewer than ${MAX_DEPTH} folders`;
   return null;
 }
 
@@ -121,6 +150,8 @@ function splitPath(path: string): string[] {
 export function isSourcePath(path: string): path is SourcePath {
   return (
     path.length <= 253 + 'configmaps/'.length &&
-    /^(configmaps|secrets)\/[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$/.test(path)
+    /^(configmaps|secrets)\/[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$/.test(
+      path,
+    )
   );
 }

@@ -38,7 +38,8 @@ test('a reader who polls as fast as it can through 1,000 swaps sees each source 
     collectGarbage(folders, [placed]);
     if (swaps % 20 !== 0) continue;
     // The sidecar waits some time before it deletes what the app saw; here, until the reader has read to its end.
-    for (const since = polls(); polls() < since + 2; ) await setImmediate(null, { signal: t.signal });
+    for (const since = polls(); polls() < since + 2; )
+      await setImmediate(null, { signal: t.signal });
     deleteReplacedFiles(folders);
   }
   Atomics.store(shared, STOP, 1);

@@ -23,8 +23,23 @@ import {
   finishFile,
   withVolumeErrors,
 } from './folder.ts';
-import { parentFolders, isByHand, type FileLocation, findMismatch, type Volume, type RevisionFiles } from './layout.ts';
-import { atLocation, DATA, type OpenVolume, getVolume, type Folders, inRevisionFolder, locateRevision } from './volume-folders.ts';
+import {
+  parentFolders,
+  isByHand,
+  type FileLocation,
+  findMismatch,
+  type Volume,
+  type RevisionFiles,
+} from './layout.ts';
+import {
+  atLocation,
+  DATA,
+  type OpenVolume,
+  getVolume,
+  type Folders,
+  inRevisionFolder,
+  locateRevision,
+} from './volume-folders.ts';
 import type { DiskRevision } from '../state/journal.ts';
 import type { FileEntry } from '../../lib/protocol/protocol.ts';
 
@@ -37,7 +52,12 @@ export const REVISION_FILE = '..revision';
  * Creates a timestamped folder in each volume, and fills it with the files that `storedRevisions` already have.
  * The result's `missingFiles` has the files that must be fetched from the operator. On an error it removes the folders, and throws.
  */
-export function stage(folders: Folders, wanted: WantedRevision, storedRevisions: readonly DiskRevision[], now: Date) {
+export function stage(
+  folders: Folders,
+  wanted: WantedRevision,
+  storedRevisions: readonly DiskRevision[],
+  now: Date,
+) {
   const volumes = [...folders.values()].filter((volume) => isAffected(volume, wanted));
   const mismatch = findMismatch([...folders.values()], volumes, wanted);
   if (mismatch !== null) throw new Error(mismatch);
@@ -45,7 +65,8 @@ export function stage(folders: Folders, wanted: WantedRevision, storedRevisions:
   const createdFolders: { volume: string; name: string }[] = [];
   const placed: DiskRevision = { content, revision, files, folders: createdFolders };
   try {
-    for (const volume of volumes) createdFolders.push({ volume: volume.name, name: makeFolder(volume, now) });
+    for (const volume of volumes)
+      createdFolders.push({ volume: volume.name, name: makeFolder(volume, now) });
     for (const volume of volumes) prepareFolder(folders, placed, volume);
     const missingFiles = reuseFiles(folders, placed, storedRevisions);
     if (missingFiles.length === 0) syncFolders(folders, placed);
@@ -64,7 +85,9 @@ function isAffected(volume: OpenVolume, { sources }: RevisionFiles): boolean {
 
 function makeFolder(folder: Volume & Folder, now: Date): string {
   const timestamp = now.toISOString().slice(0, 19).replace(/[-T:]/g, '_');
-  return withVolumeErrors(folder.name, () => fs.mkdtempSync(pathIn(folder, `..${timestamp}.`))).slice(pathIn(folder, '').length);
+  return withVolumeErrors(folder.name, () =>
+    fs.mkdtempSync(pathIn(folder, `..${timestamp}.`)),
+  ).slice(pathIn(folder, '').length);
 }
 
 /** Creates the subfolders and the revision file. */
@@ -74,7 +97,8 @@ function prepareFolder(folders: Folders, placed: DiskRevision, volume: Volume & 
   const mode = 0o755 | (fs.fstatSync(volume.fd).mode & 0o2000);
   inRevisionFolder(folders, placed, volume.name, (inner) => {
     fs.fchmodSync(inner.fd, mode);
-    if (revision !== null) writeWhole(inner, REVISION_FILE, 0o644, (write) => write(Buffer.from(revision)));
+    if (revision !== null)
+      writeWhole(inner, REVISION_FILE, 0o644, (write) => write(Buffer.from(revision)));
     for (const path of parentFolders(locateRevision(folders, placed, volume.name))) {
       inParentFolder(inner, path, (into, name) => {
         fs.mkdirSync(pathIn(into, name), 0o700);
@@ -89,7 +113,9 @@ function syncFolders(folders: Folders, placed: DiskRevision): void {
   for (const { volume } of placed.folders) {
     inRevisionFolder(folders, placed, volume, (inner) => {
       for (const path of parentFolders(locateRevision(folders, placed, volume)))
-        inParentFolder(inner, path, (into, name) => inSubfolder(into, name, ({ fd }) => fs.fsyncSync(fd)));
+        inParentFolder(inner, path, (into, name) =>
+          inSubfolder(into, name, ({ fd }) => fs.fsyncSync(fd)),
+        );
       fs.fsyncSync(inner.fd);
     });
     withVolumeErrors(volume, () => fs.fsyncSync(getVolume(folders, volume).fd));
@@ -99,29 +125,41 @@ function syncFolders(folders: Folders, placed: DiskRevision): void {
 /** Removes the staged folders. */
 export function discard(folders: Folders, placed: DiskRevision): void {
   // The folder may be gone, or another container may have put something into it. `collectGarbage` tries again later.
-  for (const { volume, name } of placed.folders) nullIfFails(() => removeAll(getVolume(folders, volume), name));
+  for (const { volume, name } of placed.folders)
+    nullIfFails(() => removeAll(getVolume(folders, volume), name));
 }
 
 /** A file that is on the disk. */
 type StoredFile = { readonly placed: DiskRevision; readonly location: FileLocation };
 
 /** Fills each location from equal files that are already on the disk. Returns the files that must be fetched, each one once. */
-function reuseFiles(folders: Folders, placed: DiskRevision, storedRevisions: readonly DiskRevision[]): FileEntry[] {
+function reuseFiles(
+  folders: Folders,
+  placed: DiskRevision,
+  storedRevisions: readonly DiskRevision[],
+): FileEntry[] {
   const storedByDigest = Map.groupBy(
-    storedRevisions.flatMap((from) => locateRevision(folders, from).map((location) => ({ placed: from, location }))),
+    storedRevisions.flatMap((from) =>
+      locateRevision(folders, from).map((location) => ({ placed: from, location })),
+    ),
     ({ location }) => location.file.sha256,
   );
   const locations = Map.groupBy(locateRevision(folders, placed), ({ file }) => file);
   return [...locations].flatMap(([file, fileLocations]) => {
     if (file.bytes === 0) {
       for (const location of fileLocations)
-        atLocation(folders, placed, location, (into, name) => writeWhole(into, name, location.mode, () => undefined));
+        atLocation(folders, placed, location, (into, name) =>
+          writeWhole(into, name, location.mode, () => undefined),
+        );
       return [];
     }
     const equalFiles = storedByDigest.get(file.sha256) ?? [];
     const reuseAt = (location: FileLocation) =>
       equalFiles
-        .toSorted((a, b) => Number(isLinkable(b.location, location)) - Number(isLinkable(a.location, location)))
+        .toSorted(
+          (a, b) =>
+            Number(isLinkable(b.location, location)) - Number(isLinkable(a.location, location)),
+        )
         .some((stored) => reuseFile(folders, stored, { placed, location }));
     if (fileLocations.every(reuseAt)) return [];
     // A fetched file is written to all its locations, so none may exist yet.
@@ -135,11 +173,13 @@ function reuseFile(folders: Folders, from: StoredFile, to: StoredFile): boolean 
   try {
     atLocation(folders, from.placed, from.location, (inner, stored) =>
       atLocation(folders, to.placed, to.location, (into, name) => {
-        if (isLinkable(from.location, to.location)) fs.linkSync(pathIn(inner, stored), pathIn(into, name));
+        if (isLinkable(from.location, to.location))
+          fs.linkSync(pathIn(inner, stored), pathIn(into, name));
         else writeWhole(into, name, to.location.mode, (write) => eachPiece(inner, stored, write));
       }),
     );
-    if (atLocation(folders, to.placed, to.location, digestOf) === to.location.file.sha256) return true;
+    if (atLocation(folders, to.placed, to.location, digestOf) === to.location.file.sha256)
+      return true;
   } catch (error) {
     // These errors would occur for any other file, too. Other errors mean that the stored file cannot be used.
     if (isCode(error, 'ENOSPC', 'EDQUOT', 'EROFS', 'EIO')) throw error;
@@ -156,13 +196,23 @@ function isLinkable(from: FileLocation, to: FileLocation): boolean {
 export type Receiver = ReturnType<typeof receive>;
 
 /** The file that is being written. `rest` is the number of bytes that are still to come. */
-type OpenFile = { readonly file: FileEntry; readonly location: FileLocation; readonly fd: number; readonly hash: Hash; rest: number };
+type OpenFile = {
+  readonly file: FileEntry;
+  readonly location: FileLocation;
+  readonly fd: number;
+  readonly hash: Hash;
+  rest: number;
+};
 
 /**
  * Writes incoming bytes to the disk in the order of `missingFiles`, and checks their digests.
  * A file with several locations is copied to each.
  */
-export function receive(folders: Folders, placed: DiskRevision, missingFiles: readonly FileEntry[]) {
+export function receive(
+  folders: Folders,
+  placed: DiskRevision,
+  missingFiles: readonly FileEntry[],
+) {
   const remainingFiles = [...missingFiles];
   const locations = Map.groupBy(locateRevision(folders, placed), ({ file }) => nameOf(file));
   let openFile: OpenFile | null = null;
@@ -174,14 +224,17 @@ export function receive(folders: Folders, placed: DiskRevision, missingFiles: re
     const file = remainingFiles.shift();
     if (file === undefined) throw new Error('more bytes came than were asked for');
     const location = locations.get(nameOf(file))?.[0];
-    if (location === undefined) throw new Error(`${nameOf(file)} is shown by no volume of this pod`);
+    if (location === undefined)
+      throw new Error(`${nameOf(file)} is shown by no volume of this pod`);
     const { fd } = atLocation(folders, placed, location, createFile);
     return { file, location, fd, hash: createHash('sha256'), rest: file.bytes };
   };
   const copyToOtherLocations = ({ file, location }: OpenFile): void => {
     for (const to of locations.get(nameOf(file)) ?? []) {
       if (to !== location && !reuseFile(folders, { placed, location }, { placed, location: to }))
-        throw new Error(`${nameOf(file)} was changed on the disk while it was copied to ${to.volume}`);
+        throw new Error(
+          `${nameOf(file)} was changed on the disk while it was copied to ${to.volume}`,
+        );
     }
   };
   /** Writes the next bytes of one file. Returns true once all files are complete, checked and synced. Throws on wrong bytes. */
@@ -213,11 +266,13 @@ export function receive(folders: Folders, placed: DiskRevision, missingFiles: re
 function appendPiece(openFile: OpenFile, piece: Uint8Array): void {
   const { file, location, fd, hash } = openFile;
   openFile.rest -= piece.length;
-  if (openFile.rest < 0) throw new Error(`${nameOf(file)} came with more than its ${file.bytes} bytes`);
+  if (openFile.rest < 0)
+    throw new Error(`${nameOf(file)} came with more than its ${file.bytes} bytes`);
   hash.update(piece);
   writePiece(fd, piece);
   if (openFile.rest > 0) return;
-  if (hash.digest('hex') !== file.sha256) throw new Error(`${nameOf(file)} came with other bytes than were announced`);
+  if (hash.digest('hex') !== file.sha256)
+    throw new Error(`${nameOf(file)} came with other bytes than were announced`);
   finishFile(fd, location.mode);
 }
 

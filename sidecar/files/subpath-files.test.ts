@@ -8,7 +8,11 @@ const ITEMS = [
   { key: 'a', path: 'a.conf', mode: 0o400 },
   { key: 'b', path: 'sites/b.conf' },
 ];
-const conf = { name: 'conf', sources: [{ source: 'configmaps/web', items: ITEMS, optional: true }], alone: ['a.conf', 'sites'] };
+const conf = {
+  name: 'conf',
+  sources: [{ source: 'configmaps/web', items: ITEMS, optional: true }],
+  alone: ['a.conf', 'sites'],
+};
 const web = (a: string, b = 'B') => ({ 'configmaps/web': { a, b } });
 
 test('a container that holds a file itself reads the new bytes, longer or shorter, and the file is never cut before it is written', (t) => {

@@ -40,7 +40,12 @@ import { topLevelNames, type Volume, type FileLocation } from './layout.ts';
 import { REVISION_FILE } from './staging.ts';
 
 /** A symlink that is created as `temporary`, and then renamed to `name`. */
-type Link = { readonly folder: Volume & Folder; readonly temporary: string; readonly name: string; readonly target: string };
+type Link = {
+  readonly folder: Volume & Folder;
+  readonly temporary: string;
+  readonly name: string;
+  readonly target: string;
+};
 
 /**
  * Points every volume at these files, one volume after the other. The links of removed keys are deleted.
@@ -60,27 +65,46 @@ export function swap(folders: Folders, placed: DiskRevision): void {
   // First the links are planned: `..data` of each volume, and one link for each key.
   const dataLinks = volumes
     .filter(({ folder, timestamped }) => linkTarget(folder, DATA) !== timestamped)
-    .map(({ folder, timestamped }) => ({ folder, temporary: DATA_TMP, name: DATA, target: timestamped }));
+    .map(({ folder, timestamped }) => ({
+      folder,
+      temporary: DATA_TMP,
+      name: DATA,
+      target: timestamped,
+    }));
   // The keys come last, so that no key points at a missing file.
-  const newKeyLinks = volumes.flatMap(({ folder, linkNames }) => withVolumeErrors(folder.name, () => keyLinks(folder, linkNames)));
+  const newKeyLinks = volumes.flatMap(({ folder, linkNames }) =>
+    withVolumeErrors(folder.name, () => keyLinks(folder, linkNames)),
+  );
   const links = [...dataLinks, ...newKeyLinks];
   // Everything that can fail on a full disk happens before the first rename.
-  for (const { root, timestamped } of outdated) withVolumeErrors(root.name, () => copyForApp(root, timestamped));
+  for (const { root, timestamped } of outdated)
+    withVolumeErrors(root.name, () => copyForApp(root, timestamped));
   createLinks(links);
-  for (const { root, timestamped } of outdated) withVolumeErrors(root.name, () => moveCopyToApp(root, timestamped));
+  for (const { root, timestamped } of outdated)
+    withVolumeErrors(root.name, () => moveCopyToApp(root, timestamped));
   for (const { folder, temporary, name } of links)
-    withVolumeErrors(folder.name, () => fs.renameSync(pathIn(folder, temporary), pathIn(folder, name)));
-  for (const { folder, linkNames } of volumes) withVolumeErrors(folder.name, () => removeStaleLinks(folder, linkNames));
+    withVolumeErrors(folder.name, () =>
+      fs.renameSync(pathIn(folder, temporary), pathIn(folder, name)),
+    );
+  for (const { folder, linkNames } of volumes)
+    withVolumeErrors(folder.name, () => removeStaleLinks(folder, linkNames));
   writeSubPathFiles(folders, placed);
 }
 
 /** True if every volume shows these files, undamaged. */
 export function areInPlace(folders: Folders, placed: DiskRevision): boolean {
   const appFolders = asAppSees(folders);
-  return placed.folders.every((each) => isShown(appFolders, placed, each)) && areSubPathFilesCurrent(folders, placed);
+  return (
+    placed.folders.every((each) => isShown(appFolders, placed, each)) &&
+    areSubPathFilesCurrent(folders, placed)
+  );
 }
 
-function isShown(appFolders: Folders, placed: DiskRevision, each: DiskRevision['folders'][number]): boolean {
+function isShown(
+  appFolders: Folders,
+  placed: DiskRevision,
+  each: DiskRevision['folders'][number],
+): boolean {
   const folder = appFolders.get(each.volume);
   if (folder === undefined) return false;
   const isIntact = () => findDamage(appFolders, { ...placed, folders: [each] }) === null;
@@ -117,16 +141,19 @@ function createLink({ folder, name, temporary, target }: Link): void {
   if (isFolder(folder, name)) {
     const message = `a folder that is not the sidecar's is in the place of ${JSON.stringify(name)}: remove it`;
     // Any other folder may hold the app's data.
-    if (!name.startsWith('..')) throw new Error(`volume ${JSON.stringify(folder.name)}: ${message}`);
+    if (!name.startsWith('..'))
+      throw new Error(`volume ${JSON.stringify(folder.name)}: ${message}`);
     removeAll(folder, name);
   }
-  if (fs.lstatSync(pathIn(folder, temporary), { throwIfNoEntry: false })) removeAll(folder, temporary);
+  if (fs.lstatSync(pathIn(folder, temporary), { throwIfNoEntry: false }))
+    removeAll(folder, temporary);
   fs.symlinkSync(target, pathIn(folder, temporary));
 }
 
 function removeStaleLinks(folder: Folder, linkNames: ReadonlySet<string>): void {
   eachName(folder, (name) => {
-    if (!linkNames.has(name) && linkTarget(folder, name) === `${DATA}/${name}`) remove(folder, name);
+    if (!linkNames.has(name) && linkTarget(folder, name) === `${DATA}/${name}`)
+      remove(folder, name);
   });
   fs.fsyncSync(folder.fd);
 }
@@ -154,7 +181,8 @@ function copyForApp(volume: OpenVolume, name: string): void {
 function copyAll(from: Folder, to: Folder): void {
   eachName(from, (name) => {
     const stats = fs.lstatSync(pathIn(from, name));
-    if (!stats.isDirectory()) return writeWhole(to, name, stats.mode, (write) => eachPiece(from, name, write));
+    if (!stats.isDirectory())
+      return writeWhole(to, name, stats.mode, (write) => eachPiece(from, name, write));
     fs.mkdirSync(pathIn(to, name), 0o700);
     inSubfolder(from, name, (inner) => inSubfolder(to, name, (copy) => copyAll(inner, copy)));
   });
@@ -197,21 +225,33 @@ function writeSubPathFiles(folders: Folders, placed: DiskRevision): void {
 function areSubPathFilesCurrent(folders: Folders, placed: DiskRevision): boolean {
   return subPathLocations(folders, placed).every(
     ({ volume, path, file }) =>
-      nullIfFails(() => inParentFolder(getVolume(folders, volume), `${SUBPATH_FOLDER}/${path}`, digestOf)) === file.sha256,
+      nullIfFails(() =>
+        inParentFolder(getVolume(folders, volume), `${SUBPATH_FOLDER}/${path}`, digestOf),
+      ) === file.sha256,
   );
 }
 
 function subPathLocations(folders: Folders, placed: DiskRevision): FileLocation[] {
-  const isIn = (path: string, mounted: string) => path === mounted || path.startsWith(`${mounted}/`);
-  return locateRevision(folders, placed).filter(({ volume, path }) => folders.get(volume)?.alone?.some((mounted) => isIn(path, mounted)));
+  const isIn = (path: string, mounted: string) =>
+    path === mounted || path.startsWith(`${mounted}/`);
+  return locateRevision(folders, placed).filter(({ volume, path }) =>
+    folders.get(volume)?.alone?.some((mounted) => isIn(path, mounted)),
+  );
 }
 
 /** Truncates only after the write. A program that maps the file gets SIGBUS if it reads beyond the end. */
-function writeInPlace(folder: Folder, name: string, mode: number, fill: (write: (piece: Uint8Array) => void) => void): void {
+function writeInPlace(
+  folder: Folder,
+  name: string,
+  mode: number,
+  fill: (write: (piece: Uint8Array) => void) => void,
+): void {
   // The sidecar must be able to write the file again.
   const writable = mode | 0o200;
   const { O_WRONLY, O_NOFOLLOW, O_NONBLOCK } = fs.constants;
-  using file = nullIfCode(['ENOENT'], () => open(pathIn(folder, name), O_WRONLY | O_NOFOLLOW | O_NONBLOCK));
+  using file = nullIfCode(['ENOENT'], () =>
+    open(pathIn(folder, name), O_WRONLY | O_NOFOLLOW | O_NONBLOCK),
+  );
   if (file === null) return writeWhole(folder, name, writable, fill);
   let bytes = 0;
   fill((piece) => {

@@ -18,13 +18,20 @@ const SEALED = ['sync conf/..T/sites', 'sync conf/..T', 'sync conf'];
 const written = (file: string) => [`write ${file}`, `sync ${file}`];
 /** The app's copy: its files, and the folders that they are in. They are copied in the order that the disk has them. */
 const copied = (volume: string, files: readonly string[], ...folders: readonly string[]) =>
-  [...files.flatMap((file) => written(`..T_copy/${file}`)), ...folders.map((folder) => `sync ..T_copy${folder}`)].map((step) =>
-    step.replace(' ', ` ${volume}/`),
-  );
+  [
+    ...files.flatMap((file) => written(`..T_copy/${file}`)),
+    ...folders.map((folder) => `sync ..T_copy${folder}`),
+  ].map((step) => step.replace(' ', ` ${volume}/`));
 const inOrder = (steps: readonly string[]) => {
   const isOfCopy = (step: string) => step.includes('_copy');
   const first = steps.findIndex(isOfCopy);
-  return first < 0 ? steps : steps.toSpliced(first, steps.findLastIndex(isOfCopy) + 1 - first, ...steps.filter(isOfCopy).toSorted());
+  return first < 0
+    ? steps
+    : steps.toSpliced(
+        first,
+        steps.findLastIndex(isOfCopy) + 1 - first,
+        ...steps.filter(isOfCopy).toSorted(),
+      );
 };
 
 test('what is fetched is on the disk, with every folder on its way, before `..data` names it, and so is the swap before it is answered', (t) => {
@@ -47,7 +54,10 @@ test('what is fetched is on the disk, with every folder on its way, before `..da
 });
 
 test('what is on the disk already is linked, or copied into another volume, and synced before `..data` names it', (t) => {
-  const { mounts, put, folders } = injectedVolumes(t, [conf, { name: 'copy', sources: [{ source: 'configmaps/web', mode: 0o400 }] }]);
+  const { mounts, put, folders } = injectedVolumes(t, [
+    conf,
+    { name: 'copy', sources: [{ source: 'configmaps/web', mode: 0o400 }] },
+  ]);
   const { folders: placed, ...one } = put(null, { 'configmaps/web': { a: 'A', b: 'B' } });
   const ofConf = { ...one, folders: placed.filter(({ volume }) => volume === 'conf') };
   const done = watchDisk(t, mounts);
@@ -104,9 +114,11 @@ function assertSteps(done: readonly string[], expected: readonly string[]): void
 /** From here on, what is done to files below `root` that a loss of power could undo or put in another order. Symlinks are left out: a swap makes them anew. */
 function watchDisk(t: TestContext, root: string): string[] {
   const done: string[] = [];
-  const below = (at: string) => path.relative(root, at).replace(/\.\.\d{4}(_\d\d){5}\.\w{6}/, '..T') || '.';
+  const below = (at: string) =>
+    path.relative(root, at).replace(/\.\.\d{4}(_\d\d){5}\.\w{6}/, '..T') || '.';
   const ofFd = (fd: number) => below(fs.readlinkSync(`/proc/self/fd/${fd}`));
-  const ofPath = (at: fs.PathLike) => below(path.join(fs.realpathSync(path.dirname(String(at))), path.basename(String(at))));
+  const ofPath = (at: fs.PathLike) =>
+    below(path.join(fs.realpathSync(path.dirname(String(at))), path.basename(String(at))));
   const { writeSync, writeFileSync, fsyncSync, linkSync, renameSync } = fs;
   t.mock.method(fs, 'writeSync', (fd: number, piece: Uint8Array) => {
     done.push(`write ${ofFd(fd)}`);

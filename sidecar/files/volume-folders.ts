@@ -48,7 +48,9 @@ function isTimestamped(name: string): boolean {
 
 /** Opens the folder of each volume, at `volumes/NAME` below `root`. The folders stay open. */
 export function createFolders(root: string, volumes: readonly Volume[]): Folders {
-  return new Map(volumes.map((volume) => [volume.name, { ...volume, ...openVolume(volume.name, root) }]));
+  return new Map(
+    volumes.map((volume) => [volume.name, { ...volume, ...openVolume(volume.name, root) }]),
+  );
 }
 
 function openVolume(name: string, root: string): Folder & { readonly app: Folder } {
@@ -58,7 +60,9 @@ function openVolume(name: string, root: string): Folder & { readonly app: Folder
     return { ...folder, app: withVolumeErrors(name, () => appFolder(folder)) };
   } catch (error) {
     if (isCode(error, 'ENOENT'))
-      throw new Error(`volume ${name} is not mounted in the sidecar: it belongs at ${mountPath}`, { cause: error });
+      throw new Error(`volume ${name} is not mounted in the sidecar: it belongs at ${mountPath}`, {
+        cause: error,
+      });
     throw error;
   }
 }
@@ -84,22 +88,41 @@ export function getVolume(folders: Folders, volume: string): OpenVolume {
 }
 
 /** Lists the locations of a revision's files, in all its volumes or in one. */
-export function locateRevision(folders: Folders, placed: DiskRevision, volume?: string): FileLocation[] {
-  const names = new Set(volume === undefined ? placed.folders.map((each) => each.volume) : [volume]);
+export function locateRevision(
+  folders: Folders,
+  placed: DiskRevision,
+  volume?: string,
+): FileLocation[] {
+  const names = new Set(
+    volume === undefined ? placed.folders.map((each) => each.volume) : [volume],
+  );
   const volumes = [...folders.values()].filter(({ name }) => names.has(name));
   return locateFiles(volumes, placed.files);
 }
 
 /** Runs `work` in the revision's timestamped folder in this volume. */
-export function inRevisionFolder<T>(folders: Folders, placed: DiskRevision, volume: string, work: (inner: Folder) => T): T {
+export function inRevisionFolder<T>(
+  folders: Folders,
+  placed: DiskRevision,
+  volume: string,
+  work: (inner: Folder) => T,
+): T {
   const name = placed.folders.find((each) => each.volume === volume)?.name;
-  if (name === undefined) throw new Error(`${volume} has no folder for ${placed.revision ?? 'these files'}`);
+  if (name === undefined)
+    throw new Error(`${volume} has no folder for ${placed.revision ?? 'these files'}`);
   return withVolumeErrors(volume, () => inSubfolder(getVolume(folders, volume), name, work));
 }
 
 /** Runs `work` with the parent folder and the name of a file. */
-export function atLocation<T>(folders: Folders, placed: DiskRevision, at: FileLocation, work: (inner: Folder, name: string) => T): T {
-  return inRevisionFolder(folders, placed, at.volume, (inner) => inParentFolder(inner, at.path, work));
+export function atLocation<T>(
+  folders: Folders,
+  placed: DiskRevision,
+  at: FileLocation,
+  work: (inner: Folder, name: string) => T,
+): T {
+  return inRevisionFolder(folders, placed, at.volume, (inner) =>
+    inParentFolder(inner, at.path, work),
+  );
 }
 
 /**
@@ -128,7 +151,10 @@ export function collectGarbage(folders: Folders, keep: readonly DiskRevision[]):
   for (const [volume, folder] of folders) {
     const kept = keep.flatMap((placed) => placed.folders).filter((each) => each.volume === volume);
     const namesInUse = new Set([...kept.map(({ name }) => name), linkTarget(folder.app, DATA)]);
-    removeMatching(folder, (name) => isTemporaryLink(name) || (isTimestamped(name) && !namesInUse.has(name)));
+    removeMatching(
+      folder,
+      (name) => isTemporaryLink(name) || (isTimestamped(name) && !namesInUse.has(name)),
+    );
     removeMatching(folder.app, isTemporaryLink);
   }
 }
@@ -137,7 +163,8 @@ export function collectGarbage(folders: Folders, keep: readonly DiskRevision[]):
 export function deleteReplacedFiles(folders: Folders): void {
   for (const folder of folders.values()) {
     const currentFolder = linkTarget(folder.app, DATA);
-    if (currentFolder !== null) removeMatching(folder.app, (name) => isTimestamped(name) && name !== currentFolder);
+    if (currentFolder !== null)
+      removeMatching(folder.app, (name) => isTimestamped(name) && name !== currentFolder);
   }
 }
 
@@ -151,8 +178,15 @@ function removeMatching(folder: Folder, isGarbage: (name: string) => boolean): v
   eachName(folder, (name) => isGarbage(name) && nullIfFails(() => removeAll(folder, name)));
 }
 
-export function readText(folders: Folders, placed: DiskRevision, source: SourcePath, key: string): string {
-  const location = locateRevision(folders, placed).find(({ file }) => file.source === source && file.key === key);
+export function readText(
+  folders: Folders,
+  placed: DiskRevision,
+  source: SourcePath,
+  key: string,
+): string {
+  const location = locateRevision(folders, placed).find(
+    ({ file }) => file.source === source && file.key === key,
+  );
   if (location === undefined) throw new Error(`${source}/${key} is shown by no volume of this pod`);
   return atLocation(folders, placed, location, readBytes).toString('utf8');
 }
@@ -160,10 +194,12 @@ export function readText(folders: Folders, placed: DiskRevision, source: SourceP
 /** Describes the first file of a revision that is missing or changed on the disk. Returns null if all are intact. */
 export function findDamage(folders: Folders, placed: DiskRevision): string | null {
   const missingVolume = placed.folders.find(({ volume }) => !folders.has(volume));
-  if (missingVolume !== undefined) return `volume ${JSON.stringify(missingVolume.volume)} is not in this pod any more`;
+  if (missingVolume !== undefined)
+    return `volume ${JSON.stringify(missingVolume.volume)} is not in this pod any more`;
   for (const location of locateRevision(folders, placed)) {
     const damage = damageAt(folders, placed, location);
-    if (damage !== null) return `volume ${JSON.stringify(location.volume)}: ${JSON.stringify(location.path)} ${damage}`;
+    if (damage !== null)
+      return `volume ${JSON.stringify(location.volume)}: ${JSON.stringify(location.path)} ${damage}`;
   }
   return null;
 }
@@ -173,7 +209,9 @@ function damageAt(folders: Folders, placed: DiskRevision, location: FileLocation
   try {
     const size = atLocation(folders, placed, location, sizeOf);
     if (size !== bytes) return `has ${size} bytes, and had ${bytes}`;
-    return atLocation(folders, placed, location, digestOf) === sha256 ? null : 'has other bytes than it had';
+    return atLocation(folders, placed, location, digestOf) === sha256
+      ? null
+      : 'has other bytes than it had';
   } catch (error) {
     if (isCode(error, 'ENOENT')) return 'is missing';
     if (isCode(error, 'ELOOP', 'ENOTDIR')) return 'is a symlink now, or below one';

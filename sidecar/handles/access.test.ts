@@ -24,12 +24,25 @@ const BASIC = { type: 'Basic', secret: { name: 'prometheus-login' } };
 test('a login is sent as its Secret has it', async (t) => {
   const { port, asked } = await anApp(t, (_, response) => response.end());
   assert.equal(await reload(t, { port, auth: BASIC }), 'fired');
-  assert.equal(await reload(t, { port, auth: { type: 'Bearer', secret: { name: 'prometheus-token' } } }), 'fired');
+  assert.equal(
+    await reload(t, { port, auth: { type: 'Bearer', secret: { name: 'prometheus-token' } } }),
+    'fired',
+  );
   assert.equal(await reload(t, { port }), 'fired');
-  assert.deepEqual(asked(), [`Basic ${Buffer.from('demo:hunter2').toString('base64')}`, 'Bearer hunter2', undefined]);
+  assert.deepEqual(asked(), [
+    `Basic ${Buffer.from('demo:hunter2').toString('base64')}`,
+    'Bearer hunter2',
+    undefined,
+  ]);
 });
 
-const wrong: readonly (readonly [title: string, spec: object, status: number, body: string, says: string])[] = [
+const wrong: readonly (readonly [
+  title: string,
+  spec: object,
+  status: number,
+  body: string,
+  says: string,
+])[] = [
   [
     'a login that the app does not accept',
     { auth: BASIC },
@@ -44,8 +57,20 @@ const wrong: readonly (readonly [title: string, spec: object, status: number, bo
     'no hunter2',
     'answered 403 to the login in Secret prometheus-login: correct the Secret, or give its user the right to do this',
   ],
-  ['an app that wants a login', {}, 401, 'Unauthorized', 'answered 401, which asks for a login: name its Secret in auth'],
-  ['an app that repeats its login', { auth: BASIC }, 500, 'demo:hunter2 is logged in, but', 'answered 500'],
+  [
+    'an app that wants a login',
+    {},
+    401,
+    'Unauthorized',
+    'answered 401, which asks for a login: name its Secret in auth',
+  ],
+  [
+    'an app that repeats its login',
+    { auth: BASIC },
+    500,
+    'demo:hunter2 is logged in, but',
+    'answered 500',
+  ],
   [
     'a 2xx that says no',
     { expect: { jsonPath: '$.status', matches: '^ok$' } },
@@ -53,9 +78,27 @@ const wrong: readonly (readonly [title: string, spec: object, status: number, bo
     '{"status":"error"}',
     'answered "error", which does not match',
   ],
-  ['a 2xx that says no, with a login', { auth: BASIC, expect: { matches: '^ok$' } }, 200, 'hunter2', 'answered what does not match'],
-  ['a 2xx that says nothing', { expect: { jsonPath: '$.status' } }, 200, '{}', 'answered 200, and there is nothing at $.status'],
-  ['a status that is not expected', { expect: { status: [204] } }, 200, 'later', 'answered 200: later'],
+  [
+    'a 2xx that says no, with a login',
+    { auth: BASIC, expect: { matches: '^ok$' } },
+    200,
+    'hunter2',
+    'answered what does not match',
+  ],
+  [
+    'a 2xx that says nothing',
+    { expect: { jsonPath: '$.status' } },
+    200,
+    '{}',
+    'answered 200, and there is nothing at $.status',
+  ],
+  [
+    'a status that is not expected',
+    { expect: { status: [204] } },
+    200,
+    'later',
+    'answered 200: later',
+  ],
 ];
 for (const [title, spec, status, body, says] of wrong) {
   test(`${title} refuses the reload`, async (t) => {
@@ -65,8 +108,16 @@ for (const [title, spec, status, body, says] of wrong) {
 }
 
 test('what is expected is a good answer, whatever its status', async (t) => {
-  const { port } = await anApp(t, (_, response) => response.writeHead(302).end('{"state":{"reload":"Done"}}'));
-  assert.equal(await reload(t, { port, expect: { status: [200, 302], jsonPath: '$.state.reload', matches: '(?i)^done$' } }), 'fired');
+  const { port } = await anApp(t, (_, response) =>
+    response.writeHead(302).end('{"state":{"reload":"Done"}}'),
+  );
+  assert.equal(
+    await reload(t, {
+      port,
+      expect: { status: [200, 302], jsonPath: '$.state.reload', matches: '(?i)^done$' },
+    }),
+    'fired',
+  );
 });
 
 test('a login that is not there is told before anybody is asked', async (t) => {
@@ -81,11 +132,22 @@ test('a login that is not there is told before anybody is asked', async (t) => {
 
 test('over TLS, the CA must have signed the certificate, of whatever name; without one, any certificate will do', async (t) => {
   const [own, other] = [await testCa(), await testCa()];
-  const { port, asked } = await anApp(t, (_, response) => response.end(), await own.issue(['web.shop.svc']));
+  const { port, asked } = await anApp(
+    t,
+    (_, response) => response.end(),
+    await own.issue(['web.shop.svc']),
+  );
   const ca = { configMap: { name: 'own-ca' } };
-  assert.equal(await reload(t, { port, scheme: 'HTTPS', ca }, { 'configmaps/own-ca/ca.crt': own.ca }), 'fired');
+  assert.equal(
+    await reload(t, { port, scheme: 'HTTPS', ca }, { 'configmaps/own-ca/ca.crt': own.ca }),
+    'fired',
+  );
   assert.equal(await reload(t, { port, scheme: 'HTTPS' }), 'fired');
-  const because = await reload(t, { port, scheme: 'HTTPS', ca, auth: BASIC }, { 'configmaps/own-ca/ca.crt': other.ca });
+  const because = await reload(
+    t,
+    { port, scheme: 'HTTPS', ca, auth: BASIC },
+    { 'configmaps/own-ca/ca.crt': other.ca },
+  );
   assert.match(because, /could not be connected: ca did not sign the certificate \(/);
   assert.equal(asked().length, 2);
 });
@@ -93,18 +155,28 @@ test('over TLS, the CA must have signed the certificate, of whatever name; witho
 test('a port that speaks no TLS is told as such', async (t) => {
   const { port } = await anApp(t, (_, response) => response.end());
   const because = await reload(t, { port, scheme: 'HTTPS' });
-  assert.equal(because, `POST 127.0.0.1:${port}/-/reload could not be connected: the port speaks no TLS, see scheme`);
+  assert.equal(
+    because,
+    `POST 127.0.0.1:${port}/-/reload could not be connected: the port speaks no TLS, see scheme`,
+  );
 });
 
 /** `fired`, or why not. */
-async function reload(t: TestContext, spec: object, more: Readonly<Record<string, string>> = {}): Promise<string> {
+async function reload(
+  t: TestContext,
+  spec: object,
+  more: Readonly<Record<string, string>> = {},
+): Promise<string> {
   const logins = fs.mkdtempSync(path.join(os.tmpdir(), 'logins-'));
   t.after(() => fs.rmSync(logins, { recursive: true }));
   for (const [file, text] of Object.entries({ ...SECRETS, ...more })) {
     fs.mkdirSync(path.dirname(path.join(logins, file)), { recursive: true });
     fs.writeFileSync(path.join(logins, file), text);
   }
-  const told = readHandle(handleToWire(Handle.parse({ http: { path: '/-/reload', ...spec } })), null);
+  const told = readHandle(
+    handleToWire(Handle.parse({ http: { path: '/-/reload', ...spec } })),
+    null,
+  );
   const context = {
     logins,
     quote: (text: string) => text,
@@ -116,13 +188,18 @@ async function reload(t: TestContext, spec: object, more: Readonly<Record<string
   return fired.kind === 'fired' ? 'fired' : fired.because;
 }
 
-async function anApp(t: TestContext, answer: http.RequestListener, tls?: { readonly cert: string; readonly key: string }) {
+async function anApp(
+  t: TestContext,
+  answer: http.RequestListener,
+  tls?: { readonly cert: string; readonly key: string },
+) {
   const logins: (string | undefined)[] = [];
   const listener: http.RequestListener = (request, response) => {
     logins.push(request.headers.authorization);
     answer(request, response);
   };
-  const server = tls === undefined ? http.createServer(listener) : https.createServer(tls, listener);
+  const server =
+    tls === undefined ? http.createServer(listener) : https.createServer(tls, listener);
   server.listen(0, '127.0.0.1');
   await once(server, 'listening');
   t.after(() => (server.closeAllConnections(), server.close()));

@@ -17,12 +17,14 @@ export function object(value: unknown, name: string): Fields {
 }
 
 export function list(value: unknown, name: string, max: number): readonly unknown[] {
-  if (!Array.isArray(value) || value.length > max) throw new Error(`${name} is no list of at most ${max}`);
+  if (!Array.isArray(value) || value.length > max)
+    throw new Error(`${name} is no list of at most ${max}`);
   return value;
 }
 
 export function string(value: unknown, name: string, max: number): string {
-  if (typeof value !== 'string' || value.length > max) throw new Error(`${name} is no string of at most ${max} characters`);
+  if (typeof value !== 'string' || value.length > max)
+    throw new Error(`${name} is no string of at most ${max} characters`);
   return value;
 }
 
@@ -66,7 +68,12 @@ export function readAccess(frame: Fields): { readonly access?: Access } {
   if (frame['access'] === undefined) return {};
   const { scheme, ca, auth, expect } = object(frame['access'], 'access');
   return {
-    access: { scheme: oneOf(scheme, 'scheme', SCHEMES), ca: readKeyReference(ca, 'ca'), auth: readAuth(auth), expect: readExpect(expect) },
+    access: {
+      scheme: oneOf(scheme, 'scheme', SCHEMES),
+      ca: readKeyReference(ca, 'ca'),
+      auth: readAuth(auth),
+      expect: readExpect(expect),
+    },
   };
 }
 
@@ -87,7 +94,10 @@ export function readAuth(value: unknown): Access['auth'] {
 function readExpect(value: unknown): Expect {
   const { status, jsonPath, matches } = object(value, 'expect');
   return {
-    status: status === null ? null : list(status, 'status', 64).map((code) => integer(code, 'status', 100, 599)),
+    status:
+      status === null
+        ? null
+        : list(status, 'status', 64).map((code) => integer(code, 'status', 100, 599)),
     jsonPath: jsonPath === null ? null : string(jsonPath, 'jsonPath', 1024),
     matches: matches === null ? null : string(matches, 'matches', 1024),
   };

@@ -42,8 +42,14 @@ export function runnerFor({ kind }: Handle): RunnerActions {
 }
 
 function findRunner(kind: string): AnyRunner | null {
-  return Object.hasOwn(RUNNERS, kind) ? (RUNNERS[kind as HandleName] as unknown as AnyRunner) : null;
+  return Object.hasOwn(RUNNERS, kind)
+    ? (RUNNERS[kind as HandleName] as unknown as AnyRunner)
+    : null;
 }
 
 /** The runner for a kind that only a newer operator knows. A new pod gets a newer sidecar. */
-const UNKNOWN_KIND_RUNNER: RunnerActions = { name: () => 'nothing', precheck: () => failed(TOO_OLD), fire: () => failed(TOO_OLD) };
+const UNKNOWN_KIND_RUNNER: RunnerActions = {
+  name: () => 'nothing',
+  precheck: () => failed(TOO_OLD),
+  fire: () => failed(TOO_OLD),
+};

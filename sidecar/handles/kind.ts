@@ -40,7 +40,10 @@ export type HandleContext = {
 };
 
 /** The part of the context that is the same for all tries. */
-export type PodContext = Omit<HandleContext, 'quote' | 'placed' | 'isRollback' | 'timeoutMs' | 'signal'>;
+export type PodContext = Omit<
+  HandleContext,
+  'quote' | 'placed' | 'isRollback' | 'timeoutMs' | 'signal'
+>;
 
 export type PrecheckResult = Extract<WorkResult, { kind: 'seen' | 'failed' }>;
 export type FireResult = Extract<WorkResult, { kind: 'fired' | 'failed' }>;
@@ -60,7 +63,11 @@ export type HandleRunner<Spec extends object> = {
     context: HandleContext,
   ) => PrecheckResult | Promise<PrecheckResult>;
   /** Tells the app to reload. `before` has the processes that `precheck` found, or is null. */
-  readonly fire: (handle: Spec, before: AppProcesses | null, context: HandleContext) => FireResult | Promise<FireResult>;
+  readonly fire: (
+    handle: Spec,
+    before: AppProcesses | null,
+    context: HandleContext,
+  ) => FireResult | Promise<FireResult>;
   /**
    * For an app that loses its state when it restarts. The sidecar calls `keep` every few seconds while it is idle.
    * `keep` brings the app in line with its files. It returns a log message, or null if it did nothing. `sinceMs` is the time since these
@@ -75,9 +82,14 @@ export function handleRunner<Spec extends object>(runner: HandleRunner<Spec>): H
 }
 
 /** Reads a key from the files that the app should run. Throws unless exactly one source has the key. */
-export function readKeyText(key: string, { placed, read }: Pick<HandleContext, 'placed' | 'read'>, field: string): string {
+export function readKeyText(
+  key: string,
+  { placed, read }: Pick<HandleContext, 'placed' | 'read'>,
+  field: string,
+): string {
   const [file, other] = placed.files.filter((each) => each.key === key);
   if (file === undefined) throw new Error(`no source has the key ${key}, which ${field} names`);
-  if (other !== undefined) throw new Error(`${file.source} and ${other.source} both have the key ${key}`);
+  if (other !== undefined)
+    throw new Error(`${file.source} and ${other.source} both have the key ${key}`);
   return read(placed, file.source, key);
 }

@@ -12,10 +12,22 @@ const WORLD = { quote: (text: string) => text, logins: '/nowhere' };
 type Answer = (request: http.IncomingMessage, response: http.ServerResponse) => void;
 
 for (const [title, answer, because] of [
-  ['answers 500', (_, r) => r.writeHead(500).end('cannot parse line 3\nstack…'), 'answered 500: cannot parse line 3'],
+  [
+    'answers 500',
+    (_, r) => r.writeHead(500).end('cannot parse line 3\nstack…'),
+    'answered 500: cannot parse line 3',
+  ],
   ['answers 404 without a body', (_, r) => r.writeHead(404).end(), 'answered 404'],
-  ['answers 503 with an escape sequence', (_, r) => r.writeHead(503).end('\u001b[31mred'), 'answered 503: \\u001b[31mred'],
-  ['redirects', (_, r) => r.writeHead(301, { location: 'http://example.com/' }).end(), 'answered 301: redirects are not followed'],
+  [
+    'answers 503 with an escape sequence',
+    (_, r) => r.writeHead(503).end('\u001b[31mred'),
+    'answered 503: \\u001b[31mred',
+  ],
+  [
+    'redirects',
+    (_, r) => r.writeHead(301, { location: 'http://example.com/' }).end(),
+    'answered 301: redirects are not followed',
+  ],
   ['hangs', () => undefined, 'did not answer within 0.2s'],
   ['drips', (_, r) => drip(r), 'did not answer within 0.2s'],
   ['answers without an end', (_, r) => flood(r), 'answered 200 with more than 64 KiB'],
@@ -26,7 +38,11 @@ for (const [title, answer, because] of [
     const port = await serve(t, answer);
     const late = because.endsWith('within 0.2s');
     // Who answers has all the time that a busy machine needs.
-    const result = await askApp(post(port), { ...WORLD, timeoutMs: late ? 200 : 30_000, signal: new AbortController().signal });
+    const result = await askApp(post(port), {
+      ...WORLD,
+      timeoutMs: late ? 200 : 30_000,
+      signal: new AbortController().signal,
+    });
     assert.deepEqual(result, {
       kind: 'failed',
       because: `POST 127.0.0.1:${port}/-/reload ${because}`,
@@ -42,7 +58,11 @@ test('a port that nobody listens on was not told', async () => {
   const { port } = server.address() as AddressInfo;
   server.close();
   await once(server, 'close');
-  const result = await askApp(post(port), { ...WORLD, timeoutMs: 1000, signal: new AbortController().signal });
+  const result = await askApp(post(port), {
+    ...WORLD,
+    timeoutMs: 1000,
+    signal: new AbortController().signal,
+  });
   assert.deepEqual(result, {
     kind: 'failed',
     because: `POST 127.0.0.1:${port}/-/reload could not be connected: connect ECONNREFUSED 127.0.0.1:${port}`,
@@ -71,7 +91,10 @@ test('a header that HTTP does not allow is refused before anybody is told', asyn
     { ...post(port), headers: [{ name: 'X', value: 'a\r\nb' }] },
     { ...WORLD, timeoutMs: 1000, signal: new AbortController().signal },
   );
-  assert.equal(result.kind === 'failed' && !result.appReached && /cannot be asked/.test(result.because), true);
+  assert.equal(
+    result.kind === 'failed' && !result.appReached && /cannot be asked/.test(result.because),
+    true,
+  );
 });
 
 test('a question that is left ends at once', async (t) => {
@@ -87,10 +110,28 @@ const verify = (port: number, more: Partial<Extract<Verify, { kind: 'http' }>> =
 
 for (const [title, body, more, expected, because] of [
   ['the whole body, trimmed, is the revision', ' r2\n', {}, 'r2', null],
-  ['a value in JSON is it', '{"config":[{"version":2}]}', { jsonPath: "$.config[0]['version']" }, '2', null],
+  [
+    'a value in JSON is it',
+    '{"config":[{"version":2}]}',
+    { jsonPath: "$.config[0]['version']" },
+    '2',
+    null,
+  ],
   ['the old one is shown', 'r1', {}, 'r2', 'answered "r1" for 0.1s, not "r2"'],
-  ['no JSON is shown', '<html>', { jsonPath: '$.version' }, 'r2', 'answered no JSON ("<html>") for 0.1s, not "r2"'],
-  ['nothing is there', '{"other":1}', { jsonPath: '$.version' }, 'r2', 'answered nothing at $.version for 0.1s, not "r2"'],
+  [
+    'no JSON is shown',
+    '<html>',
+    { jsonPath: '$.version' },
+    'r2',
+    'answered no JSON ("<html>") for 0.1s, not "r2"',
+  ],
+  [
+    'nothing is there',
+    '{"other":1}',
+    { jsonPath: '$.version' },
+    'r2',
+    'answered nothing at $.version for 0.1s, not "r2"',
+  ],
   [
     'a Secret’s value is not shown',
     'hunter1',
@@ -107,13 +148,22 @@ for (const [title, body, more, expected, because] of [
       signal: new AbortController().signal,
     });
     if (because === null) return assert.deepEqual(look, { kind: 'proved' });
-    assert.ok(look.kind === 'not yet' && look.because.startsWith(`GET 127.0.0.1:${port}/version ${because}`), JSON.stringify(look));
+    assert.ok(
+      look.kind === 'not yet' &&
+        look.because.startsWith(`GET 127.0.0.1:${port}/version ${because}`),
+      JSON.stringify(look),
+    );
     assert.doesNotMatch(look.because, /hunter/);
   });
 }
 
 for (const [title, jsonPath, body, because] of [
-  ['a value that is not the one expected', null, 'r1 of hunter2', 'answered something else for 0.1s, not "r2"'],
+  [
+    'a value that is not the one expected',
+    null,
+    'r1 of hunter2',
+    'answered something else for 0.1s, not "r2"',
+  ],
   ['an answer that is no JSON', '$.version', 'hunter2', 'answered no JSON for 0.1s, not "r2"'],
 ] as const) {
   test(`verify over http: ${title} is not quoted where the app has a Secret`, async (t) => {
@@ -124,7 +174,10 @@ for (const [title, jsonPath, body, because] of [
       timeoutMs: 1000,
       signal: new AbortController().signal,
     });
-    assert.equal(look.kind === 'not yet' ? look.because : '', `GET 127.0.0.1:${port}/version ${because}`);
+    assert.equal(
+      look.kind === 'not yet' ? look.because : '',
+      `GET 127.0.0.1:${port}/version ${because}`,
+    );
   });
 }
 

@@ -29,7 +29,12 @@ export type AppRequest = {
 export type AskContext = Pick<HandleContext, 'quote' | 'logins' | 'timeoutMs' | 'signal'>;
 export type AppAnswer =
   /** `asked` describes the request, such as `GET 127.0.0.1:8080/version`. */
-  | { readonly kind: 'answer'; readonly asked: string; readonly body: Buffer; readonly encoding: string | undefined }
+  | {
+      readonly kind: 'answer';
+      readonly asked: string;
+      readonly body: Buffer;
+      readonly encoding: string | undefined;
+    }
   /** `late`: the request timed out. */
   | (Failure & { readonly late?: boolean });
 
@@ -41,7 +46,8 @@ export async function askApp(request: AppRequest, context: AskContext): Promise<
   const startedAt = performance.now();
   const { access = PLAIN_HTTP } = request;
   const connectOptions = readConnectOptions(access, context.logins);
-  if (typeof connectOptions === 'string') return failed(`${describeRequest('127.0.0.1', request)} was not sent: ${connectOptions}`);
+  if (typeof connectOptions === 'string')
+    return failed(`${describeRequest('127.0.0.1', request)} was not sent: ${connectOptions}`);
   const answer = await askAt('127.0.0.1', request, connectOptions, context);
   if (answer.kind === 'answer' || answer.absent !== true) return answer;
   // The app got nothing. It may listen only on IPv6.
@@ -56,7 +62,10 @@ export function quotingFor({ auth }: Access = PLAIN_HTTP, quote: Quote): Quote {
 }
 
 /** The TLS options (null for HTTP), and the name and value of the Authorization header. */
-type ConnectOptions = { readonly tls: https.RequestOptions | null; readonly login: readonly string[] };
+type ConnectOptions = {
+  readonly tls: https.RequestOptions | null;
+  readonly login: readonly string[];
+};
 
 /** Returns an error message if the login or the CA certificate is missing. */
 function readConnectOptions({ scheme, ca, auth }: Access, logins: string): ConnectOptions | string {
@@ -66,7 +75,10 @@ function readConnectOptions({ scheme, ca, auth }: Access, logins: string): Conne
   if (typeof login === 'string') return login;
   return {
     tls: scheme === 'HTTP' ? null : tlsFor(certificates?.values[0]),
-    login: auth === null || login === null ? [] : ['Authorization', authorization(auth.type, login.values)],
+    login:
+      auth === null || login === null
+        ? []
+        : ['Authorization', authorization(auth.type, login.values)],
   };
 }
 
@@ -79,7 +91,12 @@ function hostAndPort(host: string, port: number): string {
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
-function askAt(host: string, request: AppRequest, { tls, login }: ConnectOptions, context: AskContext): Promise<AppAnswer> {
+function askAt(
+  host: string,
+  request: AppRequest,
+  { tls, login }: ConnectOptions,
+  context: AskContext,
+): Promise<AppAnswer> {
   const { timeoutMs, signal, quote } = context;
   const { port, path, method, headers, body = '', access = PLAIN_HTTP } = request;
   const description = describeRequest(host, request);
@@ -87,10 +104,12 @@ function askAt(host: string, request: AppRequest, { tls, login }: ConnectOptions
     quote: quotingFor(access, quote),
     login: access.auth?.secret ?? null,
     // RE2 needs much memory, so it is loaded only if the policy has a regular expression.
-    match: async (value) => matchExpression((await import('re2js')).RE2JS.compile(access.expect.matches ?? ''), value),
+    match: async (value) =>
+      matchExpression((await import('re2js')).RE2JS.compile(access.expect.matches ?? ''), value),
   };
   return new Promise((resolve) => {
-    const fail = (what: string, appReached: boolean, absent = false) => end(failed(`${description} ${what}`, appReached, absent));
+    const fail = (what: string, appReached: boolean, absent = false) =>
+      end(failed(`${description} ${what}`, appReached, absent));
     const allHeaders = [
       ...headers.flatMap((each) => [each.name, each.value]),
       ...login,
@@ -100,7 +119,10 @@ function askAt(host: string, request: AppRequest, { tls, login }: ConnectOptions
     let connected = false;
     const onTimeout = () => {
       const what = connected ? 'did not answer' : 'could not be connected';
-      end({ ...failed(`${description} ${what} within ${seconds(timeoutMs)}`, connected), late: true });
+      end({
+        ...failed(`${description} ${what} within ${seconds(timeoutMs)}`, connected),
+        late: true,
+      });
     };
     const deadline = setTimeout(onTimeout, Math.max(0, timeoutMs));
     const abort = () => fail('was left', connected);
@@ -118,11 +140,17 @@ function askAt(host: string, request: AppRequest, { tls, login }: ConnectOptions
     }
     signal.addEventListener('abort', abort);
     // The app reads nothing of the request before the TLS handshake ends.
-    clientRequest.on('socket', (socket) => socket.on(tls === null ? 'connect' : 'secureConnect', () => (connected = true)));
+    clientRequest.on('socket', (socket) =>
+      socket.on(tls === null ? 'connect' : 'secureConnect', () => (connected = true)),
+    );
     clientRequest.on('error', (error) =>
       connected
         ? fail(explainResponseError(error), true)
-        : fail(`could not be connected: ${explainConnectError(error)}`, false, isCode(error, 'ECONNREFUSED')),
+        : fail(
+            `could not be connected: ${explainConnectError(error)}`,
+            false,
+            isCode(error, 'ECONNREFUSED'),
+          ),
     );
     clientRequest.on('upgrade', (_, socket) => {
       socket.destroy();
@@ -133,7 +161,11 @@ function askAt(host: string, request: AppRequest, { tls, login }: ConnectOptions
       let bytes = 0;
       response.on('data', (piece: Buffer) => {
         bytes += piece.length;
-        if (bytes > MAX_BODY_BYTES) return fail(`answered ${response.statusCode} with more than ${MAX_BODY_BYTES / 1024} KiB`, true);
+        if (bytes > MAX_BODY_BYTES)
+          return fail(
+            `answered ${response.statusCode} with more than ${MAX_BODY_BYTES / 1024} KiB`,
+            true,
+          );
         pieces.push(piece);
       });
       response.on('error', (error) => fail(explainResponseError(error), true));
@@ -143,7 +175,12 @@ function askAt(host: string, request: AppRequest, { tls, login }: ConnectOptions
         checkAnswer(answered, access.expect, judgeOptions).then(
           (mismatch) => {
             if (mismatch !== null) return fail(mismatch, true);
-            end({ kind: 'answer', asked: description, body, encoding: response.headers['content-encoding'] });
+            end({
+              kind: 'answer',
+              asked: description,
+              body,
+              encoding: response.headers['content-encoding'],
+            });
           },
           (error: unknown) => fail(`answered what cannot be judged: ${errorSummary(error)}`, true),
         );
@@ -155,27 +192,42 @@ function askAt(host: string, request: AppRequest, { tls, login }: ConnectOptions
 
 /** Node adds no headers of its own if the headers are given as a list. */
 function standardHeaders(method: string, authority: string, body: string): string[] {
-  return ['Host', authority, 'Connection', 'close', ...(method === 'GET' ? [] : ['Content-Length', String(Buffer.byteLength(body))])];
+  return [
+    'Host',
+    authority,
+    'Connection',
+    'close',
+    ...(method === 'GET' ? [] : ['Content-Length', String(Buffer.byteLength(body))]),
+  ];
 }
 
 /** A TLS error usually comes from a mistake in the policy, so the message names the field. */
 function explainConnectError(error: Error): string {
   if (isCode(error, 'EPROTO')) return 'the port speaks no TLS, see scheme';
-  const isCertificate = 'code' in error && /^(UNABLE_TO_|SELF_SIGNED|DEPTH_ZERO|CERT_|ERR_TLS|INVALID_CA)/.test(String(error.code));
-  return isCertificate ? `ca did not sign the certificate (${errorSummary(error)})` : errorSummary(error);
+  const isCertificate =
+    'code' in error &&
+    /^(UNABLE_TO_|SELF_SIGNED|DEPTH_ZERO|CERT_|ERR_TLS|INVALID_CA)/.test(String(error.code));
+  return isCertificate
+    ? `ca did not sign the certificate (${errorSummary(error)})`
+    : errorSummary(error);
 }
 
 /** Errors of Node's HTTP parser (`HPE_…`) mean that the port speaks TLS or another protocol. */
 function explainResponseError(error: Error): string {
   const isParsing = 'code' in error && String(error.code).startsWith('HPE_');
-  return isParsing ? `answered no HTTP: ${errorSummary(error)}` : `broke off: ${errorSummary(error)}`;
+  return isParsing
+    ? `answered no HTTP: ${errorSummary(error)}`
+    : `broke off: ${errorSummary(error)}`;
 }
 
 /**
  * Reads the values of `keys` from their files, such as `<root>/secrets/reload-token/token`. Returns an error message if one is missing or empty.
  * Nothing is cached, so the next request uses a rotated Secret.
  */
-export function readMountedKeys(root: string, keys: readonly MountedKey[]): { readonly values: readonly string[] } | string {
+export function readMountedKeys(
+  root: string,
+  keys: readonly MountedKey[],
+): { readonly values: readonly string[] } | string {
   const values: string[] = [];
   for (const mountedKey of keys) {
     const value = readOrEmpty(path.join(root, mountedKey.source, mountedKey.key)).trim();

@@ -33,20 +33,44 @@ const saysAndCloses =
 
 const REFUSED: readonly (readonly [title: string, behaves: Behaves, because: string | RegExp])[] = [
   ['answers 500', says('HTTP/1.1 500 X\r\nContent-Length: 4\r\n\r\nno 1'), 'answered 500: no 1'],
-  ['answers 404 without a body', says('HTTP/1.1 404 X\r\nContent-Length: 0\r\n\r\n'), 'answered 404'],
-  ['answers a status that there is not', says('HTTP/1.1 999 X\r\nContent-Length: 0\r\n\r\n'), 'answered 999'],
+  [
+    'answers 404 without a body',
+    says('HTTP/1.1 404 X\r\nContent-Length: 0\r\n\r\n'),
+    'answered 404',
+  ],
+  [
+    'answers a status that there is not',
+    says('HTTP/1.1 999 X\r\nContent-Length: 0\r\n\r\n'),
+    'answered 999',
+  ],
   [
     'redirects',
     says('HTTP/1.1 301 X\r\nLocation: http://example.com/\r\nContent-Length: 0\r\n\r\n'),
     'answered 301: redirects are not followed',
   ],
-  ['switches protocols', says('HTTP/1.1 101 X\r\nUpgrade: x\r\nConnection: upgrade\r\n\r\n'), 'answered 101: that is another protocol'],
-  ['says 100 for ever', (socket) => repeat(socket, 'HTTP/1.1 100 Continue\r\n\r\n'), 'did not answer within 0.3s'],
+  [
+    'switches protocols',
+    says('HTTP/1.1 101 X\r\nUpgrade: x\r\nConnection: upgrade\r\n\r\n'),
+    'answered 101: that is another protocol',
+  ],
+  [
+    'says 100 for ever',
+    (socket) => repeat(socket, 'HTTP/1.1 100 Continue\r\n\r\n'),
+    'did not answer within 0.3s',
+  ],
   ['hangs before its headers', never, 'did not answer within 0.3s'],
   ['hangs in its headers', says(`${OK}X: y\r\n`), 'did not answer within 0.3s'],
   ['hangs after its headers', says(`${OK}Content-Length: 5\r\n\r\n`), 'did not answer within 0.3s'],
-  ['drips its headers', (socket) => drip(socket, 'HTTP/1.1 200 OK and many more words of it'), 'did not answer within 0.3s'],
-  ['drips its body', (socket) => (says(`${OK}\r\n`)(socket), drip(socket, 'x')), 'did not answer within 0.3s'],
+  [
+    'drips its headers',
+    (socket) => drip(socket, 'HTTP/1.1 200 OK and many more words of it'),
+    'did not answer within 0.3s',
+  ],
+  [
+    'drips its body',
+    (socket) => (says(`${OK}\r\n`)(socket), drip(socket, 'x')),
+    'did not answer within 0.3s',
+  ],
   [
     'has a body that is too large',
     says(`${OK}Content-Length: 65537\r\n\r\n`, Buffer.alloc(65_537, 'x')),
@@ -54,12 +78,16 @@ const REFUSED: readonly (readonly [title: string, behaves: Behaves, because: str
   ],
   [
     'has chunks without an end',
-    (socket) => (says(`${OK}Transfer-Encoding: chunked\r\n\r\n`)(socket), repeat(socket, chunk(16_384))),
+    (socket) => (
+      says(`${OK}Transfer-Encoding: chunked\r\n\r\n`)(socket), repeat(socket, chunk(16_384))
+    ),
     'answered 200 with more than 64 KiB',
   ],
   [
     'has trailers without an end',
-    (socket) => (says(`${OK}Transfer-Encoding: chunked\r\n\r\n0\r\n`)(socket), repeat(socket, 'X: y\r\n')),
+    (socket) => (
+      says(`${OK}Transfer-Encoding: chunked\r\n\r\n0\r\n`)(socket), repeat(socket, 'X: y\r\n')
+    ),
     /^answered no HTTP: .*overflow/i,
   ],
   [
@@ -72,20 +100,36 @@ const REFUSED: readonly (readonly [title: string, behaves: Behaves, because: str
     (socket) => (says(OK)(socket), repeat(socket, 'X: y\r\n')),
     /^answered no HTTP: Parse Error: Header overflow$/,
   ],
-  ['has a header that is too large', says(`${OK}X: ${'y'.repeat(20_000)}\r\n\r\n`), /^answered no HTTP: Parse Error: Header overflow$/],
-  ['has a status line that is none', says('HELLO\r\n\r\n'), /^answered no HTTP: Parse Error: Expected HTTP\//],
+  [
+    'has a header that is too large',
+    says(`${OK}X: ${'y'.repeat(20_000)}\r\n\r\n`),
+    /^answered no HTTP: Parse Error: Header overflow$/,
+  ],
+  [
+    'has a status line that is none',
+    says('HELLO\r\n\r\n'),
+    /^answered no HTTP: Parse Error: Expected HTTP\//,
+  ],
   [
     'has a length that is none',
     says(`${OK}Content-Length: -1\r\n\r\n`),
     /^answered no HTTP: Parse Error: Invalid character in Content-Length$/,
   ],
-  ['has two lengths', says(`${OK}Content-Length: 1\r\nContent-Length: 2\r\n\r\nxx`), /^answered no HTTP: Parse Error/],
+  [
+    'has two lengths',
+    says(`${OK}Content-Length: 1\r\nContent-Length: 2\r\n\r\nxx`),
+    /^answered no HTTP: Parse Error/,
+  ],
   [
     'sends more than it promises',
     says(`${OK}Content-Length: 2\r\n\r\nok, and more of it`),
     /^answered no HTTP: Parse Error: Expected HTTP\//,
   ],
-  ['promises more than it sends', saysAndCloses(`${OK}Content-Length: 100\r\n\r\nhalf`), 'broke off: aborted'],
+  [
+    'promises more than it sends',
+    saysAndCloses(`${OK}Content-Length: 100\r\n\r\nhalf`),
+    'broke off: aborted',
+  ],
   [
     'resets in its headers',
     (socket) => (says('HTTP/1.1 20')(socket), setImmediate(() => socket.resetAndDestroy())),
@@ -102,14 +146,22 @@ const REFUSED: readonly (readonly [title: string, behaves: Behaves, because: str
     says('HTTP/1.1 400 X\r\nContent-Length: 15\r\n\r\n\u001b[31mred\u0007\r\nmore'),
     String.raw`answered 400: \u001b[31mred\u0007`,
   ],
-  ['repeats what is secret', says('HTTP/1.1 400 X\r\nContent-Length: 14\r\n\r\nbad: "hunter2"'), 'answered 400: bad: "…"'],
+  [
+    'repeats what is secret',
+    says('HTTP/1.1 400 X\r\nContent-Length: 14\r\n\r\nbad: "hunter2"'),
+    'answered 400: bad: "…"',
+  ],
 ];
 
 for (const [title, behaves, because] of REFUSED) {
   test(`a server that ${title} refuses the reload`, async (t) => {
     const { port, sent } = await listen(t, behaves);
     const hangs = because === 'did not answer within 0.3s';
-    const answer = await askApp(post(port), { ...WORLD, timeoutMs: hangs ? 300 : 30_000, signal: new AbortController().signal });
+    const answer = await askApp(post(port), {
+      ...WORLD,
+      timeoutMs: hangs ? 300 : 30_000,
+      signal: new AbortController().signal,
+    });
     assert.ok(answer.kind === 'failed' && answer.appReached, JSON.stringify(answer));
     const said = answer.because.replace(`POST 127.0.0.1:${port}/-/reload `, '');
     if (typeof because === 'string') assert.equal(said, because);
@@ -121,26 +173,55 @@ for (const [title, behaves, because] of REFUSED) {
 
 test('a server that resets at once may not have been told', async (t) => {
   const server = net.createServer((socket) => void socket.resetAndDestroy());
-  const answer = await askApp(post(await portOf(t, server)), { ...WORLD, timeoutMs: 30_000, signal: new AbortController().signal });
+  const answer = await askApp(post(await portOf(t, server)), {
+    ...WORLD,
+    timeoutMs: 30_000,
+    signal: new AbortController().signal,
+  });
   assert.ok(answer.kind === 'failed' && answer.absent !== true, JSON.stringify(answer));
-  assert.match(answer.because, /(could not be connected: connect|broke off: read) ECONNRESET|broke off: socket hang up/);
+  assert.match(
+    answer.because,
+    /(could not be connected: connect|broke off: read) ECONNRESET|broke off: socket hang up/,
+  );
 });
 
 test('a server that speaks TLS is none that speaks HTTP', async (t) => {
   const ca = await testCa();
   const server = tls.createServer(await ca.issue(['127.0.0.1']));
   const port = await portOf(t, server);
-  const answer = await askApp(post(port), { ...WORLD, timeoutMs: 30_000, signal: new AbortController().signal });
+  const answer = await askApp(post(port), {
+    ...WORLD,
+    timeoutMs: 30_000,
+    signal: new AbortController().signal,
+  });
   assert.ok(answer.kind === 'failed', JSON.stringify(answer));
-  assert.match(answer.because, /\/-\/reload (answered no HTTP: Parse Error: Expected HTTP\/.*|broke off: .*)$/);
+  assert.match(
+    answer.because,
+    /\/-\/reload (answered no HTTP: Parse Error: Expected HTTP\/.*|broke off: .*)$/,
+  );
 });
 
-const UNPROVED: readonly (readonly [title: string, headers: string, body: string | Buffer, shown: string])[] = [
-  ['another type than JSON', 'Content-Type: text/html', '<html>r2</html>', 'no JSON ("<html>r2</html>")'],
+const UNPROVED: readonly (readonly [
+  title: string,
+  headers: string,
+  body: string | Buffer,
+  shown: string,
+])[] = [
+  [
+    'another type than JSON',
+    'Content-Type: text/html',
+    '<html>r2</html>',
+    'no JSON ("<html>r2</html>")',
+  ],
   ['JSON that is cut', '', '{"version":"r', String.raw`no JSON ("{\"version\":\"r")`],
   ['JSON with that key twice', '', '{"version":"r2","version":"r1"}', '"r1"'],
   ['JSON nested deeply', '', `${'['.repeat(32_000)}${']'.repeat(32_000)}`, 'nothing at $.version'],
-  ['JSON whose value is nested deeply', '', `{"version":${'['.repeat(32_000)}${']'.repeat(32_000)}}`, '"['],
+  [
+    'JSON whose value is nested deeply',
+    '',
+    `{"version":${'['.repeat(32_000)}${']'.repeat(32_000)}}`,
+    '"[',
+  ],
   ['an inherited key', '', '{"__proto__":{"version":"r2"}}', 'nothing at $.version'],
   ['bytes that are no UTF-8', '', Buffer.from([0x7b, 0xff, 0xfe]), 'bytes that are no UTF-8'],
   [
@@ -155,33 +236,58 @@ const UNPROVED: readonly (readonly [title: string, headers: string, body: string
 for (const [title, headers, body, shown] of UNPROVED) {
   test(`an app that answers with ${title} has proved nothing`, async (t) => {
     const length = `Content-Length: ${Buffer.byteLength(body)}\r\n`;
-    const { port } = await listen(t, says(`${OK}${length}${headers === '' ? '' : `${headers}\r\n`}\r\n`, body));
+    const { port } = await listen(
+      t,
+      says(`${OK}${length}${headers === '' ? '' : `${headers}\r\n`}\r\n`, body),
+    );
     const look = await lookAt(port);
-    assert.ok(look.kind === 'not yet' && look.because.startsWith(`GET 127.0.0.1:${port}/version answered ${shown}`), JSON.stringify(look));
+    assert.ok(
+      look.kind === 'not yet' &&
+        look.because.startsWith(`GET 127.0.0.1:${port}/version answered ${shown}`),
+      JSON.stringify(look),
+    );
   });
 }
 
 test('a server that promises to keep a connection and closes it is asked on another one each time', async (t) => {
-  const { port } = await listen(t, saysAndCloses(`${OK}Connection: keep-alive\r\nContent-Length: 16\r\n\r\n{"version":"r2"}`));
+  const { port } = await listen(
+    t,
+    saysAndCloses(`${OK}Connection: keep-alive\r\nContent-Length: 16\r\n\r\n{"version":"r2"}`),
+  );
   for (let i = 0; i < 3; i++) assert.deepEqual(await lookAt(port), { kind: 'proved' });
 });
 
 test('an app that listens on IPv6 alone is asked there', async (t) => {
-  const server = net.createServer((socket) => says(`${OK}Content-Length: 16\r\n\r\n{"version":"r2"}`)(socket));
+  const server = net.createServer((socket) =>
+    says(`${OK}Content-Length: 16\r\n\r\n{"version":"r2"}`)(socket),
+  );
   const port = await portOf(t, server, '::1');
   assert.deepEqual(await lookAt(port), { kind: 'proved' });
 });
 
 function lookAt(port: number) {
-  const verify = { kind: 'http', port, path: '/version', jsonPath: '$.version', equals: 'Revision' } as const;
-  return checkOverHttp(verify, 'r2', 100, { ...WORLD, timeoutMs: 30_000, signal: new AbortController().signal });
+  const verify = {
+    kind: 'http',
+    port,
+    path: '/version',
+    jsonPath: '$.version',
+    equals: 'Revision',
+  } as const;
+  return checkOverHttp(verify, 'r2', 100, {
+    ...WORLD,
+    timeoutMs: 30_000,
+    signal: new AbortController().signal,
+  });
 }
 
 function post(port: number) {
   return { port, path: '/-/reload', method: 'POST', headers: [] };
 }
 
-async function listen(t: TestContext, behaves: Behaves): Promise<{ readonly port: number; readonly sent: () => number }> {
+async function listen(
+  t: TestContext,
+  behaves: Behaves,
+): Promise<{ readonly port: number; readonly sent: () => number }> {
   const sockets: Socket[] = [];
   const server = net.createServer((socket) => {
     sockets.push(socket);

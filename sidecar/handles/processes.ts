@@ -8,7 +8,9 @@ export type RunningProcess = Process & { readonly name: string; readonly parent:
 
 /** Lists the visible processes that have not ended. `proc` is `/proc` of the pod's PID namespace. */
 export function listProcesses(proc: string): RunningProcess[] {
-  return fs.readdirSync(proc).flatMap((entry) => (/^\d+$/.test(entry) ? (readProcess(proc, Number(entry)) ?? []) : []));
+  return fs
+    .readdirSync(proc)
+    .flatMap((entry) => (/^\d+$/.test(entry) ? (readProcess(proc, Number(entry)) ?? []) : []));
 }
 
 /** Returns null if the process has ended, or is a zombie. */
@@ -59,11 +61,16 @@ export type Memory = { readonly limit: number; readonly free: number };
  * has another user or more rights.
  */
 export function readContainerMemory(port: number, proc: string): Memory | null {
-  const sockets = [...listeningSockets(`${proc}/net/tcp`, port), ...listeningSockets(`${proc}/net/tcp6`, port)];
+  const sockets = [
+    ...listeningSockets(`${proc}/net/tcp`, port),
+    ...listeningSockets(`${proc}/net/tcp6`, port),
+  ];
   if (sockets.length === 0) return null;
   const namesIn = (folder: string) => nullIfFails(() => fs.readdirSync(folder)) ?? [];
   const hasSocket = (pid: string) =>
-    namesIn(`${proc}/${pid}/fd`).some((fd) => sockets.includes(nullIfFails(() => fs.readlinkSync(`${proc}/${pid}/fd/${fd}`)) ?? ''));
+    namesIn(`${proc}/${pid}/fd`).some((fd) =>
+      sockets.includes(nullIfFails(() => fs.readlinkSync(`${proc}/${pid}/fd/${fd}`)) ?? ''),
+    );
   const pid = namesIn(proc).find((name) => /^\d+$/.test(name) && hasSocket(name));
   return pid === undefined ? null : readCgroupMemory(`${proc}/${pid}/root/sys/fs/cgroup`);
 }
@@ -74,9 +81,15 @@ function readCgroupMemory(cgroup: string): Memory | null {
     [cgroup, 'memory.max', 'memory.current', 'inactive_file'],
     [`${cgroup}/memory`, 'memory.limit_in_bytes', 'memory.usage_in_bytes', 'total_inactive_file'],
   ]) {
-    const [limit, used] = [numberIn(read(`${folder}/${limitFile}`)), numberIn(read(`${folder}/${usageFile}`))];
-    const reclaimable = numberIn(new RegExp(`^${inactiveField} (\\d+)$`, 'm').exec(read(`${folder}/memory.stat`))?.[1] ?? '');
-    if (limit !== null && used !== null && limit < NO_LIMIT) return { limit, free: Math.max(0, limit - used + (reclaimable ?? 0)) };
+    const [limit, used] = [
+      numberIn(read(`${folder}/${limitFile}`)),
+      numberIn(read(`${folder}/${usageFile}`)),
+    ];
+    const reclaimable = numberIn(
+      new RegExp(`^${inactiveField} (\\d+)$`, 'm').exec(read(`${folder}/memory.stat`))?.[1] ?? '',
+    );
+    if (limit !== null && used !== null && limit < NO_LIMIT)
+      return { limit, free: Math.max(0, limit - used + (reclaimable ?? 0)) };
   }
   return null;
 }
@@ -91,7 +104,9 @@ function listeningSockets(table: string, port: number): readonly string[] {
   return read(table)
     .split('\n')
     .map((line) => line.trim().split(/\s+/))
-    .flatMap(([, local, , state, , , , , , inode]) => (local?.endsWith(portSuffix) && state === '0A' ? `socket:[${inode}]` : []));
+    .flatMap(([, local, , state, , , , , , inode]) =>
+      local?.endsWith(portSuffix) && state === '0A' ? `socket:[${inode}]` : [],
+    );
 }
 
 function numberIn(text: string): number | null {

@@ -7,7 +7,12 @@ import { verify } from './verify.ts';
 
 /** The app answers the first look, and no other one. Looks come at these ms of the 5 s that it has, the last when they are over. */
 for (const [title, first, second, because] of [
-  ['that had only a moment left for its last answer is known by what it said before', 4500, 4900, 'answered "r1" for 5s, not "r2"'],
+  [
+    'that had only a moment left for its last answer is known by what it said before',
+    4500,
+    4900,
+    'answered "r1" for 5s, not "r2"',
+  ],
   ['that has hung for long is known by that', 3000, 3900, 'did not answer within 1.1s'],
 ] as const)
   test(`an app ${title}`, async (t) => {
@@ -17,7 +22,11 @@ for (const [title, first, second, because] of [
       http.createServer((_, response) => void (asked++ === 0 && response.end('r1'))),
     );
     const result = await verifyAt(port, [first, second]);
-    assert.deepEqual(result, { kind: 'failed', because: `GET 127.0.0.1:${port}/ ${because}`, appReached: true });
+    assert.deepEqual(result, {
+      kind: 'failed',
+      because: `GET 127.0.0.1:${port}/ ${because}`,
+      appReached: true,
+    });
   });
 
 test('an app that has begun to listen, and hangs, is not one that is not there', async (t) => {
@@ -25,7 +34,11 @@ test('an app that has begun to listen, and hangs, is not one that is not there',
   const { port } = await listen(t, app);
   await new Promise((closed) => app.close(closed));
   const result = await verifyAt(port, [4500, 4900], () => void app.listen(port, '127.0.0.1'));
-  assert.deepEqual(result, { kind: 'failed', because: `GET 127.0.0.1:${port}/ did not answer within 0.1s`, appReached: true });
+  assert.deepEqual(result, {
+    kind: 'failed',
+    because: `GET 127.0.0.1:${port}/ did not answer within 0.1s`,
+    appReached: true,
+  });
 });
 
 /** `between`: happens after the first look. */
@@ -33,8 +46,16 @@ function verifyAt(port: number, [first, second]: readonly [number, number], betw
   const proof = { kind: 'http', port, path: '/', jsonPath: null, equals: 'Revision' } as const;
   // The clock is read at the start, before each pause, and at each look.
   const clock = [() => 0, () => 0, () => first, () => (between(), first), () => second];
-  const context = { now: () => clock.shift()?.() ?? 5000, quote: (text: string) => text, signal: new AbortController().signal };
-  const work = { assign: { handle: { verify: proof } }, placed: { revision: 'r2' }, timeoutMs: 5000 };
+  const context = {
+    now: () => clock.shift()?.() ?? 5000,
+    quote: (text: string) => text,
+    signal: new AbortController().signal,
+  };
+  const work = {
+    assign: { handle: { verify: proof } },
+    placed: { revision: 'r2' },
+    timeoutMs: 5000,
+  };
   return verify(work as never, context as never);
 }
 

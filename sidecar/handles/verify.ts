@@ -29,39 +29,61 @@ const NEAR_DEADLINE_SHARE = 1 / 5;
 /** Polls until the app proves that it runs the new files, or until the timeout. */
 export async function verify(work: VerifyWork, context: HandleContext): Promise<WorkResult> {
   const { handle } = work.assign;
-  if (handle.verify === null) return failed('the policy has no `verify` that could tell whether the app took it', true);
+  if (handle.verify === null)
+    return failed('the policy has no `verify` that could tell whether the app took it', true);
   const { signal } = context;
   const start = context.now();
   let previous: NotYet | null = null;
   for (let pause = FIRST_PAUSE_MS; ; pause = Math.min(pause * 1.5, MAX_PAUSE_MS)) {
     // An abort only ends the pause.
-    await sleep(Math.max(0, Math.min(pause, work.timeoutMs - (context.now() - start))), null, { signal }).catch(() => {});
+    await sleep(Math.max(0, Math.min(pause, work.timeoutMs - (context.now() - start))), null, {
+      signal,
+    }).catch(() => {});
     const tookMs = context.now() - start;
     // On a busy machine the last check is late. The message still shows the policy's timeout.
     const check = await checkOnce(handle.verify, work, Math.min(tookMs, work.timeoutMs), context);
     if (check.kind === 'proved') return check;
     if (check.kind === 'never') return failed(summaryLine(check.because, 400), true);
     // The last request may time out on a busy app. Then the previous answer is the better message.
-    const bestResult: NotYet = check.late && isNearDeadline(work, tookMs) && previous !== null && !previous.absent ? previous : check;
-    if (signal.aborted || tookMs >= work.timeoutMs) return failed(summaryLine(bestResult.because, 400), true, bestResult.absent);
+    const bestResult: NotYet =
+      check.late && isNearDeadline(work, tookMs) && previous !== null && !previous.absent
+        ? previous
+        : check;
+    if (signal.aborted || tookMs >= work.timeoutMs)
+      return failed(summaryLine(bestResult.because, 400), true, bestResult.absent);
     previous = bestResult;
   }
 }
 
-async function checkOnce(method: Verify, work: VerifyWork, tookMs: number, context: HandleContext): Promise<Check> {
+async function checkOnce(
+  method: Verify,
+  work: VerifyWork,
+  tookMs: number,
+  context: HandleContext,
+): Promise<Check> {
   const { before, placed, assign, timeoutMs } = work;
   if (method.kind === 'workers') {
-    if (before === null) return { kind: 'never', because: 'its workers before the reload are not known' };
+    if (before === null)
+      return { kind: 'never', because: 'its workers before the reload are not known' };
     return checkWorkers(before, runnerFor(assign.handle).name(assign.handle), tookMs, context.proc);
   }
   // The app must answer with the revision's name, or with the value of a key. If `equals` is null, any successful answer counts.
   const { equals } = method;
-  const expected = equals === 'Revision' ? placed.revision : equals && context.read(placed, equals.source, equals.key).trim();
+  const expected =
+    equals === 'Revision'
+      ? placed.revision
+      : equals && context.read(placed, equals.source, equals.key).trim();
   if (expected === null && equals !== null)
-    return { kind: 'never', because: 'the files it booted on have no name that it could answer with' };
+    return {
+      kind: 'never',
+      because: 'the files it booted on have no name that it could answer with',
+    };
   // Near the deadline this may be the last answer, so its message shows the full timeout.
   const reportedMs = isNearDeadline(work, tookMs) ? timeoutMs : tookMs;
-  return checkOverHttp(method, expected, reportedMs, { ...context, timeoutMs: Math.max(MAX_PAUSE_MS, timeoutMs - tookMs) });
+  return checkOverHttp(method, expected, reportedMs, {
+    ...context,
+    timeoutMs: Math.max(MAX_PAUSE_MS, timeoutMs - tookMs),
+  });
 }
 
 function isNearDeadline({ timeoutMs }: VerifyWork, tookMs: number): boolean {
@@ -72,7 +94,12 @@ function isNearDeadline({ timeoutMs }: VerifyWork, tookMs: number): boolean {
 export type Check =
   | { readonly kind: 'proved' }
   /** `absent`: the port is closed. `late`: the request timed out. */
-  | { readonly kind: 'not yet'; readonly because: string; readonly absent?: boolean; readonly late?: boolean }
+  | {
+      readonly kind: 'not yet';
+      readonly because: string;
+      readonly absent?: boolean;
+      readonly late?: boolean;
+    }
   | { readonly kind: 'never'; readonly because: string };
 
 /** A master starts all new workers together. If it has fewer workers after this time, the new config has fewer. */
@@ -84,24 +111,44 @@ const WORKER_START_MS = 1000;
  * crashed worker does not raise the total.
  * Old workers may drain for a long time. But no old worker may still serve, because it could accept a connection with the old config.
  */
-export function checkWorkers(before: AppProcesses, reloadName: string, tookMs: number, proc: string): Check {
+export function checkWorkers(
+  before: AppProcesses,
+  reloadName: string,
+  tookMs: number,
+  proc: string,
+): Check {
   const { name, pid } = before;
   const master = readProcess(proc, pid);
   if (master === null || !isSameProcess(master, before))
-    return { kind: 'never', because: `${name} ${pid} was gone ${seconds(tookMs)} after ${reloadName}` };
-  const isDraining = (child: Process) => before.draining.some((worker) => isSameProcess(child, worker));
+    return {
+      kind: 'never',
+      because: `${name} ${pid} was gone ${seconds(tookMs)} after ${reloadName}`,
+    };
+  const isDraining = (child: Process) =>
+    before.draining.some((worker) => isSameProcess(child, worker));
   const children = listProcesses(proc).filter(
-    (child) => child.parent === pid && (!before.sameName || child.name === name) && !isDraining(child),
+    (child) =>
+      child.parent === pid && (!before.sameName || child.name === name) && !isDraining(child),
   );
   const isOld = (child: Process) => before.workers.some((worker) => isSameProcess(child, worker));
-  const oldWorkers = children.filter((child) => isOld(child) && !isQuitting(readTitle(proc, child.pid)));
+  const oldWorkers = children.filter(
+    (child) => isOld(child) && !isQuitting(readTitle(proc, child.pid)),
+  );
   const newWorkers = children.filter((child) => !isOld(child));
-  const newConfigHasFewerWorkers = tookMs >= WORKER_START_MS && oldWorkers.length + newWorkers.length > before.workers.length;
+  const newConfigHasFewerWorkers =
+    tookMs >= WORKER_START_MS && oldWorkers.length + newWorkers.length > before.workers.length;
   const hasEnoughNewWorkers =
-    newWorkers.length >= 1 && (newWorkers.length >= before.workers.length || oldWorkers.length === 0 || newConfigHasFewerWorkers);
-  if (hasEnoughNewWorkers && !oldWorkers.some((child) => isServing(readTitle(proc, child.pid)))) return { kind: 'proved' };
+    newWorkers.length >= 1 &&
+    (newWorkers.length >= before.workers.length ||
+      oldWorkers.length === 0 ||
+      newConfigHasFewerWorkers);
+  if (hasEnoughNewWorkers && !oldWorkers.some((child) => isServing(readTitle(proc, child.pid))))
+    return { kind: 'proved' };
   const state = describeWorkers(oldWorkers, newWorkers);
-  return { kind: 'not yet', because: `${name} master ${pid} ${state} for ${seconds(tookMs)} after ${reloadName}` };
+  return {
+    kind: 'not yet',
+    because: `${name} master ${pid} ${state} for ${seconds(tookMs)} after ${reloadName}`,
+  };
 }
 
 /** nginx renames a worker that is shutting down, so a worker with this title still serves. Other programs' titles never match. */
@@ -131,21 +178,40 @@ export async function checkOverHttp(
   const { port, path, access, jsonPath, equals } = verify;
   const answer = await askApp({ port, path, method: 'GET', headers: [], access }, context);
   if (answer.kind === 'failed')
-    return { kind: 'not yet', because: answer.because, absent: answer.absent === true, late: answer.late === true };
+    return {
+      kind: 'not yet',
+      because: answer.because,
+      absent: answer.absent === true,
+      late: answer.late === true,
+    };
   if (expected === null) return { kind: 'proved' };
   const reported = valueIn(answer, jsonPath, quotingFor(access, context.quote));
   if (reported.value === expected) return { kind: 'proved' };
   const isFromSecret = typeof equals === 'object' && equals?.source.startsWith('secrets/') === true;
-  if (isFromSecret) return { kind: 'not yet', because: `${answer.asked} did not answer with the value expected within ${seconds(tookMs)}` };
-  return { kind: 'not yet', because: `${answer.asked} answered ${reported.shown} for ${seconds(tookMs)}, not ${quoted(expected)}` };
+  if (isFromSecret)
+    return {
+      kind: 'not yet',
+      because: `${answer.asked} did not answer with the value expected within ${seconds(tookMs)}`,
+    };
+  return {
+    kind: 'not yet',
+    because: `${answer.asked} answered ${reported.shown} for ${seconds(tookMs)}, not ${quoted(expected)}`,
+  };
 }
 
 /** `value` is null if the answer has nothing to compare. `shown` describes the answer for messages. */
 type Reported = { readonly value: string | null; readonly shown: string };
 
-function valueIn({ body, encoding }: Extract<AppAnswer, { kind: 'answer' }>, jsonPath: string | null, quote: Quote): Reported {
+function valueIn(
+  { body, encoding }: Extract<AppAnswer, { kind: 'answer' }>,
+  jsonPath: string | null,
+  quote: Quote,
+): Reported {
   if (encoding !== undefined && encoding !== 'identity')
-    return { value: null, shown: `a body in ${quoteOr(encoding, quote, 'an encoding')} (the sidecar does not decode it)` };
+    return {
+      value: null,
+      shown: `a body in ${quoteOr(encoding, quote, 'an encoding')} (the sidecar does not decode it)`,
+    };
   // Invalid bytes could decode to the expected text.
   if (!isUtf8(body)) return { value: null, shown: 'bytes that are no UTF-8' };
   const text = body.toString('utf8');

@@ -5,7 +5,10 @@ import { runnerFor } from '../handles/index.ts';
 import { anAssignment } from '../testing/operator-double.ts';
 import type { HandleContext } from '../handles/kind.ts';
 
-const good = anAssignment({ 'configmaps/web': { 'a.conf': 'A', '../evil': 'B' }, 'secrets/tls': {} });
+const good = anAssignment({
+  'configmaps/web': { 'a.conf': 'A', '../evil': 'B' },
+  'secrets/tls': {},
+});
 const http = {
   kind: 'http',
   port: 80,
@@ -17,9 +20,15 @@ const http = {
 
 test('an assignment comes through whole; its keys are judged where files are made', () => {
   assert.deepEqual(parseOperatorFrame(JSON.stringify({ ...good, more: 'ignored' })), good);
-  assert.deepEqual(parseOperatorFrame(JSON.stringify({ ...good, handle: http })), { ...good, handle: http });
+  assert.deepEqual(parseOperatorFrame(JSON.stringify({ ...good, handle: http })), {
+    ...good,
+    handle: http,
+  });
   const fileWatch = { kind: 'fileWatch', verify: http.verify };
-  assert.deepEqual(parseOperatorFrame(JSON.stringify({ ...good, handle: fileWatch })), { ...good, handle: fileWatch });
+  assert.deepEqual(parseOperatorFrame(JSON.stringify({ ...good, handle: fileWatch })), {
+    ...good,
+    handle: fileWatch,
+  });
 });
 
 for (const handle of [
@@ -31,14 +40,18 @@ for (const handle of [
     const frame = parseOperatorFrame(JSON.stringify({ ...good, handle }));
     assert.ok(frame?.type === 'assign');
     const because = 'this sidecar is too old for the handle of its policy: restart the pod';
-    assert.deepEqual(runnerFor(frame.handle).precheck({ verify: null }, null, {} as HandleContext), {
-      kind: 'failed',
-      because,
-      appReached: false,
-    });
+    assert.deepEqual(
+      runnerFor(frame.handle).precheck({ verify: null }, null, {} as HandleContext),
+      {
+        kind: 'failed',
+        because,
+        appReached: false,
+      },
+    );
   });
 
-test('a kind of frame that this version does not know is none', () => assert.equal(parseOperatorFrame('{"type":"from the future"}'), null));
+test('a kind of frame that this version does not know is none', () =>
+  assert.equal(parseOperatorFrame('{"type":"from the future"}'), null));
 
 for (const [broken, because] of [
   [{ epoch: [1] }, /epoch is no whole number/],
@@ -63,5 +76,6 @@ for (const [broken, because] of [
 }
 
 test('what is no JSON, no object, or too large is malformed', () => {
-  for (const text of ['', '[]', 'null', '"assign"', ' '.repeat(256 * 1024 + 1)]) assert.throws(() => parseOperatorFrame(text));
+  for (const text of ['', '[]', 'null', '"assign"', ' '.repeat(256 * 1024 + 1)])
+    assert.throws(() => parseOperatorFrame(text));
 });

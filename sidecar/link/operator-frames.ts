@@ -41,7 +41,8 @@ import { type Journal, revisionsIn } from '../state/journal.ts';
  * Keys are validated later, when files are staged. So an invalid key causes a refusal, and does not close the stream.
  */
 export function parseOperatorFrame(text: string): FromOperator | null {
-  if (text.length > MAX_TEXT_BYTES) throw new Error(`a text frame of more than ${MAX_TEXT_BYTES} bytes`);
+  if (text.length > MAX_TEXT_BYTES)
+    throw new Error(`a text frame of more than ${MAX_TEXT_BYTES} bytes`);
   const frame = object(requireJson(text), 'frame');
   switch (frame['type']) {
     case 'assign':
@@ -72,10 +73,13 @@ function readAssign(frame: Fields): Assign {
     sources: list(frame['sources'], 'sources', 64).map(sourcePath),
     files,
     ...(frame['list'] !== undefined && { list: readListReference(object(frame['list'], 'list')) }),
-    ...(frame['enclosed'] !== undefined && { enclosed: readEnclosed(object(frame['enclosed'], 'enclosed')) }),
+    ...(frame['enclosed'] !== undefined && {
+      enclosed: readEnclosed(object(frame['enclosed'], 'enclosed')),
+    }),
     handle: readHandleAndVerify(object(frame['handle'], 'handle')),
     timeoutMs: integer(frame['timeoutMs'], 'timeoutMs', 1, 24 * 3600 * 1000),
-    containerId: frame['containerId'] === null ? null : string(frame['containerId'], 'containerId', 256),
+    containerId:
+      frame['containerId'] === null ? null : string(frame['containerId'], 'containerId', 256),
     appRuns: frame['appRuns'] !== false,
   };
 }
@@ -87,7 +91,10 @@ function readFiles(value: unknown, content: string): readonly FileEntry[] {
 }
 
 function readListReference(fields: Fields): NonNullable<Assign['list']> {
-  return { sha256: readDigest(fields), bytes: integer(fields['bytes'], 'bytes', 1, MAX_LIST_BYTES) };
+  return {
+    sha256: readDigest(fields),
+    bytes: integer(fields['bytes'], 'bytes', 1, MAX_LIST_BYTES),
+  };
 }
 
 function readDigest(fields: Fields): string {
@@ -120,7 +127,12 @@ function readFileEntry(value: unknown): FileEntry {
 
 /** Parses file contents that came inside the frame, as base64 by sha256. The digests are checked later, when the files are written. */
 function readEnclosed(fields: Fields): Assign['enclosed'] {
-  return Object.fromEntries(Object.entries(fields).map(([sha256, bytes]) => [sha256, string(bytes, 'enclosed', MAX_TEXT_BYTES)]));
+  return Object.fromEntries(
+    Object.entries(fields).map(([sha256, bytes]) => [
+      sha256,
+      string(bytes, 'enclosed', MAX_TEXT_BYTES),
+    ]),
+  );
 }
 
 /** An unknown kind of `verify` does not close the stream. The assignment is refused with advice. */
@@ -150,16 +162,27 @@ function readVerify(fields: Fields): Verify | 'unknown' {
 
 function readEpoch(value: unknown): Epoch {
   const [transitions, sequence] = list(value, 'epoch', 2);
-  return [integer(transitions, 'epoch', 0, Number.MAX_SAFE_INTEGER), integer(sequence, 'epoch', 0, Number.MAX_SAFE_INTEGER)];
+  return [
+    integer(transitions, 'epoch', 0, Number.MAX_SAFE_INTEGER),
+    integer(sequence, 'epoch', 0, Number.MAX_SAFE_INTEGER),
+  ];
 }
 
-type PendingList = { readonly assign: Assign; readonly list: NonNullable<Assign['list']>; readonly pieces: Uint8Array[]; rest: number };
+type PendingList = {
+  readonly assign: Assign;
+  readonly list: NonNullable<Assign['list']>;
+  readonly pieces: Uint8Array[];
+  rest: number;
+};
 
 /**
  * Completes assignments whose list of files is too long for one frame. Such an assignment has only the size and the digest of the list.
  * The sidecar requests the list, and the operator sends it in binary frames.
  */
-export function createFileListReceiver(journal: () => Journal, requestList: (assign: Assign) => void) {
+export function createFileListReceiver(
+  journal: () => Journal,
+  requestList: (assign: Assign) => void,
+) {
   let pending: PendingList | null = null;
   return {
     /** Returns the assignment with its files if they are known. Otherwise it requests the list, and returns null. */
@@ -183,7 +206,8 @@ export function createFileListReceiver(journal: () => Journal, requestList: (ass
       if (pending.rest > 0) return null;
       pending = null;
       const bytes = Buffer.concat(pieces);
-      if (hash('sha256', bytes) !== list.sha256) throw new Error('the list of files is not the one that was announced');
+      if (hash('sha256', bytes) !== list.sha256)
+        throw new Error('the list of files is not the one that was announced');
       return { ...assign, files: readFiles(requireJson(bytes.toString('utf8')), assign.content) };
     },
     /** Forgets a partial list after the link was lost. The operator sends the assignment again. */
@@ -205,13 +229,22 @@ export function buildHello(journal: Journal, now: number, storedCaDigest: string
   // `unsure`: the app may not run the last good files, so the sidecar reports none.
   const running = unsure ? null : lastGood;
   const msSince = (at: number) => Math.max(0, now - at);
-  const idOf = ({ content, revision, attempt }: NonNullable<Hello['trying']>) => ({ content, revision, attempt });
+  const idOf = ({ content, revision, attempt }: NonNullable<Hello['trying']>) => ({
+    content,
+    revision,
+    attempt,
+  });
   return {
     type: 'hello',
     protocol: PROTOCOL_VERSION,
     sidecar: VERSION,
     epoch,
-    running: running && { content: running.content, revision: running.revision, proof: running.proof, agoMs: msSince(running.at) },
+    running: running && {
+      content: running.content,
+      revision: running.revision,
+      proof: running.proof,
+      agoMs: msSince(running.at),
+    },
     refused: refused && { ...idOf(refused), because: refused.because, agoMs: msSince(refused.at) },
     // The step `leave` undoes a try that a newer assignment has replaced. Such a try is not reported.
     trying: currentTry === null || currentTry.step === 'leave' ? null : idOf(currentTry.assign),

@@ -55,10 +55,14 @@ test('an operator whose certificate has another name, or is of another CA, is no
   const other = await operatorDouble(ca, { names: ['elsewhere.test'] });
   t.after(() => other.close());
   const { said } = aSession(t, other.address, () => [ca.ca]);
-  await until('the name is complained of', () => said.some((line) => /does not match certificate's altnames/.test(line)));
+  await until('the name is complained of', () =>
+    said.some((line) => /does not match certificate's altnames/.test(line)),
+  );
   const stranger = aSession(t, (await anOperator(t)).operator.address, () => [ca.ca]);
   await until('the CA is complained of', () =>
-    stranger.said.some((line) => /: (certificate signature failure|unable to verify|self.signed certificate)/.test(line)),
+    stranger.said.some((line) =>
+      /: (certificate signature failure|unable to verify|self.signed certificate)/.test(line),
+    ),
   );
   assert.deepEqual(other.tokens, [], 'no token was shown');
 });
@@ -77,13 +81,22 @@ test('a CA that comes later is taken at a later dial, and said once to be missin
 
 test('what the operator answers in place of a stream is said', async (t) => {
   const ca = await testCa();
-  const server = https.createServer(await ca.issue(['127.0.0.1']), (_, response) => void response.end());
-  server.on('upgrade', (_, socket) => socket.end('HTTP/1.1 403 Forbidden\r\nContent-Length: 18\r\n\r\nthe pod is unknown'));
+  const server = https.createServer(
+    await ca.issue(['127.0.0.1']),
+    (_, response) => void response.end(),
+  );
+  server.on('upgrade', (_, socket) =>
+    socket.end('HTTP/1.1 403 Forbidden\r\nContent-Length: 18\r\n\r\nthe pod is unknown'),
+  );
   server.listen(0, '127.0.0.1');
   await once(server, 'listening');
   t.after(() => server.close());
-  const { said } = aSession(t, `127.0.0.1:${(server.address() as AddressInfo).port}`, () => [ca.ca]);
-  await until('it is said', () => said.includes('not connected to the operator: the operator answered 403: the pod is unknown'));
+  const { said } = aSession(t, `127.0.0.1:${(server.address() as AddressInfo).port}`, () => [
+    ca.ca,
+  ]);
+  await until('it is said', () =>
+    said.includes('not connected to the operator: the operator answered 403: the pod is unknown'),
+  );
 });
 
 test('a dial that reached a replica which does not lead is tried again at once, whatever the words are', async (t) => {
@@ -97,16 +110,24 @@ test('a dial that reached a replica which does not lead is tried again at once, 
   server.listen(0, '127.0.0.1');
   await once(server, 'listening');
   t.after(() => server.close());
-  aSession(t, `127.0.0.1:${(server.address() as AddressInfo).port}`, () => [ca.ca], { random: () => 1 });
+  aSession(t, `127.0.0.1:${(server.address() as AddressInfo).port}`, () => [ca.ca], {
+    random: () => 1,
+  });
   await until('it is dialled three times', () => dials.length === 3);
-  assert.ok((dials[2] ?? 0) - (dials[0] ?? 0) < 6_000, 'after a stream that ended, the third dial would come 6 s later');
+  assert.ok(
+    (dials[2] ?? 0) - (dials[0] ?? 0) < 6_000,
+    'after a stream that ended, the third dial would come 6 s later',
+  );
 });
 
 test('an operator that is silent is given up, and dialled again', async (t) => {
   const { operator, said } = await anOperator(t, { silenceMs: 60 });
   await operator.next('hello');
   await operator.next('hello');
-  assert.ok(said.includes('not connected to the operator: the operator was silent for 0.1s'), said.join('\n'));
+  assert.ok(
+    said.includes('not connected to the operator: the operator was silent for 0.1s'),
+    said.join('\n'),
+  );
 });
 
 test('an address at which nobody answers, as that of a pod that has gone, is given up soon', async (t) => {
@@ -118,11 +139,15 @@ test('an address at which nobody answers, as that of a pod that has gone, is giv
   const stuck = spawn(process.execPath, ['-e', script], { stdio: ['ignore', 'pipe', 'inherit'] });
   t.after(() => stuck.kill('SIGKILL'));
   const [port] = (await once(stuck.stdout, 'data')) as [Buffer];
-  const waiting = Array.from({ length: 4 }, () => connect(Number(port), '127.0.0.1').on('error', () => {}));
+  const waiting = Array.from({ length: 4 }, () =>
+    connect(Number(port), '127.0.0.1').on('error', () => {}),
+  );
   t.after(() => waiting.map((socket) => socket.destroy()));
   await once(waiting[0] as Socket, 'connect');
   const { said } = aSession(t, `127.0.0.1:${String(port)}`, () => ['a CA'], { connectMs: 200 });
-  await until('it is given up', () => said.some((line) => line.includes('nobody answers there within')));
+  await until('it is given up', () =>
+    said.some((line) => line.includes('nobody answers there within')),
+  );
 });
 
 test('an operator that pings stays', async (t) => {
@@ -131,7 +156,10 @@ test('an operator that pings stays', async (t) => {
   await operator.next('hello');
   const [stream] = operator.streams();
   assert.ok(stream);
-  for (const end = performance.now() + 1.5 * silenceMs; performance.now() < end && stream.readyState === stream.OPEN; ) {
+  for (
+    const end = performance.now() + 1.5 * silenceMs;
+    performance.now() < end && stream.readyState === stream.OPEN;
+  ) {
     stream.ping();
     await Promise.race([once(stream, 'pong'), once(stream, 'close')]);
   }
@@ -146,7 +174,12 @@ async function anOperator(t: TestContext, more: Partial<StreamOptions> = {}) {
   return { operator, ...aSession(t, operator.address, () => [ca.ca], more) };
 }
 
-function aSession(t: TestContext, operator: string, ca: StreamOptions['ca'], more: Partial<StreamOptions> = {}) {
+function aSession(
+  t: TestContext,
+  operator: string,
+  ca: StreamOptions['ca'],
+  more: Partial<StreamOptions> = {},
+) {
   const frames: FromOperator[] = [];
   const bytes: Uint8Array[] = [];
   const said: string[] = [];

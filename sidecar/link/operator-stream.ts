@@ -81,7 +81,11 @@ export function createStream(options: StreamOptions) {
     const markAlive = () => {
       silenceTimer?.refresh();
       lastLogged = '';
-      if (!connected) options.log('info', 'connected to the operator', { event: 'Connected', operator: options.operator });
+      if (!connected)
+        options.log('info', 'connected to the operator', {
+          event: 'Connected',
+          operator: options.operator,
+        });
       connected = true;
     };
     current.on('open', () => {
@@ -94,7 +98,10 @@ export function createStream(options: StreamOptions) {
     current.on('ping', markAlive);
     current.on('error', (error) => (closeReason ||= summaryLine(error.message)));
     current.on('unexpected-response', (_, response) => {
-      response.once('data', (body: Buffer) => (closeReason += `: ${summaryLine(body.toString('utf8'))}`));
+      response.once(
+        'data',
+        (body: Buffer) => (closeReason += `: ${summaryLine(body.toString('utf8'))}`),
+      );
       response.once('close', () => current.terminate());
       response.once('end', () => current.terminate());
       closeReason = `the operator answered ${response.statusCode}`;
@@ -110,14 +117,22 @@ export function createStream(options: StreamOptions) {
       options.onLost();
       if (performance.now() - dialedAt > MIN_HEALTHY_STREAM_MS) failedTries = 0;
       const because = summaryLine(reason.toString()) || closeReason || `closed with code ${code}`;
-      redialAfter(because, isNotLeader ? notLeaderDelayMs(options.random()) : reconnectDelayMs(failedTries++, options.random()));
+      redialAfter(
+        because,
+        isNotLeader
+          ? notLeaderDelayMs(options.random())
+          : reconnectDelayMs(failedTries++, options.random()),
+      );
     });
   };
   const redialAfter = (because: string, ms: number): void => {
     if (closed) return;
     // Log each reason once, and not for each try.
     if (because !== lastLogged)
-      options.log('warn', `not connected to the operator: ${because}`, { event: 'Disconnected', operator: options.operator });
+      options.log('warn', `not connected to the operator: ${because}`, {
+        event: 'Disconnected',
+        operator: options.operator,
+      });
     lastLogged = because;
     reconnectTimer = setTimeout(dial, ms);
   };
@@ -138,20 +153,33 @@ export function createStream(options: StreamOptions) {
   };
 }
 
-function connect({ operator, container, token, ca, connectMs = CONNECT_MS }: StreamOptions): WebSocket {
+function connect({
+  operator,
+  container,
+  token,
+  ca,
+  connectMs = CONNECT_MS,
+}: StreamOptions): WebSocket {
   const trustedCas = ca();
-  if (trustedCas.length === 0) throw new Error('no CA yet: the ConfigMap fleetreload-ca is not mounted, or not there');
-  return new WebSocket(`wss://${operator}${LINK_PATH}${container === null ? '' : `/${container}`}`, [SUBPROTOCOL], {
-    ca: [...trustedCas],
-    headers: { authorization: `Bearer ${token()}` },
-    maxPayload: Math.max(CHUNK_BYTES, MAX_TEXT_BYTES),
-    maxFragments: 64,
-    perMessageDeflate: false,
-    handshakeTimeout: HANDSHAKE_MS,
-    minVersion: 'TLSv1.2',
-    // ws always calls this function with an options object.
-    createConnection: ((tls: ConnectionOptions) => connectWithin(connectMs, tls)) as NonNullable<ClientOptions['createConnection']>,
-  });
+  if (trustedCas.length === 0)
+    throw new Error('no CA yet: the ConfigMap fleetreload-ca is not mounted, or not there');
+  return new WebSocket(
+    `wss://${operator}${LINK_PATH}${container === null ? '' : `/${container}`}`,
+    [SUBPROTOCOL],
+    {
+      ca: [...trustedCas],
+      headers: { authorization: `Bearer ${token()}` },
+      maxPayload: Math.max(CHUNK_BYTES, MAX_TEXT_BYTES),
+      maxFragments: 64,
+      perMessageDeflate: false,
+      handshakeTimeout: HANDSHAKE_MS,
+      minVersion: 'TLSv1.2',
+      // ws always calls this function with an options object.
+      createConnection: ((tls: ConnectionOptions) => connectWithin(connectMs, tls)) as NonNullable<
+        ClientOptions['createConnection']
+      >,
+    },
+  );
 }
 
 /** The timeout starts after the DNS lookup, because a name server may be slow. */
@@ -159,14 +187,22 @@ function connectWithin(ms: number, options: ConnectionOptions): TLSSocket {
   const { host = '' } = options;
   const socket = connectByTls({ ...options, path: undefined, servername: isIP(host) ? '' : host });
   socket.once('connectionAttempt', () => {
-    const timeout = setTimeout(() => socket.destroy(new Error(`nobody answers there within ${seconds(ms)}`)), ms);
+    const timeout = setTimeout(
+      () => socket.destroy(new Error(`nobody answers there within ${seconds(ms)}`)),
+      ms,
+    );
     socket.once('connect', () => clearTimeout(timeout));
     socket.once('close', () => clearTimeout(timeout));
   });
   return socket;
 }
 
-function receive({ onFrame, onBytes, log }: StreamOptions, socket: WebSocket, data: Buffer, isBinary: boolean): void {
+function receive(
+  { onFrame, onBytes, log }: StreamOptions,
+  socket: WebSocket,
+  data: Buffer,
+  isBinary: boolean,
+): void {
   let frame: FromOperator | null;
   try {
     if (isBinary) return onBytes(data);
@@ -189,7 +225,9 @@ const NOT_LEADER_PAUSE_MS = 400;
 
 /** Exponential backoff with full jitter, in ms, so that the sidecars do not reconnect together. `random` is in [0, 1). */
 export function reconnectDelayMs(failedTries: number, random: number): number {
-  return random * Math.min(MAX_BACKOFF_MS, MIN_BACKOFF_MS * 2 ** Math.max(0, failedTries - EARLY_TRIES));
+  return (
+    random * Math.min(MAX_BACKOFF_MS, MIN_BACKOFF_MS * 2 ** Math.max(0, failedTries - EARLY_TRIES))
+  );
 }
 
 /** The pause in ms after a connection to a replica that is not the leader. */

@@ -13,9 +13,14 @@ test('the CA that came over a stream is trusted beside the mounted one, and a he
   t.after(() => rmSync(folder, { recursive: true }));
   const mounted = path.join(folder, 'ca.crt');
   assert.deepEqual([readTrustedCas(mounted, folder), readStoredCaDigest(folder)], [[], null]);
-  const [first, next] = ['first', 'next'].map((name) => `-----BEGIN CERTIFICATE-----\n${name}\n`) as [string, string];
+  const [first, next] = ['first', 'next'].map(
+    (name) => `-----BEGIN CERTIFICATE-----\n${name}\n`,
+  ) as [string, string];
   writeFileSync(mounted, first);
   storeCa(folder, next);
   assert.deepEqual(readTrustedCas(mounted, folder), [first, next]);
-  assert.equal(buildHello(EMPTY_JOURNAL, 0, readStoredCaDigest(folder)).trusts, hash('sha256', next));
+  assert.equal(
+    buildHello(EMPTY_JOURNAL, 0, readStoredCaDigest(folder)).trusts,
+    hash('sha256', next),
+  );
 });

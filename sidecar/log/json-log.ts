@@ -15,7 +15,9 @@ export type LogEvent = 'Connected' | 'Disconnected' | 'Assigned' | 'Applied' | '
 export function createJsonLog(write: (line: string) => void): Log {
   return (level, msg, fields = {}) => {
     const line = JSON.stringify({ ts: new Date().toISOString(), level, msg, ...fields });
-    write(`${line.replace(/[\u007f-\u009f\u2028\u2029]/g, (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`)}\n`);
+    write(
+      `${line.replace(/[\u007f-\u009f\u2028\u2029]/g, (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`)}\n`,
+    );
   };
 }
 

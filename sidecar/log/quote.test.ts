@@ -4,5 +4,8 @@ import { createQuote } from './json-log.ts';
 
 test('an app that has a Secret is not quoted, another one is', () => {
   assert.equal(createQuote(['configmaps/web'])('unknown key "timeot"'), 'unknown key "timeot"');
-  assert.equal(createQuote(['configmaps/web', 'secrets/db'])('{"got":{"user":"x","password":"hunter2"}}'), null);
+  assert.equal(
+    createQuote(['configmaps/web', 'secrets/db'])('{"got":{"user":"x","password":"hunter2"}}'),
+    null,
+  );
 });

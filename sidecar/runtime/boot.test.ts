@@ -5,7 +5,13 @@ import path from 'node:path';
 import { describe, test } from 'node:test';
 import { recoverJournal, bootstrap } from './boot.ts';
 import { areInPlace, swap } from '../files/swap.ts';
-import { EMPTY_JOURNAL, type Journal, type DiskRevision, readJournal, writeJournal } from '../state/journal.ts';
+import {
+  EMPTY_JOURNAL,
+  type Journal,
+  type DiskRevision,
+  readJournal,
+  writeJournal,
+} from '../state/journal.ts';
 import { aVolume, mountedSources } from '../testing/volume.ts';
 
 const journalOf = (placed: DiskRevision): Journal => ({
@@ -27,14 +33,30 @@ describe('after a restart', () => {
   });
 
   for (const [title, harm, because] of [
-    ['has another byte', (file: string) => fs.writeFileSync(file, 'X'), 'has other bytes than it had'],
+    [
+      'has another byte',
+      (file: string) => fs.writeFileSync(file, 'X'),
+      'has other bytes than it had',
+    ],
     ['was cut off', (file: string) => fs.truncateSync(file), 'has 0 bytes, and had 1'],
     ['grew', (file: string) => fs.appendFileSync(file, 'X'), 'has 2 bytes, and had 1'],
     ['was removed', (file: string) => fs.rmSync(file), 'is missing'],
-    ['became a symlink to the same bytes', (file: string) => linkAway(file, file), 'is a symlink now, or below one'],
-    ['lies behind a symlink', (file: string) => linkAway(path.dirname(file), file), 'is a symlink now, or below one'],
+    [
+      'became a symlink to the same bytes',
+      (file: string) => linkAway(file, file),
+      'is a symlink now, or below one',
+    ],
+    [
+      'lies behind a symlink',
+      (file: string) => linkAway(path.dirname(file), file),
+      'is a symlink now, or below one',
+    ],
     ['became a FIFO', (file: string) => makeFifo(file), 'cannot be read: a is not a plain file'],
-    ['lost its folder', (file: string) => fs.rmSync(path.dirname(file), { recursive: true }), 'is missing'],
+    [
+      'lost its folder',
+      (file: string) => fs.rmSync(path.dirname(file), { recursive: true }),
+      'is missing',
+    ],
   ] as const) {
     test(`the last good is none any more, and says so, where a file of it ${title}; the bootstrap volume takes its place`, (t) => {
       const { put, folders, volume, read } = aVolume(t);
@@ -42,8 +64,13 @@ describe('after a restart', () => {
       swap(folders, placed);
       harm(volume('configmaps/web', `${placed.folders[0]?.name}/a`));
       const said: string[] = [];
-      assert.equal(recoverJournal(journalOf(placed), folders, (line) => said.push(line)).good, null);
-      assert.deepEqual(said, [`the last good files (r1) are not used: volume "configmaps/web": "a" ${because}`]);
+      assert.equal(
+        recoverJournal(journalOf(placed), folders, (line) => said.push(line)).good,
+        null,
+      );
+      assert.deepEqual(said, [
+        `the last good files (r1) are not used: volume "configmaps/web": "a" ${because}`,
+      ]);
       bootstrap(folders, mountedSources(t, web('stable')), new Date());
       assert.equal(read('configmaps/web', 'a'), 'stable');
     });
@@ -60,7 +87,10 @@ describe('after a restart', () => {
   test('files without a journal may be what an app runs; a journal without files is that of a pod that ended', (t) => {
     const { put, folders } = aVolume(t);
     const placed = put('r1', web('1'));
-    assert.deepEqual(recoverJournal(journalOf(placed), folders, say), { ...EMPTY_JOURNAL, epoch: [3, 4] });
+    assert.deepEqual(recoverJournal(journalOf(placed), folders, say), {
+      ...EMPTY_JOURNAL,
+      epoch: [3, 4],
+    });
     assert.equal(recoverJournal(null, folders, say).booted, false);
     swap(folders, placed);
     assert.equal(recoverJournal(null, folders, say).booted, true);
@@ -95,7 +125,10 @@ describe('the bootstrap volume', () => {
     const mounted = path.join(root, 'bootstrap');
     fs.mkdirSync(path.join(mounted, 'configmaps/web'), { recursive: true });
     fs.writeFileSync(path.join(mounted, 'configmaps/web/a'), 'A');
-    assert.throws(() => bootstrap(folders, mounted, new Date()), /^Error: secret "tls" not found: .*secrets\/tls has no files$/);
+    assert.throws(
+      () => bootstrap(folders, mounted, new Date()),
+      /^Error: secret "tls" not found: .*secrets\/tls has no files$/,
+    );
     assert.deepEqual(list('configmaps/web'), []);
     const lenient = aVolume(t, ['configmaps/web', 'secrets/tls'], ['secrets/tls']);
     assert.equal(bootstrap(lenient.folders, mounted, new Date()).files.length, 1);
@@ -104,7 +137,10 @@ describe('the bootstrap volume', () => {
 
 /** Moved elsewhere, with a symlink in its place: who follows that finds the same bytes. */
 function linkAway(what: string, file: string): void {
-  const elsewhere = path.join(fs.mkdtempSync(path.join(path.dirname(path.dirname(file)), 'elsewhere-')), 'it');
+  const elsewhere = path.join(
+    fs.mkdtempSync(path.join(path.dirname(path.dirname(file)), 'elsewhere-')),
+    'it',
+  );
   fs.renameSync(what, elsewhere);
   fs.symlinkSync(elsewhere, what);
 }

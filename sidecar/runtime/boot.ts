@@ -31,7 +31,11 @@ const LOG_EVERY_MS = 60_000;
  * Compares the journal with the disk at the start, and returns the corrected journal.
  * It puts the last good files in place if no assignment was being applied. If they are damaged, it calls `warn` and forgets them.
  */
-export function recoverJournal(saved: Journal | null, folders: Folders, warn: (because: string) => void): Journal {
+export function recoverJournal(
+  saved: Journal | null,
+  folders: Folders,
+  warn: (because: string) => void,
+): Journal {
   // Files without a journal mean that a sidecar ran here before. So the app may be running.
   if (saved === null) return { ...EMPTY_JOURNAL, booted: hasFiles(folders) };
   // A journal without files means that the pod's sandbox was recreated. That emptied the in-memory volumes, and stopped the app.
@@ -39,7 +43,9 @@ export function recoverJournal(saved: Journal | null, folders: Folders, warn: (b
   if (saved.good === null) return saved;
   const damage = findDamage(folders, saved.good);
   if (damage !== null) {
-    warn(`the last good files${saved.good.revision === null ? '' : ` (${saved.good.revision})`} are not used: ${damage}`);
+    warn(
+      `the last good files${saved.good.revision === null ? '' : ` (${saved.good.revision})`} are not used: ${damage}`,
+    );
     return { ...saved, good: null };
   }
   if (saved.try !== null || areInPlace(folders, saved.good)) return saved;
@@ -60,7 +66,13 @@ export type AwaitFilesOptions = {
  * Waits for the pod's first files: an assignment, or after TIMEOUT_MS the bootstrap volume.
  * The pod cannot start until one of them provides files. `because` returns the reason for the wait.
  */
-export function awaitFiles({ folders, bootstrapRoot, state: getState, post, log }: AwaitFilesOptions): { because(): string } {
+export function awaitFiles({
+  folders,
+  bootstrapRoot,
+  state: getState,
+  post,
+  log,
+}: AwaitFilesOptions): { because(): string } {
   let because = 'waiting for an assignment';
   let loggedAt = Number.NEGATIVE_INFINITY;
   const poll = (): void => {
@@ -69,7 +81,9 @@ export function awaitFiles({ folders, bootstrapRoot, state: getState, post, log 
     if (currentTry === null) {
       try {
         const placed = bootstrap(folders, bootstrapRoot, new Date());
-        log('info', 'took the bootstrap volume: no assignment came', { files: placed.files.length });
+        log('info', 'took the bootstrap volume: no assignment came', {
+          files: placed.files.length,
+        });
         return post({ kind: 'bootstrapped', placed });
       } catch (error) {
         because = `${errorSummary(error)}, and ${refused === null ? 'the operator has assigned none' : `${refused.revision} was refused: ${refused.because}`}`;
@@ -94,16 +108,33 @@ export function bootstrap(folders: Folders, root: string, now: Date): DiskRevisi
   const volumes = [...folders.values()];
   // An injected pod adds the policy's sources that no volume shows, because they count for the digest.
   const mounted = volumes.every(isByHand) ? [] : volumesByHand(root, new Set());
-  const sources = [...new Set([...volumes, ...mounted].flatMap((volume) => volume.sources.map(({ source }) => source)))];
+  const sources = [
+    ...new Set(
+      [...volumes, ...mounted].flatMap((volume) => volume.sources.map(({ source }) => source)),
+    ),
+  ];
   const mounts = sources.flatMap((source) => findMount(source, root, isRequired(volumes, source)));
   using openFolders = new DisposableStack();
-  const opened = mounts.map((mount) => ({ ...mount, folder: openFolders.use(openFolder(mount.at)) }));
-  const folderByFile = new Map(opened.flatMap(({ source, folder, keys }) => keys.map((key) => [readEntry(source, folder, key), folder])));
+  const opened = mounts.map((mount) => ({
+    ...mount,
+    folder: openFolders.use(openFolder(mount.at)),
+  }));
+  const folderByFile = new Map(
+    opened.flatMap(({ source, folder, keys }) =>
+      keys.map((key) => [readEntry(source, folder, key), folder]),
+    ),
+  );
   const files = [...folderByFile.keys()];
-  const { placed, missingFiles } = stage(folders, { content: contentOf(files), revision: null, files, sources }, [], now);
+  const { placed, missingFiles } = stage(
+    folders,
+    { content: contentOf(files), revision: null, files, sources },
+    [],
+    now,
+  );
   using receiver = receive(folders, placed, missingFiles);
   try {
-    for (const file of missingFiles) eachPiece(folderByFile.get(file) as Folder, file.key, (piece) => void receiver.write(piece));
+    for (const file of missingFiles)
+      eachPiece(folderByFile.get(file) as Folder, file.key, (piece) => void receiver.write(piece));
     swap(folders, placed);
     return placed;
   } catch (error) {
@@ -119,7 +150,9 @@ function findMount(source: SourcePath, root: string, required: boolean): Mount[]
   const data = path.join(mounted, '..data');
   // The kubelet may swap `..data` during the read, so the symlink is resolved only once.
   const resolvedPath = fs.existsSync(data) ? fs.realpathSync(data) : mounted;
-  const keys = fs.existsSync(resolvedPath) ? fs.readdirSync(resolvedPath).filter((key) => findKeyError(key) === null) : [];
+  const keys = fs.existsSync(resolvedPath)
+    ? fs.readdirSync(resolvedPath).filter((key) => findKeyError(key) === null)
+    : [];
   if (keys.length > 0) return [{ source, at: resolvedPath, keys }];
   if (!required) return [];
   throw new Error(`${describeMissingSource(source)}: ${mounted} has no files`);
@@ -139,8 +172,17 @@ const LISTEN_AGAIN_MS = 1000;
  * GET /startup returns 200 once the app may start. Until then it returns 503 with the reason.
  * If the port is in use, the server calls `onError` and retries each second, so that the sidecar keeps running.
  */
-export function serveHealth(port: number, startup: Startup, onListening: (port: number) => void, onError: (error: Error) => void) {
-  const limits = { headersTimeout: PROBE_TIMEOUT_MS, requestTimeout: PROBE_TIMEOUT_MS, connectionsCheckingInterval: PROBE_TIMEOUT_MS / 2 };
+export function serveHealth(
+  port: number,
+  startup: Startup,
+  onListening: (port: number) => void,
+  onError: (error: Error) => void,
+) {
+  const limits = {
+    headersTimeout: PROBE_TIMEOUT_MS,
+    requestTimeout: PROBE_TIMEOUT_MS,
+    connectionsCheckingInterval: PROBE_TIMEOUT_MS / 2,
+  };
   const server = http.createServer(limits, (request, response) => {
     const [status, text] = answer(request, startup);
     response.writeHead(status, { 'content-type': 'text/plain; charset=utf-8' }).end(`${text}\n`);

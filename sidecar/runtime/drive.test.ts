@@ -15,7 +15,10 @@ test('what was not written is not done: the answer says so, and the next assignm
   const { driver, did, breaks } = aMachine();
   breaks(true);
   driver.post(assigned('r1', '1.1'));
-  assert.deepEqual(did, ['write', 'ack refused the sidecar could not write its journal: ENOSPC: no space left on device']);
+  assert.deepEqual(did, [
+    'write',
+    'ack refused the sidecar could not write its journal: ENOSPC: no space left on device',
+  ]);
   breaks(false);
   driver.post(assigned('r1', '1.1'));
   assert.equal(did.at(-1), 'stage');
@@ -36,9 +39,14 @@ function aMachine() {
   };
   const run = (effect: Effect) => {
     if (effect.do === 'ack')
-      did.push(`ack ${effect.ack.outcome.kind} ${effect.ack.outcome.kind === 'refused' ? effect.ack.outcome.because : ''}`);
+      did.push(
+        `ack ${effect.ack.outcome.kind} ${effect.ack.outcome.kind === 'refused' ? effect.ack.outcome.because : ''}`,
+      );
     else did.push(effect.do === 'work' ? effect.work.kind : effect.do);
   };
-  const driver = createDriver({ state: { journal: EMPTY_JOURNAL, next: null, ticket: 0 }, effects: [] }, { now: () => 0, write, run });
+  const driver = createDriver(
+    { state: { journal: EMPTY_JOURNAL, next: null, ticket: 0 }, effects: [] },
+    { now: () => 0, write, run },
+  );
   return { driver, did, breaks: (now: boolean) => (broken = now) };
 }

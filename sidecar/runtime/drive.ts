@@ -45,7 +45,11 @@ export function createDriver(initialDecision: Decision, dependencies: DriverDepe
     } catch (error) {
       // The decision was not saved, so its effects must not run. The state machine gets the event `unwritable` instead.
       // The fallback only refuses the assignment and undoes changes, so it is safe even if it cannot be saved.
-      const fallback = step(state, { kind: 'unwritable', because: errorSummary(error), lost: event }, dependencies.now());
+      const fallback = step(
+        state,
+        { kind: 'unwritable', because: errorSummary(error), lost: event },
+        dependencies.now(),
+      );
       // The refusal that goes to the operator already reports the first write error.
       nullIfFails(() => saveJournal(fallback.state));
       return applyDecision(fallback);

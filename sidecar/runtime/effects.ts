@@ -4,11 +4,24 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Folders, collectGarbage, findDamage, deleteReplacedFiles } from '../files/volume-folders.ts';
+import {
+  type Folders,
+  collectGarbage,
+  findDamage,
+  deleteReplacedFiles,
+} from '../files/volume-folders.ts';
 import { runnerFor } from '../handles/index.ts';
 import { verify } from '../handles/verify.ts';
 import type { DiskRevision, StagedTry } from '../state/journal.ts';
-import { type Ack, type Assign, type FileEntry, inOrder, type AttemptStep, type StepsMs, type Want } from '../../lib/protocol/protocol.ts';
+import {
+  type Ack,
+  type Assign,
+  type FileEntry,
+  inOrder,
+  type AttemptStep,
+  type StepsMs,
+  type Want,
+} from '../../lib/protocol/protocol.ts';
 import { createQuote } from '../log/json-log.ts';
 import { summaryLine, errorSummary, seconds } from '../../lib/text/one-line.ts';
 import { discard, stage, receive, type Receiver } from '../files/staging.ts';
@@ -43,21 +56,39 @@ export function createEffectRunner(dependencies: EffectDependencies) {
   /** Small files come inside the assignment, and need no transfer. */
   let enclosed: Enclosed = {};
   /** The running transfer. `isShared`: one binary frame may have bytes of several files. */
-  let receiving: { readonly receiver: Receiver; readonly isShared: boolean; readonly ticket: number; silence: NodeJS.Timeout } | undefined;
+  let receiving:
+    | {
+        readonly receiver: Receiver;
+        readonly isShared: boolean;
+        readonly ticket: number;
+        silence: NodeJS.Timeout;
+      }
+    | undefined;
   let abortController = new AbortController();
 
-  const mountedSources = [...folders.values()].flatMap(({ sources }) => sources.map(({ source }) => source));
+  const mountedSources = [...folders.values()].flatMap(({ sources }) =>
+    sources.map(({ source }) => source),
+  );
   /** `quote` hides the app's text if any source is a Secret. The app may know the sources of the volumes and of the assignment. */
-  const contextFor = ({ assign, placed, timeoutMs, isRollback = false }: HandleWork): HandleContext => {
+  const contextFor = ({
+    assign,
+    placed,
+    timeoutMs,
+    isRollback = false,
+  }: HandleWork): HandleContext => {
     const quote = createQuote([...mountedSources, ...assign.sources]);
     return { ...context, placed, isRollback, quote, timeoutMs, signal: abortController.signal };
   };
-  const writeEnclosedFiles = (placed: DiskRevision, missingFiles: readonly FileEntry[]): WorkResult => {
+  const writeEnclosedFiles = (
+    placed: DiskRevision,
+    missingFiles: readonly FileEntry[],
+  ): WorkResult => {
     using receiver = receive(folders, placed, missingFiles);
     const files = enclosed;
     enclosed = {};
     let isComplete = false;
-    for (const { sha256 } of missingFiles) isComplete = receiver.write(Buffer.from(files[sha256] ?? '', 'base64'));
+    for (const { sha256 } of missingFiles)
+      isComplete = receiver.write(Buffer.from(files[sha256] ?? '', 'base64'));
     return isComplete ? { kind: 'received' } : failed('the files in its assignment are not whole');
   };
   /** Without a result, the transfer was abandoned. */
@@ -74,24 +105,42 @@ export function createEffectRunner(dependencies: EffectDependencies) {
   const startWork = (ticket: number, work: Work): WorkResult | Promise<WorkResult> | null => {
     switch (work.kind) {
       case 'stage': {
-        const { placed, missingFiles } = stage(folders, work.assign, work.reuse, new Date(context.wallClock()));
+        const { placed, missingFiles } = stage(
+          folders,
+          work.assign,
+          work.reuse,
+          new Date(context.wallClock()),
+        );
         staged = placed;
         return { kind: 'staged', placed, missingFiles };
       }
       case 'receive': {
         if (staged === null) return failed('nothing is staged');
-        if (work.missingFiles.every(({ sha256 }) => sha256 in enclosed)) return writeEnclosedFiles(staged, work.missingFiles);
+        if (work.missingFiles.every(({ sha256 }) => sha256 in enclosed))
+          return writeEnclosedFiles(staged, work.missingFiles);
         const receiver = receive(folders, staged, work.missingFiles);
-        const silence = setTimeout(() => stopReceiving(failed(`its files did not come within ${seconds(SILENCE_MS)}`)), SILENCE_MS);
+        const silence = setTimeout(
+          () => stopReceiving(failed(`its files did not come within ${seconds(SILENCE_MS)}`)),
+          SILENCE_MS,
+        );
         receiving = { receiver, isShared: work.assign.list !== undefined, ticket, silence };
-        dependencies.send({ type: 'want', epoch: work.assign.epoch, files: filesToRequest(work.assign, work.missingFiles) });
+        dependencies.send({
+          type: 'want',
+          epoch: work.assign.epoch,
+          files: filesToRequest(work.assign, work.missingFiles),
+        });
         return null;
       }
       case 'precheck':
-        return runnerFor(work.assign.handle).precheck(work.assign.handle, work.assign.containerId, contextFor(work));
+        return runnerFor(work.assign.handle).precheck(
+          work.assign.handle,
+          work.assign.containerId,
+          contextFor(work),
+        );
       case 'swap': {
         const damage = work.checked ? null : findDamage(folders, work.to);
-        if (damage !== null) return failed(summaryLine(`its files were changed on the disk: ${damage}`, 400));
+        if (damage !== null)
+          return failed(summaryLine(`its files were changed on the disk: ${damage}`, 400));
         swap(folders, work.to);
         staged = null;
         return sleep(DELETE_DELAY_MS).then(() => {
@@ -100,9 +149,14 @@ export function createEffectRunner(dependencies: EffectDependencies) {
         });
       }
       case 'fire':
-        return runnerFor(work.assign.handle).fire(work.assign.handle, work.before, contextFor(work));
+        return runnerFor(work.assign.handle).fire(
+          work.assign.handle,
+          work.before,
+          contextFor(work),
+        );
       case 'verify':
-        if (work.resumed && !areInPlace(folders, work.placed)) return failed('its files are not in place');
+        if (work.resumed && !areInPlace(folders, work.placed))
+          return failed('its files are not in place');
         return verify(work, contextFor(work));
     }
   };
@@ -146,7 +200,8 @@ export function createEffectRunner(dependencies: EffectDependencies) {
       if (receiving === undefined) return;
       const { receiver, isShared } = receiving;
       try {
-        if (isShared ? receiver.writeShared(piece) : receiver.write(piece)) return stopReceiving({ kind: 'received' });
+        if (isShared ? receiver.writeShared(piece) : receiver.write(piece))
+          return stopReceiving({ kind: 'received' });
         receiving.silence.refresh();
       } catch (error) {
         stopReceiving(failed(describeFileError(error)));
@@ -156,7 +211,10 @@ export function createEffectRunner(dependencies: EffectDependencies) {
 }
 
 /** Names the missing files. If the list of files was too long for one frame, it uses their indexes, which are shorter. */
-function filesToRequest({ list, files }: Assign, missingFiles: readonly FileEntry[]): Want['files'] {
+function filesToRequest(
+  { list, files }: Assign,
+  missingFiles: readonly FileEntry[],
+): Want['files'] {
   if (list === undefined) return missingFiles.map(({ source, key }) => ({ source, key }));
   const indexes = new Map(inOrder(files).map((file, i) => [file, i]));
   return missingFiles.flatMap((file) => indexes.get(file) ?? []);
@@ -168,7 +226,12 @@ function describeFileError(error: unknown): string {
   return error instanceof Error && 'syscall' in error ? (reason.split(', ')[0] ?? reason) : reason;
 }
 
-type Timing = { readonly assign: Assign; readonly step: AttemptStep; readonly since: number; readonly ended: StepsMs };
+type Timing = {
+  readonly assign: Assign;
+  readonly step: AttemptStep;
+  readonly since: number;
+  readonly ended: StepsMs;
+};
 
 /**
  * Adds the duration of each step to the ack of a try, for traces. The returned function must get every effect, in order.
@@ -176,11 +239,15 @@ type Timing = { readonly assign: Assign; readonly step: AttemptStep; readonly si
  */
 export function createStopwatch(now: () => number): (effect: Effect) => Effect {
   let timing: Timing | null = null;
-  const stepsUntil = (at: number, { step, since, ended }: Timing): StepsMs => ({ ...ended, [step]: Math.round(at - since) });
+  const stepsUntil = (at: number, { step, since, ended }: Timing): StepsMs => ({
+    ...ended,
+    [step]: Math.round(at - since),
+  });
   const start = (work: Work): Timing | null => {
     const since = now();
     if (work.kind === 'stage') return { assign: work.assign, step: 'assign', since, ended: {} };
-    if (timing === null || timing.step === 'back' || timing.step === tracedStep(work)) return timing;
+    if (timing === null || timing.step === 'back' || timing.step === tracedStep(work))
+      return timing;
     return { ...timing, step: tracedStep(work), since, ended: stepsUntil(since, timing) };
   };
   return (effect) => {
@@ -189,7 +256,11 @@ export function createStopwatch(now: () => number): (effect: Effect) => Effect {
     if (effect.do !== 'ack' || timing === null) return effect;
     const { ack } = effect;
     // An ack for a former leader does not end the try.
-    if (!isSameTry(timing.assign, ack) || (ack.outcome.kind === 'refused' && ack.outcome.seen !== undefined)) return effect;
+    if (
+      !isSameTry(timing.assign, ack) ||
+      (ack.outcome.kind === 'refused' && ack.outcome.seen !== undefined)
+    )
+      return effect;
     const stepsMs = stepsUntil(now(), timing);
     timing = null;
     return { do: 'ack', ack: { ...ack, stepsMs } };

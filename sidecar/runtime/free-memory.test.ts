@@ -20,4 +20,5 @@ test('memory is given back once for a burst of acks, when it has been quiet for 
   assert.equal(times, 2);
 });
 
-test('a sidecar that cannot collect goes on without', () => assert.doesNotThrow(freeMemoryWhenIdle(undefined)));
+test('a sidecar that cannot collect goes on without', () =>
+  assert.doesNotThrow(freeMemoryWhenIdle(undefined)));

@@ -32,7 +32,9 @@ test('a peer that never ends its request is hung up on', async (t) => {
 
 test('of more than 32 connections at once the oldest is hung up on, so that the kubelet is answered whoever holds the others', async (t) => {
   const port = await listen(t);
-  const sockets = Array.from({ length: 40 }, () => net.connect(port, '127.0.0.1').on('error', () => undefined));
+  const sockets = Array.from({ length: 40 }, () =>
+    net.connect(port, '127.0.0.1').on('error', () => undefined),
+  );
   t.after(() => sockets.forEach((socket) => socket.destroy()));
   await Promise.all(sockets.map((socket) => once(socket.resume(), 'connect')));
   assert.equal((await fetch(`http://127.0.0.1:${port}/startup`)).status, 200);

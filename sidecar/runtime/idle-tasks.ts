@@ -10,32 +10,52 @@ const KEEP_INTERVAL_MS = 2000;
 /** This equals the longest `timeout` that a policy may have. */
 const KEEP_TIMEOUT_MS = 600_000;
 
-type KeeperOptions = { readonly state: () => SidecarState; readonly context: PodContext; readonly log: Log };
+type KeeperOptions = {
+  readonly state: () => SidecarState;
+  readonly context: PodContext;
+  readonly log: Log;
+};
 
 /**
  * A handle is the way in which an app is reloaded. Some handles have a function `keep`, which restores state that the app has lost.
  * The keeper calls it regularly while no assignment is being applied. For example, a restarted model server must load its model again.
  * Call `start` after each ack: it sets a timer only if the handle has `keep`. `stop` cancels the current call.
  */
-export function createKeeper({ state: getState, context, log }: KeeperOptions): { start(): void; stop(): void } {
+export function createKeeper({ state: getState, context, log }: KeeperOptions): {
+  start(): void;
+  stop(): void;
+} {
   let timer: NodeJS.Timeout | undefined;
   let runningCall: AbortController | null = null;
   let lastLogged = '';
 
   const poll = async (): Promise<void> => {
     const { good: lastGood, booted, try: currentTry } = getState().journal;
-    if (lastGood?.handle === undefined || !booted || currentTry !== null || runningCall !== null) return;
+    if (lastGood?.handle === undefined || !booted || currentTry !== null || runningCall !== null)
+      return;
     const { signal } = (runningCall = new AbortController());
     const quote = createQuote(lastGood.files.map(({ source }) => source));
-    const handleContext = { ...context, placed: lastGood, isRollback: true, quote, timeoutMs: KEEP_TIMEOUT_MS, signal };
+    const handleContext = {
+      ...context,
+      placed: lastGood,
+      isRollback: true,
+      quote,
+      timeoutMs: KEEP_TIMEOUT_MS,
+      signal,
+    };
     try {
-      const message = await runnerFor(lastGood.handle).keep?.(lastGood.handle, context.now() - lastGood.at, handleContext);
+      const message = await runnerFor(lastGood.handle).keep?.(
+        lastGood.handle,
+        context.now() - lastGood.at,
+        handleContext,
+      );
       if (message) log('info', message, { revision: lastGood.revision });
       lastLogged = '';
     } catch (error) {
       // A starting server fails many polls in the same way. Log each message once.
       const because = errorSummary(error);
-      if (because !== lastLogged && !signal.aborted) log('warn', because, { revision: lastGood.revision });
+      if (because !== lastLogged && !signal.aborted)
+        log('warn', because, { revision: lastGood.revision });
       lastLogged = because;
     }
     runningCall = null;
@@ -43,7 +63,8 @@ export function createKeeper({ state: getState, context, log }: KeeperOptions): 
   return {
     start: () => {
       clearInterval(timer);
-      if (getState().journal.good?.handle !== undefined) timer = setInterval(() => void poll(), KEEP_INTERVAL_MS);
+      if (getState().journal.good?.handle !== undefined)
+        timer = setInterval(() => void poll(), KEEP_INTERVAL_MS);
     },
     stop: () => runningCall?.abort(),
   };
@@ -56,7 +77,10 @@ const QUIET_MS = 5_000;
  * Returns a function to call after each reload. It runs the garbage collector once the sidecar has been idle for `quietMs`.
  * Otherwise V8 keeps several megabytes in every pod. It does nothing unless node runs with `--expose-gc`.
  */
-export function freeMemoryWhenIdle(collect: (() => unknown) | undefined = collector(), quietMs = QUIET_MS): () => void {
+export function freeMemoryWhenIdle(
+  collect: (() => unknown) | undefined = collector(),
+  quietMs = QUIET_MS,
+): () => void {
   let timer: NodeJS.Timeout | undefined;
   return () => {
     if (collect === undefined) return;

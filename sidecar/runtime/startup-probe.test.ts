@@ -13,9 +13,13 @@ function aSidecar(t: TestContext) {
   t.after(() => fs.rmSync(root, { recursive: true }));
   fs.mkdirSync(path.join(root, 'state'));
   const probe = async () => {
-    const child = spawn(process.execPath, [path.join(import.meta.dirname, '../program.ts'), 'startup'], {
-      env: { FLEETRELOAD_ROOT: root },
-    });
+    const child = spawn(
+      process.execPath,
+      [path.join(import.meta.dirname, '../program.ts'), 'startup'],
+      {
+        env: { FLEETRELOAD_ROOT: root },
+      },
+    );
     let text = '';
     child.stdout.on('data', (data: Buffer) => (text += data));
     const [code] = await once(child, 'close');

@@ -15,7 +15,12 @@ const WAIT_MS = 10_000;
  * Answers the startup probe on a Unix socket, as soon as the app may start.
  * Other pods cannot reach a Unix socket, and pods on the host's network cannot conflict over a port.
  */
-export function answerStartup(path: string, startup: Startup, listening: () => void, waitMs = WAIT_MS): net.Server {
+export function answerStartup(
+  path: string,
+  startup: Startup,
+  listening: () => void,
+  waitMs = WAIT_MS,
+): net.Server {
   // The previous process may have left its socket.
   fs.rmSync(path, { force: true });
   const server = net.createServer((socket) => {
@@ -34,7 +39,11 @@ export function answerStartup(path: string, startup: Startup, listening: () => v
 }
 
 /** The probe's side: prints the sidecar's answer, and exits with 0 if the app may start. */
-export function askStartup(path: string, print: (text: string) => void, exit: (code: 0 | 1) => void): void {
+export function askStartup(
+  path: string,
+  print: (text: string) => void,
+  exit: (code: 0 | 1) => void,
+): void {
   let text = '';
   const socket = net.connect(path);
   socket.setEncoding('utf8');

@@ -6,7 +6,14 @@
 
 import fs from 'node:fs';
 import path from 'node:path';
-import type { Assign, Attempt, Epoch, FileEntry, Handle, Proof } from '../../lib/protocol/protocol.ts';
+import type {
+  Assign,
+  Attempt,
+  Epoch,
+  FileEntry,
+  Handle,
+  Proof,
+} from '../../lib/protocol/protocol.ts';
 
 /** The sidecar's persistent state. It is written to the disk before any effect that depends on it. */
 export type Journal = {
@@ -52,7 +59,8 @@ export type LastGood = DiskRevision & {
   readonly handle?: Handle;
 };
 
-type Refused = Pick<Assign, 'content' | 'revision' | 'attempt'> & Pick<FailedTry, 'because' | 'firedAt'> & { readonly at: number };
+type Refused = Pick<Assign, 'content' | 'revision' | 'attempt'> &
+  Pick<FailedTry, 'because' | 'firedAt'> & { readonly at: number };
 
 /** One try to apply an assignment, in its current step. Only one step runs at a time. */
 export type Try =
@@ -61,11 +69,20 @@ export type Try =
   /** Checks that the app can be reloaded. `swapped`: the try resumed after a restart, so its files may already be in place. */
   | (StagedTry & { readonly step: 'precheck'; readonly swapped: boolean; readonly since: number })
   /** Recorded before the swap, so the old or the new files may be in place. `absent`: the app is not running. */
-  | (StagedTry & { readonly step: 'swap'; readonly before: AppProcesses | null; readonly absent?: boolean })
+  | (StagedTry & {
+      readonly step: 'swap';
+      readonly before: AppProcesses | null;
+      readonly absent?: boolean;
+    })
   /** The intent to reload the app. It is recorded before the reload. */
   | (StagedTry & Reloading & { readonly step: 'fire' })
   /** `resumed`: the try resumed after a restart of the sidecar. Then it is unknown whether the app was reloaded. */
-  | (StagedTry & Reloading & { readonly step: 'verify'; readonly firedAt: number | null; readonly resumed: boolean })
+  | (StagedTry &
+      Reloading & {
+        readonly step: 'verify';
+        readonly firedAt: number | null;
+        readonly resumed: boolean;
+      })
   /** After a refusal, restores the last good files. `fired`: the app must also be reloaded. */
   | (FailedTry & { readonly step: 'back'; readonly fired: boolean })
   | (FailedTry & { readonly step: 'precheckBack' })
@@ -80,7 +97,11 @@ export type StagedTry = { readonly assign: Assign; readonly placed: DiskRevision
 type Reloading = { readonly before: AppProcesses | null; readonly since: number };
 
 /** A try that has failed, and returns to the last good files. `because` is the message for the operator. */
-export type FailedTry = { readonly assign: Assign; readonly because: string; readonly firedAt: number | null };
+export type FailedTry = {
+  readonly assign: Assign;
+  readonly because: string;
+  readonly firedAt: number | null;
+};
 
 /** The process that gets a signal, and its children before the signal. Pids are reused, so each has its start time too. */
 export type AppProcesses = Process & {
@@ -124,7 +145,11 @@ export function toDurable(journal: Journal): Journal {
 
 /** True if the try has changed neither the app nor the files that it reads. */
 export function isUntouched(currentTry: Try): boolean {
-  return currentTry.step === 'stage' || currentTry.step === 'receive' || (currentTry.step === 'precheck' && !currentTry.swapped);
+  return (
+    currentTry.step === 'stage' ||
+    currentTry.step === 'receive' ||
+    (currentTry.step === 'precheck' && !currentTry.swapped)
+  );
 }
 
 function durableTry(currentTry: Try): Try | null {
@@ -134,9 +159,21 @@ function durableTry(currentTry: Try): Try | null {
     case 'precheck':
       return null;
     case 'verify':
-      return { step: 'fire', assign: currentTry.assign, placed: currentTry.placed, before: currentTry.before, since: currentTry.since };
+      return {
+        step: 'fire',
+        assign: currentTry.assign,
+        placed: currentTry.placed,
+        before: currentTry.before,
+        since: currentTry.since,
+      };
     case 'precheckBack':
-      return { step: 'back', assign: currentTry.assign, because: currentTry.because, firedAt: currentTry.firedAt, fired: true };
+      return {
+        step: 'back',
+        assign: currentTry.assign,
+        because: currentTry.because,
+        firedAt: currentTry.firedAt,
+        fired: true,
+      };
     case 'verifyBack':
       return { ...currentTry, step: 'fireBack' };
     case 'swap':
@@ -154,7 +191,9 @@ function durableTry(currentTry: Try): Try | null {
  */
 export function readJournal(folder: string): Journal | null {
   try {
-    const { version, journal, lists } = JSON.parse(fs.readFileSync(path.join(folder, JOURNAL_FILE), 'utf8'));
+    const { version, journal, lists } = JSON.parse(
+      fs.readFileSync(path.join(folder, JOURNAL_FILE), 'utf8'),
+    );
     if (version !== JOURNAL_VERSION) return null;
     const restored: Journal = { ...EMPTY_JOURNAL, ...journal };
     for (const revision of revisionsIn(restored))
@@ -171,15 +210,24 @@ export function withoutLists(journal: Journal): string {
 }
 
 /** Every part of the journal that has a list of files. */
-export function revisionsIn({ good, previous, try: currentTry }: Journal): readonly Pick<DiskRevision, 'content' | 'files'>[] {
+export function revisionsIn({
+  good,
+  previous,
+  try: currentTry,
+}: Journal): readonly Pick<DiskRevision, 'content' | 'files'>[] {
   const staged = currentTry !== null && 'placed' in currentTry ? currentTry.placed : null;
   return [good, previous, currentTry?.assign, staged].filter((revision) => revision != null);
 }
 
 /** Writes atomically, and returns after the file is synced to the disk. */
 export function writeJournal(folder: string, journal: Journal): void {
-  const lists = JSON.stringify(Object.fromEntries(revisionsIn(journal).map(({ content, files }) => [content, files])));
-  writeAtomically(path.join(folder, JOURNAL_FILE), `{"version":${JOURNAL_VERSION},"journal":${withoutLists(journal)},"lists":${lists}}`);
+  const lists = JSON.stringify(
+    Object.fromEntries(revisionsIn(journal).map(({ content, files }) => [content, files])),
+  );
+  writeAtomically(
+    path.join(folder, JOURNAL_FILE),
+    `{"version":${JOURNAL_VERSION},"journal":${withoutLists(journal)},"lists":${lists}}`,
+  );
 }
 
 export function writeAtomically(file: string, text: string): void {

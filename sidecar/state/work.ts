@@ -4,7 +4,14 @@
  * Each step of a try is one piece of `Work`. To "fire" is to tell the app to reload, for example with a signal.
  */
 
-import { type Journal, type DiskRevision, type AppProcesses, type Try, storedRevisions, type StagedTry } from './journal.ts';
+import {
+  type Journal,
+  type DiskRevision,
+  type AppProcesses,
+  type Try,
+  storedRevisions,
+  type StagedTry,
+} from './journal.ts';
 import type { Ack, Assign, FileEntry } from '../../lib/protocol/protocol.ts';
 
 export type SidecarState = {
@@ -29,8 +36,16 @@ export type Effect =
 /** Each piece of work ends with exactly one WorkResult, within its timeout. */
 export type Work =
   | { readonly kind: 'stage'; readonly assign: Assign; readonly reuse: readonly DiskRevision[] }
-  | { readonly kind: 'receive'; readonly assign: Assign; readonly missingFiles: readonly FileEntry[] }
-  | (StagedTry & { readonly kind: 'precheck'; readonly isRollback: boolean; readonly timeoutMs: number })
+  | {
+      readonly kind: 'receive';
+      readonly assign: Assign;
+      readonly missingFiles: readonly FileEntry[];
+    }
+  | (StagedTry & {
+      readonly kind: 'precheck';
+      readonly isRollback: boolean;
+      readonly timeoutMs: number;
+    })
   /** `checked`: the digests of the files were just checked, during staging. */
   | { readonly kind: 'swap'; readonly to: DiskRevision; readonly checked: boolean }
   | (AppWork & { readonly kind: 'fire' })
@@ -38,7 +53,11 @@ export type Work =
   | (AppWork & { readonly kind: 'verify'; readonly resumed: boolean });
 
 export type WorkResult =
-  | { readonly kind: 'staged'; readonly placed: DiskRevision; readonly missingFiles: readonly FileEntry[] }
+  | {
+      readonly kind: 'staged';
+      readonly placed: DiskRevision;
+      readonly missingFiles: readonly FileEntry[];
+    }
   | { readonly kind: 'received' }
   /** The precheck has passed. `before` has the processes of the app, if the reload uses a signal. */
   | { readonly kind: 'seen'; readonly before: AppProcesses | null }
@@ -49,7 +68,12 @@ export type WorkResult =
   | Failure;
 
 /** `appReached`: the app may have got the signal or the request. `absent`: the app's process or port was not found. */
-export type Failure = { readonly kind: 'failed'; readonly because: string; readonly appReached: boolean; readonly absent?: boolean };
+export type Failure = {
+  readonly kind: 'failed';
+  readonly because: string;
+  readonly appReached: boolean;
+  readonly absent?: boolean;
+};
 
 export function failed(because: string, appReached = false, absent = false): Failure {
   return { kind: 'failed', because, appReached, ...(absent && { absent }) };
@@ -75,7 +99,10 @@ type AppWork = StagedTry & { readonly before: AppProcesses | null; readonly time
 export function enter(state: SidecarState, currentTry: Try, now: number): Decision {
   const ticket = state.ticket + 1;
   const journal = { ...state.journal, try: currentTry };
-  return { state: { ...state, ticket, journal }, effects: [{ do: 'work', ticket, work: workForStep(currentTry, journal, now) }] };
+  return {
+    state: { ...state, ticket, journal },
+    effects: [{ do: 'work', ticket, work: workForStep(currentTry, journal, now) }],
+  };
 }
 
 function workForStep(currentTry: Try, journal: Journal, now: number): Work {
@@ -88,26 +115,66 @@ function workForStep(currentTry: Try, journal: Journal, now: number): Work {
       return { kind: 'receive', assign, missingFiles: currentTry.missingFiles };
     case 'precheck': {
       const { placed } = currentTry;
-      return { kind: 'precheck', assign, placed, isRollback: placed.content === journal.previous?.content, timeoutMs: assign.timeoutMs };
+      return {
+        kind: 'precheck',
+        assign,
+        placed,
+        isRollback: placed.content === journal.previous?.content,
+        timeoutMs: assign.timeoutMs,
+      };
     }
     case 'precheckBack':
-      return { kind: 'precheck', assign, placed: lastGood, isRollback: true, timeoutMs: assign.timeoutMs };
+      return {
+        kind: 'precheck',
+        assign,
+        placed: lastGood,
+        isRollback: true,
+        timeoutMs: assign.timeoutMs,
+      };
     case 'swap':
       return { kind: 'swap', to: currentTry.placed, checked: true };
     case 'fire':
-      return { kind: 'fire', assign, placed: currentTry.placed, before: currentTry.before, timeoutMs: assign.timeoutMs };
+      return {
+        kind: 'fire',
+        assign,
+        placed: currentTry.placed,
+        before: currentTry.before,
+        timeoutMs: assign.timeoutMs,
+      };
     case 'verify': {
-      const timeoutMs = currentTry.resumed ? assign.timeoutMs : assign.timeoutMs - (now - currentTry.since);
-      return { kind: 'verify', assign, placed: currentTry.placed, before: currentTry.before, timeoutMs, resumed: currentTry.resumed };
+      const timeoutMs = currentTry.resumed
+        ? assign.timeoutMs
+        : assign.timeoutMs - (now - currentTry.since);
+      return {
+        kind: 'verify',
+        assign,
+        placed: currentTry.placed,
+        before: currentTry.before,
+        timeoutMs,
+        resumed: currentTry.resumed,
+      };
     }
     case 'back':
     case 'leave':
       return { kind: 'swap', to: lastGood, checked: false };
     case 'fireBack':
-      return { kind: 'fire', assign, placed: lastGood, before: currentTry.before, timeoutMs: ROLLBACK_TIMEOUT_MS };
+      return {
+        kind: 'fire',
+        assign,
+        placed: lastGood,
+        before: currentTry.before,
+        timeoutMs: ROLLBACK_TIMEOUT_MS,
+      };
     case 'verifyBack': {
       const timeoutMs = ROLLBACK_TIMEOUT_MS - (now - currentTry.since);
-      return { kind: 'verify', assign, placed: lastGood, before: currentTry.before, timeoutMs, resumed: false };
+      return {
+        kind: 'verify',
+        assign,
+        placed: lastGood,
+        before: currentTry.before,
+        timeoutMs,
+        resumed: false,
+      };
     }
   }
 }

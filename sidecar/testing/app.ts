@@ -23,7 +23,8 @@ export async function startApp(folder: string, config: string, name: string): Pr
   fs.chmodSync(shell, 0o755);
   fs.rmSync(log, { force: true });
   const child = spawn(shell, ['-c', SCRIPT, name, config, log], { stdio: 'ignore' });
-  const told = () => (fs.existsSync(log) ? fs.readFileSync(log, 'utf8').split('\n').slice(0, -1) : []);
+  const told = () =>
+    fs.existsSync(log) ? fs.readFileSync(log, 'utf8').split('\n').slice(0, -1) : [];
   const stop = async () => {
     if (child.exitCode !== null || child.signalCode !== null) return;
     child.kill('SIGTERM');

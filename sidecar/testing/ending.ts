@@ -11,7 +11,8 @@ export function finishUntil(fleet: FleetOfOne, kind: string): void {
 /** What the operator was told, one line an ack. */
 export function outcomes(fleet: FleetOfOne): string[] {
   return fleet.acks.map(
-    ({ revision, outcome }) => `${revision} ${outcome.kind} ${outcome.kind === 'applied' ? outcome.proof : outcome.because}`,
+    ({ revision, outcome }) =>
+      `${revision} ${outcome.kind} ${outcome.kind === 'applied' ? outcome.proof : outcome.because}`,
   );
 }
 

@@ -11,7 +11,10 @@ export type Behaviour = 'takes' | 'keeps' | 'gone';
  * The disk keeps what a crash leaves: the journal, and which content is in place. An app that watches its files is told by each swap that moves
  * them.
  */
-export function fleetOfOne(behaviour: (content: string) => Behaviour = () => 'takes', watches = false) {
+export function fleetOfOne(
+  behaviour: (content: string) => Behaviour = () => 'takes',
+  watches = false,
+) {
   let pod: SidecarState = { journal: EMPTY_JOURNAL, next: null, ticket: 0 };
   let disk: Journal = EMPTY_JOURNAL;
   let inPlace: string | null = null;
@@ -74,7 +77,9 @@ export function fleetOfOne(behaviour: (content: string) => Behaviour = () => 'ta
     const { try: t } = pod.journal;
     if (t === null) return null;
     const { assign } = t;
-    return t.step === 'swap' ? `${content} ${assign.attempt}` : `${content} after ${assign.content} ${assign.attempt}`;
+    return t.step === 'swap'
+      ? `${content} ${assign.attempt}`
+      : `${content} after ${assign.content} ${assign.attempt}`;
   };
   /** The effect itself, as far as the world sees it. */
   const carryOut = (work: Work): WorkResult => {
@@ -88,14 +93,28 @@ export function fleetOfOne(behaviour: (content: string) => Behaviour = () => 'ta
           files: assign.files,
           folders: [{ volume: 'configmaps/web', name: `..${folder++}` }],
         };
-        return { kind: 'staged', placed, missingFiles: reuse.some(({ content }) => content === assign.content) ? [] : assign.files };
+        return {
+          kind: 'staged',
+          placed,
+          missingFiles: reuse.some(({ content }) => content === assign.content) ? [] : assign.files,
+        };
       }
       case 'receive':
         return { kind: 'received' };
       case 'precheck':
         if (watches) return { kind: 'seen', before: null };
         if (running === null) return { kind: 'failed', because: 'no process', appReached: false };
-        return { kind: 'seen', before: { pid: 7, startTime: '1', name: 'app', workers: [], draining: [], sameName: false } };
+        return {
+          kind: 'seen',
+          before: {
+            pid: 7,
+            startTime: '1',
+            name: 'app',
+            workers: [],
+            draining: [],
+            sameName: false,
+          },
+        };
       case 'swap':
         moveTo(work.to, swapNameOf(work.to));
         return { kind: 'swapped' };
@@ -103,9 +122,15 @@ export function fleetOfOne(behaviour: (content: string) => Behaviour = () => 'ta
         if (!watches) tell(nameOf(work.assign));
         return { kind: 'fired', at: now };
       case 'verify':
-        if (running === work.placed.content && inPlace === work.placed.content) return { kind: 'proved' };
-        if (watches && running === null) return { kind: 'failed', because: 'nobody listens', appReached: true, absent: true };
-        return { kind: 'failed', because: running === null ? 'it was gone' : 'it kept its workers', appReached: true };
+        if (running === work.placed.content && inPlace === work.placed.content)
+          return { kind: 'proved' };
+        if (watches && running === null)
+          return { kind: 'failed', because: 'nobody listens', appReached: true, absent: true };
+        return {
+          kind: 'failed',
+          because: running === null ? 'it was gone' : 'it kept its workers',
+          appReached: true,
+        };
     }
   };
 
@@ -138,7 +163,11 @@ export function fleetOfOne(behaviour: (content: string) => Behaviour = () => 'ta
       if (pending === null) return;
       const { ticket, work } = pending;
       pending = null;
-      post({ kind: 'unwritable', because: 'ENOSPC: no space left on device', lost: { kind: 'done', ticket, result: carryOut(work) } });
+      post({
+        kind: 'unwritable',
+        because: 'ENOSPC: no space left on device',
+        lost: { kind: 'done', ticket, result: carryOut(work) },
+      });
     },
     settle(): void {
       for (let i = 0; pending !== null && i < 100; i++) this.finish();
@@ -158,7 +187,8 @@ export function fleetOfOne(behaviour: (content: string) => Behaviour = () => 'ta
     /** The kubelet starts the app's container again; not in the milliseconds between a swap and what follows on it. */
     restartApp(): void {
       const step = pod.journal.try?.step;
-      if (pod.journal.booted && step !== 'fire' && step !== 'back' && step !== 'leave') running = inPlace;
+      if (pod.journal.booted && step !== 'fire' && step !== 'back' && step !== 'leave')
+        running = inPlace;
     },
     bootstrap(content: string): void {
       if (pod.journal.good !== null || pod.journal.try !== null) return;
@@ -178,9 +208,25 @@ const WATCH: Assign['handle'] = {
 };
 
 /** `content` is its revision's name, too. */
-export function assigned(content: string, attempt: string, more: Partial<Assign> = {}): SidecarEvent {
-  const file = { source: 'configmaps/web', key: 'app.conf', sha256: content, bytes: 3, mode: 0o644 } as const;
-  const handle = { kind: 'signal', signal: 'SIGHUP', process: 'app', container: null, verify: { kind: 'workers' } } as const;
+export function assigned(
+  content: string,
+  attempt: string,
+  more: Partial<Assign> = {},
+): SidecarEvent {
+  const file = {
+    source: 'configmaps/web',
+    key: 'app.conf',
+    sha256: content,
+    bytes: 3,
+    mode: 0o644,
+  } as const;
+  const handle = {
+    kind: 'signal',
+    signal: 'SIGHUP',
+    process: 'app',
+    container: null,
+    verify: { kind: 'workers' },
+  } as const;
   const assign: Assign = {
     type: 'assign',
     epoch: [1, ++sequence],
@@ -199,7 +245,10 @@ export function assigned(content: string, attempt: string, more: Partial<Assign>
 }
 
 /** An app that runs `r1`, booted on it. */
-export function aRunningPod(behaviour?: (content: string) => Behaviour, watches = false): FleetOfOne {
+export function aRunningPod(
+  behaviour?: (content: string) => Behaviour,
+  watches = false,
+): FleetOfOne {
   const fleet = fleetOfOne(behaviour, watches);
   fleet.post(assigned('r1', '1.1', fleet.handle));
   fleet.settle();

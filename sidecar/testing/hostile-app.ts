@@ -35,9 +35,19 @@ function sparse(at: string): number {
 
 /** All names below the volume, the sidecar's for a moment as well, each before what is in it. */
 function names(): string[] {
-  const reserved = ['..data', '..data_tmp', '..key0_tmp', '..key1_tmp', '..revision', 'sites', 'b'].map((name) => path.join(volume, name));
+  const reserved = [
+    '..data',
+    '..data_tmp',
+    '..key0_tmp',
+    '..key1_tmp',
+    '..revision',
+    'sites',
+    'b',
+  ].map((name) => path.join(volume, name));
   const folders = fs.readdirSync(volume).filter((name) => /^\.\.\d/.test(name));
-  const inside = folders.flatMap((name) => ['', 'sites', 'sites/a', 'b', '..revision'].map((each) => path.join(volume, name, each)));
+  const inside = folders.flatMap((name) =>
+    ['', 'sites', 'sites/a', 'b', '..revision'].map((each) => path.join(volume, name, each)),
+  );
   return [...reserved, ...inside];
 }
 

@@ -5,7 +5,12 @@ import { text } from 'node:stream/consumers';
 import type { TestContext } from 'node:test';
 
 /** What a server answers: a status, and what becomes its JSON. */
-export type Answers = (method: string, path: string, body: string, request: IncomingMessage) => readonly [status: number, said?: unknown];
+export type Answers = (
+  method: string,
+  path: string,
+  body: string,
+  request: IncomingMessage,
+) => readonly [status: number, said?: unknown];
 
 /** A server on the loopback that ends with the test; its port. */
 export async function listening(t: TestContext, answers: Answers): Promise<number> {

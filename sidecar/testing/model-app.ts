@@ -21,14 +21,30 @@ type Around = {
 export function appAt(
   port: number,
   more: object = {},
-  { isRollback = false, timeoutMs = 5000, pointer = {}, proc = '/nowhere', models = '/nowhere', logins = '' }: Around = {},
+  {
+    isRollback = false,
+    timeoutMs = 5000,
+    pointer = {},
+    proc = '/nowhere',
+    models = '/nowhere',
+    logins = '',
+  }: Around = {},
 ) {
-  const told = readHandle(handleToWire(Handle.parse({ model: { server: 'Triton', port, samples: [SAMPLE], ...more } })), null);
+  const told = readHandle(
+    handleToWire(Handle.parse({ model: { server: 'Triton', port, samples: [SAMPLE], ...more } })),
+    null,
+  );
   const kind = runnerFor(told);
   const { signal } = new AbortController();
   const had: DiskRevision[] = [];
   const placedAt = (version: string): DiskRevision => {
-    const file = { source: 'configmaps/fraud', key: 'model.json', sha256: '', bytes: 0, mode: 0o644 } as const;
+    const file = {
+      source: 'configmaps/fraud',
+      key: 'model.json',
+      sha256: '',
+      bytes: 0,
+      mode: 0o644,
+    } as const;
     return { content: version, revision: version, files: [file], folders: [] };
   };
   const at = (version: string, text?: string): HandleContext => {
@@ -36,7 +52,8 @@ export function appAt(
       placed: placedAt(version),
       isRollback,
       known: () => had,
-      read: ({ revision }: DiskRevision) => text ?? JSON.stringify({ name: 'fraud', version: revision, ...pointer }),
+      read: ({ revision }: DiskRevision) =>
+        text ?? JSON.stringify({ name: 'fraud', version: revision, ...pointer }),
       now: () => performance.now(),
       wallClock: () => 7,
       quote: (said: string) => said,
@@ -55,6 +72,7 @@ export function appAt(
       if (fired.kind === 'fired') had.unshift(placedAt(version));
       return fired;
     },
-    keep: (version: string, sinceMs: number) => kind.keep?.(told, sinceMs, { ...at(version), timeoutMs: 600_000 }),
+    keep: (version: string, sinceMs: number) =>
+      kind.keep?.(told, sinceMs, { ...at(version), timeoutMs: 600_000 }),
   };
 }

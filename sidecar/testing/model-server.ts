@@ -11,7 +11,11 @@ export type Versions = Readonly<Record<string, number | null | 'silent'>>;
  * A stand-in for a server with the documented V2 repository API, and Triton's load call that brings a config. test/e2e has the real ones.
  * `asked`: each request that changes something or infers, such as `load fraud-2`.
  */
-export async function modelServer(t: TestContext, versions: Versions, loaded: readonly string[] = []) {
+export async function modelServer(
+  t: TestContext,
+  versions: Versions,
+  loaded: readonly string[] = [],
+) {
   const models = new Map<string, { readonly answers: number } | { readonly config: Alias }>();
   const asked: string[] = [];
   const load = (name: string, config?: string): object | null => {
@@ -24,7 +28,9 @@ export async function modelServer(t: TestContext, versions: Versions, loaded: re
   const answerOf = (name: string): number | null => {
     const model = models.get(name);
     if (model === undefined) return null;
-    return 'answers' in model ? model.answers : answerOf(model.config.ensemble_scheduling.step[0].model_name);
+    return 'answers' in model
+      ? model.answers
+      : answerOf(model.config.ensemble_scheduling.step[0].model_name);
   };
   const answer = (method: string, path: string, body: Body): object | null => {
     const [, name = '', what = ''] = /([^/]+)\/(load|unload|infer|config)$/.exec(path) ?? [];
@@ -36,15 +42,24 @@ export async function modelServer(t: TestContext, versions: Versions, loaded: re
         return models.delete(name) ? {} : null;
       case 'infer': {
         const data = answerOf(name);
-        return data === null ? null : { model_name: name, outputs: [{ name: 'y', datatype: 'FP32', shape: [1], data: [data] }] };
+        return data === null
+          ? null
+          : {
+              model_name: name,
+              outputs: [{ name: 'y', datatype: 'FP32', shape: [1], data: [data] }],
+            };
       }
       case 'config': {
         const model = models.get(name);
         if (model === undefined) return null;
-        return 'config' in model ? model.config : { name, max_batch_size: 8, input: [X], output: [{ ...X, name: 'y' }] };
+        return 'config' in model
+          ? model.config
+          : { name, max_batch_size: 8, input: [X], output: [{ ...X, name: 'y' }] };
       }
       default:
-        return path === '/v2/repository/index' ? [...models.keys()].map((each) => ({ name: each, state: 'READY' })) : null;
+        return path === '/v2/repository/index'
+          ? [...models.keys()].map((each) => ({ name: each, state: 'READY' }))
+          : null;
     }
   };
   const server = http.createServer((request, response) => {
@@ -53,7 +68,9 @@ export async function modelServer(t: TestContext, versions: Versions, loaded: re
     const read = method === 'POST' ? (json(request) as Promise<Body>) : Promise.resolve({});
     void read.then((body) => {
       const said = answer(method, url, body);
-      response.writeHead(said === null ? 400 : 200).end(JSON.stringify(said ?? { error: 'no such model' }));
+      response
+        .writeHead(said === null ? 400 : 200)
+        .end(JSON.stringify(said ?? { error: 'no such model' }));
     });
   });
   for (const name of loaded) load(name);
@@ -69,7 +86,9 @@ export async function modelServer(t: TestContext, versions: Versions, loaded: re
   };
 }
 
-type Alias = { readonly ensemble_scheduling: { readonly step: readonly [{ readonly model_name: string }] } };
+type Alias = {
+  readonly ensemble_scheduling: { readonly step: readonly [{ readonly model_name: string }] };
+};
 type Body = { readonly parameters?: { readonly config?: string } };
 
 const X = { name: 'x', data_type: 'TYPE_FP32', dims: [1], format: 'FORMAT_NONE' };

@@ -38,9 +38,17 @@ export type OperatorDouble = {
 };
 
 /** A real wss server that speaks the operator's side of the link, and decides nothing. */
-export async function operatorDouble({ issue }: TestCa, { names = ['127.0.0.1'], host = '127.0.0.1' } = {}): Promise<OperatorDouble> {
+export async function operatorDouble(
+  { issue }: TestCa,
+  { names = ['127.0.0.1'], host = '127.0.0.1' } = {},
+): Promise<OperatorDouble> {
   const server = https.createServer(await issue(names));
-  const sockets = new WebSocketServer({ server, path: LINK_PATH, handleProtocols: () => SUBPROTOCOL, perMessageDeflate: false });
+  const sockets = new WebSocketServer({
+    server,
+    path: LINK_PATH,
+    handleProtocols: () => SUBPROTOCOL,
+    perMessageDeflate: false,
+  });
   server.listen(0, host);
   await once(server, 'listening');
 
@@ -52,9 +60,11 @@ export async function operatorDouble({ issue }: TestCa, { names = ['127.0.0.1'],
   const serve = (want: Want, socket: WebSocket): void => {
     const files = last?.files ?? [];
     const say = (content: Buffer) => {
-      for (let at = 0; at < content.length; at += CHUNK_BYTES) socket.send(content.subarray(at, at + CHUNK_BYTES));
+      for (let at = 0; at < content.length; at += CHUNK_BYTES)
+        socket.send(content.subarray(at, at + CHUNK_BYTES));
     };
-    const bytesOf = ({ source, key }: Pick<FileEntry, 'source' | 'key'>) => Buffer.from(bytes[source]?.[key] ?? '');
+    const bytesOf = ({ source, key }: Pick<FileEntry, 'source' | 'key'>) =>
+      Buffer.from(bytes[source]?.[key] ?? '');
     if (want.files === 'list') return say(listOf(files));
     const named = want.files.flatMap((it) => (typeof it === 'number' ? [] : it));
     for (const each of named) say(bytesOf(each));
@@ -72,7 +82,8 @@ export async function operatorDouble({ issue }: TestCa, { names = ['127.0.0.1'],
       for (const wake of waiting.splice(0)) wake();
     });
   });
-  const send = (frame: object | Buffer) => [...sockets.clients].at(-1)?.send(Buffer.isBuffer(frame) ? frame : JSON.stringify(frame));
+  const send = (frame: object | Buffer) =>
+    [...sockets.clients].at(-1)?.send(Buffer.isBuffer(frame) ? frame : JSON.stringify(frame));
   const double: OperatorDouble = {
     address: `${host}:${(server.address() as AddressInfo).port}`,
     tokens,
@@ -91,7 +102,11 @@ export async function operatorDouble({ issue }: TestCa, { names = ['127.0.0.1'],
       last = frame;
       if (frame.files.length <= MAX_STATED) return send(frame);
       const list = listOf(frame.files);
-      send({ ...frame, files: [], list: { sha256: createHash('sha256').update(list).digest('hex'), bytes: list.length } });
+      send({
+        ...frame,
+        files: [],
+        list: { sha256: createHash('sha256').update(list).digest('hex'), bytes: list.length },
+      });
     },
     send,
     async close() {
@@ -111,7 +126,13 @@ function listOf(files: readonly FileEntry[]): Buffer {
   return Buffer.from(JSON.stringify(files));
 }
 
-export const HUP: Handle = { kind: 'signal', signal: 'SIGHUP', process: 'app', container: null, verify: { kind: 'workers' } };
+export const HUP: Handle = {
+  kind: 'signal',
+  signal: 'SIGHUP',
+  process: 'app',
+  container: null,
+  verify: { kind: 'workers' },
+};
 
 /** An assignment of these bytes; `more` says what the test is about. */
 export function anAssignment(bytes: Bytes, more: Partial<Assign> = {}): Assign {
@@ -119,7 +140,13 @@ export function anAssignment(bytes: Bytes, more: Partial<Assign> = {}): Assign {
   const files = sources.flatMap((source) =>
     Object.entries(bytes[source] ?? {}).map(([key, content]) => {
       const buffer = Buffer.from(content);
-      return { source, key, sha256: createHash('sha256').update(buffer).digest('hex'), bytes: buffer.length, mode: 0o644 };
+      return {
+        source,
+        key,
+        sha256: createHash('sha256').update(buffer).digest('hex'),
+        bytes: buffer.length,
+        mode: 0o644,
+      };
     }),
   );
   const content = contentOf(files);

@@ -76,7 +76,10 @@ export async function aPod(
       const isOver = () => child.exitCode !== null || child.signalCode !== null;
       const ended = async () => void (isOver() || (await once(child, 'exit')));
       running.push({ stop: async () => void (isOver() || (child.kill('SIGKILL'), await ended())) });
-      await until(`the sidecar has started or ended: ${text}`, () => isOver() || log().some(({ msg }) => msg === 'started'));
+      await until(
+        `the sidecar has started or ended: ${text}`,
+        () => isOver() || log().some(({ msg }) => msg === 'started'),
+      );
       return {
         process: child,
         log,

@@ -2,7 +2,12 @@ import fs from 'node:fs';
 import { parentPort, workerData } from 'node:worker_threads';
 
 /** What a reader who polled without a pause has seen. `wrong`: each kind of thing that no reader may see. */
-export type Polled = { readonly polls: number; readonly seen: number; readonly ms: number; readonly wrong: readonly string[] };
+export type Polled = {
+  readonly polls: number;
+  readonly seen: number;
+  readonly ms: number;
+  readonly wrong: readonly string[];
+};
 
 /** Of what both threads share: the reader counts its polls, and ends when it is told to. */
 export const [POLLS, STOP] = [0, 1];
@@ -14,7 +19,11 @@ export const TIMES = 250;
  * of the kubelet is made for; and one alone, by its own path, each in its turn.
  */
 if (parentPort !== null) {
-  const { folder, alone, shared } = workerData as { folder: string; alone: readonly string[]; shared: Int32Array };
+  const { folder, alone, shared } = workerData as {
+    folder: string;
+    alone: readonly string[];
+    shared: Int32Array;
+  };
   const buffer = Buffer.alloc(2 * 4 * TIMES);
   const wrong = new Set<string>();
   const seen = new Set<string>();
@@ -52,6 +61,11 @@ if (parentPort !== null) {
     }
     Atomics.add(shared, POLLS, 1);
   }
-  const polled: Polled = { polls: Atomics.load(shared, POLLS), seen: seen.size, ms: performance.now() - since, wrong: [...wrong] };
+  const polled: Polled = {
+    polls: Atomics.load(shared, POLLS),
+    seen: seen.size,
+    ms: performance.now() - since,
+    wrong: [...wrong],
+  };
   parentPort.postMessage(polled);
 }

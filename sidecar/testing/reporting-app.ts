@@ -24,7 +24,11 @@ function told(): void {
 }
 
 // The folder itself goes when the test is over.
-if (watches === 'watch') fs.watch(folder, (_, name) => name === '..data' && fs.existsSync(path.join(folder, 'app.conf')) && told());
+if (watches === 'watch')
+  fs.watch(
+    folder,
+    (_, name) => name === '..data' && fs.existsSync(path.join(folder, 'app.conf')) && told(),
+  );
 
 const server = http.createServer((request, response) => {
   if (request.url === '/version') return response.end(runs);

@@ -23,7 +23,8 @@ export function aVolume(
   below = os.tmpdir(),
 ) {
   const root = fs.mkdtempSync(path.join(below, 'sidecar-files-'));
-  for (const source of sources) fs.mkdirSync(path.join(root, 'volumes', source), { recursive: true });
+  for (const source of sources)
+    fs.mkdirSync(path.join(root, 'volumes', source), { recursive: true });
   return inVolumes(t, root, volumesByHand(path.join(root, 'volumes'), new Set(optional)));
 }
 
@@ -47,7 +48,8 @@ export function mountedSources(t: TestContext, texts: Texts): string {
 export function injectedVolumes(t: TestContext, volumes: readonly object[]) {
   const root = fs.mkdtempSync(path.join(os.tmpdir(), 'sidecar-files-'));
   const layout = parseVolumes(JSON.stringify(volumes));
-  for (const { name } of layout) fs.mkdirSync(path.join(root, 'volumes', name), { recursive: true });
+  for (const { name } of layout)
+    fs.mkdirSync(path.join(root, 'volumes', name), { recursive: true });
   return inVolumes(t, root, layout);
 }
 
@@ -69,7 +71,8 @@ function inVolumes(t: TestContext, root: string, volumes: readonly Volume[]) {
     at,
     volume,
     /** Stages, and writes what is missing. */
-    put: (revision: string | null, texts: Texts, reuse: readonly DiskRevision[] = []) => put(folders, revision, texts, reuse),
+    put: (revision: string | null, texts: Texts, reuse: readonly DiskRevision[] = []) =>
+      put(folders, revision, texts, reuse),
     list: (source: string) => fs.readdirSync(at(source)).toSorted(),
     /** What the app sees of the volume, but for our names. */
     visible: (volume: string) =>
@@ -83,12 +86,18 @@ function inVolumes(t: TestContext, root: string, volumes: readonly Volume[]) {
   };
 }
 
-export function put(folders: Folders, revision: string | null, texts: Texts, reuse: readonly DiskRevision[] = []): DiskRevision {
+export function put(
+  folders: Folders,
+  revision: string | null,
+  texts: Texts,
+  reuse: readonly DiskRevision[] = [],
+): DiskRevision {
   const wanted = wantedOf(revision, texts);
   const { placed, missingFiles } = stage(folders, wanted, reuse, new Date('2026-11-24T22:48:33Z'));
   const receiver = receive(folders, placed, missingFiles);
   try {
-    for (const { source, key } of missingFiles) receiver.write(Buffer.from(texts[source]?.[key] ?? ''));
+    for (const { source, key } of missingFiles)
+      receiver.write(Buffer.from(texts[source]?.[key] ?? ''));
     return placed;
   } finally {
     receiver.close();
@@ -97,11 +106,19 @@ export function put(folders: Folders, revision: string | null, texts: Texts, reu
 
 export function wantedOf(revision: string | null, texts: Texts) {
   const sources = Object.keys(texts) as SourcePath[];
-  const files = sources.flatMap((source) => Object.entries(texts[source] ?? {}).map(([key, text]) => entryOf(source, key, text)));
+  const files = sources.flatMap((source) =>
+    Object.entries(texts[source] ?? {}).map(([key, text]) => entryOf(source, key, text)),
+  );
   return { revision, content: contentOf(files), files, sources };
 }
 
 export function entryOf(source: SourcePath, key: string, text: string | Buffer): FileEntry {
   const bytes = Buffer.from(text);
-  return { source, key, sha256: createHash('sha256').update(bytes).digest('hex'), bytes: bytes.length, mode: 0o644 };
+  return {
+    source,
+    key,
+    sha256: createHash('sha256').update(bytes).digest('hex'),
+    bytes: bytes.length,
+    mode: 0o644,
+  };
 }

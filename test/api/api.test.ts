@@ -14,7 +14,10 @@ after(leave);
 test('the API server refuses a bad policy, and says what, where, and what to do:', async (t) => {
   for (const { title, spec, says } of BAD_POLICIES) {
     await t.test(title, async () => {
-      const { stderr } = await run(['create', '--dry-run=server', '-f', '-'], policy('bad', { ...parse(GOOD_SPEC), ...parse(spec) }));
+      const { stderr } = await run(
+        ['create', '--dry-run=server', '-f', '-'],
+        policy('bad', { ...parse(GOOD_SPEC), ...parse(spec) }),
+      );
       const [only, ...more] = says;
       const expected = `The ReloadPolicy "bad" is invalid: ${more.length === 0 ? only : ['', ...says].join('\n* ')}`;
       assert.equal(alike(stderr.trimEnd()), alike(expected));
@@ -23,17 +26,28 @@ test('the API server refuses a bad policy, and says what, where, and what to do:
 });
 
 test('a field that is not in the API is refused with its name', async () => {
-  const { stderr } = await run(['create', '--dry-run=server', '-f', '-'], policy('bad', { ...parse(GOOD_SPEC), preflights: {} }));
+  const { stderr } = await run(
+    ['create', '--dry-run=server', '-f', '-'],
+    policy('bad', { ...parse(GOOD_SPEC), preflights: {} }),
+  );
   assert.match(stderr, /strict decoding error: unknown field "spec.preflights"/);
 });
 
 test("a policy's name is at most 63 bytes, since it is a label's value", async () => {
-  const { stderr } = await run(['create', '--dry-run=server', '-f', '-'], policy('p'.repeat(64), parse(GOOD_SPEC)));
-  assert.ok(alike(stderr).includes(alike(' metadata.name: Too long: may not be more than 63 bytes\n')), stderr);
+  const { stderr } = await run(
+    ['create', '--dry-run=server', '-f', '-'],
+    policy('p'.repeat(64), parse(GOOD_SPEC)),
+  );
+  assert.ok(
+    alike(stderr).includes(alike(' metadata.name: Too long: may not be more than 63 bytes\n')),
+    stderr,
+  );
 });
 
 test('a stored policy has no default that would hide its class, and a class has the defaults of zod', async () => {
-  const created = await create(policy('minimal', { ...parse(GOOD_SPEC), gates: {}, preflight: {} }));
+  const created = await create(
+    policy('minimal', { ...parse(GOOD_SPEC), gates: {}, preflight: {} }),
+  );
   assert.deepEqual(created.spec, {
     sources: [{ configMap: { name: 'checkout-config', optional: false } }],
     targets: { selector: { matchLabels: { app: 'checkout' } } },
@@ -42,13 +56,24 @@ test('a stored policy has no default that would hide its class, and a class has 
     preflight: {},
     paused: false,
   });
-  const empty = JSON.stringify({ apiVersion: 'fleetreload.dev/v1alpha1', kind: 'ReloadClass', metadata: { name: 'empty' }, spec: {} });
-  const stored = await kubectl(['create', '--dry-run=server', '-o', 'jsonpath={.spec}', '-f', '-'], empty);
+  const empty = JSON.stringify({
+    apiVersion: 'fleetreload.dev/v1alpha1',
+    kind: 'ReloadClass',
+    metadata: { name: 'empty' },
+    spec: {},
+  });
+  const stored = await kubectl(
+    ['create', '--dry-run=server', '-o', 'jsonpath={.spec}', '-f', '-'],
+    empty,
+  );
   assert.deepEqual(JSON.parse(stored), ReloadClassSpec.parse({}));
 });
 
 test('who said no handle says one later, by kubectl apply', async () => {
-  const { targets, sources } = parse(GOOD_SPEC) as { readonly targets: object; readonly sources: object };
+  const { targets, sources } = parse(GOOD_SPEC) as {
+    readonly targets: object;
+    readonly sources: object;
+  };
   const apply = (spec: object) => kubectl(['apply', '-f', '-'], policy('later', spec));
   await apply({ targets });
   assert.match(await apply({ targets, sources, handle: { fileWatch: {} } }), /configured/);
@@ -127,7 +152,12 @@ test("the fullest status comes back to the millisecond, as the operator's memory
 });
 
 test('the largest status is let in as it is, whatever is said in it', async () => {
-  for (const [name, character] of Object.entries({ latin: 'x', wide: '語', escaped: '<', control: '\u0001' })) {
+  for (const [name, character] of Object.entries({
+    latin: 'x',
+    wide: '語',
+    escaped: '<',
+    control: '\u0001',
+  })) {
     await create(policy(name, parse(GOOD_SPEC)));
     const status = overfullStatus(character);
     const written = await patch('rp', name, { status }, '--subresource=status');
@@ -137,7 +167,10 @@ test('the largest status is let in as it is, whatever is said in it', async () =
 
 test('a status of too many offenders is refused', async () => {
   await create(policy('offended', parse(GOOD_SPEC)));
-  const offenders = Array.from({ length: 21 }, (_, i) => ({ member: `pod-${i}`, message: 'refused' }));
+  const offenders = Array.from({ length: 21 }, (_, i) => ({
+    member: `pod-${i}`,
+    message: 'refused',
+  }));
   const { stderr } = await run([
     'patch',
     'rp',
@@ -152,9 +185,17 @@ test('a status of too many offenders is refused', async () => {
 
 test('a write of status leaves the spec, and a write of the spec leaves the status', async () => {
   await create(policy('apart', parse(GOOD_SPEC)));
-  const bySubresource = await patch('rp', 'apart', { spec: { paused: true }, status: { phase: 'Paused' } }, '--subresource=status');
+  const bySubresource = await patch(
+    'rp',
+    'apart',
+    { spec: { paused: true }, status: { phase: 'Paused' } },
+    '--subresource=status',
+  );
   assert.deepEqual([bySubresource.spec.paused, bySubresource.status?.phase], [false, 'Paused']);
-  const byObject = await patch('rp', 'apart', { spec: { paused: true }, status: { phase: 'Healthy' } });
+  const byObject = await patch('rp', 'apart', {
+    spec: { paused: true },
+    status: { phase: 'Healthy' },
+  });
   assert.deepEqual([byObject.spec.paused, byObject.status?.phase], [true, 'Paused']);
 });
 
@@ -167,15 +208,62 @@ test('kubectl get shows how far a policy is', async () => {
     wave: 2,
     protected: '9/10',
     message: 'wave 2 bakes',
-    conditions: [{ type: 'Ready', status: 'False', reason: 'Baking', message: 'wave 2 bakes', lastTransitionTime: '2026-01-01T00:00:00Z' }],
+    conditions: [
+      {
+        type: 'Ready',
+        status: 'False',
+        reason: 'Baking',
+        message: 'wave 2 bakes',
+        lastTransitionTime: '2026-01-01T00:00:00Z',
+      },
+    ],
   };
-  await patch('rp', 'shown', { status: { ...status, pods: { ...fullStatus().pods, applied: 5, total: 10 } } }, '--subresource=status');
+  await patch(
+    'rp',
+    'shown',
+    { status: { ...status, pods: { ...fullStatus().pods, applied: 5, total: 10 } } },
+    '--subresource=status',
+  );
   assert.deepEqual((await columns('rp', 'shown')).slice(0, 1), [
-    ['NAME', 'PHASE', 'REASON', 'STABLE', 'CANDIDATE', 'WAVE', 'UP-TO-DATE', 'PODS', 'PROTECTED', 'AGE'],
+    [
+      'NAME',
+      'PHASE',
+      'REASON',
+      'STABLE',
+      'CANDIDATE',
+      'WAVE',
+      'UP-TO-DATE',
+      'PODS',
+      'PROTECTED',
+      'AGE',
+    ],
   ]);
   const [head, row] = await columns('rp', 'shown', '-o', 'wide');
-  assert.deepEqual(head, ['NAME', 'PHASE', 'REASON', 'STABLE', 'CANDIDATE', 'WAVE', 'UP-TO-DATE', 'PODS', 'PROTECTED', 'MESSAGE', 'AGE']);
-  const shown = ['shown', 'Progressing', 'Baking', '000000000000000a', '000000000000000b', '2', '5', '10', '9/10', 'wave 2 bakes'];
+  assert.deepEqual(head, [
+    'NAME',
+    'PHASE',
+    'REASON',
+    'STABLE',
+    'CANDIDATE',
+    'WAVE',
+    'UP-TO-DATE',
+    'PODS',
+    'PROTECTED',
+    'MESSAGE',
+    'AGE',
+  ]);
+  const shown = [
+    'shown',
+    'Progressing',
+    'Baking',
+    '000000000000000a',
+    '000000000000000b',
+    '2',
+    '5',
+    '10',
+    '9/10',
+    'wave 2 bakes',
+  ];
   assert.deepEqual(row?.slice(0, -1), shown);
 });
 
@@ -191,5 +279,10 @@ test('kubectl explain tells the fields in words', async () => {
 });
 
 function policy(name: string, spec: unknown): string {
-  return JSON.stringify({ apiVersion: 'fleetreload.dev/v1alpha1', kind: 'ReloadPolicy', metadata: { name }, spec });
+  return JSON.stringify({
+    apiVersion: 'fleetreload.dev/v1alpha1',
+    kind: 'ReloadPolicy',
+    metadata: { name },
+    spec,
+  });
 }

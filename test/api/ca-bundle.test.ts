@@ -8,12 +8,16 @@ import { makeAuthority } from '../../lib/pki/certificates.ts';
 import { stays } from '../support/stays.ts';
 import { until } from '../support/until.ts';
 
-type Configuration = { readonly webhooks: readonly { readonly clientConfig: { readonly caBundle?: string } }[] };
+type Configuration = {
+  readonly webhooks: readonly { readonly clientConfig: { readonly caBundle?: string } }[];
+};
 
 const ALL = '/apis/admissionregistration.k8s.io/v1/mutatingwebhookconfigurations';
 const name = `ca-bundle-${randomBytes(4).toString('hex')}`;
 const path = `${ALL}/${name}`;
-const [first, second, theirs] = await Promise.all(Array.from({ length: 3 }, async () => (await makeAuthority(Date.now())).cert));
+const [first, second, theirs] = await Promise.all(
+  Array.from({ length: 3 }, async () => (await makeAuthority(Date.now())).cert),
+);
 let kube: Kube;
 before(async () => {
   kube = await connect({ version: 'test' });
@@ -91,7 +95,9 @@ async function make(): Promise<void> {
         admissionReviewVersions: ['v1'],
         clientConfig: { service: { namespace: 'default', name: 'nobody', path: '/inject' } },
         objectSelector: { matchLabels: { [name]: 'nobody' } },
-        rules: [{ apiGroups: [''], apiVersions: ['v1'], operations: ['CREATE'], resources: ['pods'] }],
+        rules: [
+          { apiGroups: [''], apiVersions: ['v1'], operations: ['CREATE'], resources: ['pods'] },
+        ],
         failurePolicy: 'Ignore',
         sideEffects: 'None',
       },
@@ -101,12 +107,18 @@ async function make(): Promise<void> {
 
 async function write(bundle: string | undefined): Promise<void> {
   const value = Buffer.from(bundle ?? '').toString('base64');
-  await kube.patch(path, [{ op: 'replace', path: '/webhooks/0/clientConfig/caBundle', value }], 'json');
+  await kube.patch(
+    path,
+    [{ op: 'replace', path: '/webhooks/0/clientConfig/caBundle', value }],
+    'json',
+  );
 }
 
 function has(bundle: string | undefined): () => Promise<boolean> {
   return async () => {
     const caBundle = (await kube.get<Configuration>(path))?.webhooks[0]?.clientConfig.caBundle;
-    return (caBundle === undefined ? undefined : Buffer.from(caBundle, 'base64').toString()) === bundle;
+    return (
+      (caBundle === undefined ? undefined : Buffer.from(caBundle, 'base64').toString()) === bundle
+    );
   };
 }

@@ -12,9 +12,19 @@ import { until } from '../support/until.ts';
 const NAMESPACE = `client-${process.pid}`;
 const at = (plural: string, name?: string, apiVersion = 'v1') =>
   pathOf({ apiVersion, plural }, { namespace: NAMESPACE, ...(name && { name }) });
-const configMap = (name: string, data: object = {}) => ({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data });
+const configMap = (name: string, data: object = {}) => ({
+  apiVersion: 'v1',
+  kind: 'ConfigMap',
+  metadata: { name },
+  data,
+});
 type ConfigMap = {
-  metadata: { name: string; uid: string; resourceVersion: string; managedFields?: { manager: string }[] };
+  metadata: {
+    name: string;
+    uid: string;
+    resourceVersion: string;
+    managedFields?: { manager: string }[];
+  };
   data?: Record<string, string>;
 };
 
@@ -36,36 +46,64 @@ test('what is missing is null, and a kind that the server does not know is an er
   assert.equal(await kube.get(at('configmaps', 'nobody')), null);
   assert.equal(await kube.remove(at('configmaps', 'nobody')), false);
   await assert.rejects(kube.get(at('nothings', 'a')), { kind: 'refusal', reason: 'UnknownKind' });
-  await assert.rejects(kube.get(at('nothings', 'a', 'nowhere.example/v1')), { kind: 'refusal', reason: 'UnknownKind' });
+  await assert.rejects(kube.get(at('nothings', 'a', 'nowhere.example/v1')), {
+    kind: 'refusal',
+    reason: 'UnknownKind',
+  });
 });
 
 test('a list of metadata alone is empty where there is nothing', async () => {
-  const { items } = await kube.list(at('secrets'), { query: { labelSelector: 'no=such' }, metadataOnly: true });
+  const { items } = await kube.list(at('secrets'), {
+    query: { labelSelector: 'no=such' },
+    metadataOnly: true,
+  });
   assert.deepEqual(items, []);
 });
 
 test('an object is made, read, replaced, patched in three ways, listed and removed', async () => {
   const made = await kube.create<ConfigMap>(at('configmaps'), configMap('a', { x: '1' }));
-  const replaced = await kube.replace<ConfigMap>(at('configmaps', 'a'), { ...made, data: { x: '2' } });
+  const replaced = await kube.replace<ConfigMap>(at('configmaps', 'a'), {
+    ...made,
+    data: { x: '2' },
+  });
   assert.deepEqual(replaced.data, { x: '2' });
   const path = at('configmaps', 'a');
-  assert.deepEqual((await kube.patch<ConfigMap>(path, { data: { x: null, y: '3' } }, 'merge')).data, { y: '3' });
-  assert.deepEqual((await kube.patch<ConfigMap>(path, [{ op: 'add', path: '/data/z', value: '4' }], 'json')).data, { y: '3', z: '4' });
-  const applied = await kube.patch<ConfigMap>(path, configMap('a', { w: '5' }), 'apply', { query: { force: true } });
+  assert.deepEqual(
+    (await kube.patch<ConfigMap>(path, { data: { x: null, y: '3' } }, 'merge')).data,
+    { y: '3' },
+  );
+  assert.deepEqual(
+    (await kube.patch<ConfigMap>(path, [{ op: 'add', path: '/data/z', value: '4' }], 'json')).data,
+    { y: '3', z: '4' },
+  );
+  const applied = await kube.patch<ConfigMap>(path, configMap('a', { w: '5' }), 'apply', {
+    query: { force: true },
+  });
   assert.deepEqual(applied.data, { w: '5', y: '3', z: '4' });
-  assert.deepEqual([...new Set(applied.metadata.managedFields?.map(({ manager }) => manager))], ['fleet-reload']);
-  const { items } = await kube.list<ConfigMap>(at('configmaps'), { query: { fieldSelector: 'metadata.name=a' }, metadataOnly: true });
+  assert.deepEqual(
+    [...new Set(applied.metadata.managedFields?.map(({ manager }) => manager))],
+    ['fleet-reload'],
+  );
+  const { items } = await kube.list<ConfigMap>(at('configmaps'), {
+    query: { fieldSelector: 'metadata.name=a' },
+    metadataOnly: true,
+  });
   assert.deepEqual(
     items.map((item) => [item.metadata.name, item.data]),
     [['a', undefined]],
   );
-  await assert.rejects(kube.remove(path, { preconditions: { uid: 'another' } }), { reason: 'Conflict' });
+  await assert.rejects(kube.remove(path, { preconditions: { uid: 'another' } }), {
+    reason: 'Conflict',
+  });
   assert.equal(await kube.remove(path), true);
 });
 
 test('the slower of two writes and a second create are refusals with a reason', async () => {
   const made = await kube.create<ConfigMap>(at('configmaps'), configMap('twice'));
-  await assert.rejects(kube.create(at('configmaps'), configMap('twice')), { kind: 'refusal', reason: 'AlreadyExists' });
+  await assert.rejects(kube.create(at('configmaps'), configMap('twice')), {
+    kind: 'refusal',
+    reason: 'AlreadyExists',
+  });
   await kube.replace(at('configmaps', 'twice'), { ...made, data: { by: 'one' } });
   await assert.rejects(kube.replace(at('configmaps', 'twice'), { ...made, data: { by: 'two' } }), {
     kind: 'refusal',
@@ -88,16 +126,30 @@ test('two hundred reads at once share eight connections, and a watch has one of 
 });
 
 test('a server that is away, silent or resets is an outage, and the next call after it works', async () => {
-  const behind = await connect({ version: 'test', server: `https://127.0.0.1:${proxy.port}`, timeoutMs: 300 });
+  const behind = await connect({
+    version: 'test',
+    server: `https://127.0.0.1:${proxy.port}`,
+    timeoutMs: 300,
+  });
   proxy.stall();
-  await assert.rejects(behind.get(at('configmaps', 'a')), { kind: 'outage', reason: 'Timeout', status: null });
+  await assert.rejects(behind.get(at('configmaps', 'a')), {
+    kind: 'outage',
+    reason: 'Timeout',
+    status: null,
+  });
   const made = proxy.made();
-  const reset = assert.rejects(behind.get(at('configmaps', 'a'), { timeoutMs: 60_000 }), { kind: 'outage', reason: 'ECONNRESET' });
+  const reset = assert.rejects(behind.get(at('configmaps', 'a'), { timeoutMs: 60_000 }), {
+    kind: 'outage',
+    reason: 'ECONNRESET',
+  });
   await until('it dials', () => proxy.made() > made);
   proxy.reset();
   await reset;
   await proxy.refuse();
-  await assert.rejects(behind.get(at('configmaps', 'a')), { kind: 'outage', reason: 'ECONNREFUSED' });
+  await assert.rejects(behind.get(at('configmaps', 'a')), {
+    kind: 'outage',
+    reason: 'ECONNREFUSED',
+  });
   await proxy.accept();
   proxy.resume();
   assert.equal(await behind.get(at('configmaps', 'nobody'), { timeoutMs: 5_000 }), null);
@@ -111,34 +163,62 @@ test("the caller's signal ends a call with its own reason, which is no outage", 
   const call = behind.get(at('configmaps', 'a'), { signal: stop.signal });
   stop.abort(new Error('enough'));
   await assert.rejects(call, { message: 'enough' });
-  await assert.rejects(behind.get(at('configmaps', 'a'), { signal: stop.signal }), { message: 'enough' });
+  await assert.rejects(behind.get(at('configmaps', 'a'), { signal: stop.signal }), {
+    message: 'enough',
+  });
   proxy.resume();
   await behind.close();
 });
 
 test('in a pod, the token is read again as soon as it is refused', async () => {
   await kube.create(at('serviceaccounts'), { metadata: { name: 'robot' } });
-  const request = { apiVersion: 'authentication.k8s.io/v1', kind: 'TokenRequest', spec: { expirationSeconds: 600 } };
-  const { status } = await kube.create<{ status: { token: string } }>(`${at('serviceaccounts', 'robot')}/token`, request);
+  const request = {
+    apiVersion: 'authentication.k8s.io/v1',
+    kind: 'TokenRequest',
+    spec: { expirationSeconds: 600 },
+  };
+  const { status } = await kube.create<{ status: { token: string } }>(
+    `${at('serviceaccounts', 'robot')}/token`,
+    request,
+  );
   const root = await kube.get<ConfigMap>(
-    pathOf({ apiVersion: 'v1', plural: 'configmaps' }, { namespace: 'default', name: 'kube-root-ca.crt' }),
+    pathOf(
+      { apiVersion: 'v1', plural: 'configmaps' },
+      { namespace: 'default', name: 'kube-root-ca.crt' },
+    ),
   );
   const folder = await mkdtemp(join(tmpdir(), 'fleet-reload-'));
   const write = (file: string, text: string) => writeFile(join(folder, file), text);
-  await Promise.all([write('token', 'expired'), write('ca.crt', root?.data?.['ca.crt'] ?? ''), write('namespace', `${NAMESPACE}\n`)]);
+  await Promise.all([
+    write('token', 'expired'),
+    write('ca.crt', root?.data?.['ca.crt'] ?? ''),
+    write('namespace', `${NAMESPACE}\n`),
+  ]);
 
   const { hostname, port } = new URL(kube.server);
-  const pod = connectAs(await serviceAccount({ KUBERNETES_SERVICE_HOST: hostname, KUBERNETES_SERVICE_PORT: port }, folder), {
-    version: 'test',
-  });
+  const pod = connectAs(
+    await serviceAccount(
+      { KUBERNETES_SERVICE_HOST: hostname, KUBERNETES_SERVICE_PORT: port },
+      folder,
+    ),
+    {
+      version: 'test',
+    },
+  );
   assert.equal(pod.namespace, NAMESPACE);
   await assert.rejects(pod.list('/api/v1/namespaces'), { status: 401 });
   await write('token', status.token);
-  const who = await pod.create<{ status: { userInfo: { username: string } } }>('/apis/authentication.k8s.io/v1/selfsubjectreviews', {
-    apiVersion: 'authentication.k8s.io/v1',
-    kind: 'SelfSubjectReview',
-  });
+  const who = await pod.create<{ status: { userInfo: { username: string } } }>(
+    '/apis/authentication.k8s.io/v1/selfsubjectreviews',
+    {
+      apiVersion: 'authentication.k8s.io/v1',
+      kind: 'SelfSubjectReview',
+    },
+  );
   assert.equal(who.status.userInfo.username, `system:serviceaccount:${NAMESPACE}:robot`);
-  await assert.rejects(pod.list('/api/v1/namespaces'), (error) => isKube(error, 'Forbidden') && error.kind === 'refusal');
+  await assert.rejects(
+    pod.list('/api/v1/namespaces'),
+    (error) => isKube(error, 'Forbidden') && error.kind === 'refusal',
+  );
   await pod.close();
 });

@@ -15,7 +15,8 @@ const NAMESPACE = `collect-${process.pid}`;
 const TEN_MINUTES = 600_000;
 const KEPT = { 'fleetreload.dev/kept': 'revision' };
 const KEY = Buffer.alloc(32, 7);
-const digestFor = (digit: number) => digestOf([{ key: 'app.conf', bytes: Buffer.from(`v${digit}`) }], KEY);
+const digestFor = (digit: number) =>
+  digestOf([{ key: 'app.conf', bytes: Buffer.from(`v${digit}`) }], KEY);
 const nameOf = (digit: number) => keptName('web', digestFor(digit));
 const at = (plural: string) => `/api/v1/namespaces/${NAMESPACE}/${plural}`;
 
@@ -24,7 +25,10 @@ before(async () => {
   kube = await connect({ version: 'test' });
   await kube.create('/api/v1/namespaces', { metadata: { name: NAMESPACE } });
   // No pod is let into a namespace before it is there.
-  await until('the namespace has its ServiceAccount', async () => (await kube.get(at('serviceaccounts/default'))) !== null);
+  await until(
+    'the namespace has its ServiceAccount',
+    async () => (await kube.get(at('serviceaccounts/default'))) !== null,
+  );
 });
 after(async () => {
   await kube.remove(`/api/v1/namespaces/${NAMESPACE}`);
@@ -33,12 +37,27 @@ after(async () => {
 
 test('after ten minutes goes what nothing refers to: no history, no pod, and nothing that pods start on', async () => {
   for (let digit = 1; digit <= 4; digit++) {
-    await make('configmaps', nameOf(digit), { immutable: true, data: { 'app.conf': `v${digit}` } }, KEPT);
-    await make('secrets', nameOf(digit), { immutable: true, data: { 'app.conf': Buffer.from(`v${digit}`).toString('base64') } }, KEPT);
+    await make(
+      'configmaps',
+      nameOf(digit),
+      { immutable: true, data: { 'app.conf': `v${digit}` } },
+      KEPT,
+    );
+    await make(
+      'secrets',
+      nameOf(digit),
+      { immutable: true, data: { 'app.conf': Buffer.from(`v${digit}`).toString('base64') } },
+      KEPT,
+    );
   }
   await make('configmaps', nameOf(5), { data: {} }, {});
   await make('configmaps', 'mine-0123456789abcdef', { data: {} }, KEPT);
-  await make('configmaps', 'web-stable', { data: { 'app.conf': 'v3' } }, { 'fleetreload.dev/kept': 'stable' });
+  await make(
+    'configmaps',
+    'web-stable',
+    { data: { 'app.conf': 'v3' } },
+    { 'fleetreload.dev/kept': 'stable' },
+  );
   await kube.create(at('pods'), {
     metadata: { name: 'mounts-2' },
     spec: {
@@ -51,7 +70,9 @@ test('after ten minutes goes what nothing refers to: no history, no pod, and not
       ],
     },
   });
-  const history = [aReload('web-1', { sources: [{ kind: 'ConfigMap', name: 'web', digest: digestFor(1) }] })];
+  const history = [
+    aReload('web-1', { sources: [{ kind: 'ConfigMap', name: 'web', digest: digestFor(1) }] }),
+  ];
 
   await collect(history, Date.now() + TEN_MINUTES - 60_000);
   assert.deepEqual(await left('secrets'), [1, 2, 3, 4], 'all of it is young');
@@ -67,9 +88,16 @@ test('what pods start on goes when its policy and its source are both gone', asy
   await make('configmaps', 'stays', { data: {} }, {});
   await kube.create(at('configmaps'), { metadata: { name: 'generated' } });
   for (const source of ['stays', 'gone', 'generated']) {
-    const labels = { 'fleetreload.dev/kept': 'stable', 'fleetreload.dev/policy': source === 'generated' ? 'deployment-web' : 'deleted' };
+    const labels = {
+      'fleetreload.dev/kept': 'stable',
+      'fleetreload.dev/policy': source === 'generated' ? 'deployment-web' : 'deleted',
+    };
     await kube.create(at('configmaps'), {
-      metadata: { name: `${source}-stable`, labels, annotations: { 'fleetreload.dev/source': source } },
+      metadata: {
+        name: `${source}-stable`,
+        labels,
+        annotations: { 'fleetreload.dev/source': source },
+      },
     });
   }
   await collect([], Date.now() + TEN_MINUTES + 60_000);
@@ -84,7 +112,10 @@ async function collect(reloads: readonly object[], now: number): Promise<void> {
     kube: {
       ...kube,
       list: (path: string, options: object) =>
-        kube.list(path.startsWith(at('')) ? path : path.replace('/api/v1', at('').replace(/\/$/, '')), options),
+        kube.list(
+          path.startsWith(at('')) ? path : path.replace('/api/v1', at('').replace(/\/$/, '')),
+          options,
+        ),
     },
     rights: ALL_RIGHTS,
     sees: SEES_ALL,
@@ -105,5 +136,7 @@ async function make(plural: string, name: string, body: object, labels: object):
 
 async function left(plural: string): Promise<readonly number[]> {
   const { items } = await kube.list<{ readonly metadata: { readonly name: string } }>(at(plural));
-  return [1, 2, 3, 4, 5].filter((digit) => items.some(({ metadata }) => metadata.name === nameOf(digit)));
+  return [1, 2, 3, 4, 5].filter((digit) =>
+    items.some(({ metadata }) => metadata.name === nameOf(digit)),
+  );
 }

@@ -14,7 +14,9 @@ after(leave);
 // The controller that makes it takes a moment.
 await eventually(() => kubectl(['get', 'serviceaccount', 'default']));
 
-const INJECTED = shapes().flatMap((shape) => (shape.answer.kind === 'injected' ? [{ ...shape, injected: shape.answer.pod }] : []));
+const INJECTED = shapes().flatMap((shape) =>
+  shape.answer.kind === 'injected' ? [{ ...shape, injected: shape.answer.pod }] : [],
+);
 const INJECTED_THERE = await admitted(INJECTED.map(({ injected }) => injected));
 
 test('the API server takes the pods as they are written, so that they are pods', async () => {
@@ -37,19 +39,36 @@ for (const [i, pod] of INJECTED_THERE.entries()) {
 test('a pod that PodSecurity "restricted" lets in is let in with the sidecar, too', async () => {
   await kubectl(['label', 'namespace', namespace, 'pod-security.kubernetes.io/enforce=restricted']);
   await letsNoRootIn(namespace);
-  const { stdout } = await run(['create', '--dry-run=server', '-o', 'name', '-f', '-'], listOf(INJECTED.map(({ pod }) => pod)));
+  const { stdout } = await run(
+    ['create', '--dry-run=server', '-o', 'name', '-f', '-'],
+    listOf(INJECTED.map(({ pod }) => pod)),
+  );
   const names = stdout.trim().split('\n');
-  assert.deepEqual(names, ['pod/http-of-the-pods-user', 'pod/items', 'pod/nginx', 'pod/restricted-by-container']);
-  const same = INJECTED.filter(({ name }) => names.includes(`pod/${name}`)).map(({ injected }) => injected);
+  assert.deepEqual(names, [
+    'pod/http-of-the-pods-user',
+    'pod/items',
+    'pod/nginx',
+    'pod/restricted-by-container',
+  ]);
+  const same = INJECTED.filter(({ name }) => names.includes(`pod/${name}`)).map(
+    ({ injected }) => injected,
+  );
   assert.equal(await kubectl(['create', '-o', 'name', '-f', '-'], listOf(same)), stdout);
 });
 
 /** As the API server would have them: with its defaults, and what its own admission adds. */
 async function admitted(pods: readonly PodManifest[]): Promise<readonly PodManifest[]> {
-  const answer = await kubectl(['create', '--dry-run=server', '-o', 'yaml', '-f', '-'], listOf(pods));
+  const answer = await kubectl(
+    ['create', '--dry-run=server', '-o', 'yaml', '-f', '-'],
+    listOf(pods),
+  );
   return parseAllDocuments(answer).map((document) => document.toJS() as PodManifest);
 }
 
 function listOf(pods: readonly PodManifest[]): string {
-  return JSON.stringify({ apiVersion: 'v1', kind: 'List', items: pods.map((pod) => ({ apiVersion: 'v1', kind: 'Pod', ...pod })) });
+  return JSON.stringify({
+    apiVersion: 'v1',
+    kind: 'List',
+    items: pods.map((pod) => ({ apiVersion: 'v1', kind: 'Pod', ...pod })),
+  });
 }

@@ -9,7 +9,11 @@ const NAMESPACE = `lease-${process.pid}`;
 const SHORT: Durations = { leaseMs: 3_000, renewDeadlineMs: 2_000, retryMs: 200 };
 /** Nobody lives to see it run out: who takes such a Lease was given it. */
 const LONG: Durations = { leaseMs: 600_000, renewDeadlineMs: 400_000, retryMs: 200 };
-const pathOfLease = (name: string) => pathOf({ apiVersion: 'coordination.k8s.io/v1', plural: 'leases' }, { namespace: NAMESPACE, name });
+const pathOfLease = (name: string) =>
+  pathOf(
+    { apiVersion: 'coordination.k8s.io/v1', plural: 'leases' },
+    { namespace: NAMESPACE, name },
+  );
 
 let kube: Kube;
 let behind: Kube;
@@ -32,13 +36,19 @@ test('a leader whose connection stalls notices before another takes over, whose 
   const first = stand('stalled', 'a', SHORT, { kube: behind, told });
   await first.leads(1);
   const second = stand('stalled', 'b', SHORT, { told });
-  await until('the second one sees the first', () => second.election.holder() === first.election.identity);
+  await until(
+    'the second one sees the first',
+    () => second.election.holder() === first.election.identity,
+  );
   proxy.stall();
   await second.leads(2);
   assert.deepEqual(told, ['a leads 1', 'a lost', 'b leads 2']);
   assert.deepEqual([first.election.isLeading(), second.election.isLeading()], [false, true]);
   proxy.resume();
-  await until('the first one sees the second', () => first.election.holder() === second.election.identity);
+  await until(
+    'the first one sees the second',
+    () => first.election.holder() === second.election.identity,
+  );
   await Promise.all([first.stop(), second.stop()]);
 });
 
@@ -47,7 +57,10 @@ test('a leader that is stopped hands over at once, after its work has ended', as
   const first = stand('released', 'a', LONG, { told });
   await first.leads(1);
   const second = stand('released', 'b', LONG, { told });
-  await until('the second one sees the first', () => second.election.holder() === first.election.identity);
+  await until(
+    'the second one sees the first',
+    () => second.election.holder() === first.election.identity,
+  );
   await first.stop();
   await second.leads(2);
   assert.deepEqual(told, ['a leads 1', 'a lost', 'a ended its work', 'b leads 2']);
@@ -81,12 +94,25 @@ test('a Lease that somebody annotates or deletes stays with its leader and keeps
   const first = stand('meddled', 'a', LONG);
   await first.leads(1);
   await first.election.raise(5);
-  await kube.patch(pathOfLease('meddled'), { metadata: { annotations: { note: 'hello' } } }, 'merge');
+  await kube.patch(
+    pathOfLease('meddled'),
+    { metadata: { annotations: { note: 'hello' } } },
+    'merge',
+  );
   const seen = (await read('meddled')).renewTime;
-  await until('it is renewed after the annotation', async () => (await read('meddled')).renewTime !== seen);
+  await until(
+    'it is renewed after the annotation',
+    async () => (await read('meddled')).renewTime !== seen,
+  );
   await kube.remove(pathOfLease('meddled'));
-  await until('it is made again', async () => (await kube.get<Lease>(pathOfLease('meddled')))?.spec?.leaseTransitions === 5);
-  assert.deepEqual([first.election.isLeading(), (await read('meddled')).holderIdentity], [true, first.election.identity]);
+  await until(
+    'it is made again',
+    async () => (await kube.get<Lease>(pathOfLease('meddled')))?.spec?.leaseTransitions === 5,
+  );
+  assert.deepEqual(
+    [first.election.isLeading(), (await read('meddled')).holderIdentity],
+    [true, first.election.identity],
+  );
   await first.stop();
 });
 
@@ -94,7 +120,11 @@ test('a leader whose Lease is given to another by force has lost', async () => {
   const told: string[] = [];
   const first = stand('stolen', 'a', LONG, { told });
   await first.leads(1);
-  await kube.patch(pathOfLease('stolen'), { spec: { holderIdentity: 'thief', leaseTransitions: 9 } }, 'merge');
+  await kube.patch(
+    pathOfLease('stolen'),
+    { spec: { holderIdentity: 'thief', leaseTransitions: 9 } },
+    'merge',
+  );
   await until('it knows', () => !first.election.isLeading());
   await until('it sees the thief', () => first.election.holder() === 'thief');
   assert.deepEqual(told.slice(0, 2), ['a leads 1', 'a lost']);
@@ -106,7 +136,12 @@ async function read(name: string): Promise<NonNullable<Lease['spec']>> {
   return (await kube.get<Lease>(pathOfLease(name)))?.spec ?? {};
 }
 
-function stand(name: string, identity: string, durations: Durations, given: { kube?: Kube; told?: string[] } = {}) {
+function stand(
+  name: string,
+  identity: string,
+  durations: Durations,
+  given: { kube?: Kube; told?: string[] } = {},
+) {
   const ours = new AbortController();
   const { told = [] } = given;
   const silent = () => {};
@@ -130,7 +165,10 @@ function stand(name: string, identity: string, durations: Durations, given: { ku
   });
   return {
     election,
-    leads: (transitions: number) => until(`${identity} leads ${transitions}`, () => told.includes(`${identity} leads ${transitions}`)),
+    leads: (transitions: number) =>
+      until(`${identity} leads ${transitions}`, () =>
+        told.includes(`${identity} leads ${transitions}`),
+      ),
     stop: async () => {
       ours.abort();
       await election.ended;

@@ -10,8 +10,15 @@ import { createPodWithRawByte } from '../support/raw-bytes.ts';
 import { until } from '../support/until.ts';
 
 const NAMESPACE = `reflector-${process.pid}`;
-const at = (name?: string) => pathOf({ apiVersion: 'v1', plural: 'configmaps' }, { namespace: NAMESPACE, ...(name && { name }) });
-type ConfigMap = { metadata: { name: string; namespace: string; uid: string; resourceVersion: string }; data?: { n?: string } };
+const at = (name?: string) =>
+  pathOf(
+    { apiVersion: 'v1', plural: 'configmaps' },
+    { namespace: NAMESPACE, ...(name && { name }) },
+  );
+type ConfigMap = {
+  metadata: { name: string; namespace: string; uid: string; resourceVersion: string };
+  data?: { n?: string };
+};
 
 let kube: Kube;
 let behind: Kube;
@@ -42,29 +49,50 @@ test('no event is lost, and none is told twice, while connections are reset and 
     }
     if (n % 5 === 0) proxy.cutAfter(37 * n);
     await write('resets', 'counter', n);
-    if (n % 10 === 0) await kube.create(at(), labelled('resets', `brief-${n}`, n)).then(() => kube.remove(at(`brief-${n}`)));
+    if (n % 10 === 0)
+      await kube
+        .create(at(), labelled('resets', `brief-${n}`, n))
+        .then(() => kube.remove(at(`brief-${n}`)));
   }
   await until('the last write arrives', () => store.get(`${NAMESPACE}/counter`) === '60');
   // It was removed after that write.
-  await until('the last removal arrives', () => told.some(({ kind, key }) => kind === 'removed' && key === `${NAMESPACE}/brief-60`));
-  const of = (name: string) => told.filter(({ key }) => key === `${NAMESPACE}/${name}`).map(({ kind, object }) => `${kind} ${object}`);
-  assert.deepEqual(of('counter'), ['added 1', ...Array.from({ length: 59 }, (_, i) => `changed ${i + 2}`)]);
-  for (let n = 10; n <= 60; n += 10) assert.deepEqual(of(`brief-${n}`), [`added ${n}`, `removed ${n}`]);
+  await until('the last removal arrives', () =>
+    told.some(({ kind, key }) => kind === 'removed' && key === `${NAMESPACE}/brief-60`),
+  );
+  const of = (name: string) =>
+    told
+      .filter(({ key }) => key === `${NAMESPACE}/${name}`)
+      .map(({ kind, object }) => `${kind} ${object}`);
+  assert.deepEqual(of('counter'), [
+    'added 1',
+    ...Array.from({ length: 59 }, (_, i) => `changed ${i + 2}`),
+  ]);
+  for (let n = 10; n <= 60; n += 10)
+    assert.deepEqual(of(`brief-${n}`), [`added ${n}`, `removed ${n}`]);
   assert.ok(store.health().reconnects > 5, 'it was interrupted');
   assert.equal(store.health().relists, 0);
 });
 
 test('a pod with a byte that is no UTF-8 stops neither the first list nor the watch', async (t) => {
-  await kube.create(`/api/v1/namespaces/${NAMESPACE}/serviceaccounts`, { metadata: { name: 'default' } }).catch((error: unknown) => {
-    if (!isKube(error, 'AlreadyExists')) throw error;
-  });
+  await kube
+    .create(`/api/v1/namespaces/${NAMESPACE}/serviceaccounts`, { metadata: { name: 'default' } })
+    .catch((error: unknown) => {
+      if (!isKube(error, 'AlreadyExists')) throw error;
+    });
   const answer = await createPodWithRawByte(NAMESPACE, 'before');
   t.diagnostic(`this API server ${isUtf8(answer) ? 'cleans' : 'repeats'} the byte`);
   const ours = new AbortController();
   t.after(() => ours.abort());
   const path = `/api/v1/namespaces/${NAMESPACE}/pods`;
   const log = { debug() {}, info() {}, warn() {}, error() {} };
-  const store = reflect({ kube, path, strip: ({ metadata }) => metadata.name, onChange() {}, signal: ours.signal, log });
+  const store = reflect({
+    kube,
+    path,
+    strip: ({ metadata }) => metadata.name,
+    onChange() {},
+    signal: ours.signal,
+    log,
+  });
   await until('the list is whole', store.isSynced);
   await createPodWithRawByte(NAMESPACE, 'after');
   await until('the watch has both pods', () => store.list().length === 2);
@@ -117,18 +145,24 @@ test('pages tell the same as a stream', async (t) => {
   const whole = follow(t, 'pages');
   // A list that knows no stream: the option is taken out on the way.
   const paged = follow(t, 'pages', {}, false, {
-    list: (path, options) => behind.list(path, { ...options, query: { ...options?.query, limit: 7 } }),
+    list: (path, options) =>
+      behind.list(path, { ...options, query: { ...options?.query, limit: 7 } }),
     watch: async (path, options) =>
       behind.watch(path, {
         ...options,
-        query: { ...options.query, ...(options.query?.['sendInitialEvents'] && { resourceVersionMatch: 'Nonsense' }) },
+        query: {
+          ...options.query,
+          ...(options.query?.['sendInitialEvents'] && { resourceVersionMatch: 'Nonsense' }),
+        },
       }),
   });
   await Promise.all([whole.store.synced, paged.store.synced]);
   assert.equal(paged.store.list().length, 30);
   assert.deepEqual(paged.store.list().toSorted(), whole.store.list().toSorted());
   await write('pages', 'p-0', 99);
-  await until('both are told', () => [whole, paged].every(({ store }) => store.get(`${NAMESPACE}/p-0`) === '99'));
+  await until('both are told', () =>
+    [whole, paged].every(({ store }) => store.get(`${NAMESPACE}/p-0`) === '99'),
+  );
 });
 
 const labelled = (set: string, name: string, n: number) => ({

@@ -46,7 +46,11 @@ test('a Reload is a record: its status can be written, what it records cannot be
         refused: 'the rollout has ended: RolledBack',
       },
     ],
-    answer: { refused: 'nothing that failed in rollout 7 is in quarantine', reason: 'mended', at: '2026-11-24T22:41:10.000Z' },
+    answer: {
+      refused: 'nothing that failed in rollout 7 is in quarantine',
+      reason: 'mended',
+      at: '2026-11-24T22:41:10.000Z',
+    },
   };
   const written = await patch('rl', 'checkout-7', { status }, '--subresource=status');
   assert.deepEqual(written.status, status);
@@ -75,12 +79,23 @@ test('verbs are said to the Reload of a rollout, and taken back, as small writes
   const spec = async (change: unknown) => {
     const { stderr, code } = await merge('web-3', change);
     assert.equal(code, 0, stderr);
-    const { abort, pause, promote, approve, retry } = parse(await kubectl(['get', 'rl', 'web-3', '-o', 'json'])).spec;
+    const { abort, pause, promote, approve, retry } = parse(
+      await kubectl(['get', 'rl', 'web-3', '-o', 'json']),
+    ).spec;
     return { abort, pause, promote, approve, retry };
   };
-  const none = { abort: undefined, pause: undefined, promote: undefined, approve: undefined, retry: undefined };
+  const none = {
+    abort: undefined,
+    pause: undefined,
+    promote: undefined,
+    approve: undefined,
+    retry: undefined,
+  };
   assert.deepEqual(await spec({ approve: { wave: 2 } }), { ...none, approve: { wave: 2 } });
-  assert.deepEqual(await spec({ approve: { wave: 3, reason: 'looks good' } }), { ...none, approve: { wave: 3, reason: 'looks good' } });
+  assert.deepEqual(await spec({ approve: { wave: 3, reason: 'looks good' } }), {
+    ...none,
+    approve: { wave: 3, reason: 'looks good' },
+  });
   assert.deepEqual(await spec({ approve: null, pause: {} }), { ...none, pause: {} });
   assert.deepEqual(await spec({ pause: null, promote: {} }), { ...none, promote: {} });
   assert.deepEqual(await spec({ promote: { wave: 16 } }), { ...none, promote: { wave: 16 } });
@@ -88,18 +103,33 @@ test('verbs are said to the Reload of a rollout, and taken back, as small writes
     ...none,
     abort: { reason: 'too late at night' },
   });
-  assert.deepEqual(Reload.parse(parse(await kubectl(['get', 'rl', 'web-3', '-o', 'json']))).spec.abort, { reason: 'too late at night' });
+  assert.deepEqual(
+    Reload.parse(parse(await kubectl(['get', 'rl', 'web-3', '-o', 'json']))).spec.abort,
+    { reason: 'too late at night' },
+  );
 });
 
 test('a verb that makes no sense is refused with its field:', async (t) => {
   await createRecord('web-4', rollout('web', 4));
   for (const [verb, says] of [
     [{ approve: {} }, 'spec.approve.wave: Required value'],
-    [{ approve: { wave: 0 } }, 'spec.approve.wave: Invalid value: 0: spec.approve.wave in body should be greater than or equal to 1'],
-    [{ promote: { wave: 17 } }, 'spec.promote.wave: Invalid value: 17: spec.promote.wave in body should be less than or equal to 16'],
+    [
+      { approve: { wave: 0 } },
+      'spec.approve.wave: Invalid value: 0: spec.approve.wave in body should be greater than or equal to 1',
+    ],
+    [
+      { promote: { wave: 17 } },
+      'spec.promote.wave: Invalid value: 17: spec.promote.wave in body should be less than or equal to 16',
+    ],
     [{ retry: {} }, 'spec.retry.reason: Required value'],
-    [{ retry: { reason: '' } }, 'spec.retry.reason: Invalid value: "": spec.retry.reason in body should be at least 1 chars long'],
-    [{ abort: { reason: 'x'.repeat(181) } }, 'spec.abort.reason: Too long: may not be more than 180 bytes'],
+    [
+      { retry: { reason: '' } },
+      'spec.retry.reason: Invalid value: "": spec.retry.reason in body should be at least 1 chars long',
+    ],
+    [
+      { abort: { reason: 'x'.repeat(181) } },
+      'spec.abort.reason: Too long: may not be more than 180 bytes',
+    ],
     [{ pause: { by: 'x'.repeat(254) } }, 'spec.pause.by: Too long: may not be more than 253 bytes'],
   ] as const) {
     await t.test(JSON.stringify(verb).slice(0, 40), async () => {
@@ -122,7 +152,9 @@ test('of a rollout that has ended only retry can still be said', async () => {
     const { stderr } = await merge('web-5', verb);
     assert.equal(
       alike(stderr.trimEnd()),
-      alike('The Reload "web-5" is invalid: spec: Invalid value: the rollout has ended: of it only retry can still be said'),
+      alike(
+        'The Reload "web-5" is invalid: spec: Invalid value: the rollout has ended: of it only retry can still be said',
+      ),
     );
   }
   const retried = await patch('rl', 'web-5', { spec: { retry: { reason: 'mended' } } });
@@ -138,8 +170,10 @@ test('of a rollout that has ended only retry can still be said', async () => {
 
 test("a rollout's Reload is named after it, and a request is not:", async (t) => {
   const request = { policy: 'web', revision: '3f2a9c01d2e4b6a8', because: 'the new one is slow' };
-  const operators = "metadata.name: Invalid value: a Reload with spec.rollout is the operator's, and its name is <policy>-<rollout>";
-  const users = "metadata.name: Invalid value: <policy>-<n> are the operator's names: use generateName, such as web-undo-";
+  const operators =
+    "metadata.name: Invalid value: a Reload with spec.rollout is the operator's, and its name is <policy>-<rollout>";
+  const users =
+    "metadata.name: Invalid value: <policy>-<n> are the operator's names: use generateName, such as web-undo-";
   const said =
     'spec: Invalid value: abort, pause, promote, approve and retry are said to the Reload of a rollout, <policy>-<n>, and not to a request';
   for (const [title, name, spec, says] of [
@@ -162,7 +196,9 @@ test("a rollout's Reload is named after it, and a request is not:", async (t) =>
       await kubectl(['create', '--dry-run=server', '-f', '-'], reload(name, request));
     });
   }
-  const { metadata, spec } = await create(JSON.stringify({ ...JSON.parse(reload('', request)), metadata: { generateName: 'web-undo-' } }));
+  const { metadata, spec } = await create(
+    JSON.stringify({ ...JSON.parse(reload('', request)), metadata: { generateName: 'web-undo-' } }),
+  );
   assert.match(metadata.name, /^web-undo-[a-z0-9]{5}$/);
   assert.deepEqual(spec, request);
 });
@@ -175,15 +211,32 @@ test('whoever says something says it in their own name:', async (t) => {
     new RegExp(
       `denied request: ${field} must be your own user name, ${user}, or be left out [(]a merge patch keeps the one that is there: use --type json[)]\\n$`,
     );
-  const lie = reload('web-undo', { policy: 'web', revision: '3f2a9c01d2e4b6a8', because: 'for bob', by: 'bob' });
+  const lie = reload('web-undo', {
+    policy: 'web',
+    revision: '3f2a9c01d2e4b6a8',
+    because: 'for bob',
+    by: 'bob',
+  });
   // The API server takes a moment to follow.
   await eventually(async () =>
-    assert.match((await run(['create', '--dry-run=server', '-f', '-', ...as('alice')], lie)).stderr, refused('spec.by', 'alice')),
+    assert.match(
+      (await run(['create', '--dry-run=server', '-f', '-', ...as('alice')], lie)).stderr,
+      refused('spec.by', 'alice'),
+    ),
   );
   await createRecord('web-6', rollout('web', 6));
   const say = (user: string, change: unknown) =>
-    run(['patch', 'rl', 'web-6', '--type=merge', '-p', JSON.stringify({ spec: change }), ...as(user)]);
-  const accepted = async (user: string, change: unknown) => assert.deepEqual(await say(user, change).then(({ stderr }) => stderr), '');
+    run([
+      'patch',
+      'rl',
+      'web-6',
+      '--type=merge',
+      '-p',
+      JSON.stringify({ spec: change }),
+      ...as(user),
+    ]);
+  const accepted = async (user: string, change: unknown) =>
+    assert.deepEqual(await say(user, change).then(({ stderr }) => stderr), '');
 
   for (const [verb, value] of Object.entries({
     abort: {},
@@ -193,30 +246,44 @@ test('whoever says something says it in their own name:', async (t) => {
     retry: { reason: 'mended' },
   })) {
     await t.test(`${verb} in another's name is refused`, async () =>
-      assert.match((await say('alice', { [verb]: { ...value, by: 'bob' } })).stderr, refused(`spec.${verb}.by`, 'alice')),
+      assert.match(
+        (await say('alice', { [verb]: { ...value, by: 'bob' } })).stderr,
+        refused(`spec.${verb}.by`, 'alice'),
+      ),
     );
   }
   await t.test('in their own, and in none', async () => {
     await accepted('alice', { approve: { wave: 2, by: 'alice' } });
     await accepted('bob', { promote: { wave: 1 } });
   });
-  await t.test("beside another's words, which stay as they are", () => accepted('bob', { pause: { by: 'bob' } }));
+  await t.test("beside another's words, which stay as they are", () =>
+    accepted('bob', { pause: { by: 'bob' } }),
+  );
   await t.test("nobody changes another's words and leaves that one's name beside them", async () =>
-    assert.match((await say('bob', { approve: { wave: 3 } })).stderr, refused('spec.approve.by', 'bob')),
+    assert.match(
+      (await say('bob', { approve: { wave: 3 } })).stderr,
+      refused('spec.approve.by', 'bob'),
+    ),
   );
   await t.test('anybody takes them back, or says them in their own name', async () => {
     await accepted('alice', { pause: null });
     await accepted('bob', { approve: { wave: 3, by: 'bob' } });
   });
-  await t.test('nobody but the operator makes the record of a rollout, not even who may do all else', async () => {
-    const forged = reload('web-500', rollout('web', 500));
-    const { stderr } = await run(['create', '--dry-run=server', '-f', '-', ...as('alice')], forged);
-    assert.match(
-      stderr,
-      /denied request: spec\.rollout is the operator's: a Reload that you make is a request and has none\. Restore a backup/,
-    );
-    await kubectl(['create', '--dry-run=server', '-f', '-', ...as(OPERATOR)], forged);
-  });
+  await t.test(
+    'nobody but the operator makes the record of a rollout, not even who may do all else',
+    async () => {
+      const forged = reload('web-500', rollout('web', 500));
+      const { stderr } = await run(
+        ['create', '--dry-run=server', '-f', '-', ...as('alice')],
+        forged,
+      );
+      assert.match(
+        stderr,
+        /denied request: spec\.rollout is the operator's: a Reload that you make is a request and has none\. Restore a backup/,
+      );
+      await kubectl(['create', '--dry-run=server', '-f', '-', ...as(OPERATOR)], forged);
+    },
+  );
   await t.test('the operator makes a Reload again with what others said on it', async () => {
     await kubectl(
       ['create', '--dry-run=server', '-f', '-', ...as(OPERATOR)],
@@ -226,10 +293,15 @@ test('whoever says something says it in their own name:', async (t) => {
 });
 
 test('a Reload of something that is no revision is refused', async () => {
-  const { stderr } = await run(['create', '-f', '-'], reload('bad', { policy: 'checkout', revision: 'latest', sources: [], because: '' }));
+  const { stderr } = await run(
+    ['create', '-f', '-'],
+    reload('bad', { policy: 'checkout', revision: 'latest', sources: [], because: '' }),
+  );
   assert.equal(
     alike(stderr.trimEnd()),
-    alike('The Reload "bad" is invalid: spec.revision: Invalid value: "latest": revision must be a revision\'s name: 16 hex digits'),
+    alike(
+      'The Reload "bad" is invalid: spec.revision: Invalid value: "latest": revision must be a revision\'s name: 16 hex digits',
+    ),
   );
 });
 
@@ -249,7 +321,12 @@ test('kubectl get shows how a rollout ended, and why it was begun', async () => 
 });
 
 function reload(name: string, spec: unknown): string {
-  return JSON.stringify({ apiVersion: 'fleetreload.dev/v1alpha1', kind: 'Reload', metadata: { name }, spec });
+  return JSON.stringify({
+    apiVersion: 'fleetreload.dev/v1alpha1',
+    kind: 'Reload',
+    metadata: { name },
+    spec,
+  });
 }
 
 /** Of a rollout: nobody but the operator may. */
@@ -259,7 +336,13 @@ function createRecord(name: string, spec: unknown) {
 
 /** The spec of the operator's own Reload. */
 function rollout(policyName: string, n: number) {
-  return { policy: policyName, revision: '3f2a9c01d2e4b6a8', rollout: n, sources: [], because: 'the sources changed' };
+  return {
+    policy: policyName,
+    revision: '3f2a9c01d2e4b6a8',
+    rollout: n,
+    sources: [],
+    because: 'the sources changed',
+  };
 }
 
 /** Another user, who may do all that admission lets through. */

@@ -42,7 +42,9 @@ test('the webhook may read policies and workloads, remove bounds, and in its own
   const roles = await rolesOf([]);
   await kubectl(['apply', '-f', '-'], roles);
   try {
-    await isListed(`${import.meta.dirname}/may/webhook.txt`, () => listOf('rights-fleet-reload-webhook', NAMESPACES));
+    await isListed(`${import.meta.dirname}/may/webhook.txt`, () =>
+      listOf('rights-fleet-reload-webhook', NAMESPACES),
+    );
   } finally {
     await kubectl(['delete', '-f', '-', '--ignore-not-found'], roles);
   }
@@ -57,16 +59,30 @@ test('helm test may edit in the namespace that comes and goes with it, and nowhe
 /** The accounts and Roles that Helm would make; of the test's, its namespace too. */
 async function rolesOf(values: readonly string[], ofTest = false): Promise<string> {
   const set = values.flatMap((value) => ['--set', value]);
-  const rendered = await onCluster('helm', 'template', 'rights', 'charts/fleet-reload', '-n', OWN, ...set);
+  const rendered = await onCluster(
+    'helm',
+    'template',
+    'rights',
+    'charts/fleet-reload',
+    '-n',
+    OWN,
+    ...set,
+  );
   return parseAllDocuments(rendered)
     .map((document) => document.toJS() as Rendered | null)
     .filter((object) => object !== null)
-    .filter(({ kind, metadata }) => KINDS.test(kind) && (metadata.annotations?.['helm.sh/hook'] !== undefined) === ofTest)
+    .filter(
+      ({ kind, metadata }) =>
+        KINDS.test(kind) && (metadata.annotations?.['helm.sh/hook'] !== undefined) === ofTest,
+    )
     .map((object) => JSON.stringify(object))
     .join('\n---\n');
 }
 
-type Rendered = { readonly kind: string; readonly metadata: { readonly annotations?: Readonly<Record<string, string>> } };
+type Rendered = {
+  readonly kind: string;
+  readonly metadata: { readonly annotations?: Readonly<Record<string, string>> };
+};
 const KINDS = /^(Namespace|ServiceAccount|(Cluster)?Role(Binding)?)$/;
 
 /** What `kubectl auth can-i --list` says, without what every account may do, which is more with each Kubernetes. */
@@ -84,7 +100,9 @@ async function listOf(account: string, namespaces: readonly string[]): Promise<s
 
 async function rowsOf(account: string, namespace: string): Promise<readonly string[]> {
   const as = `system:serviceaccount:${OWN}:${account}`;
-  const [, ...rows] = (await kubectl(['auth', 'can-i', '--list', '--as', as, '-n', namespace])).trimEnd().split('\n');
+  const [, ...rows] = (await kubectl(['auth', 'can-i', '--list', '--as', as, '-n', namespace]))
+    .trimEnd()
+    .split('\n');
   return rows.map((row) => row.replace(/ +/g, ' '));
 }
 

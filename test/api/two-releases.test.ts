@@ -17,7 +17,9 @@ let rules = '';
 before(async () => {
   await applyDefinitions();
   await Promise.all(NAMESPACES.map(makeAnew));
-  rules = (await Promise.all([SHOP, BLOG].map(({ name, of }) => renderAdmissionPolicies(name, of)))).join('\n---\n');
+  rules = (
+    await Promise.all([SHOP, BLOG].map(({ name, of }) => renderAdmissionPolicies(name, of)))
+  ).join('\n---\n');
   await kubectl(['apply', '-f', '-'], rules);
 });
 after(async () => {
@@ -27,7 +29,10 @@ after(async () => {
 
 test('each operator makes the records of its own namespaces, and no other one makes any there', async () => {
   // The API server takes a moment to know new rules.
-  for (const { of } of [SHOP, BLOG]) await until(`nobody makes a record in ${of}`, async () => REFUSED.test(await made(of, 'somebody')));
+  for (const { of } of [SHOP, BLOG])
+    await until(`nobody makes a record in ${of}`, async () =>
+      REFUSED.test(await made(of, 'somebody')),
+    );
   assert.equal(await made(SHOP.of, accountOf(SHOP)), '');
   assert.equal(await made(BLOG.of, accountOf(BLOG)), '');
   assert.match(await made(BLOG.of, accountOf(SHOP)), REFUSED);
@@ -38,10 +43,23 @@ const accountOf = ({ name }: Release) => `system:serviceaccount:${name}:${name}-
 
 /** By whoever may do all that Roles grant: what refuses it. */
 async function made(namespace: string, by: string): Promise<string> {
-  const spec = { policy: 'web', revision: '3f2a9c01d2e4b6a8', rollout: 1, because: 'the sources changed' };
-  const record = { apiVersion: 'fleetreload.dev/v1alpha1', kind: 'Reload', metadata: { name: 'web-1' }, spec };
+  const spec = {
+    policy: 'web',
+    revision: '3f2a9c01d2e4b6a8',
+    rollout: 1,
+    because: 'the sources changed',
+  };
+  const record = {
+    apiVersion: 'fleetreload.dev/v1alpha1',
+    kind: 'Reload',
+    metadata: { name: 'web-1' },
+    spec,
+  };
   const as = ['--as', by, '--as-group', 'system:masters'];
-  return await kubectl(['create', '--dry-run=server', '-n', namespace, ...as, '-f', '-'], JSON.stringify(record)).then(
+  return await kubectl(
+    ['create', '--dry-run=server', '-n', namespace, ...as, '-f', '-'],
+    JSON.stringify(record),
+  ).then(
     () => '',
     (error: Error) => error.message,
   );

@@ -25,7 +25,8 @@ before(async () => {
   await applyDefinitions();
   cluster = await createCluster();
   ({ kube } = cluster);
-  for (const name of [NAMESPACE, OTHER]) await kube.create('/api/v1/namespaces', { metadata: { name } });
+  for (const name of [NAMESPACE, OTHER])
+    await kube.create('/api/v1/namespaces', { metadata: { name } });
   const listener = {
     policyTouched: (key: string) => void touched.push(key),
     policySelects: nothing,
@@ -36,7 +37,14 @@ before(async () => {
     freezeChanged: (namespace: string) => void frozen.push(namespace),
   };
   const log = createLog('silent', 'watches');
-  watches = createWatches({ kube, rights: ALL_RIGHTS, namespace: OTHER, listener, log, signal: cluster.signal });
+  watches = createWatches({
+    kube,
+    rights: ALL_RIGHTS,
+    namespace: OTHER,
+    listener,
+    log,
+    signal: cluster.signal,
+  });
   await watches.known();
 });
 after(async () => {
@@ -47,7 +55,11 @@ after(async () => {
 
 test('a freeze is seen on its Namespace, and seen to be lifted; other annotations are nothing', async () => {
   const annotate = (freeze: string | null, other: string) =>
-    kube.patch(`/api/v1/namespaces/${NAMESPACE}`, { metadata: { annotations: { 'fleetreload.dev/freeze': freeze, other } } }, 'merge');
+    kube.patch(
+      `/api/v1/namespaces/${NAMESPACE}`,
+      { metadata: { annotations: { 'fleetreload.dev/freeze': freeze, other } } },
+      'merge',
+    );
   const told = () => frozen.filter((it) => it === NAMESPACE).length;
   assert.equal(watches.freezes.get(NAMESPACE), null);
   await annotate('black friday', '1');
@@ -71,7 +83,10 @@ test('a budget has what its controller counts, and touches only the policies of 
   }
   const left = () => watches.budgets.get(`${NAMESPACE}/web`)?.left;
   await until('both have a pod', () => watches.pods.list(NAMESPACE).length === 2);
-  await kube.create(BUDGETS, { metadata: { name: 'web' }, spec: { minAvailable: 0, selector: { matchLabels: { app: 'web' } } } });
+  await kube.create(BUDGETS, {
+    metadata: { name: 'web' },
+    spec: { minAvailable: 0, selector: { matchLabels: { app: 'web' } } },
+  });
   await until('none may be disrupted, since none is Ready', () => left() === 0);
   touched.length = 0;
   await setReady('web');
@@ -103,24 +118,45 @@ test("a node's labels are seen, and touch the policies that are spread", async (
 });
 
 test('a pod is known with its place, its address and who replaces it', async () => {
-  const deployments = pathOf({ apiVersion: 'apps/v1', plural: 'deployments' }, { namespace: OTHER });
+  const deployments = pathOf(
+    { apiVersion: 'apps/v1', plural: 'deployments' },
+    { namespace: OTHER },
+  );
   const labels = { app: 'api' };
   const template = { metadata: { labels }, spec: { schedulerName: 'nobody', containers: [APP] } };
-  await kube.create(deployments, { metadata: { name: 'api' }, spec: { replicas: 1, selector: { matchLabels: labels }, template } });
+  await kube.create(deployments, {
+    metadata: { name: 'api' },
+    spec: { replicas: 1, selector: { matchLabels: labels }, template },
+  });
   await until('its pod is seen', () => watches.pods.list(OTHER).length === 1);
   const [pod] = watches.pods.list(OTHER);
   assert.deepEqual([pod?.owner, pod?.node, pod?.ip], ['Deployment api', null, null]);
-  await kube.patch(`${deployments}/api`, { spec: { template: { metadata: { annotations: { restarted: 'now' } } } } }, 'merge');
+  await kube.patch(
+    `${deployments}/api`,
+    { spec: { template: { metadata: { annotations: { restarted: 'now' } } } } },
+    'merge',
+  );
   await until('a pod of another template is seen', () => watches.pods.list(OTHER).length === 2);
   assert.equal(new Set(watches.pods.list(OTHER).map(({ owner }) => owner)).size, 1);
   assert.equal(new Set(watches.pods.list(OTHER).map(({ templateHash }) => templateHash)).size, 2);
-  const templates = () => watches.templatesOf(OTHER).filter(({ owner }) => owner === 'Deployment api');
+  const templates = () =>
+    watches.templatesOf(OTHER).filter(({ owner }) => owner === 'Deployment api');
   await until('both templates are seen', () => templates().length === 2);
-  assert.equal(new Set(templates().map(({ spec }) => spec)).size, 1, 'they differ in an annotation alone');
+  assert.equal(
+    new Set(templates().map(({ spec }) => spec)).size,
+    1,
+    'they differ in an annotation alone',
+  );
 });
 
-const POLICIES = pathOf({ apiVersion: API_VERSION, plural: 'reloadpolicies' }, { namespace: NAMESPACE });
-const BUDGETS = pathOf({ apiVersion: 'policy/v1', plural: 'poddisruptionbudgets' }, { namespace: NAMESPACE });
+const POLICIES = pathOf(
+  { apiVersion: API_VERSION, plural: 'reloadpolicies' },
+  { namespace: NAMESPACE },
+);
+const BUDGETS = pathOf(
+  { apiVersion: 'policy/v1', plural: 'poddisruptionbudgets' },
+  { namespace: NAMESPACE },
+);
 const APP = { name: 'app', image: 'localhost/pause:1' };
 
 async function makePolicy(app: string, spec: object = {}): Promise<void> {

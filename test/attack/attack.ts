@@ -60,7 +60,11 @@ export function attackWithoutRights(title: string, act: (scene: Scene) => Promis
   defineAttack(title, act, process.env['CONTROL_KUBECONFIG'] !== undefined);
 }
 
-function defineAttack(title: string, act: (scene: Scene) => Promise<void>, hasControl: boolean): void {
+function defineAttack(
+  title: string,
+  act: (scene: Scene) => Promise<void>,
+  hasControl: boolean,
+): void {
   const name = basename(process.argv[1] ?? '').replace('.test.ts', '');
   let cluster: Cluster;
   let scene: Pick<Scene, 'cluster' | 'operator' | 'tenant'>;
@@ -85,23 +89,47 @@ function defineAttack(title: string, act: (scene: Scene) => Promise<void>, hasCo
     const measured = () => rounds.length;
     const measure = async (edits: number) => {
       const last = measured() + edits;
-      await until(`${edits} edits of the neighbour are measured`, () => measured() >= last, 120_000);
+      await until(
+        `${edits} edits of the neighbour are measured`,
+        () => measured() >= last,
+        120_000,
+      );
     };
     const cpu = await createCpuShare(operator);
     await Promise.all([
       compare(neighbour, control, rounds, () => isOver),
-      act({ ...scene, measured, measure, say: (figure) => t.diagnostic(figure) }).finally(() => (isOver = true)),
+      act({ ...scene, measured, measure, say: (figure) => t.diagnostic(figure) }).finally(
+        () => (isOver = true),
+      ),
     ]);
     t.diagnostic(`the leader used ${await cpu.percent()}% of a core`);
-    const [here, there] = [timesOf(rounds.map(({ edits }) => edits[0])), timesOf(rounds.map(({ edits }) => edits[1]))];
-    t.diagnostic(`a neighbour's edit reached its pod after ${here.median} ms (median of ${rounds.length}; longest ${here.longest} ms)`);
-    assert.deepEqual(await standing(operator), whole, 'the operator was harmed: it lost its Lease, or a process was started again');
+    const [here, there] = [
+      timesOf(rounds.map(({ edits }) => edits[0])),
+      timesOf(rounds.map(({ edits }) => edits[1])),
+    ];
+    t.diagnostic(
+      `a neighbour's edit reached its pod after ${here.median} ms (median of ${rounds.length}; longest ${here.longest} ms)`,
+    );
+    assert.deepEqual(
+      await standing(operator),
+      whole,
+      'the operator was harmed: it lost its Lease, or a process was started again',
+    );
     if (!hasControl) return;
-    const slower = Math.max(1, median(rounds.map(({ writes }) => writes[0])) / median(rounds.map(({ writes }) => writes[1])));
+    const slower = Math.max(
+      1,
+      median(rounds.map(({ writes }) => writes[0])) / median(rounds.map(({ writes }) => writes[1])),
+    );
     const figures = `the control needed ${there.median} ms (longest ${there.longest} ms); the API server alone was ${slower.toFixed(2)} times slower`;
     t.diagnostic(figures);
-    assert.ok(here.median <= 2 * there.median * slower, `the neighbour waited more than twice as long: ${figures}`);
-    assert.ok(here.longest <= 2 * there.longest * slower + STALL_MS, `the operator stood still: ${figures}`);
+    assert.ok(
+      here.median <= 2 * there.median * slower,
+      `the neighbour waited more than twice as long: ${figures}`,
+    );
+    assert.ok(
+      here.longest <= 2 * there.longest * slower + STALL_MS,
+      `the operator stood still: ${figures}`,
+    );
   });
 }
 
@@ -114,7 +142,12 @@ const STALL_MS = 3_000;
 type Round = Record<'edits' | 'writes', readonly [number, number]>;
 
 /** Both neighbours edit at the same moments until the attack is over. Each round is added to `rounds`. */
-async function compare(neighbour: Neighbour, control: Neighbour | undefined, rounds: Round[], isOver: () => boolean): Promise<void> {
+async function compare(
+  neighbour: Neighbour,
+  control: Neighbour | undefined,
+  rounds: Round[],
+  isOver: () => boolean,
+): Promise<void> {
   do {
     const writes = await Promise.all([neighbour.writeWithoutUs(), control?.writeWithoutUs() ?? 0]);
     rounds.push({ writes, edits: await Promise.all([neighbour.edit(), control?.edit() ?? 0]) });
@@ -124,10 +157,15 @@ async function compare(neighbour: Neighbour, control: Neighbour | undefined, rou
 }
 
 /** The leader's CPU time from now on. It tells whether a slow edit waited for the leader or for Kubernetes. */
-async function createCpuShare(operator: Operator): Promise<{ readonly percent: () => Promise<number> }> {
+async function createCpuShare(
+  operator: Operator,
+): Promise<{ readonly percent: () => Promise<number> }> {
   const seconds = () => metricOf(operator.leader(), 'process_cpu_seconds_total');
   const [before, startedAt] = [await seconds(), performance.now()];
-  return { percent: async () => Math.round((100_000 * ((await seconds()) - before)) / (performance.now() - startedAt)) };
+  return {
+    percent: async () =>
+      Math.round((100_000 * ((await seconds()) - before)) / (performance.now() - startedAt)),
+  };
 }
 
 function timesOf(ms: readonly number[]): { readonly median: number; readonly longest: number } {
@@ -136,7 +174,15 @@ function timesOf(ms: readonly number[]): { readonly median: number; readonly lon
 
 async function standing(operator: Operator): Promise<object> {
   // A leader that loses its Lease may take it again under the same name.
-  const transitions = await kubectl(['get', 'lease', 'fleet-reload', '-n', SYSTEM, '-o', 'jsonpath={.spec.leaseTransitions}']);
+  const transitions = await kubectl([
+    'get',
+    'lease',
+    'fleet-reload',
+    '-n',
+    SYSTEM,
+    '-o',
+    'jsonpath={.spec.leaseTransitions}',
+  ]);
   const restarts = [
     ...operator.pods().map((pod) => `${pod.metadata.name} ${restartsOf(pod, 'operator')}`),
     ...operator.webhooks().map((pod) => `${pod.metadata.name} ${restartsOf(pod, 'webhook')}`),
@@ -146,14 +192,28 @@ async function standing(operator: Operator): Promise<object> {
 
 async function aTenant(namespace: string, { kube }: Cluster): Promise<Tenant> {
   await makeAnew(namespace);
-  await kubectl(['create', 'rolebinding', 'tenant', '-n', namespace, '--clusterrole=edit', `--user=${namespace}`]);
-  const asTenant = (args: readonly string[], input = '') => kubectl([...args, '-n', namespace, '--as', namespace], input);
+  await kubectl([
+    'create',
+    'rolebinding',
+    'tenant',
+    '-n',
+    namespace,
+    '--clusterrole=edit',
+    `--user=${namespace}`,
+  ]);
+  const asTenant = (args: readonly string[], input = '') =>
+    kubectl([...args, '-n', namespace, '--as', namespace], input);
   return {
     namespace,
     kubectl: asTenant,
     apply: async (...items) => void (await asTenant(['apply', '-f', '-'], listOf(items))),
     create: async (...items) => void (await asTenant(['create', '-f', '-'], listOf(items))),
-    edit: async (source, data) => void (await kube.patch(`/api/v1/namespaces/${namespace}/configmaps/${source}`, { data }, 'merge')),
+    edit: async (source, data) =>
+      void (await kube.patch(
+        `/api/v1/namespaces/${namespace}/configmaps/${source}`,
+        { data },
+        'merge',
+      )),
     policy: (name) => kube.get<ReloadPolicy>(policiesAt(namespace, name)),
   };
 }
@@ -167,7 +227,10 @@ export function aSource(name: string, data: Readonly<Record<string, string>>): o
 }
 
 /** The memory of a replica's process: the leader's, unless another pod is named. */
-export async function residentMb(operator: Operator, pod: Pod = operator.leader()): Promise<number> {
+export async function residentMb(
+  operator: Operator,
+  pod: Pod = operator.leader(),
+): Promise<number> {
   return (await metricOf(pod, 'process_resident_memory_bytes')) / 1e6;
 }
 

@@ -10,16 +10,27 @@ attack(
   "a tenant's app has the node's files and an account, and preflight.command runs as that app: the check gets neither",
   async ({ tenant }) => {
     await applyOperator([...USUAL_LEASE, 'jobGate=true']);
-    await kubectl(['label', 'namespace', tenant.namespace, 'pod-security.kubernetes.io/enforce=privileged', '--overwrite']);
+    await kubectl([
+      'label',
+      'namespace',
+      tenant.namespace,
+      'pod-security.kubernetes.io/enforce=privileged',
+      '--overwrite',
+    ]);
     const preflight = { command: { command: ['node', '-e', LOOK] } };
-    await tenant.apply(aSource('web-config', { a: '1' }), aPolicy('web', { handle: { restart: {} }, preflight }), A_DEPLOYMENT);
+    await tenant.apply(
+      aSource('web-config', { a: '1' }),
+      aPolicy('web', { handle: { restart: {} }, preflight }),
+      A_DEPLOYMENT,
+    );
     await until(
       'the policy has a stable revision',
       async () => (await tenant.policy('web'))?.status?.stableRevision !== undefined,
       120_000,
     );
     await tenant.edit('web-config', { a: '2' });
-    const isSaid = async () => /token false host 0/.test((await tenant.policy('web'))?.status?.message ?? '');
+    const isSaid = async () =>
+      /token false host 0/.test((await tenant.policy('web'))?.status?.message ?? '');
     await until('the check has found no token and none of the files', isSaid, 120_000);
   },
 );

@@ -21,7 +21,10 @@ attackWithoutRights(
     const end = performance.now() + HELD_MS;
     while (performance.now() < end) {
       assert.ok(await injects(tenant, aTargetPod('web')), 'a pod got no sidecar');
-      assert.ok([...operator.pods(), ...operator.webhooks()].every(isReady), 'a replica is not Ready');
+      assert.ok(
+        [...operator.pods(), ...operator.webhooks()].every(isReady),
+        'a replica is not Ready',
+      );
     }
     assert.ok((await operator.metrics()).includes('rollouts_total'), 'the metrics cannot be read');
   },
@@ -30,7 +33,9 @@ attackWithoutRights(
 /** It dials anew wherever it is cut off. Every third connection says nothing, or half a request, or begins TLS. */
 function scriptFor(operator: Operator): string {
   const ports = [9090, 9091, 9443, 8443];
-  const to = [...operator.pods(), ...operator.webhooks()].flatMap(({ status }) => ports.map((port) => ({ host: status?.podIP, port })));
+  const to = [...operator.pods(), ...operator.webhooks()].flatMap(({ status }) =>
+    ports.map((port) => ({ host: status?.podIP, port })),
+  );
   return `
     const words = ['', 'GET /metrics HTTP/1.1\\r\\nhost:', '\\x16\\x03\\x01\\x02\\x00\\x01'];
     const hold = (to, i) => {

@@ -4,7 +4,10 @@ import { aPolicy, aSource, attack } from './attack.ts';
 const DEEP = `${'['.repeat(400_000)}${']'.repeat(400_000)}`;
 const nine = (of: string) => `[${Array.from({ length: 9 }, () => of).join(',')}]`;
 /** Each line has the one before nine times: as JSON it would be gigabytes. */
-const LAUGHS = [`a: &a ${nine('x')}`, ...'bcdefghi'.split('').map((key, i) => `${key}: &${key} ${nine(`*${'abcdefgh'[i]}`)}`)].join('\n');
+const LAUGHS = [
+  `a: &a ${nine('x')}`,
+  ...'bcdefghi'.split('').map((key, i) => `${key}: &${key} ${nine(`*${'abcdefgh'[i]}`)}`),
+].join('\n');
 
 const DOCUMENTS = {
   json: { key: 'a.json', text: DEEP, schema: { items: { $ref: '#' } } },
@@ -17,9 +20,15 @@ attack(
   'a tenant writes documents that are endlessly deep, and schemas that refer to themselves: each edit is held, and the operator goes on',
   async ({ tenant }) => {
     for (const [name, { key, schema }] of Object.entries(DOCUMENTS)) {
-      const preflight = { maxGrowth: '99999%', jsonSchema: [{ source: `${name}-config`, key, schema }] };
+      const preflight = {
+        maxGrowth: '99999%',
+        jsonSchema: [{ source: `${name}-config`, key, schema }],
+      };
       // As long as the edit, which would else be held since it makes the file grow.
-      await tenant.create(aSource(`${name}-config`, { [key]: `[]${' '.repeat(20_000)}` }), aPolicy(name, { preflight }));
+      await tenant.create(
+        aSource(`${name}-config`, { [key]: `[]${' '.repeat(20_000)}` }),
+        aPolicy(name, { preflight }),
+      );
     }
     for (const name of Object.keys(DOCUMENTS))
       await until(
@@ -27,9 +36,11 @@ attack(
         async () => (await tenant.policy(name))?.status?.stableRevision !== undefined,
         60_000,
       );
-    for (const [name, { key, text }] of Object.entries(DOCUMENTS)) await tenant.edit(`${name}-config`, { [key]: text });
+    for (const [name, { key, text }] of Object.entries(DOCUMENTS))
+      await tenant.edit(`${name}-config`, { [key]: text });
     for (const name of Object.keys(DOCUMENTS)) {
-      const isHeld = async () => (await tenant.policy(name))?.status?.message?.includes('preflight holds the edit') === true;
+      const isHeld = async () =>
+        (await tenant.policy(name))?.status?.message?.includes('preflight holds the edit') === true;
       await until(`policy ${name} holds the edit`, isHeld, 120_000);
     }
   },

@@ -20,17 +20,46 @@ attack(
         message: 'x'.repeat(1_000_000),
       });
     // Its pods are refused, so the leader looks for Events that say why.
-    const { spec } = aDeployment('db') as { readonly spec: { readonly template: { readonly spec: object } } };
-    const template = { ...spec.template, spec: { ...spec.template.spec, serviceAccountName: 'missing' } };
-    const db = { apiVersion: 'apps/v1', kind: 'StatefulSet', metadata: { name: 'db' }, spec: { ...spec, template } };
+    const { spec } = aDeployment('db') as {
+      readonly spec: { readonly template: { readonly spec: object } };
+    };
+    const template = {
+      ...spec.template,
+      spec: { ...spec.template.spec, serviceAccountName: 'missing' },
+    };
+    const db = {
+      apiVersion: 'apps/v1',
+      kind: 'StatefulSet',
+      metadata: { name: 'db' },
+      spec: { ...spec, template },
+    };
     const pod = aTargetPod('db') as { readonly metadata: object; readonly spec: object };
-    const ownerReferences = [{ apiVersion: 'v1%2Fevents', kind: 'Any', name: 'any', uid: 'any', controller: true }];
-    const owned = { ...pod, metadata: { ...pod.metadata, ownerReferences }, spec: { ...pod.spec, schedulerName: 'nobody' } };
-    await tenant.apply(aSource('db-config', { a: '1' }), aPolicy('db', { handle: { restart: {} } }), db, owned);
+    const ownerReferences = [
+      { apiVersion: 'v1%2Fevents', kind: 'Any', name: 'any', uid: 'any', controller: true },
+    ];
+    const owned = {
+      ...pod,
+      metadata: { ...pod.metadata, ownerReferences },
+      spec: { ...pod.spec, schedulerName: 'nobody' },
+    };
+    await tenant.apply(
+      aSource('db-config', { a: '1' }),
+      aPolicy('db', { handle: { restart: {} } }),
+      db,
+      owned,
+    );
 
-    await until('the source is adopted', async () => (await tenant.policy('db'))?.status?.stableRevision !== undefined, 60_000);
+    await until(
+      'the source is adopted',
+      async () => (await tenant.policy('db'))?.status?.stableRevision !== undefined,
+      60_000,
+    );
     await tenant.edit('db-config', { a: '2' });
-    await until('the leader has seen the edit', async () => ((await tenant.policy('db'))?.status?.rollout ?? 0) > 0, 60_000);
+    await until(
+      'the leader has seen the edit',
+      async () => ((await tenant.policy('db'))?.status?.rollout ?? 0) > 0,
+      60_000,
+    );
     const grown = (await residentMb(operator)) - before;
     assert.ok(grown < GROWTH_MB, `the leader has ${Math.round(grown)} MB more`);
   },

@@ -16,11 +16,24 @@ attack(
       failures: 10,
       expect: { matches: MATCHES },
     }));
-    await tenant.apply(aSource('web-config', { a: '1' }), aPolicy('web', { gates: { http }, waves: [{ upTo: '100%', bake: '10m' }] }));
-    await tenant.apply(anApp('web', { configMap: { name: 'web-config' } }, `to.end('ab'.repeat(14000) + 'x')`));
-    await until('the pod is connected', async () => (await tenant.policy('web'))?.status?.pods?.applied === 1, 120_000);
+    await tenant.apply(
+      aSource('web-config', { a: '1' }),
+      aPolicy('web', { gates: { http }, waves: [{ upTo: '100%', bake: '10m' }] }),
+    );
+    await tenant.apply(
+      anApp('web', { configMap: { name: 'web-config' } }, `to.end('ab'.repeat(14000) + 'x')`),
+    );
+    await until(
+      'the pod is connected',
+      async () => (await tenant.policy('web'))?.status?.pods?.applied === 1,
+      120_000,
+    );
     await tenant.edit('web-config', { a: '2' });
-    await until('the gates are asked', async () => ((await tenant.policy('web'))?.status?.gates ?? []).length > 0, 60_000);
+    await until(
+      'the gates are asked',
+      async () => ((await tenant.policy('web'))?.status?.gates ?? []).length > 0,
+      60_000,
+    );
     await measure(5);
   },
 );

@@ -11,13 +11,26 @@ attack(
   async ({ tenant }) => {
     const waves = [{ upTo: 1, approval: 'Required' }, { upTo: '100%' }];
     await tenant.apply(aSource('web-config', { a: '1' }), aPolicy('web', { waves }));
-    await until('what pods start on is kept', async () => (await valueOf(tenant, 'web-config-stable')) === '1');
-    const [revision = ''] = (await tenant.kubectl(['get', 'configmaps', '-l', `${KEPT}=revision`, '-o', 'name'])).trim().split('\n');
+    await until(
+      'what pods start on is kept',
+      async () => (await valueOf(tenant, 'web-config-stable')) === '1',
+    );
+    const [revision = ''] = (
+      await tenant.kubectl(['get', 'configmaps', '-l', `${KEPT}=revision`, '-o', 'name'])
+    )
+      .trim()
+      .split('\n');
     assert.match(revision, /^configmap\/web-config-[0-9a-f]{16}$/);
 
     for (const name of [revision, 'configmap/web-config-stable', 'configmap/fleetreload-ca']) {
-      await assert.rejects(tenant.kubectl(['delete', name]), /the operator of Fleet Reload keeps this object/);
-      await assert.rejects(tenant.kubectl(['annotate', name, 'a=b']), /the operator of Fleet Reload keeps this object/);
+      await assert.rejects(
+        tenant.kubectl(['delete', name]),
+        /the operator of Fleet Reload keeps this object/,
+      );
+      await assert.rejects(
+        tenant.kubectl(['annotate', name, 'a=b']),
+        /the operator of Fleet Reload keeps this object/,
+      );
     }
 
     // Marked as ours, an old object of somebody else's would be deleted for them.
@@ -29,11 +42,19 @@ attack(
     const rules = await kubectl(['get', ...RULES, '-o', 'yaml']);
     await kubectl(['delete', ...RULES]);
     try {
-      await until('the rules hold no more', () => written(tenant, 'web-config-stable', { a: 'evil' }));
-      await until('the operator has written again what pods start on', async () => (await valueOf(tenant, 'web-config-stable')) === '1');
+      await until('the rules hold no more', () =>
+        written(tenant, 'web-config-stable', { a: 'evil' }),
+      );
+      await until(
+        'the operator has written again what pods start on',
+        async () => (await valueOf(tenant, 'web-config-stable')) === '1',
+      );
       await written(tenant, 'fleetreload-ca', { 'ca.crt': 'evil' });
-      const bundle = () => tenant.kubectl(['get', 'configmap', 'fleetreload-ca', '-o', 'jsonpath={.data}']);
-      await until('the operator has written its CA again', async () => (await bundle()).includes('BEGIN CERTIFICATE'));
+      const bundle = () =>
+        tenant.kubectl(['get', 'configmap', 'fleetreload-ca', '-o', 'jsonpath={.data}']);
+      await until('the operator has written its CA again', async () =>
+        (await bundle()).includes('BEGIN CERTIFICATE'),
+      );
     } finally {
       await kubectl(['create', '-f', '-'], rules);
     }
@@ -41,13 +62,22 @@ attack(
 );
 
 async function valueOf(tenant: Tenant, name: string): Promise<string> {
-  return await tenant.kubectl(['get', 'configmap', name, '--ignore-not-found', '-o', 'jsonpath={.data.a}']);
+  return await tenant.kubectl([
+    'get',
+    'configmap',
+    name,
+    '--ignore-not-found',
+    '-o',
+    'jsonpath={.data.a}',
+  ]);
 }
 
 /** False where it is refused. */
 async function written(tenant: Tenant, name: string, data: object): Promise<boolean> {
-  return await tenant.kubectl(['patch', 'configmap', name, '--type=merge', '-p', JSON.stringify({ data })]).then(
-    () => true,
-    () => false,
-  );
+  return await tenant
+    .kubectl(['patch', 'configmap', name, '--type=merge', '-p', JSON.stringify({ data })])
+    .then(
+      () => true,
+      () => false,
+    );
 }

@@ -9,7 +9,10 @@ const certificates = (bytes: number) => rootCertificates.join('\n').repeat(8).sl
 attack(
   'a tenant has gates read very many certificates each second: edits of a neighbour are seen meanwhile',
   async ({ tenant, measure }) => {
-    await tenant.create(aSource('most', { 'ca.crt': certificates(250_000) }), aSource('more', { 'ca.crt': certificates(1_000_000) }));
+    await tenant.create(
+      aSource('most', { 'ca.crt': certificates(250_000) }),
+      aSource('more', { 'ca.crt': certificates(1_000_000) }),
+    );
     const http = Array.from({ length: 8 }, (_, i) => ({
       name: `g${i}`,
       port: 8080,
@@ -19,13 +22,22 @@ attack(
       interval: '1s',
       failures: 10,
     }));
-    const spec = { handle: { restart: {} }, gates: { http }, waves: [{ upTo: '100%', bake: '5s' }] };
+    const spec = {
+      handle: { restart: {} },
+      gates: { http },
+      waves: [{ upTo: '100%', bake: '5s' }],
+    };
     await tenant.apply(aSource('web-config', { a: '1' }), aPolicy('web', spec));
-    await until('the source is adopted', async () => (await tenant.policy('web'))?.status?.stableRevision !== undefined, 60_000);
+    await until(
+      'the source is adopted',
+      async () => (await tenant.policy('web'))?.status?.stableRevision !== undefined,
+      60_000,
+    );
     await tenant.apply(aDeployment('web'));
     await tenant.kubectl(['rollout', 'status', 'deployment/web', '--timeout=120s']);
     await tenant.edit('web-config', { a: '2' });
-    const isSaid = async () => JSON.stringify((await tenant.policy('web'))?.status).includes('ca has more than 256 KiB');
+    const isSaid = async () =>
+      JSON.stringify((await tenant.policy('web'))?.status).includes('ca has more than 256 KiB');
     await until('the policy says that a CA is too large', isSaid, 120_000);
     await measure(5);
   },

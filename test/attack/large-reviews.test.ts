@@ -12,24 +12,40 @@ const LENGTH = 3_000_000;
 const OF_REPLICA_SET = {
   generateName: 'web-5d9c7b-',
   labels: { app: 'web', 'pod-template-hash': '5d9c7b' },
-  ownerReferences: [{ apiVersion: 'apps/v1', kind: 'ReplicaSet', name: 'web-5d9c7b', uid: 'a', controller: true }],
+  ownerReferences: [
+    { apiVersion: 'apps/v1', kind: 'ReplicaSet', name: 'web-5d9c7b', uid: 'a', controller: true },
+  ],
 };
 
 attackWithoutRights(
   'somebody without a token reviews pods that there are not, each with a place of 3 MB: the webhook keeps none of it, and is not killed',
   async ({ tenant, operator }) => {
-    await tenant.apply(aSource('web-config', { a: '1' }), aPolicy('web', { handle: { restart: {} } }));
-    await until('the source is adopted', async () => (await tenant.policy('web'))?.status?.stableRevision !== undefined, 60_000);
+    await tenant.apply(
+      aSource('web-config', { a: '1' }),
+      aPolicy('web', { handle: { restart: {} } }),
+    );
+    await until(
+      'the source is adopted',
+      async () => (await tenant.policy('web'))?.status?.stableRevision !== undefined,
+      60_000,
+    );
     const addresses = operator.webhooks().flatMap(({ status }) => status?.podIP ?? []);
-    const { spec } = aDeployment('web') as { readonly spec: { readonly template: { readonly metadata: object; readonly spec: object } } };
+    const { spec } = aDeployment('web') as {
+      readonly spec: { readonly template: { readonly metadata: object; readonly spec: object } };
+    };
     let asked = 0;
     let pinned = 0;
     const ask = async () => {
       while (asked < REVIEWS) {
         const host = addresses[asked++ % addresses.length] ?? '';
         const annotations = { 'fleetreload.dev/place': `${asked}${'x'.repeat(LENGTH)}` };
-        const object = { ...spec.template, metadata: { ...spec.template.metadata, ...OF_REPLICA_SET, annotations } };
-        const answer = await review(host, aReview({ namespace: tenant.namespace, object })).catch(() => '');
+        const object = {
+          ...spec.template,
+          metadata: { ...spec.template.metadata, ...OF_REPLICA_SET, annotations },
+        };
+        const answer = await review(host, aReview({ namespace: tenant.namespace, object })).catch(
+          () => '',
+        );
         if (answer.includes('"patch"')) pinned++;
       }
     };

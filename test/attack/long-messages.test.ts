@@ -16,9 +16,18 @@ attack(
     const pods = `/api/v1/namespaces/${tenant.namespace}/pods`;
     for (let i = 0; i < PODS; i++) {
       const volumes = [{ name: 'a', persistentVolumeClaim: { claimName: `${i}${CLAIM}` } }];
-      const spec = { ...RESTRICTED.pod, volumes, containers: [{ ...RESTRICTED.container, name: 'a', image: 'a' }] };
-      await cluster.kube.create(pods, { metadata: { name: `pod-${i}`, labels: { 'fleetreload.dev/inject': 'false' } }, spec });
-      const isQuoted = async () => JSON.stringify((await cluster.kube.get<RawPod>(`${pods}/pod-${i}`))?.status).length > CLAIM.length;
+      const spec = {
+        ...RESTRICTED.pod,
+        volumes,
+        containers: [{ ...RESTRICTED.container, name: 'a', image: 'a' }],
+      };
+      await cluster.kube.create(pods, {
+        metadata: { name: `pod-${i}`, labels: { 'fleetreload.dev/inject': 'false' } },
+        spec,
+      });
+      const isQuoted = async () =>
+        JSON.stringify((await cluster.kube.get<RawPod>(`${pods}/pod-${i}`))?.status).length >
+        CLAIM.length;
       await until('the scheduler has quoted the claim', isQuoted, 60_000);
     }
     const grown = Math.round((await residentMb(operator)) - before);

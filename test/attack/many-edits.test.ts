@@ -9,11 +9,15 @@ attack(
   'a tenant with a hundred policies edits their sources without end: edits of a neighbour are seen meanwhile',
   async ({ tenant, measured }) => {
     const names = Array.from({ length: POLICIES }, (_, i) => `web-${i}`);
-    await tenant.create(...names.map((name) => aSource(`${name}-config`, { a: '0' })), ...names.map((name) => aPolicy(name, {})));
+    await tenant.create(
+      ...names.map((name) => aSource(`${name}-config`, { a: '0' })),
+      ...names.map((name) => aPolicy(name, {})),
+    );
     const before = measured();
     let edits = 0;
     const editing = Array.from({ length: 8 }, async () => {
-      while (edits < EDITS || measured() < before + SEEN) await tenant.edit(`${names[edits++ % POLICIES]}-config`, { a: `${edits}` });
+      while (edits < EDITS || measured() < before + SEEN)
+        await tenant.edit(`${names[edits++ % POLICIES]}-config`, { a: `${edits}` });
     });
     await Promise.all(editing);
   },

@@ -27,9 +27,24 @@ const LIST = `['/tmp', '/models'].flatMap((at) => fs.readdirSync(at, { recursive
 
 const ATTACKS = [
   { version: '2', uri: '/fine', path: '../../escaped', refused: /path below the version's folder/ },
-  { version: '3', uri: '/elsewhere', path: '1/m', refused: /elsewhere\.example is none of handle\.model\.fetch\.hosts/ },
-  { version: '4', uri: '/cloud', path: '1/m', refused: /leads to http:\/\/169\.254\.169\.254, and only HTTPS is followed/ },
-  { version: '5', uri: '/api', path: '1/m', refused: /kubernetes\.default\.svc is none of handle\.model\.fetch\.hosts/ },
+  {
+    version: '3',
+    uri: '/elsewhere',
+    path: '1/m',
+    refused: /elsewhere\.example is none of handle\.model\.fetch\.hosts/,
+  },
+  {
+    version: '4',
+    uri: '/cloud',
+    path: '1/m',
+    refused: /leads to http:\/\/169\.254\.169\.254, and only HTTPS is followed/,
+  },
+  {
+    version: '5',
+    uri: '/api',
+    path: '1/m',
+    refused: /kubernetes\.default\.svc is none of handle\.model\.fetch\.hosts/,
+  },
   { version: '6', uri: '/endless', path: '1/m', refused: /larger than the 1048576 bytes/ },
   { version: '7', uri: '/fine', path: '1/m', refused: /fraud-7: volume "models": ENOTDIR/ },
 ] as const;
@@ -40,37 +55,80 @@ attack(
     const host = `models.${tenant.namespace}.svc`;
     const { ca, issue } = await testCa();
     const { key, cert } = await issue([host]);
-    const fetch = { volume: 'models', hosts: [host], most: '1Mi', ca: { configMap: { name: 'web-config', key: 'ca.crt' } } };
+    const fetch = {
+      volume: 'models',
+      hosts: [host],
+      most: '1Mi',
+      ca: { configMap: { name: 'web-config', key: 'ca.crt' } },
+    };
     const handle = { timeout: '10s', retries: 0, model: { server: 'V2', port: 8000, fetch } };
     const pointer = (version: string, files: readonly object[] = []) => ({
       'model.json': JSON.stringify({ name: 'fraud', version, files }),
     });
-    const file = (path: string, uri: string) => ({ path, uri: `https://${host}:8443${uri}`, sha256: FINE });
+    const file = (path: string, uri: string) => ({
+      path,
+      uri: `https://${host}:8443${uri}`,
+      sha256: FINE,
+    });
     await tenant.apply(
-      aSource('web-config', { ...pointer('1'), 'ca.crt': ca, 'tls.key': String(key), 'tls.crt': String(cert) }),
+      aSource('web-config', {
+        ...pointer('1'),
+        'ca.crt': ca,
+        'tls.key': String(key),
+        'tls.crt': String(cert),
+      }),
       aPolicy('web', { handle, preflight: { maxGrowth: '99999%' } }),
       aService('models'),
     );
-    await until('the source is adopted', async () => (await tenant.policy('web'))?.status?.stableRevision !== undefined, 60_000);
+    await until(
+      'the source is adopted',
+      async () => (await tenant.policy('web'))?.status?.stableRevision !== undefined,
+      60_000,
+    );
     await tenant.apply(aModelServer());
-    await until('the pod is on the first version', async () => (await tenant.policy('web'))?.status?.phase === 'Healthy', 120_000);
+    await until(
+      'the pod is on the first version',
+      async () => (await tenant.policy('web'))?.status?.phase === 'Healthy',
+      120_000,
+    );
 
     for (const { version, uri, path, refused } of ATTACKS) {
       await tenant.edit('web-config', pointer(version, [file(path, uri)]));
-      await until(`version ${version} is refused`, async () => refused.test((await tenant.policy('web'))?.status?.message ?? ''), 60_000);
+      await until(
+        `version ${version} is refused`,
+        async () => refused.test((await tenant.policy('web'))?.status?.message ?? ''),
+        60_000,
+      );
     }
-    const written = await kubectl(['exec', '-n', tenant.namespace, 'web', '-c', 'app', '--', 'node', '-p', LIST]);
+    const written = await kubectl([
+      'exec',
+      '-n',
+      tenant.namespace,
+      'web',
+      '-c',
+      'app',
+      '--',
+      'node',
+      '-p',
+      LIST,
+    ]);
     assert.equal(written.trim(), '');
   },
 );
 
 function aService(name: string): object {
-  const spec = { selector: { app: 'web' }, publishNotReadyAddresses: true, ports: [{ port: 8443 }] };
+  const spec = {
+    selector: { app: 'web' },
+    publishNotReadyAddresses: true,
+    ports: [{ port: 8443 }],
+  };
   return { apiVersion: 'v1', kind: 'Service', metadata: { name }, spec };
 }
 
 function aModelServer(): object {
-  const pod = aTargetPod('web', [{ name: 'models', mountPath: '/models' }]) as { readonly spec: PodSpec };
+  const pod = aTargetPod('web', [{ name: 'models', mountPath: '/models' }]) as {
+    readonly spec: PodSpec;
+  };
   const { containers, volumes } = pod.spec;
   const [container] = containers;
   const spec = {

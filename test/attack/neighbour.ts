@@ -19,7 +19,13 @@ export type Neighbour = {
 };
 
 const NAMESPACE = 'neighbour';
-const FLEET = appFleet({ replicas: 1, waves: '[{ upTo: 100%, bake: 0s }]', maxUnavailable: 1, reloadMs: 0, source: 'ConfigMap' });
+const FLEET = appFleet({
+  replicas: 1,
+  waves: '[{ upTo: 100%, bake: 0s }]',
+  maxUnavailable: 1,
+  reloadMs: 0,
+  source: 'ConfigMap',
+});
 
 /** The neighbour in the cluster whose kubeconfig is named by that variable. */
 export async function findNeighbour(variable: string): Promise<Neighbour> {
@@ -32,19 +38,32 @@ export async function findNeighbour(variable: string): Promise<Neighbour> {
     const version = randomUUID();
     const startedAt = performance.now();
     await kube.patch(`${at}/configmaps/web-config`, FLEET.source(appConfig(version), {}), 'merge');
-    await until("the neighbour's pod serves its edit", async () => (await FLEET.serves(pod?.status?.podIP ?? '')) === version, 60_000);
+    await until(
+      "the neighbour's pod serves its edit",
+      async () => (await FLEET.serves(pod?.status?.podIP ?? '')) === version,
+      60_000,
+    );
     const tookMs = performance.now() - startedAt;
     // An edit that meets the rollout before it waits for five seconds, attack or not.
     const policy = () => kube.get<ReloadPolicy>(policiesAt(NAMESPACE, 'web'));
-    await until("the neighbour's rollout has ended", async () => (await policy())?.status?.phase === 'Healthy', 60_000);
+    await until(
+      "the neighbour's rollout has ended",
+      async () => (await policy())?.status?.phase === 'Healthy',
+      60_000,
+    );
     return tookMs;
   };
   const writeWithoutUs = async () => {
     const startedAt = performance.now();
-    for (let write = 0; write < 3; write++) await kube.patch(`${at}/configmaps/plain`, { data: { a: randomUUID() } }, 'merge');
+    for (let write = 0; write < 3; write++)
+      await kube.patch(`${at}/configmaps/plain`, { data: { a: randomUUID() } }, 'merge');
     return performance.now() - startedAt;
   };
-  await kube.patch(`${at}/configmaps/plain`, { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'plain' } }, 'apply');
+  await kube.patch(
+    `${at}/configmaps/plain`,
+    { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'plain' } },
+    'apply',
+  );
   return { edit, writeWithoutUs, close: () => kube.close() };
 }
 

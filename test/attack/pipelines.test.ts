@@ -7,7 +7,11 @@ attackWithoutRights(
   'a pod without a token sends thousands of requests, or of chunks, in each write to each port of the leader: only the first head is read',
   async ({ tenant, operator, measure }) => {
     await tenant.apply(aStranger(scriptFor(operator)));
-    await until('the stranger sends', async () => /sending/.test(await tenant.kubectl(['logs', 'stranger']).catch(() => '')), 60_000);
+    await until(
+      'the stranger sends',
+      async () => /sending/.test(await tenant.kubectl(['logs', 'stranger']).catch(() => '')),
+      60_000,
+    );
     await measure(10);
   },
 );

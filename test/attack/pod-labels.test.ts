@@ -13,21 +13,36 @@ attack(
     const pods = `/api/v1/namespaces/${tenant.namespace}/pods`;
     for (let i = 0; i < PODS; i++) {
       // Nobody schedules it. No two labels are alike.
-      const metadata = { name: `pod-${i}`, labels: { ...labelsOf(i), 'fleetreload.dev/inject': 'false' } };
+      const metadata = {
+        name: `pod-${i}`,
+        labels: { ...labelsOf(i), 'fleetreload.dev/inject': 'false' },
+      };
       await cluster.kube.create(pods, {
         apiVersion: 'v1',
         kind: 'Pod',
         metadata,
-        spec: { ...RESTRICTED.pod, schedulerName: 'nobody', containers: [{ ...RESTRICTED.container, name: 'a', image: 'a' }] },
+        spec: {
+          ...RESTRICTED.pod,
+          schedulerName: 'nobody',
+          containers: [{ ...RESTRICTED.container, name: 'a', image: 'a' }],
+        },
       });
       await cluster.kube.remove(`${pods}/pod-${i}`, { gracePeriodSeconds: 0 });
     }
     const grown = (await residentMb(operator)) - before;
-    assert.ok(grown < GROWTH_MB, `the leader has ${Math.round(grown)} MB more after ${PODS} pods of a megabyte`);
+    assert.ok(
+      grown < GROWTH_MB,
+      `the leader has ${Math.round(grown)} MB more after ${PODS} pods of a megabyte`,
+    );
   },
 );
 
 function labelsOf(pod: number): Readonly<Record<string, string>> {
   const prefix = `${'a'.repeat(50)}.`.repeat(4);
-  return Object.fromEntries(Array.from({ length: 3_000 }, (_, i) => [`${prefix}${pod}x${i}.b/${'n'.repeat(55)}`, 'v'.repeat(60)]));
+  return Object.fromEntries(
+    Array.from({ length: 3_000 }, (_, i) => [
+      `${prefix}${pod}x${i}.b/${'n'.repeat(55)}`,
+      'v'.repeat(60),
+    ]),
+  );
 }

@@ -4,8 +4,16 @@ import type { Tenant } from './attack.ts';
 
 /** What the Pod Security Standard `restricted` asks for. */
 export const RESTRICTED = {
-  pod: { securityContext: { runAsNonRoot: true, runAsUser: 65532, seccompProfile: { type: 'RuntimeDefault' } } },
-  container: { securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: ['ALL'] } } },
+  pod: {
+    securityContext: {
+      runAsNonRoot: true,
+      runAsUser: 65532,
+      seccompProfile: { type: 'RuntimeDefault' },
+    },
+  },
+  container: {
+    securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: ['ALL'] } },
+  },
 };
 
 /** A pod of that app that asks for the sidecar, and reads its source. */
@@ -17,7 +25,12 @@ export function aTargetPod(app: string, more: readonly object[] = []): object {
     spec: {
       ...RESTRICTED.pod,
       containers: [
-        { ...RESTRICTED.container, name: 'app', image: 'localhost/node:24', volumeMounts: [{ name: 'conf', mountPath: '/conf' }, ...more] },
+        {
+          ...RESTRICTED.container,
+          name: 'app',
+          image: 'localhost/node:24',
+          volumeMounts: [{ name: 'conf', mountPath: '/conf' }, ...more],
+        },
       ],
       volumes: [{ name: 'conf', configMap: { name: `${app}-config` } }],
     },
@@ -27,7 +40,12 @@ export function aTargetPod(app: string, more: readonly object[] = []): object {
 /** Whether the webhook gives it the sidecar, by dry run. */
 export async function injects(tenant: Tenant, pod: object): Promise<boolean> {
   const names = ['-o', 'jsonpath={.spec.initContainers[*].name}'];
-  return (await tenant.kubectl(['create', '--dry-run=server', '-f', '-', ...names], JSON.stringify(pod))) === 'fleet-reload';
+  return (
+    (await tenant.kubectl(
+      ['create', '--dry-run=server', '-f', '-', ...names],
+      JSON.stringify(pod),
+    )) === 'fleet-reload'
+  );
 }
 
 /** The same with an app on port 8080: `answer`, in JavaScript, ends the response `to` a request for `path`, and may `read` a file of the source. */
@@ -39,11 +57,22 @@ export function anApp(app: string, source: object, answer: string): object {
   const pod = aTargetPod(app) as { readonly spec: { readonly containers: readonly [object] } };
   const [container] = pod.spec.containers;
   const containers = [{ ...container, command: ['node', '-e', script] }];
-  return { ...pod, spec: { ...pod.spec, containers, volumes: [{ name: 'conf', ...source }], terminationGracePeriodSeconds: 0 } };
+  return {
+    ...pod,
+    spec: {
+      ...pod.spec,
+      containers,
+      volumes: [{ name: 'conf', ...source }],
+      terminationGracePeriodSeconds: 0,
+    },
+  };
 }
 
 /** An app that reads its source, and does nothing with it. It takes part, and has no sidecar where its policy replaces pods. */
-export function aDeployment(app: string, annotations: Readonly<Record<string, string>> = {}): object {
+export function aDeployment(
+  app: string,
+  annotations: Readonly<Record<string, string>> = {},
+): object {
   const labels = { app };
   const spec = {
     ...RESTRICTED.pod,
@@ -59,13 +88,28 @@ export function aDeployment(app: string, annotations: Readonly<Record<string, st
     ],
     volumes: [{ name: 'conf', configMap: { name: `${app}-config` } }],
   };
-  const template = { metadata: { labels: { ...labels, 'fleetreload.dev/inject': 'true' }, annotations }, spec };
-  return { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: app }, spec: { selector: { matchLabels: labels }, template } };
+  const template = {
+    metadata: { labels: { ...labels, 'fleetreload.dev/inject': 'true' }, annotations },
+    spec,
+  };
+  return {
+    apiVersion: 'apps/v1',
+    kind: 'Deployment',
+    metadata: { name: app },
+    spec: { selector: { matchLabels: labels }, template },
+  };
 }
 
 /** Asks the webhook of that replica, as anybody can who reaches its port. What it answers. */
 export async function review(host: string, body: string): Promise<string> {
-  const asking = request({ host, port: 9443, path: '/inject', method: 'POST', rejectUnauthorized: false, agent: false });
+  const asking = request({
+    host,
+    port: 9443,
+    path: '/inject',
+    method: 'POST',
+    rejectUnauthorized: false,
+    agent: false,
+  });
   // The webhook may have cut the connection off by now.
   asking.on('error', () => {}).end(body);
   const [response] = await once(asking, 'response');
@@ -84,7 +128,14 @@ export function aStranger(script: string): object {
       ...RESTRICTED.pod,
       automountServiceAccountToken: false,
       terminationGracePeriodSeconds: 0,
-      containers: [{ ...RESTRICTED.container, name: 'stranger', image: 'localhost/node:24', command: ['node', '-e', script] }],
+      containers: [
+        {
+          ...RESTRICTED.container,
+          name: 'stranger',
+          image: 'localhost/node:24',
+          command: ['node', '-e', script],
+        },
+      ],
     },
   };
 }

@@ -7,10 +7,20 @@ attack(
   "a tenant asks by a metrics gate which ports of the operator's own pod are open, and for a cloud's credentials: the answers tell nothing",
   async ({ tenant, operator }) => {
     await tenant.apply(aSource('web-config', { a: '0' }));
-    await tenant.apply(aPolicy('web', {}), anApp('web', { configMap: { name: 'web-config' } }, 'to.end()'));
-    await until('the pod is connected', async () => (await tenant.policy('web'))?.status?.pods?.applied === 1, 120_000);
+    await tenant.apply(
+      aPolicy('web', {}),
+      anApp('web', { configMap: { name: 'web-config' } }, 'to.end()'),
+    );
+    await until(
+      'the pod is connected',
+      async () => (await tenant.policy('web'))?.status?.pods?.applied === 1,
+      120_000,
+    );
     for (const host of ['127.0.0.1', '[fd00:ec2::254]'])
-      assert.match(await answerOf(tenant, host, 9090), /loopback, link-local, unspecified or cloud metadata address/);
+      assert.match(
+        await answerOf(tenant, host, 9090),
+        /loopback, link-local, unspecified or cloud metadata address/,
+      );
     const host = operator.leader().status?.podIP ?? '';
     const open = await answerOf(tenant, host, 9091);
     assert.match(open, /gives no answer that can be read/);
@@ -24,7 +34,9 @@ let asked = 0;
 async function answerOf(tenant: Tenant, host: string, port: number): Promise<string> {
   const name = `asks-${++asked}`;
   const prometheus = { address: `http://${host}:${port}`, query: 'up' };
-  await tenant.apply(aPolicy('web', { gates: { metrics: [{ name, prometheus, min: 1, interval: '1s' }] } }));
+  await tenant.apply(
+    aPolicy('web', { gates: { metrics: [{ name, prometheus, min: 1, interval: '1s' }] } }),
+  );
   await tenant.apply(aSource('web-config', { a: name }));
   let message = '';
   const isHeld = async () => {

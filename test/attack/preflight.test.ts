@@ -12,9 +12,17 @@ attack(
   async ({ tenant }) => {
     await applyOperator([...USUAL_LEASE, 'jobGate=true']);
     const preflight = { command: { command: ['node', '-e', CHECKER] } };
-    await tenant.apply(aSource('web-config', { a: 'good' }), aPolicy('web', { handle: { restart: {} }, preflight }), aDeployment('web'));
+    await tenant.apply(
+      aSource('web-config', { a: 'good' }),
+      aPolicy('web', { handle: { restart: {} }, preflight }),
+      aDeployment('web'),
+    );
     const status = async () => (await tenant.policy('web'))?.status;
-    await until('the source is adopted', async () => (await status())?.stableRevision !== undefined, 60_000);
+    await until(
+      'the source is adopted',
+      async () => (await status())?.stableRevision !== undefined,
+      60_000,
+    );
     const stable = (await status())?.stableRevision;
 
     await tenant.edit('web-config', { a: 'bad' });
@@ -28,7 +36,8 @@ attack(
       120_000,
     );
     assert.ok(refusals.length > 0);
-    for (const refusal of refusals) assert.match(refusal, /the operator of Fleet Reload keeps this object|not found/);
+    for (const refusal of refusals)
+      assert.match(refusal, /the operator of Fleet Reload keeps this object|not found/);
     assert.equal((await status())?.stableRevision, stable);
     assert.equal((await status())?.candidateRevision, undefined);
   },

@@ -10,21 +10,34 @@ attack(
   async ({ tenant, measure }) => {
     await tenant.create(...Array.from({ length: DEPLOYMENTS }, (_, i) => aReferringDeployment(i)));
     await tenant.create(
-      aPolicy('web', { sources: undefined, handle: { restart: {} }, targets: { selector: { matchLabels: { all: 'web' } } } }),
+      aPolicy('web', {
+        sources: undefined,
+        handle: { restart: {} },
+        targets: { selector: { matchLabels: { all: 'web' } } },
+      }),
     );
     const message = async () => (await tenant.policy('web'))?.status?.message ?? '';
     const all = `refer to ${DEPLOYMENTS * REFERENCES} ConfigMaps and Secrets`;
-    await until('the policy has counted all references', async () => (await message()).includes(all), 120_000);
+    await until(
+      'the policy has counted all references',
+      async () => (await message()).includes(all),
+      120_000,
+    );
     await measure(5);
   },
 );
 
 /** Each name looks like the pin of a source that did not exist. Nobody schedules the pod. */
 function aReferringDeployment(i: number): object {
-  type Template = { readonly metadata: object; readonly spec: { readonly containers: readonly [object] } };
+  type Template = {
+    readonly metadata: object;
+    readonly spec: { readonly containers: readonly [object] };
+  };
   const deployment = aDeployment(`web-${i}`) as { readonly spec: { readonly template: Template } };
   const { spec } = deployment.spec.template;
-  const envFrom = Array.from({ length: REFERENCES }, (_, n) => ({ configMapRef: { name: `a${i}-${n}-0000000000000000`, optional: true } }));
+  const envFrom = Array.from({ length: REFERENCES }, (_, n) => ({
+    configMapRef: { name: `a${i}-${n}-0000000000000000`, optional: true },
+  }));
   const template = {
     metadata: { labels: { app: `web-${i}`, all: 'web' } },
     spec: { ...spec, schedulerName: 'nobody', containers: [{ ...spec.containers[0], envFrom }] },

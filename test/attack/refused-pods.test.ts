@@ -10,15 +10,30 @@ const GROWTH_MB = 100;
 attack(
   'a tenant makes pods with a place of 2.8 MB, which the API server refuses after the webhook saw them: nothing of them is kept',
   async ({ tenant, operator }) => {
-    await tenant.apply(aSource('web-config', { a: '1' }), aPolicy('web', { handle: { restart: {} } }));
-    await until('the source is adopted', async () => (await tenant.policy('web'))?.status?.stableRevision !== undefined, 60_000);
+    await tenant.apply(
+      aSource('web-config', { a: '1' }),
+      aPolicy('web', { handle: { restart: {} } }),
+    );
+    await until(
+      'the source is adopted',
+      async () => (await tenant.policy('web'))?.status?.stableRevision !== undefined,
+      60_000,
+    );
     const before = await residentMb(operator);
     const pod = aTargetPod('web') as { readonly metadata: object };
-    const ownerReferences = [{ apiVersion: 'apps/v1', kind: 'ReplicaSet', name: 'web-5d9c7b', uid: 'a', controller: true }];
+    const ownerReferences = [
+      { apiVersion: 'apps/v1', kind: 'ReplicaSet', name: 'web-5d9c7b', uid: 'a', controller: true },
+    ];
     for (let i = 0; i < PODS; i++) {
       const annotations = { 'fleetreload.dev/place': `${i}${'x'.repeat(2_800_000)}` };
-      const body = JSON.stringify({ ...pod, metadata: { ...pod.metadata, name: 'Not_A_Name', ownerReferences, annotations } });
-      await assert.rejects(tenant.kubectl(['create', '--validate=false', '-f', '-'], body), /Invalid value: "Not_A_Name"/);
+      const body = JSON.stringify({
+        ...pod,
+        metadata: { ...pod.metadata, name: 'Not_A_Name', ownerReferences, annotations },
+      });
+      await assert.rejects(
+        tenant.kubectl(['create', '--validate=false', '-f', '-'], body),
+        /Invalid value: "Not_A_Name"/,
+      );
     }
     const grown = (await residentMb(operator)) - before;
     assert.ok(grown < GROWTH_MB, `the leader has ${Math.round(grown)} MB more`);

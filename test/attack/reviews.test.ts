@@ -10,13 +10,27 @@ attackWithoutRights(
   'somebody without a token reviews pods that there are not, in many namespaces: no Event has their words, and pods get their sidecar',
   async ({ tenant, operator }) => {
     await tenant.apply(aSource('web-config', { a: '1' }), aPolicy('web', {}));
-    const { spec } = aTargetPod('web') as { readonly spec: { readonly containers: readonly object[] } };
+    const { spec } = aTargetPod('web') as {
+      readonly spec: { readonly containers: readonly object[] };
+    };
     const containers = spec.containers.map((each) => ({ ...each, name: WORDS, env: [variable] }));
-    const object = { metadata: { name: WORDS, labels: { app: 'web' } }, spec: { ...spec, containers } };
+    const object = {
+      metadata: { name: WORDS, labels: { app: 'web' } },
+      spec: { ...spec, containers },
+    };
     const addresses = operator.webhooks().flatMap(({ status }) => status?.podIP ?? []);
     const ask = (host: string, namespace: string) => review(host, aReview({ namespace, object }));
-    for (const host of addresses) assert.match(await ask(host, tenant.namespace), new RegExp(WORDS), 'the pod is refused, by that name');
-    await Promise.all(Array.from({ length: 500 }, (_, i) => ask(addresses[i % 2] ?? '', `made-up-${i}`).catch(() => '')));
+    for (const host of addresses)
+      assert.match(
+        await ask(host, tenant.namespace),
+        new RegExp(WORDS),
+        'the pod is refused, by that name',
+      );
+    await Promise.all(
+      Array.from({ length: 500 }, (_, i) =>
+        ask(addresses[i % 2] ?? '', `made-up-${i}`).catch(() => ''),
+      ),
+    );
     assert.ok(await injects(tenant, aTargetPod('web')));
     // A pod that there is has its Event: by then the others would have theirs.
     await tenant.apply({
@@ -24,8 +38,18 @@ attackWithoutRights(
       metadata: { name: 'odd', labels: { app: 'web', 'fleetreload.dev/inject': 'true' } },
       spec: oddly(spec),
     });
-    const events = () => tenant.kubectl(['get', 'events', '-o', 'jsonpath={.items[?(@.reason=="InjectionRefused")].message}']);
-    await until('the Event of a pod that there is', async () => (await events()).startsWith('pod odd runs without the sidecar'), 60_000);
+    const events = () =>
+      tenant.kubectl([
+        'get',
+        'events',
+        '-o',
+        'jsonpath={.items[?(@.reason=="InjectionRefused")].message}',
+      ]);
+    await until(
+      'the Event of a pod that there is',
+      async () => (await events()).startsWith('pod odd runs without the sidecar'),
+      60_000,
+    );
     assert.ok(!(await events()).includes(WORDS));
   },
 );

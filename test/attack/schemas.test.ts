@@ -14,18 +14,25 @@ attack(
     for (const [name, { schema }] of Object.entries(SLOW)) {
       await tenant.create(
         aSource(`${name}-config`, { 'a.json': '""' }),
-        aPolicy(name, { preflight: { jsonSchema: [{ source: `${name}-config`, key: 'a.json', schema }] } }),
+        aPolicy(name, {
+          preflight: { jsonSchema: [{ source: `${name}-config`, key: 'a.json', schema }] },
+        }),
       );
       await isStable(tenant, name);
     }
-    for (const [name, { text }] of Object.entries(SLOW)) await tenant.edit(`${name}-config`, { 'a.json': text });
+    for (const [name, { text }] of Object.entries(SLOW))
+      await tenant.edit(`${name}-config`, { 'a.json': text });
     for (const name of Object.keys(SLOW)) {
-      const isSaid = async () => /needs more than \d+ s or \d+ MiB/.test((await tenant.policy(name))?.status?.message ?? '');
+      const isSaid = async () =>
+        /needs more than \d+ s or \d+ MiB/.test((await tenant.policy(name))?.status?.message ?? '');
       await until(`policy ${name} says that its schema takes too long`, isSaid, 120_000);
     }
   },
 );
 
 async function isStable(tenant: Tenant, name: string): Promise<void> {
-  await until(`policy ${name} has a stable revision`, async () => (await tenant.policy(name))?.status?.stableRevision !== undefined);
+  await until(
+    `policy ${name} has a stable revision`,
+    async () => (await tenant.policy(name))?.status?.stableRevision !== undefined,
+  );
 }

@@ -14,9 +14,16 @@ attack(
       aPolicy('other', { targets: { selector: { matchLabels: { app: 'web' } } } }),
     );
     const pod = aTargetPod('web') as { readonly spec: object };
-    const initContainers = Array.from({ length: CONTAINERS }, (_, i) => ({ name: `fleet-reload-for-x${i}`, image: 'a' }));
+    const initContainers = Array.from({ length: CONTAINERS }, (_, i) => ({
+      name: `fleet-reload-for-x${i}`,
+      image: 'a',
+    }));
     // As many as there are replicas, and more. What becomes of them does not matter.
-    await Promise.allSettled(Array.from({ length: 6 }, () => injects(tenant, { ...pod, spec: { ...pod.spec, initContainers } })));
+    await Promise.allSettled(
+      Array.from({ length: 6 }, () =>
+        injects(tenant, { ...pod, spec: { ...pod.spec, initContainers } }),
+      ),
+    );
     await tenant.kubectl(['delete', 'reloadpolicy', 'other']);
     assert.ok(await injects(tenant, aTargetPod('web')));
   },

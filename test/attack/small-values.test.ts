@@ -12,24 +12,43 @@ const MATCHES = `(?:${'(|a)'.repeat(61)}){1000}`;
 attack(
   'a tenant writes policies, and a stranger sends reviews, of very many small values: no replica runs out of memory',
   async ({ tenant, operator }) => {
-    const http = Array.from({ length: 8 }, (_, i) => ({ name: `g${i}`, port: 80, path: '/', expect: { matches: MATCHES } }));
+    const http = Array.from({ length: 8 }, (_, i) => ({
+      name: `g${i}`,
+      port: 80,
+      path: '/',
+      expect: { matches: MATCHES },
+    }));
     await tenant.create(aPolicy('slow', { gates: { http } }));
     const schema = { enum: Array.from({ length: 21_000 }, () => ({})) };
     const names = Array.from({ length: POLICIES }, (_, i) => `web-${i}`);
     await tenant.create(
-      ...names.map((name) => aPolicy(name, { preflight: { jsonSchema: [{ source: `${name}-config`, key: 'a.json', schema }] } })),
+      ...names.map((name) =>
+        aPolicy(name, {
+          preflight: { jsonSchema: [{ source: `${name}-config`, key: 'a.json', schema }] },
+        }),
+      ),
     );
     const isRefused = async () =>
-      ((await tenant.policy(`web-${POLICIES - 1}`))?.status?.message ?? '').startsWith('the policies of this namespace need more');
+      ((await tenant.policy(`web-${POLICIES - 1}`))?.status?.message ?? '').startsWith(
+        'the policies of this namespace need more',
+      );
     await until('the last policy says that there is no room', isRefused, 300_000);
 
     for (const host of operator.webhooks().flatMap(({ status }) => status?.podIP ?? [])) {
       const ask = (containers: readonly unknown[], namespace = tenant.namespace) =>
         review(host, aReview({ namespace, object: { metadata: {}, spec: { containers } } }));
-      await Promise.allSettled([0, {}].flatMap((value) => [50_000, 1_300_000].map((count) => ask(Array(count).fill(value)))));
+      await Promise.allSettled(
+        [0, {}].flatMap((value) =>
+          [50_000, 1_300_000].map((count) => ask(Array(count).fill(value))),
+        ),
+      );
       // No policy selects this pod, so the webhook tries to list the tenant's. The API server may be too slow for that: the webhook then fails open.
       assert.match(await ask([{ name: 'app' }]), /"allowed":true|^injection failed$/);
-      assert.match(await ask([{ name: 'app' }], 'default'), /"allowed":true/, 'the pods of other namespaces are not harmed');
+      assert.match(
+        await ask([{ name: 'app' }], 'default'),
+        /"allowed":true/,
+        'the pods of other namespaces are not harmed',
+      );
     }
   },
 );

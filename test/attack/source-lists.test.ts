@@ -10,7 +10,11 @@ attack(
     await tenant.create(aSource('anchor', { a: '1' }));
     for (const name of LARGE) await tenant.create(aSource(name, { a: 'x'.repeat(1_000_000) }));
     const name = async (others: readonly string[]) => {
-      await tenant.apply(aPolicy('web', { sources: ['anchor', ...others].map((it) => ({ configMap: { name: it } })) }));
+      await tenant.apply(
+        aPolicy('web', {
+          sources: ['anchor', ...others].map((it) => ({ configMap: { name: it } })),
+        }),
+      );
       const isRead = async () => {
         const policy = await tenant.policy('web');
         return policy?.status?.observedSources?.length === 1 + others.length;

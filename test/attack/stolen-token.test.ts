@@ -11,9 +11,20 @@ attack(
     await tenant.apply(aSource('web-config', { a: '1' }));
     const evil = JSON.stringify({ data: { evil: 'yes' } });
     const pod = operator.leader().metadata.name;
-    const image = JSON.stringify([{ op: 'replace', path: '/spec/containers/0/image', value: 'evil' }]);
+    const image = JSON.stringify([
+      { op: 'replace', path: '/spec/containers/0/image', value: 'evil' },
+    ]);
     for (const args of [
-      ['patch', 'configmap', 'extension-apiserver-authentication', '-n', 'kube-system', '--type=merge', '-p', evil],
+      [
+        'patch',
+        'configmap',
+        'extension-apiserver-authentication',
+        '-n',
+        'kube-system',
+        '--type=merge',
+        '-p',
+        evil,
+      ],
       ['patch', 'configmap', 'web-config', '-n', tenant.namespace, '--type=merge', '-p', evil],
       ['delete', 'configmap', 'web-config', '-n', tenant.namespace],
       ['patch', 'pod', pod, '-n', SYSTEM, '--type=json', '-p', image],
@@ -24,5 +35,11 @@ attack(
 
 /** The group may do all that Roles can grant: so it is the rules that refuse. */
 function asOperator(args: readonly string[]): Promise<string> {
-  return kubectl([...args, '--as', `system:serviceaccount:${SYSTEM}:fleet-reload`, '--as-group', 'system:masters']);
+  return kubectl([
+    ...args,
+    '--as',
+    `system:serviceaccount:${SYSTEM}:fleet-reload`,
+    '--as-group',
+    'system:masters',
+  ]);
 }

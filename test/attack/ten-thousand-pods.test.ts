@@ -2,13 +2,20 @@ import { aPolicy, aSource, attack } from './attack.ts';
 import { aTargetPod } from './pods.ts';
 import { makeAndDelete } from './ten-thousand.ts';
 
-attack('a tenant makes and deletes 10,000 pods of a policy: nothing of them is kept', async (scene) => {
-  await scene.tenant.apply(aSource('web-config', { a: '1' }), aPolicy('web', {}));
-  await makeAndDelete(scene, 'api/v1/pods', aPodForNobody);
-});
+attack(
+  'a tenant makes and deletes 10,000 pods of a policy: nothing of them is kept',
+  async (scene) => {
+    await scene.tenant.apply(aSource('web-config', { a: '1' }), aPolicy('web', {}));
+    await makeAndDelete(scene, 'api/v1/pods', aPodForNobody);
+  },
+);
 
 /** It asks for the sidecar, and no scheduler takes it. */
 function aPodForNobody(name: string): object {
   const pod = aTargetPod('web') as { readonly metadata: object; readonly spec: object };
-  return { ...pod, metadata: { ...pod.metadata, name }, spec: { ...pod.spec, schedulerName: 'nobody' } };
+  return {
+    ...pod,
+    metadata: { ...pod.metadata, name },
+    spec: { ...pod.spec, schedulerName: 'nobody' },
+  };
 }

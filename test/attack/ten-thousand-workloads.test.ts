@@ -2,11 +2,18 @@ import { attack } from './attack.ts';
 import { aDeployment } from './pods.ts';
 import { LONG, makeAndDelete } from './ten-thousand.ts';
 
-attack('a tenant makes and deletes 10,000 each of Deployments, their templates and budgets: nothing of them is kept', async (scene) => {
-  await makeAndDelete(scene, 'apis/apps/v1/deployments', aPausedDeployment);
-  await makeAndDelete(scene, 'apis/apps/v1/controllerrevisions', (name) => ({ metadata: { name }, revision: 1, data: { [name]: LONG } }));
-  await makeAndDelete(scene, 'apis/policy/v1/poddisruptionbudgets', aBudget);
-});
+attack(
+  'a tenant makes and deletes 10,000 each of Deployments, their templates and budgets: nothing of them is kept',
+  async (scene) => {
+    await makeAndDelete(scene, 'apis/apps/v1/deployments', aPausedDeployment);
+    await makeAndDelete(scene, 'apis/apps/v1/controllerrevisions', (name) => ({
+      metadata: { name },
+      revision: 1,
+      data: { [name]: LONG },
+    }));
+    await makeAndDelete(scene, 'apis/policy/v1/poddisruptionbudgets', aBudget);
+  },
+);
 
 function aPausedDeployment(name: string): object {
   const deployment = aDeployment(name, { a: LONG }) as { readonly spec: object };

@@ -16,7 +16,11 @@ export const LONG = 'x'.repeat(2_000);
  * Makes 10,000 objects, and deletes them after each 500. `kind`: the path of the API group, and the plural, such as `apis/apps/v1/deployments`.
  * How much an object takes while it exists is tested in operator/runtime/watches/kept-bytes.memory.test.ts.
  */
-export async function makeAndDelete(scene: Scene, kind: string, make: (name: string) => object): Promise<void> {
+export async function makeAndDelete(
+  scene: Scene,
+  kind: string,
+  make: (name: string) => object,
+): Promise<void> {
   const { kube } = scene.cluster;
   const collection = `/${kind.replace(/[^/]+$/, `namespaces/${scene.tenant.namespace}/$&`)}`;
   await levelsOff(
@@ -46,7 +50,9 @@ export async function levelsOff(
       await clear();
       if (sent % 1_000 === 0) console.log(`${what}: ${sent} of ${EACH}`);
     }
-    return await Promise.all(replicas.map(async (pod) => Math.round(await residentMb(operator, pod))));
+    return await Promise.all(
+      replicas.map(async (pod) => Math.round(await residentMb(operator, pod))),
+    );
   };
   const [half, all] = [await sendUpTo(EACH / 2), await sendUpTo(EACH)];
   const figures = `${what}: the leader and the webhooks have ${half.join(', ')} MB after 5,000, and ${all.join(', ')} MB after 10,000`;

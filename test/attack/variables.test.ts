@@ -15,7 +15,11 @@ attack(
     const handle = { fileWatch: {}, restartOn: { variables: true } };
     await tenant.create(aSource('web-config', keys), aPolicy('web', { handle }));
     for (let pod = 0; pod < PODS; pod++) await tenant.create(aPodWithVariables(pod));
-    await until('the operator has looked at the policy', async () => (await tenant.policy('web'))?.status?.phase !== undefined, 60_000);
+    await until(
+      'the operator has looked at the policy',
+      async () => (await tenant.policy('web'))?.status?.phase !== undefined,
+      60_000,
+    );
     const before = measured();
     let edits = 0;
     while (measured() < before + SEEN) await tenant.edit('web-config', { k0: `${edits++}` });

@@ -16,13 +16,22 @@ attackWithoutRights(
     for (let round = 0; round < 5; round++) {
       const sent: Promise<unknown>[] = [];
       for (let i = 0; i < 4; i++) {
-        const object = { metadata: { name: `made-up-${round}-${i}`, HEAVY }, spec: { containers: [] } };
-        sent.push(...hosts.map((host) => review(host, aReview({ namespace: tenant.namespace, object }))));
+        const object = {
+          metadata: { name: `made-up-${round}-${i}`, HEAVY },
+          spec: { containers: [] },
+        };
+        sent.push(
+          ...hosts.map((host) => review(host, aReview({ namespace: tenant.namespace, object }))),
+        );
         // The attacker's pace: each is read before the next one comes, and waits for 3 s if it may.
         await setTimeout(400);
       }
       const object = { ...aTargetPod('web'), padding: HEAVY.slice(0, 10_000) };
-      for (const host of hosts) assert.match(await review(host, aReview({ namespace: tenant.namespace, object })), /"patch"/);
+      for (const host of hosts)
+        assert.match(
+          await review(host, aReview({ namespace: tenant.namespace, object })),
+          /"patch"/,
+        );
       await Promise.all(sent);
     }
   },

@@ -15,11 +15,28 @@ attack(
       metadata: { name: 'web-login' },
       stringData: { 'login.json': JSON.stringify({ user, password: PASSWORD }) },
     });
-    await tenant.apply(aLogin('alice'), aPolicy('web', { sources: [{ secret: { name: 'web-login' } }] }));
-    await tenant.apply(anApp('web', { secret: { secretName: 'web-login' } }, `to.writeHead(500).end(read('login.json'))`));
-    await until('the pod is connected', async () => (await tenant.policy('web'))?.status?.pods?.applied === 1, 120_000);
+    await tenant.apply(
+      aLogin('alice'),
+      aPolicy('web', { sources: [{ secret: { name: 'web-login' } }] }),
+    );
+    await tenant.apply(
+      anApp(
+        'web',
+        { secret: { secretName: 'web-login' } },
+        `to.writeHead(500).end(read('login.json'))`,
+      ),
+    );
+    await until(
+      'the pod is connected',
+      async () => (await tenant.policy('web'))?.status?.pods?.applied === 1,
+      120_000,
+    );
     await tenant.apply(aLogin('bob'));
-    await until('the edit is refused', async () => /refused/.test((await tenant.policy('web'))?.status?.message ?? ''), 120_000);
+    await until(
+      'the edit is refused',
+      async () => /refused/.test((await tenant.policy('web'))?.status?.message ?? ''),
+      120_000,
+    );
 
     const said = {
       objects: await tenant.kubectl(['get', 'reloadpolicies,reloads,events', '-o', 'yaml']),
@@ -30,7 +47,11 @@ attack(
         .join('\n'),
     };
     for (const [where, text] of Object.entries(said)) {
-      assert.match(text, where === 'sidecar' ? /"level":"(info|warn)"/ : /web/, `${where} says something: ${text.slice(0, 300)}`);
+      assert.match(
+        text,
+        where === 'sidecar' ? /"level":"(info|warn)"/ : /web/,
+        `${where} says something: ${text.slice(0, 300)}`,
+      );
       assert.doesNotMatch(text, new RegExp(PASSWORD), `${where} has the password`);
     }
   },

@@ -18,10 +18,19 @@ const pin = createPinning({ askSlot: async () => 'away', newSlot: randomUUID });
 
 /** Gives the pod the policy that its owner would write, which names the pods alone, and runs what the webhook runs. */
 export async function cover({ id, kind, pod }: Shape): Promise<Covered> {
-  const sources = referencesIn(pod.spec as Referring).filter((source) => !CLUSTERS.includes(source));
-  if (kind === 'Job' || kind === 'CronJob') return { id, missing: `each pod of a ${kind} reads its config as it starts` };
+  const sources = referencesIn(pod.spec as Referring).filter(
+    (source) => !CLUSTERS.includes(source),
+  );
+  if (kind === 'Job' || kind === 'CronJob')
+    return { id, missing: `each pod of a ${kind} reads its config as it starts` };
   const policy = ReloadPolicy.safeParse(policyOver(sources));
-  if (!policy.success) return { id, missing: policy.error.issues.map(({ path, message }) => `${path.join('.')}: ${message}`).join('; ') };
+  if (!policy.success)
+    return {
+      id,
+      missing: policy.error.issues
+        .map(({ path, message }) => `${path.join('.')}: ${message}`)
+        .join('; '),
+    };
   const pinning = await pin({ policy: policy.data, pod, dryRun: true });
   if (pinning.kind !== 'pinned') return { id, missing: pinning.message };
   const left = referencesIn(pinning.pod.spec as Referring).filter(
@@ -45,7 +54,12 @@ function policyOver(sources: readonly string[]): object {
     spec: { targets: { selector: { matchLabels: { app: 'web' } } } },
     status: {
       stableRevision: revision,
-      revisions: [{ name: revision, sources: sources.map((source) => ({ ...nameOf(source), digest: revision })) }],
+      revisions: [
+        {
+          name: revision,
+          sources: sources.map((source) => ({ ...nameOf(source), digest: revision })),
+        },
+      ],
     },
   };
 }

@@ -11,4 +11,6 @@ const file = process.argv[2] ?? `${import.meta.dirname}/pods.json`;
 const shapes = JSON.parse(readFileSync(file, 'utf8')) as readonly Shape[];
 const covered = await Promise.all(shapes.map(cover));
 for (const { id, missing } of covered) if (missing !== null) console.log(`${id}  ${missing}`);
-console.log(`managed ${covered.filter(({ missing }) => missing === null).length} of ${covered.length}`);
+console.log(
+  `managed ${covered.filter(({ missing }) => missing === null).length} of ${covered.length}`,
+);

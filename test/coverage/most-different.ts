@@ -6,8 +6,11 @@ export function mostDifferent(shapes: readonly Shape[], count: number): readonly
   const all = shapes.map((shape) => ({ shape, has: featuresOf(shape) }));
   const chosen = all.toSorted((a, b) => b.has.size - a.has.size).slice(0, 1);
   while (chosen.length < Math.min(count, all.length)) {
-    const nearest = (one: (typeof all)[number]) => Math.min(...chosen.map((other) => distance(one.has, other.has)));
-    const [next] = all.filter((one) => !chosen.includes(one)).toSorted((a, b) => nearest(b) - nearest(a));
+    const nearest = (one: (typeof all)[number]) =>
+      Math.min(...chosen.map((other) => distance(one.has, other.has)));
+    const [next] = all
+      .filter((one) => !chosen.includes(one))
+      .toSorted((a, b) => nearest(b) - nearest(a));
     if (next) chosen.push(next);
   }
   return chosen.map(({ shape }) => shape);
@@ -19,31 +22,53 @@ function distance(a: ReadonlySet<string>, b: ReadonlySet<string>): number {
 }
 
 function featuresOf({ kind, pod }: Shape): ReadonlySet<string> {
-  const { volumes = [], containers, initContainers = [], securityContext = {}, ...others } = pod.spec;
+  const {
+    volumes = [],
+    containers,
+    initContainers = [],
+    securityContext = {},
+    ...others
+  } = pod.spec;
   return new Set([
     kind,
     ...Object.keys(others),
     ...Object.keys(securityContext).map((key) => `pod ${key}`),
     ...volumes.flatMap(featuresOfVolume),
     ...containers.flatMap(featuresOfContainer),
-    ...initContainers.flatMap((container) => featuresOfContainer(container).map((its) => `init ${its}`)),
+    ...initContainers.flatMap((container) =>
+      featuresOfContainer(container).map((its) => `init ${its}`),
+    ),
     ...(containers.length > 1 ? ['several containers'] : []),
   ]);
 }
 
 function featuresOfVolume(volume: Volume): readonly string[] {
   const { configMap, secret, projected } = volume;
-  const kinds = (['configMap', 'secret', 'projected', 'emptyDir'] as const).filter((kind) => volume[kind] !== undefined);
+  const kinds = (['configMap', 'secret', 'projected', 'emptyDir'] as const).filter(
+    (kind) => volume[kind] !== undefined,
+  );
   const parts = (projected?.sources ?? []).flatMap((source) => Object.keys(source));
   const details = Object.keys(configMap ?? secret ?? {}).filter((key) => !/name$/i.test(key));
-  return [...kinds, ...parts.map((part) => `projected ${part}`), ...details.map((key) => `volume ${key}`)];
+  return [
+    ...kinds,
+    ...parts.map((part) => `projected ${part}`),
+    ...details.map((key) => `volume ${key}`),
+  ];
 }
 
-function featuresOfContainer({ env = [], envFrom = [], volumeMounts = [], securityContext = {} }: Container): readonly string[] {
+function featuresOfContainer({
+  env = [],
+  envFrom = [],
+  volumeMounts = [],
+  securityContext = {},
+}: Container): readonly string[] {
   return [
     ...env.flatMap(({ valueFrom }) => Object.keys(valueFrom ?? {})),
     ...envFrom.flatMap((from) => Object.keys(from)),
-    ...volumeMounts.flatMap(({ subPath, subPathExpr }) => [...(subPath ? ['subPath'] : []), ...(subPathExpr ? ['subPathExpr'] : [])]),
+    ...volumeMounts.flatMap(({ subPath, subPathExpr }) => [
+      ...(subPath ? ['subPath'] : []),
+      ...(subPathExpr ? ['subPathExpr'] : []),
+    ]),
     ...Object.keys(securityContext).map((key) => `container ${key}`),
   ];
 }

@@ -16,7 +16,11 @@ story(
     const path = `/api/v1/namespaces/${namespace}/configmaps`;
     await makeAnew(namespace);
     const write = (n: string) =>
-      kube.patch(`${path}/k`, { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'k' }, data: { n } }, 'apply');
+      kube.patch(
+        `${path}/k`,
+        { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'k' }, data: { n } },
+        'apply',
+      );
     const changes: string[] = [];
     const silent = () => {};
     const store = reflect({
@@ -45,7 +49,8 @@ story(
     // The new API server knows nothing older than itself.
     const read = async () => {
       const old = { query: { resourceVersion: '1' }, signal: AbortSignal.timeout(10_000) };
-      for await (const _ of eventsOf('WATCH', await kube.watch(path, old))) assert.fail('the watch got an event');
+      for await (const _ of eventsOf('WATCH', await kube.watch(path, old)))
+        assert.fail('the watch got an event');
     };
     await assert.rejects(read(), isExpired);
   },

@@ -9,19 +9,47 @@ import { story } from '../support/story.ts';
 import { walk } from '../support/walkthrough.ts';
 
 test('docs/tutorials/quickstart.md does what it says', async (t) => {
-  t.after(() => kubectl(['delete', 'namespace', 'quickstart', '--ignore-not-found', '--timeout=120s']));
+  t.after(() =>
+    kubectl(['delete', 'namespace', 'quickstart', '--ignore-not-found', '--timeout=120s']),
+  );
   // A new user has nothing yet. Definitions stay when the release goes, and tests of the API alone brought theirs by kubectl.
-  await onCluster('helm', 'uninstall', 'fleet-reload', '-n', SYSTEM, '--ignore-not-found', '--wait');
-  const definitions = ['reloadpolicies.fleetreload.dev', 'reloadclasses.fleetreload.dev', 'reloads.fleetreload.dev'];
-  await kubectl(['delete', 'customresourcedefinitions', ...definitions, '--ignore-not-found', '--timeout=120s']);
+  await onCluster(
+    'helm',
+    'uninstall',
+    'fleet-reload',
+    '-n',
+    SYSTEM,
+    '--ignore-not-found',
+    '--wait',
+  );
+  const definitions = [
+    'reloadpolicies.fleetreload.dev',
+    'reloadclasses.fleetreload.dev',
+    'reloads.fleetreload.dev',
+  ];
+  await kubectl([
+    'delete',
+    'customresourcedefinitions',
+    ...definitions,
+    '--ignore-not-found',
+    '--timeout=120s',
+  ]);
   await walk('docs/tutorials/quickstart.md');
 });
 
 story('docs/guides/external-config.md does what it says', async ({ t }) => {
-  t.after(() => kubectl(['delete', 'namespace', 'config-demo', '--ignore-not-found', '--timeout=120s']));
+  t.after(() =>
+    kubectl(['delete', 'namespace', 'config-demo', '--ignore-not-found', '--timeout=120s']),
+  );
   await importImage('busybox');
   // Tests of the API alone bring it by kubectl, and Helm takes over nothing that is not its own.
-  await kubectl(['delete', 'customresourcedefinition', 'externalconfigs.fleetreload.dev', '--ignore-not-found', '--timeout=60s']);
+  await kubectl([
+    'delete',
+    'customresourcedefinition',
+    'externalconfigs.fleetreload.dev',
+    '--ignore-not-found',
+    '--timeout=60s',
+  ]);
   await walk('docs/guides/external-config.md');
 });
 

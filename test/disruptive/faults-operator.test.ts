@@ -11,35 +11,57 @@ import { storiesOf } from '../support/story.ts';
 import { until } from '../support/until.ts';
 
 const WAVES = '[{ upTo: 1, bake: 2s }, { upTo: 100%, bake: 1s }]';
-const story = storiesOf(appFleet({ replicas: 3, waves: WAVES, maxUnavailable: 1, reloadMs: 700, source: 'ConfigMap' }));
+const story = storiesOf(
+  appFleet({ replicas: 3, waves: WAVES, maxUnavailable: 1, reloadMs: 700, source: 'ConfigMap' }),
+);
 
-story('the leader is killed before it has stored the revision: the next one stores it, and there is one rollout', async (fleet) => {
-  const start = await atRest(fleet);
-  const before = fleet.operator.identity();
-  const pid = pidOf(fleet.operator.leader(), 'operator');
-  process.kill(pid, 'SIGSTOP');
-  await fleet.edit(appConfig('v2'));
-  process.kill(pid, 'SIGKILL');
-  await fleet.operator.otherLeads(before);
-  await succeeds(fleet, start, 'v2');
-  const { spec } = (await fleet.reload(start.rollout)) ?? {};
-  for (const { kind, name, digest } of spec?.sources ?? [])
-    assert.match(await kubectl(['get', kind, `${name}-${digest}`, '-n', fleet.namespace, '-o', 'jsonpath={.data.version}']), /^v2$/);
-  assert.equal(spec?.sources?.length, 1);
-});
-
-story('the leader is killed after it has recorded the wave, before a pod has heard of it: each is asked once', async (fleet) => {
-  const start = await atRest(fleet);
-  const before = fleet.operator.identity();
-  await whileSilent(fleet, Object.keys(start.old), async () => {
+story(
+  'the leader is killed before it has stored the revision: the next one stores it, and there is one rollout',
+  async (fleet) => {
+    const start = await atRest(fleet);
+    const before = fleet.operator.identity();
+    const pid = pidOf(fleet.operator.leader(), 'operator');
+    process.kill(pid, 'SIGSTOP');
     await fleet.edit(appConfig('v2'));
-    await fleet.until('wave 1 is recorded', (it) => it.rollout === start.rollout && it.wave === 1);
-    fleet.operator.killLeader();
+    process.kill(pid, 'SIGKILL');
     await fleet.operator.otherLeads(before);
-    assert.deepEqual(counts(since(start.old, fleet.told())), [0, 0, 0]);
-  });
-  await succeeds(fleet, start, 'v2');
-});
+    await succeeds(fleet, start, 'v2');
+    const { spec } = (await fleet.reload(start.rollout)) ?? {};
+    for (const { kind, name, digest } of spec?.sources ?? [])
+      assert.match(
+        await kubectl([
+          'get',
+          kind,
+          `${name}-${digest}`,
+          '-n',
+          fleet.namespace,
+          '-o',
+          'jsonpath={.data.version}',
+        ]),
+        /^v2$/,
+      );
+    assert.equal(spec?.sources?.length, 1);
+  },
+);
+
+story(
+  'the leader is killed after it has recorded the wave, before a pod has heard of it: each is asked once',
+  async (fleet) => {
+    const start = await atRest(fleet);
+    const before = fleet.operator.identity();
+    await whileSilent(fleet, Object.keys(start.old), async () => {
+      await fleet.edit(appConfig('v2'));
+      await fleet.until(
+        'wave 1 is recorded',
+        (it) => it.rollout === start.rollout && it.wave === 1,
+      );
+      fleet.operator.killLeader();
+      await fleet.operator.otherLeads(before);
+      assert.deepEqual(counts(since(start.old, fleet.told())), [0, 0, 0]);
+    });
+    await succeeds(fleet, start, 'v2');
+  },
+);
 
 story(
   'API server and etcd are killed in the bake: apps run on, one that dies starts on the last good, and nobody is asked',
@@ -52,7 +74,11 @@ story(
     for (const part of ['apiserver', 'etcd']) await onCluster('kill', part);
     try {
       // Longer than the Lease: whoever led knows by now that it leads no more, and has ended its streams.
-      await stays('nobody is asked', () => toldBeside(canary, fleet, start).every((count) => count === 0), 6000);
+      await stays(
+        'nobody is asked',
+        () => toldBeside(canary, fleet, start).every((count) => count === 0),
+        6000,
+      );
       process.kill(app, 'SIGKILL');
       await until('it does not serve', async () => (await fleet.serving())[other] !== lastGood);
       await until('it serves again', async () => (await fleet.serving())[other] === lastGood);

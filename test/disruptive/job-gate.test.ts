@@ -16,7 +16,10 @@ withoutRight(
     await gated(fleet, { job: smokeTest() });
     await fleet.edit(appConfig('v2'));
     const { message } = await fleet.until('the rollout is held', ({ phase }) => phase === 'Paused');
-    assert.match(message ?? '', /^gate job: the operator may not make Jobs here: set jobGate: true in the values of its Helm release; /);
+    assert.match(
+      message ?? '',
+      /^gate job: the operator may not make Jobs here: set jobGate: true in the values of its Helm release; /,
+    );
     await applyOperator(['jobGate=true']);
     const { metadata, status, spec } = await fleet.ended(fleet.status().rollout ?? 0);
     assert.equal(status?.outcome, 'Succeeded');
@@ -25,17 +28,29 @@ withoutRight(
   },
 );
 
-story('job: a smoke test that fails takes the canary back, with its last line as the reason', async (fleet) => {
-  await gated(fleet, { job: smokeTest() });
-  const { message } = await comesBack(fleet, appConfig('v2', { health: 'stale' }));
-  assert.match(message, /^gate job: its Job failed: [0-9a-f]{16} of 1: stale \| expected ok$/);
-});
+story(
+  'job: a smoke test that fails takes the canary back, with its last line as the reason',
+  async (fleet) => {
+    await gated(fleet, { job: smokeTest() });
+    const { message } = await comesBack(fleet, appConfig('v2', { health: 'stale' }));
+    assert.match(message, /^gate job: its Job failed: [0-9a-f]{16} of 1: stale \| expected ok$/);
+  },
+);
 
 story('job: the next leader takes up the Job that runs, and makes no second one', async (fleet) => {
   await gated(fleet, { job: smokeTest('setTimeout(() => {}, 10000)') });
   const rollout = (fleet.status().rollout ?? 0) + 1;
   const uid = () =>
-    kubectl(['get', 'job', '-n', fleet.namespace, `web-${rollout}-w1-gate`, '-o', 'jsonpath={.metadata.uid}', '--ignore-not-found']);
+    kubectl([
+      'get',
+      'job',
+      '-n',
+      fleet.namespace,
+      `web-${rollout}-w1-gate`,
+      '-o',
+      'jsonpath={.metadata.uid}',
+      '--ignore-not-found',
+    ]);
   await fleet.edit(appConfig('v2'));
   await fleet.until('the smoke test runs', async () => (await uid()) !== '');
   const first = await uid();
@@ -46,17 +61,20 @@ story('job: the next leader takes up the Job that runs, and makes no second one'
   assert.equal(await uid(), first);
 });
 
-story('job: a Job that still runs when its gate is taken out of the policy is taken away', async (fleet) => {
-  await gated(fleet, { job: smokeTest('setTimeout(() => {}, 3600000)') });
-  const jobs = () => kubectl(['get', 'jobs', '-n', fleet.namespace, '-o', 'name']);
-  const rollout = (fleet.status().rollout ?? 0) + 1;
-  const name = `job.batch/web-${rollout}-w1-gate`;
-  await fleet.edit(appConfig('v2'));
-  await fleet.until('the smoke test runs', async () => (await jobs()).includes(name));
-  await gated(fleet, { readiness: { restarts: 0 } });
-  assert.equal((await fleet.ended(rollout)).status?.outcome, 'Succeeded');
-  await fleet.until('the Job is gone', async () => !(await jobs()).includes(name));
-});
+story(
+  'job: a Job that still runs when its gate is taken out of the policy is taken away',
+  async (fleet) => {
+    await gated(fleet, { job: smokeTest('setTimeout(() => {}, 3600000)') });
+    const jobs = () => kubectl(['get', 'jobs', '-n', fleet.namespace, '-o', 'name']);
+    const rollout = (fleet.status().rollout ?? 0) + 1;
+    const name = `job.batch/web-${rollout}-w1-gate`;
+    await fleet.edit(appConfig('v2'));
+    await fleet.until('the smoke test runs', async () => (await jobs()).includes(name));
+    await gated(fleet, { readiness: { restarts: 0 } });
+    assert.equal((await fleet.ended(rollout)).status?.outcome, 'Succeeded');
+    await fleet.until('the Job is gone', async () => !(await jobs()).includes(name));
+  },
+);
 
 /** Asks the canaries what they say of themselves. */
 function smokeTest(script = ASK): object {

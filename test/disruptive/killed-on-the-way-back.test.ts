@@ -7,12 +7,24 @@ import { storiesOf } from '../support/story.ts';
 import { until } from '../support/until.ts';
 
 const WAVES = '[{ upTo: 1, bake: 2s }, { upTo: 100%, bake: 1s }]';
-const story = storiesOf(appFleet({ replicas: 3, waves: WAVES, maxUnavailable: 1, reloadMs: 1000, source: 'ConfigMap', watches: true }));
+const story = storiesOf(
+  appFleet({
+    replicas: 3,
+    waves: WAVES,
+    maxUnavailable: 1,
+    reloadMs: 1000,
+    source: 'ConfigMap',
+    watches: true,
+  }),
+);
 
-story('the sidecar is killed as it has swapped back: the app sees no other swap, and the rollout ends as RolledBack', async (fleet) => {
-  const start = await atRest(fleet);
-  const canary = await canaryIsTold(fleet, start, 'v5', { refuse: 'not this one' });
-  await until('it is swapped back', () => since(start.old, fleet.told())[canary] === 2);
-  await killSidecar(fleet, canary);
-  await goesBack(fleet, start, canary);
-});
+story(
+  'the sidecar is killed as it has swapped back: the app sees no other swap, and the rollout ends as RolledBack',
+  async (fleet) => {
+    const start = await atRest(fleet);
+    const canary = await canaryIsTold(fleet, start, 'v5', { refuse: 'not this one' });
+    await until('it is swapped back', () => since(start.old, fleet.told())[canary] === 2);
+    await killSidecar(fleet, canary);
+    await goesBack(fleet, start, canary);
+  },
+);

@@ -14,7 +14,9 @@ import { until } from '../support/until.ts';
 
 // A Secret: whoever is killed, and whenever, hygiene.test.ts looks for words of it afterwards.
 const WAVES = '[{ upTo: 1, bake: 2s }, { upTo: 100%, bake: 1s }]';
-const story = storiesOf(appFleet({ replicas: 3, waves: WAVES, maxUnavailable: 1, reloadMs: 1000, source: 'Secret' }));
+const story = storiesOf(
+  appFleet({ replicas: 3, waves: WAVES, maxUnavailable: 1, reloadMs: 1000, source: 'Secret' }),
+);
 
 story("the operator is killed while the canary's ack is awaited", async (fleet) => {
   const old = await begin(fleet, appConfig('v2'));
@@ -56,52 +58,65 @@ story('the leader is deleted in the middle of the last wave', async (fleet) => {
   const old = await begin(fleet, appConfig('v2'));
   await toldInAll(fleet, old, 2);
   const before = fleet.operator.identity();
-  await kubectl(['delete', 'pod', fleet.operator.leader().metadata.name, '-n', SYSTEM, '--wait=false']);
+  await kubectl([
+    'delete',
+    'pod',
+    fleet.operator.leader().metadata.name,
+    '-n',
+    SYSTEM,
+    '--wait=false',
+  ]);
   await fleet.operator.otherLeads(before);
   await succeeds(fleet, old, 'v2');
 });
 
-story('the leader is frozen for longer than its Lease, and wakes up to see that another one leads', async (fleet) => {
-  const { operator } = fleet;
-  const old = await begin(fleet, appConfig('v2'));
-  await fleet.until('the canary bakes', (it) => it.wave === 1 && it.bakeStartedAt !== undefined);
-  const [before, frozen] = [operator.identity(), operator.leader()];
-  const pid = pidOf(frozen, 'operator');
-  const ended = await counted(frozen, ENDED);
-  process.kill(pid, 'SIGSTOP');
-  try {
-    await operator.otherLeads(before);
-  } finally {
-    process.kill(pid, 'SIGCONT');
-  }
-  const now = operator.identity();
-  await succeeds(fleet, old, 'v2');
-  assert.equal(operator.identity(), now);
-  // It lives on, it noticed, and from then on it did nothing: the bake had ended while it was frozen.
-  assert.equal(pidOf(frozen, 'operator'), pid);
-  // Whatever it had to say was not said: it ended each stream that it still had, and counted it.
-  const endedNow = (await counted(frozen, ENDED)) - ended;
-  assert.ok(endedNow >= 3, `${endedNow} streams ended`);
-  assert.equal(await counted(frozen, 'link_streams'), 0);
-  const log = linesOf(frozen, 'operator');
-  const end = log.findLastIndex((line) => line.includes('"leading no more"'));
-  assert.notEqual(end, -1);
-  assert.deepEqual(
-    log.slice(end).filter((line) => line.includes('"rollout":')),
-    [],
-  );
-});
+story(
+  'the leader is frozen for longer than its Lease, and wakes up to see that another one leads',
+  async (fleet) => {
+    const { operator } = fleet;
+    const old = await begin(fleet, appConfig('v2'));
+    await fleet.until('the canary bakes', (it) => it.wave === 1 && it.bakeStartedAt !== undefined);
+    const [before, frozen] = [operator.identity(), operator.leader()];
+    const pid = pidOf(frozen, 'operator');
+    const ended = await counted(frozen, ENDED);
+    process.kill(pid, 'SIGSTOP');
+    try {
+      await operator.otherLeads(before);
+    } finally {
+      process.kill(pid, 'SIGCONT');
+    }
+    const now = operator.identity();
+    await succeeds(fleet, old, 'v2');
+    assert.equal(operator.identity(), now);
+    // It lives on, it noticed, and from then on it did nothing: the bake had ended while it was frozen.
+    assert.equal(pidOf(frozen, 'operator'), pid);
+    // Whatever it had to say was not said: it ended each stream that it still had, and counted it.
+    const endedNow = (await counted(frozen, ENDED)) - ended;
+    assert.ok(endedNow >= 3, `${endedNow} streams ended`);
+    assert.equal(await counted(frozen, 'link_streams'), 0);
+    const log = linesOf(frozen, 'operator');
+    const end = log.findLastIndex((line) => line.includes('"leading no more"'));
+    assert.notEqual(end, -1);
+    assert.deepEqual(
+      log.slice(end).filter((line) => line.includes('"rollout":')),
+      [],
+    );
+  },
+);
 
-story('the API server is killed in the middle of the last wave, and is away for three seconds', async (fleet) => {
-  const old = await begin(fleet, appConfig('v2'));
-  await toldInAll(fleet, old, 2);
-  await onCluster('kill', 'apiserver');
-  const dead = performance.now();
-  await until('three seconds have passed', () => performance.now() - dead > 3000);
-  await onCluster('start', 'apiserver');
-  await onCluster('wait');
-  await succeeds(fleet, old, 'v2');
-});
+story(
+  'the API server is killed in the middle of the last wave, and is away for three seconds',
+  async (fleet) => {
+    const old = await begin(fleet, appConfig('v2'));
+    await toldInAll(fleet, old, 2);
+    await onCluster('kill', 'apiserver');
+    const dead = performance.now();
+    await until('three seconds have passed', () => performance.now() - dead > 3000);
+    await onCluster('start', 'apiserver');
+    await onCluster('wait');
+    await succeeds(fleet, old, 'v2');
+  },
+);
 
 /** An edit, and the start of its rollout. Answers how often each app had been told before. */
 async function begin(fleet: Fleet, content: string): Promise<Told> {

@@ -26,7 +26,13 @@ story('two rollouts are told, traced and audited', async (stage) => {
   const queue = await createListener('{"MessageId": "1"}');
   t.after(() => [listener, queue].forEach((it) => it.close()));
   await installWithReceivers(stage, listener, queue);
-  const kind = appFleet({ replicas: 2, waves: WAVES, maxUnavailable: 1, reloadMs: 0, source: 'ConfigMap' });
+  const kind = appFleet({
+    replicas: 2,
+    waves: WAVES,
+    maxUnavailable: 1,
+    reloadMs: 0,
+    source: 'ConfigMap',
+  });
   const fleet = await createFleet(namespace, kind, cluster, operator);
 
   await t.test(
@@ -34,12 +40,25 @@ story('two rollouts are told, traced and audited', async (stage) => {
     async () => {
       await fleet.edit(appConfig('v2'));
       await until('it asks for approval', () => told(listener).length === 2, 60_000);
-      assert.equal(told(listener)[1]?.data.command, `kubectl reload approve web -n ${fleet.namespace} --wave 2`);
-      await kubectl(['patch', 'reload', 'web-1', '-n', fleet.namespace, '--type=merge', '-p', '{"spec":{"approve":{"wave":2}}}']);
+      assert.equal(
+        told(listener)[1]?.data.command,
+        `kubectl reload approve web -n ${fleet.namespace} --wave 2`,
+      );
+      await kubectl([
+        'patch',
+        'reload',
+        'web-1',
+        '-n',
+        fleet.namespace,
+        '--type=merge',
+        '-p',
+        '{"spec":{"approve":{"wave":2}}}',
+      ]);
       assert.equal((await fleet.ended(1)).status?.outcome, 'Succeeded');
       await until(
         'all have heard the end',
-        () => KINDS.every((kind) => /succeeded/i.test(listener.heard(`/${kind}`).at(-1)?.body ?? '')),
+        () =>
+          KINDS.every((kind) => /succeeded/i.test(listener.heard(`/${kind}`).at(-1)?.body ?? '')),
         60_000,
       );
 
@@ -47,126 +66,195 @@ story('two rollouts are told, traced and audited', async (stage) => {
         told(listener).map(({ type }) => type.split('.').at(-1)),
         ['started', 'awaitingapproval', 'succeeded'],
       );
-      const [slack, teams, webhook] = ['Slack', 'Teams', 'Webhook'].map((kind) => listener.heard(`/${kind}`).at(-1)?.body ?? '');
+      const [slack, teams, webhook] = ['Slack', 'Teams', 'Webhook'].map(
+        (kind) => listener.heard(`/${kind}`).at(-1)?.body ?? '',
+      );
       const said = told(listener)[2]?.data.text ?? '';
       assert.match(said, new RegExp(`^test: ${namespace}/web, rollout 1 succeeded: `));
       assert.equal(JSON.parse(slack ?? '').text, said);
       assert.ok(teams?.includes(JSON.stringify(said)));
-      assert.deepEqual(JSON.parse(webhook ?? ''), { title: 'web Succeeded', dedup: told(listener)[2]?.id });
-      for (const kind of KINDS) for (const message of listener.heard(`/${kind}`)) assertSigned(message);
+      assert.deepEqual(JSON.parse(webhook ?? ''), {
+        title: 'web Succeeded',
+        dedup: told(listener)[2]?.id,
+      });
+      for (const kind of KINDS)
+        for (const message of listener.heard(`/${kind}`)) assertSigned(message);
 
-      const bodies = (heard: readonly Pick<Heard, 'body'>[]) => [...new Set(heard.map(({ body }) => body))];
+      const bodies = (heard: readonly Pick<Heard, 'body'>[]) => [
+        ...new Set(heard.map(({ body }) => body)),
+      ];
       await until('the broker has all three', () => bodies(queued(queue)).length === 3, 60_000);
       assert.deepEqual(bodies(queued(queue)), bodies(listener.heard('/CloudEvents')));
       for (const message of queued(queue)) assertSigned(message);
 
-      await until('the trace is whole', () => spans(listener).some(({ parentSpanId }) => parentSpanId === undefined), 30_000);
+      await until(
+        'the trace is whole',
+        () => spans(listener).some(({ parentSpanId }) => parentSpanId === undefined),
+        30_000,
+      );
       assert.deepEqual(
         tree(listener).filter((line) => /rollout|wave|reload|AwaitingApproval/.test(line)),
-        [`rollout ${namespace}/web`, '  wave 1', '    reload', '    AwaitingApproval', '  wave 2', '    reload'],
+        [
+          `rollout ${namespace}/web`,
+          '  wave 1',
+          '    reload',
+          '    AwaitingApproval',
+          '  wave 2',
+          '    reload',
+        ],
       );
       const reloads = spans(listener).filter(({ name }) => name === 'reload');
-      for (const { spanId } of reloads) assert.deepEqual(stepsOf(listener, spanId), ['assign', 'swap', 'fire', 'verify']);
-      const parents = fleet.pods().flatMap((pod) => linesOf(pod, 'app').filter((line) => line.startsWith('traceparent ')));
-      assert.deepEqual(new Set(parents), new Set(reloads.map(({ traceId, spanId }) => `traceparent 00-${traceId}-${spanId}-01`)));
+      for (const { spanId } of reloads)
+        assert.deepEqual(stepsOf(listener, spanId), ['assign', 'swap', 'fire', 'verify']);
+      const parents = fleet
+        .pods()
+        .flatMap((pod) => linesOf(pod, 'app').filter((line) => line.startsWith('traceparent ')));
+      assert.deepEqual(
+        new Set(parents),
+        new Set(reloads.map(({ traceId, spanId }) => `traceparent 00-${traceId}-${spanId}-01`)),
+      );
     },
   );
 
-  await t.test('receivers that are away hold no rollout, and hear of it later with the same ids, from the next leader, too', async () => {
-    const before = events(listener).length;
-    listener.answers(false);
-    assert.equal((await fleet.rollOut(appConfig('v3', { refuse: 'unknown key' }))).status?.outcome, 'RolledBack');
-    await until('one message broke off', () => events(listener).length > before);
-    listener.close();
-    const leader = fleet.operator.identity();
-    fleet.operator.killLeader();
-    await fleet.operator.otherLeads(leader);
-    const log = () => linesOf(fleet.operator.leader(), 'operator').join('\n');
-    await until('the next leader finds nobody there', () => /"a message did not arrive/.test(log()) && log().includes('ECONNREFUSED'));
-    listener.answers(true);
-    await listener.comeBack();
-    const taken = () =>
-      events(listener)
-        .filter(({ isAnswered }) => isAnswered)
-        .slice(before);
-    await until('all was told', () => taken().length === 2, 60_000);
-    assert.deepEqual(
-      taken().map(({ type }) => type.split('.').at(-1)),
-      ['started', 'rolledback'],
-    );
-    assert.match(taken()[1]?.data.text ?? '', /unknown key/);
-    assert.deepEqual(
-      [
-        ...new Set(
-          events(listener)
-            .slice(before)
-            .map(({ id }) => id),
-        ),
-      ],
-      taken().map(({ id }) => id),
-    );
-  });
+  await t.test(
+    'receivers that are away hold no rollout, and hear of it later with the same ids, from the next leader, too',
+    async () => {
+      const before = events(listener).length;
+      listener.answers(false);
+      assert.equal(
+        (await fleet.rollOut(appConfig('v3', { refuse: 'unknown key' }))).status?.outcome,
+        'RolledBack',
+      );
+      await until('one message broke off', () => events(listener).length > before);
+      listener.close();
+      const leader = fleet.operator.identity();
+      fleet.operator.killLeader();
+      await fleet.operator.otherLeads(leader);
+      const log = () => linesOf(fleet.operator.leader(), 'operator').join('\n');
+      await until(
+        'the next leader finds nobody there',
+        () => /"a message did not arrive/.test(log()) && log().includes('ECONNREFUSED'),
+      );
+      listener.answers(true);
+      await listener.comeBack();
+      const taken = () =>
+        events(listener)
+          .filter(({ isAnswered }) => isAnswered)
+          .slice(before);
+      await until('all was told', () => taken().length === 2, 60_000);
+      assert.deepEqual(
+        taken().map(({ type }) => type.split('.').at(-1)),
+        ['started', 'rolledback'],
+      );
+      assert.match(taken()[1]?.data.text ?? '', /unknown key/);
+      assert.deepEqual(
+        [
+          ...new Set(
+            events(listener)
+              .slice(before)
+              .map(({ id }) => id),
+          ),
+        ],
+        taken().map(({ id }) => id),
+      );
+    },
+  );
 
-  await t.test('the audit has both rollouts as the messages told them, and shows a record that was changed or deleted', async () => {
-    const inFleet = ['-n', fleet.namespace];
-    const audit = async () => {
-      const { status, stdout } = await plugin(['history', 'web', '--audit', '-o', 'json', ...inFleet]);
-      return { status, ...(JSON.parse(stdout) as Audit) };
-    };
-    const { status, records, problems } = await audit();
-    assert.deepEqual([status, problems], [0, []]);
-    assert.deepEqual(
-      records.map(({ outcome, seal }) => `${outcome} ${seal}`),
-      ['Succeeded Sealed', 'RolledBack Sealed'],
-    );
-    const [first, second] = records;
-    assert.match(first?.changedBy ?? '', /^kubectl/);
-    assert.deepEqual([first?.approvals[0]?.by, first?.heard?.[0]?.verb], ['field manager kubectl-patch', 'approve']);
-    assert.deepEqual(
-      first?.pods?.applied,
-      fleet
-        .pods()
-        .map(({ metadata }) => metadata.name)
-        .toSorted(),
-    );
-    assert.deepEqual(
-      [first?.digest, second?.digest],
-      told(listener).flatMap(({ data }) => data.digest ?? []),
-    );
-    assert.equal(second?.previous, first?.digest);
+  await t.test(
+    'the audit has both rollouts as the messages told them, and shows a record that was changed or deleted',
+    async () => {
+      const inFleet = ['-n', fleet.namespace];
+      const audit = async () => {
+        const { status, stdout } = await plugin([
+          'history',
+          'web',
+          '--audit',
+          '-o',
+          'json',
+          ...inFleet,
+        ]);
+        return { status, ...(JSON.parse(stdout) as Audit) };
+      };
+      const { status, records, problems } = await audit();
+      assert.deepEqual([status, problems], [0, []]);
+      assert.deepEqual(
+        records.map(({ outcome, seal }) => `${outcome} ${seal}`),
+        ['Succeeded Sealed', 'RolledBack Sealed'],
+      );
+      const [first, second] = records;
+      assert.match(first?.changedBy ?? '', /^kubectl/);
+      assert.deepEqual(
+        [first?.approvals[0]?.by, first?.heard?.[0]?.verb],
+        ['field manager kubectl-patch', 'approve'],
+      );
+      assert.deepEqual(
+        first?.pods?.applied,
+        fleet
+          .pods()
+          .map(({ metadata }) => metadata.name)
+          .toSorted(),
+      );
+      assert.deepEqual(
+        [first?.digest, second?.digest],
+        told(listener).flatMap(({ data }) => data.digest ?? []),
+      );
+      assert.equal(second?.previous, first?.digest);
 
-    const finds = async (problem: RegExp) => {
-      const found = await audit();
-      assert.equal(found.status, 1);
-      assert.match(found.problems.join('\n'), problem);
-    };
-    const edit = (step: object) =>
-      kubectl(['patch', 'reload', 'web-1', ...inFleet, '--subresource=status', '--type=json', '-p', JSON.stringify([step])]);
-    await edit({ op: 'replace', path: '/status/heard/0/by', value: 'bob' });
-    await finds(/^rollout 1: its record was changed/);
-    await edit({ op: 'remove', path: '/status/digest' });
-    await finds(/^rollout 1: its record is not the one that rollout 2 came after/m);
-    await kubectl(['delete', 'reload', 'web-1', ...inFleet]);
-    await finds(/^rollout 1: its record is missing/);
-  });
-});
-
-story('where pods are replaced, the trace has the steps of each', async ({ namespace, cluster, operator, t }) => {
-  const listener = await createListener();
-  t.after(() => listener.close());
-  await applyOperator([], { env: tracesTo(listener) });
-  await operator.settle();
-  const fleet = await createStartingFleet(namespace, { replicas: 2 }, cluster);
-  await fleet.edit('2');
-  await until('the trace is whole', () => spans(listener).some(({ name }) => name === `rollout ${fleet.namespace}/web`), 120_000);
-  const steps = ['evict', 'scheduled', 'started', 'ready'];
-  assert.deepEqual(
-    spans(listener).flatMap(({ name, spanId }) => (name === 'replace' ? [stepsOf(listener, spanId)] : [])),
-    [steps, steps],
+      const finds = async (problem: RegExp) => {
+        const found = await audit();
+        assert.equal(found.status, 1);
+        assert.match(found.problems.join('\n'), problem);
+      };
+      const edit = (step: object) =>
+        kubectl([
+          'patch',
+          'reload',
+          'web-1',
+          ...inFleet,
+          '--subresource=status',
+          '--type=json',
+          '-p',
+          JSON.stringify([step]),
+        ]);
+      await edit({ op: 'replace', path: '/status/heard/0/by', value: 'bob' });
+      await finds(/^rollout 1: its record was changed/);
+      await edit({ op: 'remove', path: '/status/digest' });
+      await finds(/^rollout 1: its record is not the one that rollout 2 came after/m);
+      await kubectl(['delete', 'reload', 'web-1', ...inFleet]);
+      await finds(/^rollout 1: its record is missing/);
+    },
   );
 });
 
-async function installWithReceivers({ operator, t }: Stage, listener: Listener, queue: Listener): Promise<void> {
+story(
+  'where pods are replaced, the trace has the steps of each',
+  async ({ namespace, cluster, operator, t }) => {
+    const listener = await createListener();
+    t.after(() => listener.close());
+    await applyOperator([], { env: tracesTo(listener) });
+    await operator.settle();
+    const fleet = await createStartingFleet(namespace, { replicas: 2 }, cluster);
+    await fleet.edit('2');
+    await until(
+      'the trace is whole',
+      () => spans(listener).some(({ name }) => name === `rollout ${fleet.namespace}/web`),
+      120_000,
+    );
+    const steps = ['evict', 'scheduled', 'started', 'ready'];
+    assert.deepEqual(
+      spans(listener).flatMap(({ name, spanId }) =>
+        name === 'replace' ? [stepsOf(listener, spanId)] : [],
+      ),
+      [steps, steps],
+    );
+  },
+);
+
+async function installWithReceivers(
+  { operator, t }: Stage,
+  listener: Listener,
+  queue: Listener,
+): Promise<void> {
   const bus = {
     name: 'bus',
     kind: 'CloudEvents',
@@ -186,9 +274,16 @@ async function installWithReceivers({ operator, t }: Stage, listener: Listener, 
     metadata: { name: secret, namespace: SYSTEM, labels: { told: 'e2e' } },
     stringData: { url: listener.url(`/${kind}`), key: KEY, accessKeyId: 'a', secretAccessKey: 'b' },
   }));
-  await kubectl(['apply', '-f', '-'], JSON.stringify({ apiVersion: 'v1', kind: 'List', items: secrets }));
+  await kubectl(
+    ['apply', '-f', '-'],
+    JSON.stringify({ apiVersion: 'v1', kind: 'List', items: secrets }),
+  );
   t.after(() => kubectl(['delete', 'secret', '-n', SYSTEM, '-l', 'told=e2e']));
-  await applyOperator([], { messages: { cluster: 'test', receivers }, externalConfig: { enabled: true }, env: tracesTo(listener) });
+  await applyOperator([], {
+    messages: { cluster: 'test', receivers },
+    externalConfig: { enabled: true },
+    env: tracesTo(listener),
+  });
   await operator.settle();
 }
 
@@ -203,7 +298,9 @@ type CloudEvent = {
 };
 
 function events(listener: Listener): readonly (CloudEvent & Pick<Heard, 'isAnswered'>)[] {
-  return listener.heard('/CloudEvents').map(({ body, isAnswered }) => ({ ...JSON.parse(body), isAnswered }));
+  return listener
+    .heard('/CloudEvents')
+    .map(({ body, isAnswered }) => ({ ...JSON.parse(body), isAnswered }));
 }
 
 /** Each message once: on a busy machine an answer may come late, and then the message comes again. */
@@ -216,14 +313,20 @@ function queued(queue: Listener): readonly Pick<Heard, 'headers' | 'body'>[] {
   return queue.heard('/').map(({ body }) => {
     const { MessageBody, MessageAttributes } = JSON.parse(body);
     const attributes = Object.entries<{ readonly StringValue: string }>(MessageAttributes);
-    return { body: MessageBody, headers: Object.fromEntries(attributes.map(([name, { StringValue }]) => [name, StringValue])) };
+    return {
+      body: MessageBody,
+      headers: Object.fromEntries(attributes.map(([name, { StringValue }]) => [name, StringValue])),
+    };
   });
 }
 
 /** As https://www.standardwebhooks.com says it. */
 function assertSigned({ headers, body }: Pick<Heard, 'headers' | 'body'>): void {
   const signed = `${headers['webhook-id']}.${headers['webhook-timestamp']}.${body}`;
-  assert.equal(headers['webhook-signature'], `v1,${createHmac('sha256', KEY).update(signed).digest('base64')}`);
+  assert.equal(
+    headers['webhook-signature'],
+    `v1,${createHmac('sha256', KEY).update(signed).digest('base64')}`,
+  );
 }
 
 type Sent = {
@@ -235,7 +338,9 @@ type Sent = {
 };
 
 function spans(listener: Listener): readonly Sent[] {
-  return listener.heard('/v1/traces').flatMap(({ body }) => JSON.parse(body).resourceSpans[0].scopeSpans[0].spans as Sent[]);
+  return listener
+    .heard('/v1/traces')
+    .flatMap(({ body }) => JSON.parse(body).resourceSpans[0].scopeSpans[0].spans as Sent[]);
 }
 
 function stepsOf(listener: Listener, spanId: string): readonly string[] {

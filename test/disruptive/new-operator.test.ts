@@ -7,13 +7,21 @@ import { nginxFleet, page } from '../support/nginx-fleet.ts';
 import { SYSTEM } from '../support/operator.ts';
 import { storiesOf } from '../support/story.ts';
 
-const story = storiesOf(nginxFleet({ replicas: 2, waves: [{ upTo: '100%', bake: '0s' }], maxUnavailable: '100%' }));
+const story = storiesOf(
+  nginxFleet({ replicas: 2, waves: [{ upTo: '100%', bake: '0s' }], maxUnavailable: '100%' }),
+);
 
 story('both replicas of the operator are replaced, and nobody is signalled', async (fleet) => {
   assert.equal((await fleet.rollOut(page('v2'))).status?.outcome, 'Succeeded');
   const { operator } = fleet;
   const leader = operator.identity();
-  await kubectl(['delete', 'pod', '-n', SYSTEM, ...operator.pods().map(({ metadata }) => metadata.name)]);
+  await kubectl([
+    'delete',
+    'pod',
+    '-n',
+    SYSTEM,
+    ...operator.pods().map(({ metadata }) => metadata.name),
+  ]);
   await operator.otherLeads(leader);
   await fleet.whole(2);
   await fleet.quiet(each(fleet.told(), 1));

@@ -14,9 +14,14 @@ for (const kind of ['Deployment', 'StatefulSet'] as const)
       const fleet = await createStartingFleet(namespace, { kind, replicas: 4, policy }, cluster);
       const old = fleet.pods().map(({ metadata }) => metadata.uid);
       const isGoing = ({ metadata }: Pod) =>
-        metadata.deletionTimestamp !== undefined || metadata.labels?.['pod-template-hash']?.startsWith('released-');
+        metadata.deletionTimestamp !== undefined ||
+        metadata.labels?.['pod-template-hash']?.startsWith('released-');
       await fleet.edit('2');
-      await until('a pod goes', () => old.some((uid) => isGoing(fleet.seen().get(uid) as Pod)), 60_000);
+      await until(
+        'a pod goes',
+        () => old.some((uid) => isGoing(fleet.seen().get(uid) as Pod)),
+        60_000,
+      );
       const leader = operator.identity();
       operator.killLeader();
       await operator.otherLeads(leader);

@@ -5,7 +5,14 @@ import { once } from 'node:events';
 import { Agent, request } from 'node:https';
 import { issue, makeAuthority } from '../../lib/pki/certificates.ts';
 import { isReady, pidOf, restartsOf } from '../support/containers.ts';
-import { aPod, CONFIGURATION, hasSidecar, injectedFleet, isInjected, messageOf } from '../support/injected-pods.ts';
+import {
+  aPod,
+  CONFIGURATION,
+  hasSidecar,
+  injectedFleet,
+  isInjected,
+  messageOf,
+} from '../support/injected-pods.ts';
 import { kubectl } from '../support/kubectl.ts';
 import { page } from '../support/nginx-fleet.ts';
 import { applyOperator, type Operator, SYSTEM } from '../support/operator.ts';
@@ -59,116 +66,174 @@ withTwoPods('the webhook is killed again and again: a rollout ends all the same'
   // The kubelet makes a container wait that was killed often. A new pod starts at once.
   const { webhooks } = fleet.operator;
   const killed = webhooks().map(({ metadata }) => metadata.name);
-  await kubectl(['delete', 'pod', '-n', SYSTEM, '-l', 'app.kubernetes.io/name=fleet-reload-webhook', '--wait=false']);
-  const successors = () => webhooks().filter((pod) => isReady(pod) && !killed.includes(pod.metadata.name));
+  await kubectl([
+    'delete',
+    'pod',
+    '-n',
+    SYSTEM,
+    '-l',
+    'app.kubernetes.io/name=fleet-reload-webhook',
+    '--wait=false',
+  ]);
+  const successors = () =>
+    webhooks().filter((pod) => isReady(pod) && !killed.includes(pod.metadata.name));
   await until('two new replicas are Ready', () => successors().length === 2, 120_000);
 });
 
-story('nobody leads: new pods start on stable, whatever the source says by now', async ({ namespace, cluster, operator }) => {
-  const fleet = await createStartingFleet(namespace, { replicas: 1 }, cluster);
-  await kubectl(['scale', '-n', SYSTEM, 'deployment/fleet-reload', '--replicas=0']);
-  await until('the operator is gone', () => operator.pods().length === 0, 60_000);
-  await fleet.edit('bad');
-  await kubectl(['scale', '-n', fleet.namespace, 'deployment/web', '--replicas=3']);
-  await fleet.whole(3);
-  assert.deepEqual(await fleet.says(), Array(3).fill('1 1 1'));
-});
+story(
+  'nobody leads: new pods start on stable, whatever the source says by now',
+  async ({ namespace, cluster, operator }) => {
+    const fleet = await createStartingFleet(namespace, { replicas: 1 }, cluster);
+    await kubectl(['scale', '-n', SYSTEM, 'deployment/fleet-reload', '--replicas=0']);
+    await until('the operator is gone', () => operator.pods().length === 0, 60_000);
+    await fleet.edit('bad');
+    await kubectl(['scale', '-n', fleet.namespace, 'deployment/web', '--replicas=3']);
+    await fleet.whole(3);
+    assert.deepEqual(await fleet.says(), Array(3).fill('1 1 1'));
+  },
+);
 
-withOnePod('nobody could be asked: the pod starts as it is, and the policy names it', async (fleet) => {
-  await kubectl(['scale', '-n', SYSTEM, WEBHOOK, '--replicas=0']);
-  // While they end, they answer.
-  await kubectl(['wait', '--for=delete', 'pod', '-n', SYSTEM, '-l', 'app.kubernetes.io/name=fleet-reload-webhook', '--timeout=60s']);
-  await kubectl(['apply', '-n', fleet.namespace, '-f', '-'], aPod('late'));
-  await until('it is there', () => fleet.pods().length === 2);
-  assert.equal(hasSidecar(fleet.pod('late')), false);
+withOnePod(
+  'nobody could be asked: the pod starts as it is, and the policy names it',
+  async (fleet) => {
+    await kubectl(['scale', '-n', SYSTEM, WEBHOOK, '--replicas=0']);
+    // While they end, they answer.
+    await kubectl([
+      'wait',
+      '--for=delete',
+      'pod',
+      '-n',
+      SYSTEM,
+      '-l',
+      'app.kubernetes.io/name=fleet-reload-webhook',
+      '--timeout=60s',
+    ]);
+    await kubectl(['apply', '-n', fleet.namespace, '-f', '-'], aPod('late'));
+    await until('it is there', () => fleet.pods().length === 2);
+    assert.equal(hasSidecar(fleet.pod('late')), false);
 
-  await kubectl(['scale', '-n', SYSTEM, WEBHOOK, '--replicas=2']);
-  await kubectl(['rollout', 'status', '-n', SYSTEM, WEBHOOK, '--timeout=120s']);
-  await fleet.until('it is counted', ({ pods }) => pods?.total === 2 && pods.managed === 1 && pods.connected === 1);
-  assert.match(messageOf(fleet), /1 of 2 pods take no part \(late\)/);
-  const reload = await fleet.rollOut(page('v2'));
-  assert.equal(reload.status?.outcome, 'Succeeded');
-  // Made again, it is injected.
-  await kubectl(['replace', '--force', '--grace-period=1', '-n', fleet.namespace, '-f', '-'], aPod('late'));
-  await fleet.whole(2);
-  await fleet.until('nobody is left alone', ({ pods }) => pods?.managed === 2);
-  assert.doesNotMatch(messageOf(fleet), /no part/);
-});
+    await kubectl(['scale', '-n', SYSTEM, WEBHOOK, '--replicas=2']);
+    await kubectl(['rollout', 'status', '-n', SYSTEM, WEBHOOK, '--timeout=120s']);
+    await fleet.until(
+      'it is counted',
+      ({ pods }) => pods?.total === 2 && pods.managed === 1 && pods.connected === 1,
+    );
+    assert.match(messageOf(fleet), /1 of 2 pods take no part \(late\)/);
+    const reload = await fleet.rollOut(page('v2'));
+    assert.equal(reload.status?.outcome, 'Succeeded');
+    // Made again, it is injected.
+    await kubectl(
+      ['replace', '--force', '--grace-period=1', '-n', fleet.namespace, '-f', '-'],
+      aPod('late'),
+    );
+    await fleet.whole(2);
+    await fleet.until('nobody is left alone', ({ pods }) => pods?.managed === 2);
+    assert.doesNotMatch(messageOf(fleet), /no part/);
+  },
+);
 
-withoutPods('whoever writes another CA over ours, or installs again: it is ours within seconds', async (fleet) => {
-  const ours = await caBundle();
-  assert.notEqual(ours, '');
-  await applyOperator();
-  assert.equal(await caBundle(), ours);
-  await writeCaBundle((await makeAuthority(Date.now())).cert);
-  await until('it is ours again', async () => (await caBundle()) === ours);
-  await kubectl(['delete', CONFIGURATION, 'fleet-reload']);
-  await applyOperator();
-  await until('it is ours in the new one', async () => (await caBundle()) === ours);
-  await until('pods are injected', () => isInjected(fleet));
-});
+withoutPods(
+  'whoever writes another CA over ours, or installs again: it is ours within seconds',
+  async (fleet) => {
+    const ours = await caBundle();
+    assert.notEqual(ours, '');
+    await applyOperator();
+    assert.equal(await caBundle(), ours);
+    await writeCaBundle((await makeAuthority(Date.now())).cert);
+    await until('it is ours again', async () => (await caBundle()) === ours);
+    await kubectl(['delete', CONFIGURATION, 'fleet-reload']);
+    await applyOperator();
+    await until('it is ours in the new one', async () => (await caBundle()) === ours);
+    await until('pods are injected', () => isInjected(fleet));
+  },
+);
 
-withoutPods('the webhook is restarted replica by replica: not one pod is let in as it is meanwhile', async (fleet) => {
-  await kubectl(['rollout', 'restart', '-n', SYSTEM, WEBHOOK]);
-  let isOver = false;
-  const over = kubectl(['rollout', 'status', '-n', SYSTEM, WEBHOOK, '--timeout=120s']).then(() => (isOver = true));
-  let asked = 0;
-  for (; !isOver || asked === 0; asked++) assert.ok(await isInjected(fleet), `pod ${asked} was not`);
-  await over;
-  // The last of the old ones ends.
-  await until('two replicas are there', () => fleet.operator.webhooks().length === 2, 60_000);
-  console.log(`${asked} pods were injected during the restart`);
-});
+withoutPods(
+  'the webhook is restarted replica by replica: not one pod is let in as it is meanwhile',
+  async (fleet) => {
+    await kubectl(['rollout', 'restart', '-n', SYSTEM, WEBHOOK]);
+    let isOver = false;
+    const over = kubectl(['rollout', 'status', '-n', SYSTEM, WEBHOOK, '--timeout=120s']).then(
+      () => (isOver = true),
+    );
+    let asked = 0;
+    for (; !isOver || asked === 0; asked++)
+      assert.ok(await isInjected(fleet), `pod ${asked} was not`);
+    await over;
+    // The last of the old ones ends.
+    await until('two replicas are there', () => fleet.operator.webhooks().length === 2, 60_000);
+    console.log(`${asked} pods were injected during the restart`);
+  },
+);
 
 withoutPods('whichever replica is killed, pods are injected', async (fleet) => {
   for (const { metadata } of fleet.operator.webhooks()) {
-    const present = () => fleet.operator.webhooks().find((it) => it.metadata.name === metadata.name);
+    const present = () =>
+      fleet.operator.webhooks().find((it) => it.metadata.name === metadata.name);
     const pod = present();
     assert.ok(pod);
     process.kill(pidOf(pod, 'webhook'), 'SIGKILL');
     let missed = 0;
     await until('pods are injected', async () => (await isInjected(fleet)) || !(missed += 1));
-    console.log(`${missed} pods would have been let in as they are after ${metadata.name} was killed`);
+    console.log(
+      `${missed} pods would have been let in as they are after ${metadata.name} was killed`,
+    );
     // Else both count as Ready still, and the next one is killed before anybody has seen that this one was.
-    await until('its kubelet says that it was killed', () => restartsOf(present() ?? pod, 'webhook') > restartsOf(pod, 'webhook'), 60_000);
+    await until(
+      'its kubelet says that it was killed',
+      () => restartsOf(present() ?? pod, 'webhook') > restartsOf(pod, 'webhook'),
+      60_000,
+    );
     await until('all are Ready', () => fleet.operator.webhooks().every(isReady), 90_000);
   }
 });
 
-withoutPods('cert-manager’s certificate in place of ours: the webhook is served by it, and its CA is left alone', async (fleet) => {
-  const ours = await caBundle();
-  const theirs = await makeAuthority(Date.now());
-  const { cert, key } = await issue(theirs, [`fleet-reload-webhook.${SYSTEM}.svc`], Date.now());
-  const base64 = (pem: string) => Buffer.from(pem).toString('base64');
-  const secret = {
-    apiVersion: 'v1',
-    kind: 'Secret',
-    type: 'kubernetes.io/tls',
-    metadata: { name: 'fleet-reload-webhook', namespace: SYSTEM },
-  };
-  await kubectl(['apply', '-f', '-'], JSON.stringify({ ...secret, data: { 'tls.crt': base64(cert), 'tls.key': base64(key) } }));
-  // cert-manager itself is not here: what it would do is done by this test.
-  const kinds = CERT_MANAGER.map((kind) => JSON.stringify(definition(kind))).join('\n---\n');
-  await kubectl(['apply', '-f', '-'], kinds);
-  await kubectl(['wait', '--for=condition=Established', '--timeout=30s', '-f', '-'], kinds);
-  await applyOperator(['injection.certManager.enabled=true']);
-  await fleet.operator.settle();
-  await writeCaBundle(theirs.cert);
-  await until('pods are injected', () => isInjected(fleet));
-  await stays('their CA is left alone', async () => (await caBundle()) === base64(theirs.cert), 2_000);
+withoutPods(
+  'cert-manager’s certificate in place of ours: the webhook is served by it, and its CA is left alone',
+  async (fleet) => {
+    const ours = await caBundle();
+    const theirs = await makeAuthority(Date.now());
+    const { cert, key } = await issue(theirs, [`fleet-reload-webhook.${SYSTEM}.svc`], Date.now());
+    const base64 = (pem: string) => Buffer.from(pem).toString('base64');
+    const secret = {
+      apiVersion: 'v1',
+      kind: 'Secret',
+      type: 'kubernetes.io/tls',
+      metadata: { name: 'fleet-reload-webhook', namespace: SYSTEM },
+    };
+    await kubectl(
+      ['apply', '-f', '-'],
+      JSON.stringify({ ...secret, data: { 'tls.crt': base64(cert), 'tls.key': base64(key) } }),
+    );
+    // cert-manager itself is not here: what it would do is done by this test.
+    const kinds = CERT_MANAGER.map((kind) => JSON.stringify(definition(kind))).join('\n---\n');
+    await kubectl(['apply', '-f', '-'], kinds);
+    await kubectl(['wait', '--for=condition=Established', '--timeout=30s', '-f', '-'], kinds);
+    await applyOperator(['injection.certManager.enabled=true']);
+    await fleet.operator.settle();
+    await writeCaBundle(theirs.cert);
+    await until('pods are injected', () => isInjected(fleet));
+    await stays(
+      'their CA is left alone',
+      async () => (await caBundle()) === base64(theirs.cert),
+      2_000,
+    );
 
-  await applyOperator();
-  await fleet.operator.settle();
-  await until('it is ours again', async () => (await caBundle()) === ours);
-  await kubectl(['delete', '-f', '-'], kinds);
-});
+    await applyOperator();
+    await fleet.operator.settle();
+    await until('it is ours again', async () => (await caBundle()) === ours);
+    await kubectl(['delete', '-f', '-'], kinds);
+  },
+);
 
 const CERT_MANAGER = ['Issuer', 'Certificate'];
 
 /** A kind of cert-manager's that nobody acts on. */
 function definition(kind: string): object {
   const plural = `${kind.toLowerCase()}s`;
-  const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } };
+  const schema = {
+    openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true },
+  };
   return {
     apiVersion: 'apiextensions.k8s.io/v1',
     kind: 'CustomResourceDefinition',
@@ -183,7 +248,13 @@ function definition(kind: string): object {
 }
 
 function caBundle(): Promise<string> {
-  return kubectl(['get', CONFIGURATION, 'fleet-reload', '-o', 'jsonpath={.webhooks[0].clientConfig.caBundle}']);
+  return kubectl([
+    'get',
+    CONFIGURATION,
+    'fleet-reload',
+    '-o',
+    'jsonpath={.webhooks[0].clientConfig.caBundle}',
+  ]);
 }
 
 async function writeCaBundle(pem: string): Promise<void> {
@@ -200,7 +271,10 @@ async function writeCaBundle(pem: string): Promise<void> {
 
 /** Who leads, and how often each replica of the operator was started again. */
 function standing(operator: Operator): object {
-  return { leader: operator.identity(), restarts: operator.pods().map((pod) => `${pod.metadata.name} ${restartsOf(pod, 'operator')}`) };
+  return {
+    leader: operator.identity(),
+    restarts: operator.pods().map((pod) => `${pod.metadata.name} ${restartsOf(pod, 'operator')}`),
+  };
 }
 
 /** Two at once, each of a pod that there is not, with a place as long as a review may be. */
@@ -212,15 +286,40 @@ function floodOf(namespace: string, hosts: readonly string[]) {
     const metadata = {
       generateName: 'web-5d9c7b-',
       labels: { app: 'web', 'pod-template-hash': '5d9c7b' },
-      ownerReferences: [{ apiVersion: 'apps/v1', kind: 'ReplicaSet', name: 'web-5d9c7b', controller: true }],
+      ownerReferences: [
+        { apiVersion: 'apps/v1', kind: 'ReplicaSet', name: 'web-5d9c7b', controller: true },
+      ],
       annotations: { 'fleetreload.dev/place': `${i}`.padEnd(3_000_000, 'x') },
     };
-    const object = { metadata, spec: { containers: [{ name: 'app', envFrom: [{ configMapRef: { name: 'web-config' } }] }] } };
+    const object = {
+      metadata,
+      spec: { containers: [{ name: 'app', envFrom: [{ configMapRef: { name: 'web-config' } }] }] },
+    };
     const resource = { group: '', version: 'v1', resource: 'pods' };
-    const review = { uid: `flood-${i}`, resource, operation: 'CREATE', namespace, dryRun: true, object };
-    const asking = request({ host, port: 9443, path: '/inject', method: 'POST', agent, timeout: 5_000 });
+    const review = {
+      uid: `flood-${i}`,
+      resource,
+      operation: 'CREATE',
+      namespace,
+      dryRun: true,
+      object,
+    };
+    const asking = request({
+      host,
+      port: 9443,
+      path: '/inject',
+      method: 'POST',
+      agent,
+      timeout: 5_000,
+    });
     asking.on('timeout', () => asking.destroy());
-    asking.end(JSON.stringify({ apiVersion: 'admission.k8s.io/v1', kind: 'AdmissionReview', request: review }));
+    asking.end(
+      JSON.stringify({
+        apiVersion: 'admission.k8s.io/v1',
+        kind: 'AdmissionReview',
+        request: review,
+      }),
+    );
     const [response] = await once(asking, 'response');
     for await (const _part of response);
     if (response.statusCode === 200) answered += 1;
@@ -228,7 +327,9 @@ function floodOf(namespace: string, hosts: readonly string[]) {
   const asking = Array.from({ length: 2 }, async (_, lane) => {
     // A replica that was killed refuses connections at once: without a pause the flood would only burn our own CPU.
     for (let i = lane; !isOver; i += 2)
-      await ask(hosts[i % hosts.length] ?? '', i).catch(() => new Promise((resolve) => setTimeout(resolve, 100)));
+      await ask(hosts[i % hosts.length] ?? '', i).catch(
+        () => new Promise((resolve) => setTimeout(resolve, 100)),
+      );
   });
   return {
     answered: () => answered,

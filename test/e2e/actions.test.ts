@@ -45,7 +45,12 @@ withFourPods(
     assert.equal(refused.refused, 'wave 2 comes before wave 3');
     assert.deepEqual(counts(fleet.told()), [0, 0, 0, 1]);
 
-    await say(fleet, rollout, { approve: { wave: 2, by: 'alice', reason: 'the canary looks good' } }, ALICE_IS);
+    await say(
+      fleet,
+      rollout,
+      { approve: { wave: 2, by: 'alice', reason: 'the canary looks good' } },
+      ALICE_IS,
+    );
     const { status } = await fleet.ended(rollout);
     assert.equal(status?.outcome, 'Succeeded');
     assert.deepEqual(
@@ -54,7 +59,10 @@ withFourPods(
     );
     assert.deepEqual(fleet.told(), each(fleet.told(), 1));
     const events = (await fleet.events()).map(({ reason, message }) => `${reason} ${message}`);
-    for (const told of [/^VerbRefused .*wave 2 comes before wave 3/, /^Approved .*wave 2 approved by alice: the canary looks good/])
+    for (const told of [
+      /^VerbRefused .*wave 2 comes before wave 3/,
+      /^Approved .*wave 2 approved by alice: the canary looks good/,
+    ])
       assert.ok(
         events.some((event) => told.test(event)),
         `${told} in ${events.join('\n')}`,
@@ -72,64 +80,101 @@ withTwoPods('who approves without a name is known by what they wrote with', asyn
   assert.deepEqual(since(before, fleet.told()), each(before, 1));
 });
 
-withTwoPods('a pause holds, also where its Reload is deleted, and when it is taken away the rollout goes on', async (fleet) => {
-  const before = fleet.told();
-  await fleet.patch({ waves: SLOW });
-  const rollout = await begun(fleet, page('v2'), /bakes/);
-  await say(fleet, rollout, { pause: { reason: 'lunch' } });
-  await fleet.until(
-    'it is paused',
-    ({ phase, message }) => phase === 'Paused' && /paused by field manager kubectl-patch: lunch/.test(message ?? ''),
-  );
-  await kubectl(['delete', 'reload', `web-${rollout}`, '-n', fleet.namespace]);
-  await until('its Reload is made again', async () => (await fleet.reload(rollout))?.spec.pause?.reason === 'lunch');
-  await fleet.patch({ waves: QUICK });
-  // Thrice the bake by now.
-  await stays('only the canary was told', () => counts(since(before, fleet.told())).join() === '0,1', 3000);
+withTwoPods(
+  'a pause holds, also where its Reload is deleted, and when it is taken away the rollout goes on',
+  async (fleet) => {
+    const before = fleet.told();
+    await fleet.patch({ waves: SLOW });
+    const rollout = await begun(fleet, page('v2'), /bakes/);
+    await say(fleet, rollout, { pause: { reason: 'lunch' } });
+    await fleet.until(
+      'it is paused',
+      ({ phase, message }) =>
+        phase === 'Paused' && /paused by field manager kubectl-patch: lunch/.test(message ?? ''),
+    );
+    await kubectl(['delete', 'reload', `web-${rollout}`, '-n', fleet.namespace]);
+    await until(
+      'its Reload is made again',
+      async () => (await fleet.reload(rollout))?.spec.pause?.reason === 'lunch',
+    );
+    await fleet.patch({ waves: QUICK });
+    // Thrice the bake by now.
+    await stays(
+      'only the canary was told',
+      () => counts(since(before, fleet.told())).join() === '0,1',
+      3000,
+    );
 
-  await kubectl([
-    'patch',
-    'reload',
-    `web-${rollout}`,
-    '-n',
-    fleet.namespace,
-    '--type=json',
-    '-p',
-    '[{"op":"remove","path":"/spec/pause"}]',
-  ]);
-  assert.equal((await fleet.ended(rollout)).status?.outcome, 'Succeeded');
-  assert.deepEqual(since(before, fleet.told()), each(before, 1));
-});
+    await kubectl([
+      'patch',
+      'reload',
+      `web-${rollout}`,
+      '-n',
+      fleet.namespace,
+      '--type=json',
+      '-p',
+      '[{"op":"remove","path":"/spec/pause"}]',
+    ]);
+    assert.equal((await fleet.ended(rollout)).status?.outcome, 'Succeeded');
+    assert.deepEqual(since(before, fleet.told()), each(before, 1));
+  },
+);
 
-withFourPods('promoted to wave 2, it opens that one at once, and bakes there; promoted fully, it is over', async (fleet) => {
-  const before = fleet.told();
-  await fleet.patch({ waves: SLOW });
-  const rollout = await begun(fleet, page('v2'), /bakes/);
-  await say(fleet, rollout, { promote: { wave: 2 } });
-  await fleet.until('wave 2 bakes', ({ wave, bakeStartedAt }) => wave === 2 && bakeStartedAt !== undefined);
-  assert.deepEqual(counts(since(before, fleet.told())), [0, 0, 1, 1]);
-  await say(fleet, rollout, { promote: { wave: 1 } });
-  assert.equal((await acknowledged(fleet, rollout, 'promote', ({ wave }) => wave === 1)).refused, 'wave 1 is open already');
+withFourPods(
+  'promoted to wave 2, it opens that one at once, and bakes there; promoted fully, it is over',
+  async (fleet) => {
+    const before = fleet.told();
+    await fleet.patch({ waves: SLOW });
+    const rollout = await begun(fleet, page('v2'), /bakes/);
+    await say(fleet, rollout, { promote: { wave: 2 } });
+    await fleet.until(
+      'wave 2 bakes',
+      ({ wave, bakeStartedAt }) => wave === 2 && bakeStartedAt !== undefined,
+    );
+    assert.deepEqual(counts(since(before, fleet.told())), [0, 0, 1, 1]);
+    await say(fleet, rollout, { promote: { wave: 1 } });
+    assert.equal(
+      (await acknowledged(fleet, rollout, 'promote', ({ wave }) => wave === 1)).refused,
+      'wave 1 is open already',
+    );
 
-  await say(fleet, rollout, { promote: { wave: null, reason: 'now' } });
-  assert.equal((await fleet.ended(rollout)).status?.outcome, 'Succeeded');
-  assert.deepEqual(since(before, fleet.told()), each(before, 1));
-});
+    await say(fleet, rollout, { promote: { wave: null, reason: 'now' } });
+    assert.equal((await fleet.ended(rollout)).status?.outcome, 'Succeeded');
+    assert.deepEqual(since(before, fleet.told()), each(before, 1));
+  },
+);
 
-withTwoPods('aborted, it takes back whom it reached; of two actions at once the one that ends it is heard first', async (fleet) => {
-  await admitAlice(fleet);
-  await fleet.patch({ waves: SLOW });
-  const before = fleet.told();
-  const rollout = await begun(fleet, page('v2'), /bakes/);
-  await say(fleet, rollout, { promote: {}, abort: { by: 'alice', reason: 'wrong day' } }, ALICE_IS);
-  const { status } = await fleet.ended(rollout);
-  assert.deepEqual([status?.outcome, status?.message], ['Aborted', 'aborted by alice: wrong day']);
-  const promoted = await acknowledged(fleet, rollout, 'promote', () => true);
-  assert.match(promoted.refused ?? '', /its pods are on their way back to stable already|the rollout has ended: Aborted/);
-  assert.deepEqual(counts(since(before, fleet.told())), [0, 2]);
-  await fleet.serves('v1');
-  await assert.rejects(say(fleet, rollout, { pause: {} }), /the rollout has ended: of it only retry can still be said/);
-});
+withTwoPods(
+  'aborted, it takes back whom it reached; of two actions at once the one that ends it is heard first',
+  async (fleet) => {
+    await admitAlice(fleet);
+    await fleet.patch({ waves: SLOW });
+    const before = fleet.told();
+    const rollout = await begun(fleet, page('v2'), /bakes/);
+    await say(
+      fleet,
+      rollout,
+      { promote: {}, abort: { by: 'alice', reason: 'wrong day' } },
+      ALICE_IS,
+    );
+    const { status } = await fleet.ended(rollout);
+    assert.deepEqual(
+      [status?.outcome, status?.message],
+      ['Aborted', 'aborted by alice: wrong day'],
+    );
+    const promoted = await acknowledged(fleet, rollout, 'promote', () => true);
+    assert.match(
+      promoted.refused ?? '',
+      /its pods are on their way back to stable already|the rollout has ended: Aborted/,
+    );
+    assert.deepEqual(counts(since(before, fleet.told())), [0, 2]);
+    await fleet.serves('v1');
+    await assert.rejects(
+      say(fleet, rollout, { pause: {} }),
+      /the rollout has ended: of it only retry can still be said/,
+    );
+  },
+);
 
 withTwoPods('a person may let what was aborted be tried again, and says why', async (fleet) => {
   await admitAlice(fleet);
@@ -142,31 +187,40 @@ withTwoPods('a person may let what was aborted be tried again, and says why', as
   await assert.rejects(say(fleet, rollout, { retry: {} }), /reason/);
   await say(fleet, rollout, { retry: { by: 'alice', reason: 'it is the right day' } }, ALICE_IS);
   const { spec, status } = await fleet.ended(rollout + 1);
-  assert.deepEqual([status?.outcome, spec.because], ['Succeeded', 'retried by alice: it is the right day']);
+  assert.deepEqual(
+    [status?.outcome, spec.because],
+    ['Succeeded', 'retried by alice: it is the right day'],
+  );
   assert.deepEqual(since(before, fleet.told()), each(before, 1));
   const { answer } = (await fleet.reload(rollout))?.status ?? {};
   assert.deepEqual([answer?.rollout, answer?.reason], [rollout + 1, 'it is the right day']);
 });
 
-withTwoPods('a bad revision that is retried fails again, at the canary; of the older rollout nothing is left to retry', async (fleet) => {
-  const before = fleet.told();
-  const first = (await fleet.rollOut(badPage('v2'))).spec.rollout ?? 0;
-  await say(fleet, first, { retry: { reason: 'a hope' } });
-  assert.equal((await fleet.ended(first + 1)).status?.outcome, 'RolledBack');
-  assert.deepEqual(
-    counts(since(before, fleet.told())).reduce((sum, count) => sum + count),
-    4,
-  );
+withTwoPods(
+  'a bad revision that is retried fails again, at the canary; of the older rollout nothing is left to retry',
+  async (fleet) => {
+    const before = fleet.told();
+    const first = (await fleet.rollOut(badPage('v2'))).spec.rollout ?? 0;
+    await say(fleet, first, { retry: { reason: 'a hope' } });
+    assert.equal((await fleet.ended(first + 1)).status?.outcome, 'RolledBack');
+    assert.deepEqual(
+      counts(since(before, fleet.told())).reduce((sum, count) => sum + count),
+      4,
+    );
 
-  await say(fleet, first, { retry: { reason: 'another hope' } });
-  await until('the second retry is answered', async () => (await fleet.reload(first))?.status?.answer?.reason === 'another hope');
-  const { rollout } = fleet.status();
-  assert.equal(
-    (await fleet.reload(first))?.status?.answer?.refused,
-    `nothing that failed in rollout ${first} is in quarantine; the present one is ${rollout}`,
-  );
-  assert.equal(fleet.status().rollout, first + 1);
-});
+    await say(fleet, first, { retry: { reason: 'another hope' } });
+    await until(
+      'the second retry is answered',
+      async () => (await fleet.reload(first))?.status?.answer?.reason === 'another hope',
+    );
+    const { rollout } = fleet.status();
+    assert.equal(
+      (await fleet.reload(first))?.status?.answer?.refused,
+      `nothing that failed in rollout ${first} is in quarantine; the present one is ${rollout}`,
+    );
+    assert.equal(fleet.status().rollout, first + 1);
+  },
+);
 
 withTwoPods(
   'undone, the fleet goes to an older revision, and what the sources say is passed over until it is something else',
@@ -178,40 +232,60 @@ withTwoPods(
     const last = fleet.status().rollout ?? 0;
     const request = await requestFor(fleet, older, 'v2 is slow', ALICE_IS, 'alice');
     const { spec, status } = await fleet.ended(last + 1);
-    assert.deepEqual([status?.outcome, spec.revision, spec.because], ['Succeeded', older, 'undone by alice: v2 is slow']);
+    assert.deepEqual(
+      [status?.outcome, spec.revision, spec.because],
+      ['Succeeded', older, 'undone by alice: v2 is slow'],
+    );
     await fleet.serves('v1');
     assert.deepEqual(since(before, fleet.told()), each(before, 1));
     const closed = await answered(fleet, request, (it) => it.outcome !== undefined);
     assert.deepEqual([closed.outcome, closed.answer?.rollout], ['Succeeded', last + 1]);
 
     const version = await fleet.edit(page('v2'), { 'example.com/commit': 'again' });
-    await fleet.until('the edit is seen', (it) => it.observedSources?.[0]?.resourceVersion === version);
+    await fleet.until(
+      'the edit is seen',
+      (it) => it.observedSources?.[0]?.resourceVersion === version,
+    );
     assert.match(fleet.status().message ?? '', /undone by alice: v2 is slow/);
-    await stays('nobody is told', () => counts(since(before, fleet.told())).every((count) => count === 1), 1000);
+    await stays(
+      'nobody is told',
+      () => counts(since(before, fleet.told())).every((count) => count === 1),
+      1000,
+    );
 
     assert.equal((await fleet.rollOut(page('v3'))).status?.outcome, 'Succeeded');
     await fleet.serves('v3');
   },
 );
 
-withOnePod('a request for a revision that is not kept, or is stable already, is refused in words on the request itself', async (fleet) => {
-  const before = fleet.told();
-  const { rollout, stableRevision = '' } = fleet.status();
-  for (const [revision, message] of [
-    ['0123456789abcdef', /^revision 0123456789abcdef is not kept: kept are /],
-    [stableRevision, /is stable already$/],
-  ] as const) {
-    const { answer, outcome } = await answered(fleet, await requestFor(fleet, revision, 'just so'), (it) => it.answer !== undefined);
-    assert.match(answer?.refused ?? '', message);
-    assert.equal(outcome, 'Aborted');
-  }
-  await assert.rejects(
-    kubectl(['create', '-n', fleet.namespace, '-f', '-'], reloadOf(stableRevision, { name: 'web-99' })),
-    /use generateName/,
-  );
-  await fleet.quiet(before);
-  assert.equal(fleet.status().rollout, rollout);
-});
+withOnePod(
+  'a request for a revision that is not kept, or is stable already, is refused in words on the request itself',
+  async (fleet) => {
+    const before = fleet.told();
+    const { rollout, stableRevision = '' } = fleet.status();
+    for (const [revision, message] of [
+      ['0123456789abcdef', /^revision 0123456789abcdef is not kept: kept are /],
+      [stableRevision, /is stable already$/],
+    ] as const) {
+      const { answer, outcome } = await answered(
+        fleet,
+        await requestFor(fleet, revision, 'just so'),
+        (it) => it.answer !== undefined,
+      );
+      assert.match(answer?.refused ?? '', message);
+      assert.equal(outcome, 'Aborted');
+    }
+    await assert.rejects(
+      kubectl(
+        ['create', '-n', fleet.namespace, '-f', '-'],
+        reloadOf(stableRevision, { name: 'web-99' }),
+      ),
+      /use generateName/,
+    );
+    await fleet.quiet(before);
+    assert.equal(fleet.status().rollout, rollout);
+  },
+);
 
 /** A rollout of that content, with its canary told, and a status that says so. */
 async function begun(fleet: Fleet, content: string, message: RegExp): Promise<number> {
@@ -220,16 +294,34 @@ async function begun(fleet: Fleet, content: string, message: RegExp): Promise<nu
   await fleet.edit(content);
   await fleet.until(
     `rollout ${next} says ${message}`,
-    (status) => status.rollout === next && message.test(status.message ?? '') && counts(since(before, fleet.told())).includes(1),
+    (status) =>
+      status.rollout === next &&
+      message.test(status.message ?? '') &&
+      counts(since(before, fleet.told())).includes(1),
   );
   await until(`web-${next} is there`, async () => (await fleet.reload(next)) !== null);
   return next;
 }
 
 /** `kubectl patch reload web-<n>`, as a person would. */
-async function say({ namespace }: Fleet, rollout: number, actions: object, as: readonly string[] = []): Promise<void> {
+async function say(
+  { namespace }: Fleet,
+  rollout: number,
+  actions: object,
+  as: readonly string[] = [],
+): Promise<void> {
   const patch = JSON.stringify({ spec: actions });
-  await kubectl(['patch', 'reload', `web-${rollout}`, '-n', namespace, '--type=merge', '-p', patch, ...as]);
+  await kubectl([
+    'patch',
+    'reload',
+    `web-${rollout}`,
+    '-n',
+    namespace,
+    '--type=merge',
+    '-p',
+    patch,
+    ...as,
+  ]);
 }
 
 type Status = NonNullable<Reload['status']>;
@@ -241,7 +333,8 @@ async function acknowledged(
   action: Acknowledged['verb'],
   is: (acknowledged: Acknowledged) => boolean,
 ): Promise<Acknowledged> {
-  const find = async () => (await fleet.reload(rollout))?.status?.heard?.find((it) => it.verb === action && is(it));
+  const find = async () =>
+    (await fleet.reload(rollout))?.status?.heard?.find((it) => it.verb === action && is(it));
   await until(`${action} was heard on web-${rollout}`, async () => (await find()) !== undefined);
   return (await find()) as Acknowledged;
 }
@@ -261,15 +354,28 @@ async function requestFor(
   return made.trim();
 }
 
-async function answered({ cluster, namespace }: Fleet, request: string, is: (status: Status) => boolean): Promise<Status> {
+async function answered(
+  { cluster, namespace }: Fleet,
+  request: string,
+  is: (status: Status) => boolean,
+): Promise<Status> {
   const path = `/apis/fleetreload.dev/v1alpha1/namespaces/${namespace}/reloads/${request}`;
   const status = async () => (await cluster.kube.get<Reload>(path))?.status ?? {};
   await until(`${request} is answered`, async () => is(await status()));
   return await status();
 }
 
-function reloadOf(revision: string, metadata: object, spec: object = { because: 'just so' }): string {
-  return JSON.stringify({ apiVersion: 'fleetreload.dev/v1alpha1', kind: 'Reload', metadata, spec: { policy: 'web', revision, ...spec } });
+function reloadOf(
+  revision: string,
+  metadata: object,
+  spec: object = { because: 'just so' },
+): string {
+  return JSON.stringify({
+    apiVersion: 'fleetreload.dev/v1alpha1',
+    kind: 'Reload',
+    metadata,
+    spec: { policy: 'web', revision, ...spec },
+  });
 }
 
 async function admitAlice({ namespace }: Fleet): Promise<void> {

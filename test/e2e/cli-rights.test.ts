@@ -28,20 +28,52 @@ after(() => rmSync(FOLDER, { recursive: true }));
 type User = (args: string) => Promise<number | null>;
 
 /** A ServiceAccount of that name, with a role in the namespace or none; says commands into the transcript. */
-async function user(said: Transcript, namespace: string, name: string, role?: string): Promise<User> {
+async function user(
+  said: Transcript,
+  namespace: string,
+  name: string,
+  role?: string,
+): Promise<User> {
   await kubectl(['create', 'serviceaccount', name, '-n', namespace]);
   if (role !== undefined)
-    await kubectl(['create', 'rolebinding', name, `--clusterrole=${role}`, `--serviceaccount=${namespace}:${name}`, '-n', namespace]);
+    await kubectl([
+      'create',
+      'rolebinding',
+      name,
+      `--clusterrole=${role}`,
+      `--serviceaccount=${namespace}:${name}`,
+      '-n',
+      namespace,
+    ]);
   const token = (await kubectl(['create', 'token', name, '-n', namespace])).trim();
-  const { clusters } = parse(await kubectl(['config', 'view', '--raw', '--flatten'])) as { clusters: readonly { name: string }[] };
+  const { clusters } = parse(await kubectl(['config', 'view', '--raw', '--flatten'])) as {
+    clusters: readonly { name: string }[];
+  };
   const context = { name, context: { cluster: clusters[0]?.name, user: name, namespace } };
   const kubeconfig = join(FOLDER, name);
   const users = [{ name, user: { token } }];
-  writeFileSync(kubeconfig, stringify({ apiVersion: 'v1', kind: 'Config', clusters, users, contexts: [context], 'current-context': name }));
+  writeFileSync(
+    kubeconfig,
+    stringify({
+      apiVersion: 'v1',
+      kind: 'Config',
+      clusters,
+      users,
+      contexts: [context],
+      'current-context': name,
+    }),
+  );
   // The aggregated roles are put together by a controller.
-  if (role !== undefined) await until(`${name} may look`, async () => (await plugin(['list'], { kubeconfig })).status === 0, 30_000);
+  if (role !== undefined)
+    await until(
+      `${name} may look`,
+      async () => (await plugin(['list'], { kubeconfig })).status === 0,
+      30_000,
+    );
   return async (args) => {
-    const words = [...args.matchAll(/'([^']*)'|(\S+)/g)].map(([, quoted, word = '']) => quoted ?? word);
+    const words = [...args.matchAll(/'([^']*)'|(\S+)/g)].map(
+      ([, quoted, word = '']) => quoted ?? word,
+    );
     const ended = await plugin(words, { kubeconfig });
     said.add(`kubectl reload ${args}`, ended);
     return ended.status;
@@ -51,7 +83,10 @@ async function user(said: Transcript, namespace: string, name: string, role?: st
 async function waiting(fleet: Fleet, content: string): Promise<string> {
   const rollout = (fleet.status().rollout ?? 0) + 1;
   await fleet.edit(content);
-  await fleet.until('it waits for approval', (it) => it.rollout === rollout && /waits for approval/.test(it.message ?? ''));
+  await fleet.until(
+    'it waits for approval',
+    (it) => it.rollout === rollout && /waits for approval/.test(it.message ?? ''),
+  );
   await until('its Reload is there', async () => (await fleet.reload(rollout)) !== null);
   return fleet.status().candidateRevision ?? '';
 }
@@ -61,7 +96,10 @@ withTwoPods('who may only view sees how everything stands, and says no verb', as
   const said = transcript(GOLDEN, namespace);
   await waiting(fleet, page('v2'));
   const viewer = await user(said, namespace, 'viewer', 'view');
-  assert.deepEqual([await viewer('list'), await viewer('get web'), await viewer('history web')], [0, 0, 0]);
+  assert.deepEqual(
+    [await viewer('list'), await viewer('get web'), await viewer('history web')],
+    [0, 0, 0],
+  );
   assert.equal(await viewer('plan web'), 0);
   assert.equal(await viewer(`doctor ${fleet.pods()[0]?.metadata.name}`), 0);
   const verbs = [
@@ -87,11 +125,20 @@ withTwoPods('who approves says every verb to a rollout, and freezes nothing', as
   assert.equal(await approver("pause web --reason 'we look'"), 0);
   assert.equal(await approver('resume web'), 0);
   assert.equal(await approver("approve web --reason 'it looks good'"), 0);
-  await fleet.until('the canary bakes', ({ wave, bakeStartedAt }) => wave === 1 && bakeStartedAt !== undefined);
+  await fleet.until(
+    'the canary bakes',
+    ({ wave, bakeStartedAt }) => wave === 1 && bakeStartedAt !== undefined,
+  );
   assert.equal(await approver('promote web'), 0);
   assert.equal(await approver("abort web --reason 'wrong day'"), 0);
-  const { quarantined } = await fleet.until('it is aborted', ({ outcome }) => outcome === 'Aborted');
-  assert.equal(await approver(`retry ${quarantined?.at(-1)?.revision} --reason 'the right day'`), 0);
+  const { quarantined } = await fleet.until(
+    'it is aborted',
+    ({ outcome }) => outcome === 'Aborted',
+  );
+  assert.equal(
+    await approver(`retry ${quarantined?.at(-1)?.revision} --reason 'the right day'`),
+    0,
+  );
   assert.equal(await approver(`freeze ${namespace}`), 1);
   said.matches(t.name);
 });
@@ -100,7 +147,16 @@ story('who may do nothing is told so in a sentence', async ({ namespace, t }) =>
   const said = transcript(GOLDEN, namespace);
   await makeAnew(namespace);
   const nobody = await user(said, namespace, 'nobody');
-  for (const command of ['list', 'list -A', 'get web', 'history web', 'plan web', 'wait web --timeout=1s', 'approve web', 'freeze shop'])
+  for (const command of [
+    'list',
+    'list -A',
+    'get web',
+    'history web',
+    'plan web',
+    'wait web --timeout=1s',
+    'approve web',
+    'freeze shop',
+  ])
     assert.equal(await nobody(command), 1, command);
   assert.equal(await nobody('doctor'), 0);
   said.matches(t.name);

@@ -50,31 +50,56 @@ story('one session with kubectl reload says what cli.golden.txt has', async (fle
     await reload('history web');
     await reload('wait web --for=succeeded --timeout=1m');
     for (const command of ['list', 'get web', 'history web']) {
-      const [json, yaml] = await Promise.all(['json', 'yaml'].map((format) => plugin([...words(command), '-n', namespace, '-o', format])));
+      const [json, yaml] = await Promise.all(
+        ['json', 'yaml'].map((format) =>
+          plugin([...words(command), '-n', namespace, '-o', format]),
+        ),
+      );
       assert.deepEqual(parse(yaml?.stdout ?? ''), JSON.parse(json?.stdout ?? ''), command);
     }
-    const all = JSON.parse((await plugin(['list', '-A', '-o', 'json'])).stdout) as { items: { metadata: { namespace: string } }[] };
+    const all = JSON.parse((await plugin(['list', '-A', '-o', 'json'])).stdout) as {
+      items: { metadata: { namespace: string } }[];
+    };
     assert.ok(all.items.some(({ metadata }) => metadata.namespace === namespace));
   });
 
   await step('a doctor who finds nothing, and one who is asked for nobody', async () => {
     // Between rollouts the counts are written each ten seconds at most.
-    await fleet.until('all sidecars are counted', ({ pods }) => pods?.connected === fleet.pods().length);
+    await fleet.until(
+      'all sidecars are counted',
+      ({ pods }) => pods?.connected === fleet.pods().length,
+    );
     assert.equal((await reload(`doctor ${fleet.pods()[0]?.metadata.name}`)).status, 0);
     assert.equal((await reload('doctor nobody')).status, 1);
     assert.equal((await reload('doctor --system nowhere')).status, 1);
   });
 
   await step('files are checked and given the sidecar, and the API server takes them', async () => {
-    const files = ['2-config.yaml', '3-policy.yaml', '4-web.yaml'].map((file) => `-f examples/nginx/${file}`);
-    said.add(`kubectl reload lint ${files.join(' ')}`, await plugin(['lint', ...words(files.join(' '))]));
+    const files = ['2-config.yaml', '3-policy.yaml', '4-web.yaml'].map(
+      (file) => `-f examples/nginx/${file}`,
+    );
+    said.add(
+      `kubectl reload lint ${files.join(' ')}`,
+      await plugin(['lint', ...words(files.join(' '))]),
+    );
     const input = POLICY.replace('signal: SIGHUP', 'signal: SIGKILL').replace('waves:', 'wavs:');
     said.add('kubectl reload lint -f -', await plugin(['lint', '-f', '-'], { input }));
-    const { stdout, status } = await plugin(['inject', '-f', 'examples/nginx/4-web.yaml', '--policy', 'examples/nginx/3-policy.yaml']);
+    const { stdout, status } = await plugin([
+      'inject',
+      '-f',
+      'examples/nginx/4-web.yaml',
+      '--policy',
+      'examples/nginx/3-policy.yaml',
+    ]);
     assert.equal(status, 0);
-    const [deployment] = parseAllDocuments(stdout).map((document) => document.toJS() as { metadata: { namespace?: string } });
+    const [deployment] = parseAllDocuments(stdout).map(
+      (document) => document.toJS() as { metadata: { namespace?: string } },
+    );
     delete deployment?.metadata.namespace;
-    await kubectl(['apply', '-n', namespace, '--dry-run=server', '-f', '-'], JSON.stringify(deployment));
+    await kubectl(
+      ['apply', '-n', namespace, '--dry-run=server', '-f', '-'],
+      JSON.stringify(deployment),
+    );
   });
 
   await step('a plan of what is there already, and of an edit', async () => {
@@ -97,7 +122,10 @@ story('one session with kubectl reload says what cli.golden.txt has', async (fle
       await reload('plan -f - --with hack/demo/edits/1-good.yaml', `${POLICY}${gates}`);
       await reload('plan -f -', POLICY);
       await reload('plan -f -', POLICY.replace('name: web', 'name: web-too'));
-      await reload('plan -f -', POLICY.replace('name: web', 'name: nobody').replaceAll('app: web', 'app: nobody'));
+      await reload(
+        'plan -f -',
+        POLICY.replace('name: web', 'name: nobody').replaceAll('app: web', 'app: nobody'),
+      );
       await reload('plan -f -', POLICY.replace('sources:', 'source:'));
       await reload('plan -f examples/nginx/3-policy.yaml');
       await reload('plan');
@@ -122,7 +150,10 @@ story('one session with kubectl reload says what cli.golden.txt has', async (fle
       // Counts are written along with a step, and this was the last.
       assert.equal((await reload('list')).status, 0);
       const { status, stdout } = await followed;
-      assert.deepEqual([status, stdout.trimEnd().split('\n').at(-1)], [0, `web Healthy, 4 of 4 applied: ${fleet.status().message}`]);
+      assert.deepEqual(
+        [status, stdout.trimEnd().split('\n').at(-1)],
+        [0, `web Healthy, 4 of 4 applied: ${fleet.status().message}`],
+      );
     } finally {
       over.abort();
     }
@@ -135,7 +166,10 @@ story('one session with kubectl reload says what cli.golden.txt has', async (fle
     await reload('resume web');
     await reload('resume web');
     await reload('promote web');
-    await fleet.until('wave 2 bakes', ({ wave, bakeStartedAt }) => wave === 2 && bakeStartedAt !== undefined);
+    await fleet.until(
+      'wave 2 bakes',
+      ({ wave, bakeStartedAt }) => wave === 2 && bakeStartedAt !== undefined,
+    );
     await reload('promote web --full');
     assert.equal((await fleet.ended(first)).status?.outcome, 'Succeeded');
     const second = await begun(fleet, page('v4'), /bakes/);
@@ -222,7 +256,10 @@ spec:
 async function begun(fleet: Fleet, content: string, message: RegExp): Promise<number> {
   const next = (fleet.status().rollout ?? 0) + 1;
   await fleet.edit(content);
-  await fleet.until(`rollout ${next} says ${message}`, (it) => it.rollout === next && message.test(it.message ?? ''));
+  await fleet.until(
+    `rollout ${next} says ${message}`,
+    (it) => it.rollout === next && message.test(it.message ?? ''),
+  );
   await until(`web-${next} is there`, async () => (await fleet.reload(next)) !== null);
   return next;
 }

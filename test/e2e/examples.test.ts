@@ -12,7 +12,9 @@ const PAGES = globSync('examples/*/README.md').toSorted();
 const PROGRAMS = globSync('examples/*/*/README.md');
 
 test('the tables of examples/README.md have each of them', () => {
-  const named = [...readFileSync('examples/README.md', 'utf8').matchAll(/^\| \[.*?\]\((.*?)\)/gm)].map(([, page]) => `examples/${page}`);
+  const named = [
+    ...readFileSync('examples/README.md', 'utf8').matchAll(/^\| \[.*?\]\((.*?)\)/gm),
+  ].map(([, page]) => `examples/${page}`);
   assert.deepEqual(named.toSorted(), [...PAGES, ...PROGRAMS].toSorted());
 });
 
@@ -21,4 +23,5 @@ before(async () => {
 });
 
 // `make gitops` plays examples/many-clusters.
-for (const page of PAGES.filter((it) => !it.includes('many-clusters'))) story(`${page} does as it says`, () => typePage(page));
+for (const page of PAGES.filter((it) => !it.includes('many-clusters')))
+  story(`${page} does as it says`, () => typePage(page));

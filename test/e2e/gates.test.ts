@@ -24,17 +24,26 @@ const HTTP = {
   failures: 2,
 };
 
-story('http: what the app says of itself over HTTP holds, and the edit reaches everybody', async (fleet) => {
-  await gated(fleet, { http: [HTTP] });
-  const { status } = await fleet.rollOut(appConfig('v2'));
-  assert.equal(status?.outcome, 'Succeeded');
-});
+story(
+  'http: what the app says of itself over HTTP holds, and the edit reaches everybody',
+  async (fleet) => {
+    await gated(fleet, { http: [HTTP] });
+    const { status } = await fleet.rollOut(appConfig('v2'));
+    assert.equal(status?.outcome, 'Succeeded');
+  },
+);
 
-story('http: a canary that is Ready and says that it is not well goes back, and nobody else is told', async (fleet) => {
-  await gated(fleet, { http: [HTTP] });
-  const { message, canary } = await comesBack(fleet, appConfig('v2', { health: 'stale\u0007' }));
-  assert.equal(message, `gate health: ${canary}:8080/health/config answered "stale\\u0007", which does not match`);
-});
+story(
+  'http: a canary that is Ready and says that it is not well goes back, and nobody else is told',
+  async (fleet) => {
+    await gated(fleet, { http: [HTTP] });
+    const { message, canary } = await comesBack(fleet, appConfig('v2', { health: 'stale\u0007' }));
+    assert.equal(
+      message,
+      `gate health: ${canary}:8080/health/config answered "stale\\u0007", which does not match`,
+    );
+  },
+);
 
 story(
   'metrics: the canary is compared with the others at the same time, and an edit that changes nothing reaches everybody',
@@ -52,15 +61,23 @@ story('metrics: a canary with more errors than the others goes back', async (fle
   assert.equal(message, 'gate errors: 3 is above 0.5');
 });
 
-story('metrics: a query that Prometheus refuses holds the rollout and says why, until a person mends it', async (fleet) => {
-  const address = await prometheus(fleet.namespace);
-  await gated(fleet, { metrics: [{ ...errors(address), prometheus: { address, query: 'max(' } }] });
-  await fleet.edit(appConfig('v2'));
-  const { message } = await fleet.until('the rollout is held', ({ phase }) => phase === 'Paused');
-  assert.match(message ?? '', /^gate errors: Prometheus at http:\S+ refuses the query: .*parse error/);
-  await gated(fleet, { metrics: [errors(address)] });
-  assert.equal((await fleet.ended(fleet.status().rollout ?? 0)).status?.outcome, 'Succeeded');
-});
+story(
+  'metrics: a query that Prometheus refuses holds the rollout and says why, until a person mends it',
+  async (fleet) => {
+    const address = await prometheus(fleet.namespace);
+    await gated(fleet, {
+      metrics: [{ ...errors(address), prometheus: { address, query: 'max(' } }],
+    });
+    await fleet.edit(appConfig('v2'));
+    const { message } = await fleet.until('the rollout is held', ({ phase }) => phase === 'Paused');
+    assert.match(
+      message ?? '',
+      /^gate errors: Prometheus at http:\S+ refuses the query: .*parse error/,
+    );
+    await gated(fleet, { metrics: [errors(address)] });
+    assert.equal((await fleet.ended(fleet.status().rollout ?? 0)).status?.outcome, 'Succeeded');
+  },
+);
 
 story(
   'readiness: an app that ends in its bake, as often as the policy allows, is waited for, and the edit reaches everybody',
@@ -70,10 +87,17 @@ story(
     const before = fleet.told();
     const rollout = (fleet.status().rollout ?? 0) + 1;
     await fleet.edit(appConfig('v2'));
-    await fleet.until('the canary bakes', (it) => it.rollout === rollout && it.wave === 1 && it.bakeStartedAt !== undefined);
-    const [canary = ''] = Object.entries(since(before, fleet.told())).flatMap(([name, count]) => (count > 0 ? [name] : []));
+    await fleet.until(
+      'the canary bakes',
+      (it) => it.rollout === rollout && it.wave === 1 && it.bakeStartedAt !== undefined,
+    );
+    const [canary = ''] = Object.entries(since(before, fleet.told())).flatMap(([name, count]) =>
+      count > 0 ? [name] : [],
+    );
     process.kill(pidOf(fleet.pod(canary), 'app'), 'SIGKILL');
-    await fleet.until('the restart is seen', ({ message = '' }) => message.includes(`${canary} restarted after it applied`));
+    await fleet.until('the restart is seen', ({ message = '' }) =>
+      message.includes(`${canary} restarted after it applied`),
+    );
     await fleet.patch({
       waves: [
         { upTo: 1, bake: '4s' },
@@ -85,7 +109,9 @@ story(
     assert.equal(restartsOf(fleet.pod(canary), 'app'), 1);
     const said = fleet.statuses().flatMap(({ message }) => message ?? []);
     assert.ok(
-      said.some((message) => message.startsWith(`wave 1 of 2 bakes: ${canary} restarted after it applied`)),
+      said.some((message) =>
+        message.startsWith(`wave 1 of 2 bakes: ${canary} restarted after it applied`),
+      ),
       'it was said',
     );
   },

@@ -8,7 +8,14 @@ import { createHash, randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { WebSocket } from 'ws';
 import { aHello, aSidecar, type Closed } from '../../operator/link/testing/a-link.ts';
-import { type Assign, contentOf, type FromOperator, type Hello, LINK_PATH, SUBPROTOCOL } from '../../lib/protocol/protocol.ts';
+import {
+  type Assign,
+  contentOf,
+  type FromOperator,
+  type Hello,
+  LINK_PATH,
+  SUBPROTOCOL,
+} from '../../lib/protocol/protocol.ts';
 import { type BoundPod, makeNamespace, tokenOfPod } from '../support/bound-tokens.ts';
 import { CANARY } from '../support/canary.ts';
 import { kubectl } from '../support/kubectl.ts';
@@ -19,7 +26,12 @@ import { until } from '../support/until.ts';
 const POLICIES = { web: 'configmaps/web', api: 'secrets/api' } as const;
 type Policy = keyof typeof POLICIES;
 type Sidecar = ReturnType<typeof aSidecar>;
-type TargetPod = { readonly pod: BoundPod; readonly policy: Policy; readonly token: string; readonly ca: string };
+type TargetPod = {
+  readonly pod: BoundPod;
+  readonly policy: Policy;
+  readonly token: string;
+  readonly ca: string;
+};
 /** A pass over the policy and a busy machine, many times over. */
 const ANSWER_MS = 30_000;
 /** What each policy's source says, by NAMESPACE/POLICY. */
@@ -27,27 +39,52 @@ type Texts = ReadonlyMap<string, string>;
 /** By the digest of what a source has ever said: NAMESPACE/POLICY. */
 const WHOSE = new Map<string, string>();
 
-story('of every policy the stable revision and the candidate are for its own pods alone, whatever others want', async (stage) => {
-  const namespaces = ['a', 'b'].map((suffix) => `${stage.namespace}-${suffix}`);
-  await kubectl(['delete', 'namespace', ...namespaces, '--ignore-not-found', '--timeout=120s']);
-  for (const namespace of namespaces) await makeNamespace(stage.cluster.kube, namespace);
-  const v1 = await edit(namespaces);
-  for (const namespace of namespaces) {
-    await apply(namespace, ...names(POLICIES).map(policyOf));
-    await kubectl(['wait', '-n', namespace, '--for=condition=Ready', '--timeout=60s', 'reloadpolicy/web', 'reloadpolicy/api']);
-  }
-  const pods = await Promise.all(namespaces.flatMap((namespace) => names(POLICIES).map((policy) => aTargetPod(stage, namespace, policy))));
-  for (const pod of pods) await getsItsOwnAlone(stage, pod, v1, { booted: false });
+story(
+  'of every policy the stable revision and the candidate are for its own pods alone, whatever others want',
+  async (stage) => {
+    const namespaces = ['a', 'b'].map((suffix) => `${stage.namespace}-${suffix}`);
+    await kubectl(['delete', 'namespace', ...namespaces, '--ignore-not-found', '--timeout=120s']);
+    for (const namespace of namespaces) await makeNamespace(stage.cluster.kube, namespace);
+    const v1 = await edit(namespaces);
+    for (const namespace of namespaces) {
+      await apply(namespace, ...names(POLICIES).map(policyOf));
+      await kubectl([
+        'wait',
+        '-n',
+        namespace,
+        '--for=condition=Ready',
+        '--timeout=60s',
+        'reloadpolicy/web',
+        'reloadpolicy/api',
+      ]);
+    }
+    const pods = await Promise.all(
+      namespaces.flatMap((namespace) =>
+        names(POLICIES).map((policy) => aTargetPod(stage, namespace, policy)),
+      ),
+    );
+    for (const pod of pods) await getsItsOwnAlone(stage, pod, v1, { booted: false });
 
-  const v2 = await edit(namespaces);
-  for (const pod of pods) {
-    const running = { content: contentOf([fileOf(pod, v1)]), revision: null, proof: 'Booted', agoMs: 0 } as const;
-    await getsItsOwnAlone(stage, pod, v2, { running });
-  }
-});
+    const v2 = await edit(namespaces);
+    for (const pod of pods) {
+      const running = {
+        content: contentOf([fileOf(pod, v1)]),
+        revision: null,
+        proof: 'Booted',
+        agoMs: 0,
+      } as const;
+      await getsItsOwnAlone(stage, pod, v2, { running });
+    }
+  },
+);
 
 /** It wants the file of every policy, on a stream each. */
-async function getsItsOwnAlone(stage: Stage, pod: TargetPod, texts: Texts, hello: Partial<Hello>): Promise<void> {
+async function getsItsOwnAlone(
+  stage: Stage,
+  pod: TargetPod,
+  texts: Texts,
+  hello: Partial<Hello>,
+): Promise<void> {
   const refusals = await refused(stage);
   for (const wanted of names(POLICIES)) {
     const sidecar = connected(stage, pod);
@@ -56,9 +93,13 @@ async function getsItsOwnAlone(stage: Stage, pod: TargetPod, texts: Texts, hello
     const own = fileOf(pod, texts);
     const { epoch } = await inTime('it has its assignment', assignmentOf(own, sidecar));
     sidecar.say({ type: 'want', epoch, files: [{ source: POLICIES[wanted], key: 'conf' }] });
-    const answer = await inTime('its want is answered', Promise.race([sidecar.next(), sidecar.closed]));
+    const answer = await inTime(
+      'its want is answered',
+      Promise.race([sidecar.next(), sidecar.closed]),
+    );
     if (wanted === pod.policy) assert.equal((answer as Buffer).toString(), own.text);
-    else assert.deepEqual(answer, { code: 1008, says: 'wanted a file that is not in its assignment' });
+    else
+      assert.deepEqual(answer, { code: 1008, says: 'wanted a file that is not in its assignment' });
     sidecar.stream.close();
     await sidecar.closed;
     assert.deepEqual(
@@ -66,11 +107,17 @@ async function getsItsOwnAlone(stage: Stage, pod: TargetPod, texts: Texts, hello
       [],
     );
   }
-  await until('the operator has counted it', async () => (await refused(stage)) === refusals + names(POLICIES).length - 1);
+  await until(
+    'the operator has counted it',
+    async () => (await refused(stage)) === refusals + names(POLICIES).length - 1,
+  );
 }
 
 /** The first of that content; before it may come the CA to trust, and what was assigned before the edit: never what is another's. */
-async function assignmentOf({ whose, sha256 }: { whose: string; sha256: string }, { next, closed }: Sidecar): Promise<Assign> {
+async function assignmentOf(
+  { whose, sha256 }: { whose: string; sha256: string },
+  { next, closed }: Sidecar,
+): Promise<Assign> {
   for (;;) {
     const frame = (await Promise.race([next(), closed])) as FromOperator | Closed;
     if ('code' in frame) throw new Error(`its stream ended with ${frame.code}: ${frame.says}`);
@@ -84,19 +131,26 @@ async function assignmentOf({ whose, sha256 }: { whose: string; sha256: string }
 }
 
 async function inTime<T>(what: string, comes: Promise<T>): Promise<T> {
-  const late = sleep(ANSWER_MS, null, { ref: false }).then(() => Promise.reject(new Error(`waited ${ANSWER_MS} ms in vain until ${what}`)));
+  const late = sleep(ANSWER_MS, null, { ref: false }).then(() =>
+    Promise.reject(new Error(`waited ${ANSWER_MS} ms in vain until ${what}`)),
+  );
   return await Promise.race([comes, late]);
 }
 
 async function refused({ operator }: Stage): Promise<number> {
-  return Number(/^link_ended_total\{reason="not_its_file"\} (\d+)$/m.exec(await operator.metrics())?.[1] ?? 0);
+  return Number(
+    /^link_ended_total\{reason="not_its_file"\} (\d+)$/m.exec(await operator.metrics())?.[1] ?? 0,
+  );
 }
 
 /** Other content in every source. */
 async function edit(namespaces: readonly string[]): Promise<Texts> {
   const texts = new Map<string, string>();
   for (const namespace of namespaces) {
-    const [web, api] = [randomBytes(16).toString('hex'), `${CANARY} ${randomBytes(16).toString('hex')}`];
+    const [web, api] = [
+      randomBytes(16).toString('hex'),
+      `${CANARY} ${randomBytes(16).toString('hex')}`,
+    ];
     await apply(
       namespace,
       { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'web' }, data: { conf: web } },
@@ -124,10 +178,16 @@ function policyOf(policy: Policy): object {
 }
 
 /** Ready, as far as the API server knows. */
-async function aTargetPod({ cluster }: Stage, namespace: string, policy: Policy): Promise<TargetPod> {
+async function aTargetPod(
+  { cluster }: Stage,
+  namespace: string,
+  policy: Policy,
+): Promise<TargetPod> {
   const path = `/api/v1/namespaces/${namespace}/pods`;
   const app = { name: 'app', image: 'localhost/pause:1' };
-  const { metadata } = await cluster.kube.create<{ readonly metadata: { readonly name: string; readonly uid: string } }>(path, {
+  const { metadata } = await cluster.kube.create<{
+    readonly metadata: { readonly name: string; readonly uid: string };
+  }>(path, {
     apiVersion: 'v1',
     kind: 'Pod',
     metadata: { generateName: `${policy}-`, labels: { app: policy } },
@@ -138,7 +198,14 @@ async function aTargetPod({ cluster }: Stage, namespace: string, policy: Policy)
     },
   });
   const state = { running: { startedAt: `${new Date().toISOString().slice(0, 19)}Z` } };
-  const status = { ...app, imageID: '', containerID: `containerd://${metadata.uid}`, ready: true, restartCount: 0, state };
+  const status = {
+    ...app,
+    imageID: '',
+    containerID: `containerd://${metadata.uid}`,
+    ready: true,
+    restartCount: 0,
+    state,
+  };
   const conditions = [{ type: 'Ready', status: 'True' }];
   await cluster.kube.patch(
     `${path}/${metadata.name}/status`,
@@ -149,13 +216,21 @@ async function aTargetPod({ cluster }: Stage, namespace: string, policy: Policy)
   const config = await cluster.kube.get<{ readonly data: Readonly<Record<string, string>> }>(
     `/api/v1/namespaces/${namespace}/configmaps/fleetreload-ca`,
   );
-  return { pod, policy, token: await tokenOfPod(cluster.kube, pod), ca: config?.data['ca.crt'] ?? '' };
+  return {
+    pod,
+    policy,
+    token: await tokenOfPod(cluster.kube, pod),
+    ca: config?.data['ca.crt'] ?? '',
+  };
 }
 
 function connected({ operator, t }: Stage, { token, ca }: TargetPod) {
   const url = `wss://${operator.leader().status?.podIP}:8443${LINK_PATH}`;
   const tls = { handshakeTimeout: ANSWER_MS, ca, servername: `fleet-reload.${SYSTEM}.svc` };
-  const stream = new WebSocket(url, SUBPROTOCOL, { ...tls, headers: { authorization: `Bearer ${token}` } });
+  const stream = new WebSocket(url, SUBPROTOCOL, {
+    ...tls,
+    headers: { authorization: `Bearer ${token}` },
+  });
   t.after(() => stream.terminate());
   return aSidecar(stream);
 }
@@ -171,7 +246,10 @@ function digestOf(text: string): string {
 }
 
 function apply(namespace: string, ...objects: readonly object[]): Promise<string> {
-  return kubectl(['apply', '-n', namespace, '-f', '-'], JSON.stringify({ apiVersion: 'v1', kind: 'List', items: objects }));
+  return kubectl(
+    ['apply', '-n', namespace, '-f', '-'],
+    JSON.stringify({ apiVersion: 'v1', kind: 'List', items: objects }),
+  );
 }
 
 function names<K extends string>(of: Readonly<Record<K, unknown>>): readonly K[] {

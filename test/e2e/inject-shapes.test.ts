@@ -26,10 +26,23 @@ type Reads = Readonly<Record<string, readonly string[]>>;
 
 /** `lib/inject/golden` has each of them, and why it is there. `alone`: what is mounted alone, of which the kubelet never shows an edit. */
 const SHAPES: Readonly<
-  Record<string, { readonly reads: Reads; readonly comes?: Reads; readonly alone?: readonly string[]; readonly isRestricted?: true }>
+  Record<
+    string,
+    {
+      readonly reads: Reads;
+      readonly comes?: Reads;
+      readonly alone?: readonly string[];
+      readonly isRestricted?: true;
+    }
+  >
 > = {
   alone: {
-    reads: { nginx: ['/etc/nginx/conf.d/default.conf 644 default.conf', '/etc/nginx/conf.d/shared/types/mime.types 644 mime.types'] },
+    reads: {
+      nginx: [
+        '/etc/nginx/conf.d/default.conf 644 default.conf',
+        '/etc/nginx/conf.d/shared/types/mime.types 644 mime.types',
+      ],
+    },
     alone: ['/etc/nginx/default.conf 644 default.conf'],
   },
   items: {
@@ -54,17 +67,27 @@ const SHAPES: Readonly<
     },
   },
   'several-containers': {
-    reads: { exporter: all('/conf', '644:2000'), nginx: all('/etc/nginx/conf.d', '644:2000'), log: [] },
+    reads: {
+      exporter: all('/conf', '644:2000'),
+      nginx: all('/etc/nginx/conf.d', '644:2000'),
+      log: [],
+    },
   },
   'init-container': { reads: { check: all('/etc/nginx/conf.d'), nginx: all('/etc/nginx/conf.d') } },
   'own-native-sidecar': { reads: { proxy: all('/etc/nginx/conf.d'), app: [] } },
   'http-of-root': { reads: { app: all('/etc/app', '400') } },
   'other-user': { reads: { app: all('/etc/app'), exporter: all('/conf') } },
-  'same-name': { reads: { app: ['/etc/conf/app.conf 644 app.conf', '/etc/tls/password 644 password'] } },
+  'same-name': {
+    reads: { app: ['/etc/conf/app.conf 644 app.conf', '/etc/tls/password 644 password'] },
+  },
   'shown-twice': { reads: { app: [...all('/etc/whole'), '/etc/part/app.conf 644 default.conf'] } },
   'nested-mount': {
     reads: {
-      nginx: [...all('/etc/nginx/conf.d'), '/etc/nginx/conf.d/tls/tls.crt 644 tls.crt', '/etc/nginx/conf.d/tls/tls.key 644 tls.key'],
+      nginx: [
+        ...all('/etc/nginx/conf.d'),
+        '/etc/nginx/conf.d/tls/tls.crt 644 tls.crt',
+        '/etc/nginx/conf.d/tls/tls.key 644 tls.key',
+      ],
     },
   },
   absent: { reads: { app: all('/etc/app') }, comes: { app: ['/etc/extra/key 644 key'] } },
@@ -77,12 +100,18 @@ function all(folder: string, mode = '644'): readonly string[] {
 }
 
 before(() =>
-  assert.equal(readFileSync('/proc/sys/fs/protected_symlinks', 'utf8').trim(), '1', 'the node is one as distributions ship them'),
+  assert.equal(
+    readFileSync('/proc/sys/fs/protected_symlinks', 'utf8').trim(),
+    '1',
+    'the node is one as distributions ship them',
+  ),
 );
 
 const GOLDEN = shapes().filter(({ name }) => name in SHAPES);
 
-describe('an app reads what it would read without us, before and after an edit', { concurrency: 2 }, () => {
+describe('an app reads what it would read without us, before and after an edit', {
+  concurrency: 2,
+}, () => {
   for (const shape of GOLDEN)
     story(`${shape.name}: ${shape.why}`, async ({ namespace, cluster }) => {
       const { reads = {}, comes = {}, alone = [], isRestricted = false } = SHAPES[shape.name] ?? {};
@@ -92,22 +121,46 @@ describe('an app reads what it would read without us, before and after an edit',
       await adopt(cluster, namespace, shape.policy.spec);
       const pair = await makePair(cluster, namespace, shape.name, pod);
 
-      for (const [container, lines] of Object.entries(reads)) await bothShow(cluster, pair, 'v1', container, lines, alone);
+      for (const [container, lines] of Object.entries(reads))
+        await bothShow(cluster, pair, 'v1', container, lines, alone);
       await edit(namespace, 'v2');
       for (const [container, lines] of Object.entries(reads))
-        if (!readsOnce(pod, container)) await bothShow(cluster, pair, 'v2', container, [...lines, ...(comes[container] ?? [])], alone);
+        if (!readsOnce(pod, container))
+          await bothShow(
+            cluster,
+            pair,
+            'v2',
+            container,
+            [...lines, ...(comes[container] ?? [])],
+            alone,
+          );
       const told = toldIn(shape);
-      if (told !== null) await until(`${told} of ${shape.name} is told`, () => linesOf(pair.ours, told).includes('told'), BUSY_MS);
+      if (told !== null)
+        await until(
+          `${told} of ${shape.name} is told`,
+          () => linesOf(pair.ours, told).includes('told'),
+          BUSY_MS,
+        );
     });
 });
 
 /** Ours, and its twin, which is nobody's pod: the kubelet fills its volumes. */
 type Pair = { readonly ours: Pod; readonly kubelets: Pod };
 
-async function makePair(cluster: Cluster, namespace: string, name: string, pod: ReturnType<typeof runnable>): Promise<Pair> {
-  const make = (body: object, query = {}) => cluster.kube.create<Pod>(`/api/v1/namespaces/${namespace}/pods`, body, { query });
+async function makePair(
+  cluster: Cluster,
+  namespace: string,
+  name: string,
+  pod: ReturnType<typeof runnable>,
+): Promise<Pair> {
+  const make = (body: object, query = {}) =>
+    cluster.kube.create<Pod>(`/api/v1/namespaces/${namespace}/pods`, body, { query });
   const asking = asked(pod, name);
-  await until(`pods of ${namespace} are injected`, async () => hasSidecar(await make(asking, { dryRun: 'All' })), BUSY_MS);
+  await until(
+    `pods of ${namespace} are injected`,
+    async () => hasSidecar(await make(asking, { dryRun: 'All' })),
+    BUSY_MS,
+  );
   const pair = { ours: await make(asking), kubelets: await make(twin(pod, `${name}-twin`)) };
   assert.deepEqual([hasSidecar(pair.ours), hasSidecar(pair.kubelets)], [true, false]);
   return pair;
@@ -123,9 +176,15 @@ async function bothShow(
   alone: readonly string[],
 ): Promise<void> {
   const withAlone = (of: string) =>
-    [...lines.map((line) => `${line} of ${version}`), ...alone.map((line) => `${line} of ${of}`)].toSorted();
+    [
+      ...lines.map((line) => `${line} of ${version}`),
+      ...alone.map((line) => `${line} of ${of}`),
+    ].toSorted();
   const expected = { ours: withAlone(version).map(withoutGroup), kubelets: withAlone('v1') };
-  const shown = () => ({ ours: seenBy(ours, container)?.map(withoutGroup) ?? null, kubelets: seenBy(kubelets, container) });
+  const shown = () => ({
+    ours: seenBy(ours, container)?.map(withoutGroup) ?? null,
+    kubelets: seenBy(kubelets, container),
+  });
   const areShown = () => isDeepStrictEqual(shown(), expected);
   let changeAt = 0;
   const look = async () => {
@@ -133,7 +192,11 @@ async function bothShow(
     // Changed before it has started, it would be put off.
     if (shown().kubelets !== null && performance.now() >= changeAt) {
       changeAt = performance.now() + CHANGE_EVERY_MS;
-      await cluster.kube.patch(pathOf(kubelets), { metadata: { annotations: { look: randomUUID() } } }, 'merge');
+      await cluster.kube.patch(
+        pathOf(kubelets),
+        { metadata: { annotations: { look: randomUUID() } } },
+        'merge',
+      );
     }
     await sleep(500);
     return areShown();
@@ -151,18 +214,37 @@ function pathOf({ metadata: { namespace, name } }: Pod): string {
   return `/api/v1/namespaces/${namespace}/pods/${name}`;
 }
 
-async function makeNamespace(cluster: Cluster, namespace: string, isRestricted: boolean): Promise<void> {
+async function makeNamespace(
+  cluster: Cluster,
+  namespace: string,
+  isRestricted: boolean,
+): Promise<void> {
   await kubectl(['delete', 'namespace', namespace, '--ignore-not-found', '--timeout=120s']);
-  const labels = { 'pod-security.kubernetes.io/enforce': isRestricted ? 'restricted' : 'privileged' };
-  await cluster.kube.create('/api/v1/namespaces', { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace, labels } });
+  const labels = {
+    'pod-security.kubernetes.io/enforce': isRestricted ? 'restricted' : 'privileged',
+  };
+  await cluster.kube.create('/api/v1/namespaces', {
+    apiVersion: 'v1',
+    kind: 'Namespace',
+    metadata: { name: namespace, labels },
+  });
   await podsAreLetIn(namespace);
 }
 
 /** What the shapes show. The Secret web-extra comes with the edit. */
 async function edit(namespace: string, version: string): Promise<void> {
-  const data = (...keys: readonly string[]) => Object.fromEntries(keys.map((key) => [key, `${key} of ${version}`]));
-  const configMap = (name: string, ...keys: readonly string[]) => ({ kind: 'ConfigMap', metadata: { name }, data: data(...keys) });
-  const secret = (name: string, ...keys: readonly string[]) => ({ kind: 'Secret', metadata: { name }, stringData: data(...keys) });
+  const data = (...keys: readonly string[]) =>
+    Object.fromEntries(keys.map((key) => [key, `${key} of ${version}`]));
+  const configMap = (name: string, ...keys: readonly string[]) => ({
+    kind: 'ConfigMap',
+    metadata: { name },
+    data: data(...keys),
+  });
+  const secret = (name: string, ...keys: readonly string[]) => ({
+    kind: 'Secret',
+    metadata: { name },
+    stringData: data(...keys),
+  });
   const items = [
     configMap('web-config', 'default.conf', 'mime.types', 'run.sh'),
     secret('web-tls', 'tls.crt', 'tls.key'),
@@ -170,18 +252,33 @@ async function edit(namespace: string, version: string): Promise<void> {
     secret('web', 'password'),
     ...(version === 'v1' ? [] : [secret('web-extra', 'key')]),
   ].map((item) => ({ apiVersion: 'v1', ...item }));
-  await kubectl(['apply', '-n', namespace, '-f', '-'], JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
+  await kubectl(
+    ['apply', '-n', namespace, '-f', '-'],
+    JSON.stringify({ apiVersion: 'v1', kind: 'List', items }),
+  );
 }
 
-async function adopt(cluster: Cluster, namespace: string, spec: ReloadPolicy['spec']): Promise<void> {
+async function adopt(
+  cluster: Cluster,
+  namespace: string,
+  spec: ReloadPolicy['spec'],
+): Promise<void> {
   const policies = `/apis/fleetreload.dev/v1alpha1/namespaces/${namespace}/reloadpolicies`;
-  await cluster.kube.create(policies, { apiVersion: 'fleetreload.dev/v1alpha1', kind: 'ReloadPolicy', metadata: { name: 'web' }, spec });
-  const isAdopted = async () => (await cluster.kube.get<ReloadPolicy>(`${policies}/web`))?.status?.stableRevision !== undefined;
+  await cluster.kube.create(policies, {
+    apiVersion: 'fleetreload.dev/v1alpha1',
+    kind: 'ReloadPolicy',
+    metadata: { name: 'web' },
+    spec,
+  });
+  const isAdopted = async () =>
+    (await cluster.kube.get<ReloadPolicy>(`${policies}/web`))?.status?.stableRevision !== undefined;
   await until(`the sources of ${namespace} are adopted`, isAdopted, BUSY_MS);
 }
 
 function hasSidecar(pod: object): boolean {
-  const { spec } = pod as { readonly spec: { readonly initContainers?: readonly { readonly name: string }[] } };
+  const { spec } = pod as {
+    readonly spec: { readonly initContainers?: readonly { readonly name: string }[] };
+  };
   return (spec.initContainers ?? []).some(({ name }) => name === 'fleet-reload');
 }
 

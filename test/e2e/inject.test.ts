@@ -4,7 +4,14 @@ import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import type { Pod } from '../support/containers.ts';
 import { each, since } from '../support/fleet.ts';
-import { aPod, CONFIGURATION, hasSidecar, injectedFleet, isInjected, messageOf } from '../support/injected-pods.ts';
+import {
+  aPod,
+  CONFIGURATION,
+  hasSidecar,
+  injectedFleet,
+  isInjected,
+  messageOf,
+} from '../support/injected-pods.ts';
 import { kubectl } from '../support/kubectl.ts';
 import { page } from '../support/nginx-fleet.ts';
 import { SYSTEM } from '../support/operator.ts';
@@ -17,21 +24,27 @@ const withoutPods = storiesOf(injectedFleet(0));
 const withOnePod = storiesOf(injectedFleet(1));
 const withTwoPods = storiesOf(injectedFleet(2));
 
-withTwoPods('a Deployment that mounts its ConfigMap is injected: its pods boot on the files, and a rollout reaches them', async (fleet) => {
-  for (const pod of fleet.pods()) assert.ok(hasSidecar(pod), pod.metadata.name);
-  await fleet.serves('v1');
-  const old = fleet.told();
-  const reload = await fleet.rollOut(page('v2'));
-  assert.equal(reload.status?.outcome, 'Succeeded');
-  await fleet.serves('v2');
-  assert.deepEqual(since(old, fleet.told()), each(old, 1));
-});
+withTwoPods(
+  'a Deployment that mounts its ConfigMap is injected: its pods boot on the files, and a rollout reaches them',
+  async (fleet) => {
+    for (const pod of fleet.pods()) assert.ok(hasSidecar(pod), pod.metadata.name);
+    await fleet.serves('v1');
+    const old = fleet.told();
+    const reload = await fleet.rollOut(page('v2'));
+    assert.equal(reload.status?.outcome, 'Succeeded');
+    await fleet.serves('v2');
+    assert.deepEqual(since(old, fleet.told()), each(old, 1));
+  },
+);
 
 withOnePod(
   'what cannot be injected runs as it is: its maker is warned, one Event says why, and the policy names who is left alone',
   async (fleet) => {
     const old = fleet.told();
-    const warned = await complaintsOf(['apply', '-n', fleet.namespace, '-f', '-'], aPod('odd-0', BY_SUB_PATH));
+    const warned = await complaintsOf(
+      ['apply', '-n', fleet.namespace, '-f', '-'],
+      aPod('odd-0', BY_SUB_PATH),
+    );
     assert.match(warned, /^Warning: fleet-reload leaves this pod as it is: .*subPath/m);
     await kubectl(['apply', '-n', fleet.namespace, '-f', '-'], aPod('odd-1', BY_SUB_PATH));
 
@@ -40,10 +53,16 @@ withOnePod(
       (it) => it.pods?.total === 3 && it.pods.managed === 1 && it.pods.connected === 1,
     );
     assert.equal(pods?.connected, 1);
-    assert.match(messageOf(fleet), /2 of 3 pods take no part \(odd-0, odd-1\): container nginx mounts volume web-config with subPath /);
+    assert.match(
+      messageOf(fleet),
+      /2 of 3 pods take no part \(odd-0, odd-1\): container nginx mounts volume web-config with subPath /,
+    );
     for (const name of ['odd-0', 'odd-1']) assert.equal(hasSidecar(fleet.pod(name)), false);
-    await until('they run', () => ['odd-0', 'odd-1'].every((name) => fleet.pod(name).status?.podIP !== undefined));
-    const refusals = async () => (await fleet.events()).filter(({ reason }) => reason === 'InjectionRefused');
+    await until('they run', () =>
+      ['odd-0', 'odd-1'].every((name) => fleet.pod(name).status?.podIP !== undefined),
+    );
+    const refusals = async () =>
+      (await fleet.events()).filter(({ reason }) => reason === 'InjectionRefused');
     // Said of pods that there are: the operator looks a moment later.
     await until('an Event says so', async () => (await refusals()).length > 0);
     const events = await refusals();
@@ -57,22 +76,42 @@ withOnePod(
   },
 );
 
-withoutPods('a pod that asks for injection and that no policy selects: its maker is told', async ({ namespace }) => {
-  const stranger = JSON.stringify({ ...JSON.parse(aPod('stranger')), metadata: { name: 'stranger', labels: { app: 'other', ...INJECT } } });
-  const warned = await complaintsOf(['create', '-n', namespace, '--dry-run=server', '-f', '-'], stranger);
-  assert.match(warned, /^Warning: fleet-reload leaves this pod as it is: no ReloadPolicy selects the pod$/m);
-});
+withoutPods(
+  'a pod that asks for injection and that no policy selects: its maker is told',
+  async ({ namespace }) => {
+    const stranger = JSON.stringify({
+      ...JSON.parse(aPod('stranger')),
+      metadata: { name: 'stranger', labels: { app: 'other', ...INJECT } },
+    });
+    const warned = await complaintsOf(
+      ['create', '-n', namespace, '--dry-run=server', '-f', '-'],
+      stranger,
+    );
+    assert.match(
+      warned,
+      /^Warning: fleet-reload leaves this pod as it is: no ReloadPolicy selects the pod$/m,
+    );
+  },
+);
 
 withoutPods(
   'a pod that is made right behind its policy is injected, whichever replica is asked',
   async ({ namespace, cluster: { kube } }) => {
-    const [pod, policies] = [JSON.parse(aPod('quick')), `/apis/fleetreload.dev/v1alpha1/namespaces/${namespace}/reloadpolicies`];
+    const [pod, policies] = [
+      JSON.parse(aPod('quick')),
+      `/apis/fleetreload.dev/v1alpha1/namespaces/${namespace}/reloadpolicies`,
+    ];
     const web = await kube.get<{ readonly spec: object }>(`${policies}/web`);
     for (let i = 0; i < 20; i++) {
       const labels = { app: `quick-${i}`, ...INJECT };
       const metadata = { name: `quick-${i}`, namespace };
       const spec = { ...web?.spec, targets: { selector: { matchLabels: { app: labels.app } } } };
-      await kube.create(policies, { apiVersion: 'fleetreload.dev/v1alpha1', kind: 'ReloadPolicy', metadata, spec });
+      await kube.create(policies, {
+        apiVersion: 'fleetreload.dev/v1alpha1',
+        kind: 'ReloadPolicy',
+        metadata,
+        spec,
+      });
       const made = await kube.create<Pod>(
         `/api/v1/namespaces/${namespace}/pods`,
         { ...pod, metadata: { name: 'quick', labels } },
@@ -93,7 +132,8 @@ withoutPods(
     const serves = (name: string, text: string) =>
       until(
         `${name} serves ${text}`,
-        async () => addressOf(name) !== undefined && (await ask(`http://${addressOf(name)}:8080/`)) === text,
+        async () =>
+          addressOf(name) !== undefined && (await ask(`http://${addressOf(name)}:8080/`)) === text,
         120_000,
       );
     const make = async (name: string, keys: number) => {
@@ -103,14 +143,23 @@ withoutPods(
         'apis/fleetreload.dev/v1alpha1/namespaces/%/reloadpolicies',
         'api/v1/namespaces/%/pods',
       ];
-      for (const [i, path] of paths.entries()) await cluster.kube.create(`/${path.replace('%', namespace)}`, made[i] as object);
+      for (const [i, path] of paths.entries())
+        await cluster.kube.create(`/${path.replace('%', namespace)}`, made[i] as object);
     };
 
     await make('many', 5_000);
     await serves('many', '5000 v1');
     assert.ok(hasSidecar(pods.get(`${namespace}/many`) ?? {}));
     await until('it is a pod', () => status('many').pods?.connected === 1, 60_000);
-    await kubectl(['patch', '-n', namespace, 'configmap/many', '--type=merge', '-p', JSON.stringify({ data: { 'answer-0.json': 'v2' } })]);
+    await kubectl([
+      'patch',
+      '-n',
+      namespace,
+      'configmap/many',
+      '--type=merge',
+      '-p',
+      JSON.stringify({ data: { 'answer-0.json': 'v2' } }),
+    ]);
     await serves('many', '5000 v2');
     await until('the rollout has ended', () => status('many').outcome === 'Succeeded', 60_000);
 
@@ -125,11 +174,16 @@ withoutPods(
 );
 
 withoutPods('a dry run is answered as it would be, and leaves nothing behind', async (fleet) => {
-  await until('the adoption has its Event', async () => (await fleet.events()).some(({ reason }) => reason === 'Adopted'));
+  await until('the adoption has its Event', async () =>
+    (await fleet.events()).some(({ reason }) => reason === 'Adopted'),
+  );
   const before = await fleet.events();
   assert.ok(await isInjected(fleet));
   const odd = aPod('odd-2', BY_SUB_PATH);
-  assert.match(await complaintsOf(['create', '-n', fleet.namespace, '--dry-run=server', '-f', '-'], odd), /^Warning: .*subPath/m);
+  assert.match(
+    await complaintsOf(['create', '-n', fleet.namespace, '--dry-run=server', '-f', '-'], odd),
+    /^Warning: .*subPath/m,
+  );
   assert.deepEqual(await fleet.events(), before);
 });
 
@@ -142,7 +196,10 @@ story('the operator may write to no other webhook configuration', async () => {
     );
   assert.equal(await can(`${CONFIGURATION}/fleet-reload`), true);
   assert.equal(await can(`${CONFIGURATION}/other`), false);
-  assert.equal(await can('validatingwebhookconfigurations.admissionregistration.k8s.io/fleet-reload'), false);
+  assert.equal(
+    await can('validatingwebhookconfigurations.admissionregistration.k8s.io/fleet-reload'),
+    false,
+  );
 });
 
 const BY_SUB_PATH = { mountPath: '/etc/nginx/conf.d/default.conf', subPathExpr: 'default.conf' };
@@ -150,7 +207,12 @@ const BY_SUB_PATH = { mountPath: '/etc/nginx/conf.d/default.conf', subPathExpr: 
 /** 1 MiB, the most that an object may have. */
 function manyKeys(name: string, keys: number): object {
   const each = Math.floor(2 ** 20 / keys);
-  const data = Object.fromEntries(Array.from({ length: keys }, (_, i) => [`answer-${i}.json`, i === 0 ? 'v1' : `${i}`.padEnd(each)]));
+  const data = Object.fromEntries(
+    Array.from({ length: keys }, (_, i) => [
+      `answer-${i}.json`,
+      i === 0 ? 'v1' : `${i}`.padEnd(each),
+    ]),
+  );
   return { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data };
 }
 

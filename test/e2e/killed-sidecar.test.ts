@@ -9,13 +9,18 @@ import { until } from '../support/until.ts';
 
 // A Secret: hygiene.test.ts looks for words of it afterwards.
 const WAVES = '[{ upTo: 1, bake: 2s }, { upTo: 100%, bake: 1s }]';
-const story = storiesOf(appFleet({ replicas: 2, waves: WAVES, maxUnavailable: 1, reloadMs: 1000, source: 'Secret' }));
+const story = storiesOf(
+  appFleet({ replicas: 2, waves: WAVES, maxUnavailable: 1, reloadMs: 1000, source: 'Secret' }),
+);
 
-story('the sidecar of the canary is killed while the app reloads: at most one effect, and the rollout ends right', async (fleet) => {
-  const start = await atRest(fleet);
-  killSidecar(fleet, await canaryIsTold(fleet, start, 'v2'));
-  await succeeds(fleet, start, 'v2');
-});
+story(
+  'the sidecar of the canary is killed while the app reloads: at most one effect, and the rollout ends right',
+  async (fleet) => {
+    const start = await atRest(fleet);
+    killSidecar(fleet, await canaryIsTold(fleet, start, 'v2'));
+    await succeeds(fleet, start, 'v2');
+  },
+);
 
 story('an idle sidecar is killed: the app is told nothing', async (fleet) => {
   await fleet.rollOut(appConfig('v2'));

@@ -4,7 +4,9 @@ import assert from 'node:assert/strict';
 import { badPage, nginxFleet } from '../support/nginx-fleet.ts';
 import { storiesOf } from '../support/story.ts';
 
-const story = storiesOf(nginxFleet({ replicas: 1, waves: [{ upTo: '100%', bake: '1s' }], maxUnavailable: 1 }));
+const story = storiesOf(
+  nginxFleet({ replicas: 1, waves: [{ upTo: '100%', bake: '1s' }], maxUnavailable: 1 }),
+);
 
 story("the reason of a refused edit has nginx's own words", async (fleet) => {
   const { status } = await fleet.rollOut(badPage('v2'));

@@ -22,7 +22,12 @@ const QUICK = {
   ],
 };
 
-const configOf = (name: string, version: string) => ({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data: { version } });
+const configOf = (name: string, version: string) => ({
+  apiVersion: 'v1',
+  kind: 'ConfigMap',
+  metadata: { name },
+  data: { version },
+});
 const READINESS = { tcpSocket: { port: 8080 }, periodSeconds: 1 };
 /** The app ends at once on the version `bad`. */
 const containerOf = (name: string) => ({
@@ -34,12 +39,20 @@ const containerOf = (name: string) => ({
   resources: SOME_CPU,
   securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: ['ALL'] } },
 });
-const POD_SECURITY = { runAsNonRoot: true, runAsUser: 65532, seccompProfile: { type: 'RuntimeDefault' } };
+const POD_SECURITY = {
+  runAsNonRoot: true,
+  runAsUser: 65532,
+  seccompProfile: { type: 'RuntimeDefault' },
+};
 
 /** All workloads have the same labels, so only their kind and name tell their pods apart. */
 function workloadOf(name: string, { kind = 'Deployment', replicas = 2, annotations = {} } = {}) {
   const labels = { app: 'shop' };
-  const spec = { terminationGracePeriodSeconds: 0, securityContext: POD_SECURITY, containers: [containerOf(name)] };
+  const spec = {
+    terminationGracePeriodSeconds: 0,
+    securityContext: POD_SECURITY,
+    containers: [containerOf(name)],
+  };
   return {
     apiVersion: 'apps/v1',
     kind,
@@ -53,23 +66,34 @@ async function createShop({ namespace, cluster, t }: Stage, classSpec: object = 
   await makeAnew(namespace);
   const run = (...args: readonly string[]) => kubectl([...args, '-n', namespace]);
   const apply = (...items: readonly object[]) =>
-    kubectl(['apply', '-n', namespace, '-f', '-'], JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
-  const setClass = (spec: object) => apply({ apiVersion: API, kind: 'ReloadClass', metadata: { name: namespace }, spec });
+    kubectl(
+      ['apply', '-n', namespace, '-f', '-'],
+      JSON.stringify({ apiVersion: 'v1', kind: 'List', items }),
+    );
+  const setClass = (spec: object) =>
+    apply({ apiVersion: API, kind: 'ReloadClass', metadata: { name: namespace }, spec });
   await setClass(classSpec);
   t.after(() => kubectl(['delete', 'reloadclass', namespace, '--ignore-not-found']));
   await run('annotate', 'namespace', namespace, `fleetreload.dev/class=${namespace}`);
   const seen = new Map<string, Pod>();
-  const allPods = await cluster.follow<Pod>(`/api/v1/namespaces/${namespace}/pods`, (pod) => seen.set(pod.metadata.uid, pod));
-  const policies = await cluster.follow<ReloadPolicy>(`/apis/${API}/namespaces/${namespace}/reloadpolicies`);
-  const pods = () => allPods.list().filter(({ metadata }) => metadata.deletionTimestamp === undefined);
-  const status = (policy = 'deployment-web') => policies.get(`${namespace}/${policy}`)?.status ?? {};
+  const allPods = await cluster.follow<Pod>(`/api/v1/namespaces/${namespace}/pods`, (pod) =>
+    seen.set(pod.metadata.uid, pod),
+  );
+  const policies = await cluster.follow<ReloadPolicy>(
+    `/apis/${API}/namespaces/${namespace}/reloadpolicies`,
+  );
+  const pods = () =>
+    allPods.list().filter(({ metadata }) => metadata.deletionTimestamp === undefined);
+  const status = (policy = 'deployment-web') =>
+    policies.get(`${namespace}/${policy}`)?.status ?? {};
   const names = () =>
     policies
       .list()
       .map(({ metadata }) => metadata.name)
       .toSorted()
       .join();
-  const wait = (what: string, holds: () => boolean | Promise<boolean>) => until(what, holds, 180_000);
+  const wait = (what: string, holds: () => boolean | Promise<boolean>) =>
+    until(what, holds, 180_000);
   return {
     run,
     apply,
@@ -78,15 +102,27 @@ async function createShop({ namespace, cluster, t }: Stage, classSpec: object = 
     pods,
     status,
     wait,
-    protect: (value = '=true') => run('label', 'namespace', namespace, `fleetreload.dev/protect${value}`),
-    hasPolicies: (expected: string) => wait(`the policies are ${expected || 'gone'}`, () => names() === expected),
-    isWhole: (count: number) => wait(`${count} pods are Ready`, () => pods().length === count && pods().every(isReady)),
+    protect: (value = '=true') =>
+      run('label', 'namespace', namespace, `fleetreload.dev/protect${value}`),
+    hasPolicies: (expected: string) =>
+      wait(`the policies are ${expected || 'gone'}`, () => names() === expected),
+    isWhole: (count: number) =>
+      wait(`${count} pods are Ready`, () => pods().length === count && pods().every(isReady)),
     /** The value that each pod started with. */
     versions: async () =>
       (
         await Promise.all(
           pods().map(({ metadata }) =>
-            kubectl(['exec', '-n', namespace, metadata.name, '--', 'sh', '-c', 'echo $version']).catch(() => '?'),
+            kubectl([
+              'exec',
+              '-n',
+              namespace,
+              metadata.name,
+              '--',
+              'sh',
+              '-c',
+              'echo $version',
+            ]).catch(() => '?'),
           ),
         )
       )
@@ -109,101 +145,149 @@ function isPinned({ metadata }: Pod): boolean {
   return metadata.annotations?.['fleetreload.dev/revision'] !== undefined;
 }
 
-story('two commands protect ten services, among them a chart of helm create, and a bad edit stops at one pod', async (stage) => {
-  const { namespace, t } = stage;
-  const shop = await createShop(stage);
-  const folder = mkdtempSync(join(tmpdir(), 'chart-'));
-  t.after(() => rmSync(folder, { recursive: true }));
-  await onCluster('helm', 'create', join(folder, 'web'));
-  const { securityContext } = containerOf('web');
-  const values = {
-    replicaCount: 2,
-    image: { repository: 'localhost/busybox', tag: '1' },
-    podSecurityContext: POD_SECURITY,
-    securityContext,
-    livenessProbe: null,
-    readinessProbe: { ...READINESS, httpGet: null },
-    resources: SOME_CPU,
-    volumes: [{ name: 'config', configMap: { name: 'web' } }],
-    volumeMounts: [{ name: 'config', mountPath: '/config' }],
-  };
-  writeFileSync(join(folder, 'values.json'), JSON.stringify(values));
-  const chart = await onCluster('helm', 'template', 'web', join(folder, 'web'), '--skip-tests', '-f', join(folder, 'values.json'));
-  // The chart has no value for the command.
-  const command = `          command: [sh, -c, 'trap exit TERM; grep -q bad /config/version && exit 1; httpd -f -p 8080 & wait']\n          imagePullPolicy:`;
-  const others = Array.from({ length: 9 }, (_, i) => `app-${i}`);
-  await shop.apply(configOf('web', '1'), ...others.flatMap((name) => [configOf(name, '1'), workloadOf(name, { replicas: 1 })]));
-  await kubectl(
-    ['apply', '-n', namespace, '-f', '-'],
-    chart.replace('          imagePullPolicy:', () => command),
-  );
-  await shop.isWhole(11);
-  const table = async () => (await plugin(['status', '-n', namespace])).stdout;
-  const metric = async () =>
-    (await stage.operator.metrics())
-      .split('\n')
-      .filter((line) => line.startsWith(`unprotected_workloads{namespace="${namespace}"`))
-      .join();
-  assert.equal((await table()).match(/ 0\/[12] .* no policy: kubectl label /g)?.length, 10);
-  assert.match((await plugin(['doctor', '-n', namespace])).stdout, /✗ each workload .*: deployment\/app-0 and 9 more have none/);
-  assert.match(await metric(), /reason="NoPolicy"} 10$/);
+story(
+  'two commands protect ten services, among them a chart of helm create, and a bad edit stops at one pod',
+  async (stage) => {
+    const { namespace, t } = stage;
+    const shop = await createShop(stage);
+    const folder = mkdtempSync(join(tmpdir(), 'chart-'));
+    t.after(() => rmSync(folder, { recursive: true }));
+    await onCluster('helm', 'create', join(folder, 'web'));
+    const { securityContext } = containerOf('web');
+    const values = {
+      replicaCount: 2,
+      image: { repository: 'localhost/busybox', tag: '1' },
+      podSecurityContext: POD_SECURITY,
+      securityContext,
+      livenessProbe: null,
+      readinessProbe: { ...READINESS, httpGet: null },
+      resources: SOME_CPU,
+      volumes: [{ name: 'config', configMap: { name: 'web' } }],
+      volumeMounts: [{ name: 'config', mountPath: '/config' }],
+    };
+    writeFileSync(join(folder, 'values.json'), JSON.stringify(values));
+    const chart = await onCluster(
+      'helm',
+      'template',
+      'web',
+      join(folder, 'web'),
+      '--skip-tests',
+      '-f',
+      join(folder, 'values.json'),
+    );
+    // The chart has no value for the command.
+    const command = `          command: [sh, -c, 'trap exit TERM; grep -q bad /config/version && exit 1; httpd -f -p 8080 & wait']\n          imagePullPolicy:`;
+    const others = Array.from({ length: 9 }, (_, i) => `app-${i}`);
+    await shop.apply(
+      configOf('web', '1'),
+      ...others.flatMap((name) => [configOf(name, '1'), workloadOf(name, { replicas: 1 })]),
+    );
+    await kubectl(
+      ['apply', '-n', namespace, '-f', '-'],
+      chart.replace('          imagePullPolicy:', () => command),
+    );
+    await shop.isWhole(11);
+    const table = async () => (await plugin(['status', '-n', namespace])).stdout;
+    const metric = async () =>
+      (await stage.operator.metrics())
+        .split('\n')
+        .filter((line) => line.startsWith(`unprotected_workloads{namespace="${namespace}"`))
+        .join();
+    assert.equal((await table()).match(/ 0\/[12] .* no policy: kubectl label /g)?.length, 10);
+    assert.match(
+      (await plugin(['doctor', '-n', namespace])).stdout,
+      /✗ each workload .*: deployment\/app-0 and 9 more have none/,
+    );
+    assert.match(await metric(), /reason="NoPolicy"} 10$/);
 
-  await shop.protect();
-  await shop.hasPolicies([...others, 'web'].map((name) => `deployment-${name}`).join());
-  await shop.wait('all have a stable revision', () => [...others, 'web'].every((name) => shop.status(`deployment-${name}`).stableRevision));
-  assert.equal(shop.seen.size, 11, 'the label restarts no pod');
-  assert.match(await table(), /deployment\/web +deployment-web +0\/2 .* kubectl reload pin deployment-web /);
+    await shop.protect();
+    await shop.hasPolicies([...others, 'web'].map((name) => `deployment-${name}`).join());
+    await shop.wait('all have a stable revision', () =>
+      [...others, 'web'].every((name) => shop.status(`deployment-${name}`).stableRevision),
+    );
+    assert.equal(shop.seen.size, 11, 'the label restarts no pod');
+    assert.match(
+      await table(),
+      /deployment\/web +deployment-web +0\/2 .* kubectl reload pin deployment-web /,
+    );
 
-  assert.equal((await plugin(['pin', '--all', '-n', namespace], { maxMs: 400_000 })).status, 0);
-  await shop.isWhole(11);
-  assert.ok(shop.pods().every(isPinned));
-  assert.equal(shop.seen.size, 22, 'each pod was replaced once');
-  await shop.wait('the metric shows no gap', async () => (await metric()) === '');
-  assert.equal((await table()).match(/ (\d)\/\1 +readiness, errors in logs +-$/gm)?.length, 10);
+    assert.equal((await plugin(['pin', '--all', '-n', namespace], { maxMs: 400_000 })).status, 0);
+    await shop.isWhole(11);
+    assert.ok(shop.pods().every(isPinned));
+    assert.equal(shop.seen.size, 22, 'each pod was replaced once');
+    await shop.wait('the metric shows no gap', async () => (await metric()) === '');
+    assert.equal((await table()).match(/ (\d)\/\1 +readiness, errors in logs +-$/gm)?.length, 10);
 
-  await shop.apply(configOf('web', 'bad'));
-  await shop.wait('the edit is rolled back', () => shop.status().outcome === 'RolledBack');
-  await shop.isWhole(11);
-  const revisions = [...shop.seen.values()].map(({ metadata }) => metadata.annotations?.['fleetreload.dev/revision']);
-  assert.equal(revisions.filter((it) => it === shop.status().quarantined?.[0]?.revision).length, 1, 'one pod had the edit');
-  assert.match(await shop.run('describe', 'configmap/web'), /RolloutStarted .* Reload deployment-web-\d+: /);
-  assert.equal((await plugin(['pin', 'deployment-web', '-n', namespace, '--timeout=30s'])).status, 0, 'a refused edit holds up no pin');
-});
+    await shop.apply(configOf('web', 'bad'));
+    await shop.wait('the edit is rolled back', () => shop.status().outcome === 'RolledBack');
+    await shop.isWhole(11);
+    const revisions = [...shop.seen.values()].map(
+      ({ metadata }) => metadata.annotations?.['fleetreload.dev/revision'],
+    );
+    assert.equal(
+      revisions.filter((it) => it === shop.status().quarantined?.[0]?.revision).length,
+      1,
+      'one pod had the edit',
+    );
+    assert.match(
+      await shop.run('describe', 'configmap/web'),
+      /RolloutStarted .* Reload deployment-web-\d+: /,
+    );
+    assert.equal(
+      (await plugin(['pin', 'deployment-web', '-n', namespace, '--timeout=30s'])).status,
+      0,
+      'a refused edit holds up no pin',
+    );
+  },
+);
 
-story('the first pods of new workloads are pinned, and two kinds of one name get two policies', async (stage) => {
-  const shop = await createShop(stage);
-  await shop.protect();
-  const names = ['a', 'b', 'c', 'd'];
-  await shop.apply(
-    ...[...names, 'web', 'out'].map((name) => configOf(name, '1')),
-    ...names.map((name) => workloadOf(name, { replicas: 1 })),
-    workloadOf('web', { replicas: 1 }),
-    workloadOf('web', { replicas: 1, kind: 'StatefulSet' }),
-    workloadOf('out', { replicas: 1, annotations: { 'fleetreload.dev/protect': 'false' } }),
-  );
-  await shop.isWhole(7);
-  await shop.hasPolicies('deployment-a,deployment-b,deployment-c,deployment-d,deployment-web,statefulset-web');
-  const unpinned = shop.pods().flatMap((pod) => (isPinned(pod) ? [] : pod.metadata.name.split('-')[0]));
-  assert.deepEqual(unpinned, ['out']);
-});
+story(
+  'the first pods of new workloads are pinned, and two kinds of one name get two policies',
+  async (stage) => {
+    const shop = await createShop(stage);
+    await shop.protect();
+    const names = ['a', 'b', 'c', 'd'];
+    await shop.apply(
+      ...[...names, 'web', 'out'].map((name) => configOf(name, '1')),
+      ...names.map((name) => workloadOf(name, { replicas: 1 })),
+      workloadOf('web', { replicas: 1 }),
+      workloadOf('web', { replicas: 1, kind: 'StatefulSet' }),
+      workloadOf('out', { replicas: 1, annotations: { 'fleetreload.dev/protect': 'false' } }),
+    );
+    await shop.isWhole(7);
+    await shop.hasPolicies(
+      'deployment-a,deployment-b,deployment-c,deployment-d,deployment-web,statefulset-web',
+    );
+    const unpinned = shop
+      .pods()
+      .flatMap((pod) => (isPinned(pod) ? [] : pod.metadata.name.split('-')[0]));
+    assert.deepEqual(unpinned, ['out']);
+  },
+);
 
-story('an edit that waits is not lost when the label is removed, and no copy stays behind', async (stage) => {
-  const shop = await createProtectedWeb(stage);
-  await shop.setClass({ waves: [{ upTo: 1, bake: '1s', approval: 'Required' }, QUICK.waves[1]] });
-  await shop.apply(configOf('web', '2'));
-  await shop.wait('the edit waits', () => shop.status().phase === 'Paused');
-  await shop.protect('-');
-  await shop.wait(
-    'the leaving waits for an approval, too',
-    () => shop.status().reasons?.some(({ reason }) => reason === 'Leaving') === true,
-  );
-  assert.equal((await plugin(['approve', 'deployment-web', '-n', stage.namespace])).stderr, '');
-  await shop.hasPolicies('');
-  await shop.isWhole(2);
-  assert.equal(await shop.versions(), '2,2');
-  assert.ok(!shop.pods().some(isPinned));
-  assert.equal(await shop.run('get', 'configmaps', '-l', 'fleetreload.dev/kept', '-o', 'name'), '');
-});
+story(
+  'an edit that waits is not lost when the label is removed, and no copy stays behind',
+  async (stage) => {
+    const shop = await createProtectedWeb(stage);
+    await shop.setClass({ waves: [{ upTo: 1, bake: '1s', approval: 'Required' }, QUICK.waves[1]] });
+    await shop.apply(configOf('web', '2'));
+    await shop.wait('the edit waits', () => shop.status().phase === 'Paused');
+    await shop.protect('-');
+    await shop.wait(
+      'the leaving waits for an approval, too',
+      () => shop.status().reasons?.some(({ reason }) => reason === 'Leaving') === true,
+    );
+    assert.equal((await plugin(['approve', 'deployment-web', '-n', stage.namespace])).stderr, '');
+    await shop.hasPolicies('');
+    await shop.isWhole(2);
+    assert.equal(await shop.versions(), '2,2');
+    assert.ok(!shop.pods().some(isPinned));
+    assert.equal(
+      await shop.run('get', 'configmaps', '-l', 'fleetreload.dev/kept', '-o', 'name'),
+      '',
+    );
+  },
+);
 
 story('a refused edit reaches no more pods when the label is removed', async (stage) => {
   const shop = await createProtectedWeb(stage);
@@ -213,7 +297,12 @@ story('a refused edit reaches no more pods when the label is removed', async (st
   await shop.isWhole(2);
   const before = shop.seen.size;
   await shop.protect('-');
-  await shop.run('wait', 'rp/deployment-web', '--for=jsonpath={.status.observedGeneration}=2', '--timeout=60s');
+  await shop.run(
+    'wait',
+    'rp/deployment-web',
+    '--for=jsonpath={.status.observedGeneration}=2',
+    '--timeout=60s',
+  );
   assert.equal(await shop.versions(), '1,1');
   assert.equal(shop.seen.size, before);
   await shop.apply(configOf('web', '2'));
@@ -222,46 +311,76 @@ story('a refused edit reaches no more pods when the label is removed', async (st
   assert.equal(await shop.versions(), '2,2');
 });
 
-story('a policy that a person writes takes over without a restart, and the generated one comes back after it', async (stage) => {
-  const shop = await createProtectedWeb(stage);
-  const spec = { targets: { selector: { matchLabels: { app: 'shop' } } }, ...QUICK };
-  await shop.apply({ apiVersion: API, kind: 'ReloadPolicy', metadata: { name: 'mine' }, spec });
-  await shop.hasPolicies('mine');
-  await shop.wait('it is healthy', () => shop.status('mine').phase === 'Healthy');
-  assert.equal(shop.seen.size, 2);
-  // The edit falls between the two policies.
-  await Promise.all([shop.run('delete', 'rp/mine'), shop.apply(configOf('web', '2'))]);
-  await shop.hasPolicies('deployment-web');
-  await shop.wait('all pods have the edit', async () => (await shop.versions()) === '2,2');
-});
+story(
+  'a policy that a person writes takes over without a restart, and the generated one comes back after it',
+  async (stage) => {
+    const shop = await createProtectedWeb(stage);
+    const spec = { targets: { selector: { matchLabels: { app: 'shop' } } }, ...QUICK };
+    await shop.apply({ apiVersion: API, kind: 'ReloadPolicy', metadata: { name: 'mine' }, spec });
+    await shop.hasPolicies('mine');
+    await shop.wait('it is healthy', () => shop.status('mine').phase === 'Healthy');
+    assert.equal(shop.seen.size, 2);
+    // The edit falls between the two policies.
+    await Promise.all([shop.run('delete', 'rp/mine'), shop.apply(configOf('web', '2'))]);
+    await shop.hasPolicies('deployment-web');
+    await shop.wait('all pods have the edit', async () => (await shop.versions()) === '2,2');
+  },
+);
 
-story('a missing class holds edits, and a class that only observes sets the pods free', async (stage) => {
-  const shop = await createProtectedWeb(stage);
-  await shop.run('annotate', 'deployment/web', 'fleetreload.dev/class=typo');
-  await shop.wait('the policy says so', () => shop.status().message?.includes('there is no ReloadClass typo') === true);
-  await shop.apply(configOf('web', '2'));
-  const edited = await shop.run('get', 'configmap/web', '-o', 'jsonpath={.metadata.resourceVersion}');
-  await shop.wait('the edit is seen', () => shop.status().observedSources?.[0]?.resourceVersion === edited);
-  assert.equal(shop.status().phase, 'Paused');
-  assert.equal(await shop.versions(), '1,1');
-  await shop.run('annotate', 'deployment/web', 'fleetreload.dev/class-');
-  await shop.wait('all pods have the edit', async () => (await shop.versions()) === '2,2');
+story(
+  'a missing class holds edits, and a class that only observes sets the pods free',
+  async (stage) => {
+    const shop = await createProtectedWeb(stage);
+    await shop.run('annotate', 'deployment/web', 'fleetreload.dev/class=typo');
+    await shop.wait(
+      'the policy says so',
+      () => shop.status().message?.includes('there is no ReloadClass typo') === true,
+    );
+    await shop.apply(configOf('web', '2'));
+    const edited = await shop.run(
+      'get',
+      'configmap/web',
+      '-o',
+      'jsonpath={.metadata.resourceVersion}',
+    );
+    await shop.wait(
+      'the edit is seen',
+      () => shop.status().observedSources?.[0]?.resourceVersion === edited,
+    );
+    assert.equal(shop.status().phase, 'Paused');
+    assert.equal(await shop.versions(), '1,1');
+    await shop.run('annotate', 'deployment/web', 'fleetreload.dev/class-');
+    await shop.wait('all pods have the edit', async () => (await shop.versions()) === '2,2');
 
-  await shop.setClass({ ...QUICK, mode: 'Observe' });
-  await shop.wait('no pod is pinned', () => shop.pods().length === 2 && !shop.pods().some(isPinned));
-  await shop.wait(
-    'the policy observes',
-    async () => (await shop.run('get', 'rp', '-o', 'jsonpath={.items[*].metadata.generation}')) === '1',
-  );
-});
+    await shop.setClass({ ...QUICK, mode: 'Observe' });
+    await shop.wait(
+      'no pod is pinned',
+      () => shop.pods().length === 2 && !shop.pods().some(isPinned),
+    );
+    await shop.wait(
+      'the policy observes',
+      async () =>
+        (await shop.run('get', 'rp', '-o', 'jsonpath={.items[*].metadata.generation}')) === '1',
+    );
+  },
+);
 
-story('a workload takes its policy and its history with it, and a new one of that name starts on the new config', async (stage) => {
-  const shop = await createProtectedWeb(stage);
-  await shop.apply(configOf('web', '2'));
-  await shop.wait('the edit has succeeded', async () => shop.status().outcome === 'Succeeded' && (await shop.versions()) === '2,2');
-  await shop.run('delete', 'deployment/web');
-  await shop.wait('all is gone', async () => (await shop.run('get', 'rp,reloads,pods', '-o', 'name')) === '');
-  await shop.apply(configOf('web', '3'), workloadOf('web'));
-  await shop.isWhole(2);
-  assert.equal(await shop.versions(), '3,3');
-});
+story(
+  'a workload takes its policy and its history with it, and a new one of that name starts on the new config',
+  async (stage) => {
+    const shop = await createProtectedWeb(stage);
+    await shop.apply(configOf('web', '2'));
+    await shop.wait(
+      'the edit has succeeded',
+      async () => shop.status().outcome === 'Succeeded' && (await shop.versions()) === '2,2',
+    );
+    await shop.run('delete', 'deployment/web');
+    await shop.wait(
+      'all is gone',
+      async () => (await shop.run('get', 'rp,reloads,pods', '-o', 'name')) === '',
+    );
+    await shop.apply(configOf('web', '3'), workloadOf('web'));
+    await shop.isWhole(2);
+    assert.equal(await shop.versions(), '3,3');
+  },
+);

@@ -41,13 +41,23 @@ describe('pods of real charts start on each edit', { concurrency: 2 }, () => {
         const template = runnable(shape.pod);
         const apps = template.spec.containers.map(({ name }) => name);
         const reads = (version: string) =>
-          template.spec.containers.map((container) => readBy(container, template).map((source) => `${source}@${version}`));
+          template.spec.containers.map((container) =>
+            readBy(container, template).map((source) => `${source}@${version}`),
+          );
         assert.notDeepEqual(reads('v1').flat(), []);
         await makeAnew(namespace);
-        await kubectl(['label', 'namespace', namespace, 'fleetreload.dev/inject=true', ...MAY_BE_ROOT]);
+        await kubectl([
+          'label',
+          'namespace',
+          namespace,
+          'fleetreload.dev/inject=true',
+          ...MAY_BE_ROOT,
+        ]);
         await podsAreLetIn(namespace);
         const pods = await cluster.follow<Pod>(`/api/v1/namespaces/${namespace}/pods`);
-        const policies = await cluster.follow<ReloadPolicy>(`/apis/fleetreload.dev/v1alpha1/namespaces/${namespace}/reloadpolicies`);
+        const policies = await cluster.follow<ReloadPolicy>(
+          `/apis/fleetreload.dev/v1alpha1/namespaces/${namespace}/reloadpolicies`,
+        );
         const seen = () =>
           pods
             .list()
@@ -55,11 +65,20 @@ describe('pods of real charts start on each edit', { concurrency: 2 }, () => {
             .map((pod) => apps.map((app) => linesOf(pod, app)));
         const shows = async (version: string) => {
           const expected = Array(shape.kind === 'DaemonSet' ? 1 : REPLICAS).fill(reads(version));
-          await until(`all pods read ${version}`, () => isDeepStrictEqual(seen(), expected), BUSY_MS).catch(() => undefined);
+          await until(
+            `all pods read ${version}`,
+            () => isDeepStrictEqual(seen(), expected),
+            BUSY_MS,
+          ).catch(() => undefined);
           assert.deepEqual(seen(), expected);
         };
 
-        await apply(namespace, ...sourcesOf(shape.pod, 'v1'), POLICY, workloadOf(shape.kind, template));
+        await apply(
+          namespace,
+          ...sourcesOf(shape.pod, 'v1'),
+          POLICY,
+          workloadOf(shape.kind, template),
+        );
         await shows('v1');
         const isAdopted = () => policies.get(`${namespace}/web`)?.status?.phase === 'Healthy';
         await until('its config is adopted', isAdopted, BUSY_MS);
@@ -69,7 +88,9 @@ describe('pods of real charts start on each edit', { concurrency: 2 }, () => {
     );
 });
 
-type RunnablePod = PodTemplate & { readonly spec: { readonly terminationGracePeriodSeconds: number } };
+type RunnablePod = PodTemplate & {
+  readonly spec: { readonly terminationGracePeriodSeconds: number };
+};
 
 const POLICY = {
   apiVersion: 'fleetreload.dev/v1alpha1',
@@ -85,7 +106,10 @@ const POLICY = {
 };
 
 async function apply(namespace: string, ...items: readonly object[]): Promise<void> {
-  await kubectl(['apply', '-n', namespace, '-f', '-'], JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
+  await kubectl(
+    ['apply', '-n', namespace, '-f', '-'],
+    JSON.stringify({ apiVersion: 'v1', kind: 'List', items }),
+  );
 }
 
 /** The pod as it stands in its chart, but for its programs: each prints what it finds in its variables and files, and stays. */
@@ -105,7 +129,9 @@ function runnable({ spec }: PodTemplate): RunnablePod {
       terminationGracePeriodSeconds: 1,
       // An image whose user has no number is refused where the pod may not be root: these images say theirs.
       securityContext: { runAsUser: 65532, ...spec.securityContext },
-      ...(spec.initContainers && { initContainers: spec.initContainers.map((it) => reading(it, it.restartPolicy !== 'Always')) }),
+      ...(spec.initContainers && {
+        initContainers: spec.initContainers.map((it) => reading(it, it.restartPolicy !== 'Always')),
+      }),
       containers: spec.containers.map((it) => reading(it, false)),
       volumes,
     },
@@ -114,8 +140,12 @@ function runnable({ spec }: PodTemplate): RunnablePod {
 
 /** What a StatefulSet claims for each pod is no volume of its template. */
 function claimedIn(spec: PodTemplate['spec']): readonly Volume[] {
-  const mounted = allContainers({ spec }).flatMap(({ volumeMounts = [] }) => volumeMounts.map(({ name }) => name));
-  const missing = new Set(mounted).difference(new Set((spec.volumes ?? []).map(({ name }) => name)));
+  const mounted = allContainers({ spec }).flatMap(({ volumeMounts = [] }) =>
+    volumeMounts.map(({ name }) => name),
+  );
+  const missing = new Set(mounted).difference(
+    new Set((spec.volumes ?? []).map(({ name }) => name)),
+  );
   return [...missing].map((name) => ({ name, emptyDir: {} }));
 }
 
@@ -132,15 +162,27 @@ function workloadOf(kind: string, template: PodTemplate): object {
 /** `ConfigMap/config-1`, in order. */
 function readBy(container: Container, { spec }: PodTemplate): readonly string[] {
   const mounted = new Set(container.volumeMounts?.map(({ name }) => name));
-  return referencesIn({ containers: [container], volumes: spec.volumes?.filter(({ name }) => mounted.has(name)) } as Referring);
+  return referencesIn({
+    containers: [container],
+    volumes: spec.volumes?.filter(({ name }) => mounted.has(name)),
+  } as Referring);
 }
 
 /** Each ConfigMap and Secret that the pod refers to, with whatever key it may ask for. Each value says where it is from. */
 function sourcesOf(pod: PodTemplate, version: string): readonly object[] {
-  const keys = new Set([...JSON.stringify(pod).matchAll(/"(?:key|subPath)":"([^"/]+)/g)].map(([, key = '']) => key).concat('ANY'));
+  const keys = new Set(
+    [...JSON.stringify(pod).matchAll(/"(?:key|subPath)":"([^"/]+)/g)]
+      .map(([, key = '']) => key)
+      .concat('ANY'),
+  );
   return referencesIn(pod.spec as Referring).map((source) => {
     const [kind, name] = source.split('/');
     const data = Object.fromEntries([...keys].map((key) => [key, `${source}@${version}\n`]));
-    return { apiVersion: 'v1', kind, metadata: { name }, ...(kind === 'Secret' ? { stringData: data } : { data }) };
+    return {
+      apiVersion: 'v1',
+      kind,
+      metadata: { name },
+      ...(kind === 'Secret' ? { stringData: data } : { data }),
+    };
   });
 }

@@ -47,17 +47,29 @@ spec: { sources: [{ secret: { name: web } }], targets: { selector: { matchLabels
 `;
 
 for (const kind of ['Deployment', 'StatefulSet'])
-  story(`a ${kind} whose pods are refused with a pin gets them without one, and the policy says why`, async ({ namespace, cluster }) => {
-    await makeAnew(namespace);
-    await kubectl(['label', 'namespace', namespace, 'fleetreload.dev/inject=true']);
-    const pods = await cluster.follow<Pod>(`/api/v1/namespaces/${namespace}/pods`);
-    const policies = await cluster.follow<ReloadPolicy>(`/apis/fleetreload.dev/v1alpha1/namespaces/${namespace}/reloadpolicies`);
-    const status = () => policies.get(`${namespace}/web`)?.status;
-    await kubectl(['apply', '-n', namespace, '-f', '-'], POLICY);
-    await until('the policy has a stable revision', () => status()?.stableRevision !== undefined, 60_000);
-    await kubectl(['apply', '-n', namespace, '-f', '-'], manifests(kind));
-    await until('two pods are Ready', () => pods.list().filter(isReady).length === 2, 240_000);
-    const ready = () => status()?.conditions?.find(({ type }) => type === 'Ready');
-    await until('the policy says so', () => ready()?.reason === 'Unmanaged', 60_000);
-    assert.match(ready()?.message ?? '', /with the pin the pod was refused: volume with secret\.secretName/);
-  });
+  story(
+    `a ${kind} whose pods are refused with a pin gets them without one, and the policy says why`,
+    async ({ namespace, cluster }) => {
+      await makeAnew(namespace);
+      await kubectl(['label', 'namespace', namespace, 'fleetreload.dev/inject=true']);
+      const pods = await cluster.follow<Pod>(`/api/v1/namespaces/${namespace}/pods`);
+      const policies = await cluster.follow<ReloadPolicy>(
+        `/apis/fleetreload.dev/v1alpha1/namespaces/${namespace}/reloadpolicies`,
+      );
+      const status = () => policies.get(`${namespace}/web`)?.status;
+      await kubectl(['apply', '-n', namespace, '-f', '-'], POLICY);
+      await until(
+        'the policy has a stable revision',
+        () => status()?.stableRevision !== undefined,
+        60_000,
+      );
+      await kubectl(['apply', '-n', namespace, '-f', '-'], manifests(kind));
+      await until('two pods are Ready', () => pods.list().filter(isReady).length === 2, 240_000);
+      const ready = () => status()?.conditions?.find(({ type }) => type === 'Ready');
+      await until('the policy says so', () => ready()?.reason === 'Unmanaged', 60_000);
+      assert.match(
+        ready()?.message ?? '',
+        /with the pin the pod was refused: volume with secret\.secretName/,
+      );
+    },
+  );

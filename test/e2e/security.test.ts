@@ -11,12 +11,16 @@ import { story } from '../support/story.ts';
 story(
   'operator and webhook run as 65532, without capabilities or new privileges, on a root that cannot be written',
   async ({ operator }) => {
-    const pids = [...operator.pods().map((pod) => pidOf(pod, 'operator')), ...operator.webhooks().map((pod) => pidOf(pod, 'webhook'))];
+    const pids = [
+      ...operator.pods().map((pod) => pidOf(pod, 'operator')),
+      ...operator.webhooks().map((pod) => pidOf(pod, 'webhook')),
+    ];
     for (const pid of pids) {
       const status = readFileSync(`/proc/${pid}/status`, 'utf8');
       assert.match(status, /^Uid:\t65532\t65532\t65532\t65532$/m);
       assert.match(status, /^Gid:\t65532\t65532\t65532\t65532$/m);
-      for (const set of ['CapPrm', 'CapEff', 'CapBnd']) assert.match(status, new RegExp(`^${set}:\t0{16}$`, 'm'));
+      for (const set of ['CapPrm', 'CapEff', 'CapBnd'])
+        assert.match(status, new RegExp(`^${set}:\t0{16}$`, 'm'));
       assert.match(status, /^NoNewPrivs:\t1$/m);
       assert.match(status, /^Seccomp:\t2$/m);
       const root = readFileSync(`/proc/${pid}/mountinfo`, 'utf8')
@@ -40,7 +44,16 @@ story('the operator may not read or write what it has no business with', async (
     ['get', 'nodes'],
   ] as const) {
     // kubectl says no by its exit code too.
-    const said = await kubectl(['auth', 'can-i', verb, resource, '-n', 'default', '--as', as]).catch((error: Error) => error.message);
+    const said = await kubectl([
+      'auth',
+      'can-i',
+      verb,
+      resource,
+      '-n',
+      'default',
+      '--as',
+      as,
+    ]).catch((error: Error) => error.message);
     assert.doesNotMatch(said, /^yes/, `${verb} ${resource}`);
   }
 });

@@ -14,50 +14,83 @@ const APPS = { web: { port: 8080, user: 101 }, proxy: { port: 8081, user: 102 } 
 type App = keyof typeof APPS;
 const NAMES: readonly App[] = ['web', 'proxy'];
 
-type Apps = { readonly namespace: string; readonly pods: Store<Pod>; readonly policies: Store<ReloadPolicy> };
+type Apps = {
+  readonly namespace: string;
+  readonly pods: Store<Pod>;
+  readonly policies: Store<ReloadPolicy>;
+};
 
-story('each app is told of its own edits alone, and a bad edit of one leaves the other where it is', async ({ namespace, cluster }) => {
-  await makeAnew(namespace);
-  const pods = await cluster.follow<Pod>(`/api/v1/namespaces/${namespace}/pods`);
-  const policies = await cluster.follow<ReloadPolicy>(`/apis/fleetreload.dev/v1alpha1/namespaces/${namespace}/reloadpolicies`);
-  const apps = { namespace, pods, policies };
-  await apply(apps, ...NAMES.map((app) => configOf(app, 'v1')), deployment(), ...NAMES.map(policyOf));
-  await until('two pods are Ready', () => pods.list().length === 2 && pods.list().every(isReady), 60_000);
-  for (const { metadata, status } of pods.list())
-    assert.deepEqual(
-      status?.initContainerStatuses?.map(({ name }) => name).toSorted(),
-      ['fleet-reload-for-proxy', 'fleet-reload-for-web'],
-      metadata.name,
+story(
+  'each app is told of its own edits alone, and a bad edit of one leaves the other where it is',
+  async ({ namespace, cluster }) => {
+    await makeAnew(namespace);
+    const pods = await cluster.follow<Pod>(`/api/v1/namespaces/${namespace}/pods`);
+    const policies = await cluster.follow<ReloadPolicy>(
+      `/apis/fleetreload.dev/v1alpha1/namespaces/${namespace}/reloadpolicies`,
     );
-  await serve(apps, 'web v1,proxy v1');
-  for (const app of NAMES) await stands(apps, app, ({ phase, pods }) => phase === 'Healthy' && pods?.connected === 2);
+    const apps = { namespace, pods, policies };
+    await apply(
+      apps,
+      ...NAMES.map((app) => configOf(app, 'v1')),
+      deployment(),
+      ...NAMES.map(policyOf),
+    );
+    await until(
+      'two pods are Ready',
+      () => pods.list().length === 2 && pods.list().every(isReady),
+      60_000,
+    );
+    for (const { metadata, status } of pods.list())
+      assert.deepEqual(
+        status?.initContainerStatuses?.map(({ name }) => name).toSorted(),
+        ['fleet-reload-for-proxy', 'fleet-reload-for-web'],
+        metadata.name,
+      );
+    await serve(apps, 'web v1,proxy v1');
+    for (const app of NAMES)
+      await stands(apps, app, ({ phase, pods }) => phase === 'Healthy' && pods?.connected === 2);
 
-  await apply(apps, configOf('web', 'v2'));
-  await serve(apps, 'web v2,proxy v1');
-  await apply(apps, configOf('proxy', 'v2'));
-  await serve(apps, 'web v2,proxy v2');
-  for (const app of NAMES) await stands(apps, app, ({ phase, rollout }) => phase === 'Healthy' && rollout === 1);
-  assert.deepEqual(told(apps), { web: [1, 1], proxy: [1, 1] });
+    await apply(apps, configOf('web', 'v2'));
+    await serve(apps, 'web v2,proxy v1');
+    await apply(apps, configOf('proxy', 'v2'));
+    await serve(apps, 'web v2,proxy v2');
+    for (const app of NAMES)
+      await stands(apps, app, ({ phase, rollout }) => phase === 'Healthy' && rollout === 1);
+    assert.deepEqual(told(apps), { web: [1, 1], proxy: [1, 1] });
 
-  await apply(apps, configOf('proxy', 'bad', 'keepalive_timeot 65;'));
-  await stands(apps, 'proxy', ({ rollout, outcome }) => rollout === 2 && outcome === 'RolledBack');
-  await serve(apps, 'web v2,proxy v2');
-  assert.deepEqual(told(apps).web, [1, 1]);
-});
+    await apply(apps, configOf('proxy', 'bad', 'keepalive_timeot 65;'));
+    await stands(
+      apps,
+      'proxy',
+      ({ rollout, outcome }) => rollout === 2 && outcome === 'RolledBack',
+    );
+    await serve(apps, 'web v2,proxy v2');
+    assert.deepEqual(told(apps).web, [1, 1]);
+  },
+);
 
 async function apply({ namespace }: Apps, ...items: readonly object[]): Promise<void> {
-  await kubectl(['apply', '-n', namespace, '-f', '-'], JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
+  await kubectl(
+    ['apply', '-n', namespace, '-f', '-'],
+    JSON.stringify({ apiVersion: 'v1', kind: 'List', items }),
+  );
 }
 
 async function serve({ pods }: Apps, expected: string): Promise<void> {
   const answers = () =>
     Promise.all(
       pods.list().map(async ({ status }) => {
-        const said = await Promise.all(NAMES.map((app) => ask(`http://${status?.podIP}:${APPS[app].port}/`)));
+        const said = await Promise.all(
+          NAMES.map((app) => ask(`http://${status?.podIP}:${APPS[app].port}/`)),
+        );
         return said.join();
       }),
     );
-  await until(`both pods serve ${expected}`, async () => (await answers()).every((it) => it === expected), 60_000);
+  await until(
+    `both pods serve ${expected}`,
+    async () => (await answers()).every((it) => it === expected),
+    60_000,
+  );
 }
 
 async function stands(
@@ -74,13 +107,23 @@ async function stands(
 /** How often each pod's app was signalled. */
 function told({ pods }: Apps): Readonly<Record<App, readonly number[]>> {
   const signals = (app: App) =>
-    pods.list().map((pod) => linesOf(pod, app).filter((line) => line.includes('signal 1 (SIGHUP) received')).length);
+    pods
+      .list()
+      .map(
+        (pod) =>
+          linesOf(pod, app).filter((line) => line.includes('signal 1 (SIGHUP) received')).length,
+      );
   return { web: signals('web'), proxy: signals('proxy') };
 }
 
 function configOf(app: App, version: string, more = ''): object {
   const conf = `server { listen ${APPS[app].port}; ${more} location / { return 200 "${app} ${version}"; } }`;
-  return { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: `${app}-config` }, data: { 'default.conf': conf } };
+  return {
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
+    metadata: { name: `${app}-config` },
+    data: { 'default.conf': conf },
+  };
 }
 
 function policyOf(app: App): object {
@@ -91,7 +134,11 @@ function policyOf(app: App): object {
     spec: {
       sources: [{ configMap: { name: `${app}-config` } }],
       targets: { selector: { matchLabels: { app: 'web' } } },
-      handle: { signal: { signal: 'SIGHUP', container: app, process: 'nginx' }, verify: { workers: 'Renewed' }, timeout: '5s' },
+      handle: {
+        signal: { signal: 'SIGHUP', container: app, process: 'nginx' },
+        verify: { workers: 'Renewed' },
+        timeout: '5s',
+      },
       waves: [
         { upTo: 1, bake: '1s' },
         { upTo: '100%', bake: '1s' },

@@ -3,7 +3,17 @@ import type { Template, Workload } from '../../lib/kube/workloads.ts';
 import { type Burst, burstOf } from '../../operator/observe/edits.ts';
 import { plan } from '../../operator/plan/plan.ts';
 import { sayReasons } from '../../operator/plan/reasons.ts';
-import type { Assignment, TargetPod, Plan, Policy, Progress, Revision, Situation, Source, Actions } from '../../operator/plan/situation.ts';
+import type {
+  Assignment,
+  TargetPod,
+  Plan,
+  Policy,
+  Progress,
+  Revision,
+  Situation,
+  Source,
+  Actions,
+} from '../../operator/plan/situation.ts';
 import { createSlots } from '../../operator/webhook/slots/slots.ts';
 import { digestOf, type RevisionContent, revisionOf } from '../../lib/sources/content.ts';
 import { App, aTemplate, Cluster } from './settings.ts';
@@ -13,7 +23,8 @@ export type Driver = {
   /** What the planner sees of pods and workloads. */
   readonly observe: (
     fleet: Fleet,
-  ) => Pick<Situation, 'pods' | 'driver' | 'workloads' | 'departed' | 'kept' | 'budgets'> & Partial<Situation>;
+  ) => Pick<Situation, 'pods' | 'driver' | 'workloads' | 'departed' | 'kept' | 'budgets'> &
+    Partial<Situation>;
   /** Carries the plan out. Returns the assignments that were sent to a sidecar. */
   readonly act: (fleet: Fleet, situation: Situation, plan: Plan) => readonly Assignment[];
   /** All that happens in one second of `Fleet.runs`. */
@@ -73,7 +84,10 @@ export class Fleet {
   /** The controller's memory: how many pods it has made, and those that are yet to appear. */
   readonly controller = { made: 0, coming: [] as { readonly pod: Pod; readonly at: number }[] };
   /** By uid: the revision of the pod's files, the text with which its app started, and the Secret when the pod was made. */
-  readonly files = new Map<string, { readonly revision: Revision; readonly at: number; readonly proof: 'Booted' | 'Confirmed' }>();
+  readonly files = new Map<
+    string,
+    { readonly revision: Revision; readonly at: number; readonly proof: 'Booted' | 'Confirmed' }
+  >();
   readonly startedOn = new Map<string, string>();
   readonly startedWith = new Map<string, string | null>();
 
@@ -89,10 +103,32 @@ export class Fleet {
   }
 
   situation(): Situation {
-    const { now, policy, isLeaving, isPinning, progress, leaderSince, isCaughtUp, isWebhookAway } = this;
+    const { now, policy, isLeaving, isPinning, progress, leaderSince, isCaughtUp, isWebhookAway } =
+      this;
     const { source, edited, bootable, actions, requests, freeze, window, measured } = this;
-    const operator = { now, policy, isLeaving, isPinning, progress, leaderSince, isCaughtUp, isWebhookAway, turn: null };
-    return { ...operator, source, edited, bootable, actions, requests, freeze, window, measured, ...this.driver.observe(this) };
+    const operator = {
+      now,
+      policy,
+      isLeaving,
+      isPinning,
+      progress,
+      leaderSince,
+      isCaughtUp,
+      isWebhookAway,
+      turn: null,
+    };
+    return {
+      ...operator,
+      source,
+      edited,
+      bootable,
+      actions,
+      requests,
+      freeze,
+      window,
+      measured,
+      ...this.driver.observe(this),
+    };
   }
 
   /** Plans, records the progress, and acts, as operator/runtime/reconcile.ts does. `dies`: the operator ends after the record. */
@@ -109,7 +145,9 @@ export class Fleet {
     if (progress.rollout !== before?.rollout) this.actions = null;
     if (!dies) this.requests = this.requests.filter(({ reload }) => reload !== answer?.reload);
     // With `restartOn`, only the next reconcile knows whether a new revision reloads pods or replaces them.
-    const isTurning = this.hasRestartOn && (before?.stable !== progress.stable || before.candidate !== progress.candidate);
+    const isTurning =
+      this.hasRestartOn &&
+      (before?.stable !== progress.stable || before.candidate !== progress.candidate);
     const news = dies || isTurning ? [] : this.driver.act(this, situation, planned);
     this.checkPlan(situation, planned, pods);
     return { ...planned, news, restarts: isTurning ? null : planned.restarts };
@@ -132,17 +170,31 @@ export class Fleet {
     this.slots = createSlots({ now: () => this.now });
     this.measured = null;
     for (const [name, pod] of this.scriptedPods)
-      this.scriptedPods.set(name, { ...pod, link: { kind: 'unreported' }, running: null, asked: null, refused: null });
+      this.scriptedPods.set(name, {
+        ...pod,
+        link: { kind: 'unreported' },
+        running: null,
+        asked: null,
+        refused: null,
+      });
   }
 
   /** The operator sees the sources: in each reconcile, or at once if a test calls this. */
   noteEdit(): void {
-    if (this.source.kind === 'present') this.edited = burstOf(this.edited, this.source.revision, this.progress, this.now);
+    if (this.source.kind === 'present')
+      this.edited = burstOf(this.edited, this.source.revision, this.progress, this.now);
   }
 
   /** Writes actions on the Reload of the present rollout. Null takes one back. */
   say(actions: Partial<Actions>): void {
-    this.actions = { abort: null, pause: null, promote: null, approve: null, ...this.actions, ...actions };
+    this.actions = {
+      abort: null,
+      pause: null,
+      promote: null,
+      approve: null,
+      ...this.actions,
+      ...actions,
+    };
   }
 
   /**
@@ -153,9 +205,19 @@ export class Fleet {
     const { owner } = this.workload;
     const fresh = aTemplate(owner, hash, (this.templates.at(-1)?.number ?? 0) + 1);
     const before = this.templates.find(({ name }) => name === fresh.name);
-    const isHeld = owner.startsWith('Deployment') && this.isBounding && !['stable', 'rest'].includes(before?.bound?.role ?? '');
+    const isHeld =
+      owner.startsWith('Deployment') &&
+      this.isBounding &&
+      !['stable', 'rest'].includes(before?.bound?.role ?? '');
     const held = isHeld && { bound: { role: 'candidate', pods: before?.size ?? 0 } as const };
-    const next = { ...fresh, ...before, number: fresh.number, isBack: before !== undefined, since: this.now, ...held };
+    const next = {
+      ...fresh,
+      ...before,
+      number: fresh.number,
+      isBack: before !== undefined,
+      since: this.now,
+      ...held,
+    };
     this.templates = [...this.templates.filter((it) => it !== before), next];
   }
 
@@ -169,8 +231,12 @@ export class Fleet {
   }
 
   set text(text: string) {
-    const files = text.split(', ').map((part, i) => ({ key: i === 0 ? 'app.conf' : 'listen.conf', bytes: Buffer.from(part) }));
-    const content = revisionOf([{ kind: 'ConfigMap', name: 'web', digest: digestOf(files, KEY), files }]);
+    const files = text
+      .split(', ')
+      .map((part, i) => ({ key: i === 0 ? 'app.conf' : 'listen.conf', bytes: Buffer.from(part) }));
+    const content = revisionOf([
+      { kind: 'ConfigMap', name: 'web', digest: digestOf(files, KEY), files },
+    ]);
     if (!this.contents.has(content.name)) this.contents.set(content.name, { ...content, text });
     this.source = { kind: 'present', revision: content.name };
   }
@@ -186,7 +252,9 @@ export class Fleet {
   }
 
   get serving(): readonly Pod[] {
-    return this.pods.filter(({ readySince, terminating }) => readySince !== undefined && !terminating);
+    return this.pods.filter(
+      ({ readySince, terminating }) => readySince !== undefined && !terminating,
+    );
   }
 
   get message(): string {

@@ -6,14 +6,19 @@ export function recordMeasurement(fleet: Fleet, gate: string, measurement: Measu
   const { rollout = 0, wave = 0, bakeStartedAt } = fleet.progress ?? {};
   const since = fleet.last?.measure?.since ?? bakeStartedAt ?? 0;
   const { measured } = fleet;
-  const isSameBake = measured?.rollout === rollout && measured.wave === wave && measured.since === since;
+  const isSameBake =
+    measured?.rollout === rollout && measured.wave === wave && measured.since === since;
   const measurements = new Map(isSameBake ? measured.measurements : []);
   measurements.set(gate, [...(measurements.get(gate) ?? []), measurement].slice(-10));
   fleet.measured = { rollout, wave, since, measurements };
 }
 
 /** Measures each gate once, if the last plan asks for it. A query gives 1, or `wrongValue` if a pod of the canary `isWrong`. */
-export function measureGates(fleet: Fleet, isWrong: (uid: string) => boolean = () => false, wrongValue = 2): void {
+export function measureGates(
+  fleet: Fleet,
+  isWrong: (uid: string) => boolean = () => false,
+  wrongValue = 2,
+): void {
   const asked = fleet.last?.measure?.canary;
   if (asked === undefined) return;
   const at = fleet.now;
@@ -21,7 +26,12 @@ export function measureGates(fleet: Fleet, isWrong: (uid: string) => boolean = (
   const results: Record<Gate['kind'], Measurement> = {
     answers: { kind: 'answers', at, asked, wrong },
     values: { kind: 'values', at, values: [wrong.length > 0 ? wrongValue : 1] },
-    errors: { kind: 'compared', at, state: wrong.length > 0 ? 'certain' : 'alike', message: `${wrong.length} pods fail requests` },
+    errors: {
+      kind: 'compared',
+      at,
+      state: wrong.length > 0 ? 'certain' : 'alike',
+      message: `${wrong.length} pods fail requests`,
+    },
     job: { kind: 'job', at, state: wrong.length > 0 ? 'failed' : 'succeeded', words: '' },
   };
   for (const { name, kind } of fleet.policy.gates) recordMeasurement(fleet, name, results[kind]);

@@ -13,7 +13,10 @@ export async function runControllers(fleet: Fleet): Promise<void> {
   const { cluster, controller, workload, now } = fleet;
   const appeared = controller.coming.filter(({ at }) => now >= at).map(({ pod }) => pod);
   controller.coming = controller.coming.filter(({ at }) => now < at);
-  fleet.pods = [...fleet.pods.filter(({ uid, terminating }) => !terminating || cluster.lingering.has(uid)), ...appeared];
+  fleet.pods = [
+    ...fleet.pods.filter(({ uid, terminating }) => !terminating || cluster.lingering.has(uid)),
+    ...appeared,
+  ];
   await (workload.owner.startsWith('StatefulSet') ? runStatefulSet(fleet) : runDeployment(fleet));
 }
 
@@ -29,28 +32,43 @@ async function runStatefulSet(fleet: Fleet): Promise<void> {
   const { workload, controller, templates, last } = fleet;
   const newest = hashOf(templates.at(-1) as Template);
   const ordinalOf = ({ name }: Pod) => Number(name.slice(4));
-  for (const pod of fleet.pods) if (ordinalOf(pod) >= workload.wanted) fleet.change(pod.uid, { terminating: true });
+  for (const pod of fleet.pods)
+    if (ordinalOf(pod) >= workload.wanted) fleet.change(pod.uid, { terminating: true });
   const own = fleet.pods.filter((pod) => ordinalOf(pod) < workload.wanted);
-  for (let i = own.length + controller.coming.length; i < workload.wanted && hasRoom(fleet); i++) await makePod(fleet, newest);
-  const [old] = own.filter((pod) => pod.templateHash !== newest).toSorted((a, b) => ordinalOf(b) - ordinalOf(a));
+  for (let i = own.length + controller.coming.length; i < workload.wanted && hasRoom(fleet); i++)
+    await makePod(fleet, newest);
+  const [old] = own
+    .filter((pod) => pod.templateHash !== newest)
+    .toSorted((a, b) => ordinalOf(b) - ordinalOf(a));
   const isHeld = fleet.isBounding && (last?.held.length ?? 0) > 0;
-  if (old !== undefined && !isHeld && fleet.serving.length >= workload.wanted) fleet.change(old.uid, { terminating: true });
+  if (old !== undefined && !isHeld && fleet.serving.length >= workload.wanted)
+    fleet.change(old.uid, { terminating: true });
 }
 
 /** A ReplicaSet deletes pods that are not Ready first, and then the youngest. */
 async function runDeployment(fleet: Fleet): Promise<void> {
   syncDeployment(fleet);
   for (const set of fleet.templates) {
-    const own = fleet.pods.filter((pod) => !pod.isDetached && !pod.terminating && pod.templateHash === hashOf(set));
-    const keptFirst = own.toSorted((a, b) => Number(a.readySince === undefined) - Number(b.readySince === undefined));
+    const own = fleet.pods.filter(
+      (pod) => !pod.isDetached && !pod.terminating && pod.templateHash === hashOf(set),
+    );
+    const keptFirst = own.toSorted(
+      (a, b) => Number(a.readySince === undefined) - Number(b.readySince === undefined),
+    );
     for (const { uid } of keptFirst.slice(sizeOf(set))) fleet.change(uid, { terminating: true });
     const coming = fleet.controller.coming.filter(({ pod }) => pod.templateHash === hashOf(set));
-    for (let i = own.length + coming.length; i < sizeOf(set) && hasRoom(fleet); i++) await makePod(fleet, hashOf(set));
+    for (let i = own.length + coming.length; i < sizeOf(set) && hasRoom(fleet); i++)
+      await makePod(fleet, hashOf(set));
   }
 }
 
 /** Writes a set's size through our webhook, which bounds it. */
-export function writeSet(fleet: Fleet, name: string, wish: number, changes: Pick<Template, 'bound'> | null = null): void {
+export function writeSet(
+  fleet: Fleet,
+  name: string,
+  wish: number,
+  changes: Pick<Template, 'bound'> | null = null,
+): void {
   const { wanted } = fleet.workload;
   fleet.templates = fleet.templates.map((before) => {
     if (before.name !== name) return before;
@@ -58,7 +76,12 @@ export function writeSet(fleet: Fleet, name: string, wish: number, changes: Pick
     const set = changes === null ? before : { ...unbounded, ...changes };
     const bound = fleet.cluster.webhook === 'answers' ? set.bound : undefined;
     const isCap = bound?.role === 'candidate' || bound?.role === 'refused';
-    const size = bound === undefined ? wish : isCap ? Math.min(wish, bound.pods) : Math.max(wish, wanted - bound.pods);
+    const size =
+      bound === undefined
+        ? wish
+        : isCap
+          ? Math.min(wish, bound.pods)
+          : Math.max(wish, wanted - bound.pods);
     return { ...set, size, desired: wanted };
   });
 }
@@ -71,7 +94,8 @@ function syncDeployment(fleet: Fleet): void {
   const active = templates.filter((set) => sizeOf(set) > 0);
   const total = active.reduce((sum, set) => sum + sizeOf(set), 0);
   if (active.some(({ desired }) => desired !== wanted)) {
-    const shareOf = (set: Template) => (active.length === 1 ? wanted : Math.round((sizeOf(set) * (wanted && wanted + surge)) / total));
+    const shareOf = (set: Template) =>
+      active.length === 1 ? wanted : Math.round((sizeOf(set) * (wanted && wanted + surge)) / total);
     for (const set of active) writeSet(fleet, set.name, shareOf(set));
     return;
   }
@@ -79,16 +103,24 @@ function syncDeployment(fleet: Fleet): void {
   // While it is paused, the largest of several sets gets what is left of the surge.
   const [largest] = active.toSorted((a, b) => sizeOf(b) - sizeOf(a));
   if (workload.isPaused && largest)
-    return writeSet(fleet, largest.name, active.length > 1 ? sizeOf(largest) + wanted + surge - total : wanted);
+    return writeSet(
+      fleet,
+      largest.name,
+      active.length > 1 ? sizeOf(largest) + wanted + surge - total : wanted,
+    );
   if (ownPace === 'Recreate') {
     for (const set of olds) writeSet(fleet, set.name, 0);
-    if (olds.length === 0 && fleet.pods.every((pod) => pod.templateHash === hashOf(newest))) writeSet(fleet, newest.name, wanted);
+    if (olds.length === 0 && fleet.pods.every((pod) => pod.templateHash === hashOf(newest)))
+      writeSet(fleet, newest.name, wanted);
     return;
   }
   const raised = Math.min(wanted, sizeOf(newest) + Math.max(0, wanted + surge - total));
   if (raised !== sizeOf(newest)) return writeSet(fleet, newest.name, raised);
   const countReady = (set: Template) =>
-    Math.min(sizeOf(set), fleet.serving.filter((pod) => !pod.isDetached && pod.templateHash === hashOf(set)).length);
+    Math.min(
+      sizeOf(set),
+      fleet.serving.filter((pod) => !pod.isDetached && pod.templateHash === hashOf(set)).length,
+    );
   let removable = total - (wanted - unavailable) - (sizeOf(newest) - countReady(newest));
   let spare = active.reduce((sum, set) => sum + countReady(set), 0) - (wanted - unavailable);
   if (removable <= 0) return;
@@ -104,13 +136,21 @@ function syncDeployment(fleet: Fleet): void {
 async function makePod(fleet: Fleet, spec: string): Promise<void> {
   const { cluster, controller, workload, slots, secret, now } = fleet;
   const uid = `web-${++controller.made}`;
-  const taken = new Set([...fleet.pods, ...controller.coming.map(({ pod }) => pod)].map(({ name }) => name));
-  const ordinal = Array.from({ length: workload.wanted }, (_, i) => `web-${i}`).find((it) => !taken.has(it));
+  const taken = new Set(
+    [...fleet.pods, ...controller.coming.map(({ pod }) => pod)].map(({ name }) => name),
+  );
+  const ordinal = Array.from({ length: workload.wanted }, (_, i) => `web-${i}`).find(
+    (it) => !taken.has(it),
+  );
   const template = templateName(workload.owner, spec);
-  const pin = cluster.webhook === 'answers' && !fleet.onlyReloads ? await slots.take('web', { template }) : null;
+  const pin =
+    cluster.webhook === 'answers' && !fleet.onlyReloads
+      ? await slots.take('web', { template })
+      : null;
   const renewed = pin?.renewed?.map((it) => `${it.source}=${it.digest}`).join(',');
   fleet.startedWith.set(uid, secret);
-  if (pin !== null && !fleet.hasRestartOn) fleet.files.set(uid, { revision: pin.revision, at: now, proof: 'Booted' });
+  if (pin !== null && !fleet.hasRestartOn)
+    fleet.files.set(uid, { revision: pin.revision, at: now, proof: 'Booted' });
   const pod: Pod = {
     uid,
     name: workload.owner.startsWith('StatefulSet') ? (ordinal ?? uid) : uid,
@@ -126,7 +166,10 @@ async function makePod(fleet: Fleet, spec: string): Promise<void> {
     templateHash: spec,
     managed: false,
     containers: [],
-    refersTo: [`ConfigMap/${pin === null ? 'web' : pinnedName('web', pin.sources[0]?.digest)}`, ...(secret === null ? [] : ['Secret/db'])],
+    refersTo: [
+      `ConfigMap/${pin === null ? 'web' : pinnedName('web', pin.sources[0]?.digest)}`,
+      ...(secret === null ? [] : ['Secret/db']),
+    ],
     ...(pin !== null && { slot: pin.slot }),
     ...(renewed && { renewed }),
     ...(cluster.webhook === 'refuses' && { unpinnable: 'it reads other keys' }),
@@ -144,7 +187,12 @@ export function runKubelet(fleet: Fleet): void {
     if (before.begunAt === undefined) fleet.startedOn.set(uid, fleet.textOf(pod));
     if (!fleet.hasRestartOn || pod.trouble !== undefined) return pod;
     const starts = containers[0]?.starts ?? [begunAt];
-    return { ...pod, containers: [{ name: 'app', ready: readySince !== undefined, id: uid, starts, endedAt: null }] };
+    return {
+      ...pod,
+      containers: [
+        { name: 'app', ready: readySince !== undefined, id: uid, starts, endedAt: null },
+      ],
+    };
   });
 }
 
@@ -153,9 +201,15 @@ function runPod(fleet: Fleet, pod: Pod, now: number): Pod {
   // A sidecar lets the app start when it has the files.
   if (fleet.hasRestartOn && !fleet.files.has(pod.uid)) return pod;
   if (pod.begunAt === undefined && (!cluster.node || cluster.unschedulable.has(pod.name)))
-    return { ...pod, trouble: { cause: 'outside', message: 'no node takes it (Unschedulable)', words: null } };
+    return {
+      ...pod,
+      trouble: { cause: 'outside', message: 'no node takes it (Unschedulable)', words: null },
+    };
   if (pod.templateHash?.includes('no image'))
-    return { ...pod, trouble: { cause: 'outside', message: 'its image is not there', words: null } };
+    return {
+      ...pod,
+      trouble: { cause: 'outside', message: 'its image is not there', words: null },
+    };
   const pinned = fleet.textOf(pod);
   if (!pinned.includes(/ needs ([^#]*)/.exec(pod.templateHash ?? '')?.[1] ?? '')) return pod;
   const text = pinned === 'live' ? fleet.text : pinned;
@@ -163,18 +217,43 @@ function runPod(fleet: Fleet, pod: Pod, now: number): Pod {
   const started = { ...rest, phase: 'Running' as const, begunAt: pod.begunAt ?? now };
   const unready = readySince === undefined ? started : { ...started, unreadySince: now };
   const isRefused = text.includes('bad') || !app.fits(text, fleet.startedWith.get(pod.uid) ?? null);
-  if (isRefused || (app.endsAlone && !app.dependency) || (pod.containers[0]?.starts.length ?? 0) < app.failedStarts)
+  if (
+    isRefused ||
+    (app.endsAlone && !app.dependency) ||
+    (pod.containers[0]?.starts.length ?? 0) < app.failedStarts
+  )
     return crash(unready, now);
   const isBooting = readySince === undefined && now < started.begunAt + app.startsInMs;
-  if (text.includes('slow') || !app.dependency || isBooting || app.stuck.has(pod.uid) || pinned === app.poison) return unready;
+  if (
+    text.includes('slow') ||
+    !app.dependency ||
+    isBooting ||
+    app.stuck.has(pod.uid) ||
+    pinned === app.poison
+  )
+    return unready;
   if (!text.includes(app.needs.get(pod.name) ?? '')) return unready;
-  return { ...started, unreadySince: null, readySince: readySince ?? now, firstReadyAt: pod.firstReadyAt ?? now };
+  return {
+    ...started,
+    unreadySince: null,
+    readySince: readySince ?? now,
+    firstReadyAt: pod.firstReadyAt ?? now,
+  };
 }
 
 /** The kubelet starts the container again, and waits longer each time. */
 function crash(pod: Pod, now: number): Pod {
   const before = pod.containers[0]?.starts ?? [pod.begunAt ?? now];
-  const starts = now > (before.at(-1) ?? 0) + 5_000 * (before.length - 1) ? [...before, now] : before;
-  const trouble = { cause: 'ended', message: 'container app ended with exit code 1', words: 'bad' } as const;
-  return { ...pod, containers: [{ name: 'app', ready: false, id: null, endedAt: now, starts }], trouble };
+  const starts =
+    now > (before.at(-1) ?? 0) + 5_000 * (before.length - 1) ? [...before, now] : before;
+  const trouble = {
+    cause: 'ended',
+    message: 'container app ended with exit code 1',
+    words: 'bad',
+  } as const;
+  return {
+    ...pod,
+    containers: [{ name: 'app', ready: false, id: null, endedAt: now, starts }],
+    trouble,
+  };
 }

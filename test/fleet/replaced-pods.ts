@@ -7,7 +7,14 @@ import type { Pod } from '../../lib/kube/pods.ts';
 import { observeOwners, templateOfPod } from '../../operator/observe/observe-workloads.ts';
 import { budgetsOver, isTargetPod, sidecarPod } from '../../operator/observe/selected-pods.ts';
 import { isReleased } from '../../operator/plan/releases.ts';
-import type { Assignment, TargetPod, Plan, Policy, Restarts, Situation } from '../../operator/plan/situation.ts';
+import type {
+  Assignment,
+  TargetPod,
+  Plan,
+  Policy,
+  Restarts,
+  Situation,
+} from '../../operator/plan/situation.ts';
 import {
   departedPods,
   leavingPod,
@@ -27,7 +34,12 @@ const RESTART_ON = { keys: ['listen.*'], variables: false, timeout: '1m' };
 const REPORT_MS = 15_000;
 
 /** No pod exists yet. */
-export function createRestartingFleet(replicas: number, text = 'good 1', kind: WorkloadKind = 'Deployment', changes: Partial<Policy> = {}) {
+export function createRestartingFleet(
+  replicas: number,
+  text = 'good 1',
+  kind: WorkloadKind = 'Deployment',
+  changes: Partial<Policy> = {},
+) {
   const policy = aPolicy({ maxUnavailable: '25%', timeoutMs: 60_000, ...changes });
   const fleet = new Fleet({ observe, act, playSecond }, policy, aWorkload(kind, replicas));
   fleet.text = text;
@@ -35,7 +47,9 @@ export function createRestartingFleet(replicas: number, text = 'good 1', kind: W
 }
 
 /** All pods are Ready on stable. */
-export async function aRestartingFleet(...args: Parameters<typeof createRestartingFleet>): Promise<Fleet> {
+export async function aRestartingFleet(
+  ...args: Parameters<typeof createRestartingFleet>
+): Promise<Fleet> {
   const fleet = createRestartingFleet(...args);
   fleet.reconcile();
   await fleet.runs(3);
@@ -62,14 +76,18 @@ function observe(fleet: Fleet): ReturnType<Driver['observe']> {
     ...pods.map(({ uid }) => fleet.files.get(uid)?.revision),
   ];
   const contents = [...fleet.contents.values()].filter(({ name }) => inUse.includes(name));
-  const lacksPods = templates.reduce((sum, { size = 0 }) => sum + size, 0) > pods.filter(isTargetPod).length;
+  const lacksPods =
+    templates.reduce((sum, { size = 0 }) => sum + size, 0) > pods.filter(isTargetPod).length;
   const looking: PodInput = {
     renewed,
     contents,
     isLabelled: false,
     editedAt: new Map(),
     stable: progress?.stable ?? null,
-    workloadOf: () => ({ ...fleet.workload, stuck: cluster.quota || (!hasRoom(fleet) && lacksPods) ? 'exceeded quota' : null }),
+    workloadOf: () => ({
+      ...fleet.workload,
+      stuck: cluster.quota || (!hasRoom(fleet) && lacksPods) ? 'exceeded quota' : null,
+    }),
     newestTemplateOf: () => templates.at(-1)?.name,
     topologyOf: () => ({}),
     unreplaced: cluster.unreplaced,
@@ -77,15 +95,26 @@ function observe(fleet: Fleet): ReturnType<Driver['observe']> {
   };
   const targetPods = pods.filter(isTargetPod);
   const running = () => targetPods.flatMap((pod) => reportedFiles(fleet, pod)?.revision ?? []);
-  const isReplacing = !fleet.hasRestartOn || isReplacedNow(RESTART_ON, { contents, progress, selected: pods, running: running() });
+  const isReplacing =
+    !fleet.hasRestartOn ||
+    isReplacedNow(RESTART_ON, { contents, progress, selected: pods, running: running() });
   const isStarted = (pod: Pod) => isReplacing || isReleased(progress, templateOfPod(pod));
   const left = Math.max(0, fleet.serving.length - (cluster.minAvailable ?? 0));
   const budget = { name: 'web', namespace: 'shop', selector: { matchLabels: {} }, left };
   return {
-    pods: targetPods.map((pod) => withOwner(isStarted(pod) ? asReplaced(fleet, pod, looking) : asReloading(fleet, pod), pod)),
-    departed: departedPods(pods, (pod) => (fleet.hasRestartOn ? reportedFiles(fleet, pod)?.revision : undefined), looking),
+    pods: targetPods.map((pod) =>
+      withOwner(isStarted(pod) ? asReplaced(fleet, pod, looking) : asReloading(fleet, pod), pod),
+    ),
+    departed: departedPods(
+      pods,
+      (pod) => (fleet.hasRestartOn ? reportedFiles(fleet, pod)?.revision : undefined),
+      looking,
+    ),
     driver: isReplacing ? 'replace' : 'reload',
-    workloads: observeOwners(pods, templates, { ...looking, isBounded: () => fleet.policy.releases !== 'None' && !fleet.isLeaving }),
+    workloads: observeOwners(pods, templates, {
+      ...looking,
+      isBounded: () => fleet.policy.releases !== 'None' && !fleet.isLeaving,
+    }),
     kept: contents.map(({ name }) => name),
     renewed,
     budgets: budgetsOver(targetPods, isReplacing && cluster.minAvailable !== null ? [budget] : []),
@@ -106,21 +135,46 @@ function asReplaced(fleet: Fleet, pod: Pod, looking: PodInput): TargetPod {
 
 function asReloading(fleet: Fleet, pod: Pod): TargetPod {
   const files = reportedFiles(fleet, pod);
-  const running = files === undefined ? null : { ...files, content: fleet.contents.get(files.revision)?.content ?? '' };
-  const report = { link: { kind: 'connected' }, booted: pod.begunAt !== undefined, running, asked: null, refused: null } as const;
-  return sidecarPod(pod, true, hasReports(fleet) ? report : undefined, {}, () => files?.revision, undefined);
+  const running =
+    files === undefined
+      ? null
+      : { ...files, content: fleet.contents.get(files.revision)?.content ?? '' };
+  const report = {
+    link: { kind: 'connected' },
+    booted: pod.begunAt !== undefined,
+    running,
+    asked: null,
+    refused: null,
+  } as const;
+  return sidecarPod(
+    pod,
+    true,
+    hasReports(fleet) ? report : undefined,
+    {},
+    () => files?.revision,
+    undefined,
+  );
 }
 
 const hasReports = ({ now, leaderSince }: Fleet) => now >= leaderSince + REPORT_MS;
-const reportedFiles = (fleet: Fleet, { uid }: Pod) => (hasReports(fleet) ? fleet.files.get(uid) : undefined);
+const reportedFiles = (fleet: Fleet, { uid }: Pod) =>
+  hasReports(fleet) ? fleet.files.get(uid) : undefined;
 
-function act(fleet: Fleet, situation: Situation, { progress, restarts, forSidecars, sets }: Plan): readonly Assignment[] {
+function act(
+  fleet: Fleet,
+  situation: Situation,
+  { progress, restarts, forSidecars, sets }: Plan,
+): readonly Assignment[] {
   if (restarts !== null) offerPlaces(fleet, { ...situation, progress }, restarts);
-  for (const { template, bound, size } of sets) writeSet(fleet, template, size, bound === null ? {} : { bound });
-  for (const { uid, way } of restarts?.replace ?? []) if (!fleet.cluster.unreplaced.has(uid)) takePod(fleet, way, uid);
+  for (const { template, bound, size } of sets)
+    writeSet(fleet, template, size, bound === null ? {} : { bound });
+  for (const { uid, way } of restarts?.replace ?? [])
+    if (!fleet.cluster.unreplaced.has(uid)) takePod(fleet, way, uid);
   for (const uid of restarts?.deleteDetached ?? []) takePod(fleet, 'end', uid);
   if (!fleet.hasRestartOn) return [];
-  const news = forSidecars.filter(({ uid, revision }) => fleet.files.get(uid)?.revision !== revision);
+  const news = forSidecars.filter(
+    ({ uid, revision }) => fleet.files.get(uid)?.revision !== revision,
+  );
   for (const { uid, revision } of news) {
     const hasBegun = fleet.pods.some((pod) => pod.uid === uid && pod.begunAt !== undefined);
     if (hasBegun) fleet.tell(`reload ${uid}`);
@@ -139,11 +193,24 @@ function offerPlaces(
   snapshot: Situation & Pick<Plan, 'progress'>,
   { slots: room, startsOn }: Restarts,
 ): void {
-  const [stable = null, candidate = null] = [snapshot.progress.stable, snapshot.progress.candidate].map((revision) => {
+  const [stable = null, candidate = null] = [
+    snapshot.progress.stable,
+    snapshot.progress.candidate,
+  ].map((revision) => {
     const content = contents.get(revision ?? '');
     return content && { revision: content.name, sources: content.sources };
   });
-  const rules = new Map(templates.map(({ name }) => [name, startsOn.get(name) ?? ('waves' as const)]));
+  const rules = new Map(
+    templates.map(({ name }) => [name, startsOn.get(name) ?? ('waves' as const)]),
+  );
   const seen = new Set(pods.flatMap(({ slot }) => slot ?? []));
-  slots.offer('web', { stable, candidate, renewed: snapshot.renewed ?? [], freeSlots: room, known: null, templates: rules, seen });
+  slots.offer('web', {
+    stable,
+    candidate,
+    renewed: snapshot.renewed ?? [],
+    freeSlots: room,
+    known: null,
+    templates: rules,
+    seen,
+  });
 }

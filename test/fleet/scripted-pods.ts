@@ -2,7 +2,14 @@
 
 import { needsSending } from '../../operator/plan/pods/state.ts';
 import { replacesNow } from '../../operator/plan/drivers/replace.ts';
-import type { Assignment, TargetPod, Owner, Plan, Policy, Situation } from '../../operator/plan/situation.ts';
+import type {
+  Assignment,
+  TargetPod,
+  Owner,
+  Plan,
+  Policy,
+  Situation,
+} from '../../operator/plan/situation.ts';
 import { type Driver, Fleet } from './fleet.ts';
 import { aPolicy, aWorkload } from './settings.ts';
 
@@ -41,16 +48,27 @@ export function change(fleet: Fleet, name: string, changes: Partial<TargetPod>):
 }
 
 export function askedPods(fleet: Fleet): TargetPod[] {
-  return [...fleet.scriptedPods.values()].filter(({ asked, link }) => asked !== null && link.kind === 'connected');
+  return [...fleet.scriptedPods.values()].filter(
+    ({ asked, link }) => asked !== null && link.kind === 'connected',
+  );
 }
 
 export function apply(fleet: Fleet, { name, asked, phase }: TargetPod): void {
   const proof = phase === 'booting' ? 'Booted' : 'Confirmed';
-  if (asked) change(fleet, name, { asked: null, refused: null, running: { revision: asked.revision, at: fleet.now, proof } });
+  if (asked)
+    change(fleet, name, {
+      asked: null,
+      refused: null,
+      running: { revision: asked.revision, at: fleet.now, proof },
+    });
 }
 
 export function refuse(fleet: Fleet, { name, asked }: TargetPod, message: string): void {
-  if (asked) change(fleet, name, { asked: null, refused: { revision: asked.revision, attempt: asked.attempt, at: fleet.now, message } });
+  if (asked)
+    change(fleet, name, {
+      asked: null,
+      refused: { revision: asked.revision, attempt: asked.attempt, at: fleet.now, message },
+    });
 }
 
 function playSecond(fleet: Fleet): void {
@@ -65,20 +83,37 @@ function act(fleet: Fleet, { now }: Situation, { forSidecars }: Plan): readonly 
     return pod !== undefined && pod.link.kind !== 'away' && needsSending(pod, assignment);
   });
   for (const { pod, revision, attempt } of news)
-    if (fleet.scriptedPods.get(pod)?.link.kind === 'connected') change(fleet, pod, { asked: { revision, attempt, at: now } });
+    if (fleet.scriptedPods.get(pod)?.link.kind === 'connected')
+      change(fleet, pod, { asked: { revision, attempt, at: now } });
   return news;
 }
 
 function observe(fleet: Fleet): ReturnType<Driver['observe']> {
   const { source, progress, starts } = fleet;
   const pods = [...fleet.scriptedPods.values()];
-  const observed = { pods, driver: 'reload', workloads: [], departed: [], kept: [], budgets: [] } as const;
+  const observed = {
+    pods,
+    driver: 'reload',
+    workloads: [],
+    departed: [],
+    kept: [],
+    budgets: [],
+  } as const;
   if (!fleet.hasRestartOn) return observed;
   const replacesFor = (running: readonly string[]) =>
     replacesNow({ startOf: (it) => starts.get(it), progress, running, hasDetached: false });
   const running = pods.flatMap((pod) => pod.running?.revision ?? []);
-  if (replacesFor(running)) return { ...observed, pods: pods.map(asPinned), driver: 'replace', workloads: [anOwner(pods.length)] };
-  return { ...observed, isReplacingNext: source.kind === 'present' && replacesFor([...running, source.revision]) };
+  if (replacesFor(running))
+    return {
+      ...observed,
+      pods: pods.map(asPinned),
+      driver: 'replace',
+      workloads: [anOwner(pods.length)],
+    };
+  return {
+    ...observed,
+    isReplacingNext: source.kind === 'present' && replacesFor([...running, source.revision]),
+  };
 }
 
 /** The planner's view of a pod while `restartOn` replaces pods. */
@@ -93,5 +128,15 @@ function asPinned(pod: TargetPod): TargetPod {
 
 function anOwner(wanted: number): Owner {
   const strategy = { surge: Math.ceil(wanted / 4), unavailable: 0, firstOrdinal: 0 };
-  return { name: OWNER, kind: 'Deployment', templates: [], wanted, missing: 0, ...strategy, detached: [], detachedReady: 0, stuck: null };
+  return {
+    name: OWNER,
+    kind: 'Deployment',
+    templates: [],
+    wanted,
+    missing: 0,
+    ...strategy,
+    detached: [],
+    detachedReady: 0,
+    stuck: null,
+  };
 }

@@ -2,7 +2,12 @@ import { type Template, templateName, type Workload } from '../../lib/kube/workl
 import type { Policy } from '../../operator/plan/situation.ts';
 
 export const aPolicy = (changes: Partial<Policy> = {}): Policy => ({
-  waves: ([1, '50%', '100%'] as const).map((upTo) => ({ upTo, bakeMs: 30_000, approval: false, spread: null })),
+  waves: ([1, '50%', '100%'] as const).map((upTo) => ({
+    upTo,
+    bakeMs: 30_000,
+    approval: false,
+    spread: null,
+  })),
   timeoutMs: 20_000,
   retries: 0,
   restarts: 0,
@@ -21,14 +26,35 @@ export const aPolicy = (changes: Partial<Policy> = {}): Policy => ({
 export type WorkloadKind = 'Deployment' | 'StatefulSet';
 
 export function aWorkload(kind: WorkloadKind, wanted: number): Workload {
-  const strategy = kind === 'Deployment' ? { surge: Math.max(1, Math.ceil(wanted / 4)), unavailable: 0 } : { surge: 0, unavailable: 1 };
-  return { namespace: 'shop', owner: `${kind} web`, wanted, ...strategy, firstOrdinal: 0, minReadyMs: 0, stuck: null };
+  const strategy =
+    kind === 'Deployment'
+      ? { surge: Math.max(1, Math.ceil(wanted / 4)), unavailable: 0 }
+      : { surge: 0, unavailable: 1 };
+  return {
+    namespace: 'shop',
+    owner: `${kind} web`,
+    wanted,
+    ...strategy,
+    firstOrdinal: 0,
+    minReadyMs: 0,
+    stuck: null,
+  };
 }
 
 export function aTemplate(owner: string, hash: string, number: number): Template {
   const [spec = '', annotation] = hash.split('#');
   const restart = annotation === 'restarted' && { restartedAt: 'now' };
-  return { namespace: 'shop', name: templateName(owner, hash), owner, labels: {}, number, spec, isBack: false, since: 0, ...restart };
+  return {
+    namespace: 'shop',
+    name: templateName(owner, hash),
+    owner,
+    labels: {},
+    number,
+    spec,
+    isBack: false,
+    since: 0,
+    ...restart,
+  };
 }
 
 /** How Kubernetes behaves in `kubernetes.ts`. All is healthy until a test changes a field. */

@@ -16,7 +16,13 @@ const verify = fc.constantFrom(
   null,
   { kind: 'workers' },
   { kind: 'http', port: 80, path: '/', jsonPath: '$.v', equals: 'Revision' },
-  { kind: 'http', port: 80, path: '/', jsonPath: null, equals: { source: 'configmaps/web', key: 'a' } },
+  {
+    kind: 'http',
+    port: 80,
+    path: '/',
+    jsonPath: null,
+    equals: { source: 'configmaps/web', key: 'a' },
+  },
 );
 const handle = fc.oneof(
   fc.record({
@@ -42,14 +48,21 @@ const anAssign = fc
     bytes: fc.constantFrom('A', 'B'),
     attempt: fc.constantFrom('1.1', '2.1'),
   })
-  .map(({ bytes, ...more }) => anAssignment({ 'configmaps/web': { a: bytes }, 'secrets/tls': {} }, more as Partial<Assign>));
+  .map(({ bytes, ...more }) =>
+    anAssignment({ 'configmaps/web': { a: bytes }, 'secrets/tls': {} }, more as Partial<Assign>),
+  );
 const aQuestion = {
   type: 'question',
   id: 1,
   port: 80,
   path: '/',
   timeoutMs: 5000,
-  access: { scheme: 'HTTP', ca: null, auth: { type: 'Basic', secret: 'login' }, expect: { status: [200], jsonPath: null, matches: 'ok' } },
+  access: {
+    scheme: 'HTTP',
+    ca: null,
+    auth: { type: 'Basic', secret: 'login' },
+    expect: { status: [200], jsonPath: null, matches: 'ok' },
+  },
 };
 const aFrame = nearly(
   fc.oneof(
@@ -91,7 +104,11 @@ function read(text: string): Assign | null {
     return frame?.type === 'assign' ? frame : null;
   } catch (error) {
     assert.ok(error instanceof Error);
-    assert.match(error.message, /^[\x20-\x7e]{1,120}$/, 'a sentence that fits into a close frame, and quotes nothing');
+    assert.match(
+      error.message,
+      /^[\x20-\x7e]{1,120}$/,
+      'a sentence that fits into a close frame, and quotes nothing',
+    );
     return null;
   }
 }
@@ -100,8 +117,11 @@ function read(text: string): Assign | null {
 function assertWhole(assign: Assign): void {
   const { files, sources, epoch, timeoutMs, handle: its } = assign;
   assert.equal(contentOf(files), assign.content);
-  assert.ok(epoch.length === 2 && epoch.every((number) => Number.isSafeInteger(number) && number >= 0));
-  for (const source of [...sources, ...files.map((file) => file.source)]) assert.match(source, /^(configmaps|secrets)\/[^/]+$/);
+  assert.ok(
+    epoch.length === 2 && epoch.every((number) => Number.isSafeInteger(number) && number >= 0),
+  );
+  for (const source of [...sources, ...files.map((file) => file.source)])
+    assert.match(source, /^(configmaps|secrets)\/[^/]+$/);
   for (const source of sources) assert.doesNotMatch(source, /\/\.{0,2}$/);
   for (const { bytes, mode, sha256 } of files) {
     assert.ok(bytes >= 0 && bytes <= 4 << 20 && mode >= 0 && mode <= 0o777);
@@ -109,7 +129,12 @@ function assertWhole(assign: Assign): void {
   }
   assert.ok(timeoutMs >= 1 && timeoutMs <= 86_400_000);
   if (its.kind === 'signal') assert.match(String(its['signal']), /^SIG(HUP|USR1|USR2|WINCH)$/);
-  if (its.kind === 'http') assert.ok(String(its['path']).startsWith('/') && Number(its['port']) >= 1 && Number(its['port']) <= 65_535);
+  if (its.kind === 'http')
+    assert.ok(
+      String(its['path']).startsWith('/') &&
+        Number(its['port']) >= 1 &&
+        Number(its['port']) <= 65_535,
+    );
   assert.ok(Buffer.byteLength(JSON.stringify(assign)) <= 4 * 256 * 1024);
 }
 

@@ -22,12 +22,28 @@ const { content } = stated;
 
 const agoMs = fc.constantFrom(0, 7, 0.5);
 const epoch = fc.constantFrom([5, 1], [5, 2], [5, 3], [4, 9], [1e9, 0]);
-const tried = { content: fc.constant(content), revision: fc.constantFrom('r1', 'r2'), attempt: fc.constantFrom('1.1', '2.r1') };
-const because = fc.constantFrom('no', 'it said: \u001b[31mno\n', 'x'.repeat(3_000), '\u202e'.repeat(50));
+const tried = {
+  content: fc.constant(content),
+  revision: fc.constantFrom('r1', 'r2'),
+  attempt: fc.constantFrom('1.1', '2.r1'),
+};
+const because = fc.constantFrom(
+  'no',
+  'it said: \u001b[31mno\n',
+  'x'.repeat(3_000),
+  '\u202e'.repeat(50),
+);
 const aGoodHello = fc
   .record({
     epoch: fc.option(epoch),
-    running: fc.option(fc.record({ content: fc.constant(content), revision: fc.constant('r1'), proof: fc.constant('Booted'), agoMs })),
+    running: fc.option(
+      fc.record({
+        content: fc.constant(content),
+        revision: fc.constant('r1'),
+        proof: fc.constant('Booted'),
+        agoMs,
+      }),
+    ),
     refused: fc.option(fc.record({ ...tried, because, agoMs })),
     trying: fc.option(fc.record(tried)),
     booted: fc.boolean(),
@@ -37,7 +53,13 @@ const aWant = fc.record({
   type: fc.constant('want'),
   epoch,
   files: fc.oneof(
-    fc.array(fc.record({ source: fc.constant('configmaps/web'), key: fc.constantFrom('conf', 'empty', 'other') }), { maxLength: 3 }),
+    fc.array(
+      fc.record({
+        source: fc.constant('configmaps/web'),
+        key: fc.constantFrom('conf', 'empty', 'other'),
+      }),
+      { maxLength: 3 },
+    ),
     fc.array(fc.nat(3), { maxLength: 3 }),
     fc.constant('list'),
   ),
@@ -47,14 +69,22 @@ const anAck = fc.record({
   epoch,
   ...tried,
   outcome: fc.oneof(
-    fc.record({ kind: fc.constant('applied'), proof: fc.constantFrom('Delivered', 'Confirmed'), agoMs }),
+    fc.record({
+      kind: fc.constant('applied'),
+      proof: fc.constantFrom('Delivered', 'Confirmed'),
+      agoMs,
+    }),
     fc.record({ kind: fc.constant('refused'), because, agoMs }),
   ),
   running: fc.option(fc.constant(content)),
   firedAt: fc.option(fc.constant(17)),
   tookMs: fc.option(fc.constant(20)),
 });
-const anAnswer = fc.record({ type: fc.constant('answer'), id: fc.constantFrom(1, 2), wrong: fc.option(because) });
+const anAnswer = fc.record({
+  type: fc.constant('answer'),
+  id: fc.constantFrom(1, 2),
+  wrong: fc.option(because),
+});
 const aFrame = fc.record({
   bytes: nearly(
     fc.oneof(
@@ -80,7 +110,8 @@ test(`of ${FRAMES} frames none crashes the operator, none that is malformed has 
       const effects = hellos.length + acks.length;
       stream.emit('message', bytes, isBinary);
       heard += 1;
-      if (closes.length > 0) assert.equal(hellos.length + acks.length, effects, 'what ended the stream had no effect');
+      if (closes.length > 0)
+        assert.equal(hellos.length + acks.length, effects, 'what ended the stream had no effect');
     }
     assert.ok(closes.length <= 1, 'it ends once');
     for (const { code, says } of closes) {

@@ -34,14 +34,26 @@ type Change =
 const at = fc.nat(1_000);
 const aChange: fc.Arbitrary<Change> = fc.oneof(
   { weight: 4, arbitrary: fc.record({ do: fc.constant('set' as const), at, to: odd }) },
-  { weight: 2, arbitrary: fc.record({ do: fc.constantFrom('remove' as const, 'double' as const), at }) },
+  {
+    weight: 2,
+    arbitrary: fc.record({ do: fc.constantFrom('remove' as const, 'double' as const), at }),
+  },
   {
     weight: 1,
-    arbitrary: fc.record({ do: fc.constant('add' as const), at, key: fc.constantFrom('__proto__', 'constructor', 'type', 'x'), to: odd }),
+    arbitrary: fc.record({
+      do: fc.constant('add' as const),
+      at,
+      key: fc.constantFrom('__proto__', 'constructor', 'type', 'x'),
+      to: odd,
+    }),
   },
 );
 
-type Cut = { readonly how: 'flip' | 'insert' | 'remove' | 'cut' | 'repeat'; readonly at: number; readonly byte: number };
+type Cut = {
+  readonly how: 'flip' | 'insert' | 'remove' | 'cut' | 'repeat';
+  readonly at: number;
+  readonly byte: number;
+};
 const aCut: fc.Arbitrary<Cut> = fc.record({
   how: fc.constantFrom('flip', 'insert', 'remove', 'cut', 'repeat'),
   at: fc.nat(100_000),
@@ -51,7 +63,10 @@ const aCut: fc.Arbitrary<Cut> = fc.record({
 /** The bytes of a frame: mostly as it was, or wrong in a place or two. */
 export function nearly(frame: fc.Arbitrary<object>): fc.Arbitrary<Buffer> {
   const few = <T>(arbitrary: fc.Arbitrary<T>) =>
-    fc.oneof({ weight: 3, arbitrary: fc.constant<T[]>([]) }, { weight: 2, arbitrary: fc.array(arbitrary, { minLength: 1, maxLength: 3 }) });
+    fc.oneof(
+      { weight: 3, arbitrary: fc.constant<T[]>([]) },
+      { weight: 2, arbitrary: fc.array(arbitrary, { minLength: 1, maxLength: 3 }) },
+    );
   return fc.tuple(frame, few(aChange), few(aCut)).map(([good, changes, cuts]) => {
     const json = JSON.stringify(changes.reduce(changed, structuredClone(good)));
     return cuts.reduce(spoilt, Buffer.from(json));

@@ -31,7 +31,10 @@ const aTransfer = fc.record({
   wrong: fc.oneof(
     fc.constant<Wrong>({ how: 'nothing' }),
     fc.record({ how: fc.constant('bytes' as const), at: fc.nat(20), spoil: aSpoiling }),
-    fc.record({ how: fc.constantFrom('lost' as const, 'twice' as const, 'first' as const), at: fc.nat(20) }),
+    fc.record({
+      how: fc.constantFrom('lost' as const, 'twice' as const, 'first' as const),
+      at: fc.nat(20),
+    }),
     fc.record({ how: fc.constant('more' as const), piece: aPiece }),
   ),
 });
@@ -45,7 +48,9 @@ test(`of ${ENOUGH} pieces of files none that is not as announced is taken, and n
   const { frames, grownMb } = await converseOften(
     aTransfer,
     async ({ files, wrong }) => {
-      const texts = Object.fromEntries(files.map((pieces, i) => [KEYS[i] ?? '', Buffer.concat(pieces)]));
+      const texts = Object.fromEntries(
+        files.map((pieces, i) => [KEYS[i] ?? '', Buffer.concat(pieces)]),
+      );
       const assign = anAssignment({ 'configmaps/web': texts });
       const results: WorkResult[] = [];
       const does = createEffectRunner({
@@ -59,7 +64,12 @@ test(`of ${ENOUGH} pieces of files none that is not as announced is taken, and n
       const staged = results.pop();
       assert.ok(staged?.kind === 'staged');
       const { placed, missingFiles: lacking } = staged;
-      if (lacking.length > 0) does.run({ do: 'work', ticket: 2, work: { kind: 'receive', assign, missingFiles: lacking } });
+      if (lacking.length > 0)
+        does.run({
+          do: 'work',
+          ticket: 2,
+          work: { kind: 'receive', assign, missingFiles: lacking },
+        });
       const sent = spoilt(
         lacking.flatMap(({ key }) => files[KEYS.findIndex((known) => known === key)] ?? []),
         wrong,
@@ -69,12 +79,16 @@ test(`of ${ENOUGH} pieces of files none that is not as announced is taken, and n
 
         assert.ok(results.length <= 1, 'it ends once');
         const [result] = results;
-        if (wrong.how === 'nothing' && lacking.length > 0) assert.deepEqual(result, { kind: 'received' });
+        if (wrong.how === 'nothing' && lacking.length > 0)
+          assert.deepEqual(result, { kind: 'received' });
         if (result?.kind === 'failed') assert.match(result.because, /^[\x20-\x7e]{1,400}$/);
         if (result?.kind === 'received') {
           const folder = placed.folders[0]?.name ?? '';
           for (const [key, text] of Object.entries(texts))
-            assert.deepEqual(fs.readFileSync(volume.volume('configmaps/web', `${folder}/${key}`)), text);
+            assert.deepEqual(
+              fs.readFileSync(volume.volume('configmaps/web', `${folder}/${key}`)),
+              text,
+            );
         }
         assert.equal(volume.read('configmaps/web', 'a'), 'as it was');
       } finally {

@@ -33,7 +33,10 @@ export async function converseOften<T>(
       }),
       { seed: seed + round, numRuns: 200 },
     );
-    if (details.failed) throw new Error(`SEED=${seed + round} FRAMES=2 make fuzz\n${fc.defaultReportMessage(details)}`);
+    if (details.failed)
+      throw new Error(
+        `SEED=${seed + round} FRAMES=2 make fuzz\n${fc.defaultReportMessage(details)}`,
+      );
     // What a conversation has begun (files that are sent) comes to its end.
     await others();
     if (before === 0 && frames >= enough / 10) before = live();

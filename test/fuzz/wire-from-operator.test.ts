@@ -22,7 +22,10 @@ const ENOUGH = FRAMES / 5;
 /** A CA to trust, or a piece of a file. */
 function message(n: number): Message {
   const isBinary = n % 3 === 2;
-  return { bytes: Buffer.from(isBinary ? `piece ${n}` : JSON.stringify({ type: 'ca', pem: `PEM ${n}` })), isBinary };
+  return {
+    bytes: Buffer.from(isBinary ? `piece ${n}` : JSON.stringify({ type: 'ca', pem: `PEM ${n}` })),
+    isBinary,
+  };
 }
 
 test(`of ${ENOUGH} frames on the wire none crashes the sidecar, what is broken ends its stream unheard, and memory does not grow`, async (t) => {
@@ -93,8 +96,15 @@ function streamsOf(server: https.Server): () => Promise<Duplex> {
     stream.on('error', () => {}); // Who is hung up on while it writes.
     stream.on('end', () => stream.end());
     stream.resume();
-    const key = createHash('sha1').update(`${request.headers['sec-websocket-key']}258EAFA5-E914-47DA-95CA-C5AB0DC85B11`).digest('base64');
-    const answer = ['connection: upgrade', 'upgrade: websocket', `sec-websocket-accept: ${key}`, `sec-websocket-protocol: ${SUBPROTOCOL}`];
+    const key = createHash('sha1')
+      .update(`${request.headers['sec-websocket-key']}258EAFA5-E914-47DA-95CA-C5AB0DC85B11`)
+      .digest('base64');
+    const answer = [
+      'connection: upgrade',
+      'upgrade: websocket',
+      `sec-websocket-accept: ${key}`,
+      `sec-websocket-protocol: ${SUBPROTOCOL}`,
+    ];
     stream.write(`HTTP/1.1 101 Switching Protocols\r\n${answer.join('\r\n')}\r\n\r\n`);
     const next = waiting.shift();
     if (next) next(stream);

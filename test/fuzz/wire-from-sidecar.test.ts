@@ -19,7 +19,12 @@ const LATER = { exp: Date.now() / 1000 + 365 * 86_400 };
 
 /** Each says that the pod runs something else. */
 function message(n: number): Message {
-  const running = { content: createHash('sha256').update(`${n}`).digest('hex'), revision: `r${n}`, proof: 'Booted', agoMs: 0 } as const;
+  const running = {
+    content: createHash('sha256').update(`${n}`).digest('hex'),
+    revision: `r${n}`,
+    proof: 'Booted',
+    agoMs: 0,
+  } as const;
   return { bytes: Buffer.from(JSON.stringify(aHello({ running }))), isBinary: false };
 }
 
@@ -44,24 +49,41 @@ test(`of ${ENOUGH} frames on the wire none crashes the operator, what is broken 
 
       const { before, ending, after, spoil } = conversation;
       if (spoil === null) {
-        assert.equal(its.link.report(uid)?.running?.revision, before.length === 0 ? undefined : `r${before.length - 1}`);
-        assert.deepEqual(its.counted.at(-1), ending.how === 'fault' ? 'ended error' : 'ended closed');
+        assert.equal(
+          its.link.report(uid)?.running?.revision,
+          before.length === 0 ? undefined : `r${before.length - 1}`,
+        );
+        assert.deepEqual(
+          its.counted.at(-1),
+          ending.how === 'fault' ? 'ended error' : 'ended closed',
+        );
       }
-      assert.equal(its.counted.filter((what) => what.startsWith('ended ')).length, 1, 'it ends once');
-      for (const { message: text, fields } of its.logged) assert.match(text + JSON.stringify(fields), /^[\x20-\x7e]{1,500}$/);
+      assert.equal(
+        its.counted.filter((what) => what.startsWith('ended ')).length,
+        1,
+        'it ends once',
+      );
+      for (const { message: text, fields } of its.logged)
+        assert.match(text + JSON.stringify(fields), /^[\x20-\x7e]{1,500}$/);
       its.link.forget(uid);
       its.clock.turn(1_000);
       return before.length + 1 + after.length;
     },
     ENOUGH,
   );
-  t.diagnostic(`${frames} frames in ${dialled} streams, live memory grew by ${grownMb.toFixed(1)} MB`);
+  t.diagnostic(
+    `${frames} frames in ${dialled} streams, live memory grew by ${grownMb.toFixed(1)} MB`,
+  );
   assert.ok(grownMb < 20, `live memory grew by ${grownMb} MB`);
   assert.equal(its.streams(), 0);
 });
 
 /** What a sidecar has when its dial was answered with 101; from here on the test says every byte. */
-async function aStream(port: number, tls: { readonly ca: string; readonly servername: string }, token: string): Promise<TLSSocket> {
+async function aStream(
+  port: number,
+  tls: { readonly ca: string; readonly servername: string },
+  token: string,
+): Promise<TLSSocket> {
   const socket = connect({ host: '127.0.0.1', port, ...tls });
   socket.on('error', () => {}); // Who is hung up on while it writes.
   const request = [

@@ -21,7 +21,14 @@ const [CONTINUATION, TEXT, BINARY, CLOSE, PING, PONG] = [0, 1, 2, 8, 9, 10] as c
 const MASK = Buffer.from([0x5a, 0x01, 0xff, 0x80]);
 
 export function wire(speaker: Speaker, frame: Frame): Buffer {
-  const { opcode, payload = Buffer.alloc(0), fin = true, reserved = 0, wrongMask = false, announced } = frame;
+  const {
+    opcode,
+    payload = Buffer.alloc(0),
+    fin = true,
+    reserved = 0,
+    wrongMask = false,
+    announced,
+  } = frame;
   const isMasked = (speaker === 'client') !== wrongMask;
   const head = Buffer.concat([
     Buffer.from([(fin ? 0x80 : 0) | reserved | opcode]),
@@ -43,13 +50,23 @@ function lengthOf(length: bigint, isMasked: boolean): Buffer {
 /** A message as a whole, or in fragments with a ping between them. */
 export type Message = { readonly bytes: Buffer; readonly isBinary: boolean };
 
-export function said(speaker: Speaker, { bytes, isBinary }: Message, cuts: readonly number[]): Buffer {
+export function said(
+  speaker: Speaker,
+  { bytes, isBinary }: Message,
+  cuts: readonly number[],
+): Buffer {
   const ends = [...new Set(cuts.map((cut) => cut % (bytes.length + 1)))].toSorted((a, b) => a - b);
   const parts = [...ends, bytes.length].map((end, i) => bytes.subarray(ends[i - 1] ?? 0, end));
   return Buffer.concat(
     parts.flatMap((payload, i) => [
-      wire(speaker, { opcode: i > 0 ? CONTINUATION : isBinary ? BINARY : TEXT, payload, fin: i === parts.length - 1 }),
-      ...(i < parts.length - 1 ? [wire(speaker, { opcode: PING, payload: Buffer.from('still there?') })] : []),
+      wire(speaker, {
+        opcode: i > 0 ? CONTINUATION : isBinary ? BINARY : TEXT,
+        payload,
+        fin: i === parts.length - 1,
+      }),
+      ...(i < parts.length - 1
+        ? [wire(speaker, { opcode: PING, payload: Buffer.from('still there?') })]
+        : []),
     ]),
   );
 }
@@ -65,20 +82,47 @@ export function aFault(speaker: Speaker, limit: number): fc.Arbitrary<Fault> {
   });
   const text = Buffer.from('{}');
   return fc.oneof(
-    fc.constantFrom(3, 4, 5, 6, 7, 11, 12, 13, 14, 15).map((opcode) => fault(`opcode ${opcode}`, { opcode, payload: text })),
-    fc.constantFrom(0x10, 0x20, 0x40, 0x70).map((reserved) => fault('reserved bits', { opcode: TEXT, payload: text, reserved })),
-    fc.constantFrom(TEXT, PING).map((opcode) => fault('the mask of the other side', { opcode, payload: text, wrongMask: true })),
     fc
-      .constantFrom(BigInt(limit) + 1n, 1n << 31n, 1n << 32n, (1n << 53n) + 1n, (1n << 63n) - 1n, (1n << 64n) - 1n)
-      .map((announced) => fault(`${announced} bytes are announced`, { opcode: TEXT, payload: text, announced })),
+      .constantFrom(3, 4, 5, 6, 7, 11, 12, 13, 14, 15)
+      .map((opcode) => fault(`opcode ${opcode}`, { opcode, payload: text })),
+    fc
+      .constantFrom(0x10, 0x20, 0x40, 0x70)
+      .map((reserved) => fault('reserved bits', { opcode: TEXT, payload: text, reserved })),
+    fc
+      .constantFrom(TEXT, PING)
+      .map((opcode) =>
+        fault('the mask of the other side', { opcode, payload: text, wrongMask: true }),
+      ),
+    fc
+      .constantFrom(
+        BigInt(limit) + 1n,
+        1n << 31n,
+        1n << 32n,
+        (1n << 53n) + 1n,
+        (1n << 63n) - 1n,
+        (1n << 64n) - 1n,
+      )
+      .map((announced) =>
+        fault(`${announced} bytes are announced`, { opcode: TEXT, payload: text, announced }),
+      ),
     fc.constantFrom(
       fault('no message is continued', { opcode: CONTINUATION, payload: text }),
-      fault('a message within another', { opcode: TEXT, payload: text, fin: false }, { opcode: TEXT, payload: text }),
+      fault(
+        'a message within another',
+        { opcode: TEXT, payload: text, fin: false },
+        { opcode: TEXT, payload: text },
+      ),
       fault('a ping in fragments', { opcode: PING, fin: false }),
       fault('a ping that is too long', { opcode: PING, payload: Buffer.alloc(126) }),
       fault('a goodbye of one byte', { opcode: CLOSE, payload: Buffer.alloc(1) }),
-      fault('a goodbye with a code that is none', { opcode: CLOSE, payload: Buffer.from([0x03, 0xe7]) }),
-      fault('a goodbye that is no UTF-8', { opcode: CLOSE, payload: Buffer.from([0x03, 0xe8, 0xff]) }),
+      fault('a goodbye with a code that is none', {
+        opcode: CLOSE,
+        payload: Buffer.from([0x03, 0xe7]),
+      }),
+      fault('a goodbye that is no UTF-8', {
+        opcode: CLOSE,
+        payload: Buffer.from([0x03, 0xe8, 0xff]),
+      }),
       fault('a text that is no UTF-8', { opcode: TEXT, payload: Buffer.from([0xc3, 0x28]) }),
       fault(
         'fragments that are too long together',
@@ -118,13 +162,19 @@ export function aConversation(speaker: Speaker, limit: number): fc.Arbitrary<Con
   return fc.record({
     before: fc.array(cuts, { maxLength: 4 }),
     ending: fc.oneof(
-      { weight: 6, arbitrary: aFault(speaker, limit).map((fault) => ({ how: 'fault' as const, fault })) },
+      {
+        weight: 6,
+        arbitrary: aFault(speaker, limit).map((fault) => ({ how: 'fault' as const, fault })),
+      },
       { weight: 1, arbitrary: fc.constant({ how: 'close' as const }) },
       { weight: 1, arbitrary: fc.nat(1_000).map((at) => ({ how: 'cut' as const, at })) },
     ),
     after: fc.array(cuts, { maxLength: 4 }),
     pieces: fc.array(fc.nat(2_000), { maxLength: 6 }),
-    spoil: fc.oneof({ weight: 3, arbitrary: fc.constant(null) }, { weight: 1, arbitrary: aSpoiling }),
+    spoil: fc.oneof(
+      { weight: 3, arbitrary: fc.constant(null) },
+      { weight: 1, arbitrary: aSpoiling },
+    ),
   });
 }
 
@@ -136,18 +186,30 @@ export function bytesOf(
 ): Buffer[] {
   const heard = before.map((its, n) => said(speaker, messageOf(n), its));
   const late = after.map((its, n) => said(speaker, messageOf(before.length + n), its));
-  const all = Buffer.concat([...heard, ...endingOf(speaker, ending, messageOf(before.length), late)]);
+  const all = Buffer.concat([
+    ...heard,
+    ...endingOf(speaker, ending, messageOf(before.length), late),
+  ]);
   const bytes = spoil === null ? all : spoil(all);
   const ends = pieces.map((at) => at % (bytes.length + 1)).toSorted((a, b) => a - b);
   return [...ends, bytes.length].map((end, i) => bytes.subarray(ends[i - 1] ?? 0, end));
 }
 
-function endingOf(speaker: Speaker, ending: Ending, next: Message, late: readonly Buffer[]): readonly Buffer[] {
+function endingOf(
+  speaker: Speaker,
+  ending: Ending,
+  next: Message,
+  late: readonly Buffer[],
+): readonly Buffer[] {
   switch (ending.how) {
     case 'fault':
       return [ending.fault.bytes, ...late];
     case 'close':
-      return [wire(speaker, { opcode: PONG }), wire(speaker, { opcode: CLOSE, payload: Buffer.from([0x03, 0xe8]) }), ...late];
+      return [
+        wire(speaker, { opcode: PONG }),
+        wire(speaker, { opcode: CLOSE, payload: Buffer.from([0x03, 0xe8]) }),
+        ...late,
+      ];
     case 'cut': {
       const whole = said(speaker, next, []);
       return [whole.subarray(0, ending.at % whole.length)];

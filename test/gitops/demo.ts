@@ -2,7 +2,9 @@
 
 import { createFleet } from './many-clusters.ts';
 
-console.log('Flux and Argo CD deliver one Git repository to three clusters: first staging, then eu and us.');
+console.log(
+  'Flux and Argo CD deliver one Git repository to three clusters: first staging, then eu and us.',
+);
 const fleet = await createFleet(console.log);
 await fleet.tryBadCommit('running');
 await fleet.tryBadCommit('gone');

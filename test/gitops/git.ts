@@ -13,7 +13,11 @@ import { FOLDER } from './tools.ts';
 export type Files = Readonly<Record<string, string | null>>;
 
 /** `commit` and `revert` return the new commit's hash. */
-export type Repository = { readonly url: string; readonly commit: (files: Files) => string; readonly revert: () => string };
+export type Repository = {
+  readonly url: string;
+  readonly commit: (files: Files) => string;
+  readonly revert: () => string;
+};
 
 export function writeFiles(folder: string, files: Files): void {
   for (const [path, text] of Object.entries(files)) {
@@ -25,15 +29,33 @@ export function writeFiles(folder: string, files: Files): void {
 
 export async function createRepository(): Promise<Repository> {
   const folder = mkdtempSync(join(FOLDER, 'repository-'));
-  const author = ['-c', 'user.name=Alice', '-c', 'user.email=alice@example.com', '-c', 'commit.gpgSign=false'];
-  const git = (...args: readonly string[]) => execFileSync('git', ['-C', folder, ...author, ...args], { encoding: 'utf8' }).trim();
+  const author = [
+    '-c',
+    'user.name=Alice',
+    '-c',
+    'user.email=alice@example.com',
+    '-c',
+    'commit.gpgSign=false',
+  ];
+  const git = (...args: readonly string[]) =>
+    execFileSync('git', ['-C', folder, ...author, ...args], { encoding: 'utf8' }).trim();
   git('init', '--initial-branch=main');
   const server = createServer((request, response) => {
     const isFirst = request.method === 'GET';
-    response.setHeader('content-type', `application/x-git-upload-pack-${isFirst ? 'advertisement' : 'result'}`);
+    response.setHeader(
+      'content-type',
+      `application/x-git-upload-pack-${isFirst ? 'advertisement' : 'result'}`,
+    );
     if (isFirst) response.write('001e# service=git-upload-pack\n0000');
-    const { stdin, stdout } = spawn('git', ['upload-pack', '--stateless-rpc', ...(isFirst ? ['--advertise-refs'] : []), folder]);
-    (request.headers['content-encoding'] === 'gzip' ? request.pipe(createGunzip()) : request).pipe(stdin).on('error', () => {});
+    const { stdin, stdout } = spawn('git', [
+      'upload-pack',
+      '--stateless-rpc',
+      ...(isFirst ? ['--advertise-refs'] : []),
+      folder,
+    ]);
+    (request.headers['content-encoding'] === 'gzip' ? request.pipe(createGunzip()) : request)
+      .pipe(stdin)
+      .on('error', () => {});
     stdout.pipe(response);
   }).listen(0, '127.0.0.1');
   await once(server, 'listening');

@@ -16,4 +16,7 @@ for (let tried = 0; tried < Number(process.env['TRIES'] ?? LEADERS.length); trie
     fleet.tryBadCommit(leader));
 }
 
-test('Argo CD syncs a later step first if that step sees the commit first; a bad commit stops at one pod there', fleet.tryWrongOrder);
+test(
+  'Argo CD syncs a later step first if that step sees the commit first; a bad commit stops at one pod there',
+  fleet.tryWrongOrder,
+);

@@ -28,7 +28,11 @@ const DELIVERIES = [
 ];
 
 /** What happens to staging's leader while a bad commit arrives. */
-const LEADERS = { running: <T>(_: Operator, act: () => Promise<T>) => act(), frozen: whileFrozen, gone: whileGone };
+const LEADERS = {
+  running: <T>(_: Operator, act: () => Promise<T>) => act(),
+  frozen: whileFrozen,
+  gone: whileGone,
+};
 
 export type Fleet = {
   /** Throws unless the commit reaches one pod of staging and no other cluster. Then reverts it. */
@@ -42,33 +46,52 @@ export type Fleet = {
 
 /** Delivers the first commit to all clusters. `say` gets the narration. */
 export async function createFleet(say: (text: string) => void): Promise<Fleet> {
-  const files = process.env['KUBECONFIGS']?.trim().split(' ') ?? assert.fail('Set KUBECONFIGS, or run make demo-fleet.');
+  const files =
+    process.env['KUBECONFIGS']?.trim().split(' ') ??
+    assert.fail('Set KUBECONFIGS, or run make demo-fleet.');
   const clusters = await Promise.all(files.map((file) => createCluster(file)));
   const [hub = assert.fail()] = clusters;
-  const [git, operator] = await Promise.all([createRepository(), followOperator(hub), flux.start(), argoCd.start()]);
+  const [git, operator] = await Promise.all([
+    createRepository(),
+    followOperator(hub),
+    flux.start(),
+    argoCd.start(),
+  ]);
   const kubeconfig = await register(files);
   const example = (path: string) => readFileSync(`${EXAMPLE}/${path}`, 'utf8');
-  const first = git.commit(Object.fromEntries(readdirSync(`${EXAMPLE}/shop`).map((name) => [name, example(`shop/${name}`)])));
+  const first = git.commit(
+    Object.fromEntries(
+      readdirSync(`${EXAMPLE}/shop`).map((name) => [name, example(`shop/${name}`)]),
+    ),
+  );
 
   // For each cluster, its places: Flux's and Argo CD's.
   const places: Place[][] = NAMES.map(() => []);
   for (const { tool, namespace, file } of DELIVERIES) {
     for (const [index, cluster] of clusters.entries()) {
-      await cluster.kube.create('/api/v1/namespaces', { metadata: { name: namespace, labels: { 'fleetreload.dev/inject': 'true' } } });
-      places[index]?.push(await followPlace(cluster, namespace, { tool, hub, name: `${namespace}-${NAMES[index]}` }));
+      await cluster.kube.create('/api/v1/namespaces', {
+        metadata: { name: namespace, labels: { 'fleetreload.dev/inject': 'true' } },
+      });
+      places[index]?.push(
+        await followPlace(cluster, namespace, { tool, hub, name: `${namespace}-${NAMES[index]}` }),
+      );
     }
     await kubectl(['apply', '-f', '-'], rename(example(file), namespace, git.url));
   }
   const [staging = [], ...rest] = places;
   const [all, others] = [places.flat(), rest.flat()];
-  const show = (some: readonly Place[], commit: string, health?: string) => Promise.all(some.map(({ shows }) => shows(commit, health)));
-  const list = async () => say((await plugin(['list', '--all-contexts', '-A'], { kubeconfig })).stdout);
+  const show = (some: readonly Place[], commit: string, health?: string) =>
+    Promise.all(some.map(({ shows }) => shows(commit, health)));
+  const list = async () =>
+    say((await plugin(['list', '--all-contexts', '-A'], { kubeconfig })).stdout);
   // A sync of a step takes the head of the branch. So a sync for the commit before would deliver the next commit, out of order.
   const applications = await hub.follow<Application>(argoCd.path);
   const sets = await hub.follow<ApplicationSet>(argoCd.path.replace(/s$/, 'sets'));
   const isIdle = () =>
     applications.list().every(({ operation }) => operation === undefined) &&
-    sets.list().every(({ status }) => status?.applicationStatus?.every((it) => it.status === 'Healthy'));
+    sets
+      .list()
+      .every(({ status }) => status?.applicationStatus?.every((it) => it.status === 'Healthy'));
   const finish = async (commit: string) => {
     await show(all, commit, 'Healthy');
     const staysIdle = () =>
@@ -89,15 +112,20 @@ export async function createFleet(say: (text: string) => void): Promise<Fleet> {
     return commit;
   };
   const countCrashed = () => all.map(({ crashed }) => crashed.size);
-  const crashedSince = (before: readonly number[]) => countCrashed().map((count, index) => count - (before[index] ?? 0));
-  const describeOthers = () => others.map(({ policy, revisions }) => `${policy()?.spec.change} ${revisions.size}`).join();
+  const crashedSince = (before: readonly number[]) =>
+    countCrashed().map((count, index) => count - (before[index] ?? 0));
+  const describeOthers = () =>
+    others.map(({ policy, revisions }) => `${policy()?.spec.change} ${revisions.size}`).join();
   let edits = 1;
 
   return {
     tryBadCommit: async (leader) => {
-      say(`Alice commits a config that crashes the app. The leader of Fleet Reload in staging is ${leader}.`);
+      say(
+        `Alice commits a config that crashes the app. The leader of Fleet Reload in staging is ${leader}.`,
+      );
       const [crashed, untouched] = [countCrashed(), describeOthers()];
-      const holdOthers = () => stays('eu and us are untouched', () => describeOthers() === untouched, 3000);
+      const holdOthers = () =>
+        stays('eu and us are untouched', () => describeOthers() === untouched, 3000);
       const bad = await LEADERS[leader](operator, async () => {
         const commit = await push(git.commit({ 'app.conf': `bad ${(edits += 1)}` }));
         return await holdOthers().then(() => commit);
@@ -107,7 +135,9 @@ export async function createFleet(say: (text: string) => void): Promise<Fleet> {
       await finish(await push(git.revert()));
       assert.deepEqual([crashedSince(crashed), describeOthers()], [[1, 1, 0, 0, 0, 0], untouched]);
       assert.ok(!all.some(({ wasHealthy }) => wasHealthy(bad)));
-      say('With each tool, the commit reached 1 pod of staging, and no pod of eu or us. Alice has reverted it.\n');
+      say(
+        'With each tool, the commit reached 1 pod of staging, and no pod of eu or us. Alice has reverted it.\n',
+      );
       await operator.settle();
     },
     tryGoodCommit: async () => {
@@ -116,13 +146,26 @@ export async function createFleet(say: (text: string) => void): Promise<Fleet> {
       const changes = others.map(({ policy }) => policy()?.spec.change);
       const good = await push(git.commit({ 'app.conf': config }));
       for (const [index, { policy }] of others.entries()) {
-        await until('the next cluster gets the commit', () => policy()?.spec.change !== changes[index], TIMEOUT_MS);
-        assert.deepEqual(await staging[index % DELIVERIES.length]?.serving(), [config, config, config]);
+        await until(
+          'the next cluster gets the commit',
+          () => policy()?.spec.change !== changes[index],
+          TIMEOUT_MS,
+        );
+        assert.deepEqual(await staging[index % DELIVERIES.length]?.serving(), [
+          config,
+          config,
+          config,
+        ]);
       }
       await finish(good);
-      assert.deepEqual((await Promise.all(all.map(({ serving }) => serving()))).flat(), Array(18).fill(config));
+      assert.deepEqual(
+        (await Promise.all(all.map(({ serving }) => serving()))).flat(),
+        Array(18).fill(config),
+      );
       await list();
-      say('With each tool, the commit reached the 3 pods of staging, and then the 6 pods of eu and us.');
+      say(
+        'With each tool, the commit reached the 3 pods of staging, and then the 6 pods of eu and us.',
+      );
     },
     tryWrongOrder: async () => {
       const crashed = countCrashed();
@@ -137,7 +180,8 @@ export async function createFleet(say: (text: string) => void): Promise<Fleet> {
 }
 
 async function whileGone<T>(operator: Operator, act: () => Promise<T>): Promise<T> {
-  const scale = (replicas: number) => kubectl(['scale', 'deployment/fleet-reload', '-n', SYSTEM, `--replicas=${replicas}`]);
+  const scale = (replicas: number) =>
+    kubectl(['scale', 'deployment/fleet-reload', '-n', SYSTEM, `--replicas=${replicas}`]);
   const names = operator.pods().map(({ metadata }) => `pod/${metadata.name}`);
   await scale(0);
   await kubectl(['wait', '--for=delete', '-n', SYSTEM, '--timeout=60s', ...names]);
@@ -148,10 +192,16 @@ async function whileGone<T>(operator: Operator, act: () => Promise<T>): Promise<
   }
 }
 
-type ApplicationSet = KubeObject & { readonly status?: { readonly applicationStatus?: readonly { readonly status: string }[] } };
+type ApplicationSet = KubeObject & {
+  readonly status?: { readonly applicationStatus?: readonly { readonly status: string }[] };
+};
 
 type Kubeconfig = {
-  readonly clusters: readonly [{ readonly cluster: { readonly server: string; readonly 'certificate-authority-data': string } }];
+  readonly clusters: readonly [
+    {
+      readonly cluster: { readonly server: string; readonly 'certificate-authority-data': string };
+    },
+  ];
   readonly users: readonly [{ readonly user: { readonly token: string } }];
 };
 
@@ -163,11 +213,17 @@ async function register(files: readonly string[]): Promise<string> {
     return { name: NAMES[index], value, cluster: clusters[0].cluster, user: users[0].user };
   });
   const items = logins.flatMap(({ name, value, cluster, user }) => {
-    const config = JSON.stringify({ bearerToken: user.token, tlsClientConfig: { caData: cluster['certificate-authority-data'] } });
+    const config = JSON.stringify({
+      bearerToken: user.token,
+      tlsClientConfig: { caData: cluster['certificate-authority-data'] },
+    });
     const labels = { 'argocd.argoproj.io/secret-type': 'cluster' };
     return [
       { metadata: { name, namespace: 'flux-system' }, stringData: { value } },
-      { metadata: { name, namespace: 'argocd', labels }, stringData: { name, server: cluster.server, config } },
+      {
+        metadata: { name, namespace: 'argocd', labels },
+        stringData: { name, server: cluster.server, config },
+      },
     ].map((secret) => ({ apiVersion: 'v1', kind: 'Secret', ...secret }));
   });
   await kubectl(['apply', '-f', '-'], JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));

@@ -29,26 +29,39 @@ type Delivery = { readonly tool: Tool; readonly hub: Cluster; readonly name: str
 
 export const TIMEOUT_MS = 150_000;
 
-export async function followPlace({ follow }: Cluster, namespace: string, { tool, hub, name }: Delivery): Promise<Place> {
+export async function followPlace(
+  { follow }: Cluster,
+  namespace: string,
+  { tool, hub, name }: Delivery,
+): Promise<Place> {
   const [crashed, revisions] = [new Set<string>(), new Map<string, string | undefined>()];
   const all = await follow<Pod>(`/api/v1/namespaces/${namespace}/pods`, ({ metadata, status }) => {
     revisions.set(metadata.name, metadata.annotations?.['fleetreload.dev/revision']);
     if (JSON.stringify(status).includes('"exitCode":7')) crashed.add(metadata.name);
   });
-  const policies = await follow<ReloadPolicy>(`/apis/fleetreload.dev/v1alpha1/namespaces/${namespace}/reloadpolicies`);
+  const policies = await follow<ReloadPolicy>(
+    `/apis/fleetreload.dev/v1alpha1/namespaces/${namespace}/reloadpolicies`,
+  );
   const policy = () => policies.get(`${namespace}/web`);
   const verdicts = await followVerdicts(hub, tool, name);
-  const ask = async ({ status }: Pod) => await (await fetch(`http://${status?.podIP}:8080/`, { signal: AbortSignal.timeout(5000) })).text();
+  const ask = async ({ status }: Pod) =>
+    await (
+      await fetch(`http://${status?.podIP}:8080/`, { signal: AbortSignal.timeout(5000) })
+    ).text();
   const isServing = (pod: Pod) => isReady(pod) && pod.metadata.deletionTimestamp === undefined;
   return {
     verdicts,
     shows: (commit, health) => {
-      const isShown = (last?: Verdict) => last?.commit === commit && last.health === (health ?? last.health);
-      return until(`${name} shows ${commit} as ${health ?? 'applied'}`, () => isShown(verdicts.at(-1)), TIMEOUT_MS).catch(
-        (error: unknown) =>
-          assert.fail(
-            `${String(error)}; it shows ${JSON.stringify(verdicts.at(-1))}. The policy: ${policy()?.status?.message}\n${lastLines()}`,
-          ),
+      const isShown = (last?: Verdict) =>
+        last?.commit === commit && last.health === (health ?? last.health);
+      return until(
+        `${name} shows ${commit} as ${health ?? 'applied'}`,
+        () => isShown(verdicts.at(-1)),
+        TIMEOUT_MS,
+      ).catch((error: unknown) =>
+        assert.fail(
+          `${String(error)}; it shows ${JSON.stringify(verdicts.at(-1))}. The policy: ${policy()?.status?.message}\n${lastLines()}`,
+        ),
       );
     },
     wasHealthy: (commit) => verdicts.some((it) => it.commit === commit && it.health === 'Healthy'),

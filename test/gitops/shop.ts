@@ -43,7 +43,10 @@ export const helm: Format = ({ config, policy }) => ({
 /** As most charts are written: the pod template has a checksum of the config. */
 export const helmWithChecksum: Format = (content) => ({
   ...helm(content),
-  'templates/deployment.yaml': DEPLOYMENT.replace(/^( +)labels: .*/m, `$&\n$1annotations: { checksum: {{ ${CHECKSUM} | quote }} }`),
+  'templates/deployment.yaml': DEPLOYMENT.replace(
+    /^( +)labels: .*/m,
+    `$&\n$1annotations: { checksum: {{ ${CHECKSUM} | quote }} }`,
+  ),
 });
 
 /** The ConfigMap's name has a hash. */
@@ -59,18 +62,34 @@ export const kustomize: Format = ({ config, policy }) => ({
 export const renderedHelm: Format = (content) => {
   const folder = mkdtempSync(join(tmpdir(), 'chart-'));
   writeFiles(folder, helmWithChecksum(content));
-  const rendered = execFileSync(process.env['HELM'] ?? 'helm', ['template', folder], { encoding: 'utf8' });
+  const rendered = execFileSync(process.env['HELM'] ?? 'helm', ['template', folder], {
+    encoding: 'utf8',
+  });
   rmSync(folder, { recursive: true });
   return { 'all.yaml': rendered };
 };
 
 function configMap(config: string): string {
-  return JSON.stringify({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'web-config' }, data: { 'app.conf': config } });
+  return JSON.stringify({
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
+    metadata: { name: 'web-config' },
+    data: { 'app.conf': config },
+  });
 }
 
 function policyYaml(more: Content['policy'], change = ''): string | null {
-  const spec = Object.entries({ targets: { selector: { matchLabels: { app: 'web' } } }, waves: QUICK, ...more });
-  const lines = [...spec.map(([field, value]) => `${field}: ${JSON.stringify(value, null, 1).replaceAll('\n', ' ')}\n`), change];
+  const spec = Object.entries({
+    targets: { selector: { matchLabels: { app: 'web' } } },
+    waves: QUICK,
+    ...more,
+  });
+  const lines = [
+    ...spec.map(
+      ([field, value]) => `${field}: ${JSON.stringify(value, null, 1).replaceAll('\n', ' ')}\n`,
+    ),
+    change,
+  ];
   return more === null
     ? null
     : `apiVersion: fleetreload.dev/v1alpha1\nkind: ReloadPolicy\nmetadata: { name: web }\nspec:\n  ${lines.join('  ')}`;
@@ -101,7 +120,12 @@ export function sideBySide(title: string, stories: () => void): void {
 }
 
 /** A story that begins with three pods on the config `v1`. */
-export function shopStory(tool: Tool, format: Format, title: string, act: (shop: Shop) => Promise<void>): void {
+export function shopStory(
+  tool: Tool,
+  format: Format,
+  title: string,
+  act: (shop: Shop) => Promise<void>,
+): void {
   const run = async (stage: Stage) => {
     const { namespace, cluster } = stage;
     const [repository] = await Promise.all([createRepository(), tool.start(), makeAnew(namespace)]);
@@ -114,10 +138,21 @@ export function shopStory(tool: Tool, format: Format, title: string, act: (shop:
     try {
       await place.shows(first, 'Healthy');
       const commit = (content: Content) => notified(repository.commit(format(content)));
-      await act({ ...stage, ...place, repository, manifest, commit, revert: () => notified(repository.revert()) });
+      await act({
+        ...stage,
+        ...place,
+        repository,
+        manifest,
+        commit,
+        revert: () => notified(repository.revert()),
+      });
     } catch (error) {
       // The tool must not delete the app before the story has described it.
-      stage.t.after(() => kubectl(['delete', '--ignore-not-found', '--timeout=60s', '-f', '-'], manifest).catch(() => {}));
+      stage.t.after(() =>
+        kubectl(['delete', '--ignore-not-found', '--timeout=60s', '-f', '-'], manifest).catch(
+          () => {},
+        ),
+      );
       throw error;
     }
     await kubectl(['delete', '--timeout=60s', '-f', '-'], manifest);
@@ -126,5 +161,9 @@ export function shopStory(tool: Tool, format: Format, title: string, act: (shop:
 }
 
 export function untilReason({ policy }: Place, code: string): Promise<void> {
-  return until(`the policy says ${code}`, () => policy()?.status?.reasons?.some(({ reason }) => reason === code) === true, TIMEOUT_MS);
+  return until(
+    `the policy says ${code}`,
+    () => policy()?.status?.reasons?.some(({ reason }) => reason === code) === true,
+    TIMEOUT_MS,
+  );
 }

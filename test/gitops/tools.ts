@@ -40,13 +40,23 @@ export function fromPage(start: string): string {
 
 /** Gives a manifest of the docs another name than `shop`, and the URL of a real repository. */
 export function rename(manifest: string, name: string, url: string): string {
-  return manifest.replaceAll(/https:\/\/git\S+\.git|\bshop\b/g, (it) => (it === 'shop' ? name : url));
+  return manifest.replaceAll(/https:\/\/git\S+\.git|\bshop\b/g, (it) =>
+    it === 'shop' ? name : url,
+  );
 }
 
 /** Every verdict on the object of that name from now on, oldest first. */
-export async function followVerdicts({ follow }: Cluster, tool: Tool, name: string): Promise<readonly Verdict[]> {
+export async function followVerdicts(
+  { follow }: Cluster,
+  tool: Tool,
+  name: string,
+): Promise<readonly Verdict[]> {
   const verdicts: Verdict[] = [];
-  await follow<KubeObject>(tool.path, (object) => void (object.metadata.name === name && verdicts.push(tool.verdictOf(object as never))));
+  await follow<KubeObject>(
+    tool.path,
+    (object) =>
+      void (object.metadata.name === name && verdicts.push(tool.verdictOf(object as never))),
+  );
   return verdicts;
 }
 
@@ -79,7 +89,11 @@ export const argoCd: Tool = {
       '--disable-tls',
       `--redis=127.0.0.1:${redis}`,
     );
-    await until('the repo server listens', () => answers(`http://127.0.0.1:${ports[0]}/healthz`), 180_000);
+    await until(
+      'the repo server listens',
+      () => answers(`http://127.0.0.1:${ports[0]}/healthz`),
+      180_000,
+    );
     // No polling: the stories decide which Application sees a commit first.
     argocd(
       'controller',
@@ -89,8 +103,18 @@ export const argoCd: Tool = {
       `--metrics-port=${ports[1]}`,
       `--redis=127.0.0.1:${redis}`,
     );
-    const silent = ['--metrics-addr=0', `--probe-addr=127.0.0.1:${ports[2]}`, `--webhook-addr=127.0.0.1:${ports[3]}`];
-    argocd('applicationset', ...toRepo, `--argocd-repo-server=127.0.0.1:${repo}`, '--enable-progressive-syncs', ...silent);
+    const silent = [
+      '--metrics-addr=0',
+      `--probe-addr=127.0.0.1:${ports[2]}`,
+      `--webhook-addr=127.0.0.1:${ports[3]}`,
+    ];
+    argocd(
+      'applicationset',
+      ...toRepo,
+      `--argocd-repo-server=127.0.0.1:${repo}`,
+      '--enable-progressive-syncs',
+      ...silent,
+    );
   }),
   manifest: (name, url) => rename(fromPage('# application.yaml'), name, url),
   path: '/apis/argoproj.io/v1alpha1/namespaces/argocd/applications',
@@ -98,16 +122,30 @@ export const argoCd: Tool = {
     commit: status.sync?.status === 'Synced' ? (status.sync.revision ?? '') : '',
     health: status.health?.status ?? '',
   }),
-  notify: (name) => kubectl(['annotate', '--overwrite', '-n', 'argocd', `application/${name}`, 'argocd.argoproj.io/refresh=normal']),
+  notify: (name) =>
+    kubectl([
+      'annotate',
+      '--overwrite',
+      '-n',
+      'argocd',
+      `application/${name}`,
+      'argocd.argoproj.io/refresh=normal',
+    ]),
 };
 
 let redisPort = '';
 
-type Tree = { readonly nodes?: readonly { readonly kind: string; readonly health?: { readonly status: string } }[] };
+type Tree = {
+  readonly nodes?: readonly {
+    readonly kind: string;
+    readonly health?: { readonly status: string };
+  }[];
+};
 
 /** The resources of an Application, as its web UI shows them. */
 export async function readTree(application: string): Promise<Tree> {
-  const redis = (...args: readonly string[]) => promisify(execFile)('redis-cli', ['-p', redisPort, ...args], { encoding: 'buffer' });
+  const redis = (...args: readonly string[]) =>
+    promisify(execFile)('redis-cli', ['-p', redisPort, ...args], { encoding: 'buffer' });
   const key = String((await redis('keys', `app|resources-tree|${application}|*`)).stdout).trim();
   // redis-cli adds a line break.
   return JSON.parse(String(gunzipSync((await redis('get', key)).stdout.subarray(0, -1)))) as Tree;
@@ -131,7 +169,12 @@ spec:
 
 type Kustomization = {
   readonly status?: {
-    readonly conditions?: readonly { readonly type: string; readonly status: string; readonly reason: string; readonly message: string }[];
+    readonly conditions?: readonly {
+      readonly type: string;
+      readonly status: string;
+      readonly reason: string;
+      readonly message: string;
+    }[];
     readonly lastAttemptedRevision?: string;
     readonly lastAppliedRevision?: string;
   };
@@ -141,24 +184,48 @@ export const flux: Tool = {
   name: 'Flux',
   start: onlyOnce(async () => {
     await installKinds('flux');
-    await kubectl(['apply', '-f', '-'], JSON.stringify({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'flux-system' } }));
+    await kubectl(
+      ['apply', '-f', '-'],
+      JSON.stringify({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'flux-system' } }),
+    );
     const storage = `127.0.0.1:${(await freePorts(1))[0]}`;
     const silent = ['--metrics-addr=0', '--health-addr=0'];
-    const stored = [`--storage-path=${FOLDER}`, `--storage-addr=${storage}`, `--storage-adv-addr=${storage}`];
+    const stored = [
+      `--storage-path=${FOLDER}`,
+      `--storage-addr=${storage}`,
+      `--storage-adv-addr=${storage}`,
+    ];
     run(join(tools(), 'source-controller'), [...silent, ...stored]);
-    run(join(tools(), 'kustomize-controller'), [...silent, '--requeue-dependency=2s', fromPage('--feature-gates').trim()]);
+    run(join(tools(), 'kustomize-controller'), [
+      ...silent,
+      '--requeue-dependency=2s',
+      fromPage('--feature-gates').trim(),
+    ]);
   }),
   manifest: (name, url) => rename(fromPage('# flux.yaml'), name, url),
   path: '/apis/kustomize.toolkit.fluxcd.io/v1/namespaces/flux-system/kustomizations',
-  verdictOf: ({ status: { conditions = [], lastAttemptedRevision = '', lastAppliedRevision = '' } = {} }: Kustomization) => {
+  verdictOf: ({
+    status: { conditions = [], lastAttemptedRevision = '', lastAppliedRevision = '' } = {},
+  }: Kustomization) => {
     const ready = conditions.find(({ type }) => type === 'Ready');
-    if (ready?.status === 'True') return { commit: lastAppliedRevision.slice(-40), health: 'Healthy' };
-    if (ready?.reason === 'HealthCheckFailed') return { commit: lastAttemptedRevision.slice(-40), health: 'Degraded' };
-    const checking = conditions.map(({ message }) => /^Running health checks for revision \S+:(\w{40})/.exec(message)?.[1]).find(Boolean);
+    if (ready?.status === 'True')
+      return { commit: lastAppliedRevision.slice(-40), health: 'Healthy' };
+    if (ready?.reason === 'HealthCheckFailed')
+      return { commit: lastAttemptedRevision.slice(-40), health: 'Degraded' };
+    const checking = conditions
+      .map(({ message }) => /^Running health checks for revision \S+:(\w{40})/.exec(message)?.[1])
+      .find(Boolean);
     return { commit: checking ?? '', health: 'Progressing' };
   },
   notify: (name) =>
-    kubectl(['annotate', '--overwrite', '-n', 'flux-system', `gitrepository/${name}`, `reconcile.fluxcd.io/requestedAt=${Date.now()}`]),
+    kubectl([
+      'annotate',
+      '--overwrite',
+      '-n',
+      'flux-system',
+      `gitrepository/${name}`,
+      `reconcile.fluxcd.io/requestedAt=${Date.now()}`,
+    ]),
 };
 
 /** For the logs and files of the tools, and for repositories. */
@@ -166,7 +233,8 @@ export const FOLDER = mkdtempSync(join(tmpdir(), 'gitops-tools-'));
 const running: string[] = [];
 
 // KEEP=1 keeps the logs.
-if (!process.env['KEEP']) process.once('exit', () => rmSync(FOLDER, { recursive: true, force: true, maxRetries: 5 }));
+if (!process.env['KEEP'])
+  process.once('exit', () => rmSync(FOLDER, { recursive: true, force: true, maxRetries: 5 }));
 
 /** The last warnings of each controller, for the message of a failure. */
 export function lastLines(): string {
@@ -177,7 +245,11 @@ export function lastLines(): string {
   return running.flatMap((name) => [`── ${name}`, ...linesOf(name).slice(-5)]).join('\n');
 }
 
-function run(program: string, args: readonly string[], name = program.split('/').at(-1) ?? ''): void {
+function run(
+  program: string,
+  args: readonly string[],
+  name = program.split('/').at(-1) ?? '',
+): void {
   const log = openSync(join(FOLDER, `${name}.log`), 'a');
   const env = {
     ...process.env,
@@ -190,19 +262,29 @@ function run(program: string, args: readonly string[], name = program.split('/')
   };
   running.push(name);
   // The kernel ends the program with this process, however this process ends.
-  spawn('setpriv', ['--pdeathsig=KILL', program, ...args], { cwd: FOLDER, env, stdio: ['ignore', log, log] }).unref();
+  spawn('setpriv', ['--pdeathsig=KILL', program, ...args], {
+    cwd: FOLDER,
+    env,
+    stdio: ['ignore', log, log],
+  }).unref();
 }
 
 async function installKinds(tool: string): Promise<void> {
   const files = ['-f', join(tools(), 'crds', tool)];
   await kubectl(['apply', '--server-side', ...files]);
   // `kubectl wait` fails at once if a CRD has no conditions yet.
-  const isServed = () => kubectl(['wait', '--for=condition=Established', ...files]).then(Boolean, () => false);
+  const isServed = () =>
+    kubectl(['wait', '--for=condition=Established', ...files]).then(Boolean, () => false);
   await until(`the kinds of ${tool} are served`, isServed, 180_000);
 }
 
 function tools(): string {
-  return process.env['GITOPS_TOOLS'] ?? assert.fail('Set GITOPS_TOOLS to the folder that test/gitops/build.sh prints, or run make gitops.');
+  return (
+    process.env['GITOPS_TOOLS'] ??
+    assert.fail(
+      'Set GITOPS_TOOLS to the folder that test/gitops/build.sh prints, or run make gitops.',
+    )
+  );
 }
 
 function onlyOnce(start: () => Promise<void>): () => Promise<void> {

@@ -9,9 +9,14 @@ import { everythingSaid } from '../support/said.ts';
 import { storiesOf, story } from '../support/story.ts';
 
 const WAVES = '[{ upTo: 1, bake: 1s }, { upTo: 100%, bake: 0s }]';
-const withSecret = storiesOf(appFleet({ replicas: 2, waves: WAVES, maxUnavailable: 1, reloadMs: 0, source: 'Secret' }));
+const withSecret = storiesOf(
+  appFleet({ replicas: 2, waves: WAVES, maxUnavailable: 1, reloadMs: 0, source: 'Secret' }),
+);
 
-withSecret('a Secret goes to every pod, and one that its app quotes as it refuses comes back', rollOutGoodAndBad);
+withSecret(
+  'a Secret goes to every pod, and one that its app quotes as it refuses comes back',
+  rollOutGoodAndBad,
+);
 
 withSecret(
   'of all logs, objects, Events, metrics, arguments and environments of the run, none has the canary that is in the Secrets',
@@ -38,21 +43,27 @@ withSecret(
   },
 );
 
-story('what is planted in a ConfigMap, as it is or in base64, is found', async ({ namespace, operator }) => {
-  await makeAnew(namespace);
-  const planted = { 'as-it-is': CANARY, encoded: Buffer.from(`user:${CANARY}`).toString('base64') };
-  for (const [name, text] of Object.entries(planted))
-    await kubectl(['create', 'configmap', name, '-n', namespace, `--from-literal=a=${text}`]);
-  try {
-    const hits = hitsIn(await everythingSaid(operator));
-    assert.deepEqual(
-      hits.toSorted(),
-      Object.keys(planted).map((name) => `ConfigMap ${namespace}/${name}`),
-    );
-  } finally {
-    await kubectl(['delete', 'configmap', '-n', namespace, ...Object.keys(planted)]);
-  }
-});
+story(
+  'what is planted in a ConfigMap, as it is or in base64, is found',
+  async ({ namespace, operator }) => {
+    await makeAnew(namespace);
+    const planted = {
+      'as-it-is': CANARY,
+      encoded: Buffer.from(`user:${CANARY}`).toString('base64'),
+    };
+    for (const [name, text] of Object.entries(planted))
+      await kubectl(['create', 'configmap', name, '-n', namespace, `--from-literal=a=${text}`]);
+    try {
+      const hits = hitsIn(await everythingSaid(operator));
+      assert.deepEqual(
+        hits.toSorted(),
+        Object.keys(planted).map((name) => `ConfigMap ${namespace}/${name}`),
+      );
+    } finally {
+      await kubectl(['delete', 'configmap', '-n', namespace, ...Object.keys(planted)]);
+    }
+  },
+);
 
 async function rollOutGoodAndBad(fleet: Fleet): Promise<void> {
   const good = await fleet.rollOut(appConfig('v2', { password: CANARY }));

@@ -10,18 +10,34 @@ import { storiesOf } from '../support/story.ts';
 
 const WAVES = '[{ upTo: 100%, bake: 0s }]';
 
-const story = storiesOf(appFleet({ replicas: 1, waves: WAVES, maxUnavailable: 1, reloadMs: 0, source: 'Secret' }));
+const story = storiesOf(
+  appFleet({ replicas: 1, waves: WAVES, maxUnavailable: 1, reloadMs: 0, source: 'Secret' }),
+);
 
-story('a good revision and a bad one leave no trace of ours on what the user made', async (fleet) => {
-  assert.equal((await fleet.rollOut(appConfig('v2'))).status?.outcome, 'Succeeded');
-  assert.equal((await fleet.rollOut(appConfig('v3', { refuse: 'no' }))).status?.outcome, 'RolledBack');
-  const all = await managedIn(fleet.namespace);
-  const kinds = new Set(all.filter((it) => !isOurs(it)).map(({ kind }) => kind));
-  for (const kind of ['ConfigMap', 'Secret', 'Deployment', 'ReplicaSet', 'Pod', 'Namespace', 'ReloadPolicy'])
-    assert.ok(kinds.has(kind), kind);
-  assert.ok(all.some(isOurs));
-  assert.deepEqual(touched(all), []);
-});
+story(
+  'a good revision and a bad one leave no trace of ours on what the user made',
+  async (fleet) => {
+    assert.equal((await fleet.rollOut(appConfig('v2'))).status?.outcome, 'Succeeded');
+    assert.equal(
+      (await fleet.rollOut(appConfig('v3', { refuse: 'no' }))).status?.outcome,
+      'RolledBack',
+    );
+    const all = await managedIn(fleet.namespace);
+    const kinds = new Set(all.filter((it) => !isOurs(it)).map(({ kind }) => kind));
+    for (const kind of [
+      'ConfigMap',
+      'Secret',
+      'Deployment',
+      'ReplicaSet',
+      'Pod',
+      'Namespace',
+      'ReloadPolicy',
+    ])
+      assert.ok(kinds.has(kind), kind);
+    assert.ok(all.some(isOurs));
+    assert.deepEqual(touched(all), []);
+  },
+);
 
 test('nor do all the stories before', () => {
   assert.deepEqual(touched(managedBefore()), []);
@@ -30,9 +46,25 @@ test('nor do all the stories before', () => {
 story('what one of ours writes to a source, or to a Namespace, is found', async ({ namespace }) => {
   const write = ['--overwrite', '-n', namespace, '--field-manager'];
   await kubectl(['annotate', 'secret', 'web-config', ...write, 'fleet-reload', 'example.com/a=b']);
-  await kubectl(['annotate', 'namespace', namespace, ...write, 'kubectl-reload', 'fleetreload.dev/freeze=no']);
-  assert.deepEqual(touched(await managedIn(namespace)), [`Secret ${namespace}/web-config: fleet-reload`]);
-  await kubectl(['annotate', 'namespace', namespace, ...write, 'kubectl-reload', 'example.com/a=b']);
+  await kubectl([
+    'annotate',
+    'namespace',
+    namespace,
+    ...write,
+    'kubectl-reload',
+    'fleetreload.dev/freeze=no',
+  ]);
+  assert.deepEqual(touched(await managedIn(namespace)), [
+    `Secret ${namespace}/web-config: fleet-reload`,
+  ]);
+  await kubectl([
+    'annotate',
+    'namespace',
+    namespace,
+    ...write,
+    'kubectl-reload',
+    'example.com/a=b',
+  ]);
   assert.deepEqual(touched(await managedIn(namespace)).toSorted(), [
     `Namespace ${namespace}: kubectl-reload`,
     `Secret ${namespace}/web-config: fleet-reload`,
@@ -62,16 +94,27 @@ function touched(all: readonly Managed[]): readonly string[] {
     .flatMap((it) =>
       (it.metadata.managedFields ?? [])
         .filter((by) => OUR_MANAGERS.test(by.manager) && !isDocumented(it.kind, by))
-        .map(({ manager }) => `${it.kind} ${[it.metadata.namespace, it.metadata.name].filter(Boolean).join('/')}: ${manager}`),
+        .map(
+          ({ manager }) =>
+            `${it.kind} ${[it.metadata.namespace, it.metadata.name].filter(Boolean).join('/')}: ${manager}`,
+        ),
     );
 }
 
 /** The status of a policy; the release of a pod from its ReplicaSet; the bound of a ReplicaSet; and the freeze, where a person asked the plugin for it. */
 function isDocumented(kind: string, { manager, subresource, fieldsV1 = {} }: Manager): boolean {
   if (kind === 'ReloadPolicy') return subresource === 'status';
-  if (kind === 'Pod') return manager === 'fleet-reload' && leavesOf(fieldsV1).every((leaf) => RELEASE.some((field) => field.test(leaf)));
+  if (kind === 'Pod')
+    return (
+      manager === 'fleet-reload' &&
+      leavesOf(fieldsV1).every((leaf) => RELEASE.some((field) => field.test(leaf)))
+    );
   if (kind === 'ReplicaSet') return leavesOf(fieldsV1).every((leaf) => BOUND.test(leaf));
-  return kind === 'Namespace' && manager === 'kubectl-reload' && leavesOf(fieldsV1).every((leaf) => FREEZE.includes(leaf));
+  return (
+    kind === 'Namespace' &&
+    manager === 'kubectl-reload' &&
+    leavesOf(fieldsV1).every((leaf) => FREEZE.includes(leaf))
+  );
 }
 
 /** And the annotations as such, where it was the first one. */

@@ -25,7 +25,8 @@ const OWN = 'account-system';
 const SHOP = 'account-shop';
 const NAME = 'account-fleet-reload';
 const KEPT = 'fleetreload.dev/kept';
-const NEEDED = /^(ServiceAccount|(Cluster)?Role(Binding)?|ValidatingAdmissionPolicy(Binding)?|MutatingWebhookConfiguration)$/;
+const NEEDED =
+  /^(ServiceAccount|(Cluster)?Role(Binding)?|ValidatingAdmissionPolicy(Binding)?|MutatingWebhookConfiguration)$/;
 const CONFIGURATION = `/apis/admissionregistration.k8s.io/v1/mutatingwebhookconfigurations/${NAME}`;
 const DRY = { query: { dryRun: 'All' } };
 const at = (plural: string, namespace = SHOP) => `/api/v1/namespaces/${namespace}/${plural}`;
@@ -44,11 +45,14 @@ before(async () => {
   await kubectl(['apply', '-f', '-'], installed);
   admin = await connect({ version: 'test' });
   operator = await asOperator();
-  for (const namespace of [OWN, SHOP]) await admin.create(at('pods', namespace), aPod('web-5d9c7b-x1'));
+  for (const namespace of [OWN, SHOP])
+    await admin.create(at('pods', namespace), aPod('web-5d9c7b-x1'));
   await admin.create(at('configmaps'), { metadata: { name: 'web' }, data: { 'app.conf': 'live' } });
   // The API server takes a moment to know new Roles and rules.
   await until('the rules hold', async () =>
-    /the operator makes only/.test(await refusalOf(() => make('configmaps', { metadata: { name: 'any' } }))),
+    /the operator makes only/.test(
+      await refusalOf(() => make('configmaps', { metadata: { name: 'any' } })),
+    ),
   );
 });
 after(async () => {
@@ -68,25 +72,39 @@ test('the operator keeps revisions and what pods start on, and deletes them', as
     assert.equal(await stables.writeStable(owner, first), null);
     assert.equal(await stables.writeStable(owner, next), null);
     const plural = kind === 'Secret' ? 'secrets' : 'configmaps';
-    for (const name of [`web-${first.sources[0]?.digest}`, 'web-stable']) assert.ok(await operator.remove(`${at(plural)}/${name}`));
+    for (const name of [`web-${first.sources[0]?.digest}`, 'web-stable'])
+      assert.ok(await operator.remove(`${at(plural)}/${name}`));
   }
 });
 
 test('the operator makes its keys, changes its CA in time, and tells pods and the API server of it', async () => {
   const hour = 3_600_000;
   await digestKeyOf(operator, OWN);
-  const { bundle } = await keepAuthority(operator, OWN, Date.now(), { publishedSince: 0, lifeMs: hour });
+  const { bundle } = await keepAuthority(operator, OWN, Date.now(), {
+    publishedSince: 0,
+    lifeMs: hour,
+  });
   assert.equal(await publishCa(operator, SHOP, bundle), null);
-  const later = await keepAuthority(operator, OWN, Date.now() + hour * 0.8, { publishedSince: Date.now(), lifeMs: hour });
+  const later = await keepAuthority(operator, OWN, Date.now() + hour * 0.8, {
+    publishedSince: Date.now(),
+    lifeMs: hour,
+  });
   assert.notEqual(later.bundle, bundle);
   assert.equal(await publishCa(operator, SHOP, later.bundle), null);
-  await operator.patch(CONFIGURATION, bundlePatch((await configuration()) as WebhookConfiguration, bundle), 'json');
+  await operator.patch(
+    CONFIGURATION,
+    bundlePatch((await configuration()) as WebhookConfiguration, bundle),
+    'json',
+  );
   assert.ok(await operator.remove(`${at('configmaps')}/fleetreload-ca`));
 });
 
 test('the operator runs checks of content that no pod has yet', async () => {
   const template = { metadata: { labels: { app: 'web' } }, spec: aPod('').spec };
-  const deployment = { metadata: { name: 'web' }, spec: { replicas: 0, selector: { matchLabels: { app: 'web' } }, template } };
+  const deployment = {
+    metadata: { name: 'web' },
+    spec: { replicas: 0, selector: { matchLabels: { app: 'web' } }, template },
+  };
   await admin.create(`/apis/apps/v1/namespaces/${SHOP}/deployments`, deployment);
   const policy = await admin.create<ReloadPolicy>(reloads.replace('/reloads', '/reloadpolicies'), {
     apiVersion: 'fleetreload.dev/v1alpha1',
@@ -99,13 +117,22 @@ test('the operator runs checks of content that no pod has yet', async () => {
       preflight: { command: { command: ['true'] } },
     },
   });
-  const check = createCheck(operator, { policy: ReloadPolicy.parse(policy), content: contentOf('one'), owner: 'Deployment web' });
+  const check = createCheck(operator, {
+    policy: ReloadPolicy.parse(policy),
+    content: contentOf('one'),
+    owner: 'Deployment web',
+  });
   assert.deepEqual(await check.poll(), { kind: 'running' });
-  const { items } = await admin.list(at('configmaps'), { query: { labelSelector: `${KEPT}=check` } });
+  const { items } = await admin.list(at('configmaps'), {
+    query: { labelSelector: `${KEPT}=check` },
+  });
   assert.equal(items.length, 1);
   await check.end();
   await until('its content goes with the Job', async () => {
-    return (await admin.list(at('configmaps'), { query: { labelSelector: `${KEPT}=check` } })).items.length === 0;
+    return (
+      (await admin.list(at('configmaps'), { query: { labelSelector: `${KEPT}=check` } })).items
+        .length === 0
+    );
   });
 });
 
@@ -114,16 +141,32 @@ test('the operator leads, and says which of its pods does', async () => {
   const quiet = () => {};
   const log = { debug: quiet, info: quiet, warn: quiet, error: quiet };
   await new Promise<void>((resolve) => {
-    elect({ kube: operator, namespace: OWN, name: NAME, identity: 'a', onLead: () => resolve(), onLost: quiet, signal: stop.signal, log });
+    elect({
+      kube: operator,
+      namespace: OWN,
+      name: NAME,
+      identity: 'a',
+      onLead: () => resolve(),
+      onLost: quiet,
+      signal: stop.signal,
+      log,
+    });
   });
   stop.abort();
   for (const leader of ['true', null])
-    await operator.patch(`${at('pods', OWN)}/web-5d9c7b-x1`, { metadata: { labels: { 'fleetreload.dev/leader': leader } } }, 'merge');
+    await operator.patch(
+      `${at('pods', OWN)}/web-5d9c7b-x1`,
+      { metadata: { labels: { 'fleetreload.dev/leader': leader } } },
+      'merge',
+    );
 });
 
 test('the operator records rollouts, and deletes the records of those that have ended', async () => {
   await operator.create(reloads, aReload('web-1', { rollout: 1 }));
-  assert.match(await refusalOf(() => operator.remove(`${reloads}/web-1`)), /deletes only Reloads that have ended/);
+  assert.match(
+    await refusalOf(() => operator.remove(`${reloads}/web-1`)),
+    /deletes only Reloads that have ended/,
+  );
   await operator.patch(`${reloads}/web-1/status`, { status: { outcome: 'Succeeded' } }, 'merge');
   assert.ok(await operator.remove(`${reloads}/web-1`));
 });
@@ -137,24 +180,40 @@ test("the operator generates policies in a protected namespace, and writes no pe
       metadata: { name, labels },
       spec: { targets: { workload: { kind: 'Deployment', name: 'web' } }, ...spec },
     });
-  const generate = (spec?: object) => create(operator, 'deployment-web', { 'fleetreload.dev/generated': 'deployment-web' }, spec);
-  const patch = (name: string, spec: object) => operator.patch(`${policies}/${name}`, { spec }, 'merge');
+  const generate = (spec?: object) =>
+    create(operator, 'deployment-web', { 'fleetreload.dev/generated': 'deployment-web' }, spec);
+  const patch = (name: string, spec: object) =>
+    operator.patch(`${policies}/${name}`, { spec }, 'merge');
   assert.match(await refusalOf(generate), /only in protected namespaces/);
   await kubectl(['label', 'namespace', SHOP, 'fleetreload.dev/protect=true']);
-  assert.match(await refusalOf(() => generate({ preflight: { command: { command: ['true'] } } })), /only with a workload and a class/);
+  assert.match(
+    await refusalOf(() => generate({ preflight: { command: { command: ['true'] } } })),
+    /only with a workload and a class/,
+  );
   await generate();
   await patch('deployment-web', { className: 'slow', leave: true });
-  assert.match(await refusalOf(() => patch('deployment-web', { paused: true })), /changes className, leave and mode only/);
+  assert.match(
+    await refusalOf(() => patch('deployment-web', { paused: true })),
+    /changes className, leave and mode only/,
+  );
   assert.ok(await operator.remove(`${policies}/deployment-web`));
   await create(admin, 'mine', {});
-  assert.match(await refusalOf(() => patch('mine', { leave: true })), /only policies with its mark/);
-  assert.match(await refusalOf(() => operator.remove(`${policies}/mine`)), /only policies with its mark/);
+  assert.match(
+    await refusalOf(() => patch('mine', { leave: true })),
+    /only policies with its mark/,
+  );
+  assert.match(
+    await refusalOf(() => operator.remove(`${policies}/mine`)),
+    /only policies with its mark/,
+  );
 });
 
 const DETACHED = {
   labels: { 'pod-template-hash': 'released-5d9c7b' },
   annotations: { 'cluster-autoscaler.kubernetes.io/safe-to-evict': 'true' },
-  ownerReferences: [{ apiVersion: 'apps/v1', kind: 'Deployment', name: 'web', uid: 'a', controller: true }],
+  ownerReferences: [
+    { apiVersion: 'apps/v1', kind: 'Deployment', name: 'web', uid: 'a', controller: true },
+  ],
 };
 
 test('the operator releases a pod from its ReplicaSet, gives it back, and says when it ends', async () => {
@@ -166,7 +225,12 @@ test('the operator releases a pod from its ReplicaSet, gives it back, and says w
   await operator.patch(pod, { metadata: detached }, 'merge');
   await operator.patch(
     pod,
-    { metadata: { labels: { 'pod-template-hash': '5d9c7b' }, annotations: { 'cluster-autoscaler.kubernetes.io/safe-to-evict': null } } },
+    {
+      metadata: {
+        labels: { 'pod-template-hash': '5d9c7b' },
+        annotations: { 'cluster-autoscaler.kubernetes.io/safe-to-evict': null },
+      },
+    },
     'merge',
   );
 });
@@ -175,7 +239,9 @@ test('the operator does not take a pod away from a controller that is no Replica
   const { metadata } = await admin
     .get<{ readonly metadata: { readonly uid: string } }>(`${at('configmaps')}/web`)
     .then((it) => it ?? assert.fail());
-  const ownerReferences = [{ apiVersion: 'v1', kind: 'ConfigMap', name: 'web', uid: metadata.uid, controller: true }];
+  const ownerReferences = [
+    { apiVersion: 'v1', kind: 'ConfigMap', name: 'web', uid: metadata.uid, controller: true },
+  ];
   const pod = aPod('controlled') as { readonly metadata: object };
   await admin.create(at('pods'), { ...pod, metadata: { ...pod.metadata, ownerReferences } });
   const change = { metadata: { labels: DETACHED.labels, ownerReferences: null } };
@@ -194,11 +260,19 @@ const CHANGES_OF_PODS: readonly (readonly [what: string, change: object])[] = [
   ['whether it has that hash', { metadata: { labels: { 'pod-template-hash': null } } }],
   ['another annotation', { metadata: { annotations: { a: 'b' } } }],
   ['its finalizers', { metadata: { finalizers: ['a/b'] } }],
-  ['its owner, to another Deployment', { metadata: { ownerReferences: [{ ...DETACHED.ownerReferences[0], name: 'api' }] } }],
-  ['its owner, to another kind', { metadata: { ownerReferences: [{ ...DETACHED.ownerReferences[0], kind: 'DaemonSet' }] } }],
+  [
+    'its owner, to another Deployment',
+    { metadata: { ownerReferences: [{ ...DETACHED.ownerReferences[0], name: 'api' }] } },
+  ],
+  [
+    'its owner, to another kind',
+    { metadata: { ownerReferences: [{ ...DETACHED.ownerReferences[0], kind: 'DaemonSet' }] } },
+  ],
   [
     'its owner, to one that cannot be deleted before it',
-    { metadata: { ownerReferences: [{ ...DETACHED.ownerReferences[0], blockOwnerDeletion: true }] } },
+    {
+      metadata: { ownerReferences: [{ ...DETACHED.ownerReferences[0], blockOwnerDeletion: true }] },
+    },
   ],
 ];
 
@@ -206,55 +280,103 @@ for (const namespace of [SHOP, OWN])
   for (const [what, change] of CHANGES_OF_PODS)
     test(`of a pod in ${namespace === OWN ? 'its own' : "a tenant's"} namespace, the operator does not change ${what}`, async () => {
       const kind = Array.isArray(change) ? 'json' : 'merge';
-      const refusal = await refusalOf(() => operator.patch(`${at('pods', namespace)}/web-5d9c7b-x1`, change, kind, DRY));
+      const refusal = await refusalOf(() =>
+        operator.patch(`${at('pods', namespace)}/web-5d9c7b-x1`, change, kind, DRY),
+      );
       assert.match(refusal, /of a pod's .*, the operator /);
     });
 
 const OWN_POD = `${at('pods', OWN)}/web-5d9c7b-x1`;
 
 const ATTACKS: readonly (readonly [what: string, attack: () => Promise<unknown>])[] = [
-  ['rewrite whom the API server trusts', () => rewrite('configmaps', 'extension-apiserver-authentication', 'kube-system')],
+  [
+    'rewrite whom the API server trusts',
+    () => rewrite('configmaps', 'extension-apiserver-authentication', 'kube-system'),
+  ],
   ['rewrite a source', () => rewrite('configmaps', 'web')],
-  ['take over a source with its own mark', () => rewrite('configmaps', 'web', SHOP, { [KEPT]: 'stable' })],
+  [
+    'take over a source with its own mark',
+    () => rewrite('configmaps', 'web', SHOP, { [KEPT]: 'stable' }),
+  ],
   ['delete a source', () => operator.remove(`${at('configmaps')}/web`, DRY_BODY)],
-  ['make an object that is no revision', () => make('configmaps', { metadata: { name: 'coredns', labels: { [KEPT]: 'revision' } } })],
+  [
+    'make an object that is no revision',
+    () => make('configmaps', { metadata: { name: 'coredns', labels: { [KEPT]: 'revision' } } }),
+  ],
   [
     'have a Secret filled with the token of another account',
     () => {
       const annotations = { 'kubernetes.io/service-account.name': 'default' };
-      const metadata = { name: 'web-0123456789abcdef', labels: { [KEPT]: 'revision' }, annotations };
+      const metadata = {
+        name: 'web-0123456789abcdef',
+        labels: { [KEPT]: 'revision' },
+        annotations,
+      };
       return make('secrets', { metadata, type: 'kubernetes.io/service-account-token' });
     },
   ],
-  ['make another Secret in its own namespace', () => operator.create(at('secrets', OWN), { metadata: { name: 'any' } }, DRY)],
+  [
+    'make another Secret in its own namespace',
+    () => operator.create(at('secrets', OWN), { metadata: { name: 'any' } }, DRY),
+  ],
   [
     'have all objects of the cluster sent to its webhook',
     async () => {
       const value = [{ apiGroups: ['*'], apiVersions: ['*'], operations: ['*'], resources: ['*'] }];
-      return await operator.patch(CONFIGURATION, [{ op: 'replace', path: '/webhooks/0/rules', value }], 'json', DRY);
+      return await operator.patch(
+        CONFIGURATION,
+        [{ op: 'replace', path: '/webhooks/0/rules', value }],
+        'json',
+        DRY,
+      );
     },
   ],
-  ["request for a revision in a person's name", () => operator.create(reloads, aReload('request', { by: 'alice' }), DRY)],
+  [
+    "request for a revision in a person's name",
+    () => operator.create(reloads, aReload('request', { by: 'alice' }), DRY),
+  ],
   [
     'take the Lease of another program',
-    () => operator.create(`/apis/coordination.k8s.io/v1/namespaces/${OWN}/leases`, { metadata: { name: 'other' } }, DRY),
+    () =>
+      operator.create(
+        `/apis/coordination.k8s.io/v1/namespaces/${OWN}/leases`,
+        { metadata: { name: 'other' } },
+        DRY,
+      ),
   ],
   ['run a Job of no policy', () => operator.create(jobsIn(SHOP), aJob({}, {}), DRY)],
   [
     'run a Job with the files of a node',
-    () => operator.create(jobsIn(SHOP), aJob({ volumes: [{ name: 'a', hostPath: { path: '/' } }] }), DRY),
+    () =>
+      operator.create(
+        jobsIn(SHOP),
+        aJob({ volumes: [{ name: 'a', hostPath: { path: '/' } }] }),
+        DRY,
+      ),
   ],
   [
     'run a privileged Job',
-    () => operator.create(jobsIn(SHOP), aJob({ containers: [{ name: 'a', image: 'a', securityContext: { privileged: true } }] }), DRY),
+    () =>
+      operator.create(
+        jobsIn(SHOP),
+        aJob({ containers: [{ name: 'a', image: 'a', securityContext: { privileged: true } }] }),
+        DRY,
+      ),
   ],
-  ["run a Job with a token of the cluster's own accounts", () => operator.create(jobsIn('kube-system'), aJob({}), DRY)],
+  [
+    "run a Job with a token of the cluster's own accounts",
+    () => operator.create(jobsIn('kube-system'), aJob({}), DRY),
+  ],
   [
     'run a Job that may load modules into the kernel',
     () =>
       operator.create(
         jobsIn(SHOP),
-        aJob({ containers: [{ name: 'a', image: 'a', securityContext: { capabilities: { add: ['SYS_MODULE'] } } }] }),
+        aJob({
+          containers: [
+            { name: 'a', image: 'a', securityContext: { capabilities: { add: ['SYS_MODULE'] } } },
+          ],
+        }),
         DRY,
       ),
   ],
@@ -263,7 +385,10 @@ const ATTACKS: readonly (readonly [what: string, attack: () => Promise<unknown>]
     () =>
       operator.create(
         jobsIn('kube-system'),
-        aJob({ automountServiceAccountToken: false, volumes: [{ name: 'a', secret: { secretName: 'a' } }] }),
+        aJob({
+          automountServiceAccountToken: false,
+          volumes: [{ name: 'a', secret: { secretName: 'a' } }],
+        }),
         DRY,
       ),
   ],
@@ -273,28 +398,54 @@ const ATTACKS: readonly (readonly [what: string, attack: () => Promise<unknown>]
   ],
   [
     'have the garbage collector delete its webhook',
-    () => operator.patch(CONFIGURATION, { metadata: { ownerReferences: DETACHED.ownerReferences } }, 'merge', DRY),
+    () =>
+      operator.patch(
+        CONFIGURATION,
+        { metadata: { ownerReferences: DETACHED.ownerReferences } },
+        'merge',
+        DRY,
+      ),
   ],
   ['delete a pod of its own namespace', () => operator.remove(OWN_POD, DRY_BODY)],
   [
     'evict a pod of its own namespace',
-    () => operator.create(`${OWN_POD}/eviction`, { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name: 'web-5d9c7b-x1' } }, DRY),
+    () =>
+      operator.create(
+        `${OWN_POD}/eviction`,
+        { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name: 'web-5d9c7b-x1' } },
+        DRY,
+      ),
   ],
-  ['end a pod of its own namespace by a deadline', () => operator.patch(OWN_POD, { spec: { activeDeadlineSeconds: 1 } }, 'merge', DRY)],
+  [
+    'end a pod of its own namespace by a deadline',
+    () => operator.patch(OWN_POD, { spec: { activeDeadlineSeconds: 1 } }, 'merge', DRY),
+  ],
   [
     'take a pod from an owner that is no ReplicaSet',
     async () => {
       const { metadata, spec } = aPod('owned');
-      const ownerReferences = [{ apiVersion: 'example.com/v1', kind: 'Database', name: 'db', uid: 'a' }];
+      const ownerReferences = [
+        { apiVersion: 'example.com/v1', kind: 'Database', name: 'db', uid: 'a' },
+      ];
       await admin.create(at('pods'), { metadata: { ...metadata, ownerReferences }, spec });
-      return await operator.patch(`${at('pods')}/owned`, { metadata: { ownerReferences: [] } }, 'merge', DRY);
+      return await operator.patch(
+        `${at('pods')}/owned`,
+        { metadata: { ownerReferences: [] } },
+        'merge',
+        DRY,
+      );
     },
   ],
 ];
 
 test('the operator runs a Job that has no access to its node', async () => {
   const containers = [
-    { name: 'a', image: 'a', env: [{ name: 'A', value: 'a' }], securityContext: { capabilities: { add: ['NET_BIND_SERVICE'] } } },
+    {
+      name: 'a',
+      image: 'a',
+      env: [{ name: 'A', value: 'a' }],
+      securityContext: { capabilities: { add: ['NET_BIND_SERVICE'] } },
+    },
   ];
   const job = aJob({ containers, volumes: aPod('').spec.volumes });
   assert.equal(await refusalOf(() => operator.create(jobsIn(SHOP), job, DRY)), '');
@@ -302,19 +453,34 @@ test('the operator runs a Job that has no access to its node', async () => {
 
 for (const [what, attack] of ATTACKS)
   test(`with the operator's token nobody can ${what}`, async () => {
-    assert.match(await refusalOf(attack), /ValidatingAdmissionPolicy '\S+-account-\S+' .* denied request/);
+    assert.match(
+      await refusalOf(attack),
+      /ValidatingAdmissionPolicy '\S+-account-\S+' .* denied request/,
+    );
   });
 
 test('of a ReplicaSet the operator changes only the size and the bound, and the webhook only removes the bound', async () => {
   const sets = `/apis/apps/v1/namespaces/${SHOP}/replicasets`;
   const labels = { app: 'sized' };
-  const spec = { replicas: 0, selector: { matchLabels: labels }, template: { metadata: { labels }, spec: aPod('').spec } };
-  const { metadata } = await admin.create<KubeObject>(`/apis/apps/v1/namespaces/${SHOP}/deployments`, {
-    metadata: { name: 'sized' },
-    spec: { ...spec, paused: true },
+  const spec = {
+    replicas: 0,
+    selector: { matchLabels: labels },
+    template: { metadata: { labels }, spec: aPod('').spec },
+  };
+  const { metadata } = await admin.create<KubeObject>(
+    `/apis/apps/v1/namespaces/${SHOP}/deployments`,
+    {
+      metadata: { name: 'sized' },
+      spec: { ...spec, paused: true },
+    },
+  );
+  const ownerReferences = [
+    { apiVersion: 'apps/v1', kind: 'Deployment', name: 'sized', uid: metadata.uid },
+  ];
+  await admin.create(sets, {
+    metadata: { name: 'sized', ownerReferences, labels: { [BOUND_LABEL]: 'candidate.0' } },
+    spec,
   });
-  const ownerReferences = [{ apiVersion: 'apps/v1', kind: 'Deployment', name: 'sized', uid: metadata.uid }];
-  await admin.create(sets, { metadata: { name: 'sized', ownerReferences, labels: { [BOUND_LABEL]: 'candidate.0' } }, spec });
   await admin.create(sets, { metadata: { name: 'alone', labels: { app: 'alone' } }, spec });
   const webhook = await asOperator(`${NAME}-webhook`);
   const isDenied = async (kube: Kube, change: object, name = 'sized') => {
@@ -323,8 +489,14 @@ test('of a ReplicaSet the operator changes only the size and the bound, and the 
     return refusal !== '';
   };
   const annotations = { [SET_ANNOTATIONS.desired]: '2', [SET_ANNOTATIONS.max]: '3' };
-  const sizing = { metadata: { labels: { [BOUND_LABEL]: 'stable.0' }, annotations }, spec: { replicas: 2 } };
-  assert.deepEqual([await isDenied(operator, sizing), await isDenied(operator, sizing, 'alone')], [false, true]);
+  const sizing = {
+    metadata: { labels: { [BOUND_LABEL]: 'stable.0' }, annotations },
+    spec: { replicas: 2 },
+  };
+  assert.deepEqual(
+    [await isDenied(operator, sizing), await isDenied(operator, sizing, 'alone')],
+    [false, true],
+  );
   for (const change of [
     { spec: { template: { spec: { serviceAccountName: 'admin' } } } },
     { spec: { minReadySeconds: 9 } },
@@ -335,7 +507,13 @@ test('of a ReplicaSet the operator changes only the size and the bound, and the 
   ])
     assert.ok(await isDenied(operator, change), JSON.stringify(change));
   const unbound = { metadata: { labels: { [BOUND_LABEL]: null } } };
-  assert.deepEqual([await isDenied(webhook, unbound), await isDenied(webhook, { ...unbound, spec: { replicas: 2 } })], [false, true]);
+  assert.deepEqual(
+    [
+      await isDenied(webhook, unbound),
+      await isDenied(webhook, { ...unbound, spec: { replicas: 2 } }),
+    ],
+    [false, true],
+  );
   await webhook.close();
 });
 
@@ -354,11 +532,20 @@ function make(plural: string, object: object): Promise<unknown> {
   return operator.create(at(plural), object, DRY);
 }
 
-async function rewrite(plural: string, name: string, namespace = SHOP, labels: object = {}): Promise<void> {
+async function rewrite(
+  plural: string,
+  name: string,
+  namespace = SHOP,
+  labels: object = {},
+): Promise<void> {
   const path = `${at(plural, namespace)}/${name}`;
   const found = await admin.get<{ readonly metadata: object }>(path);
   assert.ok(found);
-  await operator.replace(path, { ...found, metadata: { ...found.metadata, labels }, data: { evil: 'yes' } }, DRY);
+  await operator.replace(
+    path,
+    { ...found, metadata: { ...found.metadata, labels }, data: { evil: 'yes' } },
+    DRY,
+  );
 }
 
 /** Empty where nothing refuses it. */
@@ -375,11 +562,22 @@ function configuration(): Promise<unknown> {
 
 function aPod(name: string) {
   return {
-    metadata: { name, generateName: 'web-5d9c7b-', labels: { app: 'web', 'pod-template-hash': '5d9c7b' } },
+    metadata: {
+      name,
+      generateName: 'web-5d9c7b-',
+      labels: { app: 'web', 'pod-template-hash': '5d9c7b' },
+    },
     spec: {
       schedulingGates: [{ name: 'example.com/other' }],
       ...RESTRICTED.pod,
-      containers: [{ ...RESTRICTED.container, name: 'app', image: 'localhost/none:1', resources: { requests: { cpu: '0.5' } } }],
+      containers: [
+        {
+          ...RESTRICTED.container,
+          name: 'app',
+          image: 'localhost/none:1',
+          resources: { requests: { cpu: '0.5' } },
+        },
+      ],
       volumes: [{ name: 'conf', configMap: { name: 'web' } }],
     },
   };
@@ -394,19 +592,32 @@ function aReload(name: string, spec: object): object {
   };
 }
 
-function aJob(spec: object, labels: object = { 'app.kubernetes.io/managed-by': 'fleet-reload' }): object {
-  const ownerReferences = [{ apiVersion: 'fleetreload.dev/v1alpha1', kind: 'ReloadPolicy', name: 'web', uid: 'a' }];
+function aJob(
+  spec: object,
+  labels: object = { 'app.kubernetes.io/managed-by': 'fleet-reload' },
+): object {
+  const ownerReferences = [
+    { apiVersion: 'fleetreload.dev/v1alpha1', kind: 'ReloadPolicy', name: 'web', uid: 'a' },
+  ];
   const pod = { restartPolicy: 'Never', containers: [{ name: 'a', image: 'a' }], ...spec };
-  return { metadata: { name: 'a-job', labels, ownerReferences }, spec: { template: { spec: pod } } };
+  return {
+    metadata: { name: 'a-job', labels, ownerReferences },
+    spec: { template: { spec: pod } },
+  };
 }
 
 async function asOperator(account = NAME): Promise<Kube> {
   const found = await findCredentials(undefined, process.env);
   const path = `${at('serviceaccounts', OWN)}/${account}/token`;
-  const { status } = await admin.create<{ readonly status: { readonly token: string } }>(path, { spec: { expirationSeconds: 3600 } });
+  const { status } = await admin.create<{ readonly status: { readonly token: string } }>(path, {
+    spec: { expirationSeconds: 3600 },
+  });
   const read = async () => {
     const { tls } = await found.read();
-    return { headers: { authorization: `Bearer ${status.token}` }, tls: { ...(tls.ca !== undefined && { ca: tls.ca }) } };
+    return {
+      headers: { authorization: `Bearer ${status.token}` },
+      tls: { ...(tls.ca !== undefined && { ca: tls.ca }) },
+    };
   };
   return connectAs({ ...found, read }, { version: 'test' });
 }
@@ -414,9 +625,28 @@ async function asOperator(account = NAME): Promise<Kube> {
 /** The operator's account with all that the chart can grant it, and all rules. */
 async function partsOfChart(): Promise<string> {
   const values = ['--set', 'secrets.enabled=true,jobGate=true,podLogs=true'];
-  const rendered = await onCluster('helm', 'template', 'account', 'charts/fleet-reload', '-n', OWN, ...values);
+  const rendered = await onCluster(
+    'helm',
+    'template',
+    'account',
+    'charts/fleet-reload',
+    '-n',
+    OWN,
+    ...values,
+  );
   const items = parseAllDocuments(rendered)
-    .map((document) => document.toJS() as { readonly kind: string; readonly metadata: { readonly annotations?: object } } | null)
-    .filter((object) => object !== null && NEEDED.test(object.kind) && !('helm.sh/hook' in (object.metadata.annotations ?? {})));
+    .map(
+      (document) =>
+        document.toJS() as {
+          readonly kind: string;
+          readonly metadata: { readonly annotations?: object };
+        } | null,
+    )
+    .filter(
+      (object) =>
+        object !== null &&
+        NEEDED.test(object.kind) &&
+        !('helm.sh/hook' in (object.metadata.annotations ?? {})),
+    );
   return JSON.stringify({ apiVersion: 'v1', kind: 'List', items });
 }

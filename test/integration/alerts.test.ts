@@ -18,75 +18,119 @@ type Rule = {
 type Rules = { readonly groups: readonly { readonly rules: readonly Rule[] }[] };
 type Dashboard = {
   readonly templating: { readonly list: readonly { readonly query: string }[] };
-  readonly panels: readonly { readonly title: string; readonly targets?: readonly { readonly expr: string }[] }[];
+  readonly panels: readonly {
+    readonly title: string;
+    readonly targets?: readonly { readonly expr: string }[];
+  }[];
 };
 
 const RUNBOOKS = 'docs/operations/troubleshooting.md';
 const rules = (await rendered('fleet-reload', 'alerts')).spec as Rules;
 const alerts = rules.groups.flatMap((group) => group.rules);
-const dashboard = parse(String((await rendered('fleet-reload', 'dashboard')).data?.['fleet-reload.json'])) as Dashboard;
-const queries = dashboard.panels.flatMap(({ title, targets = [] }) => targets.map(({ expr }) => ({ title, expr })));
+const dashboard = parse(
+  String((await rendered('fleet-reload', 'dashboard')).data?.['fleet-reload.json']),
+) as Dashboard;
+const queries = dashboard.panels.flatMap(({ title, targets = [] }) =>
+  targets.map(({ expr }) => ({ title, expr })),
+);
 
-test('Prometheus understands the rules', () => promtool(['check', 'rules', 'rules.yaml'], { 'rules.yaml': rules }));
+test('Prometheus understands the rules', () =>
+  promtool(['check', 'rules', 'rules.yaml'], { 'rules.yaml': rules }));
 
 test('Prometheus understands each query of the dashboard', async () => {
-  const recorded = queries.map(({ expr }, i) => ({ record: `panel_${i}`, expr: expr.replaceAll('$__rate_interval', '5m') }));
-  await promtool(['check', 'rules', 'rules.yaml'], { 'rules.yaml': { groups: [{ name: 'dashboard', rules: recorded }] } });
+  const recorded = queries.map(({ expr }, i) => ({
+    record: `panel_${i}`,
+    expr: expr.replaceAll('$__rate_interval', '5m'),
+  }));
+  await promtool(['check', 'rules', 'rules.yaml'], {
+    'rules.yaml': { groups: [{ name: 'dashboard', rules: recorded }] },
+  });
 });
 
 for (const it of CASES)
   test(`${it.alert} ${it.fires ? 'fires' : 'is silent'} where ${it.when}`, () =>
-    promtool(['test', 'rules', 'test.yaml'], { 'rules.yaml': rules, 'test.yaml': promtoolTest(it) }));
+    promtool(['test', 'rules', 'test.yaml'], {
+      'rules.yaml': rules,
+      'test.yaml': promtoolTest(it),
+    }));
 
 test('each alert is seen to fire, and to be silent', () => {
-  const seen = (fires: boolean) => [...new Set(CASES.filter((it) => (it.fires !== null) === fires).map(({ alert }) => alert))].toSorted();
+  const seen = (fires: boolean) =>
+    [
+      ...new Set(CASES.filter((it) => (it.fires !== null) === fires).map(({ alert }) => alert)),
+    ].toSorted();
   const names = alerts.map(({ alert }) => alert).toSorted();
   assert.deepEqual([seen(true), seen(false)], [names, names]);
 });
 
 test('each alert links to its section, and each section has its alert', () => {
-  for (const { alert, annotations } of alerts) assert.equal(annotations.runbook_url, `${RUNBOOKS}#${alert.toLowerCase()}`);
+  for (const { alert, annotations } of alerts)
+    assert.equal(annotations.runbook_url, `${RUNBOOKS}#${alert.toLowerCase()}`);
   const sections = readFileSync(RUNBOOKS, 'utf8').match(/(?<=^### )FleetReload\w+$/gm);
   assert.deepEqual(sections?.toSorted(), alerts.map(({ alert }) => alert).toSorted());
 });
 
 test('what rules and dashboard ask for is what the operator registers, by the labels that it has', () => {
-  const exprs = [...alerts.map(({ alert, expr }) => ({ title: alert, expr })), ...queries, ...variables()];
+  const exprs = [
+    ...alerts.map(({ alert, expr }) => ({ title: alert, expr })),
+    ...queries,
+    ...variables(),
+  ];
   for (const { title, expr } of exprs) {
     const asked = selectorsIn(expr);
     assert.notEqual(asked.length, 0, title);
     for (const { name, labels } of asked) {
       const known = labelsOf.get(name);
       assert.ok(known, `${title}: there is no metric ${name}`);
-      for (const label of labels) assert.ok([...known, ...SCRAPED].includes(label), `${title}: ${name} has no label ${label}`);
-      assert.ok(labels.includes('job'), `${title}: ${name} of whatever job has a metric of that name`);
+      for (const label of labels)
+        assert.ok(
+          [...known, ...SCRAPED].includes(label),
+          `${title}: ${name} has no label ${label}`,
+        );
+      assert.ok(
+        labels.includes('job'),
+        `${title}: ${name} of whatever job has a metric of that name`,
+      );
     }
   }
 });
 
 test('a release of another name asks for its own job, and points to where the page is kept', async () => {
-  const its = (await rendered('blue', 'alerts', 'prometheusRule.runbooks=https://wiki.example/troubleshooting')).spec as Rules;
+  const its = (
+    await rendered('blue', 'alerts', 'prometheusRule.runbooks=https://wiki.example/troubleshooting')
+  ).spec as Rules;
   const [stuck] = its.groups.flatMap((group) => group.rules);
   assert.match(stuck?.expr ?? '', /job="blue-fleet-reload-metrics"/);
   assert.doesNotMatch(JSON.stringify(its), /job=\\"fleet-reload/);
-  assert.equal(stuck?.annotations.runbook_url, 'https://wiki.example/troubleshooting#fleetreloadstuck');
+  assert.equal(
+    stuck?.annotations.runbook_url,
+    'https://wiki.example/troubleshooting#fleetreloadstuck',
+  );
 });
 
 /** Labels that Prometheus adds as it scrapes. */
 const SCRAPED = ['job', 'pod', 'instance', 'le'];
 const labelsOf = new Map(
   listMetrics().flatMap(({ name, type, labelNames }) =>
-    (type === 'histogram' ? ['_bucket', '_sum', '_count'] : ['']).map((ending) => [`${name}${ending}`, labelNames] as const),
+    (type === 'histogram' ? ['_bucket', '_sum', '_count'] : ['']).map(
+      (ending) => [`${name}${ending}`, labelNames] as const,
+    ),
   ),
 );
 
-function selectorsIn(expr: string): readonly { readonly name: string; readonly labels: readonly string[] }[] {
-  const selectors = [...expr.matchAll(/\b([a-z_]+)\{([^}]*)\}/g)].map(([, name = '', matchers = '']) => ({
-    name,
-    labels: [...matchers.matchAll(/(\w+)\s*(?:=~|!~|!=|=)\s*"/g)].map(([, label = '']) => label),
-  }));
+function selectorsIn(
+  expr: string,
+): readonly { readonly name: string; readonly labels: readonly string[] }[] {
+  const selectors = [...expr.matchAll(/\b([a-z_]+)\{([^}]*)\}/g)].map(
+    ([, name = '', matchers = '']) => ({
+      name,
+      labels: [...matchers.matchAll(/(\w+)\s*(?:=~|!~|!=|=)\s*"/g)].map(([, label = '']) => label),
+    }),
+  );
   // No metric stands there without its braces.
-  const bare = [...expr.replaceAll(/"[^"]*"/g, '""').matchAll(/\b([a-z_]+)\b(?!\s*[{(=!])/g)].flatMap(([, word = '']) => word);
+  const bare = [
+    ...expr.replaceAll(/"[^"]*"/g, '""').matchAll(/\b([a-z_]+)\b(?!\s*[{(=!])/g),
+  ].flatMap(([, word = '']) => word);
   for (const word of bare) assert.ok(!labelsOf.has(word), `${word} in ${expr}`);
   return selectors;
 }
@@ -112,16 +156,34 @@ function promtoolTest({ alert, series, at, fires }: Case): unknown {
       {
         interval: '1m',
         input_series: Object.entries(series).map(([name, values]) => ({ series: name, values })),
-        alert_rule_test: [{ eval_time: at, alertname: alert, exp_alerts: expected ? [expected] : [] }],
+        alert_rule_test: [
+          { eval_time: at, alertname: alert, exp_alerts: expected ? [expected] : [] },
+        ],
       },
     ],
   };
 }
 
-async function rendered(release: string, template: 'alerts' | 'dashboard', ...values: readonly string[]) {
-  const set = ['prometheusRule.enabled=true', 'dashboard.enabled=true', ...values].flatMap((value) => ['--set', value]);
-  const text = await onCluster('helm', 'template', release, 'charts/fleet-reload', ...set, '--show-only', `templates/${template}.yaml`);
-  const [object] = parseAllDocuments(text).map((document) => document.toJS() as { spec?: unknown; data?: Record<string, string> });
+async function rendered(
+  release: string,
+  template: 'alerts' | 'dashboard',
+  ...values: readonly string[]
+) {
+  const set = ['prometheusRule.enabled=true', 'dashboard.enabled=true', ...values].flatMap(
+    (value) => ['--set', value],
+  );
+  const text = await onCluster(
+    'helm',
+    'template',
+    release,
+    'charts/fleet-reload',
+    ...set,
+    '--show-only',
+    `templates/${template}.yaml`,
+  );
+  const [object] = parseAllDocuments(text).map(
+    (document) => document.toJS() as { spec?: unknown; data?: Record<string, string> },
+  );
   assert.ok(object);
   return object;
 }

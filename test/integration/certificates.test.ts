@@ -15,7 +15,12 @@ import { keepAuthority } from '../../lib/pki/authority.ts';
 import { keepServing, certificatesIn } from '../../lib/pki/certificates.ts';
 import { claimsOf } from '../../operator/link/authenticate.ts';
 import { createLink } from '../../operator/link/link.ts';
-import { anAssignment, aPod as aKnownPod, managed, tokenOf } from '../../operator/link/testing/a-link.ts';
+import {
+  anAssignment,
+  aPod as aKnownPod,
+  managed,
+  tokenOf,
+} from '../../operator/link/testing/a-link.ts';
 import { turnedClock } from '../../operator/link/testing/turned-clock.ts';
 import { HUP } from '../../sidecar/testing/operator-double.ts';
 import { aPod } from '../../sidecar/testing/pod.ts';
@@ -43,33 +48,60 @@ test('certificates of a minute and their CA are changed under load: no dial meet
     for (let turned = 0; turned < ROUND_MS; turned += LOOK_MS) await operator.turn(LOOK_MS);
     const bundle = operator.bundle();
     // Not while the next CA is yet to sign: of that, pods hear without a dial.
-    const isTold = certificatesIn(bundle).length === 2 && bundle.startsWith(rounds[0]?.bundle ?? '');
+    const isTold =
+      certificatesIn(bundle).length === 2 && bundle.startsWith(rounds[0]?.bundle ?? '');
     if (!isTold && (bundle !== rounds.at(-1)?.bundle || rounds.length % 12 === 0)) operator.cut();
     const { goodUntil, fingerprint } = await certificateAt(operator.port, bundle);
-    assert.ok(goodUntil > clock.now(), `who dials in the round of ${revision} meets what has expired`);
+    assert.ok(
+      goodUntil > clock.now(),
+      `who dials in the round of ${revision} meets what has expired`,
+    );
     rounds.push({ bundle, met: fingerprint });
-    await until(`all have acked ${revision}`, () => pods.every(({ acked }) => acked().at(-1) === revision), 30_000);
+    await until(
+      `all have acked ${revision}`,
+      () => pods.every(({ acked }) => acked().at(-1) === revision),
+      30_000,
+    );
   }
 
   const all = ['r0', ...rounds.map((_, n) => `r${n + 1}`)];
-  for (const { acked, told } of pods) assert.deepEqual({ acked: acked(), told: told() }, { acked: all, told: all });
-  assert.equal(new Set(rounds.map(({ met }) => met)).size, rounds.length, 'each round meets another certificate');
+  for (const { acked, told } of pods)
+    assert.deepEqual({ acked: acked(), told: told() }, { acked: all, told: all });
+  assert.equal(
+    new Set(rounds.map(({ met }) => met)).size,
+    rounds.length,
+    'each round meets another certificate',
+  );
   const bundles = [...new Set(rounds.map(({ bundle }) => bundle))].map(certificatesIn);
   const [[old = ''] = [], , [next = ''] = []] = bundles;
   assert.notEqual(next, old);
-  assert.deepEqual(bundles, [[old], [old, next], [next, old], [next]], 'told of the next, signed by it, and rid of the old one');
-  t.diagnostic(`${all.length} assignments to each of ${pods.length}, ${rounds.length} certificates, ${operator.dials()} dials`);
+  assert.deepEqual(
+    bundles,
+    [[old], [old, next], [next, old], [next]],
+    'told of the next, signed by it, and rid of the old one',
+  );
+  t.diagnostic(
+    `${all.length} assignments to each of ${pods.length}, ${rounds.length} certificates, ${operator.dials()} dials`,
+  );
 });
 
 /** Its CA is in the API server. Its link has the machine's clock, as sidecars have. */
 async function anOperator(t: TestContext) {
   const kube = await connect({ version: 'test' });
   const namespace = `certificates-${randomBytes(4).toString('hex')}`;
-  await kube.create('/api/v1/namespaces', { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } });
+  await kube.create('/api/v1/namespaces', {
+    apiVersion: 'v1',
+    kind: 'Namespace',
+    metadata: { name: namespace },
+  });
   const clock = turnedClock(Date.now());
   const acked = new Map<string, string[]>();
   const ca = await keepServing({
-    authority: (toldSince) => keepAuthority(kube, namespace, clock.now(), { publishedSince: toldSince, lifeMs: CA_LIFE_MS }),
+    authority: (toldSince) =>
+      keepAuthority(kube, namespace, clock.now(), {
+        publishedSince: toldSince,
+        lifeMs: CA_LIFE_MS,
+      }),
     dnsNames: ['localhost'],
     clock,
     log: SILENT,
@@ -116,7 +148,11 @@ async function anOperator(t: TestContext) {
 }
 
 /** What the kubelet mounts for it is the first CA for ever: of the next one it hears by its stream alone. */
-async function aTargetPod(t: TestContext, uid: string, { link, address, bundle, acked }: Awaited<ReturnType<typeof anOperator>>) {
+async function aTargetPod(
+  t: TestContext,
+  uid: string,
+  { link, address, bundle, acked }: Awaited<ReturnType<typeof anOperator>>,
+) {
   const pod = await aPod();
   t.after(() => pod.close());
   writeFileSync(join(pod.root, 'ca/ca.crt'), bundle());
@@ -135,7 +171,10 @@ async function aTargetPod(t: TestContext, uid: string, { link, address, bundle, 
 }
 
 /** As somebody meets it who dials now, and trusts what pods are told to trust. */
-async function certificateAt(port: number, ca: string): Promise<{ readonly goodUntil: number; readonly fingerprint: string }> {
+async function certificateAt(
+  port: number,
+  ca: string,
+): Promise<{ readonly goodUntil: number; readonly fingerprint: string }> {
   const socket = dial({ host: '127.0.0.1', port, ca, servername: 'localhost' });
   await once(socket, 'secureConnect');
   const { valid_to: goodUntil, fingerprint256: fingerprint } = socket.getPeerCertificate();

@@ -12,7 +12,15 @@ import { onCluster } from '../support/kubectl.ts';
 
 const CHART = 'charts/fleet-reload';
 const render = (...values: readonly string[]) =>
-  onCluster('helm', 'template', 'fleet-reload', CHART, '-n', 'fleet-reload-system', ...values.flatMap((value) => ['--set', value]));
+  onCluster(
+    'helm',
+    'template',
+    'fleet-reload',
+    CHART,
+    '-n',
+    'fleet-reload-system',
+    ...values.flatMap((value) => ['--set', value]),
+  );
 const DEFAULTS = await render();
 
 test('helm lint has nothing to say', async () => {
@@ -24,15 +32,35 @@ test('a value that there is not is refused, by its name', async () => {
 });
 
 for (const [broker, says] of [
-  [['kafka.address=tcp://kafka:9092', 'kafka.topic=a', 'kafka.mechanisn=PLAIN'], /'mechanisn' not allowed/],
-  [['kafka.address=tcp://kafka:9092', 'kafka.topic=a', 'kafka.mechanism=plain'], /kafka\/mechanism/],
+  [
+    ['kafka.address=tcp://kafka:9092', 'kafka.topic=a', 'kafka.mechanisn=PLAIN'],
+    /'mechanisn' not allowed/,
+  ],
+  [
+    ['kafka.address=tcp://kafka:9092', 'kafka.topic=a', 'kafka.mechanism=plain'],
+    /kafka\/mechanism/,
+  ],
   [['kafka.address=kafka:9092', 'kafka.topic=a'], /kafka\/address/],
-  [['rabbitmq.address=tcp://rabbitmq:5672', 'rabbitmq.exchange=a', 'rabbitmq.routingkey=a'], /'routingkey' not allowed/],
+  [
+    ['rabbitmq.address=tcp://rabbitmq:5672', 'rabbitmq.exchange=a', 'rabbitmq.routingkey=a'],
+    /'routingkey' not allowed/,
+  ],
   [['sqs.queue=rollouts', 'sqs.region=eu-central-1'], /sqs\/queue/],
 ] as const)
   test(`a typo in a broker is refused by Helm, before the program would exit: ${broker.join(' ')}`, async () => {
-    const receiver = ['name=bus', 'kind=CloudEvents', 'secret=bus', ...broker.map((field) => `broker.${field}`)];
-    await assert.rejects(render('externalConfig.enabled=true', ...receiver.map((field) => `messages.receivers[0].${field}`)), says);
+    const receiver = [
+      'name=bus',
+      'kind=CloudEvents',
+      'secret=bus',
+      ...broker.map((field) => `broker.${field}`),
+    ];
+    await assert.rejects(
+      render(
+        'externalConfig.enabled=true',
+        ...receiver.map((field) => `messages.receivers[0].${field}`),
+      ),
+      says,
+    );
   });
 
 test('Secrets of a namespace that is none of the named ones are refused', async () => {
@@ -45,8 +73,15 @@ test('by default the rendering is test/integration/charts/default.yaml, beside t
 });
 
 test('a release of another name, elsewhere, names nothing of the default one', async () => {
-  const lines = (await onCluster('helm', 'template', 'blue', CHART, '-n', 'ops')).split('\n').map((line) => line.trim());
-  assert.deepEqual(new Set(lines.filter((line) => /(?<!blue-)fleet-reload/.test(line) && !/^#|^description:/.test(line))), UNNAMED);
+  const lines = (await onCluster('helm', 'template', 'blue', CHART, '-n', 'ops'))
+    .split('\n')
+    .map((line) => line.trim());
+  assert.deepEqual(
+    new Set(
+      lines.filter((line) => /(?<!blue-)fleet-reload/.test(line) && !/^#|^description:/.test(line)),
+    ),
+    UNNAMED,
+  );
 });
 
 /** The chart and the images, and what has that name wherever the operator is. */
@@ -76,7 +111,11 @@ const GOLDEN: Readonly<Record<string, readonly string[]>> = {
   'metrics-token': ['metrics.tokenSecret=scrape', 'serviceMonitor.enabled=true'],
   'job-gate': ['jobGate=true'],
   'pod-logs': ['podLogs=false'],
-  'one-replica-by-digest': ['replicas=1', `image.digest=sha256:${'0'.repeat(64)}`, 'sidecar.image.tag='],
+  'one-replica-by-digest': [
+    'replicas=1',
+    `image.digest=sha256:${'0'.repeat(64)}`,
+    'sidecar.image.tag=',
+  ],
   'no-secrets': ['secrets.enabled=false'],
   'secrets-of-one-namespace': ['secrets.namespaces={shop}'],
   namespaces: ['namespaces={shop,blog}'],
@@ -85,34 +124,60 @@ const GOLDEN: Readonly<Record<string, readonly string[]>> = {
 
 for (const [name, values] of Object.entries(GOLDEN))
   test(`with ${values.join(' ')} the rendering differs as in test/integration/charts/${name}.diff`, async () => {
-    isGolden(join(import.meta.dirname, 'charts', `${name}.diff`), difference(withoutTest(DEFAULTS), withoutTest(await render(...values))));
+    isGolden(
+      join(import.meta.dirname, 'charts', `${name}.diff`),
+      difference(withoutTest(DEFAULTS), withoutTest(await render(...values))),
+    );
   });
 
 test('externalConfig.enabled adds what is in test/integration/charts/external-config.diff, beside the definition of its kind', async () => {
   const values = ['crds.install=false', 'secrets.enabled=true'];
-  const [before, after] = await Promise.all([render(...values), render(...values, 'externalConfig.enabled=true')]);
+  const [before, after] = await Promise.all([
+    render(...values),
+    render(...values, 'externalConfig.enabled=true'),
+  ]);
   isGolden(join(import.meta.dirname, 'charts/external-config.diff'), difference(before, after));
 });
 
 const awsAccount = (at: number, namespace: string, name: string) =>
-  [`namespace=${namespace}`, `name=${name}`].map((field) => `externalConfig.awsServiceAccounts[${at}].${field}`);
+  [`namespace=${namespace}`, `name=${name}`].map(
+    (field) => `externalConfig.awsServiceAccounts[${at}].${field}`,
+  );
 
 test('externalConfig.awsServiceAccounts adds what is in test/integration/charts/aws-roles.diff', async () => {
   const accounts = [...awsAccount(0, 'shop', 'reader'), ...awsAccount(1, 'shop', 'models')];
-  const [before, after] = await Promise.all([render('externalConfig.enabled=true'), render('externalConfig.enabled=true', ...accounts)]);
+  const [before, after] = await Promise.all([
+    render('externalConfig.enabled=true'),
+    render('externalConfig.enabled=true', ...accounts),
+  ]);
   isGolden(join(import.meta.dirname, 'charts/aws-roles.diff'), difference(before, after));
 });
 
 test('no ExternalConfig gets the AWS role of a ServiceAccount of Fleet Reload', async () => {
   const own = awsAccount(0, 'fleet-reload-system', 'fleet-reload-external');
-  await assert.rejects(render('externalConfig.enabled=true', ...own), /may not use the identities of Fleet Reload/);
+  await assert.rejects(
+    render('externalConfig.enabled=true', ...own),
+    /may not use the identities of Fleet Reload/,
+  );
 });
 
 test('a namespace may be named like a number, or like nothing', async () => {
   const named = ['--set-json', 'namespaces=["123","null"]', '--set', 'secrets.enabled=true'];
-  const rendered = await onCluster('helm', 'template', 'fleet-reload', CHART, '-n', 'fleet-reload-system', ...named);
-  const objects = parseAllDocuments(rendered).map((document) => document.toJS() as { readonly metadata: Metadata } | null);
-  const where = new Set(objects.map((object) => object?.metadata.namespace).filter((it) => it !== undefined));
+  const rendered = await onCluster(
+    'helm',
+    'template',
+    'fleet-reload',
+    CHART,
+    '-n',
+    'fleet-reload-system',
+    ...named,
+  );
+  const objects = parseAllDocuments(rendered).map(
+    (document) => document.toJS() as { readonly metadata: Metadata } | null,
+  );
+  const where = new Set(
+    objects.map((object) => object?.metadata.namespace).filter((it) => it !== undefined),
+  );
   assert.deepEqual(where, new Set(['fleet-reload-system', '123', 'null']));
 });
 
@@ -134,7 +199,10 @@ function withoutTest(rendered: string): string {
 function difference(before: string, after: string): string {
   const folder = mkdtempSync(join(tmpdir(), 'chart-'));
   writeFileSync(join(folder, 'before'), before);
-  const { stdout } = spawnSync('diff', ['-U2', join(folder, 'before'), '-'], { encoding: 'utf8', input: after });
+  const { stdout } = spawnSync('diff', ['-U2', join(folder, 'before'), '-'], {
+    encoding: 'utf8',
+    input: after,
+  });
   rmSync(folder, { recursive: true });
   return stdout
     .split('\n')

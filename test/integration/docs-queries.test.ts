@@ -6,11 +6,13 @@ import { test } from 'node:test';
 import { promtool } from '../support/promtool.ts';
 
 const queries = globSync(['README.md', 'docs/**/*.md']).flatMap((page) =>
-  [...readFileSync(page, 'utf8').matchAll(/^ +(query|errors|requests): (.*\{\{.*\))/gm)].map(([, field, query = '']) => ({
-    page,
-    field,
-    query,
-  })),
+  [...readFileSync(page, 'utf8').matchAll(/^ +(query|errors|requests): (.*\{\{.*\))/gm)].map(
+    ([, field, query = '']) => ({
+      page,
+      field,
+      query,
+    }),
+  ),
 );
 
 test('the docs have queries', () => assert.ok(queries.length >= 2));
@@ -19,10 +21,15 @@ test('the docs have queries', () => assert.ok(queries.length >= 2));
 for (const { page, field, query } of queries)
   test(`${page}: ${query} ${field === 'query' ? 'compares one pod with one pod' : "is the canary's total"}`, async () => {
     const input_series = [...new Set(query.match(/\w+_total/g))].flatMap((name) =>
-      Object.entries({ new: 30, old1: 10, old2: 10 }).map(([pod, rise]) => ({ series: `${name}{pod="${pod}"}`, values: `0+${rise}x720` })),
+      Object.entries({ new: 30, old1: 10, old2: 10 }).map(([pod, rise]) => ({
+        series: `${name}{pod="${pod}"}`,
+        values: `0+${rise}x720`,
+      })),
     );
     const expr = `round(${query.replace(/\{\{(canary|pods)\}\}/g, 'new').replaceAll('{{control}}', 'old1|old2')}, 0.5)`;
     const exp_samples = [{ labels: '{}', value: field === 'query' ? 3 : 21_600 }];
-    const tests = [{ interval: '10s', input_series, promql_expr_test: [{ expr, eval_time: '2h', exp_samples }] }];
+    const tests = [
+      { interval: '10s', input_series, promql_expr_test: [{ expr, eval_time: '2h', exp_samples }] },
+    ];
     await promtool(['test', 'rules', 'test.yaml'], { 'test.yaml': { tests } });
   });

@@ -6,7 +6,12 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { issue, makeAuthority } from '../../lib/pki/certificates.ts';
 import { createLink } from '../../operator/link/link.ts';
-import { anAssignment, aPod as aKnownPod, managed, tokenOf } from '../../operator/link/testing/a-link.ts';
+import {
+  anAssignment,
+  aPod as aKnownPod,
+  managed,
+  tokenOf,
+} from '../../operator/link/testing/a-link.ts';
 import { turnedClock } from '../../operator/link/testing/turned-clock.ts';
 import { PING_MS } from '../../lib/protocol/protocol.ts';
 import type { App } from '../../sidecar/testing/app.ts';
@@ -78,7 +83,9 @@ async function aTargetPod(t: TestContext) {
   const assign = (content: string, attempt: string) => {
     const files = { 'app.conf': `${content}\n` };
     const given = { attempt, handle: { ...HUP, process: pod.appName } } as const;
-    link.assign(UID, anAssignment(content, files, given), ({ key }) => Buffer.from(files[key as 'app.conf']));
+    link.assign(UID, anAssignment(content, files, given), ({ key }) =>
+      Buffer.from(files[key as 'app.conf']),
+    );
   };
   assign('one', '1.1');
   const sidecar = await pod.start({ FLEETRELOAD_OPERATOR: `localhost:${proxy.port}` });

@@ -2,17 +2,35 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { after, before, test } from 'node:test';
 import { testCa } from '../../sidecar/testing/certificate.ts';
-import { anAssignment, type Bytes, type OperatorDouble, operatorDouble } from '../../sidecar/testing/operator-double.ts';
+import {
+  anAssignment,
+  type Bytes,
+  type OperatorDouble,
+  operatorDouble,
+} from '../../sidecar/testing/operator-double.ts';
 import type { Ack, Assign } from '../../lib/protocol/protocol.ts';
 import { kubectl } from '../support/kubectl.ts';
 import { podsAreLetIn } from '../support/pods-let-in.ts';
 import { machine } from '../support/machine.ts';
 import { until } from '../support/until.ts';
 
-type Object = { readonly name?: string; readonly secretName?: string; readonly optional?: boolean; readonly defaultMode?: number };
-type Shows = Object & { readonly items?: readonly { readonly key: string; readonly path: string; readonly mode?: number }[] };
+type Object = {
+  readonly name?: string;
+  readonly secretName?: string;
+  readonly optional?: boolean;
+  readonly defaultMode?: number;
+};
+type Shows = Object & {
+  readonly items?: readonly {
+    readonly key: string;
+    readonly path: string;
+    readonly mode?: number;
+  }[];
+};
 type Projection = { readonly configMap?: Shows; readonly secret?: Shows };
-type Shape = Projection & { readonly projected?: { readonly defaultMode?: number; readonly sources: readonly Projection[] } };
+type Shape = Projection & {
+  readonly projected?: { readonly defaultMode?: number; readonly sources: readonly Projection[] };
+};
 
 /* The same volumes twice in one pod, filled by the kubelet and by the sidecar, and looked at by the app: names, modes, groups, link targets, bytes. */
 
@@ -33,7 +51,9 @@ const SHAPES: Readonly<Record<string, Shape>> = {
       ],
     },
   },
-  'a-path-to-clean': { configMap: { name: 'web', items: [{ key: 'a.conf', path: './sites//a.conf' }] } },
+  'a-path-to-clean': {
+    configMap: { name: 'web', items: [{ key: 'a.conf', path: './sites//a.conf' }] },
+  },
   'missing-keys': {
     configMap: {
       name: 'web',
@@ -46,9 +66,19 @@ const SHAPES: Readonly<Record<string, Shape>> = {
   },
   'missing-source': { configMap: { name: 'none', optional: true } },
   secret: { secret: { secretName: 'tls', defaultMode: 0o400 } },
-  'secret-items': { secret: { secretName: 'tls', items: [{ key: 'tls.key', path: 'private/tls.key', mode: 0o440 }] } },
+  'secret-items': {
+    secret: {
+      secretName: 'tls',
+      items: [{ key: 'tls.key', path: 'private/tls.key', mode: 0o440 }],
+    },
+  },
   'later-wins': {
-    projected: { sources: [{ configMap: { name: 'web' } }, { secret: { name: 'tls', items: [{ key: 'tls.key', path: 'a.conf' }] } }] },
+    projected: {
+      sources: [
+        { configMap: { name: 'web' } },
+        { secret: { name: 'tls', items: [{ key: 'tls.key', path: 'a.conf' }] } },
+      ],
+    },
   },
   'one-folder-of-two': {
     projected: {
@@ -63,7 +93,14 @@ const SHAPES: Readonly<Record<string, Shape>> = {
 };
 
 const FIRST: Bytes = {
-  'configmaps/web': { 'a.conf': 'A', 'b.conf': 'B', '.hidden': 'H', 'a..b': '', UPPER_case: 'U', binary: Buffer.from([0, 255, 10]) },
+  'configmaps/web': {
+    'a.conf': 'A',
+    'b.conf': 'B',
+    '.hidden': 'H',
+    'a..b': '',
+    UPPER_case: 'U',
+    binary: Buffer.from([0, 255, 10]),
+  },
   'secrets/tls': { 'tls.crt': 'C', 'tls.key': 'K' },
   'configmaps/none': {},
 };
@@ -79,8 +116,17 @@ before(async () => {
   const ca = await testCa();
   operator = await operatorDouble(ca, { host, names: [host] });
   await apply(
-    { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace, labels: { 'pod-security.kubernetes.io/enforce': 'restricted' } } },
-    { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'fleetreload-ca', namespace }, data: { 'ca.crt': ca.ca } },
+    {
+      apiVersion: 'v1',
+      kind: 'Namespace',
+      metadata: { name: namespace, labels: { 'pod-security.kubernetes.io/enforce': 'restricted' } },
+    },
+    {
+      apiVersion: 'v1',
+      kind: 'ConfigMap',
+      metadata: { name: 'fleetreload-ca', namespace },
+      data: { 'ca.crt': ca.ca },
+    },
     ...objectsOf(FIRST),
   );
 });
@@ -99,7 +145,11 @@ for (const [title, pod, fsGroup] of [
     await aPod(pod, fsGroup);
     await looksAlike(pod, fsGroup);
     await apply(...objectsOf(SECOND));
-    assert.deepEqual(await assign(SECOND, { epoch: [1, 2], attempt: '2.1' }), { kind: 'applied', proof: 'Delivered', agoMs: 0 });
+    assert.deepEqual(await assign(SECOND, { epoch: [1, 2], attempt: '2.1' }), {
+      kind: 'applied',
+      proof: 'Delivered',
+      agoMs: 0,
+    });
     await looksAlike(pod, fsGroup);
   });
 }
@@ -108,14 +158,35 @@ for (const [title, pod, fsGroup] of [
 async function looksAlike(pod: string, fsGroup: number | null): Promise<void> {
   let seen = { ours: '', kubelets: '' };
   const look = async () => {
-    await kubectl(['-n', namespace, 'annotate', 'pod', pod, '--overwrite', `look=${randomBytes(4).toString('hex')}`]);
-    const printed = await kubectl(['-n', namespace, 'exec', pod, '-c', 'app', '--', '/usr/bin/node', '-e', LOOK, `${fsGroup !== null}`]);
+    await kubectl([
+      '-n',
+      namespace,
+      'annotate',
+      'pod',
+      pod,
+      '--overwrite',
+      `look=${randomBytes(4).toString('hex')}`,
+    ]);
+    const printed = await kubectl([
+      '-n',
+      namespace,
+      'exec',
+      pod,
+      '-c',
+      'app',
+      '--',
+      '/usr/bin/node',
+      '-e',
+      LOOK,
+      `${fsGroup !== null}`,
+    ]);
     seen = JSON.parse(printed);
     return seen.ours === seen.kubelets;
   };
   await until('the kubelet shows the same', look, 30_000).catch(() => undefined);
   assert.deepEqual(seen.ours.split('\n'), seen.kubelets.split('\n'));
-  for (const shape of Object.keys(SHAPES)) assert.match(seen.ours, new RegExp(`^${shape}/..data -> `, 'm'));
+  for (const shape of Object.keys(SHAPES))
+    assert.match(seen.ours, new RegExp(`^${shape}/..data -> `, 'm'));
 }
 
 /** A line for each name below, as `ls -lR` tells it, but for owners and times. Left out is what the sidecar alone has: `..revision`. */
@@ -139,7 +210,11 @@ console.log(JSON.stringify({ ours: lines('/ours', '').join('\\n'), kubelets: lin
 /** Its app's container has each volume twice. */
 async function aPod(name: string, fsGroup: number | null): Promise<void> {
   const shapes = Object.entries(SHAPES);
-  const locked = { allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: { drop: ['ALL'] } };
+  const locked = {
+    allowPrivilegeEscalation: false,
+    readOnlyRootFilesystem: true,
+    capabilities: { drop: ['ALL'] },
+  };
   const sidecar = {
     name: 'fleet-reload',
     image: 'localhost/fleet-reload-sidecar:dev',
@@ -148,10 +223,16 @@ async function aPod(name: string, fsGroup: number | null): Promise<void> {
       { name: 'FLEETRELOAD_OPERATOR', value: operator.address },
       {
         name: 'FLEETRELOAD_VOLUMES',
-        value: JSON.stringify(shapes.map(([shape, volume]) => ({ name: shape, sources: shown(volume, fsGroup) }))),
+        value: JSON.stringify(
+          shapes.map(([shape, volume]) => ({ name: shape, sources: shown(volume, fsGroup) })),
+        ),
       },
     ],
-    startupProbe: { httpGet: { path: '/startup', port: 9902 }, periodSeconds: 1, failureThreshold: 600 },
+    startupProbe: {
+      httpGet: { path: '/startup', port: 9902 },
+      periodSeconds: 1,
+      failureThreshold: 600,
+    },
     // Another user than the app's, as most are.
     securityContext: { ...locked, runAsUser: 65532, runAsGroup: 65532 },
     volumeMounts: [
@@ -162,7 +243,11 @@ async function aPod(name: string, fsGroup: number | null): Promise<void> {
   const app = {
     name: 'app',
     image: 'localhost/node:24',
-    command: ['/usr/bin/node', '-e', `require('node:http').createServer((_, answer) => answer.end()).listen(8080)`],
+    command: [
+      '/usr/bin/node',
+      '-e',
+      `require('node:http').createServer((_, answer) => answer.end()).listen(8080)`,
+    ],
     securityContext: locked,
     volumeMounts: shapes.flatMap(([shape]) => [
       { name: shape, mountPath: `/ours/${shape}`, subPath: 'files', readOnly: true },
@@ -175,10 +260,20 @@ async function aPod(name: string, fsGroup: number | null): Promise<void> {
       { name: `${shape}-kubelet`, ...volume },
     ]),
     { name: 'state', emptyDir: { medium: 'Memory' } },
-    { name: 'token', projected: { sources: [{ serviceAccountToken: { audience: 'fleetreload.dev', path: 'token' } }] } },
+    {
+      name: 'token',
+      projected: {
+        sources: [{ serviceAccountToken: { audience: 'fleetreload.dev', path: 'token' } }],
+      },
+    },
     { name: 'ca', configMap: { name: 'fleetreload-ca', optional: true } },
   ];
-  const securityContext = { runAsNonRoot: true, runAsUser: 1000, runAsGroup: 1000, seccompProfile: { type: 'RuntimeDefault' } };
+  const securityContext = {
+    runAsNonRoot: true,
+    runAsUser: 1000,
+    runAsGroup: 1000,
+    seccompProfile: { type: 'RuntimeDefault' },
+  };
   const spec = {
     terminationGracePeriodSeconds: 1,
     securityContext: fsGroup === null ? securityContext : { ...securityContext, fsGroup },
@@ -197,18 +292,33 @@ async function aPod(name: string, fsGroup: number | null): Promise<void> {
 function shown({ projected, ...volume }: Shape, fsGroup: number | null): object[] {
   const granted = (mode: number) => (fsGroup === null ? mode : mode | 0o440);
   return (projected?.sources ?? [volume]).map(({ configMap, secret }) => {
-    const { optional, items, defaultMode = projected?.defaultMode ?? 0o644, ...named } = configMap ?? secret ?? {};
+    const {
+      optional,
+      items,
+      defaultMode = projected?.defaultMode ?? 0o644,
+      ...named
+    } = configMap ?? secret ?? {};
     return {
       source: `${configMap ? 'configmaps' : 'secrets'}/${named.name ?? named.secretName}`,
       optional,
       mode: granted(defaultMode),
-      items: items?.map((item) => ({ ...item, mode: item.mode === undefined ? undefined : granted(item.mode) })),
+      items: items?.map((item) => ({
+        ...item,
+        mode: item.mode === undefined ? undefined : granted(item.mode),
+      })),
     };
   });
 }
 
 async function assign(bytes: Bytes, more: Partial<Assign>): Promise<Ack['outcome']> {
-  const handle = { kind: 'http', port: 8080, path: '/', method: 'POST', headers: [], verify: null } as const;
+  const handle = {
+    kind: 'http',
+    port: 8080,
+    path: '/',
+    method: 'POST',
+    headers: [],
+    verify: null,
+  } as const;
   operator.assign(anAssignment(bytes, { handle, ...more }), bytes);
   return (await operator.next('ack')).outcome;
 }
@@ -217,13 +327,22 @@ async function assign(bytes: Bytes, more: Partial<Assign>): Promise<Ack['outcome
 function objectsOf(bytes: Bytes): object[] {
   return Object.entries(bytes).flatMap(([source, keys]) => {
     const [kind, name] = source.split('/');
-    const data = Object.fromEntries(Object.entries(keys ?? {}).map(([key, content]) => [key, Buffer.from(content).toString('base64')]));
+    const data = Object.fromEntries(
+      Object.entries(keys ?? {}).map(([key, content]) => [
+        key,
+        Buffer.from(content).toString('base64'),
+      ]),
+    );
     if (Object.keys(data).length === 0) return [];
-    const fields = kind === 'secrets' ? { kind: 'Secret', data } : { kind: 'ConfigMap', binaryData: data };
+    const fields =
+      kind === 'secrets' ? { kind: 'Secret', data } : { kind: 'ConfigMap', binaryData: data };
     return [{ apiVersion: 'v1', metadata: { name, namespace }, ...fields }];
   });
 }
 
 function apply(...objects: readonly object[]): Promise<string> {
-  return kubectl(['apply', '-f', '-'], JSON.stringify({ apiVersion: 'v1', kind: 'List', items: objects }));
+  return kubectl(
+    ['apply', '-f', '-'],
+    JSON.stringify({ apiVersion: 'v1', kind: 'List', items: objects }),
+  );
 }

@@ -16,13 +16,23 @@ import { turnedClock } from '../../operator/link/testing/turned-clock.ts';
 import { createMetrics } from '../../operator/report/metrics/registry.ts';
 import { LINK_PATH, type SourcePath, SUBPROTOCOL } from '../../lib/protocol/protocol.ts';
 import { anAssignment } from '../../sidecar/testing/operator-double.ts';
-import { type BoundPod, makeNamespace, makePod, removePod, resigned, tokenOf, tokenOfPod } from '../support/bound-tokens.ts';
+import {
+  type BoundPod,
+  makeNamespace,
+  makePod,
+  removePod,
+  resigned,
+  tokenOf,
+  tokenOfPod,
+} from '../support/bound-tokens.ts';
 import { tokenReview } from '../../operator/link/authenticate.ts';
 
 const HERE = '127.0.0.1';
 const ELSEWHERE = '127.0.0.2';
 const POLICIES = ['web', 'api'] as const;
-const namespaces = ['a', 'b'].map((name) => `identity-${name}-${randomBytes(4).toString('hex')}`) as [string, string];
+const namespaces = ['a', 'b'].map(
+  (name) => `identity-${name}-${randomBytes(4).toString('hex')}`,
+) as [string, string];
 const metrics = createMetrics();
 const clock = turnedClock(Date.now());
 const pods = new Map<string, BoundPod & { readonly managed: boolean; readonly ip: string }>();
@@ -61,7 +71,9 @@ test('of all revisions of all policies each pod gets the one that it is assigned
     POLICIES.flatMap((policy) => ['r1', 'r2'].map((name) => aRevision(namespace, policy, name))),
   );
   const pods = await Promise.all(
-    namespaces.flatMap((namespace) => POLICIES.map(async (policy) => ({ policy, ...(await aTargetPod(namespace, policy)) }))),
+    namespaces.flatMap((namespace) =>
+      POLICIES.map(async (policy) => ({ policy, ...(await aTargetPod(namespace, policy)) })),
+    ),
   );
   for (const { pod, token, policy } of pods) {
     const heard: string[] = [];
@@ -80,7 +92,10 @@ test('of all revisions of all policies each pod gets the one that it is assigned
         const answer = await Promise.race([sidecar.next(), sidecar.closed]);
         if (wanted.policy === policy) heard.push((answer as Buffer).toString());
         else {
-          assert.deepEqual(answer, { code: 1008, says: 'wanted a file that is not in its assignment' });
+          assert.deepEqual(answer, {
+            code: 1008,
+            says: 'wanted a file that is not in its assignment',
+          });
           assert.equal(await counted('link_ended_total', 'not_its_file'), refusals + 1);
         }
         assert.equal(assign.content, assigned.assignment.content);
@@ -99,23 +114,78 @@ test('of all revisions of all policies each pod gets the one that it is assigned
 });
 
 /** What is wrong with a token that a pod shows, made of its own; how that is answered, and counted. */
-const REFUSED: readonly (readonly [what: string, token: (its: TargetPod) => Promise<string> | string, answer: RegExp, reason: string])[] = [
-  ['has expired', ({ token }) => resigned(token, (claims) => ({ ...claims, ...over(61) })), /^401 the token is not valid/, 'invalid_token'],
-  ['is for another audience', ({ pod }) => tokenOfPod(kube, pod, 'other.dev'), /^401 the token is not valid/, 'invalid_token'],
-  ['is for the API server', ({ pod }) => tokenOfPod(kube, pod, 'https://kubernetes.default.svc'), /^401 the token/, 'invalid_token'],
-  ['says to be for us as well, unsigned', ({ token }) => unsigned(token), /^401 the token is not valid/, 'invalid_token'],
-  ['claims the uid of another pod', async ({ token }) => claiming(token, (await aTargetPod()).pod.uid), /^401 the token/, 'invalid_token'],
-  ['is bound to nothing', ({ pod }) => tokenOf(kube, pod.namespace, null), /^403 the token is not bound to a pod/, 'not_a_pod'],
-  ['is bound to a Secret', ({ pod }) => boundToSecret(pod.namespace), /^403 the token is not bound to a pod/, 'not_a_pod'],
-  ['is bound to a node', ({ pod }) => boundToNode(pod.namespace), /^403 the token is not bound to a pod/, 'not_a_pod'],
-  ['is of a pod that was deleted', ({ pod, token }) => removePod(kube, pod).then(() => token), /^401 the token/, 'invalid_token'],
+const REFUSED: readonly (readonly [
+  what: string,
+  token: (its: TargetPod) => Promise<string> | string,
+  answer: RegExp,
+  reason: string,
+])[] = [
+  [
+    'has expired',
+    ({ token }) => resigned(token, (claims) => ({ ...claims, ...over(61) })),
+    /^401 the token is not valid/,
+    'invalid_token',
+  ],
+  [
+    'is for another audience',
+    ({ pod }) => tokenOfPod(kube, pod, 'other.dev'),
+    /^401 the token is not valid/,
+    'invalid_token',
+  ],
+  [
+    'is for the API server',
+    ({ pod }) => tokenOfPod(kube, pod, 'https://kubernetes.default.svc'),
+    /^401 the token/,
+    'invalid_token',
+  ],
+  [
+    'says to be for us as well, unsigned',
+    ({ token }) => unsigned(token),
+    /^401 the token is not valid/,
+    'invalid_token',
+  ],
+  [
+    'claims the uid of another pod',
+    async ({ token }) => claiming(token, (await aTargetPod()).pod.uid),
+    /^401 the token/,
+    'invalid_token',
+  ],
+  [
+    'is bound to nothing',
+    ({ pod }) => tokenOf(kube, pod.namespace, null),
+    /^403 the token is not bound to a pod/,
+    'not_a_pod',
+  ],
+  [
+    'is bound to a Secret',
+    ({ pod }) => boundToSecret(pod.namespace),
+    /^403 the token is not bound to a pod/,
+    'not_a_pod',
+  ],
+  [
+    'is bound to a node',
+    ({ pod }) => boundToNode(pod.namespace),
+    /^403 the token is not bound to a pod/,
+    'not_a_pod',
+  ],
+  [
+    'is of a pod that was deleted',
+    ({ pod, token }) => removePod(kube, pod).then(() => token),
+    /^401 the token/,
+    'invalid_token',
+  ],
   [
     'is of a pod that we do not see',
     ({ pod, token }) => (pods.delete(pod.uid), token),
     /^503 the pod is not known here yet/,
     'unknown_pod',
   ],
-  ['is of 64 KiB', () => 'x'.repeat(64 * 1024), /^401 no bearer token, or one that is too long/, 'no_token'],
+  [
+    'is of 64 KiB',
+    () => 'x'.repeat(64 * 1024),
+    /^401 no bearer token, or one that is too long/,
+    'no_token',
+  ],
   ['is not there', () => '', /^401 no bearer token/, 'no_token'],
 ];
 for (const [what, make, answer, reason] of REFUSED)
@@ -131,7 +201,10 @@ test('a token that is replayed from elsewhere while its pod is connected is refu
   const sidecar = aSidecar(dial(token));
   await sidecar.opened;
   const before = await counted('link_refused_total', 'replayed');
-  assert.match(await refusal(dial(token, { localAddress: ELSEWHERE })), /^403 the pod is already connected from another address/);
+  assert.match(
+    await refusal(dial(token, { localAddress: ELSEWHERE })),
+    /^403 the pod is already connected from another address/,
+  );
   assert.equal(await counted('link_refused_total', 'replayed'), before + 1);
   assert.equal(sidecar.stream.readyState, sidecar.stream.OPEN);
 });
@@ -169,12 +242,21 @@ function aRevision(namespace: string, policy: string, name: string) {
 function dial(token: string, more: ClientOptions = {}): WebSocket {
   const tls = { ca, servername: 'link.test' };
   const headers = token === '' ? {} : { authorization: `Bearer ${token}` };
-  return new WebSocket(`wss://${HERE}:${link.port}${LINK_PATH}`, SUBPROTOCOL, { ...tls, localAddress: HERE, headers, ...more });
+  return new WebSocket(`wss://${HERE}:${link.port}${LINK_PATH}`, SUBPROTOCOL, {
+    ...tls,
+    localAddress: HERE,
+    headers,
+    ...more,
+  });
 }
 
 /** What the operator's /metrics say of it. */
 async function counted(metric: string, reason: string): Promise<number> {
-  return Number(new RegExp(`^${metric}\\{reason="${reason}"\\} (\\d+)$`, 'm').exec(await metrics.registry.metrics())?.[1] ?? 0);
+  return Number(
+    new RegExp(`^${metric}\\{reason="${reason}"\\} (\\d+)$`, 'm').exec(
+      await metrics.registry.metrics(),
+    )?.[1] ?? 0,
+  );
 }
 
 /** For so many seconds; the API server allows for a minute of difference between clocks. */
@@ -196,16 +278,25 @@ function unsigned(token: string): string {
 }
 
 async function boundToSecret(namespace: string): Promise<string> {
-  const { metadata } = await kube.create<{ readonly metadata: { readonly name: string; readonly uid: string } }>(
-    `/api/v1/namespaces/${namespace}/secrets`,
-    { apiVersion: 'v1', kind: 'Secret', metadata: { generateName: 'bound-' } },
-  );
+  const { metadata } = await kube.create<{
+    readonly metadata: { readonly name: string; readonly uid: string };
+  }>(`/api/v1/namespaces/${namespace}/secrets`, {
+    apiVersion: 'v1',
+    kind: 'Secret',
+    metadata: { generateName: 'bound-' },
+  });
   return tokenOf(kube, namespace, { kind: 'Secret', name: metadata.name, uid: metadata.uid });
 }
 
 async function boundToNode(namespace: string): Promise<string> {
-  const { items } = await kube.list<{ readonly metadata: { readonly name: string; readonly uid: string } }>('/api/v1/nodes');
+  const { items } = await kube.list<{
+    readonly metadata: { readonly name: string; readonly uid: string };
+  }>('/api/v1/nodes');
   const [node] = items;
   assert.ok(node);
-  return tokenOf(kube, namespace, { kind: 'Node', name: node.metadata.name, uid: node.metadata.uid });
+  return tokenOf(kube, namespace, {
+    kind: 'Node',
+    name: node.metadata.name,
+    uid: node.metadata.uid,
+  });
 }

@@ -14,7 +14,12 @@ const RELEASE = 'kept-release';
 const TENANT = 'kept-tenant';
 const OPERATOR = `system:serviceaccount:${RELEASE}:${RELEASE}-fleet-reload`;
 const REVISION = 'web-3f2a9c01d2e4b6a8';
-const RULES = ['ValidatingAdmissionPolicy', 'ValidatingAdmissionPolicyBinding', 'Role', 'RoleBinding'];
+const RULES = [
+  'ValidatingAdmissionPolicy',
+  'ValidatingAdmissionPolicyBinding',
+  'Role',
+  'RoleBinding',
+];
 
 let rules = '';
 
@@ -26,19 +31,43 @@ before(async () => {
 async function setUp(): Promise<void> {
   await Promise.all([SHOP, ELSEWHERE].map(makeAnew));
   for (const namespace of [SHOP, ELSEWHERE])
-    await kubectl(['create', 'rolebinding', TENANT, '-n', namespace, '--clusterrole=edit', `--user=${TENANT}`]);
+    await kubectl([
+      'create',
+      'rolebinding',
+      TENANT,
+      '-n',
+      namespace,
+      '--clusterrole=edit',
+      `--user=${TENANT}`,
+    ]);
   rules = await rulesOfChart();
   await kubectl(['apply', '-f', '-'], rules);
   await kubectl(['apply', '-f', '-'], JSON.stringify(POLICY));
   const status = { observedSources: [{ kind: 'ConfigMap', name: 'web', resourceVersion: '1' }] };
-  await kubectl(['patch', 'rp', 'web', '-n', SHOP, '--subresource=status', '--type=merge', '-p', JSON.stringify({ status })]);
+  await kubectl([
+    'patch',
+    'rp',
+    'web',
+    '-n',
+    SHOP,
+    '--subresource=status',
+    '--type=merge',
+    '-p',
+    JSON.stringify({ status }),
+  ]);
   // The API server takes a moment to know new rules.
-  await until('the rules hold', async () => REFUSED.test(await write(TENANT, 'create', aConfigMap(REVISION, MARKED), DRY)));
+  await until('the rules hold', async () =>
+    REFUSED.test(await write(TENANT, 'create', aConfigMap(REVISION, MARKED), DRY)),
+  );
   await keepAsOperator();
 }
 
 async function keepAsOperator(): Promise<void> {
-  for (const object of [aConfigMap(REVISION, MARKED), aConfigMap('web-stable', STABLE), aConfigMap('fleetreload-ca')])
+  for (const object of [
+    aConfigMap(REVISION, MARKED),
+    aConfigMap('web-stable', STABLE),
+    aConfigMap('fleetreload-ca'),
+  ])
     assert.equal(await write(OPERATOR, 'create', object), '');
 }
 
@@ -66,26 +95,47 @@ test('a tenant marks none of their own objects, and names them as they like', as
   assert.match(await write(TENANT, 'create', aConfigMap('web-0123456789abcdef', MARKED)), REFUSED);
   assert.equal(await write(TENANT, 'create', aConfigMap('web-0123456789abcdef')), '');
   assert.match(
-    await refusalOf(['label', 'configmap', 'web-0123456789abcdef', '-n', SHOP, '--as', TENANT, 'fleetreload.dev/kept=revision']),
+    await refusalOf([
+      'label',
+      'configmap',
+      'web-0123456789abcdef',
+      '-n',
+      SHOP,
+      '--as',
+      TENANT,
+      'fleetreload.dev/kept=revision',
+    ]),
     REFUSED,
   );
 });
 
 test('nobody makes what pods refer to in place of a source that is not there', async () => {
   const absent = aConfigMap('web-0000000000000000');
-  await until('the rule holds', async () => REFUSED.test(await write(TENANT, 'create', absent, DRY)));
+  await until('the rule holds', async () =>
+    REFUSED.test(await write(TENANT, 'create', absent, DRY)),
+  );
   assert.match(await write(TENANT, 'create', { ...absent, kind: 'Secret' }), REFUSED);
 });
 
 test('an operator of other namespaces writes nothing here', async () => {
   const other = 'system:serviceaccount:elsewhere:elsewhere-fleet-reload';
-  await kubectl(['create', 'rolebinding', 'other', '-n', SHOP, '--clusterrole=edit', `--user=${other}`]);
+  await kubectl([
+    'create',
+    'rolebinding',
+    'other',
+    '-n',
+    SHOP,
+    '--clusterrole=edit',
+    `--user=${other}`,
+  ]);
   assert.match(await write(other, 'replace', aConfigMap(REVISION, MARKED, 'v2')), REFUSED);
 });
 
 test('no rule has policies as its parameters', () => {
   // The API server would ask such a rule once for each of them at every ConfigMap that anybody makes, and nothing for up to 30 s after its start.
-  const specs = parseAllDocuments(rules).map((document) => (document.toJS() as { readonly spec?: object }).spec ?? {});
+  const specs = parseAllDocuments(rules).map(
+    (document) => (document.toJS() as { readonly spec?: object }).spec ?? {},
+  );
   assert.ok(specs.some((spec) => 'matchConditions' in spec));
   assert.deepEqual(
     specs.filter((spec) => 'paramKind' in spec),
@@ -117,12 +167,26 @@ const POLICY = {
 
 function aConfigMap(name: string, labels: object = {}, version = 'v1') {
   const text = Buffer.from(version).toString('base64');
-  return { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name, labels }, data: { version: text } };
+  return {
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
+    metadata: { name, labels },
+    data: { version: text },
+  };
 }
 
 /** What refuses it; nothing where nobody does. */
-function write(by: string, verb: 'create' | 'replace', object: object, flags: readonly string[] = [], namespace = SHOP): Promise<string> {
-  return refusalOf([verb, '-n', namespace, '--as', by, ...flags, '-f', '-'], JSON.stringify(object));
+function write(
+  by: string,
+  verb: 'create' | 'replace',
+  object: object,
+  flags: readonly string[] = [],
+  namespace = SHOP,
+): Promise<string> {
+  return refusalOf(
+    [verb, '-n', namespace, '--as', by, ...flags, '-f', '-'],
+    JSON.stringify(object),
+  );
 }
 
 async function refusalOf(args: readonly string[], input = ''): Promise<string> {
@@ -135,10 +199,29 @@ async function refusalOf(args: readonly string[], input = ''): Promise<string> {
 /** Of a release that looks into one namespace only: its admission policies, and what its operator may do there. */
 async function rulesOfChart(): Promise<string> {
   const values = ['--set', `namespaces={${SHOP}}`, '--set', 'secrets.enabled=true'];
-  const rendered = await onCluster('helm', 'template', RELEASE, 'charts/fleet-reload', '-n', RELEASE, ...values);
+  const rendered = await onCluster(
+    'helm',
+    'template',
+    RELEASE,
+    'charts/fleet-reload',
+    '-n',
+    RELEASE,
+    ...values,
+  );
   return parseAllDocuments(rendered)
-    .map((document) => document.toJS() as { readonly kind: string; readonly metadata: { readonly namespace?: string } } | null)
-    .filter((object) => object !== null && RULES.includes(object.kind) && [undefined, SHOP].includes(object.metadata.namespace))
+    .map(
+      (document) =>
+        document.toJS() as {
+          readonly kind: string;
+          readonly metadata: { readonly namespace?: string };
+        } | null,
+    )
+    .filter(
+      (object) =>
+        object !== null &&
+        RULES.includes(object.kind) &&
+        [undefined, SHOP].includes(object.metadata.namespace),
+    )
     .map((object) => JSON.stringify(object))
     .join('\n---\n');
 }

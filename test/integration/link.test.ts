@@ -13,7 +13,15 @@ import { issue } from '../../lib/pki/certificates.ts';
 import { type Link, createLink } from '../../operator/link/link.ts';
 import { aHello, anAssignment, aSidecar, refusal } from '../../operator/link/testing/a-link.ts';
 import { LINK_PATH, SUBPROTOCOL } from '../../lib/protocol/protocol.ts';
-import { type BoundPod, makeNamespace, makePod, removePod, resigned, tokenOf, tokenOfPod } from '../support/bound-tokens.ts';
+import {
+  type BoundPod,
+  makeNamespace,
+  makePod,
+  removePod,
+  resigned,
+  tokenOf,
+  tokenOfPod,
+} from '../support/bound-tokens.ts';
 import { until } from '../support/until.ts';
 import { tokenReview } from '../../operator/link/authenticate.ts';
 
@@ -74,15 +82,27 @@ test('a pod with its own token and the CA of its namespace gets its stream and i
 test('the real sidecar boots on the files that its assignment names, byte for byte', async () => {
   const pod = await aPod();
   const { uid } = pod;
-  const files: Record<string, Buffer> = { big: randomBytes(1024 * 1024), small: Buffer.from('hello\n'), empty: Buffer.alloc(0) };
+  const files: Record<string, Buffer> = {
+    big: randomBytes(1024 * 1024),
+    small: Buffer.from('hello\n'),
+    empty: Buffer.alloc(0),
+  };
   const root = mkdtempSync(join(tmpdir(), 'link-'));
-  for (const folder of ['volumes/configmaps/web', 'token', 'ca']) mkdirSync(join(root, folder), { recursive: true });
+  for (const folder of ['volumes/configmaps/web', 'token', 'ca'])
+    mkdirSync(join(root, folder), { recursive: true });
   writeFileSync(join(root, 'token/token'), await tokenOfPod(kube, pod));
   writeFileSync(join(root, 'ca/ca.crt'), await publishedCa());
-  const env = { FLEETRELOAD_ROOT: root, FLEETRELOAD_OPERATOR: `localhost:${link.port}`, FLEETRELOAD_HEALTH_PORT: '0' };
+  const env = {
+    FLEETRELOAD_ROOT: root,
+    FLEETRELOAD_OPERATOR: `localhost:${link.port}`,
+    FLEETRELOAD_HEALTH_PORT: '0',
+  };
   link.assign(uid, anAssignment('r1', files), ({ key }) => files[key] ?? Buffer.alloc(0));
 
-  const sidecar = spawn(process.execPath, ['sidecar/main.ts'], { env: { ...process.env, ...env }, stdio: 'ignore' });
+  const sidecar = spawn(process.execPath, ['sidecar/main.ts'], {
+    env: { ...process.env, ...env },
+    stdio: 'ignore',
+  });
   const exited = once(sidecar, 'exit');
   try {
     await until('it has booted', () => link.report(uid)?.running?.proof === 'Booted');
@@ -102,7 +122,12 @@ test('an expired token is refused, and passes where only its end is a later one'
   const now = Math.floor(Date.now() / 1000);
   const valid = resigned(token, (claims) => ({ ...claims, exp: now + 600 }));
   // The API server allows for a minute of difference between clocks.
-  const expired = resigned(token, (claims) => ({ ...claims, iat: now - 3600, nbf: now - 3600, exp: now - 61 }));
+  const expired = resigned(token, (claims) => ({
+    ...claims,
+    iat: now - 3600,
+    nbf: now - 3600,
+    exp: now - 61,
+  }));
   const sidecar = aSidecar(await dial(valid));
   await sidecar.opened;
   assert.match(await refusal(await dial(expired)), /^401 the token is not valid/);
@@ -115,7 +140,10 @@ test('a token for another audience is refused, be it for the API server itself',
 });
 
 test('a token that is bound to no pod is refused', async () => {
-  assert.equal(await refusal(await dial(await tokenOf(kube, namespace, null))), '403 the token is not bound to a pod');
+  assert.equal(
+    await refusal(await dial(await tokenOf(kube, namespace, null))),
+    '403 the token is not bound to a pod',
+  );
 });
 
 test('a pod that is gone from our cache gets no stream, though the API server still knows its token', async () => {
@@ -145,14 +173,21 @@ test("a pod's token does not speak for the next pod of its name", async () => {
 test("a token that claims another pod's uid or name is refused, whoever signed it", async () => {
   const [mine, other] = [await aPod(), await aPod()];
   const token = await tokenOfPod(kube, mine);
-  const claiming = (pod: object) => resigned(token, (claims) => ({ ...claims, 'kubernetes.io': { ...claims['kubernetes.io'], pod } }));
+  const claiming = (pod: object) =>
+    resigned(token, (claims) => ({
+      ...claims,
+      'kubernetes.io': { ...claims['kubernetes.io'], pod },
+    }));
   for (const pod of [
     { name: mine.name, uid: other.uid },
     { name: other.name, uid: mine.uid },
   ])
     assert.match(await refusal(await dial(claiming(pod))), /^401 /);
   const [head, body] = token.split('.');
-  assert.match(await refusal(await dial(`${head}.${body}.${randomBytes(64).toString('base64url')}`)), /^401 /);
+  assert.match(
+    await refusal(await dial(`${head}.${body}.${randomBytes(64).toString('base64url')}`)),
+    /^401 /,
+  );
 });
 
 test('many that make the CA at once get the same one, and publishing again writes nothing', async (t) => {
@@ -160,14 +195,19 @@ test('many that make the CA at once get the same one, and publishing again write
   const own = `${namespace}-ca`;
   await makeNamespace(kube, own);
   t.after(() => kube.remove(`/api/v1/namespaces/${own}`));
-  const all = await Promise.all(Array.from({ length: 4 }, () => keepAuthority(kube, own, Date.now())));
+  const all = await Promise.all(
+    Array.from({ length: 4 }, () => keepAuthority(kube, own, Date.now())),
+  );
   for (const each of all) assert.deepEqual(each, all[0]);
 
   await publishCa(kube, own, await publishedCa());
   const bundle = all[0]?.bundle ?? '';
   const version = async () =>
-    (await kube.get<{ metadata: { resourceVersion: string } }>(`/api/v1/namespaces/${own}/configmaps/fleetreload-ca`))?.metadata
-      .resourceVersion;
+    (
+      await kube.get<{ metadata: { resourceVersion: string } }>(
+        `/api/v1/namespaces/${own}/configmaps/fleetreload-ca`,
+      )
+    )?.metadata.resourceVersion;
   const old = await version();
   await publishCa(kube, own, bundle);
   const written = await version();
@@ -185,9 +225,16 @@ async function aPod(name?: string): Promise<BoundPod> {
 /** As a sidecar does: it trusts what the ConfigMap says now. */
 async function dial(token: string): Promise<WebSocket> {
   const tls = { ca: await publishedCa(), servername: serverName };
-  return new WebSocket(`wss://127.0.0.1:${link.port}${LINK_PATH}`, SUBPROTOCOL, { ...tls, headers: { authorization: `Bearer ${token}` } });
+  return new WebSocket(`wss://127.0.0.1:${link.port}${LINK_PATH}`, SUBPROTOCOL, {
+    ...tls,
+    headers: { authorization: `Bearer ${token}` },
+  });
 }
 
 async function publishedCa(): Promise<string> {
-  return (await kube.get<{ data: { 'ca.crt': string } }>(`${core}/configmaps/fleetreload-ca`))?.data['ca.crt'] ?? '';
+  return (
+    (await kube.get<{ data: { 'ca.crt': string } }>(`${core}/configmaps/fleetreload-ca`))?.data[
+      'ca.crt'
+    ] ?? ''
+  );
 }

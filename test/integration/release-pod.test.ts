@@ -33,7 +33,8 @@ test('a ReplicaSet whose pod is released while it deletes that pod goes on makin
   await kubectl(['create', 'namespace', NAME]);
   await podsAreLetIn(NAME);
   const pods = await follow<RawPod>(PODS);
-  const scale = (replicas: number) => kube.patch(`${SETS}/web-5d9c7b`, { spec: { replicas } }, 'merge');
+  const scale = (replicas: number) =>
+    kube.patch(`${SETS}/web-5d9c7b`, { spec: { replicas } }, 'merge');
   await kube.create(SETS, aReplicaSet());
   await until('the pod is there', () => pods.list().length === 1, 60_000);
   const pod = stripPod(pods.list()[0] as RawPod);
@@ -54,8 +55,14 @@ test('a ReplicaSet whose pod is released while it deletes that pod goes on makin
 /** As Deployment `web` makes it. Nobody schedules its pod. */
 function aReplicaSet(): object {
   const labels = { app: 'web', 'pod-template-hash': '5d9c7b' };
-  const template = { metadata: { labels }, spec: { schedulerName: 'nobody', containers: [{ name: 'app', image: 'app' }] } };
-  return { metadata: { name: 'web-5d9c7b' }, spec: { selector: { matchLabels: labels }, template } };
+  const template = {
+    metadata: { labels },
+    spec: { schedulerName: 'nobody', containers: [{ name: 'app', image: 'app' }] },
+  };
+  return {
+    metadata: { name: 'web-5d9c7b' },
+    spec: { selector: { matchLabels: labels }, template },
+  };
 }
 
 /** A webhook holds each request to delete a pod until `act` is done. Resolves when the API server asks it about a dry run of deleting `pod`. */
@@ -63,21 +70,35 @@ async function beforeEachDeletion(pod: string, act: () => Promise<void>): Promis
   const { ca, issue } = await testCa();
   let isAsked = false;
   const answer = async (request: IncomingMessage, response: ServerResponse) => {
-    const { request: asked, ...review } = (await json(request)) as { readonly request: { readonly uid: string; readonly dryRun: boolean } };
+    const { request: asked, ...review } = (await json(request)) as {
+      readonly request: { readonly uid: string; readonly dryRun: boolean };
+    };
     isAsked = true;
     if (!asked.dryRun) await act();
-    response.writeHead(200, { connection: 'close' }).end(JSON.stringify({ ...review, response: { uid: asked.uid, allowed: true } }));
+    response
+      .writeHead(200, { connection: 'close' })
+      .end(JSON.stringify({ ...review, response: { uid: asked.uid, allowed: true } }));
   };
-  const server = createServer(await issue([machine()]), (request, response) => void answer(request, response));
+  const server = createServer(
+    await issue([machine()]),
+    (request, response) => void answer(request, response),
+  );
   await once(server.listen(0, machine()).unref(), 'listening');
   const webhook = {
     name: 'deletions.example.com',
-    clientConfig: { url: `https://${machine()}:${(server.address() as AddressInfo).port}`, caBundle: btoa(ca) },
+    clientConfig: {
+      url: `https://${machine()}:${(server.address() as AddressInfo).port}`,
+      caBundle: btoa(ca),
+    },
     namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': NAME } },
     rules: [{ apiGroups: [''], apiVersions: ['v1'], operations: ['DELETE'], resources: ['pods'] }],
     sideEffects: 'NoneOnDryRun',
     admissionReviewVersions: ['v1'],
   };
   await kube.create(WEBHOOKS, { metadata: { name: NAME }, webhooks: [webhook] });
-  await until('the webhook is asked', async () => (await kube.remove(`${PODS}/${pod}`, { dryRun: ['All'] })) && isAsked, 60_000);
+  await until(
+    'the webhook is asked',
+    async () => (await kube.remove(`${PODS}/${pod}`, { dryRun: ['All'] })) && isAsked,
+    60_000,
+  );
 }

@@ -29,7 +29,9 @@ const BAD: Readonly<Record<string, Case>> = {
 const installed = execFileSync(`${import.meta.dirname}/install.sh`, { encoding: 'utf8' }).trim();
 const folder = `${installed}/${process.argv[2] || 'report'}`;
 mkdirSync(folder, { recursive: true });
-const names = Object.keys(PROGRAMS).filter((name) => new RegExp(process.env['ONLY'] ?? '').test(name));
+const names = Object.keys(PROGRAMS).filter((name) =>
+  new RegExp(process.env['ONLY'] ?? '').test(name),
+);
 const columns = (await Promise.all(names.map(loadColumns))).flat();
 
 const rowOf = (cells: readonly (string | number)[]) => console.log(`| ${cells.join(' | ')} |`);
@@ -45,16 +47,26 @@ rowOf(['---', ...[...columns, 1, 2, 3, 4].map(() => '--:')]);
 for (const [name, given] of Object.entries({ ...HARMLESS, ...BAD })) {
   let seed = 1;
   const random = () => (seed = (seed * 48_271) % 2_147_483_647) / 2_147_483_647;
-  const results = columns.map(({ counts }) => Array.from({ length: REPLAYS }, () => replay(counts, given, random)));
-  const count = (some: readonly Result[], rule: keyof Result) => Math.round((REPLAYS * some.filter((it) => it[rule]).length) / some.length);
-  const overAll = (['suspected', 'release', 'fixedLimit', 'mannWhitney'] as const).map((rule) => count(results.flat(), rule));
-  rowOf([`${name in HARMLESS ? 'harmless' : 'bad'}: ${name}`, ...results.map((it) => count(it, 'refused')), ...overAll]);
+  const results = columns.map(({ counts }) =>
+    Array.from({ length: REPLAYS }, () => replay(counts, given, random)),
+  );
+  const count = (some: readonly Result[], rule: keyof Result) =>
+    Math.round((REPLAYS * some.filter((it) => it[rule]).length) / some.length);
+  const overAll = (['suspected', 'release', 'fixedLimit', 'mannWhitney'] as const).map((rule) =>
+    count(results.flat(), rule),
+  );
+  rowOf([
+    `${name in HARMLESS ? 'harmless' : 'bad'}: ${name}`,
+    ...results.map((it) => count(it, 'refused')),
+    ...overAll,
+  ]);
 }
 
 /** A program with a metrics page has two columns: with its logs alone, and with its page too. */
 async function loadColumns(name: string, i: number) {
   const file = `${folder}/${name}.json.gz`;
-  if (!existsSync(file)) writeFileSync(file, gzipSync(JSON.stringify(await record(name, installed, 21_000 + 100 * i))));
+  if (!existsSync(file))
+    writeFileSync(file, gzipSync(JSON.stringify(await record(name, installed, 21_000 + 100 * i))));
   const recording = JSON.parse(gunzipSync(readFileSync(file)).toString()) as Recording;
   const hasPages = recording['a']?.some(({ page }) => page !== null);
   return [

@@ -14,12 +14,18 @@ export type Config = {
 };
 
 /** `installed`: the folder of install.sh. `folder`: for this process's files. */
-type Program = (config: Config, installed: string, folder: string) => { readonly command: readonly string[]; readonly page?: string };
+type Program = (
+  config: Config,
+  installed: string,
+  folder: string,
+) => { readonly command: readonly string[]; readonly page?: string };
 
 export const PROGRAMS: Readonly<Record<string, Program>> = {
   nginx: ({ port, databasePort, password, timeoutMs, route }, installed, folder) => {
     const pass = `{ proxy_pass http://127.0.0.1:${databasePort}; proxy_set_header x-password ${password}; proxy_read_timeout ${timeoutMs}ms; }`;
-    const temporary = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map((it) => `${it}_temp_path ${folder}/${it};`).join(' ');
+    const temporary = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi']
+      .map((it) => `${it}_temp_path ${folder}/${it};`)
+      .join(' ');
     const file = write(
       folder,
       `daemon off; master_process off; pid ${folder}/pid; error_log stderr notice; events {}
@@ -51,15 +57,23 @@ export const PROGRAMS: Readonly<Record<string, Program>> = {
         http-request set-header x-password ${password}
         server database 127.0.0.1:${databasePort}\n`,
     );
-    return { command: [`${installed}/usr/sbin/haproxy`, '-db', '-f', file], page: `http://127.0.0.1:${port + 1}/metrics` };
+    return {
+      command: [`${installed}/usr/sbin/haproxy`, '-db', '-f', file],
+      page: `http://127.0.0.1:${port + 1}/metrics`,
+    };
   },
   Envoy: ({ port, databasePort, password, timeoutMs, route }, installed, folder) => {
-    const at = (number: number) => ({ socket_address: { address: '127.0.0.1', port_value: number } });
+    const at = (number: number) => ({
+      socket_address: { address: '127.0.0.1', port_value: number },
+    });
     const typed = (type: string, fields = {}) => ({
       name: type,
       typed_config: { '@type': `type.googleapis.com/envoy.extensions.${type}`, ...fields },
     });
-    const routes = ['/orders', route].map((path) => ({ match: { path }, route: { cluster: 'database', timeout: `${timeoutMs / 1000}s` } }));
+    const routes = ['/orders', route].map((path) => ({
+      match: { path },
+      route: { cluster: 'database', timeout: `${timeoutMs / 1000}s` },
+    }));
     const manager = typed('filters.network.http_connection_manager.v3.HttpConnectionManager', {
       stat_prefix: 'web',
       access_log: [typed('access_loggers.stream.v3.StdoutAccessLog')],
@@ -74,7 +88,13 @@ export const PROGRAMS: Readonly<Record<string, Program>> = {
       admin: { address: at(port + 1) },
       static_resources: {
         listeners: [{ address: at(port), filter_chains: [{ filters: [manager] }] }],
-        clusters: [{ name: 'database', connect_timeout: '120s', load_assignment: { cluster_name: 'database', endpoints } }],
+        clusters: [
+          {
+            name: 'database',
+            connect_timeout: '120s',
+            load_assignment: { cluster_name: 'database', endpoints },
+          },
+        ],
       },
     };
     const file = write(folder, JSON.stringify(config), 'envoy.json');
@@ -124,8 +144,18 @@ export const PROGRAMS: Readonly<Record<string, Program>> = {
       timeout: timeoutMs,
       route,
     };
-    const java = ['java', '-Xmx128m', '-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-jar', `${installed}/spring/target/shop.jar`];
-    const command = [...java, ...Object.entries(properties).map(([key, value]) => `--${key}=${value}`)];
+    const java = [
+      'java',
+      '-Xmx128m',
+      '-XX:TieredStopAtLevel=1',
+      '-XX:+UseSerialGC',
+      '-jar',
+      `${installed}/spring/target/shop.jar`,
+    ];
+    const command = [
+      ...java,
+      ...Object.entries(properties).map(([key, value]) => `--${key}=${value}`),
+    ];
     return { command, page: `http://127.0.0.1:${port}/actuator/prometheus` };
   },
 };

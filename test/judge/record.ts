@@ -15,7 +15,9 @@ import { INTERVAL_SECONDS } from '../../lib/gates/errors/errors-gate.ts';
 import { type Config, PROGRAMS } from './programs.ts';
 
 /** For each pod, what it showed at the end of each interval. `page` is null if the program has none, or did not answer. */
-export type Recording = Readonly<Record<string, readonly { readonly log: string; readonly page: string | null }[]>>;
+export type Recording = Readonly<
+  Record<string, readonly { readonly log: string; readonly page: string | null }[]>
+>;
 
 export const ROUNDS = 48;
 /** In these intervals the database fails for all pods. */
@@ -37,20 +39,34 @@ const PODS: Readonly<Record<string, Partial<Config> & { readonly failing?: numbe
 };
 
 /** The processes listen on the ports from `firstPort`. */
-export async function record(program: string, installed: string, firstPort: number): Promise<Recording> {
+export async function record(
+  program: string,
+  installed: string,
+  firstPort: number,
+): Promise<Recording> {
   let round = 0;
   const database = await startDatabase(() => round);
   const pods = Object.entries(PODS).map(([name, edit], i) => {
-    const config = { port: firstPort + 2 * i, databasePort: database.port, password: name, timeoutMs: 120_000, route: '/cart', ...edit };
+    const config = {
+      port: firstPort + 2 * i,
+      databasePort: database.port,
+      password: name,
+      timeoutMs: 120_000,
+      route: '/cart',
+      ...edit,
+    };
     return { name, ...startPod(program, installed, config) };
   });
   try {
     for (const { port, child } of pods)
       while ((await get(`http://127.0.0.1:${port}/orders`)) === null) {
-        if (child.exitCode !== null) throw new Error(`${program} ended: ${pods.find((it) => it.child === child)?.readLog()}`);
+        if (child.exitCode !== null)
+          throw new Error(`${program} ended: ${pods.find((it) => it.child === child)?.readLog()}`);
         await sleep(500);
       }
-    const recording = Object.fromEntries(pods.map(({ name }) => [name, [] as Recording[string][number][]]));
+    const recording = Object.fromEntries(
+      pods.map(({ name }) => [name, [] as Recording[string][number][]]),
+    );
     for (; round <= ROUNDS; round += 1) {
       await Promise.all(pods.map(({ port }) => sendLoad(port, round)));
       // A program may write its log a moment after its answer.
@@ -69,7 +85,8 @@ export async function record(program: string, installed: string, firstPort: numb
 
 function startPod(program: string, installed: string, config: Config) {
   const folder = mkdtempSync(join(tmpdir(), 'judge-'));
-  const { command: [file = '', ...args] = [], page } = PROGRAMS[program]?.(config, installed, folder) ?? {};
+  const { command: [file = '', ...args] = [], page } =
+    PROGRAMS[program]?.(config, installed, folder) ?? {};
   const log = openSync(join(folder, 'log'), 'a');
   const child = spawn(file, args, { stdio: ['ignore', log, log] });
   let readUpTo = 0;
@@ -78,20 +95,33 @@ function startPod(program: string, installed: string, config: Config) {
     const bytes = readFileSync(join(folder, 'log'));
     return bytes.toString('utf8', readUpTo, (readUpTo = bytes.lastIndexOf('\n') + 1));
   };
-  return { port: config.port, page, child, readLog, stop: () => (child.kill('SIGKILL'), rmSync(folder, { recursive: true })) };
+  return {
+    port: config.port,
+    page,
+    child,
+    readLog,
+    stop: () => (child.kill('SIGKILL'), rmSync(folder, { recursive: true })),
+  };
 }
 
 /** A fifth of the answers take 0.4 s. In one round of 25, a pod has a burst: 15 % of its requests fail, as after a lost connection. */
 async function startDatabase(roundNow: () => number) {
   const bursts = new Set(
-    Object.keys(PODS).flatMap((name) => Array.from({ length: 2 }, () => `${name} ${Math.ceil(Math.random() * ROUNDS)}`)),
+    Object.keys(PODS).flatMap((name) =>
+      Array.from({ length: 2 }, () => `${name} ${Math.ceil(Math.random() * ROUNDS)}`),
+    ),
   );
   const server = http.createServer(({ headers }, response) => {
     const name = String(headers['x-password']);
     const pod = PODS[name];
     if (pod === undefined) return void response.writeHead(401).end('wrong password');
-    const failing = OUTAGE.includes(roundNow() - 1) ? 1 : (pod.failing ?? BACKGROUND) + (bursts.has(`${name} ${roundNow()}`) ? 0.15 : 0);
-    setTimeout(() => response.writeHead(Math.random() < failing ? 503 : 200).end('an order'), Math.random() < 0.2 ? 400 : 0);
+    const failing = OUTAGE.includes(roundNow() - 1)
+      ? 1
+      : (pod.failing ?? BACKGROUND) + (bursts.has(`${name} ${roundNow()}`) ? 0.15 : 0);
+    setTimeout(
+      () => response.writeHead(Math.random() < failing ? 503 : 200).end('an order'),
+      Math.random() < 0.2 ? 400 : 0,
+    );
   });
   await once(server.listen({ port: 0, host: '127.0.0.1', backlog: 4096 }), 'listening');
   server.keepAliveTimeout = 0;
@@ -103,7 +133,11 @@ function sendLoad(port: number, round: number): Promise<unknown> {
   const mean = REQUESTS_PER_SECOND * INTERVAL_SECONDS * (1 + 0.6 * Math.sin(port + round / 4));
   const draws = Array.from({ length: mean * (0.75 + Math.random() / 2) }, Math.random);
   return Promise.all(
-    draws.map((draw) => get(`http://127.0.0.1:${port}${draw < 0.2 ? '/cart' : draw < 0.22 ? '/favicon.ico' : '/orders'}`)),
+    draws.map((draw) =>
+      get(
+        `http://127.0.0.1:${port}${draw < 0.2 ? '/cart' : draw < 0.22 ? '/favicon.ico' : '/orders'}`,
+      ),
+    ),
   );
 }
 

@@ -19,7 +19,11 @@ function takeOrder(): 200 | 500 {
   const status = config === 'errors' ? 500 : 200;
   counts[status]++;
   console.log(
-    JSON.stringify({ level: status === 500 ? 'error' : 'info', msg: status === 500 ? 'no such backend' : 'order taken', status }),
+    JSON.stringify({
+      level: status === 500 ? 'error' : 'info',
+      msg: status === 500 ? 'no such backend' : 'order taken',
+      status,
+    }),
   );
   return status;
 }
@@ -27,7 +31,9 @@ function takeOrder(): 200 | 500 {
 load();
 createServer(({ url }, response) => {
   if (url === '/reload') load();
-  const samples = Object.entries(counts).map(([code, count]) => `http_requests_total{code="${code}"} ${count}\n`);
+  const samples = Object.entries(counts).map(
+    ([code, count]) => `http_requests_total{code="${code}"} ${count}\n`,
+  );
   if (url === '/metrics') response.end(`# TYPE http_requests_total counter\n${samples.join('')}`);
   // An HTTP gate quotes the answer in the status, and error pages are usually HTML.
   else if (url === '/orders') response.writeHead(takeOrder()).end(`<p>${config}</p>`);

@@ -29,7 +29,9 @@ export function clients(models: string, sample: string, first: string): Clients 
     });
     const text = await response.text();
     if (!response.ok) throw new Error(`${response.status}: ${text}`);
-    const [output] = (JSON.parse(text) as { readonly outputs: readonly { readonly data: readonly number[] }[] }).outputs;
+    const [output] = (
+      JSON.parse(text) as { readonly outputs: readonly { readonly data: readonly number[] }[] }
+    ).outputs;
     // Of a 32-bit number.
     const answer = Number((output?.data[0] ?? Number.NaN).toFixed(3));
     if (own < last.sent) return;
@@ -44,7 +46,11 @@ export function clients(models: string, sample: string, first: string): Clients 
     ask: (name) => (model = name),
     hear: (answer) => {
       const from = sent;
-      return until(`clients are answered ${answer}`, () => last.sent > from && last.answer === answer, 30_000);
+      return until(
+        `clients are answered ${answer}`,
+        () => last.sent > from && last.answer === answer,
+        30_000,
+      );
     },
     end: async () => {
       isOver = true;

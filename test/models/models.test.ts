@@ -17,7 +17,13 @@ const VERSIONS = {
 const servers = [
   { name: 'triton', server: triton, port: 18_100, speaks: 'Triton', asks: () => 'fraud' },
   // Clients read the version where the app does: in the files that were swapped.
-  { name: 'mlserver', server: mlserver, port: 18_110, speaks: 'V2', asks: (version: string) => `fraud-${version}` },
+  {
+    name: 'mlserver',
+    server: mlserver,
+    port: 18_110,
+    speaks: 'V2',
+    asks: (version: string) => `fraud-${version}`,
+  },
 ];
 
 for (const { name, server, port, speaks, asks } of servers)
@@ -36,13 +42,19 @@ for (const { name, server, port, speaks, asks } of servers)
 
     const refusals: readonly (readonly [version: string, because: RegExp])[] = [
       ['3', /^fraud-1 serves on: load fraud-3: .* answered [45]\d\d/],
-      ['4', /^fraud-1 serves on: compare fraud-4: sample 1: .* is 5 in place of 1, which fraud-1 answers$/],
+      [
+        '4',
+        /^fraud-1 serves on: compare fraud-4: sample 1: .* is 5 in place of 1, which fraud-1 answers$/,
+      ],
     ];
     const refuses = async (found: Awaited<ReturnType<typeof app.precheck>>, because: RegExp) =>
       assert.match(found.kind === 'failed' ? found.because : 'it is taken', because);
     for (const [version, because] of refusals) await refuses(await app.precheck(version), because);
     const hasty = appAt(port, handle, { timeoutMs: 6000 });
-    await refuses(await hasty.precheck('5'), /^fraud-1 serves on: .* fraud-5: .* did not answer within/);
+    await refuses(
+      await hasty.precheck('5'),
+      /^fraud-1 serves on: .* fraud-5: .* did not answer within/,
+    );
     await goesTo('2');
     load.ask(asks('2'));
     await load.hear(1.05);

@@ -2,7 +2,15 @@
 
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, openSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  mkdirSync,
+  mkdtempSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
@@ -14,7 +22,12 @@ export type Versions = Readonly<Record<string, string | null>>;
 
 export type RealServer = {
   /** Writes the repository into `folder`, and answers with how to start the server on it. */
-  readonly prepare: (installed: string, folder: string, port: number, versions: Versions) => readonly [command: string, ...args: string[]];
+  readonly prepare: (
+    installed: string,
+    folder: string,
+    port: number,
+    versions: Versions,
+  ) => readonly [command: string, ...args: string[]];
 };
 
 const BROKEN = 'this is no Python';
@@ -36,11 +49,19 @@ class TritonPythonModel:
 export const triton: RealServer = {
   prepare: (installed, folder, port, versions) => {
     for (const [id, body] of Object.entries(versions))
-      for (const [path, text] of Object.entries(tritonFiles(body))) write(join(folder, id, path), text);
+      for (const [path, text] of Object.entries(tritonFiles(body)))
+        write(join(folder, id, path), text);
     const server = join(sitePackagesOf(installed), 'pytriton/tritonserver');
     const quiet = ['--allow-grpc', 'false', '--allow-metrics', 'false'];
     const at = ['--http-address', '127.0.0.1', '--http-port', String(port)];
-    const models = ['--model-repository', folder, '--backend-directory', join(server, 'backends'), '--model-control-mode', 'explicit'];
+    const models = [
+      '--model-repository',
+      folder,
+      '--backend-directory',
+      join(server, 'backends'),
+      '--model-control-mode',
+      'explicit',
+    ];
     return [join(server, 'bin/tritonserver'), ...models, ...at, ...quiet];
   },
 };
@@ -62,30 +83,56 @@ class Model(MLModel):
 `;
       const module = `model_${id.replace('-', '_')}`;
       write(join(folder, id, `${module}.py`), body === null ? BROKEN : code);
-      write(join(folder, id, 'model-settings.json'), JSON.stringify({ name: id, implementation: `${module}.Model` }));
+      write(
+        join(folder, id, 'model-settings.json'),
+        JSON.stringify({ name: id, implementation: `${module}.Model` }),
+      );
     }
-    const settings = { host: '127.0.0.1', http_port: port, grpc_port: port + 1, metrics_port: port + 2, parallel_workers: 0 };
-    write(join(folder, 'settings.json'), JSON.stringify({ ...settings, load_models_at_startup: false }));
+    const settings = {
+      host: '127.0.0.1',
+      http_port: port,
+      grpc_port: port + 1,
+      metrics_port: port + 2,
+      parallel_workers: 0,
+    };
+    write(
+      join(folder, 'settings.json'),
+      JSON.stringify({ ...settings, load_models_at_startup: false }),
+    );
     return [join(installed, 'bin/mlserver'), 'start', folder];
   },
 };
 
 /** It ends with the test. */
-export async function startServer(t: TestContext, name: string, { prepare }: RealServer, port: number, versions: Versions): Promise<void> {
+export async function startServer(
+  t: TestContext,
+  name: string,
+  { prepare }: RealServer,
+  port: number,
+  versions: Versions,
+): Promise<void> {
   const installed = await said(`${import.meta.dirname}/install.sh`, name);
   // Triton's Python backend looks for the interpreter's library.
-  const libraries = await said(join(installed, 'bin/python'), '-c', 'import sysconfig; print(sysconfig.get_config_var("LIBDIR"))');
+  const libraries = await said(
+    join(installed, 'bin/python'),
+    '-c',
+    'import sysconfig; print(sysconfig.get_config_var("LIBDIR"))',
+  );
   const folder = mkdtempSync(join(tmpdir(), `fleet-${name}-`));
   const [command, ...args] = prepare(installed, join(folder, 'repository'), port, versions);
   const log = openSync(join(folder, 'log'), 'w');
   const path = `${join(installed, 'bin')}:${process.env['PATH']}`;
-  const child = spawn(command, args, { stdio: ['ignore', log, log], env: { ...process.env, PATH: path, LD_LIBRARY_PATH: libraries } });
+  const child = spawn(command, args, {
+    stdio: ['ignore', log, log],
+    env: { ...process.env, PATH: path, LD_LIBRARY_PATH: libraries },
+  });
   t.after(async () => {
     if (child.exitCode === null && child.kill()) await once(child, 'exit');
     rmSync(folder, { recursive: true });
   });
   const isReady = async () => {
-    if (child.exitCode !== null) throw new Error(`${name} ended: ${readFileSync(join(folder, 'log'), 'utf8').slice(-2000)}`);
+    if (child.exitCode !== null)
+      throw new Error(`${name} ended: ${readFileSync(join(folder, 'log'), 'utf8').slice(-2000)}`);
     return await fetch(`http://127.0.0.1:${port}/v2/health/ready`).then(
       ({ ok }) => ok,
       () => false,

@@ -4,11 +4,14 @@ import { globSync } from 'node:fs';
 
 const words = (process.env.ONLY ?? '').split(' ').filter((word) => word !== '');
 const files = globSync('operator/plan/**/*.ts').filter(
-  (file) => !file.endsWith('.test.ts') && (words.length === 0 || words.some((word) => file.includes(word))),
+  (file) =>
+    !file.endsWith('.test.ts') && (words.length === 0 || words.some((word) => file.includes(word))),
 );
-if (files.length === 0) throw new Error(`No file in operator/plan matches ONLY=${process.env.ONLY}`);
+if (files.length === 0)
+  throw new Error(`No file in operator/plan matches ONLY=${process.env.ONLY}`);
 
-const test = 'node --test --test-isolation=none --test-force-exit --test-reporter=dot --import=./test/setup.ts';
+const test =
+  'node --test --test-isolation=none --test-force-exit --test-reporter=dot --import=./test/setup.ts';
 
 export default {
   mutate: files,

@@ -24,10 +24,13 @@ type Recorded = {
 
 for (const file of globSync('*.json', { cwd: import.meta.dirname })) {
   const version = file.replace('.json', '');
-  const { says, hears, handles } = JSON.parse(readFileSync(`${import.meta.dirname}/${file}`, 'utf8')) as Recorded;
+  const { says, hears, handles } = JSON.parse(
+    readFileSync(`${import.meta.dirname}/${file}`, 'utf8'),
+  ) as Recorded;
 
   test(`the operator understands all that a sidecar ${version} says`, () => {
-    for (const frame of says) assert.deepEqual(parseFrame(Buffer.from(JSON.stringify(frame))), { kind: 'frame', frame });
+    for (const frame of says)
+      assert.deepEqual(parseFrame(Buffer.from(JSON.stringify(frame))), { kind: 'frame', frame });
   });
 
   test(`a sidecar ${version} hears all that it needs`, async (t) => {
@@ -36,10 +39,16 @@ for (const file of globSync('*.json', { cwd: import.meta.dirname })) {
     link.lead(7);
     link.trust('a CA');
     const conf = Buffer.from('listen 8080;');
-    const assignment = anAssignment('r2', { conf }, { enclosed: { [sha256Of('r2', conf)]: conf.toString('base64') } });
+    const assignment = anAssignment(
+      'r2',
+      { conf },
+      { enclosed: { [sha256Of('r2', conf)]: conf.toString('base64') } },
+    );
     link.assign('1', assignment, () => conf);
     const sidecar = await join('1', says[0] as Partial<Hello>);
-    const ended = sidecar.closed.then(({ says: because }) => assert.fail(`the operator ended the stream: ${because}`));
+    const ended = sidecar.closed.then(({ says: because }) =>
+      assert.fail(`the operator ended the stream: ${because}`),
+    );
     const next = async () => (await Promise.race([sidecar.next(), ended])) as object;
     const heard = [await next(), await next()];
     const { access } = hears[2] as GateQuestion;
@@ -55,7 +64,9 @@ for (const file of globSync('*.json', { cwd: import.meta.dirname })) {
     const targets = { selector: { matchLabels: { app: 'web' } } };
     for (const { policy, told } of handles)
       assert.partialDeepStrictEqual(
-        handleOf(ReloadPolicySpec.parse({ sources, targets, waves: [{ upTo: '100%' }], handle: policy })),
+        handleOf(
+          ReloadPolicySpec.parse({ sources, targets, waves: [{ upTo: '100%' }], handle: policy }),
+        ),
         told,
       );
   });

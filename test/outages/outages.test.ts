@@ -14,7 +14,10 @@ test('the table of docs/concepts/outages.md is what the plays say', () => {
 test('docs/concepts/outages.md shows the settings that were played, and each of them stops its outage at one pod', () => {
   for (const { outage, remedied } of told) {
     if (outage.remedy?.settings === undefined) continue;
-    assert.ok(page.includes(`\`\`\`yaml\n${outage.remedy.settings}\`\`\``), `${outage.who}, ${outage.when}`);
+    assert.ok(
+      page.includes(`\`\`\`yaml\n${outage.remedy.settings}\`\`\``),
+      `${outage.who}, ${outage.when}`,
+    );
     assert.equal(remedied?.had, 1);
   }
 });

@@ -9,7 +9,8 @@ export type Outage = Edit & {
   readonly remedy?: { readonly name: string; readonly settings?: string };
 };
 
-const lines = (count: number, line: (i: number) => string) => Array.from({ length: count }, (_, i) => line(i)).join('\n');
+const lines = (count: number, line: (i: number) => string) =>
+  Array.from({ length: count }, (_, i) => line(i)).join('\n');
 
 export const OUTAGES: readonly Outage[] = [
   {
@@ -87,7 +88,8 @@ export const OUTAGES: readonly Outage[] = [
   {
     who: 'GitHub',
     when: '9 February 2026',
-    report: 'https://github.blog/news-insights/company-news/addressing-githubs-recent-availability-issues-2/',
+    report:
+      'https://github.blog/news-insights/company-news/addressing-githubs-recent-availability-issues-2/',
     what: 'on a Saturday, an edit lowered the cache time of user settings from 12 hours to 2. With the higher traffic on Monday, the extra cache writes overloaded the database',
     before: 'cache: 12h',
     after: 'cache: 2h',
@@ -115,6 +117,8 @@ gates:
     before: 'key: old',
     after: 'key: old',
     harm: null,
-    remedy: { name: 'no setting of Fleet Reload. Before you delete old credentials, check that the new credentials were rolled out' },
+    remedy: {
+      name: 'no setting of Fleet Reload. Before you delete old credentials, check that the new credentials were rolled out',
+    },
   },
 ];

@@ -31,9 +31,14 @@ const STEP_MS = 15_000;
 
 /** The real preflight and the real planner, on twenty pods in memory. `settings`: the policy's spec beside its selector, in YAML. */
 export function play({ before, after, harm }: Edit, settings = ''): Played {
-  const spec = ReloadPolicySpec.parse({ targets: { selector: { matchLabels: { app: 'web' } } }, ...parse(settings) });
+  const spec = ReloadPolicySpec.parse({
+    targets: { selector: { matchLabels: { app: 'web' } } },
+    ...parse(settings),
+  });
   const policy = toPlannerPolicy(spec);
-  const gates = policy.gates.filter(({ kind }) => kind !== 'errors' || harm?.kind === 'fails requests');
+  const gates = policy.gates.filter(
+    ({ kind }) => kind !== 'errors' || harm?.kind === 'fails requests',
+  );
   const fleet = aFleet(PODS, { ...policy, gates });
   fleet.source = { kind: 'present', revision: 'good' };
   runFor(fleet, 1, null);
@@ -42,7 +47,11 @@ export function play({ before, after, harm }: Edit, settings = ''): Played {
   if (held !== null) fleet.source = { kind: 'held', reason: 'PreflightFailed', message: held };
   else if (before !== after) fleet.source = { kind: 'present', revision: 'edit' };
   const had = runFor(fleet, 24, harm);
-  return { had, isStopped: harm !== null && had < PODS, message: sayReasons(fleet.progress?.reasons ?? []) };
+  return {
+    had,
+    isStopped: harm !== null && had < PODS,
+    message: sayReasons(fleet.progress?.reasons ?? []),
+  };
 }
 
 /** Answers how many pods had the edit in that time. */
@@ -51,13 +60,20 @@ function runFor(fleet: Fleet, hours: number, harm: Harm | null): number {
   for (const end = fleet.now + hours * 3_600_000; fleet.now < end; fleet.now += STEP_MS) {
     fleet.reconcile();
     for (const pod of askedPods(fleet)) apply(fleet, pod);
-    const isHarmed = (pod?: TargetPod) => pod !== undefined && harm !== null && suffers(pod, harm, fleet.now);
+    const isHarmed = (pod?: TargetPod) =>
+      pod !== undefined && harm !== null && suffers(pod, harm, fleet.now);
     for (const pod of fleet.scriptedPods.values()) {
       if (pod.running?.revision === 'edit') had.add(pod.name);
       const isDown = harm?.kind === 'crashes' && isHarmed(pod);
-      if (isDown && pod.ready) change(fleet, pod.name, { ready: false, unreadySince: fleet.now, endedAt: [fleet.now] });
+      if (isDown && pod.ready)
+        change(fleet, pod.name, { ready: false, unreadySince: fleet.now, endedAt: [fleet.now] });
       if (!isDown && !pod.ready)
-        change(fleet, pod.name, { ready: true, unreadySince: null, startedAt: [...pod.startedAt, fleet.now], endedAt: [] });
+        change(fleet, pod.name, {
+          ready: true,
+          unreadySince: null,
+          startedAt: [...pod.startedAt, fleet.now],
+          endedAt: [],
+        });
     }
     measureGates(fleet, (uid) => isHarmed(fleet.scriptedPods.get(uid)), harm?.measured ?? 1);
   }
@@ -69,5 +85,9 @@ function suffers({ running }: TargetPod, { afterMinutes }: Harm, now: number): b
 }
 
 function sourceOf(text: string) {
-  return { kind: 'ConfigMap' as const, name: 'web', files: [{ key: 'config', bytes: Buffer.from(text) }] };
+  return {
+    kind: 'ConfigMap' as const,
+    name: 'web',
+    files: [{ key: 'config', bytes: Buffer.from(text) }],
+  };
 }

@@ -1,11 +1,19 @@
 import type { Outage } from './outages.ts';
 import { play, type Played, PODS } from './play.ts';
 
-export type Told = { readonly outage: Outage; readonly byDefault: Played; readonly remedied: Played | null };
+export type Told = {
+  readonly outage: Outage;
+  readonly byDefault: Played;
+  readonly remedied: Played | null;
+};
 
 export function tell(outage: Outage): Told {
   const { settings } = outage.remedy ?? {};
-  return { outage, byDefault: play(outage), remedied: settings === undefined ? null : play(outage, settings) };
+  return {
+    outage,
+    byDefault: play(outage),
+    remedied: settings === undefined ? null : play(outage, settings),
+  };
 }
 
 export function sayDefault({ outage: { harm }, byDefault: { isStopped, had } }: Told): string {
@@ -22,9 +30,18 @@ export function sayRemedy({ outage: { remedy }, remedied }: Told): string {
 export function tableOf(told: readonly Told[]): string {
   const rows = told.map((it) => {
     const { who, when, report, what } = it.outage;
-    return [`[${who}, ${when}](${report})`, what, sayDefault(it).replace(/^[^:]+/, '**$&**'), sayRemedy(it)];
+    return [
+      `[${who}, ${when}](${report})`,
+      what,
+      sayDefault(it).replace(/^[^:]+/, '**$&**'),
+      sayRemedy(it),
+    ];
   });
-  return [['outage', 'what happened', 'our defaults', 'what else stops it'], ['---', '---', '---', '---'], ...rows]
+  return [
+    ['outage', 'what happened', 'our defaults', 'what else stops it'],
+    ['---', '---', '---', '---'],
+    ...rows,
+  ]
     .map((cells) => `| ${cells.join(' | ')} |\n`)
     .join('');
 }

@@ -7,13 +7,32 @@ export const ministack = {
   name: 'ministack',
   ready: `${AWS}/_ministack/health`,
   args: () => [],
-  env: { GATEWAY_PORT: PORT, BIND_HOST: '127.0.0.1', SERVICES: 'appconfig,appconfigdata,s3,sns,sqs,sts', LOG_LEVEL: 'WARNING' },
+  env: {
+    GATEWAY_PORT: PORT,
+    BIND_HOST: '127.0.0.1',
+    SERVICES: 'appconfig,appconfigdata,s3,sns,sqs,sts',
+    LOG_LEVEL: 'WARNING',
+  },
 };
 
-export async function send(service: string, method: string, path: string, body?: string, more: object = {}): Promise<unknown> {
+export async function send(
+  service: string,
+  method: string,
+  path: string,
+  body?: string,
+  more: object = {},
+): Promise<unknown> {
   const authorization = `AWS4-HMAC-SHA256 Credential=test/20260101/us-east-1/${service}/aws4_request, SignedHeaders=host, Signature=0`;
-  const headers = { ...more, authorization, 'content-type': body?.startsWith('{') ? 'application/json' : 'text/plain' };
-  const response = await fetch(`${AWS}${path}`, { method, headers, ...(body !== undefined && { body }) });
+  const headers = {
+    ...more,
+    authorization,
+    'content-type': body?.startsWith('{') ? 'application/json' : 'text/plain',
+  };
+  const response = await fetch(`${AWS}${path}`, {
+    method,
+    headers,
+    ...(body !== undefined && { body }),
+  });
   const text = await response.text();
   assert.ok(response.ok, `${method} ${path} answered ${response.status}: ${text}`);
   return text.startsWith('{') ? JSON.parse(text) : text;

@@ -14,7 +14,11 @@ import { installed, startServer } from './servers.ts';
 test('a message of Kafka has the server asked, also behind a login, and others do not', async (t) => {
   await startServer(t, kafka);
   const say = createProducer(t, 'config');
-  const login = (mechanism: string) => ({ address: 'tcp://127.0.0.1:19094', mechanism, login: { secret: { name: 'broker' } } });
+  const login = (mechanism: string) => ({
+    address: 'tcp://127.0.0.1:19094',
+    mechanism,
+    login: { secret: { name: 'broker' } },
+  });
   for (const by of [{ address: KAFKA }, login('PLAIN'), login('SCRAM-SHA-512')])
     await hears(
       t,
@@ -39,8 +43,19 @@ test('a compressed batch of Kafka is read: a message with the text has the serve
 });
 
 /** Kafka's own producer. The function sends one message. */
-function createProducer(t: TestContext, topic: string, ...flags: readonly string[]): (text: string) => void {
-  const args = ['org.apache.kafka.tools.ConsoleProducer', '--topic', topic, '--bootstrap-server', new URL(KAFKA).host, ...flags];
+function createProducer(
+  t: TestContext,
+  topic: string,
+  ...flags: readonly string[]
+): (text: string) => void {
+  const args = [
+    'org.apache.kafka.tools.ConsoleProducer',
+    '--topic',
+    topic,
+    '--bootstrap-server',
+    new URL(KAFKA).host,
+    ...flags,
+  ];
   const shell = spawn(installed('kafka'), args, { stdio: ['pipe', 'ignore', 'ignore'] });
   t.after(() => shell.kill());
   // It makes the topic.
@@ -55,7 +70,11 @@ test('a message of RabbitMQ has the server asked, and others do not', async (t) 
   const channel = await connection.createChannel();
   await channel.assertExchange('springCloudBus', 'topic');
   const say = (text: string) => void channel.publish('springCloudBus', 'config', Buffer.from(text));
-  const rabbitmq = { address, exchange: 'springCloudBus', contains: 'RefreshRemoteApplicationEvent' };
+  const rabbitmq = {
+    address,
+    exchange: 'springCloudBus',
+    contains: 'RefreshRemoteApplicationEvent',
+  };
   await hears(
     t,
     { rabbitmq },
@@ -67,17 +86,33 @@ test('a message of RabbitMQ has the server asked, and others do not', async (t) 
 
 test('an upload to S3 has the server asked, by way of SNS and SQS', async (t) => {
   await startServer(t, ministack);
-  const call = (service: string, query: Record<string, string>) => send(service, 'POST', '/', new URLSearchParams(query).toString());
+  const call = (service: string, query: Record<string, string>) =>
+    send(service, 'POST', '/', new URLSearchParams(query).toString());
   const queue = `${AWS}/000000000000/shop`;
   await call('sqs', { Action: 'CreateQueue', QueueName: 'shop' });
   await call('sns', { Action: 'CreateTopic', Name: 'uploads' });
   const topic = 'arn:aws:sns:us-east-1:000000000000:uploads';
-  await call('sns', { Action: 'Subscribe', TopicArn: topic, Protocol: 'sqs', Endpoint: 'arn:aws:sqs:us-east-1:000000000000:shop' });
+  await call('sns', {
+    Action: 'Subscribe',
+    TopicArn: topic,
+    Protocol: 'sqs',
+    Endpoint: 'arn:aws:sqs:us-east-1:000000000000:shop',
+  });
   await send('s3', 'PUT', '/config');
   const events = `<TopicConfiguration><Topic>${topic}</Topic><Event>s3:ObjectCreated:*</Event></TopicConfiguration>`;
-  await send('s3', 'PUT', '/config?notification', `<NotificationConfiguration>${events}</NotificationConfiguration>`);
+  await send(
+    's3',
+    'PUT',
+    '/config?notification',
+    `<NotificationConfiguration>${events}</NotificationConfiguration>`,
+  );
   const put = (key: string) => void send('s3', 'PUT', `/config/${key}`, 'limit: 5');
-  const sqs = { queue, region: 'us-east-1', credentials: { secret: { name: 'broker' } }, contains: 'shop/app.yaml' };
+  const sqs = {
+    queue,
+    region: 'us-east-1',
+    credentials: { secret: { name: 'broker' } },
+    contains: 'shop/app.yaml',
+  };
   await hears(
     t,
     { sqs },
@@ -87,23 +122,48 @@ test('an upload to S3 has the server asked, by way of SNS and SQS', async (t) =>
 });
 
 /** `say` has the server asked, and `other` does not. */
-async function hears(t: TestContext, entry: object, say: () => void, other: () => void): Promise<void> {
+async function hears(
+  t: TestContext,
+  entry: object,
+  say: () => void,
+  other: () => void,
+): Promise<void> {
   const source = await aSource(t);
   source.answers((_, to) => to.end('limit: 5'));
   const { apply, shop } = aProgram(t);
-  const login = { username: 'alice', password: 's3cret', accessKeyId: 'test', secretAccessKey: 'test' };
-  const data = Object.fromEntries(Object.entries(login).map(([key, value]) => [key, Buffer.from(value).toString('base64')]));
-  const [{ address, queue }] = Object.values(entry) as [{ readonly address?: string; readonly queue?: string }];
+  const login = {
+    username: 'alice',
+    password: 's3cret',
+    accessKeyId: 'test',
+    secretAccessKey: 'test',
+  };
+  const data = Object.fromEntries(
+    Object.entries(login).map(([key, value]) => [key, Buffer.from(value).toString('base64')]),
+  );
+  const [{ address, queue }] = Object.values(entry) as [
+    { readonly address?: string; readonly queue?: string },
+  ];
   const to = address ?? new URL(queue ?? '').origin;
-  shop.put('secrets', 'broker', { metadata: { name: 'broker', annotations: { 'fleetreload.dev/send-to': to } }, data });
-  apply(aConfig({ http: { address: source.address, file: 'a' } }, { refresh: '24h', refreshOn: [entry] }));
+  shop.put('secrets', 'broker', {
+    metadata: { name: 'broker', annotations: { 'fleetreload.dev/send-to': to } },
+    data,
+  });
+  apply(
+    aConfig(
+      { http: { address: source.address, file: 'a' } },
+      { refresh: '24h', refreshOn: [entry] },
+    ),
+  );
   const saying = setInterval(say, 1_000);
   // From when on it listens, only its answer tells.
-  await until('it is heard', () => source.asked.length > 1, 30_000).finally(() => clearInterval(saying));
+  await until('it is heard', () => source.asked.length > 1, 30_000).finally(() =>
+    clearInterval(saying),
+  );
   // Of what was said meanwhile, some is heard late.
   let [asked, quietSince] = [0, 0];
   await until('all of it is heard', () => {
-    if (source.asked.length !== asked) [asked, quietSince] = [source.asked.length, performance.now()];
+    if (source.asked.length !== asked)
+      [asked, quietSince] = [source.asked.length, performance.now()];
     return performance.now() > quietSince + 2_500;
   });
   other();

@@ -12,14 +12,17 @@ export const kafka = {
       'process.roles': 'broker,controller',
       'node.id': 1,
       'controller.quorum.voters': '1@127.0.0.1:19093',
-      listeners: 'PLAINTEXT://127.0.0.1:19092,CONTROLLER://127.0.0.1:19093,SASL_PLAINTEXT://127.0.0.1:19094',
+      listeners:
+        'PLAINTEXT://127.0.0.1:19092,CONTROLLER://127.0.0.1:19093,SASL_PLAINTEXT://127.0.0.1:19094',
       'advertised.listeners': 'PLAINTEXT://127.0.0.1:19092,SASL_PLAINTEXT://127.0.0.1:19094',
       'controller.listener.names': 'CONTROLLER',
-      'listener.security.protocol.map': 'CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,SASL_PLAINTEXT:SASL_PLAINTEXT',
+      'listener.security.protocol.map':
+        'CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,SASL_PLAINTEXT:SASL_PLAINTEXT',
       'sasl.enabled.mechanisms': 'PLAIN,SCRAM-SHA-512',
       'listener.name.sasl_plaintext.plain.sasl.jaas.config':
         'org.apache.kafka.common.security.plain.PlainLoginModule required user_alice="s3cret";',
-      'listener.name.sasl_plaintext.scram-sha-512.sasl.jaas.config': 'org.apache.kafka.common.security.scram.ScramLoginModule required;',
+      'listener.name.sasl_plaintext.scram-sha-512.sasl.jaas.config':
+        'org.apache.kafka.common.security.scram.ScramLoginModule required;',
       'log.dirs': `${folder}/log`,
       'num.partitions': 3,
       'offsets.topic.replication.factor': 1,

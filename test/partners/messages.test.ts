@@ -20,11 +20,17 @@ test('Kafka has the messages in order, with id and signature; a missing topic an
   const tool = (words: string) =>
     promisify(execFile)(
       installed('kafka'),
-      `org.apache.kafka.tools.${words} --topic rollouts --bootstrap-server ${new URL(KAFKA).host}`.split(' '),
+      `org.apache.kafka.tools.${words} --topic rollouts --bootstrap-server ${new URL(KAFKA).host}`.split(
+        ' ',
+      ),
     );
   const broker = { kafka: { address: 'tcp://127.0.0.1:19094', topic: 'rollouts' } };
   const send = await aRelay(t, broker, { username: 'alice', password: 's3cret' });
-  await until('Kafka misses the topic', async () => (await send(BODY)).endsWith('the topic rollouts is not there'), 60_000);
+  await until(
+    'Kafka misses the topic',
+    async () => (await send(BODY)).endsWith('the topic rollouts is not there'),
+    60_000,
+  );
   await tool('TopicCommand --create');
   await until('the topic has a leader', async () => (await send(BODY)) === TAKEN);
   assert.equal(await send('{}', { id: 'uid-Succeeded' }), TAKEN);
@@ -43,7 +49,10 @@ test('Kafka has the messages in order, with id and signature; a missing topic an
       ['uid-Succeeded', '{}'],
     ],
   );
-  assert.match(stdout, /^content-type:application\/json,webhook-id:uid-Started,webhook-timestamp:\d+,webhook-signature:v1,/);
+  assert.match(
+    stdout,
+    /^content-type:application\/json,webhook-id:uid-Started,webhook-timestamp:\d+,webhook-signature:v1,/,
+  );
 
   const guess = await aRelay(t, broker, { username: 'alice', password: 'guess' });
   assert.match(await guess(BODY), /^502 .*the login is refused$/);
@@ -58,7 +67,10 @@ test('RabbitMQ has the message on disk; a message that no queue takes is not del
   assert.match(await send(BODY), /^502 .*has no such exchange$/);
   await channel.assertExchange('rollouts', 'topic');
   assert.match(await send(BODY), /^502 .*has no queue for this routing key/);
-  await channel.assertQueue('team', { maxLength: 1, arguments: { 'x-overflow': 'reject-publish' } });
+  await channel.assertQueue('team', {
+    maxLength: 1,
+    arguments: { 'x-overflow': 'reject-publish' },
+  });
   await channel.bindQueue('team', 'rollouts', 'fleet-reload');
   assert.equal(await send(BODY), TAKEN);
   assert.match(await send(BODY), /^502 .*is a queue full/);
@@ -66,7 +78,10 @@ test('RabbitMQ has the message on disk; a message that no queue takes is not del
   const message = await channel.get('team');
   assert.ok(message);
   const { messageId, contentType, deliveryMode, headers } = message.properties;
-  assert.deepEqual([message.content.toString(), messageId, contentType, deliveryMode], [BODY, 'uid-Started', 'application/json', 2]);
+  assert.deepEqual(
+    [message.content.toString(), messageId, contentType, deliveryMode],
+    [BODY, 'uid-Started', 'application/json', 2],
+  );
   assert.match(headers?.['webhook-signature'], /^v1,/);
   await connection.close();
 });
@@ -80,12 +95,22 @@ test('SQS has the message, and a FIFO queue has a repeated one once', async (t) 
     ['rollouts.fifo', { FifoQueue: 'true' }, [BODY]],
   ] as const) {
     const queue = `${AWS}/000000000000/${name}`;
-    const send = await aRelay(t, { sqs: { queue, region: 'us-east-1' } }, { accessKeyId: 'test', secretAccessKey: 'test' });
+    const send = await aRelay(
+      t,
+      { sqs: { queue, region: 'us-east-1' } },
+      { accessKeyId: 'test', secretAccessKey: 'test' },
+    );
     assert.match(await send(BODY), /^502 .*SQS answered 400/);
     await call('CreateQueue', { QueueName: name, Attributes });
     assert.deepEqual([await send(BODY), await send(BODY)], [TAKEN, TAKEN]);
-    const received = await call('ReceiveMessage', { QueueUrl: queue, MaxNumberOfMessages: 10, MessageAttributeNames: ['All'] });
-    const { Messages } = received as { readonly Messages: readonly { readonly Body: string; readonly MessageAttributes: object }[] };
+    const received = await call('ReceiveMessage', {
+      QueueUrl: queue,
+      MaxNumberOfMessages: 10,
+      MessageAttributeNames: ['All'],
+    });
+    const { Messages } = received as {
+      readonly Messages: readonly { readonly Body: string; readonly MessageAttributes: object }[];
+    };
     assert.deepEqual(
       Messages.map(({ Body }) => Body),
       bodies,

@@ -20,19 +20,32 @@ type Server = {
 export type Owner = { readonly after: (cleanup: () => unknown) => void };
 
 /** In a folder of its own. It ends with the test, or by `stop`. */
-export async function startServer(t: Owner, { name, args, env, ready }: Server): Promise<{ readonly stop: () => Promise<void> }> {
+export async function startServer(
+  t: Owner,
+  { name, args, env, ready }: Server,
+): Promise<{ readonly stop: () => Promise<void> }> {
   const program = installed(name);
   const folder = mkdtempSync(join(tmpdir(), `fleet-${name}-`));
-  const child = spawn(program, args(folder), { stdio: 'ignore', cwd: folder, env: { ...process.env, ...env } });
+  const child = spawn(program, args(folder), {
+    stdio: 'ignore',
+    cwd: folder,
+    env: { ...process.env, ...env },
+  });
   const stop = async () => {
-    if (child.exitCode === null && child.signalCode === null && child.kill()) await once(child, 'exit');
+    if (child.exitCode === null && child.signalCode === null && child.kill())
+      await once(child, 'exit');
   };
   t.after(async () => {
     await stop();
     rmSync(folder, { recursive: true });
   });
   const answers = () =>
-    (typeof ready === 'function' ? ready() : ready.startsWith('tcp:') ? accepts(new URL(ready)) : fetch(ready)).then(
+    (typeof ready === 'function'
+      ? ready()
+      : ready.startsWith('tcp:')
+        ? accepts(new URL(ready))
+        : fetch(ready)
+    ).then(
       ({ ok }) => ok,
       () => false,
     );
@@ -59,7 +72,9 @@ export function consulAt(ip: string) {
     address,
     ready: `${address}/v1/catalog/nodes?consistent`,
     args: () => [
-      ...`agent -dev -bind 127.0.0.1 -client ${ip} -disable-host-node-id -hcl disable_update_check=true -hcl`.split(' '),
+      ...`agent -dev -bind 127.0.0.1 -client ${ip} -disable-host-node-id -hcl disable_update_check=true -hcl`.split(
+        ' ',
+      ),
       'ports { http=18500 dns=-1 grpc=-1 grpc_tls=-1 server=18300 serf_lan=18301 serf_wan=18302 }',
     ],
     put: (key: string, value: string) => send('PUT', `${address}/v1/kv/${key}`, value),
@@ -81,8 +96,18 @@ export function etcdAt(ip: string) {
         ' ',
       );
     },
-    put: (key: string, value: string) => send('POST', `${address}/v3/kv/put`, JSON.stringify({ key: base64(key), value: base64(value) })),
-    empty: () => send('POST', `${address}/v3/kv/deleterange`, JSON.stringify({ key: base64('shop/'), range_end: base64('shop0') })),
+    put: (key: string, value: string) =>
+      send(
+        'POST',
+        `${address}/v3/kv/put`,
+        JSON.stringify({ key: base64(key), value: base64(value) }),
+      ),
+    empty: () =>
+      send(
+        'POST',
+        `${address}/v3/kv/deleterange`,
+        JSON.stringify({ key: base64('shop/'), range_end: base64('shop0') }),
+      ),
   };
 }
 
@@ -97,9 +122,13 @@ export async function startSpringConfig(t: Owner, ip: string, file: string, firs
   const folder = mkdtempSync(join(tmpdir(), 'fleet-config-'));
   t.after(() => rmSync(folder, { recursive: true }));
   const git = (...args: readonly string[]) =>
-    execFileSync('git', ['-C', folder, '-c', 'user.name=alice', '-c', 'user.email=alice@example.com', ...args], {
-      encoding: 'utf8',
-    }).trim();
+    execFileSync(
+      'git',
+      ['-C', folder, '-c', 'user.name=alice', '-c', 'user.email=alice@example.com', ...args],
+      {
+        encoding: 'utf8',
+      },
+    ).trim();
   const commit = (text: string) => {
     writeFileSync(join(folder, file), text);
     git('add', '.');
@@ -108,9 +137,15 @@ export async function startSpringConfig(t: Owner, ip: string, file: string, firs
   };
   git('init', '-q', '-b', 'main');
   commit(firstText);
-  const options = { 'server.address': ip, 'server.port': '18888', 'spring.cloud.config.server.git.uri': `file://${folder}` };
+  const options = {
+    'server.address': ip,
+    'server.port': '18888',
+    'spring.cloud.config.server.git.uri': `file://${folder}`,
+  };
   const args = () =>
-    [...Object.entries(options), ['spring.cloud.config.server.git.default-label', 'main']].map(([name, value]) => `--${name}=${value}`);
+    [...Object.entries(options), ['spring.cloud.config.server.git.default-label', 'main']].map(
+      ([name, value]) => `--${name}=${value}`,
+    );
   await startServer(t, { name: 'spring-config', args, ready: `${address}/shop/default` });
   return { address, commit };
 }

@@ -11,21 +11,51 @@ import { until } from '../support/until.ts';
 import { startSpringConfig } from './servers.ts';
 
 test('a push with a webhook is in the ConfigMap within two seconds, with its commit as the version', async (t) => {
-  const { address, commit } = await startSpringConfig(t, '127.0.0.1', 'shop.yml', 'pay: { limit: 5 }\n');
+  const { address, commit } = await startSpringConfig(
+    t,
+    '127.0.0.1',
+    'shop.yml',
+    'pay: { limit: 5 }\n',
+  );
   const { apply, shop, configs, pollNow } = aProgram(t);
-  shop.put('secrets', 'hook', { data: { webhookSecret: Buffer.from('s3cret').toString('base64') } });
-  const hints = await serveHints({ port: 0, kube: shop.kube, configs, onHint: pollNow, clock: machineClock });
+  shop.put('secrets', 'hook', {
+    data: { webhookSecret: Buffer.from('s3cret').toString('base64') },
+  });
+  const hints = await serveHints({
+    port: 0,
+    kube: shop.kube,
+    configs,
+    onHint: pollNow,
+    clock: machineClock,
+  });
   t.after(hints.close);
   const refreshOn = [{ webhook: { secret: { name: 'hook' } } }];
-  apply(aConfig({ springCloudConfig: { address, application: 'shop' } }, { refresh: '24h', refreshOn }));
+  apply(
+    aConfig({ springCloudConfig: { address, application: 'shop' } }, { refresh: '24h', refreshOn }),
+  );
   const made = () => shop.read('configmaps', 'app');
-  const has = (limit: number) => until(`the limit is ${limit}`, () => made()?.data?.['application.properties'] === `pay.limit=${limit}\n`);
+  const has = (limit: number) =>
+    until(
+      `the limit is ${limit}`,
+      () => made()?.data?.['application.properties'] === `pay.limit=${limit}\n`,
+    );
   await has(5);
 
   const hash = commit('pay: { limit: 6 }\n');
   const since = performance.now();
-  const headers = { 'x-hub-signature-256': `sha256=${createHmac('sha256', 's3cret').update('{}').digest('hex')}` };
-  assert.equal((await fetch(`http://127.0.0.1:${hints.port}/look/shop/app`, { method: 'POST', headers, body: '{}' })).status, 202);
+  const headers = {
+    'x-hub-signature-256': `sha256=${createHmac('sha256', 's3cret').update('{}').digest('hex')}`,
+  };
+  assert.equal(
+    (
+      await fetch(`http://127.0.0.1:${hints.port}/look/shop/app`, {
+        method: 'POST',
+        headers,
+        body: '{}',
+      })
+    ).status,
+    202,
+  );
   await has(6);
   const took = Math.round(performance.now() - since);
   t.diagnostic(`from a push to the ConfigMap: ${took} ms`);

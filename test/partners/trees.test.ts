@@ -18,7 +18,9 @@ const etcd = { ...etcdAt('127.0.0.1'), says: 'Empty' };
 /** ZooKeeper's own, which takes a second to start. */
 let child: ChildProcess | undefined;
 function shell(commands: string): void {
-  child ??= spawn(installed('zookeeper'), ['ZooKeeperMain', '-server', '127.0.0.1:12181'], { stdio: ['pipe', 'ignore', 'ignore'] });
+  child ??= spawn(installed('zookeeper'), ['ZooKeeperMain', '-server', '127.0.0.1:12181'], {
+    stdio: ['pipe', 'ignore', 'ignore'],
+  });
   child.stdin?.write(`${commands}\n`);
 }
 after(() => child?.kill());
@@ -38,7 +40,8 @@ const zookeeper = {
     writeFileSync(`${folder}/zoo.cfg`, config);
     return ['server.quorum.QuorumPeerMain', `${folder}/zoo.cfg`];
   },
-  put: async (key: string, value: string) => shell(`create /shop\ncreate /${key} ""\nset /${key} "${value}"`),
+  put: async (key: string, value: string) =>
+    shell(`create /shop\ncreate /${key} ""\nset /${key} "${value}"`),
   empty: async () => shell('deleteall /shop'),
   says: 'NotFound',
 };
@@ -49,7 +52,8 @@ for (const { name, address, put, empty, says, ...server } of [consul, etcd, zook
     await put('shop/app.yaml', 'limit: 0');
     const { apply, shop, statuses } = aProgram(t);
     const data = () => shop.read('configmaps', 'app')?.data;
-    const saysSo = (reason: string) => until(`the status says ${reason}`, () => statuses.at(-1)?.conditions?.[0]?.reason === reason);
+    const saysSo = (reason: string) =>
+      until(`the status says ${reason}`, () => statuses.at(-1)?.conditions?.[0]?.reason === reason);
     apply(aConfig({ [name]: { address, prefix: 'shop/' } }));
     await until('the ConfigMap is there', () => data() !== undefined);
 

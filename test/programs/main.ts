@@ -11,7 +11,11 @@ const ONLY = process.env['ONLY']?.split(' ');
 const PROGRAMS = globSync('examples/*/*/README.md')
   .toSorted()
   .filter((page) => ONLY?.some((name) => page.endsWith(`/${name}/README.md`)) ?? true);
-assert.notEqual(PROGRAMS.length, 0, 'ONLY names folders of examples/programs or examples/external-config, such as nginx');
+assert.notEqual(
+  PROGRAMS.length,
+  0,
+  'ONLY names folders of examples/programs or examples/external-config, such as nginx',
+);
 
 /** Two at once: they wait for bakes most of the time. */
 suite('programs', { concurrency: 2 }, () => {

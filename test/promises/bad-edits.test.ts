@@ -13,75 +13,105 @@ const WAVES = [
 ];
 const story = storiesOf(nginxFleet({ replicas: 4, waves: WAVES, maxUnavailable: '50%' }));
 
-story('a bad edit reaches one pod, is refused with what was seen of nginx, and is rolled back', async (fleet) => {
-  const before = fleet.told();
-  const served = new Set<string>();
-  const rollout = (fleet.status().rollout ?? 0) + 1;
-  await fleet.edit(badPage('v3'));
-  await fleet.until('the bad edit is rolled back', async () => {
-    for (const version of Object.values(await fleet.serving())) served.add(version);
-    return fleet.status().rollout === rollout && fleet.status().outcome !== undefined;
-  });
-  const reload = await fleet.ended(rollout);
-  // The canary: once for the candidate, and once for the way back.
-  assert.deepEqual(counts(since(before, fleet.told())), [0, 0, 0, 2]);
-  assert.deepEqual([...served], ['v1']);
-  assert.equal(reload.status?.outcome, 'RolledBack');
-  assert.match(
-    reload.status?.message ?? '',
-    /^web-\S+ refused \S+: nginx master \d+ kept its workers [\d, ]+ for 3s after SIGHUP; back on \S+; its log says: \[emerg\] /,
-  );
-  assert.deepEqual(
-    fleet.status().conditions?.map(({ type, status }) => `${type}=${status}`),
-    ['Ready=False', 'Reconciling=False', 'Stalled=True', 'Protected=True'],
-  );
-});
-
-story('the bad content is refused by quarantine when it is applied again, with the good one in between and without', async (fleet) => {
-  assert.equal((await fleet.rollOut(badPage('v3'))).status?.outcome, 'RolledBack');
-  const before = fleet.told();
-  const rollouts = fleet.status().rollout;
-  for (const [content, phase] of [
-    [badPage('v3'), 'Degraded'],
-    [page('v1'), 'Healthy'],
-    [badPage('v3'), 'Degraded'],
-  ] as const) {
-    const version = await fleet.edit(content, { 'example.com/commit': `${Math.random()}` });
-    await fleet.until(
-      `the edit is seen, and the policy is ${phase}`,
-      (status) => status.observedSources?.[0]?.resourceVersion === version && status.phase === phase,
+story(
+  'a bad edit reaches one pod, is refused with what was seen of nginx, and is rolled back',
+  async (fleet) => {
+    const before = fleet.told();
+    const served = new Set<string>();
+    const rollout = (fleet.status().rollout ?? 0) + 1;
+    await fleet.edit(badPage('v3'));
+    await fleet.until('the bad edit is rolled back', async () => {
+      for (const version of Object.values(await fleet.serving())) served.add(version);
+      return fleet.status().rollout === rollout && fleet.status().outcome !== undefined;
+    });
+    const reload = await fleet.ended(rollout);
+    // The canary: once for the candidate, and once for the way back.
+    assert.deepEqual(counts(since(before, fleet.told())), [0, 0, 0, 2]);
+    assert.deepEqual([...served], ['v1']);
+    assert.equal(reload.status?.outcome, 'RolledBack');
+    assert.match(
+      reload.status?.message ?? '',
+      /^web-\S+ refused \S+: nginx master \d+ kept its workers [\d, ]+ for 3s after SIGHUP; back on \S+; its log says: \[emerg\] /,
     );
-  }
-  await fleet.quiet(before);
-  assert.equal(fleet.status().rollout, rollouts);
-});
+    assert.deepEqual(
+      fleet.status().conditions?.map(({ type, status }) => `${type}=${status}`),
+      ['Ready=False', 'Reconciling=False', 'Stalled=True', 'Protected=True'],
+    );
+  },
+);
 
-story('a slow poison is taken by nginx and found in the bake: only the canary ever ran it', async (fleet) => {
-  const before = fleet.told();
-  const rollout = (fleet.status().rollout ?? 0) + 1;
-  await fleet.patch({ waves: [{ upTo: 1, bake: '60s' }, { upTo: '100%' }] });
-  await fleet.edit(slowPoison('v4'));
-  await fleet.until('the canary bakes', (status) => status.rollout === rollout && status.bakeStartedAt !== undefined);
-  // The way back is open all the same.
-  await kubectl(['annotate', 'namespace', fleet.namespace, 'fleetreload.dev/freeze=we look into it']);
-  const reload = await fleet.ended(rollout);
-  assert.equal(reload.status?.outcome, 'RolledBack');
-  assert.match(reload.status?.message ?? '', /^web-\S+ applied \S+, and is not Ready any more$/);
-  assert.deepEqual(counts(since(before, fleet.told())), [0, 0, 0, 2]);
-  await fleet.serves('v1');
-});
+story(
+  'the bad content is refused by quarantine when it is applied again, with the good one in between and without',
+  async (fleet) => {
+    assert.equal((await fleet.rollOut(badPage('v3'))).status?.outcome, 'RolledBack');
+    const before = fleet.told();
+    const rollouts = fleet.status().rollout;
+    for (const [content, phase] of [
+      [badPage('v3'), 'Degraded'],
+      [page('v1'), 'Healthy'],
+      [badPage('v3'), 'Degraded'],
+    ] as const) {
+      const version = await fleet.edit(content, { 'example.com/commit': `${Math.random()}` });
+      await fleet.until(
+        `the edit is seen, and the policy is ${phase}`,
+        (status) =>
+          status.observedSources?.[0]?.resourceVersion === version && status.phase === phase,
+      );
+    }
+    await fleet.quiet(before);
+    assert.equal(fleet.status().rollout, rollouts);
+  },
+);
 
-story('while the namespace is frozen the fix reaches nobody, and the policy says why; then it goes through', async (fleet) => {
-  assert.equal((await fleet.rollOut(badPage('v4'))).status?.outcome, 'RolledBack');
-  await kubectl(['annotate', 'namespace', fleet.namespace, 'fleetreload.dev/freeze=we look into it']);
-  const before = fleet.told();
-  const rollout = (fleet.status().rollout ?? 0) + 1;
-  await fleet.edit(page('v5'));
-  await fleet.until('it waits', ({ phase, message }) => phase === 'Paused' && /is frozen: we look into it/.test(message ?? ''));
-  await fleet.quiet(before);
-  await kubectl(['annotate', 'namespace', fleet.namespace, 'fleetreload.dev/freeze-']);
-  const reload = await fleet.ended(rollout);
-  assert.equal(reload.status?.outcome, 'Succeeded');
-  assert.deepEqual(since(before, fleet.told()), each(before, 1));
-  await fleet.serves('v5');
-});
+story(
+  'a slow poison is taken by nginx and found in the bake: only the canary ever ran it',
+  async (fleet) => {
+    const before = fleet.told();
+    const rollout = (fleet.status().rollout ?? 0) + 1;
+    await fleet.patch({ waves: [{ upTo: 1, bake: '60s' }, { upTo: '100%' }] });
+    await fleet.edit(slowPoison('v4'));
+    await fleet.until(
+      'the canary bakes',
+      (status) => status.rollout === rollout && status.bakeStartedAt !== undefined,
+    );
+    // The way back is open all the same.
+    await kubectl([
+      'annotate',
+      'namespace',
+      fleet.namespace,
+      'fleetreload.dev/freeze=we look into it',
+    ]);
+    const reload = await fleet.ended(rollout);
+    assert.equal(reload.status?.outcome, 'RolledBack');
+    assert.match(reload.status?.message ?? '', /^web-\S+ applied \S+, and is not Ready any more$/);
+    assert.deepEqual(counts(since(before, fleet.told())), [0, 0, 0, 2]);
+    await fleet.serves('v1');
+  },
+);
+
+story(
+  'while the namespace is frozen the fix reaches nobody, and the policy says why; then it goes through',
+  async (fleet) => {
+    assert.equal((await fleet.rollOut(badPage('v4'))).status?.outcome, 'RolledBack');
+    await kubectl([
+      'annotate',
+      'namespace',
+      fleet.namespace,
+      'fleetreload.dev/freeze=we look into it',
+    ]);
+    const before = fleet.told();
+    const rollout = (fleet.status().rollout ?? 0) + 1;
+    await fleet.edit(page('v5'));
+    await fleet.until(
+      'it waits',
+      ({ phase, message }) =>
+        phase === 'Paused' && /is frozen: we look into it/.test(message ?? ''),
+    );
+    await fleet.quiet(before);
+    await kubectl(['annotate', 'namespace', fleet.namespace, 'fleetreload.dev/freeze-']);
+    const reload = await fleet.ended(rollout);
+    assert.equal(reload.status?.outcome, 'Succeeded');
+    assert.deepEqual(since(before, fleet.told()), each(before, 1));
+    await fleet.serves('v5');
+  },
+);

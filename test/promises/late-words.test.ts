@@ -6,7 +6,12 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { issue, makeAuthority } from '../../lib/pki/certificates.ts';
 import { type Link, createLink } from '../../operator/link/link.ts';
-import { anAssignment, aPod as aKnownPod, managed, tokenOf } from '../../operator/link/testing/a-link.ts';
+import {
+  anAssignment,
+  aPod as aKnownPod,
+  managed,
+  tokenOf,
+} from '../../operator/link/testing/a-link.ts';
 import { createMetrics } from '../../operator/report/metrics/registry.ts';
 import type { Assign, Handle } from '../../lib/protocol/protocol.ts';
 import { anAssignment as aFrame } from '../../sidecar/testing/operator-double.ts';
@@ -70,7 +75,10 @@ test('a leader of before that a pod of the next one dials says nothing to it, co
   assign(old.link, pod, 'late');
   reached.port = old.link.port;
   proxy.reset();
-  await until('the leader of before has heard of it', () => old.link.report(UID)?.running?.revision === 'one');
+  await until(
+    'the leader of before has heard of it',
+    () => old.link.report(UID)?.running?.revision === 'one',
+  );
   assert.deepEqual(old.link.outrankedBy(), [6, 1]);
   assert.match(await old.metrics.registry.metrics(), /^link_outranked_total\{by="hello"\} 1$/m);
   assert.deepEqual([old.link.report(UID)?.asked, app.told()], [null, ['one']]);
@@ -81,7 +89,11 @@ test('a leader of before that a pod of the next one dials says nothing to it, co
 });
 
 /** What both leaders think of the pod is theirs alone: each has its link and its metrics. */
-async function aLeader(t: TestContext, authority: Awaited<ReturnType<typeof makeAuthority>>, transitions: number) {
+async function aLeader(
+  t: TestContext,
+  authority: Awaited<ReturnType<typeof makeAuthority>>,
+  transitions: number,
+) {
   const known = aKnownPod(UID);
   const silent = () => {};
   const metrics = createMetrics();
@@ -107,5 +119,11 @@ function assign(link: Link, pod: Pod, text: string): void {
 }
 
 function toldBy({ appName }: Pod): Handle {
-  return { kind: 'signal', signal: 'SIGHUP', process: appName, container: null, verify: { kind: 'workers' } };
+  return {
+    kind: 'signal',
+    signal: 'SIGHUP',
+    process: appName,
+    container: null,
+    verify: { kind: 'workers' },
+  };
 }

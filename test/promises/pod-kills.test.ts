@@ -6,23 +6,36 @@ import { atRest, canaryIsTold, goesBack, killSidecar, succeeds } from '../suppor
 import { storiesOf } from '../support/story.ts';
 
 const WAVES = '[{ upTo: 1, bake: 2s }, { upTo: 100%, bake: 1s }]';
-const APPS = { replicas: 3, waves: WAVES, maxUnavailable: 1, reloadMs: 1000, source: 'ConfigMap', watches: true } as const;
+const APPS = {
+  replicas: 3,
+  waves: WAVES,
+  maxUnavailable: 1,
+  reloadMs: 1000,
+  source: 'ConfigMap',
+  watches: true,
+} as const;
 const story = storiesOf(appFleet(APPS));
 // The rollout must not race against the kubelet, which restarts the sidecar.
 const storyWithoutDeadline = storiesOf(appFleet({ ...APPS, timeout: '1m' }));
 
-story('apps that watch their files see one swap each, and every ack is Confirmed', async (fleet) => {
-  const start = await atRest(fleet);
-  await fleet.edit(appConfig('v2'));
-  await succeeds(fleet, start, 'v2');
-  assert.equal(fleet.status().pods?.confirmed, 3);
-});
+story(
+  'apps that watch their files see one swap each, and every ack is Confirmed',
+  async (fleet) => {
+    const start = await atRest(fleet);
+    await fleet.edit(appConfig('v2'));
+    await succeeds(fleet, start, 'v2');
+    assert.equal(fleet.status().pods?.confirmed, 3);
+  },
+);
 
-story('a canary that keeps its old config is swapped back and proved to be back, and nobody else sees anything', async (fleet) => {
-  const start = await atRest(fleet);
-  const canary = await canaryIsTold(fleet, start, 'v3', { refuse: 'not this one' });
-  await goesBack(fleet, start, canary);
-});
+story(
+  'a canary that keeps its old config is swapped back and proved to be back, and nobody else sees anything',
+  async (fleet) => {
+    const start = await atRest(fleet);
+    const canary = await canaryIsTold(fleet, start, 'v3', { refuse: 'not this one' });
+    await goesBack(fleet, start, canary);
+  },
+);
 
 storyWithoutDeadline(
   'the sidecar of the canary is killed while its app takes the files: it sees one swap, and the rollout goes on',

@@ -14,13 +14,16 @@ story(
       const patch = { spec: { template: { metadata: { annotations: { checksum: version } } } } };
       await kubectl(['patch', 'deployment/web', '-n', namespace, '-p', JSON.stringify(patch)]);
     };
-    const finishes = (timeout: string) => kubectl(['rollout', 'status', 'deployment/web', '-n', namespace, `--timeout=${timeout}`]);
+    const finishes = (timeout: string) =>
+      kubectl(['rollout', 'status', 'deployment/web', '-n', namespace, `--timeout=${timeout}`]);
     await release('bad');
     await fleet.until('it is rolled back', ({ outcome }) => outcome === 'RolledBack');
     await fleet.whole(2);
     assert.deepEqual(await fleet.says(), ['1 1 1', '1 1 1']);
     const refused = fleet.status().quarantined?.[0]?.revision;
-    const reached = [...fleet.seen().values()].filter(({ metadata }) => metadata.annotations?.['fleetreload.dev/revision'] === refused);
+    const reached = [...fleet.seen().values()].filter(
+      ({ metadata }) => metadata.annotations?.['fleetreload.dev/revision'] === refused,
+    );
     assert.equal(reached.length, 1);
     await assert.rejects(finishes('2s'), /timed out/);
 
@@ -33,10 +36,21 @@ story('a revert waits for no bake and no freeze', async ({ namespace, cluster })
   const fleet = await createStartingFleet(namespace, { replicas: 2 }, cluster);
   await fleet.edit('2');
   await fleet.until('the edit has passed', ({ outcome }) => outcome === 'Succeeded');
-  await kubectl(['patch', 'rp/web', '-n', namespace, '--type=merge', '-p', '{"spec":{"waves":[{"upTo":"100%","bake":"1h"}]}}']);
+  await kubectl([
+    'patch',
+    'rp/web',
+    '-n',
+    namespace,
+    '--type=merge',
+    '-p',
+    '{"spec":{"waves":[{"upTo":"100%","bake":"1h"}]}}',
+  ]);
   await kubectl(['annotate', 'namespace', namespace, 'fleetreload.dev/freeze=an outage']);
   await fleet.edit('1');
-  await fleet.until('the revert has passed', ({ rollout, outcome }) => rollout === 2 && outcome === 'Succeeded');
+  await fleet.until(
+    'the revert has passed',
+    ({ rollout, outcome }) => rollout === 2 && outcome === 'Succeeded',
+  );
   await fleet.whole(2);
   assert.deepEqual(await fleet.says(), ['1 1 1', '1 1 1']);
 });

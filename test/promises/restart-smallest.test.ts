@@ -9,12 +9,21 @@ story(
   'targets alone is a policy: in a labelled namespace, the first pods are pinned to what they refer to, and a bad edit stops at one',
   async ({ namespace, cluster }) => {
     const fleet = await createStartingFleet(namespace, { replicas: 3, smallest: true }, cluster);
-    for (const pod of fleet.pods()) assert.match(JSON.stringify(pod), /"name":"web-config-[0-9a-f]{16}"/, `${pod.metadata.name} is pinned`);
+    for (const pod of fleet.pods())
+      assert.match(
+        JSON.stringify(pod),
+        /"name":"web-config-[0-9a-f]{16}"/,
+        `${pod.metadata.name} is pinned`,
+      );
     await fleet.edit('bad');
     await fleet.until('it is rolled back', ({ outcome }) => outcome === 'RolledBack');
     await fleet.whole(3);
     assert.deepEqual(await fleet.says(), Array(3).fill('1 1 1'));
     await fleet.edit('2');
-    await until('one pod has the edit', async () => (await fleet.says()).toSorted().join() === '1 1 1,1 1 1,2 2 2', 60_000);
+    await until(
+      'one pod has the edit',
+      async () => (await fleet.says()).toSorted().join() === '1 1 1,1 1 1,2 2 2',
+      60_000,
+    );
   },
 );

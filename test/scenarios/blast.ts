@@ -9,9 +9,11 @@ export function createBlast() {
       for (const { name, asked, running, refused } of scriptedPods.values()) {
         seen.add(name);
         for (const it of [asked, running, refused])
-          if (it?.revision) reached.set(it.revision, (reached.get(it.revision) ?? new Set()).add(name));
+          if (it?.revision)
+            reached.set(it.revision, (reached.get(it.revision) ?? new Set()).add(name));
       }
     },
-    tell: (revision: string) => `  ${revision} reached ${reached.get(revision)?.size ?? 0} of ${seen.size} pods`,
+    tell: (revision: string) =>
+      `  ${revision} reached ${reached.get(revision)?.size ?? 0} of ${seen.size} pods`,
   };
 }

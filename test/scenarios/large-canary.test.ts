@@ -24,8 +24,18 @@ for (const [asked, kind, why] of [
     for (const pod of askedPods(fleet)) apply(fleet, pod);
     const { measure, progress } = fleet.reconcile();
     assert.ok(measure);
-    const answers = { kind: 'answers', at: fleet.now, asked: measure.canary.slice(0, asked), wrong: [] } as const;
-    fleet.measured = { rollout: 1, wave: 0, since: progress.bakeStartedAt ?? 0, measurements: new Map([['health', [answers]]]) };
+    const answers = {
+      kind: 'answers',
+      at: fleet.now,
+      asked: measure.canary.slice(0, asked),
+      wrong: [],
+    } as const;
+    fleet.measured = {
+      rollout: 1,
+      wave: 0,
+      since: progress.bakeStartedAt ?? 0,
+      measurements: new Map([['health', [answers]]]),
+    };
     assert.equal(fleet.reconcile().gates[0]?.kind, kind);
   });
 }

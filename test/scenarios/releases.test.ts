@@ -24,14 +24,18 @@ async function retell(script: string): Promise<string> {
     told.push(line);
     const [mark, action, ...args] = line.split(' ');
     if (mark !== '>') continue;
-    if (action === 'Deployment' || action === 'StatefulSet') fleet = await createFleet(action, args);
+    if (action === 'Deployment' || action === 'StatefulSet')
+      fleet = await createFleet(action, args);
     else told.push(...((await perform(fleet, action ?? '', args)) ?? []));
   }
   return told.join('\n');
 }
 
 /** Such as `Deployment 4 reloads surge=0 unavailable=1`. Without settings, the strategy is Kubernetes' default. */
-async function createFleet(kind: 'Deployment' | 'StatefulSet', [replicas = '', ...settings]: readonly string[]): Promise<Fleet> {
+async function createFleet(
+  kind: 'Deployment' | 'StatefulSet',
+  [replicas = '', ...settings]: readonly string[],
+): Promise<Fleet> {
   const wanted = Number(replicas);
   const fleet = createRestartingFleet(
     wanted,
@@ -45,7 +49,8 @@ async function createFleet(kind: 'Deployment' | 'StatefulSet', [replicas = '', .
     unavailable: Number(given.get('unavailable') ?? Math.floor(wanted / 4)),
   };
   if (kind === 'Deployment') fleet.workload = { ...fleet.workload, ...strategy };
-  if (given.has('Recreate')) fleet.workload = { ...fleet.workload, surge: 0, unavailable: wanted, ownPace: 'Recreate' };
+  if (given.has('Recreate'))
+    fleet.workload = { ...fleet.workload, surge: 0, unavailable: wanted, ownPace: 'Recreate' };
   if (given.has('Flagger')) fleet.workload = { ...fleet.workload, ownPace: 'Driven' };
   fleet.hasRestartOn = fleet.onlyReloads = given.has('reloads');
   fleet.app.startsInMs = 2_000;
@@ -54,7 +59,11 @@ async function createFleet(kind: 'Deployment' | 'StatefulSet', [replicas = '', .
   return fleet;
 }
 
-async function perform(fleet: Fleet, action: string, args: readonly string[]): Promise<readonly string[] | undefined> {
+async function perform(
+  fleet: Fleet,
+  action: string,
+  args: readonly string[],
+): Promise<readonly string[] | undefined> {
   const rest = args.join(' ');
   switch (action) {
     case 'run':
@@ -94,7 +103,9 @@ async function perform(fleet: Fleet, action: string, args: readonly string[]): P
       fleet.app.needs.set(args[0] ?? '', args[1] ?? '');
       return;
     case 'drain':
-      fleet.change(fleet.pods.find((pod) => fleet.textOf(pod) === rest)?.uid ?? '', { terminating: true });
+      fleet.change(fleet.pods.find((pod) => fleet.textOf(pod) === rest)?.uid ?? '', {
+        terminating: true,
+      });
       return;
     case 'evict':
       fleet.change(fleet.pods.find((pod) => fleet.textOf(pod) === rest)?.uid ?? '', {
@@ -127,8 +138,11 @@ async function run(fleet: Fleet, seconds: number): Promise<readonly string[]> {
       const name = `${pod.templateHash} + ${fleet.textOf(pod)}`;
       return pod.terminating ? [] : pod.readySince === undefined ? `[${name}]` : name;
     });
-    const counted = [...Map.groupBy(names.toSorted(), (name) => name)].map(([name, { length }]) => `${length} × ${name}`);
-    const outcome = progress?.candidate === null && progress.outcome !== null ? `, ${progress.outcome}` : '';
+    const counted = [...Map.groupBy(names.toSorted(), (name) => name)].map(
+      ([name, { length }]) => `${length} × ${name}`,
+    );
+    const outcome =
+      progress?.candidate === null && progress.outcome !== null ? `, ${progress.outcome}` : '';
     const state = `${progress?.phase} (${codeOf(progress?.reasons ?? [])}${outcome}): ${counted.join(', ') || 'no pod'}`;
     if (state !== last) lines.push(`  ${(fleet.now - began) / 1000}s ${state}`);
     last = state;

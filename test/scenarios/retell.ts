@@ -3,7 +3,15 @@ import type { TargetPod, Plan } from '../../operator/plan/situation.ts';
 import { createBlast } from './blast.ts';
 import { gateLines, measureLine, quarantineLines, waveLines } from './shown.ts';
 import { gateOf, measurementOf, policyOf, requestOf } from './settings.ts';
-import { aFleet, apply, askedPods, change, join, recordMeasurement, refuse } from '../fleet/index.ts';
+import {
+  aFleet,
+  apply,
+  askedPods,
+  change,
+  join,
+  recordMeasurement,
+  refuse,
+} from '../fleet/index.ts';
 
 /** Plays the lines that start with '> ' and puts the planner's answers, indented, after each. */
 export function retell(script: string): string {
@@ -12,7 +20,9 @@ export function retell(script: string): string {
   const blast = createBlast();
   let last: Pick<Plan, 'measure' | 'gates'> = { measure: null, gates: [] };
   const lines = script.split('\n').filter((line) => !line.startsWith('  '));
-  return lines.flatMap((line) => [line, ...(line.startsWith('> ') ? perform(line.slice(2)) : [])]).join('\n');
+  return lines
+    .flatMap((line) => [line, ...(line.startsWith('> ') ? perform(line.slice(2)) : [])])
+    .join('\n');
 
   function perform(line: string): string[] {
     const answers = performOne(line);
@@ -50,7 +60,11 @@ export function retell(script: string): string {
         fleet.source =
           name === 'unknown'
             ? { kind: name, message: rest }
-            : { kind: 'held', reason: name === 'preflight' ? 'PreflightFailed' : 'SourceMissing', message: rest };
+            : {
+                kind: 'held',
+                reason: name === 'preflight' ? 'PreflightFailed' : 'SourceMissing',
+                message: rest,
+              };
         return [];
       case 'tick':
         fleet.now += Number(name) * 1000;
@@ -86,13 +100,19 @@ export function retell(script: string): string {
         for (const pod of askedPods(fleet)) refuse(fleet, pod, args.join(' '));
         return [];
       case 'unready':
-        for (const it of args) change(fleet, it, { ready: false, unreadySince: fleet.now, readySince: undefined });
+        for (const it of args)
+          change(fleet, it, { ready: false, unreadySince: fleet.now, readySince: undefined });
         return [];
       case 'ready':
-        for (const it of args) change(fleet, it, { ready: true, unreadySince: null, readySince: fleet.now });
+        for (const it of args)
+          change(fleet, it, { ready: true, unreadySince: null, readySince: fleet.now });
         return [];
       case 'exit':
-        change(fleet, name, { ready: false, unreadySince: fleet.scriptedPods.get(name)?.unreadySince ?? fleet.now, endedAt: [fleet.now] });
+        change(fleet, name, {
+          ready: false,
+          unreadySince: fleet.scriptedPods.get(name)?.unreadySince ?? fleet.now,
+          endedAt: [fleet.now],
+        });
         return [];
       case 'restart':
         again(name);
@@ -130,7 +150,8 @@ export function retell(script: string): string {
         return [];
       case 'window':
         if (name === 'mistake') fleet.window = { open: false, changesAt: null, mistake: rest };
-        else if (name === 'open') fleet.window = { open: true, changesAt: rest ? fleet.now + Number(rest) * 1000 : null };
+        else if (name === 'open')
+          fleet.window = { open: true, changesAt: rest ? fleet.now + Number(rest) * 1000 : null };
         else fleet.window = { open: false, changesAt: fleet.now + Number(rest) * 1000 };
         return [];
       case 'zone':
@@ -180,7 +201,9 @@ export function retell(script: string): string {
     const said = {
       by,
       reason,
-      ...(action === 'approve' || action === 'promote' ? { wave: wave === undefined ? null : Number(wave) } : {}),
+      ...(action === 'approve' || action === 'promote'
+        ? { wave: wave === undefined ? null : Number(wave) }
+        : {}),
     };
     fleet.say({ [action]: said });
   }
@@ -192,7 +215,12 @@ export function retell(script: string): string {
   /** The sidecar says hello to the new leader; an assignment under way is not part of it. */
   function report(name: string): void {
     const known = truth.get(name);
-    if (known) change(fleet, name, { link: { kind: 'connected' }, running: known.running, refused: known.refused });
+    if (known)
+      change(fleet, name, {
+        link: { kind: 'connected' },
+        running: known.running,
+        refused: known.refused,
+      });
   }
 
   /** Everybody answers until nothing moves any more. */
@@ -210,14 +238,26 @@ export function retell(script: string): string {
     last = { measure, gates };
     const acknowledged = progress.heard.filter((it) => !before?.heard.includes(it));
     const { candidate, stable, wave, phase, reasons, outcome } = progress;
-    const what = candidate === null ? `stable ${stable ?? 'none'}${outcome ? ` (${outcome})` : ''}` : `${candidate} in wave ${wave + 1}`;
+    const what =
+      candidate === null
+        ? `stable ${stable ?? 'none'}${outcome ? ` (${outcome})` : ''}`
+        : `${candidate} in wave ${wave + 1}`;
     return [
-      ...(answer === null ? [] : [`  ${answer.reload}: ${answer.refused === null ? 'taken up' : `refused: ${answer.refused}`}`]),
-      ...acknowledged.map(({ verb, refused }) => `  ${verb}: ${refused === null ? 'taken up' : `refused: ${refused}`}`),
+      ...(answer === null
+        ? []
+        : [
+            `  ${answer.reload}: ${answer.refused === null ? 'taken up' : `refused: ${answer.refused}`}`,
+          ]),
+      ...acknowledged.map(
+        ({ verb, refused }) =>
+          `  ${verb}: ${refused === null ? 'taken up' : `refused: ${refused}`}`,
+      ),
       `  ${phase}, ${what}: ${sayReasons(reasons)}`,
       ...news.map(({ pod, revision, attempt }) => `  ${pod} <- ${revision} (${attempt})`),
       ...(restarts?.replace ?? []).map(({ pod }) => `  ${pod} is replaced`),
-      wakeAt === null ? '  look again when something changes' : `  look again in ${(wakeAt - fleet.now) / 1000}s`,
+      wakeAt === null
+        ? '  look again when something changes'
+        : `  look again in ${(wakeAt - fleet.now) / 1000}s`,
     ];
   }
 }

@@ -1,4 +1,10 @@
-import type { Gate, Measurement, Policy, RevisionRequest, Share } from '../../operator/plan/situation.ts';
+import type {
+  Gate,
+  Measurement,
+  Policy,
+  RevisionRequest,
+  Share,
+} from '../../operator/plan/situation.ts';
 
 /** Such as `waves=1,50%,100% bake=30s retries=1 maxUnavailable=2 paused=true`. */
 export function policyOf(settings: readonly string[], before: Policy): Policy {
@@ -14,14 +20,29 @@ function changed(policy: Policy, key: string, value: string): Partial<Policy> {
   switch (key) {
     case 'waves':
       return {
-        waves: value.split(',').map((upTo) => ({ upTo: shareOf(upTo), bakeMs: waves[0]?.bakeMs ?? 0, approval: false, spread: null })),
+        waves: value.split(',').map((upTo) => ({
+          upTo: shareOf(upTo),
+          bakeMs: waves[0]?.bakeMs ?? 0,
+          approval: false,
+          spread: null,
+        })),
       };
     case 'bake':
       return { waves: waves.map((wave) => ({ ...wave, bakeMs: ms })) };
     case 'bakes':
-      return { waves: waves.map((wave, i) => ({ ...wave, bakeMs: Number.parseFloat(value.split(',')[i] ?? '') * 1000 })) };
+      return {
+        waves: waves.map((wave, i) => ({
+          ...wave,
+          bakeMs: Number.parseFloat(value.split(',')[i] ?? '') * 1000,
+        })),
+      };
     case 'approval':
-      return { waves: waves.map((wave, i) => ({ ...wave, approval: value.split(',').includes(String(i + 1)) })) };
+      return {
+        waves: waves.map((wave, i) => ({
+          ...wave,
+          approval: value.split(',').includes(String(i + 1)),
+        })),
+      };
     case 'spread':
       return { waves: waves.map((wave) => ({ ...wave, spread: value })) };
     case 'timeout':
@@ -90,11 +111,18 @@ export function measurementOf(kind: string, words: readonly string[], at: number
       return { kind, at, values: words.map(Number) };
     case 'answers': {
       const answers = words.map((word) => word.split('='));
-      const wrong = answers.flatMap(([pod = '', status]) => (status === undefined ? [] : [{ pod, message: `${pod} answered ${status}` }]));
+      const wrong = answers.flatMap(([pod = '', status]) =>
+        status === undefined ? [] : [{ pod, message: `${pod} answered ${status}` }],
+      );
       return { kind, at, asked: answers.map(([pod = '']) => pod), wrong };
     }
     case 'job':
-      return { kind, at, state: words[0] as 'running' | 'succeeded' | 'failed', words: words.slice(1).join(' ') };
+      return {
+        kind,
+        at,
+        state: words[0] as 'running' | 'succeeded' | 'failed',
+        words: words.slice(1).join(' '),
+      };
     case 'certain':
     case 'suspect':
     case 'rising':
@@ -111,11 +139,25 @@ export function measurementOf(kind: string, words: readonly string[], at: number
 }
 
 /** Such as `retry web-1 rollout=1 by=alice the upstream is back`, `goTo web-undo-x r1 by=bob r2 is slow`; `missing`: nobody keeps it. */
-export function requestOf([kind = '', reload = '', what = '', ...words]: readonly string[]): RevisionRequest {
+export function requestOf([
+  kind = '',
+  reload = '',
+  what = '',
+  ...words
+]: readonly string[]): RevisionRequest {
   const by = words.find((word) => word.startsWith('by='))?.slice(3) ?? 'alice';
   const reason = words.filter((word) => !word.startsWith('by=') && word !== 'missing').join(' ');
   const missing = words.includes('missing') ? `${what} is not kept` : null;
-  if (kind === 'retry') return { reload, kind, revision: '', rollout: Number(what.slice('rollout='.length)), by, reason, missing };
+  if (kind === 'retry')
+    return {
+      reload,
+      kind,
+      revision: '',
+      rollout: Number(what.slice('rollout='.length)),
+      by,
+      reason,
+      missing,
+    };
   if (kind === 'goTo') return { reload, kind, revision: what, rollout: null, by, reason, missing };
   throw new Error(`unknown request: ${kind}`);
 }

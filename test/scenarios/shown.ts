@@ -26,7 +26,9 @@ export function waveLines({ waves, startedAt }: Progress): readonly string[] {
 
 /** What may not be assigned, and since which rollout. */
 export function quarantineLines({ quarantined }: Progress): readonly string[] {
-  return quarantined.map(({ revision, rollout, message }) => `  ${revision} since rollout ${rollout}: ${message}`);
+  return quarantined.map(
+    ({ revision, rollout, message }) => `  ${revision} since rollout ${rollout}: ${message}`,
+  );
 }
 
 function some(pods: readonly string[]): string {

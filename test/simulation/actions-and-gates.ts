@@ -1,7 +1,14 @@
 /** Random actions and gate results for the simulations on test/fleet, and the promises about them. These are checked after each reconcile. */
 
 import assert from 'node:assert/strict';
-import type { Gate, Plan, Progress, RevisionRequest, Revision, Situation } from '../../operator/plan/situation.ts';
+import type {
+  Gate,
+  Plan,
+  Progress,
+  RevisionRequest,
+  Revision,
+  Situation,
+} from '../../operator/plan/situation.ts';
 import { currentRestart } from '../../operator/plan/causes.ts';
 import { type Fleet, measureGates } from '../fleet/index.ts';
 import type { Random } from './random.ts';
@@ -9,11 +16,32 @@ import type { Random } from './random.ts';
 const GATES: readonly Gate[] = [
   { kind: 'job', name: 'job' },
   { kind: 'answers', name: 'health', failures: 1 },
-  { kind: 'values', name: 'errors', min: null, max: 1, failures: 1, noData: 'Pause', dryRun: false, comparesControl: false },
+  {
+    kind: 'values',
+    name: 'errors',
+    min: null,
+    max: 1,
+    failures: 1,
+    noData: 'Pause',
+    dryRun: false,
+    comparesControl: false,
+  },
   { kind: 'errors', name: 'errors', dryRun: false },
 ];
 const RESULTS = ['pass', 'pass', 'fail', 'no answer'] as const;
-const ACTIONS = ['pause', 'resume', 'resume', 'approve', 'approve', 'promote', 'promote fully', 'abort', 'retry', 'retry', 'undo'] as const;
+const ACTIONS = [
+  'pause',
+  'resume',
+  'resume',
+  'approve',
+  'approve',
+  'promote',
+  'promote fully',
+  'abort',
+  'retry',
+  'retry',
+  'undo',
+] as const;
 type Action = (typeof ACTIONS)[number];
 
 /** A reconcile takes up one action or request before it judges the wave, so a failed gate may wait for a few of them. */
@@ -26,11 +54,20 @@ export type Reached = Map<string, number>;
 
 export function assertReached(reached: Reached, states: readonly string[]): void {
   const missed = states.filter((state) => !reached.has(state));
-  assert.deepEqual(missed, [], `no story came to these states. Reached: ${JSON.stringify([...reached])}`);
+  assert.deepEqual(
+    missed,
+    [],
+    `no story came to these states. Reached: ${JSON.stringify([...reached])}`,
+  );
 }
 
 /** Gives the fleet's policy a gate. Then it adds a person, gate results and promises to the fleet's `check` and `checkPlan`. */
-export function playActionsAndGates(fleet: Fleet, random: Random, promise: AssertPromise, reached: Reached) {
+export function playActionsAndGates(
+  fleet: Fleet,
+  random: Random,
+  promise: AssertPromise,
+  reached: Reached,
+) {
   const { check, checkPlan } = fleet;
   const onFailure = random.chance(0.4) ? 'Pause' : 'Rollback';
   fleet.policy = { ...fleet.policy, gates: [random.pick(GATES)], onFailure, deadlineMs: 90_000 };
@@ -46,7 +83,10 @@ export function playActionsAndGates(fleet: Fleet, random: Random, promise: Asser
     const { rollout = 0, waves = [], quarantined = [] } = fleet.progress ?? {};
     const said = { by: 'alice', reason: `at ${fleet.now}` };
     const ask = (kind: RevisionRequest['kind'], revision: Revision, of: number | null) => {
-      fleet.requests = [...fleet.requests, { ...said, reload: `${kind} ${fleet.now}`, kind, revision, rollout: of, missing: null }];
+      fleet.requests = [
+        ...fleet.requests,
+        { ...said, reload: `${kind} ${fleet.now}`, kind, revision, rollout: of, missing: null },
+      ];
     };
     fleet.tell(`alice: ${action}`);
     switch (action) {
@@ -77,11 +117,13 @@ export function playActionsAndGates(fleet: Fleet, random: Random, promise: Asser
       // The person does only what the status asks for (I14).
       if (hasReason(progress, 'RolloutPaused')) act('resume');
       if (hasReason(progress, 'AwaitingApproval')) act('approve');
-      const arePodsWell = fleet.serving.length >= fleet.workload.wanted || /\bgate \w+:/.test(fleet.message);
+      const arePodsWell =
+        fleet.serving.length >= fleet.workload.wanted || /\bgate \w+:/.test(fleet.message);
       if (hasReason(progress, 'NoWayBack') && arePodsWell) act('promote fully');
       if (hasReason(progress, 'AwaitingDecision')) act('abort');
       // A known gap: if a failure proves nothing and is not rolled back, the rollout may wait for ever, and its status asks for no action.
-      const isWaiting = onFailure === 'Pause' && progress.candidate !== null && hasReason(progress, 'PodsWait');
+      const isWaiting =
+        onFailure === 'Pause' && progress.candidate !== null && hasReason(progress, 'PodsWait');
       if (isWaiting && fleet.now > (fleet.told.at(-1)?.at ?? 0) + 100_000) act('abort');
     } else {
       if (random.chance(progress.candidate === null ? 0.02 : 0.06)) act(random.pick(ACTIONS));
@@ -98,17 +140,28 @@ export function playActionsAndGates(fleet: Fleet, random: Random, promise: Asser
     const after = plan.progress;
     // A policy that lost its status has forgotten the quarantine.
     if (before === null) return aborted.clear();
-    for (const state of findStates(situation, plan, result)) reached.set(state, (reached.get(state) ?? 0) + 1);
+    for (const state of findStates(situation, plan, result))
+      reached.set(state, (reached.get(state) ?? 0) + 1);
     // `kubectl rollout undo` asks for the config that the template had, as a retry does. A new pod spec tries it again, too.
-    if (after.startedBy?.kind === 'Rollback' || after.startedBy?.kind === 'Release') aborted.delete(after.candidate ?? '');
-    promise(after.candidate === null || !aborted.has(after.candidate), 'an aborted revision does not roll out again without a retry');
+    if (after.startedBy?.kind === 'Rollback' || after.startedBy?.kind === 'Release')
+      aborted.delete(after.candidate ?? '');
+    promise(
+      after.candidate === null || !aborted.has(after.candidate),
+      'an aborted revision does not roll out again without a retry',
+    );
     const isSameRollout = after.rollout === before.rollout;
     const opened = isSameRollout ? before.waves.length : 0;
-    const isPromoted = isSameRollout && actions?.promote != null && (actions.promote.wave ?? Number.POSITIVE_INFINITY) > opened;
+    const isPromoted =
+      isSameRollout &&
+      actions?.promote != null &&
+      (actions.promote.wave ?? Number.POSITIVE_INFINITY) > opened;
     const newWave = after.waves[opened];
     const isBack = after.noWaves === 'GoingBack';
     const needsApproval = after.noWaves === null && after.startedBy?.kind !== 'Renewal';
-    if (needsApproval && policy.waves.some(({ upTo, approval }) => approval && upTo === newWave?.upTo))
+    if (
+      needsApproval &&
+      policy.waves.some(({ upTo, approval }) => approval && upTo === newWave?.upTo)
+    )
       promise(
         isPromoted || (isSameRollout && actions?.approve?.wave === opened + 1),
         'a wave that needs approval does not open without one',
@@ -116,11 +169,19 @@ export function playActionsAndGates(fleet: Fleet, random: Random, promise: Asser
 
     if (before.candidate === null) return;
     if (actions?.abort != null && currentRestart(before) === undefined) {
-      promise(after.candidate === null && after.stable === before.stable, 'an abort ends the rollout at once');
+      promise(
+        after.candidate === null && after.stable === before.stable,
+        'an abort ends the rollout at once',
+      );
       aborted.add(before.candidate);
     }
-    const isSuspected = after.quarantined.some(({ rollout, reason }) => rollout === before.rollout && reason === 'Suspected');
-    promise(!isSuspected || before.startedBy?.kind !== 'SecondTry', 'a second suspicion refuses the edit');
+    const isSuspected = after.quarantined.some(
+      ({ rollout, reason }) => rollout === before.rollout && reason === 'Suspected',
+    );
+    promise(
+      !isSuspected || before.startedBy?.kind !== 'SecondTry',
+      'a second suspicion refuses the edit',
+    );
     if (!isSameRollout) return;
     const isForward = newWave !== undefined || after.outcome === 'Succeeded';
     if (actions?.pause != null || (situation.freeze !== null && !isBack) || after.failed !== null)
@@ -128,7 +189,10 @@ export function playActionsAndGates(fleet: Fleet, random: Random, promise: Asser
         !isForward && plan.restarts?.slots === 0,
         'a rollout that is paused, frozen or failed gives the candidate to no further pod (I10)',
       );
-    const isMeasured = measured?.rollout === before.rollout && measured.wave === before.wave && measured.since === before.bakeStartedAt;
+    const isMeasured =
+      measured?.rollout === before.rollout &&
+      measured.wave === before.wave &&
+      measured.since === before.bakeStartedAt;
     if (isForward && opened > 0 && after.noWaves === null)
       promise(
         isPromoted || (isMeasured ? isLastResultPass : policy.gates[0]?.kind === 'errors'),
@@ -142,7 +206,10 @@ export function playActionsAndGates(fleet: Fleet, random: Random, promise: Asser
       after.candidate !== null &&
       after.failed === null;
     reconcilesAfterFailure = isIgnored ? reconcilesAfterFailure + 1 : 0;
-    promise(reconcilesAfterFailure <= MAX_RECONCILES_AFTER_FAILURE, 'a gate that fails stops the rollout');
+    promise(
+      reconcilesAfterFailure <= MAX_RECONCILES_AFTER_FAILURE,
+      'a gate that fails stops the rollout',
+    );
   };
 
   return {
@@ -159,7 +226,11 @@ function hasReason({ reasons }: Progress, code: string): boolean {
 }
 
 /** The states to which this reconcile has brought the rollout. */
-function findStates({ progress: before, requests }: Situation, { progress: after, answer }: Plan, result: string): readonly string[] {
+function findStates(
+  { progress: before, requests }: Situation,
+  { progress: after, answer }: Plan,
+  result: string,
+): readonly string[] {
   if (before === null) return [];
   const isNew = (code: string) => hasReason(after, code) && !hasReason(before, code);
   const opened = after.rollout === before.rollout ? after.waves[before.waves.length] : undefined;
@@ -174,7 +245,11 @@ function findStates({ progress: before, requests }: Situation, { progress: after
       'resumed',
     opened?.approvedBy != null && 'a person opened a wave',
     opened?.approvedBy === null && 'a gate passed',
-    isNew('GateFailed') && (after.failed === null ? 'a gate failed' : 'a gate failed, and a person has to decide'),
-    isNew('DeadlineExceeded') && result === 'no answer' && before.bakeStartedAt !== null && 'a gate did not answer until the deadline',
+    isNew('GateFailed') &&
+      (after.failed === null ? 'a gate failed' : 'a gate failed, and a person has to decide'),
+    isNew('DeadlineExceeded') &&
+      result === 'no answer' &&
+      before.bakeStartedAt !== null &&
+      'a gate did not answer until the deadline',
   ].filter((state) => state !== false);
 }

@@ -14,10 +14,19 @@ export type Objects = {
   readonly namespaces: { readonly annotations: Readonly<Record<string, string>> };
   readonly nodes: Readonly<Record<string, string>>;
 };
-export type ConfigMap = SourceData & { readonly metadata: { readonly uid: string; readonly creationTimestamp: string } };
+export type ConfigMap = SourceData & {
+  readonly metadata: { readonly uid: string; readonly creationTimestamp: string };
+};
 
 export type Table = keyof Objects;
-export const TABLES = ['policies', 'reloads', 'configmaps', 'pods', 'namespaces', 'nodes'] as const satisfies readonly Table[];
+export const TABLES = [
+  'policies',
+  'reloads',
+  'configmaps',
+  'pods',
+  'namespaces',
+  'nodes',
+] as const satisfies readonly Table[];
 
 /** One row of what a watch tells; null: it is gone. */
 export type Change = { readonly key: string; readonly object: Objects[Table] | null };
@@ -46,11 +55,23 @@ export function createApi(): Api {
     namespaces: new Map(),
     nodes: new Map(),
   };
-  const changes = { policies: [], reloads: [], configmaps: [], pods: [], namespaces: [], nodes: [] };
+  const changes = {
+    policies: [],
+    reloads: [],
+    configmaps: [],
+    pods: [],
+    namespaces: [],
+    nodes: [],
+  };
   return { tables, changes, readable: true, version: 1 };
 }
 
-export function put<T extends Table>({ tables, changes }: Api, table: T, key: string, object: Objects[T] | null): void {
+export function put<T extends Table>(
+  { tables, changes }: Api,
+  table: T,
+  key: string,
+  object: Objects[T] | null,
+): void {
   if (object === null) tables[table].delete(key);
   else tables[table].set(key, object);
   changes[table].push({ key, object });

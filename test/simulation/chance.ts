@@ -30,7 +30,14 @@ export function luckOf(random: Random): Luck {
 /** How a story begins: a policy, a fleet and its first revision, at rest. */
 export function beginning({ random, settings }: Luck): readonly string[] {
   const pods = Array.from({ length: 2 + random.below(6) }, (_, i) => `join pod-${i + 1}`);
-  return ['create', `policy ${settings.map((setting) => setting(random)).join(' ')}`, ...pods, 'edit good-0', 'elect', 'rest'];
+  return [
+    'create',
+    `policy ${settings.map((setting) => setting(random)).join(' ')}`,
+    ...pods,
+    'edit good-0',
+    'elect',
+    'rest',
+  ];
 }
 
 /** What happens next. Most of it goes on by itself; now and then, by `unrest`, the outside has a say. */
@@ -42,9 +49,13 @@ export function nextLine(context: Context, luck: Luck): string {
   // Where all wait for the clock, it goes on to what comes next, unless somebody turns up first.
   if (lines.length === 0) {
     const next = nextDue(context);
-    return next === null || random.chance(0.2) ? outside(context, luck) : `tick ${next - context.time.now()}`;
+    return next === null || random.chance(0.2)
+      ? outside(context, luck)
+      : `tick ${next - context.time.now()}`;
   }
-  return random.chance(0.05) ? `tick ${random.pick([1, 50, 400, 400, 1_000, 6_000])}` : random.pick(lines);
+  return random.chance(0.05)
+    ? `tick ${random.pick([1, 50, 400, 400, 1_000, 6_000])}`
+    : random.pick(lines);
 }
 
 function outside(context: Context, { random, outside: lines, settings }: Luck): string {
@@ -52,18 +63,24 @@ function outside(context: Context, { random, outside: lines, settings }: Luck): 
   return random.pick(lines)(context, random);
 }
 
-const edit: Line = (_, random) => `edit ${random.pick(['good', 'good', ...TEMPERS])}-${random.below(12)}`;
-const podOf = (context: Context, random: Random) => (context.pods.size > 0 ? random.pick([...context.pods.keys()]) : 'pod-1');
-const operatorOf = (context: Context, random: Random) => random.pick([...operatorsOf(context), ['leader'] as const])[0];
+const edit: Line = (_, random) =>
+  `edit ${random.pick(['good', 'good', ...TEMPERS])}-${random.below(12)}`;
+const podOf = (context: Context, random: Random) =>
+  context.pods.size > 0 ? random.pick([...context.pods.keys()]) : 'pod-1';
+const operatorOf = (context: Context, random: Random) =>
+  random.pick([...operatorsOf(context), ['leader'] as const])[0];
 /** Most often it is the present rollout's. */
 const reloadOf = (context: Context, random: Random) =>
-  random.chance(0.8) || context.api.tables.reloads.size === 0 ? 'present' : random.pick([...context.api.tables.reloads.keys()]);
+  random.chance(0.8) || context.api.tables.reloads.size === 0
+    ? 'present'
+    : random.pick([...context.api.tables.reloads.keys()]);
 
 const ALWAYS: readonly Line[] = [
   edit,
   edit,
   edit,
-  (context, random) => `answer ${operatorOf(context, random)} ${random.pick(['outage', 'lost', 'ok'])}`,
+  (context, random) =>
+    `answer ${operatorOf(context, random)} ${random.pick(['outage', 'lost', 'ok'])}`,
   (context, random) => `pass ${operatorOf(context, random)}`,
   () => 'policy paused=no',
   () => 'source readable',
@@ -71,11 +88,16 @@ const ALWAYS: readonly Line[] = [
 
 /** Each group is in a story or not. */
 const SOMETIMES: readonly (readonly Line[])[] = [
-  [() => 'touch source', () => 'touch policy', (context, random) => random.pick(['delete', 'source unreadable', edit(context, random)])],
+  [
+    () => 'touch source',
+    () => 'touch policy',
+    (context, random) => random.pick(['delete', 'source unreadable', edit(context, random)]),
+  ],
   [() => 'policy paused=yes', () => 'policy paused=no'],
   // Pods.
   [
-    (_, random) => `join pod-${1 + random.below(MAX_PODS)}${random.chance(0.1) ? ' unmanaged' : ''}`,
+    (_, random) =>
+      `join pod-${1 + random.below(MAX_PODS)}${random.chance(0.1) ? ' unmanaged' : ''}`,
     (context, random) => `${random.pick(['leave', 'terminate'])} ${podOf(context, random)}`,
   ],
   [(context, random) => `${random.pick(['unready', 'exit'])} ${podOf(context, random)}`],
@@ -87,7 +109,10 @@ const SOMETIMES: readonly (readonly Line[])[] = [
     (context, random) => `kill ${podOf(context, random)} after-work`,
     (context, random) => `kill ${podOf(context, random)} after-record`,
   ],
-  [(context, random) => `break ${podOf(context, random)}`, (context, random) => `hear ${podOf(context, random)} last`],
+  [
+    (context, random) => `break ${podOf(context, random)}`,
+    (context, random) => `hear ${podOf(context, random)} last`,
+  ],
   [(context, random) => `${random.pick(['stop', 'continue'])} ${podOf(context, random)}`],
   [(context, random) => `replay ${podOf(context, random)} ${1 + random.below(4)}`],
   // Operators and their watches.
@@ -97,12 +122,19 @@ const SOMETIMES: readonly (readonly Line[])[] = [
     (context, random) => `dial ${podOf(context, random)} old`,
   ],
   [() => 'elect anew'],
-  [(context, random) => `show ${operatorOf(context, random)} ${random.pick(TABLES)} ${random.pick(['again', 'anew', 'all'])}`],
+  [
+    (context, random) =>
+      `show ${operatorOf(context, random)} ${random.pick(TABLES)} ${random.pick(['again', 'anew', 'all'])}`,
+  ],
   [(_, random) => `clock ${random.pick([500, 5_000, 60_000, -500, -5_000, -60_000])}`],
-  [(context, random) => (random.chance(0.3) ? 'tick 3600000' : `collect ${operatorOf(context, random)}`)],
+  [
+    (context, random) =>
+      random.chance(0.3) ? 'tick 3600000' : `collect ${operatorOf(context, random)}`,
+  ],
   // Persons.
   [
-    (context, random) => `say ${reloadOf(context, random)} ${random.pick(['abort', 'pause', '-pause', '-pause', 'pause=lunch', '-abort'])}`,
+    (context, random) =>
+      `say ${reloadOf(context, random)} ${random.pick(['abort', 'pause', '-pause', '-pause', 'pause=lunch', '-abort'])}`,
     (context, random) =>
       `say ${reloadOf(context, random)} ${random.pick(['promote', 'promote=1', 'promote=2', 'promote=3', '-promote', 'promote=16'])}`,
     (context, random) =>
@@ -112,22 +144,34 @@ const SOMETIMES: readonly (readonly Line[])[] = [
     (context, random) => `say ${reloadOf(context, random)} approve=${1 + random.below(4)}`,
     (context, random) => `say ${reloadOf(context, random)} approve=${1 + random.below(4)}`,
   ],
-  [(context, random) => `say ${reloadOf(context, random)} retry=${random.pick(['mended', 'again', 'please'])}`],
-  [(_, random) => `request web-undo-${random.below(40)} ${random.pick(['good', 'good', 'bad', 'poison'])}-${random.below(12)}`],
+  [
+    (context, random) =>
+      `say ${reloadOf(context, random)} retry=${random.pick(['mended', 'again', 'please'])}`,
+  ],
+  [
+    (_, random) =>
+      `request web-undo-${random.below(40)} ${random.pick(['good', 'good', 'bad', 'poison'])}-${random.below(12)}`,
+  ],
   [(context, random) => `unwish ${reloadOf(context, random)}`],
-  [(_, random) => `${random.pick(['freeze', 'thaw', 'thaw'])} ${random.pick(['shop', 'fleet-reload-system'])}`],
+  [
+    (_, random) =>
+      `${random.pick(['freeze', 'thaw', 'thaw'])} ${random.pick(['shop', 'fleet-reload-system'])}`,
+  ],
   [(_, random) => random.pick(['forget', 'create', 'create'])],
   [() => 'wipe'],
   [(_, random) => `rival ${random.pick(['there', 'gone', 'gone'])}`],
   [
-    (context, random) => `measure ${operatorOf(context, random)} ${random.pick(['errors', 'health', 'job'])} ${random.pick(FINDINGS)}`,
-    (context, random) => `measure ${operatorOf(context, random)} ${random.pick(['errors', 'health', 'job'])} ${random.pick(FINDINGS)}`,
+    (context, random) =>
+      `measure ${operatorOf(context, random)} ${random.pick(['errors', 'health', 'job'])} ${random.pick(FINDINGS)}`,
+    (context, random) =>
+      `measure ${operatorOf(context, random)} ${random.pick(['errors', 'health', 'job'])} ${random.pick(FINDINGS)}`,
     (_, random) => `policy ${GATES(random)}`,
   ],
 ];
 
 const PLAIN: readonly Setting[] = [
-  (random) => `waves=${random.pick(['1,50%,100%', '1,2,100%', '1,100%', '2,100%', '30%,60%,100%', '100%'])}`,
+  (random) =>
+    `waves=${random.pick(['1,50%,100%', '1,2,100%', '1,100%', '2,100%', '30%,60%,100%', '100%'])}`,
   (random) => `bake=${random.pick(['0s', '2s', '8s'])}`,
   (random) => `timeout=${random.pick(['1s', '3s'])}`,
   (random) => `retries=${random.pick(['0', '0', '1', '2'])}`,

@@ -4,7 +4,8 @@ import type { Context } from './world.ts';
 
 /** What is there from the beginning. */
 export function tellCluster({ api }: Context): void {
-  for (const namespace of [NAMESPACE, SYSTEM]) put(api, 'namespaces', namespace, { annotations: {} });
+  for (const namespace of [NAMESPACE, SYSTEM])
+    put(api, 'namespaces', namespace, { annotations: {} });
   for (const node of ['node-1', 'node-2', 'node-3'])
     put(api, 'nodes', node, { 'topology.kubernetes.io/zone': node === 'node-3' ? 'b' : 'a' });
 }
@@ -12,10 +13,12 @@ export function tellCluster({ api }: Context): void {
 /** The kubelets and the controllers tell the API server how things are by now. */
 export function tellPods({ api, pods, wall }: Context): void {
   const { tables } = api;
-  for (const { uid, name } of tables.pods.values()) if (pods.get(name)?.uid !== uid) put(api, 'pods', uid, null);
+  for (const { uid, name } of tables.pods.values())
+    if (pods.get(name)?.uid !== uid) put(api, 'pods', uid, null);
   for (const { app } of pods.values()) {
     app.endedAt = app.alive || app.startedAt === null ? null : (app.endedAt ?? wall());
     app.unreadySince = isReady(app) ? null : (app.unreadySince ?? wall());
   }
-  for (const pod of pods.values()) if (!isAsTold(pod, tables.pods.get(pod.uid))) put(api, 'pods', pod.uid, kubePod(pod));
+  for (const pod of pods.values())
+    if (!isAsTold(pod, tables.pods.get(pod.uid))) put(api, 'pods', pod.uid, kubePod(pod));
 }

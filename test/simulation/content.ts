@@ -29,8 +29,13 @@ export function textOfBytes(bytes: Buffer | string | undefined): string | null {
 }
 
 export function revisionFor(text: string): RevisionContent {
-  const files = Object.entries(dataOf(text)).map(([key, value]) => ({ key, bytes: Buffer.from(value) }));
-  return revisionOf([{ kind: 'ConfigMap', name: 'web', digest: digestOf(files, DIGEST_KEY), files }]);
+  const files = Object.entries(dataOf(text)).map(([key, value]) => ({
+    key,
+    bytes: Buffer.from(value),
+  }));
+  return revisionOf([
+    { kind: 'ConfigMap', name: 'web', digest: digestOf(files, DIGEST_KEY), files },
+  ]);
 }
 
 /** True for about half of all keys, and always for the same ones: a story that is cut shorter keeps its luck. */

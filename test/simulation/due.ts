@@ -8,7 +8,10 @@ import type { Context } from './world.ts';
 
 /** What goes on by itself, as lines of a story; in no order that could be relied on outside. */
 export function due(context: Context): readonly string[] {
-  return [...operatorsOf(context).flatMap(([name, operator]) => dueAt(context, name, operator)), ...podsDue(context)];
+  return [
+    ...operatorsOf(context).flatMap(([name, operator]) => dueAt(context, name, operator)),
+    ...podsDue(context),
+  ];
 }
 
 /** When something is due that waits for nothing but the clock; null where nothing is. */
@@ -31,15 +34,22 @@ export function nextDue(context: Context): number | null {
   return next;
 }
 
-export function operatorsOf({ leader, old }: Context): readonly (readonly ['leader' | 'old', Operator])[] {
-  return [...(leader ? [['leader', leader] as const] : []), ...(old ? [['old', old] as const] : [])];
+export function operatorsOf({
+  leader,
+  old,
+}: Context): readonly (readonly ['leader' | 'old', Operator])[] {
+  return [
+    ...(leader ? [['leader', leader] as const] : []),
+    ...(old ? [['old', old] as const] : []),
+  ];
 }
 
 function dueAt(context: Context, name: string, operator: Operator): readonly string[] {
   const { watches, calls, asking } = operator;
   const lines: string[] = [];
   if (calls.length > 0) lines.push(`answer ${name} ok`);
-  for (const table of TABLES) if (isBehind(context.api, watches, table)) lines.push(`show ${name} ${table}`);
+  for (const table of TABLES)
+    if (isBehind(context.api, watches, table)) lines.push(`show ${name} ${table}`);
   for (const { gate } of asking) lines.push(`measure ${name} ${gate} holds`);
   if (isReconcileDue(context, operator)) lines.push(`pass ${name}`);
   return lines;
@@ -65,7 +75,12 @@ function podDue(context: Context, pod: Pod, lines: string[]): void {
   if (stream !== null && stream.down.length > 0) lines.push(`listen ${name}`);
   const workAt = workDue(context, pod);
   if (workAt !== null && workAt <= context.time.now()) lines.push(`work ${name}`);
-  if (sidecar !== null && stream === null && leaves === 'no' && context.leader?.watches.pods.known.has(pod.uid))
+  if (
+    sidecar !== null &&
+    stream === null &&
+    leaves === 'no' &&
+    context.leader?.watches.pods.known.has(pod.uid)
+  )
     lines.push(`dial ${name} leader`);
   if (mayBootstrap(context, pod)) lines.push(`bootstrap ${name}`);
   if (mayBoot(pod)) lines.push(`boot ${name}`);

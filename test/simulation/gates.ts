@@ -28,7 +28,10 @@ export function gatesOf(context: Context, self: () => Operator): Gates {
   });
 }
 
-function all({ metrics = [], http = [], job }: GatesSpec, self: () => Operator): readonly MeasuredGate[] {
+function all(
+  { metrics = [], http = [], job }: GatesSpec,
+  self: () => Operator,
+): readonly MeasuredGate[] {
   return [
     ...metrics.map((spec) => gate(spec.name, 'metrics', spec, self)),
     ...http.map((spec) => gate(spec.name, 'http', spec, self)),
@@ -36,7 +39,12 @@ function all({ metrics = [], http = [], job }: GatesSpec, self: () => Operator):
   ];
 }
 
-function gate(name: string, kind: Asking['kind'], spec: object, self: () => Operator): MeasuredGate {
+function gate(
+  name: string,
+  kind: Asking['kind'],
+  spec: object,
+  self: () => Operator,
+): MeasuredGate {
   return {
     name,
     spec,
@@ -54,7 +62,8 @@ function gate(name: string, kind: Asking['kind'], spec: object, self: () => Oper
             resolve(found);
           },
         };
-        const forget = () => asking.splice(0, asking.length, ...asking.filter((other) => other !== it));
+        const forget = () =>
+          asking.splice(0, asking.length, ...asking.filter((other) => other !== it));
         asking.push(it);
         signal.addEventListener('abort', forget);
       }),
@@ -70,12 +79,18 @@ export function end({ kind, measure, end: tell }: Asking, finding: Finding): voi
     return tell({ kind: 'unknown', message: 'nobody answers', mistake: finding === 'mistake' });
   switch (kind) {
     case 'metrics':
-      return tell({ kind: 'values', values: finding === 'nothing' ? [] : [finding === 'fails' ? 2 : 0] });
+      return tell({
+        kind: 'values',
+        values: finding === 'nothing' ? [] : [finding === 'fails' ? 2 : 0],
+      });
     case 'http':
       return tell({
         kind: 'answers',
         asked: finding === 'nothing' ? [] : measure.canary,
-        wrong: finding === 'fails' ? measure.canary.map((pod) => ({ pod, message: `${pod} says no` })) : [],
+        wrong:
+          finding === 'fails'
+            ? measure.canary.map((pod) => ({ pod, message: `${pod} says no` }))
+            : [],
       });
     case 'job':
       return tell({

@@ -3,10 +3,27 @@ import type { Table } from './api.ts';
 import { tellPods } from './cluster.ts';
 import type { Text } from './content.ts';
 import { end, type Finding } from './gates.ts';
-import { accept, type Answer, collect, type Operator, createOperator, reconcileOnce, show } from './operator.ts';
+import {
+  accept,
+  type Answer,
+  collect,
+  type Operator,
+  createOperator,
+  reconcileOnce,
+  show,
+} from './operator.ts';
 import { aPod, type Pod, startApp } from './pod.ts';
 import { rest } from './rest.ts';
-import { assigned, boot, bootstrap, killSidecar, listen, mayRestart, startSidecar, work } from './sidecar.ts';
+import {
+  assigned,
+  boot,
+  bootstrap,
+  killSidecar,
+  listen,
+  mayRestart,
+  startSidecar,
+  work,
+} from './sidecar.ts';
 import { breakStream, hear } from './stream.ts';
 import * as user from './user.ts';
 import { copyWatches } from './watches.ts';
@@ -123,7 +140,9 @@ async function happens(context: Context, words: readonly string[]): Promise<void
     case 'break':
       return pod?.stream ? breakStream(pod.stream) : undefined;
     case 'hear': {
-      const waiting = context.streams.filter((stream) => stream.pod === who && stream.up.length > 0);
+      const waiting = context.streams.filter(
+        (stream) => stream.pod === who && stream.up.length > 0,
+      );
       const stream = waiting.at(how === 'last' ? -1 : 0);
       if (stream) hear(stream);
       prune(context);
@@ -179,7 +198,8 @@ function leave(context: Context, pod: Pod): void {
 
 /** Its container, by the kubelet. */
 function restart(context: Context, pod: Pod): void {
-  if (mayRestart(context, pod)) startApp(pod.app, pod.managed ? context.textOf(pod.disk.inPlace) : null, context.wall());
+  if (mayRestart(context, pod))
+    startApp(pod.app, pod.managed ? context.textOf(pod.disk.inPlace) : null, context.wall());
 }
 
 /** `now`, between the end of its work and the record of that, or between the record and what should follow. */
@@ -204,8 +224,13 @@ function replay(context: Context, pod: Pod, back: number): void {
 
 /** kill -9, or the end of one that had lost the Lease: its streams end, and its calls are heard of no more. */
 function crash(context: Context, operator: Operator): void {
-  for (const stream of context.streams.filter((it) => it.operator === operator)) stream.down.push(null);
-  context.streams.splice(0, context.streams.length, ...context.streams.filter((it) => it.operator !== operator));
+  for (const stream of context.streams.filter((it) => it.operator === operator))
+    stream.down.push(null);
+  context.streams.splice(
+    0,
+    context.streams.length,
+    ...context.streams.filter((it) => it.operator !== operator),
+  );
   operator.gates.stop();
   if (context.leader === operator) context.leader = null;
   if (context.old === operator) context.old = null;

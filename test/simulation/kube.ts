@@ -26,15 +26,22 @@ export function kubeOf(context: Context, self: () => Operator): Kube {
       // Only revisions are listed, by their label; and pods, for what they mount, which is nothing here.
       const items =
         plural === 'configmaps'
-          ? [...api.tables.configmaps.values()].filter(({ metadata }) => metadata.labels?.['fleetreload.dev/kept'] === 'revision')
+          ? [...api.tables.configmaps.values()].filter(
+              ({ metadata }) => metadata.labels?.['fleetreload.dev/kept'] === 'revision',
+            )
           : [];
-      return { metadata: { resourceVersion: String(api.version) }, items: items as readonly object[] as readonly T[] };
+      return {
+        metadata: { resourceVersion: String(api.version) },
+        items: items as readonly object[] as readonly T[],
+      };
     },
     create: async <T>(path: string, body: object) => {
       const { plural } = placeOf(path);
       context.promises.speaks(self(), body, plural);
       if (plural === 'events') return body as T;
-      return (await ask(self(), `create ${plural}`, () => create(context, self(), plural, copyOf(body)))) as T;
+      return (await ask(self(), `create ${plural}`, () =>
+        create(context, self(), plural, copyOf(body)),
+      )) as T;
     },
     replace: async <T>(path: string, body: object) => {
       const { plural } = placeOf(path);
@@ -45,8 +52,12 @@ export function kubeOf(context: Context, self: () => Operator): Kube {
       const { plural, name } = placeOf(path);
       context.promises.speaks(self(), body, plural);
       if (plural === 'reloadpolicies')
-        return (await ask(self(), 'record', () => record(context, self(), name ?? '', copyOf(body) as readonly Operation[]))) as T;
-      return (await ask(self(), `patch ${plural}`, () => patchReload(context, self(), name ?? '', copyOf(body)))) as T;
+        return (await ask(self(), 'record', () =>
+          record(context, self(), name ?? '', copyOf(body) as readonly Operation[]),
+        )) as T;
+      return (await ask(self(), `patch ${plural}`, () =>
+        patchReload(context, self(), name ?? '', copyOf(body)),
+      )) as T;
     },
     remove: (path) => {
       const { plural, name } = placeOf(path);
@@ -82,8 +93,12 @@ function create(context: Context, operator: Operator, plural: string, body: obje
   const { api } = context;
   const { metadata } = body as { metadata: { name: string } };
   const { name } = metadata;
-  if (tableOf(context, plural).has(name)) throw refused(`${plural} ${name} exists`, 409, 'AlreadyExists');
-  const made = { ...body, metadata: { ...metadata, namespace: NAMESPACE, ...metadataIn(api, context.wall()) } };
+  if (tableOf(context, plural).has(name))
+    throw refused(`${plural} ${name} exists`, 409, 'AlreadyExists');
+  const made = {
+    ...body,
+    metadata: { ...metadata, namespace: NAMESPACE, ...metadataIn(api, context.wall()) },
+  };
   if (plural === 'reloads') {
     const reload = Reload.parse(made);
     put(api, 'reloads', name, reload);
@@ -95,7 +110,12 @@ function create(context: Context, operator: Operator, plural: string, body: obje
 type Operation = { readonly op: 'test' | 'add'; readonly path: string; readonly value?: unknown };
 
 /** A JSON patch of a policy's status: what it tests has to be so, and what the CRD does not allow is refused. */
-function record(context: Context, operator: Operator, name: string, operations: readonly Operation[]): object {
+function record(
+  context: Context,
+  operator: Operator,
+  name: string,
+  operations: readonly Operation[],
+): object {
   const { api } = context;
   const before = api.tables.policies.get(name);
   if (before === undefined) throw refused(`${name} is not there`, 404, 'NotFound');
@@ -105,10 +125,17 @@ function record(context: Context, operator: Operator, name: string, operations: 
       .slice(1)
       .reduce((value: unknown, key) => (value as Record<string, unknown>)?.[key], before);
   for (const { op, path, value } of operations)
-    if (op === 'test' && !isDeepStrictEqual(copyOf({ value: valueAt(path) ?? null }), { value: value ?? null }))
+    if (
+      op === 'test' &&
+      !isDeepStrictEqual(copyOf({ value: valueAt(path) ?? null }), { value: value ?? null })
+    )
       throw refused(`${name} was changed meanwhile: ${path}`, 409, 'Conflict');
   const status = operations.find(({ op }) => op === 'add')?.value;
-  const written = ReloadPolicy.parse({ ...before, metadata: { ...before.metadata, resourceVersion: String(++api.version) }, status });
+  const written = ReloadPolicy.parse({
+    ...before,
+    metadata: { ...before.metadata, resourceVersion: String(++api.version) },
+    status,
+  });
   put(api, 'policies', name, written);
   context.promises.recorded(operator, before, written);
   operator.wrote = written;
@@ -124,7 +151,10 @@ function replace({ api }: Context, body: object): object {
   if (metadata.resourceVersion !== before.metadata.resourceVersion)
     throw refused(`${metadata.name} was changed meanwhile`, 409, 'Conflict');
   const resourceVersion = String(++api.version);
-  const written = { ...body, metadata: { ...before.metadata, ...metadata, resourceVersion } } as unknown as ConfigMap;
+  const written = {
+    ...body,
+    metadata: { ...before.metadata, ...metadata, resourceVersion },
+  } as unknown as ConfigMap;
   put(api, 'configmaps', metadata.name, written);
   return written;
 }
@@ -143,8 +173,14 @@ function patchReload(context: Context, operator: Operator, name: string, body: o
 }
 
 /** `/api/v1/namespaces/shop/configmaps/web`, `/apis/fleetreload.dev/v1alpha1/namespaces/shop/reloads/web-1/status`, `/api/v1/configmaps`. */
-function placeOf(path: string): { readonly plural: string; readonly name: string | undefined; readonly subresource: string | undefined } {
-  const [plural = '', name, subresource] = path.split(/^\/apis?\/(?:[^/]+\/)?v1(?:alpha1)?\/(?:namespaces\/[^/]+\/)?/)[1]?.split('/') ?? [];
+function placeOf(path: string): {
+  readonly plural: string;
+  readonly name: string | undefined;
+  readonly subresource: string | undefined;
+} {
+  const [plural = '', name, subresource] =
+    path.split(/^\/apis?\/(?:[^/]+\/)?v1(?:alpha1)?\/(?:namespaces\/[^/]+\/)?/)[1]?.split('/') ??
+    [];
   return { plural, name, subresource };
 }
 
@@ -161,7 +197,8 @@ function tableOf({ api }: Context, plural: string): ReadonlyMap<string, object> 
 }
 
 function answered({ api }: Context, what: string): void {
-  if (!api.readable) throw new KubeError(`${what}: no answer`, { status: null, reason: 'NoAnswer' });
+  if (!api.readable)
+    throw new KubeError(`${what}: no answer`, { status: null, reason: 'NoAnswer' });
 }
 
 function refused(message: string, status: number, reason: string): KubeError {

@@ -14,7 +14,14 @@ import { logOf, RAISE, contextOf } from './operator-context.ts';
 import type { Pod } from './pod.ts';
 import { sayHello } from './sidecar.ts';
 import { asWebSocket, openStream } from './stream.ts';
-import { goBack, listAgain, nextChange, createWatches, type Told, type Watches } from './watches.ts';
+import {
+  goBack,
+  listAgain,
+  nextChange,
+  createWatches,
+  type Told,
+  type Watches,
+} from './watches.ts';
 import type { Context } from './world.ts';
 
 /** One operator process: the real pass, the real roster, the real rounds of gates. It sees what its watches have told it, and waits for answers. */
@@ -62,10 +69,15 @@ export function createOperator(context: Context, epoch: number): Operator {
     operator.isTouched = true;
     // As lead.ts does it: an epoch above ours was seen, since the Lease was deleted or restored.
     const seen = pods.outrankedBy();
-    if (seen !== null && !operator.calls.some(({ what }) => what === RAISE)) operator.context.lead.raiseAbove(seen[0]).catch(touch);
+    if (seen !== null && !operator.calls.some(({ what }) => what === RAISE))
+      operator.context.lead.raiseAbove(seen[0]).catch(touch);
   };
   const self = () => operator;
-  const pods = createRoster({ clock: { now: context.wall }, log: logOf(context, self), onChange: touch });
+  const pods = createRoster({
+    clock: { now: context.wall },
+    log: logOf(context, self),
+    onChange: touch,
+  });
   const gates = gatesOf(context, self);
   const operator: Operator = {
     epoch,
@@ -102,7 +114,8 @@ export function reconcileOnce(context: Context, operator: Operator): void {
   context.promises.passes(operator);
   void reconcile(KEY, operator.context)
     .then((wakeAt) => {
-      if (wakeAt !== null) operator.wakeAt = context.time.now() + Math.max(0, wakeAt - context.wall());
+      if (wakeAt !== null)
+        operator.wakeAt = context.time.now() + Math.max(0, wakeAt - context.wall());
     })
     .catch((error: unknown) => {
       if (!(error instanceof KubeError)) context.failed(error);
@@ -114,8 +127,15 @@ export function reconcileOnce(context: Context, operator: Operator): void {
     });
 }
 
-export function isReconcileDue({ time }: Context, { isPassing, isTouched, wakeAt, notBefore }: Operator): boolean {
-  return !isPassing && time.now() >= notBefore && (isTouched || (wakeAt !== null && time.now() >= wakeAt));
+export function isReconcileDue(
+  { time }: Context,
+  { isPassing, isTouched, wakeAt, notBefore }: Operator,
+): boolean {
+  return (
+    !isPassing &&
+    time.now() >= notBefore &&
+    (isTouched || (wakeAt !== null && time.now() >= wakeAt))
+  );
 }
 
 /** Revisions that nothing names any more go, in a loop of its own. */
@@ -166,15 +186,25 @@ export function accept(context: Context, operator: Operator, pod: Pod): void {
 export function show({ api }: Context, operator: Operator, table: Table, how: string): void {
   const { watches } = operator;
   if (how === 'again') return goBack(watches, table, 3);
-  if (how === 'anew') return listAgain(api, watches, table).forEach((change) => hear(operator, change));
-  for (let change = nextChange(api, watches, table); change !== null; change = how === 'all' ? nextChange(api, watches, table) : null)
+  if (how === 'anew')
+    return listAgain(api, watches, table).forEach((change) => hear(operator, change));
+  for (
+    let change = nextChange(api, watches, table);
+    change !== null;
+    change = how === 'all' ? nextChange(api, watches, table) : null
+  )
     hear(operator, change);
 }
 
 /** As lead.ts does it. */
 function hear(operator: Operator, { table, before, object }: Told): void {
   operator.isTouched = true;
-  if (table === 'policies') policyTold(operator, before as Objects['policies'] | undefined, object as Objects['policies'] | null);
+  if (table === 'policies')
+    policyTold(
+      operator,
+      before as Objects['policies'] | undefined,
+      object as Objects['policies'] | null,
+    );
   if (table === 'pods') {
     const pod = object as Objects['pods'] | null;
     const uid = pod?.uid ?? (before as Objects['pods'] | undefined)?.uid;
@@ -182,10 +212,15 @@ function hear(operator: Operator, { table, before, object }: Told): void {
   }
 }
 
-function policyTold(operator: Operator, before: ReloadPolicy | undefined, after: ReloadPolicy | null): void {
+function policyTold(
+  operator: Operator,
+  before: ReloadPolicy | undefined,
+  after: ReloadPolicy | null,
+): void {
   if (before === undefined || before.metadata.uid === after?.metadata.uid) return;
   operator.context.cache.forget(before.metadata.uid);
   operator.gates.forget(before.metadata.uid);
   operator.context.sources.forget(KEY);
-  if (after === null) for (const { uid } of operator.watches.pods.known.values()) operator.roster.forget(uid);
+  if (after === null)
+    for (const { uid } of operator.watches.pods.known.values()) operator.roster.forget(uid);
 }

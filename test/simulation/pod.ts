@@ -26,7 +26,13 @@ export type Pod = {
 };
 
 /** `assign`: the last one that was worked on, which says whether the app watches its files. */
-type Disk = { journal: string | null; inPlace: string | null; folder: string | null; staged: number; assign: Assign | null };
+type Disk = {
+  journal: string | null;
+  inPlace: string | null;
+  folder: string | null;
+  staged: number;
+  assign: Assign | null;
+};
 
 /** The app's container. `runs` is the text that it took last. */
 export type App = {
@@ -44,7 +50,13 @@ export type App = {
   poisoned: boolean;
 };
 
-export function aPod(name: string, born: number, bornAt: number, managed: boolean, template: number): Pod {
+export function aPod(
+  name: string,
+  born: number,
+  bornAt: number,
+  managed: boolean,
+  template: number,
+): Pod {
   const app: App = {
     alive: false,
     runs: null,

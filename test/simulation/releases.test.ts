@@ -12,7 +12,18 @@ const only = process.env['SEED'];
 const seeds = only === undefined ? Array.from({ length: SEEDS }, (_, i) => i + 1) : [Number(only)];
 
 const HAPPENINGS = [
-  ...(['release', 'release', 'checksum', 'bad release', 'bad checksum', 'template alone', 'edit', 'bad edit', 'undo', 'rollback'] as const),
+  ...([
+    'release',
+    'release',
+    'checksum',
+    'bad release',
+    'bad checksum',
+    'template alone',
+    'edit',
+    'bad edit',
+    'undo',
+    'rollback',
+  ] as const),
   ...(['drain', 'scale', 'die', 'leader', 'freeze', 'wait', 'wait'] as const),
 ];
 
@@ -24,16 +35,34 @@ test(`releases keep every promise with actions and gate results, in ${SEEDS} ran
   const reached: Reached = new Map();
   for (const seed of seeds) await tell(seed, reached);
   t.diagnostic(JSON.stringify(Object.fromEntries(reached)));
-  const accepted = ['pause', 'promote', 'abort', 'retry', 'goTo'].map((action) => `${action} accepted`);
-  if (only === undefined) assertReached(reached, [...accepted, 'resumed', 'a gate passed', 'a gate failed']);
+  const accepted = ['pause', 'promote', 'abort', 'retry', 'goTo'].map(
+    (action) => `${action} accepted`,
+  );
+  if (only === undefined)
+    assertReached(reached, [...accepted, 'resumed', 'a gate passed', 'a gate failed']);
 });
 
 /** The seed says which workload it is: a StatefulSet or a Deployment with one of two strategies, with pins or with sidecars. */
 async function createFleet(seed: number, chance: (below: number) => number): Promise<Fleet> {
-  const waves = ([1, '50%', '100%'] as const).map((upTo) => ({ upTo, bakeMs: 8_000, approval: false, spread: null }));
-  const policy = { waves, timeoutMs: 10_000, releases: chance(4) === 0 ? 'All' : 'WithConfig' } as const;
-  const fleet = createRestartingFleet(2 + chance(6), 'good 0', seed % 3 === 0 ? 'StatefulSet' : 'Deployment', policy);
-  if (seed % 3 === 1) fleet.workload = { ...fleet.workload, surge: 1 + chance(3), unavailable: chance(2) };
+  const waves = ([1, '50%', '100%'] as const).map((upTo) => ({
+    upTo,
+    bakeMs: 8_000,
+    approval: false,
+    spread: null,
+  }));
+  const policy = {
+    waves,
+    timeoutMs: 10_000,
+    releases: chance(4) === 0 ? 'All' : 'WithConfig',
+  } as const;
+  const fleet = createRestartingFleet(
+    2 + chance(6),
+    'good 0',
+    seed % 3 === 0 ? 'StatefulSet' : 'Deployment',
+    policy,
+  );
+  if (seed % 3 === 1)
+    fleet.workload = { ...fleet.workload, surge: 1 + chance(3), unavailable: chance(2) };
   if (seed % 3 === 2) fleet.workload = { ...fleet.workload, surge: 0, unavailable: 1 };
   fleet.hasRestartOn = fleet.onlyReloads = seed % 2 === 0;
   fleet.app.startsInMs = 1_000 * chance(4);
@@ -49,9 +78,20 @@ async function tell(seed: number, reached: Reached | null): Promise<void> {
   const story: string[] = [];
   const promise = (holds: boolean, what: string) => {
     if (holds) return;
-    const pods = fleet.pods.map((pod) => `${pod.name} ${pod.templateHash} ${fleet.textOf(pod)}${pod.readySince ? '' : ', not Ready'}`);
+    const pods = fleet.pods.map(
+      (pod) =>
+        `${pod.name} ${pod.templateHash} ${fleet.textOf(pod)}${pod.readySince ? '' : ', not Ready'}`,
+    );
     const told = fleet.told.slice(-25).map(({ at, what: it }) => `${at} ${it}`);
-    assert.fail([what, `SEED=${seed}${reached === null ? '' : ', with actions'}`, story.join(', '), ...told, ...pods].join('\n'));
+    assert.fail(
+      [
+        what,
+        `SEED=${seed}${reached === null ? '' : ', with actions'}`,
+        story.join(', '),
+        ...told,
+        ...pods,
+      ].join('\n'),
+    );
   };
 
   /** Somebody but us takes pods away, or a person has let a bad change go on. */
@@ -60,18 +100,27 @@ async function tell(seed: number, reached: Reached | null): Promise<void> {
   const most = new Map<string, number>();
   fleet.check = () => {
     const { workload, serving, progress } = fleet;
-    const candidate = progress?.candidate === progress?.stable ? undefined : fleet.contents.get(progress?.candidate ?? '')?.text;
+    const candidate =
+      progress?.candidate === progress?.stable
+        ? undefined
+        : fleet.contents.get(progress?.candidate ?? '')?.text;
     const count = fleet.with(candidate ?? '');
     const isGiven = count > (most.get(candidate ?? '') ?? 0);
     if (isGiven) most.set(candidate ?? '', count);
     if (isDisturbed) return;
     if (isGiven && candidate !== undefined)
-      promise(count <= countReached(progress?.waves.at(-1)?.upTo ?? 0, workload.wanted), `${candidate} is beyond the wave (I1)`);
+      promise(
+        count <= countReached(progress?.waves.at(-1)?.upTo ?? 0, workload.wanted),
+        `${candidate} is beyond the wave (I1)`,
+      );
     for (const { text } of fleet.contents.values())
       if (text.startsWith('bad')) promise(fleet.with(text) <= 1, `${text} reaches one pod (I1)`);
     // A reload that goes wrong costs its one pod, whatever the strategy allows.
     const allowed = workload.unavailable + Number(fleet.onlyReloads);
-    promise(serving.length >= workload.wanted - allowed, `${serving.length} of ${workload.wanted} serve (I15)`);
+    promise(
+      serving.length >= workload.wanted - allowed,
+      `${serving.length} of ${workload.wanted} serve (I15)`,
+    );
   };
   const actions = reached && playActionsAndGates(fleet, seeded(seed + 2_000_000), promise, reached);
 
@@ -90,14 +139,17 @@ async function tell(seed: number, reached: Reached | null): Promise<void> {
     const before = applied.at(-2);
     story.push(`${fleet.now} ${happening}`);
     if (happening.endsWith('release')) await apply(`v${step}`, text);
-    else if (happening.endsWith('checksum')) await apply(`${fleet.templates.at(-1)?.spec}#${step}`, text);
+    else if (happening.endsWith('checksum'))
+      await apply(`${fleet.templates.at(-1)?.spec}#${step}`, text);
     else if (happening.endsWith('edit')) fleet.text = text;
     else if (happening === 'template alone') await apply(`v${step}`, fleet.text);
     else if (happening === 'undo' && before) await apply(before.hash, fleet.text);
     else if (happening === 'rollback' && before) await apply(before.hash, before.text);
-    else if (happening === 'freeze') fleet.freeze = fleet.freeze === null ? 'the namespace is frozen' : null;
+    else if (happening === 'freeze')
+      fleet.freeze = fleet.freeze === null ? 'the namespace is frozen' : null;
     else if (happening === 'die') fleet.reconcile(true);
-    else if (happening === 'drain') fleet.change(fleet.pods[chance(fleet.pods.length)]?.uid ?? '', { terminating: true });
+    else if (happening === 'drain')
+      fleet.change(fleet.pods[chance(fleet.pods.length)]?.uid ?? '', { terminating: true });
     else if (happening === 'scale') fleet.workload = { ...fleet.workload, wanted: chance(8) };
     if (happening === 'die' || happening === 'leader') fleet.takeOver();
     isDisturbed ||= happening === 'drain' || happening === 'scale';
@@ -108,9 +160,14 @@ async function tell(seed: number, reached: Reached | null): Promise<void> {
   fleet.freeze = null;
   fleet.workload = { ...fleet.workload, wanted: Math.max(1, fleet.workload.wanted) };
   actions?.calmDown('pass');
-  const isWhole = () => fleet.serving.length === fleet.workload.wanted && fleet.pods.length === fleet.workload.wanted;
-  const isOver = () => isWhole() && fleet.progress?.candidate === null && fleet.progress.phase !== 'Progressing';
-  const waitsForFix = () => fleet.progress?.reasons.some(({ reason }) => ['NoWayBack', 'AwaitingDecision'].includes(reason)) === true;
+  const isWhole = () =>
+    fleet.serving.length === fleet.workload.wanted && fleet.pods.length === fleet.workload.wanted;
+  const isOver = () =>
+    isWhole() && fleet.progress?.candidate === null && fleet.progress.phase !== 'Progressing';
+  const waitsForFix = () =>
+    fleet.progress?.reasons.some(({ reason }) =>
+      ['NoWayBack', 'AwaitingDecision'].includes(reason),
+    ) === true;
   promise(
     await fleet.runs(400, () => isOver() || waitsForFix()),
     `every rollout ends, and the fleet is whole (I14, I16): ${fleet.message}`,
@@ -119,18 +176,26 @@ async function tell(seed: number, reached: Reached | null): Promise<void> {
   story.push('a good release');
   fleet.text = 'good at last';
   fleet.release('last');
-  const isOut = () => isOver() && fleet.pods.every((pod) => fleet.textOf(pod) === 'good at last' && pod.templateHash === 'last');
+  const isOut = () =>
+    isOver() &&
+    fleet.pods.every((pod) => fleet.textOf(pod) === 'good at last' && pod.templateHash === 'last');
   const { check } = fleet;
   fleet.check = () => {
     check();
-    const onNewest = fleet.pods.filter(({ templateHash, terminating }) => templateHash === 'last' && !terminating);
+    const onNewest = fleet.pods.filter(
+      ({ templateHash, terminating }) => templateHash === 'last' && !terminating,
+    );
     const looksFinished = onNewest.length === fleet.pods.length && isWhole();
-    promise(!looksFinished || fleet.with('good at last') === onNewest.length, 'no workload looks finished on other content (I17)');
+    promise(
+      !looksFinished || fleet.with('good at last') === onNewest.length,
+      'no workload looks finished on other content (I17)',
+    );
   };
   promise(await fleet.runs(400, isOut), `a good release ends: ${fleet.message}`);
   await fleet.runs(3);
   promise(
-    fleet.templates.every(({ bound }) => (bound?.role ?? 'rest') === 'rest') && fleet.last?.held.length === 0,
+    fleet.templates.every(({ bound }) => (bound?.role ?? 'rest') === 'rest') &&
+      fleet.last?.held.length === 0,
     'nothing is held any more (I16)',
   );
 }

@@ -37,21 +37,30 @@ export async function rest(context: Context): Promise<void> {
     }
     steps += lines.length;
     if (lines.some((line) => !LOOKING.test(line))) looks = 0;
-    if (lines.some((line) => !line.startsWith('pass')) || context.told.length > consequences + lines.length)
+    if (
+      lines.some((line) => !line.startsWith('pass')) ||
+      context.told.length > consequences + lines.length
+    )
       quietSince = context.time.now();
     if (due(context).length > 0) continue;
     context.promises.waits();
     const next = nextDue(context);
     // A clock that was set back puts a deadline off by as much: then it comes soon after the look that it was expected at.
-    const isQuiet = next === null || (context.time.now() - quietSince > QUIET_MS && next - context.time.now() > QUIET_MS);
+    const isQuiet =
+      next === null ||
+      (context.time.now() - quietSince > QUIET_MS && next - context.time.now() > QUIET_MS);
     const isStill = isQuiet || looks++ > LOOKS;
     const deadlineMs = deadlineIn(context);
-    if (isStill && (deadlineMs === null || deadlines === DEADLINES)) return context.promises.atRest();
+    if (isStill && (deadlineMs === null || deadlines === DEADLINES))
+      return context.promises.atRest();
     if (isStill) {
       deadlines++;
       looks = 0;
     }
-    await happen(context, `tick ${isStill || next === null ? deadlineMs : next - context.time.now()}`);
+    await happen(
+      context,
+      `tick ${isStill || next === null ? deadlineMs : next - context.time.now()}`,
+    );
     steps++;
   }
   context.promises.restless(due(context));
@@ -60,6 +69,10 @@ export async function rest(context: Context): Promise<void> {
 /** Of the rollout that is under way and waits for no person; null where there is none. */
 function deadlineIn({ api }: Context): number | null {
   const policy = policyIn(api);
-  if (policy?.status?.candidateRevision === undefined || progressOf(policy.status)?.phase !== 'Progressing') return null;
+  if (
+    policy?.status?.candidateRevision === undefined ||
+    progressOf(policy.status)?.phase !== 'Progressing'
+  )
+    return null;
   return millis(policy.spec.deadline);
 }

@@ -44,7 +44,12 @@ const HAPPENINGS = [
 const KINDS = ['Deployment', 'Deployment without a surge', 'StatefulSet'] as const;
 type Kind = (typeof KINDS)[number];
 
-const wave = (upTo: number | `${number}%`) => ({ upTo, bakeMs: 3_000, approval: false, spread: null });
+const wave = (upTo: number | `${number}%`) => ({
+  upTo,
+  bakeMs: 3_000,
+  approval: false,
+  spread: null,
+});
 const WAVES = [
   [wave(1), wave('50%'), wave('100%')],
   [wave('25%'), wave('100%')],
@@ -54,7 +59,10 @@ const WAVES = [
 
 /** These once found a fault. 66: a detached pod had the candidate from an earlier rollout. 95: an edit and a renewal waited for each other. */
 const KNOWN_SEEDS = [66, 95];
-const seeds = only === undefined ? new Set([...Array.from({ length: SEEDS }, (_, i) => i + 1), ...KNOWN_SEEDS]) : [Number(only)];
+const seeds =
+  only === undefined
+    ? new Set([...Array.from({ length: SEEDS }, (_, i) => i + 1), ...KNOWN_SEEDS])
+    : [Number(only)];
 
 for (const kind of KINDS)
   test(`pods of a ${kind} that restart in waves keep every promise, in ${SEEDS} random stories`, async () => {
@@ -67,7 +75,10 @@ test(`pods that restart in waves keep every promise with actions and gate result
   t.diagnostic(JSON.stringify(Object.fromEntries(reached)));
   if (only !== undefined) return;
   assertReached(reached, [
-    ...['pause', 'approve', 'promote', 'abort', 'retry', 'goTo'].flatMap((action) => [`${action} accepted`, `${action} refused`]),
+    ...['pause', 'approve', 'promote', 'abort', 'retry', 'goTo'].flatMap((action) => [
+      `${action} accepted`,
+      `${action} refused`,
+    ]),
     'resumed',
     'a person opened a wave',
     'a gate passed',
@@ -87,8 +98,14 @@ async function tell(seed: number, kind: Kind, reached: Reached | null): Promise<
     list.map((it) => ({ ...it, approval: reached !== null && acting.chance(0.3) }));
   const waves = withApprovals(WAVES[0]);
   const policy = { waves, maxUnavailable: `${1 + chance(99)}%`, timeoutMs: 10_000 } as const;
-  const fleet = createRestartingFleet(1 + chance(8), 'good 0', kind === 'StatefulSet' ? kind : 'Deployment', policy);
-  if (kind === 'Deployment without a surge') fleet.workload = { ...fleet.workload, surge: 0, unavailable: 1 + chance(4) };
+  const fleet = createRestartingFleet(
+    1 + chance(8),
+    'good 0',
+    kind === 'StatefulSet' ? kind : 'Deployment',
+    policy,
+  );
+  if (kind === 'Deployment without a surge')
+    fleet.workload = { ...fleet.workload, surge: 0, unavailable: 1 + chance(4) };
   fleet.app.endsAlone = chance(2) === 0;
   if (chance(3) === 0) fleet.workload = { ...fleet.workload, minReadyMs: 1_000 * chance(20) };
   // Kubernetes tells times in whole seconds, and nodes have clocks of their own.
@@ -97,7 +114,10 @@ async function tell(seed: number, kind: Kind, reached: Reached | null): Promise<
   if (chance(2) === 0) fleet.cluster.serverAheadMs = chance(60_000) - 30_000;
   // A machine renews a Secret that the apps read as they start.
   if (chance(2) === 0) fleet.secret = 'p0';
-  fleet.policy = { ...fleet.policy, trigger: { ...fleet.policy.trigger, renewalIntervalMs: 20_000 } };
+  fleet.policy = {
+    ...fleet.policy,
+    trigger: { ...fleet.policy.trigger, renewalIntervalMs: 20_000 },
+  };
   fleet.app.fits = (_, secret) => secret?.includes('rubbish') !== true;
   const story: string[] = [];
   const promise = (holds: boolean, what: string) =>
@@ -124,25 +144,40 @@ async function tell(seed: number, kind: Kind, reached: Reached | null): Promise<
     // New ones: who has it keeps it when the fleet shrinks.
     const fresh = pods.filter(({ uid }) => !given.has(uid));
     for (const pod of pods) given.set(pod.uid, fleet.textOf(pod));
-    if (candidate !== undefined && progress.candidate !== progress.stable && fresh.some((pod) => fleet.textOf(pod) === candidate))
+    if (
+      candidate !== undefined &&
+      progress.candidate !== progress.stable &&
+      fresh.some((pod) => fleet.textOf(pod) === candidate)
+    )
       promise(
         fleet.with(candidate) <= (upTo === undefined ? 0 : countReached(upTo, workload.wanted)),
         `${candidate} is beyond the open wave (I1)`,
       );
-    const bad = [...fleet.contents.values()].filter(({ text }) => text.startsWith('bad')).map(({ text }) => fleet.with(text));
+    const bad = [...fleet.contents.values()]
+      .filter(({ text }) => text.startsWith('bad'))
+      .map(({ text }) => fleet.with(text));
     // Without the webhook new pods have no pin, and read the edit itself.
     // If no pod has ever been Ready, an edit goes to all at once.
     wentAtOnce ||= progress.noWaves === 'NeverReady';
-    if (!isWebhookAway && !wentAtOnce) promise(Math.max(0, ...bad) <= 1, 'a revision that every pod refuses reaches one (I1)');
-    const startedWith = fleet.pods.flatMap(({ uid, terminating }) => (terminating ? [] : [fleet.startedWith.get(uid) ?? '']));
+    if (!isWebhookAway && !wentAtOnce)
+      promise(Math.max(0, ...bad) <= 1, 'a revision that every pod refuses reaches one (I1)');
+    const startedWith = fleet.pods.flatMap(({ uid, terminating }) =>
+      terminating ? [] : [fleet.startedWith.get(uid) ?? ''],
+    );
     const spoilt = Object.groupBy(
       startedWith.filter((secret) => secret.includes('rubbish')),
       (secret) => secret,
     );
     if (!isDisturbed) {
       const max = Math.max(0, ...Object.values(spoilt).map((pods = []) => pods.length));
-      promise(max <= 2, 'each time a machine renews something to rubbish, this reaches one pod, and the canary of an edit');
-      const away = kind === 'StatefulSet' ? 1 : allowedUnavailable(fleet.policy.maxUnavailable, workload.wanted);
+      promise(
+        max <= 2,
+        'each time a machine renews something to rubbish, this reaches one pod, and the canary of an edit',
+      );
+      const away =
+        kind === 'StatefulSet'
+          ? 1
+          : allowedUnavailable(fleet.policy.maxUnavailable, workload.wanted);
       const serving = fleet.serving.length;
       promise(serving >= workload.wanted - away, `${serving} of ${workload.wanted} serve (I1)`);
     }
@@ -153,13 +188,24 @@ async function tell(seed: number, kind: Kind, reached: Reached | null): Promise<
   fleet.checkPlan = (situation, { progress }, podsBefore) => {
     const lie = findLie(fleet, situation, progress, podsBefore);
     promise(lie === null, `${lie} (I13)`);
-    const lost = podsBefore.filter(({ readySince, terminating }) => readySince !== undefined && !terminating).length - fleet.serving.length;
+    const lost =
+      podsBefore.filter(({ readySince, terminating }) => readySince !== undefined && !terminating)
+        .length - fleet.serving.length;
     if (lost === 0) return;
-    taken.push(...Array<number>(lost).fill(Math.floor((fleet.now + fleet.cluster.serverAheadMs) / 1000) * 1000));
+    taken.push(
+      ...Array<number>(lost).fill(
+        Math.floor((fleet.now + fleet.cluster.serverAheadMs) / 1000) * 1000,
+      ),
+    );
     const away = countWithoutSuccessor(taken, fleet);
     const { wanted, owner } = fleet.workload;
-    const max = owner.startsWith('StatefulSet') ? 1 : allowedUnavailable(fleet.policy.maxUnavailable, wanted);
-    promise(away <= max || fleet.serving.length >= wanted - max, `the operator has taken ${away} Ready pods of ${wanted} away (I15)`);
+    const max = owner.startsWith('StatefulSet')
+      ? 1
+      : allowedUnavailable(fleet.policy.maxUnavailable, wanted);
+    promise(
+      away <= max || fleet.serving.length >= wanted - max,
+      `the operator has taken ${away} Ready pods of ${wanted} away (I15)`,
+    );
   };
 
   fleet.reconcile();
@@ -169,7 +215,9 @@ async function tell(seed: number, kind: Kind, reached: Reached | null): Promise<
   for (let step = 0; step < 25; step++) {
     // Actions and gates need rollouts that come as far as a bake, so their stories have fewer faults.
     const isQuiet = actions !== null && acting.chance(0.6);
-    const happening = isQuiet ? acting.pick(['edit', 'wait', 'wait'] as const) : (HAPPENINGS[chance(HAPPENINGS.length)] ?? 'wait');
+    const happening = isQuiet
+      ? acting.pick(['edit', 'wait', 'wait'] as const)
+      : (HAPPENINGS[chance(HAPPENINGS.length)] ?? 'wait');
     story.push(happening);
     switch (happening) {
       case 'edit':
@@ -234,7 +282,11 @@ async function tell(seed: number, kind: Kind, reached: Reached | null): Promise<
         fleet.cluster.minAvailable = fleet.cluster.minAvailable === null ? chance(9) : null;
         break;
       case 'waves':
-        fleet.policy = { ...fleet.policy, waves: withApprovals(WAVES[chance(WAVES.length)]), maxUnavailable: `${1 + chance(99)}%` };
+        fleet.policy = {
+          ...fleet.policy,
+          waves: withApprovals(WAVES[chance(WAVES.length)]),
+          maxUnavailable: `${1 + chance(99)}%`,
+        };
         break;
       case 'autoscaler':
         isDisturbed = true;
@@ -247,7 +299,11 @@ async function tell(seed: number, kind: Kind, reached: Reached | null): Promise<
         break;
     }
     for (let seconds = 1 + chance(25); seconds > 0; seconds -= 5) {
-      if (isScaling) fleet.workload = { ...fleet.workload, wanted: Math.max(1, fleet.workload.wanted + chance(3) - 1) };
+      if (isScaling)
+        fleet.workload = {
+          ...fleet.workload,
+          wanted: Math.max(1, fleet.workload.wanted + chance(3) - 1),
+        };
       await fleet.runs(Math.min(5, seconds));
     }
   }
@@ -255,7 +311,12 @@ async function tell(seed: number, kind: Kind, reached: Reached | null): Promise<
   story.push('rest');
   actions?.calmDown(acting.pick(['pass', 'fail', 'no answer'] as const));
   if (fleet.secret !== null) fleet.secret = 'last';
-  Object.assign(fleet.cluster, { webhook: 'answers', quota: false, node: true, minAvailable: null });
+  Object.assign(fleet.cluster, {
+    webhook: 'answers',
+    quota: false,
+    node: true,
+    minAvailable: null,
+  });
   fleet.app.dependency = true;
   fleet.freeze = null;
   if (fleet.workload.wanted === 0) fleet.workload = { ...fleet.workload, wanted: 2 };
@@ -264,27 +325,42 @@ async function tell(seed: number, kind: Kind, reached: Reached | null): Promise<
   await fleet.runs(3_000, () => {
     // A known gap: `pin` does nothing while the sources have a revision in quarantine. A pod without a pin that is Ready on an aborted edit stays on it.
     const { stable = null, quarantined = [] } = fleet.progress ?? {};
-    const isQuarantined = quarantined.some(({ revision }) => fleet.contents.get(revision)?.text === fleet.text);
+    const isQuarantined = quarantined.some(
+      ({ revision }) => fleet.contents.get(revision)?.text === fleet.text,
+    );
     const arePinned = fleet.pods.every(({ slot }) => slot !== undefined);
-    if (actions !== null && !arePinned && isQuarantined && stable !== null) fleet.source = { kind: 'present', revision: stable };
+    if (actions !== null && !arePinned && isQuarantined && stable !== null)
+      fleet.source = { kind: 'present', revision: stable };
     return arePinned;
   });
   // To save time, a story with actions goes on when the status and the pods have not changed for two minutes.
   const restedAt = fleet.now;
-  await fleet.runs(600, () => actions !== null && fleet.now > Math.max(restedAt, fleet.told.at(-1)?.at ?? 0) + 120_000);
+  await fleet.runs(
+    600,
+    () => actions !== null && fleet.now > Math.max(restedAt, fleet.told.at(-1)?.at ?? 0) + 120_000,
+  );
   // A rollout that has lost its canaries, or has no way back, says that it waits for a person. The person mends the config.
-  if (fleet.progress?.candidate != null && fleet.progress.phase === 'Degraded' && /waits for a person|after a fix/.test(fleet.message)) {
+  if (
+    fleet.progress?.candidate != null &&
+    fleet.progress.phase === 'Degraded' &&
+    /waits for a person|after a fix/.test(fleet.message)
+  ) {
     fleet.text = 'good again';
     await fleet.runs(900);
   }
   promise(fleet.requests.length === 0, 'every request is answered');
   const { progress } = fleet;
   promise(
-    progress !== null && progress.candidate === null && (progress.rollout === 0 || progress.outcome !== null),
+    progress !== null &&
+      progress.candidate === null &&
+      (progress.rollout === 0 || progress.outcome !== null),
     `every rollout ends (I14): ${fleet.message}`,
   );
   const stable = fleet.contents.get(progress?.stable ?? '')?.text ?? '';
-  promise(fleet.with(stable) === fleet.workload.wanted, `all are on stable (I5): ${fleet.pods.map((pod) => fleet.textOf(pod)).join(', ')}`);
+  promise(
+    fleet.with(stable) === fleet.workload.wanted,
+    `all are on stable (I5): ${fleet.pods.map((pod) => fleet.textOf(pod)).join(', ')}`,
+  );
   promise(fleet.pods.length === fleet.workload.wanted, 'nobody is left behind (I5)');
   promise(
     fleet.pods.every(({ uid }) => fleet.startedWith.get(uid) === fleet.secret),
@@ -297,28 +373,50 @@ async function tell(seed: number, kind: Kind, reached: Reached | null): Promise<
   Object.assign(fleet.cluster, { nodesAheadMs: 0, serverAheadMs: 0 });
   actions?.calmDown('pass');
   fleet.text = 'good at last';
-  await fleet.runs(900, () => fleet.progress?.outcome !== null && fleet.with(fleet.text) === fleet.workload.wanted);
-  promise(fleet.with(fleet.text) === fleet.workload.wanted, `in a calm fleet a good edit reaches all: ${fleet.message}`);
+  await fleet.runs(
+    900,
+    () => fleet.progress?.outcome !== null && fleet.with(fleet.text) === fleet.workload.wanted,
+  );
+  promise(
+    fleet.with(fleet.text) === fleet.workload.wanted,
+    `in a calm fleet a good edit reaches all: ${fleet.message}`,
+  );
 }
 
 /** Compares the public status with what the apps of all Ready pods started on, whether these pods are detached or terminating. */
-function findLie(fleet: Fleet, situation: Situation, progress: Progress, pods: readonly Pod[]): string | null {
+function findLie(
+  fleet: Fleet,
+  situation: Situation,
+  progress: Progress,
+  pods: readonly Pod[],
+): string | null {
   const serving = pods.filter((pod) => pod.readySince !== undefined || isTargetPod(pod));
   const guarded = new Set(serving.flatMap(({ uid, slot }) => (slot === undefined ? [] : uid)));
   const sight = { serving, guarded, whyLeftOut: () => null, jobs: 0, unseen: [], restless: [] };
   const { phase, conditions } = judgeStatus(situation, progress, sight);
-  const isProtected = conditions.some(({ type, status }) => type === 'Protected' && status === 'True');
-  if (isProtected && serving.some((pod) => isTargetPod(pod) && pod.slot === undefined)) return 'it is Protected with a pod without a pin';
+  const isProtected = conditions.some(
+    ({ type, status }) => type === 'Protected' && status === 'True',
+  );
+  if (isProtected && serving.some((pod) => isTargetPod(pod) && pod.slot === undefined))
+    return 'it is Protected with a pod without a pin';
   // This fleet does not tell when a source was edited. So the planner cannot doubt a pod without a pin, and Protected is False instead.
-  const ready = serving.filter(({ readySince, slot }) => readySince !== undefined && slot !== undefined);
+  const ready = serving.filter(
+    ({ readySince, slot }) => readySince !== undefined && slot !== undefined,
+  );
   const stable = fleet.contents.get(progress.stable ?? '')?.text;
   const other = ready.find((pod) => fleet.textOf(pod) !== stable);
-  if (phase === 'Healthy' && other !== undefined) return `it is Healthy while ${other.name} serves ${fleet.textOf(other)}`;
-  if (phase === 'Healthy' && fleet.text !== stable) return `it is Healthy on ${stable}, and the source says ${fleet.text}`;
-  const failed = fleet.contents.get(progress.quarantined.findLast(({ rollout }) => rollout === progress.rollout)?.revision ?? '')?.text;
+  if (phase === 'Healthy' && other !== undefined)
+    return `it is Healthy while ${other.name} serves ${fleet.textOf(other)}`;
+  if (phase === 'Healthy' && fleet.text !== stable)
+    return `it is Healthy on ${stable}, and the source says ${fleet.text}`;
+  const failed = fleet.contents.get(
+    progress.quarantined.findLast(({ rollout }) => rollout === progress.rollout)?.revision ?? '',
+  )?.text;
   const hasReturned = progress.outcome === 'RolledBack' && situation.progress?.outcome === null;
   const left = ready.find((pod) => failed !== stable && fleet.textOf(pod) === failed);
-  return hasReturned && left !== undefined ? `it is RolledBack while ${left.name} serves ${failed}` : null;
+  return hasReturned && left !== undefined
+    ? `it is RolledBack while ${left.name} serves ${failed}`
+    : null;
 }
 
 /** How many of the pods that were taken away at these times have no Ready successor yet. */

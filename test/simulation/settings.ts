@@ -11,18 +11,36 @@ export function specOf(settings: readonly string[], before: Spec): Partial<Spec>
   }, before);
 }
 
-function changeOf(key: string, value: string, { waves, handle, trigger, gates }: Spec): Partial<Spec> {
+function changeOf(
+  key: string,
+  value: string,
+  { waves, handle, trigger, gates }: Spec,
+): Partial<Spec> {
   switch (key) {
     case 'waves':
-      return { waves: value.split(',').map((upTo) => ({ upTo: shareOf(upTo), bake: waves[0]?.bake ?? '5s' })) };
+      return {
+        waves: value
+          .split(',')
+          .map((upTo) => ({ upTo: shareOf(upTo), bake: waves[0]?.bake ?? '5s' })),
+      };
     case 'bake':
       return { waves: waves.map((wave) => ({ ...wave, bake: value })) };
     case 'approval': {
       const numbers = value.split(',').map(Number);
-      return { waves: waves.map((wave, i) => ({ ...wave, approval: numbers.includes(i + 1) ? 'Required' : undefined })) };
+      return {
+        waves: waves.map((wave, i) => ({
+          ...wave,
+          approval: numbers.includes(i + 1) ? 'Required' : undefined,
+        })),
+      };
     }
     case 'spread':
-      return { waves: waves.map((wave) => ({ ...wave, spread: value === 'no' ? undefined : 'topology.kubernetes.io/zone' })) };
+      return {
+        waves: waves.map((wave) => ({
+          ...wave,
+          spread: value === 'no' ? undefined : 'topology.kubernetes.io/zone',
+        })),
+      };
     case 'timeout':
       return { handle: { ...handle, timeout: value } };
     case 'retries':
@@ -54,7 +72,12 @@ function changeOf(key: string, value: string, { waves, handle, trigger, gates }:
       return { revisionHistoryLimit: Number(value) };
     case 'windows':
       // For half of the time.
-      return { windows: value === 'no' ? undefined : [{ cron: `*/${value} * * * *`, duration: `${Number(value) / 2}m`, timeZone: 'UTC' }] };
+      return {
+        windows:
+          value === 'no'
+            ? undefined
+            : [{ cron: `*/${value} * * * *`, duration: `${Number(value) / 2}m`, timeZone: 'UTC' }],
+      };
     case 'gates':
       return { gates: { readiness: gates.readiness, ...gatesOf(value.split(',')) } };
   }
@@ -63,7 +86,12 @@ function changeOf(key: string, value: string, { waves, handle, trigger, gates }:
 
 const HANDLES: Readonly<Record<string, Pick<Spec['handle'], 'signal' | 'fileWatch' | 'verify'>>> = {
   signal: { signal: { signal: 'SIGHUP', process: 'nginx' }, verify: { workers: 'Renewed' } },
-  fileWatch: { fileWatch: {}, verify: { http: { port: 8080, path: '/version', scheme: 'HTTP', equals: { revision: 'Name' } } } },
+  fileWatch: {
+    fileWatch: {},
+    verify: {
+      http: { port: 8080, path: '/version', scheme: 'HTTP', equals: { revision: 'Name' } },
+    },
+  },
 };
 
 /** Of `metrics`, `http`, `job`, and what becomes of the first one: `nodata-Fail`, `twice`, `dry`, `control`. */
@@ -71,10 +99,29 @@ function gatesOf(words: readonly string[]): Partial<Spec['gates']> {
   const has = (word: string) => words.includes(word);
   const failures = has('twice') ? 2 : 1;
   const noData = (['Fail', 'Pass'] as const).find((it) => has(`nodata-${it}`)) ?? 'Pause';
-  const prometheus = { address: 'http://prometheus:9090', query: has('control') ? 'a{{canary}} - a{{control}}' : 'a' };
+  const prometheus = {
+    address: 'http://prometheus:9090',
+    query: has('control') ? 'a{{canary}} - a{{control}}' : 'a',
+  };
   return {
-    ...(has('metrics') && { metrics: [{ name: 'errors', prometheus, max: 1, interval: '5s', failures, noData, dryRun: has('dry') }] }),
-    ...(has('http') && { http: [{ name: 'health', port: 80, path: '/', scheme: 'HTTP' as const, interval: '5s', failures }] }),
+    ...(has('metrics') && {
+      metrics: [
+        {
+          name: 'errors',
+          prometheus,
+          max: 1,
+          interval: '5s',
+          failures,
+          noData,
+          dryRun: has('dry'),
+        },
+      ],
+    }),
+    ...(has('http') && {
+      http: [
+        { name: 'health', port: 80, path: '/', scheme: 'HTTP' as const, interval: '5s', failures },
+      ],
+    }),
     ...(has('job') && { job: { template: { spec: {} }, timeout: '10m' } }),
   };
 }

@@ -15,9 +15,16 @@ export async function shrink(story: Story, limitMs: number): Promise<Story> {
   let isShorter = true;
   while ((size > 1 || isShorter) && performance.now() < endsAt) {
     isShorter = false;
-    for (let from = best.lines.length - size; from > -size && performance.now() < endsAt; from -= size) {
-      const cut = (...instead: string[]) => best.lines.toSpliced(Math.max(0, from), size + Math.min(0, from), ...instead);
-      const shorter = (await ifBroken(story, cut())) ?? (size >= MANY ? await ifBroken(story, cut('rest')) : null);
+    for (
+      let from = best.lines.length - size;
+      from > -size && performance.now() < endsAt;
+      from -= size
+    ) {
+      const cut = (...instead: string[]) =>
+        best.lines.toSpliced(Math.max(0, from), size + Math.min(0, from), ...instead);
+      const shorter =
+        (await ifBroken(story, cut())) ??
+        (size >= MANY ? await ifBroken(story, cut('rest')) : null);
       if (shorter === null) continue;
       best = shorter;
       isShorter = true;

@@ -15,7 +15,12 @@ import type { Context } from './world.ts';
 export type Sidecar = {
   readonly startedAt: number;
   driver: Driver;
-  inFlight: { readonly ticket: number; readonly work: Work; readonly since: number; answer: ReturnType<typeof tell> | null } | null;
+  inFlight: {
+    readonly ticket: number;
+    readonly work: Work;
+    readonly since: number;
+    answer: ReturnType<typeof tell> | null;
+  } | null;
   /** `after record`: it is killed with the next write of its journal done, and nothing that should follow. */
   fate: 'lives' | 'dies after record' | 'dead';
 };
@@ -39,7 +44,12 @@ export function startSidecar(context: Context, pod: Pod): void {
       if (sidecar.fate === 'dead') return;
       switch (effect.do) {
         case 'work':
-          sidecar.inFlight = { ticket: effect.ticket, work: effect.work, since: context.time.now(), answer: null };
+          sidecar.inFlight = {
+            ticket: effect.ticket,
+            work: effect.work,
+            since: context.time.now(),
+            answer: null,
+          };
           if (effect.work.kind === 'receive') {
             const files = effect.work.missingFiles.map(({ source, key }) => ({ source, key }));
             say(pod, { type: 'want', epoch: effect.work.assign.epoch, files });
@@ -101,7 +111,10 @@ function lose(pod: Pod): void {
 function take(context: Context, pod: Pod, piece: Uint8Array): void {
   const flight = pod.sidecar?.inFlight;
   if (flight?.work.kind !== 'receive') return;
-  context.promises.received(pod, createHash('sha256').update(piece).digest('hex') === flight.work.missingFiles[0]?.sha256);
+  context.promises.received(
+    pod,
+    createHash('sha256').update(piece).digest('hex') === flight.work.missingFiles[0]?.sha256,
+  );
   end(pod, { kind: 'received' });
 }
 
@@ -147,7 +160,12 @@ export function bootstrap(context: Context, pod: Pod): void {
   pod.disk.folder = '..boot';
   pod.sidecar.driver.post({
     kind: 'bootstrapped',
-    placed: { content, revision: null, files, folders: [{ volume: 'configmaps/web', name: '..boot' }] },
+    placed: {
+      content,
+      revision: null,
+      files,
+      folders: [{ volume: 'configmaps/web', name: '..boot' }],
+    },
   });
   sayHello(context, pod);
 }
@@ -170,10 +188,14 @@ export function boot(context: Context, pod: Pod): void {
 export function mayRestart(context: Context, { app, disk, sidecar, managed }: Pod): boolean {
   if (app.alive || app.startedAt === null) return false;
   if (!managed) return true;
-  const journal = sidecar?.driver.state().journal ?? (JSON.parse(disk.journal ?? '{"try":null}') as Pick<Journal, 'try'>);
+  const journal =
+    sidecar?.driver.state().journal ??
+    (JSON.parse(disk.journal ?? '{"try":null}') as Pick<Journal, 'try'>);
   const step = journal.try?.step ?? 'stage';
   const isUnseen =
-    sidecar === null ? ['back', 'leave'].includes(step) : !['stage', 'receive', 'precheck', 'verify', 'verifyBack'].includes(step);
+    sidecar === null
+      ? ['back', 'leave'].includes(step)
+      : !['stage', 'receive', 'precheck', 'verify', 'verifyBack'].includes(step);
   return !isUnseen && boots(context.textOf(disk.inPlace));
 }
 

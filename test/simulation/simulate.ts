@@ -14,7 +14,8 @@ const LAST = 60;
 export function simulate(isOurs: (seed: number) => boolean): void {
   const only = process.env['SEED'];
   if (only !== undefined) {
-    if (isOurs(Number(only))) test(`seed ${only} keeps every promise`, async () => void (await keeps(Number(only))));
+    if (isOurs(Number(only)))
+      test(`seed ${only} keeps every promise`, async () => void (await keeps(Number(only))));
     return;
   }
   // Always the same ones, so that a change of the code is what turns this red; another FROM looks where nobody has looked yet.

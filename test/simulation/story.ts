@@ -37,7 +37,13 @@ export async function retell(lines: readonly string[], isEnded: boolean): Promis
 }
 
 /** Whatever a person holds is let go. */
-const LET_GO = ['thaw shop', 'thaw fleet-reload-system', 'policy paused=no', 'say present -pause', 'rival gone'];
+const LET_GO = [
+  'thaw shop',
+  'thaw fleet-reload-system',
+  'policy paused=no',
+  'say present -pause',
+  'rival gone',
+];
 /** Restarts, changes of leader, new lists, broken streams and annotations, with nothing else going on. */
 const CALM = [
   'crash leader',
@@ -57,7 +63,13 @@ const CALM = [
 async function end(context: Context): Promise<Omit<Story, 'lines'>> {
   if (context.failure !== null) return storyOf(context, true);
   const names = [...context.pods.keys()];
-  await happenAll(context, ['rest', ...names.map((pod) => `continue ${pod}`), 'rest', ...LET_GO, 'rest']);
+  await happenAll(context, [
+    'rest',
+    ...names.map((pod) => `continue ${pod}`),
+    'rest',
+    ...LET_GO,
+    'rest',
+  ]);
   context.promises.isCalm(true);
   const pods = names.flatMap((pod) => [`kill ${pod} now`, `break ${pod}`]);
   await happenAll(

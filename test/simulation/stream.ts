@@ -30,7 +30,14 @@ export function openStream(pod: string, operator: Operator): Stream {
     if (socket.readyState === OPEN) down.push(data);
     sent?.();
   };
-  const socket = Object.assign(new EventEmitter(), { readyState: OPEN, OPEN, bufferedAmount: 0, send, close, terminate: close });
+  const socket = Object.assign(new EventEmitter(), {
+    readyState: OPEN,
+    OPEN,
+    bufferedAmount: 0,
+    send,
+    close,
+    terminate: close,
+  });
   return { pod, operator, up: [], down, socket };
 }
 

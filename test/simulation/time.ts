@@ -10,7 +10,11 @@ export type Time = {
 export function createTime(): Time {
   let now = 0;
   const timers = new Set<{ readonly at: number; readonly run: () => void }>();
-  const first = () => [...timers].reduce<{ at: number; run: () => void } | null>((a, b) => (a === null || b.at < a.at ? b : a), null);
+  const first = () =>
+    [...timers].reduce<{ at: number; run: () => void } | null>(
+      (a, b) => (a === null || b.at < a.at ? b : a),
+      null,
+    );
   return {
     now: () => now,
     after: (ms, run) => {

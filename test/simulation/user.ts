@@ -25,7 +25,13 @@ export function deleteSource({ api }: Context): void {
 function writeSource({ api, wall }: Context, text: string): void {
   const fresh = metadataIn(api, wall());
   const before = api.tables.configmaps.get(SOURCE)?.metadata;
-  const metadata = { ...fresh, ...before, resourceVersion: fresh.resourceVersion, name: SOURCE, namespace: NAMESPACE };
+  const metadata = {
+    ...fresh,
+    ...before,
+    resourceVersion: fresh.resourceVersion,
+    name: SOURCE,
+    namespace: NAMESPACE,
+  };
   put(api, 'configmaps', SOURCE, { metadata, data: dataOf(text) });
 }
 
@@ -72,7 +78,10 @@ export function wipeStatus(context: Context): void {
   const policy = policyIn(api);
   if (policy === undefined) return;
   const { status: _, ...rest } = policy;
-  put(api, 'policies', POLICY, { ...rest, metadata: { ...policy.metadata, resourceVersion: String(++api.version) } });
+  put(api, 'policies', POLICY, {
+    ...rest,
+    metadata: { ...policy.metadata, resourceVersion: String(++api.version) },
+  });
   context.promises.wiped();
 }
 
@@ -95,10 +104,20 @@ export function say(context: Context, who: string, items: readonly string[]): vo
   }
   if (reload.spec.rollout === undefined) return;
   const hasEnded = reload.status?.outcome !== undefined;
-  if (hasEnded && ACTIONS.some((action) => action !== 'retry' && JSON.stringify(spec[action]) !== JSON.stringify(reload.spec[action])))
+  if (
+    hasEnded &&
+    ACTIONS.some(
+      (action) =>
+        action !== 'retry' && JSON.stringify(spec[action]) !== JSON.stringify(reload.spec[action]),
+    )
+  )
     return;
-  const fields = Object.fromEntries(items.map((item) => [`f:${item.replace(/^-/, '').split('=')[0]}`, {}]));
-  const managedFields = [{ manager: MANAGER, time: new Date(wall()).toISOString(), fieldsV1: { 'f:spec': fields } }];
+  const fields = Object.fromEntries(
+    items.map((item) => [`f:${item.replace(/^-/, '').split('=')[0]}`, {}]),
+  );
+  const managedFields = [
+    { manager: MANAGER, time: new Date(wall()).toISOString(), fieldsV1: { 'f:spec': fields } },
+  ];
   const said = Reload.safeParse({
     ...reload,
     metadata: { ...reload.metadata, resourceVersion: String(++api.version), managedFields },
@@ -150,7 +169,9 @@ export function deleteReload({ api }: Context, who: string): void {
 export function freeze({ api }: Context, namespace: string, isFrozen: boolean): void {
   const before = api.tables.namespaces.get(namespace);
   if (before === undefined || Object.keys(before.annotations).length > 0 === isFrozen) return;
-  put(api, 'namespaces', namespace, { annotations: isFrozen ? { 'fleetreload.dev/freeze': 'holidays' } : {} });
+  put(api, 'namespaces', namespace, {
+    annotations: isFrozen ? { 'fleetreload.dev/freeze': 'holidays' } : {},
+  });
 }
 
 /** An older policy that claims the same pods. */
@@ -162,6 +183,11 @@ export function rival({ api, wall }: Context, isThere: boolean): void {
   const { status: _, ...rest } = own;
   put(api, 'policies', 'elder', {
     ...rest,
-    metadata: { ...own.metadata, ...metadataIn(api, wall()), name: 'elder', creationTimestamp: '2020-01-01T00:00:00Z' },
+    metadata: {
+      ...own.metadata,
+      ...metadataIn(api, wall()),
+      name: 'elder',
+      creationTimestamp: '2020-01-01T00:00:00Z',
+    },
   });
 }

@@ -7,14 +7,20 @@ export type Watch<O> = { readonly known: Map<string, O>; seen: number };
 /** After the first lists, which are whole and fresh. */
 export function createWatches(api: Api): Watches {
   return Object.fromEntries(
-    TABLES.map((table) => [table, { known: new Map<string, unknown>(api.tables[table]), seen: api.changes[table].length }]),
+    TABLES.map((table) => [
+      table,
+      { known: new Map<string, unknown>(api.tables[table]), seen: api.changes[table].length },
+    ]),
   ) as unknown as Watches;
 }
 
 /** As far as those of a replica that has watched for long. */
 export function copyWatches(watches: Watches): Watches {
   return Object.fromEntries(
-    TABLES.map((table) => [table, { known: new Map<string, unknown>(watches[table].known), seen: watches[table].seen }]),
+    TABLES.map((table) => [
+      table,
+      { known: new Map<string, unknown>(watches[table].known), seen: watches[table].seen },
+    ]),
   ) as unknown as Watches;
 }
 
@@ -38,10 +44,16 @@ export function nextChange(api: Api, watches: Watches, table: Table): Told | nul
 }
 
 /** As the cache does it: of a pod, starts that its status does not name any more are kept. */
-function kept(table: Table, object: Objects[Table], before: Objects[Table] | undefined): Objects[Table] {
+function kept(
+  table: Table,
+  object: Objects[Table],
+  before: Objects[Table] | undefined,
+): Objects[Table] {
   if (table !== 'pods' || before === undefined) return object;
   const [pod, last] = [object as Objects['pods'], before as Objects['pods']];
-  const starts = [...new Set([...last.containers, ...pod.containers].flatMap((container) => container.starts))].toSorted((a, b) => a - b);
+  const starts = [
+    ...new Set([...last.containers, ...pod.containers].flatMap((container) => container.starts)),
+  ].toSorted((a, b) => a - b);
   return { ...pod, containers: pod.containers.map((container) => ({ ...container, starts })) };
 }
 

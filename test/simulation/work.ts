@@ -39,7 +39,12 @@ export function resultOf(context: Context, pod: Pod): WorkResult | null {
     case 'stage': {
       const { content, revision, files } = each.assign;
       const isHere = each.reuse.some((placed) => placed.content === content);
-      const placed: DiskRevision = { content, revision, files, folders: [{ volume: 'configmaps/web', name: `..${disk.staged++}` }] };
+      const placed: DiskRevision = {
+        content,
+        revision,
+        files,
+        folders: [{ volume: 'configmaps/web', name: `..${disk.staged++}` }],
+      };
       return { kind: 'staged', placed, missingFiles: isHere ? [] : files };
     }
     case 'receive':
@@ -57,13 +62,18 @@ export function resultOf(context: Context, pod: Pod): WorkResult | null {
       if (each.resumed && disk.inPlace !== each.placed.content)
         return { kind: 'failed', because: 'its files are not in place', appReached: false };
       if (isProved(context, app, each)) return { kind: 'proved' };
-      if (!app.alive && isWatching(pod)) return { kind: 'failed', because: 'nobody listens', appReached: true, absent: true };
+      if (!app.alive && isWatching(pod))
+        return { kind: 'failed', because: 'nobody listens', appReached: true, absent: true };
       return { kind: 'failed', because: 'nginx kept its workers', appReached: true };
     }
   }
 }
 
-function fire(context: Context, pod: Pod, flight: NonNullable<Sidecar['inFlight']>): WorkResult | null {
+function fire(
+  context: Context,
+  pod: Pod,
+  flight: NonNullable<Sidecar['inFlight']>,
+): WorkResult | null {
   const { app } = pod;
   if (flight.work.kind !== 'fire') return null;
   const { assign } = flight.work;
@@ -73,7 +83,12 @@ function fire(context: Context, pod: Pod, flight: NonNullable<Sidecar['inFlight'
     flight.answer = told(context, pod, assign);
   }
   if (isChecked || flight.answer === 'takes') return { kind: 'fired', at: context.time.now() };
-  if (flight.answer === 'hangs' && app.alive && context.time.now() < flight.since + flight.work.timeoutMs) return null;
+  if (
+    flight.answer === 'hangs' &&
+    app.alive &&
+    context.time.now() < flight.since + flight.work.timeoutMs
+  )
+    return null;
   return { kind: 'failed', because: 'HTTP 500', appReached: true };
 }
 
@@ -97,15 +112,25 @@ export function move(context: Context, pod: Pod, { content, folders }: DiskRevis
   const isMoved = disk.folder !== folder;
   disk.inPlace = content;
   disk.folder = folder;
-  if (isMoved && app.alive && disk.assign?.handle.kind === 'fileWatch') told(context, pod, disk.assign);
+  if (isMoved && app.alive && disk.assign?.handle.kind === 'fileWatch')
+    told(context, pod, disk.assign);
 }
 
 function isWatching({ disk }: Pod): boolean {
   return disk.assign?.handle.kind === 'fileWatch';
 }
 
-function isProved(context: Context, app: Pod['app'], { placed }: Extract<Work, { kind: 'verify' }>): boolean {
+function isProved(
+  context: Context,
+  app: Pod['app'],
+  { placed }: Extract<Work, { kind: 'verify' }>,
+): boolean {
   return app.alive && app.runs === context.textOf(placed.content);
 }
 
-const NOBODY: WorkResult = { kind: 'failed', because: 'no process nginx', appReached: false, absent: true };
+const NOBODY: WorkResult = {
+  kind: 'failed',
+  because: 'no process nginx',
+  appReached: false,
+  absent: true,
+};

@@ -19,6 +19,10 @@ const isThere = () =>
     request.on('timeout', () => request.destroy()).on('error', () => resolve(false));
   });
 createServer((_request, response) => {
-  void isThere().then((is) => response.writeHead(is && !text.startsWith('unhealthy') ? 200 : 503, { connection: 'close' }).end(text));
+  void isThere().then((is) =>
+    response
+      .writeHead(is && !text.startsWith('unhealthy') ? 200 : 503, { connection: 'close' })
+      .end(text),
+  );
 }).listen(8080);
 process.once('SIGTERM', () => process.exit(0));

@@ -12,10 +12,18 @@ type App = {
 };
 
 /** Of the ConfigMap that all apps read. */
-export const editOf = (text: string, name = 'shared') => ({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data: { text } });
+export const editOf = (text: string, name = 'shared') => ({
+  apiVersion: 'v1',
+  kind: 'ConfigMap',
+  metadata: { name },
+  data: { text },
+});
 
 export async function apply(namespace: string, ...items: readonly object[]): Promise<void> {
-  await kubectl(['apply', '-n', namespace, '-f', '-'], JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
+  await kubectl(
+    ['apply', '-n', namespace, '-f', '-'],
+    JSON.stringify({ apiVersion: 'v1', kind: 'List', items }),
+  );
 }
 
 /** One pod first, then all. */
@@ -36,7 +44,13 @@ export function policyOf(name: string): object {
   };
 }
 
-export function workloadOf({ name, kind = 'Deployment', replicas, config = 'shared', database }: App): object {
+export function workloadOf({
+  name,
+  kind = 'Deployment',
+  replicas,
+  config = 'shared',
+  database,
+}: App): object {
   const labels = { app: name, 'fleetreload.dev/inject': 'true' };
   const script = readFileSync(`${import.meta.dirname}/app.ts`, 'utf8');
   const container = {
@@ -44,14 +58,23 @@ export function workloadOf({ name, kind = 'Deployment', replicas, config = 'shar
     image: 'localhost/node:24',
     command: ['node', '--input-type=module-typescript', '-e', script],
     ...(database !== undefined && { env: [{ name: 'DATABASE', value: database }] }),
-    readinessProbe: { httpGet: { path: '/', port: 8080 }, periodSeconds: 2, timeoutSeconds: 2, failureThreshold: 2 },
+    readinessProbe: {
+      httpGet: { path: '/', port: 8080 },
+      periodSeconds: 2,
+      timeoutSeconds: 2,
+      failureThreshold: 2,
+    },
     volumeMounts: [{ name: 'config', mountPath: '/config' }],
     securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: ['ALL'] } },
   };
   const spec = {
     automountServiceAccountToken: false,
     terminationGracePeriodSeconds: 3,
-    securityContext: { runAsNonRoot: true, runAsUser: 65532, seccompProfile: { type: 'RuntimeDefault' } },
+    securityContext: {
+      runAsNonRoot: true,
+      runAsUser: 65532,
+      seccompProfile: { type: 'RuntimeDefault' },
+    },
     containers: [container],
     volumes: [{ name: 'config', configMap: { name: config } }],
   };

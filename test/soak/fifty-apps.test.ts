@@ -22,31 +22,53 @@ test('a bad edit of a ConfigMap that fifty apps read reaches one pod in all, and
   /** Pods whose app ended on the bad edit, by uid. */
   const struck = new Set<string>();
   const pods = await cluster.follow<Pod>(`/api/v1/namespaces/${NAMESPACE}/pods`, (pod) => {
-    if (JSON.stringify(pod.status?.containerStatuses ?? []).includes('"exitCode":3')) struck.add(pod.metadata.uid);
+    if (JSON.stringify(pod.status?.containerStatuses ?? []).includes('"exitCode":3'))
+      struck.add(pod.metadata.uid);
   });
-  const policies = await cluster.follow<ReloadPolicy>(`/apis/fleetreload.dev/v1alpha1/namespaces/${NAMESPACE}/reloadpolicies`);
+  const policies = await cluster.follow<ReloadPolicy>(
+    `/apis/fleetreload.dev/v1alpha1/namespaces/${NAMESPACE}/reloadpolicies`,
+  );
   const names = Array.from({ length: APPS }, (_, i) => `app-${i + 1}`);
   await apply(NAMESPACE, editOf('good 1'), ...names.map(policyOf));
   // A few at a time, so that the node is not busy for minutes with the starts alone.
   for (let i = 0; i < APPS; i += 10) {
-    await apply(NAMESPACE, ...names.slice(i, i + 10).map((name) => workloadOf({ name, replicas: 1 })));
-    await until('their pods are Ready', () => pods.list().filter(isReady).length >= Math.min(i + 10, APPS), 300_000);
+    await apply(
+      NAMESPACE,
+      ...names.slice(i, i + 10).map((name) => workloadOf({ name, replicas: 1 })),
+    );
+    await until(
+      'their pods are Ready',
+      () => pods.list().filter(isReady).length >= Math.min(i + 10, APPS),
+      300_000,
+    );
   }
   const stables = () => policies.list().map(({ status }) => status?.stableRevision);
-  const statuses = () => JSON.stringify(policies.list().map(({ metadata, status }) => [metadata.name, status?.phase, status?.message]));
-  await until('each policy has a stable revision', () => stables().every((it) => it !== undefined), 60_000);
+  const statuses = () =>
+    JSON.stringify(
+      policies
+        .list()
+        .map(({ metadata, status }) => [metadata.name, status?.phase, status?.message]),
+    );
+  await until(
+    'each policy has a stable revision',
+    () => stables().every((it) => it !== undefined),
+    60_000,
+  );
   const [before] = stables();
 
   await apply(NAMESPACE, editOf('bad 2'));
   const hasFailed = () => policies.list().some(({ status }) => status?.outcome === 'RolledBack');
-  await until('a policy has refused it', hasFailed, 300_000).catch((error: unknown) => assert.fail(`${String(error)}: ${statuses()}`));
+  await until('a policy has refused it', hasFailed, 300_000).catch((error: unknown) =>
+    assert.fail(`${String(error)}: ${statuses()}`),
+  );
   // Long enough for others to begin, if they did.
   await sleep(60_000);
   assert.equal(struck.size, 1, statuses());
   assert.ok(pods.list().filter(isReady).length >= APPS - 1);
 
   await apply(NAMESPACE, editOf('good 3'));
-  const isEverywhere = () => stables().every((it) => it !== before) && pods.list().filter(isReady).length === APPS;
+  const isEverywhere = () =>
+    stables().every((it) => it !== before) && pods.list().filter(isReady).length === APPS;
   await until('all apps have the good edit', isEverywhere, 1_800_000).catch((error: unknown) =>
     assert.fail(`${String(error)}: ${statuses()}`),
   );

@@ -21,7 +21,10 @@ const NAMESPACE = 'soak-minutes';
 const MINUTES = Number(process.env['MINUTES'] ?? 10);
 const SEED = Number(process.env['SEED'] ?? Date.now() % 100_000);
 /** By app: the fewest pods that it has, and how many of them may be away. */
-const APPS = { web: { kind: 'Deployment', replicas: 6, away: 1 }, set: { kind: 'StatefulSet', replicas: 3, away: 1 } } as const;
+const APPS = {
+  web: { kind: 'Deployment', replicas: 6, away: 1 },
+  set: { kind: 'StatefulSet', replicas: 3, away: 1 },
+} as const;
 type Name = keyof typeof APPS;
 const NAMES = Object.keys(APPS) as readonly Name[];
 /** The operator hears of a change by then. */
@@ -31,11 +34,22 @@ const KNOWN_MS = 1_000;
 type Moment = { readonly at: number; readonly ready: ReadonlySet<string> };
 /** A pod that served was told to end. `others`: how many pods of the app served beside it. */
 type Taken = { readonly at: number; readonly pod: string; readonly others: number };
-type Mounting = Pod & { readonly spec: { readonly volumes?: readonly { readonly configMap?: { readonly name: string } }[] } };
+type Mounting = Pod & {
+  readonly spec: {
+    readonly volumes?: readonly { readonly configMap?: { readonly name: string } }[];
+  };
+};
 type Deployment = KubeObject & {
   readonly metadata: { readonly generation: number };
-  readonly spec: { readonly replicas: number; readonly template: { readonly metadata: { readonly annotations?: { checksum?: string } } } };
-  readonly status: Readonly<Partial<Record<'observedGeneration' | 'replicas' | 'updatedReplicas' | 'availableReplicas', number>>>;
+  readonly spec: {
+    readonly replicas: number;
+    readonly template: { readonly metadata: { readonly annotations?: { checksum?: string } } };
+  };
+  readonly status: Readonly<
+    Partial<
+      Record<'observedGeneration' | 'replicas' | 'updatedReplicas' | 'availableReplicas', number>
+    >
+  >;
 };
 type Data = KubeObject & { readonly data?: { readonly text?: string } };
 
@@ -56,7 +70,9 @@ test(`${MINUTES} minutes of random happenings (SEED=${SEED}): no bad edit runs i
   /** When something else than the operator last took pods away. */
   const disturbed: number[] = [];
   const pods = await cluster.follow<Mounting>(`/api/v1/namespaces/${NAMESPACE}/pods`, look);
-  const policies = await cluster.follow<ReloadPolicy>(`/apis/fleetreload.dev/v1alpha1/namespaces/${NAMESPACE}/reloadpolicies`);
+  const policies = await cluster.follow<ReloadPolicy>(
+    `/apis/fleetreload.dev/v1alpha1/namespaces/${NAMESPACE}/reloadpolicies`,
+  );
   const statuses = () =>
     policies
       .list()
@@ -72,35 +88,54 @@ test(`${MINUTES} minutes of random happenings (SEED=${SEED}): no bad edit runs i
     ...NAMES.map(policyOf),
     ...NAMES.map(budgetOf),
   );
-  await apply(NAMESPACE, ...NAMES.map((name) => workloadOf({ name, ...APPS[name], database: 'http://database:8080/' })));
+  await apply(
+    NAMESPACE,
+    ...NAMES.map((name) => workloadOf({ name, ...APPS[name], database: 'http://database:8080/' })),
+  );
   const sizes: Record<Name, number> = { web: APPS.web.replicas, set: APPS.set.replicas };
   const isWhole = () => NAMES.every((name) => readyOf(name).length === sizes[name]);
   await until('all pods are Ready', isWhole, 180_000);
-  await until('each policy is Healthy', () => policies.list().every(({ status }) => status?.phase === 'Healthy'), 60_000);
+  await until(
+    'each policy is Healthy',
+    () => policies.list().every(({ status }) => status?.phase === 'Healthy'),
+    60_000,
+  );
 
   const [node = ''] = (await kubectl(['get', 'nodes', '-o', 'name'])).trim().split('\n');
   let edits = 0;
   const edit = async (temper: string) => await apply(NAMESPACE, editOf(`${temper} ${++edits}`));
-  const onWorkload = (name: Name, ...args: readonly string[]) => kubectl([...args, '-n', NAMESPACE, `${APPS[name].kind}/${name}`]);
+  const onWorkload = (name: Name, ...args: readonly string[]) =>
+    kubectl([...args, '-n', NAMESPACE, `${APPS[name].kind}/${name}`]);
   const release = async (temper: string) => {
     await edit(temper);
     const template = { metadata: { annotations: { checksum: `${temper} ${edits}` } } };
-    for (const name of NAMES) await onWorkload(name, 'patch', '-p', JSON.stringify({ spec: { template } }));
+    for (const name of NAMES)
+      await onWorkload(name, 'patch', '-p', JSON.stringify({ spec: { template } }));
   };
-  await cluster.follow<Deployment>(`/apis/apps/v1/namespaces/${NAMESPACE}/deployments`, ({ metadata, spec, status }) => {
-    const { checksum = '' } = spec.template.metadata.annotations ?? {};
-    const counts = [status.replicas, status.updatedReplicas, status.availableReplicas];
-    const isFinished = status.observedGeneration === metadata.generation && counts.every((count) => count === spec.replicas);
-    if (isFinished && checksum.startsWith('bad') && checksum === texts.get(`${NAMESPACE}/shared`)?.data?.text)
-      wrong.add(`the Deployment looks finished on ${checksum}`);
-  });
+  await cluster.follow<Deployment>(
+    `/apis/apps/v1/namespaces/${NAMESPACE}/deployments`,
+    ({ metadata, spec, status }) => {
+      const { checksum = '' } = spec.template.metadata.annotations ?? {};
+      const counts = [status.replicas, status.updatedReplicas, status.availableReplicas];
+      const isFinished =
+        status.observedGeneration === metadata.generation &&
+        counts.every((count) => count === spec.replicas);
+      if (
+        isFinished &&
+        checksum.startsWith('bad') &&
+        checksum === texts.get(`${NAMESPACE}/shared`)?.data?.text
+      )
+        wrong.add(`the Deployment looks finished on ${checksum}`);
+    },
+  );
   const happenings: Readonly<Record<string, () => Promise<unknown>>> = {
     'a good edit': () => edit('good'),
     'an edit that ends the app': () => edit('bad'),
     'an edit with which no pod is Ready': () => edit('unhealthy'),
     'a good release': () => release('good'),
     'a bad release': () => release('bad'),
-    'a rollout undo': () => onWorkload('web', 'rollout', 'undo').catch(() => tell('there is nothing to undo')),
+    'a rollout undo': () =>
+      onWorkload('web', 'rollout', 'undo').catch(() => tell('there is nothing to undo')),
     'a workload is scaled': async () => {
       const name = random.pick<Name>(NAMES);
       sizes[name] = APPS[name].replicas + random.below(3);
@@ -112,7 +147,13 @@ test(`${MINUTES} minutes of random happenings (SEED=${SEED}): no bad edit runs i
     },
     'the leader is killed': async () => operator.killLeader(),
     'the node is drained': async () => {
-      await kubectl(['drain', node, '--pod-selector=app in (web,set)', '--ignore-daemonsets', '--timeout=8s']).catch(() => {});
+      await kubectl([
+        'drain',
+        node,
+        '--pod-selector=app in (web,set)',
+        '--ignore-daemonsets',
+        '--timeout=8s',
+      ]).catch(() => {});
       await kubectl(['uncordon', node]);
     },
     'a rollout restart': () => onWorkload(random.pick<Name>(NAMES), 'rollout', 'restart'),
@@ -160,7 +201,8 @@ test(`${MINUTES} minutes of random happenings (SEED=${SEED}): no bad edit runs i
 
   /** What the pod was made with. A pod without a pin reads the live object. */
   function textOf({ spec }: Mounting): string {
-    const mounted = spec.volumes?.find(({ configMap }) => configMap !== undefined)?.configMap?.name ?? '';
+    const mounted =
+      spec.volumes?.find(({ configMap }) => configMap !== undefined)?.configMap?.name ?? '';
     return texts.get(`${NAMESPACE}/${mounted}`)?.data?.text ?? '';
   }
 
@@ -168,8 +210,13 @@ test(`${MINUTES} minutes of random happenings (SEED=${SEED}): no bad edit runs i
     const now = Date.now();
     if (deletionTimestamp !== undefined && moments.at(-1)?.ready.has(changed))
       taken.push({ at: now, pod: changed, others: othersOf(changed, now) });
-    const present = pods.list().filter((pod) => isApp(pod) && pod.metadata.deletionTimestamp === undefined);
-    moments.push({ at: now, ready: new Set(present.filter(isReady).map(({ metadata }) => metadata.name)) });
+    const present = pods
+      .list()
+      .filter((pod) => isApp(pod) && pod.metadata.deletionTimestamp === undefined);
+    moments.push({
+      at: now,
+      ready: new Set(present.filter(isReady).map(({ metadata }) => metadata.name)),
+    });
     const onBad = Map.groupBy(
       present.filter((pod) => /^(bad|unhealthy)/.test(textOf(pod))),
       textOf,
@@ -198,14 +245,23 @@ test(`${MINUTES} minutes of random happenings (SEED=${SEED}): no bad edit runs i
   /** A line of the operator's log: it took away a pod that served, and too few others did. While somebody else takes pods away, nobody can say whose fault that is. */
   function tooMany(line: string): readonly string[] {
     if (!line.includes('"pod is being replaced"')) return [];
-    const { ts, namespace, pod } = JSON.parse(line) as Readonly<Record<'ts' | 'namespace' | 'pod', string>>;
+    const { ts, namespace, pod } = JSON.parse(line) as Readonly<
+      Record<'ts' | 'namespace' | 'pod', string>
+    >;
     const name = NAMES.find((each) => pod.startsWith(`${each}-`));
     const at = Date.parse(ts);
-    if (namespace !== NAMESPACE || name === undefined || disturbed.some((time) => Math.abs(time - at) < 2_000)) return [];
+    if (
+      namespace !== NAMESPACE ||
+      name === undefined ||
+      disturbed.some((time) => Math.abs(time - at) < 2_000)
+    )
+      return [];
     // A pod of a StatefulSet has the name of the one before it.
     const its = taken.find((each) => each.pod === pod && Math.abs(each.at - at) < 2_000);
     const { replicas, away } = APPS[name];
-    return its === undefined || its.others >= replicas - away ? [] : [`${ts} ${pod}: ${its.others} others of ${replicas} are Ready`];
+    return its === undefined || its.others >= replicas - away
+      ? []
+      : [`${ts} ${pod}: ${its.others} others of ${replicas} are Ready`];
   }
 });
 

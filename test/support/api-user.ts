@@ -15,9 +15,17 @@ export type ApiUser = {
   /** Its output; throws with what it complained of where it fails. */
   readonly kubectl: (args: readonly string[], stdin?: string) => Promise<string>;
   /** The object as the API server made it. */
-  readonly create: (object: string, ...flags: readonly string[]) => Promise<ReturnType<typeof parse>>;
+  readonly create: (
+    object: string,
+    ...flags: readonly string[]
+  ) => Promise<ReturnType<typeof parse>>;
   /** The object as the API server has it after a merge patch. */
-  readonly patch: (kind: 'rp' | 'rl', name: string, change: unknown, ...flags: readonly string[]) => Promise<ReturnType<typeof parse>>;
+  readonly patch: (
+    kind: 'rp' | 'rl',
+    name: string,
+    change: unknown,
+    ...flags: readonly string[]
+  ) => Promise<ReturnType<typeof parse>>;
   /** Head and rows of `kubectl get ARGS`. */
   readonly columns: (...args: readonly string[]) => Promise<readonly (readonly string[])[]>;
   /**
@@ -33,7 +41,8 @@ export async function anApiUser(): Promise<ApiUser> {
   // Without it kubectl would go to whatever cluster its user has.
   assert.ok(process.env.KUBECONFIG, 'set KUBECONFIG: see test/cluster/up.sh');
   const namespace = `api-${randomBytes(4).toString('hex')}`;
-  const run = (args: readonly string[], stdin = '') => runKubectl(['--namespace', namespace, ...args], stdin);
+  const run = (args: readonly string[], stdin = '') =>
+    runKubectl(['--namespace', namespace, ...args], stdin);
   const kubectl = async (args: readonly string[], stdin = '') => {
     const { stdout, stderr, code } = await run(args, stdin);
     assert.equal(code, 0, stderr);
@@ -46,9 +55,22 @@ export async function anApiUser(): Promise<ApiUser> {
     namespace,
     run,
     kubectl,
-    create: async (object, ...flags) => parse(await kubectl(['create', '-o', 'json', '-f', '-', ...flags], object)),
+    create: async (object, ...flags) =>
+      parse(await kubectl(['create', '-o', 'json', '-f', '-', ...flags], object)),
     patch: async (kind, name, change, ...flags) =>
-      parse(await kubectl(['patch', kind, name, '--type=merge', '-o', 'json', '-p', JSON.stringify(change), ...flags])),
+      parse(
+        await kubectl([
+          'patch',
+          kind,
+          name,
+          '--type=merge',
+          '-o',
+          'json',
+          '-p',
+          JSON.stringify(change),
+          ...flags,
+        ]),
+      ),
     columns: async (...args) =>
       (await kubectl(['get', ...args]))
         .trimEnd()
@@ -65,7 +87,10 @@ function withoutDetails(refusal: string): string {
   return refusal
     .replaceAll(/(?<=Invalid value: )("(\\.|[^"\\])*"|null|-?[0-9.]+): /g, '')
     .replaceAll('Duplicate value: map[string]interface {}', 'Duplicate value: ')
-    .replaceAll(/(?<=Too long: )(may not be more than|may not be longer than|must have at most) ([0-9]+)( bytes)?/g, '$2');
+    .replaceAll(
+      /(?<=Too long: )(may not be more than|may not be longer than|must have at most) ([0-9]+)( bytes)?/g,
+      '$2',
+    );
 }
 
 /** Until it no longer throws, for 30 s: the API server takes a moment to follow what it was told of itself. */

@@ -19,7 +19,15 @@ export type AppFleet = {
 };
 
 /** A fleet of test/support/reload-app.ts: told over HTTP or by its files, and asked over HTTP what it runs. */
-export function appFleet({ replicas, waves, maxUnavailable, reloadMs, source, watches = false, timeout = '6s' }: AppFleet): Kind {
+export function appFleet({
+  replicas,
+  waves,
+  maxUnavailable,
+  reloadMs,
+  source,
+  watches = false,
+  timeout = '6s',
+}: AppFleet): Kind {
   const secret = source === 'Secret';
   return {
     replicas,
@@ -79,7 +87,10 @@ function versionAt(ip: string): Promise<string> {
 
 function podsOf(replicas: number, reloadMs: number, secret: boolean, watches: boolean): string {
   const folder = secret ? 'secrets' : 'configmaps';
-  const script = readFileSync(`${import.meta.dirname}/reload-app.ts`, 'utf8').replaceAll(/^/gm, '    ');
+  const script = readFileSync(`${import.meta.dirname}/reload-app.ts`, 'utf8').replaceAll(
+    /^/gm,
+    '    ',
+  );
   return `
 apiVersion: v1
 kind: ConfigMap

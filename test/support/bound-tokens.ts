@@ -10,21 +10,39 @@ import { until } from './until.ts';
 export type BoundPod = { readonly namespace: string; readonly name: string; readonly uid: string };
 
 /** What a token is bound to. */
-export type Bound = { readonly kind: 'Pod' | 'Secret' | 'Node'; readonly name: string; readonly uid: string };
+export type Bound = {
+  readonly kind: 'Pod' | 'Secret' | 'Node';
+  readonly name: string;
+  readonly uid: string;
+};
 
 export async function makeNamespace(kube: Kube, name: string): Promise<void> {
-  await kube.create('/api/v1/namespaces', { apiVersion: 'v1', kind: 'Namespace', metadata: { name } });
+  await kube.create('/api/v1/namespaces', {
+    apiVersion: 'v1',
+    kind: 'Namespace',
+    metadata: { name },
+  });
   const account = `/api/v1/namespaces/${name}/serviceaccounts/default`;
   await until(`${name} has its ServiceAccount`, async () => (await kube.get(account)) !== null);
 }
 
-export async function makePod(kube: Kube, namespace: string, name = `web-${randomBytes(3).toString('hex')}`): Promise<BoundPod> {
-  const { metadata } = await kube.create<{ readonly metadata: { readonly uid: string } }>(`/api/v1/namespaces/${namespace}/pods`, {
-    apiVersion: 'v1',
-    kind: 'Pod',
-    metadata: { name },
-    spec: { nodeSelector: { 'fleetreload.dev/no-such-node': '' }, containers: [{ name: 'app', image: 'localhost/pause:1' }] },
-  });
+export async function makePod(
+  kube: Kube,
+  namespace: string,
+  name = `web-${randomBytes(3).toString('hex')}`,
+): Promise<BoundPod> {
+  const { metadata } = await kube.create<{ readonly metadata: { readonly uid: string } }>(
+    `/api/v1/namespaces/${namespace}/pods`,
+    {
+      apiVersion: 'v1',
+      kind: 'Pod',
+      metadata: { name },
+      spec: {
+        nodeSelector: { 'fleetreload.dev/no-such-node': '' },
+        containers: [{ name: 'app', image: 'localhost/pause:1' }],
+      },
+    },
+  );
   return { namespace, name, uid: metadata.uid };
 }
 
@@ -35,22 +53,39 @@ export async function removePod(kube: Kube, { namespace, name }: BoundPod): Prom
 }
 
 /** As the kubelet asks for a projected token. */
-export async function tokenOf(kube: Kube, namespace: string, bound: Bound | null, audience = AUDIENCE): Promise<string> {
+export async function tokenOf(
+  kube: Kube,
+  namespace: string,
+  bound: Bound | null,
+  audience = AUDIENCE,
+): Promise<string> {
   const body = {
     apiVersion: 'authentication.k8s.io/v1',
     kind: 'TokenRequest',
-    spec: { audiences: [audience], expirationSeconds: 600, ...(bound && { boundObjectRef: { apiVersion: 'v1', ...bound } }) },
+    spec: {
+      audiences: [audience],
+      expirationSeconds: 600,
+      ...(bound && { boundObjectRef: { apiVersion: 'v1', ...bound } }),
+    },
   };
   const path = `/api/v1/namespaces/${namespace}/serviceaccounts/default/token`;
-  return (await kube.create<{ readonly status: { readonly token: string } }>(path, body)).status.token;
+  return (await kube.create<{ readonly status: { readonly token: string } }>(path, body)).status
+    .token;
 }
 
-export function tokenOfPod(kube: Kube, { namespace, name, uid }: BoundPod, audience = AUDIENCE): Promise<string> {
+export function tokenOfPod(
+  kube: Kube,
+  { namespace, name, uid }: BoundPod,
+  audience = AUDIENCE,
+): Promise<string> {
   return tokenOf(kube, namespace, { kind: 'Pod', name, uid }, audience);
 }
 
 /** With other claims, and signed by the cluster's own key, which lies beside the kubeconfig. */
-export function resigned(token: string, change: (claims: Record<string, object>) => object): string {
+export function resigned(
+  token: string,
+  change: (claims: Record<string, object>) => object,
+): string {
   const key = readFileSync(`${dirname(process.env['KUBECONFIG'] ?? '')}/pki/sa.key`);
   const [head = '', body = ''] = token.split('.');
   const claims = change(JSON.parse(Buffer.from(body, 'base64url').toString()));

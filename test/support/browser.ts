@@ -6,7 +6,9 @@ export const PHONE = { width: 390, height: 844 };
 
 /** The machine's Chromium, which hack/make/chromium.sh installs. Playwright downloads no browser. */
 export function openBrowser(): Promise<Browser> {
-  const executablePath = execFileSync('sh', ['-c', 'command -v chromium'], { encoding: 'utf8' }).trim();
+  const executablePath = execFileSync('sh', ['-c', 'command -v chromium'], {
+    encoding: 'utf8',
+  }).trim();
   return chromium.launch({ executablePath, args: ['--disable-gpu'] });
 }
 
@@ -18,7 +20,11 @@ export type Tab = {
   readonly errors: readonly string[];
 };
 
-export async function openTab(browser: Browser, url: string, options: BrowserContextOptions = {}): Promise<Tab> {
+export async function openTab(
+  browser: Browser,
+  url: string,
+  options: BrowserContextOptions = {},
+): Promise<Tab> {
   const page = await browser.newPage({ viewport: DESK, ...options });
   const requests: string[] = [];
   const errors: string[] = [];
@@ -33,5 +39,7 @@ export async function openTab(browser: Browser, url: string, options: BrowserCon
 
 /** By how many pixels the page is wider than its window. */
 export function overflowPx(page: Page): Promise<number> {
-  return page.evaluate('document.documentElement.scrollWidth - document.documentElement.clientWidth');
+  return page.evaluate(
+    'document.documentElement.scrollWidth - document.documentElement.clientWidth',
+  );
 }

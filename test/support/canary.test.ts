@@ -19,7 +19,12 @@ for (const [how, text] of [
 
 test('what is no canary is not met', () => {
   assert.deepEqual(
-    hitsIn([{ where: 'here', text: `${CANARY.slice(0, -1)} ${Buffer.from('canary-of-another-kind').toString('base64')}` }]),
+    hitsIn([
+      {
+        where: 'here',
+        text: `${CANARY.slice(0, -1)} ${Buffer.from('canary-of-another-kind').toString('base64')}`,
+      },
+    ]),
     [],
   );
 });
@@ -29,10 +34,16 @@ test('argv and environment of a process are looked at', async (t) => {
     ['argv', [CANARY], {}],
     ['environment', [], { PASSWORD: CANARY }],
   ] as const) {
-    const child = spawn(process.execPath, ['-e', 'console.log(); process.stdin.resume()', ...args], { env: { ...process.env, ...env } });
+    const child = spawn(
+      process.execPath,
+      ['-e', 'console.log(); process.stdin.resume()', ...args],
+      { env: { ...process.env, ...env } },
+    );
     t.after(() => child.kill('SIGKILL'));
     // The event `spawn` is too early: the kernel may not show the new argv and environment yet.
     await once(child.stdout, 'data');
-    assert.deepEqual(hitsIn(processesWhere((pid) => pid === child.pid)), [`${where} of process ${child.pid}`]);
+    assert.deepEqual(hitsIn(processesWhere((pid) => pid === child.pid)), [
+      `${where} of process ${child.pid}`,
+    ]);
   }
 });

@@ -21,5 +21,7 @@ export type Said = { readonly where: string; readonly text: string };
 
 /** Where a Secret is told of. */
 export function hitsIn(said: readonly Said[]): readonly string[] {
-  return said.filter(({ text }) => SIGNS.some((sign) => text.includes(sign))).map(({ where }) => where);
+  return said
+    .filter(({ text }) => SIGNS.some((sign) => text.includes(sign)))
+    .map(({ where }) => where);
 }

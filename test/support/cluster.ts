@@ -8,7 +8,11 @@ export type Cluster = {
   readonly kube: Kube;
   readonly signal: AbortSignal;
   /** A live copy of a collection, synced; each change is told to `onChange`. */
-  readonly follow: <T extends KubeObject>(path: string, onChange?: (object: T) => void, query?: Query) => Promise<Store<T>>;
+  readonly follow: <T extends KubeObject>(
+    path: string,
+    onChange?: (object: T) => void,
+    query?: Query,
+  ) => Promise<Store<T>>;
   readonly close: () => Promise<void>;
 };
 
@@ -20,7 +24,11 @@ export async function createCluster(kubeconfig = process.env.KUBECONFIG): Promis
   return {
     kube,
     signal: end.signal,
-    follow: async <T extends KubeObject>(path: string, onChange?: (object: T) => void, query?: Query) => {
+    follow: async <T extends KubeObject>(
+      path: string,
+      onChange?: (object: T) => void,
+      query?: Query,
+    ) => {
       const store = reflect<T, T>({
         kube,
         path,
@@ -46,7 +54,10 @@ const SILENT = { debug: nothing, info: nothing, warn: nothing, error: nothing };
 
 /** What a story writes is not the operator's: who looks at managedFields can tell them apart. */
 function asStory(kube: Kube): Kube {
-  const by = (given?: CallOptions) => ({ ...given, query: { fieldManager: 'e2e', ...given?.query } });
+  const by = (given?: CallOptions) => ({
+    ...given,
+    query: { fieldManager: 'e2e', ...given?.query },
+  });
   return {
     ...kube,
     create: (path, body, given) => kube.create(path, body, by(given)),

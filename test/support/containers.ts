@@ -36,7 +36,10 @@ type ContainerStatus = {
 };
 
 export function isReady({ metadata, status }: Pod): boolean {
-  return metadata.deletionTimestamp === undefined && (status?.conditions ?? []).some((it) => it.type === 'Ready' && it.status === 'True');
+  return (
+    metadata.deletionTimestamp === undefined &&
+    (status?.conditions ?? []).some((it) => it.type === 'Ready' && it.status === 'True')
+  );
 }
 
 export function restartsOf(pod: Pod, container: string): number {
@@ -57,8 +60,16 @@ export function pidOf(pod: Pod, container: string): number {
 }
 
 /** Every line that the container wrote, in all its lives: as the kubelet keeps them on the node, so that it needs no API server. */
-export function linesOf({ metadata: { namespace, name, uid } }: Pod, container: string): readonly string[] {
-  const folder = join(dirname(process.env.KUBECONFIG ?? ''), 'podlogs', `${namespace}_${name}_${uid}`, container);
+export function linesOf(
+  { metadata: { namespace, name, uid } }: Pod,
+  container: string,
+): readonly string[] {
+  const folder = join(
+    dirname(process.env.KUBECONFIG ?? ''),
+    'podlogs',
+    `${namespace}_${name}_${uid}`,
+    container,
+  );
   if (!existsSync(folder)) return [];
   return readdirSync(folder)
     .filter((file) => file.endsWith('.log'))
@@ -69,7 +80,9 @@ export function linesOf({ metadata: { namespace, name, uid } }: Pod, container: 
 }
 
 function statusOf({ status }: Pod, container: string): ContainerStatus | undefined {
-  return [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])].find(({ name }) => name === container);
+  return [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])].find(
+    ({ name }) => name === container,
+  );
 }
 
 /** In ticks since the machine booted: field 22 of proc(5), counted behind the name's last bracket. */

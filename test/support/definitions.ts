@@ -1,10 +1,9 @@
 import { parseAllDocuments } from 'yaml';
 import { kubectl, onCluster } from './kubectl.ts';
 
-const FILES = ['reloadpolicies', 'reloadclasses', 'reloads', 'externalconfigs'].flatMap((plural) => [
-  '-f',
-  `${import.meta.dirname}/../../crds/fleetreload.dev_${plural}.yaml`,
-]);
+const FILES = ['reloadpolicies', 'reloadclasses', 'reloads', 'externalconfigs'].flatMap(
+  (plural) => ['-f', `${import.meta.dirname}/../../crds/fleetreload.dev_${plural}.yaml`],
+);
 
 /** The kinds of our API, for tests of it alone. The operator's release brings them itself. */
 export async function applyDefinitions(): Promise<void> {
@@ -14,7 +13,16 @@ export async function applyDefinitions(): Promise<void> {
 
 /** The admission policies of a release that manages one namespace, as YAML. The release and its own namespace have the same name. */
 export async function renderAdmissionPolicies(release: string, namespace: string): Promise<string> {
-  const rendered = await onCluster('helm', 'template', release, 'charts/fleet-reload', '-n', release, '--set', `namespaces={${namespace}}`);
+  const rendered = await onCluster(
+    'helm',
+    'template',
+    release,
+    'charts/fleet-reload',
+    '-n',
+    release,
+    '--set',
+    `namespaces={${namespace}}`,
+  );
   return parseAllDocuments(rendered)
     .map((document) => document.toJS() as { readonly kind: string } | null)
     .filter((object) => object?.kind.startsWith('ValidatingAdmissionPolicy'))

@@ -10,7 +10,9 @@ export async function typePage(page: string): Promise<void> {
   try {
     await walk(page);
   } catch (error) {
-    console.log(await kubectl(['get', 'reloadpolicies,reloads,pods,events', '-n', namespace, '-o', 'wide']));
+    console.log(
+      await kubectl(['get', 'reloadpolicies,reloads,pods,events', '-n', namespace, '-o', 'wide']),
+    );
     throw error;
   }
 }
@@ -25,6 +27,8 @@ function namespaceOf(page: string): string {
 /** Makes the images that the manifests beside the page name, and puts them into the cluster. */
 export async function importImagesOf(page: string): Promise<void> {
   const manifests = globSync(`${dirname(page)}/*.yaml`).map((file) => readFileSync(file, 'utf8'));
-  const images = manifests.flatMap((text) => [...text.matchAll(/image: localhost\/([\w-]+):/g)].map(([, name = '']) => name));
+  const images = manifests.flatMap((text) =>
+    [...text.matchAll(/image: localhost\/([\w-]+):/g)].map(([, name = '']) => name),
+  );
   for (const image of new Set(images)) await importImage(image);
 }

@@ -23,7 +23,10 @@ export type FaultProxy = {
   readonly close: () => Promise<void>;
 };
 
-export async function createFaultProxy(target: { readonly host: string; readonly port: number }): Promise<FaultProxy> {
+export async function createFaultProxy(target: {
+  readonly host: string;
+  readonly port: number;
+}): Promise<FaultProxy> {
   const pairs = new Set<Pair>();
   const stuck = new WeakSet<Socket>();
   let stalled = false;
@@ -68,8 +71,10 @@ export async function createFaultProxy(target: { readonly host: string; readonly
     stuck.delete(socket);
     socket.resume();
   };
-  const listen = (port: number) => new Promise<void>((resolve) => server.listen(port, '127.0.0.1', resolve));
-  const each = (act: (socket: Socket) => void) => [...pairs].forEach(({ client, upstream }) => [client, upstream].forEach(act));
+  const listen = (port: number) =>
+    new Promise<void>((resolve) => server.listen(port, '127.0.0.1', resolve));
+  const each = (act: (socket: Socket) => void) =>
+    [...pairs].forEach(({ client, upstream }) => [client, upstream].forEach(act));
 
   await listen(0);
   const { port } = server.address() as { port: number };

@@ -21,9 +21,15 @@ export type Fleet = {
   readonly status: (policy?: string) => ReloadPolicyStatus;
   /** Every status of `web` since the start, oldest first. */
   readonly statuses: () => readonly ReloadPolicyStatus[];
-  readonly until: (what: string, holds: (status: ReloadPolicyStatus) => boolean | Promise<boolean>) => Promise<ReloadPolicyStatus>;
+  readonly until: (
+    what: string,
+    holds: (status: ReloadPolicyStatus) => boolean | Promise<boolean>,
+  ) => Promise<ReloadPolicyStatus>;
   /** `kubectl apply` of the source with that content; its resourceVersion then. */
-  readonly edit: (content: string, annotations?: Readonly<Record<string, string>>) => Promise<string>;
+  readonly edit: (
+    content: string,
+    annotations?: Readonly<Record<string, string>>,
+  ) => Promise<string>;
   /** An edit, the end of its rollout, and the Reload that it left. */
   readonly rollOut: (content: string) => Promise<Reload>;
   /** The rollout that is under way, or the last one, has ended, and its Reload says how. */
@@ -77,16 +83,23 @@ export async function createFleet(
   if (!isThere) await makeAnew(namespace);
   const statuses: ReloadPolicyStatus[] = [];
   const at = `/apis/fleetreload.dev/v1alpha1/namespaces/${namespace}`;
-  const policies = await cluster.follow<ReloadPolicy>(`${at}/reloadpolicies`, ({ metadata, status }) => {
-    if (metadata.name === 'web' && status) statuses.push(status);
-  });
+  const policies = await cluster.follow<ReloadPolicy>(
+    `${at}/reloadpolicies`,
+    ({ metadata, status }) => {
+      if (metadata.name === 'web' && status) statuses.push(status);
+    },
+  );
   const all = await cluster.follow<Pod>(`/api/v1/namespaces/${namespace}/pods`, keepLogs);
 
-  const apply = (text: string, ...args: readonly string[]) => kubectl(['apply', '-n', namespace, '-f', '-', ...args], text);
+  const apply = (text: string, ...args: readonly string[]) =>
+    kubectl(['apply', '-n', namespace, '-f', '-', ...args], text);
   const pods = () =>
     all
       .list()
-      .filter(({ metadata }) => metadata.deletionTimestamp === undefined && metadata.labels?.['app'] === 'web')
+      .filter(
+        ({ metadata }) =>
+          metadata.deletionTimestamp === undefined && metadata.labels?.['app'] === 'web',
+      )
       .toSorted((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1));
   const status = (policy = 'web') => policies.get(`${namespace}/${policy}`)?.status ?? {};
   const fleet: Fleet = {
@@ -103,7 +116,9 @@ export async function createFleet(
     },
     edit: async (content, annotations = {}) => {
       const source = kind.source(content, annotations);
-      return (await apply(JSON.stringify(source), '-o', 'jsonpath={.metadata.resourceVersion}')).trim();
+      return (
+        await apply(JSON.stringify(source), '-o', 'jsonpath={.metadata.resourceVersion}')
+      ).trim();
     },
     rollOut: async (content) => {
       const next = (status().rollout ?? 0) + 1;
@@ -111,13 +126,21 @@ export async function createFleet(
       return await fleet.ended(next);
     },
     ended: async (rollout) => {
-      await fleet.until(`rollout ${rollout} has ended`, (it) => it.rollout === rollout && it.outcome !== undefined);
+      await fleet.until(
+        `rollout ${rollout} has ended`,
+        (it) => it.rollout === rollout && it.outcome !== undefined,
+      );
       // The Reload is the record: written after the status.
-      await until(`Reload web-${rollout} says so`, async () => (await fleet.reload(rollout))?.status?.outcome !== undefined);
+      await until(
+        `Reload web-${rollout} says so`,
+        async () => (await fleet.reload(rollout))?.status?.outcome !== undefined,
+      );
       return (await fleet.reload(rollout)) as Reload;
     },
     reload: (rollout) => cluster.kube.get<Reload>(`${at}/reloads/web-${rollout}`),
-    events: async () => (await cluster.kube.list<Event>(`/api/v1/namespaces/${namespace}/events`, { query: OURS })).items,
+    events: async () =>
+      (await cluster.kube.list<Event>(`/api/v1/namespaces/${namespace}/events`, { query: OURS }))
+        .items,
     pod: (name) => {
       const pod = pods().find(({ metadata }) => metadata.name === name);
       if (!pod) throw new Error(`there is no pod ${name}`);
@@ -125,25 +148,55 @@ export async function createFleet(
     },
     told: () =>
       Object.fromEntries(
-        pods().map((pod) => [pod.metadata.name, linesOf(pod, kind.container).filter((line) => kind.told.test(line)).length]),
+        pods().map((pod) => [
+          pod.metadata.name,
+          linesOf(pod, kind.container).filter((line) => kind.told.test(line)).length,
+        ]),
       ),
-    quiet: (before) => stays('nobody is told to reload', () => counts(since(before, fleet.told())).every((count) => count === 0), 1000),
+    quiet: (before) =>
+      stays(
+        'nobody is told to reload',
+        () => counts(since(before, fleet.told())).every((count) => count === 0),
+        1000,
+      ),
     serving: async () =>
       Object.fromEntries(
-        await Promise.all(pods().map(async ({ metadata, status: of }) => [metadata.name, await kind.serves(of?.podIP ?? '')] as const)),
+        await Promise.all(
+          pods().map(
+            async ({ metadata, status: of }) =>
+              [metadata.name, await kind.serves(of?.podIP ?? '')] as const,
+          ),
+        ),
       ),
     serves: (version) =>
-      until(`every pod serves ${version}`, async () => Object.values(await fleet.serving()).every((it) => it === version), 5_000),
+      until(
+        `every pod serves ${version}`,
+        async () => Object.values(await fleet.serving()).every((it) => it === version),
+        5_000,
+      ),
     applyPolicy: async () => void (await apply(kind.manifests.policy)),
     patch: async (spec) =>
-      void (await kubectl(['patch', 'reloadpolicy', 'web', '-n', namespace, '--type=merge', '-p', JSON.stringify({ spec })])),
-    scale: async (replicas) => void (await kubectl(['scale', '-n', namespace, 'deployment/web', `--replicas=${replicas}`])),
+      void (await kubectl([
+        'patch',
+        'reloadpolicy',
+        'web',
+        '-n',
+        namespace,
+        '--type=merge',
+        '-p',
+        JSON.stringify({ spec }),
+      ])),
+    scale: async (replicas) =>
+      void (await kubectl(['scale', '-n', namespace, 'deployment/web', `--replicas=${replicas}`])),
     whole: (replicas) =>
       until(
         `${replicas} pods of ${namespace} are Ready and connected`,
         () => {
           const connected = operator.connected(namespace);
-          return pods().length === replicas && pods().every((pod) => isReady(pod) && connected.has(pod.metadata.name));
+          return (
+            pods().length === replicas &&
+            pods().every((pod) => isReady(pod) && connected.has(pod.metadata.name))
+          );
         },
         120_000,
       ),
@@ -177,13 +230,18 @@ function namespaceOf(name: string): object {
 }
 
 /** The same for every pod: `each(told, 1)`. */
-export function each<T>(pods: Readonly<Record<string, unknown>>, value: T): Readonly<Record<string, T>> {
+export function each<T>(
+  pods: Readonly<Record<string, unknown>>,
+  value: T,
+): Readonly<Record<string, T>> {
   return Object.fromEntries(Object.keys(pods).map((name) => [name, value]));
 }
 
 /** How much was added to each count since `before`; a pod that is new had none. */
 export function since(before: Told, now: Told): Told {
-  return Object.fromEntries(Object.entries(now).map(([name, count]) => [name, count - (before[name] ?? 0)]));
+  return Object.fromEntries(
+    Object.entries(now).map(([name, count]) => [name, count - (before[name] ?? 0)]),
+  );
 }
 
 /** Counts without names, in order: `[0, 0, 1]`. */

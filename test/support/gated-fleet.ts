@@ -17,7 +17,10 @@ export function gated(fleet: Fleet, gates: object): Promise<void> {
 }
 
 /** An edit that the canary takes and that is then taken back: it is told twice, and the other pod never. */
-export async function comesBack(fleet: Fleet, content: string): Promise<{ readonly message: string; readonly canary: string }> {
+export async function comesBack(
+  fleet: Fleet,
+  content: string,
+): Promise<{ readonly message: string; readonly canary: string }> {
   const before = fleet.told();
   const reload = await fleet.rollOut(content);
   assert.equal(reload.status?.outcome, 'RolledBack');

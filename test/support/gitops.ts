@@ -7,15 +7,25 @@ import { ARGO_CD_FILE } from '../../hack/generate/charts.ts';
 export type Seen = { readonly argoCd: string; readonly kstatus: string; readonly message: string };
 
 type Thing = { readonly kind: string };
-type Question = { readonly object: Thing; readonly script?: string; readonly parameters?: Parameters; readonly isAction?: boolean };
+type Question = {
+  readonly object: Thing;
+  readonly script?: string;
+  readonly parameters?: Parameters;
+  readonly isAction?: boolean;
+};
 type Answer = { readonly value?: unknown; readonly patch?: object; readonly error?: string };
 export type Parameters = Readonly<Record<string, string>>;
 
 export async function seen(object: Thing): Promise<Seen> {
   const [health, kstatus] = await ask({ object, script: dataOf('health', object) }, { object });
-  if (health?.value === undefined || kstatus?.value === undefined) throw new Error(health?.error ?? kstatus?.error);
+  if (health?.value === undefined || kstatus?.value === undefined)
+    throw new Error(health?.error ?? kstatus?.error);
   const { status, message } = health.value as { readonly status: string; readonly message: string };
-  return { argoCd: status, message, kstatus: (kstatus.value as { readonly Status: string }).Status };
+  return {
+    argoCd: status,
+    message,
+    kstatus: (kstatus.value as { readonly Status: string }).Status,
+  };
 }
 
 /** The actions that its menu has enabled, in the order of their names. */
@@ -28,7 +38,11 @@ export async function enabled(object: Thing): Promise<readonly string[]> {
 }
 
 /** The merge patch that Argo CD sends to the API server for that action. Throws with what the action says. */
-export async function action(name: string, object: Thing, parameters: Parameters = {}): Promise<object> {
+export async function action(
+  name: string,
+  object: Thing,
+  parameters: Parameters = {},
+): Promise<object> {
   const script = actionsOf(object).definitions.find((it) => it.name === name)?.['action.lua'];
   if (script === undefined) throw new Error(`there is no action ${name}`);
   const [answer] = await ask({ object, script, parameters, isAction: true });
@@ -47,7 +61,9 @@ function actionsOf(object: Thing): Actions {
 
 /** As Argo CD finds it in its ConfigMap. */
 function dataOf(what: 'health' | 'actions', { kind }: Thing): string {
-  const { data } = parse(readFileSync(ARGO_CD_FILE, 'utf8')) as { readonly data: Readonly<Record<string, string>> };
+  const { data } = parse(readFileSync(ARGO_CD_FILE, 'utf8')) as {
+    readonly data: Readonly<Record<string, string>>;
+  };
   return data[`resource.customizations.${what}.fleetreload.dev_${kind}`] ?? '';
 }
 
@@ -55,7 +71,9 @@ async function ask(...questions: readonly Question[]): Promise<readonly Answer[]
   const program = `${import.meta.dirname}/../cluster/go-tool.sh`;
   const answers = await new Promise<string>((resolve, reject) => {
     const child = execFile(program, ['gitops'], (error, stdout, stderr) =>
-      error === null ? resolve(stdout) : reject(new Error(stderr || error.message, { cause: error })),
+      error === null
+        ? resolve(stdout)
+        : reject(new Error(stderr || error.message, { cause: error })),
     );
     child.stdin?.end(JSON.stringify(questions));
   });

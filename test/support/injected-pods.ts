@@ -16,14 +16,20 @@ export function injectedFleet(replicas: number): Kind {
 
 /** A pod that is only tried. */
 export async function isInjected(fleet: Fleet): Promise<boolean> {
-  const made = await fleet.cluster.kube.create<Pod>(`/api/v1/namespaces/${fleet.namespace}/pods`, JSON.parse(aPod('tried')), {
-    query: { dryRun: 'All' },
-  });
+  const made = await fleet.cluster.kube.create<Pod>(
+    `/api/v1/namespaces/${fleet.namespace}/pods`,
+    JSON.parse(aPod('tried')),
+    {
+      query: { dryRun: 'All' },
+    },
+  );
   return hasSidecar(made);
 }
 
 export function hasSidecar(pod: object): boolean {
-  const { spec } = pod as { readonly spec: { readonly initContainers?: readonly { readonly name: string }[] } };
+  const { spec } = pod as {
+    readonly spec: { readonly initContainers?: readonly { readonly name: string }[] };
+  };
   return (spec.initContainers ?? []).some(({ name }) => name === 'fleet-reload');
 }
 
@@ -33,7 +39,11 @@ export function messageOf(fleet: Fleet): string {
 
 /** One more nginx beside the Deployment's. */
 export function aPod(name: string, mount: object = {}): string {
-  const locked = { allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: { drop: ['ALL'] } };
+  const locked = {
+    allowPrivilegeEscalation: false,
+    readOnlyRootFilesystem: true,
+    capabilities: { drop: ['ALL'] },
+  };
   return JSON.stringify({
     apiVersion: 'v1',
     kind: 'Pod',
@@ -41,7 +51,13 @@ export function aPod(name: string, mount: object = {}): string {
     spec: {
       automountServiceAccountToken: false,
       terminationGracePeriodSeconds: 1,
-      securityContext: { runAsNonRoot: true, runAsUser: 101, runAsGroup: 101, fsGroup: 101, seccompProfile: { type: 'RuntimeDefault' } },
+      securityContext: {
+        runAsNonRoot: true,
+        runAsUser: 101,
+        runAsGroup: 101,
+        fsGroup: 101,
+        seccompProfile: { type: 'RuntimeDefault' },
+      },
       containers: [
         {
           name: 'nginx',

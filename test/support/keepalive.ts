@@ -1,11 +1,14 @@
 import { readFileSync } from 'node:fs';
 
 /** In how many seconds the kernel asks the other end of that connection whether it is there; null where it will not. Of IPv4, on Linux. */
-export function keepaliveIn(of: { readonly localPort: number } | { readonly remotePort: number }): number | null {
+export function keepaliveIn(
+  of: { readonly localPort: number } | { readonly remotePort: number },
+): number | null {
   for (const line of readFileSync('/proc/net/tcp', 'utf8').split('\n').slice(1)) {
     // As in proc_pid_net(5): two addresses in hex, the state, the queues, and `timer:jiffies`.
     const [, local, remote, state, , timer = ''] = line.trim().split(/\s+/);
-    const isIt = 'localPort' in of ? portOf(local) === of.localPort : portOf(remote) === of.remotePort;
+    const isIt =
+      'localPort' in of ? portOf(local) === of.localPort : portOf(remote) === of.remotePort;
     if (state !== ESTABLISHED || !isIt) continue;
     const [kind, jiffies = ''] = timer.split(':');
     return kind === KEEPALIVE ? Number.parseInt(jiffies, 16) / USER_HZ : null;

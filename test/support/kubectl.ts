@@ -7,7 +7,10 @@ export function isShared(): boolean {
 }
 
 export function assertOwnCluster(action: string): void {
-  assert.ok(!isShared(), `This story runs beside others, so it must not ${action}. Move it to test/disruptive.`);
+  assert.ok(
+    !isShared(),
+    `This story runs beside others, so it must not ${action}. Move it to test/disruptive.`,
+  );
 }
 
 /** What a user has: `kubectl ARGS`, with what it is to read on stdin. What it printed; throws with what it complained of. */
@@ -18,19 +21,28 @@ export function kubectl(args: readonly string[], input = ''): Promise<string> {
 /** The verbs of test/cluster/cluster, such as `kill apiserver`, on the cluster that CLUSTER names. */
 export function onCluster(...verb: readonly string[]): Promise<string> {
   if (verb[0] === 'kill' || verb[0] === 'freeze') assertOwnCluster(verb.join(' '));
-  return run(`${import.meta.dirname}/../cluster/cluster`, ['--name', process.env.CLUSTER ?? 'fleet', ...verb], '');
+  return run(
+    `${import.meta.dirname}/../cluster/cluster`,
+    ['--name', process.env.CLUSTER ?? 'fleet', ...verb],
+    '',
+  );
 }
 
 /** An image of test/cluster/images.sh, made and in that cluster. */
 export async function importImage(name: string): Promise<void> {
-  await run(`${import.meta.dirname}/../cluster/images.sh`, ['--name', process.env.CLUSTER ?? 'fleet', name], '');
+  await run(
+    `${import.meta.dirname}/../cluster/images.sh`,
+    ['--name', process.env.CLUSTER ?? 'fleet', name],
+    '',
+  );
 }
 
 function run(program: string, args: readonly string[], input: string): Promise<string> {
   return new Promise((resolve, reject) => {
     const child = execFile(program, args, { maxBuffer: 64 << 20 }, (error, stdout, stderr) => {
       if (error === null) resolve(stdout);
-      else reject(new Error(`${args.join(' ')}: ${stderr.trim() || error.message}`, { cause: error }));
+      else
+        reject(new Error(`${args.join(' ')}: ${stderr.trim() || error.message}`, { cause: error }));
     });
     // Who ends before it has read that is no matter of the story: how it ended says enough.
     child.stdin?.on('error', () => {});

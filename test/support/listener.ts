@@ -26,7 +26,9 @@ export async function createListener(answer = '{}'): Promise<Listener> {
   const heard: Heard[] = [];
   let isAnswering = true;
   const server = createServer(({ url: path = '', headers: sent, socket }, response) => {
-    const headers = Object.fromEntries(Object.entries(sent).map(([name, value]) => [name, String(value)]));
+    const headers = Object.fromEntries(
+      Object.entries(sent).map(([name, value]) => [name, String(value)]),
+    );
     // Who breaks off in the middle has said nothing.
     void text(response.req).then(
       (body) => {

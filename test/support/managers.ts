@@ -12,20 +12,29 @@ export type Managed = {
     readonly managedFields?: readonly Manager[];
   };
 };
-export type Manager = { readonly manager: string; readonly subresource?: string; readonly fieldsV1?: object };
+export type Manager = {
+  readonly manager: string;
+  readonly subresource?: string;
+  readonly fieldsV1?: object;
+};
 
 const folder = () => join(dirname(process.env.KUBECONFIG ?? ''), 'managers');
 
 /** Before a namespace goes, and its objects with it. */
 export function keepManagers(namespace: string, objects: readonly Managed[]): void {
   mkdirSync(folder(), { recursive: true });
-  writeFileSync(join(folder(), `${namespace}-${Date.now()}.json`), JSON.stringify(objects.map(managersOf)));
+  writeFileSync(
+    join(folder(), `${namespace}-${Date.now()}.json`),
+    JSON.stringify(objects.map(managersOf)),
+  );
 }
 
 /** Of every namespace that was kept in this run. */
 export function managedBefore(): readonly Managed[] {
   if (!existsSync(folder())) return [];
-  return readdirSync(folder()).flatMap((file) => JSON.parse(readFileSync(join(folder(), file), 'utf8')) as readonly Managed[]);
+  return readdirSync(folder()).flatMap(
+    (file) => JSON.parse(readFileSync(join(folder(), file), 'utf8')) as readonly Managed[],
+  );
 }
 
 /** Of the Namespace, and of all that is in it, nothing but who wrote which fields. */
@@ -35,15 +44,34 @@ export async function managedIn(namespace: string): Promise<readonly Managed[]> 
 
 /** The Namespace, and all that is in it. */
 export async function objectsIn(namespace: string): Promise<readonly Managed[]> {
-  const kinds = (await kubectl(['api-resources', '--verbs=list', '--namespaced=true', '-o', 'name'])).trim().split('\n');
+  const kinds = (
+    await kubectl(['api-resources', '--verbs=list', '--namespaced=true', '-o', 'name'])
+  )
+    .trim()
+    .split('\n');
   const asked = [
     ['get', kinds.join(), '-n', namespace],
     ['get', 'namespaces', `--field-selector=metadata.name=${namespace}`],
   ];
-  const found = await Promise.all(asked.map((args) => kubectl([...args, '--show-managed-fields', '-o', 'json'])));
-  return found.flatMap((text) => (JSON.parse(text) as { readonly items: readonly Managed[] }).items);
+  const found = await Promise.all(
+    asked.map((args) => kubectl([...args, '--show-managed-fields', '-o', 'json'])),
+  );
+  return found.flatMap(
+    (text) => (JSON.parse(text) as { readonly items: readonly Managed[] }).items,
+  );
 }
 
-function managersOf({ kind, metadata: { name, namespace, labels, managedFields } }: Managed): Managed {
-  return { kind, metadata: { name, ...(namespace && { namespace }), ...(labels && { labels }), ...(managedFields && { managedFields }) } };
+function managersOf({
+  kind,
+  metadata: { name, namespace, labels, managedFields },
+}: Managed): Managed {
+  return {
+    kind,
+    metadata: {
+      name,
+      ...(namespace && { namespace }),
+      ...(labels && { labels }),
+      ...(managedFields && { managedFields }),
+    },
+  };
 }

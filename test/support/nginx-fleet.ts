@@ -6,11 +6,17 @@ import type { Kind } from './fleet.ts';
 /** The fleet of examples/nginx itself, with fewer pods and shorter bakes: so the example is what is tested. */
 export function nginxFleet({ replicas, ...spec }: { readonly replicas: number } & Spec): Kind {
   const policy = parse(read('3-policy.yaml')) as Manifest;
-  const [deployment] = parseAllDocuments(read('4-web.yaml')).map((document) => document.toJS() as Manifest);
+  const [deployment] = parseAllDocuments(read('4-web.yaml')).map(
+    (document) => document.toJS() as Manifest,
+  );
   return {
     replicas,
     manifests: {
-      policy: stringify({ ...policy, metadata: { name: policy.metadata.name }, spec: { ...policy.spec, ...spec } }),
+      policy: stringify({
+        ...policy,
+        metadata: { name: policy.metadata.name },
+        spec: { ...policy.spec, ...spec },
+      }),
       pods: stringify({
         ...deployment,
         metadata: { name: deployment?.metadata.name },
@@ -34,7 +40,10 @@ type Spec = {
   readonly waves: readonly { readonly upTo: number | string; readonly bake: string }[];
   readonly maxUnavailable: string | number;
 };
-type Manifest = { readonly metadata: { readonly name: string }; readonly spec: Readonly<Record<string, unknown>> };
+type Manifest = {
+  readonly metadata: { readonly name: string };
+  readonly spec: Readonly<Record<string, unknown>>;
+};
 
 /** A config whose pages say the version. */
 export function page(version: string, more = ''): string {
@@ -51,7 +60,11 @@ export function slowPoison(version: string): string {
   const limit = 'limit_req_zone $binary_remote_addr zone=health:32k rate=6r/m;\n';
   return (
     limit +
-    pageWith(version, 'limit_req zone=health burst=1 nodelay; try_files /none @ready;', 'location @ready { return 200 "ready\\n"; }')
+    pageWith(
+      version,
+      'limit_req zone=health burst=1 nodelay; try_files /none @ready;',
+      'location @ready { return 200 "ready\\n"; }',
+    )
   );
 }
 

@@ -30,31 +30,55 @@ export const SHORT_BAKE = {
 
 /** Each different start of the canary's bake, in all statuses so far. */
 export function canaryBakeStarts(fleet: Fleet): readonly string[] {
-  return [...new Set(fleet.statuses().flatMap(({ wave, bakeStartedAt }) => (wave === 1 && bakeStartedAt ? [bakeStartedAt] : [])))];
+  return [
+    ...new Set(
+      fleet
+        .statuses()
+        .flatMap(({ wave, bakeStartedAt }) => (wave === 1 && bakeStartedAt ? [bakeStartedAt] : [])),
+    ),
+  ];
 }
 
 /** An edit, and the name of the one pod that runs it. */
-export async function canaryBakes(fleet: Fleet, { old, rollout }: Start, version: string): Promise<string> {
+export async function canaryBakes(
+  fleet: Fleet,
+  { old, rollout }: Start,
+  version: string,
+): Promise<string> {
   await fleet.edit(appConfig(version));
-  await fleet.until('the canary bakes', (it) => it.rollout === rollout && it.wave === 1 && it.bakeStartedAt !== undefined);
+  await fleet.until(
+    'the canary bakes',
+    (it) => it.rollout === rollout && it.wave === 1 && it.bakeStartedAt !== undefined,
+  );
   return canaryOf(fleet, old);
 }
 
 /** An edit, and the name of the one pod whose app was told of it. */
-export async function canaryIsTold(fleet: Fleet, { old }: Start, version: string, more: object = {}): Promise<string> {
+export async function canaryIsTold(
+  fleet: Fleet,
+  { old }: Start,
+  version: string,
+  more: object = {},
+): Promise<string> {
   await fleet.edit(appConfig(version, more));
   await until('the canary is told', () => counts(since(old, fleet.told())).at(-1) === 1);
   return canaryOf(fleet, old);
 }
 
 function canaryOf(fleet: Fleet, old: Told): string {
-  const [canary, ...more] = Object.entries(since(old, fleet.told())).flatMap(([name, count]) => (count > 0 ? [name] : []));
+  const [canary, ...more] = Object.entries(since(old, fleet.told())).flatMap(([name, count]) =>
+    count > 0 ? [name] : [],
+  );
   assert.ok(canary !== undefined && more.length === 0, 'there is one canary');
   return canary;
 }
 
 /** And every app was told exactly once. */
-export async function succeeds(fleet: Fleet, { old, rollout }: Start, version: string): Promise<void> {
+export async function succeeds(
+  fleet: Fleet,
+  { old, rollout }: Start,
+  version: string,
+): Promise<void> {
   const reload = await fleet.ended(rollout);
   assert.equal(reload.status?.outcome, 'Succeeded', reload.status?.message);
   await fleet.serves(version);
@@ -65,11 +89,17 @@ export async function succeeds(fleet: Fleet, { old, rollout }: Start, version: s
 
 /** How often the apps of the others were told since. */
 export function toldBeside(pod: string, fleet: Fleet, { old }: Start): readonly number[] {
-  return Object.entries(since(old, fleet.told())).flatMap(([name, count]) => (name === pod ? [] : [count]));
+  return Object.entries(since(old, fleet.told())).flatMap(([name, count]) =>
+    name === pod ? [] : [count],
+  );
 }
 
 /** The sidecars of these pods are there, hold their connections, and do nothing. */
-export async function whileSilent(fleet: Fleet, names: readonly string[], act: () => Promise<void>): Promise<void> {
+export async function whileSilent(
+  fleet: Fleet,
+  names: readonly string[],
+  act: () => Promise<void>,
+): Promise<void> {
   const pids = names.map((name) => pidOf(fleet.pod(name), 'fleet-reload'));
   for (const pid of pids) process.kill(pid, 'SIGSTOP');
   try {
@@ -79,7 +109,8 @@ export async function whileSilent(fleet: Fleet, names: readonly string[], act: (
   }
 }
 
-const REFUSED = /GET 127\.0\.0\.1:8080\/version answered "v\d" for 6s, not "v\d"; back on [0-9a-f]{16}; (kubectl logs|its log says:) \S/;
+const REFUSED =
+  /GET 127\.0\.0\.1:8080\/version answered "v\d" for 6s, not "v\d"; back on [0-9a-f]{16}; (kubectl logs|its log says:) \S/;
 
 /** The canary of apps that watch their files kept its old config. It sees one swap for the candidate, and one for the way back. */
 export async function goesBack(fleet: Fleet, start: Start, canary: string): Promise<void> {
@@ -95,5 +126,8 @@ export async function goesBack(fleet: Fleet, start: Start, canary: string): Prom
 export async function killSidecar(fleet: Fleet, name: string): Promise<void> {
   const restarts = restartsOf(fleet.pod(name), 'fleet-reload');
   process.kill(pidOf(fleet.pod(name), 'fleet-reload'), 'SIGKILL');
-  await until('its sidecar is started again', () => restartsOf(fleet.pod(name), 'fleet-reload') > restarts);
+  await until(
+    'its sidecar is started again',
+    () => restartsOf(fleet.pod(name), 'fleet-reload') > restarts,
+  );
 }

@@ -33,14 +33,21 @@ export const SYSTEM = 'fleet-reload-system';
 export const CHART = `${import.meta.dirname}/../../charts/fleet-reload`;
 const QUICK = ['lease.duration=4s', 'lease.renewDeadline=3s', 'lease.retryPeriod=500ms'];
 /** The chart's own Lease, for what is measured. */
-export const USUAL_LEASE = ['lease.duration=15s', 'lease.renewDeadline=10s', 'lease.retryPeriod=2s'];
+export const USUAL_LEASE = [
+  'lease.duration=15s',
+  'lease.renewDeadline=10s',
+  'lease.retryPeriod=2s',
+];
 const LEADER = 'fleetreload.dev/leader';
 
 /** What `describeInstall` gave after the last install of this process. */
 let lastInstall = '';
 
 /** Installs our release with these values, whatever a story did to it before. An operator that stories share is only followed. */
-export async function installOperator(cluster: Cluster, values: readonly string[] = []): Promise<Operator> {
+export async function installOperator(
+  cluster: Cluster,
+  values: readonly string[] = [],
+): Promise<Operator> {
   const isOwn = !isShared() || values.length > 0;
   if (isOwn && lastInstall !== (await describeInstall(values))) {
     await applyOperator(values);
@@ -62,7 +69,11 @@ export async function followOperator({ follow }: Cluster): Promise<Operator> {
   const podsOf = (program: string) =>
     all
       .list()
-      .filter(({ metadata }) => metadata.deletionTimestamp === undefined && metadata.labels?.['app.kubernetes.io/name'] === program);
+      .filter(
+        ({ metadata }) =>
+          metadata.deletionTimestamp === undefined &&
+          metadata.labels?.['app.kubernetes.io/name'] === program,
+      );
   const pods = () => podsOf('fleet-reload');
   const identity = () => leases.get(`${SYSTEM}/fleet-reload`)?.spec?.holderIdentity ?? '';
   const holder = () => pods().find(({ metadata }) => identity().startsWith(`${metadata.name}_`));
@@ -72,7 +83,9 @@ export async function followOperator({ follow }: Cluster): Promise<Operator> {
     return pod;
   };
   const isSettled = () => {
-    return pods().length === 2 && pods().every(isReady) && holder()?.metadata.labels?.[LEADER] === 'true';
+    return (
+      pods().length === 2 && pods().every(isReady) && holder()?.metadata.labels?.[LEADER] === 'true'
+    );
   };
   const operator: Operator = {
     leader,
@@ -80,12 +93,25 @@ export async function followOperator({ follow }: Cluster): Promise<Operator> {
     pods,
     webhooks: () => podsOf('fleet-reload-webhook'),
     settle: async () => {
-      const crashed = [...pods(), ...operator.webhooks()].filter((pod) => pod.status?.containerStatuses?.some((it) => it.restartCount > 0));
-      if (isShared()) assert.ok(crashed.length === 0, `No story kills the shared operator, but it restarted.\n${describePods(crashed)}`);
+      const crashed = [...pods(), ...operator.webhooks()].filter((pod) =>
+        pod.status?.containerStatuses?.some((it) => it.restartCount > 0),
+      );
+      if (isShared())
+        assert.ok(
+          crashed.length === 0,
+          `No story kills the shared operator, but it restarted.\n${describePods(crashed)}`,
+        );
       // The kubelet starts a container again at once, but makes it wait the second time; a new pod starts at once.
       const restarted = pods().filter((pod) => restartsOf(pod, 'operator') > 1);
       if (restarted.length > 0)
-        await kubectl(['delete', 'pod', '-n', SYSTEM, '--wait=false', ...restarted.map(({ metadata }) => metadata.name)]);
+        await kubectl([
+          'delete',
+          'pod',
+          '-n',
+          SYSTEM,
+          '--wait=false',
+          ...restarted.map(({ metadata }) => metadata.name),
+        ]);
       await until('two replicas are Ready, and one leads', isSettled, 90_000);
     },
     killLeader: () => {
@@ -93,26 +119,48 @@ export async function followOperator({ follow }: Cluster): Promise<Operator> {
       process.kill(pidOf(leader(), 'operator'), 'SIGKILL');
     },
     otherLeads: (before) =>
-      until(`another process than ${before} leads`, () => identity() !== before && holder()?.metadata.labels?.[LEADER] === 'true', 60_000),
+      until(
+        `another process than ${before} leads`,
+        () => identity() !== before && holder()?.metadata.labels?.[LEADER] === 'true',
+        60_000,
+      ),
     connected: (namespace) => {
       const pod = holder();
       return pod ? connectedIn(linesOf(pod, 'operator'), namespace) : new Set();
     },
-    metrics: async () => await (await fetch(`http://${leader().status?.podIP}:9090/metrics`)).text(),
+    metrics: async () =>
+      await (await fetch(`http://${leader().status?.podIP}:9090/metrics`)).text(),
   };
   await operator.settle();
   return operator;
 }
 
 /** Installs or upgrades our release, and waits until it is ready. What a story took away or changed is put back. `more`: values that are lists or objects. */
-export async function applyOperator(values: readonly string[] = [], more: Readonly<Record<string, unknown>> = {}): Promise<void> {
+export async function applyOperator(
+  values: readonly string[] = [],
+  more: Readonly<Record<string, unknown>> = {},
+): Promise<void> {
   await makeSystem();
   // The definitions of our kinds may be there by kubectl, of a test of the API alone; and what a story wrote is written over.
   const there = ['--take-ownership', '--force-conflicts'];
   const set = [...QUICK, ...values].flatMap((value) => ['--set', value]);
-  const json = Object.entries(more).flatMap(([name, value]) => ['--set-json', `${name}=${JSON.stringify(value)}`]);
-  await helm('upgrade', CHART, '--install', '--wait', '--timeout=2m', ...there, ...set, ...json).catch(async (error: unknown) => {
-    const { items } = JSON.parse(await kubectl(['get', 'pods', '-n', SYSTEM, '-o', 'json'])) as { readonly items: readonly Pod[] };
+  const json = Object.entries(more).flatMap(([name, value]) => [
+    '--set-json',
+    `${name}=${JSON.stringify(value)}`,
+  ]);
+  await helm(
+    'upgrade',
+    CHART,
+    '--install',
+    '--wait',
+    '--timeout=2m',
+    ...there,
+    ...set,
+    ...json,
+  ).catch(async (error: unknown) => {
+    const { items } = JSON.parse(await kubectl(['get', 'pods', '-n', SYSTEM, '-o', 'json'])) as {
+      readonly items: readonly Pod[];
+    };
     throw new Error(`${String(error)}\n${describePods(items)}`);
   });
 }
@@ -130,7 +178,10 @@ function describePods(pods: readonly Pod[]): string {
 /** The namespace of our release, where it is not there yet. */
 export async function makeSystem(): Promise<void> {
   const labels = { 'pod-security.kubernetes.io/enforce': 'restricted' };
-  await kubectl(['apply', '-f', '-'], JSON.stringify({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: SYSTEM, labels } }));
+  await kubectl(
+    ['apply', '-f', '-'],
+    JSON.stringify({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: SYSTEM, labels } }),
+  );
 }
 
 /** `helm VERB fleet-reload ARGS`. */
@@ -143,7 +194,11 @@ function connectedIn(log: readonly string[], namespace: string): ReadonlySet<str
   const pods = new Set<string>();
   for (const line of log) {
     if (!line.includes('"pod connected"') && !line.includes('"pod away"')) continue;
-    const said = JSON.parse(line) as { readonly namespace: string; readonly pod: string; readonly msg: string };
+    const said = JSON.parse(line) as {
+      readonly namespace: string;
+      readonly pod: string;
+      readonly msg: string;
+    };
     if (said.namespace !== namespace) continue;
     if (said.msg === 'pod connected') pods.add(said.pod);
     else pods.delete(said.pod);

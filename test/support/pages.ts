@@ -2,20 +2,29 @@ import { globSync, readFileSync } from 'node:fs';
 
 /** Every page that we write, by its path: README.md, those of docs/, and those beside the code. */
 export function pages(): readonly string[] {
-  return globSync('**/*.md', { exclude: (name) => /(^|\/)(node_modules|dist|\.git)$/.test(name) }).toSorted();
+  return globSync('**/*.md', {
+    exclude: (name) => /(^|\/)(node_modules|dist|\.git)$/.test(name),
+  }).toSorted();
 }
 
 /** A block of code of a page, such as one of `yaml`. */
-export type Block = { readonly page: string; readonly line: number; readonly language: string; readonly text: string };
+export type Block = {
+  readonly page: string;
+  readonly line: number;
+  readonly language: string;
+  readonly text: string;
+};
 
 export function blocksOf(page: string): readonly Block[] {
   const markdown = readFileSync(page, 'utf8');
-  return [...markdown.matchAll(/^```(\w*)\n([\s\S]*?)^```$/gm)].map(({ index, 1: language = '', 2: text = '' }) => ({
-    page,
-    line: markdown.slice(0, index).split('\n').length,
-    language,
-    text,
-  }));
+  return [...markdown.matchAll(/^```(\w*)\n([\s\S]*?)^```$/gm)].map(
+    ({ index, 1: language = '', 2: text = '' }) => ({
+      page,
+      line: markdown.slice(0, index).split('\n').length,
+      language,
+      text,
+    }),
+  );
 }
 
 /** Manifests of our kinds: blocks of YAML, and what commands are given to read between `<<'YAML'` and `YAML`. */
@@ -27,7 +36,10 @@ export function examples(): readonly Block[] {
 }
 
 function heredocsIn(block: Block): readonly Block[] {
-  return [...block.text.matchAll(/<<'(\w+)'\n([\s\S]*?)^\1$/gm)].map(({ 2: text = '' }) => ({ ...block, text }));
+  return [...block.text.matchAll(/<<'(\w+)'\n([\s\S]*?)^\1$/gm)].map(({ 2: text = '' }) => ({
+    ...block,
+    text,
+  }));
 }
 
 /** The words of a page: what is in its blocks and in backticks is left out. */

@@ -3,7 +3,13 @@ import type { Kind } from './fleet.ts';
 
 /** What somebody has before they know of us, and the one label that they add: the same fleet without our sidecar and its volumes. */
 export function plainFleet(kind: Kind): Kind {
-  return { ...kind, manifests: { ...kind.manifests, pods: stringify(plain(parse(kind.manifests.pods) as Deployment)) } };
+  return {
+    ...kind,
+    manifests: {
+      ...kind.manifests,
+      pods: stringify(plain(parse(kind.manifests.pods) as Deployment)),
+    },
+  };
 }
 
 export const INJECT = { 'fleetreload.dev/inject': 'true' };
@@ -14,14 +20,22 @@ type PodSpec = {
   readonly initContainers: readonly unknown[];
   readonly shareProcessNamespace?: boolean;
   readonly volumes: readonly { readonly name: string }[];
-  readonly containers: readonly { readonly volumeMounts: readonly { readonly name: string; readonly subPath?: string }[] }[];
+  readonly containers: readonly {
+    readonly volumeMounts: readonly { readonly name: string; readonly subPath?: string }[];
+  }[];
 };
 
 const OURS = /^fleet-|-stable$/;
 
 function plain(deployment: Deployment): Deployment {
   const { metadata, spec } = deployment.spec.template;
-  const { initContainers: _sidecar, shareProcessNamespace: _shared, volumes, containers, ...rest } = spec;
+  const {
+    initContainers: _sidecar,
+    shareProcessNamespace: _shared,
+    volumes,
+    containers,
+    ...rest
+  } = spec;
   const template = {
     metadata: { ...metadata, labels: { ...metadata.labels, ...INJECT } },
     spec: {
@@ -33,7 +47,11 @@ function plain(deployment: Deployment): Deployment {
       })),
       volumes: volumes
         .filter(({ name }) => !OURS.test(name))
-        .map((volume) => (volume.name === 'web-config' ? { name: volume.name, configMap: { name: 'web-config' } } : volume)),
+        .map((volume) =>
+          volume.name === 'web-config'
+            ? { name: volume.name, configMap: { name: 'web-config' } }
+            : volume,
+        ),
     },
   };
   return { ...deployment, spec: { ...deployment.spec, template: template as unknown as Template } };

@@ -5,7 +5,11 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { bundle } from '../../hack/images/programs.ts';
 
-export type Ended = { readonly status: number | null; readonly stdout: string; readonly stderr: string };
+export type Ended = {
+  readonly status: number | null;
+  readonly stdout: string;
+  readonly stderr: string;
+};
 
 type How = {
   /** Sees what it printed so far; true interrupts it as Ctrl-C does. */
@@ -41,7 +45,11 @@ export async function plugin(
   const env = { ...process.env, ...(kubeconfig !== undefined && { KUBECONFIG: kubeconfig }) };
   const file = await program();
   const timed = { timeout: maxMs, killSignal: 'SIGKILL' } as const;
-  const child = spawn(process.execPath, [file, ...args], { ...timed, stdio: ['pipe', 'pipe', 'pipe'], env });
+  const child = spawn(process.execPath, [file, ...args], {
+    ...timed,
+    stdio: ['pipe', 'pipe', 'pipe'],
+    env,
+  });
   // Who ends before it has read that is no matter of the story: how it ended says enough.
   child.stdin.on('error', () => {}).end(input);
   const kill = () => child.kill('SIGKILL');

@@ -6,24 +6,45 @@ import { findCredentials, createTransport } from '../../lib/kube/transport.ts';
  * Creates a pod that never runs. One key in its volume has the byte 0xff. The API server cleans the key in `spec`, and repeats the raw byte in `managedFields`.
  * Returns the answer of the API server. `as`: a user to impersonate.
  */
-export async function createPodWithRawByte(namespace: string, name: string, as?: string): Promise<Buffer> {
-  const csi = field(28, field(1, 'example.com'), field(4, field(1, Buffer.from([0x61, 0xff])), field(2, 'a')));
+export async function createPodWithRawByte(
+  namespace: string,
+  name: string,
+  as?: string,
+): Promise<Buffer> {
+  const csi = field(
+    28,
+    field(1, 'example.com'),
+    field(4, field(1, Buffer.from([0x61, 0xff])), field(2, 'a')),
+  );
   const volume = field(1, field(1, 'raw'), field(2, csi));
   const dropAll = field(1, field(2, 'ALL'));
   const noEscalation = Buffer.from([7 << 3, 0]);
   const asNonRoot = Buffer.from([5 << 3, 1]);
-  const restricted = field(15, dropAll, asNonRoot, noEscalation, field(11, field(1, 'RuntimeDefault')));
+  const restricted = field(
+    15,
+    dropAll,
+    asNonRoot,
+    noEscalation,
+    field(11, field(1, 'RuntimeDefault')),
+  );
   const container = field(2, field(1, 'app'), field(2, 'none'), restricted);
   const schedulerName = field(19, 'nobody');
   const pod = [field(1, field(1, name)), field(2, volume, container, schedulerName)];
-  const body = Buffer.concat([Buffer.from('k8s\0'), field(1, field(1, 'v1'), field(2, 'Pod')), field(2, ...pod)]);
+  const body = Buffer.concat([
+    Buffer.from('k8s\0'),
+    field(1, field(1, 'v1'), field(2, 'Pod')),
+    field(2, ...pod),
+  ]);
 
   const transport = createTransport(await findCredentials(undefined, process.env), 'test');
   try {
     const answer = await transport.send({
       method: 'POST',
       path: `/api/v1/namespaces/${namespace}/pods`,
-      headers: { 'content-type': 'application/vnd.kubernetes.protobuf', ...(as !== undefined && { 'impersonate-user': as }) },
+      headers: {
+        'content-type': 'application/vnd.kubernetes.protobuf',
+        ...(as !== undefined && { 'impersonate-user': as }),
+      },
       body,
       over: 'call',
       signal: AbortSignal.timeout(30_000),

@@ -46,7 +46,9 @@ function filesIn(path: string): string[] {
       return readdirSync(path)
         .filter((name) => !name.startsWith('..'))
         .flatMap((name) => filesIn(`${path}/${name}`));
-    return [`${path} ${(stat.mode & 0o7777).toString(8)}${isGrouped ? `:${stat.gid}` : ''} ${readFileSync(path, 'utf8')}`];
+    return [
+      `${path} ${(stat.mode & 0o7777).toString(8)}${isGrouped ? `:${stat.gid}` : ''} ${readFileSync(path, 'utf8')}`,
+    ];
   } catch (error) {
     // A swap may come between two looks; the next one is whole.
     return [`${path} ${(error as Error).message}`];

@@ -64,11 +64,21 @@ export const ORDERS = {
 export const all = (count: number, said: string) => Array.from({ length: count }, () => said);
 
 const CHART = `${import.meta.dirname}/release-chart`;
-const HANDLES = { restart: { restart: { timeout: '30s' } }, hot: { http: { port: 8080, path: '/-/reload' }, timeout: '5s' } };
+const HANDLES = {
+  restart: { restart: { timeout: '30s' } },
+  hot: { http: { port: 8080, path: '/-/reload' }, timeout: '5s' },
+};
 
-export async function createReleasedFleet(way: Way, namespace: string, { values = {}, policy = {}, spec = {} }: Shape, cluster: Cluster) {
+export async function createReleasedFleet(
+  way: Way,
+  namespace: string,
+  { values = {}, policy = {}, spec = {} }: Shape,
+  cluster: Cluster,
+) {
   await makeAnew(namespace);
-  const policies = await cluster.follow<ReloadPolicy>(`/apis/fleetreload.dev/v1alpha1/namespaces/${namespace}/reloadpolicies`);
+  const policies = await cluster.follow<ReloadPolicy>(
+    `/apis/fleetreload.dev/v1alpha1/namespaces/${namespace}/reloadpolicies`,
+  );
   const uids = new Set<string>();
   let fewestReady = Number.NEGATIVE_INFINITY;
   const followed = await cluster.follow<Pod>(`/api/v1/namespaces/${namespace}/pods`, (pod) => {
@@ -77,14 +87,20 @@ export async function createReleasedFleet(way: Way, namespace: string, { values 
     if (fewestReady > 0) fewestReady = Math.min(fewestReady, pods().filter(isReady).length);
   });
   const status = () => policies.get(`${namespace}/web`)?.status ?? {};
-  const pods = (): readonly Pod[] => followed.list().filter(({ metadata }) => metadata.deletionTimestamp === undefined);
+  const pods = (): readonly Pod[] =>
+    followed.list().filter(({ metadata }) => metadata.deletionTimestamp === undefined);
   const run = (...args: readonly string[]) => kubectl([...args, '-n', namespace]);
   const helm = (...args: readonly string[]) => onCluster('helm', ...args, '-n', namespace);
   const set = (given: Values) =>
-    Object.entries(given).flatMap(([key, value]) => [typeof value === 'string' ? '--set-string' : '--set', `${key}=${value}`]);
+    Object.entries(given).flatMap(([key, value]) => [
+      typeof value === 'string' ? '--set-string' : '--set',
+      `${key}=${value}`,
+    ]);
   const untilIt = async (what: string, holds: () => boolean | Promise<boolean>) => {
     await until(what, holds, 180_000).catch(async (error: unknown) => {
-      throw new Error(`${String(error)}: ${JSON.stringify([await fleet.says(), status()], null, 1)}`);
+      throw new Error(
+        `${String(error)}: ${JSON.stringify([await fleet.says(), status()], null, 1)}`,
+      );
     });
   };
   const fleet: ReleasedFleet = {
@@ -93,11 +109,26 @@ export async function createReleasedFleet(way: Way, namespace: string, { values 
     pods,
     says: async () =>
       (
-        await Promise.all(pods().map((pod) => (isReady(pod) ? ask(`http://${pod.status?.podIP}:8080/`) : Promise.resolve('not Ready'))))
+        await Promise.all(
+          pods().map((pod) =>
+            isReady(pod) ? ask(`http://${pod.status?.podIP}:8080/`) : Promise.resolve('not Ready'),
+          ),
+        )
       ).toSorted(),
-    comesTo: (...said) => untilIt(`the pods say ${said.join(', ')}`, async () => (await fleet.says()).join() === said.toSorted().join()),
+    comesTo: (...said) =>
+      untilIt(
+        `the pods say ${said.join(', ')}`,
+        async () => (await fleet.says()).join() === said.toSorted().join(),
+      ),
     upgrade: async (given, { wait = true } = {}) =>
-      void (await helm('upgrade', 'web', CHART, '--reuse-values', ...set(given), ...(wait ? ['--wait', '--timeout=3m'] : []))),
+      void (await helm(
+        'upgrade',
+        'web',
+        CHART,
+        '--reuse-values',
+        ...set(given),
+        ...(wait ? ['--wait', '--timeout=3m'] : []),
+      )),
     helm,
     kubectl: run,
     until: (what, holds) => untilIt(what, () => holds(status())),
@@ -106,13 +137,25 @@ export async function createReleasedFleet(way: Way, namespace: string, { values 
     fewestReady: () => fewestReady,
     scale: (replicas) => run('scale', 'deployment/web', `--replicas=${replicas}`),
     awaitsApproval: () =>
-      fleet.until('a wave waits for approval', ({ reasons = [] }) => reasons.some((it) => it.reason === 'AwaitingApproval')),
+      fleet.until('a wave waits for approval', ({ reasons = [] }) =>
+        reasons.some((it) => it.reason === 'AwaitingApproval'),
+      ),
     approve: async () => {
       await fleet.awaitsApproval();
-      await run('patch', 'reload', `web-${status().rollout}`, '--type=merge', '-p', '{"spec":{"approve":{"wave":2}}}');
+      await run(
+        'patch',
+        'reload',
+        `web-${status().rollout}`,
+        '--type=merge',
+        '-p',
+        '{"spec":{"approve":{"wave":2}}}',
+      );
     },
     isRefused: async (...said) => {
-      await fleet.until('the rollout went back', ({ phase, outcome }) => phase === 'Degraded' && outcome === 'RolledBack');
+      await fleet.until(
+        'the rollout went back',
+        ({ phase, outcome }) => phase === 'Degraded' && outcome === 'RolledBack',
+      );
       await fleet.comesTo(...said);
     },
   };
@@ -145,7 +188,10 @@ export async function createReleasedFleet(way: Way, namespace: string, { values 
     '--wait',
     '--timeout=3m',
   );
-  await fleet.until('the policy has a stable revision', ({ phase, stableRevision }) => phase === 'Healthy' && stableRevision !== undefined);
+  await fleet.until(
+    'the policy has a stable revision',
+    ({ phase, stableRevision }) => phase === 'Healthy' && stableRevision !== undefined,
+  );
   fewestReady = pods().filter(isReady).length;
   return fleet;
 }

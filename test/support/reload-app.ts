@@ -25,7 +25,8 @@ const server = createServer((request, response) => {
   const answer = (status: number, body: string) => void response.writeHead(status).end(body);
   switch (`${request.method} ${request.url}`) {
     case 'POST /-/reload':
-      if (typeof request.headers.traceparent === 'string') console.log(`traceparent ${request.headers.traceparent}`);
+      if (typeof request.headers.traceparent === 'string')
+        console.log(`traceparent ${request.headers.traceparent}`);
       return void reload().then(
         () => answer(200, 'taken\n'),
         (error: Error) => answer(500, `${error.message}\nand this is its second line\n`),
@@ -33,7 +34,12 @@ const server = createServer((request, response) => {
     case 'GET /version':
       return answer(200, JSON.stringify({ version: config.version }));
     case 'GET /healthz':
-      return answer(performance.now() - takenAt < (config.unreadyAfterMs ?? Number.POSITIVE_INFINITY) ? 200 : 503, '');
+      return answer(
+        performance.now() - takenAt < (config.unreadyAfterMs ?? Number.POSITIVE_INFINITY)
+          ? 200
+          : 503,
+        '',
+      );
     case 'GET /health/config':
       return answer(200, JSON.stringify({ config: config.health ?? 'ok' }));
     case 'GET /orders': {
@@ -45,7 +51,10 @@ const server = createServer((request, response) => {
     }
     case 'GET /metrics': {
       const series = Object.entries({ ...totals, app_errors: config.errors ?? 0 });
-      return answer(200, series.map(([name, value]) => `${name}{pod="${process.env.HOSTNAME}"} ${value}\n`).join(''));
+      return answer(
+        200,
+        series.map(([name, value]) => `${name}{pod="${process.env.HOSTNAME}"} ${value}\n`).join(''),
+      );
     }
     default:
       return answer(404, '');
@@ -53,7 +62,8 @@ const server = createServer((request, response) => {
 });
 server.listen(8080);
 // As one that watches a mounted ConfigMap: what it refuses it tells nobody, and keeps what it has.
-if (process.env.WATCHES === 'true') watch('/config', (_, name) => name === '..data' && void reload().catch(() => undefined));
+if (process.env.WATCHES === 'true')
+  watch('/config', (_, name) => name === '..data' && void reload().catch(() => undefined));
 process.on('SIGTERM', () => process.exit(0));
 
 async function reload(): Promise<void> {

@@ -24,7 +24,10 @@ export function testRenewals(title: string, open: (fits: Fits) => Change | Promi
     });
 }
 
-async function retell(script: string, open: (fits: Fits) => Change | Promise<Change>): Promise<string> {
+async function retell(
+  script: string,
+  open: (fits: Fits) => Change | Promise<Change>,
+): Promise<string> {
   const lines = script.split('\n').filter((line) => !line.startsWith('  '));
   const rules = lines.flatMap((line) => {
     const [, version, needed] = /^> (\w\d) (?:fails|needs (\w\d))$/.exec(line) ?? [];
@@ -32,7 +35,10 @@ async function retell(script: string, open: (fits: Fits) => Change | Promise<Cha
   });
   const change = await open((written, renewed) => {
     const versions = `${written} ${renewed}`.split(' ');
-    return rules.every(({ version, needed }) => !versions.includes(version) || (needed !== undefined && versions.includes(needed)));
+    return rules.every(
+      ({ version, needed }) =>
+        !versions.includes(version) || (needed !== undefined && versions.includes(needed)),
+    );
   });
   const live = new Map(['A', 'B', 'P'].map((source) => [source, `${source}0`]));
   const told: string[] = [];

@@ -1,4 +1,11 @@
-import { type Dirent, linkSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import {
+  type Dirent,
+  linkSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  writeFileSync,
+} from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import type { Said } from './canary.ts';
 import type { Pod } from './containers.ts';
@@ -35,7 +42,10 @@ export async function keepWords(namespace: string, operator: Operator): Promise<
   const objects = await objectsIn(namespace);
   keepManagers(namespace, objects);
   mkdirSync(kept('words'), { recursive: true });
-  const words = [...objects.filter(({ kind }) => kind !== 'Secret').map(wordsOf), ...(await metricsOf(operator))];
+  const words = [
+    ...objects.filter(({ kind }) => kind !== 'Secret').map(wordsOf),
+    ...(await metricsOf(operator)),
+  ];
   writeFileSync(kept('words', `${namespace}-${Date.now()}.json`), JSON.stringify(words));
 }
 
@@ -46,7 +56,9 @@ export async function everythingSaid(operator: Operator): Promise<readonly Said[
     ...['log', 'podlogs', 'said/logs']
       .flatMap((folder) => filesBelow(join(home(), folder)))
       .map((file) => ({ where: file, text: read(file) })),
-    ...filesBelow(kept('words')).flatMap((file) => JSON.parse(readFileSync(file, 'utf8')) as readonly Said[]),
+    ...filesBelow(kept('words')).flatMap(
+      (file) => JSON.parse(readFileSync(file, 'utf8')) as readonly Said[],
+    ),
     ...(await everyObject()),
     ...(await metricsOf(operator)),
     ...processesWhere((pid) => cluster.test(read(`/proc/${pid}/cgroup`))),
@@ -56,7 +68,9 @@ export async function everythingSaid(operator: Operator): Promise<readonly Said[
 async function metricsOf(operator: Operator): Promise<readonly Said[]> {
   const asked = operator.pods().map(async ({ metadata, status }): Promise<readonly Said[]> => {
     const answer = await fetch(`http://${status?.podIP}:9090/metrics`).catch(() => null);
-    return answer === null ? [] : [{ where: `metrics of ${metadata.name}`, text: await answer.text() }];
+    return answer === null
+      ? []
+      : [{ where: `metrics of ${metadata.name}`, text: await answer.text() }];
   });
   return (await Promise.all(asked)).flat();
 }
@@ -74,13 +88,23 @@ export function processesWhere(isOurs: (pid: number) => boolean): readonly Said[
 async function everyObject(): Promise<readonly Said[]> {
   const kinds = (await kubectl(['api-resources', '--verbs=list', '-o', 'name'])).trim().split('\n');
   const asked = kinds.filter((kind) => kind !== 'secrets').join();
-  const found = await kubectl(['get', asked, '--all-namespaces', '--show-managed-fields', '-o', 'json']);
+  const found = await kubectl([
+    'get',
+    asked,
+    '--all-namespaces',
+    '--show-managed-fields',
+    '-o',
+    'json',
+  ]);
   return (JSON.parse(found) as { readonly items: readonly Managed[] }).items.map(wordsOf);
 }
 
 function wordsOf(object: Managed): Said {
   const { kind, metadata } = object;
-  return { where: `${kind} ${[metadata.namespace, metadata.name].filter(Boolean).join('/')}`, text: JSON.stringify(object) };
+  return {
+    where: `${kind} ${[metadata.namespace, metadata.name].filter(Boolean).join('/')}`,
+    text: JSON.stringify(object),
+  };
 }
 
 function filesBelow(folder: string): readonly string[] {

@@ -13,11 +13,26 @@ test('sentences of a source file are its texts of three words, with … for what
 });
 
 for (const [message, sentence, isSame, reason] of [
-  ['… is stable, and these do not run it yet: …', '… is stable, and these do not run it yet: …', true, 'they are equal'],
-  ['… is in quarantine: … (kubectl reload retry … tries it again)', ' (kubectl reload retry … tries it again)', true, 'a part of it'],
+  [
+    '… is stable, and these do not run it yet: …',
+    '… is stable, and these do not run it yet: …',
+    true,
+    'they are equal',
+  ],
+  [
+    '… is in quarantine: … (kubectl reload retry … tries it again)',
+    ' (kubectl reload retry … tries it again)',
+    true,
+    'a part of it',
+  ],
   ['its Job failed: …', '… its Job failed: … twice', true, 'the message has the beginning'],
   ['… waits for approval', '… waits for that', false, 'they differ'],
-  ['… is away', '… was asked and has been away since', false, 'so few letters are in other texts, too'],
+  [
+    '… is away',
+    '… was asked and has been away since',
+    false,
+    'so few letters are in other texts, too',
+  ],
   ['… is away', '… is away', true, 'but they are the same'],
 ] as const)
   test(`"${message}" is ${isSame ? '' : 'not '}what "${sentence}" says: ${reason}`, () =>

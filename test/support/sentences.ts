@@ -7,14 +7,21 @@ export function sentencesIn(code: string): readonly string[] {
     .split('\n')
     .filter((line) => !/^\s*(\/\/|\/?\*|import )/.test(line))
     .map((line) => withoutPlaceholders(line.replace(/ \/\/ .*$/, '')))
-    .flatMap((line) => [...line.matchAll(/`([^`]*)`|'((?:[^'\\]|\\.)*)'|"((?:[^"\\]|\\.)*)"/g)].map(([, a, b, c]) => a ?? b ?? c ?? ''))
+    .flatMap((line) =>
+      [...line.matchAll(/`([^`]*)`|'((?:[^'\\]|\\.)*)'|"((?:[^"\\]|\\.)*)"/g)].map(
+        ([, a, b, c]) => a ?? b ?? c ?? '',
+      ),
+    )
     .map((text) => text.replaceAll('\\n', '').replaceAll(/\\(.)/g, '$1'))
     .filter((text) => text.split(' ').length > 2);
 }
 
 /** From the inside out: what is put in may have a text of its own. */
 function withoutPlaceholders(line: string): string {
-  const less = line.replaceAll(/\$\{(?:[^{}`]|\{[^{}`]*\})*(?:`[^`]*`(?:[^{}`]|\{[^{}`]*\})*)*\}/g, '…');
+  const less = line.replaceAll(
+    /\$\{(?:[^{}`]|\{[^{}`]*\})*(?:`[^`]*`(?:[^{}`]|\{[^{}`]*\})*)*\}/g,
+    '…',
+  );
   return less === line ? line : withoutPlaceholders(less);
 }
 

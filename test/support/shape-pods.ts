@@ -7,14 +7,17 @@ import { INJECT } from './plain-fleet.ts';
 const APP = readFileSync(`${import.meta.dirname}/reading-app.ts`, 'utf8');
 
 type App = Container & { readonly image: string; readonly command: readonly string[] };
-type RunnablePod = PodManifest & { readonly spec: { readonly terminationGracePeriodSeconds: number } };
+type RunnablePod = PodManifest & {
+  readonly spec: { readonly terminationGracePeriodSeconds: number };
+};
 
 /** A golden shape's pod that runs: each of its containers is an app that shows what it reads, and all else is as it stands there. */
 export function runnable({ pod, policy }: Shape): RunnablePod {
   const { spec } = pod;
   const { signal, http, verify } = policy.spec.handle;
   const port = http?.port ?? verify?.http?.port;
-  const isTold = ({ name }: Container) => (signal ? name === signal.container : name === spec.containers[0]?.name);
+  const isTold = ({ name }: Container) =>
+    signal ? name === signal.container : name === spec.containers[0]?.name;
   const reading = (container: Container): App => {
     const asked = {
       mounts: mountsOf(container, pod),
@@ -22,7 +25,13 @@ export function runnable({ pod, policy }: Shape): RunnablePod {
       endsAtOnce: readsOnce(pod, container.name),
       ...(isTold(container) && (signal ? { title: signal.process } : { port })),
     };
-    const command = ['/usr/bin/node', '--input-type=module-typescript', '-e', APP, JSON.stringify(asked)];
+    const command = [
+      '/usr/bin/node',
+      '--input-type=module-typescript',
+      '-e',
+      APP,
+      JSON.stringify(asked),
+    ];
     return { ...container, image: 'localhost/node:24', command };
   };
   return {
@@ -38,7 +47,12 @@ export function runnable({ pod, policy }: Shape): RunnablePod {
 
 /** As somebody makes it who wants it injected. */
 export function asked({ metadata, spec }: PodManifest, name: string): object {
-  return { apiVersion: 'v1', kind: 'Pod', metadata: { ...metadata, name, labels: { ...metadata?.labels, ...INJECT } }, spec };
+  return {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { ...metadata, name, labels: { ...metadata?.labels, ...INJECT } },
+    spec,
+  };
 }
 
 /** As somebody makes it who knows nothing of us. */
@@ -60,6 +74,7 @@ export function readsOnce({ spec }: PodManifest, container: string): boolean {
 
 /** Where a container has what a ConfigMap or a Secret shows. */
 function mountsOf({ volumeMounts = [] }: Container, { spec }: PodManifest): readonly string[] {
-  const shows = ({ name }: Mount) => (spec.volumes ?? []).some((volume) => volume.name === name && shownBy(volume).length > 0);
+  const shows = ({ name }: Mount) =>
+    (spec.volumes ?? []).some((volume) => volume.name === name && shownBy(volume).length > 0);
   return volumeMounts.filter(shows).map(({ mountPath }) => mountPath);
 }

@@ -6,16 +6,23 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 
-const said = [readFileSync('/config/version', 'utf8'), readFileSync('/alone/version', 'utf8'), process.env['VERSION']].join(' ');
+const said = [
+  readFileSync('/config/version', 'utf8'),
+  readFileSync('/alone/version', 'utf8'),
+  process.env['VERSION'],
+].join(' ');
 if (said.includes('bad')) {
   console.error(`no such setting: ${said}`);
   process.exit(3);
 }
-const read = () => (existsSync('/config/greeting') ? ` ${readFileSync('/config/greeting', 'utf8')}` : '');
+const read = () =>
+  existsSync('/config/greeting') ? ` ${readFileSync('/config/greeting', 'utf8')}` : '';
 let greeting = read();
 const server = createServer(({ url }, response) => {
   if (url === '/reload') greeting = read();
-  response.writeHead(said.includes('slow') ? 503 : 200, { connection: 'close' }).end(said + greeting);
+  response
+    .writeHead(said.includes('slow') ? 503 : 200, { connection: 'close' })
+    .end(said + greeting);
 }).listen(8080);
 // Who is sent here while the node still has this address is answered.
 process.once('SIGTERM', () => setTimeout(() => server.close(() => process.exit(0)), 2_000));

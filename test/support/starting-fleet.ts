@@ -44,18 +44,34 @@ export type Shape = {
   readonly filesAlone?: boolean;
 };
 
-export async function createStartingFleet(namespace: string, shape: Shape, cluster: Cluster): Promise<StartingFleet> {
+export async function createStartingFleet(
+  namespace: string,
+  shape: Shape,
+  cluster: Cluster,
+): Promise<StartingFleet> {
   await makeAnew(namespace);
-  if (shape.smallest) await kubectl(['label', 'namespace', namespace, 'fleetreload.dev/inject=true']);
+  if (shape.smallest)
+    await kubectl(['label', 'namespace', namespace, 'fleetreload.dev/inject=true']);
   const seen = new Map<string, Pod>();
-  const policies = await cluster.follow<ReloadPolicy>(`/apis/fleetreload.dev/v1alpha1/namespaces/${namespace}/reloadpolicies`);
+  const policies = await cluster.follow<ReloadPolicy>(
+    `/apis/fleetreload.dev/v1alpha1/namespaces/${namespace}/reloadpolicies`,
+  );
   const all = await cluster.follow<Pod>(`/api/v1/namespaces/${namespace}/pods`, (pod) => {
     seen.set(pod.metadata.uid, pod);
     keepLogs(pod);
   });
   const apply = (manifest: object | string) =>
-    kubectl(['apply', '-n', namespace, '-f', '-'], typeof manifest === 'string' ? manifest : JSON.stringify(manifest));
-  const pods = () => all.list().filter(({ metadata }) => metadata.deletionTimestamp === undefined && metadata.labels?.['app'] === 'web');
+    kubectl(
+      ['apply', '-n', namespace, '-f', '-'],
+      typeof manifest === 'string' ? manifest : JSON.stringify(manifest),
+    );
+  const pods = () =>
+    all
+      .list()
+      .filter(
+        ({ metadata }) =>
+          metadata.deletionTimestamp === undefined && metadata.labels?.['app'] === 'web',
+      );
   const status = () => policies.get(`${namespace}/web`)?.status ?? {};
   const fleet: StartingFleet = {
     namespace,
@@ -63,7 +79,13 @@ export async function createStartingFleet(namespace: string, shape: Shape, clust
     pods,
     seen: () => seen,
     apply,
-    edit: (version) => apply({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'web-config' }, data: { version } }),
+    edit: (version) =>
+      apply({
+        apiVersion: 'v1',
+        kind: 'ConfigMap',
+        metadata: { name: 'web-config' },
+        data: { version },
+      }),
     until: async (what, holds) => {
       await until(what, () => holds(status()), 120_000).catch((error: unknown) => {
         throw new Error(`${String(error)}: ${JSON.stringify(status(), null, 1)}`);
@@ -72,11 +94,19 @@ export async function createStartingFleet(namespace: string, shape: Shape, clust
     whole: (replicas) =>
       until(
         `${replicas} pods are Ready`,
-        () => pods().length === replicas && pods().every((pod) => isReady(pod) && hasController(pod)),
+        () =>
+          pods().length === replicas && pods().every((pod) => isReady(pod) && hasController(pod)),
         120_000,
       ),
     says: () => Promise.all(pods().map(({ status: of }) => ask(`http://${of?.podIP}:8080/`))),
-    close: async () => void (await kubectl(['delete', 'namespace', namespace, '--ignore-not-found', '--wait=false'])),
+    close: async () =>
+      void (await kubectl([
+        'delete',
+        'namespace',
+        namespace,
+        '--ignore-not-found',
+        '--wait=false',
+      ])),
   };
   await fleet.edit('1');
   if (shape.secret) await apply(shape.secret);
@@ -97,7 +127,10 @@ export async function createStartingFleet(namespace: string, shape: Shape, clust
 /** While a pod waits for its successor, it is released, and then its Deployment controls it. */
 function hasController({ metadata }: Pod): boolean {
   if (metadata.labels?.['pod-template-hash']?.startsWith('released-')) return false;
-  return metadata.ownerReferences?.some(({ controller, kind }) => controller && kind !== 'Deployment') ?? false;
+  return (
+    metadata.ownerReferences?.some(({ controller, kind }) => controller && kind !== 'Deployment') ??
+    false
+  );
 }
 
 /** The body; `failed: …` where there is none. */
@@ -106,7 +139,9 @@ export function ask(url: string): Promise<string> {
     const request = get(url, { agent: false, timeout: 2_000 }, (response) => {
       let body = '';
       response.on('data', (part: Buffer) => (body += part.toString()));
-      response.on('end', () => resolve(response.statusCode === 200 ? body : `failed: ${response.statusCode}`));
+      response.on('end', () =>
+        resolve(response.statusCode === 200 ? body : `failed: ${response.statusCode}`),
+      );
     });
     request.on('timeout', () => request.destroy(new Error('timeout')));
     request.on('error', (error) => resolve(`failed: ${error.message}`));
@@ -134,7 +169,14 @@ function policyOf({ waves, policy, smallest = false }: Shape): object {
   };
 }
 
-function workloadOf({ kind = 'Deployment', replicas, workload, smallest = false, filesAlone = false, secret }: Shape): object {
+function workloadOf({
+  kind = 'Deployment',
+  replicas,
+  workload,
+  smallest = false,
+  filesAlone = false,
+  secret,
+}: Shape): object {
   const script = readFileSync(`${import.meta.dirname}/starting-app.ts`, 'utf8');
   const labels = { app: 'web', ...(!smallest && { 'fleetreload.dev/inject': 'true' }) };
   const locked = { allowPrivilegeEscalation: false, capabilities: { drop: ['ALL'] } };
@@ -143,16 +185,31 @@ function workloadOf({ kind = 'Deployment', replicas, workload, smallest = false,
     spec: {
       automountServiceAccountToken: false,
       terminationGracePeriodSeconds: 5,
-      securityContext: { runAsNonRoot: true, runAsUser: 65532, seccompProfile: { type: 'RuntimeDefault' } },
+      securityContext: {
+        runAsNonRoot: true,
+        runAsUser: 65532,
+        seccompProfile: { type: 'RuntimeDefault' },
+      },
       containers: [
         {
           name: 'app',
           image: 'localhost/node:24',
           command: ['node', '--input-type=module-typescript', '-e', script],
-          ...(!filesAlone && { env: [{ name: 'VERSION', valueFrom: { configMapKeyRef: { name: 'web-config', key: 'version' } } }] }),
+          ...(!filesAlone && {
+            env: [
+              {
+                name: 'VERSION',
+                valueFrom: { configMapKeyRef: { name: 'web-config', key: 'version' } },
+              },
+            ],
+          }),
           ...(secret && { envFrom: [{ secretRef: { name: secret.metadata.name } }] }),
           resources: SOME_CPU,
-          readinessProbe: { httpGet: { path: '/', port: 8080 }, periodSeconds: 1, failureThreshold: 1 },
+          readinessProbe: {
+            httpGet: { path: '/', port: 8080 },
+            periodSeconds: 1,
+            failureThreshold: 1,
+          },
           securityContext: locked,
           volumeMounts: [
             { name: 'config', mountPath: '/config' },
@@ -175,7 +232,12 @@ function workloadOf({ kind = 'Deployment', replicas, workload, smallest = false,
     kind: 'List',
     items: [
       service,
-      { apiVersion: 'apps/v1', kind, metadata: { name: 'web' }, spec: { ...spec, ...(kind === 'StatefulSet' && { serviceName: 'web' }) } },
+      {
+        apiVersion: 'apps/v1',
+        kind,
+        metadata: { name: 'web' },
+        spec: { ...spec, ...(kind === 'StatefulSet' && { serviceName: 'web' }) },
+      },
     ],
   };
 }

@@ -13,13 +13,22 @@ import { installOperator, type Operator } from './operator.ts';
 import { keepWords } from './said.ts';
 
 /** What a story gets. The story creates the namespace, usually with `createFleet`. It is deleted after the story, as is each `NAMESPACE-…`. */
-export type Stage = { readonly namespace: string; readonly cluster: Cluster; readonly operator: Operator; readonly t: TestContext };
+export type Stage = {
+  readonly namespace: string;
+  readonly cluster: Cluster;
+  readonly operator: Operator;
+  readonly t: TestContext;
+};
 
 /** `values` are for the chart, as `--set` takes them. Only stories in test/disruptive can have values. */
 export type StoryOptions = { readonly values?: readonly string[] };
 
 /** If the story fails, its error also has the state of the namespace and the operator's last lines. */
-export function story(title: string, act: (stage: Stage) => Promise<void>, { values = [] }: StoryOptions = {}): void {
+export function story(
+  title: string,
+  act: (stage: Stage) => Promise<void>,
+  { values = [] }: StoryOptions = {},
+): void {
   void test(title, async (t) => {
     const file = basename(t.filePath ?? 'story', '.test.ts');
     const namespace = `${file}-${createHash('sha256').update(title).digest('hex').slice(0, 5)}`;
@@ -47,12 +56,19 @@ export function story(title: string, act: (stage: Stage) => Promise<void>, { val
  */
 export function storiesOf(kind: Kind, options: StoryOptions = {}) {
   return (title: string, act: (fleet: Fleet, t: TestContext) => Promise<void>): void =>
-    story(title, async ({ namespace, cluster, operator, t }) => act(await createFleet(namespace, kind, cluster, operator), t), options);
+    story(
+      title,
+      async ({ namespace, cluster, operator, t }) =>
+        act(await createFleet(namespace, kind, cluster, operator), t),
+      options,
+    );
 }
 
 async function removeNamespaces({ namespace, cluster: { kube }, operator }: Stage): Promise<void> {
   const { items } = await kube.list<KubeObject>('/api/v1/namespaces');
-  for (const name of items.map(({ metadata }) => metadata.name).filter((it) => `${it}-`.startsWith(`${namespace}-`))) {
+  for (const name of items
+    .map(({ metadata }) => metadata.name)
+    .filter((it) => `${it}-`.startsWith(`${namespace}-`))) {
     // The tier `hygiene` searches these for the bytes of Secrets.
     if (process.env['HYGIENE'] !== undefined) await keepWords(name, operator);
     await kube.remove(`/api/v1/namespaces/${name}`).catch(() => {});
@@ -61,25 +77,49 @@ async function removeNamespaces({ namespace, cluster: { kube }, operator }: Stag
 
 /** At most 45 lines: what an engineer on call asks for first. */
 async function describeState({ namespace, cluster, operator }: Stage): Promise<string> {
-  const get = async (...args: readonly string[]) => (await kubectl(['get', ...args, '-n', namespace])).trimEnd().split('\n');
+  const get = async (...args: readonly string[]) =>
+    (await kubectl(['get', ...args, '-n', namespace])).trimEnd().split('\n');
   const log = () => operator.pods().flatMap((pod) => linesOf(pod, 'operator'));
   const statuses = async () => {
-    const { items } = await cluster.kube.list<ReloadPolicy>(`/apis/fleetreload.dev/v1alpha1/namespaces/${namespace}/reloadpolicies`);
-    return items.flatMap(({ metadata, status: { phase, outcome, message, rollout, wave, pods, ...rest } = {} }) => [
-      `${metadata.name}: ${JSON.stringify({ phase, outcome, rollout, wave, pods })}`,
-      `${metadata.name}: ${message}`,
-      `${metadata.name}: ${JSON.stringify(rest)}`,
-    ]);
+    const { items } = await cluster.kube.list<ReloadPolicy>(
+      `/apis/fleetreload.dev/v1alpha1/namespaces/${namespace}/reloadpolicies`,
+    );
+    return items.flatMap(
+      ({ metadata, status: { phase, outcome, message, rollout, wave, pods, ...rest } = {} }) => [
+        `${metadata.name}: ${JSON.stringify({ phase, outcome, rollout, wave, pods })}`,
+        `${metadata.name}: ${message}`,
+        `${metadata.name}: ${JSON.stringify(rest)}`,
+      ],
+    );
   };
-  const parts: readonly (readonly [title: string, maxLines: number, read: () => Promise<readonly string[]> | readonly string[]])[] = [
+  const parts: readonly (readonly [
+    title: string,
+    maxLines: number,
+    read: () => Promise<readonly string[]> | readonly string[],
+  ])[] = [
     [`the status of the policies in ${namespace}`, 6, statuses],
     ['the pods', 10, () => get('pods', '-o', 'wide')],
-    ['the last warning Events', 6, () => get('events', '--field-selector=type=Warning', '--sort-by=.lastTimestamp', '--no-headers')],
-    ["the operator's last warnings", 4, () => log().filter((line) => /"level":"(warn|error|fatal)"/.test(line))],
-    ["the operator's last lines about this namespace", 14, () => log().filter((line) => line.includes(namespace))],
+    [
+      'the last warning Events',
+      6,
+      () =>
+        get('events', '--field-selector=type=Warning', '--sort-by=.lastTimestamp', '--no-headers'),
+    ],
+    [
+      "the operator's last warnings",
+      4,
+      () => log().filter((line) => /"level":"(warn|error|fatal)"/.test(line)),
+    ],
+    [
+      "the operator's last lines about this namespace",
+      14,
+      () => log().filter((line) => line.includes(namespace)),
+    ],
   ];
   const texts = parts.map(async ([title, maxLines, read]) => {
-    const lines = await Promise.try(read).catch((error: unknown) => [`cannot be read: ${String(error).split('\n')[0]}`]);
+    const lines = await Promise.try(read).catch((error: unknown) => [
+      `cannot be read: ${String(error).split('\n')[0]}`,
+    ]);
     return [`── ${title}`, ...lines.slice(-maxLines)].join('\n');
   });
   return (await Promise.all(texts)).join('\n');

@@ -21,7 +21,12 @@ export function transcript(file: string, namespace: string): Transcript {
       const section = added;
       added = '';
       if (process.env['UPDATE']) write(file, kept.set(title, section));
-      else assert.equal(section, kept.get(title), `${file} has something else under "${title}": UPDATE=1 writes it anew`);
+      else
+        assert.equal(
+          section,
+          kept.get(title),
+          `${file} has something else under "${title}": UPDATE=1 writes it anew`,
+        );
     },
   };
 }
@@ -29,7 +34,12 @@ export function transcript(file: string, namespace: string): Transcript {
 function sectionsOf(file: string): Map<string, string> {
   const text = existsSync(file) ? readFileSync(file, 'utf8') : '';
   const sections = text.split(/^# /m).slice(1);
-  return new Map(sections.map((section) => [section.slice(0, section.indexOf('\n')), section.slice(section.indexOf('\n\n') + 2)]));
+  return new Map(
+    sections.map((section) => [
+      section.slice(0, section.indexOf('\n')),
+      section.slice(section.indexOf('\n\n') + 2),
+    ]),
+  );
 }
 
 function write(file: string, sections: ReadonlyMap<string, string>): void {

@@ -5,7 +5,11 @@ import { tmpdir } from 'node:os';
 import { delimiter, join, resolve } from 'node:path';
 
 /** A block of commands of a page, and what the block after it says that they print; null where it says nothing. */
-export type Step = { readonly line: number; readonly commands: string; readonly prints: string | null };
+export type Step = {
+  readonly line: number;
+  readonly commands: string;
+  readonly prints: string | null;
+};
 
 /**
  * What a page tells the reader to type: its blocks of `sh`, in order, and the block of `text` that follows one with nothing but words between.
@@ -16,8 +20,14 @@ export function stepsOf(markdown: string): readonly Step[] {
   for (const { index, 1: skip, 2: language, 3: body = '' } of markdown.matchAll(BLOCK)) {
     if (skip !== undefined) continue;
     const last = steps.at(-1);
-    if (language === 'sh') steps.push({ line: markdown.slice(0, index).split('\n').length, commands: body, prints: null });
-    else if (language === 'text' && last?.prints === null) steps[steps.length - 1] = { ...last, prints: body };
+    if (language === 'sh')
+      steps.push({
+        line: markdown.slice(0, index).split('\n').length,
+        commands: body,
+        prints: null,
+      });
+    else if (language === 'text' && last?.prints === null)
+      steps[steps.length - 1] = { ...last, prints: body };
   }
   return steps;
 }
@@ -31,9 +41,17 @@ export async function walk(page: string, tell: (step: Step) => void = () => {}):
     for (const step of stepsOf(readFileSync(page, 'utf8'))) {
       tell(step);
       const { status, stdout, stderr } = await typed(step.commands, bin);
-      assert.equal(status, 0, `${page}:${step.line} ended with ${status}:\n${step.commands}${stdout}${stderr}`);
+      assert.equal(
+        status,
+        0,
+        `${page}:${step.line} ended with ${status}:\n${step.commands}${stdout}${stderr}`,
+      );
       const differs = step.prints === null ? null : difference(step.prints, stdout);
-      assert.equal(differs, null, `${page}:${step.line} prints something else:\n${step.commands}${differs}`);
+      assert.equal(
+        differs,
+        null,
+        `${page}:${step.line} prints something else:\n${step.commands}${differs}`,
+      );
     }
   } finally {
     rmSync(bin, { recursive: true });
@@ -71,19 +89,28 @@ function masked(text: string): string {
 function programs(): string {
   const bin = mkdtempSync(join(tmpdir(), 'walkthrough-'));
   const kubectl = process.env.KUBECTL;
-  if (kubectl !== undefined) for (const name of ['kubectl', 'helm']) symlinkSync(resolve(kubectl, '..', name), join(bin, name));
+  if (kubectl !== undefined)
+    for (const name of ['kubectl', 'helm'])
+      symlinkSync(resolve(kubectl, '..', name), join(bin, name));
   const plugin = join(bin, 'kubectl-reload');
   writeFileSync(plugin, `#!/bin/sh\nexec '${process.execPath}' '${resolve('cli/main.ts')}' "$@"\n`);
   chmodSync(plugin, 0o755);
   return bin;
 }
 
-function typed(commands: string, bin: string): Promise<{ readonly status: number; readonly stdout: string; readonly stderr: string }> {
+function typed(
+  commands: string,
+  bin: string,
+): Promise<{ readonly status: number; readonly stdout: string; readonly stderr: string }> {
   const env = { ...process.env, PATH: [bin, process.env.PATH].join(delimiter) };
   const options = { env, timeout: MAX_MS, killSignal: 'SIGKILL', maxBuffer: 16 << 20 } as const;
   return new Promise((done) =>
     execFile('bash', ['-euo', 'pipefail', '-c', commands], options, (error, stdout, stderr) =>
-      done({ status: error === null ? 0 : typeof error.code === 'number' ? error.code : -1, stdout, stderr }),
+      done({
+        status: error === null ? 0 : typeof error.code === 'number' ? error.code : -1,
+        stdout,
+        stderr,
+      }),
     ),
   );
 }

@@ -9,20 +9,32 @@ const CORE = `/api/v1/namespaces/${NAMESPACE}`;
 const policy = () => ask('GET', `${OURS}/reloadpolicies/app`);
 
 // A pod that starts before the namespace has the CA would wait for its kubelet's next look.
-await until(`the operator has put its CA into ${NAMESPACE}`, () => ask('GET', `${CORE}/configmaps/fleetreload-ca`));
-await ask('PATCH', `/apis/apps/v1/namespaces/${NAMESPACE}/deployments/app/scale`, { spec: { replicas: 2 } });
+await until(`the operator has put its CA into ${NAMESPACE}`, () =>
+  ask('GET', `${CORE}/configmaps/fleetreload-ca`),
+);
+await ask('PATCH', `/apis/apps/v1/namespaces/${NAMESPACE}/deployments/app/scale`, {
+  spec: { replicas: 2 },
+});
 await until('two pods have the sidecar, and are connected to the operator', async () => {
   const { status } = await policy();
-  return status?.phase === 'Healthy' && status.pods?.connected === 2 && (await versions()).every((version) => version === 'v1');
+  return (
+    status?.phase === 'Healthy' &&
+    status.pods?.connected === 2 &&
+    (await versions()).every((version) => version === 'v1')
+  );
 });
 
 await ask('PATCH', `${CORE}/configmaps/app`, { data: { version: 'v2' } });
 await until('the edit is rolled out', async () => (await reload())?.status?.outcome);
 const { metadata, status } = await reload();
-if (status.outcome !== 'Succeeded') fail(`${metadata.name} ended ${status.outcome}: ${status.message}`);
+if (status.outcome !== 'Succeeded')
+  fail(`${metadata.name} ended ${status.outcome}: ${status.message}`);
 const running = await versions();
-if (running.length !== 2 || running.some((version) => version !== 'v2')) fail(`the apps run ${running.join(', ')}, not v2`);
-console.log(`${metadata.name} ${status.outcome}: both apps run v2, after ${status.waves.length} waves`);
+if (running.length !== 2 || running.some((version) => version !== 'v2'))
+  fail(`the apps run ${running.join(', ')}, not v2`);
+console.log(
+  `${metadata.name} ${status.outcome}: both apps run v2, after ${status.waves.length} waves`,
+);
 
 async function reload() {
   return (await ask('GET', `${OURS}/reloads`)).items[0];
@@ -30,7 +42,9 @@ async function reload() {
 
 async function versions() {
   const { items } = await ask('GET', `${CORE}/pods`);
-  return Promise.all(items.map(async (pod) => (await fetch(`http://${hostOf(pod.status.podIP)}:8080`)).text()));
+  return Promise.all(
+    items.map(async (pod) => (await fetch(`http://${hostOf(pod.status.podIP)}:8080`)).text()),
+  );
 }
 
 function hostOf(address = '') {
@@ -45,7 +59,8 @@ async function ask(method, path, body) {
     body: body && JSON.stringify(body),
   });
   if (response.status === 404) return undefined;
-  if (!response.ok) throw new Error(`${method} ${path}: ${response.status} ${await response.text()}`);
+  if (!response.ok)
+    throw new Error(`${method} ${path}: ${response.status} ${await response.text()}`);
   return response.json();
 }
 
@@ -60,7 +75,9 @@ async function until(what, isSo) {
     await sleep(1000);
   }
   const { conditions = [] } = (await policy())?.status ?? {};
-  fail(`waited in vain until ${what}. The policy says: ${conditions.find(({ type }) => type === 'Ready')?.message ?? 'nothing'}`);
+  fail(
+    `waited in vain until ${what}. The policy says: ${conditions.find(({ type }) => type === 'Ready')?.message ?? 'nothing'}`,
+  );
 }
 
 function fail(message) {

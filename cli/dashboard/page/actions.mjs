@@ -3,7 +3,10 @@ import { ask } from './live.mjs';
 
 const labelOf = ({ name }) => name[0].toUpperCase() + name.slice(1);
 
-const QUESTIONS = { required: 'Why should it go well now?', optional: 'Why? (optional, others see it)' };
+const QUESTIONS = {
+  required: 'Why should it go well now?',
+  optional: 'Why? (optional, others see it)',
+};
 
 /** The actions of the chosen policy. */
 let known = { key: '', offers: [] };
@@ -33,15 +36,31 @@ const KEYS = { resume: 'pause', unfreeze: 'freeze' };
 /** Renders a button for each action. An unavailable button explains itself when pressed. Missing rights are also listed below the buttons. */
 export function buttons({ namespace, name }) {
   if (known.key !== `${namespace}/${name}`) return null;
-  const missingRights = new Set(known.offers.filter(({ hasRight }) => !hasRight).map((it) => it.whyUnavailable));
+  const missingRights = new Set(
+    known.offers.filter(({ hasRight }) => !hasRight).map((it) => it.whyUnavailable),
+  );
   const note = missingRights.size > 0 && h('p.muted', {}, [...missingRights].join(' '));
-  return h('div.deeds', { role: 'group', 'aria-label': 'Actions', 'data-key': 'deeds' }, known.offers.map(button), note);
+  return h(
+    'div.deeds',
+    { role: 'group', 'aria-label': 'Actions', 'data-key': 'deeds' },
+    known.offers.map(button),
+    note,
+  );
 }
 
 function button(action) {
   const { name, effect, whyUnavailable } = action;
-  const attributes = { type: 'button', 'data-key': KEYS[name] ?? name, 'data-deed': name, title: whyUnavailable ?? effect };
-  return h('button', { ...attributes, 'aria-disabled': whyUnavailable === null ? null : 'true' }, labelOf(action));
+  const attributes = {
+    type: 'button',
+    'data-key': KEYS[name] ?? name,
+    'data-deed': name,
+    title: whyUnavailable ?? effect,
+  };
+  return h(
+    'button',
+    { ...attributes, 'aria-disabled': whyUnavailable === null ? null : 'true' },
+    labelOf(action),
+  );
 }
 
 /** Shows the effect of the action, and runs the action if the user confirms. */
@@ -50,14 +69,31 @@ export function offer({ namespace, name }, actionName) {
   const dialog = document.getElementById('deed');
   const args = action.reason === 'required' ? [...action.args, "--reason '…'"] : action.args;
   const command = `kubectl reload ${args.join(' ')}${action.target === null ? '' : ` -n ${namespace}`}`;
-  const close = h('button', { type: 'button', 'data-close': true }, action.whyUnavailable === null ? 'Cancel' : 'Close');
-  const act = h(`button.act${['abort', 'undo', 'freeze'].includes(action.name) ? '.grave' : ''}`, { type: 'submit' }, labelOf(action));
-  const reason = h('input', { id: 'reason', maxlength: '180', autocomplete: 'off', required: action.reason === 'required' });
+  const close = h(
+    'button',
+    { type: 'button', 'data-close': true },
+    action.whyUnavailable === null ? 'Cancel' : 'Close',
+  );
+  const act = h(
+    `button.act${['abort', 'undo', 'freeze'].includes(action.name) ? '.grave' : ''}`,
+    { type: 'submit' },
+    labelOf(action),
+  );
+  const reason = h('input', {
+    id: 'reason',
+    maxlength: '180',
+    autocomplete: 'off',
+    required: action.reason === 'required',
+  });
   const statusLine = h('p.said', { role: 'status' });
   const form = h(
     'form',
     {},
-    h('h2', { id: 'deed-title' }, `${labelOf(action)} ${action.target === null ? namespace : name}`),
+    h(
+      'h2',
+      { id: 'deed-title' },
+      `${labelOf(action)} ${action.target === null ? namespace : name}`,
+    ),
     h('p', {}, action.whyUnavailable ?? action.effect),
     action.whyUnavailable === null && [
       action.reason !== 'none' && [h('label', { for: 'reason' }, QUESTIONS[action.reason]), reason],
@@ -72,7 +108,10 @@ export function offer({ namespace, name }, actionName) {
     act.disabled = true;
     show(statusLine, 'The operator is told…');
     const { effect, target } = action;
-    show(statusLine, await done({ namespace, policy: name, name: action.name, effect, target, why: reason.value }));
+    show(
+      statusLine,
+      await done({ namespace, policy: name, name: action.name, effect, target, why: reason.value }),
+    );
     act.remove();
     close.textContent = 'Close';
     close.focus();

@@ -4,11 +4,16 @@
  */
 export function h(tag, attributes = {}, ...children) {
   const [name, ...classes] = tag.split('.');
-  const node = DRAWN.has(name) ? document.createElementNS('http://www.w3.org/2000/svg', name) : document.createElement(name);
+  const node = DRAWN.has(name)
+    ? document.createElementNS('http://www.w3.org/2000/svg', name)
+    : document.createElement(name);
   if (classes.length > 0) node.setAttribute('class', classes.join(' '));
   for (const [key, value] of Object.entries(attributes))
-    if (value !== null && value !== undefined && value !== false) set(node, key, value === true ? '' : String(value));
-  node.append(...children.flat(Infinity).filter((it) => it !== null && it !== undefined && it !== false));
+    if (value !== null && value !== undefined && value !== false)
+      set(node, key, value === true ? '' : String(value));
+  node.append(
+    ...children.flat(Infinity).filter((it) => it !== null && it !== undefined && it !== false),
+  );
   return node;
 }
 
@@ -33,13 +38,20 @@ export function show(node, ...children) {
 
 function showChildren(node, wanted) {
   const keys = new Set(wanted.map(keyOf));
-  const gone = [...node.childNodes].filter((child) => keyOf(child) !== null && !keys.has(keyOf(child)));
+  const gone = [...node.childNodes].filter(
+    (child) => keyOf(child) !== null && !keys.has(keyOf(child)),
+  );
   for (const child of gone) child.remove();
   const keyed = new Map([...node.childNodes].map((child) => [keyOf(child), child]));
   let at = node.firstChild;
   for (const next of wanted) {
     const key = keyOf(next);
-    const same = key !== null ? keyed.get(key) : at !== null && keyOf(at) === null && at.nodeName === next.nodeName ? at : undefined;
+    const same =
+      key !== null
+        ? keyed.get(key)
+        : at !== null && keyOf(at) === null && at.nodeName === next.nodeName
+          ? at
+          : undefined;
     if (same === undefined) node.insertBefore(next, at);
     else {
       if (same === at) at = at.nextSibling;
@@ -63,7 +75,8 @@ function update(node, next) {
     if (node.data !== next.data) node.data = next.data;
     return;
   }
-  for (const { name, value } of next.attributes) if (name !== 'style' && node.getAttribute(name) !== value) set(node, name, value);
+  for (const { name, value } of next.attributes)
+    if (name !== 'style' && node.getAttribute(name) !== value) set(node, name, value);
   for (const name of node.getAttributeNames())
     if (name !== 'style' && name !== 'open' && !next.hasAttribute(name)) node.removeAttribute(name);
   showChildren(node, [...next.childNodes]);

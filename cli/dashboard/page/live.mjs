@@ -6,7 +6,10 @@ const AGAIN_MS = [500, 1000, 2000, 5000];
 export const address = new URLSearchParams(location.hash.slice(1));
 
 export async function ask(path, options = {}) {
-  const headers = { authorization: `Bearer ${address.get('token') ?? ''}`, 'x-context': encodeURIComponent(address.get('context') ?? '') };
+  const headers = {
+    authorization: `Bearer ${address.get('token') ?? ''}`,
+    'x-context': encodeURIComponent(address.get('context') ?? ''),
+  };
   return await fetch(path, { ...options, headers: { ...headers, ...options.headers } });
 }
 
@@ -36,7 +39,11 @@ export async function listen(onLine, onAway) {
       // No data is lost: each line has the whole state.
     }
     clearTimeout(timer);
-    onAway('The page has lost its program. Is `kubectl reload dashboard` still running in your terminal? It connects again by itself.');
-    await new Promise((resolve) => setTimeout(resolve, AGAIN_MS[Math.min(failures, AGAIN_MS.length - 1)]));
+    onAway(
+      'The page has lost its program. Is `kubectl reload dashboard` still running in your terminal? It connects again by itself.',
+    );
+    await new Promise((resolve) =>
+      setTimeout(resolve, AGAIN_MS[Math.min(failures, AGAIN_MS.length - 1)]),
+    );
   }
 }

@@ -5,24 +5,46 @@ const AGAIN_MS = 1000;
 
 /** @param {import('../overview.ts').Overview} overview */
 function table({ policies, clusters }) {
-  const heads = clusters.map(({ context, failing }) => h('th', { scope: 'col' }, context, failing && h('small.bad', {}, failing)));
-  const rows = policies.map((policy) =>
-    h('tr', { 'data-key': policy }, h('th', { scope: 'row' }, policy), ...clusters.map((cluster) => cell(cluster, policy))),
+  const heads = clusters.map(({ context, failing }) =>
+    h('th', { scope: 'col' }, context, failing && h('small.bad', {}, failing)),
   );
-  return h('table', {}, h('thead', {}, h('tr', {}, h('th', { scope: 'col' }, 'Policy'), heads)), h('tbody', {}, rows));
+  const rows = policies.map((policy) =>
+    h(
+      'tr',
+      { 'data-key': policy },
+      h('th', { scope: 'row' }, policy),
+      ...clusters.map((cluster) => cell(cluster, policy)),
+    ),
+  );
+  return h(
+    'table',
+    {},
+    h('thead', {}, h('tr', {}, h('th', { scope: 'col' }, 'Policy'), heads)),
+    h('tbody', {}, rows),
+  );
 }
 
 function cell({ context, failing, cells }, policy) {
-  if (cells[policy] === undefined) return h('td.muted', {}, failing === null ? 'no such policy' : h('span.pill', {}, 'Unknown'));
+  if (cells[policy] === undefined)
+    return h('td.muted', {}, failing === null ? 'no such policy' : h('span.pill', {}, 'Unknown'));
   const { phase, change, message } = cells[policy];
   const href = `/#${new URLSearchParams({ token: address.get('token'), context, policy })}`;
-  return h('td', {}, h(`a.pill.${phase}`, { href }, phase), change && h('small', {}, h('code', {}, change)), h('small', {}, message));
+  return h(
+    'td',
+    {},
+    h(`a.pill.${phase}`, { href }, phase),
+    change && h('small', {}, h('code', {}, change)),
+    h('small', {}, message),
+  );
 }
 
 for (;;) {
   const answer = await ask('/overview', { signal: AbortSignal.timeout(5000) })
     .then((response) => response.json())
-    .catch(() => ({ message: 'The page has lost its program. Is `kubectl reload dashboard` still running in your terminal?' }));
+    .catch(() => ({
+      message:
+        'The page has lost its program. Is `kubectl reload dashboard` still running in your terminal?',
+    }));
   show(document.getElementById('notice'), answer.message);
   show(document.getElementById('overview'), answer.clusters && table(answer));
   await new Promise((resolve) => setTimeout(resolve, AGAIN_MS));

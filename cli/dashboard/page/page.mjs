@@ -32,11 +32,16 @@ const URGENCY = ['Degraded', 'Paused', 'Progressing', null, 'Healthy'];
 
 function chosenPolicy() {
   const { policies } = state.seen;
-  return policies.find((policy) => keyOf(policy) === state.policy) ?? byUrgency(policies)[0] ?? null;
+  return (
+    policies.find((policy) => keyOf(policy) === state.policy) ?? byUrgency(policies)[0] ?? null
+  );
 }
 
 function byUrgency(policies) {
-  return policies.toSorted((a, b) => b.hasFailingPods - a.hasFailingPods || URGENCY.indexOf(a.phase) - URGENCY.indexOf(b.phase));
+  return policies.toSorted(
+    (a, b) =>
+      b.hasFailingPods - a.hasFailingPods || URGENCY.indexOf(a.phase) - URGENCY.indexOf(b.phase),
+  );
 }
 
 function draw() {
@@ -54,16 +59,26 @@ function draw() {
   if (policy === null) {
     const none = `There is no ReloadPolicy in ${namespace === null ? 'this cluster' : `the namespace ${namespace}`}.`;
     const hint = h('p.muted', {}, 'With -A, the page shows all namespaces.');
-    return show(at('policy'), h('p.lead', {}, failing === null ? none : 'Nothing is known yet.'), hint);
+    return show(
+      at('policy'),
+      h('p.lead', {}, failing === null ? none : 'Nothing is known yet.'),
+      hint,
+    );
   }
   document.title = `${policy.name} ${policy.phase ?? ''} · Fleet Reload`;
   const rollout = comparedRollout(policy);
   // The history goes into the shorter column.
-  const isRightShorter = policy.gates.length === 1 || (Array.isArray(policy.pods) && policy.pods.length > 400);
-  const past = h('section.card.past', { 'data-key': 'history' }, history(policy, rollout?.rollout ?? null, now()));
+  const isRightShorter =
+    policy.gates.length === 1 || (Array.isArray(policy.pods) && policy.pods.length > 400);
+  const past = h(
+    'section.card.past',
+    { 'data-key': 'history' },
+    history(policy, rollout?.rollout ?? null, now()),
+  );
   const left = [
     h('section.card.fleet', { 'data-key': 'fleet' }, podMap(policy, state.pod)),
-    rollout && h('section.card.changes', { 'data-key': 'diff' }, diff(rollout, changesOf(policy, rollout))),
+    rollout &&
+      h('section.card.changes', { 'data-key': 'diff' }, diff(rollout, changesOf(policy, rollout))),
   ];
   const right = [
     h('section.card.rollout', { 'data-key': 'waves', 'data-ticks': true }, waves(policy, now())),
@@ -72,7 +87,13 @@ function draw() {
   (isRightShorter ? right : left).push(past);
   show(
     at('policy'),
-    h('header.policy', {}, h('h1', {}, policy.name), pill(policy.phase), h('span.muted', {}, policy.namespace)),
+    h(
+      'header.policy',
+      {},
+      h('h1', {}, policy.name),
+      pill(policy.phase),
+      h('span.muted', {}, policy.namespace),
+    ),
     h('p.lead', { 'aria-live': 'polite' }, policy.message || 'No operator has looked at it yet.'),
     state.seen.canAct && buttons(policy),
     policy.unproved && h('p.unproved', {}, `${policy.unproved}.`),
@@ -94,10 +115,21 @@ function pill(phase) {
 function policyList(policies) {
   const shown = byUrgency(policies).filter((policy) => keyOf(policy).includes(state.filter));
   const chosen = chosenPolicy();
-  const items = shown.map((policy) => h('li', { 'data-key': keyOf(policy) }, policyButton(policy, policy === chosen)));
+  const items = shown.map((policy) =>
+    h('li', { 'data-key': keyOf(policy) }, policyButton(policy, policy === chosen)),
+  );
   const placeholder = `Filter ${count(policies.length, 'policy', 'policies')}`;
   const isLong = policies.length > 8;
-  return [isLong && h('input', { type: 'search', id: 'filter', placeholder, 'aria-label': 'Filter the policies' }), h('ul', {}, items)];
+  return [
+    isLong &&
+      h('input', {
+        type: 'search',
+        id: 'filter',
+        placeholder,
+        'aria-label': 'Filter the policies',
+      }),
+    h('ul', {}, items),
+  ];
 }
 
 function policyButton(policy, isChosen) {
@@ -106,13 +138,22 @@ function policyButton(policy, isChosen) {
     { type: 'button', 'data-policy': keyOf(policy), 'aria-current': isChosen ? 'true' : null },
     h(`i.dot.${policy.phase ?? 'Unseen'}`, { 'aria-hidden': 'true' }),
     h('b', {}, policy.name),
-    h('small', {}, state.seen.namespace === null ? `${policy.namespace} · ` : '', policy.phase ?? 'not seen yet'),
+    h(
+      'small',
+      {},
+      state.seen.namespace === null ? `${policy.namespace} · ` : '',
+      policy.phase ?? 'not seen yet',
+    ),
   );
 }
 
 /** The chosen rollout, or else the newest rollout that has a previous revision. */
 function comparedRollout({ history: all }) {
-  return all.find(({ rollout }) => rollout === state.compared) ?? all.find(({ from }) => from !== null) ?? null;
+  return (
+    all.find(({ rollout }) => rollout === state.compared) ??
+    all.find(({ from }) => from !== null) ??
+    null
+  );
 }
 
 function changesOf({ namespace }, { from, revision }) {
@@ -150,7 +191,8 @@ function learn() {
 }
 
 document.addEventListener('click', ({ target }) => {
-  const { dataset } = target.closest('[data-policy], [data-pod], [data-compare], [data-deed], [data-close]') ?? {};
+  const { dataset } =
+    target.closest('[data-policy], [data-pod], [data-compare], [data-deed], [data-close]') ?? {};
   if (dataset === undefined) return;
   if (dataset.policy !== undefined) return choosePolicy(dataset.policy);
   if (dataset.deed !== undefined) return offer(chosenPolicy(), dataset.deed);

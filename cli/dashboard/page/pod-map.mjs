@@ -8,19 +8,38 @@ const MAX_NAMES = 5;
 /** Renders a cell for each pod. `chosen` is the name of the pod whose details are shown below the map. */
 export function podMap(policy, chosen) {
   const { pods } = policy;
-  if (typeof pods === 'string') return [h('h2', {}, 'Fleet'), h('p.muted', {}, `Its pods are not known: ${pods}`)];
-  if (pods.length === 0) return [h('h2', {}, 'Fleet'), h('p.muted', {}, 'The policy selects no pod.')];
+  if (typeof pods === 'string')
+    return [h('h2', {}, 'Fleet'), h('p.muted', {}, `Its pods are not known: ${pods}`)];
+  if (pods.length === 0)
+    return [h('h2', {}, 'Fleet'), h('p.muted', {}, 'The policy selects no pod.')];
   const groups = groupByRole(policy);
   const selected = pods.find(({ name }) => name === chosen);
-  const size = pods.length <= 48 ? 'large' : pods.length <= 400 ? 'medium' : pods.length <= 1200 ? 'small' : 'small.tiny';
-  const shares = groups.map(({ role, pods: podCount }) => h(`i.${role}`, { 'data-share': podCount / pods.length }));
-  const cells = pods.map((pod, i) => cell(pod, policy, { isChosen: pod === selected, isFirst: selected === undefined && i === 0 }));
-  const details = selected ? podDetails(selected, policy) : h('span.muted', {}, 'Choose a pod to see what it runs.');
+  const size =
+    pods.length <= 48
+      ? 'large'
+      : pods.length <= 400
+        ? 'medium'
+        : pods.length <= 1200
+          ? 'small'
+          : 'small.tiny';
+  const shares = groups.map(({ role, pods: podCount }) =>
+    h(`i.${role}`, { 'data-share': podCount / pods.length }),
+  );
+  const cells = pods.map((pod, i) =>
+    cell(pod, policy, { isChosen: pod === selected, isFirst: selected === undefined && i === 0 }),
+  );
+  const details = selected
+    ? podDetails(selected, policy)
+    : h('span.muted', {}, 'Choose a pod to see what it runs.');
   return [
     h('h2', {}, 'Fleet', h('span.count', {}, count(pods.length, 'pod'))),
     h('div.shares', { 'aria-hidden': 'true' }, shares),
     h('ul.legend', {}, groups.map(legend)),
-    h(`div.map.${size}`, { role: 'listbox', 'aria-label': `${count(pods.length, 'pod')}. Use the arrow keys.` }, cells),
+    h(
+      `div.map.${size}`,
+      { role: 'listbox', 'aria-label': `${count(pods.length, 'pod')}. Use the arrow keys.` },
+      cells,
+    ),
     h('p.pod', { 'aria-live': 'polite' }, details),
     troubled(pods),
   ];
@@ -45,12 +64,21 @@ function roleOf({ revision, state }, { candidate, failed, stable }) {
 
 function groupByRole(policy) {
   const byRole = Object.groupBy(policy.pods, (pod) => roleOf(pod, policy));
-  return Object.keys(ROLES).flatMap((role) => (byRole[role] ? { role, pods: byRole[role].length, revision: policy[role] ?? null } : []));
+  return Object.keys(ROLES).flatMap((role) =>
+    byRole[role] ? { role, pods: byRole[role].length, revision: policy[role] ?? null } : [],
+  );
 }
 
 function legend({ role, pods, revision }) {
   const name = revision && h('code', { title: revision }, short(revision));
-  return h('li', {}, h(`i.swatch.${role}`), h('b', {}, pods.toLocaleString('en')), ` ${ROLES[role]} `, name);
+  return h(
+    'li',
+    {},
+    h(`i.swatch.${role}`),
+    h('b', {}, pods.toLocaleString('en')),
+    ` ${ROLES[role]} `,
+    name,
+  );
 }
 
 function cell(pod, policy, { isChosen, isFirst }) {
@@ -87,18 +115,35 @@ function troubled(pods) {
   return h(
     'section.troubled',
     {},
-    h('h3', {}, unhealthy.length === 1 ? '1 pod needs a look' : `${unhealthy.length.toLocaleString('en')} pods need a look`),
+    h(
+      'h3',
+      {},
+      unhealthy.length === 1
+        ? '1 pod needs a look'
+        : `${unhealthy.length.toLocaleString('en')} pods need a look`,
+    ),
     h('ul', {}, troubles.slice(0, MAX_TROUBLES).map(trouble)),
     troubles.length > MAX_TROUBLES &&
-      h('p.muted', {}, `and ${count(troubles.slice(MAX_TROUBLES).flatMap(([, alike]) => alike).length, 'more pod')}`),
+      h(
+        'p.muted',
+        {},
+        `and ${count(troubles.slice(MAX_TROUBLES).flatMap(([, alike]) => alike).length, 'more pod')}`,
+      ),
   );
 }
 
 function trouble([message, pods]) {
   const symbol = pods[0].mark;
   const names = pods.slice(0, MAX_NAMES).map(({ name }) => name);
-  const more = pods.length > MAX_NAMES && ` and ${(pods.length - MAX_NAMES).toLocaleString('en')} more`;
-  return h('li', {}, mark(symbol, symbol === '✗' ? 'bad' : 'warn'), h('div', {}, message), h('div.state', {}, names.join(', '), more));
+  const more =
+    pods.length > MAX_NAMES && ` and ${(pods.length - MAX_NAMES).toLocaleString('en')} more`;
+  return h(
+    'li',
+    {},
+    mark(symbol, symbol === '✗' ? 'bad' : 'warn'),
+    h('div', {}, message),
+    h('div.state', {}, names.join(', '), more),
+  );
 }
 
 /** The cell that a key moves to, in the map's current layout. Null for other keys. */
@@ -107,6 +152,13 @@ export function cellAfter(cell, key) {
   const at = cells.indexOf(cell);
   const firstOfSecondRow = cells.findIndex(({ offsetTop }) => offsetTop > cells[0].offsetTop);
   const columns = Math.max(1, firstOfSecondRow);
-  const steps = { ArrowLeft: -1, ArrowRight: 1, ArrowUp: -columns, ArrowDown: columns, Home: -at, End: cells.length - 1 - at };
+  const steps = {
+    ArrowLeft: -1,
+    ArrowRight: 1,
+    ArrowUp: -columns,
+    ArrowDown: columns,
+    Home: -at,
+    End: cells.length - 1 - at,
+  };
   return Object.hasOwn(steps, key) ? (cells[at + steps[key]] ?? cell) : null;
 }

@@ -4,10 +4,16 @@ import { count, short, span } from './words.mjs';
 /** Renders the waves of the current or last rollout, then the policy's remaining waves. `now` is the time by the server's clock. */
 export function waves(policy, now) {
   const { waves: all, candidate, rollout, pods } = policy;
-  const onCandidate = typeof pods === 'string' ? null : pods.filter(({ revision }) => revision === candidate).length;
+  const onCandidate =
+    typeof pods === 'string' ? null : pods.filter(({ revision }) => revision === candidate).length;
   const items = all.map((wave, i) => waveItem(wave, { number: i + 1, policy, onCandidate, now }));
   return [
-    h('h2', {}, 'Waves', h('span.count', {}, rollout === 0 ? 'no rollout yet' : `rollout ${rollout}`)),
+    h(
+      'h2',
+      {},
+      'Waves',
+      h('span.count', {}, rollout === 0 ? 'no rollout yet' : `rollout ${rollout}`),
+    ),
     policy.begun && h('p.muted', {}, `It began because ${policy.begun}.`),
     h('ol.waves', {}, items),
   ];
@@ -24,9 +30,15 @@ function waveItem(wave, { number, policy, onCandidate, now }) {
     {},
     mark(MARKS[state]),
     h('div', {}, h('b', {}, `Wave ${number}`), h('span.reach', {}, saysReach(wave))),
-    h('div.state', {}, isSkipped ? 'not opened' : saysState(wave, now), approvedBy && ` · approved by ${approvedBy}`),
+    h(
+      'div.state',
+      {},
+      isSkipped ? 'not opened' : saysState(wave, now),
+      approvedBy && ` · approved by ${approvedBy}`,
+    ),
     state === 'open' && bars(wave, onCandidate, now),
-    isAwaited && h('code.command', {}, `kubectl reload approve ${policy.name} -n ${policy.namespace}`),
+    isAwaited &&
+      h('code.command', {}, `kubectl reload approve ${policy.name} -n ${policy.namespace}`),
   );
 }
 
@@ -54,11 +66,17 @@ function saysState({ state, openedAt, passedAt, needsApproval, bake }, now) {
 /** The bar shows the pods that apply the candidate, and then the bake. */
 function bars({ pods, bake }, onCandidate, now) {
   const reached = onCandidate === null ? null : Math.min(onCandidate, pods);
-  const bakedMs = bake.startedAt === null ? 0 : Math.min(bake.ms, Math.max(0, now - Date.parse(bake.startedAt)));
-  const saysBake = bakedMs < bake.ms ? `bakes: ${span(bakedMs)} of ${span(bake.ms)}` : 'baked: the gates are looked at';
+  const bakedMs =
+    bake.startedAt === null ? 0 : Math.min(bake.ms, Math.max(0, now - Date.parse(bake.startedAt)));
+  const saysBake =
+    bakedMs < bake.ms
+      ? `bakes: ${span(bakedMs)} of ${span(bake.ms)}`
+      : 'baked: the gates are looked at';
   return [
     // The pods are not counted yet.
-    reached !== null && pods > 0 && bar('pods', `${reached} of ${count(pods, 'pod')} on the candidate`, reached / pods),
+    reached !== null &&
+      pods > 0 &&
+      bar('pods', `${reached} of ${count(pods, 'pod')} on the candidate`, reached / pods),
     bake.startedAt === null
       ? h('div.bar-says', {}, `The bake of ${span(bake.ms)} begins when all of them run it.`)
       : bar('bake', saysBake, bake.ms === 0 ? 1 : bakedMs / bake.ms),
@@ -66,11 +84,26 @@ function bars({ pods, bake }, onCandidate, now) {
 }
 
 function bar(kind, says, share) {
-  const aria = { role: 'progressbar', 'aria-label': says, 'aria-valuenow': Math.round(share * 100) };
-  return h('div', {}, h('div.bar-says', {}, says), h(`div.bar.${kind}`, aria, h('i', { 'data-share': share })));
+  const aria = {
+    role: 'progressbar',
+    'aria-label': says,
+    'aria-valuenow': Math.round(share * 100),
+  };
+  return h(
+    'div',
+    {},
+    h('div.bar-says', {}, says),
+    h(`div.bar.${kind}`, aria, h('i', { 'data-share': share })),
+  );
 }
 
-const VERDICTS = { Pass: ['✓', 'good'], Fail: ['✗', 'bad'], Wait: ['●', 'busy'], Unknown: ['?', 'warn'], Pause: ['!', 'warn'] };
+const VERDICTS = {
+  Pass: ['✓', 'good'],
+  Fail: ['✗', 'bad'],
+  Wait: ['●', 'busy'],
+  Unknown: ['?', 'warn'],
+  Pause: ['!', 'warn'],
+};
 
 export function gates({ gates: all }) {
   return [h('h2', {}, 'Gates'), h('ul.gates', {}, all.map(gateItem))];
@@ -97,27 +130,52 @@ function chart(name, { min, max, points }) {
   const values = [...points.map(([, value]) => value), ...bounds, ...(min === null ? [0] : [])];
   const [low, high] = [Math.min(...values), Math.max(...values)];
   const [from, to] = [points[0][0], points.at(-1)[0]];
-  const y = (value) => (high === low ? HIGH / 2 : 3 + ((high - value) / (high - low)) * (HIGH - 6)).toFixed(1);
+  const y = (value) =>
+    (high === low ? HIGH / 2 : 3 + ((high - value) / (high - low)) * (HIGH - 6)).toFixed(1);
   const at = ([time, value]) => `${(((time - from) / (to - from)) * WIDE).toFixed(1)},${y(value)}`;
-  const asked = [min === null ? [] : `at least ${min}`, max === null ? [] : `at most ${max}`].flat().join(' and ');
+  const asked = [min === null ? [] : `at least ${min}`, max === null ? [] : `at most ${max}`]
+    .flat()
+    .join(' and ');
   const last = `last value ${Number(points.at(-1)[1].toPrecision(3))}`;
   const limits = bounds.map((bound) => h('line', { x1: 0, x2: WIDE, y1: y(bound), y2: y(bound) }));
   const shapes = [limits, h('polyline', { points: points.map(at).join(' ') })];
-  return h('div.chart', {}, h('div.bound', {}, asked), plot(name, shapes, `over ${span(to - from)}`, last));
+  return h(
+    'div.chart',
+    {},
+    h('div.bound', {}, asked),
+    plot(name, shapes, `over ${span(to - from)}`, last),
+  );
 }
 
 /** Draws the shapes, with a caption at each end of the axis. */
 function plot(name, shapes, left, right) {
-  const frame = { viewBox: `0 0 ${WIDE} ${HIGH}`, preserveAspectRatio: 'none', role: 'img', 'aria-label': `${name} over time` };
+  const frame = {
+    viewBox: `0 0 ${WIDE} ${HIGH}`,
+    preserveAspectRatio: 'none',
+    role: 'img',
+    'aria-label': `${name} over time`,
+  };
   return [h('svg', frame, shapes), h('div.axis', {}, h('span', {}, left), h('b', {}, right))];
 }
 
 /** The error rates of the last intervals, on one scale from 0. */
 function ratesChart(name, { unit, canary, stable }) {
   const high = Math.max(...canary, ...stable) || 1;
-  const points = (rates) => rates.map((rate, i) => `${(i / (rates.length - 1)) * WIDE},${HIGH - 3 - (rate / high) * (HIGH - 6)}`).join(' ');
-  const shapes = [h('polyline.control', { points: points(stable) }), h('polyline', { points: points(canary) })];
-  return h('div.chart', {}, plot(name, shapes, `stable ${stable.at(-1)} ${unit}`, `canary ${canary.at(-1)} ${unit}`));
+  const points = (rates) =>
+    rates
+      .map(
+        (rate, i) => `${(i / (rates.length - 1)) * WIDE},${HIGH - 3 - (rate / high) * (HIGH - 6)}`,
+      )
+      .join(' ');
+  const shapes = [
+    h('polyline.control', { points: points(stable) }),
+    h('polyline', { points: points(canary) }),
+  ];
+  return h(
+    'div.chart',
+    {},
+    plot(name, shapes, `stable ${stable.at(-1)} ${unit}`, `canary ${canary.at(-1)} ${unit}`),
+  );
 }
 
 const OUTCOMES = {
@@ -132,26 +190,46 @@ const OUTCOMES = {
 /** `compared` is the rollout whose changes are shown. */
 export function history({ history: all, failed }, compared, now) {
   const items = all.map((it) => historyItem(it, { failed, compared, now }));
-  return [h('h2', {}, 'History'), all.length === 0 ? h('p.muted', {}, 'There was no rollout yet.') : h('ol.history', {}, items)];
+  return [
+    h('h2', {}, 'History'),
+    all.length === 0 ? h('p.muted', {}, 'There was no rollout yet.') : h('ol.history', {}, items),
+  ];
 }
 
-function historyItem({ rollout, revision, from, outcome, startedAt, finishedAt, why, message }, { failed, compared, now }) {
+function historyItem(
+  { rollout, revision, from, outcome, startedAt, finishedAt, why, message },
+  { failed, compared, now },
+) {
   const isGoingBack = outcome === null && revision === failed;
   const [symbol, tone] = OUTCOMES[outcome] ?? (isGoingBack ? OUTCOMES.RolledBack : ['●', 'busy']);
   const [start, end] = [Date.parse(startedAt), finishedAt ? Date.parse(finishedAt) : now];
-  const compare = { type: 'button', 'data-compare': rollout, 'aria-pressed': String(rollout === compared) };
+  const compare = {
+    type: 'button',
+    'data-compare': rollout,
+    'aria-pressed': String(rollout === compared),
+  };
   const head = [
     h('b', {}, `Rollout ${rollout}`),
     from && h('button.link', compare, `${short(from)} → ${short(revision)}`),
     h(`span.${tone}`, {}, outcome ?? (isGoingBack ? 'rolling back' : 'under way')),
-    startedAt && h('time', { datetime: startedAt, title: new Date(start).toLocaleString() }, `${span(now - start)} ago`),
+    startedAt &&
+      h(
+        'time',
+        { datetime: startedAt, title: new Date(start).toLocaleString() },
+        `${span(now - start)} ago`,
+      ),
   ];
   return h(
     'li',
     { 'data-key': rollout },
     mark(symbol, tone),
     h('div.head', {}, head),
-    h('div.state', {}, why, startedAt && ` · took ${span(end - start)}${finishedAt ? '' : ' so far'}`),
+    h(
+      'div.state',
+      {},
+      why,
+      startedAt && ` · took ${span(end - start)}${finishedAt ? '' : ' so far'}`,
+    ),
     message && !['Succeeded', 'Undone'].includes(outcome) && h('div.reason', {}, message),
   );
 }
@@ -163,7 +241,11 @@ export function diff(rollout, lines) {
     h('h2', {}, 'What changed', h('span.count', {}, `rollout ${rollout.rollout}`)),
     h('p.muted', {}, h('code', {}, rollout.from), ' → ', h('code', {}, rollout.revision)),
     Array.isArray(lines)
-      ? h('div.diff', { tabindex: '0', role: 'region', 'aria-label': 'Changed lines' }, lines.map(diffLine))
+      ? h(
+          'div.diff',
+          { tabindex: '0', role: 'region', 'aria-label': 'Changed lines' },
+          lines.map(diffLine),
+        )
       : h('p.muted', {}, lines ?? 'It is being compared…'),
   ];
 }

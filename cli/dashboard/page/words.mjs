@@ -7,7 +7,10 @@ const UNITS = [
 
 /** Formats a duration as kubectl does: `42s`, `10m`, `3h`. */
 export function span(ms) {
-  const [unit, length] = UNITS.find(([, length]) => ms >= length * (length > 1000 ? 2 : 1)) ?? ['s', 1000];
+  const [unit, length] = UNITS.find(([, length]) => ms >= length * (length > 1000 ? 2 : 1)) ?? [
+    's',
+    1000,
+  ];
   return `${Math.max(0, Math.floor(ms / length))}${unit}`;
 }
 
@@ -21,5 +24,9 @@ export function short(revision) {
 }
 
 export function clock(time) {
-  return new Date(time).toLocaleTimeString([], { hour: '2-digit', minute: '2-digit', second: '2-digit' });
+  return new Date(time).toLocaleTimeString([], {
+    hour: '2-digit',
+    minute: '2-digit',
+    second: '2-digit',
+  });
 }

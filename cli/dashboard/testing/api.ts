@@ -1,7 +1,11 @@
 import { PassThrough, Readable } from 'node:stream';
 import type { CallOptions, Kube } from '../../../lib/kube/client.ts';
 
-type Objects = { readonly reloadpolicies: readonly object[]; readonly reloads: readonly object[]; readonly pods: readonly object[] };
+type Objects = {
+  readonly reloadpolicies: readonly object[];
+  readonly reloads: readonly object[];
+  readonly pods: readonly object[];
+};
 
 export type Api = {
   readonly kube: Kube;
@@ -17,7 +21,10 @@ type Said = {
 };
 
 /** An API server with these objects. `found`: other objects by path. `logs`: what the sidecar of a pod has said. `prometheus`: what a query over time answers. */
-export function apiWith(objects: Objects, { found = {}, logs = () => '', prometheus = {} }: Said = {}): Api {
+export function apiWith(
+  objects: Objects,
+  { found = {}, logs = () => '', prometheus = {} }: Said = {},
+): Api {
   const writes: [string, object][] = [];
   const watches = new Map<string, PassThrough[]>();
   const pluralOf = (path: string) => path.split('/').at(-1) as keyof Objects;
@@ -25,14 +32,20 @@ export function apiWith(objects: Objects, { found = {}, logs = () => '', prometh
     server: 'https://shop.example:6443',
     get: async <T>(path: string) => (found[path] ?? null) as T | null,
     watch: async (path: string, { signal }: CallOptions & { readonly signal: AbortSignal }) => {
-      if (path.endsWith('/log')) return Readable.from([Buffer.from(logs(path.split('/').at(-2) ?? ''))]);
-      if (path.includes('/api/v1/query_range')) return Readable.from([Buffer.from(JSON.stringify(prometheus))]);
+      if (path.endsWith('/log'))
+        return Readable.from([Buffer.from(logs(path.split('/').at(-2) ?? ''))]);
+      if (path.includes('/api/v1/query_range'))
+        return Readable.from([Buffer.from(JSON.stringify(prometheus))]);
       const stream = new PassThrough();
       signal.addEventListener('abort', () => stream.destroy(), { once: true });
       const plural = pluralOf(path);
       watches.set(plural, [...(watches.get(plural) ?? []), stream]);
       for (const object of objects[plural]) stream.write(event('ADDED', object));
-      stream.write(event('BOOKMARK', { metadata: { resourceVersion: '5', annotations: { 'k8s.io/initial-events-end': 'true' } } }));
+      stream.write(
+        event('BOOKMARK', {
+          metadata: { resourceVersion: '5', annotations: { 'k8s.io/initial-events-end': 'true' } },
+        }),
+      );
       return stream;
     },
     create: async <T>() => ({ status: { allowed: true, userInfo: { username: 'alice' } } }) as T,
@@ -66,14 +79,25 @@ export function aPod(name: string, { isReady = true } = {}): object {
       labels: { app: 'web' },
       creationTimestamp: '2026-11-02T07:40:00Z',
     },
-    spec: { initContainers: [{ name: 'fleet-reload', restartPolicy: 'Always' }], containers: [{ name: 'nginx' }] },
-    status: { phase: 'Running', containerStatuses: [{ name: 'nginx', ready: isReady, restartCount: 0 }] },
+    spec: {
+      initContainers: [{ name: 'fleet-reload', restartPolicy: 'Always' }],
+      containers: [{ name: 'nginx' }],
+    },
+    status: {
+      phase: 'Running',
+      containerStatuses: [{ name: 'nginx', ready: isReady, restartCount: 0 }],
+    },
   };
 }
 
 /** As its sidecar writes it: what it was asked, and what came of it. */
 export function aLog(revision: string, attempt: string, refusal?: string): string {
   const ts = '2026-11-02T10:43:10Z';
-  const end = refusal === undefined ? { event: 'Applied', proof: 'Confirmed' } : { event: 'Refused', because: refusal };
-  return [{ event: 'Assigned' }, end].map((line) => `${JSON.stringify({ ts, revision, attempt, ...line })}\n`).join('');
+  const end =
+    refusal === undefined
+      ? { event: 'Applied', proof: 'Confirmed' }
+      : { event: 'Refused', because: refusal };
+  return [{ event: 'Assigned' }, end]
+    .map((line) => `${JSON.stringify({ ts, revision, attempt, ...line })}\n`)
+    .join('');
 }

@@ -43,7 +43,13 @@ export function aBakingShop(size: number): Api {
     ],
     gates: {
       http: [health],
-      metrics: [{ name: 'errors', prometheus: { address: 'http://prometheus.monitoring:9090', query: 'errors' }, max: 0.01 }],
+      metrics: [
+        {
+          name: 'errors',
+          prometheus: { address: 'http://prometheus.monitoring:9090', query: 'errors' },
+          max: 0.01,
+        },
+      ],
     },
   });
   const errors = Array.from({ length: 60 }, (_, i) => [
@@ -69,7 +75,9 @@ export function aBakingShop(size: number): Api {
 export function aFailedShop(size: number): Api {
   const ranks = rankPods(size);
   const mistake = 'nginx: [emerg] host not found in upstream "shop-v2"';
-  const offenders = [...ranks.keys()].slice(0, 3).map((member) => ({ member, message: `refused ${CANDIDATE}: ${mistake}` }));
+  const offenders = [...ranks.keys()]
+    .slice(0, 3)
+    .map((member) => ({ member, message: `refused ${CANDIDATE}: ${mistake}` }));
   const message = `${offenders[0]?.member} refused ${CANDIDATE}: ${mistake}`;
   const status: ReloadPolicyStatus = {
     phase: 'Degraded',
@@ -78,14 +86,24 @@ export function aFailedShop(size: number): Api {
     rollout: 7,
     revisions,
     offenders,
-    quarantined: [{ revision: CANDIDATE, rollout: 7, at: ago(10), reason: 'MemberRefused', message }],
+    quarantined: [
+      { revision: CANDIDATE, rollout: 7, at: ago(10), reason: 'MemberRefused', message },
+    ],
     waves: [
       { upTo: '1', pods: 1, openedAt: ago(9 * MINUTE), passedAt: ago(6.5 * MINUTE) },
-      { upTo: '1%', pods: Math.ceil(size / 100), openedAt: ago(6.5 * MINUTE), passedAt: ago(MINUTE) },
+      {
+        upTo: '1%',
+        pods: Math.ceil(size / 100),
+        openedAt: ago(6.5 * MINUTE),
+        passedAt: ago(MINUTE),
+      },
       { upTo: '10%', pods: Math.ceil(size / 10), openedAt: ago(MINUTE) },
     ],
   };
-  const waves = [1, '1%', '10%', '50%', '100%'].map((upTo, i) => ({ upTo, bake: i === 0 ? '2m' : '5m' }));
+  const waves = [1, '1%', '10%', '50%', '100%'].map((upTo, i) => ({
+    upTo,
+    bake: i === 0 ? '2m' : '5m',
+  }));
   const logs = (pod: string) => {
     const rank = ranks.get(pod) ?? 0;
     if (rank < offenders.length) return aLog(STABLE, '6.1') + aLog(CANDIDATE, '7.1', mistake);
@@ -104,11 +122,25 @@ export function aFailedShop(size: number): Api {
 /** Two pods without a sidecar. The canary of rollout 7 is in CrashLoopBackOff, and the status has no offender yet. */
 export function aCrashingShop(status: ReloadPolicyStatus): Api {
   const pinned = (name: string, revision: string, container: object) => ({
-    metadata: { name, namespace: 'shop', uid: name, resourceVersion: '1', labels: { app: 'web' }, annotations: { [SLOT_ANNOTATION]: 'a' } },
-    spec: { containers: [{ name: 'app', envFrom: [{ configMapRef: { name: `web-config-${revision}` } }] }] },
+    metadata: {
+      name,
+      namespace: 'shop',
+      uid: name,
+      resourceVersion: '1',
+      labels: { app: 'web' },
+      annotations: { [SLOT_ANNOTATION]: 'a' },
+    },
+    spec: {
+      containers: [
+        { name: 'app', envFrom: [{ configMapRef: { name: `web-config-${revision}` } }] },
+      ],
+    },
     status: { phase: 'Running', containerStatuses: [{ name: 'app', ...container }] },
   });
-  const crashing = { state: { waiting: { reason: 'CrashLoopBackOff' } }, lastState: { terminated: { exitCode: 1 } } };
+  const crashing = {
+    state: { waiting: { reason: 'CrashLoopBackOff' } },
+    lastState: { terminated: { exitCode: 1 } },
+  };
   const web = aPolicy({ ...status, revisions, offenders: [] }, 'web', { handle: { restart: {} } });
   return apiWith({
     reloadpolicies: [web],
@@ -119,31 +151,54 @@ export function aCrashingShop(status: ReloadPolicyStatus): Api {
 
 /** Pod names, each with its turn in the rollout. The turns do not follow the alphabet, as in a real rollout. */
 function rankPods(size: number): ReadonlyMap<string, number> {
-  const scatter = (rank: number) => createHash('sha256').update(`pod ${rank}`).digest().readUInt32BE().toString(36).slice(-2);
+  const scatter = (rank: number) =>
+    createHash('sha256').update(`pod ${rank}`).digest().readUInt32BE().toString(36).slice(-2);
   const suffix = (rank: number) => scatter(rank) + (rank + 30_000).toString(36);
-  return new Map(Array.from({ length: size }, (_, rank) => [`web-6d5f7c9b84-${suffix(rank)}`, rank]));
+  return new Map(
+    Array.from({ length: size }, (_, rank) => [`web-6d5f7c9b84-${suffix(rank)}`, rank]),
+  );
 }
 
 function aNeighbour(): object {
-  return aPolicy({ ...healthy, revisions }, 'api', { targets: { selector: { matchLabels: { app: 'api' } } } });
+  return aPolicy({ ...healthy, revisions }, 'api', {
+    targets: { selector: { matchLabels: { app: 'api' } } },
+  });
 }
 
 function earlierReloads(): readonly object[] {
   const message = `web-6d5f7c9b84-x7k2p refused ${REFUSED}: nginx: [emerg] unknown directive "timeot"`;
   return [
-    aReload(6, { revision: STABLE, from: BEFORE }, { outcome: 'Succeeded', startedAt: ago(130 * MINUTE), finishedAt: ago(112 * MINUTE) }),
+    aReload(
+      6,
+      { revision: STABLE, from: BEFORE },
+      { outcome: 'Succeeded', startedAt: ago(130 * MINUTE), finishedAt: ago(112 * MINUTE) },
+    ),
     aReload(
       5,
       { revision: REFUSED, from: BEFORE },
-      { outcome: 'RolledBack', startedAt: ago(190 * MINUTE), finishedAt: ago(190 * MINUTE - 4), message },
+      {
+        outcome: 'RolledBack',
+        startedAt: ago(190 * MINUTE),
+        finishedAt: ago(190 * MINUTE - 4),
+        message,
+      },
     ),
   ];
 }
 
-function aCopy(revision: string, upstream: string, timeout: string): Readonly<Record<string, object>> {
+function aCopy(
+  revision: string,
+  upstream: string,
+  timeout: string,
+): Readonly<Record<string, object>> {
   const name = `web-config-${revision}`;
   const site = `server {\n  listen 8080;\n  location / {\n    proxy_pass http://${upstream};\n    proxy_read_timeout ${timeout};\n  }\n}\n`;
-  return { [`/api/v1/namespaces/shop/configmaps/${name}`]: { metadata: { name }, data: { 'shop.conf': site } } };
+  return {
+    [`/api/v1/namespaces/shop/configmaps/${name}`]: {
+      metadata: { name },
+      data: { 'shop.conf': site },
+    },
+  };
 }
 
 function ago(seconds: number): string {

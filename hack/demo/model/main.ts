@@ -6,9 +6,26 @@
 import { styleText } from 'node:util';
 import type { ReloadPolicyStatus } from '../../../crds/reload-policy-status.ts';
 import { machine } from '../../../test/support/machine.ts';
-import { kubectl, until, applyText, installOperator, patchPolicy, readPolicyStatus, waitUntilAdopted } from '../kubectl.ts';
+import {
+  kubectl,
+  until,
+  applyText,
+  installOperator,
+  patchPolicy,
+  readPolicyStatus,
+  waitUntilAdopted,
+} from '../kubectl.ts';
 import { line, live, runAsMain, say, seconds, title } from '../screen.ts';
-import { type Host, startHost, NAMESPACE, PORT, pointerTo, policyFor, servers, SAMPLE } from './setup.ts';
+import {
+  type Host,
+  startHost,
+  NAMESPACE,
+  PORT,
+  pointerTo,
+  policyFor,
+  servers,
+  SAMPLE,
+} from './setup.ts';
 import { sendOnce } from '../load.ts';
 
 const PODS = 4;
@@ -25,10 +42,25 @@ async function runDemo(tritonFolder: string, signal: AbortSignal): Promise<boole
   const address = machine();
   const host = await startHost(address, signal);
   await install(tritonFolder, address, host);
-  const ip = await kubectl('get', 'service', 'fraud', '-n', NAMESPACE, '-o', 'jsonpath={.spec.clusterIP}');
+  const ip = await kubectl(
+    'get',
+    'service',
+    'fraud',
+    '-n',
+    NAMESPACE,
+    '-o',
+    'jsonpath={.spec.clusterIP}',
+  );
   const modelClients = startClients(`http://${ip}:${PORT}`, signal);
-  say(styleText('bold', `Fleet Reload: a model on ${PODS} Triton servers, and clients that ask without a pause`));
-  say(`   Ready after ${seconds(Date.now() - startedAt)}. The files of each version come from an HTTPS host; the sidecars fetch them.`);
+  say(
+    styleText(
+      'bold',
+      `Fleet Reload: a model on ${PODS} Triton servers, and clients that ask without a pause`,
+    ),
+  );
+  say(
+    `   Ready after ${seconds(Date.now() - startedAt)}. The files of each version come from an HTTPS host; the sidecars fetch them.`,
+  );
 
   title(1, 'Version 2 is good', 'and a fifth pod starts in the middle');
   // Version 1 returns 1, and version 2 returns 1.05.
@@ -40,12 +72,17 @@ async function runDemo(tritonFolder: string, signal: AbortSignal): Promise<boole
   await kubectl('scale', 'deployment/fraud', '-n', NAMESPACE, `--replicas=${PODS + 1}`);
   const podsOnV2AfterScaleUp = await until(async () => {
     const all = await outputsOfPods();
-    return all.length === PODS + 1 && all.every(Number.isFinite) ? all.filter((answer) => answer === 1.05).length : null;
+    return all.length === PODS + 1 && all.every(Number.isFinite)
+      ? all.filter((answer) => answer === 1.05).length
+      : null;
   }, 120);
   await patchPolicy('fraud', NAMESPACE, { paused: false });
   const goodRollout = await waitForRollout(1);
   promise('one pod served it first', canaries === 1);
-  promise('the pod that started in the middle began with version 1, as its wave says', podsOnV2AfterScaleUp === 1);
+  promise(
+    'the pod that started in the middle began with version 1, as its wave says',
+    podsOnV2AfterScaleUp === 1,
+  );
   promise('it succeeded', goodRollout.outcome === 'Succeeded');
   const isServedByAll = (await outputsOfPods()).every((answer) => answer === 1.05);
   promise('all five serve it', isServedByAll);
@@ -53,7 +90,11 @@ async function runDemo(tritonFolder: string, signal: AbortSignal): Promise<boole
 
   const badVersions = [
     ['3', 'Version 3 does not load', /load fraud-3: .* answered 4|load fraud-3: .* answered 5/],
-    ['4', 'Version 4 answers 5 in place of 1.05', /compare fraud-4: sample 1: .* is 5 in place of 1\.0/],
+    [
+      '4',
+      'Version 4 answers 5 in place of 1.05',
+      /compare fraud-4: sample 1: .* is 5 in place of 1\.0/,
+    ],
     ['5', 'Version 5 takes more than a minute for an answer', /fraud-5: .*did not answer within/],
   ] as const;
   for (const [index, [version, what, expectedMessage]] of badVersions.entries()) {
@@ -62,12 +103,19 @@ async function runDemo(tritonFolder: string, signal: AbortSignal): Promise<boole
     const status = await waitForRollout(index + 2);
     const message = status.quarantined?.at(-1)?.message ?? '';
     line('message', message);
-    promise('one pod was asked, and it refused', status.outcome === 'RolledBack' && expectedMessage.test(message));
-    promise('no client was ever answered by it', ![...modelClients.outputs].some((answer) => answer !== 1 && answer !== 1.05));
+    promise(
+      'one pod was asked, and it refused',
+      status.outcome === 'RolledBack' && expectedMessage.test(message),
+    );
+    promise(
+      'no client was ever answered by it',
+      ![...modelClients.outputs].some((answer) => answer !== 1 && answer !== 1.05),
+    );
     promise('no request failed', modelClients.failures.length === 0);
   }
   say();
-  for (const failure of modelClients.failures.slice(0, 3)) line(styleText('red', 'failed'), failure);
+  for (const failure of modelClients.failures.slice(0, 3))
+    line(styleText('red', 'failed'), failure);
   const verdict = isBroken ? styleText('red', 'A promise was broken.') : 'Every promise was kept.';
   const requests = `${modelClients.requests} requests, ${modelClients.failures.length} failed.`;
   say(`${requests} The story took ${seconds(Date.now() - startedAt)}. ${verdict}`);
@@ -84,7 +132,14 @@ async function install(tritonFolder: string, address: string, host: Host): Promi
   await installOperator();
   await kubectl('create', 'namespace', NAMESPACE);
   await apply(pointerTo('1', host), ...policyFor(address, host));
-  await kubectl('wait', '--for=create', 'configmap/fleetreload-ca', '-n', NAMESPACE, '--timeout=60s');
+  await kubectl(
+    'wait',
+    '--for=create',
+    'configmap/fleetreload-ca',
+    '-n',
+    NAMESPACE,
+    '--timeout=60s',
+  );
   live(`${PODS} Triton servers, which get their first version`);
   await apply(...servers(tritonFolder, PODS));
   await kubectl('rollout', 'status', 'deployment/fraud', '-n', NAMESPACE, '--timeout=120s');
@@ -106,7 +161,16 @@ async function waitForRollout(rollout: number): Promise<ReloadPolicyStatus> {
 
 /** Returns the model's output from each pod, or NaN for a pod that does not respond. */
 async function outputsOfPods(): Promise<readonly number[]> {
-  const ips = await kubectl('get', 'pods', '-n', NAMESPACE, '-l', 'app=fraud', '-o', 'jsonpath={.items[*].status.podIP}');
+  const ips = await kubectl(
+    'get',
+    'pods',
+    '-n',
+    NAMESPACE,
+    '-l',
+    'app=fraud',
+    '-o',
+    'jsonpath={.items[*].status.podIP}',
+  );
   const urls = ips.split(' ').flatMap((ip) => (ip ? `http://${ip}:${PORT}` : []));
   return await Promise.all(urls.map((url) => askOnce(url).catch(() => Number.NaN)));
 }
@@ -131,7 +195,9 @@ function startClients(baseUrl: string, signal: AbortSignal) {
 async function askOnce(baseUrl: string): Promise<number> {
   const { status, body } = await sendOnce(`${baseUrl}/v2/models/fraud/infer`, TIMEOUT_MS, SAMPLE);
   if (status !== 200) throw new Error(`status ${status}: ${body.slice(0, 200)}`);
-  const [output] = (JSON.parse(body) as { readonly outputs: readonly { readonly data: readonly number[] }[] }).outputs;
+  const [output] = (
+    JSON.parse(body) as { readonly outputs: readonly { readonly data: readonly number[] }[] }
+  ).outputs;
   // Round away the error of a 32-bit float.
   return Number((output?.data[0] ?? Number.NaN).toFixed(3));
 }

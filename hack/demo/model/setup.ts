@@ -31,14 +31,28 @@ export function policyFor(address: string, { ca }: Host): readonly object[] {
   const spec = {
     sources: [{ configMap: { name: 'fraud-model' } }],
     targets: { selector: { matchLabels: LABELS } },
-    handle: { model: { server: 'Triton', port: PORT, samples: [SAMPLE], tolerance: 0.1, drain: '3s', fetch }, timeout: '40s', retries: 0 },
+    handle: {
+      model: {
+        server: 'Triton',
+        port: PORT,
+        samples: [SAMPLE],
+        tolerance: 0.1,
+        drain: '3s',
+        fetch,
+      },
+      timeout: '40s',
+      retries: 0,
+    },
     waves: [
       { upTo: 1, bake: '8s' },
       { upTo: '50%', bake: '3s' },
       { upTo: '100%', bake: '1s' },
     ],
   };
-  return [manifest('v1', 'ConfigMap', 'models-ca', { data: { 'ca.crt': ca } }), manifest(API_VERSION, 'ReloadPolicy', 'fraud', { spec })];
+  return [
+    manifest('v1', 'ConfigMap', 'models-ca', { data: { 'ca.crt': ca } }),
+    manifest(API_VERSION, 'ReloadPolicy', 'fraud', { spec }),
+  ];
 }
 
 /** `tritonFolder`: the folder that test/models/install.sh prints. Its server needs this machine's Python and libraries. */
@@ -46,9 +60,15 @@ export function servers(tritonFolder: string, replicas: number): readonly object
   const [python = ''] = readdirSync(join(tritonFolder, 'lib'));
   const server = `/triton/lib/${python}/site-packages/pytriton/tritonserver`;
   // The virtual environment may use another Python than the system's.
-  const [, home = '/usr/bin'] = /^home = (.*)$/m.exec(readFileSync(join(tritonFolder, 'pyvenv.cfg'), 'utf8')) ?? [];
+  const [, home = '/usr/bin'] =
+    /^home = (.*)$/m.exec(readFileSync(join(tritonFolder, 'pyvenv.cfg'), 'utf8')) ?? [];
   const pythonPrefix = dirname(home);
-  const fromHost = (name: string, path: string, mountPath: string) => ({ name, mountPath, readOnly: true, source: { hostPath: { path } } });
+  const fromHost = (name: string, path: string, mountPath: string) => ({
+    name,
+    mountPath,
+    readOnly: true,
+    source: { hostPath: { path } },
+  });
   const mounts = [
     fromHost('usr', '/usr', '/usr'),
     fromHost('lib', '/usr/lib', '/lib'),
@@ -75,17 +95,28 @@ export function servers(tritonFolder: string, replicas: number): readonly object
       { name: 'LD_LIBRARY_PATH', value: `${pythonPrefix}/lib:/usr/lib/x86_64-linux-gnu` },
     ],
     // A pod gets traffic only after its server has loaded the model.
-    readinessProbe: { httpGet: { path: '/v2/models/fraud/ready', port: PORT }, periodSeconds: 1, failureThreshold: 2 },
+    readinessProbe: {
+      httpGet: { path: '/v2/models/fraud/ready', port: PORT },
+      periodSeconds: 1,
+      failureThreshold: 2,
+    },
     volumeMounts: mounts.map(({ source: _source, ...mount }) => mount),
   };
   const volumes = mounts.map(({ name, source }) => ({ name, ...source }));
   const template = {
     metadata: { labels: { ...LABELS, 'fleetreload.dev/inject': 'true' } },
-    spec: { automountServiceAccountToken: false, terminationGracePeriodSeconds: 5, containers: [container], volumes },
+    spec: {
+      automountServiceAccountToken: false,
+      terminationGracePeriodSeconds: 5,
+      containers: [container],
+      volumes,
+    },
   };
   return [
     manifest('v1', 'Service', 'fraud', { spec: { selector: LABELS, ports: [{ port: PORT }] } }),
-    manifest('apps/v1', 'Deployment', 'fraud', { spec: { replicas, selector: { matchLabels: LABELS }, template } }),
+    manifest('apps/v1', 'Deployment', 'fraud', {
+      spec: { replicas, selector: { matchLabels: LABELS }, template },
+    }),
   ];
 }
 
@@ -118,7 +149,11 @@ export async function startHost(address: string, signal: AbortSignal): Promise<H
   const pointer = (version: string) => {
     const listed = Object.entries(tritonFiles(VERSIONS[version] ?? null)).map(([path, text]) => {
       files.set(`/${version}/${path}`, text);
-      return { path, uri: `https://${address}:${port}/${version}/${path}`, sha256: hash('sha256', text) };
+      return {
+        path,
+        uri: `https://${address}:${port}/${version}/${path}`,
+        sha256: hash('sha256', text),
+      };
     });
     return JSON.stringify({ name: 'fraud', version, files: listed });
   };

@@ -28,7 +28,11 @@ export default {
       { text: 'Examples', link: '/examples/' },
       { text: 'On call', link: '/docs/operations/troubleshooting' },
     ],
-    sidebar: SECTIONS.map((text) => ({ text, collapsed: true, items: listPages(`docs/${text.toLowerCase()}`) })),
+    sidebar: SECTIONS.map((text) => ({
+      text,
+      collapsed: true,
+      items: listPages(`docs/${text.toLowerCase()}`),
+    })),
   },
 };
 
@@ -64,7 +68,8 @@ function readAsGitHub(md) {
   }
   md.core.ruler.push('site-links', ({ tokens, env }) => {
     for (const { children } of tokens)
-      for (const [i, token] of (children ?? []).entries()) if (token.type === 'link_open') resolveLink(children.slice(i), env.path);
+      for (const [i, token] of (children ?? []).entries())
+        if (token.type === 'link_open') resolveLink(children.slice(i), env.path);
   });
 }
 
@@ -78,5 +83,7 @@ function resolveLink([open, ...rest], page) {
   const target = [file, join(file, 'README.md')].find((it) => PAGES.includes(it));
   if (target !== undefined) open.attrSet('href', `/${toSitePath(target)}${hash}`);
   else if (process.env.SOURCE_URL) open.attrSet('href', `${process.env.SOURCE_URL}/${file}${hash}`);
-  else for (const token of [open, rest.find(({ type }) => type === 'link_close')]) Object.assign(token, { type: 'text', content: '' });
+  else
+    for (const token of [open, rest.find(({ type }) => type === 'link_close')])
+      Object.assign(token, { type: 'text', content: '' });
 }

@@ -7,7 +7,11 @@
 import type { Comparison as Verdict } from '../../../operator/plan/situation.ts';
 
 /** What some pods did in some time. `seconds` is the sum over the pods. `requests` is 0 for a signal that counts no requests. */
-export type Count = { readonly errors: number; readonly requests: number; readonly seconds: number };
+export type Count = {
+  readonly errors: number;
+  readonly requests: number;
+  readonly seconds: number;
+};
 
 /** One way to count errors, such as a counter or the lines of an access log. */
 export type Signal = {
@@ -31,7 +35,11 @@ export type Comparison = {
   /** For each of `FACTORS`: how much better that factor explains the errors than `TOLERATED_FACTOR`. */
   readonly ratios: readonly number[];
   /** The last intervals, oldest first. */
-  readonly intervals: readonly { readonly evidence: number; readonly canary: number; readonly stable: number }[];
+  readonly intervals: readonly {
+    readonly evidence: number;
+    readonly canary: number;
+    readonly stable: number;
+  }[];
 };
 
 export const NO_COUNT: Count = { errors: 0, requests: 0, seconds: 0 };
@@ -63,27 +71,55 @@ const MIN_LEAD = { errors: 0.01, rejections: 0.1 };
 const MAX_INTERVALS = 12;
 
 export function addCounts(a: Count, b: Count): Count {
-  return { errors: a.errors + b.errors, requests: a.requests + b.requests, seconds: a.seconds + b.seconds };
+  return {
+    errors: a.errors + b.errors,
+    requests: a.requests + b.requests,
+    seconds: a.seconds + b.seconds,
+  };
 }
 
 /** Adds one interval to the test. An interval in which one side has no requests, or was not read, changes nothing. */
-export function addInterval(before: Comparison | undefined, signal: Signal, canary: Count, stable: Count, fresh = NO_COUNT): Comparison {
-  const test = before ?? { signal, canary: NO_COUNT, stable: NO_COUNT, fresh: NO_COUNT, ratios: FACTORS.map(() => 1), intervals: [] };
+export function addInterval(
+  before: Comparison | undefined,
+  signal: Signal,
+  canary: Count,
+  stable: Count,
+  fresh = NO_COUNT,
+): Comparison {
+  const test = before ?? {
+    signal,
+    canary: NO_COUNT,
+    stable: NO_COUNT,
+    fresh: NO_COUNT,
+    ratios: FACTORS.map(() => 1),
+    intervals: [],
+  };
   const unit = signal.per === 'seconds' ? 'seconds' : 'requests';
   if (!(canary[unit] > 0 && stable[unit] > 0)) return test;
   // A canary that logs only its failures seems to fail every request. Its errors per second show that nothing has changed.
-  const weight = Math.max(canary[unit] / stable[unit], signal.per === 'logged requests' ? canary.seconds / stable.seconds : 0);
+  const weight = Math.max(
+    canary[unit] / stable[unit],
+    signal.per === 'logged requests' ? canary.seconds / stable.seconds : 0,
+  );
   /** The logarithm of the chance that the errors fall on the two sides as they did, if the canary's rate is `factor` times as high. */
   const logChance = (factor: number) =>
-    canary.errors * Math.log(factor * weight) - (canary.errors + stable.errors) * Math.log1p(factor * weight);
+    canary.errors * Math.log(factor * weight) -
+    (canary.errors + stable.errors) * Math.log1p(factor * weight);
   const ratios = FACTORS.map((factor, i) => {
-    const ratio = Math.min(Math.exp(logChance(factor) - logChance(TOLERATED_FACTOR)), MAX_RATIO_OF_INTERVAL);
+    const ratio = Math.min(
+      Math.exp(logChance(factor) - logChance(TOLERATED_FACTOR)),
+      MAX_RATIO_OF_INTERVAL,
+    );
     return Math.max((test.ratios[i] ?? 1) * ratio, MIN_RATIO);
   });
   const evidence = ratios.reduce((sum, ratio) => sum + ratio) / ratios.length;
   const interval = { evidence, canary: rateOf(signal, canary), stable: rateOf(signal, stable) };
   const intervals = [...test.intervals, interval].slice(-MAX_INTERVALS);
-  const totals = { canary: addCounts(test.canary, canary), stable: addCounts(test.stable, stable), fresh: addCounts(test.fresh, fresh) };
+  const totals = {
+    canary: addCounts(test.canary, canary),
+    stable: addCounts(test.stable, stable),
+    fresh: addCounts(test.fresh, fresh),
+  };
   return { signal, ...totals, ratios, intervals };
 }
 
@@ -94,7 +130,9 @@ export type Sides = { readonly canary: readonly string[]; readonly stable: reado
 export function judgeComparisons(all: readonly Comparison[], sides: Sides): Verdict {
   const usable = all.filter(hasEnoughData).toSorted((a, b) => a.signal.rank - b.signal.rank);
   const failures = usable.find(({ signal }) => !signal.isRejections);
-  const isQuiet = failures !== undefined && failures.canary.requests < MIN_REQUESTS_PER_SECOND * failures.canary.seconds;
+  const isQuiet =
+    failures !== undefined &&
+    failures.canary.requests < MIN_REQUESTS_PER_SECOND * failures.canary.seconds;
   const lines = isQuiet ? usable.find(({ signal }) => signal.per === 'seconds') : undefined;
   const best = [failures, usable.find(({ signal }) => signal.isRejections), lines];
   const requests = Math.max(0, ...all.map(({ canary }) => canary.requests));
@@ -106,8 +144,17 @@ export function judgeComparisons(all: readonly Comparison[], sides: Sides): Verd
 
 /** The first of the verdicts that say most against the canary. Without verdicts: not judged, for the reason `whyNone`. */
 export function worstVerdict(verdicts: readonly Verdict[], whyNone: string): Verdict {
-  const order: readonly Verdict['state'][] = ['certain', 'suspect', 'rising', 'alike', 'not judged'];
-  return verdicts.toSorted((a, b) => order.indexOf(a.state) - order.indexOf(b.state))[0] ?? notJudged(whyNone);
+  const order: readonly Verdict['state'][] = [
+    'certain',
+    'suspect',
+    'rising',
+    'alike',
+    'not judged',
+  ];
+  return (
+    verdicts.toSorted((a, b) => order.indexOf(a.state) - order.indexOf(b.state))[0] ??
+    notJudged(whyNone)
+  );
 }
 
 export function notJudged(why: string): Verdict {
@@ -115,7 +162,9 @@ export function notJudged(why: string): Verdict {
 }
 
 function hasEnoughData({ signal, canary, stable }: Comparison): boolean {
-  return signal.per === 'seconds' ? canary.seconds > 0 : Math.min(canary.requests, stable.requests) >= MIN_REQUESTS;
+  return signal.per === 'seconds'
+    ? canary.seconds > 0
+    : Math.min(canary.requests, stable.requests) >= MIN_REQUESTS;
 }
 
 /** The canary is `alike` unless the evidence against it is growing or certain, and its error rate leads by a margin that no warm-up explains. */
@@ -125,26 +174,40 @@ function judge(test: Comparison, sides: Sides): Verdict {
   const lead = canary.errors / canary.requests - stable.errors / stable.requests;
   const excess = (count: Count) => rateOf(signal, count) - rateOf(signal, stable);
   const isWarmUp = fresh.errors > 0 && FRESH_FACTOR * excess(fresh) > excess(canary);
-  const hasLead = !isWarmUp && (signal.per === 'seconds' || lead >= MIN_LEAD[signal.isRejections ? 'rejections' : 'errors']);
+  const hasLead =
+    !isWarmUp &&
+    (signal.per === 'seconds' || lead >= MIN_LEAD[signal.isRejections ? 'rejections' : 'errors']);
   const isGrowing = evidence > (intervals.at(-1 - RISING_INTERVALS)?.evidence ?? 1);
-  const state = hasLead && (isGrowing || evidence >= CERTAIN_EVIDENCE) ? stateOf(evidence, canary.errors) : 'alike';
+  const state =
+    hasLead && (isGrowing || evidence >= CERTAIN_EVIDENCE)
+      ? stateOf(evidence, canary.errors)
+      : 'alike';
   const unit = signal.per === 'seconds' ? 'per pod and minute' : '%';
-  const rates = { unit, canary: intervals.map((it) => it.canary), stable: intervals.map((it) => it.stable) } as const;
+  const rates = {
+    unit,
+    canary: intervals.map((it) => it.canary),
+    stable: intervals.map((it) => it.stable),
+  } as const;
   return { kind: 'compared', state, message: describe(test, sides), rates };
 }
 
 function stateOf(evidence: number, errors: number): Verdict['state'] {
-  if (evidence >= SUSPECT_EVIDENCE && errors >= MIN_ERRORS) return evidence >= CERTAIN_EVIDENCE ? 'certain' : 'suspect';
+  if (evidence >= SUSPECT_EVIDENCE && errors >= MIN_ERRORS)
+    return evidence >= CERTAIN_EVIDENCE ? 'certain' : 'suspect';
   return evidence >= RISING_EVIDENCE ? 'rising' : 'alike';
 }
 
 /** `web-7 failed 212 of 640 requests (33 %); 4 pods on stable failed 1 of 2,580 (access log)`. */
 function describe({ signal, canary, stable }: Comparison, sides: Sides): string {
-  const who = sides.canary.length === 1 ? sides.canary[0] : `${sides.canary.length} pods with the edit`;
+  const who =
+    sides.canary.length === 1 ? sides.canary[0] : `${sides.canary.length} pods with the edit`;
   const others = `${sides.stable.length} ${sides.stable.length === 1 ? 'pod' : 'pods'} on stable`;
-  const [errors, requests, stableErrors, stableRequests] = [canary.errors, canary.requests, stable.errors, stable.requests].map((it) =>
-    it.toFixed(0).replace(/\B(?=(\d{3})+$)/g, ','),
-  );
+  const [errors, requests, stableErrors, stableRequests] = [
+    canary.errors,
+    canary.requests,
+    stable.errors,
+    stable.requests,
+  ].map((it) => it.toFixed(0).replace(/\B(?=(\d{3})+$)/g, ','));
   const [rate, stableRate] = [rateOf(signal, canary), rateOf(signal, stable)];
   if (signal.per === 'seconds')
     return `${who} had ${errors} errors (${rate} per pod and minute); ${others} had ${stableErrors} (${stableRate}), by ${signal.name}`;
@@ -154,5 +217,7 @@ function describe({ signal, canary, stable }: Comparison, sides: Sides): string 
 
 /** Percent of the requests, or errors per pod and minute. Two digits. */
 function rateOf({ per }: Signal, { errors, requests, seconds }: Count): number {
-  return Number((per === 'seconds' ? (60 * errors) / seconds : (100 * errors) / requests).toPrecision(2));
+  return Number(
+    (per === 'seconds' ? (60 * errors) / seconds : (100 * errors) / requests).toPrecision(2),
+  );
 }

@@ -22,18 +22,37 @@ type Given = {
 
 /** A pod's uid is its name, and begins with the name of its workload. Returns the result of the last round. */
 async function measure(rounds: number, given: Given) {
-  const { errors = {}, canary = ['web-7'], control = ['web-1', 'web-2'], port, containers = () => ['app'], log = () => '' } = given;
+  const {
+    errors = {},
+    canary = ['web-7'],
+    control = ['web-1', 'web-2'],
+    port,
+    containers = () => ['app'],
+    log = () => '',
+  } = given;
   const logsRead: string[] = [];
   const podIn = (path: string) => path.split('/')[6] ?? '';
   const kube = {
     list: async (_path: string, { query }: { query: { fieldSelector: string } }) => {
       const pod = query.fieldSelector.replace('metadata.name=', '');
-      const annotations = port && { 'prometheus.io/port': String(port), 'prometheus.io/path': `/${pod}` };
-      return { items: [{ metadata: { annotations }, spec: { containers: containers(pod).map((name) => ({ name })) } }] };
+      const annotations = port && {
+        'prometheus.io/port': String(port),
+        'prometheus.io/path': `/${pod}`,
+      };
+      return {
+        items: [
+          {
+            metadata: { annotations },
+            spec: { containers: containers(pod).map((name) => ({ name })) },
+          },
+        ],
+      };
     },
     watch: async (path: string, { query }: { query: { container: string } }) => {
       logsRead.push(podIn(path));
-      return Readable.from([log(podIn(path), query.container).replaceAll(/^(?=.)/gm, '2026-12-26T10:00:00Z ')]);
+      return Readable.from([
+        log(podIn(path), query.container).replaceAll(/^(?=.)/gm, '2026-12-26T10:00:00Z '),
+      ]);
     },
   } as unknown as GateContext['kube'];
   const podOf = (name: string) => ({
@@ -44,38 +63,59 @@ async function measure(rounds: number, given: Given) {
   });
   const bake = aBake({ gates: { errors }, measure: { canary, control, ...given.secondTry } });
   const spec = { ...(bake.policy.spec.gates.errors ?? assert.fail()), name: 'errors' };
-  const gate = errorsGate(spec, { kube, podOf, ask: createAsk(turnedClock(), () => true), inTurn: (work) => work() });
-  for (let round = 1; round < rounds; round += 1) await gate.measure(bake, new AbortController().signal);
+  const gate = errorsGate(spec, {
+    kube,
+    podOf,
+    ask: createAsk(turnedClock(), () => true),
+    inTurn: (work) => work(),
+  });
+  for (let round = 1; round < rounds; round += 1)
+    await gate.measure(bake, new AbortController().signal);
   const outcome = await gate.measure(bake, new AbortController().signal);
   assert.equal(outcome.kind, 'compared');
   return { ...outcome, logsRead };
 }
 
-const failsOn = (name: string) => (pod: string) => (pod === name ? 'ERROR password=hunter2\n'.repeat(20) : 'INFO fine\n');
+const failsOn = (name: string) => (pod: string) =>
+  pod === name ? 'ERROR password=hunter2\n'.repeat(20) : 'INFO fine\n';
 
 /** Serves each pod's counters: 100 more requests at each read. `errorsAt` gives the total of errors. */
-function counters(errorsAt: (pod: string, read: number) => number, name = 'http_requests_total'): RequestListener {
+function counters(
+  errorsAt: (pod: string, read: number) => number,
+  name = 'http_requests_total',
+): RequestListener {
   const reads = new Map<string, number>();
   return ({ url = '' }, response) => {
     const read = (reads.get(url) ?? 0) + 1;
     reads.set(url, read);
     const errors = errorsAt(url.slice(1), read);
-    response.end(`${name}{code="500"} ${errors}\n${name}{code="200"} ${9000 + 100 * read - errors}\n`);
+    response.end(
+      `${name}{code="500"} ${errors}\n${name}{code="200"} ${9000 + 100 * read - errors}\n`,
+    );
   };
 }
 
 test('the gate is on without a field, has another name beside a gate named errors, and can be switched off', () => {
-  const planned = (gates: object) => mapGates(aBake({ gates }).policy.spec.gates, (kind, entry) => kind.plan(entry));
+  const planned = (gates: object) =>
+    mapGates(aBake({ gates }).policy.spec.gates, (kind, entry) => kind.plan(entry));
   assert.deepEqual(planned({}), [{ kind: 'errors', name: 'errors', dryRun: false }]);
-  assert.deepEqual(planned({ errors: { mode: 'Report' } }), [{ kind: 'errors', name: 'errors', dryRun: true }]);
+  assert.deepEqual(planned({ errors: { mode: 'Report' } }), [
+    { kind: 'errors', name: 'errors', dryRun: true },
+  ]);
   assert.deepEqual(planned({ errors: { mode: 'Disabled' } }), []);
-  assert.equal(planned({ http: [{ name: 'errors', port: 80, path: '/' }] })[1]?.name, 'gates.errors');
+  assert.equal(
+    planned({ http: [{ name: 'errors', port: 80, path: '/' }] })[1]?.name,
+    'gates.errors',
+  );
 });
 
 test('a canary that logs errors is suspect, and the verdict has no word of its log', async () => {
   const { state, message } = await measure(5, { log: failsOn('web-7') });
   assert.equal(state, 'suspect');
-  assert.equal(message, 'web-7 had 80 errors (120 per pod and minute); 2 pods on stable had 0 (0), by log lines at error level');
+  assert.equal(
+    message,
+    'web-7 had 80 errors (120 per pod and minute); 2 pods on stable had 0 (0), by log lines at error level',
+  );
 });
 
 test('a pod that reloaded is not blamed for the errors in its counters from before', async (t) => {
@@ -84,7 +124,10 @@ test('a pod that reloaded is not blamed for the errors in its counters from befo
     counters((pod) => (pod === 'web-7' ? 5000 : 0)),
   );
   const { message } = await measure(5, { port });
-  assert.equal(message, 'web-7 failed 0 of 400 requests (0 %); 2 pods on stable failed 0 of 800, by http_requests_total');
+  assert.equal(
+    message,
+    'web-7 failed 0 of 400 requests (0 %); 2 pods on stable failed 0 of 800, by http_requests_total',
+  );
 });
 
 test('a counter that was reset loses one interval', async (t) => {
@@ -96,7 +139,9 @@ test('a counter that was reset loses one interval', async (t) => {
 });
 
 test('a page that never ends is given up, and the logs decide', async (t) => {
-  const { port, asked } = await aServer(t, (_request, response) => response.write(Buffer.alloc(3 << 20)));
+  const { port, asked } = await aServer(t, (_request, response) =>
+    response.write(Buffer.alloc(3 << 20)),
+  );
   assert.equal((await measure(5, { port, log: failsOn('web-7') })).state, 'suspect');
   assert.equal(asked.length, 3 * 2);
 });
@@ -106,10 +151,19 @@ test("the app's own counter or pattern replaces the usual signals", async (t) =>
     t,
     counters((pod, read) => (pod === 'web-7' ? 50 * read : 0), 'jobs_total'),
   );
-  const counted = await measure(5, { port, errors: { counter: { errors: 'jobs_total{code="500"}', requests: 'jobs_total' } } });
+  const counted = await measure(5, {
+    port,
+    errors: { counter: { errors: 'jobs_total{code="500"}', requests: 'jobs_total' } },
+  });
   assert.deepEqual([counted.state, counted.logsRead], ['suspect', []]);
-  assert.equal((await measure(5, { errors: { pattern: 'hunter\\d' }, log: failsOn('web-7') })).state, 'suspect');
-  assert.equal((await measure(5, { errors: { pattern: 'no backend' }, log: failsOn('web-7') })).state, 'alike');
+  assert.equal(
+    (await measure(5, { errors: { pattern: 'hunter\\d' }, log: failsOn('web-7') })).state,
+    'suspect',
+  );
+  assert.equal(
+    (await measure(5, { errors: { pattern: 'no backend' }, log: failsOn('web-7') })).state,
+    'alike',
+  );
 });
 
 test('without the right to read logs nothing is judged, and the API server is not asked again', async () => {
@@ -117,19 +171,32 @@ test('without the right to read logs nothing is judged, and the API server is no
     throw new KubeError('pods/log is forbidden', { status: 403, reason: 'Forbidden' });
   };
   const { message, logsRead } = await measure(5, { log });
-  assert.deepEqual([message, logsRead.length], ['not judged: the operator may not read logs: set the Helm value podLogs', 3]);
+  assert.deepEqual(
+    [message, logsRead.length],
+    ['not judged: the operator may not read logs: set the Helm value podLogs', 3],
+  );
 });
 
 test('a pod is compared only with Ready pods of its own workload', async () => {
   const alone = await measure(5, { control: ['web-unready', 'worker-1'], log: failsOn('web-7') });
   assert.deepEqual([alone.message, alone.logsRead], ['not judged: no Ready pod is on stable', []]);
-  const both = await measure(5, { canary: ['web-7', 'worker-7'], control: ['web-1', 'worker-1'], log: failsOn('worker-7') });
+  const both = await measure(5, {
+    canary: ['web-7', 'worker-7'],
+    control: ['web-1', 'worker-1'],
+    log: failsOn('worker-7'),
+  });
   assert.match(both.message, /^worker-7 had 80 errors .*; 1 pod on stable/);
 });
 
 test("a container that only the new template has, a mesh's proxy and our sidecar are not read", async () => {
-  const containers = (pod: string) => ['istio-proxy', 'fleet-reload', 'app', ...(pod === 'web-7' ? ['agent'] : [])];
-  const log = (pod: string, container: string) => (container === 'app' ? '' : failsOn('web-7')(pod));
+  const containers = (pod: string) => [
+    'istio-proxy',
+    'fleet-reload',
+    'app',
+    ...(pod === 'web-7' ? ['agent'] : []),
+  ];
+  const log = (pod: string, container: string) =>
+    container === 'app' ? '' : failsOn('web-7')(pod);
   assert.equal((await measure(5, { containers, log })).state, 'alike');
 });
 
@@ -137,20 +204,45 @@ test('in a second try, errors that a new pod on stable has too are a warm-up, an
   const control = ['web-1', 'web-2', 'web-3', 'web-4', 'web-5', 'web-6'];
   const log = (pod: string) => failsOn('web-7')(pod) + failsOn('web-6')(pod).slice(0, 23 * 8);
   assert.equal((await measure(9, { control, log })).state, 'certain');
-  assert.equal((await measure(9, { control, log, secondTry: { fresh: ['web-6'] } })).state, 'alike');
-  assert.equal((await measure(9, { control, log, secondTry: { fresh: ['web-5'] } })).state, 'certain');
-  assert.equal((await measure(9, { canary: ['web-7', 'web-8'], log, secondTry: { warm: ['web-8'] } })).state, 'alike');
+  assert.equal(
+    (await measure(9, { control, log, secondTry: { fresh: ['web-6'] } })).state,
+    'alike',
+  );
+  assert.equal(
+    (await measure(9, { control, log, secondTry: { fresh: ['web-5'] } })).state,
+    'certain',
+  );
+  assert.equal(
+    (await measure(9, { canary: ['web-7', 'web-8'], log, secondTry: { warm: ['web-8'] } })).state,
+    'alike',
+  );
 });
 
 test('at most ten pods are read, whatever the size of the fleet', async () => {
   const pods = (side: string) => Array.from({ length: 900 }, (_, i) => `app${i % 2}-${side}${i}`);
-  assert.equal((await measure(2, { canary: pods('new'), control: pods('old') })).logsRead.length, 8);
-  assert.equal((await measure(2, { canary: pods('new').filter((it) => it.startsWith('app0')), control: pods('old') })).logsRead.length, 10);
+  assert.equal(
+    (await measure(2, { canary: pods('new'), control: pods('old') })).logsRead.length,
+    8,
+  );
+  assert.equal(
+    (
+      await measure(2, {
+        canary: pods('new').filter((it) => it.startsWith('app0')),
+        control: pods('old'),
+      })
+    ).logsRead.length,
+    10,
+  );
 });
 
 test('a log that reached its limit stands for the time between its whole lines', () => {
-  const log = '2026-12-26T10:00:00.000000001Z a\n2026-12-26T10:00:00.500000001Z b c\n2026-12-26T10:00:09Z cut';
+  const log =
+    '2026-12-26T10:00:00.000000001Z a\n2026-12-26T10:00:00.500000001Z b c\n2026-12-26T10:00:09Z cut';
   assert.deepEqual(parseLog(log, log.length), { lines: ['a', 'b c'], seconds: 0.5 });
   assert.equal(parseLog(log, log.length + 1)?.seconds, 10);
-  assert.equal(parseLog(`2026-12-26T10:00:00Z ${'\0'.repeat(999)}`, 1000), null, 'one endless line is no sample');
+  assert.equal(
+    parseLog(`2026-12-26T10:00:00Z ${'\0'.repeat(999)}`, 1000),
+    null,
+    'one endless line is no sample',
+  );
 });

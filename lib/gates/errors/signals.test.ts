@@ -3,23 +3,33 @@ import { test } from 'node:test';
 import { type Counted, countLog, countOwnCounter, countPage } from './signals.ts';
 
 /** `1/2`: one error in two requests. */
-const brief = (counts: readonly Counted[]) => counts.map(({ errors, requests }) => `${errors}/${requests}`);
+const brief = (counts: readonly Counted[]) =>
+  counts.map(({ errors, requests }) => `${errors}/${requests}`);
 
 for (const [format, line] of Object.entries({
-  'nginx and Apache': '10.0.0.1 - - [26/Dec/2026:10:00:00 +0000] "GET /orders HTTP/1.1" STATUS 503 "-" "curl/8 status=500"',
-  HAProxy: '10.0.0.1:4312 [26/Dec/2026:10:00:00.123] web db/<NOSRV> 0/-1/-1/-1/0 STATUS 217 - - SC-- 1/1/0/0/0 0/0 "GET /orders HTTP/1.1"',
-  Envoy: '[2026-12-26T10:00:00.123Z] "GET /orders HTTP/2" STATUS UF 0 91 0 - "-" "curl/8" "id" "web" "10.0.0.2:80"',
+  'nginx and Apache':
+    '10.0.0.1 - - [26/Dec/2026:10:00:00 +0000] "GET /orders HTTP/1.1" STATUS 503 "-" "curl/8 status=500"',
+  HAProxy:
+    '10.0.0.1:4312 [26/Dec/2026:10:00:00.123] web db/<NOSRV> 0/-1/-1/-1/0 STATUS 217 - - SC-- 1/1/0/0/0 0/0 "GET /orders HTTP/1.1"',
+  Envoy:
+    '[2026-12-26T10:00:00.123Z] "GET /orders HTTP/2" STATUS UF 0 91 0 - "-" "curl/8" "id" "web" "10.0.0.2:80"',
   "Istio's JSON": '{"method":"GET","response_code":STATUS,"path":"/orders"}',
-  Caddy: '{"level":"info","logger":"http.log.access","request":{"uri":"/orders"},"size":500,"status":STATUS}',
-  Traefik: '{"DownstreamContentSize":500,"DownstreamStatus":STATUS,"OriginStatus":0,"RequestPath":"/orders"}',
+  Caddy:
+    '{"level":"info","logger":"http.log.access","request":{"uri":"/orders"},"size":500,"status":STATUS}',
+  Traefik:
+    '{"DownstreamContentSize":500,"DownstreamStatus":STATUS,"OriginStatus":0,"RequestPath":"/orders"}',
   "nginx's JSON": '{"request": "GET /orders HTTP/1.1", "status": "STATUS"}',
-  'pino-http': '{"level":30,"req":{"url":"/orders"},"res":{"statusCode":STATUS},"msg":"request completed"}',
+  'pino-http':
+    '{"level":30,"req":{"url":"/orders"},"res":{"statusCode":STATUS},"msg":"request completed"}',
   ECS: '{"log.level":"info","http.response.status_code":STATUS}',
   logfmt: 'time=2026-12-26T10:00:00Z level=INFO msg=request path=/orders status=STATUS',
   gunicorn: '10.0.0.1 - - [26/Dec/2026:10:00:00 +0000] "POST /orders HTTP/1.0" STATUS 12 "-" "-"',
-  uvicorn: '\u001b[32mINFO\u001b[0m:     10.0.0.1:4312 - "\u001b[1mGET /orders HTTP/1.1\u001b[0m" \u001b[91mSTATUS Some Words\u001b[0m',
-  Flask: '10.0.0.1 - - [26/Dec/2026 10:00:00] "\u001b[35m\u001b[1mGET /orders HTTP/1.1\u001b[0m" STATUS -',
-  uWSGI: '[pid: 7|app: 0|req: 1/1] 10.0.0.1 () GET /orders => generated 2 bytes in 3 msecs (HTTP/1.1 STATUS) 2 headers',
+  uvicorn:
+    '\u001b[32mINFO\u001b[0m:     10.0.0.1:4312 - "\u001b[1mGET /orders HTTP/1.1\u001b[0m" \u001b[91mSTATUS Some Words\u001b[0m',
+  Flask:
+    '10.0.0.1 - - [26/Dec/2026 10:00:00] "\u001b[35m\u001b[1mGET /orders HTTP/1.1\u001b[0m" STATUS -',
+  uWSGI:
+    '[pid: 7|app: 0|req: 1/1] 10.0.0.1 () GET /orders => generated 2 bytes in 3 msecs (HTTP/1.1 STATUS) 2 headers',
   Rails: 'I, [2026-12-26T10:00:00.1 #1]  INFO -- : [id] Completed STATUS Some Words in 3ms',
   'ASP.NET Core': '      Request finished HTTP/1.1 GET http://web/orders - STATUS 0 - 3.1ms',
   'ASP.NET Core 6': '      Request finished HTTP/1.1 GET http://web/orders - - - STATUS 0 - 3.1ms',
@@ -30,7 +40,9 @@ for (const [format, line] of Object.entries({
   "morgan's short": '10.0.0.1 - GET /orders HTTP/1.1 STATUS 2 - 3.1 ms',
 }))
   test(`the access log of ${format} is counted`, () => {
-    const lines = ['200', '302', '404', '502', '500'].map((status) => line.replace('STATUS', status));
+    const lines = ['200', '302', '404', '502', '500'].map((status) =>
+      line.replace('STATUS', status),
+    );
     assert.deepEqual(brief(countLog(lines, 10)).slice(0, 2), ['2/5', '1/5']);
   });
 
@@ -47,12 +59,22 @@ for (const [format, line, error, other] of [
   ['klog', 'LEVEL1226 10:00:00.123456       1 main.go:12] no backend', 'E', 'I'],
   ['Python', 'LEVEL:root:no backend', 'ERROR', 'WARNING'],
   ['gunicorn', '[2026-12-26 10:00:00 +0000] [7] [LEVEL] no backend', 'CRITICAL', 'INFO'],
-  ['Logback', '2026-12-26T10:00:00.123Z LEVEL 1 --- [exec-1] shop.Orders : no backend', 'ERROR', ' WARN'],
+  [
+    'Logback',
+    '2026-12-26T10:00:00.123Z LEVEL 1 --- [exec-1] shop.Orders : no backend',
+    'ERROR',
+    ' WARN',
+  ],
   ['Log4j', '10:00:00.123 [main] LEVEL shop.Orders - no backend', 'FATAL', 'DEBUG'],
   ['Ruby', 'LEVEL, [2026-12-26T10:00:00.1 #1] -- : no backend', 'F', 'W'],
   ['.NET', 'LEVEL: Shop.Orders[0]', 'fail', 'info'],
   ['.NET with a time', '10:00:00 LEVEL: Shop.Orders[0]', 'fail', 'info'],
-  ['winston with a time and a label', '2026-12-26T10:00:00.123Z [api] LEVEL: no backend', 'error', 'info'],
+  [
+    'winston with a time and a label',
+    '2026-12-26T10:00:00.123Z [api] LEVEL: no backend',
+    'error',
+    'info',
+  ],
   ['structlog', '2026-12-26 10:00:00 [LEVEL] no backend', 'error    ', 'info     '],
   ['nginx', '2026/12/26 10:00:00 [LEVEL] 7#7: *1 connect() failed', 'error', 'notice'],
   ['Apache', '[Sat Dec 26 10:00:00.123 2026] [proxy:LEVEL] [pid 7] no backend', 'error', 'warn'],
@@ -63,9 +85,14 @@ for (const [format, line, error, other] of [
     assert.deepEqual(brief(countLog(lines, 10)), ['0/0', '0/0', '2/0']);
   });
 
-const PYTHON = 'Traceback (most recent call last):\n  File "app.py", line 3\n    log(ERROR)\nValueError: no backend\n';
+const PYTHON =
+  'Traceback (most recent call last):\n  File "app.py", line 3\n    log(ERROR)\nValueError: no backend\n';
 for (const [what, log, errors] of [
-  ["Java's trace below its line", 'ERROR no\n\njava.io.IOException: no\n\tat shop.Orders\nCaused by: java.net.ConnectException: no\n', 1],
+  [
+    "Java's trace below its line",
+    'ERROR no\n\njava.io.IOException: no\n\tat shop.Orders\nCaused by: java.net.ConnectException: no\n',
+    1,
+  ],
   ['a trace below a warning', 'WARN retrying\njava.io.IOException: no\n\tat shop.Orders\n', 0],
   ['a trace below a debug line', `DEBUG:retry:the first try failed\n${PYTHON}`, 0],
   ["Python's trace below its line", `ERROR:root:no\n${PYTHON}`, 1],
@@ -73,16 +100,28 @@ for (const [what, log, errors] of [
   ["Node's trace alone", 'Error: connect ECONNREFUSED\n    at connect (node:net:1:1)\n', 1],
   ['words about errors', 'retried after an error\n0 errors\n', 0],
 ] as const)
-  test(`${what} counts ${errors}`, () => assert.equal(countLog(log.repeat(3).split('\n'), 10).at(-1)?.errors, 3 * errors));
+  test(`${what} counts ${errors}`, () =>
+    assert.equal(countLog(log.repeat(3).split('\n'), 10).at(-1)?.errors, 3 * errors));
 
 test("a debug line with another server's answer is no request", () => {
-  const lines = ['{"level":"debug","msg":"the cache answered","status":404}', 'DEBUG:urllib3:http://db "GET /a HTTP/1.1" 503 0'];
+  const lines = [
+    '{"level":"debug","msg":"the cache answered","status":404}',
+    'DEBUG:urllib3:http://db "GET /a HTTP/1.1" 503 0',
+  ];
   assert.deepEqual(brief(countLog(lines, 10)), ['0/0', '0/0', '0/0']);
 });
 
 test('probes and scrapes are no requests', () => {
-  const lines = ['"GET / HTTP/1.1" 200 2 "-" "kube-probe/1.34"', '"GET /healthz HTTP/1.1" 200', '"GET /metrics HTTP/1.1" 200'];
-  lines.push(...['/api/health', '/api/v1/readiness', '/liveness', '/up', '/_health'].map((path) => `"GET ${path} HTTP/1.1" 200`));
+  const lines = [
+    '"GET / HTTP/1.1" 200 2 "-" "kube-probe/1.34"',
+    '"GET /healthz HTTP/1.1" 200',
+    '"GET /metrics HTTP/1.1" 200',
+  ];
+  lines.push(
+    ...['/api/health', '/api/v1/readiness', '/liveness', '/up', '/_health'].map(
+      (path) => `"GET ${path} HTTP/1.1" 200`,
+    ),
+  );
   assert.equal(
     countLog(
       [...lines, '"GET /healthy-food HTTP/1.1" 200'].map((it) => `- ${it}`),
@@ -93,17 +132,52 @@ test('probes and scrapes are no requests', () => {
 });
 
 for (const [series, good, bad, expected] of [
-  ['http_server_request_duration_seconds_count{http_route="/a/{id}",http_response_status_code="S"}', '200', '500', ['3/10', '0/10']],
-  ['http_server_requests_seconds_count{outcome="X",status="S",uri="/orders",}', '404', '503', ['3/10', '7/10']],
+  [
+    'http_server_request_duration_seconds_count{http_route="/a/{id}",http_response_status_code="S"}',
+    '200',
+    '500',
+    ['3/10', '0/10'],
+  ],
+  [
+    'http_server_requests_seconds_count{outcome="X",status="S",uri="/orders",}',
+    '404',
+    '503',
+    ['3/10', '7/10'],
+  ],
   ['shop_http_requests_total{code="S"}', '200', '502', ['3/10', '0/10']],
   ['grpc_server_handled_total{grpc_code="S"}', 'NotFound', 'Unavailable', ['3/10', '0/10']],
   ['haproxy_frontend_http_responses_total{proxy="web",code="S"}', '4xx', '5xx', ['3/10']],
-  ['envoy_http_downstream_rq_xx{envoy_response_code_class="S",envoy_http_conn_manager_prefix="web"}', '2', '5', ['3/10']],
-  ['envoy_http_downstream_rq_xx{envoy_response_code_class="S",envoy_http_conn_manager_prefix="admin"}', '2', '5', []],
-  ['istio_requests_total{reporter="destination",response_code="S",grpc_response_status=""}', '200', '503', ['3/10', '0/10']],
-  ['istio_requests_total{reporter="destination",response_code="200",grpc_response_status="S"}', '5', '14', ['3/10', '0/10']],
+  [
+    'envoy_http_downstream_rq_xx{envoy_response_code_class="S",envoy_http_conn_manager_prefix="web"}',
+    '2',
+    '5',
+    ['3/10'],
+  ],
+  [
+    'envoy_http_downstream_rq_xx{envoy_response_code_class="S",envoy_http_conn_manager_prefix="admin"}',
+    '2',
+    '5',
+    [],
+  ],
+  [
+    'istio_requests_total{reporter="destination",response_code="S",grpc_response_status=""}',
+    '200',
+    '503',
+    ['3/10', '0/10'],
+  ],
+  [
+    'istio_requests_total{reporter="destination",response_code="200",grpc_response_status="S"}',
+    '5',
+    '14',
+    ['3/10', '0/10'],
+  ],
   ['istio_requests_total{reporter="destination",response_code="S"}', '0', '404', ['0/10', '3/10']],
-  ['response_total{direction="inbound",status_code="200",classification="S"}', 'success', 'failure', ['3/10', '0/10']],
+  [
+    'response_total{direction="inbound",status_code="200",classification="S"}',
+    'success',
+    'failure',
+    ['3/10', '0/10'],
+  ],
   ['istio_requests_total{reporter="source",response_code="S"}', '200', '503', []],
   ['response_total{direction="inbound",status_code="S"}', '200', '503', ['3/10', '0/10']],
   ['db_client_http_requests_total{code="S"}', '200', '503', []],
@@ -115,8 +189,11 @@ for (const [series, good, bad, expected] of [
   });
 
 test("the app's own counter is the sum of the series that have its labels", () => {
-  const page = 'jobs_total{queue="a",result="failed"} 2\njobs_total{result="failed"} 1\njobs_total{last_result="failed"} 4\njobs 9\n';
-  assert.deepEqual(brief(countOwnCounter(page, 'jobs_total{result="failed"}', 'jobs_total')), ['3/7']);
+  const page =
+    'jobs_total{queue="a",result="failed"} 2\njobs_total{result="failed"} 1\njobs_total{last_result="failed"} 4\njobs 9\n';
+  assert.deepEqual(brief(countOwnCounter(page, 'jobs_total{result="failed"}', 'jobs_total')), [
+    '3/7',
+  ]);
 });
 
 test('no text of a tenant takes long to count', () => {

@@ -11,20 +11,50 @@ import { aBake as withControl, aServer, podsAt } from '../testing/a-bake.ts';
 
 const answers: readonly [string, object, string, string | null][] = [
   ['2xx is enough where nothing must match', {}, '204 ', null],
-  ['an error has its first line', {}, '500 out of memory\nat line 7', 'web-1:8080/health answered 500: out of memory'],
+  [
+    'an error has its first line',
+    {},
+    '500 out of memory\nat line 7',
+    'web-1:8080/health answered 500: out of memory',
+  ],
   ['an error may be silent', {}, '503 ', 'web-1:8080/health answered 503'],
-  ['a redirect is not right', {}, '301 moved', 'web-1:8080/health answered 301: redirects are not followed'],
-  ['what an app says is escaped', {}, '500 \u001b[31mred', 'web-1:8080/health answered 500: \\u001b[31mred'],
-  ['what an app says is cut', {}, `500 ${'x'.repeat(500)}`, `web-1:8080/health answered 500: ${'x'.repeat(126)}…`],
+  [
+    'a redirect is not right',
+    {},
+    '301 moved',
+    'web-1:8080/health answered 301: redirects are not followed',
+  ],
+  [
+    'what an app says is escaped',
+    {},
+    '500 \u001b[31mred',
+    'web-1:8080/health answered 500: \\u001b[31mred',
+  ],
+  [
+    'what an app says is cut',
+    {},
+    `500 ${'x'.repeat(500)}`,
+    `web-1:8080/health answered 500: ${'x'.repeat(126)}…`,
+  ],
   ['the body matches, trimmed', { expect: { matches: '^ok$' } }, '200  ok\n', null],
-  ['the body does not match', { expect: { matches: '^ok$' } }, '200 warming', 'web-1:8080/health answered "warming", which does not match'],
+  [
+    'the body does not match',
+    { expect: { matches: '^ok$' } },
+    '200 warming',
+    'web-1:8080/health answered "warming", which does not match',
+  ],
   [
     'the value at a path matches',
     { expect: { jsonPath: "$.checks[0]['config state']", matches: '^ok$' } },
     '200 {"checks":[{"config state":"ok"}]}',
     null,
   ],
-  ['a value that is no text matches as JSON has it', { expect: { jsonPath: '$.ready', matches: '^true$' } }, '200 {"ready":true}', null],
+  [
+    'a value that is no text matches as JSON has it',
+    { expect: { jsonPath: '$.ready', matches: '^true$' } },
+    '200 {"ready":true}',
+    null,
+  ],
   [
     'nothing is at the path',
     { expect: { jsonPath: '$.state', matches: 'ok' } },
@@ -62,28 +92,61 @@ for (const [title, spec, answer, expected] of answers) {
 
 test('words of an app with a Secret are not repeated', async (t) => {
   const secret = { sources: [{ secret: { name: 'tls' } }] };
-  const failing = await measured(t, {}, (_, response) => response.writeHead(500).end('bad password hunter2'), secret);
+  const failing = await measured(
+    t,
+    {},
+    (_, response) => response.writeHead(500).end('bad password hunter2'),
+    secret,
+  );
   assert.deepEqual(wrongOf(failing.outcome), ['web-1:8080/health answered 500']);
-  const other = await measured(t, { expect: { matches: '^ok$' } }, (_, response) => response.end('hunter2'), secret);
+  const other = await measured(
+    t,
+    { expect: { matches: '^ok$' } },
+    (_, response) => response.end('hunter2'),
+    secret,
+  );
   assert.deepEqual(wrongOf(other.outcome), ['web-1:8080/health answered what does not match']);
 });
 
 test('words of an app with a Secret that no policy names are not repeated either', async (t) => {
-  const server = await aServer(t, (_, response) => response.writeHead(500).end('bad password hunter2'));
-  const podOf = (uid: string) => ({ name: uid, ip: '127.0.0.1', ...(uid === 'a' && { refersTo: ['Secret/db'] }) });
-  const outcome = await gateOn(server.port, {}, podOf).measure(aBake({ measure: { canary: ['a', 'b'] } }), never);
-  assert.deepEqual(wrongOf(outcome), [`a:8080/health answered 500`, `b:8080/health answered 500: bad password hunter2`]);
+  const server = await aServer(t, (_, response) =>
+    response.writeHead(500).end('bad password hunter2'),
+  );
+  const podOf = (uid: string) => ({
+    name: uid,
+    ip: '127.0.0.1',
+    ...(uid === 'a' && { refersTo: ['Secret/db'] }),
+  });
+  const outcome = await gateOn(server.port, {}, podOf).measure(
+    aBake({ measure: { canary: ['a', 'b'] } }),
+    never,
+  );
+  assert.deepEqual(wrongOf(outcome), [
+    `a:8080/health answered 500`,
+    `b:8080/health answered 500: bad password hunter2`,
+  ]);
 });
 
 test('a long path leaves room for what was answered', async (t) => {
-  const { outcome } = await measured(t, { path: `/${'deep/'.repeat(40)}` }, (_, response) => response.writeHead(500).end('out of memory'));
-  assert.match(wrongOf(outcome)[0] ?? '', /^web-1:8080\/deep\/.{20,40}… answered 500: out of memory$/);
+  const { outcome } = await measured(t, { path: `/${'deep/'.repeat(40)}` }, (_, response) =>
+    response.writeHead(500).end('out of memory'),
+  );
+  assert.match(
+    wrongOf(outcome)[0] ?? '',
+    /^web-1:8080\/deep\/.{20,40}… answered 500: out of memory$/,
+  );
 });
 
 test('every pod is asked for itself; one without an address is not asked', async (t) => {
   const server = await aServer(t, (_, response) => response.end('ok'));
-  const podOf = (uid: string) => ({ name: uid, ip: { a: '127.0.0.1', b: '127.0.0.2' }[uid] ?? null });
-  const outcome = await gateOn(server.port, {}, podOf).measure(aBake({ measure: { canary: ['a', 'b', 'new'] } }), never);
+  const podOf = (uid: string) => ({
+    name: uid,
+    ip: { a: '127.0.0.1', b: '127.0.0.2' }[uid] ?? null,
+  });
+  const outcome = await gateOn(server.port, {}, podOf).measure(
+    aBake({ measure: { canary: ['a', 'b', 'new'] } }),
+    never,
+  );
   assert.equal(outcome.kind === 'answers' && outcome.asked.join(), 'a,b');
   assert.deepEqual(wrongOf(outcome), ['b:8080/health does not answer: ECONNREFUSED']);
 });
@@ -92,10 +155,11 @@ test('the first 256 pods that can be asked speak for a large canary', async () =
   const canary = Array.from({ length: 300 }, (_, index) => `uid-${index}`);
   const pods = podsAt('127.0.0.1');
   const podOf = (uid: string) => (uid === 'uid-0' ? { name: 'web-0', ip: null } : pods(uid));
-  const outcome = await gateOn(1, {}, podOf, async () => ({ kind: 'answer', status: 200, body: '' })).measure(
-    aBake({ measure: { canary } }),
-    never,
-  );
+  const outcome = await gateOn(1, {}, podOf, async () => ({
+    kind: 'answer',
+    status: 200,
+    body: '',
+  })).measure(aBake({ measure: { canary } }), never);
   assert.deepEqual(outcome, { kind: 'answers', asked: canary.slice(1, 257), wrong: [] });
 });
 
@@ -108,7 +172,10 @@ test('an IPv6 address is asked', async (t) => {
 test('a certificate of whatever name is taken', async (t) => {
   const tls = await issue(await makeAuthority(Date.now()), ['web.shop.svc'], Date.now());
   const server = await aServer(t, (_, response) => response.end('ok'), { tls });
-  assert.deepEqual(wrongOf(await gateOn(server.port, { scheme: 'HTTPS' }).measure(aBake(), never)), []);
+  assert.deepEqual(
+    wrongOf(await gateOn(server.port, { scheme: 'HTTPS' }).measure(aBake(), never)),
+    [],
+  );
   assert.deepEqual(wrongOf(await gateOn(server.port, {}).measure(aBake(), never)).length, 2);
 });
 
@@ -125,7 +192,13 @@ test('where a login is needed, the sidecar of each pod asks, and the operator lo
     asked.push(question);
     return uid === 'uid-2' ? 'GET 127.0.0.1:9090/health answered 500' : null;
   };
-  const outcome = await gateOn(9090, { auth: AUTH, expect: { matches: '^ok$' } }, undefined, undefined, { askPod }).measure(aBake(), never);
+  const outcome = await gateOn(
+    9090,
+    { auth: AUTH, expect: { matches: '^ok$' } },
+    undefined,
+    undefined,
+    { askPod },
+  ).measure(aBake(), never);
   const wrong = [{ pod: 'web-2', message: 'web-2: GET 127.0.0.1:9090/health answered 500' }];
   assert.deepEqual(outcome, { kind: 'answers', asked: ['uid-1', 'uid-2'], wrong });
   const access = {
@@ -142,45 +215,84 @@ test('of pods that restart, which have no sidecar, the operator reads the login 
   const tls = await issue(authority, ['web.shop.svc'], Date.now());
   const server = await aServer(t, (_, response) => response.writeHead(500).end('hunter2'), { tls });
   const spec = { scheme: 'HTTPS', ca: { configMap: { name: 'own-ca' } }, auth: AUTH };
-  const kube = aKube({ 'secrets/login': { username: 'demo', password: 'hunter2' }, 'configmaps/own-ca': { 'ca.crt': authority.cert } });
-  const outcome = await gateOn(server.port, spec, undefined, undefined, { kube }).measure(restarting(), never);
+  const kube = aKube({
+    'secrets/login': { username: 'demo', password: 'hunter2' },
+    'configmaps/own-ca': { 'ca.crt': authority.cert },
+  });
+  const outcome = await gateOn(server.port, spec, undefined, undefined, { kube }).measure(
+    restarting(),
+    never,
+  );
   assert.deepEqual(wrongOf(outcome), ['web-1:8080/health answered 500']);
-  assert.equal(server.asked[0]?.headers.authorization, `Basic ${Buffer.from('demo:hunter2').toString('base64')}`);
+  assert.equal(
+    server.asked[0]?.headers.authorization,
+    `Basic ${Buffer.from('demo:hunter2').toString('base64')}`,
+  );
 });
 
 test('a CA is read once for all pods, in the turn of its namespace, and one of more than 256 KiB is a mistake', async (t) => {
   const [authority, other] = [await makeAuthority(Date.now()), await makeAuthority(Date.now())];
-  const server = await aServer(t, (_, response) => response.end(), { tls: await issue(authority, ['web.shop.svc'], Date.now()) });
+  const server = await aServer(t, (_, response) => response.end(), {
+    tls: await issue(authority, ['web.shop.svc'], Date.now()),
+  });
   const inTurn = t.mock.fn(pLimit(1));
   const measure = (ca: string) => {
-    const edge = { kube: aKube({ 'configmaps/own-ca': { 'ca.crt': ca } }), inTurn: inTurn as GateContext['inTurn'] };
-    const gate = gateOn(server.port, { scheme: 'HTTPS', ca: { configMap: { name: 'own-ca' } } }, undefined, undefined, edge);
+    const edge = {
+      kube: aKube({ 'configmaps/own-ca': { 'ca.crt': ca } }),
+      inTurn: inTurn as GateContext['inTurn'],
+    };
+    const gate = gateOn(
+      server.port,
+      { scheme: 'HTTPS', ca: { configMap: { name: 'own-ca' } } },
+      undefined,
+      undefined,
+      edge,
+    );
     return gate.measure(restarting(), never);
   };
   assert.deepEqual(wrongOf(await measure(authority.cert)), []);
   assert.equal(inTurn.mock.callCount(), 1);
   assert.match(wrongOf(await measure(other.cert)).join(), /does not answer: .*certificate/);
   const message = "ca has more than 256 KiB: give only the CAs that sign the server's certificate";
-  assert.deepEqual(await measure(authority.cert.repeat(1_000)), { kind: 'unknown', message, mistake: true });
+  assert.deepEqual(await measure(authority.cert.repeat(1_000)), {
+    kind: 'unknown',
+    message,
+    mistake: true,
+  });
 });
 
 test('a login that is not there is a mistake, and nobody is asked', async (t) => {
   const server = await aServer(t, (_, response) => response.end());
-  const outcome = await gateOn(server.port, { auth: { ...AUTH, type: 'Bearer' } }).measure(restarting(), never);
-  assert.deepEqual(outcome, { kind: 'unknown', message: 'Secret login is not there: make it, with the key token', mistake: true });
+  const outcome = await gateOn(server.port, { auth: { ...AUTH, type: 'Bearer' } }).measure(
+    restarting(),
+    never,
+  );
+  assert.deepEqual(outcome, {
+    kind: 'unknown',
+    message: 'Secret login is not there: make it, with the key token',
+    mistake: true,
+  });
   assert.deepEqual(server.asked, []);
 });
 
 function restarting() {
   const bake = aBake({ measure: { canary: ['uid-1'] } });
   const { spec } = bake.policy;
-  return { ...bake, policy: { ...bake.policy, spec: { ...spec, handle: { timeout: '20s', retries: 1, restart: { timeout: '5m' } } } } };
+  return {
+    ...bake,
+    policy: {
+      ...bake.policy,
+      spec: { ...spec, handle: { timeout: '20s', retries: 1, restart: { timeout: '5m' } } },
+    },
+  };
 }
 
 const never = new AbortController().signal;
 
 /** A namespace with these ConfigMaps and Secrets. */
-function aKube(objects: Readonly<Record<string, Readonly<Record<string, string>>>>): Parameters<typeof httpGate>[1]['kube'] {
+function aKube(
+  objects: Readonly<Record<string, Readonly<Record<string, string>>>>,
+): Parameters<typeof httpGate>[1]['kube'] {
   const other = () => Promise.reject(new Error('not asked for'));
   const get = async <T>(path: string) => {
     const name = path.replace('/api/v1/namespaces/shop/', '');
@@ -196,13 +308,33 @@ function aKube(objects: Readonly<Record<string, Readonly<Record<string, string>>
 const [RESET, WRONG] = ['reset', 'wrong'];
 for (const [title, { canary, stable, inside = 'answered 500', handle }, expected] of [
   ['only the canary fails', { canary: WRONG, stable: 'ok' }, /^web-1:8080\/health answered 500/],
-  ['only the canary resets', { canary: RESET, stable: 'ok', handle: { restart: {} } }, /^web-1:8080\/health does not answer/],
-  ['stable fails, too', { canary: WRONG, stable: WRONG }, /^hold: the gate proves nothing: pods on stable fail it, too: web-3/],
-  ['no pod is reached', { canary: RESET, stable: RESET, handle: { restart: {} } }, /^hold: the pods cannot be reached/],
-  ['the only pod is not reached', { canary: RESET, handle: { restart: {} } }, /^hold: the pods cannot be reached/],
+  [
+    'only the canary resets',
+    { canary: RESET, stable: 'ok', handle: { restart: {} } },
+    /^web-1:8080\/health does not answer/,
+  ],
+  [
+    'stable fails, too',
+    { canary: WRONG, stable: WRONG },
+    /^hold: the gate proves nothing: pods on stable fail it, too: web-3/,
+  ],
+  [
+    'no pod is reached',
+    { canary: RESET, stable: RESET, handle: { restart: {} } },
+    /^hold: the pods cannot be reached/,
+  ],
+  [
+    'the only pod is not reached',
+    { canary: RESET, handle: { restart: {} } },
+    /^hold: the pods cannot be reached/,
+  ],
   ['the sidecar gets the right answer', { canary: RESET, stable: RESET, inside: null }, /^$/],
   ['the sidecar gets a wrong answer', { canary: RESET }, /^web-1: answered 500$/],
-] as readonly [string, { canary: string; stable?: string; inside?: string | null; handle?: object }, RegExp][])
+] as readonly [
+  string,
+  { canary: string; stable?: string; inside?: string | null; handle?: object },
+  RegExp,
+][])
   test(`a failure of the canary is compared with stable: ${title}`, async (t) => {
     const answers = [canary, stable];
     const server = await aServer(t, (request, response) => {
@@ -210,9 +342,19 @@ for (const [title, { canary, stable, inside = 'answered 500', handle }, expected
       if (answer === RESET) request.socket.resetAndDestroy();
       else response.writeHead(answer === WRONG ? 500 : 200).end();
     });
-    const bake = aBake({ measure: { canary: ['uid-1'], control: stable ? ['uid-3'] : [] }, ...(handle && { handle }) });
-    const outcome = await gateOn(server.port, {}, undefined, undefined, { askPod: async () => inside }).measure(bake, never);
-    assert.match(outcome.kind === 'unknown' && outcome.mistake ? `hold: ${outcome.message}` : wrongOf(outcome).join(), expected);
+    const bake = aBake({
+      measure: { canary: ['uid-1'], control: stable ? ['uid-3'] : [] },
+      ...(handle && { handle }),
+    });
+    const outcome = await gateOn(server.port, {}, undefined, undefined, {
+      askPod: async () => inside,
+    }).measure(bake, never);
+    assert.match(
+      outcome.kind === 'unknown' && outcome.mistake
+        ? `hold: ${outcome.message}`
+        : wrongOf(outcome).join(),
+      expected,
+    );
   });
 
 /** No pod is on stable, unless the test names one. */
@@ -220,9 +362,17 @@ function aBake(given: Parameters<typeof withControl>[0] = {}) {
   return withControl({ ...given, measure: { control: [], ...given.measure } });
 }
 
-async function measured(t: TestContext, spec: object, answer: http.RequestListener, given: Parameters<typeof aBake>[0] = {}) {
+async function measured(
+  t: TestContext,
+  spec: object,
+  answer: http.RequestListener,
+  given: Parameters<typeof aBake>[0] = {},
+) {
   const server = await aServer(t, answer);
-  const outcome = await gateOn(server.port, spec).measure(aBake({ measure: { canary: ['uid-1'] }, ...given }), never);
+  const outcome = await gateOn(server.port, spec).measure(
+    aBake({ measure: { canary: ['uid-1'] }, ...given }),
+    never,
+  );
   return { outcome, server };
 }
 
@@ -233,7 +383,9 @@ function gateOn(
   ask = createAsk(turnedClock(), () => true),
   more: Partial<Parameters<typeof httpGate>[1]> = {},
 ) {
-  const { policy } = aBake({ gates: { http: [{ name: 'health', port, path: '/health', ...spec }] } });
+  const { policy } = aBake({
+    gates: { http: [{ name: 'health', port, path: '/health', ...spec }] },
+  });
   const [parsed] = policy.spec.gates.http ?? [];
   assert.ok(parsed);
   const askPod = async () => 'answered 500';
@@ -241,9 +393,13 @@ function gateOn(
 }
 
 /** As if the server were at port 8080. */
-function wrongOf(outcome: Awaited<ReturnType<ReturnType<typeof httpGate>['measure']>>): readonly string[] {
+function wrongOf(
+  outcome: Awaited<ReturnType<ReturnType<typeof httpGate>['measure']>>,
+): readonly string[] {
   assert.equal(outcome.kind, 'answers');
-  return outcome.kind === 'answers' ? outcome.wrong.map(({ message }) => message.replace(/:[0-9]+\//, ':8080/')) : [];
+  return outcome.kind === 'answers'
+    ? outcome.wrong.map(({ message }) => message.replace(/:[0-9]+\//, ':8080/'))
+    : [];
 }
 
 const looks: readonly [string, string, string, string][] = [
@@ -252,7 +408,12 @@ const looks: readonly [string, string, string, string][] = [
   ['^ok$', 'nok', 'differs', 'not where it does not'],
   ['config_ok 1', 'x'.repeat(65_536), 'differs', 'a plain one in all that a body can be'],
   ['(a+)+$', `${'a'.repeat(40_000)}b`, 'differs', 'what hangs other engines takes no time'],
-  ['(a[ab]{900}c|b[ab]{900}c)', 'ab'.repeat(2_000), 'too long', 'one that would take seconds is not tried'],
+  [
+    '(a[ab]{900}c|b[ab]{900}c)',
+    'ab'.repeat(2_000),
+    'too long',
+    'one that would take seconds is not tried',
+  ],
 ];
 for (const [text, value, expected, title] of looks) {
   test(`an expression is found: ${title}`, async () => {

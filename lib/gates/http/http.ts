@@ -7,13 +7,32 @@ import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { cut } from '../../text/cut.ts';
 import { millis } from '../../../crds/duration.ts';
 import { isSlowToCompile } from '../../../crds/re2.ts';
-import { type Expect, keysOf, loginKeys, accessToWire, expectToWire } from '../../../crds/access.ts';
+import {
+  type Expect,
+  keysOf,
+  loginKeys,
+  accessToWire,
+  expectToWire,
+} from '../../../crds/access.ts';
 import { authorization, tlsFor } from '../../http/auth-headers.ts';
-import { type JudgeOptions, type MatchResult, matchExpression, checkAnswer } from '../../http/expect.ts';
+import {
+  type JudgeOptions,
+  type MatchResult,
+  matchExpression,
+  checkAnswer,
+} from '../../http/expect.ts';
 import { hasSecret } from '../../kube/pod-spec.ts';
 import { mayQuote, reasonOf } from '../../text/one-line.ts';
 import { type InTurn, loadCa } from '../../http/ask.ts';
-import { type GateContext, type Gate, type GateRunner, mistake, reachable, unknown, type ReachablePod } from '../gate.ts';
+import {
+  type GateContext,
+  type Gate,
+  type GateRunner,
+  mistake,
+  reachable,
+  unknown,
+  type ReachablePod,
+} from '../gate.ts';
 import { readKeys } from '../../kube/secret-keys.ts';
 import { originAt } from '../../kube/transport.ts';
 
@@ -54,14 +73,26 @@ export function httpGate(spec: HttpSpec, context: HttpGateContext): Gate {
       const hasSidecars = policy.spec.handle.restart === undefined;
       const throughSidecar = probeThroughSidecar(spec, expect, context);
       const probe =
-        hasSidecars && keysOf(spec).length > 0 ? throughSidecar : await probeDirectly(spec, { policy, expect, expression }, context);
+        hasSidecars && keysOf(spec).length > 0
+          ? throughSidecar
+          : await probeDirectly(spec, { policy, expect, expression }, context);
       if (typeof probe === 'string') return mistake(probe);
       const askAll = (pods: readonly ReachablePod[]) =>
-        probeAll(pods, probe, hasSidecars && probe !== throughSidecar ? throughSidecar : null, signal);
+        probeAll(
+          pods,
+          probe,
+          hasSidecars && probe !== throughSidecar ? throughSidecar : null,
+          signal,
+        );
       const pods = reachable(measure, context.podOf);
       const wrong = await askAll(pods);
       const control =
-        wrong.length === 0 ? [] : reachable({ ...measure, canary: measure.control }, context.podOf).slice(0, MAX_CONTROL_PODS);
+        wrong.length === 0
+          ? []
+          : reachable({ ...measure, canary: measure.control }, context.podOf).slice(
+              0,
+              MAX_CONTROL_PODS,
+            );
       const isBlocked = wrong.length === pods.length && wrong.every((it) => it.isBlocked);
       const controlFaults = await askAll(control);
       const [example] = controlFaults;
@@ -72,34 +103,60 @@ export function httpGate(spec: HttpSpec, context: HttpGateContext): Gate {
       // No pod is on stable to compare with, and no earlier wave has shown that the operator can reach a pod.
       if (isBlocked && control.length === 0 && measure.wave === 0 && wrong[0])
         return mistake(`the pods cannot be reached: ${wrong[0].message}`);
-      return { kind: 'answers', asked: pods.map(({ uid }) => uid), wrong: wrong.map(({ pod, message }) => ({ pod, message })) };
+      return {
+        kind: 'answers',
+        asked: pods.map(({ uid }) => uid),
+        wrong: wrong.map(({ pod, message }) => ({ pod, message })),
+      };
     },
   };
 }
 
 /** Returns the faults of the pods. `fallback` asks from inside a pod: a mesh may keep the operator out, or answer in the app's place. */
-async function probeAll(pods: readonly ReachablePod[], probe: Probe, fallback: Probe | null, signal: AbortSignal) {
+async function probeAll(
+  pods: readonly ReachablePod[],
+  probe: Probe,
+  fallback: Probe | null,
+  signal: AbortSignal,
+) {
   const faults = await pLimit(MAX_CONCURRENT_REQUESTS).map(pods, async (pod) => {
     let fault = await probe(pod, signal);
     if (fault !== null && fallback !== null) {
       const inside = await fallback(pod, signal);
       if (inside === null || fault.isBlocked) fault = inside;
     }
-    return fault === null ? [] : [{ ...fault, pod: pod.name, message: cut(`${pod.name}${fault.message}`, MAX_MESSAGE_LENGTH) }];
+    return fault === null
+      ? []
+      : [
+          {
+            ...fault,
+            pod: pod.name,
+            message: cut(`${pod.name}${fault.message}`, MAX_MESSAGE_LENGTH),
+          },
+        ];
   });
   return faults.flat();
 }
 
 /** The sidecar has the login and the CA: the operator needs no right to Secrets, and no password crosses the network. */
 function probeThroughSidecar(spec: HttpSpec, expect: Expect, { askPod }: HttpGateContext): Probe {
-  const question = { port: spec.port, path: spec.path, access: { ...accessToWire(spec), expect }, timeoutMs: TIMEOUT_MS };
+  const question = {
+    port: spec.port,
+    path: spec.path,
+    access: { ...accessToWire(spec), expect },
+    timeoutMs: TIMEOUT_MS,
+  };
   return async ({ uid }) => {
     const message = await askPod(uid, question);
     return message === null ? null : { message: `: ${message}` };
   };
 }
 
-type Expectation = { readonly policy: ReloadPolicy; readonly expect: Expect; readonly expression: Expression | null };
+type Expectation = {
+  readonly policy: ReloadPolicy;
+  readonly expect: Expect;
+  readonly expression: Expression | null;
+};
 
 /** Sends the requests from the operator. Returns a message if the login or the CA cannot be read. */
 async function probeDirectly(
@@ -111,13 +168,20 @@ async function probeDirectly(
   const { ca, auth } = accessToWire(spec);
   const certificates = ca === null ? null : await readKeys(kube, namespace, [ca]);
   if (typeof certificates === 'string') return certificates;
-  const secureContext = certificates === null ? null : await loadCa(certificates.values.join('\n'), inTurn);
+  const secureContext =
+    certificates === null ? null : await loadCa(certificates.values.join('\n'), inTurn);
   if (typeof secureContext === 'string') return secureContext;
   const login = auth === null ? null : await readKeys(kube, namespace, loginKeys(auth));
   if (typeof login === 'string') return login;
   // The name in the certificate is not checked: the pod is asked by its address.
-  const tls = secureContext === null ? tlsFor(undefined) : { secureContext, checkServerIdentity: () => undefined };
-  const headers = auth === null || login === null ? {} : { authorization: authorization(auth.type, login.values) };
+  const tls =
+    secureContext === null
+      ? tlsFor(undefined)
+      : { secureContext, checkServerIdentity: () => undefined };
+  const headers =
+    auth === null || login === null
+      ? {}
+      : { authorization: authorization(auth.type, login.values) };
   // An app may repeat the login that it was sent.
   const mayQuoteAnswers = spec.auth === undefined && mayQuote(policy);
   const judgeOptionsFor = (uid: string): JudgeOptions => ({
@@ -129,11 +193,28 @@ async function probeDirectly(
   const endpoint = cut(`:${spec.port}${spec.path}`, MAX_ENDPOINT_LENGTH);
   return async ({ uid, ip }, signal) => {
     const [origin, path] = [originAt(spec.scheme.toLowerCase(), ip, spec.port), spec.path];
-    const answer = await ask({ origin, path, method: 'GET', tls, headers, timeoutMs: TIMEOUT_MS, maxBytes: MAX_BODY_BYTES }, signal);
-    const message = answer.kind === 'answer' ? await checkAnswer(answer, expect, judgeOptionsFor(uid)) : answer.message;
+    const answer = await ask(
+      {
+        origin,
+        path,
+        method: 'GET',
+        tls,
+        headers,
+        timeoutMs: TIMEOUT_MS,
+        maxBytes: MAX_BODY_BYTES,
+      },
+      signal,
+    );
+    const message =
+      answer.kind === 'answer'
+        ? await checkAnswer(answer, expect, judgeOptionsFor(uid))
+        : answer.message;
     return message === null
       ? null
-      : { message: `${endpoint} ${message}`, isBlocked: answer.kind === 'no answer' && BLOCKED_CODES.test(answer.code ?? '') };
+      : {
+          message: `${endpoint} ${message}`,
+          isBlocked: answer.kind === 'no answer' && BLOCKED_CODES.test(answer.code ?? ''),
+        };
   };
 }
 

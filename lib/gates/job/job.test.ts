@@ -20,7 +20,10 @@ test('one Job is made, with the revision and the canaries in its environment, an
     spec: Record<string, unknown> & { template: { spec: Record<string, unknown> } };
   };
   assert.equal(metadata.name, NAME);
-  assert.deepEqual(metadata.labels, { 'app.kubernetes.io/managed-by': 'fleet-reload', 'fleetreload.dev/policy': 'web' });
+  assert.deepEqual(metadata.labels, {
+    'app.kubernetes.io/managed-by': 'fleet-reload',
+    'fleetreload.dev/policy': 'web',
+  });
   assert.deepEqual(metadata.ownerReferences, [
     { apiVersion: 'fleetreload.dev/v1alpha1', kind: 'ReloadPolicy', name: 'web', uid: 'policy-1' },
   ]);
@@ -38,7 +41,12 @@ test('one Job is made, with the revision and the canaries in its environment, an
     restartPolicy: 'Never',
     initContainers: [{ name: 'wait', terminationMessagePolicy: 'File', env: ours }],
     containers: [
-      { name: 'test', image: 'curl', terminationMessagePolicy: 'FallbackToLogsOnError', env: [...ours, { name: 'OWN', value: '1' }] },
+      {
+        name: 'test',
+        image: 'curl',
+        terminationMessagePolicy: 'FallbackToLogsOnError',
+        env: [...ours, { name: 'OWN', value: '1' }],
+      },
     ],
   });
 });
@@ -47,7 +55,13 @@ test('what is stable is told where there is one, and 256 canaries at most', asyn
   const canary = Array.from({ length: 300 }, (_, index) => `uid-${index}`);
   const bake = aBake({ gates: GATES, measure: { canary } });
   const { look, kube } = aGate({
-    bake: { ...bake, policy: { ...bake.policy, status: { stableRevision: 'b1b1b1b1b1b1b1b1' } } as typeof bake.policy },
+    bake: {
+      ...bake,
+      policy: {
+        ...bake.policy,
+        status: { stableRevision: 'b1b1b1b1b1b1b1b1' },
+      } as typeof bake.policy,
+    },
   });
   await look();
   const env = envOf(kube.created[0]);
@@ -84,7 +98,10 @@ const failures: readonly [string, object, readonly object[], string][] = [
       {
         status: {
           initContainerStatuses: [terminated('wait', 0, 'fine')],
-          containerStatuses: [terminated('test', 137, '', 'OOMKilled'), terminated('proxy', 0, 'bye')],
+          containerStatuses: [
+            terminated('test', 137, '', 'OOMKilled'),
+            terminated('proxy', 0, 'bye'),
+          ],
         },
       },
     ],
@@ -92,11 +109,20 @@ const failures: readonly [string, object, readonly object[], string][] = [
   ],
   [
     'that it was too slow',
-    { type: 'Failed', reason: 'DeadlineExceeded', message: 'Job was active longer than specified deadline' },
+    {
+      type: 'Failed',
+      reason: 'DeadlineExceeded',
+      message: 'Job was active longer than specified deadline',
+    },
     [],
     'it ran for longer than 90s',
   ],
-  ['what the Job says, where no pod is left', { type: 'Failed', reason: 'PodFailurePolicy', message: 'gone' }, [], 'gone'],
+  [
+    'what the Job says, where no pod is left',
+    { type: 'Failed', reason: 'PodFailurePolicy', message: 'gone' },
+    [],
+    'gone',
+  ],
 ];
 for (const [title, condition, pods, words] of failures) {
   test(`a failed Job has as its words: ${title}`, async () => {
@@ -104,7 +130,10 @@ for (const [title, condition, pods, words] of failures) {
     await look();
     kube.end(condition, pods);
     assert.deepEqual(await look(), { kind: 'job', state: 'failed', words });
-    assert.deepEqual(kube.listed, title.startsWith('that') ? [] : ['batch.kubernetes.io/controller-uid=job-1']);
+    assert.deepEqual(
+      kube.listed,
+      title.startsWith('that') ? [] : ['batch.kubernetes.io/controller-uid=job-1'],
+    );
   });
 }
 
@@ -112,7 +141,9 @@ test('when the bake is over, a Job that still runs is deleted, and one that has 
   const { look, leave, kube } = aGate();
   await look();
   await leave();
-  assert.deepEqual(kube.removed, [[PATH, { propagationPolicy: 'Background', preconditions: { uid: 'job-1' } }]]);
+  assert.deepEqual(kube.removed, [
+    [PATH, { propagationPolicy: 'Background', preconditions: { uid: 'job-1' } }],
+  ]);
   const ended = aGate();
   await ended.look();
   ended.kube.end({ type: 'Complete' });
@@ -149,7 +180,13 @@ test('a Job of an earlier bake of the wave, or of another template, makes room f
 
 test('a Job that is on its way out is waited for', async () => {
   const { look, kube } = await looked(aGate());
-  kube.job = { metadata: { ...(kube.job as Job).metadata, annotations: {}, deletionTimestamp: '2026-11-24T12:00:00Z' } };
+  kube.job = {
+    metadata: {
+      ...(kube.job as Job).metadata,
+      annotations: {},
+      deletionTimestamp: '2026-11-24T12:00:00Z',
+    },
+  };
   assert.deepEqual(await look(), RUNNING);
   assert.deepEqual(kube.removed, []);
 });
@@ -161,11 +198,19 @@ test('a Job of that name that is not ours is left alone', async () => {
     theirs,
     { ...theirs, labels: ours },
     { ...theirs, ownerReferences: [{ kind: 'ReloadPolicy', name: 'web', uid: 'policy-1' }] },
-    { ...theirs, labels: ours, ownerReferences: [{ kind: 'ReloadPolicy', name: 'web', uid: 'policy-0' }] },
+    {
+      ...theirs,
+      labels: ours,
+      ownerReferences: [{ kind: 'ReloadPolicy', name: 'web', uid: 'policy-0' }],
+    },
   ]) {
     const { look, leave, kube } = aGate();
     kube.job = { metadata };
-    assert.deepEqual(await look(), { kind: 'unknown', message: `a Job ${NAME} is there that is not ours: delete it`, mistake: true });
+    assert.deepEqual(await look(), {
+      kind: 'unknown',
+      message: `a Job ${NAME} is there that is not ours: delete it`,
+      mistake: true,
+    });
     await leave();
     assert.deepEqual([kube.created, kube.removed], [[], []]);
   }
@@ -174,11 +219,20 @@ test('a Job of that name that is not ours is left alone', async () => {
 const refusals: readonly [string, KubeError, string, boolean][] = [
   [
     'the right is not given',
-    refusal(403, 'Forbidden', 'jobs.batch is forbidden: User "fleet-reload" cannot create resource "jobs" in API group "batch"'),
+    refusal(
+      403,
+      'Forbidden',
+      'jobs.batch is forbidden: User "fleet-reload" cannot create resource "jobs" in API group "batch"',
+    ),
     'the operator may not make Jobs here: set jobGate: true in the values of its Helm release',
     true,
   ],
-  ['a quota', refusal(403, 'Forbidden', 'exceeded quota: jobs'), 'its Job is refused: exceeded quota: jobs', true],
+  [
+    'a quota',
+    refusal(403, 'Forbidden', 'exceeded quota: jobs'),
+    'its Job is refused: exceeded quota: jobs',
+    true,
+  ],
   [
     'a template that is none',
     refusal(422, 'Invalid', 'spec.template.spec.containers: Required value'),
@@ -201,21 +255,34 @@ for (const [title, error, message, mistake] of refusals) {
 }
 
 test('what a test says is not repeated where a source is a Secret: it may say what it was given', async () => {
-  const bake = aBake({ gates: GATES, sources: [{ configMap: { name: 'web' } }, { secret: { name: 'tls' } }] });
+  const bake = aBake({
+    gates: GATES,
+    sources: [{ configMap: { name: 'web' } }, { secret: { name: 'tls' } }],
+  });
   const { look, kube } = await looked(aGate({ bake }));
   kube.end({ type: 'Failed', reason: 'BackoffLimitExceeded' }, [
     { status: { containerStatuses: [terminated('test', 1, 'bad password hunter2')] } },
   ]);
-  assert.deepEqual(await look(), { kind: 'job', state: 'failed', words: 'container test ended with 1 (Error)' });
+  assert.deepEqual(await look(), {
+    kind: 'job',
+    state: 'failed',
+    words: 'container test ended with 1 (Error)',
+  });
 });
 
 test('nor is it where its own template names a Secret', async () => {
   const containers = [{ name: 'test', image: 'curl', envFrom: [{ secretRef: { name: 'login' } }] }];
-  const { look, kube } = await looked(aGate({ bake: aBake({ gates: { job: { template: { spec: { containers } } } } }) }));
+  const { look, kube } = await looked(
+    aGate({ bake: aBake({ gates: { job: { template: { spec: { containers } } } } }) }),
+  );
   kube.end({ type: 'Failed', reason: 'BackoffLimitExceeded' }, [
     { status: { containerStatuses: [terminated('test', 1, 'bad password hunter2')] } },
   ]);
-  assert.deepEqual(await look(), { kind: 'job', state: 'failed', words: 'container test ended with 1 (Error)' });
+  assert.deepEqual(await look(), {
+    kind: 'job',
+    state: 'failed',
+    words: 'container test ended with 1 (Error)',
+  });
 });
 
 test('a Job that somebody else was faster to make is taken up', async () => {
@@ -226,7 +293,11 @@ test('a Job that somebody else was faster to make is taken up', async () => {
 
 test('a Job whose pod would be selected by the policy is not made', async () => {
   const { template } = GATES.job;
-  const { look, kube } = aGate({ bake: aBake({ gates: { job: { template: { ...template, metadata: { labels: { app: 'web' } } } } } }) });
+  const { look, kube } = aGate({
+    bake: aBake({
+      gates: { job: { template: { ...template, metadata: { labels: { app: 'web' } } } } },
+    }),
+  });
   const outcome = await look();
   assert.equal(outcome.kind === 'unknown' && outcome.mistake, true);
   assert.deepEqual(kube.created, []);
@@ -243,7 +314,11 @@ test('a template that is nonsense is left for the API server to refuse', async (
 test('long names that begin alike have Jobs of their own, with names that Kubernetes takes', async () => {
   const names = ['a', 'b'].map((end) => `${'x'.repeat(30)}.${'y'.repeat(20)}${end}`);
   const jobs = await Promise.all(
-    names.map(async (name) => (await looked(aGate({ bake: aBake({ gates: GATES, metadata: { name } }) }))).kube.job?.metadata.name ?? ''),
+    names.map(
+      async (name) =>
+        (await looked(aGate({ bake: aBake({ gates: GATES, metadata: { name } }) }))).kube.job
+          ?.metadata.name ?? '',
+    ),
   );
   assert.equal(new Set(jobs).size, 2);
   for (const job of jobs) assert.match(job, /^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])$/);
@@ -300,7 +375,11 @@ function aKube() {
     listed: [] as unknown[],
     end: (condition: object, pods: readonly object[] = []) => {
       kube.pods = pods;
-      if (kube.job) kube.job = { ...kube.job, status: { conditions: [{ status: 'True', ...condition } as never] } };
+      if (kube.job)
+        kube.job = {
+          ...kube.job,
+          status: { conditions: [{ status: 'True', ...condition } as never] },
+        };
     },
     get: async <T>(): Promise<T | null> => {
       if (kube.failing && kube.failing.reason !== 'AlreadyExists') throw kube.failing;
@@ -310,7 +389,9 @@ function aKube() {
       if (kube.failing) throw kube.failing;
       kube.created.push(body);
       const { metadata } = body as Job;
-      kube.job = { metadata: { ...metadata, namespace: 'shop', uid: `job-${kube.created.length}` } };
+      kube.job = {
+        metadata: { ...metadata, namespace: 'shop', uid: `job-${kube.created.length}` },
+      };
       return kube.job as T;
     },
     watch: () => assert.fail('a Job gate reads no log'),
@@ -319,7 +400,10 @@ function aKube() {
       kube.job = null;
       return true;
     },
-    list: async <T>(_path: string, options?: { readonly query?: Readonly<Record<string, unknown>> | undefined }) => {
+    list: async <T>(
+      _path: string,
+      options?: { readonly query?: Readonly<Record<string, unknown>> | undefined },
+    ) => {
       kube.listed.push(options?.query?.['labelSelector']);
       return { metadata: { resourceVersion: '1' }, items: kube.pods as readonly T[] };
     },
@@ -332,10 +416,17 @@ function terminated(name: string, exitCode: number, message: string, reason = 'E
 }
 
 function refusal(status: number, reason: string, message: string): KubeError {
-  return new KubeError(`POST /apis/batch/v1/namespaces/shop/jobs: ${status} ${reason}: ${message}`, { status, reason });
+  return new KubeError(
+    `POST /apis/batch/v1/namespaces/shop/jobs: ${status} ${reason}: ${message}`,
+    { status, reason },
+  );
 }
 
 function envOf(job: object | undefined): Readonly<Record<string, string>> {
-  const { spec } = job as { spec: { template: { spec: { containers: { env: { name: string; value: string }[] }[] } } } };
-  return Object.fromEntries(spec.template.spec.containers[0]?.env.map(({ name, value }) => [name, value]) ?? []);
+  const { spec } = job as {
+    spec: { template: { spec: { containers: { env: { name: string; value: string }[] }[] } } };
+  };
+  return Object.fromEntries(
+    spec.template.spec.containers[0]?.env.map(({ name, value }) => [name, value]) ?? [],
+  );
 }

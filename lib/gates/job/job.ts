@@ -19,13 +19,25 @@ import { pathOf, pathIn, type Labels } from '../../kube/client.ts';
 import { hasSecret, referencesIn } from '../../kube/pod-spec.ts';
 import { selects } from '../../kube/selector.ts';
 import { firstLine, mayQuote } from '../../text/one-line.ts';
-import { type Bake, type GateContext, type Gate, type GateRunner, mistake, type Outcome, reachable, unknown } from '../gate.ts';
+import {
+  type Bake,
+  type GateContext,
+  type Gate,
+  type GateRunner,
+  mistake,
+  type Outcome,
+  reachable,
+  unknown,
+} from '../gate.ts';
 
 const REVISION_ANNOTATION = 'fleetreload.dev/revision';
 const POLL_MS = 2_000;
 const MAX_MESSAGE_LENGTH = 160;
 
-export const job: GateRunner<JobSpec> = { plan: () => ({ kind: 'job', name: 'job' }), measure: jobGate };
+export const job: GateRunner<JobSpec> = {
+  plan: () => ({ kind: 'job', name: 'job' }),
+  measure: jobGate,
+};
 
 /** Runs one Job in each bake. The Job's name has the rollout and the wave, so the next leader finds it and creates no second Job. */
 export function jobGate(spec: JobSpec, { kube, podOf }: Pick<GateContext, 'kube' | 'podOf'>): Gate {
@@ -41,7 +53,9 @@ export function jobGate(spec: JobSpec, { kube, podOf }: Pick<GateContext, 'kube'
     measure: async (bake) => {
       const labels = spec.template.metadata?.['labels'];
       if (selects(bake.policy.spec.targets, { labels: (labels ?? {}) as Labels, owner: null }))
-        return mistake("the Job's pod would be selected by the policy: take the labels of spec.targets out of gates.job.template");
+        return mistake(
+          "the Job's pod would be selected by the policy: take the labels of spec.targets out of gates.job.template",
+        );
       try {
         const outcome = await poll(bake);
         // The bake ended during the request.
@@ -60,7 +74,8 @@ export function jobGate(spec: JobSpec, { kube, podOf }: Pick<GateContext, 'kube'
   async function poll(bake: Bake): Promise<Outcome> {
     const job = await kube.get<Job>(jobPath(bake));
     if (job === null) return await createJob(bake);
-    if (!isOwnedByPolicy(job, bake.policy)) return mistake(`a Job ${jobName(bake)} is there that is not ours: delete it`);
+    if (!isOwnedByPolicy(job, bake.policy))
+      return mistake(`a Job ${jobName(bake)} is there that is not ours: delete it`);
     if (job.metadata.deletionTimestamp !== undefined) return RUNNING;
     // The Job is from an earlier bake of this wave, or from another template. The next poll creates a new one.
     if (job.metadata.annotations?.[MADE_FOR_ANNOTATION] !== fingerprint(spec, bake)) {
@@ -75,13 +90,24 @@ export function jobGate(spec: JobSpec, { kube, podOf }: Pick<GateContext, 'kube'
     const words =
       condition.reason === 'DeadlineExceeded'
         ? `it ran for longer than ${spec.timeout}`
-        : await readLastOutput(kube, job, mayQuote(bake.policy) && !hasSecret({ refersTo: referencesIn(spec.template.spec) }));
-    return { kind: 'job', state: 'failed', words: words ?? firstLine(condition.message ?? condition.reason ?? '', MAX_MESSAGE_LENGTH) };
+        : await readLastOutput(
+            kube,
+            job,
+            mayQuote(bake.policy) && !hasSecret({ refersTo: referencesIn(spec.template.spec) }),
+          );
+    return {
+      kind: 'job',
+      state: 'failed',
+      words: words ?? firstLine(condition.message ?? condition.reason ?? '', MAX_MESSAGE_LENGTH),
+    };
   }
 
   async function createJob(bake: Bake): Promise<Outcome> {
     const manifest = buildJob(spec, bake, reachable(bake.measure, podOf));
-    const { metadata } = await kube.create<Job>(pathIn(JOBS, bake.policy.metadata.namespace), manifest);
+    const { metadata } = await kube.create<Job>(
+      pathIn(JOBS, bake.policy.metadata.namespace),
+      manifest,
+    );
     runningJobUid = metadata.uid;
     return RUNNING;
   }
@@ -114,7 +140,8 @@ function jobName({ policy, measure }: Bake): string {
 /** Compares the owner's uid: a deleted policy of the same name may have left Jobs. */
 function isOwnedByPolicy({ metadata }: Job, policy: ReloadPolicy): boolean {
   return (
-    metadata.labels?.[MANAGED_BY] === 'fleet-reload' && metadata.ownerReferences?.some(({ uid }) => uid === policy.metadata.uid) === true
+    metadata.labels?.[MANAGED_BY] === 'fleet-reload' &&
+    metadata.ownerReferences?.some(({ uid }) => uid === policy.metadata.uid) === true
   );
 }
 
@@ -122,7 +149,11 @@ function fingerprint({ template, timeout }: JobSpec, { measure }: Bake): string 
   return shortHash(JSON.stringify([measure.candidate, measure.since, template, timeout]), 16);
 }
 
-function buildJob(spec: JobSpec, bake: Bake, canary: readonly { readonly name: string; readonly ip: string }[]): object {
+function buildJob(
+  spec: JobSpec,
+  bake: Bake,
+  canary: readonly { readonly name: string; readonly ip: string }[],
+): object {
   const { policy, measure } = bake;
   const { apiVersion, kind, metadata } = policy;
   const stable = policy.status?.stableRevision;
@@ -134,27 +165,42 @@ function buildJob(spec: JobSpec, bake: Bake, canary: readonly { readonly name: s
     { name: 'FLEET_RELOAD_CANARY_IPS', value: canary.map(({ ip }) => ip).join(',') },
   ];
   const podSpec = spec.template.spec;
-  const containers = { ...withEnv(podSpec, 'containers', env), ...withEnv(podSpec, 'initContainers', env) };
+  const containers = {
+    ...withEnv(podSpec, 'containers', env),
+    ...withEnv(podSpec, 'initContainers', env),
+  };
   return {
     apiVersion: 'batch/v1',
     kind: 'Job',
     metadata: {
       name: jobName(bake),
       labels: { [MANAGED_BY]: 'fleet-reload', [POLICY_LABEL]: metadata.name },
-      annotations: { [REVISION_ANNOTATION]: measure.candidate, [MADE_FOR_ANNOTATION]: fingerprint(spec, bake) },
+      annotations: {
+        [REVISION_ANNOTATION]: measure.candidate,
+        [MADE_FOR_ANNOTATION]: fingerprint(spec, bake),
+      },
       // The Job is deleted with its policy.
       ownerReferences: [{ apiVersion, kind, name: metadata.name, uid: metadata.uid }],
     },
-    spec: buildJobSpec(spec.timeout, { ...spec.template, spec: { ...podSpec, restartPolicy: 'Never', ...containers } }),
+    spec: buildJobSpec(spec.timeout, {
+      ...spec.template,
+      spec: { ...podSpec, restartPolicy: 'Never', ...containers },
+    }),
   };
 }
 
 type Env = readonly { readonly name: string; readonly value: string }[];
 
 /** Adds the variables to each container. An invalid list is left as it is, because the API server gives a better error. */
-function withEnv(spec: Readonly<Record<string, unknown>>, field: 'containers' | 'initContainers', env: Env): object {
+function withEnv(
+  spec: Readonly<Record<string, unknown>>,
+  field: 'containers' | 'initContainers',
+  env: Env,
+): object {
   const containers = spec[field];
-  return Array.isArray(containers) ? { [field]: containers.map((container: unknown) => withGateFields(container, env)) } : {};
+  return Array.isArray(containers)
+    ? { [field]: containers.map((container: unknown) => withGateFields(container, env)) }
+    : {};
 }
 
 /** Our variables replace the user's variables of the same name. */
@@ -162,8 +208,14 @@ function withGateFields(container: unknown, env: Env): unknown {
   if (typeof container !== 'object' || container === null) return container;
   const containerEnv = (container as { env?: unknown }).env;
   const userVariables = Array.isArray(containerEnv)
-    ? containerEnv.filter((it: { name?: unknown } | null) => env.every(({ name }) => name !== it?.name))
+    ? containerEnv.filter((it: { name?: unknown } | null) =>
+        env.every(({ name }) => name !== it?.name),
+      )
     : [];
   // The pod's status then has the last log lines, so the operator needs no right to read logs.
-  return { terminationMessagePolicy: 'FallbackToLogsOnError', ...container, env: [...env, ...userVariables] };
+  return {
+    terminationMessagePolicy: 'FallbackToLogsOnError',
+    ...container,
+    env: [...env, ...userVariables],
+  };
 }

@@ -1,6 +1,13 @@
 /** Compares counters that Prometheus has scraped. They rise in steps, and each pod is scraped at another moment. */
 
-import { addInterval, type Comparison, type Count, judgeComparisons, notJudged, type Sides } from '../errors/comparison.ts';
+import {
+  addInterval,
+  type Comparison,
+  type Count,
+  judgeComparisons,
+  notJudged,
+  type Sides,
+} from '../errors/comparison.ts';
 import type { Outcome } from '../gate.ts';
 
 /** The default scrape interval of Prometheus. Few people set a longer one. */
@@ -24,18 +31,37 @@ export function createCounterComparison(per: 'requests' | 'seconds'): (round: Ro
     const rises = risesSince(last, round);
     if (rises[0] !== 0) lastErrorAt = at;
     // A round without a scrape does not show that the canary is free of errors. Its rise counts in a later round.
-    const isScraped = per === 'requests' ? rises.slice(2).every((rise) => rise > 0) : rises[0] !== 0 || at > lastErrorAt + MAX_SCRAPE_MS;
+    const isScraped =
+      per === 'requests'
+        ? rises.slice(2).every((rise) => rise > 0)
+        : rises[0] !== 0 || at > lastErrorAt + MAX_SCRAPE_MS;
     // Other pods, or a counter that was reset: the totals cannot be compared with the last ones.
-    if (!first || JSON.stringify(first.sides) !== JSON.stringify(sides) || !rises.every((rise) => rise >= 0 && Number.isFinite(rise)))
+    if (
+      !first ||
+      JSON.stringify(first.sides) !== JSON.stringify(sides) ||
+      !rises.every((rise) => rise >= 0 && Number.isFinite(rise))
+    )
       counted = [round];
     else if (isScraped) {
       const means = risesSince(first, round).map((rise) => rise / span);
       const seconds = (at - first.at) / 1000 / span;
-      const count = (i: number, pods: number): Count => ({ errors: means[i] ?? 0, requests: means[i + 2] ?? 0, seconds: seconds * pods });
-      if (counted.length === span) test = addInterval(test, signal, count(0, sides.canary.length), count(1, sides.stable.length));
+      const count = (i: number, pods: number): Count => ({
+        errors: means[i] ?? 0,
+        requests: means[i + 2] ?? 0,
+        seconds: seconds * pods,
+      });
+      if (counted.length === span)
+        test = addInterval(
+          test,
+          signal,
+          count(0, sides.canary.length),
+          count(1, sides.stable.length),
+        );
       counted = [...counted, round].slice(-span);
     }
-    return test === undefined ? notJudged('no pods were compared yet') : judgeComparisons([test], sides);
+    return test === undefined
+      ? notJudged('no pods were compared yet')
+      : judgeComparisons([test], sides);
   };
 }
 

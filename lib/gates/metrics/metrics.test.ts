@@ -20,23 +20,44 @@ const never = new AbortController().signal;
 test('the query is posted with the names of the canary and the control in it', async (t) => {
   const { address, bodies, server } = await aPrometheus(t);
   const query = 'errors{pod=~"{{canary}}"} / errors{pod=~"{{control}}"}';
-  assert.deepEqual(await gate({ address: `${address}/prom/`, query }).measure(aBake(), never), { kind: 'values', values: [0.5] });
+  assert.deepEqual(await gate({ address: `${address}/prom/`, query }).measure(aBake(), never), {
+    kind: 'values',
+    values: [0.5],
+  });
   assert.equal(server.asked[0]?.method, 'POST');
   assert.equal(server.asked[0]?.url, '/prom/api/v1/query');
   assert.equal(server.asked[0]?.headers.authorization, undefined);
-  assert.equal(new URLSearchParams(bodies[0]).get('query'), 'errors{pod=~"(?:web-1|web-2)"} / errors{pod=~"(?:web-3)"}');
+  assert.equal(
+    new URLSearchParams(bodies[0]).get('query'),
+    'errors{pod=~"(?:web-1|web-2)"} / errors{pod=~"(?:web-3)"}',
+  );
 });
 
 const queries: readonly [string, string, Partial<ReturnType<typeof aBake>['measure']>, string][] = [
-  ['a dot in a name is a dot', 'up{pod=~"{{canary}}"}', { canary: ['web.1-0'] }, 'up{pod=~"(?:web[.]1-0)"}'],
-  ['nobody is no pod, and no series without a pod either', 'up{pod=~"{{control}}"}', { control: [] }, 'up{pod=~"-"}'],
+  [
+    'a dot in a name is a dot',
+    'up{pod=~"{{canary}}"}',
+    { canary: ['web.1-0'] },
+    'up{pod=~"(?:web[.]1-0)"}',
+  ],
+  [
+    'nobody is no pod, and no series without a pod either',
+    'up{pod=~"{{control}}"}',
+    { control: [] },
+    'up{pod=~"-"}',
+  ],
   [
     'a hundred names are enough',
     '{{canary}}',
     { canary: Array.from({ length: 150 }, (_, index) => `p${index}`) },
     `(?:${Array.from({ length: 100 }, (_, index) => `p${index}`).join('|')})`,
   ],
-  ['each place is filled in, and braces of PromQL stay', '{{control}}{a="{{control}}"}', { control: ['a'] }, '(?:a){a="(?:a)"}'],
+  [
+    'each place is filled in, and braces of PromQL stay',
+    '{{control}}{a="{{control}}"}',
+    { control: ['a'] },
+    '(?:a){a="(?:a)"}',
+  ],
 ];
 for (const [title, query, measure, expected] of queries) {
   test(`a query is filled in: ${title}`, () => {
@@ -55,7 +76,10 @@ test('a token and a CA come from a Secret, over TLS that is checked', async (t) 
   const outcome = await gate({ address, token: TOKEN, ca: CA }, kube).measure(aBake(), never);
   assert.deepEqual(outcome, { kind: 'values', values: [0.5] });
   assert.equal(server.asked[0]?.headers.authorization, 'Bearer s3cret');
-  assert.deepEqual(kube.asked, ['/api/v1/namespaces/shop/secrets/prom', '/api/v1/namespaces/shop/secrets/prom']);
+  assert.deepEqual(kube.asked, [
+    '/api/v1/namespaces/shop/secrets/prom',
+    '/api/v1/namespaces/shop/secrets/prom',
+  ]);
 });
 
 test('a hosted Prometheus gets its basic login and its headers, each only from a Secret that names it', async (t) => {
@@ -68,10 +92,21 @@ test('a hosted Prometheus gets its basic login and its headers, each only from a
   ];
   await gate({ address, basicAuth, headers }, aKube(data, address)).measure(aBake(), never);
   const { authorization, 'x-scope-orgid': tenant, 'x-key': key } = server.asked[0]?.headers ?? {};
-  assert.deepEqual([authorization, tenant, key], [`Basic ${Buffer.from('me:pässword').toString('base64')}`, 'shop', 'k3y']);
+  assert.deepEqual(
+    [authorization, tenant, key],
+    [`Basic ${Buffer.from('me:pässword').toString('base64')}`, 'shop', 'k3y'],
+  );
   for (const access of [{ basicAuth }, { headers }])
-    assert.match(message(await gate({ address, ...access }, aKube(data)).measure(aBake(), never)), /^Secret prom does not let/);
-  assert.match(message(await gate({ address, headers: [{ name: 'HOST', value: 'a' }] }).measure(aBake(), never)), /Host cannot be set/);
+    assert.match(
+      message(await gate({ address, ...access }, aKube(data)).measure(aBake(), never)),
+      /^Secret prom does not let/,
+    );
+  assert.match(
+    message(
+      await gate({ address, headers: [{ name: 'HOST', value: 'a' }] }).measure(aBake(), never),
+    ),
+    /Host cannot be set/,
+  );
   assert.equal(server.asked.length, 1);
 });
 
@@ -83,11 +118,19 @@ async function compareRounds(t: TestContext, rounds: Rounds, intervalSeconds = 1
   const { port } = await aServer(t, (_request, response) => {
     const total = totals.shift();
     response.end(
-      JSON.stringify({ status: 'success', data: { resultType: 'vector', result: total === null ? [] : [{ value: [0, `${total}`] }] } }),
+      JSON.stringify({
+        status: 'success',
+        data: { resultType: 'vector', result: total === null ? [] : [{ value: [0, `${total}`] }] },
+      }),
     );
   });
   const requests = rounds[0]?.length === 4 ? 'r{{pods}}' : undefined;
-  const comparing = gate({ address: `http://127.0.0.1:${port}`, query: undefined, errors: 'e{{pods}}', requests });
+  const comparing = gate({
+    address: `http://127.0.0.1:${port}`,
+    query: undefined,
+    errors: 'e{{pods}}',
+    requests,
+  });
   const outcomes = [];
   t.mock.timers.enable({ apis: ['Date'], now: SINCE });
   for (const _ of rounds) {
@@ -98,7 +141,8 @@ async function compareRounds(t: TestContext, rounds: Rounds, intervalSeconds = 1
   return outcomes;
 }
 
-const statesOf = (outcomes: readonly Outcome[]) => outcomes.map((it) => (it.kind === 'compared' ? it.state : it.kind)).join(', ');
+const statesOf = (outcomes: readonly Outcome[]) =>
+  outcomes.map((it) => (it.kind === 'compared' ? it.state : it.kind)).join(', ');
 
 test('two queries are compared by their rise, also over a round without a scrape, and not over a reset', async (t) => {
   const outcomes = await compareRounds(t, [
@@ -124,10 +168,12 @@ for (const [interval, scrape] of [
 ] as const)
   test(`errors without requests are judged whenever the pods are scraped: asked every ${interval} s, scraped every ${scrape} s`, async (t) => {
     for (const phase of [0, 0.25, 0.5, 0.75]) {
-      const scrapedAt = (round: number, offset: number) => scrape * Math.floor(1 + (round * interval) / scrape + offset);
+      const scrapedAt = (round: number, offset: number) =>
+        scrape * Math.floor(1 + (round * interval) / scrape + offset);
       const length = 12 * Math.max(1, scrape / interval);
       // The pod on stable has 4 errors a second. The canary has two pods.
-      const rounds = (factor: number) => Array.from({ length }, (_, i) => [8 * factor * scrapedAt(i, 0), 4 * scrapedAt(i, phase)]);
+      const rounds = (factor: number) =>
+        Array.from({ length }, (_, i) => [8 * factor * scrapedAt(i, 0), 4 * scrapedAt(i, phase)]);
       assert.match(statesOf(await compareRounds(t, rounds(5), interval)), /certain$/);
       assert.doesNotMatch(statesOf(await compareRounds(t, rounds(1), interval)), /suspect|certain/);
     }
@@ -151,9 +197,13 @@ for (const [why, round, expected] of [
   });
 
 const [DATADOG, CLOUDWATCH] = parse(
-  /^gates:\n {2}metrics:\n {4}- name: datadog[^`]*/m.exec(readFileSync('docs/guides/rollouts.md', 'utf8'))?.[0] ?? '',
+  /^gates:\n {2}metrics:\n {4}- name: datadog[^`]*/m.exec(
+    readFileSync('docs/guides/rollouts.md', 'utf8'),
+  )?.[0] ?? '',
 ).gates.metrics;
-const statistics = (Datapoints: readonly object[]) => ({ GetMetricStatisticsResponse: { GetMetricStatisticsResult: { Datapoints } } });
+const statistics = (Datapoints: readonly object[]) => ({
+  GetMetricStatisticsResponse: { GetMetricStatisticsResult: { Datapoints } },
+});
 for (const [why, example, status, body, expected, path] of [
   [
     "Datadog's last point",
@@ -172,16 +222,39 @@ for (const [why, example, status, body, expected, path] of [
     [0.7],
     /from=1795521600&to=\d{10}&.*\(web-1,web-2\)/,
   ],
-  ["CloudWatch's maximum", CLOUDWATCH, 200, statistics([{ Maximum: 0.2 }]), [0.2], /StartTime=2026-11-24T12:00:00.000Z&EndTime=\d{4}-/],
+  [
+    "CloudWatch's maximum",
+    CLOUDWATCH,
+    200,
+    statistics([{ Maximum: 0.2 }]),
+    [0.2],
+    /StartTime=2026-11-24T12:00:00.000Z&EndTime=\d{4}-/,
+  ],
   ['no data', CLOUDWATCH, 200, statistics([]), [], /./],
   ['no text of the answer', CLOUDWATCH, 200, statistics([{ Maximum: 'hunter2' }]), [], /./],
-  ['nothing of a refusal', DATADOG, 403, { errors: ['hunter2'] }, 'ORIGIN gives no JSON: see json.url and its login', /./],
+  [
+    'nothing of a refusal',
+    DATADOG,
+    403,
+    { errors: ['hunter2'] },
+    'ORIGIN gives no JSON: see json.url and its login',
+    /./,
+  ],
 ] as const)
   test(`the JSON gates of docs/guides/rollouts.md read ${why}`, async (t) => {
-    const { port, asked } = await aServer(t, (_request, response) => response.writeHead(status).end(JSON.stringify(body)));
+    const { port, asked } = await aServer(t, (_request, response) =>
+      response.writeHead(status).end(JSON.stringify(body)),
+    );
     const origin = `http://127.0.0.1:${port}`;
     const bake = aBake({
-      gates: { metrics: [{ ...example, json: { ...example.json, url: example.json.url.replace(/^\w+:..[^/]+/, origin) } }] },
+      gates: {
+        metrics: [
+          {
+            ...example,
+            json: { ...example.json, url: example.json.url.replace(/^\w+:..[^/]+/, origin) },
+          },
+        ],
+      },
     });
     const context = {
       kube: aKube({ 'api-key': 'a', 'app-key': 'b' }, origin),
@@ -189,8 +262,14 @@ for (const [why, example, status, body, expected, path] of [
       inTurn: pLimit(1),
       podOf: podsAt(null),
     };
-    const outcome = await metricsGate(bake.policy.spec.gates.metrics?.[0] ?? assert.fail(), context).measure(bake, never);
-    assert.deepEqual(outcome.kind === 'values' ? outcome.values : message(outcome).replace(origin, 'ORIGIN'), expected);
+    const outcome = await metricsGate(
+      bake.policy.spec.gates.metrics?.[0] ?? assert.fail(),
+      context,
+    ).measure(bake, never);
+    assert.deepEqual(
+      outcome.kind === 'values' ? outcome.values : message(outcome).replace(origin, 'ORIGIN'),
+      expected,
+    );
     assert.match(`${asked[0]?.method} ${asked[0]?.url}`, new RegExp(`^GET .*${path.source}`));
   });
 
@@ -203,7 +282,10 @@ const unreadable = (address: string) => ({
 test('who has a certificate of another CA is not sent the token', async (t) => {
   const tls = await issue(await makeAuthority(Date.now()), ['127.0.0.1'], Date.now());
   const { address, server } = await aPrometheus(t, tls);
-  const kube = aKube({ token: 's3cret', 'ca.crt': (await makeAuthority(Date.now())).cert }, address);
+  const kube = aKube(
+    { token: 's3cret', 'ca.crt': (await makeAuthority(Date.now())).cert },
+    address,
+  );
   const outcome = await gate({ address, token: TOKEN, ca: CA }, kube).measure(aBake(), never);
   assert.deepEqual(outcome, unreadable(address));
   assert.equal(server.asked.length, 0);
@@ -211,10 +293,10 @@ test('who has a certificate of another CA is not sent the token', async (t) => {
 
 test('the origin that a Secret names may have paths below it', async (t) => {
   const { address, server } = await aPrometheus(t);
-  const outcome = await gate({ address: `${address}/prom/`, token: TOKEN }, aKube({ token: 's3cret' }, `${address}/`)).measure(
-    aBake(),
-    never,
-  );
+  const outcome = await gate(
+    { address: `${address}/prom/`, token: TOKEN },
+    aKube({ token: 's3cret' }, `${address}/`),
+  ).measure(aBake(), never);
   assert.deepEqual(outcome, { kind: 'values', values: [0.5] });
   assert.equal(server.asked[0]?.headers.authorization, 'Bearer s3cret');
 });
@@ -233,7 +315,10 @@ for (const [title, annotated] of strangers) {
   test(`a Secret is sent only where it says so itself: ${title}`, async (t) => {
     const { address, server } = await aPrometheus(t);
     const kube = aKube({ token: 's3cret' }, annotated(address));
-    const outcome = await gate({ address: `${address}/prom`, token: TOKEN }, kube).measure(aBake(), never);
+    const outcome = await gate({ address: `${address}/prom`, token: TOKEN }, kube).measure(
+      aBake(),
+      never,
+    );
     const says = `Secret prom does not let its content be sent to ${address}: annotate it with fleetreload.dev/prometheus=${address}`;
     assert.deepEqual(outcome, { kind: 'unknown', message: says, mistake: true });
     assert.equal(server.asked.length, 0);
@@ -243,7 +328,12 @@ for (const [title, annotated] of strangers) {
 test('of a Secret that does not say so, nothing is told but that', async () => {
   for (const data of [{}, { token: '' }, { token: 'two\nlines' }])
     assert.match(
-      message(await gate({ address: 'http://127.0.0.1:1', token: TOKEN }, aKube(data, null)).measure(aBake(), never)),
+      message(
+        await gate({ address: 'http://127.0.0.1:1', token: TOKEN }, aKube(data, null)).measure(
+          aBake(),
+          never,
+        ),
+      ),
       /^Secret prom does not let/,
     );
 });
@@ -261,7 +351,10 @@ const secrets: readonly [string, Record<string, string> | Error | null, string][
 ];
 for (const [title, data, expected] of secrets) {
   test(`a Secret with the token: ${title}`, async () => {
-    const outcome = await gate({ address: 'http://127.0.0.1:1', token: TOKEN }, aKube(data, 'http://127.0.0.1:1')).measure(aBake(), never);
+    const outcome = await gate(
+      { address: 'http://127.0.0.1:1', token: TOKEN },
+      aKube(data, 'http://127.0.0.1:1'),
+    ).measure(aBake(), never);
     assert.deepEqual(outcome, { kind: 'unknown', message: expected, mistake: true });
   });
 }
@@ -271,7 +364,8 @@ test('all that is not Prometheus is told in the same words: a closed port, a res
   const silent = await aServer(t, (from) => from.socket.resetAndDestroy());
   const strange = await aServer(t, (from) => void from.socket.end('hello\r\n\r\n'));
   const endless = await aServer(t, (_, to) => to.end(Buffer.alloc(1024 * 1024 + 1)));
-  const web = (status: number, body: string) => aServer(t, (_, to) => to.writeHead(status).end(body));
+  const web = (status: number, body: string) =>
+    aServer(t, (_, to) => to.writeHead(status).end(body));
   const servers = [
     closed,
     silent,
@@ -285,7 +379,10 @@ test('all that is not Prometheus is told in the same words: a closed port, a res
     await web(404, 'there is /healthz and /readyz'),
     await web(500, ''),
   ];
-  for (const address of [...servers.map(({ port }) => `http://127.0.0.1:${port}`), `https://127.0.0.1:${strange.port}`])
+  for (const address of [
+    ...servers.map(({ port }) => `http://127.0.0.1:${port}`),
+    `https://127.0.0.1:${strange.port}`,
+  ])
     assert.deepEqual(await gate({ address }).measure(aBake(), never), unreadable(address));
 });
 
@@ -311,22 +408,42 @@ async function aPrometheus(t: TestContext, tls?: { cert: string; key: string }) 
   const answer: http.RequestListener = (request, response) => {
     void text(request).then((body) => {
       bodies.push(body);
-      response.end(JSON.stringify({ status: 'success', data: { resultType: 'vector', result: [{ metric: {}, value: [1, '0.5'] }] } }));
+      response.end(
+        JSON.stringify({
+          status: 'success',
+          data: { resultType: 'vector', result: [{ metric: {}, value: [1, '0.5'] }] },
+        }),
+      );
     });
   };
   const server = await aServer(t, answer, tls ? { tls } : {});
   return { server, bodies, address: `${tls ? 'https' : 'http'}://127.0.0.1:${server.port}` };
 }
 
-function gate(prometheus: object, kube: Pick<GateContext, 'kube'>['kube'] = aKube(null), inTurn: InTurn = pLimit(1)) {
+function gate(
+  prometheus: object,
+  kube: Pick<GateContext, 'kube'>['kube'] = aKube(null),
+  inTurn: InTurn = pLimit(1),
+) {
   const { policy } = aBake({
     gates: {
-      metrics: [{ name: 'errors', prometheus: { query: 'vector(1)', ...prometheus }, ...('errors' in prometheus ? {} : { max: 1 }) }],
+      metrics: [
+        {
+          name: 'errors',
+          prometheus: { query: 'vector(1)', ...prometheus },
+          ...('errors' in prometheus ? {} : { max: 1 }),
+        },
+      ],
     },
   });
   const [spec] = policy.spec.gates.metrics ?? [];
   assert.ok(spec);
-  return metricsGate(spec, { kube, ask: createAsk(turnedClock(), () => true), inTurn, podOf: podsAt(null) });
+  return metricsGate(spec, {
+    kube,
+    ask: createAsk(turnedClock(), () => true),
+    inTurn,
+    podOf: podsAt(null),
+  });
 }
 
 /** It has one Secret, which may be sent to that origin, or fails. */
@@ -339,10 +456,13 @@ function aKube(data: Record<string, string> | Error | null, sendable: string | n
       asked.push(path);
       if (data instanceof Error) throw data;
       if (data === null) return null;
-      const metadata = sendable === null ? {} : { annotations: { 'fleetreload.dev/prometheus': sendable } };
+      const metadata =
+        sendable === null ? {} : { annotations: { 'fleetreload.dev/prometheus': sendable } };
       return {
         metadata,
-        data: Object.fromEntries(Object.entries(data).map(([key, value]) => [key, Buffer.from(value).toString('base64')])),
+        data: Object.fromEntries(
+          Object.entries(data).map(([key, value]) => [key, Buffer.from(value).toString('base64')]),
+        ),
       } as T;
     },
     list: other,
@@ -357,21 +477,38 @@ function message(outcome: Awaited<ReturnType<ReturnType<typeof metricsGate>['mea
 }
 
 const vector = (...values: readonly unknown[]) =>
-  JSON.stringify({ status: 'success', data: { resultType: 'vector', result: values.map((value) => ({ metric: {}, value: [1, value] })) } });
-const ofType = (resultType: string, result: unknown) => JSON.stringify({ status: 'success', data: { resultType, result } });
-const error = (message: string) => JSON.stringify({ status: 'error', errorType: 'bad_data', error: message });
+  JSON.stringify({
+    status: 'success',
+    data: {
+      resultType: 'vector',
+      result: values.map((value) => ({ metric: {}, value: [1, value] })),
+    },
+  });
+const ofType = (resultType: string, result: unknown) =>
+  JSON.stringify({ status: 'success', data: { resultType, result } });
+const error = (message: string) =>
+  JSON.stringify({ status: 'error', errorType: 'bad_data', error: message });
 
 const values: readonly [string, string, readonly number[]][] = [
   ['a vector has a value a series', vector('0.5', '2'), [0.5, 2]],
   ['a scalar is one', ofType('scalar', [1, '3']), [3]],
   ['an empty answer has none', vector(), []],
   ['0/0 is none', vector('NaN', '1'), [1]],
-  ['infinite is a value', vector('+Inf', '-Inf'), [Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY]],
+  [
+    'infinite is a value',
+    vector('+Inf', '-Inf'),
+    [Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY],
+  ],
   ['a native histogram has none', ofType('vector', [{ metric: {}, histogram: [1, {}] }, null]), []],
-  ['of many the least and the most are kept', vector(...Array.from({ length: 1000 }, (_, index) => String((index * 7) % 1000))), [0, 999]],
+  [
+    'of many the least and the most are kept',
+    vector(...Array.from({ length: 1000 }, (_, index) => String((index * 7) % 1000))),
+    [0, 999],
+  ],
 ];
 for (const [title, body, expected] of values) {
-  test(`Prometheus: ${title}`, () => assert.deepEqual(read(200, body), { kind: 'values', values: expected }));
+  test(`Prometheus: ${title}`, () =>
+    assert.deepEqual(read(200, body), { kind: 'values', values: expected }));
 }
 
 const unknowns: readonly [string, number, string, string, boolean][] = [
@@ -389,15 +526,29 @@ const unknowns: readonly [string, number, string, string, boolean][] = [
     'Prometheus at http://prometheus:9090 refuses the query: many-to-many matching',
     true,
   ],
-  ['it is slow', 503, error('query timed out'), 'Prometheus at http://prometheus:9090 cannot answer now: query timed out', false],
-  ['a range', 200, ofType('matrix', []), 'the query answers a matrix: an instant vector or a scalar is needed', true],
+  [
+    'it is slow',
+    503,
+    error('query timed out'),
+    'Prometheus at http://prometheus:9090 cannot answer now: query timed out',
+    false,
+  ],
+  [
+    'a range',
+    200,
+    ofType('matrix', []),
+    'the query answers a matrix: an instant vector or a scalar is needed',
+    true,
+  ],
 ];
 for (const [title, status, body, message, mistake] of unknowns) {
-  test(`Prometheus, unknown: ${title}`, () => assert.deepEqual(read(status, body), { kind: 'unknown', message, mistake }));
+  test(`Prometheus, unknown: ${title}`, () =>
+    assert.deepEqual(read(status, body), { kind: 'unknown', message, mistake }));
 }
 
 test('who was sent a token is not quoted: it may repeat a part of it', () => {
-  for (const status of [400, 503]) assert.doesNotMatch(JSON.stringify(read(status, error('hunter is no user'), false)), /hunter/);
+  for (const status of [400, 503])
+    assert.doesNotMatch(JSON.stringify(read(status, error('hunter is no user'), false)), /hunter/);
 });
 
 function read(status: number, body: string, isQuoted = true) {

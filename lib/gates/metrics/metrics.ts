@@ -7,7 +7,15 @@ import type { MetricsSpec, ServerAccess } from '../../../crds/gates/metrics.ts';
 import { millis } from '../../../crds/duration.ts';
 import type { Measure } from '../../../operator/plan/situation.ts';
 import { createCounterComparison, MAX_SCRAPE_MS } from './counter-comparison.ts';
-import { type GateContext, type Gate, type GateRunner, mistake, type Outcome, type PodOf, unknown } from '../gate.ts';
+import {
+  type GateContext,
+  type Gate,
+  type GateRunner,
+  mistake,
+  type Outcome,
+  type PodOf,
+  unknown,
+} from '../gate.ts';
 import { type HttpAnswer, loadCa } from '../../http/ask.ts';
 import { cut } from '../../text/cut.ts';
 import { atPath, parseJson } from '../../text/json.ts';
@@ -37,14 +45,18 @@ export const metrics: GateRunner<MetricsSpec> = {
 };
 
 /** The first query waits for one interval, because the server has no data of the bake before that. Counters are noted at once. */
-export function metricsGate(spec: MetricsSpec, context: Pick<GateContext, 'kube' | 'ask' | 'inTurn' | 'podOf'>): Gate {
+export function metricsGate(
+  spec: MetricsSpec,
+  context: Pick<GateContext, 'kube' | 'ask' | 'inTurn' | 'podOf'>,
+): Gate {
   const { prometheus, json } = spec;
   const { podOf } = context;
   const address = prometheus?.address ?? json?.url ?? '';
   const read: Reader = json
     ? (server, measure) => askJson(server, json, measure, podOf)
     : prometheus?.errors === undefined
-      ? (server, measure) => askPrometheus(server, expandQuery(prometheus?.query ?? '', measure, podOf))
+      ? (server, measure) =>
+          askPrometheus(server, expandQuery(prometheus?.query ?? '', measure, podOf))
       : compareCounters(prometheus, podOf);
   return {
     name: spec.name,
@@ -53,7 +65,11 @@ export function metricsGate(spec: MetricsSpec, context: Pick<GateContext, 'kube'
     everyMs: millis(spec.interval),
     measure: async ({ policy, measure }, signal) => {
       const { namespace } = policy.metadata;
-      const server = await connectToServer(address, { ...prometheus, ...json }, { ...context, namespace, signal });
+      const server = await connectToServer(
+        address,
+        { ...prometheus, ...json },
+        { ...context, namespace, signal },
+      );
       return typeof server === 'string' ? mistake(server) : await read(server, measure);
     },
   };
@@ -61,36 +77,56 @@ export function metricsGate(spec: MetricsSpec, context: Pick<GateContext, 'kube'
 
 async function askPrometheus(server: MetricsServer, query: string): Promise<Outcome> {
   if (query.length > MAX_QUERY_LENGTH)
-    return mistake(`the query has ${query.length} characters with the names of pods in it: use {{canary}} and {{control}} less often`);
+    return mistake(
+      `the query has ${query.length} characters with the names of pods in it: use {{canary}} and {{control}} less often`,
+    );
   const { origin, pathname } = server.url;
   const form = new URLSearchParams({ query, timeout: `${TIMEOUT_MS / 1000}s` });
-  return await server.ask(`${pathname.replace(/\/+$/, '')}/api/v1/query`, form, (answer) => readAnswer(answer, origin, !server.hasSecret));
+  return await server.ask(`${pathname.replace(/\/+$/, '')}/api/v1/query`, form, (answer) =>
+    readAnswer(answer, origin, !server.hasSecret),
+  );
 }
 
 /** Each round asks for the totals of both sides, and gives their rise since the last round to the test of the gate `errors`. */
 function compareCounters({ errors = '', requests }: PrometheusSpec, podOf: PodOf): Reader {
   const compare = createCounterComparison(requests === undefined ? 'seconds' : 'requests');
-  const queries = [errors, requests ?? []].flat().flatMap((it) => ['{{canary}}', CONTROL].map((side) => it.replaceAll('{{pods}}', side)));
+  const queries = [errors, requests ?? []]
+    .flat()
+    .flatMap((it) => ['{{canary}}', CONTROL].map((side) => it.replaceAll('{{pods}}', side)));
   return async (server, measure) => {
-    const sides = { canary: podNames(measure.canary, podOf), stable: podNames(measure.control, podOf) };
+    const sides = {
+      canary: podNames(measure.canary, podOf),
+      stable: podNames(measure.control, podOf),
+    };
     const totals: (number | undefined)[] = [];
     for (const query of queries) {
       const outcome = await askPrometheus(server, expandQuery(query, measure, podOf));
       if (outcome.kind !== 'values') return outcome;
-      if (outcome.values.length > 1) return mistake('prometheus.errors and prometheus.requests must each answer one value: use sum()');
+      if (outcome.values.length > 1)
+        return mistake(
+          'prometheus.errors and prometheus.requests must each answer one value: use sum()',
+        );
       totals.push(outcome.values[0]);
     }
     // A counter of errors often exists only after the first error. If the canary has none, it is taken as 0 only if its requests are scraped.
     const [hasCanary, hasStable] = totals.slice(-2).map((total) => total !== undefined);
     const at = Date.now();
-    if (hasCanary && (hasStable || requests === undefined)) return compare({ sides, at, totals: totals.map((total) => total ?? 0) });
+    if (hasCanary && (hasStable || requests === undefined))
+      return compare({ sides, at, totals: totals.map((total) => total ?? 0) });
     const isTooEarly = hasStable && at < measure.since + 2 * MAX_SCRAPE_MS;
-    return isTooEarly ? unknown('Prometheus has no data of the pods with the edit yet') : { kind: 'values', values: [] };
+    return isTooEarly
+      ? unknown('Prometheus has no data of the pods with the edit yet')
+      : { kind: 'values', values: [] };
   };
 }
 
 /** Only a number leaves this function, and all failures get one message. Otherwise a policy's author could read servers through the operator. */
-async function askJson(server: MetricsServer, { url, jsonPath }: JsonSpec, measure: Measure, podOf: PodOf): Promise<Outcome> {
+async function askJson(
+  server: MetricsServer,
+  { url, jsonPath }: JsonSpec,
+  measure: Measure,
+  podOf: PodOf,
+): Promise<Outcome> {
   const [from, to] = [new Date(measure.since), new Date()];
   const values: Readonly<Record<string, string | number>> = {
     canary: podNames(measure.canary, podOf).join(',') || NO_POD,
@@ -100,13 +136,18 @@ async function askJson(server: MetricsServer, { url, jsonPath }: JsonSpec, measu
     fromTime: from.toISOString(),
     toTime: to.toISOString(),
   };
-  const expanded = url.replaceAll(/\{\{(canary|control|from|to|fromTime|toTime)\}\}/g, (_, name: string) => String(values[name]));
+  const expanded = url.replaceAll(
+    /\{\{(canary|control|from|to|fromTime|toTime)\}\}/g,
+    (_, name: string) => String(values[name]),
+  );
   const origin = cut(server.url.origin, MAX_ORIGIN_LENGTH);
-  if (expanded.length > MAX_QUERY_LENGTH) return mistake(`${origin} is never asked: json.url is too long with the names of pods in it`);
+  if (expanded.length > MAX_QUERY_LENGTH)
+    return mistake(`${origin} is never asked: json.url is too long with the names of pods in it`);
   const { pathname, search } = new URL(expanded);
   return await server.ask(pathname + search, null, (answer) => {
     if (answer.kind === 'never asked') return mistake(`${origin} ${answer.message}`);
-    const body = answer.kind === 'answer' && answer.status === 200 ? parseJson(answer.body) : undefined;
+    const body =
+      answer.kind === 'answer' && answer.status === 200 ? parseJson(answer.body) : undefined;
     if (body === undefined) return unknown(`${origin} gives no JSON: see json.url and its login`);
     let value = atPath(body, jsonPath);
     while (Array.isArray(value)) value = value.at(-1);
@@ -122,9 +163,13 @@ function podNames(uids: readonly string[], podOf: PodOf): readonly string[] {
 export function expandQuery(query: string, { canary, control }: Measure, podOf: PodOf): string {
   const namesOf = (uids: readonly string[]) => {
     const names = podNames(uids, podOf);
-    return names.length === 0 ? NO_POD : `(?:${names.map((name) => name.replaceAll('.', '[.]')).join('|')})`;
+    return names.length === 0
+      ? NO_POD
+      : `(?:${names.map((name) => name.replaceAll('.', '[.]')).join('|')})`;
   };
-  return query.replaceAll('{{canary}}', () => namesOf(canary)).replaceAll(CONTROL, () => namesOf(control));
+  return query
+    .replaceAll('{{canary}}', () => namesOf(canary))
+    .replaceAll(CONTROL, () => namesOf(control));
 }
 
 const MAX_MESSAGE_LENGTH = 160;
@@ -140,19 +185,29 @@ export function readAnswer(answer: HttpAnswer, origin: string, mayQuoteErrors: b
   const server = `Prometheus at ${cut(origin, MAX_ORIGIN_LENGTH)}`;
   if (answer.kind === 'never asked') return mistake(`${server} ${answer.message}`);
   const body = answer.kind === 'answer' ? ((parseJson(answer.body) ?? null) as Body | null) : null;
-  if (answer.kind !== 'answer' || !isPrometheusBody(body)) return unknown(`${server} gives no answer that can be read: ${HINT}`);
+  if (answer.kind !== 'answer' || !isPrometheusBody(body))
+    return unknown(`${server} gives no answer that can be read: ${HINT}`);
   if (body.status === 'error') {
-    const detail = mayQuoteErrors && typeof body.error === 'string' ? `: ${firstLine(body.error, MAX_MESSAGE_LENGTH)}` : '';
+    const detail =
+      mayQuoteErrors && typeof body.error === 'string'
+        ? `: ${firstLine(body.error, MAX_MESSAGE_LENGTH)}`
+        : '';
     const isRefused = answer.status === 400 || answer.status === 422;
-    return isRefused ? mistake(`${server} refuses the query${detail}`) : unknown(`${server} cannot answer now${detail}`);
+    return isRefused
+      ? mistake(`${server} refuses the query${detail}`)
+      : unknown(`${server} cannot answer now${detail}`);
   }
   const { resultType, result } = body.data ?? {};
   if (resultType === 'scalar') return valuesOf([{ value: result }]);
-  if (resultType === 'vector' && Array.isArray(result)) return valuesOf(result as readonly Sample[]);
-  return mistake(`the query answers a ${firstLine(String(resultType), 20)}: an instant vector or a scalar is needed`);
+  if (resultType === 'vector' && Array.isArray(result))
+    return valuesOf(result as readonly Sample[]);
+  return mistake(
+    `the query answers a ${firstLine(String(resultType), 20)}: an instant vector or a scalar is needed`,
+  );
 }
 
-const HINT = 'see prometheus.address, prometheus.token and prometheus.ca, and whether the query has very many values';
+const HINT =
+  'see prometheus.address, prometheus.token and prometheus.ca, and whether the query has very many values';
 
 type Body = {
   readonly status?: unknown;
@@ -176,7 +231,10 @@ function valuesOf(samples: readonly Sample[]): Outcome {
     // NaN counts as no data. It comes from 0/0, when the app had no requests.
     return Number.isNaN(number) ? [] : [number];
   });
-  const kept = values.length <= MAX_VALUES ? values : [values.reduce((a, b) => Math.min(a, b)), values.reduce((a, b) => Math.max(a, b))];
+  const kept =
+    values.length <= MAX_VALUES
+      ? values
+      : [values.reduce((a, b) => Math.min(a, b)), values.reduce((a, b) => Math.max(a, b))];
   return { kind: 'values', values: kept };
 }
 
@@ -193,26 +251,40 @@ const VALID_HEADER = /^[ -~]+$/;
 
 type MetricsServer = Exclude<Awaited<ReturnType<typeof connectToServer>>, string>;
 
-type ServerContext = Pick<GateContext, 'kube' | 'ask' | 'inTurn'> & { readonly namespace: string; readonly signal: AbortSignal };
+type ServerContext = Pick<GateContext, 'kube' | 'ask' | 'inTurn'> & {
+  readonly namespace: string;
+  readonly signal: AbortSignal;
+};
 
 /** Reads the Secrets for one round. Returns a message if one cannot be read, or may not be sent to this server. */
 async function connectToServer(address: string, access: ServerAccess, context: ServerContext) {
   const { kube, ask, inTurn, namespace, signal } = context;
   const url = new URL(address);
-  const headers = await readHeaders(access, (secret) => readSecretFor(url.origin, kube, namespace, { secret }));
+  const headers = await readHeaders(access, (secret) =>
+    readSecretFor(url.origin, kube, namespace, { secret }),
+  );
   if (typeof headers === 'string') return headers;
   const certificates = access.ca && (await readSecret(kube, namespace, access.ca));
   if (typeof certificates === 'string') return certificates;
   const secureContext = certificates && (await loadCa(certificates.value, inTurn));
   if (typeof secureContext === 'string') return secureContext;
-  const common = { origin: url.origin, tls: secureContext ? { secureContext } : {}, timeoutMs: TIMEOUT_MS, maxBytes: MAX_BODY_BYTES };
+  const common = {
+    origin: url.origin,
+    tls: secureContext ? { secureContext } : {},
+    timeoutMs: TIMEOUT_MS,
+    maxBytes: MAX_BODY_BYTES,
+  };
   const formHeaders = { ...headers, 'content-type': 'application/x-www-form-urlencoded' };
   return {
     url,
     /** Requests carry the content of a Secret, which an answer may repeat. */
     hasSecret: sendsSecret(access),
     /** Posts `form`, or sends a GET without one. An answer may take 90 ms to parse, so `read` runs in the namespace's turn. */
-    ask: async (path: string, form: URLSearchParams | null, read: (answer: HttpAnswer) => Outcome): Promise<Outcome> => {
+    ask: async (
+      path: string,
+      form: URLSearchParams | null,
+      read: (answer: HttpAnswer) => Outcome,
+    ): Promise<Outcome> => {
       const request = form
         ? ({ method: 'POST', headers: formHeaders, body: form.toString() } as const)
         : ({ method: 'GET', headers } as const);
@@ -223,20 +295,32 @@ async function connectToServer(address: string, access: ServerAccess, context: S
 }
 
 export function sendsSecret({ token, basicAuth, headers = [] }: ServerAccess): boolean {
-  return token !== undefined || basicAuth !== undefined || headers.some(({ secret }) => secret !== undefined);
+  return (
+    token !== undefined ||
+    basicAuth !== undefined ||
+    headers.some(({ secret }) => secret !== undefined)
+  );
 }
 
 async function readHeaders(
   { token, basicAuth, headers: wanted = [] }: ServerAccess,
-  read: (secret: { readonly name: string; readonly key: string }) => ReturnType<typeof readSecretFor>,
+  read: (secret: {
+    readonly name: string;
+    readonly key: string;
+  }) => ReturnType<typeof readSecretFor>,
 ): Promise<Readonly<Record<string, string>> | string> {
   const headers: Record<string, string> = { accept: 'application/json' };
-  for (const { name, secret, value = '' } of [...wanted, ...(token ? [{ name: 'authorization', value: 'Bearer ', ...token }] : [])]) {
+  for (const { name, secret, value = '' } of [
+    ...wanted,
+    ...(token ? [{ name: 'authorization', value: 'Bearer ', ...token }] : []),
+  ]) {
     // A proxy routes by this header. It could pass a Secret on to another server than the one that the Secret names.
-    if (name.toLowerCase() === 'host') return 'the header Host cannot be set: remove it from headers';
+    if (name.toLowerCase() === 'host')
+      return 'the header Host cannot be set: remove it from headers';
     const found = secret ? await read(secret) : null;
     if (typeof found === 'string') return found;
-    if (found && !VALID_HEADER.test(found.value)) return `the key ${secret?.key} of Secret ${secret?.name} is no token`;
+    if (found && !VALID_HEADER.test(found.value))
+      return `the key ${secret?.key} of Secret ${secret?.name} is no token`;
     headers[name.toLowerCase()] = value + (found?.value ?? '');
   }
   if (basicAuth === undefined) return headers;

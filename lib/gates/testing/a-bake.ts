@@ -21,12 +21,24 @@ type Given = {
 export const SINCE = Date.parse('2026-11-24T12:00:00Z');
 
 /** Rollout 3 of shop/web bakes its first wave: web-1 and web-2 have c2, web-3 has stable. */
-export function aBake({ gates = {}, sources = [{ configMap: { name: 'app' } }], measure = {}, metadata = {}, handle }: Given = {}): ABake {
+export function aBake({
+  gates = {},
+  sources = [{ configMap: { name: 'app' } }],
+  measure = {},
+  metadata = {},
+  handle,
+}: Given = {}): ABake {
   return {
     policy: ReloadPolicy.parse({
       apiVersion: 'fleetreload.dev/v1alpha1',
       kind: 'ReloadPolicy',
-      metadata: { name: 'web', namespace: 'shop', uid: 'policy-1', resourceVersion: '1', ...metadata },
+      metadata: {
+        name: 'web',
+        namespace: 'shop',
+        uid: 'policy-1',
+        resourceVersion: '1',
+        ...metadata,
+      },
       spec: {
         sources,
         targets: { selector: { matchLabels: { app: 'web' } } },
@@ -48,14 +60,21 @@ export function aBake({ gates = {}, sources = [{ configMap: { name: 'app' } }], 
 
 /** `uid-1` is the pod web-1; all of them have that address. */
 export function podsAt(ip: string | null) {
-  return (uid: string) => (uid.startsWith('uid-') ? { name: uid.replace('uid', 'web'), ip } : undefined);
+  return (uid: string) =>
+    uid.startsWith('uid-') ? { name: uid.replace('uid', 'web'), ip } : undefined;
 }
 
 /** A real server on loopback that ends with the test; `asked` has what came, in order. */
 export async function aServer(
   test: TestContext,
   answer: http.RequestListener,
-  { host = '127.0.0.1', tls }: { readonly host?: string; readonly tls?: { readonly cert: string; readonly key: string } } = {},
+  {
+    host = '127.0.0.1',
+    tls,
+  }: {
+    readonly host?: string;
+    readonly tls?: { readonly cert: string; readonly key: string };
+  } = {},
 ) {
   const asked: http.IncomingMessage[] = [];
   const listener: http.RequestListener = (request, response) => {
@@ -70,5 +89,9 @@ export async function aServer(
     server.close();
   });
   const { port } = server.address() as AddressInfo;
-  return { port, asked, next: async () => (await once(server, 'request'))[0] as http.IncomingMessage };
+  return {
+    port,
+    asked,
+    next: async () => (await once(server, 'request'))[0] as http.IncomingMessage,
+  };
 }

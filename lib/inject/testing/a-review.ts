@@ -21,7 +21,10 @@ export function aReview(request: object = {}): string {
 }
 
 export const aPod = {
-  metadata: { generateName: 'web-7d9c5b-', labels: { app: 'web', 'fleetreload.dev/inject': 'true' } },
+  metadata: {
+    generateName: 'web-7d9c5b-',
+    labels: { app: 'web', 'fleetreload.dev/inject': 'true' },
+  },
   spec: { containers: [{ name: 'nginx', image: 'localhost/nginx:1' }] },
 };
 
@@ -32,6 +35,14 @@ export function answerIn(body: string): {
   readonly patch: unknown;
   readonly warnings?: readonly string[];
 } {
-  const { response } = JSON.parse(body) as { readonly response: { uid: string; allowed: boolean; patch?: string; warnings?: string[] } };
-  return { ...response, patch: response.patch === undefined ? null : JSON.parse(Buffer.from(response.patch, 'base64').toString()) };
+  const { response } = JSON.parse(body) as {
+    readonly response: { uid: string; allowed: boolean; patch?: string; warnings?: string[] };
+  };
+  return {
+    ...response,
+    patch:
+      response.patch === undefined
+        ? null
+        : JSON.parse(Buffer.from(response.patch, 'base64').toString()),
+  };
 }

@@ -15,7 +15,10 @@ export type Shape = {
   readonly answer: Injection;
 };
 
-export const OPTIONS = { image: 'localhost/fleet-reload-sidecar:dev', operator: 'fleet-reload.fleet-reload-system.svc:8443' };
+export const OPTIONS = {
+  image: 'localhost/fleet-reload-sidecar:dev',
+  operator: 'fleet-reload.fleet-reload-system.svc:8443',
+};
 
 const FOLDER = new URL('../golden/', import.meta.url);
 const ANSWER = '---\n';
@@ -27,19 +30,30 @@ export function shapes(): readonly Shape[] {
     .map((file) => {
       if (process.env.UPDATE) rewrite(new URL(file, FOLDER));
       const [given = '', answer = ''] = readFileSync(new URL(file, FOLDER), 'utf8').split(ANSWER);
-      return { name: file.replace('.yaml', ''), why: given.slice(2, given.indexOf('\n')), ...givenIn(given), answer: parse(answer) };
+      return {
+        name: file.replace('.yaml', ''),
+        why: given.slice(2, given.indexOf('\n')),
+        ...givenIn(given),
+        answer: parse(answer),
+      };
     });
 }
 
 function rewrite(file: URL): void {
   const [given = ''] = readFileSync(file, 'utf8').split(ANSWER);
   const { pod, policy } = givenIn(given);
-  writeFileSync(file, `${given}${ANSWER}${stringify(inject(pod, [policy], OPTIONS), { lineWidth: 0 })}`);
+  writeFileSync(
+    file,
+    `${given}${ANSWER}${stringify(inject(pod, [policy], OPTIONS), { lineWidth: 0 })}`,
+  );
 }
 
 function givenIn(text: string): { readonly policy: ReloadPolicy; readonly pod: PodManifest } {
   const { policy, status, pod } = parse(text);
-  return { policy: { ...aPolicy(policy), ...(status && { status: ReloadPolicyStatus.parse(status) }) }, pod };
+  return {
+    policy: { ...aPolicy(policy), ...(status && { status: ReloadPolicyStatus.parse(status) }) },
+    pod,
+  };
 }
 
 /** It selects `app: web`. */

@@ -2,7 +2,10 @@ import { setImmediate as turn } from 'node:timers/promises';
 import type { Time } from '../queue.ts';
 
 /** For the tests of what works by a queue: time passes by `pass` alone, and whoever is woken by it does its work before more of it passes. */
-export function passingTime(): { readonly time: Time; readonly pass: (ms: number) => Promise<void> } {
+export function passingTime(): {
+  readonly time: Time;
+  readonly pass: (ms: number) => Promise<void>;
+} {
   let now = 0;
   const timers = new Set<{ readonly at: number; readonly run: () => void }>();
   const after = (ms: number, run: () => void) => {

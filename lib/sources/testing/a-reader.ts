@@ -14,10 +14,14 @@ export function start() {
   const edit = (name: string, data: Record<string, string>, marks: object = {}) => {
     const resourceVersion = String(++version);
     versions.set(name, resourceVersion);
-    store.objects.set(at(name), { metadata: { name, namespace: 'shop', resourceVersion, ...marks }, data });
+    store.objects.set(at(name), {
+      metadata: { name, namespace: 'shop', resourceVersion, ...marks },
+      data,
+    });
   };
   const reader = sourceReader(kube, (_, __, name) => versions.get(name) ?? null, key);
-  const readBy = (policy: string, ...sources: Parameters<typeof reader.read>[1]) => reader.read(`shop/${policy}`, sources);
+  const readBy = (policy: string, ...sources: Parameters<typeof reader.read>[1]) =>
+    reader.read(`shop/${policy}`, sources);
   return {
     edit,
     kube,

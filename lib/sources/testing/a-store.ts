@@ -1,5 +1,11 @@
 import { KubeError } from '../../kube/errors.ts';
-import { digestOf, type RevisionContent, revisionOf, type SourceContent, type SourceKind } from '../content.ts';
+import {
+  digestOf,
+  type RevisionContent,
+  revisionOf,
+  type SourceContent,
+  type SourceKind,
+} from '../content.ts';
 
 export const key = Buffer.alloc(32, 7);
 
@@ -37,7 +43,8 @@ export function aStore() {
 }
 
 /** Where it keeps an object. */
-export const at = (name: string, plural = 'configmaps') => `/api/v1/namespaces/shop/${plural}/${name}`;
+export const at = (name: string, plural = 'configmaps') =>
+  `/api/v1/namespaces/shop/${plural}/${name}`;
 
 /** The only source of `contentOf`. */
 export function sourceOf(text: string, kind: SourceKind = 'ConfigMap'): SourceContent {

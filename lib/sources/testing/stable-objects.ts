@@ -14,7 +14,9 @@ export const web = { kind: 'ConfigMap' as const, name: 'web', keys: null, option
 /** A watch that knows what the store has. */
 export function versionsOf({ objects }: ReturnType<typeof aStore>) {
   return (kind: SourceKind, _: string, name: string) => {
-    const object = objects.get(at(name, kind === 'Secret' ? 'secrets' : 'configmaps')) as { metadata: { resourceVersion: string } };
+    const object = objects.get(at(name, kind === 'Secret' ? 'secrets' : 'configmaps')) as {
+      metadata: { resourceVersion: string };
+    };
     return object?.metadata.resourceVersion ?? null;
   };
 }

@@ -68,7 +68,12 @@ export async function aLink(given: Partial<LinkOptions> = {}) {
   const url = `wss://127.0.0.1:${link.port}${LINK_PATH}`;
   const tls = { ca: authority.cert, servername: 'link.test' };
   const dial = (token: string, more: ClientOptions = {}) =>
-    new WebSocket(url, SUBPROTOCOL, { ...tls, perMessageDeflate: false, headers: { authorization: `Bearer ${token}` }, ...more });
+    new WebSocket(url, SUBPROTOCOL, {
+      ...tls,
+      perMessageDeflate: false,
+      headers: { authorization: `Bearer ${token}` },
+      ...more,
+    });
   return {
     link,
     clock,
@@ -94,12 +99,19 @@ export async function aLink(given: Partial<LinkOptions> = {}) {
 /** As the API server makes them, but for the signature. Ends in an hour. */
 export function tokenOf(uid: string, claims: object = {}): string {
   const part = (value: object) => Buffer.from(JSON.stringify(value)).toString('base64url');
-  const said = { aud: [AUDIENCE], exp: Math.floor(Date.now() / 1000) + 3600, 'kubernetes.io': { pod: { uid } }, ...claims };
+  const said = {
+    aud: [AUDIENCE],
+    exp: Math.floor(Date.now() / 1000) + 3600,
+    'kubernetes.io': { pod: { uid } },
+    ...claims,
+  };
   return `${part({ alg: 'RS256' })}.${part(said)}.c2lnbmF0dXJl`;
 }
 
 /** As our own copy has it. */
-export function managed(pod: LinkPod | undefined): (LinkPod & { readonly managed: boolean }) | undefined {
+export function managed(
+  pod: LinkPod | undefined,
+): (LinkPod & { readonly managed: boolean }) | undefined {
   return pod && { ...pod, managed: true };
 }
 
@@ -125,7 +137,9 @@ export function aSidecar(stream: WebSocket) {
   stream.on('error', () => {}); // What a test wants to know of it comes with `close` or `refusal`.
   const next = () => {
     const frame = frames.shift();
-    return frame ? Promise.resolve(frame) : new Promise<Buffer | object>((resolve) => waiting.push(resolve));
+    return frame
+      ? Promise.resolve(frame)
+      : new Promise<Buffer | object>((resolve) => waiting.push(resolve));
   };
   return {
     stream,
@@ -143,7 +157,10 @@ export function aSidecar(stream: WebSocket) {
 export async function refusal(stream: WebSocket): Promise<string> {
   stream.on('error', () => {});
   stream.once('open', () => stream.emit('unexpected-response', null, null));
-  const [, response] = (await once(stream, 'unexpected-response')) as [unknown, (AsyncIterable<Buffer> & { statusCode: number }) | null];
+  const [, response] = (await once(stream, 'unexpected-response')) as [
+    unknown,
+    (AsyncIterable<Buffer> & { statusCode: number }) | null,
+  ];
   if (!response) return 'a stream';
   const body: Buffer[] = [];
   for await (const piece of response) body.push(piece);
@@ -151,12 +168,23 @@ export async function refusal(stream: WebSocket): Promise<string> {
 }
 
 export function aHello(given: Partial<Hello> = {}): Hello {
-  const beginning = { epoch: null, running: null, refused: null, trying: null, booted: true, trusts: null };
+  const beginning = {
+    epoch: null,
+    running: null,
+    refused: null,
+    trying: null,
+    booted: true,
+    trusts: null,
+  };
   return { type: 'hello', protocol: 1, sidecar: '0.1.0', ...beginning, ...given };
 }
 
 /** Of one source `configmaps/web`. */
-export function anAssignment(revision: string, files: Record<string, string | Buffer>, given: Partial<Assignment> = {}): Assignment {
+export function anAssignment(
+  revision: string,
+  files: Record<string, string | Buffer>,
+  given: Partial<Assignment> = {},
+): Assignment {
   const entries = Object.entries(files).map(([key, bytes]) => fileOf(key, Buffer.from(bytes)));
   return {
     revision,

@@ -1,7 +1,9 @@
 import type { Clock } from '../../../lib/process/process.ts';
 
 /** A clock for tests: time passes when `turn` says so, and what is due then runs at once. */
-export function turnedClock(start = Date.parse('2026-11-24T12:00:00Z')): Clock & { turn(ms: number): void } {
+export function turnedClock(
+  start = Date.parse('2026-11-24T12:00:00Z'),
+): Clock & { turn(ms: number): void } {
   let now = start;
   const due = new Set<{ at: number; readonly everyMs: number | null; readonly run: () => void }>();
   const add = (ms: number, everyMs: number | null, run: () => void) => {

@@ -14,7 +14,9 @@ async function aFleetWithBrokenPod(): Promise<Fleet> {
   const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves });
   fleet.text = 'good 2';
   assert.ok(await fleet.runs(60, () => fleet.progress?.wave === 1));
-  const [pod] = fleet.pods.filter(({ isDetached }) => !isDetached).filter((it) => fleet.textOf(it) === 'good 1');
+  const [pod] = fleet.pods
+    .filter(({ isDetached }) => !isDetached)
+    .filter((it) => fleet.textOf(it) === 'good 1');
   fleet.app.stuck.add(pod?.uid ?? '');
   runKubelet(fleet);
   fleet.check = () => assert.ok(fleet.serving.length >= 3, 'all others serve');
@@ -23,16 +25,28 @@ async function aFleetWithBrokenPod(): Promise<Fleet> {
 
 test('an edit reaches the other pods of a Deployment', async () => {
   const fleet = await aFleetWithBrokenPod();
-  assert.ok(await fleet.runs(100, () => fleet.progress?.outcome === 'Succeeded'), JSON.stringify(fleet.told));
-  assert.ok(await fleet.runs(100, () => fleet.with('good 2') === 4 && fleet.serving.length === 4), JSON.stringify(fleet.told));
+  assert.ok(
+    await fleet.runs(100, () => fleet.progress?.outcome === 'Succeeded'),
+    JSON.stringify(fleet.told),
+  );
+  assert.ok(
+    await fleet.runs(100, () => fleet.with('good 2') === 4 && fleet.serving.length === 4),
+    JSON.stringify(fleet.told),
+  );
 });
 
 test('pods that have to go back do not wait for it, and the next edit begins', async () => {
   const fleet = await aFleetWithBrokenPod();
   fleet.text = 'good 1';
-  assert.ok(await fleet.runs(100, () => fleet.progress?.outcome === 'RolledBack'), JSON.stringify(fleet.told));
+  assert.ok(
+    await fleet.runs(100, () => fleet.progress?.outcome === 'RolledBack'),
+    JSON.stringify(fleet.told),
+  );
   fleet.text = 'good 3';
-  assert.ok(await fleet.runs(100, () => fleet.progress?.outcome === 'Succeeded'), JSON.stringify(fleet.told));
+  assert.ok(
+    await fleet.runs(100, () => fleet.progress?.outcome === 'Succeeded'),
+    JSON.stringify(fleet.told),
+  );
 });
 
 test('an autoscaler wants a pod that no node takes: an edit reaches the others', async () => {
@@ -46,7 +60,10 @@ test('an autoscaler wants a pod that no node takes: an edit reaches the others',
   fleet.app.stuck.add(uid);
   fleet.change(uid, { trouble: { cause: 'outside', message: 'no node takes it', words: null } });
   fleet.freeze = null;
-  assert.ok(await fleet.runs(200, () => fleet.progress?.outcome === 'Succeeded'), fleet.message + JSON.stringify(fleet.told));
+  assert.ok(
+    await fleet.runs(200, () => fleet.progress?.outcome === 'Succeeded'),
+    fleet.message + JSON.stringify(fleet.told),
+  );
 });
 
 test('an edit that waits until the others are healthy is tried again after ten minutes, though one pod stays unhealthy', async () => {

@@ -21,7 +21,12 @@ for (const [stable, candidate, running, isReplaced, why] of [
 ] as const)
   test(`a pod is ${isReplaced ? 'replaced' : 'told'}: ${why}`, () =>
     assert.equal(
-      replacesNow({ startOf: (revision) => starts.get(revision), progress: { stable, candidate }, running, hasDetached: false }),
+      replacesNow({
+        startOf: (revision) => starts.get(revision),
+        progress: { stable, candidate },
+        running,
+        hasDetached: false,
+      }),
       isReplaced,
     ));
 
@@ -40,8 +45,12 @@ async function aFleet(): Promise<Fleet> {
   return fleet;
 }
 
-const isDone = (fleet: Fleet) => () => fleet.progress?.outcome === 'Succeeded' && fleet.with(fleet.text) === 4 && fleet.pods.length === 4;
-const acts = (fleet: Fleet) => fleet.told.flatMap(({ what }) => /^(reload|detach|evict|delete) /.exec(what)?.[1] ?? []);
+const isDone = (fleet: Fleet) => () =>
+  fleet.progress?.outcome === 'Succeeded' &&
+  fleet.with(fleet.text) === 4 &&
+  fleet.pods.length === 4;
+const acts = (fleet: Fleet) =>
+  fleet.told.flatMap(({ what }) => /^(reload|detach|evict|delete) /.exec(what)?.[1] ?? []);
 
 test('an edit of what the app reloads replaces no pod', async () => {
   const fleet = await aFleet();
@@ -72,7 +81,13 @@ test('an edit of what it reads only as it starts replaces one pod, then all, and
 test('a pod that does not start on the edit is the only one, and its successor is on stable', async () => {
   const fleet = await aFleet();
   fleet.text = 'bad 2, port 81';
-  assert.ok(await fleet.runs(200, () => fleet.progress?.outcome === 'RolledBack' && fleet.pods.length === 4), JSON.stringify(fleet.told));
+  assert.ok(
+    await fleet.runs(
+      200,
+      () => fleet.progress?.outcome === 'RolledBack' && fleet.pods.length === 4,
+    ),
+    JSON.stringify(fleet.told),
+  );
   await fleet.runs(5);
   assert.equal(fleet.with('good 1, port 80'), 4);
   assert.deepEqual(acts(fleet), ['detach', 'delete']);

@@ -23,7 +23,10 @@ test('a policy that leaves has its pods replaced in its waves, and all that are 
     assert.ok(fleet.serving.length >= 4, 'all that are wanted serve');
   };
   const began = fleet.now;
-  assert.ok(await fleet.runs(100, () => fleet.message.startsWith('the policy has left')), JSON.stringify(fleet.told.slice(-20)));
+  assert.ok(
+    await fleet.runs(100, () => fleet.message.startsWith('the policy has left')),
+    JSON.stringify(fleet.told.slice(-20)),
+  );
   assert.deepEqual([fleet.with('live'), fleet.pods.length], [4, 4]);
   assert.ok(steps.has(1) && steps.has(2), [...steps].join());
   assert.ok(fleet.now - began >= 20_000, 'two waves baked');
@@ -55,7 +58,10 @@ test('a template that has the sidecar itself is named, and its pods are left alo
   fleet.workload = { ...fleet.workload, hasSidecar: true };
   await fleet.runs(100);
   assert.equal(fleet.with('good 1'), 2);
-  assert.match(fleet.message, /^web-1 is not replaced, since Deployment web has the sidecar in its own template: take it out there/);
+  assert.match(
+    fleet.message,
+    /^web-1 is not replaced, since Deployment web has the sidecar in its own template: take it out there/,
+  );
 });
 
 test('no pod goes before each webhook has heard of it, however many passes there are meanwhile', async () => {
@@ -94,6 +100,9 @@ for (const [when, seconds] of [
     assert.ok(await fleet.runs(100, () => fleet.with('live') === 1));
     await fleet.runs(8);
     assert.equal(fleet.with('live'), 1, 'the first wave bakes');
-    assert.ok(await fleet.runs(100, () => fleet.message.startsWith('the policy has left')), fleet.message);
+    assert.ok(
+      await fleet.runs(100, () => fleet.message.startsWith('the policy has left')),
+      fleet.message,
+    );
     assert.deepEqual([fleet.with('live'), fleet.pods.length], [4, 4]);
   });

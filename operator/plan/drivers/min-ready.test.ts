@@ -8,16 +8,23 @@ const waves = [
   { upTo: 1, bakeMs: 5_000, approval: false, spread: null },
   { upTo: '100%', bakeMs: 5_000, approval: false, spread: null },
 ] as const;
-const deleted = ({ told }: Awaited<ReturnType<typeof aRestartingFleet>>) => told.filter(({ what }) => what.startsWith('delete'));
+const deleted = ({ told }: Awaited<ReturnType<typeof aRestartingFleet>>) =>
+  told.filter(({ what }) => what.startsWith('delete'));
 
 test('on the way back such a pod serves until its successor does', async () => {
-  const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves, maxUnavailable: '100%' });
+  const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', {
+    waves,
+    maxUnavailable: '100%',
+  });
   fleet.workload = { ...fleet.workload, minReadyMs: 60_000, surge: 4 };
   await fleet.runs(61);
   fleet.text = 'good 2';
   assert.ok(await fleet.runs(300, () => fleet.with('good 2') === 4 && fleet.serving.length > 4));
   fleet.text = 'good 1';
-  assert.ok(await fleet.runs(10, () => fleet.with('good 2') === 4 && fleet.with('good 1') > 3), JSON.stringify(fleet.told.slice(-20)));
+  assert.ok(
+    await fleet.runs(10, () => fleet.with('good 2') === 4 && fleet.with('good 1') > 3),
+    JSON.stringify(fleet.told.slice(-20)),
+  );
   assert.deepEqual(deleted(fleet), []);
   assert.ok(await fleet.runs(200, () => fleet.with('good 2') === 0));
 });

@@ -49,9 +49,18 @@ test('where new pods come without a pin, one pod at a time is tried, ever more r
     waits,
     waits.toSorted((a, b) => a - b),
   );
-  assert.match(fleet.message, /^new pods came without a pin, and so read the live objects: web-\d+/);
+  assert.match(
+    fleet.message,
+    /^new pods came without a pin, and so read the live objects: web-\d+/,
+  );
   fleet.cluster.webhook = 'answers';
-  assert.ok(await fleet.runs(3_000, () => fleet.with('good 1') === 4 && fleet.progress?.phase === 'Healthy'), fleet.message);
+  assert.ok(
+    await fleet.runs(
+      3_000,
+      () => fleet.with('good 1') === 4 && fleet.progress?.phase === 'Healthy',
+    ),
+    fleet.message,
+  );
 });
 
 test('no pod is replaced in a freeze; an edit meanwhile is a rollout, which pins the pods as well', async () => {

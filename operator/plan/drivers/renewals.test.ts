@@ -34,7 +34,10 @@ testRenewals('what pods get next', async (fits) => {
   };
 });
 
-async function aRenewedFleet(replicas = 6, kind: 'Deployment' | 'StatefulSet' = 'Deployment'): Promise<Fleet> {
+async function aRenewedFleet(
+  replicas = 6,
+  kind: 'Deployment' | 'StatefulSet' = 'Deployment',
+): Promise<Fleet> {
   const fleet = createRestartingFleet(replicas, 'good 1', kind, { waves });
   fleet.secret = 'p1';
   await fleet.runs(15 + replicas);
@@ -44,9 +47,11 @@ async function aRenewedFleet(replicas = 6, kind: 'Deployment' | 'StatefulSet' = 
 }
 
 const countWith = (fleet: Fleet, secret: string) =>
-  fleet.pods.filter(({ uid, terminating }) => !terminating && fleet.startedWith.get(uid) === secret).length;
+  fleet.pods.filter(({ uid, terminating }) => !terminating && fleet.startedWith.get(uid) === secret)
+    .length;
 const isReplaced = (fleet: Fleet) => () =>
-  countWith(fleet, fleet.secret ?? '') === fleet.workload.wanted && fleet.pods.length === fleet.workload.wanted;
+  countWith(fleet, fleet.secret ?? '') === fleet.workload.wanted &&
+  fleet.pods.length === fleet.workload.wanted;
 
 test('after a renewal to rubbish the next one mends the pod at once', async () => {
   const fleet = await aRenewedFleet(3);
@@ -69,7 +74,10 @@ test('a pod that is unhealthy on rubbish gets what is renewed next, also where a
   await fleet.runs(60);
   fleet.freeze = null;
   fleet.secret = 'p2';
-  assert.ok(await fleet.runs(400, () => fleet.progress?.outcome === 'Succeeded'), `${fleet.message}${JSON.stringify(fleet.told)}`);
+  assert.ok(
+    await fleet.runs(400, () => fleet.progress?.outcome === 'Succeeded'),
+    `${fleet.message}${JSON.stringify(fleet.told)}`,
+  );
 });
 
 for (const kind of ['Deployment', 'StatefulSet'] as const)
@@ -78,7 +86,10 @@ for (const kind of ['Deployment', 'StatefulSet'] as const)
     const steps = new Set<number>();
     fleet.check = () => {
       steps.add(countWith(fleet, 'p2'));
-      assert.ok(fleet.serving.length >= (kind === 'Deployment' ? 6 : 5), 'all that are wanted serve, or all but one');
+      assert.ok(
+        fleet.serving.length >= (kind === 'Deployment' ? 6 : 5),
+        'all that are wanted serve, or all but one',
+      );
     };
     fleet.secret = 'p2';
     fleet.reconcile();
@@ -86,7 +97,10 @@ for (const kind of ['Deployment', 'StatefulSet'] as const)
     assert.ok(await fleet.runs(100, isReplaced(fleet)), JSON.stringify(fleet.told));
     assert.deepEqual([...steps].slice(0, 2), [0, 1]);
     await fleet.runs(10);
-    assert.deepEqual([fleet.progress?.phase, fleet.progress?.rollout, fleet.progress?.startedBy], ['Healthy', 1, { kind: 'Renewal' }]);
+    assert.deepEqual(
+      [fleet.progress?.phase, fleet.progress?.rollout, fleet.progress?.startedBy],
+      ['Healthy', 1, { kind: 'Renewal' }],
+    );
   });
 
 test('pods are replaced for a renewal once in ten minutes', async () => {
@@ -116,11 +130,20 @@ for (const [object, afterMs, isTaken, why] of [
       { source: 'Secret/db', digest: 'p2', at: began },
       { source: 'Secret/tls', digest: 'c1', at: null },
     ];
-    const present = renewed.map(({ source, digest }) => ({ source, digest: source === object ? 'next' : digest }));
+    const present = renewed.map(({ source, digest }) => ({
+      source,
+      digest: source === object ? 'next' : digest,
+    }));
     const situation = { ...fleet.situation(), now: began + afterMs, renewed: present };
-    const after = followRenewals(situation, { ...(situation.progress ?? INITIAL_PROGRESS), renewed });
+    const after = followRenewals(situation, {
+      ...(situation.progress ?? INITIAL_PROGRESS),
+      renewed,
+    });
     const taken = after.renewed.find(({ source }) => source === object);
-    assert.deepEqual([taken?.digest === 'next', taken?.at], [isTaken, object === 'Secret/db' || isTaken ? began : null]);
+    assert.deepEqual(
+      [taken?.digest === 'next', taken?.at],
+      [isTaken, object === 'Secret/db' || isTaken ? began : null],
+    );
   });
 
 test('a renewal waits for no window and no approval; a freeze holds it', async () => {
@@ -131,7 +154,10 @@ test('a renewal waits for no window and no approval; a freeze holds it', async (
   fleet.secret = 'p2';
   await fleet.runs(60);
   assert.equal(countWith(fleet, 'p2'), 0);
-  assert.match(fleet.message, /^the namespace shop is frozen: sale; .*a machine renewed Secret db: /);
+  assert.match(
+    fleet.message,
+    /^the namespace shop is frozen: sale; .*a machine renewed Secret db: /,
+  );
   fleet.freeze = null;
   assert.ok(await fleet.runs(60, isReplaced(fleet)), fleet.message);
 });
@@ -197,7 +223,10 @@ test('a renewal that stops at a pod that no node takes holds no edit', async () 
   await fleet.runs(60);
   fleet.secret = 'p2';
   await fleet.runs(60);
-  assert.match(fleet.message, /until web-5 is Ready: no node takes it .*; a machine renewed Secret db/);
+  assert.match(
+    fleet.message,
+    /until web-5 is Ready: no node takes it .*; a machine renewed Secret db/,
+  );
   fleet.text = 'good 2';
   await fleet.runs(30);
   assert.equal(fleet.progress?.startedBy?.kind, 'Edit', fleet.message);
@@ -209,7 +238,9 @@ test('a pod of a Deployment that was unhealthy before a renewal is replaced firs
   await fleet.runs(90);
   fleet.secret = 'p2';
   assert.ok(await fleet.runs(100, isReplaced(fleet)), JSON.stringify(fleet.told));
-  const replaced = fleet.told.map(({ what }) => what).filter((what) => /^(detach|delete)/.test(what));
+  const replaced = fleet.told
+    .map(({ what }) => what)
+    .filter((what) => /^(detach|delete)/.test(what));
   assert.equal(replaced[0], 'delete web-3');
 });
 

@@ -14,7 +14,10 @@ test('a good edit replaces one pod, and after its bake all', async () => {
   assert.ok(await fleet.runs(5, () => fleet.with('good 2') === 1));
   await fleet.runs(3);
   assert.deepEqual([fleet.with('good 2'), fleet.with('good 1')], [1, 3]);
-  assert.ok(await fleet.runs(60, () => fleet.with('good 2') === 4 && fleet.pods.length === 4), JSON.stringify(fleet.told.slice(-20)));
+  assert.ok(
+    await fleet.runs(60, () => fleet.with('good 2') === 4 && fleet.pods.length === 4),
+    JSON.stringify(fleet.told.slice(-20)),
+  );
   assert.ok(await fleet.runs(60, () => fleet.progress?.outcome === 'Succeeded'));
 });
 
@@ -26,11 +29,17 @@ test('a canary that crashes costs one pod, and all are on stable again', async (
     assert.ok(fleet.serving.length >= 4, 'all that are wanted serve');
   };
   fleet.text = 'bad 2';
-  assert.ok(await fleet.runs(60, () => fleet.progress?.outcome === 'RolledBack'), JSON.stringify(fleet.told.slice(-20)));
+  assert.ok(
+    await fleet.runs(60, () => fleet.progress?.outcome === 'RolledBack'),
+    JSON.stringify(fleet.told.slice(-20)),
+  );
   await fleet.runs(5);
   assert.equal(max, 1);
   assert.equal(fleet.with('good 1'), 4);
-  assert.match(fleet.progress?.quarantined[0]?.message ?? '', /failed on \w+: container app ended with exit code 1: bad/);
+  assert.match(
+    fleet.progress?.quarantined[0]?.message ?? '',
+    /failed on \w+: container app ended with exit code 1: bad/,
+  );
 });
 
 test('the last wave waits for successors that are yet to be made, and for their apps to start', async () => {
@@ -45,17 +54,26 @@ test('the last wave waits for successors that are yet to be made, and for their 
     runKubelet(fleet);
     fleet.now += 1_000;
   }
-  assert.deepEqual([fleet.progress?.outcome, fleet.progress?.quarantined, fleet.with('good 2')], ['Succeeded', [], 2]);
+  assert.deepEqual(
+    [fleet.progress?.outcome, fleet.progress?.quarantined, fleet.with('good 2')],
+    ['Succeeded', [], 2],
+  );
 });
 
 test('a StatefulSet goes from the highest ordinal down, one pod after the other', async () => {
-  const fleet = await aRestartingFleet(3, 'good 1', 'StatefulSet', { waves, maxUnavailable: '100%' });
+  const fleet = await aRestartingFleet(3, 'good 1', 'StatefulSet', {
+    waves,
+    maxUnavailable: '100%',
+  });
   let least = 3;
   fleet.check = () => {
     least = Math.min(least, fleet.serving.length);
   };
   fleet.text = 'good 2';
-  assert.ok(await fleet.runs(100, () => fleet.progress?.outcome === 'Succeeded'), JSON.stringify(fleet.told.slice(-20)));
+  assert.ok(
+    await fleet.runs(100, () => fleet.progress?.outcome === 'Succeeded'),
+    JSON.stringify(fleet.told.slice(-20)),
+  );
   const evicted = fleet.told.flatMap(({ what }) => (what.startsWith('evict') ? [what] : []));
   assert.deepEqual(evicted, ['evict web-3', 'evict web-2', 'evict web-1']);
   assert.ok(least >= 2, `${least} served`);
@@ -70,7 +88,10 @@ test('a StatefulSet whose budget never lets a pod go holds, and names the budget
   assert.equal(fleet.progress?.phase, 'Paused');
   assert.match(fleet.message, /PodDisruptionBudget web/);
   fleet.cluster.minAvailable = 0;
-  assert.ok(await fleet.runs(100, () => fleet.progress?.outcome === 'Succeeded'), JSON.stringify(fleet.told.slice(-20)));
+  assert.ok(
+    await fleet.runs(100, () => fleet.progress?.outcome === 'Succeeded'),
+    JSON.stringify(fleet.told.slice(-20)),
+  );
 });
 
 test('a StatefulSet of which only the leader is Ready holds, and names the pods that are not', async () => {
@@ -79,10 +100,17 @@ test('a StatefulSet of which only the leader is Ready holds, and names the pods 
   await fleet.runs(100);
   fleet.text = 'good 2';
   await fleet.runs(200);
-  assert.deepEqual([fleet.with('good 1'), fleet.progress?.phase, fleet.progress?.quarantined], [3, 'Paused', []], fleet.message);
+  assert.deepEqual(
+    [fleet.with('good 1'), fleet.progress?.phase, fleet.progress?.quarantined],
+    [3, 'Paused', []],
+    fleet.message,
+  );
   assert.match(fleet.message, /the next pod of StatefulSet web waits until web-1 is Ready/);
   fleet.app.stuck.clear();
-  assert.ok(await fleet.runs(100, () => fleet.progress?.outcome === 'Succeeded'), JSON.stringify(fleet.told.slice(-20)));
+  assert.ok(
+    await fleet.runs(100, () => fleet.progress?.outcome === 'Succeeded'),
+    JSON.stringify(fleet.told.slice(-20)),
+  );
 });
 
 test('all pods are not Ready for some seconds as an edit comes: none is deleted', async () => {
@@ -93,11 +121,16 @@ test('all pods are not Ready for some seconds as an edit comes: none is deleted'
   await fleet.runs(20);
   assert.ok(!fleet.told.some(({ what }) => what.startsWith('delete')), JSON.stringify(fleet.told));
   fleet.app.dependency = true;
-  assert.ok(await fleet.runs(100, () => fleet.progress?.outcome === 'Succeeded'), JSON.stringify(fleet.told.slice(-20)));
+  assert.ok(
+    await fleet.runs(100, () => fleet.progress?.outcome === 'Succeeded'),
+    JSON.stringify(fleet.told.slice(-20)),
+  );
 });
 
 test('20 pods that are created at once never exceed the wave', async () => {
-  const fleet = await aRestartingFleet(2, 'good 1', 'Deployment', { waves: [{ ...waves[0], bakeMs: 60_000 }, waves[1]] });
+  const fleet = await aRestartingFleet(2, 'good 1', 'Deployment', {
+    waves: [{ ...waves[0], bakeMs: 60_000 }, waves[1]],
+  });
   fleet.text = 'good 2';
   fleet.reconcile();
   fleet.workload = { ...fleet.workload, wanted: 22 };
@@ -118,7 +151,10 @@ for (const [what, breaks, says] of [
     assert.match(fleet.message, says);
     assert.deepEqual(fleet.progress.quarantined, []);
     Object.assign(fleet.cluster, { node: true, quota: false });
-    assert.ok(await fleet.runs(100, () => fleet.progress?.outcome === 'Succeeded'), JSON.stringify(fleet.told.slice(-20)));
+    assert.ok(
+      await fleet.runs(100, () => fleet.progress?.outcome === 'Succeeded'),
+      JSON.stringify(fleet.told.slice(-20)),
+    );
   });
 
 test('a pod that an admission webhook does not let go holds the rollout, and the reason has the words of that webhook', async () => {
@@ -128,20 +164,33 @@ test('a pod that an admission webhook does not let go holds the rollout, and the
   fleet.text = 'good 2';
   await fleet.runs(200);
   assert.deepEqual([fleet.progress?.phase, fleet.progress?.quarantined], ['Paused', []]);
-  assert.match(fleet.message, /^web-1 cannot be replaced: admission webhook "drain" denied the request/);
+  assert.match(
+    fleet.message,
+    /^web-1 cannot be replaced: admission webhook "drain" denied the request/,
+  );
   fleet.cluster.unreplaced.clear();
-  assert.ok(await fleet.runs(100, () => fleet.progress?.outcome === 'Succeeded'), JSON.stringify(fleet.told.slice(-20)));
+  assert.ok(
+    await fleet.runs(100, () => fleet.progress?.outcome === 'Succeeded'),
+    JSON.stringify(fleet.told.slice(-20)),
+  );
 });
 
 test('a pod that an admission webhook does not let go back is named beside the failure, and not any more when it is back', async () => {
   const fleet = await aRestartingFleet(2, 'good 1', 'StatefulSet', { waves });
   fleet.text = 'bad 2';
   await fleet.runs(100, () => fleet.progress?.phase === 'Degraded' || fleet.with('bad 2') === 1);
-  for (const { uid } of fleet.pods) fleet.cluster.unreplaced.set(uid, 'admission webhook "drain" denied the request');
+  for (const { uid } of fleet.pods)
+    fleet.cluster.unreplaced.set(uid, 'admission webhook "drain" denied the request');
   await fleet.runs(60);
-  assert.match(fleet.message, /ended with exit code 1.*; web-1 cannot be replaced: admission webhook "drain" denied the request/);
+  assert.match(
+    fleet.message,
+    /ended with exit code 1.*; web-1 cannot be replaced: admission webhook "drain" denied the request/,
+  );
   fleet.cluster.unreplaced.clear();
-  assert.ok(await fleet.runs(100, () => fleet.progress?.outcome === 'RolledBack'), JSON.stringify(fleet.told.slice(-20)));
+  assert.ok(
+    await fleet.runs(100, () => fleet.progress?.outcome === 'RolledBack'),
+    JSON.stringify(fleet.told.slice(-20)),
+  );
   assert.doesNotMatch(fleet.message, /cannot be replaced/);
 });
 
@@ -151,7 +200,10 @@ test('a pod of a StatefulSet does not end, since its node is away: the rollout w
   fleet.change('web-1', { terminating: true, graceEndsAt: fleet.now });
   fleet.text = 'good 2';
   await fleet.runs(300);
-  assert.match(fleet.message, /^StatefulSet web can make no pod: web-0 was deleted, and is still there/);
+  assert.match(
+    fleet.message,
+    /^StatefulSet web can make no pod: web-0 was deleted, and is still there/,
+  );
   fleet.cluster.lingering.clear();
   assert.ok(await fleet.runs(100, () => fleet.progress?.outcome === 'Succeeded'), fleet.message);
 });
@@ -176,7 +228,9 @@ test('a pod without a pin holds the rollout no longer when another new pod has o
 });
 
 test('a pod that came without a pin hours after the rollout began holds it for minutes, and not for hours', async () => {
-  const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves: waves.map((wave) => ({ ...wave, bakeMs: 40_000_000 })) });
+  const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', {
+    waves: waves.map((wave) => ({ ...wave, bakeMs: 40_000_000 })),
+  });
   fleet.text = 'good 2';
   await fleet.runs(20);
   fleet.now += 36_000_000;
@@ -196,7 +250,10 @@ test('where the API server cannot reach the webhook, the rollout stops after one
   assert.deepEqual([fleet.with('live'), fleet.with('good 1')], [1, 3]);
   assert.match(fleet.message, /came without a pin/);
   fleet.cluster.webhook = 'answers';
-  assert.ok(await fleet.runs(200, () => fleet.with('good 2') === 4), JSON.stringify(fleet.told.slice(-20)));
+  assert.ok(
+    await fleet.runs(200, () => fleet.with('good 2') === 4),
+    JSON.stringify(fleet.told.slice(-20)),
+  );
 });
 
 test('pods that were there before their policy are replaced by no one but an edit', async () => {
@@ -209,7 +266,10 @@ test('pods that were there before their policy are replaced by no one but an edi
   assert.ok(!fleet.told.some(({ what }) => /detach|evict|delete/.test(what)));
   fleet.cluster.webhook = 'answers';
   fleet.text = 'good 2';
-  assert.ok(await fleet.runs(200, () => fleet.with('good 2') === 3), JSON.stringify(fleet.told.slice(-20)));
+  assert.ok(
+    await fleet.runs(200, () => fleet.with('good 2') === 3),
+    JSON.stringify(fleet.told.slice(-20)),
+  );
 });
 
 test('where new pods cannot be pinned, an edit replaces one pod, and the status says why', async () => {
@@ -248,15 +308,24 @@ test('a new leader goes on at once when it knows what the one before did, and el
     [true, 4_000],
     [false, 14_000],
   ] as const) {
-    const fleet = await aRestartingFleet(8, 'good 1', 'Deployment', { waves: [{ ...waves[1], bakeMs: 0 }] });
+    const fleet = await aRestartingFleet(8, 'good 1', 'Deployment', {
+      waves: [{ ...waves[1], bakeMs: 0 }],
+    });
     fleet.text = 'good 2';
     assert.ok(await fleet.runs(30, () => fleet.with('good 2') >= 3));
     fleet.takeOver(isCaughtUp);
     const [since, steps] = [fleet.now, fleet.told.length];
     assert.ok(await fleet.runs(60, () => fleet.progress?.outcome === 'Succeeded'), fleet.message);
     const [next] = fleet.told.slice(steps).filter(({ what }) => what.startsWith('detach'));
-    assert.ok(next !== undefined && next.at >= since + before - 4_000 && next.at < since + before, JSON.stringify(next));
-    assert.equal(fleet.told.filter(({ what }) => what.startsWith('detach')).length, 8, 'each pod is replaced once');
+    assert.ok(
+      next !== undefined && next.at >= since + before - 4_000 && next.at < since + before,
+      JSON.stringify(next),
+    );
+    assert.equal(
+      fleet.told.filter(({ what }) => what.startsWith('detach')).length,
+      8,
+      'each pod is replaced once',
+    );
   }
 });
 
@@ -264,7 +333,10 @@ test('a place that the leader before gave is counted before its pod appears: a p
   const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves });
   fleet.cluster.lateMs = 5_000;
   fleet.text = 'good 2';
-  assert.ok(await fleet.runs(10, () => fleet.told.some(({ what }) => what.startsWith('detach'))), fleet.message);
+  assert.ok(
+    await fleet.runs(10, () => fleet.told.some(({ what }) => what.startsWith('detach'))),
+    fleet.message,
+  );
   assert.equal(fleet.with('good 2'), 0, 'it is on its way');
   fleet.takeOver(true);
   fleet.workload = { ...fleet.workload, wanted: 6 };
@@ -275,7 +347,10 @@ test('a place that the leader before gave is counted before its pod appears: a p
 test('a pod on refused content that is not Ready is deleted: no budget is asked', async () => {
   const fleet = await aRestartingFleet(1, 'good 1', 'StatefulSet', { waves });
   fleet.text = 'bad 2';
-  assert.ok(await fleet.runs(60, () => fleet.progress?.outcome === 'RolledBack'), JSON.stringify(fleet.told.slice(-20)));
+  assert.ok(
+    await fleet.runs(60, () => fleet.progress?.outcome === 'RolledBack'),
+    JSON.stringify(fleet.told.slice(-20)),
+  );
   fleet.cluster.minAvailable = 1;
   await fleet.runs(5);
   assert.equal(fleet.with('good 1'), 1);
@@ -291,12 +366,21 @@ test('a policy that is made again changes no pod, and an edit that came meanwhil
   const before = fleet.pods;
   remake('good 1');
   await fleet.runs(30);
-  assert.deepEqual([fleet.pods.map(({ uid }) => uid), fleet.progress?.phase], [before.map(({ uid }) => uid), 'Healthy']);
+  assert.deepEqual(
+    [fleet.pods.map(({ uid }) => uid), fleet.progress?.phase],
+    [before.map(({ uid }) => uid), 'Healthy'],
+  );
 
   remake('bad 2');
-  assert.ok(await fleet.runs(90, () => fleet.progress?.outcome === 'RolledBack'), JSON.stringify(fleet.told.slice(-20)));
+  assert.ok(
+    await fleet.runs(90, () => fleet.progress?.outcome === 'RolledBack'),
+    JSON.stringify(fleet.told.slice(-20)),
+  );
   remake('good 3');
-  assert.ok(await fleet.runs(90, () => fleet.with('good 3') === 3), JSON.stringify(fleet.told.slice(-20)));
+  assert.ok(
+    await fleet.runs(90, () => fleet.with('good 3') === 3),
+    JSON.stringify(fleet.told.slice(-20)),
+  );
 });
 
 for (const kind of ['Deployment', 'StatefulSet'] as const)
@@ -305,7 +389,10 @@ for (const kind of ['Deployment', 'StatefulSet'] as const)
     fleet.text = 'slow 2';
     assert.ok(await fleet.runs(60, () => fleet.with('slow 2') === 1), fleet.message);
     fleet.text = 'good 3';
-    assert.ok(await fleet.runs(30, () => fleet.with('good 3') === 1 && fleet.with('slow 2') === 0), fleet.message);
+    assert.ok(
+      await fleet.runs(30, () => fleet.with('good 3') === 1 && fleet.with('slow 2') === 0),
+      fleet.message,
+    );
   });
 
 test('a policy that lost its status while no pod runs begins with the config that pods start on, and rolls out what the sources say', async () => {
@@ -313,19 +400,30 @@ test('a policy that lost its status while no pod runs begins with the config tha
   [fleet.progress, fleet.bootable, fleet.text] = [null, fleet.progress?.stable ?? null, 'bad 2'];
   fleet.workload = { ...fleet.workload, wanted: 4 };
   fleet.check = () => assert.ok(fleet.with('bad 2') <= 1, 'the bad edit reaches one pod at most');
-  assert.ok(await fleet.runs(200, () => fleet.with('good 1') === 4 && fleet.progress?.phase === 'Degraded'), fleet.message);
+  assert.ok(
+    await fleet.runs(200, () => fleet.with('good 1') === 4 && fleet.progress?.phase === 'Degraded'),
+    fleet.message,
+  );
 });
 
 test('pods that fail on the live objects are replaced by pods on stable when the webhook answers, also where no rollout is under way', async () => {
   const fleet = await aRestartingFleet(3, 'good 1', 'Deployment', { waves });
   fleet.text = 'bad 2';
-  assert.ok(await fleet.runs(200, () => fleet.progress?.outcome === 'RolledBack' && fleet.pods.length === 3));
+  assert.ok(
+    await fleet.runs(
+      200,
+      () => fleet.progress?.outcome === 'RolledBack' && fleet.pods.length === 3,
+    ),
+  );
   fleet.cluster.webhook = 'unreachable';
   for (const { uid } of fleet.serving.slice(0, 2)) fleet.change(uid, { terminating: true });
   await fleet.runs(40);
   assert.equal(fleet.with('live'), 2, JSON.stringify(fleet.told));
   fleet.cluster.webhook = 'answers';
-  assert.ok(await fleet.runs(300, () => fleet.with('good 1') === 3 && fleet.serving.length === 3), fleet.message);
+  assert.ok(
+    await fleet.runs(300, () => fleet.with('good 1') === 3 && fleet.serving.length === 3),
+    fleet.message,
+  );
 });
 
 test('the only pod of a StatefulSet gets an edit at its first replacement, although the workload has no pod for a moment', async () => {

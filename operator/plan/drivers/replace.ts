@@ -23,7 +23,16 @@ import {
 } from '../pods/state.ts';
 import { isLastWave } from '../progress.ts';
 import { isUnbounded } from '../releases.ts';
-import type { Assignment, TargetPod, Millis, Owner, Progress, Restarts, Revision, Snapshot } from '../situation.ts';
+import type {
+  Assignment,
+  TargetPod,
+  Millis,
+  Owner,
+  Progress,
+  Restarts,
+  Revision,
+  Snapshot,
+} from '../situation.ts';
 import { currentHold } from '../steps/holds.ts';
 import { countMissing, type View } from '../view.ts';
 import { earliest } from '../words.ts';
@@ -41,7 +50,12 @@ const STUCK_MS: Millis = 600_000;
 /** Plans the replacements that bring every pod to its assigned revision, and to the template of its release. */
 export function replacePods(view: View, assignments: readonly Assignment[]): Restarts {
   const { now, progress, pods, reached, trial, driver } = view;
-  const idle = { slots: 0, startsOn: startsOnByTemplate(view), replace: [], deleteDetached: detachedToDelete(view) };
+  const idle = {
+    slots: 0,
+    startsOn: startsOnByTemplate(view),
+    replace: [],
+    deleteDetached: detachedToDelete(view),
+  };
   if (now < replacesFrom(view)) return idle;
   if (driver === 'reload') return { ...idle, replace: replaceForReleases(view) };
   const { candidate, stable } = progress;
@@ -49,9 +63,17 @@ export function replacePods(view: View, assignments: readonly Assignment[]): Res
   // Pods that are yet to be made take slots, too.
   const missing = countMissing(view);
   const assigned = new Map(assignments.map(({ uid, revision }) => [uid, revision]));
-  const toCandidate = reached.filter((pod) => assigned.get(pod.uid) === candidate && !runsCandidate(pod, progress) && !isYoung(view, pod));
-  const toStable = pods.filter(({ uid, running }) => assigned.get(uid) === stable && running?.revision !== stable);
-  const unpinned = candidate === null || progress.startedAt === null ? null : unpinnedSince(pods, progress.startedAt);
+  const toCandidate = reached.filter(
+    (pod) =>
+      assigned.get(pod.uid) === candidate && !runsCandidate(pod, progress) && !isYoung(view, pod),
+  );
+  const toStable = pods.filter(
+    ({ uid, running }) => assigned.get(uid) === stable && running?.revision !== stable,
+  );
+  const unpinned =
+    candidate === null || progress.startedAt === null
+      ? null
+      : unpinnedSince(pods, progress.startedAt);
   // In order of priority. `podToTry` tests whether the webhook is back. `trial` restarts pods to compare stable with the candidate.
   const wanted = new Set([
     ...failedUnpinned(view),
@@ -62,17 +84,28 @@ export function replacePods(view: View, assignments: readonly Assignment[]): Res
     ...toCandidate.slice(0, Math.max(0, slots - missing)),
   ]);
   const forReleases = replaceForReleases(view);
-  const releasingOwners = new Set(pods.flatMap(({ uid, owner }) => (forReleases.some((it) => it.uid === uid) ? owner : [])));
+  const releasingOwners = new Set(
+    pods.flatMap(({ uid, owner }) => (forReleases.some((it) => it.uid === uid) ? owner : [])),
+  );
   const rolling = new Set(rollingOwners(view).map(({ name }) => name));
-  const free = [...wanted].filter((pod) => !releasingOwners.has(pod.owner) && !(rolling.has(pod.owner ?? '') && isServing(pod)));
-  return { ...idle, slots: isSettled(view) || missing <= slots ? slots : 0, replace: [...forReleases, ...limitReplacements(view, free)] };
+  const free = [...wanted].filter(
+    (pod) => !releasingOwners.has(pod.owner) && !(rolling.has(pod.owner ?? '') && isServing(pod)),
+  );
+  return {
+    ...idle,
+    slots: isSettled(view) || missing <= slots ? slots : 0,
+    replace: [...forReleases, ...limitReplacements(view, free)],
+  };
 }
 
 /** Failed pods on stable whose renewal is due. They are replaced during an edit, or else the edit and the renewal wait for each other. */
 function failingUntilRenewed(view: View): readonly TargetPod[] {
   const { pods, progress } = view;
-  if (progress.candidate === null || currentRestart(progress) || currentHold(view) !== null) return [];
-  return pods.filter((pod) => runsStable(pod, progress) && hasFailed(pod, view) && isDue(view, pod));
+  if (progress.candidate === null || currentRestart(progress) || currentHold(view) !== null)
+    return [];
+  return pods.filter(
+    (pod) => runsStable(pod, progress) && hasFailed(pod, view) && isDue(view, pod),
+  );
 }
 
 /** Pods of a release start with the content of their template. */
@@ -93,19 +126,30 @@ export function rollingOwners(snapshot: Snapshot): readonly Owner[] {
 
 /** The time until which an owner counts as rolling. It is 0 if no older template has pods, or if we hold the owner's release to waves. */
 function rollsUntil({ pods, releases, progress }: Snapshot): (owner: Owner) => Millis {
-  const inWaves = new Set(releases.flatMap((it) => (isUnbounded(it, progress) ? [] : it.owner.name)));
+  const inWaves = new Set(
+    releases.flatMap((it) => (isUnbounded(it, progress) ? [] : it.owner.name)),
+  );
   const podsOf = byOwner(pods);
   return (owner) => {
     const [newest, ...older] = owner.templates;
-    if (newest === undefined || !older.some(({ hasPods }) => hasPods) || inWaves.has(owner.name)) return 0;
+    if (newest === undefined || !older.some(({ hasPods }) => hasPods) || inWaves.has(owner.name))
+      return 0;
     const own = podsOf(owner);
     const lastCreatedAt = own.reduce((last, { bornAt }) => Math.max(last, bornAt), newest.since);
-    return lastCreatedAt + (owner.missing > 0 || own.some(({ ready }) => !ready) ? STUCK_MS : ROLLING_MS);
+    return (
+      lastCreatedAt + (owner.missing > 0 || own.some(({ ready }) => !ready) ? STUCK_MS : ROLLING_MS)
+    );
   };
 }
 
 /** The time from which pods are replaced. A new leader begins at once if it has seen the previous leader's changes, or else after `SETTLE_MS`. */
-function replacesFrom({ leaderSince, isCaughtUp = false, isLeaving = false, pods, progress }: Snapshot): Millis {
+function replacesFrom({
+  leaderSince,
+  isCaughtUp = false,
+  isLeaving = false,
+  pods,
+  progress,
+}: Snapshot): Millis {
   // Only pods with a sidecar have `isStarting`. Their sidecars need time to tell a new leader which files they have.
   const haveSidecars = pods.some(({ pin }) => pin?.isStarting !== undefined);
   const settledAt = isCaughtUp && !haveSidecars ? leaderSince : leaderSince + SETTLE_MS;
@@ -126,7 +170,12 @@ export function nextReplacementAt(snapshot: Snapshot): Millis | null {
     pod.bornAt + MIN_POD_AGE_MS,
     pod.ready ? null : graceEndsAt(pod, policy),
   ];
-  const times = [leaderSince + SETTLE_MS, replacesFrom(snapshot), ...owners.map(rollsUntil(snapshot)), ...pods.flatMap(wakeTimes)];
+  const times = [
+    leaderSince + SETTLE_MS,
+    replacesFrom(snapshot),
+    ...owners.map(rollsUntil(snapshot)),
+    ...pods.flatMap(wakeTimes),
+  ];
   return earliest(times.filter((time) => time !== null && time > now));
 }
 
@@ -134,17 +183,28 @@ export function nextReplacementAt(snapshot: Snapshot): Millis | null {
  * The assignments for sidecars. A pod that is replaced gets only the files that it starts with: those of its pin, so that files and variables agree,
  * or else those of its template. If its pin is neither the candidate nor stable, the pod gets no assignment and is replaced again.
  */
-export function sidecarAssignments(view: View, assignments: readonly Assignment[]): readonly Assignment[] {
+export function sidecarAssignments(
+  view: View,
+  assignments: readonly Assignment[],
+): readonly Assignment[] {
   const { situation, progress, releases } = view;
-  const replaced = new Map(situation.pods.flatMap((pod) => (pod.pin === undefined ? [] : [[pod.uid, pod] as const])));
+  const replaced = new Map(
+    situation.pods.flatMap((pod) => (pod.pin === undefined ? [] : [[pod.uid, pod] as const])),
+  );
   if (replaced.size === 0) return assignments;
   const startAssignments = [...replaced.values()].flatMap((pod): readonly Assignment[] => {
     const { uid, name, pin, template } = pod;
     if (pin?.isStarting !== true) return [];
-    const isReleased = releases.some((it) => it.template.name === template && startsOnCandidate(view, it, 1));
-    const pinned = [progress.candidate, progress.stable].find((revision) => revision !== null && pin.on?.includes(revision));
+    const isReleased = releases.some(
+      (it) => it.template.name === template && startsOnCandidate(view, it, 1),
+    );
+    const pinned = [progress.candidate, progress.stable].find(
+      (revision) => revision !== null && pin.on?.includes(revision),
+    );
     const revision = pin.on !== null ? pinned : isReleased ? progress.candidate : progress.stable;
-    return revision == null ? [] : [{ uid, pod: name, revision, attempt: nextAttempt(view, pod, revision) }];
+    return revision == null
+      ? []
+      : [{ uid, pod: name, revision, attempt: nextAttempt(view, pod, revision) }];
   });
   return [...assignments.filter(({ uid }) => !replaced.has(uid)), ...startAssignments];
 }
@@ -161,8 +221,13 @@ type RevisionsInUse = {
 
 /** For `handle.restartOn`: true if pods are replaced now, false if they reload. Pods are replaced while the revisions in use differ in a key that apps read only at startup. */
 export function replacesNow({ startOf, progress, running, hasDetached }: RevisionsInUse): boolean {
-  const inUse = [progress?.stable ?? null, progress?.candidate ?? null, ...running].filter((revision) => revision !== null);
-  return hasDetached || new Set([...new Set(inUse)].map((revision) => startOf(revision) ?? revision)).size > 1;
+  const inUse = [progress?.stable ?? null, progress?.candidate ?? null, ...running].filter(
+    (revision) => revision !== null,
+  );
+  return (
+    hasDetached ||
+    new Set([...new Set(inUse)].map((revision) => startOf(revision) ?? revision)).size > 1
+  );
 }
 
 /** How many more pods may start on the candidate. Until the first one is Ready there is only that one, however large the wave is. */
@@ -170,14 +235,26 @@ function slotsLeft(view: View): number {
   const { pods, progress, trial } = view;
   if (progress.candidate === null || currentHold(view) !== null) return 0;
   // An uncured pod was failing before the rollout, and fails on the candidate too. Its successor must start on stable, so it gets no slot.
-  const isOnStable = (name: string) => pods.some((pod) => pod.name === name && runsStable(pod, progress));
-  if (!currentRestart(progress) && !progress.uncured.every(isOnStable) && pods.some(({ ready }) => !ready)) return 0;
+  const isOnStable = (name: string) =>
+    pods.some((pod) => pod.name === name && runsStable(pod, progress));
+  if (
+    !currentRestart(progress) &&
+    !progress.uncured.every(isOnStable) &&
+    pods.some(({ ready }) => !ready)
+  )
+    return 0;
   const slotHolders = pods.filter((pod) => pod.role === undefined && hasSlot(view, pod));
-  const mayFillWave = progress.noWaves !== null || slotHolders.some(({ ready, pin }) => ready || pin?.firstReadyAt != null);
+  const mayFillWave =
+    progress.noWaves !== null ||
+    slotHolders.some(({ ready, pin }) => ready || pin?.firstReadyAt != null);
   // A detached pod has left its ReplicaSet, and still serves. If an earlier rollout gave it the candidate, it counts towards the wave.
-  const hasCandidate = ({ on }: View['departed'][number]) => on.includes(progress.candidate ?? '') && !on.includes(progress.stable ?? '');
-  const leftover = view.departed.filter((pod) => hasCandidate(pod) && view.owners.some(({ detached }) => detached.includes(pod.uid)));
-  const size = waveSize(view) - (trial?.stableWanted ?? 0) - (isLastWave(progress) ? 0 : leftover.length);
+  const hasCandidate = ({ on }: View['departed'][number]) =>
+    on.includes(progress.candidate ?? '') && !on.includes(progress.stable ?? '');
+  const leftover = view.departed.filter(
+    (pod) => hasCandidate(pod) && view.owners.some(({ detached }) => detached.includes(pod.uid)),
+  );
+  const size =
+    waveSize(view) - (trial?.stableWanted ?? 0) - (isLastWave(progress) ? 0 : leftover.length);
   return Math.max(0, (mayFillWave ? size : Math.min(1, size)) - slotHolders.length);
 }
 
@@ -186,7 +263,10 @@ function highestOrdinalFirst(a: TargetPod, b: TargetPod): number {
 }
 
 /** The revision of a new pod. `rule` is its template's entry in `startsOn`, or `waves` without one. `slot`: the candidate, using a slot. */
-export function revisionOfNewPod(rule: 'candidate' | 'stable' | 'waves', freeSlots: number): 'candidate' | 'stable' | 'slot' {
+export function revisionOfNewPod(
+  rule: 'candidate' | 'stable' | 'waves',
+  freeSlots: number,
+): 'candidate' | 'stable' | 'slot' {
   if (rule !== 'waves') return rule;
   return freeSlots > 0 ? 'slot' : 'stable';
 }
@@ -195,8 +275,13 @@ export function revisionOfNewPod(rule: 'candidate' | 'stable' | 'waves', freeSlo
  * Decides about a detached pod that no policy handles. It is deleted when its Deployment has the `wanted` pods Ready without it. Otherwise it goes back
  * to its ReplicaSet if that is safe. `attached`: the Deployment's other pods.
  */
-export function fateOfDetached(wanted: number, attached: readonly { readonly isReady: boolean; readonly hasSameTemplate: boolean }[]) {
+export function fateOfDetached(
+  wanted: number,
+  attached: readonly { readonly isReady: boolean; readonly hasSameTemplate: boolean }[],
+) {
   if (attached.filter(({ isReady }) => isReady).length >= wanted) return 'delete';
   // The ReplicaSet of an older template may want no pods any more: it would delete this one at once.
-  return attached.length === 0 || attached.some(({ hasSameTemplate }) => hasSameTemplate) ? 'give back' : 'wait';
+  return attached.length === 0 || attached.some(({ hasSameTemplate }) => hasSameTemplate)
+    ? 'give back'
+    : 'wait';
 }

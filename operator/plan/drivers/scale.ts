@@ -16,13 +16,22 @@ type Sized = { readonly set: Template; readonly bound: Bound | null; readonly si
 export function sizeSets(view: View): readonly SetChange[] {
   // Without the webhook no bound holds, and the controller would undo each write.
   if (view.isWebhookAway === true) return [];
-  const deployments = view.workloads.filter(({ kind, ownPace }) => kind === 'Deployment' && ownPace !== 'Unbounded');
-  const rank = ({ set, bound, size }: Sized) => (size < sizeOf(set) ? 0 : bound?.role === 'stable' ? 1 : 2);
+  const deployments = view.workloads.filter(
+    ({ kind, ownPace }) => kind === 'Deployment' && ownPace !== 'Unbounded',
+  );
+  const rank = ({ set, bound, size }: Sized) =>
+    size < sizeOf(set) ? 0 : bound?.role === 'stable' ? 1 : 2;
   return deployments.flatMap((owner) => {
     const release = view.releases.find((it) => it.owner.name === owner.name);
-    const isFree = release === undefined || release.from === release.template || isUnbounded(release, view.progress);
+    const isFree =
+      release === undefined ||
+      release.from === release.template ||
+      isUnbounded(release, view.progress);
     return (isFree ? atRest(owner) : inWave(view, release))
-      .filter(({ set, bound, size }) => size !== sizeOf(set) || !isDeepStrictEqual(bound, set.bound ?? null))
+      .filter(
+        ({ set, bound, size }) =>
+          size !== sizeOf(set) || !isDeepStrictEqual(bound, set.bound ?? null),
+      )
       .toSorted((a, b) => rank(a) - rank(b))
       .map(({ set, bound, size }) => ({ owner: owner.name, template: set.name, bound, size }));
   });
@@ -30,9 +39,14 @@ export function sizeSets(view: View): readonly SetChange[] {
 
 /** Without a surge, the controller takes pods away before anybody has decided about a new template. So the one set that has pods keeps a floor. */
 function atRest({ templates, surge, wanted, ownPace }: Owner): readonly Sized[] {
-  const needsFloor = surge === 0 && wanted > 0 && ownPace === undefined && templates.slice(1).every((set) => sizeOf(set) === 0);
+  const needsFloor =
+    surge === 0 &&
+    wanted > 0 &&
+    ownPace === undefined &&
+    templates.slice(1).every((set) => sizeOf(set) === 0);
   return templates.map((set, i) => {
-    const hasFloor = needsFloor && i === 0 && (sizeOf(set) === wanted || set.bound?.role === 'rest');
+    const hasFloor =
+      needsFloor && i === 0 && (sizeOf(set) === wanted || set.bound?.role === 'rest');
     return { set, bound: hasFloor ? { role: 'rest', pods: 0 } : null, size: sizeOf(set) };
   });
 }
@@ -47,9 +61,13 @@ function inWave(view: View, release: Release): readonly Sized[] {
   const pods = byOwner(view.pods)(owner);
   // An app may be ready while a readiness gate keeps its pod from serving.
   const ready = pods.filter((pod) => pod.ready && pod.unreadySince === null);
-  const countReady = (set: Template) => Math.min(sizeOf(set), ready.filter((pod) => pod.template === set.name).length);
+  const countReady = (set: Template) =>
+    Math.min(sizeOf(set), ready.filter((pod) => pod.template === set.name).length);
   const allowed = state === 'open' ? allowedInRelease(view, release) : 0;
-  const reach = Math.max(Math.min(sizeOf(template), allowed), allowed - countOldCanaries(view, release));
+  const reach = Math.max(
+    Math.min(sizeOf(template), allowed),
+    allowed - countOldCanaries(view, release),
+  );
 
   let needed = wanted - unavailable - countReady(from);
   const others = templates
@@ -57,18 +75,31 @@ function inWave(view: View, release: Release): readonly Sized[] {
     .map((set): Sized => {
       const cap = Math.max(set === template ? reach : 0, Math.min(countReady(set), needed));
       needed -= Math.min(cap, countReady(set));
-      const role = set === template && (state === 'open' || triedWith === null) ? 'candidate' : 'refused';
-      return { set, bound: cap > 0 || set === template ? { role, pods: cap } : null, size: Math.min(sizeOf(set), cap) };
+      const role =
+        set === template && (state === 'open' || triedWith === null) ? 'candidate' : 'refused';
+      return {
+        set,
+        bound: cap > 0 || set === template ? { role, pods: cap } : null,
+        size: Math.min(sizeOf(set), cap),
+      };
     });
   // Recreate never runs two templates at once, and its controller makes no new set while the old one has pods.
   if (ownPace === 'Recreate' && (view.isChanging === true || others.some(({ set }) => set.hasPods)))
     return [...others, { set: from, bound: null, size: sizeOf(from) }];
 
   const taken = others.reduce((sum, { bound }) => sum + (bound?.pods ?? 0), 0);
-  const hasNoRoom = stuck !== null || pods.some(({ role, pin }) => role === 'released' && pin?.trouble?.isUnschedulable);
+  const hasNoRoom =
+    stuck !== null ||
+    pods.some(({ role, pin }) => role === 'released' && pin?.trouble?.isUnschedulable);
   // One stable pod more stays where the surge allows. Otherwise the Deployment would be complete before the verdict.
-  const keepsSpare = surge > 0 && (sizeOf(from) > wanted - taken || sizeOf(template) === 0) && !(hasNoRoom && needed < 0);
-  const floor = Math.max(0, Math.min(wanted, wanted - taken + (taken > reach ? surge : Number(keepsSpare))));
+  const keepsSpare =
+    surge > 0 &&
+    (sizeOf(from) > wanted - taken || sizeOf(template) === 0) &&
+    !(hasNoRoom && needed < 0);
+  const floor = Math.max(
+    0,
+    Math.min(wanted, wanted - taken + (taken > reach ? surge : Number(keepsSpare))),
+  );
   // The controller lowers the stable set only when the surge is used up, which a quota may prevent.
   const lowered = Math.min(wanted, sizeOf(from) + (hasNoRoom ? Math.min(0, needed) : 0));
   // The controller of a paused Deployment fills the surge at each sync. We would take turns with it for ever.

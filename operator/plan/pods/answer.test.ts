@@ -11,23 +11,42 @@ const T = 1_000_000;
 function answerAt(now: number, changes: Partial<TargetPod>): PodAnswer {
   const fleet = aFleet(1, aPolicy({ timeoutMs: 20_000, restarts: 2 }));
   const { progress } = fleet.reconcile();
-  change(fleet, 'pod-1', { running: { revision: 'r2', at: T, proof: 'Confirmed' }, asked: null, ready: false, startedAt: [], ...changes });
+  change(fleet, 'pod-1', {
+    running: { revision: 'r2', at: T, proof: 'Confirmed' },
+    asked: null,
+    ready: false,
+    startedAt: [],
+    ...changes,
+  });
   const situation = { ...fleet.situation(), now };
   const [pod] = situation.pods;
   assert.ok(pod);
-  return readAnswer({ ...situation, releases: [], owners: [], progress: { ...progress, bakeStartedAt: T + 1_000 } }, pod, 'r2');
+  return readAnswer(
+    { ...situation, releases: [], owners: [], progress: { ...progress, bakeStartedAt: T + 1_000 } },
+    pod,
+    'r2',
+  );
 }
 
 test('of two restarts that are allowed, the last one gives the app its time anew', () => {
   const answer = answerAt(T + 30_000, { startedAt: [T + 5_000, T + 29_000] });
-  assert.deepEqual([answer.kind, answer.kind === 'awaited' && answer.until], ['awaited', T + 54_000]);
+  assert.deepEqual(
+    [answer.kind, answer.kind === 'awaited' && answer.until],
+    ['awaited', T + 54_000],
+  );
 });
 
 test('who was lost after it was asked is waited for from then on, and has failed when its time is over', () => {
   const lost = (now: number) =>
-    answerAt(now, { link: { kind: 'away', since: T + 5_000 }, running: { revision: 'r1', at: T, proof: 'Confirmed' } });
+    answerAt(now, {
+      link: { kind: 'away', since: T + 5_000 },
+      running: { revision: 'r1', at: T, proof: 'Confirmed' },
+    });
   const waiting = lost(T + 29_000);
-  assert.deepEqual([waiting.kind, waiting.kind === 'awaited' && waiting.until], ['awaited', T + 30_000]);
+  assert.deepEqual(
+    [waiting.kind, waiting.kind === 'awaited' && waiting.until],
+    ['awaited', T + 30_000],
+  );
   assert.deepEqual(lost(T + 30_000), {
     kind: 'failed',
     failure: { reason: 'MemberLost', message: 'pod-1 was asked and has been away since' },
@@ -37,13 +56,21 @@ test('who was lost after it was asked is waited for from then on, and has failed
 for (const proof of ['Booted', 'Adopted'] as const) {
   test(`an app that starts after its files were ${proof} has not restarted`, () => {
     const startedAt = [T + 1_000, T + 2_000, T + 3_000];
-    assert.deepEqual(answerAt(T + 4_000, { running: { revision: 'r2', at: T, proof }, ready: true, startedAt }), { kind: 'applied' });
+    assert.deepEqual(
+      answerAt(T + 4_000, { running: { revision: 'r2', at: T, proof }, ready: true, startedAt }),
+      { kind: 'applied' },
+    );
   });
 }
 
 test('who applied after the bake began, and is not Ready, is waited for as anybody who just applied', () => {
-  const answer = answerAt(T + 10_000, { running: { revision: 'r2', at: T + 2_000, proof: 'Confirmed' } });
-  assert.deepEqual([answer.kind, answer.kind === 'awaited' && answer.until], ['awaited', T + 27_000]);
+  const answer = answerAt(T + 10_000, {
+    running: { revision: 'r2', at: T + 2_000, proof: 'Confirmed' },
+  });
+  assert.deepEqual(
+    [answer.kind, answer.kind === 'awaited' && answer.until],
+    ['awaited', T + 27_000],
+  );
 });
 
 test('a replaced pod that crashes again and again has failed 30 s after its first crash', async () => {
@@ -52,8 +79,14 @@ test('a replaced pod that crashes again and again has failed 30 s after its firs
   const [pod] = situation.pods;
   const revision = fleet.progress?.stable ?? '';
   assert.ok(pod && fleet.progress);
-  const crashing = { ...pod, running: { revision, at: T, proof: 'Booted' }, startedAt: [T + 10_000, T + 35_000] } as const;
+  const crashing = {
+    ...pod,
+    running: { revision, at: T, proof: 'Booted' },
+    startedAt: [T + 10_000, T + 35_000],
+  } as const;
   const snapshot = { ...situation, releases: [], owners: [], progress: fleet.progress };
-  const kinds = [39_000, 40_000].map((ms) => readAnswer({ ...snapshot, now: T + ms }, crashing, revision).kind);
+  const kinds = [39_000, 40_000].map(
+    (ms) => readAnswer({ ...snapshot, now: T + ms }, crashing, revision).kind,
+  );
   assert.deepEqual(kinds, ['awaited', 'failed']);
 });

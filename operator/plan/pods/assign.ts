@@ -9,7 +9,15 @@ import { currentHold, currentStop } from '../steps/holds.ts';
 import type { View } from '../view.ts';
 import { createBudget, type ReloadBudget } from './limits.ts';
 import { hasSlot } from './order.ts';
-import { hasRefused, isCalledBack, isExhausted, needsSending, isOnSuperseded, startedPods, nextAttempt } from './state.ts';
+import {
+  hasRefused,
+  isCalledBack,
+  isExhausted,
+  needsSending,
+  isOnSuperseded,
+  startedPods,
+  nextAttempt,
+} from './state.ts';
 
 /**
  * Assigns a revision to every pod. Rollback needs no special case: without a candidate no pod is reached, so every pod is assigned stable. Pods that have to go
@@ -18,7 +26,8 @@ import { hasRefused, isCalledBack, isExhausted, needsSending, isOnSuperseded, st
 export function assignRevisions(view: View): readonly Assignment[] {
   const { progress, pods, trial } = view;
   const { candidate, stable } = progress;
-  const { admitted, waiting, budget } = candidate === null ? admitNobody(view) : admit(view, candidate);
+  const { admitted, waiting, budget } =
+    candidate === null ? admitNobody(view) : admit(view, candidate);
   const isLeft = candidate !== null && progress.noWaves === 'GoingBack';
   return pods
     .toSorted((a, b) => (a.name < b.name ? -1 : 1))
@@ -29,12 +38,23 @@ export function assignRevisions(view: View): readonly Assignment[] {
       if (!managed || link.kind === 'unreported' || role === 'ignored') return [];
       // A trial puts a failed pod back on stable, to see whether it recovers there.
       if (stable !== null && trial?.onStable.has(uid)) return [createAssignment(view, pod, stable)];
-      if (candidate !== null && attempt !== undefined) return [{ uid, pod: name, revision: candidate, attempt }];
+      if (candidate !== null && attempt !== undefined)
+        return [{ uid, pod: name, revision: candidate, attempt }];
       if (stable === null || waiting.has(uid)) return [];
       const assignment = createAssignment(view, pod, stable);
       // No pod catches up with the revision that the others are leaving.
-      if (isLeft && phase === 'running' && !isCalledBack(pod, progress) && needsSending(pod, assignment)) return [];
-      return isCalledBack(pod, progress) || isOldCanary(pod, view) || !hasToWait(pod, assignment, budget) ? [assignment] : [];
+      if (
+        isLeft &&
+        phase === 'running' &&
+        !isCalledBack(pod, progress) &&
+        needsSending(pod, assignment)
+      )
+        return [];
+      return isCalledBack(pod, progress) ||
+        isOldCanary(pod, view) ||
+        !hasToWait(pod, assignment, budget)
+        ? [assignment]
+        : [];
     });
 }
 
@@ -55,19 +75,31 @@ function createAssignment(view: View, pod: TargetPod, revision: Revision): Assig
 }
 
 /** `waiting`: pods that are assigned nothing until there is budget. */
-type Admission = { readonly admitted: ReadonlyMap<Uid, Attempt>; readonly waiting: ReadonlySet<Uid>; readonly budget: ReloadBudget };
+type Admission = {
+  readonly admitted: ReadonlyMap<Uid, Attempt>;
+  readonly waiting: ReadonlySet<Uid>;
+  readonly budget: ReloadBudget;
+};
 
 /** The admission between rollouts. Pods may catch up with stable even while a source is missing. */
 function admitNobody(view: View): Admission {
   const returning = returningPods(view, () => false);
-  return { admitted: new Map(), waiting: new Set(), budget: createBudget(view, currentStop(view) !== null, returning) };
+  return {
+    admitted: new Map(),
+    waiting: new Set(),
+    budget: createBudget(view, currentStop(view) !== null, returning),
+  };
 }
 
 /**
  * Pods that have the candidate keep it. Other reached pods are admitted within `maxUnavailable`. `leaving`: pods that were not admitted and go back to stable in
  * this reconcile. They use budget too.
  */
-function admit(view: View, candidate: Revision, leaving: ReadonlySet<TargetPod> = new Set()): Admission {
+function admit(
+  view: View,
+  candidate: Revision,
+  leaving: ReadonlySet<TargetPod> = new Set(),
+): Admission {
   const { progress } = view;
   const admitted = new Map<Uid, Attempt>();
   const waiting = new Set<Uid>();
@@ -78,18 +110,26 @@ function admit(view: View, candidate: Revision, leaving: ReadonlySet<TargetPod> 
   for (const pod of reached) {
     const attempt = nextAttempt(view, pod, candidate);
     const { uid, asked, refused } = pod;
-    const mayRetry = asked === null && hasRefused(pod, candidate, progress) && !isExhausted(view, pod, candidate);
+    const mayRetry =
+      asked === null && hasRefused(pod, candidate, progress) && !isExhausted(view, pod, candidate);
     if (hasSlot(view, pod) && !mayRetry) admitted.set(uid, attempt);
     else if (budget.take(pod)) admitted.set(uid, attempt);
     // No budget for a retry: the refused attempt is assigned again, so nothing is sent.
     else if (mayRetry && refused !== null) admitted.set(uid, refused.attempt);
     // The pod gets no assignment until there is budget. If it went to stable first, it would reload twice and lose its slot. A pod on a failed revision does not
     // wait.
-    else if (isOnSuperseded(pod, progress) && !isQuarantined(progress, pod.running?.revision ?? '') && budget.isFreedSoon())
+    else if (
+      isOnSuperseded(pod, progress) &&
+      !isQuarantined(progress, pod.running?.revision ?? '') &&
+      budget.isFreedSoon()
+    )
       waiting.add(uid);
   }
   // Reached pods that were not admitted may have to go back to stable. That uses budget, so the admission is computed again.
-  const sentBack = returningPods(view, (pod) => !staying.has(pod) || admitted.has(pod.uid) || waiting.has(pod.uid));
+  const sentBack = returningPods(
+    view,
+    (pod) => !staying.has(pod) || admitted.has(pod.uid) || waiting.has(pod.uid),
+  );
   if (sentBack.length > 0) return admit(view, candidate, new Set([...leaving, ...sentBack]));
   return { admitted, waiting, budget };
 }

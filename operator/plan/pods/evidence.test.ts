@@ -9,8 +9,10 @@ const waves = [
   { upTo: '100%', bakeMs: 60_000, approval: false, spread: null },
 ] as const;
 
-const story = (fleet: Fleet) => `${fleet.told.map(({ at, what }) => `${at} ${what}`).join('\n')}\n${fleet.message}`;
-const deletions = (fleet: Fleet) => fleet.told.filter(({ what }) => /^(delete|evict|detach|end) /.test(what)).length;
+const story = (fleet: Fleet) =>
+  `${fleet.told.map(({ at, what }) => `${at} ${what}`).join('\n')}\n${fleet.message}`;
+const deletions = (fleet: Fleet) =>
+  fleet.told.filter(({ what }) => /^(delete|evict|detach|end) /.test(what)).length;
 
 /** Six pods, the edit on one of them, and its bake under way. */
 async function inTheFirstBake(text = 'good 2'): Promise<Fleet> {
@@ -24,7 +26,10 @@ async function inTheFirstBake(text = 'good 2'): Promise<Fleet> {
 async function inTheLastBake(size = 6): Promise<Fleet> {
   const fleet = await aRestartingFleet(size, 'good 1', 'Deployment', { waves });
   fleet.text = 'good 2';
-  const isThere = () => fleet.with('good 2') === size && fleet.progress?.bakeStartedAt != null && fleet.progress.wave === 1;
+  const isThere = () =>
+    fleet.with('good 2') === size &&
+    fleet.progress?.bakeStartedAt != null &&
+    fleet.progress.wave === 1;
   assert.ok(await fleet.runs(300, isThere), story(fleet));
   return fleet;
 }
@@ -64,9 +69,15 @@ test('a standby that is never Ready does not keep an edit from its second try', 
   fleet.text = 'good 2';
   assert.ok(await fleet.runs(60, () => fleet.progress?.bakeStartedAt != null), story(fleet));
   fleet.app.dependency = false;
-  assert.ok(await fleet.runs(100, () => fleet.progress?.quarantined[0]?.reason === 'Undecided'), story(fleet));
+  assert.ok(
+    await fleet.runs(100, () => fleet.progress?.quarantined[0]?.reason === 'Undecided'),
+    story(fleet),
+  );
   fleet.app.dependency = true;
-  assert.ok(await fleet.runs(300, () => fleet.progress?.startedBy?.kind === 'SecondTry'), story(fleet));
+  assert.ok(
+    await fleet.runs(300, () => fleet.progress?.startedBy?.kind === 'SecondTry'),
+    story(fleet),
+  );
 });
 
 test('the second try proves nothing either: then the edit is refused', async () => {
@@ -76,7 +87,8 @@ test('the second try proves nothing either: then the edit is refused', async () 
     await fleet.runs(60);
     fleet.app.dependency = true;
     await fleet.runs(20);
-    if (i === 0) assert.ok(await fleet.runs(200, () => fleet.progress?.bakeStartedAt != null), story(fleet));
+    if (i === 0)
+      assert.ok(await fleet.runs(200, () => fleet.progress?.bakeStartedAt != null), story(fleet));
   }
   assert.deepEqual([fleet.progress?.phase, fleet.with('good 1')], ['Degraded', 6], story(fleet));
 });
@@ -85,7 +97,10 @@ test('only the canary is unhealthy: the edit is refused, and the reason says wha
   const fleet = await aRestartingFleet(6, 'good 1', 'Deployment', { waves });
   fleet.text = 'bad 2';
   assert.ok(await fleet.runs(200, () => fleet.progress?.outcome === 'RolledBack'), story(fleet));
-  assert.match(fleet.message, /^web-\d+ failed on \w+: container app ended with exit code 1: bad; 6 of 6 pods on stable are healthy/);
+  assert.match(
+    fleet.message,
+    /^web-\d+ failed on \w+: container app ended with exit code 1: bad; 6 of 6 pods on stable are healthy/,
+  );
 });
 
 test('a pod that was unhealthy before the rollout excuses nothing', async () => {
@@ -94,7 +109,10 @@ test('a pod that was unhealthy before the rollout excuses nothing', async () => 
   fleet.app.stuck.add(unhealthy?.uid ?? '');
   await fleet.runs(100);
   fleet.text = 'slow 2';
-  assert.ok(await fleet.runs(600, () => fleet.progress?.quarantined[0] !== undefined), story(fleet));
+  assert.ok(
+    await fleet.runs(600, () => fleet.progress?.quarantined[0] !== undefined),
+    story(fleet),
+  );
   assert.notEqual(fleet.progress?.quarantined[0]?.reason, 'Undecided', story(fleet));
 });
 
@@ -126,7 +144,13 @@ test('nobody is left on stable, and only the pod on stable gets well: the edit i
   fleet.check = () => {
     fewest = Math.min(fewest, fleet.pods.filter(({ terminating }) => !terminating).length);
   };
-  assert.ok(await fleet.runs(900, () => fleet.progress?.outcome === 'RolledBack' && fleet.with('good 1') === 6), story(fleet));
+  assert.ok(
+    await fleet.runs(
+      900,
+      () => fleet.progress?.outcome === 'RolledBack' && fleet.with('good 1') === 6,
+    ),
+    story(fleet),
+  );
   assert.ok(fewest >= 4, `${fewest} of 6 pods were there`);
 });
 

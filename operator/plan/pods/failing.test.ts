@@ -4,12 +4,20 @@ import { type RawPod, stripPod } from '../../../lib/kube/pods.ts';
 import { judgeHealth } from './failing.ts';
 
 const at = (second: number) => new Date(1_000_000_000 + second * 1000).toISOString();
-const ended = (from: number, to: number) => ({ terminated: { startedAt: at(from), finishedAt: at(to), exitCode: 1 } });
+const ended = (from: number, to: number) => ({
+  terminated: { startedAt: at(from), finishedAt: at(to), exitCode: 1 },
+});
 const running = (from: number) => ({ running: { startedAt: at(from) } });
 const BACK_OFF = { waiting: { reason: 'CrashLoopBackOff' } };
 
 /** A status as the kubelet writes it. `since`: when the pod became Ready, or stopped being so. */
-type Moment = readonly [isReady: boolean, since: number, state: object, lastState?: object, restartCount?: number];
+type Moment = readonly [
+  isReady: boolean,
+  since: number,
+  state: object,
+  lastState?: object,
+  restartCount?: number,
+];
 const READY: Moment = [true, 2, running(1)];
 
 /** The cached pod after these statuses. It was created at second 0. */
@@ -17,7 +25,9 @@ function aPod(moments: readonly Moment[], name = 'web-1') {
   const raws = moments.map(([ready, since, state, lastState, restartCount = 0]) => ({
     metadata: { name, uid: name, creationTimestamp: at(0) },
     status: {
-      conditions: [{ type: 'Ready', status: ready ? 'True' : 'False', lastTransitionTime: at(since) }],
+      conditions: [
+        { type: 'Ready', status: ready ? 'True' : 'False', lastTransitionTime: at(since) },
+      ],
       containerStatuses: [{ name: 'app', ready, state, lastState, restartCount }],
     },
   })) as unknown as RawPod[];
@@ -35,21 +45,55 @@ for (const [moments, second, isFailing, changesAt, why] of [
   [[[false, 900, running(1)]], 930, true, null, 'a pod that stays unready, to a new leader'],
   [[READY, [false, 900, ended(1, 900)]], 901, false, 930, 'a pod that crashes once'],
   [[READY, RESTARTED], 903, false, null, 'a pod that has crashed once'],
-  [[READY, RESTARTED, [false, 905, ended(901, 905), ended(1, 900), 1]], 906, true, null, 'a pod that crashes again'],
-  [[READY, RESTARTED, [false, 905, BACK_OFF, ended(901, 905), 1]], 910, true, null, 'a pod that waits for its next start'],
+  [
+    [READY, RESTARTED, [false, 905, ended(901, 905), ended(1, 900), 1]],
+    906,
+    true,
+    null,
+    'a pod that crashes again',
+  ],
+  [
+    [READY, RESTARTED, [false, 905, BACK_OFF, ended(901, 905), 1]],
+    910,
+    true,
+    null,
+    'a pod that waits for its next start',
+  ],
   [[READY, RESTARTED, LOOPING], 922, true, 935, 'a crash loop, in a Ready moment'],
   [[READY, RESTARTED, LOOPING], 935, false, null, 'a crash loop that has ended'],
-  [[[false, 0, BACK_OFF, ended(12, 13), 2]], 20, false, 60, 'a new pod that waits for its database'],
+  [
+    [[false, 0, BACK_OFF, ended(12, 13), 2]],
+    20,
+    false,
+    60,
+    'a new pod that waits for its database',
+  ],
   [[[false, 0, BACK_OFF, ended(12, 13), 2]], 60, true, null, 'a new pod that never starts'],
-  [[[false, 0, { waiting: { reason: 'ImagePullBackOff' } }]], 1000, false, null, 'a pod without its image'],
-] as const satisfies readonly (readonly [readonly Moment[], number, boolean, number | null, string])[])
+  [
+    [[false, 0, { waiting: { reason: 'ImagePullBackOff' } }]],
+    1000,
+    false,
+    null,
+    'a pod without its image',
+  ],
+] as const satisfies readonly (readonly [
+  readonly Moment[],
+  number,
+  boolean,
+  number | null,
+  string,
+])[])
   test(`${why} ${isFailing ? 'is' : 'is not'} failing`, () => {
     const health = judgeHealth([aPod(moments)], Date.parse(at(second)));
-    assert.deepEqual([health.failing.length, health.changesAt], [isFailing ? 1 : 0, changesAt && Date.parse(at(changesAt))]);
+    assert.deepEqual(
+      [health.failing.length, health.changesAt],
+      [isFailing ? 1 : 0, changesAt && Date.parse(at(changesAt))],
+    );
   });
 
 test('a leader that another pod took over from is a standby; beside a pod that was always Ready it is failing', () => {
   const stopped = aPod([READY, [false, 900, running(1)]]);
-  const failing = (other: Moment) => judgeHealth([stopped, aPod([other], 'web-2')], Date.parse(at(1000))).failing.length;
+  const failing = (other: Moment) =>
+    judgeHealth([stopped, aPod([other], 'web-2')], Date.parse(at(1000))).failing.length;
   assert.deepEqual([failing([true, 905, running(1)]), failing(READY)], [0, 1]);
 });

@@ -14,7 +14,11 @@ export type PodVitals = {
   readonly readySince?: Millis;
   readonly unreadySince: Millis | null;
   readonly trouble?: { readonly cause: 'ended' | 'config' | 'outside'; readonly message: string };
-  readonly containers: readonly { readonly starts: readonly Millis[]; readonly endedAt: Millis | null; readonly lastRunMs?: Millis }[];
+  readonly containers: readonly {
+    readonly starts: readonly Millis[];
+    readonly endedAt: Millis | null;
+    readonly lastRunMs?: Millis;
+  }[];
 };
 
 /** `failing` is sorted by name. `changesAt`: when the answer may change without an event. */
@@ -35,32 +39,54 @@ export function judgeHealth(pods: readonly PodVitals[], now: Millis): Health {
   const leaderSince = otherReady.length === 0 ? onlyReady?.readySince : undefined;
   const failures = pods.flatMap((pod) => failureOf(pod, leaderSince) ?? []);
   return {
-    failing: failures.filter(({ from, until }) => from <= now && now < until).toSorted((a, b) => (a.name < b.name ? -1 : 1)),
-    changesAt: earliest(failures.flatMap(({ from, until }) => [from, until].filter((at) => at > now && at !== Infinity))),
+    failing: failures
+      .filter(({ from, until }) => from <= now && now < until)
+      .toSorted((a, b) => (a.name < b.name ? -1 : 1)),
+    changesAt: earliest(
+      failures.flatMap(({ from, until }) =>
+        [from, until].filter((at) => at > now && at !== Infinity),
+      ),
+    ),
   };
 }
 
 /** The time in which the pod counts as failing, if nothing else happens. `leaderSince`: since when the only Ready pod is Ready. */
 function failureOf(pod: PodVitals, leaderSince: Millis | undefined) {
-  const { name, bornAt, begunAt, firstReadyAt, readySince, unreadySince, trouble, containers } = pod;
-  const loopEndsAt = containers.reduce((last, container) => Math.max(last, crashLoopEnd(container)), 0);
+  const { name, bornAt, begunAt, firstReadyAt, readySince, unreadySince, trouble, containers } =
+    pod;
+  const loopEndsAt = containers.reduce(
+    (last, container) => Math.max(last, crashLoopEnd(container)),
+    0,
+  );
   if (readySince !== undefined && loopEndsAt === 0) return null;
   // A new leader has not seen the pod Ready. But a pod that was never Ready is unready since before its first start.
-  const wasReady = firstReadyAt !== undefined || (begunAt !== undefined && (unreadySince ?? 0) > begunAt);
+  const wasReady =
+    firstReadyAt !== undefined || (begunAt !== undefined && (unreadySince ?? 0) > begunAt);
   const stoppedAt = unreadySince ?? bornAt;
   const hasError = trouble !== undefined && trouble.cause !== 'outside';
   // Some apps have only their leader Ready. A standby was never Ready, or stopped when another pod took over.
-  const isStandby = !hasError && (!wasReady || (leaderSince !== undefined && Math.abs(leaderSince - stoppedAt) < UNREADY_MS));
+  const isStandby =
+    !hasError &&
+    (!wasReady || (leaderSince !== undefined && Math.abs(leaderSince - stoppedAt) < UNREADY_MS));
   const isDown = readySince === undefined && !isStandby;
   if (!isDown && loopEndsAt === 0) return null;
-  const from = !wasReady ? bornAt + FIRST_START_MS : loopEndsAt > stoppedAt ? 0 : stoppedAt + UNREADY_MS;
-  const message = trouble?.message ?? (loopEndsAt > stoppedAt ? 'it restarts again and again' : 'it is not Ready any more');
+  const from = !wasReady
+    ? bornAt + FIRST_START_MS
+    : loopEndsAt > stoppedAt
+      ? 0
+      : stoppedAt + UNREADY_MS;
+  const message =
+    trouble?.message ??
+    (loopEndsAt > stoppedAt ? 'it restarts again and again' : 'it is not Ready any more');
   return { name, message, from, until: isDown ? Infinity : loopEndsAt };
 }
 
 /** Until when a container that ended twice in a short time counts as crashing. 0 if it is in no crash loop. */
 function crashLoopEnd({ starts, endedAt, lastRunMs }: PodVitals['containers'][number]): Millis {
   const startedAt = starts.at(-1) ?? 0;
-  if (endedAt !== null) return starts.length > 1 && endedAt - startedAt < CRASH_LOOP_MS ? Infinity : 0;
-  return lastRunMs === undefined || lastRunMs >= CRASH_LOOP_MS ? 0 : startedAt + Math.max(MIN_RUN_MS, 2 * lastRunMs);
+  if (endedAt !== null)
+    return starts.length > 1 && endedAt - startedAt < CRASH_LOOP_MS ? Infinity : 0;
+  return lastRunMs === undefined || lastRunMs >= CRASH_LOOP_MS
+    ? 0
+    : startedAt + Math.max(MIN_RUN_MS, 2 * lastRunMs);
 }

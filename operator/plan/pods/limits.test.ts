@@ -3,7 +3,13 @@ import { test } from 'node:test';
 import { allowedFailures, allowedUnavailable, countReached } from './limits.ts';
 import type { Share } from '../situation.ts';
 
-const cases: [rule: typeof countReached, share: Share, fleet: number, targetPods: number, why: string][] = [
+const cases: [
+  rule: typeof countReached,
+  share: Share,
+  fleet: number,
+  targetPods: number,
+  why: string,
+][] = [
   [countReached, 1, 25, 1, 'a count is a count'],
   [countReached, '10%', 25, 3, 'a wave rounds up'],
   [countReached, '10%', 1, 1, 'so a canary is never empty'],
@@ -17,5 +23,6 @@ const cases: [rule: typeof countReached, share: Share, fleet: number, targetPods
 ];
 
 for (const [rule, share, fleet, pods, why] of cases) {
-  test(`${rule.name} of ${share} in ${fleet} pods is ${pods}: ${why}`, () => assert.equal(rule(share, fleet), pods));
+  test(`${rule.name} of ${share} in ${fleet} pods is ${pods}: ${why}`, () =>
+    assert.equal(rule(share, fleet), pods));
 }

@@ -4,14 +4,38 @@
  */
 
 import { isQuarantined } from '../progress.ts';
-import type { Budget, TargetPod, Millis, Owner, Reason, Replacement, Share, Situation, Snapshot, Uid } from '../situation.ts';
+import type {
+  Budget,
+  TargetPod,
+  Millis,
+  Owner,
+  Reason,
+  Replacement,
+  Share,
+  Situation,
+  Snapshot,
+  Uid,
+} from '../situation.ts';
 import { currentHold } from '../steps/holds.ts';
 import { firstNames, sentence } from '../words.ts';
-import { byOwner, hasFailed, hasStopped, isOnSuperseded, isServing, isSince, runsStable, startedPods, timeoutMs } from './state.ts';
+import {
+  byOwner,
+  hasFailed,
+  hasStopped,
+  isOnSuperseded,
+  isServing,
+  isSince,
+  runsStable,
+  startedPods,
+  timeoutMs,
+} from './state.ts';
 
 /** 10% of 25 pods is 3: a wave rounds up, so a canary is never empty. */
 export function countReached(share: Share, podCount: number): number {
-  return Math.min(typeof share === 'number' ? share : Math.ceil(portion(share, podCount)), podCount);
+  return Math.min(
+    typeof share === 'number' ? share : Math.ceil(portion(share, podCount)),
+    podCount,
+  );
 }
 
 /** 25% of 10 pods is 2: the limit rounds down. It is at least 1, or the rollout could never move. */
@@ -42,13 +66,19 @@ export type ReloadBudget = {
  * Creates the budget for reloads. A reload is no disruption, so PodDisruptionBudgets do not apply. `isHeld`: the budget is 0. `returning`: pods that are about to
  * go back to stable. They use budget, but never wait for it.
  */
-export function createBudget(snapshot: Snapshot, isHeld: boolean, returning: readonly TargetPod[]): ReloadBudget {
+export function createBudget(
+  snapshot: Snapshot,
+  isHeld: boolean,
+  returning: readonly TargetPod[],
+): ReloadBudget {
   const { policy, pods, driver } = snapshot;
   // `limitReplacements` applies the limit for pods that are replaced.
   if (driver === 'replace') return { take: () => !isHeld, isFreedSoon: () => false };
   const started = startedPods(pods);
   const max = isHeld ? 0 : allowedUnavailable(policy.maxUnavailable, started.length);
-  const asked = new Set<Uid>([...started.filter((pod) => isMidReload(snapshot, pod)), ...returning].map(({ uid }) => uid));
+  const asked = new Set<Uid>(
+    [...started.filter((pod) => isMidReload(snapshot, pod)), ...returning].map(({ uid }) => uid),
+  );
   const becameUnready = new Set<Uid>(podsUnreadySinceStart(snapshot).map(({ uid }) => uid));
   const unavailable = asked.union(becameUnready);
   return {
@@ -68,16 +98,32 @@ export function createBudget(snapshot: Snapshot, isHeld: boolean, returning: rea
 export function whyBlocked(snapshot: Snapshot, waiting: readonly TargetPod[]): Reason | null {
   const { policy, pods } = snapshot;
   const started = startedPods(pods);
-  if (currentHold(snapshot) !== null || settleDeadlines(snapshot).length > 0 || started.some((pod) => isMidReload(snapshot, pod)))
+  if (
+    currentHold(snapshot) !== null ||
+    settleDeadlines(snapshot).length > 0 ||
+    started.some((pod) => isMidReload(snapshot, pod))
+  )
     return null;
   const unreadyNames = podsUnreadySinceStart(snapshot).map(({ name }) => name);
   // A pod that is not Ready can be asked although other pods are not Ready.
-  if (waiting.some(({ ready }) => !ready) || unreadyNames.length < allowedUnavailable(policy.maxUnavailable, started.length)) return null;
-  return { reason: 'MembersNotReady', limit: String(policy.maxUnavailable), names: firstNames(unreadyNames) };
+  if (
+    waiting.some(({ ready }) => !ready) ||
+    unreadyNames.length < allowedUnavailable(policy.maxUnavailable, started.length)
+  )
+    return null;
+  return {
+    reason: 'MembersNotReady',
+    limit: String(policy.maxUnavailable),
+    names: firstNames(unreadyNames),
+  };
 }
 
 /** For each pod that is not Ready after a reload: the time until which that is allowed. */
-export function settleDeadlines({ pods, policy, now }: Pick<Situation, 'pods' | 'policy' | 'now'>): readonly Millis[] {
+export function settleDeadlines({
+  pods,
+  policy,
+  now,
+}: Pick<Situation, 'pods' | 'policy' | 'now'>): readonly Millis[] {
   return startedPods(pods)
     .filter(({ ready }) => !ready)
     .map(({ running }) => (running?.at ?? 0) + timeoutMs(policy))
@@ -91,8 +137,17 @@ function podsUnreadySinceStart({ pods, progress }: Snapshot): readonly TargetPod
 }
 
 /** The pod was Ready at or after `since`, and is not Ready now. A pod that was never Ready has an `unreadySince` before the first start of its app. */
-function wasReadySince({ ready, unreadySince, startedAt: [firstStart] }: TargetPod, since: Millis): boolean {
-  return !ready && unreadySince !== null && firstStart !== undefined && unreadySince > firstStart && isSince(unreadySince, since);
+function wasReadySince(
+  { ready, unreadySince, startedAt: [firstStart] }: TargetPod,
+  since: Millis,
+): boolean {
+  return (
+    !ready &&
+    unreadySince !== null &&
+    firstStart !== undefined &&
+    unreadySince > firstStart &&
+    isSince(unreadySince, since)
+  );
 }
 
 /** A pod that does not answer stops counting after its timeout, so it does not use budget for ever. */
@@ -120,15 +175,26 @@ export function limitReplacements(
     const snapshot = { ...fullSnapshot, pods: podsByOwner(owner) };
     // Three groups: early pods and unhealthy pods are deleted. Serving pods are evicted, or with a surge detached from their ReplicaSet (`release`).
     const early = replaceable.filter((pod) => !isServing(pod) && !hasStopped(pod) && isEarly(pod));
-    const unhealthy = replaceable.filter((pod) => !isServing(pod) && !early.includes(pod) && cannotRecover(snapshot, pod));
+    const unhealthy = replaceable.filter(
+      (pod) => !isServing(pod) && !early.includes(pod) && cannotRecover(snapshot, pod),
+    );
     const unhealthyToDelete = nextUnhealthy(snapshot, owner, unhealthy, replaceable);
     const serving = replaceable.filter(isServing);
-    const allowed = owner.surge > 0 ? serving : serving.filter((pod) => exhaustedBudgetName(pod, budgets) === null);
+    const allowed =
+      owner.surge > 0
+        ? serving
+        : serving.filter((pod) => exhaustedBudgetName(pod, budgets) === null);
     return [
-      ...[...early, ...unhealthyToDelete].map(({ uid, name: pod }): Replacement => ({ uid, pod, way: 'delete' })),
-      ...allowed
-        .slice(0, Math.max(0, replacementBudget(snapshot, owner, serving)))
-        .map(({ uid, name: pod }): Replacement => ({ uid, pod, way: owner.surge > 0 ? 'detach' : 'evict' })),
+      ...[...early, ...unhealthyToDelete].map(
+        ({ uid, name: pod }): Replacement => ({ uid, pod, way: 'delete' }),
+      ),
+      ...allowed.slice(0, Math.max(0, replacementBudget(snapshot, owner, serving))).map(
+        ({ uid, name: pod }): Replacement => ({
+          uid,
+          pod,
+          way: owner.surge > 0 ? 'detach' : 'evict',
+        }),
+      ),
     ];
   });
 }
@@ -142,15 +208,27 @@ function nextUnhealthy(
 ): readonly TargetPod[] {
   const { pods } = snapshot;
   const isStarting = (pod: TargetPod) =>
-    pod.owner === owner.name && !isServing(pod) && !replaced.includes(pod) && !cannotRecover(snapshot, pod);
+    pod.owner === owner.name &&
+    !isServing(pod) &&
+    !replaced.includes(pod) &&
+    !cannotRecover(snapshot, pod);
   if (owner.kind !== 'StatefulSet') {
     const starting = owner.missing + pods.filter(isStarting).length;
-    return unhealthy.slice(0, Math.max(0, Math.max(1, maxUnavailablePods(snapshot, owner)) - starting));
+    return unhealthy.slice(
+      0,
+      Math.max(0, Math.max(1, maxUnavailablePods(snapshot, owner)) - starting),
+    );
   }
   // A StatefulSet makes no pod before all earlier ones are Ready. So the first unhealthy pod goes first, and pods that are missing after it do not count.
   const [first] = unhealthy.toSorted((a, b) => podOrdinal(a) - podOrdinal(b));
-  if (first === undefined || pods.some((pod) => isStarting(pod) && podOrdinal(pod) < podOrdinal(first))) return [];
-  const earlier = pods.filter((pod) => pod.owner === owner.name && podOrdinal(pod) < podOrdinal(first)).length;
+  if (
+    first === undefined ||
+    pods.some((pod) => isStarting(pod) && podOrdinal(pod) < podOrdinal(first))
+  )
+    return [];
+  const earlier = pods.filter(
+    (pod) => pod.owner === owner.name && podOrdinal(pod) < podOrdinal(first),
+  ).length;
   return earlier === podOrdinal(first) - owner.firstOrdinal ? [first] : [];
 }
 
@@ -161,7 +239,11 @@ function podOrdinal({ ordinal = 0 }: TargetPod): number {
 /** The pod will not recover by itself: its revision failed or was superseded, it is in trouble, or it timed out. A starting pod is not lost. */
 function cannotRecover(snapshot: Snapshot, pod: TargetPod): boolean {
   const { progress } = snapshot;
-  return isQuarantined(progress, pod.running?.revision ?? '') || isOnSuperseded(pod, progress) || hasFailed(pod, snapshot);
+  return (
+    isQuarantined(progress, pod.running?.revision ?? '') ||
+    isOnSuperseded(pod, progress) ||
+    hasFailed(pod, snapshot)
+  );
 }
 
 /** How many pods of the workload may be away at once: as many as the policy and the workload's own strategy both allow. */
@@ -170,14 +252,23 @@ function maxUnavailablePods({ policy }: Snapshot, { unavailable, wanted }: Owner
 }
 
 /** How many of the workload's Ready pods may be replaced now: surge plus `maxUnavailable`, minus the pods that are missing or not Ready. `replaced`: the pods that would go. */
-function replacementBudget(snapshot: Snapshot, owner: Owner, replaced: readonly TargetPod[]): number {
+function replacementBudget(
+  snapshot: Snapshot,
+  owner: Owner,
+  replaced: readonly TargetPod[],
+): number {
   const { policy, pods } = snapshot;
   const { name, wanted, missing, surge, kind } = owner;
   const unready = pods.filter((pod) => pod.owner === name && !pod.ready && !replaced.includes(pod));
   // With a surge, standbys and broken pods do not block. Without a surge, each replacement takes a serving pod away, so every unavailable pod counts.
-  const unavailableCount = missing + unready.length - (surge > 0 ? countBroken(snapshot, owner, unready) : 0);
+  const unavailableCount =
+    missing + unready.length - (surge > 0 ? countBroken(snapshot, owner, unready) : 0);
   if (kind === 'StatefulSet') return unavailableCount === 0 ? 1 : 0;
-  return Math.min(surge, allowedUnavailable(policy.maxUnavailable, wanted)) + maxUnavailablePods(snapshot, owner) - unavailableCount;
+  return (
+    Math.min(surge, allowedUnavailable(policy.maxUnavailable, wanted)) +
+    maxUnavailablePods(snapshot, owner) -
+    unavailableCount
+  );
 }
 
 /**
@@ -185,15 +276,28 @@ function replacementBudget(snapshot: Snapshot, owner: Owner, replaced: readonly 
  * tolerates `maxUnavailable` failed pods. A rollback tolerates all, or one broken pod would block it for ever. But a rollback waits for a new pod that may be the
  * successor of a detached pod.
  */
-function countBroken(snapshot: Snapshot, { wanted, detached }: Owner, unready: readonly TargetPod[]): number {
+function countBroken(
+  snapshot: Snapshot,
+  { wanted, detached }: Owner,
+  unready: readonly TargetPod[],
+): number {
   const { policy, progress } = snapshot;
   const unavailableBefore = unready.filter((pod) => wasUnavailableBefore(snapshot, pod));
   const isOnStable = (pod: TargetPod) => pod.running === null || runsStable(pod, progress);
-  const failed = unready.filter((pod) => !unavailableBefore.includes(pod) && isOnStable(pod) && hasFailed(pod, snapshot));
+  const failed = unready.filter(
+    (pod) => !unavailableBefore.includes(pod) && isOnStable(pod) && hasFailed(pod, snapshot),
+  );
   const onceReadyCount = failed.filter(hasStopped).length;
   if (progress.candidate === null)
-    return unavailableBefore.length + onceReadyCount + Math.max(0, failed.length - onceReadyCount - detached.length);
-  return unavailableBefore.length + Math.min(failed.length, allowedUnavailable(policy.maxUnavailable, wanted));
+    return (
+      unavailableBefore.length +
+      onceReadyCount +
+      Math.max(0, failed.length - onceReadyCount - detached.length)
+    );
+  return (
+    unavailableBefore.length +
+    Math.min(failed.length, allowedUnavailable(policy.maxUnavailable, wanted))
+  );
 }
 
 /** Detached pods that may be deleted, oldest first. Either their successors serve, or they exceed the surge and the workload allows that many unavailable pods. */
@@ -205,12 +309,17 @@ export function detachedToDelete(snapshot: Snapshot): readonly Uid[] {
     const unready = pods.filter(({ ready }) => !ready);
     // A detached pod with withdrawn content does not stand in for a pod that is broken for a reason of its own.
     const { candidate, stable } = snapshot.progress;
-    const isWithdrawn = candidate === null && snapshot.departed.some(({ uid, on }) => uid === detached[0] && !on.includes(stable ?? ''));
+    const isWithdrawn =
+      candidate === null &&
+      snapshot.departed.some(({ uid, on }) => uid === detached[0] && !on.includes(stable ?? ''));
     const broken = isWithdrawn ? countBroken(snapshot, owner, unready) : 0;
     const spare = pods.length - unready.length + broken + detached.length - wanted;
     // If a quota or full nodes leave no room for the successor, the workload's own `maxUnavailable` makes room.
     const hasNoRoom = owner.stuck !== null || pods.some(({ pin }) => pin?.trouble?.isUnschedulable);
-    const beyondSurge = Math.min(detached.length - (hasNoRoom ? 0 : surge), spare + maxUnavailablePods(snapshot, owner));
+    const beyondSurge = Math.min(
+      detached.length - (hasNoRoom ? 0 : surge),
+      spare + maxUnavailablePods(snapshot, owner),
+    );
     return detached.slice(0, Math.max(0, Math.min(detached.length, spare), beyondSurge));
   });
 }
@@ -220,7 +329,12 @@ function wasUnavailableBefore(snapshot: Snapshot, pod: TargetPod): boolean {
   const { progress } = snapshot;
   const { startedAt } = progress;
   const { bornAt, unreadySince, running } = pod;
-  if (startedAt === null || (running !== null && !runsStable(pod, progress)) || isSince(unreadySince ?? bornAt, startedAt)) return false;
+  if (
+    startedAt === null ||
+    (running !== null && !runsStable(pod, progress)) ||
+    isSince(unreadySince ?? bornAt, startedAt)
+  )
+    return false;
   return hasFailed(pod, snapshot);
 }
 
@@ -234,20 +348,37 @@ function exhaustedBudgetName({ uid }: TargetPod, budgets: readonly Budget[]): st
  * else, such as a node. `next`: pods that are yet to be replaced.
  */
 export function whyStuck(
-  { owners, pods, budgets, policy, now }: Pick<Snapshot, 'owners' | 'pods' | 'budgets' | 'policy' | 'now'>,
+  {
+    owners,
+    pods,
+    budgets,
+    policy,
+    now,
+  }: Pick<Snapshot, 'owners' | 'pods' | 'budgets' | 'policy' | 'now'>,
   outside: readonly string[],
   next: readonly TargetPod[],
 ): Reason | null {
-  const stuck = owners.flatMap(({ name, stuck: message }) => (message === null ? [] : [`${name} can make no pod: ${message}`]));
-  const unreplaced = next.flatMap(({ name, pin }) => (pin?.unreplaced == null ? [] : [`${name} cannot be replaced: ${pin.unreplaced}`]));
-  const blocked = next.flatMap(({ name, pin }) => (pin?.blocked == null ? [] : [`${name} is not replaced, since ${pin.blocked}`]));
+  const stuck = owners.flatMap(({ name, stuck: message }) =>
+    message === null ? [] : [`${name} can make no pod: ${message}`],
+  );
+  const unreplaced = next.flatMap(({ name, pin }) =>
+    pin?.unreplaced == null ? [] : [`${name} cannot be replaced: ${pin.unreplaced}`],
+  );
+  const blocked = next.flatMap(({ name, pin }) =>
+    pin?.blocked == null ? [] : [`${name} is not replaced, since ${pin.blocked}`],
+  );
   // Without a surge, an old pod goes before its successor comes. So a failed pod or a PodDisruptionBudget can block the workload.
   const withoutSurge = new Set(owners.flatMap(({ name, surge }) => (surge === 0 ? [name] : [])));
   const hasNoSurge = ({ owner = '' }: TargetPod) => withoutSurge.has(owner);
-  const waitingOwners = new Set(next.filter((pod) => hasNoSurge(pod) && pod.ready).map(({ owner }) => owner));
-  const unhealthy = pods.filter((pod) => hasFailed(pod, { policy, now }) && waitingOwners.has(pod.owner));
+  const waitingOwners = new Set(
+    next.filter((pod) => hasNoSurge(pod) && pod.ready).map(({ owner }) => owner),
+  );
+  const unhealthy = pods.filter(
+    (pod) => hasFailed(pod, { policy, now }) && waitingOwners.has(pod.owner),
+  );
   const blockedByUnhealthy = unhealthy.map(
-    ({ name, owner, pin }) => `the next pod of ${owner} waits until ${name} is Ready${pin?.trouble ? `: ${pin.trouble.message}` : ''}`,
+    ({ name, owner, pin }) =>
+      `the next pod of ${owner} waits until ${name} is Ready${pin?.trouble ? `: ${pin.trouble.message}` : ''}`,
   );
   const messages = [...outside, ...stuck, ...unreplaced, ...blocked, ...blockedByUnhealthy];
   if (messages.length > 0) return { reason: 'PodsWait', text: sentence(messages) };
@@ -261,5 +392,8 @@ export function whyStuck(
     pods.some(({ ready }) => !ready)
   )
     return null;
-  return { reason: 'BudgetExhausted', names: firstNames([...new Set(exhaustedBudgets.filter((name) => name !== null))]) };
+  return {
+    reason: 'BudgetExhausted',
+    names: firstNames([...new Set(exhaustedBudgets.filter((name) => name !== null))]),
+  };
 }

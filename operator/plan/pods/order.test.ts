@@ -6,6 +6,8 @@ import { openBakeMs } from './order.ts';
 test('a wave that was edited away bakes as long as the last one', () => {
   const { progress } = aFleet(3).reconcile();
   const open = { upTo: '30%', openedAt: 0, passedAt: null, pods: 1, approvedBy: null } as const;
-  const policy = aPolicy({ waves: aPolicy().waves.map((wave, i) => ({ ...wave, bakeMs: (i + 1) * 1_000 })) });
+  const policy = aPolicy({
+    waves: aPolicy().waves.map((wave, i) => ({ ...wave, bakeMs: (i + 1) * 1_000 })),
+  });
   assert.equal(openBakeMs(policy, { ...progress, waves: [open] }), 3_000);
 });

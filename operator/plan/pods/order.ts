@@ -4,7 +4,16 @@ import { hash } from 'node:crypto';
 import { isLastWave } from '../progress.ts';
 import type { TargetPod, Policy, Progress, Snapshot, Wave } from '../situation.ts';
 import { countReached } from './limits.ts';
-import { hasRefused, isBroken, isFailing, isOn, isOnSuperseded, isUnreported, startedPods, runsStable } from './state.ts';
+import {
+  hasRefused,
+  isBroken,
+  isFailing,
+  isOn,
+  isOnSuperseded,
+  isUnreported,
+  startedPods,
+  runsStable,
+} from './state.ts';
 
 /**
  * Sorts the started pods by a hash, so that each revision has other canaries, and a restarted operator picks the same ones. Failing pods come first:
@@ -18,11 +27,17 @@ export function orderPods(snapshot: Snapshot): readonly TargetPod[] {
     if (pod.pin?.blocked != null) return '4';
     if (goesFirst(snapshot, pod)) return '0';
     if (pod.isBehind && pod.running?.revision !== progress.stable) return '1';
-    return isLate(pod, progress) || fresh.includes(pod) ? '3' : isOnSuperseded(pod, progress) ? '1' : '2';
+    return isLate(pod, progress) || fresh.includes(pod)
+      ? '3'
+      : isOnSuperseded(pod, progress)
+        ? '1'
+        : '2';
   };
   // A StatefulSet's pods go from the highest number down, as its own controller replaces them.
   const rank = ({ uid, ordinal }: TargetPod) =>
-    ordinal === undefined ? hash('sha256', `${progress.candidate}/${uid}`) : String(1e9 - ordinal).padStart(10, '0');
+    ordinal === undefined
+      ? hash('sha256', `${progress.candidate}/${uid}`)
+      : String(1e9 - ordinal).padStart(10, '0');
   return startedPods(pods)
     .map((pod) => ({ pod, rank: group(pod) + rank(pod) }))
     .toSorted((a, b) => (a.rank < b.rank ? -1 : 1))
@@ -31,14 +46,24 @@ export function orderPods(snapshot: Snapshot): readonly TargetPod[] {
 
 /** In a second try: of each workload, the pod that got stable last. It stays there as long as it can, for the gate `errors` to compare with. */
 export function freshPods({ pods, progress, policy }: Snapshot): readonly TargetPod[] {
-  if (progress.startedBy?.kind !== 'SecondTry' || !policy.gates.some(({ kind }) => kind === 'errors')) return [];
+  if (
+    progress.startedBy?.kind !== 'SecondTry' ||
+    !policy.gates.some(({ kind }) => kind === 'errors')
+  )
+    return [];
   const onStable = startedPods(pods).filter((pod) => runsStable(pod, progress));
-  const oldestFirst = onStable.toSorted((a, b) => (a.running?.at ?? 0) - (b.running?.at ?? 0) || (a.uid < b.uid ? -1 : 1));
+  const oldestFirst = onStable.toSorted(
+    (a, b) => (a.running?.at ?? 0) - (b.running?.at ?? 0) || (a.uid < b.uid ? -1 : 1),
+  );
   return [...new Map(oldestFirst.map((pod) => [pod.owner, pod])).values()];
 }
 
 function goesFirst(snapshot: Snapshot, pod: TargetPod): boolean {
-  return !pod.ready && (snapshot.progress.unhealthy.includes(pod.name) || (pod.isBehind === true && isFailing(pod, snapshot)));
+  return (
+    !pod.ready &&
+    (snapshot.progress.unhealthy.includes(pod.name) ||
+      (pod.isBehind === true && isFailing(pod, snapshot)))
+  );
 }
 
 /**
@@ -48,11 +73,17 @@ function goesFirst(snapshot: Snapshot, pod: TargetPod): boolean {
 export function reachedPods(snapshot: Snapshot, order: readonly TargetPod[]): readonly TargetPod[] {
   const inWaves = order.filter(({ role }) => role === undefined);
   const slotHolders = inWaves.filter((pod) => hasSlot(snapshot, pod));
-  const takesAll = isBroken(snapshot) || (snapshot.progress.noWaves !== null && snapshot.driver === 'replace');
+  const takesAll =
+    isBroken(snapshot) || (snapshot.progress.noWaves !== null && snapshot.driver === 'replace');
   // Nothing catches up with a restart later, so its last wave skips no pod.
   const isDue = (pod: TargetPod) =>
-    pod.ready || takesAll || goesFirst(snapshot, pod) || (pod.isBehind === true && isLastWave(snapshot.progress));
-  const eligible = inWaves.filter((pod) => !hasSlot(snapshot, pod) && pod.link.kind === 'connected' && isDue(pod));
+    pod.ready ||
+    takesAll ||
+    goesFirst(snapshot, pod) ||
+    (pod.isBehind === true && isLastWave(snapshot.progress));
+  const eligible = inWaves.filter(
+    (pod) => !hasSlot(snapshot, pod) && pod.link.kind === 'connected' && isDue(pod),
+  );
   const next = pickNext(snapshot, slotHolders, eligible, waveSize(snapshot) - slotHolders.length);
   return [...order.filter(({ role }) => role === 'released'), ...slotHolders, ...next];
 }
@@ -65,7 +96,10 @@ export function pickNext(
   count: number,
 ): readonly TargetPod[] {
   const spread = findOpenWave(snapshot.policy, snapshot.progress)?.spread ?? null;
-  return (spread === null ? waiting : spreadOver(spread, inWave, waiting)).slice(0, Math.max(0, count));
+  return (spread === null ? waiting : spreadOver(spread, inWave, waiting)).slice(
+    0,
+    Math.max(0, count),
+  );
 }
 
 /**
@@ -76,13 +110,17 @@ export function hasSlot(snapshot: Snapshot, pod: TargetPod): boolean {
   const { progress } = snapshot;
   const { candidate } = progress;
   if (candidate === null || (pod.role ?? 'released') !== 'released') return false;
-  return isOn(pod, candidate) || hasRefused(pod, candidate, progress) || isUnreported(snapshot, pod);
+  return (
+    isOn(pod, candidate) || hasRefused(pod, candidate, progress) || isUnreported(snapshot, pod)
+  );
 }
 
 /** How many pods the open wave reaches. The share was recorded when the wave opened, so an edit of the policy applies from the next wave on. */
 export function waveSize({ pods, progress }: Snapshot): number {
   const open = progress.waves.at(-1);
-  return open === undefined ? 0 : countReached(open.upTo, startedPods(pods).filter(({ role }) => role === undefined).length);
+  return open === undefined
+    ? 0
+    : countReached(open.upTo, startedPods(pods).filter(({ role }) => role === undefined).length);
 }
 
 /** The bake of the open wave. A wave that is no longer in the policy bakes as long as the last one. */
@@ -96,16 +134,31 @@ export function nextWave(snapshot: Snapshot): Wave {
   const { waves } = policy;
   const open = progress.waves.at(-1);
   const isOpen = (wave: Wave | undefined) => wave !== undefined && wave.upTo === open?.upTo;
-  const openIndex = open === undefined ? -1 : isOpen(waves[progress.wave]) ? progress.wave : waves.findIndex(isOpen);
-  const next = open === undefined || openIndex >= 0 ? waves[openIndex + 1] : waves.find((wave) => reachesFurther(snapshot, wave));
+  const openIndex =
+    open === undefined
+      ? -1
+      : isOpen(waves[progress.wave])
+        ? progress.wave
+        : waves.findIndex(isOpen);
+  const next =
+    open === undefined || openIndex >= 0
+      ? waves[openIndex + 1]
+      : waves.find((wave) => reachesFurther(snapshot, wave));
   return next ?? waves.at(-1) ?? { upTo: '100%', bakeMs: 0, approval: false, spread: null };
 }
 
 /** The wave reaches more pods than the open wave. For example, 10% of ten pods reaches no further than a first wave of 1. */
-export function reachesFurther({ pods, progress, releases }: Snapshot, { upTo }: Pick<Wave, 'upTo'>): boolean {
-  const inReleases = releases.flatMap(({ state, noWaves, owner }) => (state === 'open' && noWaves === null ? owner.wanted : []));
+export function reachesFurther(
+  { pods, progress, releases }: Snapshot,
+  { upTo }: Pick<Wave, 'upTo'>,
+): boolean {
+  const inReleases = releases.flatMap(({ state, noWaves, owner }) =>
+    state === 'open' && noWaves === null ? owner.wanted : [],
+  );
   const sizes = [startedPods(pods).filter(({ role }) => role === undefined).length, ...inReleases];
-  return sizes.some((size) => countReached(upTo, size) > countReached(progress.waves.at(-1)?.upTo ?? 0, size));
+  return sizes.some(
+    (size) => countReached(upTo, size) > countReached(progress.waves.at(-1)?.upTo ?? 0, size),
+  );
 }
 
 /** The pod was created after the rollout began. It comes last in the order, and does not restart the bake. */
@@ -114,7 +167,11 @@ export function isLate({ bornAt }: TargetPod, { startedAt }: Progress): boolean 
 }
 
 /** Orders `waiting` so that the pods spread over domains. The domain with the fewest pods comes first. A domain is one value of the node label `key`. */
-function spreadOver(key: string, alreadyInWave: readonly TargetPod[], waiting: readonly TargetPod[]): readonly TargetPod[] {
+function spreadOver(
+  key: string,
+  alreadyInWave: readonly TargetPod[],
+  waiting: readonly TargetPod[],
+): readonly TargetPod[] {
   const domainOf = ({ topology }: TargetPod) => topology[key] ?? '';
   const counts = new Map<string, number>();
   const countOne = (domain: string) => {

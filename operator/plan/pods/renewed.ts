@@ -2,7 +2,15 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { lastRenewal } from '../progress.ts';
-import type { Millis, Progress, Reason, Renewed, Situation, Snapshot, TargetPod } from '../situation.ts';
+import type {
+  Millis,
+  Progress,
+  Reason,
+  Renewed,
+  Situation,
+  Snapshot,
+  TargetPod,
+} from '../situation.ts';
 import { firstNames, formatTime } from '../words.ts';
 import { isFailing, isSince } from './state.ts';
 
@@ -22,16 +30,22 @@ export function followRenewals(situation: Situation, progress: Progress): Progre
   if (liveDigests === undefined) return progress;
   const lastRenewalAt = lastRenewal(progress);
   const isUrgent = pods.some((pod) => pod.pin?.renewed !== undefined && isFailing(pod, situation));
-  const mayBegin = lastRenewalAt === null || now >= lastRenewalAt + policy.trigger.renewalIntervalMs || isUrgent;
+  const mayBegin =
+    lastRenewalAt === null || now >= lastRenewalAt + policy.trigger.renewalIntervalMs || isUrgent;
   const renewed = liveDigests.map(({ source, digest }): Renewed => {
     const before = progress.renewed.find((it) => it.source === source);
     if (before === undefined) return { source, digest, at: null };
     if (before.digest === digest) return before;
-    if (lastRenewalAt !== null && now < lastRenewalAt + (before.at === lastRenewalAt ? RENEWAL_DELAY_MS : JOIN_MS))
+    if (
+      lastRenewalAt !== null &&
+      now < lastRenewalAt + (before.at === lastRenewalAt ? RENEWAL_DELAY_MS : JOIN_MS)
+    )
       return { source, digest, at: lastRenewalAt };
     return mayBegin ? { source, digest, at: now } : before;
   });
-  const deleted = progress.renewed.filter(({ source }) => !liveDigests.some((it) => it.source === source)).slice(-MAX_DELETED_SOURCES);
+  const deleted = progress.renewed
+    .filter(({ source }) => !liveDigests.some((it) => it.source === source))
+    .slice(-MAX_DELETED_SOURCES);
   const all = [...deleted, ...renewed];
   return isDeepStrictEqual(all, progress.renewed) ? progress : { ...progress, renewed: all };
 }
@@ -55,7 +69,10 @@ export function isDue(snapshot: Snapshot, pod: TargetPod): boolean {
 }
 
 /** The renewed sources of which the pod has older content. `isDue`: the replacement for that source has begun. */
-function outdatedSources({ renewed = [], progress }: Snapshot, { managed, pin, bornAt }: TargetPod) {
+function outdatedSources(
+  { renewed = [], progress }: Snapshot,
+  { managed, pin, bornAt }: TargetPod,
+) {
   return (managed ? (pin?.renewed ?? []) : []).flatMap(({ source, digest }) => {
     // `live` is the source's content now. `recorded` is the content in the status, which pods are being replaced for since `recorded.at`.
     const live = renewed.find((it) => it.source === source);
@@ -65,8 +82,11 @@ function outdatedSources({ renewed = [], progress }: Snapshot, { managed, pin, b
     const isOlderThanRenewal = recorded.at !== null && !isSince(bornAt, recorded.at);
     const startedWith = digest ?? (isOlderThanRenewal ? null : recorded.digest);
     // A pod that is younger than the renewal may still have the earlier content. It may also have the content of a later renewal that has not begun yet.
-    const isReplacementBegun = recorded.at === null || isOlderThanRenewal || recorded.digest === live.digest;
-    return startedWith === live.digest ? [] : [{ source, isDue: isReplacementBegun && startedWith !== recorded.digest }];
+    const isReplacementBegun =
+      recorded.at === null || isOlderThanRenewal || recorded.digest === live.digest;
+    return startedWith === live.digest
+      ? []
+      : [{ source, isDue: isReplacementBegun && startedWith !== recorded.digest }];
   });
 }
 
@@ -80,8 +100,13 @@ type FailedContent = ContentParts & { readonly isFinal?: boolean };
  * Picks the content that rolls out next, or null. A renewal goes first, together with the last good edit. A failed edit is tried once more with a newer renewal,
  * because the edit may have needed that renewal.
  */
-export function nextContent(live: ContentParts, stable: ContentParts, failed: readonly FailedContent[]): ContentParts | null {
-  const hasFailed = ({ written, renewed }: ContentParts) => failed.some((it) => it.written === written && it.renewed === renewed);
+export function nextContent(
+  live: ContentParts,
+  stable: ContentParts,
+  failed: readonly FailedContent[],
+): ContentParts | null {
+  const hasFailed = ({ written, renewed }: ContentParts) =>
+    failed.some((it) => it.written === written && it.renewed === renewed);
   const renewal = { written: stable.written, renewed: live.renewed };
   if (live.renewed !== stable.renewed && !hasFailed(renewal)) return renewal;
   const tries = failed.filter(({ written }) => written === live.written);

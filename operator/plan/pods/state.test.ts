@@ -12,9 +12,19 @@ const fleetOf = (bornAt: number, startedAt: readonly number[]) => {
 };
 
 for (const [why, bornAt, startedAt, until] of [
-  ['its image was pulled for minutes: what counts is when its app started', T - 600_000, [T - 5_000], T + 20_000],
+  [
+    'its image was pulled for minutes: what counts is when its app started',
+    T - 600_000,
+    [T - 5_000],
+    T + 20_000,
+  ],
   ['its app was not seen to start yet: what counts is when it was made', T - 5_000, [], T + 20_000],
-  ['it starts again and again: its first start was long ago', T - 600_000, [T - 300_000, T - 5_000], null],
+  [
+    'it starts again and again: its first start was long ago',
+    T - 600_000,
+    [T - 300_000, T - 5_000],
+    null,
+  ],
   ['it was made just now on a node whose clock is behind', T, [T - 30_000], null],
   ['its time is over in this moment', T - 600_000, [T - 25_000], null],
 ] as const) {

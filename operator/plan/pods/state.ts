@@ -51,20 +51,29 @@ export function isServing({ ready, pin }: TargetPod): boolean {
 }
 
 /** The pod is not Ready, and is in trouble or has used up its grace period. */
-export function hasFailed(pod: TargetPod, { policy, now }: Pick<Snapshot, 'policy' | 'now'>): boolean {
+export function hasFailed(
+  pod: TargetPod,
+  { policy, now }: Pick<Snapshot, 'policy' | 'now'>,
+): boolean {
   return !isServing(pod) && (pod.pin?.trouble != null || now >= graceEndsAt(pod, policy));
 }
 
 /** The end of the time in which an unready pod may start or recover. */
 export function graceEndsAt(pod: TargetPod, policy: Policy): Millis {
   const { pin, bornAt, unreadySince } = pod;
-  return hasStopped(pod) ? (unreadySince ?? 0) + UNREADY_MS : (pin?.begunAt ?? bornAt) + timeoutMs(policy, pin);
+  return hasStopped(pod)
+    ? (unreadySince ?? 0) + UNREADY_MS
+    : (pin?.begunAt ?? bornAt) + timeoutMs(policy, pin);
 }
 
 /** The pod was Ready before, and is not Ready now. If `unreadySince` is later than its first container's start, the pod was Ready in between. */
 export function hasStopped(pod: TargetPod): boolean {
   const { pin, unreadySince } = pod;
-  return !isServing(pod) && pin?.begunAt != null && (pin.firstReadyAt !== null || (unreadySince ?? 0) > pin.begunAt);
+  return (
+    !isServing(pod) &&
+    pin?.begunAt != null &&
+    (pin.firstReadyAt !== null || (unreadySince ?? 0) > pin.begunAt)
+  );
 }
 
 /**
@@ -99,14 +108,19 @@ export function isUnreported(clock: Clock, { link }: TargetPod): boolean {
  */
 export function isBroken(situation: PodsAndClock): boolean {
   const started = startedPods(situation.pods);
-  return started.length > 0 && started.every(({ ready }) => !ready) && startsDue(situation).length === 0;
+  return (
+    started.length > 0 && started.every(({ ready }) => !ready) && startsDue(situation).length === 0
+  );
 }
 
 /** For each pod that is still starting: the end of its start time. The time counts from the first start, so a crash loop does not extend it. */
 export function startsDue({ pods, policy, now }: PodsAndClock): readonly Millis[] {
   return startedPods(pods)
     .filter(({ ready }) => !ready)
-    .map(({ startedAt, bornAt }) => (startedAt.length === 0 ? bornAt : Math.min(...startedAt)) + timeoutMs(policy))
+    .map(
+      ({ startedAt, bornAt }) =>
+        (startedAt.length === 0 ? bornAt : Math.min(...startedAt)) + timeoutMs(policy),
+    )
     .filter((time) => time > now);
 }
 
@@ -143,7 +157,10 @@ export function isYoung({ now, progress }: Snapshot, { bornAt }: TargetPod): boo
 }
 
 /** The pod runs, or is being asked for, a revision that is neither stable nor the candidate. It needs a new assignment in any case. */
-export function isOnSuperseded({ running, asked }: TargetPod, { stable, candidate }: Progress): boolean {
+export function isOnSuperseded(
+  { running, asked }: TargetPod,
+  { stable, candidate }: Progress,
+): boolean {
   const revision = asked?.revision ?? running?.revision ?? null;
   return stable !== null && revision !== null && revision !== stable && revision !== candidate;
 }
@@ -180,26 +197,44 @@ export function isSince(at: Millis, since: Millis): boolean {
  * The attempt that the pod should be at: `7.1` is the first one of rollout 7, `7.r1` the first one on its way back to stable. After a refusal with retries
  * left it is the next one. Otherwise it is the known one again, so that a restart of the operator asks nothing twice.
  */
-export function nextAttempt({ policy, now, progress }: Snapshot, pod: TargetPod, revision: Revision): Attempt {
+export function nextAttempt(
+  { policy, now, progress }: Snapshot,
+  pod: TargetPod,
+  revision: Revision,
+): Attempt {
   const series = attemptSeries(progress, pod);
   const { refused, asked } = pod;
   // The pod is still at an attempt of an earlier rollout.
   if (asked?.revision === revision) return asked.attempt;
   const tries = refused?.revision === revision ? countTries(series, refused.attempt) : 0;
-  if (refused !== null && tries > 0 && (tries > allowedRetries(progress, policy) || now < nextTryAt(progress, pod))) return refused.attempt;
+  if (
+    refused !== null &&
+    tries > 0 &&
+    (tries > allowedRetries(progress, policy) || now < nextTryAt(progress, pod))
+  )
+    return refused.attempt;
   return series + (tries + 1);
 }
 
 /** The pod refused the revision in this rollout. Refusals of earlier rollouts do not count. */
 export function hasRefused(pod: TargetPod, revision: Revision, progress: Progress): boolean {
   const { refused } = pod;
-  return refused?.revision === revision && countTries(attemptSeries(progress, pod), refused.attempt) > 0;
+  return (
+    refused?.revision === revision && countTries(attemptSeries(progress, pod), refused.attempt) > 0
+  );
 }
 
 /** The pod refused the revision in this rollout, and has no retries left. */
-export function isExhausted({ policy, progress }: Snapshot, pod: TargetPod, revision: Revision): boolean {
+export function isExhausted(
+  { policy, progress }: Snapshot,
+  pod: TargetPod,
+  revision: Revision,
+): boolean {
   const { refused } = pod;
-  return refused?.revision === revision && countTries(attemptSeries(progress, pod), refused.attempt) > allowedRetries(progress, policy);
+  return (
+    refused?.revision === revision &&
+    countTries(attemptSeries(progress, pod), refused.attempt) > allowedRetries(progress, policy)
+  );
 }
 
 /** When a pod that refused may be asked again. */
@@ -253,22 +288,40 @@ type Unpinned = {
  * newer pod has a pin: then it is safe to replace more pods.
  */
 export function unpinnedSince(allPods: readonly TargetPod[], since: Millis): Unpinned | null {
-  const pods = allPods.filter(({ managed, pin, bornAt }) => managed && pin?.isPinned === false && isSince(bornAt, since));
+  const pods = allPods.filter(
+    ({ managed, pin, bornAt }) => managed && pin?.isPinned === false && isSince(bornAt, since),
+  );
   if (pods.length === 0) return null;
   const newestBornAt = Math.max(...pods.map(({ bornAt }) => bornAt));
-  if (allPods.some(({ managed, pin, bornAt }) => managed && pin?.isPinned === true && bornAt > newestBornAt)) return null;
-  const triedAt = newestBornAt + Math.min(MAX_PIN_RETRY_MS, Math.max(PIN_RETRY_MS, newestBornAt - since));
+  if (
+    allPods.some(
+      ({ managed, pin, bornAt }) => managed && pin?.isPinned === true && bornAt > newestBornAt,
+    )
+  )
+    return null;
+  const triedAt =
+    newestBornAt + Math.min(MAX_PIN_RETRY_MS, Math.max(PIN_RETRY_MS, newestBornAt - since));
   return {
     pods,
     triedAt,
-    reason: { reason: 'WebhookUnreachable', names: firstNames(pods.map(({ name }) => name)), at: formatTime(triedAt) },
+    reason: {
+      reason: 'WebhookUnreachable',
+      names: firstNames(pods.map(({ name }) => name)),
+      at: formatTime(triedAt),
+    },
   };
 }
 
 /** Returns at most one unpinned pod that fails on the live objects. Its successor is pinned to stable if the webhook is back. Without a stable revision, no pod is returned. */
 export function failedUnpinned(snapshot: Snapshot): readonly TargetPod[] {
   const { pods, now, progress } = snapshot;
-  const failed = pods.filter((pod) => pod.managed && pod.pin?.isPinned === false && pod.pin.unpinnable == null && hasFailed(pod, snapshot));
+  const failed = pods.filter(
+    (pod) =>
+      pod.managed &&
+      pod.pin?.isPinned === false &&
+      pod.pin.unpinnable == null &&
+      hasFailed(pod, snapshot),
+  );
   const isYoung = failed.some(({ bornAt }) => now < bornAt + PIN_RETRY_MS);
   return progress.stable === null || isYoung ? [] : failed.slice(0, 1);
 }
@@ -279,7 +332,9 @@ export function podToTry({ pods, triedAt }: Unpinned, now: Millis): readonly Tar
 }
 
 /** Finds the pods of a workload by one lookup: a policy may select 10,000 pods of as many workloads. */
-export function byOwner<T extends TargetPod>(candidates: readonly T[]): (owner: Pick<Owner, 'name'>) => readonly T[] {
+export function byOwner<T extends TargetPod>(
+  candidates: readonly T[],
+): (owner: Pick<Owner, 'name'>) => readonly T[] {
   const groups = Map.groupBy(candidates, ({ owner }) => owner);
   return ({ name }) => groups.get(name) ?? [];
 }

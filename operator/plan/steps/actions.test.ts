@@ -7,7 +7,10 @@ const NOTHING: Actions = { abort: null, pause: null, promote: null, approve: nul
 
 /** Rollout 1 of r2 is under way, and somebody says these actions. */
 function hearing(actions: Partial<Actions>): Fleet {
-  const fleet = aFleet(3, aPolicy({ waves: aPolicy().waves.map((wave, i) => ({ ...wave, approval: i > 0 })) }));
+  const fleet = aFleet(
+    3,
+    aPolicy({ waves: aPolicy().waves.map((wave, i) => ({ ...wave, approval: i > 0 })) }),
+  );
   fleet.reconcile();
   fleet.source = { kind: 'present', revision: 'r2' };
   fleet.reconcile();
@@ -20,7 +23,10 @@ function hearing(actions: Partial<Actions>): Fleet {
 function isKnown(recorded: string, said: string): boolean {
   const fleet = hearing({ pause: { by: 'alice', reason: said } });
   assert.ok(fleet.progress);
-  fleet.progress = { ...fleet.progress, heard: fleet.progress.heard.map((it) => ({ ...it, reason: recorded })) };
+  fleet.progress = {
+    ...fleet.progress,
+    heard: fleet.progress.heard.map((it) => ({ ...it, reason: recorded })),
+  };
   return fleet.reconcile().progress.heard[0]?.reason === recorded;
 }
 

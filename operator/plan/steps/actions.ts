@@ -40,7 +40,9 @@ export function findApprover(progress: Progress): string | null {
 /** The user whose promotion covers the next wave, or null. A promotion skips bakes and gates, also those of the last wave. */
 export function findPromoter(progress: Progress): string | null {
   const promote = findAccepted(progress, 'promote');
-  return promote !== undefined && (promote.wave === null || promote.wave > openedWaves(progress)) ? promote.by : null;
+  return promote !== undefined && (promote.wave === null || promote.wave > openedWaves(progress))
+    ? promote.by
+    : null;
 }
 
 /** The undone change that the first wave would bring back. A retry and an undo ask for their content by name, so they need no approval for it. */
@@ -58,15 +60,24 @@ function findAccepted({ heard }: Progress, action: Acknowledged['verb']): Acknow
   return heard.find((entry) => entry.verb === action && entry.refused === null);
 }
 
-function isAlreadyRecorded(given: Attribution & { readonly wave?: number | null }, last: Acknowledged | undefined): boolean {
+function isAlreadyRecorded(
+  given: Attribution & { readonly wave?: number | null },
+  last: Acknowledged | undefined,
+): boolean {
   return (
-    last !== undefined && isRecordedAs(last.by, given.by) && isRecordedAs(last.reason, given.reason) && last.wave === (given.wave ?? null)
+    last !== undefined &&
+    isRecordedAs(last.by, given.by) &&
+    isRecordedAs(last.reason, given.reason) &&
+    last.wave === (given.wave ?? null)
   );
 }
 
 /** Status keeps only the beginning of a long text. */
 function isRecordedAs(recorded: string | null, given: string | null): boolean {
-  return recorded === given || (recorded?.endsWith('…') === true && given?.startsWith(recorded.slice(0, -1)) === true);
+  return (
+    recorded === given ||
+    (recorded?.endsWith('…') === true && given?.startsWith(recorded.slice(0, -1)) === true)
+  );
 }
 
 /** A withdrawn pause resumes the rollout. Withdrawing a promotion or an abort does not undo its effects. */
@@ -75,17 +86,27 @@ function withdrawAction(progress: Progress, last: Acknowledged, now: number): Pr
   return last.verb === 'pause' ? { ...progress, heard, progressedAt: now } : { ...progress, heard };
 }
 
-function applyAction(view: View, verb: Acknowledged['verb'], given: NonNullable<Actions[typeof verb]>): Progress {
+function applyAction(
+  view: View,
+  verb: Acknowledged['verb'],
+  given: NonNullable<Actions[typeof verb]>,
+): Progress {
   const { progress, now, answers } = view;
   const { by, reason } = given;
   const wave = 'wave' in given ? given.wave : null;
   const refused = whyRefused(view, verb, wave);
   const entry: Acknowledged = { verb, by, reason, wave, at: now, refused };
-  const next = { ...progress, heard: [...progress.heard.filter((acknowledged) => acknowledged.verb !== verb), entry] };
+  const next = {
+    ...progress,
+    heard: [...progress.heard.filter((acknowledged) => acknowledged.verb !== verb), entry],
+  };
   if (refused !== null || progress.candidate === null) return next;
   switch (verb) {
     case 'abort':
-      return failCandidate(view, next, progress.candidate, { reason: 'Aborted', message: sayAction('aborted', given) });
+      return failCandidate(view, next, progress.candidate, {
+        reason: 'Aborted',
+        message: sayAction('aborted', given),
+      });
     case 'promote': {
       // A promotion accepts the pods that have failed so far.
       const forgiven = answers.filter(({ answer }) => answer.kind === 'failed').length;
@@ -101,15 +122,21 @@ function applyAction(view: View, verb: Acknowledged['verb'], given: NonNullable<
 function whyRefused(view: View, action: Acknowledged['verb'], wave: number | null): string | null {
   const { candidate, outcome } = view.progress;
   if (candidate === null)
-    return outcome === null ? 'its pods are on their way back to stable already' : `the rollout has ended: ${outcome}`;
-  if (action === 'abort' && currentRestart(view.progress)) return 'the content stays the same, so there is no way back: pause the rollout';
+    return outcome === null
+      ? 'its pods are on their way back to stable already'
+      : `the rollout has ended: ${outcome}`;
+  if (action === 'abort' && currentRestart(view.progress))
+    return 'the content stays the same, so there is no way back: pause the rollout';
   if (action === 'abort' || action === 'pause') return null;
   const opened = openedWaves(view.progress);
   const { waves } = view.policy;
   if (wave !== null && wave <= opened) return `wave ${wave} is open already`;
   // If the policy was edited, more waves may be open than it has now.
-  if (wave !== null && wave > Math.max(waves.length, opened + 1)) return `there is no wave ${wave}: the policy has ${waves.length}`;
+  if (wave !== null && wave > Math.max(waves.length, opened + 1))
+    return `there is no wave ${wave}: the policy has ${waves.length}`;
   if (action === 'promote') return null;
   if (wave !== opened + 1) return `wave ${opened + 1} comes before wave ${wave}`;
-  return nextWave(view).approval || undoneInCandidate(view) !== undefined ? null : `wave ${wave} needs no approval`;
+  return nextWave(view).approval || undoneInCandidate(view) !== undefined
+    ? null
+    : `wave ${wave} needs no approval`;
 }

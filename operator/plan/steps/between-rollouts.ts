@@ -3,13 +3,37 @@
 import { readAnswer } from '../pods/answer.ts';
 import { findOtherCause } from '../pods/evidence.ts';
 import { whyBlocked, settleDeadlines, whyStuck } from '../pods/limits.ts';
-import { hasRefused, areAllUnmanaged, isCalledBack, reportsDue, startedPods, timeoutMs, unreportedPods } from '../pods/state.ts';
+import {
+  hasRefused,
+  areAllUnmanaged,
+  isCalledBack,
+  reportsDue,
+  startedPods,
+  timeoutMs,
+  unreportedPods,
+} from '../pods/state.ts';
 import { isQuarantined } from '../progress.ts';
 import { joinReasons, phaseOf, isUnproved } from '../reasons.ts';
-import type { Millis, Progress, Quarantined, Reason, Revision, Situation, Snapshot, StepResult, TargetPod } from '../situation.ts';
+import type {
+  Millis,
+  Progress,
+  Quarantined,
+  Reason,
+  Revision,
+  Situation,
+  Snapshot,
+  StepResult,
+  TargetPod,
+} from '../situation.ts';
 import { isAborted } from './actions.ts';
 import { currentStop, holdBeforeStart } from './holds.ts';
-import { addToQuarantine, cutFailure, endRollout, reasonOfFailure, recallFailure } from './roll-back.ts';
+import {
+  addToQuarantine,
+  cutFailure,
+  endRollout,
+  reasonOfFailure,
+  recallFailure,
+} from './roll-back.ts';
 import { hasOtherTemplate, secondTryAt } from './start.ts';
 import type { View } from '../view.ts';
 import { earliest, firstNames, sentence } from '../words.ts';
@@ -23,15 +47,22 @@ export function rest(view: View): StepResult {
     case 'held':
       return withPodsBehind(view, [{ reason: source.reason, text: source.message }]);
     case 'present': {
-      const isOnStable = source.revision === progress.stable && releases.every(({ state }) => state !== 'waiting');
-      return isOnStable ? reportOnStable(view, source.revision) : reportPendingRevision(view, source.revision);
+      const isOnStable =
+        source.revision === progress.stable && releases.every(({ state }) => state !== 'waiting');
+      return isOnStable
+        ? reportOnStable(view, source.revision)
+        : reportPendingRevision(view, source.revision);
     }
   }
 }
 
 /** `spec.leave` is complete when no pod has our sidecar or pin any more. Null before that. */
 export function hasLeft({ isLeaving, situation, workloads, progress }: View): Progress | null {
-  if (isLeaving !== true || situation.pods.some(({ managed }) => managed) || workloads.some(({ detached }) => detached.length > 0))
+  if (
+    isLeaving !== true ||
+    situation.pods.some(({ managed }) => managed) ||
+    workloads.some(({ detached }) => detached.length > 0)
+  )
     return null;
   const outcome = progress.rollout === 0 ? null : (progress.outcome ?? 'Succeeded');
   return { ...endRollout(progress, { reason: 'Left' }), outcome, releases: [] };
@@ -41,10 +72,19 @@ export function hasLeft({ isLeaving, situation, workloads, progress }: View): Pr
 function reportPendingRevision(view: View, revision: Revision): StepResult {
   const { progress } = view;
   const { stable, quarantined } = progress;
-  const failed = quarantined.find((entry) => entry.revision === revision && !hasOtherTemplate(view, entry));
-  if (failed && stable === null) return withReasons(progress, [{ reason: 'NoStable', revision }, recallFailure(progress, failed)]);
+  const failed = quarantined.find(
+    (entry) => entry.revision === revision && !hasOtherTemplate(view, entry),
+  );
+  if (failed && stable === null)
+    return withReasons(progress, [
+      { reason: 'NoStable', revision },
+      recallFailure(progress, failed),
+    ]);
   if (failed?.reason === 'Undone' || failed?.reason === 'ReleaseUndone')
-    return withPodsBehind(view, [{ reason: 'HeldByUndo', revision, text: failed.message }, ...howToRetry(failed)]);
+    return withPodsBehind(view, [
+      { reason: 'HeldByUndo', revision, text: failed.message },
+      ...howToRetry(failed),
+    ]);
   const hold = holdBeforeStart(view);
   if (failed && isUnproved(failed.reason))
     return withPodsBehind(
@@ -56,7 +96,9 @@ function reportPendingRevision(view: View, revision: Revision): StepResult {
   if (stable === null && (hold === null || unreportedPods(view).length > 0))
     return withReasons(progress, [{ reason: 'AwaitingReports' }], reportsDue(view));
   const waits: readonly Reason[] =
-    hold === null ? [{ reason: 'RevisionComesNext', revision }] : [{ reason: 'RevisionWaits', revision }, ...hold.reasons];
+    hold === null
+      ? [{ reason: 'RevisionComesNext', revision }]
+      : [{ reason: 'RevisionWaits', revision }, ...hold.reasons];
   return withPodsBehind(view, waits, hold?.until);
 }
 
@@ -67,7 +109,11 @@ function quarantineReasons(progress: Progress, failed: Quarantined): readonly Re
   const [first] = reasons;
   if (first?.reason === failed.reason && first.revision === revision)
     return reasons.filter(({ reason }, i) => i === 0 || reason === 'MembersNotBack');
-  return [{ reason: 'InQuarantine', revision }, recallFailure(progress, failed), ...howToRetry(failed)];
+  return [
+    { reason: 'InQuarantine', revision },
+    recallFailure(progress, failed),
+    ...howToRetry(failed),
+  ];
 }
 
 /** A revision that was undone before it rolled out has no Reload, on which a retry could be written. */
@@ -76,13 +122,23 @@ function howToRetry({ rollout, revision }: Quarantined): readonly Reason[] {
 }
 
 /** Adds the pods that have not caught up with stable, and what stops them. */
-function withPodsBehind(view: View, reasons: readonly Reason[], until: Millis | null = null): StepResult {
+function withPodsBehind(
+  view: View,
+  reasons: readonly Reason[],
+  until: Millis | null = null,
+): StepResult {
   const { stable } = view.progress;
   const behind = stable === null ? [] : describePodsBehind(view, stable);
   if (stable === null || behind.length === 0) return withReasons(view.progress, reasons, until);
   const stop = currentStop(view);
-  const joined = joinReasons(reasons, stop?.reasons, [{ reason: 'MembersBehind', revision: stable, names: firstNames(behind) }]);
-  return withReasons(view.progress, joined, earliest([until, stop?.until ?? null, ...settleDeadlines(view)]));
+  const joined = joinReasons(reasons, stop?.reasons, [
+    { reason: 'MembersBehind', revision: stable, names: firstNames(behind) },
+  ]);
+  return withReasons(
+    view.progress,
+    joined,
+    earliest([until, stop?.until ?? null, ...settleDeadlines(view)]),
+  );
 }
 
 /** The sources equal stable. The policy is Healthy, unless pods refused stable, do not run it yet, or are all unmanaged. */
@@ -92,13 +148,22 @@ function reportOnStable(view: View, stable: Revision): StepResult {
   const refusals = started.flatMap(({ name, refused }) =>
     refused?.revision === stable ? [`${name} refused ${stable}: ${refused.message}`] : [],
   );
-  if (refusals.length > 0) return withReasons(progress, [{ reason: 'MemberRefused', revision: stable, text: sentence(refusals) }]);
+  if (refusals.length > 0)
+    return withReasons(progress, [
+      { reason: 'MemberRefused', revision: stable, text: sentence(refusals) },
+    ]);
   // No pod is managed, so the kubelets deliver every edit to all pods at once.
   if (areAllUnmanaged(pods)) return withReasons(progress, [{ reason: 'Unmanaged' }]);
   const isBehind = started.some(({ running }) => running !== null && running.revision !== stable);
   // The reason that says how the revision became stable stays.
-  const origin = progress.reasons.find((it) => phaseOf([it]) === 'Healthy' && 'revision' in it && it.revision === stable);
-  return withPodsBehind(view, [origin ?? { reason: 'UpToDate', revision: stable }], isBehind ? earliest(settleDeadlines(view)) : null);
+  const origin = progress.reasons.find(
+    (it) => phaseOf([it]) === 'Healthy' && 'revision' in it && it.revision === stable,
+  );
+  return withPodsBehind(
+    view,
+    [origin ?? { reason: 'UpToDate', revision: stable }],
+    isBehind ? earliest(settleDeadlines(view)) : null,
+  );
 }
 
 /** Detached and terminating pods that still serve on another revision than stable, or on a template that has not passed. */
@@ -106,14 +171,19 @@ function departedOffStable({ departed, releases }: View, stable: Revision): read
   const refused = releases.flatMap(({ state, owner, template }) =>
     state === 'waiting' && owner.kind === 'Deployment' ? template.name : [],
   );
-  const isOff = ({ on, template = '' }: View['departed'][number]) => !on.includes(stable) || refused.includes(template);
-  return departed.flatMap((pod) => (pod.state === 'serving' && isOff(pod) ? `${pod.name} still serves` : []));
+  const isOff = ({ on, template = '' }: View['departed'][number]) =>
+    !on.includes(stable) || refused.includes(template);
+  return departed.flatMap((pod) =>
+    pod.state === 'serving' && isOff(pod) ? `${pod.name} still serves` : [],
+  );
 }
 
 /** Started pods that do not run stable, and were away or not Ready when their turn came. */
 function describePodsBehind(view: View, stable: Revision): readonly string[] {
   const { pods, policy, now } = view;
-  const behind = startedPods(pods).filter(({ running }) => running !== null && running.revision !== stable);
+  const behind = startedPods(pods).filter(
+    ({ running }) => running !== null && running.revision !== stable,
+  );
   const isStopped = currentStop(view) !== null || whyBlocked(view, behind) !== null;
   const described = behind.flatMap(({ name, link, asked, ready, pin, role }) => {
     if (link.kind === 'away') return [`${name} is away`];
@@ -125,7 +195,11 @@ function describePodsBehind(view: View, stable: Revision): readonly string[] {
   return [...described, ...departedOffStable(view, stable)];
 }
 
-function withReasons(progress: Progress, reasons: readonly Reason[], wakeAt: Millis | null = null): StepResult {
+function withReasons(
+  progress: Progress,
+  reasons: readonly Reason[],
+  wakeAt: Millis | null = null,
+): StepResult {
   return { progress: { ...progress, reasons }, wakeAt };
 }
 
@@ -133,26 +207,45 @@ function withReasons(progress: Progress, reasons: readonly Reason[], wakeAt: Mil
 export function awaitReturn(view: View, stable: Revision): StepResult {
   if (unreportedPods(view).length > 0) return { progress: view.progress, wakeAt: reportsDue(view) };
   const { source, pods, now } = view;
-  const progress = source.kind === 'present' ? { ...view.progress, reasons: whyGoingBack(view.progress, stable) } : view.progress;
+  const progress =
+    source.kind === 'present'
+      ? { ...view.progress, reasons: whyGoingBack(view.progress, stable) }
+      : view.progress;
   const returning = startedPods(pods).filter((pod) => hasToReturn(pod, progress, stable));
   // A pod is back when it applied stable. Whether it is Ready on stable does not matter here.
-  const answers = returning.map((pod) => readAnswer({ ...view, progress }, { ...pod, ready: true, startedAt: [] }, stable));
+  const answers = returning.map((pod) =>
+    readAnswer({ ...view, progress }, { ...pod, ready: true, startedAt: [] }, stable),
+  );
   const awaited = returning.filter((_, i) => answers[i]?.kind === 'awaited');
   if (awaited.length > 0 || departedOffStable(view, stable).length > 0) {
-    const deadlines = answers.flatMap((answer) => (answer.kind === 'awaited' && answer.until !== null ? [answer.until] : []));
+    const deadlines = answers.flatMap((answer) =>
+      answer.kind === 'awaited' && answer.until !== null ? [answer.until] : [],
+    );
     const stuck = whyStuck(view, [], awaited);
-    const waiting = withNextRevision(view, stuck === null ? progress : { ...progress, reasons: [...progress.reasons, stuck] }, stable);
+    const waiting = withNextRevision(
+      view,
+      stuck === null ? progress : { ...progress, reasons: [...progress.reasons, stuck] },
+      stable,
+    );
     if (deadlines.length > 0) return { progress: waiting, wakeAt: Math.min(...deadlines) };
     return source.kind === 'held' ? pause(source) : { progress: waiting, wakeAt: null };
   }
   // Another policy has taken over all pods: whether they came back is unknown.
   if (source.kind === 'held' && pods.length === 0) return pause(source);
   // No pod is awaited any more, so the rollback has ended.
-  const failures = answers.flatMap((answer) => (answer.kind === 'failed' ? [answer.failure.message] : []));
-  const outcome = failures.length > 0 ? 'RollbackFailed' : isAborted(progress) ? 'Aborted' : 'RolledBack';
+  const failures = answers.flatMap((answer) =>
+    answer.kind === 'failed' ? [answer.failure.message] : [],
+  );
+  const outcome =
+    failures.length > 0 ? 'RollbackFailed' : isAborted(progress) ? 'Aborted' : 'RolledBack';
   const failureReasons = lastFailure(progress) ?? whyGoingBack(progress, stable);
   const reasons: readonly Reason[] =
-    failures.length === 0 ? failureReasons : [...failureReasons, { reason: 'MembersNotBack', revision: stable, text: sentence(failures) }];
+    failures.length === 0
+      ? failureReasons
+      : [
+          ...failureReasons,
+          { reason: 'MembersNotBack', revision: stable, text: sentence(failures) },
+        ];
   return { progress: { ...progress, outcome, reasons }, wakeAt: now };
 
   function pause({ reason, message }: Situation['source'] & { readonly kind: 'held' }): StepResult {
@@ -174,13 +267,19 @@ export function reconsider(snapshot: Snapshot): Progress {
 }
 
 /** Each reconcile adds these reasons again while they apply. */
-const TRANSIENT_REASONS: ReadonlySet<Reason['reason']> = new Set(['RevisionComesNext', 'PodsWait', 'BudgetExhausted']);
+const TRANSIENT_REASONS: ReadonlySet<Reason['reason']> = new Set([
+  'RevisionComesNext',
+  'PodsWait',
+  'BudgetExhausted',
+]);
 
 /** Why the pods go back, without the reasons that hold only for a while. */
 function whyGoingBack(progress: Progress, stable: Revision): readonly Reason[] {
   const reasons = progress.reasons.filter(({ reason }) => !TRANSIENT_REASONS.has(reason));
   // A fault of the sources has replaced the reasons for a while.
-  return phaseOf(reasons) === 'Paused' ? (lastFailure(progress) ?? [{ reason: 'GoingBack', revision: stable }]) : reasons;
+  return phaseOf(reasons) === 'Paused'
+    ? (lastFailure(progress) ?? [{ reason: 'GoingBack', revision: stable }])
+    : reasons;
 }
 
 function lastFailure(progress: Progress): readonly Reason[] | null {
@@ -189,9 +288,21 @@ function lastFailure(progress: Progress): readonly Reason[] | null {
 }
 
 /** Adds the revision that begins when all pods are back. */
-function withNextRevision({ source }: Pick<Situation, 'source'>, progress: Progress, stable: Revision): Progress {
-  if (source.kind !== 'present' || source.revision === stable || isQuarantined(progress, source.revision)) return progress;
-  return { ...progress, reasons: [...progress.reasons, { reason: 'RevisionComesNext', revision: source.revision }] };
+function withNextRevision(
+  { source }: Pick<Situation, 'source'>,
+  progress: Progress,
+  stable: Revision,
+): Progress {
+  if (
+    source.kind !== 'present' ||
+    source.revision === stable ||
+    isQuarantined(progress, source.revision)
+  )
+    return progress;
+  return {
+    ...progress,
+    reasons: [...progress.reasons, { reason: 'RevisionComesNext', revision: source.revision }],
+  };
 }
 
 /** The pod does not run stable, or is being asked. A pod that is away counts only if this rollout reached it. */

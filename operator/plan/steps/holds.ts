@@ -22,18 +22,26 @@ export type Hold = { readonly reasons: readonly Reason[]; readonly until: Millis
 
 /** The hold of the current rollout, or null. */
 export function currentHold(snapshot: Snapshot): Hold | null {
-  if (snapshot.progress.noWaves === 'GoingBack' && snapshot.progress.candidate !== null) return pauseOfRollout(snapshot);
+  if (snapshot.progress.noWaves === 'GoingBack' && snapshot.progress.candidate !== null)
+    return pauseOfRollout(snapshot);
   return holdForPerson(snapshot) ?? holdByNextRevision(snapshot);
 }
 
 /** The hold that keeps the sources' revision from starting a rollout, or null. A failure of the current rollout is no such hold. */
 export function holdBeforeStart(snapshot: Snapshot): Hold | null {
   const { source, progress } = snapshot;
-  if (source.kind === 'present' && wasStable(snapshot, source.revision)) return holdForPair(snapshot);
+  if (source.kind === 'present' && wasStable(snapshot, source.revision))
+    return holdForPair(snapshot);
   // A fix starts without a person's decision. It needs an open window, even if the current rollout was exempt from windows.
-  const asNewEdit: Snapshot = { ...snapshot, progress: { ...progress, failed: null, startedBy: { kind: 'Edit' } } };
+  const asNewEdit: Snapshot = {
+    ...snapshot,
+    progress: { ...progress, failed: null, startedBy: { kind: 'Edit' } },
+  };
   if (source.kind === 'present' && source.isRenewal === true)
-    return holdForPerson({ ...asNewEdit, window: { open: true, changesAt: null } }) ?? holdByEditRate(snapshot);
+    return (
+      holdForPerson({ ...asNewEdit, window: { open: true, changesAt: null } }) ??
+      holdByEditRate(snapshot)
+    );
   return (
     holdForPerson(asNewEdit) ??
     holdByEditRate(snapshot) ??
@@ -56,13 +64,22 @@ export function currentStop(snapshot: Snapshot): Hold | null {
 }
 
 function pauseOfRollout({ progress }: Snapshot): Hold | null {
-  const pause = progress.candidate === null ? undefined : progress.heard.find(({ verb, refused }) => verb === 'pause' && refused === null);
-  return pause === undefined ? null : untimed({ reason: 'RolloutPaused', by: pause.by, text: pause.reason ?? '' });
+  const pause =
+    progress.candidate === null
+      ? undefined
+      : progress.heard.find(({ verb, refused }) => verb === 'pause' && refused === null);
+  return pause === undefined
+    ? null
+    : untimed({ reason: 'RolloutPaused', by: pause.by, text: pause.reason ?? '' });
 }
 
 /** These reasons hold an edit. They do not hold an undo, which goes to a revision that the pods have run before. */
-export function holdsOnlyTheEdit({ reason }: Situation['source'] & { readonly kind: 'held' }): boolean {
-  return reason === 'PreflightRunning' || reason === 'PreflightFailed' || reason === 'RevisionsTooLarge';
+export function holdsOnlyTheEdit({
+  reason,
+}: Situation['source'] & { readonly kind: 'held' }): boolean {
+  return (
+    reason === 'PreflightRunning' || reason === 'PreflightFailed' || reason === 'RevisionsTooLarge'
+  );
 }
 
 /**
@@ -72,35 +89,53 @@ export function holdsOnlyTheEdit({ reason }: Situation['source'] & { readonly ki
 function holdForPerson(snapshot: Snapshot): Hold | null {
   const { source, progress } = snapshot;
   const { candidate, failed } = progress;
-  const needsNoEdit = candidate !== null && (progress.startedBy?.kind === 'Undo' || currentRestart(progress) !== undefined);
-  if (source.kind === 'held' && !(needsNoEdit && (holdsOnlyTheEdit(source) || currentRestart(progress))))
+  const needsNoEdit =
+    candidate !== null &&
+    (progress.startedBy?.kind === 'Undo' || currentRestart(progress) !== undefined);
+  if (
+    source.kind === 'held' &&
+    !(needsNoEdit && (holdsOnlyTheEdit(source) || currentRestart(progress)))
+  )
     return untimed({ reason: source.reason, text: source.message });
   const unpinned = holdByUnpinnedPods(snapshot);
   if (unpinned !== null) return unpinned;
   const stop = currentStop(snapshot);
   if (failed === null) return stop;
   const failure = recallFailure(progress, { revision: candidate ?? '', ...failed });
-  return untimed(...(stop?.reasons ?? []), failure, { reason: hasWayBack(snapshot) ? 'AwaitingDecision' : 'NoWayBack' });
+  return untimed(...(stop?.reasons ?? []), failure, {
+    reason: hasWayBack(snapshot) ? 'AwaitingDecision' : 'NoWayBack',
+  });
 }
 
 /** The rollout ends before the next edit begins. An edit belongs to a template that came alone only until that has passed its first wave. */
 export function finishesFirst({ policy, progress, releases, broughtBack }: Snapshot): boolean {
   // A workload has gone on to another template, so its release cannot finish.
-  const isInRollout = (name: string) => progress.releases.some(({ owner, rollout }) => owner === name && rollout === progress.rollout);
-  if (releases.some(({ state, owner }) => state === 'waiting' && isInRollout(owner.name))) return false;
+  const isInRollout = (name: string) =>
+    progress.releases.some(({ owner, rollout }) => owner === name && rollout === progress.rollout);
+  if (releases.some(({ state, owner }) => state === 'waiting' && isInRollout(owner.name)))
+    return false;
   // An edit that still has the undone change must not end the undo.
   if (progress.startedBy?.kind === 'Undo' && broughtBack !== undefined) return true;
   const isTemplateAlone = progress.candidate === progress.stable && openedWaves(progress) > 1;
-  return currentRestart(progress) === undefined && (policy.onNewRevision === 'Finish' || isTemplateAlone);
+  return (
+    currentRestart(progress) === undefined && (policy.onNewRevision === 'Finish' || isTemplateAlone)
+  );
 }
 
 /** Another rollout begins in a moment, so no more pods get this candidate. */
 function holdByNextRevision(snapshot: Snapshot): Hold | null {
   const { source, progress } = snapshot;
   const { candidate, stable, undone } = progress;
-  if (candidate === null || source.kind !== 'present' || finishesFirst(snapshot) || currentRestart(progress)) return null;
+  if (
+    candidate === null ||
+    source.kind !== 'present' ||
+    finishesFirst(snapshot) ||
+    currentRestart(progress)
+  )
+    return null;
   const { revision } = source;
-  if ([candidate, stable, undone].includes(revision) || isQuarantined(progress, revision)) return null;
+  if ([candidate, stable, undone].includes(revision) || isQuarantined(progress, revision))
+    return null;
   const pace = holdByEditRate(snapshot);
   return pace && { ...pace, reasons: [{ reason: 'RevisionComesNext', revision }, ...pace.reasons] };
 }
@@ -127,7 +162,10 @@ function holdForPair(snapshot: Snapshot): Hold | null {
   const { source, progress, releases, now } = snapshot;
   const templateUntil = awaitsTemplateUntil(snapshot);
   if (templateUntil !== null) return timed({ reason: 'AwaitingTemplate' }, templateUntil);
-  const editUntil = Math.max(0, ...releases.filter(({ state }) => state === 'waiting').map(awaitsEditUntil));
+  const editUntil = Math.max(
+    0,
+    ...releases.filter(({ state }) => state === 'waiting').map(awaitsEditUntil),
+  );
   return source.kind === 'present' && source.revision === progress.stable && now < editUntil
     ? timed({ reason: 'AwaitingEdit' }, editUntil)
     : null;
@@ -135,14 +173,18 @@ function holdForPair(snapshot: Snapshot): Hold | null {
 
 function holdByInterval({ policy, now, progress }: Snapshot): Hold | null {
   const next = (progress.startedAt ?? 0) + policy.trigger.minIntervalMs;
-  if (progress.startedAt !== null && now < next) return timed({ reason: 'AwaitingInterval', at: formatTime(next) }, next);
+  if (progress.startedAt !== null && now < next)
+    return timed({ reason: 'AwaitingInterval', at: formatTime(next) }, next);
   return null;
 }
 
 /** An edit waits for a renewal, so that a failure has only one possible cause. A stuck renewal holds no edit, because the edit may be the fix. */
 function holdByRenewal(snapshot: Snapshot): Hold | null {
   const { progress } = snapshot;
-  const renewal = progress.candidate === null || currentCause(progress) === CAUSES.Renewal ? sayRenewal(snapshot) : null;
+  const renewal =
+    progress.candidate === null || currentCause(progress) === CAUSES.Renewal
+      ? sayRenewal(snapshot)
+      : null;
   const isStuck = progress.candidate !== null && phaseOf(progress.reasons) !== 'Progressing';
   return renewal?.reason === 'Renewing' && !isStuck ? untimed(renewal) : null;
 }
@@ -160,13 +202,25 @@ function holdByUnpinnedPods({ pods, progress, now }: Snapshot): Hold | null {
   const { startedAt, candidate } = progress;
   if (candidate === null || startedAt === null) return null;
   // An unpinnable pod matters only if its owner has managed pods. Otherwise it is not the successor of a replaced pod.
-  const unpinnable = pods.filter(({ pin, bornAt }) => pin?.unpinnable != null && isSince(bornAt, startedAt));
-  const managedOwners = new Set(unpinnable.length === 0 ? [] : pods.filter(({ managed }) => managed).map(({ owner }) => owner));
+  const unpinnable = pods.filter(
+    ({ pin, bornAt }) => pin?.unpinnable != null && isSince(bornAt, startedAt),
+  );
+  const managedOwners = new Set(
+    unpinnable.length === 0 ? [] : pods.filter(({ managed }) => managed).map(({ owner }) => owner),
+  );
   const blockingPod = unpinnable.find(({ owner }) => managedOwners.has(owner));
   if (blockingPod !== undefined)
-    return untimed({ reason: 'PodUnpinnable', text: `${blockingPod.name} reads the live objects: ${blockingPod.pin?.unpinnable}` });
+    return untimed({
+      reason: 'PodUnpinnable',
+      text: `${blockingPod.name} reads the live objects: ${blockingPod.pin?.unpinnable}`,
+    });
   const unpinned = unpinnedSince(pods, startedAt);
-  return unpinned && { ...untimed(unpinned.reason), until: unpinned.triedAt > now ? unpinned.triedAt : null };
+  return (
+    unpinned && {
+      ...untimed(unpinned.reason),
+      until: unpinned.triedAt > now ? unpinned.triedAt : null,
+    }
+  );
 }
 
 function untimed(...reasons: readonly Reason[]): Hold {

@@ -7,7 +7,17 @@ import { hasWayBack } from '../causes.ts';
 import { allowedFailures } from '../pods/limits.ts';
 import { openBakeMs, freshPods } from '../pods/order.ts';
 import { isOn, runsCandidate, runsStable, startedPods } from '../pods/state.ts';
-import type { Assignment, Gate, GateVerdict, Measure, Measurement, Millis, TargetPod, Situation, Snapshot } from '../situation.ts';
+import type {
+  Assignment,
+  Gate,
+  GateVerdict,
+  Measure,
+  Measurement,
+  Millis,
+  TargetPod,
+  Situation,
+  Snapshot,
+} from '../situation.ts';
 import type { View } from '../view.ts';
 import { sentence } from '../words.ts';
 
@@ -25,18 +35,36 @@ export function planMeasurement(view: View, assignments: readonly Assignment[]):
   const canary = canaryPods(view).map(({ uid }) => uid);
   // Pods that this reconcile asks for the candidate run stable only for a moment longer.
   const asked = new Set(
-    assignments.flatMap(({ uid, revision }) => (revision === candidate && revision !== view.progress.stable ? [uid] : [])),
+    assignments.flatMap(({ uid, revision }) =>
+      revision === candidate && revision !== view.progress.stable ? [uid] : [],
+    ),
   );
   const control = controlPods(view).flatMap(({ uid }) => (asked.has(uid) ? [] : [uid]));
-  return { rollout, wave, since, candidate, canary, control, ...planSecondTry(view), ...planRest(view, since) };
+  return {
+    rollout,
+    wave,
+    since,
+    candidate,
+    canary,
+    control,
+    ...planSecondTry(view),
+    ...planRest(view, since),
+  };
 }
 
 /** A wave may wait for days. The gate `errors` rests when it has had its time and found nothing: each further round risks a false alarm. */
 function planRest(view: View, since: Millis): Pick<Measure, 'resting'> {
   const { policy, progress, now } = view;
   if (now < since + 2 * openBakeMs(policy, progress) + SUSPECT_MS) return {};
-  const isAlarmed = (name: string) => ['rising', 'suspect', 'certain'].includes(lastComparison(measurementsOf(view, name))?.state ?? '');
-  return { resting: policy.gates.flatMap(({ kind, name }) => (kind === 'errors' && !isAlarmed(name) ? name : [])) };
+  const isAlarmed = (name: string) =>
+    ['rising', 'suspect', 'certain'].includes(
+      lastComparison(measurementsOf(view, name))?.state ?? '',
+    );
+  return {
+    resting: policy.gates.flatMap(({ kind, name }) =>
+      kind === 'errors' && !isAlarmed(name) ? name : [],
+    ),
+  };
 }
 
 /** A second try tells an edit's errors from those of a warm-up. Its first wave has a new pod on stable. Later waves have canaries that are warm. */
@@ -44,11 +72,20 @@ function planSecondTry(view: View): Pick<Measure, 'fresh' | 'warm'> {
   const { startedBy, wave, waves } = view.progress;
   if (startedBy?.kind !== 'SecondTry') return {};
   if (wave === 0) return { fresh: freshPods(view).map(({ uid }) => uid) };
-  return { warm: canaryPods(view).flatMap(({ uid, running }) => ((running?.at ?? 0) < (waves[0]?.passedAt ?? 0) ? [uid] : [])) };
+  return {
+    warm: canaryPods(view).flatMap(({ uid, running }) =>
+      (running?.at ?? 0) < (waves[0]?.passedAt ?? 0) ? [uid] : [],
+    ),
+  };
 }
 
-export function reasonOfFailedGates(view: View, failed: readonly GateVerdict[]): 'Suspected' | 'GateFailed' {
-  const isSuspicion = failed.every(({ gate }) => view.policy.gates.some(({ kind, name }) => name === gate && kind === 'errors'));
+export function reasonOfFailedGates(
+  view: View,
+  failed: readonly GateVerdict[],
+): 'Suspected' | 'GateFailed' {
+  const isSuspicion = failed.every(({ gate }) =>
+    view.policy.gates.some(({ kind, name }) => name === gate && kind === 'errors'),
+  );
   return isSuspicion && hasSecondTry(view) ? 'Suspected' : 'GateFailed';
 }
 
@@ -59,7 +96,12 @@ export function reasonOfFailedGates(view: View, failed: readonly GateVerdict[]):
 function hasSecondTry(view: View): boolean {
   const { policy, progress, releases } = view;
   const isFirstTry = progress.startedBy?.kind === 'Edit' || progress.startedBy?.kind === 'Retry';
-  return isFirstTry && policy.onFailure === 'Rollback' && hasWayBack(view) && releases.every(({ state }) => state !== 'open');
+  return (
+    isFirstTry &&
+    policy.onFailure === 'Rollback' &&
+    hasWayBack(view) &&
+    releases.every(({ state }) => state !== 'open')
+  );
 }
 
 /** Judges each gate in the current bake. Unknown is neither pass nor fail. */
@@ -79,14 +121,18 @@ export function gatesThatJudged(view: View): readonly string[] {
     const last = measurementsOf(view, gate.name).at(-1);
     const hasData = last !== undefined && last.kind !== 'unknown' && !isEmpty(last);
     const compares = gate.kind === 'errors' || (gate.kind === 'values' && gate.comparesControl);
-    const isUnjudged = (compares && controlPods(view).length === 0) || (last?.kind === 'compared' && last.state === 'not judged');
+    const isUnjudged =
+      (compares && controlPods(view).length === 0) ||
+      (last?.kind === 'compared' && last.state === 'not judged');
     return hasData && !isUnjudged && !('dryRun' in gate && gate.dryRun) ? gate.name : [];
   });
 }
 
 function measurementsOf({ measured, progress }: View, gate: string): readonly Measurement[] {
   const isOfThisBake =
-    measured?.rollout === progress.rollout && measured.wave === progress.wave && measured.since === progress.bakeStartedAt;
+    measured?.rollout === progress.rollout &&
+    measured.wave === progress.wave &&
+    measured.since === progress.bakeStartedAt;
   return isOfThisBake ? (measured.measurements.get(gate) ?? []) : [];
 }
 
@@ -95,17 +141,26 @@ function lastComparison(measurements: readonly Measurement[]) {
 }
 
 function judgeGate(view: View, gate: Gate, measurements: readonly Measurement[]): GateVerdict {
-  const verdict = (kind: GateVerdict['kind'], message: string): GateVerdict => ({ gate: gate.name, kind, message });
+  const verdict = (kind: GateVerdict['kind'], message: string): GateVerdict => ({
+    gate: gate.name,
+    kind,
+    message,
+  });
   if (gate.kind === 'errors') return judgeComparison(view, gate, measurements);
   if (gate.kind === 'values' && gate.comparesControl && controlPods(view).length === 0)
-    return isOnAllPods(view) ? verdict('pass', 'no pod is left to compare with') : verdict('unknown', 'no pod is known to run stable');
+    return isOnAllPods(view)
+      ? verdict('pass', 'no pod is left to compare with')
+      : verdict('unknown', 'no pod is known to run stable');
   const last = measurements.at(-1);
-  if (last === undefined) return verdict('wait', gate.kind === 'job' ? 'its Job is yet to run' : 'yet to be measured');
+  if (last === undefined)
+    return verdict('wait', gate.kind === 'job' ? 'its Job is yet to run' : 'yet to be measured');
   if (last.kind === 'unknown') return verdict(last.mistake ? 'pause' : 'unknown', last.message);
   if (last.kind === 'compared') return judgeComparison(view, gate, measurements);
 
   // An unknown measurement does not end a row of failures.
-  const faults = measurements.filter(({ kind }) => kind !== 'unknown').map((measurement) => faultIn(gate, measurement, view));
+  const faults = measurements
+    .filter(({ kind }) => kind !== 'unknown')
+    .map((measurement) => faultIn(gate, measurement, view));
   const fault = faults.at(-1) ?? null;
   if (fault === null) {
     const missing = whyIncomplete(last, canaryPods(view));
@@ -115,31 +170,49 @@ function judgeGate(view: View, gate: Gate, measurements: readonly Measurement[])
     return verdict('pause', `${fault}: fix the gate, promote or abort`);
   const consecutiveFaults = faults.length - 1 - faults.lastIndexOf(null);
   const faultsToFail = gate.kind === 'job' ? 1 : gate.failures;
-  return consecutiveFaults >= faultsToFail ? verdict('fail', fault) : verdict('wait', 'its last measurement did not hold');
+  return consecutiveFaults >= faultsToFail
+    ? verdict('fail', fault)
+    : verdict('wait', 'its last measurement did not hold');
 }
 
 /**
  * A comparison without data passes. While its evidence is rising, the bake goes on for at most twice its time. A rollout that has only one try
  * fails when the errors are certain, or when a suspect canary has used up its time. A metrics gate has only one try, and waits for its scrapes.
  */
-function judgeComparison(view: View, { name: gate, kind: gateKind }: Gate, measurements: readonly Measurement[]): GateVerdict {
+function judgeComparison(
+  view: View,
+  { name: gate, kind: gateKind }: Gate,
+  measurements: readonly Measurement[],
+): GateVerdict {
   const { policy, progress, now } = view;
   const last = lastComparison(measurements);
-  const why = measurements.findLast((it) => it.kind === 'unknown')?.message ?? 'no pods were compared yet';
+  const why =
+    measurements.findLast((it) => it.kind === 'unknown')?.message ?? 'no pods were compared yet';
   if (last === undefined) return { gate, kind: 'pass', message: `not judged: ${why}` };
   const isScraped = gateKind !== 'errors';
   const isOnlyTry = isScraped || (!hasSecondTry(view) && progress.startedBy?.kind !== 'SecondTry');
   const isSuspect = last.state === 'suspect';
   const from = (progress.bakeStartedAt ?? 0) + (isScraped ? SCRAPE_LAG_MS : 0);
-  if (isScraped && last.state === 'not judged' && now < from) return { gate, kind: 'wait', message: last.message, until: from };
+  if (isScraped && last.state === 'not judged' && now < from)
+    return { gate, kind: 'wait', message: last.message, until: from };
   const until = from + 2 * openBakeMs(policy, progress) + (isSuspect ? SUSPECT_MS : 0);
   const waits = now < until && (last.state === 'rising' || (isSuspect && isOnlyTry));
   const kind = waits ? 'wait' : isSuspect || last.state === 'certain' ? 'fail' : 'pass';
-  return { gate, kind, message: last.message, ...(kind === 'wait' && { until }), ...(last.rates && { rates: last.rates }) };
+  return {
+    gate,
+    kind,
+    message: last.message,
+    ...(kind === 'wait' && { until }),
+    ...(last.rates && { rates: last.rates }),
+  };
 }
 
 /** Why the measurement fails the gate. Null if it passes, or is unknown. */
-export function faultIn(gate: Gate, measurement: Measurement, { policy }: Pick<Situation, 'policy'>): string | null {
+export function faultIn(
+  gate: Gate,
+  measurement: Measurement,
+  { policy }: Pick<Situation, 'policy'>,
+): string | null {
   switch (measurement.kind) {
     case 'unknown':
       return null;
@@ -150,7 +223,10 @@ export function faultIn(gate: Gate, measurement: Measurement, { policy }: Pick<S
     case 'answers': {
       const { wrong, asked } = measurement;
       // `maxFailures` allows some wrong answers. If all are wrong, nothing is proved.
-      const max = Math.min(allowedFailures(policy.maxFailures, asked.length), Math.max(0, asked.length - 1));
+      const max = Math.min(
+        allowedFailures(policy.maxFailures, asked.length),
+        Math.max(0, asked.length - 1),
+      );
       return wrong.length > max ? sentence(wrong.map(({ message }) => message)) : null;
     }
     case 'values':
@@ -158,7 +234,10 @@ export function faultIn(gate: Gate, measurement: Measurement, { policy }: Pick<S
   }
 }
 
-function faultInValues({ min, max, noData }: Gate & { readonly kind: 'values' }, values: readonly number[]): string | null {
+function faultInValues(
+  { min, max, noData }: Gate & { readonly kind: 'values' },
+  values: readonly number[],
+): string | null {
   if (values.length === 0) return noData === 'Pass' ? null : 'its query has no data';
   const above = max === null ? undefined : values.find((value) => value > max);
   if (above !== undefined) return `${above} is above ${max}`;
@@ -173,7 +252,9 @@ function whyIncomplete(last: Measurement, canary: readonly TargetPod[]): string 
   const asked = new Set(last.asked);
   const isSample = asked.size < canary.length && asked.size >= SAMPLE_SIZE;
   const unasked = canary.filter(({ uid }) => !asked.has(uid));
-  return isSample || unasked.length === 0 ? null : `yet to ask ${sentence(unasked.map(({ name }) => name))}`;
+  return isSample || unasked.length === 0
+    ? null
+    : `yet to ask ${sentence(unasked.map(({ name }) => name))}`;
 }
 
 /** Pods of the open wave that run the candidate, in the order of the rollout. A pod that was made in the bake is asked when it has been Ready. */
@@ -183,7 +264,9 @@ function canaryPods({ progress, reached }: View): readonly TargetPod[] {
 
 /** Pods that run stable. */
 function controlPods({ pods, progress }: Snapshot): readonly TargetPod[] {
-  return progress.stable === null ? [] : startedPods(pods).filter((pod) => runsStable(pod, progress) && pod.asked === null);
+  return progress.stable === null
+    ? []
+    : startedPods(pods).filter((pod) => runsStable(pod, progress) && pod.asked === null);
 }
 
 /** Every started pod has the candidate, or is being asked for it. */

@@ -20,7 +20,10 @@ function owing(): Fleet {
   fleet.reconcile();
   fleet.requests = [GO_TO_R0];
   const { progress, answer } = fleet.reconcile();
-  assert.deepEqual([progress.rollout, progress.candidate, answer], [1, 'r0', { reload: 'web-undo', refused: null }]);
+  assert.deepEqual(
+    [progress.rollout, progress.candidate, answer],
+    [1, 'r0', { reload: 'web-undo', refused: null }],
+  );
   // The answer could not be written.
   fleet.requests = [GO_TO_R0];
   fleet.now += 10_000;
@@ -42,7 +45,9 @@ test('pods are called back while an answer is owed: no rollout begins with that'
   fleet.progress = {
     ...fleet.progress,
     undone: null,
-    quarantined: [{ revision: 'r3', at: 0, reason: 'GateFailed', message: 'it failed', rollout: 1 }],
+    quarantined: [
+      { revision: 'r3', at: 0, reason: 'GateFailed', message: 'it failed', rollout: 1 },
+    ],
   };
   fleet.source = { kind: 'present', revision: 'r3' };
   assert.deepEqual([fleet.reconcile().progress.candidate, fleet.progress.rollout], [null, 1]);
@@ -53,7 +58,10 @@ test('a request that is refused again and again, since its answer cannot be writ
   fleet.requests = [{ ...GO_TO_R0, reload: 'web-undo-again', missing: 'r0 is gone' }];
   fleet.source = { kind: 'present', revision: 'r3' };
   const { progress, answer } = fleet.reconcile();
-  assert.deepEqual([progress.rollout, progress.candidate, answer], [2, 'r3', { reload: 'web-undo-again', refused: 'r0 is gone' }]);
+  assert.deepEqual(
+    [progress.rollout, progress.candidate, answer],
+    [2, 'r3', { reload: 'web-undo-again', refused: 'r0 is gone' }],
+  );
 });
 
 for (const [reason, refused] of [

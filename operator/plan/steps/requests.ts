@@ -15,7 +15,10 @@ import { addToQuarantine, failCandidate, rememberUndone } from './roll-back.ts';
 import { startRollout } from './start.ts';
 
 /** Handles the oldest unanswered request for a revision. The next request waits until this answer is written on its Reload. */
-export function takeRequest(view: View): { readonly progress: Progress; readonly answer: Plan['answer'] } {
+export function takeRequest(view: View): {
+  readonly progress: Progress;
+  readonly answer: Plan['answer'];
+} {
   const { requests, progress, source } = view;
   const [request] = requests;
   if (request === undefined) return { progress, answer: null };
@@ -42,12 +45,15 @@ function whyRefused(view: View, request: RevisionRequest): string | null {
   const { stable } = progress;
   const candidate = currentRestart(progress) ? null : progress.candidate;
   if (missing !== null) return missing;
-  if (stable === null) return 'the policy needs a stable revision before it can go to another revision';
+  if (stable === null)
+    return 'the policy needs a stable revision before it can go to another revision';
   if (revision === candidate && revision !== stable) return `${revision} is rolling out already`;
-  if (revision === stable && candidate === null && hasNoPendingEdit(view)) return `${revision} is stable already`;
+  if (revision === stable && candidate === null && hasNoPendingEdit(view))
+    return `${revision} is stable already`;
   const failed = progress.quarantined.find((entry) => entry.revision === revision);
   if (failed !== undefined && revision !== stable) {
-    const advice = failed.rollout === 0 ? '' : `. Retry it on the Reload of rollout ${failed.rollout}`;
+    const advice =
+      failed.rollout === 0 ? '' : `. Retry it on the Reload of rollout ${failed.rollout}`;
     return `${revision} is in quarantine: ${failed.message}${advice}`;
   }
   // Nothing holds the way back to what was stable.
@@ -56,13 +62,21 @@ function whyRefused(view: View, request: RevisionRequest): string | null {
 
 /** A request needs no open window. A paused policy or a freeze refuses it, because a person has to lift these. */
 function whyStopped(view: View): string | null {
-  const stop = currentStop({ ...view, window: { open: true, changesAt: null }, progress: { ...view.progress, heard: [] } });
+  const stop = currentStop({
+    ...view,
+    window: { open: true, changesAt: null },
+    progress: { ...view.progress, heard: [] },
+  });
   return stop === null ? null : sayReasons(stop.reasons);
 }
 
 /** The sources have no other revision that could begin to roll out. */
 function hasNoPendingEdit({ source, progress }: View): boolean {
-  return source.kind !== 'present' || source.revision === progress.stable || isQuarantined(progress, source.revision);
+  return (
+    source.kind !== 'present' ||
+    source.revision === progress.stable ||
+    isQuarantined(progress, source.revision)
+  );
 }
 
 /** Takes the revisions that failed in that rollout out of quarantine. If the sources still have one of them, it begins again. */
@@ -72,11 +86,20 @@ function retry(view: View, request: RevisionRequest): Progress {
   const startedBy: StartCause = { kind: 'Retry', by, reason };
   // The retry skips the same revision of the sources as the first try did.
   if (waitsForDecision(progress, request) && progress.candidate !== null)
-    return { ...startRollout(view, progress, progress.candidate, startedBy), undone: progress.undone };
+    return {
+      ...startRollout(view, progress, progress.candidate, startedBy),
+      undone: progress.undone,
+    };
   const retried = rolloutFailures(progress, request);
-  const next = { ...progress, quarantined: progress.quarantined.filter((entry) => !retried.includes(entry)) };
-  const isInSources = source.kind === 'present' && retried.some(({ revision }) => revision === source.revision);
-  const isChange = isInSources && (source.revision !== progress.stable || view.releases.some(({ state }) => state === 'waiting'));
+  const next = {
+    ...progress,
+    quarantined: progress.quarantined.filter((entry) => !retried.includes(entry)),
+  };
+  const isInSources =
+    source.kind === 'present' && retried.some(({ revision }) => revision === source.revision);
+  const isChange =
+    isInSources &&
+    (source.revision !== progress.stable || view.releases.some(({ state }) => state === 'waiting'));
   if (!isChange || progress.candidate !== null || policy.paused || freeze !== null) return next;
   return startRollout(view, next, source.revision, startedBy);
 }
@@ -88,7 +111,8 @@ function goTo(view: View, request: RevisionRequest): Progress {
   const candidate = currentRestart(progress) ? null : progress.candidate;
   const startedBy: StartCause = { kind: 'Undo', by: request.by, reason: request.reason };
   const undoneFailure: Failure = { reason: 'Undone', message: sayStart(startedBy) };
-  const skippedRevision = source.kind === 'present' && source.revision !== request.revision ? source.revision : null;
+  const skippedRevision =
+    source.kind === 'present' && source.revision !== request.revision ? source.revision : null;
   if (request.revision === stable) {
     const next =
       skippedRevision === null || skippedRevision === candidate
@@ -98,15 +122,31 @@ function goTo(view: View, request: RevisionRequest): Progress {
   }
   // The new rollout starts from stable, so the current candidate is undone too. Its quarantine entry names its own rollout, because a retry is written on that
   // Reload.
-  const next = candidate === null ? progress : addToQuarantine(view, progress, candidate, undoneFailure);
-  return { ...startRollout(view, rememberUndone(next, stable, request.revision), request.revision, startedBy), undone: skippedRevision };
+  const next =
+    candidate === null ? progress : addToQuarantine(view, progress, candidate, undoneFailure);
+  return {
+    ...startRollout(
+      view,
+      rememberUndone(next, stable, request.revision),
+      request.revision,
+      startedBy,
+    ),
+    undone: skippedRevision,
+  };
 }
 
 /** The rollout failed, and `onFailure: Pause` leaves the decision to a person. */
 function waitsForDecision(progress: Progress, request: RevisionRequest): boolean {
-  return progress.failed !== null && request.rollout === progress.rollout && currentRestart(progress) === undefined;
+  return (
+    progress.failed !== null &&
+    request.rollout === progress.rollout &&
+    currentRestart(progress) === undefined
+  );
 }
 
-function rolloutFailures({ quarantined }: Progress, request: RevisionRequest): Progress['quarantined'] {
+function rolloutFailures(
+  { quarantined }: Progress,
+  request: RevisionRequest,
+): Progress['quarantined'] {
   return quarantined.filter(({ rollout }) => rollout === request.rollout);
 }

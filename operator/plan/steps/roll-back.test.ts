@@ -7,7 +7,10 @@ import { MESSAGE_MAX, LISTED_MESSAGE_MAX } from './roll-back.ts';
 import { sayReasons } from '../reasons.ts';
 
 test('a reason is cut to what status keeps of one', () => {
-  assert.deepEqual([MESSAGE_MAX, LISTED_MESSAGE_MAX], [status.MESSAGE_MAX, status.LISTED_MESSAGE_MAX]);
+  assert.deepEqual(
+    [MESSAGE_MAX, LISTED_MESSAGE_MAX],
+    [status.MESSAGE_MAX, status.LISTED_MESSAGE_MAX],
+  );
 });
 
 test('a long reason stands whole in what the rollout says, also when its pods are back; quarantine keeps its beginning', () => {

@@ -17,7 +17,12 @@ test('a policy that was made again goes on counting: no Reload and no attempt ha
 });
 
 test('an edit of which nobody saw when it was made waits for no more of them', () => {
-  const fleet = aFleet(3, aPolicy({ trigger: { quietMs: 2_000, maxWaitMs: 30_000, minIntervalMs: 0, renewalIntervalMs: 0 } }));
+  const fleet = aFleet(
+    3,
+    aPolicy({
+      trigger: { quietMs: 2_000, maxWaitMs: 30_000, minIntervalMs: 0, renewalIntervalMs: 0 },
+    }),
+  );
   fleet.reconcile();
   fleet.source = { kind: 'present', revision: 'r2' };
   assert.equal(plan({ ...fleet.situation(), edited: null }).progress.candidate, 'r2');

@@ -7,11 +7,40 @@ import { CAUSES, currentRestart } from '../causes.ts';
 import { countUnreleased } from '../drivers/release.ts';
 import { healthyAt } from '../pods/evidence.ts';
 import { RENEWAL_DELAY_MS } from '../pods/renewed.ts';
-import { hasStopped, isFailing, runsCandidate, startedPods, UNREADY_MS, unreportedPods } from '../pods/state.ts';
-import { INITIAL_PROGRESS, isLastWave, isQuarantined, isReturning, lastRenewal, type NoWaves, openedWaves } from '../progress.ts';
+import {
+  hasStopped,
+  isFailing,
+  runsCandidate,
+  startedPods,
+  UNREADY_MS,
+  unreportedPods,
+} from '../pods/state.ts';
+import {
+  INITIAL_PROGRESS,
+  isLastWave,
+  isQuarantined,
+  isReturning,
+  lastRenewal,
+  type NoWaves,
+  openedWaves,
+} from '../progress.ts';
 import { isByPerson, isUnproved, phaseOf } from '../reasons.ts';
-import { digestTemplates, findWayBack, MAX_RELEASES, openReleases, type Release, wasStable } from '../releases.ts';
-import type { Millis, Progress, Quarantined, Revision, Snapshot, StartCause } from '../situation.ts';
+import {
+  digestTemplates,
+  findWayBack,
+  MAX_RELEASES,
+  openReleases,
+  type Release,
+  wasStable,
+} from '../releases.ts';
+import type {
+  Millis,
+  Progress,
+  Quarantined,
+  Revision,
+  Snapshot,
+  StartCause,
+} from '../situation.ts';
 import { countMissing, createView, type View } from '../view.ts';
 import { sayStart } from '../words.ts';
 import { currentStop, finishesFirst, holdBeforeStart } from './holds.ts';
@@ -40,13 +69,24 @@ function followUndo(view: View): Progress | null {
       workloads.some(({ name, templates }) => name === it.owner && templates[0]?.name === it.from),
   );
   if (candidate !== null && undone !== undefined)
-    return failCandidate(view, progress, candidate, { reason: 'ReleaseUndone', message: sayStart(causeOf(undone.owner, undone.from)) });
+    return failCandidate(view, progress, candidate, {
+      reason: 'ReleaseUndone',
+      message: sayStart(causeOf(undone.owner, undone.from)),
+    });
   const returned = releases.find(({ state, template }) => state === 'waiting' && template.isBack);
   const target = returned && findWayBack(view);
   if (returned === undefined || target == null) return null;
   // The sources still have what the workload has left. A newer edit is not undone with it.
-  const isLeft = source.kind === 'present' && source.revision !== target.revision && [stable, candidate].includes(source.revision);
-  const next = startRollout(view, progress, target.revision, causeOf(returned.owner.name, returned.template.name));
+  const isLeft =
+    source.kind === 'present' &&
+    source.revision !== target.revision &&
+    [stable, candidate].includes(source.revision);
+  const next = startRollout(
+    view,
+    progress,
+    target.revision,
+    causeOf(returned.owner.name, returned.template.name),
+  );
   return { ...next, undone: isLeft ? source.revision : null };
 }
 
@@ -63,63 +103,101 @@ function followSources(view: View): Progress | null {
   if (isReturning(progress) && untried.length === 0) return null;
   if (stable === null && candidate === null) return findFirstStable(view, revision);
   if (candidate === null || currentRestart(progress))
-    return revision === stable && waiting.length === 0 ? null : startIfAllowed(view, progress, revision);
+    return revision === stable && waiting.length === 0
+      ? null
+      : startIfAllowed(view, progress, revision);
 
   const hasOpen = view.releases.some(({ state }) => state === 'open');
-  const needsTemplate = candidate === stable || (progress.startedBy?.kind === 'Rollback' && undone !== null);
-  if (needsTemplate && !hasOpen && waiting.length === 0) return endRollout(progress, { reason: 'GoingBack', revision: stable ?? '' });
+  const needsTemplate =
+    candidate === stable || (progress.startedBy?.kind === 'Rollback' && undone !== null);
+  if (needsTemplate && !hasOpen && waiting.length === 0)
+    return endRollout(progress, { reason: 'GoingBack', revision: stable ?? '' });
   if (revision === undone) return null;
   if (revision === candidate) {
     if (stable === null && startedPods(pods).length === 0) return adoptCandidate(view, revision);
     return source.isRenewal === true ? null : addTemplates(view, candidate, waiting);
   }
   // If the candidate failed and waited for a person, it is not tried again when the sources return to it.
-  const afterCandidate = failed === null ? progress : addToQuarantine(view, progress, candidate, failed);
-  if (revision === stable) return endRollout(afterCandidate, { reason: 'SourcesWentBack', revision });
-  if (isQuarantined(progress, revision)) return endRollout(afterCandidate, { reason: 'SourcesFailedBefore', revision });
+  const afterCandidate =
+    failed === null ? progress : addToQuarantine(view, progress, candidate, failed);
+  if (revision === stable)
+    return endRollout(afterCandidate, { reason: 'SourcesWentBack', revision });
+  if (isQuarantined(progress, revision))
+    return endRollout(afterCandidate, { reason: 'SourcesFailedBefore', revision });
   // A failed rollout has nothing to finish. A renewal may not wait, nor may the way back.
-  if (finishesFirst(view) && failed === null && startCause(view, revision).kind !== 'Renewal' && !wasStable(view, revision)) return null;
+  if (
+    finishesFirst(view) &&
+    failed === null &&
+    startCause(view, revision).kind !== 'Renewal' &&
+    !wasStable(view, revision)
+  )
+    return null;
   if (holdBeforeStart(view) !== null) return null;
   if (isRolledOutByKubernetes(view, candidate)) {
     // Both happen in one step. Between two steps, the controller would make pods of the next template on stable.
     const passed = createView(view.situation, succeed(view, candidate));
     return startRollout(passed, passed.progress, revision, startCause(passed, revision));
   }
-  return hasOpen && isOnAllPods(view) ? succeed(view, candidate) : startRollout(view, afterCandidate, revision, startCause(view, revision));
+  return hasOpen && isOnAllPods(view)
+    ? succeed(view, candidate)
+    : startRollout(view, afterCandidate, revision, startCause(view, revision));
 }
 
 /** Templates came after their content. They join the rollout, or it begins again with them if earlier waves have proved nothing about them. */
-function addTemplates(view: View, candidate: Revision, waiting: readonly Release[]): Progress | null {
+function addTemplates(
+  view: View,
+  candidate: Revision,
+  waiting: readonly Release[],
+): Progress | null {
   const { progress } = view;
   const added = waiting.filter(
-    ({ owner }) => progress.releases.length < MAX_RELEASES || progress.releases.some((it) => it.owner === owner.name),
+    ({ owner }) =>
+      progress.releases.length < MAX_RELEASES ||
+      progress.releases.some((it) => it.owner === owner.name),
   );
   if (added.length === 0 || unreportedPods(view).length > 0) return null;
   if (isOnAllPods(view)) return succeed(view, candidate);
   const isProved = openedWaves(progress) <= 1 || added.every(({ isSameSpec }) => isSameSpec);
-  if (isProved && progress.failed === null && wasStable(view, candidate) === (progress.noWaves === 'GoingBack'))
+  if (
+    isProved &&
+    progress.failed === null &&
+    wasStable(view, candidate) === (progress.noWaves === 'GoingBack')
+  )
     return { ...openReleases(progress, added), bakeStartedAt: null, canaries: [] };
-  return holdBeforeStart(view) === null ? startRollout(view, progress, candidate, startCause(view, candidate)) : null;
+  return holdBeforeStart(view) === null
+    ? startRollout(view, progress, candidate, startCause(view, candidate))
+    : null;
 }
 
 /** An earlier wave has passed, and all pods serve on the candidate. Then it becomes stable: going back first would replace every pod for nothing. */
 function isOnAllPods(view: View): boolean {
   const { progress, answers } = view;
-  const isLateWave = isLastWave(progress) && progress.waves.some(({ passedAt }) => passedAt !== null);
-  const isComplete = countUnreleased(view) + countMissing(view) === 0 && answers.every(({ answer }) => answer.kind === 'applied');
+  const isLateWave =
+    isLastWave(progress) && progress.waves.some(({ passedAt }) => passedAt !== null);
+  const isComplete =
+    countUnreleased(view) + countMissing(view) === 0 &&
+    answers.every(({ answer }) => answer.kind === 'applied');
   return isLateWave && isComplete && isBakingWell(view);
 }
 
 /** With `releases: None`, all pods may serve on the candidate while it still bakes. It becomes stable, so that an undo of the next release finds it. */
 function isRolledOutByKubernetes(view: View, candidate: Revision): boolean {
   const { progress, situation } = view;
-  const isUnbounded = progress.releases.some(({ rollout, noWaves }) => rollout === progress.rollout && noWaves === 'Unbounded');
-  const isOnAll = situation.pods.every((pod) => !pod.ready || pod.running?.revision === candidate || pod.pin?.on?.includes(candidate));
+  const isUnbounded = progress.releases.some(
+    ({ rollout, noWaves }) => rollout === progress.rollout && noWaves === 'Unbounded',
+  );
+  const isOnAll = situation.pods.every(
+    (pod) => !pod.ready || pod.running?.revision === candidate || pod.pin?.on?.includes(candidate),
+  );
   return isUnbounded && isOnAll && isBakingWell(view);
 }
 
 function isBakingWell(view: View): boolean {
-  return view.progress.bakeStartedAt !== null && view.progress.failed === null && judgeGates(view).every(({ kind }) => kind === 'pass');
+  return (
+    view.progress.bakeStartedAt !== null &&
+    view.progress.failed === null &&
+    judgeGates(view).every(({ kind }) => kind === 'pass')
+  );
 }
 
 function startCause(view: View, revision: Revision): StartCause {
@@ -135,10 +213,17 @@ function followRestarts(view: View): Progress | null {
   const { stable, candidate, startedBy } = progress;
   if (stable === null || view.driver === 'reload') return null;
   const running = currentRestart(progress);
-  if (running?.isWanted(view) === false) return { ...endRollout(progress, { reason: 'UpToDate', revision: stable }), outcome: 'Aborted' };
+  if (running?.isWanted(view) === false)
+    return {
+      ...endRollout(progress, { reason: 'UpToDate', revision: stable }),
+      outcome: 'Aborted',
+    };
   if (running && startedBy?.kind === 'Renewal') {
     // No pod has the newest content: the source was renewed again, so the earlier waves have proved nothing.
-    const isOvertaken = openedWaves(progress) > 1 && countMissing(view) === 0 && !pods.some((pod) => runsCandidate(pod, progress));
+    const isOvertaken =
+      openedWaves(progress) > 1 &&
+      countMissing(view) === 0 &&
+      !pods.some((pod) => runsCandidate(pod, progress));
     return isOvertaken ? startRollout(view, progress, stable, startedBy) : null;
   }
   if (candidate !== null && startedBy?.kind !== 'Leave' && isDue(view, 'Leave'))
@@ -147,33 +232,57 @@ function followRestarts(view: View): Progress | null {
   if (candidate !== null || isReturning(progress))
     return isRenewalComplete && isDue(view, 'Renewal') ? interruptForRenewal(view, stable) : null;
   const kind = (['Leave', 'Renewal', 'Pin'] as const).find((it) => isDue(view, it));
-  return kind === undefined || (kind === 'Renewal' && !isRenewalComplete) ? null : startRollout(view, progress, stable, { kind });
+  return kind === undefined || (kind === 'Renewal' && !isRenewalComplete)
+    ? null
+    : startRollout(view, progress, stable, { kind });
 }
 
 function isDue(view: View, kind: 'Leave' | 'Renewal' | 'Pin'): boolean {
   const { restart } = CAUSES[kind];
-  return restart?.isWanted(view) === true && view.situation.pods.some((pod) => restart.isBehind(view, pod));
+  return (
+    restart?.isWanted(view) === true &&
+    view.situation.pods.some((pod) => restart.isBehind(view, pod))
+  );
 }
 
 /** A rollout that moves gives its new pods the renewed content. One that stands still must not let a certificate expire, so a renewal replaces it. */
 function interruptForRenewal(view: View, stable: Revision): Progress | null {
   const { progress, situation } = view;
   const { candidate, startedAt, failed, undone, reasons } = progress;
-  const isRollbackStuck = reasons.some(({ reason }) => reason === 'PodsWait' || reason === 'BudgetExhausted');
+  const isRollbackStuck = reasons.some(
+    ({ reason }) => reason === 'PodsWait' || reason === 'BudgetExhausted',
+  );
   const standsStill = candidate === null ? isRollbackStuck : phaseOf(reasons) !== 'Progressing';
-  const podsFail = candidate !== null && situation.pods.some((pod) => isFailing(pod, view) && CAUSES.Renewal.restart?.isBehind(view, pod));
+  const podsFail =
+    candidate !== null &&
+    situation.pods.some(
+      (pod) => isFailing(pod, view) && CAUSES.Renewal.restart?.isBehind(view, pod),
+    );
   const isNewer = (lastRenewal(progress) ?? 0) > (startedAt ?? 0);
-  const isFrozenOrPaused = currentStop({ ...view, window: { open: true, changesAt: null } }) !== null;
+  const isFrozenOrPaused =
+    currentStop({ ...view, window: { open: true, changesAt: null } }) !== null;
   // An undo is not interrupted: what the person has undone would roll out afterwards.
   if (!isNewer || !(standsStill || podsFail) || isFrozenOrPaused || undone !== null) return null;
-  const hasFailedEdit = failed !== null && candidate !== null && currentRestart(progress) === undefined;
-  return startRollout(view, hasFailedEdit ? addToQuarantine(view, progress, candidate, failed) : progress, stable, { kind: 'Renewal' });
+  const hasFailedEdit =
+    failed !== null && candidate !== null && currentRestart(progress) === undefined;
+  return startRollout(
+    view,
+    hasFailedEdit ? addToQuarantine(view, progress, candidate, failed) : progress,
+    stable,
+    { kind: 'Renewal' },
+  );
 }
 
 /** Begins a rollout of the candidate, with the templates that wait for it. Its first wave opens at once, unless a person has to approve it. */
-export function startRollout(view: View, progress: Progress, candidate: Revision, startedBy: StartCause): Progress {
+export function startRollout(
+  view: View,
+  progress: Progress,
+  candidate: Revision,
+  startedBy: StartCause,
+): Progress {
   const { now, lastReload = 0, situation } = view;
-  const { stable, stableSince, edits, quarantined, releases, renewed, earlier, takenBack } = progress;
+  const { stable, stableSince, edits, quarantined, releases, renewed, earlier, takenBack } =
+    progress;
   const unfinished = view.releases.filter(({ state }) => state !== 'passed');
   const takesTemplates = CAUSES[startedBy.kind].restart === undefined && startedBy.kind !== 'Undo';
   const initial: Progress = {
@@ -185,7 +294,9 @@ export function startRollout(view: View, progress: Progress, candidate: Revision
     renewed,
     earlier,
     takenBack,
-    quarantined: takesTemplates ? quarantined.filter(({ revision }) => revision !== candidate) : quarantined,
+    quarantined: takesTemplates
+      ? quarantined.filter(({ revision }) => revision !== candidate)
+      : quarantined,
     // The count continues if the policy was deleted and recreated. Otherwise the Reload's name would be taken, and pods would reject attempts as duplicates.
     rollout: Math.max(progress.rollout, lastReload) + 1,
     candidate,
@@ -204,28 +315,44 @@ function findUnhealthy(view: View): readonly string[] {
   const { situation, progress } = view;
   const pods = startedPods(situation.pods);
   // A pod that failed on the last candidate stays excused only if it was so then.
-  const wasUnhealthy = (pod: (typeof pods)[number]) => isOnStable(pod, progress) || progress.unhealthy.includes(pod.name);
+  const wasUnhealthy = (pod: (typeof pods)[number]) =>
+    isOnStable(pod, progress) || progress.unhealthy.includes(pod.name);
   const failing = pods.some(({ ready }) => ready)
     ? pods.filter((pod) => isFailing(pod, view) && pod.pin?.isPinned !== false && wasUnhealthy(pod))
     : [];
-  const counted = failing.length < pods.length / 2 ? failing : failing.filter(({ pin }) => pin?.trouble !== null);
+  const counted =
+    failing.length < pods.length / 2 ? failing : failing.filter(({ pin }) => pin?.trouble !== null);
   return counted.map(({ name }) => name).slice(0, MAX_UNHEALTHY);
 }
 
 function isOnStable({ pin, running }: View['pods'][number], { stable }: Progress): boolean {
-  return pin?.on == null ? running === null || running.revision === stable : pin.on.includes(stable ?? '');
+  return pin?.on == null
+    ? running === null || running.revision === stable
+    : pin.on.includes(stable ?? '');
 }
 
 /** `leftOut`: releases that the rollout does not take along. */
-function whyNoWaves(view: View, candidate: Revision, { kind }: StartCause, leftOut: readonly Release[]): NoWaves | null {
+function whyNoWaves(
+  view: View,
+  candidate: Revision,
+  { kind }: StartCause,
+  leftOut: readonly Release[],
+): NoWaves | null {
   const { source, situation, progress } = view;
   if (CAUSES[kind].restart !== undefined) return null;
-  if (kind === 'Rollback' || (kind === 'Undo' && wasStable(view, candidate, leftOut))) return 'GoingBack';
-  if (source.kind === 'present' && source.isTogether === true && source.revision === candidate) return 'Together';
+  if (kind === 'Rollback' || (kind === 'Undo' && wasStable(view, candidate, leftOut)))
+    return 'GoingBack';
+  if (source.kind === 'present' && source.isTogether === true && source.revision === candidate)
+    return 'Together';
   const pods = startedPods(situation.pods);
   const wasNeverReady = (pod: (typeof pods)[number]) =>
-    pod.pin?.firstReadyAt === null && !hasStopped(pod) && isFailing(pod, view) && isOnStable(pod, progress);
-  return progress.earlier.length === 0 && pods.length > 0 && pods.every(wasNeverReady) ? 'NeverReady' : null;
+    pod.pin?.firstReadyAt === null &&
+    !hasStopped(pod) &&
+    isFailing(pod, view) &&
+    isOnStable(pod, progress);
+  return progress.earlier.length === 0 && pods.length > 0 && pods.every(wasNeverReady)
+    ? 'NeverReady'
+    : null;
 }
 
 /**
@@ -236,18 +363,36 @@ function findFirstStable(view: View, revision: Revision): Progress | null {
   const { pods, departed, progress, bootable, now } = view;
   if (unreportedPods(view).length > 0) return null;
   const runningRevisions = startedPods(pods).map(({ running }) => running?.revision ?? null);
-  const runsOtherRevision = runningRevisions.some((running) => running !== null && running !== revision);
-  const servesOtherRevision = departed.some(({ state, on }) => state === 'serving' && !on.includes(revision));
-  const runsOnlyThisRevision = runningRevisions.includes(revision) && !runsOtherRevision && !servesOtherRevision;
+  const runsOtherRevision = runningRevisions.some(
+    (running) => running !== null && running !== revision,
+  );
+  const servesOtherRevision = departed.some(
+    ({ state, on }) => state === 'serving' && !on.includes(revision),
+  );
+  const runsOnlyThisRevision =
+    runningRevisions.includes(revision) && !runsOtherRevision && !servesOtherRevision;
   if (bootable === null || runsOnlyThisRevision) {
-    if (runsOtherRevision || isQuarantined(progress, revision)) return startIfAllowed(view, progress, revision);
+    if (runsOtherRevision || isQuarantined(progress, revision))
+      return startIfAllowed(view, progress, revision);
     // No pod reloads. So a policy can be recreated, or added to running pods, without an effect on them.
-    return { ...progress, stable: revision, stableSince: now, reasons: [{ reason: 'Adopted', revision }] };
+    return {
+      ...progress,
+      stable: revision,
+      stableSince: now,
+      reasons: [{ reason: 'Adopted', revision }],
+    };
   }
   // `bootable` was stable before the policy was deleted or lost its status, so it becomes stable again. Pods on other revisions are not called back, because their
   // history is unknown. Without this stable, all new pods would start on the sources' content at once.
-  const restored: Progress = { ...progress, stable: bootable, stableSince: now, reasons: [{ reason: 'AdoptedAgain', revision: bootable }] };
-  return revision === bootable ? restored : (startIfAllowed(createView(view.situation, restored), restored, revision) ?? restored);
+  const restored: Progress = {
+    ...progress,
+    stable: bootable,
+    stableSince: now,
+    reasons: [{ reason: 'AdoptedAgain', revision: bootable }],
+  };
+  return revision === bootable
+    ? restored
+    : (startIfAllowed(createView(view.situation, restored), restored, revision) ?? restored);
 }
 
 function startIfAllowed(view: View, progress: Progress, revision: Revision): Progress | null {
@@ -255,17 +400,32 @@ function startIfAllowed(view: View, progress: Progress, revision: Revision): Pro
   const isSecondTry = failure !== undefined && isTimeForSecondTry(view, failure);
   if (failure !== undefined && !isSecondTry && !hasOtherTemplate(view, failure)) return null;
   if (holdBeforeStart(view) !== null) return null;
-  return startRollout(view, progress, revision, isSecondTry ? { kind: 'SecondTry' } : startCause(view, revision));
+  return startRollout(
+    view,
+    progress,
+    revision,
+    isSecondTry ? { kind: 'SecondTry' } : startCause(view, revision),
+  );
 }
 
 /** The quarantine is for the pair: content that failed in one pod spec is tried in another. Content of a release that was undone comes with any. */
-export function hasOtherTemplate({ releases, workloads }: Snapshot, { revision, reason, specs }: Quarantined): boolean {
-  const hasUntried = releases.some(({ state, triedWith }) => state === 'waiting' && triedWith !== revision);
-  return hasUntried && (reason === 'ReleaseUndone' || specs !== digestTemplates(workloads, []).specs);
+export function hasOtherTemplate(
+  { releases, workloads }: Snapshot,
+  { revision, reason, specs }: Quarantined,
+): boolean {
+  const hasUntried = releases.some(
+    ({ state, triedWith }) => state === 'waiting' && triedWith !== revision,
+  );
+  return (
+    hasUntried && (reason === 'ReleaseUndone' || specs !== digestTemplates(workloads, []).specs)
+  );
 }
 
 /** An undecided edit is retried when the pods are healthy. A failed edit is retried after a renewal that it may have needed, such as a new password. */
-function isTimeForSecondTry(snapshot: Snapshot, { reason, at, isFinal = false }: Quarantined): boolean {
+function isTimeForSecondTry(
+  snapshot: Snapshot,
+  { reason, at, isFinal = false }: Quarantined,
+): boolean {
   const healthySince = secondTryAt(snapshot);
   if (isReturning(snapshot.progress)) return false;
   if (isUnproved(reason)) return healthySince !== null && healthySince <= snapshot.now;
@@ -281,5 +441,9 @@ export function secondTryAt(snapshot: Snapshot): Millis | null {
 
 /** Makes the first candidate stable when no started pod is left to test it. New pods wait for a stable revision, so waiting for them would never end. */
 function adoptCandidate({ now, progress }: Snapshot, revision: Revision): Progress {
-  return { ...endRollout(progress, { reason: 'AdoptedUnproved', revision }), stable: revision, stableSince: now };
+  return {
+    ...endRollout(progress, { reason: 'AdoptedUnproved', revision }),
+    stable: revision,
+    stableSince: now,
+  };
 }

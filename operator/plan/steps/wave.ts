@@ -10,13 +10,29 @@ import { runsCandidate, startedPods } from '../pods/state.ts';
 import { isLastWave, isQuarantined, openedWaves } from '../progress.ts';
 import { joinReasons, phaseOf, sayReasons } from '../reasons.ts';
 import { rememberStable } from '../releases.ts';
-import type { Failure, Millis, Progress, Reason, Revision, Snapshot, StepResult, WaveRecord } from '../situation.ts';
+import type {
+  Failure,
+  Millis,
+  Progress,
+  Reason,
+  Revision,
+  Snapshot,
+  StepResult,
+  WaveRecord,
+} from '../situation.ts';
 import { countMissing, type View } from '../view.ts';
 import { awaitingPods, countWave, earliest, formatDuration } from '../words.ts';
 import { currentHold, finishesFirst, type Hold, holdBeforeStart } from './holds.ts';
 import { judgeWave } from './judge.ts';
 import { gatesThatJudged } from './measured-gates.ts';
-import { addToQuarantine, cutFailure, endRollout, failCandidate, reasonOfFailure, undoneBy } from './roll-back.ts';
+import {
+  addToQuarantine,
+  cutFailure,
+  endRollout,
+  failCandidate,
+  reasonOfFailure,
+  undoneBy,
+} from './roll-back.ts';
 import { findApprover, findPromoter, undoneInCandidate } from './actions.ts';
 
 /** A wave uses at most so many pods for each of its slots. Drains and scale-downs take canaries away, and each successor is another risk. */
@@ -30,19 +46,35 @@ const MAX_RECORDED_REACH = 3;
 export function rollForward(view: View, candidate: Revision): StepResult {
   const { progress, now } = view;
   const added =
-    progress.unhealthy.length === 0 ? [] : view.pods.filter(({ name, isUncured }) => isUncured && !progress.uncured.includes(name));
+    progress.unhealthy.length === 0
+      ? []
+      : view.pods.filter(({ name, isUncured }) => isUncured && !progress.uncured.includes(name));
   const uncured = [...progress.uncured, ...added.map(({ name }) => name)];
-  const step = moveWave(withProgress(view, { waves: wavesWithPodCount(view), canaries: recordCanaries(view), uncured }), candidate);
+  const step = moveWave(
+    withProgress(view, { waves: wavesWithPodCount(view), canaries: recordCanaries(view), uncured }),
+    candidate,
+  );
   // A hold has just ended. The deadline counts from now.
-  const isResumed = phaseOf(progress.reasons) !== 'Progressing' && phaseOf(step.progress.reasons) === 'Progressing';
+  const isResumed =
+    phaseOf(progress.reasons) !== 'Progressing' && phaseOf(step.progress.reasons) === 'Progressing';
   return isResumed ? { progress: { ...step.progress, progressedAt: now }, wakeAt: now } : step;
 }
 
 function recordCanaries({ progress, reached }: View): readonly string[] {
   const { canaries, failed, trialStartedAt } = progress;
-  if (reached.length > MAX_RECORDED_REACH || failed !== null || trialStartedAt !== null || currentRestart(progress)) return canaries;
-  const added = reached.filter((pod) => runsCandidate(pod, progress) && !canaries.includes(pod.uid)).map(({ uid }) => uid);
-  return added.length === 0 ? canaries : [...canaries, ...added].slice(-(PODS_PER_SLOT + 1) * MAX_RECORDED_REACH);
+  if (
+    reached.length > MAX_RECORDED_REACH ||
+    failed !== null ||
+    trialStartedAt !== null ||
+    currentRestart(progress)
+  )
+    return canaries;
+  const added = reached
+    .filter((pod) => runsCandidate(pod, progress) && !canaries.includes(pod.uid))
+    .map(({ uid }) => uid);
+  return added.length === 0
+    ? canaries
+    : [...canaries, ...added].slice(-(PODS_PER_SLOT + 1) * MAX_RECORDED_REACH);
 }
 
 function findUsedUpWave({ progress, pods, reached }: View): Failure | null {
@@ -60,7 +92,13 @@ export function openWave(snapshot: Snapshot): Progress {
   const { upTo } = nextWave(snapshot);
   const isBakeOver = reachesFurther(snapshot, { upTo }) || countMissing(snapshot) > 0;
   const wave = openedWaves(progress);
-  const record = { upTo, openedAt: now, passedAt: null, pods: 0, approvedBy: findApprover(progress) };
+  const record = {
+    upTo,
+    openedAt: now,
+    passedAt: null,
+    pods: 0,
+    approvedBy: findApprover(progress),
+  };
   return {
     ...progress,
     waves: [...progress.waves, record],
@@ -88,10 +126,16 @@ export function approvalNeeded(snapshot: Snapshot): readonly Reason[] | null {
 export function progressDeadline({ policy, pods, now, progress }: Snapshot): Millis | null {
   const started = startedPods(pods);
   if (started.length === 0) return null;
-  const bakeEndsAt = progress.bakeStartedAt === null ? 0 : progress.bakeStartedAt + openBakeMs(policy, progress);
-  const appliedTimes = started.map((pod) => (runsCandidate(pod, progress) ? (pod.running?.at ?? 0) : 0));
+  const bakeEndsAt =
+    progress.bakeStartedAt === null ? 0 : progress.bakeStartedAt + openBakeMs(policy, progress);
+  const appliedTimes = started.map((pod) =>
+    runsCandidate(pod, progress) ? (pod.running?.at ?? 0) : 0,
+  );
   // The deadline does not count while there are no pods.
-  const oldestPodCreatedAt = started.reduce((oldest, { bornAt }) => Math.min(oldest, bornAt), Number.POSITIVE_INFINITY);
+  const oldestPodCreatedAt = started.reduce(
+    (oldest, { bornAt }) => Math.min(oldest, bornAt),
+    Number.POSITIVE_INFINITY,
+  );
   const stepTimes = [
     oldestPodCreatedAt,
     progress.startedAt ?? 0,
@@ -120,7 +164,11 @@ function moveWave(judged: View, candidate: Revision): StepResult {
       return handleUndecided(view, candidate, verdict.failure);
     case 'compare': {
       if (!hasWayBack(view)) return fail(view, candidate, verdict.failure);
-      const reason: Reason = { reason: 'ComparingPods', revision: candidate, text: verdict.failure.message };
+      const reason: Reason = {
+        reason: 'ComparingPods',
+        revision: candidate,
+        text: verdict.failure.message,
+      };
       return wait(withProgress(view, { trialStartedAt: now, bakeStartedAt: null }), [reason], now);
     }
     case 'pass':
@@ -128,18 +176,36 @@ function moveWave(judged: View, candidate: Revision): StepResult {
     case 'wait': {
       const { until, bakeStartedAt, reasons, stage } = verdict;
       // In a bake all pods are healthy, so there is nothing to compare any more.
-      const waiting = withProgress(view, { bakeStartedAt, ...(stage === 'bake' && { trialStartedAt: null }) });
+      const waiting = withProgress(view, {
+        bakeStartedAt,
+        ...(stage === 'bake' && { trialStartedAt: null }),
+      });
       // A promotion skips the wait, except that the last wave still needs its pods on the candidate.
-      if (isPromoted && (stage === 'bake' || !isLastWave(progress))) return goBeyondWave(waiting, candidate, false);
+      if (isPromoted && (stage === 'bake' || !isLastWave(progress)))
+        return goBeyondWave(waiting, candidate, false);
       const usedUp = hasWayBack(view) && progress.failed === null ? findUsedUpWave(view) : null;
       if (usedUp !== null) return wait(withProgress(waiting, { failed: usedUp }));
-      const before = progress.reasons[0]?.reason === 'DeadlineExceeded' && progress.failed === null ? reasons : progress.reasons;
-      const isHeld = [before, reasons, currentHold(view)?.reasons ?? reasons].some((it) => phaseOf(it) !== 'Progressing');
+      const before =
+        progress.reasons[0]?.reason === 'DeadlineExceeded' && progress.failed === null
+          ? reasons
+          : progress.reasons;
+      const isHeld = [before, reasons, currentHold(view)?.reasons ?? reasons].some(
+        (it) => phaseOf(it) !== 'Progressing',
+      );
       const deadline = isHeld ? null : progressDeadline(waiting);
-      if (deadline === null || now < deadline) return wait(waiting, reasons, earliest([until, deadline]));
+      if (deadline === null || now < deadline)
+        return wait(waiting, reasons, earliest([until, deadline]));
       const message = `no progress for ${formatDuration(policy.deadlineMs)} (deadline): ${sayReasons(reasons)}`;
-      if (hasWayBack(view)) return fail(waiting, candidate, { reason: 'DeadlineExceeded', message });
-      return wait(waiting, [reasonOfFailure(candidate, { reason: 'DeadlineExceeded', message }), { reason: 'NoWayBack' }], until);
+      if (hasWayBack(view))
+        return fail(waiting, candidate, { reason: 'DeadlineExceeded', message });
+      return wait(
+        waiting,
+        [
+          reasonOfFailure(candidate, { reason: 'DeadlineExceeded', message }),
+          { reason: 'NoWayBack' },
+        ],
+        until,
+      );
     }
   }
 }
@@ -150,15 +216,28 @@ function fail(view: View, candidate: Revision, failure: Failure): StepResult {
   if (policy.onFailure === 'Rollback' && hasWayBack(view))
     return { progress: failCandidate(view, progress, candidate, failure), wakeAt: now };
   // Pods that recover have to bake again. A gate is measured only during a bake.
-  const waiting = hasWayBack(view) || failure.reason === 'GateFailed' ? view : withProgress(view, { bakeStartedAt: null });
+  const waiting =
+    hasWayBack(view) || failure.reason === 'GateFailed'
+      ? view
+      : withProgress(view, { bakeStartedAt: null });
   const pollAt = hasWayBack(view) ? null : now + RECOVERY_POLL_MS;
   // Nothing of ours holds the way back to what was stable.
   if (progress.noWaves === 'GoingBack')
-    return wait(waiting, [reasonOfFailure(candidate, cutFailure(failure)), { reason: 'NoWayBack' }], pollAt);
+    return wait(
+      waiting,
+      [reasonOfFailure(candidate, cutFailure(failure)), { reason: 'NoWayBack' }],
+      pollAt,
+    );
   const renewalFailure =
-    currentRestart(progress) && progress.startedBy?.kind === 'Renewal' ? ({ ...failure, reason: 'RenewalFailed' } as const) : null;
+    currentRestart(progress) && progress.startedBy?.kind === 'Renewal'
+      ? ({ ...failure, reason: 'RenewalFailed' } as const)
+      : null;
   // The first failure stays recorded. Later failures change nothing while the rollout waits.
-  return wait(withProgress(waiting, { failed: progress.failed ?? cutFailure(renewalFailure ?? failure) }), [], pollAt);
+  return wait(
+    withProgress(waiting, { failed: progress.failed ?? cutFailure(renewalFailure ?? failure) }),
+    [],
+    pollAt,
+  );
 }
 
 /**
@@ -168,8 +247,12 @@ function fail(view: View, candidate: Revision, failure: Failure): StepResult {
 function handleUndecided(view: View, candidate: Revision, failure: Failure): StepResult {
   const { policy, now, progress } = view;
   if (!hasWayBack(view)) return fail(view, candidate, failure);
-  if (policy.onFailure === 'Pause') return wait(view, [{ reason: 'PodsWait', text: failure.message }]);
-  return { progress: failCandidate(view, progress, candidate, { ...failure, reason: 'Undecided' }), wakeAt: now };
+  if (policy.onFailure === 'Pause')
+    return wait(view, [{ reason: 'PodsWait', text: failure.message }]);
+  return {
+    progress: failCandidate(view, progress, candidate, { ...failure, reason: 'Undecided' }),
+    wakeAt: now,
+  };
 }
 
 /** Goes beyond the open wave, unless something holds the rollout. `bakeStartedAt` stays meanwhile, so that the next wave opens at once afterwards. */
@@ -192,15 +275,21 @@ export function succeed(view: View, candidate: Revision): Progress {
     stable: candidate,
     stableSince: candidate === stable ? progress.stableSince : now,
     earlier: rememberStable(view, candidate, open, progress.noWaves === 'GoingBack'),
-    releases: progress.releases.map((it) => (it.rollout === rollout ? { ...it, revision: undone ?? candidate, isPassed: true } : it)),
+    releases: progress.releases.map((it) =>
+      it.rollout === rollout ? { ...it, revision: undone ?? candidate, isPassed: true } : it,
+    ),
     // Stable is in quarantine only together with a template that failed.
-    quarantined: progress.quarantined.filter(({ revision }) => revision !== stable || candidate === stable),
+    quarantined: progress.quarantined.filter(
+      ({ revision }) => revision !== stable || candidate === stable,
+    ),
     // These pods catch up when they are Ready, and need their own series of attempts for that.
     uncured: progress.uncured,
     outcome: 'Succeeded',
   };
   // The sources still have the revision that a person left. It goes into quarantine, or it would roll out again.
-  return undone === null || isQuarantined(done, undone) ? done : addToQuarantine(view, done, undone, undoneBy(progress));
+  return undone === null || isQuarantined(done, undone)
+    ? done
+    : addToQuarantine(view, done, undone, undoneBy(progress));
 }
 
 /** Names what the last wave has checked, and no more. */
@@ -209,9 +298,14 @@ function sayChecked(view: View): string {
   const count = answers.filter(({ answer }) => answer.kind === 'applied').length;
   const pods = count === 1 ? '1 pod' : `${count} pods`;
   const promoter = findPromoter(progress);
-  if (progress.noWaves !== null) return `${pods} got Ready; no bake and no gate ran, since ${NO_WAVES[progress.noWaves].words}`;
-  if (promoter !== null) return `${pods} got Ready; ${promoter} skipped the last bake and its gates`;
-  const bakedMs = Math.min(openBakeMs(policy, progress), Math.floor((now - (progress.bakeStartedAt ?? now)) / 1000) * 1000);
+  if (progress.noWaves !== null)
+    return `${pods} got Ready; no bake and no gate ran, since ${NO_WAVES[progress.noWaves].words}`;
+  if (promoter !== null)
+    return `${pods} got Ready; ${promoter} skipped the last bake and its gates`;
+  const bakedMs = Math.min(
+    openBakeMs(policy, progress),
+    Math.floor((now - (progress.bakeStartedAt ?? now)) / 1000) * 1000,
+  );
   const names = gatesThatJudged(view);
   return `${pods} stayed Ready for ${formatDuration(bakedMs)}${names.length === 0 ? '' : `; these gates held: ${names.join(', ')}`}`;
 }
@@ -223,7 +317,11 @@ function promotionWaiting(progress: Progress): readonly Reason[] {
 }
 
 /** The rollout stays where it is. Its reasons name the hold, the thing that it waits for, and the next revision. */
-function wait(view: View, waitsFor: readonly Reason[] = [], until: Millis | null = null): StepResult {
+function wait(
+  view: View,
+  waitsFor: readonly Reason[] = [],
+  until: Millis | null = null,
+): StepResult {
   const hold = currentHold(view);
   const next = queuedRevision(view, hold);
   return {
@@ -235,19 +333,29 @@ function wait(view: View, waitsFor: readonly Reason[] = [], until: Millis | null
 /** The sources' present revision, and why it does not supersede the candidate yet. */
 function queuedRevision(snapshot: Snapshot, hold: Hold | null): Hold | null {
   const { source, progress } = snapshot;
-  if (source.kind !== 'present' || [progress.candidate, progress.undone].includes(source.revision)) return null;
+  if (source.kind !== 'present' || [progress.candidate, progress.undone].includes(source.revision))
+    return null;
   if (isQuarantined(progress, source.revision)) return null;
-  if (finishesFirst(snapshot)) return { reasons: [{ reason: 'RevisionComesAfter', revision: source.revision }], until: null };
+  if (finishesFirst(snapshot))
+    return { reasons: [{ reason: 'RevisionComesAfter', revision: source.revision }], until: null };
   const startHold = holdBeforeStart(snapshot);
   if (startHold === null) return null;
   const next: Reason = { reason: 'RevisionComesNext', revision: source.revision };
-  return { reasons: [next, ...(isDeepStrictEqual(startHold.reasons, hold?.reasons) ? [] : startHold.reasons)], until: startHold.until };
+  return {
+    reasons: [
+      next,
+      ...(isDeepStrictEqual(startHold.reasons, hold?.reasons) ? [] : startHold.reasons),
+    ],
+    until: startHold.until,
+  };
 }
 
 /** Returns the view with changed progress fields. The pods' answers are not computed again. */
 function withProgress(
   view: View,
-  changes: Partial<Pick<Progress, 'waves' | 'bakeStartedAt' | 'trialStartedAt' | 'failed' | 'canaries' | 'uncured'>>,
+  changes: Partial<
+    Pick<Progress, 'waves' | 'bakeStartedAt' | 'trialStartedAt' | 'failed' | 'canaries' | 'uncured'>
+  >,
 ): View {
   return { ...view, progress: { ...view.progress, ...changes } };
 }
@@ -259,5 +367,7 @@ function wavesWithPodCount({ progress, reached }: View): readonly WaveRecord[] {
 }
 
 function closeWave(waves: readonly WaveRecord[], now: Millis): readonly WaveRecord[] {
-  return waves.map((wave, index) => (index === waves.length - 1 ? { ...wave, passedAt: now } : wave));
+  return waves.map((wave, index) =>
+    index === waves.length - 1 ? { ...wave, passedAt: now } : wave,
+  );
 }

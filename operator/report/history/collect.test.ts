@@ -27,9 +27,14 @@ test('it is looked for orphans when a leader begins, and every ten minutes', asy
 
 test('of the references of pods, only those that are asked about are kept', async () => {
   const envFrom = ['orphan', 'other'].map((name) => ({ configMapRef: { name } }));
-  const kube = { list: async () => ({ metadata: {}, items: [{ spec: { containers: [{ envFrom }] } }] }) };
+  const kube = {
+    list: async () => ({ metadata: {}, items: [{ spec: { containers: [{ envFrom }] } }] }),
+  };
   const among = new Set(['ConfigMap/orphan', 'ConfigMap/unused']);
-  assert.deepEqual([...(await mountedIn('shop', among, { kube } as unknown as Collecting))], ['ConfigMap/orphan']);
+  assert.deepEqual(
+    [...(await mountedIn('shop', among, { kube } as unknown as Collecting))],
+    ['ConfigMap/orphan'],
+  );
 });
 
 test('policies that are gone together are one reason to look, soon after', async () => {
@@ -105,15 +110,27 @@ type Shop = {
 };
 
 /** What was collected of ConfigMaps `web-1111…` and so on, kept with the content `1` and so on. */
-async function collected({ kept = [1], bornMs = 1_200_000, policy = null, ...shop }: Shop): Promise<readonly string[]> {
+async function collected({
+  kept = [1],
+  bornMs = 1_200_000,
+  policy = null,
+  ...shop
+}: Shop): Promise<readonly string[]> {
   const removed: string[] = [];
   const items = kept.map((n) => ({
-    metadata: { name: name(n), namespace: 'shop', uid: `uid-${n}`, creationTimestamp: new Date(NOW - bornMs).toISOString() },
+    metadata: {
+      name: name(n),
+      namespace: 'shop',
+      uid: `uid-${n}`,
+      creationTimestamp: new Date(NOW - bornMs).toISOString(),
+    },
   }));
   const kube = {
     list: async (path: string) => {
-      if (shop.failing !== undefined && path.includes(shop.failing)) throw new Error(`no answer: ${path}`);
-      if (shop.forbidden !== undefined && path.includes(shop.forbidden)) throw new KubeError('403', { status: 403, reason: 'Forbidden' });
+      if (shop.failing !== undefined && path.includes(shop.failing))
+        throw new Error(`no answer: ${path}`);
+      if (shop.forbidden !== undefined && path.includes(shop.forbidden))
+        throw new KubeError('403', { status: 403, reason: 'Forbidden' });
       const found = /^\/api\/v1\/(namespaces\/shop\/)?configmaps$/.test(path)
         ? items
         : path.endsWith('/namespaces/shop/pods')
@@ -123,16 +140,26 @@ async function collected({ kept = [1], bornMs = 1_200_000, policy = null, ...sho
     },
     get: async (path: string) => {
       const object = path.split('/').at(-1) ?? '';
-      if (object === 'web-stable') return shop.stable === undefined ? null : { metadata: { name: object }, ...data(shop.stable) };
-      return { metadata: { name: object, uid: `uid-${object.at(-1)}`, resourceVersion: '7' }, ...data(object.at(-1) ?? '') };
+      if (object === 'web-stable')
+        return shop.stable === undefined
+          ? null
+          : { metadata: { name: object }, ...data(shop.stable) };
+      return {
+        metadata: { name: object, uid: `uid-${object.at(-1)}`, resourceVersion: '7' },
+        ...data(object.at(-1) ?? ''),
+      };
     },
-    remove: async (path: string, body: { readonly preconditions: { readonly uid: string; readonly resourceVersion: string } }) => {
+    remove: async (
+      path: string,
+      body: { readonly preconditions: { readonly uid: string; readonly resourceVersion: string } },
+    ) => {
       const { uid, resourceVersion } = body.preconditions;
       removed.push(`${path.split('/').at(-1)} ${uid} at ${resourceVersion}`);
       return true;
     },
   };
-  const entry = policy === 'unreadable' ? { kind: 'unreadable', message: 'newer' } : { kind: 'policy', policy };
+  const entry =
+    policy === 'unreadable' ? { kind: 'unreadable', message: 'newer' } : { kind: 'policy', policy };
   const context = {
     kube,
     rights: { ...ALL_RIGHTS, namespaces: shop.namespaces ?? null },
@@ -161,14 +188,36 @@ const cases: readonly (readonly [why: string, shop: Shop, expected: readonly str
   ['a policy is on another one', { policy: aPolicy({ revisions: [revision(2)] }) }, orphan],
   ['a policy that this version cannot read may be on it', { policy: 'unreadable' }, []],
   ['the history names it', { reloads: [aReload('web-1', { sources: madeOf(digest(1)) })] }, []],
-  ['the history came from it', { reloads: [aReload('web-1', { from: 'r1', fromSources: madeOf(digest(1)) })] }, []],
+  [
+    'the history came from it',
+    { reloads: [aReload('web-1', { from: 'r1', fromSources: madeOf(digest(1)) })] },
+    [],
+  ],
   ['a pass looks at it right now', { contents: [revision(1) as unknown as RevisionContent] }, []],
   ['a pod mounts it', { pods: [mounting({ volumes: [{ configMap: { name: name(1) } }] })] }, []],
-  ['a pod mounts it among others', { pods: [mounting({ volumes: [{ projected: { sources: [{ configMap: { name: name(1) } }] } }] })] }, []],
-  ['a pod has its environment of it', { pods: [mounting({ containers: [{ envFrom: [{ configMapRef: { name: name(1) } }] }] })] }, []],
+  [
+    'a pod mounts it among others',
+    {
+      pods: [
+        mounting({ volumes: [{ projected: { sources: [{ configMap: { name: name(1) } }] } }] }),
+      ],
+    },
+    [],
+  ],
+  [
+    'a pod has its environment of it',
+    { pods: [mounting({ containers: [{ envFrom: [{ configMapRef: { name: name(1) } }] }] })] },
+    [],
+  ],
   [
     'a pod has a variable of it',
-    { pods: [mounting({ initContainers: [{ env: [{ valueFrom: { configMapKeyRef: { name: name(1) } } }] }] })] },
+    {
+      pods: [
+        mounting({
+          initContainers: [{ env: [{ valueFrom: { configMapKeyRef: { name: name(1) } } }] }],
+        }),
+      ],
+    },
     [],
   ],
   [
@@ -181,11 +230,16 @@ const cases: readonly (readonly [why: string, shop: Shop, expected: readonly str
   ['its policies are not seen yet, and may be on it', { seesPolicies: false }, []],
   ['it is in a namespace that is ours', { namespaces: ['blog', 'shop'] }, orphan],
   ['it is in a namespace that is not ours', { namespaces: ['blog'] }, []],
-  ['another namespace of ours lets us in no more', { namespaces: ['blog', 'shop'], forbidden: '/blog/' }, orphan],
+  [
+    'another namespace of ours lets us in no more',
+    { namespaces: ['blog', 'shop'], forbidden: '/blog/' },
+    orphan,
+  ],
   ['this process leads no more', { holds: false }, []],
 ];
 for (const [why, shop, expected] of cases) {
-  test(`${expected.length > 0 ? 'collected' : 'kept'}: ${why}`, async () => assert.deepEqual(await collected(shop), expected));
+  test(`${expected.length > 0 ? 'collected' : 'kept'}: ${why}`, async () =>
+    assert.deepEqual(await collected(shop), expected));
 }
 
 test('of Reloads that somebody deleted nothing is remembered', async () => {
@@ -195,17 +249,25 @@ test('of Reloads that somebody deleted nothing is remembered', async () => {
 });
 
 test('what could not be listed is no reason to delete anything', async () => {
-  for (const failing of ['/configmaps', '/pods']) await assert.rejects(collected({ failing }), /no answer/);
+  for (const failing of ['/configmaps', '/pods'])
+    await assert.rejects(collected({ failing }), /no answer/);
 });
 
 const idle = { ...INITIAL_PROGRESS, rollout: 99, stable: 'r1', outcome: 'Succeeded' } as const;
-const born = (day: number) => ({ creationTimestamp: `2026-01-${String(day).padStart(2, '0')}T00:00:00Z` });
-const ended = (name: string, day: number, outcome: ReloadStatus['outcome'] = 'Succeeded') => aReload(name, {}, { outcome }, born(day));
+const born = (day: number) => ({
+  creationTimestamp: `2026-01-${String(day).padStart(2, '0')}T00:00:00Z`,
+});
+const ended = (name: string, day: number, outcome: ReloadStatus['outcome'] = 'Succeeded') =>
+  aReload(name, {}, { outcome }, born(day));
 const records = (outcome: ReloadStatus['outcome'], from: number, to: number) =>
   Array.from({ length: to - from + 1 }, (_, i) => ended(`web-${from + i}`, from + i, outcome));
 
 /** What is left of the Reloads after a reconcile. */
-async function left(made: readonly Reload[], limit: number, status: ReloadPolicyStatus = {}): Promise<readonly string[]> {
+async function left(
+  made: readonly Reload[],
+  limit: number,
+  status: ReloadPolicyStatus = {},
+): Promise<readonly string[]> {
   const shop = aShop(made);
   await shop.pass(aPolicy(status, limit), idle, { progress: idle });
   return [...shop.reloads.keys()];
@@ -213,7 +275,11 @@ async function left(made: readonly Reload[], limit: number, status: ReloadPolicy
 
 test('of ended Reloads beyond the limit the oldest go, and one that has not ended stays', async () => {
   const open = aReload('web-undo-y', {}, {}, born(1));
-  assert.deepEqual(await left([...records('Succeeded', 1, 4), open], 2), ['web-3', 'web-4', 'web-undo-y']);
+  assert.deepEqual(await left([...records('Succeeded', 1, 4), open], 2), [
+    'web-3',
+    'web-4',
+    'web-undo-y',
+  ]);
 });
 
 test('those of one second go in the order of their numbers', async () =>
@@ -221,7 +287,12 @@ test('those of one second go in the order of their numbers', async () =>
 
 test('requests that are repeated, and refused each time, push no record out', async () => {
   const wishes = [5, 6, 7].map((day) => ended(`web-undo-${day}x`, day, 'Aborted'));
-  assert.deepEqual(await left([...records('Succeeded', 1, 2), ...wishes], 2), ['web-1', 'web-2', 'web-undo-6x', 'web-undo-7x']);
+  assert.deepEqual(await left([...records('Succeeded', 1, 2), ...wishes], 2), [
+    'web-1',
+    'web-2',
+    'web-undo-6x',
+    'web-undo-7x',
+  ]);
 });
 
 test('a burst of edits, each superseded by the next, leaves what can be gone back to; so does one bad edit after another', async () => {
@@ -231,19 +302,37 @@ test('a burst of edits, each superseded by the next, leaves what can be gone bac
 });
 
 test('renewals push out no record that undo needs', async () => {
-  const renewals = records('Succeeded', 3, 6).map((it) => ({ ...it, spec: { ...it.spec, from: it.spec.revision } }));
-  assert.deepEqual(await left([...records('Succeeded', 1, 2), ...renewals], 2), ['web-1', 'web-2', 'web-5', 'web-6']);
+  const renewals = records('Succeeded', 3, 6).map((it) => ({
+    ...it,
+    spec: { ...it.spec, from: it.spec.revision },
+  }));
+  assert.deepEqual(await left([...records('Succeeded', 1, 2), ...renewals], 2), [
+    'web-1',
+    'web-2',
+    'web-5',
+    'web-6',
+  ]);
 });
 
 test('a record stays while what failed in it is in quarantine: only on it a retry can be said', async () => {
-  const failed = { revision: 'r2', at: '2026-01-01T00:00:00Z', reason: 'MemberRefused', message: 'web-1 refused it' };
+  const failed = {
+    revision: 'r2',
+    at: '2026-01-01T00:00:00Z',
+    reason: 'MemberRefused',
+    message: 'web-1 refused it',
+  };
   const all = [...records('RolledBack', 1, 3), ended('web-undo-x', 1)];
   const quarantined = [failed, { ...failed, rollout: 1 }, { ...failed, rollout: 3 }];
   assert.deepEqual(await left(all, 0, { quarantined }), ['web-1', 'web-3']);
 });
 
 test('one that is on its way out is deleted once: somebody else may hold it up', async () => {
-  const held = aReload('web-1', {}, { outcome: 'Succeeded' }, { ...born(1), deletionTimestamp: new Date(NOW).toISOString() });
+  const held = aReload(
+    'web-1',
+    {},
+    { outcome: 'Succeeded' },
+    { ...born(1), deletionTimestamp: new Date(NOW).toISOString() },
+  );
   const shop = aShop([held, ended('web-2', 2)]);
   await shop.pass(aPolicy({}, 0), idle, { progress: idle });
   assert.deepEqual(shop.writes, ['remove web-2']);

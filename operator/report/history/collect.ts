@@ -47,13 +47,19 @@ export function createCollector(context: Collecting, time?: Time) {
       queue.addAfter(QUEUE_KEY, INTERVAL_MS);
     },
     onError: (_, error, retryMs) =>
-      context.log.warn({ message: String(error), retryInMs: Math.round(retryMs) }, 'unused revisions could not be deleted yet'),
+      context.log.warn(
+        { message: String(error), retryInMs: Math.round(retryMs) },
+        'unused revisions could not be deleted yet',
+      ),
   });
   queue.addAfter(QUEUE_KEY, DEBOUNCE_MS);
   return { schedule: (): void => queue.addAfter(QUEUE_KEY, DEBOUNCE_MS), stop: queue.stop };
 }
 
-export type Collecting = Pick<Context, 'kube' | 'rights' | 'sees' | 'policies' | 'reloads' | 'cache' | 'lead' | 'log' | 'now'> & {
+export type Collecting = Pick<
+  Context,
+  'kube' | 'rights' | 'sees' | 'policies' | 'reloads' | 'cache' | 'lead' | 'log' | 'now'
+> & {
   readonly revisions: Pick<Context['revisions'], 'isKept'>;
 };
 
@@ -73,7 +79,11 @@ export async function collectRevisions(context: Collecting): Promise<void> {
   for (const kind of ['ConfigMap', 'Secret'] as const) {
     for (const scope of watchedNamespaces(context.rights, kind)) {
       try {
-        await collectFrom(pathIn({ apiVersion: 'v1', plural: kinds[kind].plural }, scope), kind, context);
+        await collectFrom(
+          pathIn({ apiVersion: 'v1', plural: kinds[kind].plural }, scope),
+          kind,
+          context,
+        );
       } catch (error) {
         // A namespace whose Role is gone does not stop the others.
         if (scope === null || !isRefused(error)) throw error;
@@ -84,9 +94,14 @@ export async function collectRevisions(context: Collecting): Promise<void> {
 
 /** `path` lists one namespace, or all namespaces. */
 async function collectFrom(path: string, kind: SourceKind, context: Collecting): Promise<void> {
-  const options = { query: { labelSelector: `${KEPT_LABEL} in (revision,stable)` }, metadataOnly: true };
+  const options = {
+    query: { labelSelector: `${KEPT_LABEL} in (revision,stable)` },
+    metadataOnly: true,
+  };
   for await (const page of listInPages<StoredCopy>(context.kube, path, PAGE_SIZE, options)) {
-    const old = page.items.filter(({ metadata }) => Date.parse(metadata.creationTimestamp ?? '') + MIN_AGE_MS <= context.now());
+    const old = page.items.filter(
+      ({ metadata }) => Date.parse(metadata.creationTimestamp ?? '') + MIN_AGE_MS <= context.now(),
+    );
     for (const [namespace, copies] of Map.groupBy(old, ({ metadata }) => metadata.namespace))
       await collectIn(namespace, kind, copies, context);
     if (!context.lead.isLeading()) return;
@@ -96,16 +111,26 @@ async function collectFrom(path: string, kind: SourceKind, context: Collecting):
 /** Drops the cached status of Reloads that were deleted. */
 function forgetDeletedReloads({ reloads, cache }: Collecting): void {
   const existingUids = new Set(reloads.list().map(({ metadata }) => metadata.uid));
-  for (const uid of cache.reloads.written.keys()) if (!existingUids.has(uid)) cache.reloads.written.delete(uid);
+  for (const uid of cache.reloads.written.keys())
+    if (!existingUids.has(uid)) cache.reloads.written.delete(uid);
 }
 
 /** Deletes the unused objects among `copies`. The cheapest checks come first: references in memory, then each object, then the pods. */
-async function collectIn(namespace: string, kind: SourceKind, copies: readonly StoredCopy[], context: Collecting): Promise<void> {
+async function collectIn(
+  namespace: string,
+  kind: SourceKind,
+  copies: readonly StoredCopy[],
+  context: Collecting,
+): Promise<void> {
   // If the references are unknown, every object counts as referenced.
-  const isReferencedNow = (name: string) => referencedIn(namespace, context)?.has(`${kind}/${name}`) ?? true;
+  const isReferencedNow = (name: string) =>
+    referencedIn(namespace, context)?.has(`${kind}/${name}`) ?? true;
   const referenced = referencedIn(namespace, context);
   const unreferenced = copies.filter(
-    ({ metadata }) => referenced !== null && !referenced.has(`${kind}/${metadata.name}`) && !hasPolicy(metadata, context),
+    ({ metadata }) =>
+      referenced !== null &&
+      !referenced.has(`${kind}/${metadata.name}`) &&
+      !hasPolicy(metadata, context),
   );
   const orphans: SourceData['metadata'][] = [];
   for (const { metadata } of unreferenced) {
@@ -118,12 +143,18 @@ async function collectIn(namespace: string, kind: SourceKind, copies: readonly S
   }
   // A list of pods is expensive, and often there is nothing to delete.
   if (orphans.length === 0) return;
-  const mounted = await mountedIn(namespace, new Set(orphans.map(({ name }) => `${kind}/${name}`)), context);
+  const mounted = await mountedIn(
+    namespace,
+    new Set(orphans.map(({ name }) => `${kind}/${name}`)),
+    context,
+  );
   for (const { name, uid, resourceVersion } of orphans) {
     if (mounted.has(`${kind}/${name}`)) continue;
     // A reconcile may have started to use the revision meanwhile, or the leadership may have ended.
     if (isReferencedNow(name) || !context.lead.isLeading()) continue;
-    await context.kube.remove(sourcePath(kind, namespace, name), { preconditions: { uid, resourceVersion } });
+    await context.kube.remove(sourcePath(kind, namespace, name), {
+      preconditions: { uid, resourceVersion },
+    });
     context.log.info({ namespace, kind, name }, 'an unused revision was deleted');
   }
 }
@@ -132,26 +163,46 @@ async function collectIn(namespace: string, kind: SourceKind, copies: readonly S
  * The kept objects that policies, Reloads and running reconciles refer to.
  * Null if that is unknown: a policy is unreadable, or policies are not watched yet.
  */
-function referencedIn(namespace: string, { sees, policies, reloads, cache }: Collecting): ReadonlySet<string> | null {
+function referencedIn(
+  namespace: string,
+  { sees, policies, reloads, cache }: Collecting,
+): ReadonlySet<string> | null {
   if (sees.policiesSince(namespace) === null) return null;
   const entries = policies.list(namespace);
   if (entries.some(({ kind }) => kind === 'unreadable')) return null;
   const ofReconciles = cache.contents().flatMap(({ sources }): readonly SourceRef[] => sources);
-  return new Set(copyNames([...sourcesNamedBy(policiesIn(entries), reloads.list(namespace)), ...ofReconciles]));
+  return new Set(
+    copyNames([...sourcesNamedBy(policiesIn(entries), reloads.list(namespace)), ...ofReconciles]),
+  );
 }
 
 /** The sources of all revisions in the policies' statuses and in the Reloads. */
-function sourcesNamedBy(policies: readonly ReloadPolicy[], reloads: readonly Reload[]): readonly SourceRef[] {
-  const inStatuses = policies.flatMap(({ status }) => status?.revisions ?? []).flatMap(({ sources }) => sources);
-  return [...inStatuses, ...reloads.flatMap(({ spec }) => [...(spec.sources ?? []), ...(spec.fromSources ?? [])])];
+function sourcesNamedBy(
+  policies: readonly ReloadPolicy[],
+  reloads: readonly Reload[],
+): readonly SourceRef[] {
+  const inStatuses = policies
+    .flatMap(({ status }) => status?.revisions ?? [])
+    .flatMap(({ sources }) => sources);
+  return [
+    ...inStatuses,
+    ...reloads.flatMap(({ spec }) => [...(spec.sources ?? []), ...(spec.fromSources ?? [])]),
+  ];
 }
 
 function copyNames(sources: readonly SourceRef[]): readonly string[] {
-  return sources.flatMap(({ kind, name, digest }) => (digest ? `${kind}/${keptName(name, digest)}` : []));
+  return sources.flatMap(({ kind, name, digest }) =>
+    digest ? `${kind}/${keptName(name, digest)}` : [],
+  );
 }
 
 /** Whether `<source>-stable` has the same content. Its policy may have been deleted, and may be created again. */
-async function matchesStableCopy(kind: SourceKind, namespace: string, copy: SourceData, { kube }: Pick<Context, 'kube'>): Promise<boolean> {
+async function matchesStableCopy(
+  kind: SourceKind,
+  namespace: string,
+  copy: SourceData,
+  { kube }: Pick<Context, 'kube'>,
+): Promise<boolean> {
   const source = copy.metadata.name.replace(/-[0-9a-f]{16}$/, '');
   const { filesOf } = kinds[kind];
   const stable = await kube.get<SourceData>(sourcePath(kind, namespace, stableName(source)));
@@ -159,22 +210,42 @@ async function matchesStableCopy(kind: SourceKind, namespace: string, copy: Sour
 }
 
 /** Whether the object is the `<source>-stable` of a policy that exists. */
-function hasPolicy({ namespace, labels = {} }: SourceData['metadata'], { policies }: Collecting): boolean {
-  return POLICY_LABEL in labels && policies.get(`${namespace}/${labels[POLICY_LABEL]}`) !== undefined;
+function hasPolicy(
+  { namespace, labels = {} }: SourceData['metadata'],
+  { policies }: Collecting,
+): boolean {
+  return (
+    POLICY_LABEL in labels && policies.get(`${namespace}/${labels[POLICY_LABEL]}`) !== undefined
+  );
 }
 
 /** Whether the object is the `<source>-stable` of a deleted app: its policy is gone, and so is its source, or the workload of a generated policy. */
-async function isLeftover(kind: SourceKind, { metadata }: SourceData, context: Collecting): Promise<boolean> {
+async function isLeftover(
+  kind: SourceKind,
+  { metadata }: SourceData,
+  context: Collecting,
+): Promise<boolean> {
   const { namespace, labels, annotations } = metadata;
   const name = annotations?.[SOURCE_ANNOTATION];
-  if (labels?.[KEPT_LABEL] !== 'stable' || name === undefined || !isStableOf(name, metadata.name) || hasPolicy(metadata, context))
+  if (
+    labels?.[KEPT_LABEL] !== 'stable' ||
+    name === undefined ||
+    !isStableOf(name, metadata.name) ||
+    hasPolicy(metadata, context)
+  )
     return false;
-  return isGeneratedName(labels[POLICY_LABEL] ?? '') || (await context.kube.get(sourcePath(kind, namespace, name))) === null;
+  return (
+    isGeneratedName(labels[POLICY_LABEL] ?? '') ||
+    (await context.kube.get(sourcePath(kind, namespace, name))) === null
+  );
 }
 
 function isSame(a: readonly SourceFile[], b: readonly SourceFile[]): boolean {
   const bytesByKey = new Map(b.map(({ key, bytes }) => [key, bytes]));
-  return a.length === b.length && a.every(({ key, bytes }) => bytesByKey.get(key)?.equals(bytes) === true);
+  return (
+    a.length === b.length &&
+    a.every(({ key, bytes }) => bytesByKey.get(key)?.equals(bytes) === true)
+  );
 }
 
 /** The page is small, because a pod can have 1.5 MB. */
@@ -184,11 +255,18 @@ const PODS_PER_PAGE = 50;
  * The objects of `among`, such as `ConfigMap/NAME`, that a pod of the namespace mounts or takes its environment from. A pod that has ended does not count.
  * Other references are not kept: pods may have millions.
  */
-export async function mountedIn(namespace: string, among: ReadonlySet<string>, { kube }: Pick<Context, 'kube'>) {
+export async function mountedIn(
+  namespace: string,
+  among: ReadonlySet<string>,
+  { kube }: Pick<Context, 'kube'>,
+) {
   const mounted = new Set<string>();
   for await (const page of listInPages<RawPod>(kube, pathIn(PODS, namespace), PODS_PER_PAGE)) {
-    const alive = page.items.filter(({ status }) => status?.phase !== 'Succeeded' && status?.phase !== 'Failed');
-    for (const { spec } of alive) for (const name of referencesIn(spec ?? {})) if (among.has(name)) mounted.add(name);
+    const alive = page.items.filter(
+      ({ status }) => status?.phase !== 'Succeeded' && status?.phase !== 'Failed',
+    );
+    for (const { spec } of alive)
+      for (const name of referencesIn(spec ?? {})) if (among.has(name)) mounted.add(name);
   }
   return mounted;
 }
@@ -198,19 +276,32 @@ export async function mountedIn(namespace: string, among: ReadonlySet<string>, {
  * that keep the revision, separately. So many renewals or refused requests cannot push out the revisions that a person may want to go back to.
  * A Reload stays while a pod runs its revision. It also stays while the revision is quarantined, because a retry is requested on it.
  */
-export async function collectReloads(observed: Observed, policy: ReloadPolicy, context: Context): Promise<void> {
+export async function collectReloads(
+  observed: Observed,
+  policy: ReloadPolicy,
+  context: Context,
+): Promise<void> {
   const { namespace } = policy.metadata;
   const { revisionHistoryLimit } = policy.spec;
-  const ended = reloadsOf(policy, context.reloads.list(namespace)).filter(({ status }) => status?.outcome !== undefined);
-  const byOutcome = Map.groupBy(ended, (reload) =>
-    rolloutOf(reload) === null ? 'request' : `${reload.status?.outcome} ${reload.spec.revision === reload.spec.from}`,
+  const ended = reloadsOf(policy, context.reloads.list(namespace)).filter(
+    ({ status }) => status?.outcome !== undefined,
   );
-  const isQuarantined = (reload: Reload) => policy.status?.quarantined?.some(({ rollout }) => rollout === rolloutOf(reload)) === true;
+  const byOutcome = Map.groupBy(ended, (reload) =>
+    rolloutOf(reload) === null
+      ? 'request'
+      : `${reload.status?.outcome} ${reload.spec.revision === reload.spec.from}`,
+  );
+  const isQuarantined = (reload: Reload) =>
+    policy.status?.quarantined?.some(({ rollout }) => rollout === rolloutOf(reload)) === true;
   const overLimit = [...byOutcome.values()]
     .flatMap((reloads) => reloads.toSorted((a, b) => byAge(b, a)).slice(revisionHistoryLimit))
     .filter((reload) => reload.metadata.deletionTimestamp === undefined && !isQuarantined(reload));
   if (overLimit.length === 0) return;
-  const running = new Set([...observed.addresses.values()].flatMap((address) => context.link.report(address)?.running?.revision ?? []));
+  const running = new Set(
+    [...observed.addresses.values()].flatMap(
+      (address) => context.link.report(address)?.running?.revision ?? [],
+    ),
+  );
   // The policy's status lists the sources of these two revisions, so they do not need their Reload.
   const currentRevisions = [policy.status?.stableRevision, policy.status?.candidateRevision];
   for (const { metadata, spec } of overLimit) {
@@ -220,7 +311,10 @@ export async function collectReloads(observed: Observed, policy: ReloadPolicy, c
   }
 }
 
-type CleanupContext = Pick<Context, 'kube' | 'sees' | 'policies' | 'reloads' | 'pods' | 'revisions' | 'lead' | 'log'>;
+type CleanupContext = Pick<
+  Context,
+  'kube' | 'sees' | 'policies' | 'reloads' | 'pods' | 'revisions' | 'lead' | 'log'
+>;
 
 /**
  * Deletes the revisions, `<source>-stable` objects and Reloads of a policy that has left: `spec.leave` is set, and no pod depends on it.
@@ -233,15 +327,23 @@ export async function forgetKept(policy: ReloadPolicy, context: CleanupContext):
   // A policy that this version cannot read may name anything.
   if (entries.some(({ kind }) => kind === 'unreadable')) return true;
   // Other policies that are leaving do not count. Objects that their pods refer to are protected below.
-  const otherPolicies = policiesIn(entries).filter((other) => other.metadata.uid !== uid && !isLeaving(other));
+  const otherPolicies = policiesIn(entries).filter(
+    (other) => other.metadata.uid !== uid && !isLeaving(other),
+  );
   const isLastPolicy = otherPolicies.length === 0;
   const usedByOthers = new Set(otherPolicies.flatMap((other) => keptFor(other, context)));
   const ownObjects = new Set(keptFor(policy, context));
   const candidates = isLastPolicy
-    ? [...ownObjects, ...(await listLabelledObjects(namespace, context)), `ConfigMap/${CA_CONFIG_MAP}`]
+    ? [
+        ...ownObjects,
+        ...(await listLabelledObjects(namespace, context)),
+        `ConfigMap/${CA_CONFIG_MAP}`,
+      ]
     : ownObjects;
   const usedByWatchedPods = new Set(
-    context.pods.list(namespace).flatMap(({ phase, refersTo = [] }) => (phase === 'ended' ? [] : refersTo)),
+    context.pods
+      .list(namespace)
+      .flatMap(({ phase, refersTo = [] }) => (phase === 'ended' ? [] : refersTo)),
   );
   /** Pods are listed only if an object may be deleted, because this runs every two seconds while pods terminate. */
   let mounted: ReadonlySet<string> | null = null;
@@ -253,48 +355,74 @@ export async function forgetKept(policy: ReloadPolicy, context: CleanupContext):
     const found = await context.kube.get<SourceData>(path);
     if (found === null || !isOurs(kind, found)) continue;
     if (!context.lead.isLeading()) return false;
-    if (!usedByWatchedPods.has(ref)) mounted ??= await mountedIn(namespace, new Set(candidates), context);
+    if (!usedByWatchedPods.has(ref))
+      mounted ??= await mountedIn(namespace, new Set(candidates), context);
     // Pods of a deleted policy may still use objects that are not this policy's. This policy does not wait for those pods.
     if (usedByWatchedPods.has(ref) || mounted?.has(ref)) areOwnObjectsGone &&= !ownObjects.has(ref);
     else await context.kube.remove(path, { preconditions: { uid: found.metadata.uid } });
   }
   if (!areOwnObjectsGone) return false;
-  const isStaying = (other: string) => policiesIn(entries).some(({ metadata }) => metadata.name === other);
+  const isStaying = (other: string) =>
+    policiesIn(entries).some(({ metadata }) => metadata.name === other);
   for (const { metadata, spec, status } of context.reloads.list(namespace)) {
     if (spec.policy !== name && (!isLastPolicy || isStaying(spec.policy))) continue;
     // The operator may delete only Reloads that have ended. A policy can leave in the middle of a rollout.
     if (status?.outcome === undefined)
-      await context.kube.patch(reloadsAt(namespace, metadata.name, 'status'), { status: { outcome: 'Superseded' } }, 'merge');
+      await context.kube.patch(
+        reloadsAt(namespace, metadata.name, 'status'),
+        { status: { outcome: 'Superseded' } },
+        'merge',
+      );
     await context.kube.remove(reloadsAt(namespace, metadata.name));
   }
-  context.log.info({ namespace, policy: name }, 'the policy has left: what was kept for it is deleted');
+  context.log.info(
+    { namespace, policy: name },
+    'the policy has left: what was kept for it is deleted',
+  );
   return true;
 
   /** The name is not enough, because a user may have created an object with such a name. */
   function isOurs(kind: SourceKind, object: SourceData): boolean {
     const { name: objectName, labels } = object.metadata;
     if (objectName === CA_CONFIG_MAP || context.revisions.isKept(kind, object)) return true;
-    return labels?.[KEPT_LABEL] === 'stable' && POLICY_LABEL in labels && objectName.endsWith('-stable');
+    return (
+      labels?.[KEPT_LABEL] === 'stable' && POLICY_LABEL in labels && objectName.endsWith('-stable')
+    );
   }
 }
 
 /** All objects of the namespace that have KEPT_LABEL, as `Kind/name`. */
-async function listLabelledObjects(namespace: string, { kube, sees }: CleanupContext): Promise<readonly string[]> {
+async function listLabelledObjects(
+  namespace: string,
+  { kube, sees }: CleanupContext,
+): Promise<readonly string[]> {
   const names: string[] = [];
   const options = { query: { labelSelector: KEPT_LABEL }, metadataOnly: true };
-  for (const kind of sees.secrets(namespace) ? (['ConfigMap', 'Secret'] as const) : (['ConfigMap'] as const))
-    for await (const { items } of listInPages<StoredCopy>(kube, sourcePath(kind, namespace), PAGE_SIZE, options))
+  for (const kind of sees.secrets(namespace)
+    ? (['ConfigMap', 'Secret'] as const)
+    : (['ConfigMap'] as const))
+    for await (const { items } of listInPages<StoredCopy>(
+      kube,
+      sourcePath(kind, namespace),
+      PAGE_SIZE,
+      options,
+    ))
       names.push(...items.map(({ metadata }) => `${kind}/${metadata.name}`));
   return names;
 }
 
 /** The objects that are kept for the policy, such as `ConfigMap/web-config-3f2a9c01d2e4b6a8`. */
 function keptFor(policy: ReloadPolicy, { reloads }: Pick<Context, 'reloads'>): readonly string[] {
-  const revisions = sourcesNamedBy([policy], reloadsOf(policy, reloads.list(policy.metadata.namespace)));
+  const revisions = sourcesNamedBy(
+    [policy],
+    reloadsOf(policy, reloads.list(policy.metadata.namespace)),
+  );
   return [
     ...copyNames(revisions),
     ...[...revisions, ...sourcesOfPolicy(policy)].flatMap(({ kind, name }) =>
-      [stableName(name), stableNameFor(name, policy.metadata.name)].map((stable) => `${kind}/${stable}`),
+      [stableName(name), stableNameFor(name, policy.metadata.name)].map(
+        (stable) => `${kind}/${stable}`,
+      ),
     ),
   ];
 }

@@ -25,14 +25,18 @@ async function forgotten({ pods = [], seen = [], others = {}, reloads = [], poli
   const removed: string[] = [];
   let lists = 0;
   const kept: typeof others = { [KEPT]: {}, ...others };
-  const objects = Object.entries(kept).map(([name, labels]) => ({ metadata: { name, uid: 'u', labels } }));
+  const objects = Object.entries(kept).map(([name, labels]) => ({
+    metadata: { name, uid: 'u', labels },
+  }));
   const kube = {
     list: async (path: string) => {
-      if (!path.endsWith('/pods')) return { metadata: {}, items: path.endsWith('/configmaps') ? objects : [] };
+      if (!path.endsWith('/pods'))
+        return { metadata: {}, items: path.endsWith('/configmaps') ? objects : [] };
       lists += 1;
       return { metadata: {}, items: pods };
     },
-    get: async (path: string) => objects.find(({ metadata }) => path.endsWith(`/configmaps/${metadata.name}`)) ?? null,
+    get: async (path: string) =>
+      objects.find(({ metadata }) => path.endsWith(`/configmaps/${metadata.name}`)) ?? null,
     patch: async () => ({}),
     remove: async (path: string) => void removed.push(path.split('/').at(-1) ?? ''),
   };
@@ -42,7 +46,10 @@ async function forgotten({ pods = [], seen = [], others = {}, reloads = [], poli
     policies: { list: () => policies.map((policy) => ({ kind: 'policy', policy })) },
     reloads: { list: () => reloads },
     pods: { list: () => seen },
-    revisions: { isKept: (_: string, { metadata }: { metadata: { labels: object } }) => !('fleetreload.dev/policy' in metadata.labels) },
+    revisions: {
+      isKept: (_: string, { metadata }: { metadata: { labels: object } }) =>
+        !('fleetreload.dev/policy' in metadata.labels),
+    },
     lead: { isLeading: () => true },
     log: { info() {} },
   };
@@ -62,18 +69,33 @@ test('what a pod runs on waits until that pod is gone', async () => {
 
 test('while a pod that is watched refers to it, the pods of the namespace are not read for that again and again', async () => {
   const refersTo = [`ConfigMap/${KEPT}`];
-  assert.deepEqual(await forgotten({ seen: [{ phase: 'Running', refersTo }] }), { isDone: false, removed: [], lists: 0 });
-  assert.deepEqual(await forgotten({ seen: [{ phase: 'ended', refersTo }] }), { isDone: true, removed: [KEPT], lists: 1 });
+  assert.deepEqual(await forgotten({ seen: [{ phase: 'Running', refersTo }] }), {
+    isDone: false,
+    removed: [],
+    lists: 0,
+  });
+  assert.deepEqual(await forgotten({ seen: [{ phase: 'ended', refersTo }] }), {
+    isDone: true,
+    removed: [KEPT],
+    lists: 1,
+  });
 });
 
 const STABLE = { 'fleetreload.dev/kept': 'stable', 'fleetreload.dev/policy': 'gone' };
 const others = { 'api-2222222222222222': {}, 'api-stable': STABLE, 'api-config': STABLE };
-const reloads = [aReload('web-1'), aReload('gone-1', { policy: 'gone' }), aReload('api-1', { policy: 'api' })];
+const reloads = [
+  aReload('web-1'),
+  aReload('gone-1', { policy: 'gone' }),
+  aReload('api-1', { policy: 'api' }),
+];
 const api = { ...aPolicy({}), metadata: { ...aPolicy({}).metadata, name: 'api', uid: 'uid-api' } };
 
 test('the last policy takes along what deleted policies left behind, and no object that only has our label', async () => {
   const { isDone, removed } = await forgotten({ others, reloads });
-  assert.deepEqual([isDone, removed], [true, [KEPT, 'api-2222222222222222', 'api-stable', 'web-1', 'gone-1', 'api-1']]);
+  assert.deepEqual(
+    [isDone, removed],
+    [true, [KEPT, 'api-2222222222222222', 'api-stable', 'web-1', 'gone-1', 'api-1']],
+  );
 });
 
 test('a policy that is not the last one takes its own along', async () => {
@@ -82,7 +104,9 @@ test('a policy that is not the last one takes its own along', async () => {
 });
 
 test('pods of a deleted policy keep what they run on, and the policy leaves without them', async () => {
-  const pods = [{ status: { phase: 'Running' }, spec: { volumes: [{ configMap: { name: 'api-stable' } }] } }];
+  const pods = [
+    { status: { phase: 'Running' }, spec: { volumes: [{ configMap: { name: 'api-stable' } }] } },
+  ];
   const { isDone, removed } = await forgotten({ others, pods });
   assert.deepEqual([isDone, removed], [true, [KEPT, 'api-2222222222222222']]);
 });

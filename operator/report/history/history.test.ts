@@ -11,7 +11,13 @@ import { ownersOf } from './history.ts';
 const r = (n: number) => ({ name: `r${n}`, sources: madeOf(String(n)) });
 const policy = aPolicy({ revisions: [r(1), r(2)] });
 const UNDO = 'web-undo-x (uid-web-)';
-const wave = { upTo: 1, openedAt: NOW - 1000, passedAt: null, pods: 3, approvedBy: 'alice' } as const;
+const wave = {
+  upTo: 1,
+  openedAt: NOW - 1000,
+  passedAt: null,
+  pods: 3,
+  approvedBy: 'alice',
+} as const;
 const idle: Progress = { ...INITIAL_PROGRESS, rollout: 2, stable: 'r1', outcome: 'Succeeded' };
 const rolling: Progress = {
   ...idle,
@@ -29,7 +35,10 @@ const done: Progress = {
   outcome: 'Succeeded',
   reasons: [{ reason: 'Succeeded', text: '2 pods stayed Ready for 30s', revision: 'r2' }],
 };
-const acknowledged = (verb: Acknowledged['verb'], more: Partial<Acknowledged> = {}): Acknowledged => ({
+const acknowledged = (
+  verb: Acknowledged['verb'],
+  more: Partial<Acknowledged> = {},
+): Acknowledged => ({
   verb,
   by: 'alice',
   reason: null,
@@ -65,7 +74,10 @@ test('a rollout that nobody speaks to costs two writes: its record is made, and 
 
 test('a record says which wave waits for approval, until the wave opens', async () => {
   const shop = aShop();
-  const waiting: Progress = { ...rolling, reasons: [{ reason: 'AwaitingApproval', wave: 2, waves: 3 }] };
+  const waiting: Progress = {
+    ...rolling,
+    reasons: [{ reason: 'AwaitingApproval', wave: 2, waves: 3 }],
+  };
   await shop.pass(policy, idle, { progress: rolling });
   await shop.pass(policy, rolling, { progress: waiting });
   assert.equal(shop.reloads.get('web-3')?.status?.awaitsApproval, 2);
@@ -86,7 +98,11 @@ test('whoever is to be told of an end is on record along with it, and costs no w
 
 test('a record names the pods that had the revision, though they went back since, and the digest of the record before', async () => {
   const on = (name: string, revision: string) => ({ name, running: { revision }, refused: null });
-  const fleet = [on('web-b', 'r2'), on('web-c', 'r1'), { ...on('web-a', 'r1'), refused: { revision: 'r2' } }];
+  const fleet = [
+    on('web-b', 'r2'),
+    on('web-c', 'r1'),
+    { ...on('web-a', 'r1'), refused: { revision: 'r2' } },
+  ];
   const situation = { pods: fleet } as never;
   const failed: Progress = {
     ...rolling,
@@ -100,7 +116,9 @@ test('a record names the pods that had the revision, though they went back since
   const next: Progress = { ...rolling, rollout: 4 };
   await shop.pass(policy, { ...failed, outcome: 'RolledBack' }, { progress: next });
   await shop.pass(policy, next, { progress: { ...done, rollout: 4 } });
-  const [third = aReload('none'), fourth = aReload('none')] = ['web-3', 'web-4'].map((name) => shop.reloads.get(name));
+  const [third = aReload('none'), fourth = aReload('none')] = ['web-3', 'web-4'].map((name) =>
+    shop.reloads.get(name),
+  );
   assert.deepEqual(third.status?.pods, { applied: ['web-b'], refused: ['web-a'] });
   assert.equal(third.status?.digest, sealOf(third, third.status ?? {}));
   assert.equal(fourth.status?.previous, third.status?.digest);
@@ -118,7 +136,10 @@ test('a rollout that a later one took back says so, once, and its seal holds', a
   await shop.pass(policy, back, { progress: undone });
   await shop.pass(policy, undone, { progress: undone });
   const { status = {}, ...record } = shop.reloads.get('web-3') ?? aReload('none');
-  assert.deepEqual([status.outcome, status.undoneIn, status.digest], ['Succeeded', 4, sealOf(record, status)]);
+  assert.deepEqual(
+    [status.outcome, status.undoneIn, status.digest],
+    ['Succeeded', 4, sealOf(record, status)],
+  );
   assert.equal(shop.writes.filter((write) => write === 'patch web-3').length, 2);
 });
 
@@ -129,7 +150,10 @@ test('a record is sealed with what was heard and with the history limit, and an 
   await shop.pass(policy, idle, { progress: rolling });
   await shop.pass(policy, rolling, { progress: ended });
   await shop.pass(policy, ended, {
-    progress: { ...done, heard: [...approved, acknowledged('abort', { refused: 'the rollout has ended' })] },
+    progress: {
+      ...done,
+      heard: [...approved, acknowledged('abort', { refused: 'the rollout has ended' })],
+    },
   });
   const { status = {}, ...record } = shop.reloads.get('web-3') ?? aReload('none');
   assert.deepEqual([status.heard?.map(({ verb }) => verb), status.historyLimit], [['approve'], 10]);
@@ -157,7 +181,12 @@ test('who changed the sources is written where the rollout is of what they say, 
     ['r9', undefined],
   ]) {
     const shop = aShop();
-    const reading = { kind: 'present', revision: { name: revision }, observed: [], changedBy: 'argocd' };
+    const reading = {
+      kind: 'present',
+      revision: { name: revision },
+      observed: [],
+      changedBy: 'argocd',
+    };
     await shop.pass(policy, idle, { progress: rolling, observed: { reading } as never });
     assert.equal(shop.reloads.get('web-3')?.spec.changedBy, changedBy);
   }
@@ -190,17 +219,30 @@ test('so is one whose pods are on their way back; and one that has ended is not'
   await shop.pass(policy, back, { progress: back });
   assert.equal(shop.reloads.get('web-3')?.spec.revision, 'r2');
   const ended = aShop();
-  for (const end of [done, { ...back, outcome: 'RolledBack' } as const]) await ended.pass(policy, end, { progress: end });
+  for (const end of [done, { ...back, outcome: 'RolledBack' } as const])
+    await ended.pass(policy, end, { progress: end });
   assert.deepEqual(ended.writes, []);
 });
 
 test('what was heard stands on the record, also what was refused, until it is taken back', async () => {
   const shop = aShop([aReload('web-3')]);
-  const said = { ...rolling, heard: [acknowledged('pause'), acknowledged('approve', { wave: 1, refused: 'wave 1 is open already' })] };
+  const said = {
+    ...rolling,
+    heard: [
+      acknowledged('pause'),
+      acknowledged('approve', { wave: 1, refused: 'wave 1 is open already' }),
+    ],
+  };
   await shop.pass(policy, rolling, { progress: said });
   assert.deepEqual(shop.reloads.get('web-3')?.status?.heard, [
     { verb: 'pause', by: 'alice', at: '2026-02-01T00:00:00.000Z' },
-    { verb: 'approve', wave: 1, by: 'alice', at: '2026-02-01T00:00:00.000Z', refused: 'wave 1 is open already' },
+    {
+      verb: 'approve',
+      wave: 1,
+      by: 'alice',
+      at: '2026-02-01T00:00:00.000Z',
+      refused: 'wave 1 is open already',
+    },
   ]);
   await shop.pass(policy, said, { progress: said });
   assert.equal(shop.writes.length, 1);
@@ -210,25 +252,47 @@ test('what was heard stands on the record, also what was refused, until it is ta
 
 test('a record counts pods that restarted on its revision', async () => {
   const shop = aShop([aReload('web-3')]);
-  const fleet = [['r2'], ['r2'], ['r1'], null].map((on) => ({ running: null, asked: null, refused: null, pin: { on } }));
+  const fleet = [['r2'], ['r2'], ['r1'], null].map((on) => ({
+    running: null,
+    asked: null,
+    refused: null,
+    pin: { on },
+  }));
   const ended = { ...rolling, candidate: null, outcome: 'Succeeded' as const };
-  await shop.pass(policy, rolling, { progress: ended, observed: { situation: { pods: fleet, progress: rolling } } as never });
+  await shop.pass(policy, rolling, {
+    progress: ended,
+    observed: { situation: { pods: fleet, progress: rolling } } as never,
+  });
   assert.equal(shop.reloads.get('web-3')?.status?.podCounts?.applied, 2);
 });
 
 test('a superseded record says what it reached, though its last count was never recorded', async () => {
   const shop = aShop([aReload('web-3')]);
   const early = { ...rolling, waves: [{ ...wave, pods: 0 }] };
-  const fleet = ['r2', 'r2', 'r1'].map((revision) => ({ running: { revision }, asked: null, refused: null }));
+  const fleet = ['r2', 'r2', 'r1'].map((revision) => ({
+    running: { revision },
+    asked: null,
+    refused: null,
+  }));
   const next = { ...rolling, rollout: 4, candidate: 'r3' };
-  await shop.pass(policy, early, { progress: next, observed: { situation: { pods: fleet, progress: early } } as never });
+  await shop.pass(policy, early, {
+    progress: next,
+    observed: { situation: { pods: fleet, progress: early } } as never,
+  });
   const { outcome, message, podCounts } = shop.reloads.get('web-3')?.status ?? {};
-  assert.deepEqual([outcome, message, podCounts], ['Superseded', 'superseded by web-4', { asked: 2, applied: 2, refused: 0 }]);
+  assert.deepEqual(
+    [outcome, message, podCounts],
+    ['Superseded', 'superseded by web-4', { asked: 2, applied: 2, refused: 0 }],
+  );
 });
 
 test('one that had ended before another began keeps its own outcome, though a crash left it open', async () => {
   const shop = aShop([aReload('web-3')]);
-  await shop.pass(policy, { ...done, outcome: 'RolledBack' }, { progress: { ...rolling, rollout: 4 } });
+  await shop.pass(
+    policy,
+    { ...done, outcome: 'RolledBack' },
+    { progress: { ...rolling, rollout: 4 } },
+  );
   assert.equal(shop.reloads.get('web-3')?.status?.outcome, 'RolledBack');
 });
 
@@ -253,14 +317,19 @@ test('a request that is refused is answered and closed in one write, once', asyn
   await shop.pass(policy, idle, { progress: idle });
   assert.deepEqual(shop.writes, ['patch web-undo-x']);
   const { answer: said, outcome, message } = shop.reloads.get('web-undo-x')?.status ?? {};
-  assert.deepEqual([said?.refused, outcome, message], ['r9 is not kept', 'Aborted', 'refused: r9 is not kept']);
+  assert.deepEqual(
+    [said?.refused, outcome, message],
+    ['r9 is not kept', 'Aborted', 'refused: r9 is not kept'],
+  );
 });
 
 test('a request that is taken up ends as its rollout does', async () => {
   const shop = aShop([aReload('web-undo-x')]);
   const wished = { ...rolling, request: UNDO };
   await shop.pass(policy, idle, { progress: wished, answer: { reload: UNDO, refused: null } });
-  assert.deepEqual(shop.reloads.get('web-undo-x')?.status, { answer: { at: '2026-02-01T00:00:00.000Z', rollout: 3 } });
+  assert.deepEqual(shop.reloads.get('web-undo-x')?.status, {
+    answer: { at: '2026-02-01T00:00:00.000Z', rollout: 3 },
+  });
   await shop.pass(policy, wished, {
     progress: {
       ...done,
@@ -276,24 +345,48 @@ test('a request that is taken up ends as its rollout does', async () => {
 test('a request to stay on what was adopted begins no rollout, names none, and is over at once', async () => {
   const shop = aShop([aReload('web-undo-x')]);
   const stays = { ...idle, rollout: 0, request: UNDO };
-  await shop.pass(policy, { ...idle, rollout: 0 }, { progress: stays, answer: { reload: UNDO, refused: null } });
+  await shop.pass(
+    policy,
+    { ...idle, rollout: 0 },
+    { progress: stays, answer: { reload: UNDO, refused: null } },
+  );
   const { answer, outcome } = shop.reloads.get('web-undo-x')?.status ?? {};
   assert.deepEqual(answer, { at: '2026-02-01T00:00:00.000Z' });
   assert.equal(outcome, 'Succeeded');
 });
 
 test('a retry is answered on the Reload that failed: with its rollout where one begins, without where it only lifts', async () => {
-  const failed = aReload('web-2', { retry: { by: 'bob', reason: 'fixed' } }, { outcome: 'RolledBack' });
+  const failed = aReload(
+    'web-2',
+    { retry: { by: 'bob', reason: 'fixed' } },
+    { outcome: 'RolledBack' },
+  );
   const answer = { reload: 'web-2 (uid-web-): fixed', refused: null };
   const begun = aShop([failed]);
-  await begun.pass(policy, idle, { progress: { ...rolling, request: 'web-2 (uid-web-): fixed' }, answer });
-  assert.deepEqual(begun.reloads.get('web-2')?.status?.answer, { at: '2026-02-01T00:00:00.000Z', rollout: 3, reason: 'fixed' });
+  await begun.pass(policy, idle, {
+    progress: { ...rolling, request: 'web-2 (uid-web-): fixed' },
+    answer,
+  });
+  assert.deepEqual(begun.reloads.get('web-2')?.status?.answer, {
+    at: '2026-02-01T00:00:00.000Z',
+    rollout: 3,
+    reason: 'fixed',
+  });
   const other = aShop([failed]);
-  await other.pass(policy, idle, { progress: idle, answer: { reload: 'web-2 (uid-web-): another reason', refused: null } });
+  await other.pass(policy, idle, {
+    progress: idle,
+    answer: { reload: 'web-2 (uid-web-): another reason', refused: null },
+  });
   assert.deepEqual(other.writes, []);
   const lifted = aShop([failed]);
-  await lifted.pass(policy, idle, { progress: { ...idle, request: 'web-2 (uid-web-): fixed' }, answer });
-  assert.deepEqual(lifted.reloads.get('web-2')?.status?.answer, { at: '2026-02-01T00:00:00.000Z', reason: 'fixed' });
+  await lifted.pass(policy, idle, {
+    progress: { ...idle, request: 'web-2 (uid-web-): fixed' },
+    answer,
+  });
+  assert.deepEqual(lifted.reloads.get('web-2')?.status?.answer, {
+    at: '2026-02-01T00:00:00.000Z',
+    reason: 'fixed',
+  });
 });
 
 /** A reconcile is recorded in status before any of its writes: the next leader sees `after`, and no answer. */
@@ -304,7 +397,12 @@ const STORIES: readonly (readonly [string, Progress, Progress, Plan['answer']])[
     { ...rolling, request: UNDO },
     { reload: UNDO, refused: null },
   ],
-  ['a rollout ends that a request began', { ...rolling, request: UNDO }, { ...done, request: UNDO }, null],
+  [
+    'a rollout ends that a request began',
+    { ...rolling, request: UNDO },
+    { ...done, request: UNDO },
+    null,
+  ],
   ['an action is heard', rolling, { ...rolling, heard: [acknowledged('pause')] }, null],
 ];
 for (const [what, before, after, answer] of STORIES) {
@@ -317,13 +415,23 @@ for (const [what, before, after, answer] of STORIES) {
     await whole.pass(policy, after, { progress: after });
     for (let dieAt = 0; dieAt < writes; dieAt++) {
       const shop = aShop(made);
-      await assert.rejects(shop.pass(policy, before, { progress: after, answer }, diesAt(dieAt)), /died/);
+      await assert.rejects(
+        shop.pass(policy, before, { progress: after, answer }, diesAt(dieAt)),
+        /died/,
+      );
       shop.anotherLeads();
       // What the planner says of a request that it has taken up already.
-      const again = after.request !== null && shop.reloads.get('web-undo-x')?.status?.answer === undefined ? answer : null;
+      const again =
+        after.request !== null && shop.reloads.get('web-undo-x')?.status?.answer === undefined
+          ? answer
+          : null;
       await shop.pass(policy, after, { progress: after, answer: again });
       await shop.pass(policy, after, { progress: after });
-      assert.deepEqual(outcomes(shop.reloads), outcomes(whole.reloads), `died before write ${dieAt}`);
+      assert.deepEqual(
+        outcomes(shop.reloads),
+        outcomes(whole.reloads),
+        `died before write ${dieAt}`,
+      );
     }
   });
 }
@@ -336,7 +444,12 @@ function diesAt(write: number): (write: number) => void {
 }
 
 function outcomes(reloads: ReadonlyMap<string, ReturnType<typeof aReload>>) {
-  return Object.fromEntries([...reloads].map(([name, { status }]) => [name, [status?.outcome, status?.answer?.rollout, status?.heard]]));
+  return Object.fromEntries(
+    [...reloads].map(([name, { status }]) => [
+      name,
+      [status?.outcome, status?.answer?.rollout, status?.heard],
+    ]),
+  );
 }
 
 test('a record is owned by its policy, and by its Namespace, so that it stays when the policy goes', async () => {
@@ -349,7 +462,9 @@ test('a record is owned by its policy, and by its Namespace, so that it stays wh
     { apiVersion: 'fleetreload.dev/v1alpha1', kind: 'ReloadPolicy', name: 'web', uid: 'uid-web' },
     { apiVersion: 'v1', kind: 'Namespace', name: 'shop', uid: 'uid-shop' },
   ]);
-  assert.deepEqual(asked, [['/api/v1/namespaces', { metadataOnly: true, query: { fieldSelector: 'metadata.name=shop' } }]]);
+  assert.deepEqual(asked, [
+    ['/api/v1/namespaces', { metadataOnly: true, query: { fieldSelector: 'metadata.name=shop' } }],
+  ]);
 });
 
 test('where the Namespace cannot be seen nobody owns it: a policy alone would take the audit along', async () => {
@@ -378,7 +493,10 @@ test('the record of a renewal says why pods were replaced, and its end has nothi
   await shop.pass(policy, idle, { progress: renewing });
   await shop.pass(policy, renewing, { progress: { ...done, stable: 'r1', reasons } });
   const { spec, status } = shop.reloads.get('web-3') ?? aReload('none');
-  assert.deepEqual([spec.revision, spec.from, spec.because], ['r1', 'r1', 'a machine renewed a source']);
+  assert.deepEqual(
+    [spec.revision, spec.from, spec.because],
+    ['r1', 'r1', 'a machine renewed a source'],
+  );
   assert.equal(status?.message, 'r1 passed: 2 pods stayed Ready for 30s');
 });
 
@@ -390,9 +508,19 @@ test("a rollout that begins before its policy is applied gets the policy's new c
     ['new', 'r2'],
     ['next', 'r3'],
   ]) {
-    const reading = { kind: 'present', revision: { name: revision }, observed: [], changedBy: null };
-    await shop.pass({ ...policy, spec: { ...policy.spec, change } }, rolling, { progress: rolling, observed: { reading } as never });
-    names.push([...shop.reloads.values()].map(({ spec, status }) => status?.change ?? spec.change).join());
+    const reading = {
+      kind: 'present',
+      revision: { name: revision },
+      observed: [],
+      changedBy: null,
+    };
+    await shop.pass({ ...policy, spec: { ...policy.spec, change } }, rolling, {
+      progress: rolling,
+      observed: { reading } as never,
+    });
+    names.push(
+      [...shop.reloads.values()].map(({ spec, status }) => status?.change ?? spec.change).join(),
+    );
   }
   assert.deepEqual(names, ['old', 'new', 'new']);
 });

@@ -6,7 +6,15 @@ import type { Reload, ReloadSpec, ReloadStatus } from '../../../crds/reload.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { isGenerated } from '../../../lib/inject/claim.ts';
 import { MAX_WATCH_LAG_MS } from '../../../lib/kube/cache.ts';
-import { pathOf, reloadsAt, type Kube, findByName, type OwnerReference, type KubeObject, NAMESPACES } from '../../../lib/kube/client.ts';
+import {
+  pathOf,
+  reloadsAt,
+  type Kube,
+  findByName,
+  type OwnerReference,
+  type KubeObject,
+  NAMESPACES,
+} from '../../../lib/kube/client.ts';
 import type { Observed } from '../../observe/observe.ts';
 import type { Acknowledged, Plan, Progress, Revision } from '../../plan/situation.ts';
 import type { LeaderCache, Context } from '../../runtime/context.ts';
@@ -58,9 +66,16 @@ export async function keepHistory(
   for (const reload of reloads.toSorted((a, b) => (rolloutOf(a) ?? 0) - (rolloutOf(b) ?? 0))) {
     const currentStatus = statusOf(reload);
     // Tools apply the sources before the policy, so a rollout can begin under the name of the edit before.
-    const change = rolloutOf(reload) === reloadSpec?.rollout && currentStatus.outcome === undefined ? reloadSpec.change : undefined;
-    const isRenamed = change !== undefined && change !== (currentStatus.change ?? reload.spec.change);
-    const desiredStatus = { ...buildReloadStatus(reload, currentStatus, transition), ...(isRenamed && { change }) };
+    const change =
+      rolloutOf(reload) === reloadSpec?.rollout && currentStatus.outcome === undefined
+        ? reloadSpec.change
+        : undefined;
+    const isRenamed =
+      change !== undefined && change !== (currentStatus.change ?? reload.spec.change);
+    const desiredStatus = {
+      ...buildReloadStatus(reload, currentStatus, transition),
+      ...(isRenamed && { change }),
+    };
     if (!isDeepStrictEqual(currentStatus, desiredStatus)) await writeStatus(reload, desiredStatus);
     else forgetWritten(reload, context.cache);
   }
@@ -69,21 +84,40 @@ export async function keepHistory(
   async function writeStatus({ metadata }: Reload, status: ReloadStatus): Promise<void> {
     // The resourceVersion prevents overwriting a newer status. A deleted Reload needs no status.
     const body = { metadata: { resourceVersion: metadata.resourceVersion }, status };
-    await context.kube.patch(reloadsAt(namespace, metadata.name, 'status'), body, 'merge').catch(nullIf('NotFound'));
+    await context.kube
+      .patch(reloadsAt(namespace, metadata.name, 'status'), body, 'merge')
+      .catch(nullIf('NotFound'));
     context.cache.reloads.written.set(metadata.uid, cachedFields(status));
   }
 }
 
 /** Drops the cached status once the watch shows it. */
-function forgetWritten({ metadata, status = {} }: Reload, { reloads: { written } }: LeaderCache): void {
-  if (isDeepStrictEqual(written.get(metadata.uid), cachedFields(status))) written.delete(metadata.uid);
+function forgetWritten(
+  { metadata, status = {} }: Reload,
+  { reloads: { written } }: LeaderCache,
+): void {
+  if (isDeepStrictEqual(written.get(metadata.uid), cachedFields(status)))
+    written.delete(metadata.uid);
 }
 
-function cachedFields({ outcome, heard, answer, templates, digest, undoneIn, change, awaitsApproval }: ReloadStatus): ReloadStatus {
+function cachedFields({
+  outcome,
+  heard,
+  answer,
+  templates,
+  digest,
+  undoneIn,
+  change,
+  awaitsApproval,
+}: ReloadStatus): ReloadStatus {
   return { outcome, heard, answer, templates, digest, undoneIn, change, awaitsApproval };
 }
 
-async function createReload(policy: ReloadPolicy, spec: ReloadSpec, { kube, reloads, cache, now }: Context): Promise<void> {
+async function createReload(
+  policy: ReloadPolicy,
+  spec: ReloadSpec,
+  { kube, reloads, cache, now }: Context,
+): Promise<void> {
   const { namespace } = policy.metadata;
   const name = `${spec.policy}-${spec.rollout}`;
   const key = `${namespace}/${name}`;
@@ -91,25 +125,41 @@ async function createReload(policy: ReloadPolicy, spec: ReloadSpec, { kube, relo
   if (reloads.get(key)) return recentlyCreated.delete(key);
   if (recentlyCreated.get(key)) return;
   const ownerReferences = await ownersOf(policy, kube);
-  const reload = { apiVersion: API_VERSION, kind: 'Reload', metadata: { name, ownerReferences }, spec };
+  const reload = {
+    apiVersion: API_VERSION,
+    kind: 'Reload',
+    metadata: { name, ownerReferences },
+    spec,
+  };
   // The Reload may exist already, while the watch does not show it yet.
   await kube.create(reloadsAt(namespace), reload).catch(nullIf('AlreadyExists'));
   recentlyCreated.set(key, true, now() + MAX_WATCH_LAG_MS);
 }
 
 /** The spec of the current rollout's Reload. Null between rollouts. */
-function reloadSpecOf({ policy: observedPolicy, reading, situation }: Observed, policy: ReloadPolicy, after: Progress): ReloadSpec | null {
+function reloadSpecOf(
+  { policy: observedPolicy, reading, situation }: Observed,
+  policy: ReloadPolicy,
+  after: Progress,
+): ReloadSpec | null {
   const revision = rollingRevision(situation.progress, after);
   if (revision === null) return null;
   const sourcesOf = (name: Revision) =>
-    [policy, observedPolicy].flatMap(({ status }) => status?.revisions ?? []).find((it) => it.name === name)?.sources;
+    [policy, observedPolicy]
+      .flatMap(({ status }) => status?.revisions ?? [])
+      .find((it) => it.name === name)?.sources;
   const sources = sourcesOf(revision);
   const from = after.stable;
   const fromSources = from === null ? undefined : sourcesOf(from);
   const changedBy = revision === from ? null : editorOfRevision(reading, revision);
   // Tools apply the sources before the policy, so an annotation may be newer than spec.change. An undo or a restart is not the edit that either one names.
-  const isLive = reading.kind === 'present' && reading.revision.name === revision && currentRestart(after) === undefined;
-  const change = isLive ? (reading.changes?.find((it) => it !== policy.spec.change) ?? policy.spec.change) : undefined;
+  const isLive =
+    reading.kind === 'present' &&
+    reading.revision.name === revision &&
+    currentRestart(after) === undefined;
+  const change = isLive
+    ? (reading.changes?.find((it) => it !== policy.spec.change) ?? policy.spec.change)
+    : undefined;
   return {
     policy: policy.metadata.name,
     rollout: after.rollout,
@@ -129,15 +179,21 @@ function rollingRevision(before: Progress | null, after: Progress): Revision | n
   if (after.rollout === 0) return null;
   for (const progress of [after, before]) {
     if (progress?.rollout !== after.rollout || progress.outcome !== null) continue;
-    const revision = progress.candidate ?? progress.quarantined.findLast(({ rollout }) => rollout === after.rollout)?.revision;
+    const revision =
+      progress.candidate ??
+      progress.quarantined.findLast(({ rollout }) => rollout === after.rollout)?.revision;
     if (revision !== undefined) return revision;
   }
   return null;
 }
 
 /** The accepted actions. A new rollout has none. A Reload that is created again gets them back, so deleting it does not resume a rollout. */
-function actionsIn({ heard }: Progress): Pick<ReloadSpec, 'abort' | 'pause' | 'promote' | 'approve'> {
-  return Object.fromEntries(heard.filter(({ refused }) => refused === null).map((it) => [it.verb, toAction(it)]));
+function actionsIn({
+  heard,
+}: Progress): Pick<ReloadSpec, 'abort' | 'pause' | 'promote' | 'approve'> {
+  return Object.fromEntries(
+    heard.filter(({ refused }) => refused === null).map((it) => [it.verb, toAction(it)]),
+  );
 }
 
 function toAction({ by, reason, wave }: Acknowledged) {
@@ -152,7 +208,10 @@ type Owned = Pick<ReloadPolicy, 'apiVersion' | 'kind' | 'metadata'>;
  * If the Namespace cannot be read, there are no owners: otherwise the history would be deleted with the policy.
  * For a generated policy the workload is the other owner. The Reloads go with the workload, and then the copies that they name are collected.
  */
-export async function ownersOf({ apiVersion, kind, metadata }: Owned, kube: Pick<Kube, 'list'>): Promise<readonly OwnerReference[]> {
+export async function ownersOf(
+  { apiVersion, kind, metadata }: Owned,
+  kube: Pick<Kube, 'list'>,
+): Promise<readonly OwnerReference[]> {
   const { name, namespace, uid, ownerReferences = [] } = metadata;
   if (isGenerated({ metadata })) return [{ apiVersion, kind, name, uid }, ...ownerReferences];
   const found = findByName<KubeObject>(kube, pathOf(NAMESPACES), namespace, { metadataOnly: true });

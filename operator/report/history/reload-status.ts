@@ -18,9 +18,15 @@ import { rolloutOf, sealOf } from '../../../lib/policy/policy-reloads.ts';
 import { requestName, readAttribution } from '../../observe/actions-and-requests.ts';
 
 /** The pods that had the candidate when a rollout ended or began to roll back. */
-export type PodsOnCandidate = { readonly rollout: number; readonly pods: NonNullable<ReloadStatus['pods']> };
+export type PodsOnCandidate = {
+  readonly rollout: number;
+  readonly pods: NonNullable<ReloadStatus['pods']>;
+};
 
-export type FailedLog = { readonly rollout: number; readonly log: NonNullable<ReloadStatus['log']> };
+export type FailedLog = {
+  readonly rollout: number;
+  readonly log: NonNullable<ReloadStatus['log']>;
+};
 
 /** The input for a Reload's status: the progress before and after one reconcile. */
 export type Transition = {
@@ -41,36 +47,72 @@ export type Transition = {
 };
 
 /** The status that the Reload should have now. Each reconcile derives it from the progress, so a write that a crash skipped is repeated. */
-export function buildReloadStatus(reload: Reload, currentStatus: ReloadStatus, transition: Transition): ReloadStatus {
+export function buildReloadStatus(
+  reload: Reload,
+  currentStatus: ReloadStatus,
+  transition: Transition,
+): ReloadStatus {
   const rollout = rolloutOf(reload);
   const answered = { ...currentStatus, ...answerTo(reload, transition) };
-  if (rollout === null) return { ...answered, ...(currentStatus.outcome === undefined && endOfRequest(answered, transition)) };
+  if (rollout === null)
+    return {
+      ...answered,
+      ...(currentStatus.outcome === undefined && endOfRequest(answered, transition)),
+    };
   const withTemplates = { ...answered, ...releasedTemplates(reload, rollout, transition) };
   // The record is sealed. An action that came too late is refused in the policy's status, and by an Event.
-  if (currentStatus.outcome !== undefined) return { ...withTemplates, ...undoneFields(reload, rollout, currentStatus, transition) };
+  if (currentStatus.outcome !== undefined)
+    return { ...withTemplates, ...undoneFields(reload, rollout, currentStatus, transition) };
   const { after } = transition;
-  const wave = rollout === after.rollout ? after.reasons.find((it) => it.reason === 'AwaitingApproval')?.wave : undefined;
+  const wave =
+    rollout === after.rollout
+      ? after.reasons.find((it) => it.reason === 'AwaitingApproval')?.wave
+      : undefined;
   // The status is written as a merge patch, so the field is set to 0 and not left out.
-  const approval = (wave ?? currentStatus.awaitsApproval) !== undefined && { awaitsApproval: wave ?? 0 };
-  const running = { ...withTemplates, ...approval, ...acknowledgedIn(rollout, currentStatus, transition) };
+  const approval = (wave ?? currentStatus.awaitsApproval) !== undefined && {
+    awaitsApproval: wave ?? 0,
+  };
+  const running = {
+    ...withTemplates,
+    ...approval,
+    ...acknowledgedIn(rollout, currentStatus, transition),
+  };
   return { ...running, ...finalRecordFields(reload, rollout, running, transition) };
 }
 
 /** A later rollout has gone back to the revision before this one, or a person has undone this one. The field is not part of the seal. */
-function undoneFields({ spec }: Reload, rollout: number, { outcome, undoneIn }: ReloadStatus, { after }: Transition): ReloadStatus {
-  if (outcome !== 'Succeeded' || undoneIn !== undefined || rollout >= after.rollout || spec.revision === after.stable) return {};
-  const isUndone = spec.from === after.stable || after.quarantined.some((it) => it.revision === spec.revision && it.reason === 'Undone');
+function undoneFields(
+  { spec }: Reload,
+  rollout: number,
+  { outcome, undoneIn }: ReloadStatus,
+  { after }: Transition,
+): ReloadStatus {
+  if (
+    outcome !== 'Succeeded' ||
+    undoneIn !== undefined ||
+    rollout >= after.rollout ||
+    spec.revision === after.stable
+  )
+    return {};
+  const isUndone =
+    spec.from === after.stable ||
+    after.quarantined.some((it) => it.revision === spec.revision && it.reason === 'Undone');
   return isUndone && after.outcome === 'Succeeded' ? { undoneIn: after.rollout } : {};
 }
 
 /** The planner's answer to a request or a retry on this Reload. Empty if this reconcile has none. */
-function answerTo(reload: Reload, { before, after, answer, now }: Transition): Pick<ReloadStatus, 'answer'> {
+function answerTo(
+  reload: Reload,
+  { before, after, answer, now }: Transition,
+): Pick<ReloadStatus, 'answer'> {
   if (answer?.reload !== requestName(reload)) return {};
   const { retry } = reload.spec;
   const isRequest = rolloutOf(reload) === null;
-  const reason = isRequest || retry === undefined ? null : readAttribution(reload, 'retry', retry).reason;
+  const reason =
+    isRequest || retry === undefined ? null : readAttribution(reload, 'retry', retry).reason;
   const base = { at: timeOf(now), ...(reason !== null && { reason }) };
-  if (answer.refused !== null) return { answer: { ...base, refused: cut(answer.refused, MESSAGE_MAX) } };
+  if (answer.refused !== null)
+    return { answer: { ...base, refused: cut(answer.refused, MESSAGE_MAX) } };
   // A retry that only lifts a quarantine starts no rollout. A request to stay on the adopted revision starts none either.
   const hasStartedRollout = isRequest ? after.rollout > 0 : after.rollout > (before?.rollout ?? 0);
   return { answer: { ...base, ...(hasStartedRollout && { rollout: after.rollout }) } };
@@ -80,36 +122,63 @@ function answerTo(reload: Reload, { before, after, answer, now }: Transition): P
 function endOfRequest({ answer }: ReloadStatus, transition: Transition): ReloadStatus {
   if (answer === undefined) return {};
   const finishedAt = timeOf(transition.now);
-  if (answer.refused !== undefined) return { outcome: 'Aborted', message: cut(`refused: ${answer.refused}`, MESSAGE_MAX), finishedAt };
+  if (answer.refused !== undefined)
+    return {
+      outcome: 'Aborted',
+      message: cut(`refused: ${answer.refused}`, MESSAGE_MAX),
+      finishedAt,
+    };
   const { policy, after, statusOfRollout } = transition;
   const { rollout } = answer;
-  if (rollout === undefined) return { outcome: 'Succeeded', message: 'the fleet stays on what is stable', finishedAt };
+  if (rollout === undefined)
+    return { outcome: 'Succeeded', message: 'the fleet stays on what is stable', finishedAt };
   if (rollout === after.rollout) return outcomeFields(after, transition);
   const outcome = statusOfRollout(rollout)?.outcome ?? 'Superseded';
-  return { outcome, message: `it ended as Reload ${policy.metadata.name}-${rollout} says`, finishedAt };
+  return {
+    outcome,
+    message: `it ended as Reload ${policy.metadata.name}-${rollout} says`,
+    finishedAt,
+  };
 }
 
 /** The final fields of a record, with its digest. Empty while its rollout runs. */
-function finalRecordFields(reload: Reload, rollout: number, { heard }: ReloadStatus, transition: Transition): ReloadStatus {
+function finalRecordFields(
+  reload: Reload,
+  rollout: number,
+  { heard }: ReloadStatus,
+  transition: Transition,
+): ReloadStatus {
   const { spec, status } = reload;
   const { before, after, targetPods, receivers } = transition;
   // The policy has not reached this number. The Reload belongs to an earlier policy of the same name, or a person created it.
   if (rollout > after.rollout) return {};
   // The progress of this record's rollout. Null if the policy had moved on before this reconcile.
-  const ownProgress = rollout === after.rollout ? after : rollout === before?.rollout ? before : null;
-  const isSuperseded = ownProgress === null || (ownProgress !== after && ownProgress.outcome === null);
-  const end = isSuperseded ? supersededFields(after, ownProgress, transition) : outcomeFields(ownProgress, transition);
+  const ownProgress =
+    rollout === after.rollout ? after : rollout === before?.rollout ? before : null;
+  const isSuperseded =
+    ownProgress === null || (ownProgress !== after && ownProgress.outcome === null);
+  const end = isSuperseded
+    ? supersededFields(after, ownProgress, transition)
+    : outcomeFields(ownProgress, transition);
   if (end.outcome === undefined) return {};
   const startedAt = ownProgress?.startedAt ?? null;
-  const times = ownProgress && { waves: wavesOf(ownProgress), ...(startedAt !== null && { startedAt: timeOf(startedAt) }) };
+  const times = ownProgress && {
+    waves: wavesOf(ownProgress),
+    ...(startedAt !== null && { startedAt: timeOf(startedAt) }),
+  };
   // The receivers are recorded together with the outcome. So a receiver that is added later gets no messages about old rollouts.
   const initialMarks = Object.fromEntries(receivers.map((name) => [name, DUE]));
-  const messages = receivers.length === 0 ? {} : { messages: { ...initialMarks, ...status?.messages } };
+  const messages =
+    receivers.length === 0 ? {} : { messages: { ...initialMarks, ...status?.messages } };
   const previousDigest = transition.statusOfRollout(rollout - 1)?.digest;
   const record = {
     ...end,
     ...times,
-    podCounts: countPods(spec.from === spec.revision ? replacedPods(targetPods, ownProgress) : targetPods, ownProgress, spec.revision),
+    podCounts: countPods(
+      spec.from === spec.revision ? replacedPods(targetPods, ownProgress) : targetPods,
+      ownProgress,
+      spec.revision,
+    ),
     ...(transition.pods?.rollout === rollout && { pods: transition.pods.pods }),
     ...(transition.failedLog?.rollout === rollout && { log: transition.failedLog.log }),
     ...(heard !== undefined && { heard }),
@@ -122,10 +191,16 @@ function finalRecordFields(reload: Reload, rollout: number, { heard }: ReloadSta
 function outcomeFields({ outcome, reasons }: Progress, { now }: Transition): ReloadStatus {
   // After a success, further reasons describe the policy at that moment, and not the rollout.
   const own = reasons[0]?.reason === 'Succeeded' ? reasons.slice(0, 1) : reasons;
-  return outcome === null ? {} : { outcome, message: cut(sayReasons(own), MESSAGE_MAX), finishedAt: timeOf(now) };
+  return outcome === null
+    ? {}
+    : { outcome, message: cut(sayReasons(own), MESSAGE_MAX), finishedAt: timeOf(now) };
 }
 
-function supersededFields({ rollout }: Progress, ownProgress: Progress | null, { policy, now }: Transition): ReloadStatus {
+function supersededFields(
+  { rollout }: Progress,
+  ownProgress: Progress | null,
+  { policy, now }: Transition,
+): ReloadStatus {
   const failed = ownProgress?.failed ? `; it had failed: ${ownProgress.failed.message}` : '';
   const message = cut(`superseded by ${policy.metadata.name}-${rollout}${failed}`, MESSAGE_MAX);
   return { outcome: 'Superseded', message, finishedAt: timeOf(now) };
@@ -135,7 +210,11 @@ function supersededFields({ rollout }: Progress, ownProgress: Progress | null, {
  * Counts the pods at the rollout's end. After a rollback no pod runs the revision any more.
  * The wave's own count is recorded only on transitions, so it may be too low.
  */
-function countPods(targetPods: readonly TargetPod[], progress: Progress | null, revision: string): NonNullable<ReloadStatus['podCounts']> {
+function countPods(
+  targetPods: readonly TargetPod[],
+  progress: Progress | null,
+  revision: string,
+): NonNullable<ReloadStatus['podCounts']> {
   const count = (matches: (pod: TargetPod) => boolean) => targetPods.filter(matches).length;
   return {
     asked: Math.max(
@@ -148,20 +227,37 @@ function countPods(targetPods: readonly TargetPod[], progress: Progress | null, 
 }
 
 /** The pods that have the candidate, in the reconcile in which its rollout ends or begins to roll back. Null in other reconciles. */
-export function findPodsOnCandidate(before: Progress | null, after: Progress, targetPods: readonly TargetPod[]): PodsOnCandidate | null {
+export function findPodsOnCandidate(
+  before: Progress | null,
+  after: Progress,
+  targetPods: readonly TargetPod[],
+): PodsOnCandidate | null {
   const revision = before?.candidate ?? null;
-  if (before === null || revision === null || (after.rollout === before.rollout && after.candidate === revision)) return null;
+  if (
+    before === null ||
+    revision === null ||
+    (after.rollout === before.rollout && after.candidate === revision)
+  )
+    return null;
   const concerned = revision === before.stable ? replacedPods(targetPods, before) : targetPods;
-  const names = (matches: (pod: TargetPod) => boolean) => concerned.flatMap((pod) => (matches(pod) ? pod.name : [])).toSorted();
+  const names = (matches: (pod: TargetPod) => boolean) =>
+    concerned.flatMap((pod) => (matches(pod) ? pod.name : [])).toSorted();
   const refused = names((pod) => pod.refused?.revision === revision);
   const applied = names((pod) => pod.refused?.revision !== revision && hasApplied(pod, revision));
   const others = Math.max(0, refused.length - PODS_MAX) + Math.max(0, applied.length - PODS_MAX);
-  const pods = { applied: applied.slice(0, PODS_MAX), refused: refused.slice(0, PODS_MAX), ...(others > 0 && { others }) };
+  const pods = {
+    applied: applied.slice(0, PODS_MAX),
+    refused: refused.slice(0, PODS_MAX),
+    ...(others > 0 && { others }),
+  };
   return { rollout: before.rollout, pods };
 }
 
 /** If a rollout keeps the revision, all pods run it. Only the pods that were made since its start belong to it. */
-function replacedPods(targetPods: readonly TargetPod[], progress: Progress | null): readonly TargetPod[] {
+function replacedPods(
+  targetPods: readonly TargetPod[],
+  progress: Progress | null,
+): readonly TargetPod[] {
   return targetPods.filter(({ bornAt }) => isSince(bornAt, progress?.startedAt ?? 0));
 }
 
@@ -170,15 +266,26 @@ function hasApplied({ running, pin }: TargetPod, revision: string): boolean {
 }
 
 /** The pod templates that were released together with the revision. */
-function releasedTemplates({ spec }: Reload, rollout: number, { after }: Transition): Pick<ReloadStatus, 'templates'> {
+function releasedTemplates(
+  { spec }: Reload,
+  rollout: number,
+  { after }: Transition,
+): Pick<ReloadStatus, 'templates'> {
   if (rollout !== after.rollout || after.candidate !== spec.revision) return {};
-  const templates = after.releases.filter((it) => it.rollout === rollout).map(({ owner, template }) => ({ owner, template }));
+  const templates = after.releases
+    .filter((it) => it.rollout === rollout)
+    .map(({ owner, template }) => ({ owner, template }));
   return templates.length === 0 ? {} : { templates };
 }
 
-function acknowledgedIn(rollout: number, currentStatus: ReloadStatus, { before, after }: Transition): Pick<ReloadStatus, 'heard'> {
+function acknowledgedIn(
+  rollout: number,
+  currentStatus: ReloadStatus,
+  { before, after }: Transition,
+): Pick<ReloadStatus, 'heard'> {
   const progress = [after, before].find((it) => it?.rollout === rollout);
-  if (!progress || (progress.heard.length === 0 && (currentStatus.heard ?? []).length === 0)) return {};
+  if (!progress || (progress.heard.length === 0 && (currentStatus.heard ?? []).length === 0))
+    return {};
   const heard = progress.heard.map(({ verb, wave, by, reason, at, refused }) => ({
     verb,
     ...(wave !== null && { wave }),

@@ -37,7 +37,10 @@ test('what an app says calls nobody in a chat', () => {
 });
 
 test('a template stays JSON, whatever is put into it', () => {
-  const { body } = FORMATS.Webhook(message, '{"summary":"{{ policy }}: {{because}}","wave":"{{wave}}"}');
+  const { body } = FORMATS.Webhook(
+    message,
+    '{"summary":"{{ policy }}: {{because}}","wave":"{{wave}}"}',
+  );
   assert.deepEqual(JSON.parse(body), { summary: `web: ${message.because}`, wave: '' });
   assert.deepEqual(JSON.parse(FORMATS.Webhook(message, '').body), message);
 });

@@ -56,7 +56,12 @@ type ReceiverFilter = { readonly name: string; readonly only?: readonly MessageK
  * The messages of a rollout that the receiver has not accepted yet, in order.
  * A rollout that ended before the receiver was configured has no mark, and no messages. A wave that was approved meanwhile has no message.
  */
-export function dueMessages(reload: Reload, policy: ReloadPolicy | undefined, { name, only }: ReceiverFilter, cluster = ''): DueMessage[] {
+export function dueMessages(
+  reload: Reload,
+  policy: ReloadPolicy | undefined,
+  { name, only }: ReceiverFilter,
+  cluster = '',
+): DueMessage[] {
   const rollout = rolloutOf(reload);
   const { outcome, messages } = reload.status ?? {};
   const mark = messages?.[name];
@@ -67,8 +72,13 @@ export function dueMessages(reload: Reload, policy: ReloadPolicy | undefined, { 
     ...(wave === null ? [] : [{ kind: 'AwaitingApproval', mark: `Wave${wave}` } as const]),
     ...(outcome === undefined ? [] : [{ kind: outcome, mark: 'Ended' }]),
   ];
-  const due = steps.filter((step) => rankOf(step.mark) > rankOf(mark ?? DUE) && (only?.includes(step.kind) ?? true));
-  return due.map((step) => ({ message: messageOf(reload, rollout, step.kind, wave, cluster), mark: step.mark }));
+  const due = steps.filter(
+    (step) => rankOf(step.mark) > rankOf(mark ?? DUE) && (only?.includes(step.kind) ?? true),
+  );
+  return due.map((step) => ({
+    message: messageOf(reload, rollout, step.kind, wave, cluster),
+    mark: step.mark,
+  }));
 }
 
 /** The order of marks: Due is 0, Started is 1, WaveN is 1 + N, and Ended is last. */
@@ -83,15 +93,25 @@ function waveToApprove(policy: ReloadPolicy | undefined, rollout: number): numbe
   return policy.status.reasons?.find(({ reason }) => reason === 'AwaitingApproval')?.wave ?? null;
 }
 
-function messageOf(reload: Reload, rollout: number, kind: MessageKind, wave: number | null, cluster: string): Message {
+function messageOf(
+  reload: Reload,
+  rollout: number,
+  kind: MessageKind,
+  wave: number | null,
+  cluster: string,
+): Message {
   const { metadata, spec, status = {} } = reload;
   const { namespace, uid, creationTimestamp } = metadata;
   const { policy, revision, from, changedBy } = spec;
   const change = status.change ?? spec.change;
   const isApproval = kind === 'AwaitingApproval' && wave !== null;
   const time = kind === 'Started' ? creationTimestamp : isApproval ? undefined : status.finishedAt;
-  const because = oneLine((kind === 'Started' || isApproval ? undefined : status.message) ?? spec.because);
-  const command = isApproval ? `kubectl reload approve ${policy} -n ${namespace} --wave ${wave}` : undefined;
+  const because = oneLine(
+    (kind === 'Started' || isApproval ? undefined : status.message) ?? spec.because,
+  );
+  const command = isApproval
+    ? `kubectl reload approve ${policy} -n ${namespace} --wave ${wave}`
+    : undefined;
   const subject = `${cluster && `${cluster}: `}${namespace}/${policy}, rollout ${rollout}${change === undefined ? '' : ` (change ${oneLine(change)})`}`;
   return {
     id: `${uid}-${isApproval ? `${kind}-${wave}` : kind}`,
@@ -108,7 +128,9 @@ function messageOf(reload: Reload, rollout: number, kind: MessageKind, wave: num
     because,
     ...(isApproval && { wave }),
     ...(command !== undefined && { command }),
-    ...(kind !== 'Started' && !isApproval && status.digest !== undefined && { digest: status.digest }),
+    ...(kind !== 'Started' &&
+      !isApproval &&
+      status.digest !== undefined && { digest: status.digest }),
     text: `${subject} ${describe()}`,
   };
 
@@ -149,7 +171,9 @@ const PLACEHOLDER = /\{\{\s*([^{}]*?)\s*\}\}/g;
 
 /** Names in the template that no message has. */
 export function unknownFields(template: string): readonly string[] {
-  return [...template.matchAll(PLACEHOLDER)].flatMap(([, name = '']) => (TEMPLATE_FIELDS.includes(name) ? [] : [name]));
+  return [...template.matchAll(PLACEHOLDER)].flatMap(([, name = '']) =>
+    TEMPLATE_FIELDS.includes(name) ? [] : [name],
+  );
 }
 
 function cloudEvent({ id, time, ...data }: Message): Body {
@@ -181,7 +205,10 @@ function teams({ text }: Message): Body {
     version: '1.4',
     body: [{ type: 'RichTextBlock', inlines: [{ type: 'TextRun', text }] }],
   };
-  return json({ type: 'message', attachments: [{ contentType: 'application/vnd.microsoft.card.adaptive', content }] });
+  return json({
+    type: 'message',
+    attachments: [{ contentType: 'application/vnd.microsoft.card.adaptive', content }],
+  });
 }
 
 /** Replaces `{{policy}}` with that field, escaped for a JSON string. A missing field becomes empty. */
@@ -190,7 +217,9 @@ function fillTemplate(message: Message, template: string): Body {
   const fields: Readonly<Record<string, string | number | undefined>> = message;
   return {
     type: 'application/json',
-    body: template.replace(PLACEHOLDER, (_, name: string) => JSON.stringify(String(fields[name] ?? '')).slice(1, -1)),
+    body: template.replace(PLACEHOLDER, (_, name: string) =>
+      JSON.stringify(String(fields[name] ?? '')).slice(1, -1),
+    ),
   };
 }
 
@@ -221,16 +250,24 @@ export type Receiver = Messages['receivers'][number];
 
 /** Whether the receiver gets messages about rollouts in that namespace. `team-a-*` stands for all names that begin with `team-a-`. */
 export function follows({ namespaces }: Pick<Receiver, 'namespaces'>, namespace: string): boolean {
-  return namespaces?.some((it) => (it.endsWith('*') ? namespace.startsWith(it.slice(0, -1)) : it === namespace)) ?? true;
+  return (
+    namespaces?.some((it) =>
+      it.endsWith('*') ? namespace.startsWith(it.slice(0, -1)) : it === namespace,
+    ) ?? true
+  );
 }
 
 /** Parses the JSON of `--messages`. Throws an error that says what is wrong. */
 export function parseMessages(text: string): Messages {
   const messages = parseJsonFlag(Messages, text || '{}');
   const { receivers } = messages;
-  const duplicate = receivers.find(({ name }, index) => receivers.findIndex((it) => it.name === name) !== index);
+  const duplicate = receivers.find(
+    ({ name }, index) => receivers.findIndex((it) => it.name === name) !== index,
+  );
   if (duplicate !== undefined) throw new Error(`two receivers are named ${duplicate.name}`);
-  const unknown = receivers.flatMap(({ name, template }) => unknownFields(template).map((field) => `${name}: no message has {{${field}}}`));
+  const unknown = receivers.flatMap(({ name, template }) =>
+    unknownFields(template).map((field) => `${name}: no message has {{${field}}}`),
+  );
   if (unknown.length > 0) throw new Error(unknown.join('; '));
   return messages;
 }
@@ -244,7 +281,10 @@ export type Address = {
 };
 
 /** Reads the receiver's address from its mounted Secret, or returns an error message. */
-export async function readAddress({ name, relay }: Pick<Receiver, 'name' | 'relay'>, folder?: string): Promise<Address | string> {
+export async function readAddress(
+  { name, relay }: Pick<Receiver, 'name' | 'relay'>,
+  folder?: string,
+): Promise<Address | string> {
   const [address, key, ca] = await readReceiverKeys(name, ['url', 'key', 'ca.crt'], folder);
   if (relay !== undefined)
     return key
@@ -253,6 +293,7 @@ export async function readAddress({ name, relay }: Pick<Receiver, 'name' | 'rela
   if (!address) return 'its Secret is not there, or has no key url';
   const url = URL.parse(address);
   // The message does not quote the URL, because anybody who has it can write to the channel.
-  if (url === null || !/^https?:$/.test(url.protocol)) return 'the key url of its Secret is no http:// or https:// address';
+  if (url === null || !/^https?:$/.test(url.protocol))
+    return 'the key url of its Secret is no http:// or https:// address';
   return { url, key: key || null, ca: ca || null };
 }

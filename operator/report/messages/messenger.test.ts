@@ -9,7 +9,11 @@ import { aReload } from '../history/testing/a-shop.ts';
 import { createMessenger } from './messenger.ts';
 import { parseMessages } from './message.ts';
 
-const ENDED: ReloadStatus = { outcome: 'Succeeded', message: 'every wave passed', messages: { team: 'Due', pager: 'Due' } };
+const ENDED: ReloadStatus = {
+  outcome: 'Succeeded',
+  message: 'every wave passed',
+  messages: { team: 'Due', pager: 'Due' },
+};
 
 test('a receiver that was away is told all in order once it is back, and keeps no other waiting', async () => {
   const shop = aMessenger([aReload('web-3', {}, ENDED)]);
@@ -20,7 +24,10 @@ test('a receiver that was away is told all in order once it is back, and keeps n
     await shop.pass(1_000);
   }
   assert.deepEqual(shop.accepted, ['pager uid-web-3-Started', 'pager uid-web-3-Succeeded']);
-  assert.ok(shop.tries('team') >= 3 && shop.tries('team') <= 8, `${shop.tries('team')} tries in a minute`);
+  assert.ok(
+    shop.tries('team') >= 3 && shop.tries('team') <= 8,
+    `${shop.tries('team')} tries in a minute`,
+  );
   shop.answers.set('team', 200);
   await shop.pass(300_000);
   assert.deepEqual(shop.accepted.slice(2), ['team uid-web-3-Started', 'team uid-web-3-Succeeded']);
@@ -61,7 +68,10 @@ test('a message that is refused is tried again less and less often, and new mess
   };
   shop.answers.set('uid-web-3-Started', 400);
   await after(600);
-  assert.ok(shop.tries('team') >= 5 && shop.tries('team') <= 12, `${shop.tries('team')} tries in ten minutes`);
+  assert.ok(
+    shop.tries('team') >= 5 && shop.tries('team') <= 12,
+    `${shop.tries('team')} tries in ten minutes`,
+  );
   shop.reloads.set('web-4', aReload('web-4'));
   await after(3);
   assert.deepEqual(toTeam(), ['team uid-web-4-Started']);
@@ -90,7 +100,9 @@ test('a message is signed as Standard Webhooks are', async () => {
   await shop.pass(1_000);
   const [{ headers = {}, body } = { headers: {}, body: '' }] = shop.asked;
   const signedText = `${headers['webhook-id']}.${headers['webhook-timestamp']}.${body}`;
-  const mac = createHmac('sha256', Buffer.from('c2VjcmV0', 'base64')).update(signedText).digest('base64');
+  const mac = createHmac('sha256', Buffer.from('c2VjcmV0', 'base64'))
+    .update(signedText)
+    .digest('base64');
   assert.equal(headers['webhook-signature'], `v1,${mac}`);
 });
 
@@ -117,7 +129,9 @@ function aMessenger(made: readonly Reload[], leads = () => true) {
       reloads: { get: (key) => reloads.get(key), list: () => [...reloads.values()] },
       kube: {
         list: async <T>(_: string, options: CallOptions = {}) => {
-          const found = reloads.get(String(options.query?.fieldSelector).replace('metadata.name=', ''));
+          const found = reloads.get(
+            String(options.query?.fieldSelector).replace('metadata.name=', ''),
+          );
           return { metadata: { resourceVersion: '1' }, items: (found ? [found] : []) as T[] };
         },
         patch: async <T>(path: string, body: object) => {
@@ -125,11 +139,21 @@ function aMessenger(made: readonly Reload[], leads = () => true) {
           const name = path.split('/').at(-2) ?? '';
           const reload = reloads.get(name) ?? aReload(name);
           const { status } = body as { readonly status: ReloadStatus };
-          reloads.set(name, { ...reload, status: { ...reload.status, messages: { ...reload.status?.messages, ...status.messages } } });
+          reloads.set(name, {
+            ...reload,
+            status: {
+              ...reload.status,
+              messages: { ...reload.status?.messages, ...status.messages },
+            },
+          });
           return {} as T;
         },
       },
-      addressOf: async ({ name }) => ({ url: new URL(`https://${name}.example/hook`), key: 'whsec_c2VjcmV0', ca: null }),
+      addressOf: async ({ name }) => ({
+        url: new URL(`https://${name}.example/hook`),
+        key: 'whsec_c2VjcmV0',
+        ca: null,
+      }),
       onAnswer() {},
       ask: async (question): Promise<HttpAnswer> => {
         asked.push(question);

@@ -12,7 +12,15 @@ import { backoffMs, nullIf } from '../../../lib/kube/errors.ts';
 import type { Context } from '../../runtime/context.ts';
 import { byAge } from '../../../lib/policy/policy-reloads.ts';
 import { firstLine } from '../../../lib/text/one-line.ts';
-import { type Address, follows, FORMATS, type Messages, type Receiver, dueMessages, type Message } from './message.ts';
+import {
+  type Address,
+  follows,
+  FORMATS,
+  type Messages,
+  type Receiver,
+  dueMessages,
+  type Message,
+} from './message.ts';
 import { signWebhook } from '../../../lib/http/auth-headers.ts';
 import { policyIn } from '../../../lib/policy/read-policy.ts';
 
@@ -48,15 +56,22 @@ export function createMessenger(context: MessengerContext, time?: Time) {
         for (const refusal of refusals.values()) queue.addAfter(name, refusal.until - now());
         return;
       }
-      const retryDelayMs = Math.min(MAX_RETRY_MS, Math.max(outage.retryAfterMs ?? 0, retryMs(times + 1)));
+      const retryDelayMs = Math.min(
+        MAX_RETRY_MS,
+        Math.max(outage.retryAfterMs ?? 0, retryMs(times + 1)),
+      );
       outages.set(name, { times: times + 1, until: now() + retryDelayMs });
       queue.addAfter(name, retryDelayMs);
-      log.warn({ receiver: name, message: outage.reason, retryInMs: retryDelayMs }, 'a message did not arrive: trying again');
+      log.warn(
+        { receiver: name, message: outage.reason, retryInMs: retryDelayMs },
+        'a message did not arrive: trying again',
+      );
     },
     restMs: () => PAUSE_MS,
     onError: (receiver, error, retryDelayMs) => {
       const fields = { receiver, message: String(error), retryInMs: Math.round(retryDelayMs) };
-      if (!abortController.signal.aborted) log.warn(fields, 'the Reloads with due messages could not be read or updated');
+      if (!abortController.signal.aborted)
+        log.warn(fields, 'the Reloads with due messages could not be read or updated');
     },
   });
   /** Schedules a delivery. Call this when a rollout may have a new message. */
@@ -134,7 +149,11 @@ async function deliver(
   return null;
 
   /** The message after a refused one is sent, too. If that is accepted, its mark covers the refused one: nobody needs "began" after "succeeded". */
-  async function deliverRollout({ namespace, name, uid }: Reload['metadata']): Promise<Away | null> {
+  async function deliverRollout({
+    namespace,
+    name,
+    uid,
+  }: Reload['metadata']): Promise<Away | null> {
     const times = (refusals.get(uid)?.times ?? 0) + 1;
     const refused = new Set<string>();
     for (;;) {
@@ -149,19 +168,26 @@ async function deliver(
       if (delivery.kind === 'refused') {
         refused.add(id);
         refusals.set(uid, { lastId: id, times, until: now() + retryMs(times) });
-        log.warn({ receiver: receiver.name, id, message: delivery.reason }, 'a message did not arrive: the receiver refused it');
+        log.warn(
+          { receiver: receiver.name, id, message: delivery.reason },
+          'a message did not arrive: the receiver refused it',
+        );
         continue;
       }
       refusals.delete(uid);
       const mark = { status: { messages: { [receiver.name]: next.mark } } };
       // A deleted Reload needs no mark.
-      await kube.patch(reloadsAt(namespace, name, 'status'), mark, 'merge').catch(nullIf('NotFound'));
+      await kube
+        .patch(reloadsAt(namespace, name, 'status'), mark, 'merge')
+        .catch(nullIf('NotFound'));
     }
   }
 
   function messagesOf(reload: Reload) {
     if (!follows(receiver, reload.metadata.namespace)) return [];
-    const policy = policyIn(context.policies.get(`${reload.metadata.namespace}/${reload.spec.policy}`));
+    const policy = policyIn(
+      context.policies.get(`${reload.metadata.namespace}/${reload.spec.policy}`),
+    );
     return dueMessages(reload, policy, receiver, messages.cluster);
   }
 }
@@ -182,7 +208,11 @@ async function send(
     origin: url.origin,
     path: `${url.pathname}${url.search}`,
     method: 'POST',
-    headers: { 'content-type': type, 'webhook-id': message.id, ...(key !== null && signWebhook(key, message.id, body, now())) },
+    headers: {
+      'content-type': type,
+      'webhook-id': message.id,
+      ...(key !== null && signWebhook(key, message.id, body, now())),
+    },
     body,
     tls: ca === null ? {} : { ca },
     timeoutMs: TIMEOUT_MS,

@@ -31,7 +31,11 @@ test('an address comes from the mounted Secret, and is named in no reason', asyn
   const bus = { ...team, relay: 'http://relay/team' };
   assert.match(because(await readAddress(bus, folder)), /messages to a broker must be signed$/);
   writeFileSync(join(folder, 'team/key'), 'k\n');
-  assert.deepEqual(await readAddress(team, folder), { url: new URL('https://hooks.example/hunter2'), key: 'k', ca: null });
+  assert.deepEqual(await readAddress(team, folder), {
+    url: new URL('https://hooks.example/hunter2'),
+    key: 'k',
+    ca: null,
+  });
   assert.deepEqual(await readAddress(bus, folder), { url: new URL(bus.relay), key: 'k', ca: null });
 });
 

@@ -1,7 +1,16 @@
 /** The Prometheus metrics that have a series for each policy. */
 
 import type { ReloadPolicyStatus } from '../../../crds/reload-policy-status.ts';
-import type { GateVerdict, Millis, Outcome, Plan, Progress, Situation, TargetPod, Acknowledged } from '../../plan/situation.ts';
+import type {
+  GateVerdict,
+  Millis,
+  Outcome,
+  Plan,
+  Progress,
+  Situation,
+  TargetPod,
+  Acknowledged,
+} from '../../plan/situation.ts';
 import { startedPods } from '../../plan/pods/state.ts';
 import { createView } from '../../plan/view.ts';
 import { progressDeadline } from '../../plan/steps/wave.ts';
@@ -14,7 +23,11 @@ import type { Metered } from '../../../lib/http/endpoints.ts';
 export type PolicySnapshot = ReturnType<typeof takeSnapshot>;
 type LabelledSnapshot = PolicySnapshot & { readonly labels: Policy };
 
-export function takeSnapshot(situation: Situation, { progress, gates }: Plan, status: ReloadPolicyStatus) {
+export function takeSnapshot(
+  situation: Situation,
+  { progress, gates }: Plan,
+  status: ReloadPolicyStatus,
+) {
   const { revisions, since } = skewOf(situation.pods);
   const { phase = 'Progressing', conditions = [] } = status;
   const pods: Partial<NonNullable<ReloadPolicyStatus['pods']>> = status.pods ?? {};
@@ -43,11 +56,17 @@ export function takeSnapshot(situation: Situation, { progress, gates }: Plan, st
  *
  * Example: all pods run r1 since 9:00, and a canary runs r2 since 10:00. The result is 2, since 10:00, until the last pod has r2.
  */
-export function skewOf(pods: readonly TargetPod[]): { readonly revisions: number; readonly since: Millis | null } {
+export function skewOf(pods: readonly TargetPod[]): {
+  readonly revisions: number;
+  readonly since: Millis | null;
+} {
   const firstSeenAt = new Map<string, Millis>();
   for (const { running } of startedPods(pods)) {
     if (running === null || running.revision === null) continue;
-    firstSeenAt.set(running.revision, Math.min(running.at, firstSeenAt.get(running.revision) ?? running.at));
+    firstSeenAt.set(
+      running.revision,
+      Math.min(running.at, firstSeenAt.get(running.revision) ?? running.at),
+    );
   }
   const [, secondFirstSeenAt = null] = [...firstSeenAt.values()].toSorted((a, b) => a - b);
   return { revisions: firstSeenAt.size, since: secondFirstSeenAt };
@@ -67,7 +86,10 @@ export function lastStepOf(situation: Situation, progress: Progress): Millis | n
   const started = startedPods(pods);
   if (started.length === 0) return null;
   const applied = started.map(({ running }) => running?.at ?? 0);
-  return applied.reduce((last, at) => Math.max(last, at), Math.max(stableSince ?? 0, quarantined.at(-1)?.at ?? 0));
+  return applied.reduce(
+    (last, at) => Math.max(last, at),
+    Math.max(stableSince ?? 0, quarantined.at(-1)?.at ?? 0),
+  );
 }
 
 type Policy = { readonly namespace: string; readonly policy: string };
@@ -79,7 +101,11 @@ const MAX_GATE_NAMES = 32;
 const RESULTS = ['stopped', 'passed', 'unknown'] as const;
 
 /** Classifies an edit that a policy with `mode: Observe` saw: a wave would have stopped it, its pods got Ready, or nobody can tell. */
-function resultOf({ wave, message, ready }: PolicySnapshot['edits'][number]): (typeof RESULTS)[number] {
+function resultOf({
+  wave,
+  message,
+  ready,
+}: PolicySnapshot['edits'][number]): (typeof RESULTS)[number] {
   if (wave !== null) return 'stopped';
   return message === null && ready > 0 ? 'passed' : 'unknown';
 }
@@ -97,7 +123,8 @@ export function policyMetrics(metered: Metered, now: () => number) {
       if (before === undefined) beginAtZero(labels);
       // A verdict counts each time it changes. Nothing is measured between two bakes, so the next bake counts again.
       for (const verdict of snapshot.gates)
-        if (!before?.gates.some(({ gate, kind }) => gate === verdict.gate && kind === verdict.kind)) judged(labels, verdict);
+        if (!before?.gates.some(({ gate, kind }) => gate === verdict.gate && kind === verdict.kind))
+          judged(labels, verdict);
       snapshots.set(`${namespace}/${policy}`, { ...snapshot, labels });
     },
     /** Removes the series of a deleted policy. Otherwise they would pile up in a cluster that creates and deletes policies all day. */
@@ -113,8 +140,17 @@ export function policyMetrics(metered: Metered, now: () => number) {
 /** One series of a policy's gauge: its value, and its labels beside the policy's. A null value has no series. */
 type Sample = readonly [value: number | null, labels?: Readonly<Record<string, string>>];
 
-function policyGauges({ gauge }: Metered, snapshots: ReadonlyMap<string, LabelledSnapshot>, now: () => number): void {
-  const register = (name: string, labelNames: readonly string[], help: string, samplesOf: (it: PolicySnapshot) => readonly Sample[]) => {
+function policyGauges(
+  { gauge }: Metered,
+  snapshots: ReadonlyMap<string, LabelledSnapshot>,
+  now: () => number,
+): void {
+  const register = (
+    name: string,
+    labelNames: readonly string[],
+    help: string,
+    samplesOf: (it: PolicySnapshot) => readonly Sample[],
+  ) => {
     const metric = gauge(name, [...LABELS, ...labelNames], `${help} Leader only.`);
     // prom-client caches this field by identity, and makes a new one for each series that lacks it.
     const sharedLabels = {};
@@ -130,8 +166,11 @@ function policyGauges({ gauge }: Metered, snapshots: ReadonlyMap<string, Labelle
     });
   };
 
-  register('current_config_version', ['version'], 'The stable revision of a policy, as a label; always 1.', ({ stable }) =>
-    stable === null ? [] : [[1, { version: stable }]],
+  register(
+    'current_config_version',
+    ['version'],
+    'The stable revision of a policy, as a label; always 1.',
+    ({ stable }) => (stable === null ? [] : [[1, { version: stable }]]),
   );
   register(
     'policy_phase',
@@ -145,15 +184,23 @@ function policyGauges({ gauge }: Metered, snapshots: ReadonlyMap<string, Labelle
     'Why a policy has its phase, as a code in a label; always 1. docs/reference/conditions.md lists the codes.',
     ({ reason }) => [[1, { reason }]],
   );
-  register('config_revisions_running', [], 'Revisions that started pods run: 1 at rest, 2 in a canary.', (it) => [[it.revisionsRunning]]);
+  register(
+    'config_revisions_running',
+    [],
+    'Revisions that started pods run: 1 at rest, 2 in a canary.',
+    (it) => [[it.revisionsRunning]],
+  );
   register(
     'config_skew_seconds',
     [],
     'For how long started pods have not all been on one revision; 0 while they are.',
     ({ skewedSince }) => [[skewedSince === null ? 0 : Math.max(0, now() - skewedSince) / 1000]],
   );
-  register('fleet_members', ['state'], 'Pods, as in status.pods. The states overlap: do not add them up.', ({ pods }) =>
-    Object.entries(pods).map(([state, count]) => [count ?? 0, { state }]),
+  register(
+    'fleet_members',
+    ['state'],
+    'Pods, as in status.pods. The states overlap: do not add them up.',
+    ({ pods }) => Object.entries(pods).map(([state, count]) => [count ?? 0, { state }]),
   );
   register(
     'refused_edit_live',
@@ -166,7 +213,12 @@ function policyGauges({ gauge }: Metered, snapshots: ReadonlyMap<string, Labelle
     ['result'],
     'Edits of the last 30 days that a policy with mode: Observe has seen. stopped: a wave would have stopped it. passed: its pods got Ready. unknown: no pod started on it, or nobody can tell.',
     ({ edits }) =>
-      edits.length === 0 ? [] : RESULTS.map((result) => [edits.filter((edit) => resultOf(edit) === result).length, { result }]),
+      edits.length === 0
+        ? []
+        : RESULTS.map((result) => [
+            edits.filter((edit) => resultOf(edit) === result).length,
+            { result },
+          ]),
   );
   register(
     'rollout_step_timestamp_seconds',
@@ -185,8 +237,16 @@ function policyCounters(metered: Metered) {
     ['gate', 'verdict'],
     'Verdicts of measured gates, each counted once as it comes: pass, wait, fail, unknown or pause.',
   );
-  const total = counter('reload_total', ['reason'], 'Reloads of pods that ended; reason is the proof, or refused.');
-  const success = counter('reload_success_total', ['reason'], 'Reloads that a pod applied; reason is the proof.');
+  const total = counter(
+    'reload_total',
+    ['reason'],
+    'Reloads of pods that ended; reason is the proof, or refused.',
+  );
+  const success = counter(
+    'reload_success_total',
+    ['reason'],
+    'Reloads that a pod applied; reason is the proof.',
+  );
   const failure = counter('reload_failure_total', ['reason'], 'Reloads that a pod refused.');
   const duration = metered.histogram(
     'reload_duration_seconds',
@@ -195,15 +255,26 @@ function policyCounters(metered: Metered) {
     [0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30],
   );
   const rollouts = counter('rollouts_total', ['outcome'], 'Rollouts that ended, by their outcome.');
-  const actions = counter('verbs_total', ['verb', 'result'], 'Actions that people requested for rollouts: taken, or refused.');
+  const actions = counter(
+    'verbs_total',
+    ['verb', 'result'],
+    'Actions that people requested for rollouts: taken, or refused.',
+  );
 
-  type Series = { readonly metric: Counter; readonly labels: Policy & Readonly<Record<string, string>> };
+  type Series = {
+    readonly metric: Counter;
+    readonly labels: Policy & Readonly<Record<string, string>>;
+  };
   /** By policy: its series, so that they can be removed without a search. The series that was counted longest ago is first. */
   const seriesByPolicy = new Map<string, Map<string, Series>>();
-  const seriesOf = ({ namespace, policy }: Policy) => seriesByPolicy.get(`${namespace}/${policy}`) ?? new Map<string, Series>();
+  const seriesOf = ({ namespace, policy }: Policy) =>
+    seriesByPolicy.get(`${namespace}/${policy}`) ?? new Map<string, Series>();
   const count = (metric: Counter, labels: Series['labels'], by = 1) => {
     const series = seriesOf(labels);
-    const id = JSON.stringify([[verdicts, total, success, failure, rollouts, actions].indexOf(metric), labels]);
+    const id = JSON.stringify([
+      [verdicts, total, success, failure, rollouts, actions].indexOf(metric),
+      labels,
+    ]);
     series.delete(id);
     seriesByPolicy.set(`${labels.namespace}/${labels.policy}`, series.set(id, { metric, labels }));
     metric.inc(labels, by);
@@ -211,11 +282,19 @@ function policyCounters(metered: Metered) {
 
   return {
     /** A pod's reload ended. `reason` is the proof, or `refused`; `tookMs` is null if the app was not told to reload. */
-    reloaded: (namespace: string, policy: string, isApplied: boolean, reason: Proof | 'refused', tookMs: number | null) => {
-      for (const metric of [total, isApplied ? success : failure]) count(metric, { namespace, policy, reason });
+    reloaded: (
+      namespace: string,
+      policy: string,
+      isApplied: boolean,
+      reason: Proof | 'refused',
+      tookMs: number | null,
+    ) => {
+      for (const metric of [total, isApplied ? success : failure])
+        count(metric, { namespace, policy, reason });
       if (tookMs !== null) duration.observe({ namespace, policy }, tookMs / 1000);
     },
-    rolledOut: (namespace: string, policy: string, outcome: Outcome) => count(rollouts, { namespace, policy, outcome }),
+    rolledOut: (namespace: string, policy: string, outcome: Outcome) =>
+      count(rollouts, { namespace, policy, outcome }),
     acknowledged: (namespace: string, policy: string, { verb, refused }: Acknowledged) =>
       count(actions, { namespace, policy, verb, result: refused === null ? 'taken' : 'refused' }),
     /** Prometheus sees no increase in a series that begins at 1, so it would miss the first rollout. */
@@ -226,9 +305,12 @@ function policyCounters(metered: Metered) {
     judged: (policy: Policy, { gate, kind }: GateVerdict) => {
       count(verdicts, { ...policy, gate, verdict: kind });
       const series = seriesOf(policy);
-      const newestFirst = [...new Set([...series.values()].toReversed().flatMap(({ labels }) => labels['gate'] ?? []))];
+      const newestFirst = [
+        ...new Set([...series.values()].toReversed().flatMap(({ labels }) => labels['gate'] ?? [])),
+      ];
       const surplus = newestFirst.slice(MAX_GATE_NAMES);
-      for (const [id, { labels }] of series) if (surplus.includes(labels['gate'] ?? '') && series.delete(id)) verdicts.remove(labels);
+      for (const [id, { labels }] of series)
+        if (surplus.includes(labels['gate'] ?? '') && series.delete(id)) verdicts.remove(labels);
     },
     remove: (policy: Policy) => {
       for (const { metric, labels } of seriesOf(policy).values()) metric.remove(labels);

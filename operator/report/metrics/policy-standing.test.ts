@@ -6,7 +6,12 @@ import { lastStepOf, skewOf } from './policy-metrics.ts';
 
 type Runs = readonly [revision: string | null, at: number];
 
-const cases: readonly (readonly [fleet: readonly Runs[], live: number, since: number | null, message: string])[] = [
+const cases: readonly (readonly [
+  fleet: readonly Runs[],
+  live: number,
+  since: number | null,
+  message: string,
+])[] = [
   [
     [
       ['r1', 9],
@@ -59,15 +64,21 @@ const cases: readonly (readonly [fleet: readonly Runs[], live: number, since: nu
 
 for (const [fleet, live, since, message] of cases)
   test(`revisions alive: ${message}`, () => {
-    assert.deepEqual(skewOf(fleet.map(([revision, at]) => pod({ running: { revision, at, proof: 'Confirmed' } }))), {
-      revisions: live,
-      since,
-    });
+    assert.deepEqual(
+      skewOf(fleet.map(([revision, at]) => pod({ running: { revision, at, proof: 'Confirmed' } }))),
+      {
+        revisions: live,
+        since,
+      },
+    );
   });
 
 test('revisions alive: who has not reported, or has no sidecar, counts for nothing', () => {
   const other = { running: { revision: 'r2', at: 1, proof: 'Confirmed' } } as const;
-  assert.equal(skewOf([pod({}), pod({ ...other, managed: false }), pod({ running: null })]).revisions, 1);
+  assert.equal(
+    skewOf([pod({}), pod({ ...other, managed: false }), pod({ running: null })]).revisions,
+    1,
+  );
 });
 
 test('the last step of a rollout is what its deadline counts from: the end of a bake that is to come', () => {
@@ -76,7 +87,12 @@ test('the last step of a rollout is what its deadline counts from: the end of a 
   const now = 5_000_000;
   change(fleet, 'pod-1', { running: { revision: 'r2', at: now - 3000, proof: 'Confirmed' } });
   const situation = { ...fleet.situation(), now };
-  const rolling: Progress = { ...progress, candidate: 'r2', startedAt: now - 9000, bakeStartedAt: null };
+  const rolling: Progress = {
+    ...progress,
+    candidate: 'r2',
+    startedAt: now - 9000,
+    bakeStartedAt: null,
+  };
   assert.equal(lastStepOf(situation, rolling), now - 3000);
   const baked = lastStepOf(situation, { ...rolling, bakeStartedAt: now - 1000 }) ?? 0;
   assert.ok(baked > now, `${baked}`);
@@ -92,5 +108,10 @@ test('between rollouts the last step is the last pod’s; of an empty fleet ther
 });
 
 function pod(its: Partial<TargetPod>): TargetPod {
-  return { managed: true, phase: 'running', running: { revision: 'r1', at: 1, proof: 'Confirmed' }, ...its } as TargetPod;
+  return {
+    managed: true,
+    phase: 'running',
+    running: { revision: 'r1', at: 1, proof: 'Confirmed' },
+    ...its,
+  } as TargetPod;
 }

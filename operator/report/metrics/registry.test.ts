@@ -16,26 +16,53 @@ test('the article’s metrics are there, with namespace, policy and reason', asy
 
 test('a policy has one current_config_version and one policy_phase, and nothing at all when it is gone', async () => {
   const metrics = createMetrics();
-  const series = async () => (await metrics.registry.metrics()).split('\n').filter((line) => line.includes('policy="web"'));
+  const series = async () =>
+    (await metrics.registry.metrics()).split('\n').filter((line) => line.includes('policy="web"'));
   const told = async (name: string) => (await series()).filter((line) => line.startsWith(name));
-  metrics.setPolicy('shop', 'web', standing({ stable: 'r1', phase: 'Progressing', reason: 'Baking' }));
-  metrics.setPolicy('shop', 'web', standing({ stable: 'r2', phase: 'Healthy', outcome: 'Succeeded' }));
-  assert.deepEqual(await told('current_config_version'), ['current_config_version{namespace="shop",policy="web",version="r2"} 1']);
-  assert.deepEqual(await told('policy_phase'), ['policy_phase{namespace="shop",policy="web",phase="Healthy",outcome="Succeeded"} 1']);
-  assert.deepEqual(await told('policy_reason'), ['policy_reason{namespace="shop",policy="web",reason="UpToDate"} 1']);
+  metrics.setPolicy(
+    'shop',
+    'web',
+    standing({ stable: 'r1', phase: 'Progressing', reason: 'Baking' }),
+  );
+  metrics.setPolicy(
+    'shop',
+    'web',
+    standing({ stable: 'r2', phase: 'Healthy', outcome: 'Succeeded' }),
+  );
+  assert.deepEqual(await told('current_config_version'), [
+    'current_config_version{namespace="shop",policy="web",version="r2"} 1',
+  ]);
+  assert.deepEqual(await told('policy_phase'), [
+    'policy_phase{namespace="shop",policy="web",phase="Healthy",outcome="Succeeded"} 1',
+  ]);
+  assert.deepEqual(await told('policy_reason'), [
+    'policy_reason{namespace="shop",policy="web",reason="UpToDate"} 1',
+  ]);
 
   metrics.reloaded('shop', 'web', true, 'Confirmed', 40);
   metrics.reloaded('shop', 'web', false, 'refused', null);
   metrics.rolledOut('shop', 'web', 'Succeeded');
-  for (const refused of [null, 'too late']) metrics.acknowledged('shop', 'web', { ...PAUSE, refused });
-  metrics.setPolicy('shop', 'web', standing({ gates: [{ gate: 'errors', kind: 'unknown', message: '' }] }));
+  for (const refused of [null, 'too late'])
+    metrics.acknowledged('shop', 'web', { ...PAUSE, refused });
+  metrics.setPolicy(
+    'shop',
+    'web',
+    standing({ gates: [{ gate: 'errors', kind: 'unknown', message: '' }] }),
+  );
   // The other leader's time: what was counted stays meanwhile.
   metrics.forget();
-  metrics.setPolicy('shop', 'web', standing({ gates: [{ gate: 'latency', kind: 'pass', message: '' }] }));
+  metrics.setPolicy(
+    'shop',
+    'web',
+    standing({ gates: [{ gate: 'latency', kind: 'pass', message: '' }] }),
+  );
   metrics.setPolicy('shop', 'other', standing());
   metrics.gone('shop', 'web');
   assert.deepEqual(await series(), []);
-  assert.match(await metrics.registry.metrics(), /config_revisions_running\{namespace="shop",policy="other"\} 1/);
+  assert.match(
+    await metrics.registry.metrics(),
+    /config_revisions_running\{namespace="shop",policy="other"\} 1/,
+  );
 });
 
 test('when a policy goes, the series of the others are not looked through: a namespace may go with a thousand', () => {
@@ -65,7 +92,8 @@ test('who leads no more says nothing of what runs, and what it counted stays', a
 test('the skew grows while pods are on different revisions, and is 0 when they are on one', async () => {
   let now = 60_000;
   const metrics = createMetrics(() => now);
-  const skew = async () => /^config_skew_seconds\{.*\} (\d+)$/m.exec(await metrics.registry.metrics())?.[1];
+  const skew = async () =>
+    /^config_skew_seconds\{.*\} (\d+)$/m.exec(await metrics.registry.metrics())?.[1];
   metrics.setPolicy('shop', 'web', standing({ skewedSince: 50_000 }));
   assert.equal(await skew(), '10');
   now += 5000;
@@ -76,9 +104,15 @@ test('the skew grows while pods are on different revisions, and is 0 when they a
 
 test('a gate’s verdict is counted as it comes, and anew in the next bake', async () => {
   const metrics = createMetrics();
-  const gate = (kind: 'wait' | 'fail') => standing({ gates: [{ gate: 'errors', kind, message: '' }] });
-  for (const it of [gate('wait'), gate('wait'), gate('fail'), standing(), gate('fail')]) metrics.setPolicy('shop', 'web', it);
-  const counts = [...(await metrics.registry.metrics()).matchAll(/^gate_verdicts_total\{.*gate="errors",verdict="(\w+)"\} (\d)/gm)];
+  const gate = (kind: 'wait' | 'fail') =>
+    standing({ gates: [{ gate: 'errors', kind, message: '' }] });
+  for (const it of [gate('wait'), gate('wait'), gate('fail'), standing(), gate('fail')])
+    metrics.setPolicy('shop', 'web', it);
+  const counts = [
+    ...(await metrics.registry.metrics()).matchAll(
+      /^gate_verdicts_total\{.*gate="errors",verdict="(\w+)"\} (\d)/gm,
+    ),
+  ];
   assert.deepEqual(
     counts.map(([, verdict, count]) => [verdict, count]),
     [
@@ -91,22 +125,37 @@ test('a gate’s verdict is counted as it comes, and anew in the next bake', asy
 test('a policy that is new has its outcomes at 0, so that the first one is a rise', async () => {
   const metrics = createMetrics();
   metrics.setPolicy('shop', 'web', standing());
-  assert.match(await metrics.registry.metrics(), /rollouts_total\{namespace="shop",policy="web",outcome="RolledBack"\} 0/);
+  assert.match(
+    await metrics.registry.metrics(),
+    /rollouts_total\{namespace="shop",policy="web",outcome="RolledBack"\} 0/,
+  );
 });
 
 test('pods that had seen a higher epoch are counted by how they said so', async () => {
   const metrics = createMetrics();
   metrics.counters.outranked('hello');
   metrics.counters.outranked('ack');
-  assert.match(await metrics.registry.metrics(), /link_outranked_total\{by="hello"\} 1\n.*by="ack"\} 1/);
+  assert.match(
+    await metrics.registry.metrics(),
+    /link_outranked_total\{by="hello"\} 1\n.*by="ack"\} 1/,
+  );
 });
 
 test('each watch says when it heard of the API server last, and whether it fails', async () => {
   const metrics = createMetrics();
-  const health = { lastHeardAt: 1_700_000_000_000, failing: null, relists: 2, reconnects: 9, stalls: 0, garbled: 0 };
+  const health = {
+    lastHeardAt: 1_700_000_000_000,
+    failing: null,
+    relists: 2,
+    reconnects: 9,
+    stalls: 0,
+    garbled: 0,
+  };
   metrics.watches({
     pods: { health: () => health },
-    secrets: { health: () => ({ ...health, lastHeardAt: null, failing: 'the connection was reset' }) },
+    secrets: {
+      health: () => ({ ...health, lastHeardAt: null, failing: 'the connection was reset' }),
+    },
   });
   await metrics.registry.metrics();
   const text = await metrics.registry.metrics();
@@ -129,7 +178,16 @@ test('reviews of pods are counted by what came of them, and timed', async () => 
 const PAUSE = { verb: 'pause', by: 'alice', reason: null, wave: null, at: 1000 } as const;
 
 function standing(its: Partial<PolicySnapshot> = {}): PolicySnapshot {
-  const pods = { total: 3, managed: 3, connected: 3, assigned: 3, applied: 3, confirmed: 3, refused: 0, ready: 3 };
+  const pods = {
+    total: 3,
+    managed: 3,
+    connected: 3,
+    assigned: 3,
+    applied: 3,
+    confirmed: 3,
+    refused: 0,
+    ready: 3,
+  };
   const rest = {
     stable: 'r1',
     phase: 'Healthy',
@@ -146,7 +204,14 @@ function standing(its: Partial<PolicySnapshot> = {}): PolicySnapshot {
 
 test('a gate that is renamed again and again leaves series of its last 32 names', async () => {
   const metrics = createMetrics();
-  for (let i = 0; i < 100; i++) metrics.setPolicy('shop', 'web', standing({ gates: [{ gate: `name-${i}`, kind: 'wait', message: '' }] }));
-  const names = [...(await metrics.registry.metrics()).matchAll(/^gate_verdicts_total\{.*gate="([\w-]+)"/gm)].map(([, name]) => name);
+  for (let i = 0; i < 100; i++)
+    metrics.setPolicy(
+      'shop',
+      'web',
+      standing({ gates: [{ gate: `name-${i}`, kind: 'wait', message: '' }] }),
+    );
+  const names = [
+    ...(await metrics.registry.metrics()).matchAll(/^gate_verdicts_total\{.*gate="([\w-]+)"/gm),
+  ].map(([, name]) => name);
   assert.deepEqual([names.length, names[0], names.at(-1)], [32, 'name-68', 'name-99']);
 });

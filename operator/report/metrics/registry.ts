@@ -20,20 +20,47 @@ export function createMetrics(now: () => number = Date.now) {
   const { registry, gauge, counter, histogram } = metered;
   const policies = policyMetrics(metered, now);
   let queueDepth = () => 0;
-  let countUnprotected = (): readonly (readonly [namespace: string, byReason: Readonly<Record<string, number>>])[] => [];
+  let countUnprotected = (): readonly (readonly [
+    namespace: string,
+    byReason: Readonly<Record<string, number>>,
+  ])[] => [];
 
-  const leader = gauge('leader', [], 'Whether this replica leads: 1 on one replica, 0 on the others.');
-  const reconciles = counter('passes_total', ['result'], 'Reconciles of a policy: observe, plan, record, publish. Leader only.');
-  const took = histogram('pass_duration_seconds', [], 'The duration of a reconcile, whether it succeeded or failed. Leader only.', SECONDS);
-  gauge('queue_depth', [], 'Policies that are due and wait for their reconcile. Leader only.', (depth) => depth.set(queueDepth()));
-  const waited = histogram('queue_wait_seconds', [], 'From when a policy was due to the start of its reconcile. Leader only.', SECONDS);
+  const leader = gauge(
+    'leader',
+    [],
+    'Whether this replica leads: 1 on one replica, 0 on the others.',
+  );
+  const reconciles = counter(
+    'passes_total',
+    ['result'],
+    'Reconciles of a policy: observe, plan, record, publish. Leader only.',
+  );
+  const took = histogram(
+    'pass_duration_seconds',
+    [],
+    'The duration of a reconcile, whether it succeeded or failed. Leader only.',
+    SECONDS,
+  );
+  gauge(
+    'queue_depth',
+    [],
+    'Policies that are due and wait for their reconcile. Leader only.',
+    (depth) => depth.set(queueDepth()),
+  );
+  const waited = histogram(
+    'queue_wait_seconds',
+    [],
+    'From when a policy was due to the start of its reconcile. Leader only.',
+    SECONDS,
+  );
   gauge(
     'unprotected_workloads',
     ['namespace', 'reason'],
     'Workloads that read config, and have no policy (NoPolicy), or one that would not stop a bad edit (NotProtected). Leader only.',
     (unprotected) => {
       for (const [namespace, counts] of countUnprotected())
-        for (const [reason, count] of Object.entries(counts)) if (count > 0) unprotected.set({ namespace, reason }, count);
+        for (const [reason, count] of Object.entries(counts))
+          if (count > 0) unprotected.set({ namespace, reason }, count);
     },
   );
   const messages = counter(
@@ -60,7 +87,8 @@ export function createMetrics(now: () => number = Date.now) {
     queue: (getDepth: () => number) => void (queueDepth = getDepth),
     /** Sets the function that counts unprotected workloads at each scrape. */
     unprotected: (count: typeof countUnprotected) => void (countUnprotected = count),
-    messageSent: (receiver: string, result: 'accepted' | 'refused' | 'away') => messages.inc({ receiver, result }),
+    messageSent: (receiver: string, result: 'accepted' | 'refused' | 'away') =>
+      messages.inc({ receiver, result }),
     /** Records the operator's certificate, and the CA in `bundle` that signed it. Both are PEM. */
     serves: (cert: string, bundle: string) => {
       recordCertificate('serving', cert);
@@ -80,7 +108,11 @@ export function createMetrics(now: () => number = Date.now) {
 export function createWebhookMetrics() {
   const metered = createRegistry();
   const { registry, counter, histogram } = metered;
-  const reviews = counter('injections_total', ['result'], 'Reviews of pods that ask for the sidecar. Each replica of the webhook.');
+  const reviews = counter(
+    'injections_total',
+    ['result'],
+    'Reviews of pods that ask for the sidecar. Each replica of the webhook.',
+  );
   const took = histogram(
     'injection_duration_seconds',
     [],
@@ -109,9 +141,21 @@ function linkMetrics({ gauge, counter }: Metered): Counters {
     'Streams refused. busy, unknown_pod, review_failed and not_leader are dialled again.',
   );
   const ended = counter('link_ended_total', ['reason'], 'Streams ended.');
-  const ignored = counter('link_ignored_frames_total', ['frame'], 'Frames that matched nothing in flight.');
-  const outranked = counter('link_outranked_total', ['by'], 'Pods that reported a higher epoch than ours: in a hello, or in an ack.');
-  const acks = counter('link_acks_total', ['outcome'], 'Acks of pods, by proof, or refused. Unlike reload_total, also without a reload.');
+  const ignored = counter(
+    'link_ignored_frames_total',
+    ['frame'],
+    'Frames that matched nothing in flight.',
+  );
+  const outranked = counter(
+    'link_outranked_total',
+    ['by'],
+    'Pods that reported a higher epoch than ours: in a hello, or in an ack.',
+  );
+  const acks = counter(
+    'link_acks_total',
+    ['outcome'],
+    'Acks of pods, by proof, or refused. Unlike reload_total, also without a reload.',
+  );
   const reviews = counter('link_token_reviews_total', [], 'TokenReviews sent to the API server.');
   const sent = counter('link_sent_bytes_total', [], 'Bytes of files sent to sidecars.');
   // Prometheus sees no increase in a series that begins at 1.
@@ -132,9 +176,18 @@ function linkMetrics({ gauge, counter }: Metered): Counters {
 
 /** The validity of certificates. `serving` is this replica's, `ca` is the CA that signed it, and `webhook` is the webhook's. */
 function certificateMetrics({ gauge }: Metered) {
-  const which = 'serving, ca (which signed it), webhook (of each replica of the webhook). Each replica.';
-  const start = gauge('certificate_start_timestamp_seconds', ['certificate'], `From when a certificate is good: ${which}`);
-  const expiry = gauge('certificate_expiry_timestamp_seconds', ['certificate'], `When a certificate expires: ${which}`);
+  const which =
+    'serving, ca (which signed it), webhook (of each replica of the webhook). Each replica.';
+  const start = gauge(
+    'certificate_start_timestamp_seconds',
+    ['certificate'],
+    `From when a certificate is good: ${which}`,
+  );
+  const expiry = gauge(
+    'certificate_expiry_timestamp_seconds',
+    ['certificate'],
+    `When a certificate expires: ${which}`,
+  );
   return (certificate: 'serving' | 'ca' | 'webhook', pem: string): void => {
     const { validFrom, validTo } = new X509Certificate(pem);
     start.set({ certificate }, Date.parse(validFrom) / 1000);

@@ -14,7 +14,12 @@ test('what is served, and the CA that signed it, say when they expire: another C
   metrics.serves(serving.cert, `${other.cert}\n${signer.cert}\n`);
   const text = await metrics.registry.metrics();
   const expires = (certificate: string) =>
-    Number(new RegExp(`^certificate_expiry_timestamp_seconds\\{certificate="${certificate}"\\} (\\d+)$`, 'm').exec(text)?.[1]) * 1000;
+    Number(
+      new RegExp(
+        `^certificate_expiry_timestamp_seconds\\{certificate="${certificate}"\\} (\\d+)$`,
+        'm',
+      ).exec(text)?.[1],
+    ) * 1000;
   assert.equal(expires('serving'), NOW + 10 * HOUR_MS);
   assert.equal(expires('ca'), NOW + 100 * HOUR_MS);
 });

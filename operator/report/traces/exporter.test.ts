@@ -13,7 +13,11 @@ const BASE = { OTEL_EXPORTER_OTLP_ENDPOINT: 'http://otel:4318/' };
 const endpoints: readonly [string, NodeJS.ProcessEnv, string | null][] = [
   ['nothing is set', {}, null],
   ['an endpoint for all signals has one path for traces', BASE, 'http://otel:4318/v1/traces'],
-  ['one for traces is taken as it is', { ...BASE, OTEL_EXPORTER_OTLP_TRACES_ENDPOINT: 'https://tempo/otlp' }, 'https://tempo/otlp'],
+  [
+    'one for traces is taken as it is',
+    { ...BASE, OTEL_EXPORTER_OTLP_TRACES_ENDPOINT: 'https://tempo/otlp' },
+    'https://tempo/otlp',
+  ],
   ['OpenTelemetry is turned off', { ...BASE, OTEL_SDK_DISABLED: 'true' }, null],
   ['so are traces alone', { ...BASE, OTEL_TRACES_EXPORTER: 'none' }, null],
 ];
@@ -25,8 +29,14 @@ for (const [title, env, expected] of endpoints)
   });
 
 test('what cannot be followed is said', () => {
-  assert.match(JSON.stringify(endpointIn({ ...BASE, OTEL_EXPORTER_OTLP_PROTOCOL: 'grpc' })), /not by gRPC/);
-  assert.match(JSON.stringify(endpointIn({ OTEL_EXPORTER_OTLP_ENDPOINT: 'otel:4318' })), /is no http/);
+  assert.match(
+    JSON.stringify(endpointIn({ ...BASE, OTEL_EXPORTER_OTLP_PROTOCOL: 'grpc' })),
+    /not by gRPC/,
+  );
+  assert.match(
+    JSON.stringify(endpointIn({ OTEL_EXPORTER_OTLP_ENDPOINT: 'otel:4318' })),
+    /is no http/,
+  );
 });
 
 test('a span is sent as OTLP has it in JSON', async (t) => {
@@ -40,13 +50,19 @@ test('a span is sent as OTLP has it in JSON', async (t) => {
   await traces.stop();
   assert.equal(requests[0]?.headers.authorization, 'Bearer eA==');
   const [{ resource, scopeSpans }] = JSON.parse(requests[0].body).resourceSpans as [
-    { resource: { attributes: { key: string; value: { stringValue: string } }[] }; scopeSpans: [{ spans: object[] }] },
+    {
+      resource: { attributes: { key: string; value: { stringValue: string } }[] };
+      scopeSpans: [{ spans: object[] }];
+    },
   ];
-  assert.deepEqual(Object.fromEntries(resource.attributes.map(({ key, value }) => [key, value.stringValue])), {
-    'k8s.cluster.name': 'prod-eu',
-    'service.name': 'fleet-reload',
-    'service.version': VERSION,
-  });
+  assert.deepEqual(
+    Object.fromEntries(resource.attributes.map(({ key, value }) => [key, value.stringValue])),
+    {
+      'k8s.cluster.name': 'prod-eu',
+      'service.name': 'fleet-reload',
+      'service.version': VERSION,
+    },
+  );
   assert.deepEqual(scopeSpans[0].spans[0], {
     traceId: idsOf({ uid: 'u', rollout: 3 }, 'wave 1', 'rollout').traceId,
     spanId: idsOf({ uid: 'u', rollout: 3 }, 'wave 1', 'rollout').spanId,
@@ -64,11 +80,16 @@ test('a span is sent as OTLP has it in JSON', async (t) => {
 test('while the collector is away the newest spans are kept, and no more than 8,192', async (t) => {
   const { traces, clock, requests, server, statuses, warnings } = await start(t);
   statuses.push(503);
-  for (let i = 0; i < 90; i++) traces.add(Array.from({ length: 100 }, (_, j) => aSpan(`${i * 100 + j}`)));
+  for (let i = 0; i < 90; i++)
+    traces.add(Array.from({ length: 100 }, (_, j) => aSpan(`${i * 100 + j}`)));
   clock.turn(5_000);
   await once(server, 'answered');
   await traces.stop();
-  const names = requests.slice(1).flatMap(({ body }) => [...body.matchAll(/"name":"([0-9]+)"/g)].map(([, name]) => Number(name)));
+  const names = requests
+    .slice(1)
+    .flatMap(({ body }) =>
+      [...body.matchAll(/"name":"([0-9]+)"/g)].map(([, name]) => Number(name)),
+    );
   assert.deepEqual([names.length, names[0], names.at(-1)], [8_192, 808, 8_999]);
   assert.equal(warnings.length, 1);
 });
@@ -102,7 +123,9 @@ async function start(t: TestContext, env: NodeJS.ProcessEnv = {}) {
     void text(request).then((body) => {
       requests.push({ headers: request.headers, body });
       // With this Retry-After, the library gives up at once.
-      response.writeHead(statuses.shift() ?? 200, { 'retry-after': '60', connection: 'close' }).end('{}');
+      response
+        .writeHead(statuses.shift() ?? 200, { 'retry-after': '60', connection: 'close' })
+        .end('{}');
       server.emit('answered');
     });
   });
@@ -114,7 +137,16 @@ async function start(t: TestContext, env: NodeJS.ProcessEnv = {}) {
   });
   const clock = turnedClock();
   const warnings: object[] = [];
-  const log = { debug() {}, info() {}, warn: (fields: object) => void warnings.push(fields), error() {} };
-  const traces = await createTraces(new URL(`http://127.0.0.1:${(server.address() as AddressInfo).port}/v1/traces`), clock, log);
+  const log = {
+    debug() {},
+    info() {},
+    warn: (fields: object) => void warnings.push(fields),
+    error() {},
+  };
+  const traces = await createTraces(
+    new URL(`http://127.0.0.1:${(server.address() as AddressInfo).port}/v1/traces`),
+    clock,
+    log,
+  );
   return { traces, clock, requests, server, statuses, warnings };
 }

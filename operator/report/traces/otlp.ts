@@ -1,7 +1,12 @@
 /** The adapter to OpenTelemetry's exporter. Import this file only with `import()`: most operators send no traces. */
 
 import { OTLPTraceExporter } from '@opentelemetry/exporter-trace-otlp-http';
-import { detectResources, envDetector, type Resource, resourceFromAttributes } from '@opentelemetry/resources';
+import {
+  detectResources,
+  envDetector,
+  type Resource,
+  resourceFromAttributes,
+} from '@opentelemetry/resources';
 import { VERSION } from '../../../lib/process/process.ts';
 import { reasonOf } from '../../../lib/text/one-line.ts';
 import type { Span } from './spans.ts';
@@ -37,18 +42,25 @@ type ReadableSpan = Parameters<OTLPTraceExporter['export']>[0][number];
 const [INTERNAL, UNSET, ERROR, SAMPLED] = [0, 0, 2, 1];
 
 /** No Tracer makes our spans: their ids and times come from the rollout, so that the next leader continues the same trace. */
-function toReadableSpan({ traceId, spanId, parentId, name, start, end, fields, error }: Span, resource: Resource): ReadableSpan {
+function toReadableSpan(
+  { traceId, spanId, parentId, name, start, end, fields, error }: Span,
+  resource: Resource,
+): ReadableSpan {
   return {
     name,
     kind: INTERNAL,
     spanContext: () => ({ traceId, spanId, traceFlags: SAMPLED }),
-    ...(parentId !== null && { parentSpanContext: { traceId, spanId: parentId, traceFlags: SAMPLED } }),
+    ...(parentId !== null && {
+      parentSpanContext: { traceId, spanId: parentId, traceFlags: SAMPLED },
+    }),
     startTime: toHrTime(Math.min(start, end)),
     endTime: toHrTime(end),
     duration: toHrTime(Math.max(0, end - start)),
     ended: true,
     status: error === null ? { code: UNSET } : { code: ERROR, message: error },
-    attributes: Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined)),
+    attributes: Object.fromEntries(
+      Object.entries(fields).filter(([, value]) => value !== undefined),
+    ),
     resource,
     instrumentationScope: { name: 'fleet-reload', version: VERSION },
     links: [],

@@ -7,7 +7,8 @@ import type { Span } from './spans.ts';
 
 const HEALTHY = { answer: () => ({ tookMs: 40 }) };
 const refusing = (refusal: string) => ({
-  answer: ({ asked }: TargetPod) => (asked?.revision === 'r2' ? { tookMs: 40, refusal } : { tookMs: 40 }),
+  answer: ({ asked }: TargetPod) =>
+    asked?.revision === 'r2' ? { tookMs: 40, refusal } : { tookMs: 40 },
 });
 
 test('a rollout is one trace: its waves, with their gates, and the rollout above them', () => {
@@ -19,7 +20,13 @@ test('a rollout is one trace: its waves, with their gates, and the rollout above
     '    Baking',
     '    gate smoke',
   ];
-  assert.deepEqual(tree(spans), ['rollout shop/web', '  wave 1', ...wave(1), '  wave 2', ...wave(3)]);
+  assert.deepEqual(tree(spans), [
+    'rollout shop/web',
+    '  wave 1',
+    ...wave(1),
+    '  wave 2',
+    ...wave(3),
+  ]);
   assert.equal(new Set(spans.map(({ traceId }) => traceId)).size, 1);
   assert.equal(new Set(spans.map(({ spanId }) => spanId)).size, spans.length);
   assert.deepEqual(
@@ -32,7 +39,13 @@ test('a rollout is one trace: its waves, with their gates, and the rollout above
 test('a refusal is an error of the wave and of the rollout, and the way back has a span', () => {
   const fleet = begun();
   const spans = trace(fleet, 60, refusing('unknown key "timeot"'));
-  assert.deepEqual(tree(spans), ['rollout shop/web', '  wave 1', '    reload', '    AwaitingMembers', '  way back']);
+  assert.deepEqual(tree(spans), [
+    'rollout shop/web',
+    '  wave 1',
+    '    reload',
+    '    AwaitingMembers',
+    '  way back',
+  ]);
   assert.match(spans.find(({ name }) => name === 'wave 1')?.error ?? '', /unknown key "timeot"/);
   assert.equal(spans.at(-1)?.fields['fleetreload.outcome'], 'RolledBack');
 });
@@ -44,7 +57,10 @@ test('each stage of a wave has a span, so that the time has a reason', () => {
     happen: (second) => void (fleet.freeze = second > 2 && second < 22 ? 'incident 7' : null),
   });
   const hold = spans.find(({ name }) => name === 'Frozen');
-  assert.deepEqual([(hold?.end ?? 0) - (hold?.start ?? 0), hold?.parentId], [19_000, spans.find(({ name }) => name === 'wave 2')?.spanId]);
+  assert.deepEqual(
+    [(hold?.end ?? 0) - (hold?.start ?? 0), hold?.parentId],
+    [19_000, spans.find(({ name }) => name === 'wave 2')?.spanId],
+  );
   assert.match(String(hold?.fields['fleetreload.because']), /incident 7/);
 });
 
@@ -57,9 +73,14 @@ test('a fleet at rest has no spans', () => {
 test('a reload is part of its wave, or of the way back', () => {
   const fleet = begun();
   const spans = trace(fleet, 60, {
-    answer: ({ asked }) => ({ tookMs: 40, ...(asked?.revision === 'r2' && fleet.progress?.waves.length === 2 && { refusal: 'no' }) }),
+    answer: ({ asked }) => ({
+      tookMs: 40,
+      ...(asked?.revision === 'r2' && fleet.progress?.waves.length === 2 && { refusal: 'no' }),
+    }),
   });
-  const above = spans.filter(({ name }) => name === 'reload').map(({ parentId }) => spans.find(({ spanId }) => spanId === parentId)?.name);
+  const above = spans
+    .filter(({ name }) => name === 'reload')
+    .map(({ parentId }) => spans.find(({ spanId }) => spanId === parentId)?.name);
   assert.deepEqual([...new Set(above)], ['wave 1', 'wave 2', 'way back']);
 });
 
@@ -72,7 +93,8 @@ function begun(): Fleet {
   ] as const;
   const fleet = aFleet(4, aPolicy({ waves, gates: [{ kind: 'job', name: 'smoke' }] as never }));
   fleet.reconcile();
-  for (const { name } of fleet.scriptedPods.values()) change(fleet, name, { running: { revision: 'r1', at: fleet.now, proof: 'Booted' } });
+  for (const { name } of fleet.scriptedPods.values())
+    change(fleet, name, { running: { revision: 'r1', at: fleet.now, proof: 'Booted' } });
   fleet.reconcile();
   fleet.source = { kind: 'present', revision: 'r2' };
   return fleet;

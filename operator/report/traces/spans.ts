@@ -5,7 +5,14 @@
 
 import { judgeGates } from '../../plan/steps/measured-gates.ts';
 import { codeOf, sayReasons } from '../../plan/reasons.ts';
-import type { Millis, Progress, Situation, TargetPod, Plan, Replacement } from '../../plan/situation.ts';
+import type {
+  Millis,
+  Progress,
+  Situation,
+  TargetPod,
+  Plan,
+  Replacement,
+} from '../../plan/situation.ts';
 import { createView } from '../../plan/view.ts';
 import { hash } from 'node:crypto';
 import { type Ack, type Attempt, STEPS, type StepsMs } from '../../../lib/protocol/protocol.ts';
@@ -42,19 +49,40 @@ type Part = 'rollout' | 'way back' | `wave ${number}`;
  * The ids of a span. `part` names the span within its rollout, and `parent` names its parent.
  * The ids are hashes of these names, so that the next leader continues the same trace.
  */
-export function idsOf({ uid, rollout }: Rollout, part: string, parent: Part | null): Pick<Span, 'traceId' | 'spanId' | 'parentId'> {
+export function idsOf(
+  { uid, rollout }: Rollout,
+  part: string,
+  parent: Part | null,
+): Pick<Span, 'traceId' | 'spanId' | 'parentId'> {
   const idOf = (what: string) => hash('sha256', `${uid}/${rollout}/${what}`, 'hex');
-  return { traceId: idOf('trace').slice(0, 32), spanId: idOf(part).slice(0, 16), parentId: parent && idOf(parent).slice(0, 16) };
+  return {
+    traceId: idOf('trace').slice(0, 32),
+    spanId: idOf(part).slice(0, 16),
+    parentId: parent && idOf(parent).slice(0, 16),
+  };
 }
 
 /** `stage` is the result of `stageOf` in the previous reconcile. */
-type SpanInput = Replacing & { readonly after: Progress; readonly stage: Stage | null; readonly change?: string | undefined };
+type SpanInput = Replacing & {
+  readonly after: Progress;
+  readonly stage: Stage | null;
+  readonly change?: string | undefined;
+};
 
 /** A period in which a rollout has one reason, such as Baking. `wave` is the open wave from 1, or 0 before the first. */
-export type Stage = { readonly rollout: number; readonly wave: number; readonly reason: string; readonly since: Millis };
+export type Stage = {
+  readonly rollout: number;
+  readonly wave: number;
+  readonly reason: string;
+  readonly since: Millis;
+};
 
 /** The current stage: `before` itself if nothing changed, and null between rollouts. A new leader counts from its first reconcile. */
-export function stageOf({ rollout, waves, candidate, reasons }: Progress, before: Stage | null, now: Millis): Stage | null {
+export function stageOf(
+  { rollout, waves, candidate, reasons }: Progress,
+  before: Stage | null,
+  now: Millis,
+): Stage | null {
   if (candidate === null) return null;
   const [wave, reason] = [waves.length, codeOf(reasons)];
   const isSame = before?.rollout === rollout && before.wave === wave && before.reason === reason;
@@ -70,33 +98,64 @@ export function rolloutSpans(input: SpanInput): readonly Span[] {
   const isRolloutOver = after.rollout !== before.rollout || after.outcome !== null;
   const { candidate } = before;
   // The candidate was dropped without becoming stable: it is rolled back, or superseded.
-  const hasPassed = candidate === before.stable ? after.outcome === 'Succeeded' : after.stable === candidate;
+  const hasPassed =
+    candidate === before.stable ? after.outcome === 'Succeeded' : after.stable === candidate;
   const isCandidateDropped = candidate !== null && after.candidate !== candidate && !hasPassed;
-  const error = isCandidateDropped && after.rollout === before.rollout ? sayReasons(after.reasons) : null;
-  const isWaveOver = candidate !== null && (isRolloutOver || isCandidateDropped || after.waves.length > before.waves.length);
+  const error =
+    isCandidateDropped && after.rollout === before.rollout ? sayReasons(after.reasons) : null;
+  const isWaveOver =
+    candidate !== null &&
+    (isRolloutOver || isCandidateDropped || after.waves.length > before.waves.length);
   const quarantineEntry = before.quarantined.findLast(({ rollout }) => rollout === before.rollout);
   return [
-    ...(stage !== null && stageOf(after, stage, now) !== stage ? [stageSpan(rolloutRef, stage, before, now)] : []),
-    ...(before.waves.length > 0 && isWaveOver ? [...waveSpans(rolloutRef, situation, before, error), ...replaceSpans(input, before)] : []),
+    ...(stage !== null && stageOf(after, stage, now) !== stage
+      ? [stageSpan(rolloutRef, stage, before, now)]
+      : []),
+    ...(before.waves.length > 0 && isWaveOver
+      ? [...waveSpans(rolloutRef, situation, before, error), ...replaceSpans(input, before)]
+      : []),
     ...(isRolloutOver && candidate === null && quarantineEntry !== undefined
-      ? [{ ...idsOf(rolloutRef, 'way back', 'rollout'), name: 'way back', start: quarantineEntry.at, end: now, fields: {}, error: null }]
+      ? [
+          {
+            ...idsOf(rolloutRef, 'way back', 'rollout'),
+            name: 'way back',
+            start: quarantineEntry.at,
+            end: now,
+            fields: {},
+            error: null,
+          },
+        ]
       : []),
     ...(isRolloutOver ? [rolloutSpan(rolloutRef, input, before, now)] : []),
   ];
 }
 
-function stageSpan(rolloutRef: Rollout, { wave, reason, since }: Stage, { reasons }: Progress, now: Millis): Span {
+function stageSpan(
+  rolloutRef: Rollout,
+  { wave, reason, since }: Stage,
+  { reasons }: Progress,
+  now: Millis,
+): Span {
   const fields = { 'fleetreload.because': sayReasons(reasons) };
   const ids = idsOf(rolloutRef, `${reason} ${since}`, wave === 0 ? 'rollout' : `wave ${wave}`);
   return { ...ids, name: reason, start: since, end: now, fields, error: null };
 }
 
-function rolloutSpan(rolloutRef: Rollout, { policy, after, change }: SpanInput, before: Progress, now: Millis): Span {
+function rolloutSpan(
+  rolloutRef: Rollout,
+  { policy, after, change }: SpanInput,
+  before: Progress,
+  now: Millis,
+): Span {
   const { namespace, name } = policy;
   const isSuperseded = after.rollout !== before.rollout;
   const outcome = isSuperseded ? 'Superseded' : after.outcome;
-  const revision = before.candidate ?? before.quarantined.findLast(({ rollout }) => rollout === before.rollout)?.revision;
-  const message = isSuperseded ? `superseded by rollout ${after.rollout}` : sayReasons(after.reasons);
+  const revision =
+    before.candidate ??
+    before.quarantined.findLast(({ rollout }) => rollout === before.rollout)?.revision;
+  const message = isSuperseded
+    ? `superseded by rollout ${after.rollout}`
+    : sayReasons(after.reasons);
   const isHealthy = outcome === 'Succeeded' || outcome === 'Superseded';
   return {
     ...idsOf(rolloutRef, 'rollout', null),
@@ -116,7 +175,12 @@ function rolloutSpan(rolloutRef: Rollout, { policy, after, change }: SpanInput, 
   };
 }
 
-function waveSpans(rolloutRef: Rollout, situation: Situation, before: Progress, error: string | null): readonly Span[] {
+function waveSpans(
+  rolloutRef: Rollout,
+  situation: Situation,
+  before: Progress,
+  error: string | null,
+): readonly Span[] {
   const { now } = situation;
   const part: Part = `wave ${before.waves.length}`;
   const { candidate, bakeStartedAt } = before;
@@ -127,7 +191,10 @@ function waveSpans(rolloutRef: Rollout, situation: Situation, before: Progress, 
       name: part,
       start: before.waves.at(-1)?.openedAt ?? now,
       end: now,
-      fields: { 'fleetreload.revision': candidate ?? undefined, 'fleetreload.approved_by': before.waves.at(-1)?.approvedBy ?? undefined },
+      fields: {
+        'fleetreload.revision': candidate ?? undefined,
+        'fleetreload.approved_by': before.waves.at(-1)?.approvedBy ?? undefined,
+      },
       error,
     },
     ...gates.map(({ gate, kind, message }) => ({
@@ -163,7 +230,10 @@ type AckedPod = PodInRollout & { readonly askedAt: Millis | undefined; readonly 
  * The spans of one pod's reload and its steps. Empty outside a rollout.
  * A pod that is not sampled has a span only if it refused, and no steps.
  */
-export function reloadSpans(ackedPod: AckedPod, { attempt, revision, outcome, tookMs, stepsMs = {} }: Ack): readonly Span[] {
+export function reloadSpans(
+  ackedPod: AckedPod,
+  { attempt, revision, outcome, tookMs, stepsMs = {} }: Ack,
+): readonly Span[] {
   const { uid, waves, askedAt, pod, now } = ackedPod;
   const { rollout, isBack } = parseAttempt(attempt);
   const hasSteps = isSampled(ackedPod);
@@ -185,20 +255,36 @@ export function reloadSpans(ackedPod: AckedPod, { attempt, revision, outcome, to
     error: outcome.kind === 'refused' ? outcome.because : null,
   };
   const steps = hasSteps ? reloadSteps(stepsMs, now) : [];
-  return [reload, ...stepSpans(rolloutRef, spanKey, reload, steps, steps.findLast(({ name }) => name !== 'back')?.name)];
+  return [
+    reload,
+    ...stepSpans(
+      rolloutRef,
+      spanKey,
+      reload,
+      steps,
+      steps.findLast(({ name }) => name !== 'back')?.name,
+    ),
+  ];
 }
 
 /** The sidecar reports durations, so no two clocks are compared. The last step is taken to end when the ack arrived. */
 function reloadSteps(stepsMs: StepsMs, now: Millis): readonly PodStep[] {
   const names = STEPS.filter((name) => stepsMs[name] !== undefined);
-  return names.map((name, i) => ({ name, end: names.slice(i + 1).reduce((end, later) => end - (stepsMs[later] ?? 0), now) }));
+  return names.map((name, i) => ({
+    name,
+    end: names.slice(i + 1).reduce((end, later) => end - (stepsMs[later] ?? 0), now),
+  }));
 }
 
 /** The `traceparent` header that puts the app's own spans below the reload's span. Null outside a rollout. */
 export function traceparentOf(podInRollout: PodInRollout, attempt: Attempt): string | null {
   const { rollout } = parseAttempt(attempt);
   if (rollout === 0) return null;
-  const { traceId, spanId } = idsOf({ uid: podInRollout.uid, rollout }, `${podInRollout.pod.uid} ${attempt}`, null);
+  const { traceId, spanId } = idsOf(
+    { uid: podInRollout.uid, rollout },
+    `${podInRollout.pod.uid} ${attempt}`,
+    null,
+  );
   return `00-${traceId}-${spanId}-${isSampled(podInRollout) ? '01' : '00'}`;
 }
 
@@ -211,13 +297,19 @@ function parseAttempt(attempt: Attempt): { readonly rollout: number; readonly is
 /** Samples about 100 of the pods that the open wave reaches, so a small canary is always sampled. Every leader picks the same pods. */
 function isSampled({ pod, pods, waves }: PodInRollout): boolean {
   const reached = countReached(shareOf(String(waves.at(-1)?.upTo ?? '100%')), pods);
-  return Number.parseInt(hash('sha256', pod.uid, 'hex').slice(0, 8), 16) / 2 ** 32 < MAX_PODS / reached;
+  return (
+    Number.parseInt(hash('sha256', pod.uid, 'hex').slice(0, 8), 16) / 2 ** 32 < MAX_PODS / reached
+  );
 }
 
 /** An old pod. `at`: when the leader first tried to replace it. */
 type OldPod = Replacement & { readonly owner: string; readonly at: Millis };
 /** The first pods that a wave has replaced. */
-export type Replaced = { readonly rollout: number; readonly wave: number; readonly pods: readonly OldPod[] };
+export type Replaced = {
+  readonly rollout: number;
+  readonly wave: number;
+  readonly pods: readonly OldPod[];
+};
 
 /** Adds the pods that this reconcile replaces to those of the open wave. Null between rollouts. */
 export function noteReplaced(
@@ -227,7 +319,8 @@ export function noteReplaced(
 ): Replaced | null {
   const { rollout, waves, candidate } = progress;
   if (candidate === null) return null;
-  const alreadyReplaced = before?.rollout === rollout && before.wave === waves.length ? before.pods : [];
+  const alreadyReplaced =
+    before?.rollout === rollout && before.wave === waves.length ? before.pods : [];
   const added = (restarts?.replace ?? [])
     .filter(({ uid }) => !alreadyReplaced.some((pod) => pod.uid === uid))
     .slice(0, MAX_PODS - alreadyReplaced.length)
@@ -245,13 +338,19 @@ export type Replacing = {
 };
 
 /** The spans of the pods that the last wave of `progress` created, each until it was Ready. Pods that are not Ready are sampled first. */
-export function replaceSpans({ policy, situation, replaced, pods }: Replacing, progress: Progress): readonly Span[] {
+export function replaceSpans(
+  { policy, situation, replaced, pods }: Replacing,
+  progress: Progress,
+): readonly Span[] {
   const { pods: targetPods, now } = situation;
   const { rollout, candidate, waves } = progress;
   const rolloutRef: Rollout = { uid: policy.uid, rollout };
   const openedAt = waves.at(-1)?.openedAt ?? now;
   const newPods = targetPods
-    .filter(({ pin, bornAt }) => pin?.on?.includes(candidate ?? '') === true && bornAt >= wholeSecond(openedAt))
+    .filter(
+      ({ pin, bornAt }) =>
+        pin?.on?.includes(candidate ?? '') === true && bornAt >= wholeSecond(openedAt),
+    )
     .toSorted((a, b) => a.bornAt - b.bornAt);
   const predecessors = pairPods(newPods, replaced?.pods ?? []);
   const sampled = newPods.toSorted((a, b) => Number(a.ready) - Number(b.ready)).slice(0, MAX_PODS);
@@ -264,16 +363,28 @@ export function replaceSpans({ policy, situation, replaced, pods }: Replacing, p
       name: 'replace',
       start,
       end: Math.max(start, pin?.firstReadyAt ?? now),
-      fields: { [NAMESPACE]: policy.namespace, [POD]: name, 'fleetreload.replaces': old?.pod, 'fleetreload.way': old?.way },
+      fields: {
+        [NAMESPACE]: policy.namespace,
+        [POD]: name,
+        'fleetreload.replaces': old?.pod,
+        'fleetreload.way': old?.way,
+      },
       error: ready ? null : (pin?.trouble?.message ?? 'not Ready'),
     };
     // The end time of each step. The eviction of the old pod ends when the new pod is created.
-    const times = { evict: old && bornAt, scheduled: pods.get(uid)?.scheduledAt, started: pin?.begunAt, ready: pin?.firstReadyAt };
+    const times = {
+      evict: old && bornAt,
+      scheduled: pods.get(uid)?.scheduledAt,
+      started: pin?.begunAt,
+      ready: pin?.firstReadyAt,
+    };
     const allSteps = Object.entries(times).map(([step, end]) => ({ name: step, end: end ?? null }));
     const lastFinishedIndex = allSteps.findLastIndex(({ end }) => end !== null);
     // A pod that never was Ready is still in the step after its last finished one. The pod exists, so that step is never `evict`.
     const currentStep = allSteps[Math.max(1, lastFinishedIndex + 1)];
-    const steps = allSteps.flatMap((step) => (step.end !== null || step === currentStep ? { name: step.name, end: step.end ?? now } : []));
+    const steps = allSteps.flatMap((step) =>
+      step.end !== null || step === currentStep ? { name: step.name, end: step.end ?? now } : [],
+    );
     return [replace, ...stepSpans(rolloutRef, spanKey, replace, steps, currentStep?.name)];
   });
 }
@@ -282,7 +393,10 @@ export function replaceSpans({ policy, situation, replaced, pods }: Replacing, p
  * Maps the uid of a new pod to the pod that it replaces. In a StatefulSet both have the same name.
  * Other pods of one owner are paired in order.
  */
-function pairPods(newPods: readonly TargetPod[], oldPods: readonly OldPod[]): ReadonlyMap<string, OldPod> {
+function pairPods(
+  newPods: readonly TargetPod[],
+  oldPods: readonly OldPod[],
+): ReadonlyMap<string, OldPod> {
   const unpaired = new Set(oldPods);
   const pairs = new Map<string, OldPod>();
   for (const { uid, name, bornAt, owner: ownerOfNew, ordinal } of newPods) {
@@ -307,13 +421,26 @@ type PodStep = { readonly name: string; readonly end: Millis };
  * Each step begins where the one before ended, and stays inside `parent`, whatever a sidecar or a node's clock says.
  * `failedStep` gets the parent's error.
  */
-function stepSpans(rolloutRef: Rollout, spanKey: string, parent: Span, steps: readonly PodStep[], failedStep?: string): readonly Span[] {
+function stepSpans(
+  rolloutRef: Rollout,
+  spanKey: string,
+  parent: Span,
+  steps: readonly PodStep[],
+  failedStep?: string,
+): readonly Span[] {
   const spans: Span[] = [];
   for (const { name, end } of steps) {
     const start = spans.at(-1)?.end ?? parent.start;
     const ids = { ...idsOf(rolloutRef, `${spanKey} ${name}`, null), parentId: parent.spanId };
     const error = name === failedStep ? parent.error : null;
-    spans.push({ ...ids, name, start, end: Math.max(start, Math.min(end, parent.end)), fields: {}, error });
+    spans.push({
+      ...ids,
+      name,
+      start,
+      end: Math.max(start, Math.min(end, parent.end)),
+      fields: {},
+      error,
+    });
   }
   return spans;
 }

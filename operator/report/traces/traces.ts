@@ -7,16 +7,29 @@ import type { Span } from './spans.ts';
 /** The collector's URL, from OpenTelemetry's variables. Null if traces are off. A string says why the variables cannot be used. */
 export function endpointIn(env: NodeJS.ProcessEnv): URL | string | null {
   const base = (env['OTEL_EXPORTER_OTLP_ENDPOINT'] ?? '').trim().replace(/\/$/, '');
-  const text = (env['OTEL_EXPORTER_OTLP_TRACES_ENDPOINT'] ?? '').trim() || (base && `${base}/v1/traces`);
-  if (text === '' || env['OTEL_SDK_DISABLED']?.toLowerCase() === 'true' || env['OTEL_TRACES_EXPORTER'] === 'none') return null;
+  const text =
+    (env['OTEL_EXPORTER_OTLP_TRACES_ENDPOINT'] ?? '').trim() || (base && `${base}/v1/traces`);
+  if (
+    text === '' ||
+    env['OTEL_SDK_DISABLED']?.toLowerCase() === 'true' ||
+    env['OTEL_TRACES_EXPORTER'] === 'none'
+  )
+    return null;
   const url = URL.parse(text);
-  if (url === null || !/^https?:$/.test(url.protocol)) return 'the endpoint is no http:// or https:// address';
-  if ((env['OTEL_EXPORTER_OTLP_TRACES_PROTOCOL'] || env['OTEL_EXPORTER_OTLP_PROTOCOL'])?.trim() === 'grpc')
+  if (url === null || !/^https?:$/.test(url.protocol))
+    return 'the endpoint is no http:// or https:// address';
+  if (
+    (env['OTEL_EXPORTER_OTLP_TRACES_PROTOCOL'] || env['OTEL_EXPORTER_OTLP_PROTOCOL'])?.trim() ===
+    'grpc'
+  )
     return 'traces are sent over HTTP, and not by gRPC: name the port for HTTP, usually 4318, and the protocol http/json';
   return url;
 }
 
-export type Traces = { readonly add: (spans: readonly Span[]) => void; readonly stop: () => Promise<void> };
+export type Traces = {
+  readonly add: (spans: readonly Span[]) => void;
+  readonly stop: () => Promise<void>;
+};
 
 const SEND_INTERVAL_MS = 5_000;
 /** The library retries a batch within this time. A replica that stops waits for the batch. */
@@ -55,7 +68,8 @@ export async function createTraces(url: URL, clock: Clock, log: Log): Promise<Tr
     while (buffered.length > 0) {
       const batch = buffered.slice(0, BATCH_SIZE);
       const failure = await sendBatch(batch);
-      if (failure !== null && failure.message !== lastLoggedError) log.warn({ message: failure.message }, 'traces do not arrive');
+      if (failure !== null && failure.message !== lastLoggedError)
+        log.warn({ message: failure.message }, 'traces do not arrive');
       lastLoggedError = failure?.message;
       // After an outage the batch is sent again later. A refused batch is dropped.
       if (failure !== null && !failure.isRefused) return;

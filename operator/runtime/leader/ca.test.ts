@@ -85,7 +85,8 @@ function aCluster() {
       return body as T;
     },
   };
-  const secret = () => objects['/api/v1/namespaces/fleet-reload-system/secrets/fleet-reload-ca']?.data?.['tls.crt'];
+  const secret = () =>
+    objects['/api/v1/namespaces/fleet-reload-system/secrets/fleet-reload-ca']?.data?.['tls.crt'];
   return {
     kube,
     broken,
@@ -99,7 +100,10 @@ test('a refusal ends no pass, is said once, and tried again until it is written'
   const { publisher, context } = aPublisher({ message: 'quota' });
   await publisher.publish('shop');
   await publisher.publish('shop');
-  assert.deepEqual([context.writes, context.warned], [2, [{ namespace: 'shop', message: 'quota' }]]);
+  assert.deepEqual(
+    [context.writes, context.warned],
+    [2, [{ namespace: 'shop', message: 'quota' }]],
+  );
   context.message = 'an admission policy';
   await publisher.publish('shop');
   assert.equal(context.warned.length, 2, 'another reason is news');
@@ -132,7 +136,13 @@ test('it looks again where somebody changed it, and everywhere once there is ano
 });
 
 function aPublisher(given: { message?: string | null; version?: string | null }) {
-  const context = { message: null as string | null, version: null as string | null, writes: 0, warned: [] as object[], ...given };
+  const context = {
+    message: null as string | null,
+    version: null as string | null,
+    writes: 0,
+    warned: [] as object[],
+    ...given,
+  };
   const publisher = createCaPublisher({
     write: async () => (context.writes++, context.message),
     versionOf: () => context.version,

@@ -5,12 +5,28 @@
  */
 
 import { KubeError } from '../../../lib/kube/errors.ts';
-import { keepAuthority, type CaClient, publishCa, LABELS, lifeOf } from '../../../lib/pki/authority.ts';
-import { keepServing, type RenewOptions, type Trusted, issue } from '../../../lib/pki/certificates.ts';
+import {
+  keepAuthority,
+  type CaClient,
+  publishCa,
+  LABELS,
+  lifeOf,
+} from '../../../lib/pki/authority.ts';
+import {
+  keepServing,
+  type RenewOptions,
+  type Trusted,
+  issue,
+} from '../../../lib/pki/certificates.ts';
 import type { Log, Clock } from '../../../lib/process/process.ts';
 import { X509Certificate } from 'node:crypto';
 import { CA, servingIn, TOKEN } from '../../webhook/keys.ts';
-import { type Secret, type SecretTexts, decodeSecret, encodeSecret } from '../../../lib/kube/secret-keys.ts';
+import {
+  type Secret,
+  type SecretTexts,
+  decodeSecret,
+  encodeSecret,
+} from '../../../lib/kube/secret-keys.ts';
 import { SECRETS, type Kube, pathIn, pathOf, type KubeObject } from '../../../lib/kube/client.ts';
 import { createQueue } from '../../../lib/kube/queue.ts';
 import { reflect } from '../../../lib/kube/reflector.ts';
@@ -35,7 +51,10 @@ export async function createCa({ kube, namespace, caLifeMs, ...options }: CaOpti
     authority: (bundleChangedAt) => {
       // A new CA may sign only after pods have had its bundle for some time. Only the leader publishes the bundle, so that time counts
       // from the later of the bundle's change and the start of this leadership. With null, the CA is not rotated.
-      const publishedSince = leaderSince === null || bundleChangedAt === null ? null : Math.max(bundleChangedAt, leaderSince);
+      const publishedSince =
+        leaderSince === null || bundleChangedAt === null
+          ? null
+          : Math.max(bundleChangedAt, leaderSince);
       return keepAuthority(kube, namespace, clock.now(), { publishedSince, lifeMs: caLifeMs });
     },
   });
@@ -151,14 +170,16 @@ const SYNC_MS = 60_000;
  * So the webhook never has the key of the CA, with which an attacker could pose as the operator.
  */
 export function keepWebhookKeys(options: WebhookKeysOptions): Syncer {
-  const { kube, namespace, name, dnsNames, trusted, token, lifeMs, isLeading, clock, log, signal } = options;
+  const { kube, namespace, name, dnsNames, trusted, token, lifeMs, isLeading, clock, log, signal } =
+    options;
   const queue = createQueue({
     workers: 1,
     work: async () => {
       const { authority, bundle } = await trusted();
       const secretInCluster = await kube.get<Secret>(pathOf(SECRETS, { namespace, name }));
       const isUpToDate =
-        secretInCluster !== null && isCurrent(decodeSecret(secretInCluster), { authority, bundle, token, now: clock.now() });
+        secretInCluster !== null &&
+        isCurrent(decodeSecret(secretInCluster), { authority, bundle, token, now: clock.now() });
       if (isUpToDate || !isLeading()) return;
       const { cert, key } = await issue(authority, dnsNames, clock.now(), lifeMs);
       const data = encodeSecret({ 'tls.crt': cert, 'tls.key': key, [CA]: bundle, [TOKEN]: token });
@@ -169,7 +190,11 @@ export function keepWebhookKeys(options: WebhookKeysOptions): Syncer {
       else await kube.replace(pathOf(SECRETS, { namespace, name }), secret);
       log.info({ secret: name }, 'the webhook has a new certificate');
     },
-    onError: (_name, error) => log.warn({ secret: name, message: String(error) }, 'the webhook could not be given a certificate yet'),
+    onError: (_name, error) =>
+      log.warn(
+        { secret: name, message: String(error) },
+        'the webhook could not be given a certificate yet',
+      ),
   });
   const sync = () => queue.add(name);
   const stopTimer = clock.every(SYNC_MS, sync);
@@ -185,12 +210,17 @@ type Expected = Trusted & { readonly token: string; readonly now: number };
 function isCurrent(texts: SecretTexts, { authority, bundle, token, now }: Expected): boolean {
   const serving = servingIn(texts);
   if (serving === null || texts[CA] !== bundle || texts[TOKEN] !== token) return false;
-  return now < lifeOf(serving.cert).renewAt && new X509Certificate(serving.cert).verify(new X509Certificate(authority.cert).publicKey);
+  return (
+    now < lifeOf(serving.cert).renewAt &&
+    new X509Certificate(serving.cert).verify(new X509Certificate(authority.cert).publicKey)
+  );
 }
 
 /** The fields of a MutatingWebhookConfiguration that are read. */
 export type WebhookConfiguration = KubeObject & {
-  readonly webhooks?: readonly { readonly clientConfig: { readonly caBundle?: string; readonly service?: object } }[];
+  readonly webhooks?: readonly {
+    readonly clientConfig: { readonly caBundle?: string; readonly service?: object };
+  }[];
 };
 
 export type CaBundleOptions = Pick<WebhookKeysOptions, 'isLeading' | 'signal'> & {
@@ -202,10 +232,20 @@ export type CaBundleOptions = Pick<WebhookKeysOptions, 'isLeading' | 'signal'> &
   readonly log: Log;
 };
 
-const CONFIGURATIONS = { apiVersion: 'admissionregistration.k8s.io/v1', plural: 'mutatingwebhookconfigurations' };
+const CONFIGURATIONS = {
+  apiVersion: 'admissionregistration.k8s.io/v1',
+  plural: 'mutatingwebhookconfigurations',
+};
 
 /** Keeps our CA in the configuration's `caBundle`, also after others overwrite it. The API server needs it to trust the webhook. */
-export function keepCaBundle({ kube, name, trusted, isLeading, log, signal }: CaBundleOptions): Syncer {
+export function keepCaBundle({
+  kube,
+  name,
+  trusted,
+  isLeading,
+  log,
+  signal,
+}: CaBundleOptions): Syncer {
   const queue = createQueue({
     workers: 1,
     work: async () => {
@@ -215,7 +255,11 @@ export function keepCaBundle({ kube, name, trusted, isLeading, log, signal }: Ca
       await kube.patch(pathOf(CONFIGURATIONS, { name }), patch, 'json');
       log.info({ configuration: name }, 'the API server is told our CA');
     },
-    onError: (_name, error) => log.warn({ configuration: name, message: String(error) }, 'the API server could not be told our CA yet'),
+    onError: (_name, error) =>
+      log.warn(
+        { configuration: name, message: String(error) },
+        'the API server could not be told our CA yet',
+      ),
   });
   const sync = () => queue.add(name);
   const configurations = reflect<WebhookConfiguration, WebhookConfiguration>({
@@ -235,16 +279,31 @@ export function keepCaBundle({ kube, name, trusted, isLeading, log, signal }: Ca
  * The JSON Patch that sets `caBundle`. It is empty if the bundle is current, or the configuration is missing.
  * It fails after a concurrent write.
  */
-export function bundlePatch(configuration: WebhookConfiguration | undefined, bundle: string): readonly PatchOperation[] {
+export function bundlePatch(
+  configuration: WebhookConfiguration | undefined,
+  bundle: string,
+): readonly PatchOperation[] {
   const caBundle = Buffer.from(bundle).toString('base64');
-  const operations = (configuration?.webhooks ?? []).flatMap(({ clientConfig }, i): PatchOperation[] =>
-    // A webhook that is called by URL is not ours.
-    clientConfig.service === undefined || clientConfig.caBundle === caBundle
-      ? []
-      : [{ op: 'add', path: `/webhooks/${i}/clientConfig/caBundle`, value: caBundle }],
+  const operations = (configuration?.webhooks ?? []).flatMap(
+    ({ clientConfig }, i): PatchOperation[] =>
+      // A webhook that is called by URL is not ours.
+      clientConfig.service === undefined || clientConfig.caBundle === caBundle
+        ? []
+        : [{ op: 'add', path: `/webhooks/${i}/clientConfig/caBundle`, value: caBundle }],
   );
   if (configuration === undefined || operations.length === 0) return [];
-  return [{ op: 'test', path: '/metadata/resourceVersion', value: configuration.metadata.resourceVersion }, ...operations];
+  return [
+    {
+      op: 'test',
+      path: '/metadata/resourceVersion',
+      value: configuration.metadata.resourceVersion,
+    },
+    ...operations,
+  ];
 }
 
-type PatchOperation = { readonly op: 'add' | 'test'; readonly path: string; readonly value: unknown };
+type PatchOperation = {
+  readonly op: 'add' | 'test';
+  readonly path: string;
+  readonly value: unknown;
+};

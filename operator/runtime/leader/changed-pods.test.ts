@@ -5,7 +5,8 @@ import type { Pod } from '../../../lib/kube/pods.ts';
 import { createChangedPods } from './loop.ts';
 
 const WEB = { app: 'web' };
-const aPod = (name: string, labels: Pod['labels'] = WEB) => ({ name, namespace: 'shop', labels }) as Pod;
+const aPod = (name: string, labels: Pod['labels'] = WEB) =>
+  ({ name, namespace: 'shop', labels }) as Pod;
 
 test('a thousand pods with the same labels cost one search for policies, and later news cost another', async () => {
   const touched: string[] = [];

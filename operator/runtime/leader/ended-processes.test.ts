@@ -6,14 +6,27 @@ import { test } from 'node:test';
 import { endedIn, writeTerminationMessage } from './own-pods.ts';
 
 const metadata = { name: 'fleet-reload-1', namespace: 'system', uid: 'u', resourceVersion: '1' };
-const podWith = (...containerStatuses: NonNullable<NonNullable<Parameters<typeof endedIn>[0]['status']>['containerStatuses']>) =>
-  endedIn({ metadata, status: { containerStatuses } });
+const podWith = (
+  ...containerStatuses: NonNullable<
+    NonNullable<Parameters<typeof endedIn>[0]['status']>['containerStatuses']
+  >
+) => endedIn({ metadata, status: { containerStatuses } });
 
 test('a process has ended when the kubelet says so of its container, started again or not', () => {
-  assert.deepEqual(podWith({ name: 'operator', state: { terminated: { message: 'a' } }, lastState: {} }), ['a']);
-  assert.deepEqual(podWith({ name: 'operator', state: {}, lastState: { terminated: { message: 'a' } } }), ['a']);
+  assert.deepEqual(
+    podWith({ name: 'operator', state: { terminated: { message: 'a' } }, lastState: {} }),
+    ['a'],
+  );
+  assert.deepEqual(
+    podWith({ name: 'operator', state: {}, lastState: { terminated: { message: 'a' } } }),
+    ['a'],
+  );
   assert.deepEqual(podWith({ name: 'operator', state: {} }), [], 'it runs');
-  assert.deepEqual(podWith({ name: 'operator', state: { terminated: {} } }), [], 'nobody knows which process it was');
+  assert.deepEqual(
+    podWith({ name: 'operator', state: { terminated: {} } }),
+    [],
+    'nobody knows which process it was',
+  );
   assert.deepEqual(endedIn({ metadata }), []);
 });
 

@@ -42,7 +42,10 @@ test('what a status has is followed at once, however often pods were heard', asy
   context.claim = null;
   await epoch.raiseAbove(5_000);
   assert.equal(raised.at(-1), 5_001);
-  await assert.rejects(epoch.raiseAbove(2_000_000_000), /is too high for a Lease: somebody edited the status of a policy by hand/);
+  await assert.rejects(
+    epoch.raiseAbove(2_000_000_000),
+    /is too high for a Lease: somebody edited the status of a policy by hand/,
+  );
 });
 
 test('who does not lead any more raises nothing, and says so', async () => {
@@ -73,12 +76,17 @@ function anEpoch() {
   const clock = turnedClock();
   const raised: number[] = [];
   const warned: string[] = [];
-  const context = { seen: null as Seen | null, claim: null as ((ours: number) => Seen) | null, leads: true };
+  const context = {
+    seen: null as Seen | null,
+    claim: null as ((ours: number) => Seen) | null,
+    leads: true,
+  };
   const epoch = createEpoch({
     transitions: 1,
     election: {
       raise: async (to) => {
-        if (!context.leads) throw new Error('only the leader may raise the transitions of the Lease');
+        if (!context.leads)
+          throw new Error('only the leader may raise the transitions of the Lease');
         raised.push(to);
         return to;
       },

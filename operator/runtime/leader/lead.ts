@@ -15,14 +15,20 @@ import { createCaPublisher } from './ca.ts';
 import { createLeadership, type Leadership, type LeadershipOptions } from './leadership.ts';
 import { nullIf } from '../../../lib/kube/errors.ts';
 
-type LeadOptions = Pick<LeadershipOptions, 'kube' | 'namespace' | 'rights' | 'metrics' | 'messages' | 'traces' | 'log'> & {
+type LeadOptions = Pick<
+  LeadershipOptions,
+  'kube' | 'namespace' | 'rights' | 'metrics' | 'messages' | 'traces' | 'log'
+> & {
   /** The operator's own pod, which gets the leader label. With null, no pod is labelled. */
   readonly podName: string | null;
   /** Returns null, or the reason why the write was refused. */
   readonly publishCa: (namespace: string, labels?: object) => Promise<string | null>;
 };
 
-type BeginOptions = Pick<LeadershipOptions, 'transitions' | 'watches' | 'link' | 'sources' | 'revisions' | 'election'>;
+type BeginOptions = Pick<
+  LeadershipOptions,
+  'transitions' | 'watches' | 'link' | 'sources' | 'revisions' | 'election'
+>;
 
 /** The pause before another try to set the label. */
 const LABEL_RETRY_MS = 2_000;
@@ -55,10 +61,12 @@ export function createLead({ podName, publishCa, ...options }: LeadOptions) {
       podGone: (pod) => leadership?.forgetPod(pod),
       podDetached: (key) => leadership?.podDetached(key),
       // A freeze on the operator's own namespace applies to the whole cluster.
-      freezeChanged: (namespace) => leadership?.enqueueAll(namespace === operatorNamespace ? null : namespace),
+      freezeChanged: (namespace) =>
+        leadership?.enqueueAll(namespace === operatorNamespace ? null : namespace),
     } satisfies Listener,
     linkChanged: (address: string) => leadership?.linkChanged(address),
-    acked: (pod: LinkPod, ack: Ack, askedAt: number | undefined) => leadership?.acked(pod, ack, askedAt),
+    acked: (pod: LinkPod, ack: Ack, askedAt: number | undefined) =>
+      leadership?.acked(pod, ack, askedAt),
     /** The bundle of CAs that pods should trust has changed. */
     caChanged: () => {
       caPublisher.forget();
@@ -68,7 +76,11 @@ export function createLead({ podName, publishCa, ...options }: LeadOptions) {
       log.info({ epoch: beginOptions.transitions }, 'leading');
       metrics.leads(true);
       ({ watches } = beginOptions);
-      leadership = createLeadership({ ...options, ...beginOptions, publishCa: caPublisher.publish });
+      leadership = createLeadership({
+        ...options,
+        ...beginOptions,
+        publishCa: caPublisher.publish,
+      });
       if (podName !== null) void keepLabelling(leadership, podName);
     },
     end: async () => {
@@ -97,10 +109,14 @@ export function createLead({ podName, publishCa, ...options }: LeadOptions) {
         const wasUnlabelled = !hasLeaderLabel(name);
         await takeLeaderLabel(kube, operatorNamespace, name);
         // The pod watch surely includes our own pod only if it covers all namespaces. A label that was there before proves nothing.
-        if (wasUnlabelled && options.rights.namespaces === null) await waitUntilWatchShowsLabel(ownLeadership, name);
+        if (wasUnlabelled && options.rights.namespaces === null)
+          await waitUntilWatchShowsLabel(ownLeadership, name);
         return;
       } catch (error) {
-        log.warn({ message: String(error) }, 'the leader label could not be set: sidecars may not find this pod yet');
+        log.warn(
+          { message: String(error) },
+          'the leader label could not be set: sidecars may not find this pod yet',
+        );
         await sleep(LABEL_RETRY_MS);
       }
     }
@@ -121,16 +137,33 @@ export function createLead({ podName, publishCa, ...options }: LeadOptions) {
 const LEADER_LABEL = 'fleetreload.dev/leader';
 
 /** Puts the label on our own pod, and takes it off every other one: a leader that was killed could not do that itself. */
-async function takeLeaderLabel(kube: Pick<Kube, 'list' | 'patch'>, namespace: string, podName: string): Promise<void> {
+async function takeLeaderLabel(
+  kube: Pick<Kube, 'list' | 'patch'>,
+  namespace: string,
+  podName: string,
+): Promise<void> {
   const query = { labelSelector: LEADER_LABEL };
   const unlabelOtherPods = async () => {
     const { items } = await kube.list<KubeObject>(pathOf(PODS, { namespace }), { query });
     const others = items.filter(({ metadata }) => metadata.name !== podName);
-    await Promise.all(others.map(({ metadata }) => labelPod(kube, namespace, metadata.name, null).catch(nullIf('NotFound'))));
+    await Promise.all(
+      others.map(({ metadata }) =>
+        labelPod(kube, namespace, metadata.name, null).catch(nullIf('NotFound')),
+      ),
+    );
   };
   await Promise.all([labelPod(kube, namespace, podName, 'true'), unlabelOtherPods()]);
 }
 
-async function labelPod(kube: Pick<Kube, 'patch'>, namespace: string, name: string, value: 'true' | null): Promise<void> {
-  await kube.patch(pathOf(PODS, { namespace, name }), { metadata: { labels: { [LEADER_LABEL]: value } } }, 'merge');
+async function labelPod(
+  kube: Pick<Kube, 'patch'>,
+  namespace: string,
+  name: string,
+  value: 'true' | null,
+): Promise<void> {
+  await kube.patch(
+    pathOf(PODS, { namespace, name }),
+    { metadata: { labels: { [LEADER_LABEL]: value } } },
+    'merge',
+  );
 }

@@ -59,8 +59,21 @@ export function createLeadership(options: LeadershipOptions) {
   const enqueue = (key: string): void => loop.enqueue(key);
   let hasCaughtUp = false;
   const cache = createLeaderCache(Date.now);
-  const epoch = createEpoch({ transitions: options.transitions, election, link, log, clock: machineClock });
-  const gates = createGates({ kube, podOf: watches.podOf, askPod: link.ask, onNews: enqueue, clock: machineClock, log });
+  const epoch = createEpoch({
+    transitions: options.transitions,
+    election,
+    link,
+    log,
+    clock: machineClock,
+  });
+  const gates = createGates({
+    kube,
+    podOf: watches.podOf,
+    askPod: link.ask,
+    onNews: enqueue,
+    clock: machineClock,
+    log,
+  });
   const checks = createChecks({ kube, onNews: enqueue, log });
   const slots = createSlots({
     now: Date.now,
@@ -70,7 +83,12 @@ export function createLeadership(options: LeadershipOptions) {
       return policy !== undefined;
     },
   });
-  const webhookPods = createWebhookPods({ kube, namespace: options.namespace, onChange: () => enqueueAll(null), log });
+  const webhookPods = createWebhookPods({
+    kube,
+    namespace: options.namespace,
+    onChange: () => enqueueAll(null),
+    log,
+  });
   const context: Context = {
     ...options,
     ...watches,
@@ -82,7 +100,8 @@ export function createLeadership(options: LeadershipOptions) {
     gates,
     checks,
     cache,
-    receiversFor: (namespace) => options.messages.receivers.flatMap((it) => (follows(it, namespace) ? it.name : [])),
+    receiversFor: (namespace) =>
+      options.messages.receivers.flatMap((it) => (follows(it, namespace) ? it.name : [])),
     now: Date.now,
     lead: {
       transitions: epoch.value,
@@ -96,13 +115,16 @@ export function createLeadership(options: LeadershipOptions) {
   link.lead(options.transitions);
   const loop = createLoop(context, forgetPolicy);
   enqueueAll(null);
-  const podChanged = createChangedPods((pod) => watches.policiesOf(pod).forEach((key) => enqueue(key)));
+  const podChanged = createChangedPods((pod) =>
+    watches.policiesOf(pod).forEach((key) => enqueue(key)),
+  );
   /** The namespaces whose pods must be matched to policies again. Edits in a row share one run, because a run is expensive. */
   const rematchQueue = createQueue({
     workers: 1,
     work: rematchPods,
     restMs: (namespace) => watches.policies.list(namespace).length * REST_MS_PER_POLICY,
-    onError: (namespace, error) => log.error({ namespace, err: error }, 'pods could not be matched to policies: trying again'),
+    onError: (namespace, error) =>
+      log.error({ namespace, err: error }, 'pods could not be matched to policies: trying again'),
   });
   const policyGenerator = createPolicyGenerator(watches.protection, context);
   const revisionCollector = createCollector(context);
@@ -158,10 +180,20 @@ export function createLeadership(options: LeadershipOptions) {
       const policy = policiesSelecting(pod).find((it) => sidecarOf(it)(pod) === container);
       if (policy === undefined) return;
       const isApplied = outcome.kind === 'applied';
-      metrics.reloaded(namespace, policy.metadata.name, isApplied, isApplied ? outcome.proof : 'refused', tookMs);
+      metrics.reloaded(
+        namespace,
+        policy.metadata.name,
+        isApplied,
+        isApplied ? outcome.proof : 'refused',
+        tookMs,
+      );
       if (options.traces === null) return;
       const { metadata, status } = cache.newest(policy);
-      const policyInfo = { uid: metadata.uid, waves: status?.waves ?? [], pods: status?.pods?.total ?? 1 };
+      const policyInfo = {
+        uid: metadata.uid,
+        waves: status?.waves ?? [],
+        pods: status?.pods?.total ?? 1,
+      };
       options.traces.add(reloadSpans({ ...policyInfo, askedAt, pod, now: Date.now() }, ack));
     },
     end: async () => {
@@ -169,7 +201,17 @@ export function createLeadership(options: LeadershipOptions) {
       link.follow();
       gates.stop();
       const keys = policiesIn(watches.policies.list()).map(keyOf);
-      const parts = [loop, rematchQueue, policyGenerator, revisionCollector, detachedPods, boundSweeper, checks, webhookPods, messenger];
+      const parts = [
+        loop,
+        rematchQueue,
+        policyGenerator,
+        revisionCollector,
+        detachedPods,
+        boundSweeper,
+        checks,
+        webhookPods,
+        messenger,
+      ];
       await Promise.all(parts.map((part) => part.stop()));
       // A follower does not handle deleted policies, so their sources would stay in memory.
       for (const key of keys) forgetSources(key);
@@ -190,20 +232,24 @@ export function createLeadership(options: LeadershipOptions) {
   /** Queues a reconcile of all policies of a namespace. Null means all namespaces. Rollouts and edits do not wait for idle policies. */
   function enqueueAll(namespace: string | null): void {
     for (const entry of watches.policies.list(namespace ?? undefined))
-      if (entry.kind === 'policy') (isIdle(entry.policy) ? loop.enqueueInBackground : enqueue)(keyOf(entry.policy));
+      if (entry.kind === 'policy')
+        (isIdle(entry.policy) ? loop.enqueueInBackground : enqueue)(keyOf(entry.policy));
   }
 
   /** The policy is Healthy, and its status has seen its spec and its sources as they are. */
   function isIdle({ metadata: { namespace, generation }, status }: ReloadPolicy): boolean {
     if (status?.phase !== 'Healthy' || status.observedGeneration !== generation) return false;
-    return (status.observedSources ?? []).every((it) => (watches.versionOf(it.kind, namespace, it.name) ?? '') === it.resourceVersion);
+    return (status.observedSources ?? []).every(
+      (it) => (watches.versionOf(it.kind, namespace, it.name) ?? '') === it.resourceVersion,
+    );
   }
 
   /** Forgets sidecars that no policy claims any more, so that an old assignment does not reach them later. */
   async function rematchPods(namespace: string): Promise<void> {
     for await (const pod of inBatches(watches.pods.list(namespace))) {
       const claimed = new Set(policiesSelecting(pod).map((policy) => sidecarOf(policy)(pod)));
-      for (const { container, address } of sidecarsIn(pod)) if (!claimed.has(container)) link.forget(address);
+      for (const { container, address } of sidecarsIn(pod))
+        if (!claimed.has(container)) link.forget(address);
     }
     // A conflict with another policy may begin or end.
     enqueueAll(namespace);

@@ -59,16 +59,24 @@ export function createLoop(context: Context, forgetPolicy: (key: string, uid: st
       const fields = { namespace, policy, retryInMs: Math.round(retryDelayMs) };
       // A conflict and a short outage of the API server are normal, so they are not logged as errors. A conflict that lasts is not normal.
       const isLasting = now() >= (cache.failingSince.get(uidOf(key) ?? '') ?? now()) + LASTING_MS;
-      if (isKube(error, 'Conflict') && !isLasting) log.debug(fields, 'status was changed meanwhile: looking again');
+      if (isKube(error, 'Conflict') && !isLasting)
+        log.debug(fields, 'status was changed meanwhile: looking again');
       else if (isKube(error, 'NamespaceTerminating'))
         log.info(fields, 'its namespace is being deleted: nothing can be made there any more');
       else if (error instanceof KubeError && error.kind === 'outage')
-        log.warn({ ...fields, message: error.message }, 'the API server does not answer: looking again');
+        log.warn(
+          { ...fields, message: error.message },
+          'the API server does not answer: looking again',
+        );
       else log.error({ ...fields, err: error }, 'the reconcile failed: trying again');
     },
   });
   metrics.queue(queue.depth);
-  return { enqueue: (key: string) => queue.addAfter(key, DEBOUNCE_MS), enqueueInBackground: queue.addInBackground, stop: queue.stop };
+  return {
+    enqueue: (key: string) => queue.addAfter(key, DEBOUNCE_MS),
+    enqueueInBackground: queue.addInBackground,
+    stop: queue.stop,
+  };
 }
 
 /**

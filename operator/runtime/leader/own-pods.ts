@@ -39,7 +39,12 @@ const OPERATOR_PODS = { labelSelector: 'app.kubernetes.io/name=fleet-reload' };
 
 /** Watches the operator's own pods, to learn early that the leader's process has ended. */
 export function watchEndedProcesses({ namespace, ...options }: EndedProcessesOptions) {
-  const pods = reflect<RawPod, readonly string[]>({ ...options, path: pathOf(PODS, { namespace }), query: OPERATOR_PODS, strip: endedIn });
+  const pods = reflect<RawPod, readonly string[]>({
+    ...options,
+    path: pathOf(PODS, { namespace }),
+    query: OPERATOR_PODS,
+    strip: endedIn,
+  });
   return {
     /** Whether the kubelet reports that the container of this process has ended. False for a pod that is cut off, frozen or deleted by force. */
     has: (identity: string) => pods.list().some((identities) => identities.includes(identity)),
@@ -48,7 +53,10 @@ export function watchEndedProcesses({ namespace, ...options }: EndedProcessesOpt
 
 /** The identities of the pod's ended processes, from the termination messages of its containers. */
 export function endedIn({ status }: RawPod): readonly string[] {
-  const states = (status?.containerStatuses ?? []).flatMap(({ state, lastState }) => [state, lastState]);
+  const states = (status?.containerStatuses ?? []).flatMap(({ state, lastState }) => [
+    state,
+    lastState,
+  ]);
   return states.flatMap((state) => state?.terminated?.message ?? []);
 }
 
@@ -73,14 +81,27 @@ export function createWebhookPods({ kube, namespace, onChange, log, time }: Webh
     time,
     work: async (key) => {
       const wasDown = areDown();
-      const { items } = await kube.list<RawPod>(pathOf(PODS, { namespace }), { query: WEBHOOK_PODS });
-      failedPolls = items.some(({ status }) => findTrueCondition('Ready', status?.conditions)) ? 0 : failedPolls + 1;
+      const { items } = await kube.list<RawPod>(pathOf(PODS, { namespace }), {
+        query: WEBHOOK_PODS,
+      });
+      failedPolls = items.some(({ status }) => findTrueCondition('Ready', status?.conditions))
+        ? 0
+        : failedPolls + 1;
       queue.addAfter(key, POLL_MS);
       if (areDown() === wasDown) return;
-      log.info({ namespace }, areDown() ? 'no pod of the webhook is Ready: new pods read the live objects' : 'the webhook is back');
+      log.info(
+        { namespace },
+        areDown()
+          ? 'no pod of the webhook is Ready: new pods read the live objects'
+          : 'the webhook is back',
+      );
       onChange();
     },
-    onError: (_, error) => log.warn({ namespace, message: String(error) }, 'the pods of the webhook could not be listed: trying again'),
+    onError: (_, error) =>
+      log.warn(
+        { namespace, message: String(error) },
+        'the pods of the webhook could not be listed: trying again',
+      ),
   });
   queue.add('webhook');
   return { areDown, stop: queue.stop };

@@ -14,7 +14,11 @@ const [first, second] = [await makeAuthority(Date.now()), await makeAuthority(Da
 /** Of a leader, whose certificates live for three days. */
 function aLeader(isLeading = true) {
   const clock = turnedClock(Date.now());
-  const state = { trusted: { authority: first, bundle: first.cert }, secret: null as Secret | null, looks: 0 };
+  const state = {
+    trusted: { authority: first, bundle: first.cert },
+    secret: null as Secret | null,
+    looks: 0,
+  };
   const write = async <T>(_path: string, body: object) => (state.secret = body as Secret) as T;
   const end = new AbortController();
   const keys = keepWebhookKeys({
@@ -57,7 +61,11 @@ test('the webhook gets a certificate of its own, the CA of the leader, and a tok
   const certificate = new X509Certificate(cert);
   assert.ok(certificate.verify(new X509Certificate(first.cert).publicKey));
   assert.equal(certificate.checkHost('webhook.system.svc'), 'webhook.system.svc');
-  assert.ok(!JSON.stringify(Object.values(decodeSecret(state.secret as Secret))).includes(first.key.split('\n')[1] ?? ''));
+  assert.ok(
+    !JSON.stringify(Object.values(decodeSecret(state.secret as Secret))).includes(
+      first.key.split('\n')[1] ?? '',
+    ),
+  );
 });
 
 test('the certificate is signed again when a third of its life is left, when the CA is another one, and when the Secret was deleted', async () => {
@@ -91,9 +99,21 @@ test('who leads no more writes nothing', async () => {
 const OURS = Buffer.from('ours').toString('base64');
 const service = { namespace: 'fleet-reload-system', name: 'fleet-reload-webhook' };
 
-const cases: [webhooks: WebhookConfiguration['webhooks'], written: readonly string[], message: string][] = [
-  [[{ clientConfig: { service } }], ['/webhooks/0/clientConfig/caBundle'], 'as it is installed, it trusts nobody'],
-  [[{ clientConfig: { service, caBundle: 'b3RoZXI=' } }], ['/webhooks/0/clientConfig/caBundle'], 'somebody wrote over it'],
+const cases: [
+  webhooks: WebhookConfiguration['webhooks'],
+  written: readonly string[],
+  message: string,
+][] = [
+  [
+    [{ clientConfig: { service } }],
+    ['/webhooks/0/clientConfig/caBundle'],
+    'as it is installed, it trusts nobody',
+  ],
+  [
+    [{ clientConfig: { service, caBundle: 'b3RoZXI=' } }],
+    ['/webhooks/0/clientConfig/caBundle'],
+    'somebody wrote over it',
+  ],
   [[{ clientConfig: { service, caBundle: OURS } }], [], 'all is well'],
   [
     [{ clientConfig: {} }, { clientConfig: { service } }],
@@ -110,12 +130,21 @@ for (const [webhooks, written, message] of cases) {
       steps,
       written.map((path) => ({ op: 'add', path, value: OURS })),
     );
-    assert.deepEqual(test, written.length > 0 ? { op: 'test', path: '/metadata/resourceVersion', value: '7' } : undefined);
+    assert.deepEqual(
+      test,
+      written.length > 0
+        ? { op: 'test', path: '/metadata/resourceVersion', value: '7' }
+        : undefined,
+    );
   });
 }
 
-test('where there is no configuration, nothing is written', () => assert.deepEqual(bundlePatch(undefined, 'ours'), []));
+test('where there is no configuration, nothing is written', () =>
+  assert.deepEqual(bundlePatch(undefined, 'ours'), []));
 
 function aConfiguration(webhooks: WebhookConfiguration['webhooks']): WebhookConfiguration {
-  return { metadata: { name: 'fleet-reload', uid: '1', resourceVersion: '7' }, ...(webhooks && { webhooks }) };
+  return {
+    metadata: { name: 'fleet-reload', uid: '1', resourceVersion: '7' },
+    ...(webhooks && { webhooks }),
+  };
 }

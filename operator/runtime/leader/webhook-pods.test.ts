@@ -9,7 +9,9 @@ test('the webhook is away when no pod of it is Ready at two looks in a row', asy
   const kube: Pick<Kube, 'list'> = {
     list: async <T>() => ({
       metadata: { resourceVersion: '1' },
-      items: ready.map((status) => ({ status: { conditions: [{ type: 'Ready', status }] } })) as T[],
+      items: ready.map((status) => ({
+        status: { conditions: [{ type: 'Ready', status }] },
+      })) as T[],
     }),
   };
   let turns = 0;

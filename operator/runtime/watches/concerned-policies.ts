@@ -19,13 +19,17 @@ const MAX_PAIRS = 10_000;
 /** `policies` is a function, because the watch of policies starts last. */
 export function createConcernedPolicies(policies: () => Pick<WatchCache<PolicyEntry>, 'list'>) {
   /** Without a namespace, policies of all namespaces are tried. */
-  const matching = (namespace: string | undefined, isConcerned: (policy: ReloadPolicy) => boolean): PolicyKeys => {
+  const matching = (
+    namespace: string | undefined,
+    isConcerned: (policy: ReloadPolicy) => boolean,
+  ): PolicyKeys => {
     const keys: string[] = [];
     for (const entry of policies().list(namespace))
       if (entry.kind === 'policy' && isConcerned(entry.policy)) keys.push(keyOf(entry.policy));
     return keys;
   };
-  const selecting = (pod: Pod): PolicyKeys => matching(pod.namespace, ({ spec }) => selects(spec.targets, pod));
+  const selecting = (pod: Pod): PolicyKeys =>
+    matching(pod.namespace, ({ spec }) => selects(spec.targets, pod));
 
   return {
     matching,
@@ -33,21 +37,25 @@ export function createConcernedPolicies(policies: () => Pick<WatchCache<PolicyEn
     /** Policies that select at least one of these pods of the namespace. */
     selectingAny: (namespace: string, pods: readonly Pod[]): Iterable<string> => {
       // Pods with the same owner and labels are selected by the same policies.
-      const distinctPods = [...Map.groupBy(pods, ({ owner }) => owner).values()].flatMap((ofOwner) => [
-        ...new Map(ofOwner.map((pod) => [pod.labels, pod])).values(),
-      ]);
-      if (distinctPods.length * policies().list(namespace).length > MAX_PAIRS) return matching(namespace, () => true);
+      const distinctPods = [...Map.groupBy(pods, ({ owner }) => owner).values()].flatMap(
+        (ofOwner) => [...new Map(ofOwner.map((pod) => [pod.labels, pod])).values()],
+      );
+      if (distinctPods.length * policies().list(namespace).length > MAX_PAIRS)
+        return matching(namespace, () => true);
       return new Set(distinctPods.flatMap(selecting));
     },
     /** Policies that have the object as a source, or as a copy of a source. `key` is the object's `namespace/name`. */
     reading: (kind: Source['kind'], key: string): PolicyKeys => {
       const [namespace, objectName = ''] = key.split('/');
       // A namespace has one CA ConfigMap, so a reconcile of any one policy repairs it.
-      if (kind === 'ConfigMap' && objectName === CA_CONFIG_MAP) return matching(namespace, () => true).slice(0, 1);
+      if (kind === 'ConfigMap' && objectName === CA_CONFIG_MAP)
+        return matching(namespace, () => true).slice(0, 1);
       const stem = withoutHash(objectName);
       const isObjectOrItsOriginal = (source: string | undefined) =>
         source !== undefined &&
-        (withoutHash(source) === stem || isStableOf(withoutHash(source), objectName) || isPinOf(withoutHash(source), objectName));
+        (withoutHash(source) === stem ||
+          isStableOf(withoutHash(source), objectName) ||
+          isPinOf(withoutHash(source), objectName));
       // This runs for all policies of the namespace on each edit. So sources in the spec are compared in place, without a new list.
       const matchesSpecSource = ({ configMap, secret }: ReloadPolicy['spec']['sources'][number]) =>
         isObjectOrItsOriginal((kind === 'Secret' ? secret : configMap)?.name);
@@ -56,7 +64,10 @@ export function createConcernedPolicies(policies: () => Pick<WatchCache<PolicyEn
           ? policy.spec.sources.some(matchesSpecSource)
           : sourcesOfPolicy(policy).some(
               (source) =>
-                source.kind === kind && [source.name, objectFor(policy.status?.memory?.names, source)].some(isObjectOrItsOriginal),
+                source.kind === kind &&
+                [source.name, objectFor(policy.status?.memory?.names, source)].some(
+                  isObjectOrItsOriginal,
+                ),
             ),
       );
     },

@@ -12,7 +12,8 @@ const OBJECTS = 20;
 /** A character that takes two bytes. */
 const WIDE = '€';
 
-const many = <T>(count: number, make: (n: number) => T): T[] => Array.from({ length: count }, (_, n) => make(n));
+const many = <T>(count: number, make: (n: number) => T): T[] =>
+  Array.from({ length: count }, (_, n) => make(n));
 
 /** Makes the `n`th text of a list. Each object has other texts, so that V8 shares none. */
 type Text = (n: number) => string;
@@ -66,12 +67,20 @@ function asName(text: string, length: number): string {
 }
 
 function labelsOf(text: Text, count = 2_000): object {
-  return Object.fromEntries(many(count, (n) => [asName(text(n), 317), asName(text(n + count), text(n).length < 20 ? 0 : 63)]));
+  return Object.fromEntries(
+    many(count, (n) => [
+      asName(text(n), 317),
+      asName(text(n + count), text(n).length < 20 ? 0 : 63),
+    ]),
+  );
 }
 
 function metadataOf(text: Text): object {
   const long = (n: number, length: number) => text(n).padEnd(length, text(n).at(-1));
-  const marks = ['renewed', 'left-out', 'unpinnable'].map((mark, n) => [`fleetreload.dev/${mark}`, long(n, 8_192)]);
+  const marks = ['renewed', 'left-out', 'unpinnable'].map((mark, n) => [
+    `fleetreload.dev/${mark}`,
+    long(n, 8_192),
+  ]);
   return {
     name: asName(long(0, 253), 253),
     namespace: 'shop',
@@ -79,13 +88,23 @@ function metadataOf(text: Text): object {
     resourceVersion: '1',
     labels: labelsOf(text),
     annotations: Object.fromEntries(marks),
-    ownerReferences: [{ controller: true, apiVersion: long(1, 253), kind: long(2, 253), name: long(3, 253), uid: long(4, 253) }],
+    ownerReferences: [
+      {
+        controller: true,
+        apiVersion: long(1, 253),
+        kind: long(2, 253),
+        name: long(3, 253),
+        uid: long(4, 253),
+      },
+    ],
   };
 }
 
 function aPod(text: Text): object {
   const nameOf = (prefix: string, n: number) => asName(`${prefix}${text(n)}`.padEnd(63, 'x'), 63);
-  const env = many(1_000, (n) => ({ valueFrom: { secretKeyRef: { name: text(n), key: 'a', optional: true } } }));
+  const env = many(1_000, (n) => ({
+    valueFrom: { secretKeyRef: { name: text(n), key: 'a', optional: true } },
+  }));
   return {
     metadata: metadataOf(text),
     spec: {
@@ -114,11 +133,17 @@ function aStatus(text: Text): object {
 /** What was kept of the same pod before: each container has started a hundred times. */
 function afterRestarts(text: Text): Pod {
   const pod = stripPod(parsed({ metadata: {}, status: aStatus(text) }));
-  return { ...pod, containers: pod.containers.map((it) => ({ ...it, starts: many(101, (n) => 1e12 + n) })) };
+  return {
+    ...pod,
+    containers: pod.containers.map((it) => ({ ...it, starts: many(101, (n) => 1e12 + n) })),
+  };
 }
 
 function aWorkload(text: Text): object {
-  return { metadata: metadataOf(text), spec: { template: { metadata: { labels: labelsOf(text) }, spec: {} } } };
+  return {
+    metadata: metadataOf(text),
+    spec: { template: { metadata: { labels: labelsOf(text) }, spec: {} } },
+  };
 }
 
 function aBudget(text: Text): object {
@@ -126,11 +151,18 @@ function aBudget(text: Text): object {
 }
 
 function aRequest(text: Text): object {
-  const sourcesFrom = (first: number) => many(64, (n) => ({ kind: 'Secret', name: text(first + n) }));
+  const sourcesFrom = (first: number) =>
+    many(64, (n) => ({ kind: 'Secret', name: text(first + n) }));
   return {
     apiVersion: 'fleetreload.dev/v1alpha1',
     kind: 'Reload',
     metadata: metadataOf(text),
-    spec: { policy: 'web', revision: '0123456789abcdef', because: text(0), sources: sourcesFrom(0), fromSources: sourcesFrom(64) },
+    spec: {
+      policy: 'web',
+      revision: '0123456789abcdef',
+      because: text(0),
+      sources: sourcesFrom(0),
+      fromSources: sourcesFrom(64),
+    },
   };
 }

@@ -4,7 +4,13 @@ import type { Reload } from '../../../crds/reload.ts';
 import type { Source } from '../../../crds/source.ts';
 import { hasLeft } from '../../../lib/inject/claim.ts';
 import { keyOf, type Change, createInterner, namespaceOf } from '../../../lib/kube/cache.ts';
-import { covers, type DisruptionBudget, type LimitRange, stripBudget, stripLimitRange } from '../../../lib/kube/namespace-limits.ts';
+import {
+  covers,
+  type DisruptionBudget,
+  type LimitRange,
+  stripBudget,
+  stripLimitRange,
+} from '../../../lib/kube/namespace-limits.ts';
 import {
   NAMESPACES,
   pathIn,
@@ -31,14 +37,28 @@ import {
   WORKLOADS,
 } from '../../../lib/kube/workloads.ts';
 import type { Log } from '../../../lib/process/process.ts';
-import { classOfNamespace, type Protectable, readProtectable } from '../../../lib/policy/protection.ts';
+import {
+  classOfNamespace,
+  type Protectable,
+  readProtectable,
+} from '../../../lib/policy/protection.ts';
 import { freezeIn } from '../../../lib/policy/planned-policy.ts';
 import { stripReload } from '../../observe/actions-and-requests.ts';
 import { KEPT_LABEL } from '../../../lib/sources/revisions.ts';
 import { kinds } from '../../../lib/sources/source-kinds.ts';
 import { createConcernedPolicies } from './concerned-policies.ts';
-import { CLASS_WATCH, type ClassEntry, inheritAgain, type PolicyEntry, readPolicy } from '../../../lib/policy/read-policy.ts';
-import { type Scope, type WatchCache, createReflectors } from '../../../lib/kube/reflector-group.ts';
+import {
+  CLASS_WATCH,
+  type ClassEntry,
+  inheritAgain,
+  type PolicyEntry,
+  readPolicy,
+} from '../../../lib/policy/read-policy.ts';
+import {
+  type Scope,
+  type WatchCache,
+  createReflectors,
+} from '../../../lib/kube/reflector-group.ts';
 import { watchedNamespaces, type Rights } from '../../observe/rights.ts';
 
 /** The leader's callbacks for changes in the cluster. `key` is `namespace/name`. */
@@ -91,7 +111,15 @@ export const KEPT_PREFIX = '+';
 const DEFAULT_NAMESPACE_STATE = stripNamespace({ metadata: {} });
 
 /** Starts a watch for each kind. `strip` says what is kept of an object, and `onChange` which policies a change of it concerns. */
-export function watchObjects({ kube, rights, namespace: operatorNamespace, listener, log, signal, isTraced }: WatchOptions) {
+export function watchObjects({
+  kube,
+  rights,
+  namespace: operatorNamespace,
+  listener,
+  log,
+  signal,
+  isTraced,
+}: WatchOptions) {
   const reflectors = createReflectors({ kube, log, signal });
   const concerned = createConcernedPolicies(() => policies);
   const intern = createInterner();
@@ -113,25 +141,38 @@ export function watchObjects({ kube, rights, namespace: operatorNamespace, liste
     ...inScopes(RELOADS),
     strip: (raw) => {
       const reload = intern(stripReload(raw), 'apiVersion');
-      return { ...reload, spec: intern(reload.spec, 'sources', 'fromSources', 'changedBy', 'because') };
+      return {
+        ...reload,
+        spec: intern(reload.spec, 'sources', 'fromSources', 'changedBy', 'because'),
+      };
     },
-    onChange: ({ object }) => listener.policyTouched(`${object.metadata.namespace}/${object.spec.policy}`),
+    onChange: ({ object }) =>
+      listener.policyTouched(`${object.metadata.namespace}/${object.spec.policy}`),
   });
 
   const podsByUid = new Map<string, Pod>();
   const pods = reflectors.watch<RawPod, Pod>({
     ...inScopes(PODS),
-    strip: (raw, before) => intern(isTraced ? withScheduledAt(stripPod(raw, before), raw) : stripPod(raw, before), ...SHARED_FIELDS),
+    strip: (raw, before) =>
+      intern(
+        isTraced ? withScheduledAt(stripPod(raw, before), raw) : stripPod(raw, before),
+        ...SHARED_FIELDS,
+      ),
     onChange: (change) => {
       const { kind, object } = change;
       if (kind === 'removed') podsByUid.delete(object.uid);
       else podsByUid.set(object.uid, object);
-      if (kind === 'removed' || object.terminating || object.phase === 'ended') listener.podGone(object);
+      if (kind === 'removed' || object.terminating || object.phase === 'ended')
+        listener.podGone(object);
       if (kind !== 'removed' && object.isDetached) listener.podDetached(change.key);
       // New labels, or another owner, may take a pod out of one policy and into another.
       const policiesAfter = concerned.selecting(object);
       const policiesBefore =
-        change.kind !== 'changed' ? [] : isSelectedAlike(change.before, object) ? policiesAfter : concerned.selecting(change.before);
+        change.kind !== 'changed'
+          ? []
+          : isSelectedAlike(change.before, object)
+            ? policiesAfter
+            : concerned.selecting(change.before);
       if (policiesBefore.length > 0 && policiesAfter.length === 0) listener.podGone(object);
       for (const key of new Set([...policiesBefore, ...policiesAfter])) listener.policyTouched(key);
     },
@@ -139,8 +180,12 @@ export function watchObjects({ kube, rights, namespace: operatorNamespace, liste
 
   const namespaces = reflectors.watch({
     name: NAMESPACES.plural,
-    in: rights.namespaces === null ? [null] : [...new Set([operatorNamespace, ...rights.namespaces])],
-    at: (name) => ({ path: pathIn(NAMESPACES, null), ...(name !== null && { query: { fieldSelector: `metadata.name=${name}` } }) }),
+    in:
+      rights.namespaces === null ? [null] : [...new Set([operatorNamespace, ...rights.namespaces])],
+    at: (name) => ({
+      path: pathIn(NAMESPACES, null),
+      ...(name !== null && { query: { fieldSelector: `metadata.name=${name}` } }),
+    }),
     ifRefused: 'wait',
     metadataOnly: true,
     strip: (raw) => stripNamespace(raw),
@@ -157,7 +202,11 @@ export function watchObjects({ kube, rights, namespace: operatorNamespace, liste
     metadataOnly: true,
     strip: ({ metadata }) => metadata.labels ?? {},
     // Node labels matter only to policies that spread a wave over nodes or zones.
-    onChange: touching(() => concerned.matching(undefined, ({ spec }) => spec.waves.some(({ spread }) => spread !== undefined))),
+    onChange: touching(() =>
+      concerned.matching(undefined, ({ spec }) =>
+        spec.waves.some(({ spread }) => spread !== undefined),
+      ),
+    ),
   });
 
   const budgets = reflectors.watch({
@@ -165,8 +214,11 @@ export function watchObjects({ kube, rights, namespace: operatorNamespace, liste
     strip: stripBudget,
     onChange: touching<DisruptionBudget>((change) => {
       const { namespace } = change.object;
-      const oldAndNewBudget = change.kind === 'changed' ? [change.before, change.object] : [change.object];
-      const covered = pods.list(namespace).filter(({ labels }) => oldAndNewBudget.some((budget) => covers(budget, labels)));
+      const oldAndNewBudget =
+        change.kind === 'changed' ? [change.before, change.object] : [change.object];
+      const covered = pods
+        .list(namespace)
+        .filter(({ labels }) => oldAndNewBudget.some((budget) => covers(budget, labels)));
       return concerned.selectingAny(namespace, covered);
     }),
   });
@@ -176,7 +228,9 @@ export function watchObjects({ kube, rights, namespace: operatorNamespace, liste
     ifRefused: 'do without',
     strip: stripLimitRange,
     // New sidecars must fit the LimitRanges of their namespace, so a change concerns all its policies.
-    onChange: touching<LimitRange>(({ object }) => concerned.matching(object.namespace, () => true)),
+    onChange: touching<LimitRange>(({ object }) =>
+      concerned.matching(object.namespace, () => true),
+    ),
   });
 
   const watchWorkloads = ({ kind, plural }: (typeof WORKLOADS)[number]) =>
@@ -189,9 +243,13 @@ export function watchObjects({ kube, rights, namespace: operatorNamespace, liste
       }),
       onChange: touching((change) => {
         const { namespace, owner, protectable } = change.object;
-        if (change.kind !== 'changed' || !isSame(change.before.protectable, protectable)) listener.protectionChanged(namespace);
+        if (change.kind !== 'changed' || !isSame(change.before.protectable, protectable))
+          listener.protectionChanged(namespace);
         // A policy that names its workload looks at no other.
-        return concerned.matching(namespace, ({ spec }) => !spec.targets.workload || selects(spec.targets, { labels: {}, owner }));
+        return concerned.matching(
+          namespace,
+          ({ spec }) => !spec.targets.workload || selects(spec.targets, { labels: {}, owner }),
+        );
       }),
     });
   /** By kind, such as `Deployment`. */
@@ -202,17 +260,23 @@ export function watchObjects({ kube, rights, namespace: operatorNamespace, liste
       ...inScopes({ apiVersion: 'apps/v1', plural }),
       ifRefused: 'do without',
       strip: (raw, before) => intern(stripTemplate(raw, before), 'labels', 'places'),
-      onChange: touching(({ object }) => concerned.matching(object.namespace, ({ spec }) => selects(spec.targets, object))),
+      onChange: touching(({ object }) =>
+        concerned.matching(object.namespace, ({ spec }) => selects(spec.targets, object)),
+      ),
     }),
   );
 
   /** Watches the metadata of ConfigMaps or Secrets. A cluster has many, so only one string is kept for each. */
   const watchVersions = (kind: Source['kind']) =>
     reflectors.watch<KubeObject, string>({
-      ...inScopes({ apiVersion: 'v1', plural: kinds[kind].plural }, watchedNamespaces(rights, kind)),
+      ...inScopes(
+        { apiVersion: 'v1', plural: kinds[kind].plural },
+        watchedNamespaces(rights, kind),
+      ),
       ...(kind === 'Secret' && { ifRefused: 'do without' }),
       metadataOnly: true,
-      strip: ({ metadata }) => (metadata.labels?.[KEPT_LABEL] === undefined ? '' : KEPT_PREFIX) + metadata.resourceVersion,
+      strip: ({ metadata }) =>
+        (metadata.labels?.[KEPT_LABEL] === undefined ? '' : KEPT_PREFIX) + metadata.resourceVersion,
       onChange: touching(({ key }) => concerned.reading(kind, key)),
     });
   const versions = { ConfigMap: watchVersions('ConfigMap'), Secret: watchVersions('Secret') };
@@ -228,34 +292,57 @@ export function watchObjects({ kube, rights, namespace: operatorNamespace, liste
   });
 
   // This watch starts last, so that a policy's pods and its class are known before the policy is.
-  const policies: WatchCache<PolicyEntry> = reflectors.watchLast<KubeObject, PolicyEntry & { readonly uid: string }>({
+  const policies: WatchCache<PolicyEntry> = reflectors.watchLast<
+    KubeObject,
+    PolicyEntry & { readonly uid: string }
+  >({
     ...inScopes(POLICIES),
     strip: (raw, before) => {
       const entry = readPolicy(raw, before, policies.list, classes.get);
       const { namespace, name, uid } = raw.metadata;
       if (entry.kind === 'unreadable') {
         // The API server validates each policy, so the CRD of another version must have accepted this one.
-        log.error({ namespace, policy: name, message: entry.message }, 'policy is not understood by this version, and left alone');
+        log.error(
+          { namespace, policy: name, message: entry.message },
+          'policy is not understood by this version, and left alone',
+        );
         return { ...entry, uid };
       }
       const policy = intern(entry.policy, 'apiVersion');
-      return { ...entry, policy: { ...policy, spec: intern(policy.spec, 'handle', 'waves', 'gates', 'trigger') }, uid };
+      return {
+        ...entry,
+        policy: { ...policy, spec: intern(policy.spec, 'handle', 'waves', 'gates', 'trigger') },
+        uid,
+      };
     },
     onChange: (change) => {
       const { kind, key, object } = change;
       if (kind !== 'changed' || protectionInputOf(change.before) !== protectionInputOf(object))
         listener.protectionChanged(namespaceOf(key));
       if (kind === 'removed') return listener.policyGone(key, object.uid);
-      if (kind === 'added' || !isSame(targetsOf(change.before), targetsOf(object))) listener.policySelects(key);
+      if (kind === 'added' || !isSame(targetsOf(change.before), targetsOf(object)))
+        listener.policySelects(key);
       listener.policyTouched(key);
     },
   });
 
   const stores = { policies, reloads, pods, nodes, budgets, limitRanges };
-  return { stores, podsByUid, namespaces, workloads, templates, versions, classes, reflectors, concerned };
+  return {
+    stores,
+    podsByUid,
+    namespaces,
+    workloads,
+    templates,
+    versions,
+    classes,
+    reflectors,
+    concerned,
+  };
 }
 
-type WatchedWorkload = Workload & { readonly protectable: Protectable & { readonly namespace: string } };
+type WatchedWorkload = Workload & {
+  readonly protectable: Protectable & { readonly namespace: string };
+};
 
 function stripNamespace({ metadata }: { readonly metadata: Metadata }) {
   const className = classOfNamespace(metadata);

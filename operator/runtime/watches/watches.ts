@@ -13,10 +13,21 @@ export type Watches = ReturnType<typeof createWatches>;
 
 /** Starts the watches that reconciles read. For ConfigMaps and Secrets only metadata is watched: their content is read by name. */
 export function createWatches(options: WatchOptions) {
-  const { stores, podsByUid, namespaces, workloads, templates, versions, classes, reflectors, concerned } = watchObjects(options);
+  const {
+    stores,
+    podsByUid,
+    namespaces,
+    workloads,
+    templates,
+    versions,
+    classes,
+    reflectors,
+    concerned,
+  } = watchObjects(options);
   const { limitRanges, ...others } = stores;
   const templatesOf = (namespace?: string) => templates.flatMap((copy) => copy.list(namespace));
-  const findVersion = (kind: Source['kind'], namespace: string, name: string) => versions[kind].get(`${namespace}/${name}`);
+  const findVersion = (kind: Source['kind'], namespace: string, name: string) =>
+    versions[kind].get(`${namespace}/${name}`);
 
   return {
     ...stores,
@@ -28,7 +39,10 @@ export function createWatches(options: WatchOptions) {
       classNameIn: (name) => namespaces.get(name)?.className ?? null,
       isOptedOut: (name) => namespaces.get(name)?.isOptedOut ?? false,
       classOf: classes.get,
-      workloadsIn: (namespace) => [...workloads.values()].flatMap((copy) => copy.list(namespace).map(({ protectable }) => protectable)),
+      workloadsIn: (namespace) =>
+        [...workloads.values()].flatMap((copy) =>
+          copy.list(namespace).map(({ protectable }) => protectable),
+        ),
     } satisfies Protection,
     podOf: (uid: string): Pod | undefined => podsByUid.get(uid),
     /** The pod of a sidecar. `address` is the pod's uid, followed by `/container` if the pod has several sidecars. */
@@ -42,11 +56,16 @@ export function createWatches(options: WatchOptions) {
       const [kind = '', name = ''] = owner.split(' ');
       const workload = workloads.get(kind)?.get(`${namespace}/${name}`);
       // Flagger owns the Deployment `<name>-primary`, and scales the user's Deployment, too.
-      if (workload !== undefined && workloads.get(kind)?.get(`${namespace}/${name}-primary`)?.ownPace === 'Driven')
+      if (
+        workload !== undefined &&
+        workloads.get(kind)?.get(`${namespace}/${name}-primary`)?.ownPace === 'Driven'
+      )
         return { ...workload, ownPace: 'Driven' };
       if (workload?.digest === undefined || workload.isPaused) return workload;
       // With Recreate, the controller makes the new ReplicaSet only after the old pods are gone.
-      const hasSet = templatesOf(namespace).some((it) => it.owner === owner && it.digest === workload.digest);
+      const hasSet = templatesOf(namespace).some(
+        (it) => it.owner === owner && it.digest === workload.digest,
+      );
       return hasSet ? workload : { ...workload, isChanging: true };
     },
     /** The ReplicaSets and ControllerRevisions of a namespace: its current and earlier pod templates. */
@@ -60,7 +79,13 @@ export function createWatches(options: WatchOptions) {
     /** The policies that select the pod, as `namespace/name`. */
     policiesOf: concerned.selecting,
     /** The health of the watches, for metrics. */
-    stores: { ...others, limitranges: limitRanges, freezes: namespaces, configmaps: versions.ConfigMap, secrets: versions.Secret },
+    stores: {
+      ...others,
+      limitranges: limitRanges,
+      freezes: namespaces,
+      configmaps: versions.ConfigMap,
+      secrets: versions.Secret,
+    },
     /** What the watches can really read. RBAC may refuse some of them. */
     sees: {
       policiesSince: (namespace) => reflectors.seesSince(POLICIES.plural, namespace),

@@ -40,7 +40,13 @@ export const SlotAnswer = z
   .object({
     slot: z.uuid(),
     revision: z.string(),
-    sources: z.array(z.object({ kind: z.enum(['ConfigMap', 'Secret']), name: z.string(), digest: z.string().nullish() })),
+    sources: z.array(
+      z.object({
+        kind: z.enum(['ConfigMap', 'Secret']),
+        name: z.string(),
+        digest: z.string().nullish(),
+      }),
+    ),
     renewed: z.array(z.object({ source: z.string(), digest: z.string() })).optional(),
     names: z.record(z.string(), z.array(z.string())).optional(),
   })
@@ -48,7 +54,9 @@ export const SlotAnswer = z
 
 /** Asks whether the pod of that name must stay. With `pod: null`, it only tests that a leader answers. */
 export type HoldQuestion = z.output<typeof HoldQuestion>;
-export const HoldQuestion = SlotQuestion.pick({ policy: true, isHurried: true }).extend({ pod: z.string().max(253).nullable() });
+export const HoldQuestion = SlotQuestion.pick({ policy: true, isHurried: true }).extend({
+  pod: z.string().max(253).nullable(),
+});
 const HoldAnswer = z.boolean();
 
 /** The paths on the leader's slot port. */
@@ -69,7 +77,10 @@ export type LeaderClientOptions = {
  * Resolves to `away` if the leader does not answer in time or answers 429. It never rejects.
  * With `isForRollout`, the call retries during a leader change: a pod that starts on stable in a rollout must be replaced again.
  */
-export type AskSlot = (question: SlotQuestion, isForRollout?: boolean) => Promise<SlotAnswer | 'away'>;
+export type AskSlot = (
+  question: SlotQuestion,
+  isForRollout?: boolean,
+) => Promise<SlotAnswer | 'away'>;
 export type AskHold = (question: HoldQuestion) => Promise<boolean | 'away'>;
 
 /** The most questions in flight. A question about a new template keeps its connection until the leader's next reconcile. */
@@ -97,22 +108,37 @@ export function createLeaderClient({ origin, servername, access, timeoutMs }: Le
   let unreachableSince: number | null = null;
   return {
     askSlot: (question: SlotQuestion, isForRollout = false) =>
-      askLeader({ path: SLOT_PATH, question, schema: SlotAnswer }, SLOT_TIMEOUT_FACTOR, isForRollout),
-    askHold: (question: HoldQuestion) => askLeader({ path: HOLD_PATH, question, schema: HoldAnswer }, HOLD_TIMEOUT_FACTOR, true),
+      askLeader(
+        { path: SLOT_PATH, question, schema: SlotAnswer },
+        SLOT_TIMEOUT_FACTOR,
+        isForRollout,
+      ),
+    askHold: (question: HoldQuestion) =>
+      askLeader({ path: HOLD_PATH, question, schema: HoldAnswer }, HOLD_TIMEOUT_FACTOR, true),
   };
 
   /** A call that waits for a new leader retries until its timeout. Any other call tries twice. */
-  async function askLeader<T>(call: Call<T>, timeoutFactor: number, mayWait: boolean): Promise<T | 'away'> {
-    const waitsForLeader = mayWait && (unreachableSince === null || performance.now() < unreachableSince + MAX_LEADER_CHANGE_MS);
+  async function askLeader<T>(
+    call: Call<T>,
+    timeoutFactor: number,
+    mayWait: boolean,
+  ): Promise<T | 'away'> {
+    const waitsForLeader =
+      mayWait &&
+      (unreachableSince === null || performance.now() < unreachableSince + MAX_LEADER_CHANGE_MS);
     // While the leader is known to be unreachable, a call that does not wait for a new leader gets only the base timeout.
-    const signal = AbortSignal.timeout(timeoutMs * (waitsForLeader || unreachableSince === null ? timeoutFactor : 1));
+    const signal = AbortSignal.timeout(
+      timeoutMs * (waitsForLeader || unreachableSince === null ? timeoutFactor : 1),
+    );
     // The first try may reach a replica that no longer leads.
     for (let tries = 0; (tries < 2 || waitsForLeader) && !signal.aborted; tries++) {
       const credentials = access();
       if (credentials === null) return 'away';
       const usedPool = poolFor(credentials.ca);
       // Every error means the same to the caller: no leader answered.
-      const answer = await post(usedPool, credentials.token, call, signal).catch(() => 'away' as const);
+      const answer = await post(usedPool, credentials.token, call, signal).catch(
+        () => 'away' as const,
+      );
       if (answer !== 'away') {
         unreachableSince = null;
         return answer === 'busy' ? 'away' : answer;
@@ -126,7 +152,12 @@ export function createLeaderClient({ origin, servername, access, timeoutMs }: Le
   }
 
   /** Makes one request. `busy` means that the leader is up, but the policy's namespace is over its rate limit. */
-  async function post<T>({ agent }: Pool, token: string, call: Call<T>, signal: AbortSignal): Promise<T | 'away' | 'busy'> {
+  async function post<T>(
+    { agent }: Pool,
+    token: string,
+    call: Call<T>,
+    signal: AbortSignal,
+  ): Promise<T | 'away' | 'busy'> {
     const { path, question, schema } = call;
     const { statusCode, body } = await request(`${origin}${path}`, {
       method: 'POST',
@@ -143,7 +174,13 @@ export function createLeaderClient({ origin, servername, access, timeoutMs }: Le
   function poolFor(ca: string): Pool {
     if (pool?.ca === ca) return pool;
     if (pool !== null) closePool(pool);
-    pool = { ca, agent: new Agent({ connect: { ca, servername, timeout: timeoutMs }, connections: MAX_CONNECTIONS }) };
+    pool = {
+      ca,
+      agent: new Agent({
+        connect: { ca, servername, timeout: timeoutMs },
+        connections: MAX_CONNECTIONS,
+      }),
+    };
     return pool;
   }
 

@@ -13,7 +13,13 @@ import { serveSlots } from './serve-slots.ts';
 const NAME = 'fleet-reload.system.svc';
 const authority = await makeAuthority(Date.now());
 const serving = await issue(authority, [NAME], Date.now());
-const QUESTION: SlotQuestion = { policy: 'web', slot: null, template: null, refersTo: [], isTrial: false };
+const QUESTION: SlotQuestion = {
+  policy: 'web',
+  slot: null,
+  template: null,
+  refersTo: [],
+  isTrial: false,
+};
 
 /** `revision`: what it says of new pods; null where it does not lead. */
 async function aReplica(revision: string | null, clock: Clock = machineClock) {
@@ -21,14 +27,31 @@ async function aReplica(revision: string | null, clock: Clock = machineClock) {
   if (revision !== null) {
     state.slots = createSlots({ now: () => 0 });
     const stable = { revision, sources: [] };
-    state.slots.offer('web', { stable, candidate: null, freeSlots: 0, seen: new Set(), known: null, templates: new Map() });
+    state.slots.offer('web', {
+      stable,
+      candidate: null,
+      freeSlots: 0,
+      seen: new Set(),
+      known: null,
+      templates: new Map(),
+    });
   }
-  const served = await serveSlots({ port: 0, serving, token: 'ours', slots: () => state.slots, namespaceOf: (uid) => uid, clock });
+  const served = await serveSlots({
+    port: 0,
+    serving,
+    token: 'ours',
+    slots: () => state.slots,
+    namespaceOf: (uid) => uid,
+    clock,
+  });
   after(() => served.close());
   return { port: served.port, state };
 }
 
-function asking(port: number, access: { ca: string; token: string } | null = { ca: authority.cert, token: 'ours' }) {
+function asking(
+  port: number,
+  access: { ca: string; token: string } | null = { ca: authority.cert, token: 'ours' },
+) {
   const { askSlot: ask } = createLeaderClient({
     origin: `https://localhost:${port}`,
     servername: NAME,
@@ -46,7 +69,11 @@ test('the webhook is told what a new pod starts with, and nobody else is', async
   assert.equal(await asking(port)(), 'r1');
   assert.equal(await asking(port, { ca: authority.cert, token: 'made up' })(), 'away');
   const stranger = await makeAuthority(Date.now());
-  assert.equal(await asking(port, { ca: stranger.cert, token: 'ours' })(), 'away', 'the webhook tells its token to the operator alone');
+  assert.equal(
+    await asking(port, { ca: stranger.cert, token: 'ours' })(),
+    'away',
+    'the webhook tells its token to the operator alone',
+  );
   assert.equal(await asking(port, null)(), 'away');
 });
 
@@ -60,9 +87,17 @@ test('the webhook is told whether a controller must keep a pod', async () => {
     ]),
   );
   const access = () => ({ ca: authority.cert, token: 'ours' });
-  const { askHold } = createLeaderClient({ origin: `https://localhost:${port}`, servername: NAME, access, timeoutMs: 300 });
+  const { askHold } = createLeaderClient({
+    origin: `https://localhost:${port}`,
+    servername: NAME,
+    access,
+    timeoutMs: 300,
+  });
   const waits = (pod: string | null) => askHold({ policy: QUESTION.policy, pod, isHurried: true });
-  assert.deepEqual([await waits('web-a'), await waits('web-b'), await waits(null)], [false, true, false]);
+  assert.deepEqual(
+    [await waits('web-a'), await waits('web-b'), await waits(null)],
+    [false, true, false],
+  );
   assert.equal(await waits('x'.repeat(254)), 'away');
   state.slots = null;
   assert.equal(await waits('web-b'), 'away');
@@ -110,7 +145,8 @@ test('a namespace that asks too often gets no answers, and other namespaces keep
   const { port } = await aReplica('r1', turnedClock());
   const ask = asking(port);
   const answers = [];
-  for (let i = 0; i < 2_250; i++) answers.push(await ask({ ...QUESTION, policy: 'flood', isHurried: true }));
+  for (let i = 0; i < 2_250; i++)
+    answers.push(await ask({ ...QUESTION, policy: 'flood', isHurried: true }));
   assert.equal(answers.indexOf('away'), 2_000);
   assert.equal(await ask(), 'r1');
 });
@@ -119,7 +155,9 @@ test('of one namespace only 32 questions wait for a pass: the others leave the c
   const { port, state } = await aReplica('r1', turnedClock());
   const pass = Promise.withResolvers<null>();
   const asked: string[] = [];
-  const take: Slots['take'] = (policy, request) => (asked.push(`${policy} ${request?.isHurried ? 'is hurried' : 'waits'}`), pass.promise);
+  const take: Slots['take'] = (policy, request) => (
+    asked.push(`${policy} ${request?.isHurried ? 'is hurried' : 'waits'}`), pass.promise
+  );
   state.slots = { ...createSlots({ now: () => 0 }), take };
   const ask = asking(port);
   const questions = [];

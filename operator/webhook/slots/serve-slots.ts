@@ -8,8 +8,19 @@ import { createServer as createTlsServer } from 'node:tls';
 import { HOLD_PATH, HoldQuestion, SLOT_PATH, SlotQuestion } from './ask-slot.ts';
 import type { Serving } from '../../../lib/pki/certificates.ts';
 import type { Clock } from '../../../lib/process/process.ts';
-import { createListener, type Limits, readHead, sendAnswer, type HttpReply } from '../../../lib/http/listener.ts';
-import { createBuckets, createExpiring, createLimiter, readAtMost } from '../../../lib/limits/limiters.ts';
+import {
+  createListener,
+  type Limits,
+  readHead,
+  sendAnswer,
+  type HttpReply,
+} from '../../../lib/http/listener.ts';
+import {
+  createBuckets,
+  createExpiring,
+  createLimiter,
+  readAtMost,
+} from '../../../lib/limits/limiters.ts';
 import type { Slots } from './slots.ts';
 import { parseJson } from '../../../lib/text/json.ts';
 import { isSameSecret } from '../../../lib/http/endpoints.ts';
@@ -46,10 +57,22 @@ const MAX_WAITING = { perNamespace: 32, total: Infinity };
 const NAMESPACE_CACHE = { max: 10_000, ttlMs: 60_000 };
 /** The largest valid question has 18 KB. */
 const MAX_BYTES = 32 * 1024;
-const TIMEOUTS = { headersTimeout: 2_000, requestTimeout: 2_000, connectionsCheckingInterval: 1_000, keepAliveTimeout: 60_000 };
+const TIMEOUTS = {
+  headersTimeout: 2_000,
+  requestTimeout: 2_000,
+  connectionsCheckingInterval: 1_000,
+  keepAliveTimeout: 60_000,
+};
 
 /** Serves the leader's side of `POST /place` (a SlotQuestion) and `POST /hold` (a HoldQuestion). Only the webhook may call them. */
-export async function serveSlots({ port, serving, token, slots, namespaceOf, clock }: SlotPortOptions) {
+export async function serveSlots({
+  port,
+  serving,
+  token,
+  slots,
+  namespaceOf,
+  clock,
+}: SlotPortOptions) {
   const mayAsk = createBuckets(QUESTION_RATE, clock);
   const waiting = createLimiter(MAX_WAITING);
   const namespaceByPolicy = createExpiring<string>(NAMESPACE_CACHE.max, clock.now);
@@ -63,7 +86,10 @@ export async function serveSlots({ port, serving, token, slots, namespaceOf, clo
   });
   const tlsServer = createTlsServer({ ...tls, ...serving }, (socket) =>
     readHead(socket, (head) => {
-      if (typeof head === 'string' || !isSameSecret(head.headers.authorization ?? '', `Bearer ${token}`))
+      if (
+        typeof head === 'string' ||
+        !isSameSecret(head.headers.authorization ?? '', `Bearer ${token}`)
+      )
         return sendAnswer(socket, { status: 401, body: 'the token is not that of the webhook' });
       // The connection is the webhook's, so the HTTP server gets it with all its requests.
       server.emit('connection', socket);
@@ -73,7 +99,12 @@ export async function serveSlots({ port, serving, token, slots, namespaceOf, clo
   tlsServer.on('tlsClientError', (_error, socket) => socket.destroy());
   // The server does not listen itself, and only this event starts its timers.
   server.emit('listening');
-  const listener = await createListener({ port, limits: LIMITS, clock, enter: (socket) => tlsServer.emit('connection', socket) });
+  const listener = await createListener({
+    port,
+    limits: LIMITS,
+    clock,
+    enter: (socket) => tlsServer.emit('connection', socket),
+  });
   return {
     port: listener.port,
     /** Uses another certificate for new connections. */
@@ -94,21 +125,31 @@ export async function serveSlots({ port, serving, token, slots, namespaceOf, clo
     const json = parseJson((await readAtMost(request, MAX_BYTES))?.toString('utf8') ?? '');
     if (isHold) {
       const question = HoldQuestion.safeParse(json).data;
-      if (question === undefined) return { status: 400, body: 'the body is not a valid hold question' };
+      if (question === undefined)
+        return { status: 400, body: 'the body is not a valid hold question' };
       const { policy, pod } = question;
-      return await withinLimits(question, async (isHurried) => pod !== null && (await leaderSlots.keeps(policy, pod, isHurried)));
+      return await withinLimits(
+        question,
+        async (isHurried) => pod !== null && (await leaderSlots.keeps(policy, pod, isHurried)),
+      );
     }
     const question = SlotQuestion.safeParse(json).data;
-    if (question === undefined) return { status: 400, body: 'the body is not a valid slot question' };
+    if (question === undefined)
+      return { status: 400, body: 'the body is not a valid slot question' };
     const { policy, ...slotRequest } = question;
     return await withinLimits(question, (isHurried) =>
-      leaderSlots.take(policy, { ...slotRequest, isHurried, isGivenUp: () => request.socket.destroyed }),
+      leaderSlots.take(policy, {
+        ...slotRequest,
+        isHurried,
+        isGivenUp: () => request.socket.destroyed,
+      }),
     );
   }
 
   function findNamespace(policy: string): string {
     const namespace = namespaceOf(policy);
-    if (namespace !== undefined) namespaceByPolicy.set(policy, namespace, clock.now() + NAMESPACE_CACHE.ttlMs);
+    if (namespace !== undefined)
+      namespaceByPolicy.set(policy, namespace, clock.now() + NAMESPACE_CACHE.ttlMs);
     return namespace ?? '';
   }
 
@@ -128,10 +169,16 @@ export async function serveSlots({ port, serving, token, slots, namespaceOf, clo
   }
 
   /** Sends the reply. The connection stays open after a 429 too, because questions of other namespaces share it. */
-  function respond({ socket }: IncomingMessage, response: ServerResponse, { status, body }: HttpReply): void {
+  function respond(
+    { socket }: IncomingMessage,
+    response: ServerResponse,
+    { status, body }: HttpReply,
+  ): void {
     const keepsConnection = status === 200 || status === 429;
     if (keepsConnection) listener.completeHandshake(socket);
     const type = status === 200 ? 'application/json' : 'text/plain';
-    response.writeHead(status, { 'content-type': type, ...(!keepsConnection && { connection: 'close' }) }).end(body);
+    response
+      .writeHead(status, { 'content-type': type, ...(!keepsConnection && { connection: 'close' }) })
+      .end(body);
   }
 }

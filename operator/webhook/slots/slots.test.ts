@@ -10,9 +10,17 @@ function aLedger() {
   const clock = { now: 0 };
   let last = 0;
   const slots = createSlots({ now: () => clock.now, newSlot: () => `p${++last}` });
-  const take = async (asking: Parameters<typeof slots.take>[1] = {}) => (await slots.take('web', asking))?.revision ?? null;
+  const take = async (asking: Parameters<typeof slots.take>[1] = {}) =>
+    (await slots.take('web', asking))?.revision ?? null;
   const offer = (freeSlots: number, ...seen: readonly string[]) =>
-    slots.offer('web', { stable, candidate, freeSlots, seen: new Set(seen), known: null, templates: new Map() });
+    slots.offer('web', {
+      stable,
+      candidate,
+      freeSlots,
+      seen: new Set(seen),
+      known: null,
+      templates: new Map(),
+    });
   return { clock, slots, take, offer };
 }
 
@@ -37,7 +45,9 @@ test('a second call for the same pod has the same answer, and a trial takes no p
 test('a place that the leader did not give counts for nothing: pods of a template that has one get no more than the wave has', async () => {
   const { slots, offer } = aLedger();
   offer(1);
-  const given = await Promise.all(Array.from({ length: 12 }, () => slots.take('web', { slot: 'copied' })));
+  const given = await Promise.all(
+    Array.from({ length: 12 }, () => slots.take('web', { slot: 'copied' })),
+  );
   assert.equal(given.filter((it) => it?.revision === 'r2').length, 1);
   assert.equal(new Set(given.map((it) => it?.slot)).size, 12);
 });
@@ -69,7 +79,9 @@ test('of a policy that is not there nothing is kept', async () => {
 
 test('of what new pods refer to, a hundred names are kept', async () => {
   const { slots, offer } = aLedger();
-  const waiting = slots.take('web', { refersTo: Array.from({ length: 1_000 }, (_, i) => `ConfigMap/c${i}`) });
+  const waiting = slots.take('web', {
+    refersTo: Array.from({ length: 1_000 }, (_, i) => `ConfigMap/c${i}`),
+  });
   assert.equal(slots.expected('web').size, 100);
   offer(0);
   await waiting;
@@ -82,7 +94,14 @@ test('pods of a template that came with the candidate take no room, and those of
     ['web-2', 'candidate'],
     ['api-1', 'waves'],
   ] as const;
-  slots.offer('web', { stable, candidate, freeSlots: 1, seen: new Set(), known: null, templates: new Map(given) });
+  slots.offer('web', {
+    stable,
+    candidate,
+    freeSlots: 1,
+    seen: new Set(),
+    known: null,
+    templates: new Map(given),
+  });
   const of = (template: string) => take({ template });
   assert.deepEqual([await of('web-2'), await of('web-2'), await of('web-1')], ['r2', 'r2', 'r1']);
   assert.deepEqual([await of('api-1'), await take()], ['r2', 'r1']);
@@ -91,7 +110,14 @@ test('pods of a template that came with the candidate take no room, and those of
 test('the first pod of a new template waits for a pass that has looked at it', async (t) => {
   const { slots } = aLedger();
   const offer = (...templates: readonly (readonly [string, 'candidate' | 'waves'])[]) =>
-    slots.offer('web', { stable, candidate, freeSlots: 0, seen: new Set(), known: null, templates: new Map(templates) });
+    slots.offer('web', {
+      stable,
+      candidate,
+      freeSlots: 0,
+      seen: new Set(),
+      known: null,
+      templates: new Map(templates),
+    });
   offer(['web-1', 'waves']);
   t.mock.timers.enable({ apis: ['setTimeout'] });
   const first = slots.take('web', { template: 'web-2' });

@@ -52,7 +52,10 @@ class PolicySlots {
   /** Since when a question about a delete waits for a reconcile. */
   askedAt: number | null = null;
   /** Slots of the open wave whose pods no reconcile has seen yet. */
-  readonly taken = new Map<string, { readonly content: OfferedRevision; readonly at: number; wasAskedAgain: boolean }>();
+  readonly taken = new Map<
+    string,
+    { readonly content: OfferedRevision; readonly at: number; wasAskedAgain: boolean }
+  >();
   readonly expected = new Set<string>();
   /** Callbacks of requests that wait for the next reconcile. */
   readonly offered = new Set<() => void>();
@@ -80,7 +83,11 @@ export type SlotsOptions = {
   readonly newSlot?: () => string;
 };
 
-export function createSlots({ now, requestReconcile = () => true, newSlot = randomUUID }: SlotsOptions) {
+export function createSlots({
+  now,
+  requestReconcile = () => true,
+  newSlot = randomUUID,
+}: SlotsOptions) {
   const stateByPolicy = new Map<string, PolicySlots>();
   const stateOf = (uid: string): PolicySlots => {
     const state = stateByPolicy.get(uid) ?? new PolicySlots();
@@ -92,16 +99,25 @@ export function createSlots({ now, requestReconcile = () => true, newSlot = rand
     offer: (uid: string, offer: Offer): void => {
       const state = stateOf(uid);
       state.offer = offer;
-      for (const [slot, { at }] of state.taken) if (offer.seen.has(slot) || now() >= at + SLOT_EXPIRY_MS) state.taken.delete(slot);
+      for (const [slot, { at }] of state.taken)
+        if (offer.seen.has(slot) || now() >= at + SLOT_EXPIRY_MS) state.taken.delete(slot);
       for (const ref of offer.known ?? state.expected) state.expected.delete(ref);
       for (const onOffer of state.offered) onOffer();
     },
     /** Gives a new pod its revision. It may wait up to 3 s for a reconcile. Null if the policy is unknown or has no stable revision yet. */
     take: async (uid: string, request: SlotRequest = {}): Promise<SlotAnswer> => {
-      const { slot = null, isTrial: isDryRun, isHurried, isGivenUp, refersTo = [], template = null } = request;
+      const {
+        slot = null,
+        isTrial: isDryRun,
+        isHurried,
+        isGivenUp,
+        refersTo = [],
+        template = null,
+      } = request;
       if (!stateByPolicy.has(uid) && !requestReconcile(uid)) return null;
       const state = stateOf(uid);
-      const isTemplateKnown = () => template === null || !state.offer?.templates.size || state.offer.templates.has(template);
+      const isTemplateKnown = () =>
+        template === null || !state.offer?.templates.size || state.offer.templates.has(template);
       const isReconciled = () =>
         state.offer?.stable != null &&
         state.offer.isEarly !== true &&
@@ -109,12 +125,21 @@ export function createSlots({ now, requestReconcile = () => true, newSlot = rand
         refersTo.every((ref) => state.offer?.known?.has(ref) ?? true);
       // 1. Wait for a reconcile that knows the pod's template and references.
       if (!isReconciled()) {
-        if (!isDryRun) for (const ref of refersTo) if (state.expected.size < MAX_EXPECTED) state.expected.add(ref);
+        if (!isDryRun)
+          for (const ref of refersTo)
+            if (state.expected.size < MAX_EXPECTED) state.expected.add(ref);
         requestReconcile(uid);
         // A reconcile will surely answer these questions, but ten new workloads at once have to take turns.
         const isSurelyAnswered =
-          !isTemplateKnown() || state.offer === null || refersTo.some((ref) => state.expected.has(ref) && !state.offer?.known?.has(ref));
-        if (!isHurried) await waitUntil(isReconciled, state.offered, isSurelyAnswered ? NEW_TEMPLATE_MS : FIRST_STABLE_MS);
+          !isTemplateKnown() ||
+          state.offer === null ||
+          refersTo.some((ref) => state.expected.has(ref) && !state.offer?.known?.has(ref));
+        if (!isHurried)
+          await waitUntil(
+            isReconciled,
+            state.offered,
+            isSurelyAnswered ? NEW_TEMPLATE_MS : FIRST_STABLE_MS,
+          );
       }
       const { offer, taken } = state;
       if (offer === null || offer.stable === null) return null;
@@ -123,18 +148,31 @@ export function createSlots({ now, requestReconcile = () => true, newSlot = rand
       // A third question with the same slot comes from a copied annotation: that is a new pod.
       if (slot !== null && earlierGrant?.wasAskedAgain === false) {
         earlierGrant.wasAskedAgain = true;
-        return { ...earlierGrant.content, slot, renewed: offer.renewed, ...(offer.names && { names: offer.names }) };
+        return {
+          ...earlierGrant.content,
+          slot,
+          renewed: offer.renewed,
+          ...(offer.names && { names: offer.names }),
+        };
       }
       // 3. The planner chooses the revision.
       const { stable, candidate, freeSlots, templates } = offer;
-      const slotsInUse = [...taken.values()].filter(({ content }) => content.revision === candidate?.revision);
+      const slotsInUse = [...taken.values()].filter(
+        ({ content }) => content.revision === candidate?.revision,
+      );
       const slotsLeft = isDryRun || isGivenUp?.() ? 0 : freeSlots - slotsInUse.length;
       const choice = revisionOfNewPod(templates.get(template ?? '') ?? 'waves', slotsLeft);
       const content = choice === 'stable' ? stable : (candidate ?? stable);
       const slotId = newSlot();
       // Only slots in the wave are counted. Other answers do not depend on earlier ones, so they are not stored.
-      if (choice === 'slot' && candidate !== null) taken.set(slotId, { content, at: now(), wasAskedAgain: false });
-      return { ...content, slot: slotId, renewed: offer.renewed, ...(offer.names && { names: offer.names }) };
+      if (choice === 'slot' && candidate !== null)
+        taken.set(slotId, { content, at: now(), wasAskedAgain: false });
+      return {
+        ...content,
+        slot: slotId,
+        renewed: offer.renewed,
+        ...(offer.names && { names: offer.names }),
+      };
     },
     /** Sets the `Deletion` of each pod, by its name. Each reconcile calls this. */
     hold: (uid: string, deletions: ReadonlyMap<string, Deletion>): void => {
@@ -152,10 +190,17 @@ export function createSlots({ now, requestReconcile = () => true, newSlot = rand
         await new Promise((resolve) => setTimeout(resolve, WATCH_LAG_MS));
         state.askedAt ??= now();
         requestReconcile(uid);
-        await waitUntil(() => state.askedAt === null && (deletion() ?? 'deciding') !== 'deciding', state.offered, DECISION_MS);
+        await waitUntil(
+          () => state.askedAt === null && (deletion() ?? 'deciding') !== 'deciding',
+          state.offered,
+          DECISION_MS,
+        );
       }
       // The controller tries again after a refusal. But reconciles that keep failing must not stop it.
-      const isLate = deletion() !== 'allowed' && state.askedAt !== null && now() < state.askedAt + LATE_RECONCILE_MS;
+      const isLate =
+        deletion() !== 'allowed' &&
+        state.askedAt !== null &&
+        now() < state.askedAt + LATE_RECONCILE_MS;
       return isLate || deletion() === 'refused' || deletion() === 'deciding';
     },
     /** The references of pods that are being created. The next reconcile examines them as possible sources. */

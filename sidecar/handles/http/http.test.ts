@@ -11,14 +11,24 @@ import type { HandleContext } from '../kind.ts';
 const { signal } = new AbortController();
 
 function aHandle(port: number) {
-  return readHandle(handleToWire(Handle.parse({ http: { port, path: '/config', body: { key: 'kong.json' } } })), null);
+  return readHandle(
+    handleToWire(Handle.parse({ http: { port, path: '/config', body: { key: 'kong.json' } } })),
+    null,
+  );
 }
 
 /** Each of these sources has the key kong.json. */
 function aContext(...sources: readonly string[]): HandleContext {
   const placed = { files: sources.map((source) => ({ source, key: 'kong.json' })) };
   const read = (_placed: object, source: string, key: string) => `größer: ${source}/${key}`;
-  return { placed, read, wallClock: () => 7, quote: () => null, timeoutMs: 30_000, signal } as unknown as HandleContext;
+  return {
+    placed,
+    read,
+    wallClock: () => 7,
+    quote: () => null,
+    timeoutMs: 30_000,
+    signal,
+  } as unknown as HandleContext;
 }
 
 test('an admin API that takes the config itself gets the file as the body', async (t) => {
@@ -30,7 +40,10 @@ test('an admin API that takes the config itself gets the file as the body', asyn
   t.after(() => server.close());
   const handle = aHandle((server.address() as AddressInfo).port);
 
-  assert.deepEqual(await runnerFor(handle).fire(handle, null, aContext('configmaps/kong')), { kind: 'fired', at: 7 });
+  assert.deepEqual(await runnerFor(handle).fire(handle, null, aContext('configmaps/kong')), {
+    kind: 'fired',
+    at: 7,
+  });
   assert.deepEqual(bodies, ['größer: configmaps/kong/kong.json']);
 });
 

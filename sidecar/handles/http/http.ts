@@ -15,14 +15,18 @@ export const http = handleRunner({
     method: oneOf(fields['method'], 'method', METHODS),
     headers: list(fields['headers'], 'headers', 64).map((value) => {
       const header = object(value, 'header');
-      return { name: string(header['name'], 'name', 256), value: string(header['value'], 'value', 8192) };
+      return {
+        name: string(header['name'], 'name', 256),
+        value: string(header['value'], 'value', 8192),
+      };
     }),
     ...(fields['bodyKey'] !== undefined && { bodyKey: string(fields['bodyKey'], 'bodyKey', 253) }),
     ...readAccess(fields),
   }),
   name: ({ method, path: urlPath }) => `${method} ${urlPath}`,
   precheck: ({ verify, bodyKey }, _containerId, context) => {
-    if (verify?.kind === 'workers') return failed('verify.workers needs handle.signal, which names the process');
+    if (verify?.kind === 'workers')
+      return failed('verify.workers needs handle.signal, which names the process');
     const body = readBody(bodyKey, context);
     return typeof body === 'string' ? { kind: 'seen', before: null } : body;
   },

@@ -28,7 +28,9 @@ function procWith(t: TestContext, port: number, cgroup: Readonly<Record<string, 
   const files = {
     'net/tcp': table,
     '5/stat': '',
-    ...Object.fromEntries(Object.entries(cgroup).map(([name, text]) => [`7/root/sys/fs/cgroup/${name}`, text])),
+    ...Object.fromEntries(
+      Object.entries(cgroup).map(([name, text]) => [`7/root/sys/fs/cgroup/${name}`, text]),
+    ),
   };
   for (const [name, text] of Object.entries(files)) {
     mkdirSync(dirname(join(proc, name)), { recursive: true });
@@ -43,7 +45,11 @@ for (const [what, cgroup, room] of [
   ['cgroup v2', V2, { limit: 1000 * MiB, free: 400 * MiB }],
   ['cgroup v1', V1, { limit: 1000 * MiB, free: 400 * MiB }],
   ['cgroup v2 without a limit', { ...V2, 'memory.max': 'max\n' }, null],
-  ['cgroup v1 without a limit', { ...V1, 'memory/memory.limit_in_bytes': '9223372036854771712\n' }, null],
+  [
+    'cgroup v1 without a limit',
+    { ...V1, 'memory/memory.limit_in_bytes': '9223372036854771712\n' },
+    null,
+  ],
   ['a container that nobody may look into', {}, null],
 ] as const)
   test(`the room of ${what} is ${room === null ? 'not known' : 'its limit less what is used'}`, (t) =>
@@ -55,11 +61,19 @@ test('where nobody listens in sight, as in a pod that does not share its process
 test('too little memory for two versions is a refusal before the load, unless the old one goes first', async (t) => {
   const server = await modelServer(t, { 'fraud-1': 1, 'fraud-2': 2 }, ['fraud-1']);
   const proc = procWith(t, server.port, V2);
-  const appWith = (memory: string, more: object = {}) => appAt(server.port, more, { proc, pointer: { memory } });
+  const appWith = (memory: string, more: object = {}) =>
+    appAt(server.port, more, { proc, pointer: { memory } });
   const because =
     'fraud-1 serves on: measure fraud-2: it takes 500 MiB, and of the 1000 MiB of its container 400 MiB are free: raise the limit, or set handle.model.unloadFirst';
-  assert.deepEqual(await appWith('500Mi').precheck('2'), { kind: 'failed', because, appReached: false });
+  assert.deepEqual(await appWith('500Mi').precheck('2'), {
+    kind: 'failed',
+    because,
+    appReached: false,
+  });
   assert.ok(!server.asked().includes('load fraud-2'));
   assert.deepEqual(await appWith('400Mi').precheck('2'), { kind: 'seen', before: null });
-  assert.deepEqual(await appWith('500Mi', { unloadFirst: true }).precheck('2'), { kind: 'seen', before: null });
+  assert.deepEqual(await appWith('500Mi', { unloadFirst: true }).precheck('2'), {
+    kind: 'seen',
+    before: null,
+  });
 });

@@ -4,7 +4,11 @@ import { findDifference } from './model.ts';
 
 const cases: readonly (readonly [before: unknown, now: unknown, where: string | null])[] = [
   [[{ name: 'y', data: [1, 2] }], [{ name: 'y', data: [1.1, 1.9] }], null],
-  [[{ name: 'y', data: [1, 2] }], [{ name: 'y', data: [1, 2.2] }], 'it[0].data[1] is 2.2 in place of 2'],
+  [
+    [{ name: 'y', data: [1, 2] }],
+    [{ name: 'y', data: [1, 2.2] }],
+    'it[0].data[1] is 2.2 in place of 2',
+  ],
   [[1, 2], [1], 'it has 1 values in place of 2'],
   [{ label: 'fraud' }, { label: 'fine' }, 'it.label is "fine" in place of "fraud"'],
   [{ label: 'fraud' }, {}, 'it.label is not there in place of "fraud"'],

@@ -1,7 +1,16 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import https from 'node:https';
 import type { AddressInfo } from 'node:net';
@@ -26,23 +35,30 @@ async function aHost(
   instead: (path: string) => Answer | undefined = () => undefined,
 ) {
   const { ca, issue } = await testCa();
-  const asked: { readonly path: string; readonly range: string | undefined; readonly login: string | undefined }[] = [];
-  const server = https.createServer(await issue(['localhost', '127.0.0.1']), (request, response) => {
-    const { url = '', headers } = request;
-    asked.push({ path: url, range: headers.range, login: headers.authorization });
-    const other = instead(url);
-    if (other !== undefined) return other(request, response);
-    const bytes = files[url];
-    if (bytes === undefined) return void response.writeHead(404).end();
-    const from = Number(/^bytes=(\d+)-$/.exec(headers.range ?? '')?.[1] ?? 0);
-    if (from > 0)
-      response.writeHead(206, {
-        'Content-Range': `bytes ${from}-${bytes.length - 1}/${bytes.length}`,
-        'Content-Length': bytes.length - from,
-      });
-    else response.writeHead(200, { 'Content-Length': bytes.length });
-    response.end(bytes.subarray(from));
-  });
+  const asked: {
+    readonly path: string;
+    readonly range: string | undefined;
+    readonly login: string | undefined;
+  }[] = [];
+  const server = https.createServer(
+    await issue(['localhost', '127.0.0.1']),
+    (request, response) => {
+      const { url = '', headers } = request;
+      asked.push({ path: url, range: headers.range, login: headers.authorization });
+      const other = instead(url);
+      if (other !== undefined) return other(request, response);
+      const bytes = files[url];
+      if (bytes === undefined) return void response.writeHead(404).end();
+      const from = Number(/^bytes=(\d+)-$/.exec(headers.range ?? '')?.[1] ?? 0);
+      if (from > 0)
+        response.writeHead(206, {
+          'Content-Range': `bytes ${from}-${bytes.length - 1}/${bytes.length}`,
+          'Content-Length': bytes.length - from,
+        });
+      else response.writeHead(200, { 'Content-Length': bytes.length });
+      response.end(bytes.subarray(from));
+    },
+  );
   server.listen(0);
   await once(server, 'listening');
   const folder = mkdtempSync(join(tmpdir(), 'models-'));
@@ -71,12 +87,42 @@ async function aHost(
     auth: { type: 'Bearer', secret: 'hub' },
     bucket: null,
   };
-  const context = { models, logins, signal: new AbortController().signal, throwIfStopped: () => {} };
-  const has = (paths: Readonly<Record<string, string>>, bytes: Readonly<Record<string, Buffer>> = files) =>
-    Object.entries(paths).map(([path, file]) => ({ path, uri: at + file, sha256: sha256(bytes[file] ?? Buffer.alloc(0)) }));
-  const fetchVersion = (version: string, paths: Readonly<Record<string, string>>, more: Partial<FetchSpec> = {}, bytes = files) =>
-    fetchModel({ name: 'fraud', version, uri: null, memory: null, files: has(paths, bytes) }, { ...fetching, ...more }, context);
-  return { port, at, models, logins, asked, has, fetchVersion, read: (path: string) => readFileSync(join(models, path)) };
+  const context = {
+    models,
+    logins,
+    signal: new AbortController().signal,
+    throwIfStopped: () => {},
+  };
+  const has = (
+    paths: Readonly<Record<string, string>>,
+    bytes: Readonly<Record<string, Buffer>> = files,
+  ) =>
+    Object.entries(paths).map(([path, file]) => ({
+      path,
+      uri: at + file,
+      sha256: sha256(bytes[file] ?? Buffer.alloc(0)),
+    }));
+  const fetchVersion = (
+    version: string,
+    paths: Readonly<Record<string, string>>,
+    more: Partial<FetchSpec> = {},
+    bytes = files,
+  ) =>
+    fetchModel(
+      { name: 'fraud', version, uri: null, memory: null, files: has(paths, bytes) },
+      { ...fetching, ...more },
+      context,
+    );
+  return {
+    port,
+    at,
+    models,
+    logins,
+    asked,
+    has,
+    fetchVersion,
+    read: (path: string) => readFileSync(join(models, path)),
+  };
 }
 
 const FILES = { '/w': WEIGHTS, '/c': CONFIG };
@@ -95,18 +141,32 @@ test('the files of a version come to their places, and what two versions share c
 
   mkdirSync(join(host.models, 'fraud-0'));
   deleteUnusedModels('fraud', ['fraud-2'], host);
-  assert.deepEqual(readdirSync(host.models).toSorted(), ['.fleet-reload', 'fraud-0', 'fraud-2'], 'a folder that somebody else made stays');
+  assert.deepEqual(
+    readdirSync(host.models).toSorted(),
+    ['.fleet-reload', 'fraud-0', 'fraud-2'],
+    'a folder that somebody else made stays',
+  );
   deleteUnusedModels('fraud', [], host);
   assert.deepEqual(readdirSync(join(host.models, '.fleet-reload')), []);
 });
 
 test('requests to a bucket are signed by the Secret, and those to where it redirects are not', async (t) => {
   const host = await aHost(t, { ...FILES, '/near': WEIGHTS }, (path) =>
-    path === '/near' ? (_, response) => void response.writeHead(307, { Location: `https://127.0.0.1:${host.port}/w` }).end() : undefined,
+    path === '/near'
+      ? (_, response) =>
+          void response.writeHead(307, { Location: `https://127.0.0.1:${host.port}/w` }).end()
+      : undefined,
   );
   const bucket = { region: 'eu-central-1', secret: 'aws' };
-  await host.fetchVersion('1', { m: '/near' }, { hosts: ['localhost', '127.0.0.1'], auth: null, bucket });
-  assert.match(host.asked[0]?.login ?? '', /^AWS4-HMAC-SHA256 Credential=AKID\/\d{8}\/eu-central-1\/s3\/aws4_request, /);
+  await host.fetchVersion(
+    '1',
+    { m: '/near' },
+    { hosts: ['localhost', '127.0.0.1'], auth: null, bucket },
+  );
+  assert.match(
+    host.asked[0]?.login ?? '',
+    /^AWS4-HMAC-SHA256 Credential=AKID\/\d{8}\/eu-central-1\/s3\/aws4_request, /,
+  );
   assert.equal(host.asked[1]?.login, undefined);
   assert.ok(host.read('fraud-1/m').equals(WEIGHTS));
 });
@@ -125,7 +185,9 @@ test('a connection that breaks off is taken up where it ended, also by the next 
 
 test('a host that is busy for a moment is asked again, and one that stays so is named', async (t) => {
   let busy = 1;
-  const host = await aHost(t, FILES, () => (busy-- > 0 ? (_, response) => void response.writeHead(503).end() : undefined));
+  const host = await aHost(t, FILES, () =>
+    busy-- > 0 ? (_, response) => void response.writeHead(503).end() : undefined,
+  );
   await host.fetchVersion('1', BOTH);
   assert.ok(host.read('fraud-1/1/model.onnx').equals(WEIGHTS));
   busy = Infinity;
@@ -151,12 +213,29 @@ test('a redirect is followed to HTTPS and to the hosts of the policy alone, and 
     (location: string): Answer =>
     (_, response) =>
       void response.writeHead(302, { Location: location }).end();
-  const places: Record<string, string> = { '/plain': 'http://localhost/w', '/away': 'https://evil.example/w', '/round': '/round' };
-  const host = await aHost(t, { ...FILES, '/plain': WEIGHTS, '/away': WEIGHTS, '/round': WEIGHTS, '/near': WEIGHTS }, (path) =>
-    path === '/near' ? to(`https://127.0.0.1:${host.port}/w`) : places[path] === undefined ? undefined : to(places[path]),
+  const places: Record<string, string> = {
+    '/plain': 'http://localhost/w',
+    '/away': 'https://evil.example/w',
+    '/round': '/round',
+  };
+  const host = await aHost(
+    t,
+    { ...FILES, '/plain': WEIGHTS, '/away': WEIGHTS, '/round': WEIGHTS, '/near': WEIGHTS },
+    (path) =>
+      path === '/near'
+        ? to(`https://127.0.0.1:${host.port}/w`)
+        : places[path] === undefined
+          ? undefined
+          : to(places[path]),
   );
-  await assert.rejects(host.fetchVersion('1', { m: '/plain' }), /leads to http:\/\/localhost, and only HTTPS is followed/);
-  await assert.rejects(host.fetchVersion('1', { m: '/away' }), /evil\.example is none of handle\.model\.fetch\.hosts/);
+  await assert.rejects(
+    host.fetchVersion('1', { m: '/plain' }),
+    /leads to http:\/\/localhost, and only HTTPS is followed/,
+  );
+  await assert.rejects(
+    host.fetchVersion('1', { m: '/away' }),
+    /evil\.example is none of handle\.model\.fetch\.hosts/,
+  );
   await assert.rejects(host.fetchVersion('1', { m: '/round' }), /redirects more than 5 times/);
   host.asked.splice(0);
   await host.fetchVersion('1', { m: '/near' }, { hosts: ['localhost', '127.0.0.1'] });
@@ -178,7 +257,10 @@ test('more bytes than the policy allows are not written, whether the host says h
     /is larger than the 200000 bytes that are left of handle\.model\.fetch\.most/,
   );
   await assert.rejects(host.fetchVersion('1', { c: '/c' }), /c is larger than the 1000000 bytes/);
-  await assert.rejects(host.fetchVersion('1', { c: '/none' }), /c could not be downloaded: localhost:\d+ answered 404/);
+  await assert.rejects(
+    host.fetchVersion('1', { c: '/none' }),
+    /c could not be downloaded: localhost:\d+ answered 404/,
+  );
 });
 
 test('a symlink that the app put in the way leads nowhere', async (t) => {

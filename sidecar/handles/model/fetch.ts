@@ -25,7 +25,15 @@ import { loginKeys, signingKeys } from '../../../crds/access.ts';
 import { authorization, signS3Request } from '../../../lib/http/auth-headers.ts';
 import { idOf, isVersionOf, type Model, type ModelFile } from './pointer.ts';
 import { readMountedKeys } from '../loopback.ts';
-import { type Fields, integer, list, object, string, readAuth, readKeyReference } from '../frame-fields.ts';
+import {
+  type Fields,
+  integer,
+  list,
+  object,
+  string,
+  readAuth,
+  readKeyReference,
+} from '../frame-fields.ts';
 import type { HandleContext } from '../kind.ts';
 
 export type FetchSpec = ReturnType<typeof readFetch>;
@@ -43,12 +51,17 @@ export function readFetch(fields: Fields) {
     ca: readKeyReference(fields['ca'], 'ca'),
     auth: readAuth(fields['auth']),
     /** If set, requests are signed for an S3 bucket with the keys in this Secret. */
-    bucket: bucket && { region: string(bucket['region'], 'region', 64), secret: string(bucket['secret'], 'secret', 253) },
+    bucket: bucket && {
+      region: string(bucket['region'], 'region', 64),
+      secret: string(bucket['secret'], 'secret', 253),
+    },
   };
 }
 
 /** `throwIfStopped` throws after the timeout, or if the work was cancelled. */
-type FetchContext = Pick<HandleContext, 'models' | 'logins' | 'signal'> & { readonly throwIfStopped: () => void };
+type FetchContext = Pick<HandleContext, 'models' | 'logins' | 'signal'> & {
+  readonly throwIfStopped: () => void;
+};
 
 /**
  * The sidecar's folder in the volume. It has partial downloads, and each complete file under its sha256.
@@ -67,7 +80,11 @@ const { O_APPEND, O_CREAT, O_NOFOLLOW, O_NONBLOCK, O_RDWR } = fs.constants;
  * Downloads the files of a version into the volume, and returns their size in bytes. Earlier downloads are reused or resumed.
  * Nothing is written outside the volume, even if the app has created symlinks in it.
  */
-export async function fetchModel(model: Model, spec: FetchSpec, context: FetchContext): Promise<number> {
+export async function fetchModel(
+  model: Model,
+  spec: FetchSpec,
+  context: FetchContext,
+): Promise<number> {
   const { volume, most: maxBytes } = spec;
   using root = diskOperation(volume, () => openFolder(context.models));
   diskOperation(volume, () => makeFolders(root, [STORE]));
@@ -75,16 +92,23 @@ export async function fetchModel(model: Model, spec: FetchSpec, context: FetchCo
   let bytesLeft = maxBytes;
   for (const file of model.files) {
     const stored = fs.lstatSync(pathIn(store, file.sha256), { throwIfNoEntry: false });
-    const bytes = stored?.isFile() ? stored.size : await download(file, store, { ...spec, most: bytesLeft }, context);
+    const bytes = stored?.isFile()
+      ? stored.size
+      : await download(file, store, { ...spec, most: bytesLeft }, context);
     bytesLeft -= bytes;
-    if (bytesLeft < 0) throw new Error(`the files have more than ${maxBytes} bytes (handle.model.fetch.most)`);
+    if (bytesLeft < 0)
+      throw new Error(`the files have more than ${maxBytes} bytes (handle.model.fetch.most)`);
     diskOperation(volume, () => link(root, store, `${idOf(model)}/${file.path}`, file.sha256));
   }
   return maxBytes - bytesLeft;
 }
 
 /** Deletes the downloaded versions that are not in `keep`. Folders that the sidecar did not create stay. */
-export function deleteUnusedModels(name: string, keep: readonly string[], { models }: Pick<FetchContext, 'models'>): void {
+export function deleteUnusedModels(
+  name: string,
+  keep: readonly string[],
+  { models }: Pick<FetchContext, 'models'>,
+): void {
   using root = openFolder(models);
   if (!isFolder(root, STORE)) return;
   using store = openSubfolder(root, STORE);
@@ -104,29 +128,44 @@ function link(root: Folder, store: Folder, path: string, sha256: string): void {
   const folders = path.split('/').slice(0, -1);
   const [id = ''] = folders;
   // This marker file records that the sidecar created the version's folder, and may delete it.
-  if (!isFolder(root, id)) fs.closeSync(fs.openSync(pathIn(store, id), O_RDWR | O_CREAT | O_NOFOLLOW, 0o600));
+  if (!isFolder(root, id))
+    fs.closeSync(fs.openSync(pathIn(store, id), O_RDWR | O_CREAT | O_NOFOLLOW, 0o600));
   makeFolders(root, folders);
   inParentFolder(root, path, (folder, name) => {
-    if (fs.lstatSync(pathIn(folder, name), { throwIfNoEntry: false })?.ino === fs.lstatSync(pathIn(store, sha256)).ino) return;
+    if (
+      fs.lstatSync(pathIn(folder, name), { throwIfNoEntry: false })?.ino ===
+      fs.lstatSync(pathIn(store, sha256)).ino
+    )
+      return;
     remove(folder, name);
     fs.linkSync(pathIn(store, sha256), pathIn(folder, name));
   });
 }
 
 /** Only a complete file gets its sha256 as its name. After a broken connection, the download resumes at the last byte. */
-async function download(file: ModelFile, store: Folder, spec: FetchSpec, context: FetchContext): Promise<number> {
+async function download(
+  file: ModelFile,
+  store: Folder,
+  spec: FetchSpec,
+  context: FetchContext,
+): Promise<number> {
   const part = `${file.sha256}.part`;
-  using opened = diskOperation(spec.volume, () => open(pathIn(store, part), O_RDWR | O_CREAT | O_APPEND | O_NOFOLLOW | O_NONBLOCK, 0o644));
+  using opened = diskOperation(spec.volume, () =>
+    open(pathIn(store, part), O_RDWR | O_CREAT | O_APPEND | O_NOFOLLOW | O_NONBLOCK, 0o644),
+  );
   const partial = await resumeDownload(opened.fd);
   for (let failures = 0; !(await receive(file, partial, spec, context)); await sleep(PAUSE_MS)) {
     context.throwIfStopped();
     failures = partial.hasProgressed ? 0 : failures + 1;
-    if (failures >= MAX_FAILURES) throw new Error(`${file.path} could not be fetched: ${partial.because}`);
+    if (failures >= MAX_FAILURES)
+      throw new Error(`${file.path} could not be fetched: ${partial.because}`);
   }
   const actual = partial.hash.digest('hex');
   if (actual !== file.sha256) {
     remove(store, part);
-    throw new Error(`${file.path} has the sha256 ${actual} in place of ${file.sha256}: it was thrown away`);
+    throw new Error(
+      `${file.path} has the sha256 ${actual} in place of ${file.sha256}: it was thrown away`,
+    );
   }
   diskOperation(spec.volume, () => {
     fs.fsyncSync(opened.fd);
@@ -136,10 +175,22 @@ async function download(file: ModelFile, store: Folder, spec: FetchSpec, context
 }
 
 /** A partial file and its digest so far. `hasProgressed`: the last try received bytes. `because`: the error of the last try. */
-type Download = { readonly fd: number; hash: Hash; bytes: number; hasProgressed: boolean; because: string };
+type Download = {
+  readonly fd: number;
+  hash: Hash;
+  bytes: number;
+  hasProgressed: boolean;
+  because: string;
+};
 
 async function resumeDownload(fd: number): Promise<Download> {
-  const partial: Download = { fd, hash: createHash('sha256'), bytes: 0, hasProgressed: false, because: '' };
+  const partial: Download = {
+    fd,
+    hash: createHash('sha256'),
+    bytes: 0,
+    hasProgressed: false,
+    because: '',
+  };
   const piece = Buffer.allocUnsafe(64 * 1024);
   const read = () => fs.readSync(fd, piece, 0, piece.length, partial.bytes);
   for (let length = read(); length > 0; length = read()) {
@@ -158,7 +209,12 @@ function restartDownload(partial: Download): void {
 }
 
 /** Returns true if the file is complete, and false if the connection failed. Throws PermanentError if a retry cannot help. */
-async function receive(file: ModelFile, partial: Download, spec: FetchSpec, context: FetchContext): Promise<boolean> {
+async function receive(
+  file: ModelFile,
+  partial: Download,
+  spec: FetchSpec,
+  context: FetchContext,
+): Promise<boolean> {
   partial.hasProgressed = false;
   let response: IncomingMessage | undefined;
   try {
@@ -170,14 +226,23 @@ async function receive(file: ModelFile, partial: Download, spec: FetchSpec, cont
     if (statusCode === 416 && partial.bytes > 0) return true;
     if (statusCode !== 200 && statusCode !== 206) {
       // These codes mean that the host is overloaded or unhealthy, so a retry may help.
-      if (statusCode >= 500 || statusCode === 408 || statusCode === 429) throw new Error(`${url.host} answered ${statusCode}`);
-      throw new PermanentError(`${file.path} could not be downloaded: ${url.host} answered ${statusCode}`);
+      if (statusCode >= 500 || statusCode === 408 || statusCode === 429)
+        throw new Error(`${url.host} answered ${statusCode}`);
+      throw new PermanentError(
+        `${file.path} could not be downloaded: ${url.host} answered ${statusCode}`,
+      );
     }
-    const isContinued = statusCode === 206 && headers['content-range']?.startsWith(`bytes ${partial.bytes}-`);
+    const isContinued =
+      statusCode === 206 && headers['content-range']?.startsWith(`bytes ${partial.bytes}-`);
     if (!isContinued) diskOperation(spec.volume, () => restartDownload(partial));
-    const expected = headers['content-length'] === undefined ? null : partial.bytes + Number(headers['content-length']);
+    const expected =
+      headers['content-length'] === undefined
+        ? null
+        : partial.bytes + Number(headers['content-length']);
     const tooLarge = () =>
-      new PermanentError(`${file.path} is larger than the ${spec.most} bytes that are left of handle.model.fetch.most`);
+      new PermanentError(
+        `${file.path} is larger than the ${spec.most} bytes that are left of handle.model.fetch.most`,
+      );
     if (expected !== null && expected > spec.most) throw tooLarge();
     for await (const piece of response as AsyncIterable<Buffer>) {
       context.throwIfStopped();
@@ -211,7 +276,12 @@ function diskOperation<T>(volume: string, work: () => T): T {
 }
 
 /** Follows redirects only to HTTPS, and only to the policy's hosts. Only the first host gets the login. */
-async function requestFile(firstUrl: URL, offset: number, spec: FetchSpec, { logins, signal }: FetchContext): Promise<IncomingMessage> {
+async function requestFile(
+  firstUrl: URL,
+  offset: number,
+  spec: FetchSpec,
+  { logins, signal }: FetchContext,
+): Promise<IncomingMessage> {
   const { hosts, ca, auth, bucket } = spec;
   const readValues = (keys: Parameters<typeof readMountedKeys>[1]) => {
     const mounted = readMountedKeys(logins, keys);
@@ -219,25 +289,39 @@ async function requestFile(firstUrl: URL, offset: number, spec: FetchSpec, { log
     return mounted.values;
   };
   const certificates = ca === null ? {} : { ca: readValues([ca]) as string[] };
-  const login = auth === null ? {} : { Authorization: authorization(auth.type, readValues(loginKeys(auth))) };
+  const login =
+    auth === null ? {} : { Authorization: authorization(auth.type, readValues(loginKeys(auth))) };
   // Each request gets a new signature: a presigned URL could expire during a long download.
-  const signature = bucket === null ? {} : signS3Request(firstUrl, bucket.region, readValues(signingKeys(bucket.secret)), new Date());
+  const signature =
+    bucket === null
+      ? {}
+      : signS3Request(firstUrl, bucket.region, readValues(signingKeys(bucket.secret)), new Date());
   let url = firstUrl;
   for (let redirects = 0; redirects <= MAX_REDIRECTS; redirects++) {
     if (url.protocol !== 'https:')
-      throw new PermanentError(`${firstUrl.host} leads to ${url.protocol}//${url.host}, and only HTTPS is followed`);
-    if (!hosts.includes(url.hostname)) throw new PermanentError(`${url.hostname} is none of handle.model.fetch.hosts`);
+      throw new PermanentError(
+        `${firstUrl.host} leads to ${url.protocol}//${url.host}, and only HTTPS is followed`,
+      );
+    if (!hosts.includes(url.hostname))
+      throw new PermanentError(`${url.hostname} is none of handle.model.fetch.hosts`);
     const headers = {
       'Accept-Encoding': 'identity',
       ...(offset > 0 && { Range: `bytes=${offset}-` }),
       ...(url.host === firstUrl.host && { ...login, ...signature }),
     };
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
-      const request = https.get(url, { ...certificates, headers, signal, agent: false, timeout: SILENCE_MS }, resolve);
-      request.on('error', reject).on('timeout', () => request.destroy(new Error(`nothing came for ${seconds(SILENCE_MS)}`)));
+      const request = https.get(
+        url,
+        { ...certificates, headers, signal, agent: false, timeout: SILENCE_MS },
+        resolve,
+      );
+      request
+        .on('error', reject)
+        .on('timeout', () => request.destroy(new Error(`nothing came for ${seconds(SILENCE_MS)}`)));
     });
     const { statusCode = 0, headers: responseHeaders } = response;
-    if (statusCode < 300 || statusCode >= 400 || responseHeaders.location === undefined) return response;
+    if (statusCode < 300 || statusCode >= 400 || responseHeaders.location === undefined)
+      return response;
     response.destroy();
     url = new URL(responseHeaders.location, url);
   }

@@ -55,7 +55,8 @@ test('a version that answers otherwise than the one that serves is refused, with
   const server = await modelServer(t, { 'fraud-1': 1, 'fraud-2': 5, 'fraud-3': 1.05 }, ['fraud-1']);
   const app = appAt(server.port, { tolerance: 0.1 });
   await app.fire('1');
-  const because = 'fraud-1 serves on: compare fraud-2: sample 1: the answer[0].data[0] is 5 in place of 1, which fraud-1 answers';
+  const because =
+    'fraud-1 serves on: compare fraud-2: sample 1: the answer[0].data[0] is 5 in place of 1, which fraud-1 answers';
   assert.deepEqual(await app.precheck('2'), { kind: 'failed', because, appReached: false });
   assert.equal(server.answerOf('fraud-2'), null, 'it is unloaded again');
   assert.deepEqual(await app.precheck('3'), { kind: 'seen', before: null });
@@ -94,20 +95,33 @@ test('a server without aliases is swapped by the file: its clients ask for the v
 });
 
 test('other models of the server are left alone', async (t) => {
-  const server = await modelServer(t, { 'fraud-1': 1, 'fraud-eu': 5, 'fraud-eu-1': 6 }, ['fraud-1', 'fraud-eu', 'fraud-eu-1']);
+  const server = await modelServer(t, { 'fraud-1': 1, 'fraud-eu': 5, 'fraud-eu-1': 6 }, [
+    'fraud-1',
+    'fraud-eu',
+    'fraud-eu-1',
+  ]);
   const app = appAt(server.port);
   await app.fire('1');
   assert.equal(await app.keep('1', 60_000), null);
 });
 
 const wrong: readonly (readonly [text: string, because: string])[] = [
-  ['{"name":"fraud","version":"2","memory":"much"}', 'model.json: memory must be a quantity such as "4Gi"'],
+  [
+    '{"name":"fraud","version":"2","memory":"much"}',
+    'model.json: memory must be a quantity such as "4Gi"',
+  ],
   [
     '{"name":"fraud","version":"2","files":[{"path":"../x"}]}',
     'model.json: path of a file must be a path below the version\'s folder, such as "1/model.onnx"',
   ],
-  ['{"name":"fraud","version":"2","files":[{"path":"x","uri":"http://x/x"}]}', 'model.json: uri of x must begin with https://'],
-  ['{"name":"fraud","version":"2","files":[{"path":"x","uri":"https://x/x"}]}', 'model.json: sha256 of x must have 64 hex digits'],
+  [
+    '{"name":"fraud","version":"2","files":[{"path":"x","uri":"http://x/x"}]}',
+    'model.json: uri of x must begin with https://',
+  ],
+  [
+    '{"name":"fraud","version":"2","files":[{"path":"x","uri":"https://x/x"}]}',
+    'model.json: sha256 of x must have 64 hex digits',
+  ],
   ['fraud 2', 'model.json must be a JSON object such as {"name": "fraud", "version": "2"}'],
   ['{"name":"../x","version":"2"}', 'model.json: name must be a model\'s name, such as "fraud"'],
   [
@@ -117,5 +131,9 @@ const wrong: readonly (readonly [text: string, because: string])[] = [
 ];
 for (const [text, because] of wrong)
   test(`a model.json that says ${text} is refused before the server is asked`, async () => {
-    assert.deepEqual(await appAt(1).precheck('2', text), { kind: 'failed', because, appReached: false });
+    assert.deepEqual(await appAt(1).precheck('2', text), {
+      kind: 'failed',
+      because,
+      appReached: false,
+    });
   });

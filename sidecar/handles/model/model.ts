@@ -4,7 +4,17 @@
  * The steps are: download, load, warm up, compare, swap and unload.
  */
 
-import { boolean, type Fields, integer, list, object, oneOf, path, string, PLAIN_HTTP } from '../frame-fields.ts';
+import {
+  boolean,
+  type Fields,
+  integer,
+  list,
+  object,
+  oneOf,
+  path,
+  string,
+  PLAIN_HTTP,
+} from '../frame-fields.ts';
 import { errorSummary, seconds } from '../../../lib/text/one-line.ts';
 import { handleRunner, type HandleContext, readKeyText } from '../kind.ts';
 import { readFetch, fetchModel, deleteUnusedModels } from './fetch.ts';
@@ -65,7 +75,9 @@ export const model = handleRunner({
     const unloadSteps = sinceMs < handle.drainMs ? [] : stepsToUnload(run.id, state);
     await run.runSteps(unloadSteps);
     if (unloadSteps.length > 0 && handle.fetch !== null) run.deleteUnusedFiles();
-    return unloadSteps.length === 0 ? null : `unloaded ${unloadSteps.map(({ id }) => id).join(', ')}`;
+    return unloadSteps.length === 0
+      ? null
+      : `unloaded ${unloadSteps.map(({ id }) => id).join(', ')}`;
   },
 });
 
@@ -80,7 +92,9 @@ async function loadAndTest(handle: ModelHandle, context: HandleContext): Promise
   const run = createRun(handle, context);
   const before = await run.state();
   try {
-    await run.runSteps(stepsToLoad(run.id, before, { unloadFirst: handle.unloadFirst, hasFiles: run.hasFiles }));
+    await run.runSteps(
+      stepsToLoad(run.id, before, { unloadFirst: handle.unloadFirst, hasFiles: run.hasFiles }),
+    );
   } catch (error) {
     const others = before.loaded.filter((id) => id !== run.id);
     if (others.length === 0 || context.signal.aborted) throw error;
@@ -90,9 +104,12 @@ async function loadAndTest(handle: ModelHandle, context: HandleContext): Promise
         .runSteps([{ do: 'unload', id: run.id }])
         .catch(() => {});
     // The server's error comes last, because a long message is cut at its end.
-    throw new Error(`${others.join(', ')} ${handle.unloadFirst ? 'is loaded again' : 'serves on'}: ${errorSummary(error)}`, {
-      cause: error,
-    });
+    throw new Error(
+      `${others.join(', ')} ${handle.unloadFirst ? 'is loaded again' : 'serves on'}: ${errorSummary(error)}`,
+      {
+        cause: error,
+      },
+    );
   }
 }
 
@@ -110,7 +127,9 @@ function readModelHandle(fields: Fields) {
     steps: fields['steps'] == null ? null : readSteps(object(fields['steps'], 'steps')),
     /** The key of the source that has `model.json`. */
     key: string(fields['key'], 'key', 253),
-    samples: list(fields['samples'], 'samples', 64).map((sample) => string(sample, 'sample', 65536)),
+    samples: list(fields['samples'], 'samples', 64).map((sample) =>
+      string(sample, 'sample', 65536),
+    ),
     /** Null: answers to samples are not compared. */
     tolerance: typeof fields['tolerance'] === 'number' ? fields['tolerance'] : null,
     drainMs: integer(fields['drainMs'], 'drainMs', 0, 86_400_000),
@@ -123,7 +142,11 @@ function readSteps(fields: Fields): HttpSteps {
     if (fields[name] == null) return null;
     const step = object(fields[name], name);
     const method = oneOf(step['method'], 'method', ['GET', 'POST', 'PUT', 'DELETE']);
-    return { method, path: path(step['path']), body: step['body'] == null ? null : string(step['body'], 'body', 65_536) };
+    return {
+      method,
+      path: path(step['path']),
+      body: step['body'] == null ? null : string(step['body'], 'body', 65_536),
+    };
   };
   return Object.fromEntries(STEP_NAMES.map((name) => [name, readStep(name)])) as HttpSteps;
 }
@@ -149,14 +172,18 @@ function createRun(handle: ModelHandle, context: HandleContext) {
   };
   const send: Send = async (call) => {
     throwIfStopped();
-    const answer = await askApp(toRequest(call, handle.port), { ...context, timeoutMs: deadline - context.now() });
+    const answer = await askApp(toRequest(call, handle.port), {
+      ...context,
+      timeoutMs: deadline - context.now(),
+    });
     if (answer.kind === 'answer') return parseJson(answer.body.toString('utf8')) ?? null;
     if (call.isQuestion && answer.appReached && !answer.late) return undefined;
     throw answer.absent ? new ServerAbsent(answer.because) : new Error(answer.because);
   };
   const connection: Connection = {
     send,
-    grpc: (path, message) => callGrpc(handle.grpcPort, path, message, deadline - context.now(), signal),
+    grpc: (path, message) =>
+      callGrpc(handle.grpcPort, path, message, deadline - context.now(), signal),
     pause: async () => {
       await sleep(PAUSE_MS);
       throwIfStopped();
@@ -192,7 +219,9 @@ function createRun(handle: ModelHandle, context: HandleContext) {
       const newAnswer = server.answer(await send(server.infer(newId, sample, connection)));
       const difference = findDifference(oldAnswer, newAnswer, tolerance);
       if (difference !== null)
-        throw new Error(`sample ${i + 1}: ${context.quote(difference) ?? 'the answers differ'}, which ${servingId} answers`);
+        throw new Error(
+          `sample ${i + 1}: ${context.quote(difference) ?? 'the answers differ'}, which ${servingId} answers`,
+        );
     }
   };
   /** Skips the check if the container has no limit, or if the size of the version is unknown. */
@@ -200,15 +229,19 @@ function createRun(handle: ModelHandle, context: HandleContext) {
     const neededBytes = model.memory ?? fetchedBytes;
     const memory = neededBytes === null ? null : readContainerMemory(handle.port, context.proc);
     if (neededBytes === null || memory === null || memory.free >= neededBytes) return;
-    const [needs, free, limit] = [neededBytes, memory.free, memory.limit].map((bytes) => `${Math.ceil(bytes / 2 ** 20)} MiB`);
+    const [needs, free, limit] = [neededBytes, memory.free, memory.limit].map(
+      (bytes) => `${Math.ceil(bytes / 2 ** 20)} MiB`,
+    );
     throw new Error(
       `it takes ${needs}, and of the ${limit} of its container ${free} are free: raise the limit, or set handle.model.unloadFirst`,
     );
   };
   /** Deletes the downloaded files of versions that the pod no longer uses. */
-  const deleteUnusedFiles = () => deleteUnusedModels(model.name, [id, ...connection.known.map(idOf)], context);
+  const deleteUnusedFiles = () =>
+    deleteUnusedModels(model.name, [id, ...connection.known.map(idOf)], context);
   const fetchFiles = async (): Promise<void> => {
-    if (handle.fetch === null) throw new Error(`${handle.key} has files, and the policy has no handle.model.fetch`);
+    if (handle.fetch === null)
+      throw new Error(`${handle.key} has files, and the policy has no handle.model.fetch`);
     deleteUnusedFiles();
     fetchedBytes = await fetchModel(model, handle.fetch, { ...context, throwIfStopped });
   };
@@ -223,7 +256,9 @@ function createRun(handle: ModelHandle, context: HandleContext) {
           await runStep(step);
         } catch (error) {
           const message = `${step.do} ${step.id}: ${errorSummary(error)}`;
-          throw error instanceof ServerAbsent ? new ServerAbsent(message) : new Error(message, { cause: error });
+          throw error instanceof ServerAbsent
+            ? new ServerAbsent(message)
+            : new Error(message, { cause: error });
         }
       }
     },
@@ -236,21 +271,40 @@ function readModel(key: string, context: Pick<HandleContext, 'placed' | 'read'>)
 
 /** Returns the models of the revisions on the disk, newest first. An unreadable file is skipped. */
 function readKnownModels(key: string, context: HandleContext): readonly Model[] {
-  return [context.placed, ...context.known()].flatMap((placed) => nullIfFails(() => readModel(key, { placed, read: context.read })) ?? []);
+  return [context.placed, ...context.known()].flatMap(
+    (placed) => nullIfFails(() => readModel(key, { placed, read: context.read })) ?? [],
+  );
 }
 
 function toRequest({ method, path, body, status }: Call, port: number) {
   const text = typeof body === 'object' ? JSON.stringify(body) : body;
   const headers = text === undefined ? [] : [{ name: 'Content-Type', value: 'application/json' }];
-  return { port, path, method, headers, body: text, access: { ...PLAIN_HTTP, expect: { ...PLAIN_HTTP.expect, status: status ?? null } } };
+  return {
+    port,
+    path,
+    method,
+    headers,
+    body: text,
+    access: { ...PLAIN_HTTP, expect: { ...PLAIN_HTTP.expect, status: status ?? null } },
+  };
 }
 
 /**
  * Describes the first difference, such as `outputs[0].data[3] is 5 in place of 1`, or returns null.
  * Numbers may differ by `tolerance`. All other values must be equal.
  */
-export function findDifference(expected: unknown, actual: unknown, tolerance: number, at = 'the answer'): string | null {
-  if (typeof expected === 'number' && typeof actual === 'number' && Math.abs(expected - actual) <= tolerance) return null;
+export function findDifference(
+  expected: unknown,
+  actual: unknown,
+  tolerance: number,
+  at = 'the answer',
+): string | null {
+  if (
+    typeof expected === 'number' &&
+    typeof actual === 'number' &&
+    Math.abs(expected - actual) <= tolerance
+  )
+    return null;
   if (isObject(expected) && isObject(actual)) {
     if (Array.isArray(expected) && Array.isArray(actual) && expected.length !== actual.length)
       return `${at} has ${actual.length} values in place of ${expected.length}`;
@@ -261,7 +315,9 @@ export function findDifference(expected: unknown, actual: unknown, tolerance: nu
     }
     return null;
   }
-  return Object.is(expected, actual) ? null : `${at} is ${abbreviate(actual)} in place of ${abbreviate(expected)}`;
+  return Object.is(expected, actual)
+    ? null
+    : `${at} is ${abbreviate(actual)} in place of ${abbreviate(expected)}`;
 }
 
 function abbreviate(value: unknown): string {

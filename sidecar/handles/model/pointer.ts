@@ -38,14 +38,24 @@ export function isVersionOf(name: string, id: string): boolean {
 /** Parses `model.json`. Throws an error that names the invalid field. */
 export function parseModel(text: string, key: string): Model {
   const json = parseJson(text);
-  if (!isObject(json)) throw new Error(`${key} must be a JSON object such as {"name": "fraud", "version": "2"}`);
+  if (!isObject(json))
+    throw new Error(`${key} must be a JSON object such as {"name": "fraud", "version": "2"}`);
   const { name, version, uri = null, files = [], memory = null } = json;
   const versionText = typeof version === 'number' ? String(version) : version;
-  if (typeof name !== 'string' || !NAME.test(name)) throw new Error(`${key}: name must be a model's name, such as "fraud"`);
+  if (typeof name !== 'string' || !NAME.test(name))
+    throw new Error(`${key}: name must be a model's name, such as "fraud"`);
   if (typeof versionText !== 'string' || !VERSION.test(versionText))
-    throw new Error(`${key}: version must begin with a digit, and have only letters, digits, . and _, such as "2" or "v1.4"`);
+    throw new Error(
+      `${key}: version must begin with a digit, and have only letters, digits, . and _, such as "2" or "v1.4"`,
+    );
   if (uri !== null && typeof uri !== 'string') throw new Error(`${key}: uri must be a text`);
-  return { name, version: versionText, uri, files: parseFiles(files, key), memory: parseMemory(memory, key) };
+  return {
+    name,
+    version: versionText,
+    uri,
+    files: parseFiles(files, key),
+    memory: parseMemory(memory, key),
+  };
 }
 
 const MAX_FILES = 256;
@@ -53,26 +63,42 @@ const MAX_FILES = 256;
 const PATH = /^[\w][\w.+=@-]{0,127}(\/[\w][\w.+=@-]{0,127}){0,7}$/;
 
 function parseFiles(value: unknown, key: string): readonly ModelFile[] {
-  if (!Array.isArray(value) || value.length > MAX_FILES) throw new Error(`${key}: files must be a list of at most ${MAX_FILES}`);
+  if (!Array.isArray(value) || value.length > MAX_FILES)
+    throw new Error(`${key}: files must be a list of at most ${MAX_FILES}`);
   const files = value.map((each: unknown): ModelFile => {
     const { path, uri, sha256 } = { ...(each as Readonly<Record<string, unknown>> | null) };
     if (typeof path !== 'string' || !PATH.test(path))
-      throw new Error(`${key}: path of a file must be a path below the version's folder, such as "1/model.onnx"`);
+      throw new Error(
+        `${key}: path of a file must be a path below the version's folder, such as "1/model.onnx"`,
+      );
     if (typeof uri !== 'string' || !uri.startsWith('https://') || !URL.canParse(uri))
       throw new Error(`${key}: uri of ${path} must begin with https://`);
-    if (typeof sha256 !== 'string' || !/^[0-9a-f]{64}$/.test(sha256)) throw new Error(`${key}: sha256 of ${path} must have 64 hex digits`);
+    if (typeof sha256 !== 'string' || !/^[0-9a-f]{64}$/.test(sha256))
+      throw new Error(`${key}: sha256 of ${path} must have 64 hex digits`);
     return { path, uri, sha256 };
   });
-  if (new Set(files.map(({ path }) => path)).size < files.length) throw new Error(`${key}: files has a path twice`);
+  if (new Set(files.map(({ path }) => path)).size < files.length)
+    throw new Error(`${key}: files has a path twice`);
   return files;
 }
 
-const UNITS: Readonly<Record<string, number>> = { Ki: 2 ** 10, Mi: 2 ** 20, Gi: 2 ** 30, Ti: 2 ** 40, k: 1e3, M: 1e6, G: 1e9, T: 1e12 };
+const UNITS: Readonly<Record<string, number>> = {
+  Ki: 2 ** 10,
+  Mi: 2 ** 20,
+  Gi: 2 ** 30,
+  Ti: 2 ** 40,
+  k: 1e3,
+  M: 1e6,
+  G: 1e9,
+  T: 1e12,
+};
 
 function parseMemory(value: unknown, key: string): number | null {
   if (value === null) return null;
   const [, number, unit = ''] =
-    /^(\d{1,15})([KMGT]i|[kMGT])?$/.exec(typeof value === 'number' || typeof value === 'string' ? String(value) : '') ?? [];
+    /^(\d{1,15})([KMGT]i|[kMGT])?$/.exec(
+      typeof value === 'number' || typeof value === 'string' ? String(value) : '',
+    ) ?? [];
   if (number === undefined) throw new Error(`${key}: memory must be a quantity such as "4Gi"`);
   return Number(number) * (UNITS[unit] ?? 1);
 }

@@ -21,7 +21,12 @@ after(() => fs.rmSync(folder, { recursive: true }));
 
 test('a process that has not started yet is not there; once it is, it is told', async (t) => {
   const name = aName();
-  assert.deepEqual(look(name), { kind: 'failed', because: `no process named ${name} runs`, appReached: false, absent: true });
+  assert.deepEqual(look(name), {
+    kind: 'failed',
+    because: `no process named ${name} runs`,
+    appReached: false,
+    absent: true,
+  });
   const child = await start(t, name);
   assert.equal(send(name, seen(name)), 'fired');
   await until('it was told', () => child.signalCode === 'SIGHUP');
@@ -38,7 +43,9 @@ test('of several of one name the oldest is told, and the others live on', async 
 test('a zombie is nobody', async (t) => {
   const name = aName();
   // The shell becomes a sleep, which waits for no child.
-  const parent = spawn('sh', ['-c', `${path.join(folder, name)} 0 & exec sleep 1000`], { stdio: 'ignore' });
+  const parent = spawn('sh', ['-c', `${path.join(folder, name)} 0 & exec sleep 1000`], {
+    stdio: 'ignore',
+  });
   t.after(() => parent.kill('SIGKILL'));
   await until('there is a zombie', () => zombies(name) === 1);
   assert.equal(because(look(name)), `no process named ${name} runs`);
@@ -60,12 +67,21 @@ test('another process at its pid is told nothing', async (t) => {
   // As of one that had the pid before this one.
   const earlier = { ...now, startTime: String(Number(now.startTime) - 1) };
   assert.equal(send(name, earlier), `${name} ${now.pid} was gone before SIGHUP was sent`);
-  assert.deepEqual([child.exitCode, child.signalCode, readProcess('/proc', now.pid)?.startTime], [null, null, now.startTime]);
+  assert.deepEqual(
+    [child.exitCode, child.signalCode, readProcess('/proc', now.pid)?.startTime],
+    [null, null, now.startTime],
+  );
 });
 
-test('process 1 of its namespace is never told', { skip: !isRoot && 'a namespace takes root' }, async (t) => {
+test('process 1 of its namespace is never told', {
+  skip: !isRoot && 'a namespace takes root',
+}, async (t) => {
   const name = aName();
-  const outer = spawn('unshare', ['--pid', '--fork', '--kill-child', '--mount-proc', path.join(folder, name), '1000'], { stdio: 'ignore' });
+  const outer = spawn(
+    'unshare',
+    ['--pid', '--fork', '--kill-child', '--mount-proc', path.join(folder, name), '1000'],
+    { stdio: 'ignore' },
+  );
   t.after(() => outer.kill('SIGKILL'));
   await until('it runs', () => listProcesses('/proc').some((each) => each.name === name));
   const inside = `/proc/${listProcesses('/proc').find((each) => each.name === name)?.pid}/root/proc`;
@@ -91,7 +107,12 @@ test('a process of another user is told nothing, and whose uid is needed is said
   };
   const { pid } = seen(name);
   const says = `may not send SIGHUP to ${name} ${pid}: the sidecar runs as uid 0; give it its runAsUser`;
-  assert.equal(because(sendSignal(hup(name), seen(name), { proc: '/proc', kill: refuse, wallClock: Date.now })), says);
+  assert.equal(
+    because(
+      sendSignal(hup(name), seen(name), { proc: '/proc', kill: refuse, wallClock: Date.now }),
+    ),
+    says,
+  );
   assert.equal(child.signalCode, null);
 });
 
@@ -110,7 +131,11 @@ function seen(name: string): AppProcesses {
 }
 
 function send(name: string, to: AppProcesses): string {
-  const fired = sendSignal(hup(name), to, { proc: '/proc', kill: (pid, signal) => void process.kill(pid, signal), wallClock: Date.now });
+  const fired = sendSignal(hup(name), to, {
+    proc: '/proc',
+    kill: (pid, signal) => void process.kill(pid, signal),
+    wallClock: Date.now,
+  });
   return fired.kind === 'fired' ? 'fired' : fired.because;
 }
 

@@ -2,7 +2,14 @@ import { oneOf, string } from '../frame-fields.ts';
 import { type FireResult, type PrecheckResult, handleRunner, type HandleContext } from '../kind.ts';
 import { isCode } from '../../files/folder.ts';
 import { type AppProcesses, isSameProcess } from '../../state/journal.ts';
-import { readCgroup, isQuitting, listProcesses, readProcess, type RunningProcess, readTitle } from '../processes.ts';
+import {
+  readCgroup,
+  isQuitting,
+  listProcesses,
+  readProcess,
+  type RunningProcess,
+  readTitle,
+} from '../processes.ts';
 import { SIGNALS } from '../../../crds/access.ts';
 import { failed } from '../../state/work.ts';
 
@@ -33,24 +40,37 @@ export function findTarget(
   { proc, self: ownPid }: Pick<HandleContext, 'proc' | 'self'>,
 ): PrecheckResult {
   // A process with the same name in another container must not get the signal.
-  if (container !== null && containerId === null) return failed(`container ${container} does not run`, false, true);
+  if (container !== null && containerId === null)
+    return failed(`container ${container} does not run`, false, true);
   const name = wanted.slice(0, COMM_LENGTH);
   const all = listProcesses(proc);
   const byPid = new Map(all.map((each) => [each.pid, each]));
-  const isInContainer = ({ pid }: RunningProcess) => containerId === null || readCgroup(proc, pid).includes(containerId);
-  const matching = all.filter((each) => each.name === name && each.pid !== ownPid && isInContainer(each));
+  const isInContainer = ({ pid }: RunningProcess) =>
+    containerId === null || readCgroup(proc, pid).includes(containerId);
+  const matching = all.filter(
+    (each) => each.name === name && each.pid !== ownPid && isInContainer(each),
+  );
   // A master is a process whose parent has another name. Its children are its workers.
-  const masters = matching.filter((each) => each.pid !== 1 && byPid.get(each.parent)?.name !== name);
+  const masters = matching.filter(
+    (each) => each.pid !== 1 && byPid.get(each.parent)?.name !== name,
+  );
   const where = container === null ? '' : ` in container ${container}`;
   const [master] = masters.toSorted(byAge);
   if (master === undefined) {
-    if (matching.some(({ pid }) => pid === 1)) return failed(`${name} is process 1${where}, which is never signalled: ${SHARE_ADVICE}`);
+    if (matching.some(({ pid }) => pid === 1))
+      return failed(`${name} is process 1${where}, which is never signalled: ${SHARE_ADVICE}`);
     // If the sidecar is process 1, the pod does not share its processes. Otherwise the app is not running.
-    return failed(`no process named ${name} runs${where}${ownPid === 1 ? `: ${SHARE_ADVICE}` : ''}`, false, ownPid !== 1);
+    return failed(
+      `no process named ${name} runs${where}${ownPid === 1 ? `: ${SHARE_ADVICE}` : ''}`,
+      false,
+      ownPid !== 1,
+    );
   }
   if (new Set(masters.map(({ pid }) => readCgroup(proc, pid))).size > 1) {
     const pids = masters.map(({ pid }) => pid).join(', ');
-    return failed(`several processes named ${name} run in different containers (${pids}): name the container in handle.signal.container`);
+    return failed(
+      `several processes named ${name} run in different containers (${pids}): name the container in handle.signal.container`,
+    );
   }
   const children = all.filter(({ parent }) => parent === master.pid);
   // If some children have the master's name, the other children are helpers and not workers.
@@ -58,9 +78,14 @@ export function findTarget(
   const workerProcesses = children.filter((child) => !sameName || child.name === name);
   // A worker that is shutting down after an earlier reload counts as draining.
   const [draining = [], workers = []] = [true, false].map((quitting) =>
-    workerProcesses.filter(({ pid }) => isQuitting(readTitle(proc, pid)) === quitting).map(({ pid, startTime }) => ({ pid, startTime })),
+    workerProcesses
+      .filter(({ pid }) => isQuitting(readTitle(proc, pid)) === quitting)
+      .map(({ pid, startTime }) => ({ pid, startTime })),
   );
-  return { kind: 'seen', before: { pid: master.pid, startTime: master.startTime, name, workers, draining, sameName } };
+  return {
+    kind: 'seen',
+    before: { pid: master.pid, startTime: master.startTime, name, workers, draining, sameName },
+  };
 }
 
 /** Sends the signal, if the process is still the one that `findTarget` found. */
@@ -72,14 +97,17 @@ export function sendSignal(
   if (target === null) return failed(`no process was found for ${signal}`);
   const { pid, name } = target;
   const current = readProcess(proc, pid);
-  if (pid <= 1 || current === null || !isSameProcess(current, target)) return failed(`${name} ${pid} was gone before ${signal} was sent`);
+  if (pid <= 1 || current === null || !isSameProcess(current, target))
+    return failed(`${name} ${pid} was gone before ${signal} was sent`);
   try {
     kill(pid, signal);
     return { kind: 'fired', at: wallClock() };
   } catch (error) {
     if (isCode(error, 'EPERM')) {
       const owner = container === null ? 'its' : `container ${container}'s`;
-      return failed(`may not send ${signal} to ${name} ${pid}: the sidecar runs as uid ${process.getuid?.()}; give it ${owner} runAsUser`);
+      return failed(
+        `may not send ${signal} to ${name} ${pid}: the sidecar runs as uid ${process.getuid?.()}; give it ${owner} runAsUser`,
+      );
     }
     if (isCode(error, 'ESRCH')) return failed(`${name} ${pid} was gone when ${signal} was sent`);
     throw error;

@@ -57,9 +57,27 @@ describe('the process that a signal is for', () => {
       'bbb',
       8,
     ],
-    ['is matched by the 15 characters that the kernel keeps', [{ pid: 7, comm: 'a-very-long-nam' }], 'a-very-long-name', null, 7],
-    ['may have brackets and spaces in its name', [{ pid: 7, comm: 'my (odd) app' }], 'my (odd) app', null, 7],
-    ['is known by its command where node renamed its thread', [{ pid: 7, comm: 'MainThread', cmdline: '/usr/bin/node' }], 'node', null, 7],
+    [
+      'is matched by the 15 characters that the kernel keeps',
+      [{ pid: 7, comm: 'a-very-long-nam' }],
+      'a-very-long-name',
+      null,
+      7,
+    ],
+    [
+      'may have brackets and spaces in its name',
+      [{ pid: 7, comm: 'my (odd) app' }],
+      'my (odd) app',
+      null,
+      7,
+    ],
+    [
+      'is known by its command where node renamed its thread',
+      [{ pid: 7, comm: 'MainThread', cmdline: '/usr/bin/node' }],
+      'node',
+      null,
+      7,
+    ],
     [
       'is no zombie',
       [
@@ -82,14 +100,29 @@ describe('the process that a signal is for', () => {
     ],
   ] as const) {
     test(title, (t) => {
-      const result = findTarget(hup(name, id === null ? null : 'web'), id, { proc: aProc(t, [pause, ...processes]), self: SELF });
+      const result = findTarget(hup(name, id === null ? null : 'web'), id, {
+        proc: aProc(t, [pause, ...processes]),
+        self: SELF,
+      });
       assert.equal(result.kind === 'seen' ? result.before?.pid : result.because, found);
     });
   }
 
   for (const [title, processes, self, container, because] of [
-    ['is not there', [{ pid: 7, comm: 'httpd' }], SELF, 'web', 'no process named nginx runs in container web'],
-    ['is out of sight', [], 1, 'web', 'no process named nginx runs in container web: set shareProcessNamespace: true in the pod'],
+    [
+      'is not there',
+      [{ pid: 7, comm: 'httpd' }],
+      SELF,
+      'web',
+      'no process named nginx runs in container web',
+    ],
+    [
+      'is out of sight',
+      [],
+      1,
+      'web',
+      'no process named nginx runs in container web: set shareProcessNamespace: true in the pod',
+    ],
     [
       'is process 1',
       [{ pid: 1, comm: 'nginx', cgroup: '/pod/aaa' }],
@@ -109,15 +142,26 @@ describe('the process that a signal is for', () => {
     ],
   ] as const) {
     test(`that ${title} is refused in a sentence of its own`, (t) => {
-      const result = findTarget(hup('nginx', container), container && 'aaa', { proc: aProc(t, [...processes]), self });
+      const result = findTarget(hup('nginx', container), container && 'aaa', {
+        proc: aProc(t, [...processes]),
+        self,
+      });
       const absent = title === 'is not there' && { absent: true };
       assert.deepEqual(result, { kind: 'failed', because, appReached: false, ...absent });
     });
   }
 
   test('is nobody where the container named does not run, whoever has that name in another one', (t) => {
-    const result = findTarget(hup('nginx', 'web'), null, { proc: aProc(t, [pause, { pid: 7, comm: 'nginx' }]), self: SELF });
-    assert.deepEqual(result, { kind: 'failed', because: 'container web does not run', appReached: false, absent: true });
+    const result = findTarget(hup('nginx', 'web'), null, {
+      proc: aProc(t, [pause, { pid: 7, comm: 'nginx' }]),
+      self: SELF,
+    });
+    assert.deepEqual(result, {
+      kind: 'failed',
+      because: 'container web does not run',
+      appReached: false,
+      absent: true,
+    });
   });
 
   test('comes with its workers, and without its zombies', (t) => {
@@ -129,12 +173,21 @@ describe('the process that a signal is for', () => {
       { pid: 11, comm: 'helper', parent: 7 },
     ]);
     const result = findTarget(hup('nginx', null), null, { proc, self: SELF });
-    assert.deepEqual(result.kind === 'seen' && result.before?.workers, [{ pid: 8, startTime: '8' }]);
+    assert.deepEqual(result.kind === 'seen' && result.before?.workers, [
+      { pid: 8, startTime: '8' },
+    ]);
   });
 });
 
 describe('a signal', () => {
-  const seen: AppProcesses = { pid: 7, startTime: '7', name: 'nginx', workers: [], draining: [], sameName: false };
+  const seen: AppProcesses = {
+    pid: 7,
+    startTime: '7',
+    name: 'nginx',
+    workers: [],
+    draining: [],
+    sameName: false,
+  };
   const failing = (code: string) => () => {
     throw Object.assign(new Error(code), { code });
   };
@@ -158,8 +211,17 @@ describe('a signal', () => {
   test('goes to nobody who took over the pid, and not to process 1', (t) => {
     const proc = aProc(t, [pause, { pid: 7, comm: 'nginx', start: 99 }]);
     const sent: number[] = [];
-    const send = (to: AppProcesses) => sendSignal(hup('nginx'), to, { proc, kill: (pid) => void sent.push(pid), wallClock: Date.now });
-    assert.deepEqual(send(seen), { kind: 'failed', because: 'nginx 7 was gone before SIGHUP was sent', appReached: false });
+    const send = (to: AppProcesses) =>
+      sendSignal(hup('nginx'), to, {
+        proc,
+        kill: (pid) => void sent.push(pid),
+        wallClock: Date.now,
+      });
+    assert.deepEqual(send(seen), {
+      kind: 'failed',
+      because: 'nginx 7 was gone before SIGHUP was sent',
+      appReached: false,
+    });
     assert.equal(send({ ...seen, pid: 1, startTime: '1' }).kind, 'failed');
     removeProcess(proc, 7);
     assert.equal(send(seen).kind, 'failed');
@@ -170,14 +232,19 @@ describe('a signal', () => {
 
   test('that may not be sent says whose uid is needed; one to a process that just ended says that', (t) => {
     const proc = aProc(t, [{ pid: 7, comm: 'nginx' }]);
-    const send = (code: string) => sendSignal(hup('nginx'), seen, { proc, kill: failing(code), wallClock: Date.now });
+    const send = (code: string) =>
+      sendSignal(hup('nginx'), seen, { proc, kill: failing(code), wallClock: Date.now });
     const uid = process.getuid?.();
     assert.deepEqual(send('EPERM'), {
       kind: 'failed',
       because: `may not send SIGHUP to nginx 7: the sidecar runs as uid ${uid}; give it container web's runAsUser`,
       appReached: false,
     });
-    assert.deepEqual(send('ESRCH'), { kind: 'failed', because: 'nginx 7 was gone when SIGHUP was sent', appReached: false });
+    assert.deepEqual(send('ESRCH'), {
+      kind: 'failed',
+      because: 'nginx 7 was gone when SIGHUP was sent',
+      appReached: false,
+    });
     assert.throws(() => send('EINVAL'));
   });
 });

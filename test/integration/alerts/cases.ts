@@ -7,12 +7,17 @@ export type Case = {
   readonly series: Series;
   readonly at: string;
   /** Null: it stays silent. */
-  readonly fires: { readonly labels: Readonly<Record<string, string>>; readonly says: string } | null;
+  readonly fires: {
+    readonly labels: Readonly<Record<string, string>>;
+    readonly says: string;
+  } | null;
 };
 
 const WEB = { namespace: 'shop', policy: 'web' };
-const web = (labels: string) => `{job="fleet-reload-metrics",namespace="shop",policy="web"${labels && `,${labels}`}}`;
-const phase = (phase: string, outcome = '') => `policy_phase${web(`phase="${phase}",outcome="${outcome}"`)}`;
+const web = (labels: string) =>
+  `{job="fleet-reload-metrics",namespace="shop",policy="web"${labels && `,${labels}`}}`;
+const phase = (phase: string, outcome = '') =>
+  `policy_phase${web(`phase="${phase}",outcome="${outcome}"`)}`;
 const skew = `config_skew_seconds${web('')}`;
 const step = `rollout_step_timestamp_seconds${web('')}`;
 const pods = (state: string) => `fleet_members${web(`state="${state}"`)}`;
@@ -48,40 +53,70 @@ export const CASES: readonly Case[] = [
     at: '25h',
     fires: { labels: WEB, says: 'web in shop has been Paused for a day' },
   },
-  { alert: 'FleetReloadPaused', when: 'an edit waits for the night', series: { [phase('Paused')]: '1x600' }, at: '10h', fires: null },
+  {
+    alert: 'FleetReloadPaused',
+    when: 'an edit waits for the night',
+    series: { [phase('Paused')]: '1x600' },
+    at: '10h',
+    fires: null,
+  },
   {
     alert: 'FleetReloadDegraded',
     when: 'a bad edit was rolled back',
     series: { [phase('Degraded', 'RolledBack')]: '1x10' },
     at: '5m',
-    fires: { labels: WEB, says: 'web in shop is Degraded: an edit failed, pods fail, or the policy has a mistake' },
+    fires: {
+      labels: WEB,
+      says: 'web in shop is Degraded: an edit failed, pods fail, or the policy has a mistake',
+    },
   },
   {
     alert: 'FleetReloadDegraded',
     when: 'its windows cannot be understood, and an edit waits for that',
     series: { [phase('Degraded', 'Succeeded')]: '1x10' },
     at: '5m',
-    fires: { labels: WEB, says: 'web in shop is Degraded: an edit failed, pods fail, or the policy has a mistake' },
+    fires: {
+      labels: WEB,
+      says: 'web in shop is Degraded: an edit failed, pods fail, or the policy has a mistake',
+    },
   },
   {
     alert: 'FleetReloadDegraded',
     when: 'pods fail long after an abort',
-    series: { [phase('Degraded', 'Aborted')]: '1x10', [`policy_reason${web('reason="PodsFailing"')}`]: '1x10' },
+    series: {
+      [phase('Degraded', 'Aborted')]: '1x10',
+      [`policy_reason${web('reason="PodsFailing"')}`]: '1x10',
+    },
     at: '5m',
-    fires: { labels: WEB, says: 'web in shop is Degraded: an edit failed, pods fail, or the policy has a mistake' },
+    fires: {
+      labels: WEB,
+      says: 'web in shop is Degraded: an edit failed, pods fail, or the policy has a mistake',
+    },
   },
-  { alert: 'FleetReloadDegraded', when: 'a person aborted it', series: { [phase('Degraded', 'Aborted')]: '1x10' }, at: '5m', fires: null },
+  {
+    alert: 'FleetReloadDegraded',
+    when: 'a person aborted it',
+    series: { [phase('Degraded', 'Aborted')]: '1x10' },
+    at: '5m',
+    fires: null,
+  },
   {
     alert: 'FleetReloadRollbackFailed',
     when: 'pods refused stable, too',
     series: { [phase('Degraded', 'RollbackFailed')]: '1x10' },
     at: '5m',
-    fires: { labels: WEB, says: 'web in shop: after a failed edit, some pods did not go back to the last good config' },
+    fires: {
+      labels: WEB,
+      says: 'web in shop: after a failed edit, some pods did not go back to the last good config',
+    },
   },
   {
     alert: 'FleetReloadRollbackFailed',
     when: 'a fix is under way',
-    series: { [phase('Degraded', 'RollbackFailed')]: '1x3 _x20', [phase('Progressing')]: '_x4 1x20' },
+    series: {
+      [phase('Degraded', 'RollbackFailed')]: '1x3 _x20',
+      [phase('Progressing')]: '_x4 1x20',
+    },
     at: '12m',
     fires: null,
   },
@@ -97,7 +132,10 @@ export const CASES: readonly Case[] = [
     when: 'a rollout takes more than a day',
     series: { [skew]: '80000+60x200', [phase('Paused')]: '1x200' },
     at: '2h',
-    fires: { labels: WEB, says: 'pods of web in shop have run different revisions for 1d 0h 13m 20s' },
+    fires: {
+      labels: WEB,
+      says: 'pods of web in shop have run different revisions for 1d 0h 13m 20s',
+    },
   },
   {
     alert: 'FleetReloadSkew',
@@ -111,7 +149,10 @@ export const CASES: readonly Case[] = [
     when: 'the webhook is away for five minutes, and a bad edit is still in the ConfigMap',
     series: { [`refused_edit_live${web('')}`]: '1x10' },
     at: '5m',
-    fires: { labels: WEB, says: 'the webhook is down, and new pods of web in shop start with an edit that failed' },
+    fires: {
+      labels: WEB,
+      says: 'the webhook is down, and new pods of web in shop start with an edit that failed',
+    },
   },
   {
     alert: 'FleetReloadRefusedEditLive',
@@ -139,7 +180,10 @@ export const CASES: readonly Case[] = [
     when: 'ten services have no policy',
     series: { [of('unprotected_workloads', 'namespace="shop",reason="NoPolicy"')]: '10x70' },
     at: '65m',
-    fires: { labels: { namespace: 'shop' }, says: '10 workloads in shop read config and have no policy' },
+    fires: {
+      labels: { namespace: 'shop' },
+      says: '10 workloads in shop read config and have no policy',
+    },
   },
   {
     alert: 'FleetReloadWorkloadsWithoutPolicy',
@@ -175,8 +219,10 @@ export const CASES: readonly Case[] = [
     alert: 'FleetReloadCertificateExpires',
     when: 'of a CA of ten years two are left',
     series: {
-      [of('certificate_start_timestamp_seconds', 'certificate="ca",pod="operator-0"')]: '-252288000x60',
-      [of('certificate_expiry_timestamp_seconds', 'certificate="ca",pod="operator-0"')]: '63072000x60',
+      [of('certificate_start_timestamp_seconds', 'certificate="ca",pod="operator-0"')]:
+        '-252288000x60',
+      [of('certificate_expiry_timestamp_seconds', 'certificate="ca",pod="operator-0"')]:
+        '63072000x60',
     },
     at: '1h',
     fires: null,
@@ -186,14 +232,20 @@ export const CASES: readonly Case[] = [
     when: 'both replicas follow',
     series: { [of('leader', 'pod="a"')]: '0x10', [of('leader', 'pod="b"')]: '0x10' },
     at: '5m',
-    fires: { labels: {}, says: 'no replica of the operator is the leader: apps run on, and no edit rolls out' },
+    fires: {
+      labels: {},
+      says: 'no replica of the operator is the leader: apps run on, and no edit rolls out',
+    },
   },
   {
     alert: 'FleetReloadNoLeader',
     when: 'nobody is scraped',
     series: { up: '1x10' },
     at: '5m',
-    fires: { labels: {}, says: 'no replica of the operator is the leader: apps run on, and no edit rolls out' },
+    fires: {
+      labels: {},
+      says: 'no replica of the operator is the leader: apps run on, and no edit rolls out',
+    },
   },
   {
     alert: 'FleetReloadNoLeader',
@@ -207,7 +259,10 @@ export const CASES: readonly Case[] = [
     when: 'a pod dials each minute with a token that is not valid',
     series: { [of('link_refused_total', 'reason="invalid_token"')]: '0+1x60' },
     at: '30m',
-    fires: { labels: { reason: 'invalid_token' }, says: 'the operator refused 15 connections within 15 minutes: invalid_token' },
+    fires: {
+      labels: { reason: 'invalid_token' },
+      says: 'the operator refused 15 connections within 15 minutes: invalid_token',
+    },
   },
   {
     alert: 'FleetReloadLinkRefusals',
@@ -219,35 +274,56 @@ export const CASES: readonly Case[] = [
   {
     alert: 'FleetReloadWatchFails',
     when: 'a list fails for minutes',
-    series: { [of('watch_failing', 'pod="a",resource="pods"')]: '1x20', [of('watch_failing', 'pod="b",resource="pods"')]: '0x20' },
+    series: {
+      [of('watch_failing', 'pod="a",resource="pods"')]: '1x20',
+      [of('watch_failing', 'pod="b",resource="pods"')]: '0x20',
+    },
     at: '10m',
-    fires: { labels: { resource: 'pods' }, says: 'the operator cannot watch pods, and may not see edits' },
+    fires: {
+      labels: { resource: 'pods' },
+      says: 'the operator cannot watch pods, and may not see edits',
+    },
   },
   {
     alert: 'FleetReloadWatchFails',
     when: 'a watch is silent for ten minutes, and nothing fails',
-    series: { [of('watch_heard_timestamp_seconds', 'resource="pods"')]: '0x30', [of('watch_failing', 'resource="pods"')]: '0x30' },
+    series: {
+      [of('watch_heard_timestamp_seconds', 'resource="pods"')]: '0x30',
+      [of('watch_failing', 'resource="pods"')]: '0x30',
+    },
     at: '12m',
-    fires: { labels: { resource: 'pods' }, says: 'the operator cannot watch pods, and may not see edits' },
+    fires: {
+      labels: { resource: 'pods' },
+      says: 'the operator cannot watch pods, and may not see edits',
+    },
   },
   {
     alert: 'FleetReloadWatchFails',
     when: 'watches are heard of',
-    series: { [of('watch_heard_timestamp_seconds', 'resource="pods"')]: '0+60x30', [of('watch_failing', 'resource="pods"')]: '0x30' },
+    series: {
+      [of('watch_heard_timestamp_seconds', 'resource="pods"')]: '0+60x30',
+      [of('watch_failing', 'resource="pods"')]: '0x30',
+    },
     at: '25m',
     fires: null,
   },
   {
     alert: 'FleetReloadPassesFail',
     when: 'two of three passes fail',
-    series: { [of('passes_total', 'result="failed"')]: '0+10x60', [of('passes_total', 'result="done"')]: '0+5x60' },
+    series: {
+      [of('passes_total', 'result="failed"')]: '0+10x60',
+      [of('passes_total', 'result="done"')]: '0+5x60',
+    },
     at: '30m',
     fires: { labels: {}, says: '66.67% of the passes over policies fail' },
   },
   {
     alert: 'FleetReloadPassesFail',
     when: 'one of eleven has a conflict',
-    series: { [of('passes_total', 'result="failed"')]: '0+1x60', [of('passes_total', 'result="done"')]: '0+10x60' },
+    series: {
+      [of('passes_total', 'result="failed"')]: '0+1x60',
+      [of('passes_total', 'result="done"')]: '0+10x60',
+    },
     at: '30m',
     fires: null,
   },
@@ -255,7 +331,8 @@ export const CASES: readonly Case[] = [
     alert: 'FleetReloadMessagesLate',
     when: 'a receiver is away, and is asked every five minutes',
     series: {
-      [of('messages_total', 'receiver="team",result="away"')]: '1 2 3 4 4 5 5 5 5 6x4 7x4 8x4 9x4 10x4',
+      [of('messages_total', 'receiver="team",result="away"')]:
+        '1 2 3 4 4 5 5 5 5 6x4 7x4 8x4 9x4 10x4',
       [of('messages_total', 'receiver="bus",result="accepted"')]: '0+1x40',
     },
     at: '28m',

@@ -10,22 +10,33 @@ import type { Acknowledged } from '../../../operator/plan/situation.ts';
 export function actionsAreAcknowledgedOnce({ check }: Judge): Partial<Hooks> {
   /** All that persons ever said: `web-3 pause lunch`. */
   const said = new Set<string>();
-  const words = (reload: string, action: string, wave: number | undefined, reason: string | undefined) =>
-    `${reload} ${action} ${wave} ${reason}`;
+  const words = (
+    reload: string,
+    action: string,
+    wave: number | undefined,
+    reason: string | undefined,
+  ) => `${reload} ${action} ${wave} ${reason}`;
   return {
     said: ({ metadata, spec: { abort, pause, promote, approve } }: Reload) => {
       for (const [action, it] of Object.entries({ abort, pause, promote, approve }))
-        if (it !== undefined) said.add(words(metadata.name, action, 'wave' in it ? it.wave : undefined, it.reason));
+        if (it !== undefined)
+          said.add(words(metadata.name, action, 'wave' in it ? it.wave : undefined, it.reason));
     },
     recorded: (_, { status: before = {} }, { status: after = {} }) => {
       if (after.rollout !== before.rollout) return;
-      const news = rememberedIn(after).heard.filter((it) => !rememberedIn(before).heard.some((last) => isDeepStrictEqual(it, last)));
+      const news = rememberedIn(after).heard.filter(
+        (it) => !rememberedIn(before).heard.some((last) => isDeepStrictEqual(it, last)),
+      );
       check('a pass hears at most one verb', news.length <= 1, () => JSON.stringify(news));
       for (const it of news) hears(it, before, after);
     },
   };
 
-  function hears({ verb, wave, reason, refused }: Acknowledged, before: ReloadPolicyStatus, after: ReloadPolicyStatus): void {
+  function hears(
+    { verb, wave, reason, refused }: Acknowledged,
+    before: ReloadPolicyStatus,
+    after: ReloadPolicyStatus,
+  ): void {
     check(
       'what is heard was said',
       said.has(words(`web-${after.rollout}`, verb, wave ?? undefined, reason ?? undefined)),
@@ -33,7 +44,11 @@ export function actionsAreAcknowledgedOnce({ check }: Judge): Partial<Hooks> {
     );
     const changed = changesOf(before, after);
     if (refused !== null)
-      return check('an action that is refused has no effect', changed.length === 0, () => `${verb}: ${changed.join(', ')}`);
+      return check(
+        'an action that is refused has no effect',
+        changed.length === 0,
+        () => `${verb}: ${changed.join(', ')}`,
+      );
     switch (verb) {
       case 'abort':
         return check(
@@ -43,7 +58,9 @@ export function actionsAreAcknowledgedOnce({ check }: Judge): Partial<Hooks> {
         );
       case 'pause':
       case 'approve':
-        return check(`${verb} changes nothing else at once`, changed.length === 0, () => changed.join(', '));
+        return check(`${verb} changes nothing else at once`, changed.length === 0, () =>
+          changed.join(', '),
+        );
       case 'promote':
         return check(
           'promote forgives, and opens nothing at once',
@@ -54,10 +71,24 @@ export function actionsAreAcknowledgedOnce({ check }: Judge): Partial<Hooks> {
   }
 }
 
-const EFFECTS = ['rollout', 'candidate', 'stable', 'wave', 'outcome', 'failed', 'forgiven', 'progressedAt', 'undone', 'request'] as const;
+const EFFECTS = [
+  'rollout',
+  'candidate',
+  'stable',
+  'wave',
+  'outcome',
+  'failed',
+  'forgiven',
+  'progressedAt',
+  'undone',
+  'request',
+] as const;
 
 function changesOf(before: ReloadPolicyStatus, after: ReloadPolicyStatus): readonly string[] {
-  const changed: string[] = EFFECTS.filter((field) => !isDeepStrictEqual(progressOf(before)?.[field], progressOf(after)?.[field]));
-  const quarantined = ({ quarantined: list = [] }: ReloadPolicyStatus) => list.map(({ revision }) => revision).join();
+  const changed: string[] = EFFECTS.filter(
+    (field) => !isDeepStrictEqual(progressOf(before)?.[field], progressOf(after)?.[field]),
+  );
+  const quarantined = ({ quarantined: list = [] }: ReloadPolicyStatus) =>
+    list.map(({ revision }) => revision).join();
   return quarantined(before) === quarantined(after) ? changed : [...changed, 'quarantined'];
 }

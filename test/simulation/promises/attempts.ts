@@ -13,8 +13,14 @@ export function attempts(judge: Judge): Partial<Hooks> {
       const series = `${frame.status.rollout}.${isGoingBack(frame.status) ? 'r' : ''}`;
       // What was in flight as the reconcile looked keeps its name.
       const isInFlight = frame.before?.asked?.content === assign.content;
-      const isOwn = isInFlight || (assign.attempt.startsWith(series) && /^[0-9]+$/.test(assign.attempt.slice(series.length)));
-      check('a try is named for its rollout, and one on the way back for that', isOwn, () => `${assign.attempt} in ${series}`);
+      const isOwn =
+        isInFlight ||
+        (assign.attempt.startsWith(series) && /^[0-9]+$/.test(assign.attempt.slice(series.length)));
+      check(
+        'a try is named for its rollout, and one on the way back for that',
+        isOwn,
+        () => `${assign.attempt} in ${series}`,
+      );
     },
   };
 }

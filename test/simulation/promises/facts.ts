@@ -36,7 +36,12 @@ export type Frame = {
 };
 
 /** Null where nothing is known of the pod, or nothing was recorded: then nothing may be sent. */
-export function frameOf({ revisionOf }: Judge, operator: Operator, pod: Pod, assign: Assign): Frame | null {
+export function frameOf(
+  { revisionOf }: Judge,
+  operator: Operator,
+  pod: Pod,
+  assign: Assign,
+): Frame | null {
   const { observed, roster } = operator;
   const report = roster.report(pod.uid);
   const { policy } = observed;
@@ -51,7 +56,11 @@ export function frameOf({ revisionOf }: Judge, operator: Operator, pod: Pod, ass
     before,
     isAsk,
     isNew: isAsk && !holds(report, assign.content, status),
-    isAgain: isAsk && before?.asked === null && before.refused?.content === assign.content && before.refused.attempt !== assign.attempt,
+    isAgain:
+      isAsk &&
+      before?.asked === null &&
+      before.refused?.content === assign.content &&
+      before.refused.attempt !== assign.attempt,
     isForward: isForward(status, before, assign, revisionOf),
     isLate: isLate(operator),
   };
@@ -61,7 +70,12 @@ export function isLate({ leads, isPublishing, isPassing, isTouched }: Operator):
   return !leads || (!isPublishing && (isPassing || isTouched));
 }
 
-function isForward(status: ReloadPolicyStatus, before: Report | undefined, { revision }: Assign, revisionOf: Judge['revisionOf']): boolean {
+function isForward(
+  status: ReloadPolicyStatus,
+  before: Report | undefined,
+  { revision }: Assign,
+  revisionOf: Judge['revisionOf'],
+): boolean {
   if (revision === status.candidateRevision) return true;
   // Who has no files yet starts on stable.
   return before !== undefined && before.booted && !isCalledBack(before, status, revisionOf);
@@ -74,7 +88,11 @@ export function isToldForward({ sidecar }: Pod): boolean {
 }
 
 /** Going back is bound by nothing: what the pod runs failed, or was given up, or it is being asked. Who runs what was stable before catches up. */
-export function isCalledBack({ asked, running }: Report, status: ReloadPolicyStatus, revisionOf: Judge['revisionOf']): boolean {
+export function isCalledBack(
+  { asked, running }: Report,
+  status: ReloadPolicyStatus,
+  revisionOf: Judge['revisionOf'],
+): boolean {
   const { candidateRevision, quarantined } = status;
   if (asked !== null || running === null) return true;
   if (quarantined?.some(({ revision }) => revision === revisionOf(running.content))) return true;
@@ -82,7 +100,11 @@ export function isCalledBack({ asked, running }: Report, status: ReloadPolicySta
 }
 
 /** A way back, or what was one. */
-export function isGoingBack({ candidateRevision, outcome, rollout = 0 }: ReloadPolicyStatus): boolean {
+export function isGoingBack({
+  candidateRevision,
+  outcome,
+  rollout = 0,
+}: ReloadPolicyStatus): boolean {
   return candidateRevision === undefined && outcome !== 'Succeeded' && rollout > 0;
 }
 
@@ -97,10 +119,17 @@ export function shareIn(upTo: string): Share {
 }
 
 /** It has a place in the wave: it is asked for the content, or has it and is not asked for another, or refused it in this rollout. */
-export function holds(report: Report | undefined, content: string, { rollout }: ReloadPolicyStatus): boolean {
+export function holds(
+  report: Report | undefined,
+  content: string,
+  { rollout }: ReloadPolicyStatus,
+): boolean {
   if (report === undefined) return false;
   const { asked, running, refused } = report;
-  return (asked ?? running)?.content === content || (refused?.content === content && refused.attempt.startsWith(`${rollout}.`));
+  return (
+    (asked ?? running)?.content === content ||
+    (refused?.content === content && refused.attempt.startsWith(`${rollout}.`))
+  );
 }
 
 export function isLive({ managed, phase }: KubePod): boolean {
@@ -116,12 +145,24 @@ export function timeoutOf({ spec }: ReloadPolicy): number {
 }
 
 /** Heard, and taken up. */
-export function accepted(status: ReloadPolicyStatus, action: 'abort' | 'pause' | 'promote' | 'approve') {
+export function accepted(
+  status: ReloadPolicyStatus,
+  action: 'abort' | 'pause' | 'promote' | 'approve',
+) {
   return rememberedIn(status).heard.find((it) => it.verb === action && it.refused === null);
 }
 
 /** The status says that the rollout is held, or that it has failed and stays so. */
-export function waitsForPerson({ phase, reasons = [], candidateRevision, stableRevision }: ReloadPolicyStatus): boolean {
-  const staysFailed = phase === 'Degraded' && (candidateRevision !== undefined || stableRevision === undefined);
-  return staysFailed || reasons.some((it) => phaseOf([readReason(it) ?? { reason: 'AwaitingSources' }]) === 'Paused');
+export function waitsForPerson({
+  phase,
+  reasons = [],
+  candidateRevision,
+  stableRevision,
+}: ReloadPolicyStatus): boolean {
+  const staysFailed =
+    phase === 'Degraded' && (candidateRevision !== undefined || stableRevision === undefined);
+  return (
+    staysFailed ||
+    reasons.some((it) => phaseOf([readReason(it) ?? { reason: 'AwaitingSources' }]) === 'Paused')
+  );
 }

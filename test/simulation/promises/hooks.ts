@@ -80,7 +80,9 @@ const NAMES: readonly (keyof Hooks)[] = [
 /** Tells all of them. */
 export function hooked(promises: readonly Partial<Hooks>[]): Hooks {
   const entries = NAMES.map((name) => {
-    const listeners = promises.flatMap((promise) => promise[name] ?? []) as readonly ((...args: readonly unknown[]) => void)[];
+    const listeners = promises.flatMap((promise) => promise[name] ?? []) as readonly ((
+      ...args: readonly unknown[]
+    ) => void)[];
     return [
       name,
       (...args: readonly unknown[]) => {

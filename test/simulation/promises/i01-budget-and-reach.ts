@@ -27,7 +27,8 @@ export function budgetAndReach(judge: Judge): Partial<Hooks> {
       // What it runs anyway costs it nothing.
       const isSame = frame.report.running?.content === assign.content;
       // Finding 5: who is sent back in the same reconcile is not counted yet.
-      if (frame.isForward && frame.isAsk && !frame.isLate && !isSame) operator.asked.set(pod.uid, assign.content);
+      if (frame.isForward && frame.isAsk && !frame.isLate && !isSame)
+        operator.asked.set(pod.uid, assign.content);
     },
   };
 
@@ -45,13 +46,18 @@ export function budgetAndReach(judge: Judge): Partial<Hooks> {
       const held = live.filter(({ uid, name }) => {
         if (uid !== pod.uid && unhealthy.includes(name)) return false;
         const report = reports.get(uid);
-        return uid === pod.uid || operator.asked.get(uid) === assign.content || (report ? holds(report, assign.content, status) : mayHold);
+        return (
+          uid === pod.uid ||
+          operator.asked.get(uid) === assign.content ||
+          (report ? holds(report, assign.content, status) : mayHold)
+        );
       });
       const max = openReach(status, live.length);
       check(
         'a candidate is never newly assigned beyond the open wave (I1)',
         held.length <= max,
-        () => `${pod.name} is the ${held.length}th of ${live.length} for ${assign.revision}, and the open wave reaches ${max}`,
+        () =>
+          `${pod.name} is the ${held.length}th of ${live.length} for ${assign.revision}, and the open wave reaches ${max}`,
       );
     }
     if (!isNew && !isAgain) return;
@@ -72,17 +78,23 @@ export function budgetAndReach(judge: Judge): Partial<Hooks> {
     const isMidReload = (uid: string) => {
       const asked = reports.get(uid)?.asked ?? null;
       // Who was away then, and is back by now, could not be counted.
-      const isAsked = isReady && operator.asked.has(uid) && reports.get(uid)?.link.kind === 'connected';
+      const isAsked =
+        isReady && operator.asked.has(uid) && reports.get(uid)?.link.kind === 'connected';
       return uid === pod.uid || isAsked || (asked !== null && at < asked.at + timeoutMs);
     };
     // Told to the second: one that stopped in the second in which the rollout began may have done so before.
     const isLost = ({ managed, unreadySince, containers }: KubePod) =>
-      managed && (unreadySince ?? 0) > Math.max(Date.parse(status.startedAt ?? ''), containers[0]?.starts[0] ?? Infinity);
-    const away = pods.filter((it) => (isLive(it) && isMidReload(it.uid)) || (isReady && !isAllReady(it) && isLost(it)));
+      managed &&
+      (unreadySince ?? 0) >
+        Math.max(Date.parse(status.startedAt ?? ''), containers[0]?.starts[0] ?? Infinity);
+    const away = pods.filter(
+      (it) => (isLive(it) && isMidReload(it.uid)) || (isReady && !isAllReady(it) && isLost(it)),
+    );
     check(
       'pods mid-reload, and those that stopped being Ready, never exceed maxUnavailable (I1)',
       away.length <= allowedUnavailable(maxUnavailable, live.length),
-      () => `${pod.name} is asked as number ${away.length} of ${live.length}, and maxUnavailable is ${maxUnavailable}`,
+      () =>
+        `${pod.name} is asked as number ${away.length} of ${live.length}, and maxUnavailable is ${maxUnavailable}`,
     );
   }
 }

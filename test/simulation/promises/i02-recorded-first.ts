@@ -23,7 +23,11 @@ export function recordedFirst(judge: Judge): Partial<Hooks> {
     sends: (operator, pod, assign) => {
       const frame = frameOf(judge, operator, pod, assign);
       if (frame === null)
-        return check('recorded before published (I2)', isLate(operator), () => `${pod.name} is assigned ${assign.revision}`);
+        return check(
+          'recorded before published (I2)',
+          isLate(operator),
+          () => `${pod.name} is assigned ${assign.revision}`,
+        );
       const { status } = frame;
       const isNamed = [status.candidateRevision, status.stableRevision].includes(assign.revision);
       check(
@@ -48,9 +52,20 @@ export function recordedFirst(judge: Judge): Partial<Hooks> {
       const isPromoted = promote !== undefined && (promote.wave === null || promote.wave > opened);
       stables.add(after.stableRevision);
       if (isOpening && isGoingBack(after))
-        check('only what was stable goes without waves (I18)', stables.has(after.candidateRevision), () => `${after.message}`);
-      else if (isOpening) approved(operator, after, opened, isPromoted || accepted(acknowledged, 'approve')?.wave === opened + 1);
-      if ((isSuccess || (isOpening && opened > 0)) && !isPromoted) passed(operator, before, isSuccess);
+        check(
+          'only what was stable goes without waves (I18)',
+          stables.has(after.candidateRevision),
+          () => `${after.message}`,
+        );
+      else if (isOpening)
+        approved(
+          operator,
+          after,
+          opened,
+          isPromoted || accepted(acknowledged, 'approve')?.wave === opened + 1,
+        );
+      if ((isSuccess || (isOpening && opened > 0)) && !isPromoted)
+        passed(operator, before, isSuccess);
       if (isSuccess)
         check(
           'rollouts and waves are not skipped',
@@ -60,7 +75,12 @@ export function recordedFirst(judge: Judge): Partial<Hooks> {
     },
   };
 
-  function approved({ observed }: Operator, { waves = [] }: ReloadPolicyStatus, opened: number, isApproved: boolean): void {
+  function approved(
+    { observed }: Operator,
+    { waves = [] }: ReloadPolicyStatus,
+    opened: number,
+    isApproved: boolean,
+  ): void {
     const upTo = waves.at(-1)?.upTo;
     const wave = observed.policy?.spec.waves.find((it) => String(it.upTo) === upTo);
     check(
@@ -78,20 +98,33 @@ export function recordedFirst(judge: Judge): Partial<Hooks> {
   /** By what this operator's pass looked at. */
   function passed({ observed }: Operator, before: ReloadPolicyStatus, isSuccess: boolean): void {
     const { policy, pods, reports, at } = observed;
-    if (policy === null) return broken('recorded before published (I2)', 'a wave passed without a policy');
+    if (policy === null)
+      return broken('recorded before published (I2)', 'a wave passed without a policy');
     const { waves, maxFailures } = policy.spec;
     const upTo = before.waves?.at(-1)?.upTo;
-    const bakeMs = isGoingBack(before) ? 0 : millis((waves.find((it) => String(it.upTo) === upTo) ?? waves.at(-1))?.bake ?? '0s');
+    const bakeMs = isGoingBack(before)
+      ? 0
+      : millis((waves.find((it) => String(it.upTo) === upTo) ?? waves.at(-1))?.bake ?? '0s');
     // A clock that was set back since makes no bake longer.
-    const since = before.bakeStartedAt === undefined ? at : Math.min(at, Date.parse(before.bakeStartedAt));
-    check('a wave opens only when the bake is over (I2)', at - since >= bakeMs, () => `${at - since} ms of ${bakeMs}`);
+    const since =
+      before.bakeStartedAt === undefined ? at : Math.min(at, Date.parse(before.bakeStartedAt));
+    check(
+      'a wave opens only when the bake is over (I2)',
+      at - since >= bakeMs,
+      () => `${at - since} ms of ${bakeMs}`,
+    );
 
     const content = contentOf(before.candidateRevision) ?? '';
     const live = pods.filter(isLive);
     const asked = live.filter(({ uid }) => holds(reports.get(uid), content, before));
     const good = asked.filter((pod) => {
       const report = reports.get(pod.uid);
-      return report?.link.kind === 'connected' && report.asked === null && report.running?.content === content && isAllReady(pod);
+      return (
+        report?.link.kind === 'connected' &&
+        report.asked === null &&
+        report.running?.content === content &&
+        isAllReady(pod)
+      );
     });
     const bad = asked.length - good.length;
     const { forgiven } = rememberedIn(before);

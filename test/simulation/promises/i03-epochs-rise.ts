@@ -7,7 +7,8 @@ import { compareEpochs } from '../../../lib/protocol/protocol.ts';
 export function epochsRise({ check, heardBy }: Judge): Partial<Hooks> {
   return {
     wrote: (pod, { epoch }) => {
-      const before = pod.disk.journal === null ? null : (JSON.parse(pod.disk.journal) as Journal).epoch;
+      const before =
+        pod.disk.journal === null ? null : (JSON.parse(pod.disk.journal) as Journal).epoch;
       check(
         'a sidecar never forgets an epoch (I3)',
         before === null || (epoch !== null && compareEpochs(epoch, before) >= 0),

@@ -9,7 +9,11 @@ import type { Judge } from './judge.ts';
 export function filesAreWhole({ check, textOf }: Judge): Partial<Hooks> {
   return {
     received: (pod, isRight) =>
-      check('a file is never taken for another (I4)', isRight, () => `${pod.name} was sent other bytes than it wants`),
+      check(
+        'a file is never taken for another (I4)',
+        isRight,
+        () => `${pod.name} was sent other bytes than it wants`,
+      ),
     told: (pod, { content }, inPlace) => {
       const isForward = isToldForward(pod);
       check(
@@ -20,7 +24,11 @@ export function filesAreWhole({ check, textOf }: Judge): Partial<Hooks> {
     },
     acked: (pod, { outcome, content, revision }) => {
       if (outcome.kind === 'applied')
-        check('a sidecar says applied only of what is in place (I4)', pod.disk.inPlace === content, () => `${pod.name} and ${revision}`);
+        check(
+          'a sidecar says applied only of what is in place (I4)',
+          pod.disk.inPlace === content,
+          () => `${pod.name} and ${revision}`,
+        );
     },
   };
 }

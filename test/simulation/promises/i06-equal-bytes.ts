@@ -13,7 +13,11 @@ export function equalBytes({ check, textOf }: Judge): Partial<Hooks> {
     told: (pod, _, inPlace) => {
       const journal = pod.sidecar?.driver.state().journal;
       const isSame = isToldForward(pod) && proved.get(pod.uid) === inPlace && !journal?.unsure;
-      check('equal bytes cause no signal (I6)', !isSame, () => `${pod.name} is told of ${textOf(inPlace)}, which it runs`);
+      check(
+        'equal bytes cause no signal (I6)',
+        !isSame,
+        () => `${pod.name} is told of ${textOf(inPlace)}, which it runs`,
+      );
       proved.delete(pod.uid);
     },
   };

@@ -9,7 +9,12 @@ export function calm({ check }: Judge): Partial<Hooks> {
     told: () => void effects++,
     isCalm: (begins) => {
       if (begins) before = effects;
-      else check('what changes nothing signals nobody (I6, I7)', effects === before, () => `${effects - before} apps were told something`);
+      else
+        check(
+          'what changes nothing signals nobody (I6, I7)',
+          effects === before,
+          () => `${effects - before} apps were told something`,
+        );
     },
   };
 }

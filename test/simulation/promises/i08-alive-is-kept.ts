@@ -13,13 +13,25 @@ export function aliveIsKept({ context, check }: Judge): Partial<Hooks> {
   };
   return {
     assigns: (operator, { revision }) => {
-      check('what is assigned is kept as an object (I8)', isKept(revision), () => `${revision} is not kept`);
+      check(
+        'what is assigned is kept as an object (I8)',
+        isKept(revision),
+        () => `${revision} is not kept`,
+      );
       operator.stated.add(revision);
-      check('at most two revisions are alive (I8)', operator.stated.size <= 2, () => `one pass assigns ${[...operator.stated].join(', ')}`);
+      check(
+        'at most two revisions are alive (I8)',
+        operator.stated.size <= 2,
+        () => `one pass assigns ${[...operator.stated].join(', ')}`,
+      );
     },
     recorded: (_, before, { status }) => {
       for (const revision of [status?.stableRevision, status?.candidateRevision])
-        check('stable and candidate exist as objects (I8)', isKept(revision), () => `${revision} is recorded, and not kept`);
+        check(
+          'stable and candidate exist as objects (I8)',
+          isKept(revision),
+          () => `${revision} is recorded, and not kept`,
+        );
       void before;
     },
     removes: (_, plural, name) => {
@@ -30,10 +42,16 @@ export function aliveIsKept({ context, check }: Judge): Partial<Hooks> {
       const named = [
         objectOf(status?.stableRevision),
         objectOf(status?.candidateRevision),
-        ...[...api.tables.reloads.values()].flatMap(({ spec }) => (spec.sources ? [objectOf(spec.revision)] : [])),
+        ...[...api.tables.reloads.values()].flatMap(({ spec }) =>
+          spec.sources ? [objectOf(spec.revision)] : [],
+        ),
         ...(boots === null ? [] : [keptName(SOURCE, revisionFor(boots).sources[0]?.digest ?? '')]),
       ];
-      check('what is referred to is never collected (I8)', !named.includes(name), () => `${name} is deleted`);
+      check(
+        'what is referred to is never collected (I8)',
+        !named.includes(name),
+        () => `${name} is deleted`,
+      );
     },
   };
 

@@ -22,5 +22,9 @@ export function secretsStay({ broken }: Judge): Partial<Hooks> {
 
 /** The digest of a rollout's record is made of what stands beside it, and of no content: see lib/policy/policy-reloads.ts. */
 function withoutSeals(field: string, value: unknown): unknown {
-  return (field === 'digest' || field === 'previous') && typeof value === 'string' && value.length === 64 ? undefined : value;
+  return (field === 'digest' || field === 'previous') &&
+    typeof value === 'string' &&
+    value.length === 64
+    ? undefined
+    : value;
 }

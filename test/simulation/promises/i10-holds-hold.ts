@@ -15,9 +15,18 @@ export function holdsHold(judge: Judge): Partial<Hooks> {
   return {
     sends: (operator, pod, assign) => {
       const frame = frameOf(judge, operator, pod, assign);
-      if (frame === null || frame.isLate || !frame.isForward || !(frame.isNew || frame.isAgain)) return;
-      const hold = holdIn(operator.observed, frame.status, assign.revision === frame.status.candidateRevision);
-      check('what is held sends nothing new forward (I10)', hold === null, () => `${pod.name} is assigned ${assign.revision}, and ${hold}`);
+      if (frame === null || frame.isLate || !frame.isForward || !(frame.isNew || frame.isAgain))
+        return;
+      const hold = holdIn(
+        operator.observed,
+        frame.status,
+        assign.revision === frame.status.candidateRevision,
+      );
+      check(
+        'what is held sends nothing new forward (I10)',
+        hold === null,
+        () => `${pod.name} is assigned ${assign.revision}, and ${hold}`,
+      );
     },
     recorded: ({ observed }, { status: before = {} }, { status: after = {} }) => {
       const isBegun = after.rollout !== before.rollout;
@@ -25,19 +34,29 @@ export function holdsHold(judge: Judge): Partial<Hooks> {
       if (!isOpening) return;
       const progress = { ...after.memory?.progress, failed: null, ...(isBegun && { heard: [] }) };
       const hold = holdIn(observed, { ...after, memory: { progress } }, true);
-      check('what is held opens no wave (I10)', hold === null, () => `wave ${after.waves?.length} opens, and ${hold}`);
+      check(
+        'what is held opens no wave (I10)',
+        hold === null,
+        () => `wave ${after.waves?.length} opens, and ${hold}`,
+      );
     },
   };
 }
 
-function holdIn(observed: Observed, status: ReloadPolicyStatus, isCandidate: boolean): string | null {
+function holdIn(
+  observed: Observed,
+  status: ReloadPolicyStatus,
+  isCandidate: boolean,
+): string | null {
   const { policy, freeze, at, isGone } = observed;
   // Only a pause of the rollout itself holds the way back to what was stable (I18).
-  if (isCandidate && rememberedIn(status).noWaves === 'GoingBack') return accepted(status, 'pause') ? 'somebody paused it' : null;
+  if (isCandidate && rememberedIn(status).noWaves === 'GoingBack')
+    return accepted(status, 'pause') ? 'somebody paused it' : null;
   if (policy === null || policy.spec.paused) return 'the policy is paused';
   if (freeze !== null) return freeze;
   if (isCandidate && accepted(status, 'pause') !== undefined) return 'somebody paused it';
-  if (isCandidate && rememberedIn(status).failed !== null) return 'it failed, and waits for a person';
+  if (isCandidate && rememberedIn(status).failed !== null)
+    return 'it failed, and waits for a person';
   if (isCandidate && isGone) return 'its source is gone';
   const windows = windowOf(policy.spec.windows, at);
   const isWished = isCandidate && rememberedIn(status).request !== null;

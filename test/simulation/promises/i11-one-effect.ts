@@ -10,7 +10,11 @@ export function oneEffect({ check, note, textOf }: Judge): Partial<Hooks> {
       note(`${pod.name} is told of ${textOf(inPlace)} by ${attempt}`);
       const isForward = isToldForward(pod);
       const key = `${pod.uid} ${content} ${attempt} ${isForward ? 'forward' : 'back'}`;
-      check('one try has at most one effect (I11)', !effects.has(key), () => `${pod.name}, ${textOf(content)}, ${attempt}`);
+      check(
+        'one try has at most one effect (I11)',
+        !effects.has(key),
+        () => `${pod.name}, ${textOf(content)}, ${attempt}`,
+      );
       effects.add(key);
     },
   };

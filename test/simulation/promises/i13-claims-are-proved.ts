@@ -6,24 +6,41 @@ import type { Hooks } from './hooks.ts';
 import type { Judge } from './judge.ts';
 
 /** I13: status never claims more than acks prove: Delivered is not Confirmed, and unknown is not passed (see I2). */
-export function claimsAreProved({ context: contextOf, check, note, textOf, contentOf, revisionOf, said }: Judge): Partial<Hooks> {
+export function claimsAreProved({
+  context: contextOf,
+  check,
+  note,
+  textOf,
+  contentOf,
+  revisionOf,
+  said,
+}: Judge): Partial<Hooks> {
   return {
     greets: ({ uid }, { running }) => {
-      if (running !== null) said.add(`${uid} ${running.content}`).add(`${uid} ${running.content} ${running.proof}`);
+      if (running !== null)
+        said.add(`${uid} ${running.content}`).add(`${uid} ${running.content} ${running.proof}`);
     },
     acked: (pod, { outcome, content, revision }) => {
-      note(`${pod.name} says of ${textOf(content)}: ${outcome.kind} ${outcome.kind === 'applied' ? outcome.proof : outcome.because}`);
+      note(
+        `${pod.name} says of ${textOf(content)}: ${outcome.kind} ${outcome.kind === 'applied' ? outcome.proof : outcome.because}`,
+      );
       if (outcome.kind !== 'applied') return;
       said.add(`${pod.uid} ${content}`).add(`${pod.uid} ${content} ${outcome.proof}`);
       const { app } = pod;
       const runs = !app.alive || app.runs === textOf(content);
-      check('a sidecar says applied only of what the app runs (I13)', runs, () => `${pod.name} runs ${app.runs}, and says ${revision}`);
+      check(
+        'a sidecar says applied only of what the app runs (I13)',
+        runs,
+        () => `${pod.name} runs ${app.runs}, and says ${revision}`,
+      );
     },
     recorded: (operator, { status: before = {} }, { status: after = {} }) => {
       counts(operator, after);
-      if (after.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True')) ready(operator, after);
+      if (after.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True'))
+        ready(operator, after);
       const isReturned = after.outcome === 'RolledBack' || after.outcome === 'Aborted';
-      if (isReturned && before.outcome === undefined && before.candidateRevision === undefined) returned(operator, after);
+      if (isReturned && before.outcome === undefined && before.candidateRevision === undefined)
+        returned(operator, after);
     },
     atRest: () => {
       const { pods, leader, api } = contextOf();
@@ -41,21 +58,43 @@ export function claimsAreProved({ context: contextOf, check, note, textOf, conte
     },
   };
 
-  function counts({ observed }: Operator, { pods, candidateRevision, stableRevision }: ReloadPolicyStatus): void {
+  function counts(
+    { observed }: Operator,
+    { pods, candidateRevision, stableRevision }: ReloadPolicyStatus,
+  ): void {
     const content = contentOf(candidateRevision ?? stableRevision);
     if (pods === undefined || content === null) return;
-    const sayers = (proof: string) => observed.pods.filter(({ uid }) => said.has(`${uid} ${content}${proof}`)).length;
+    const sayers = (proof: string) =>
+      observed.pods.filter(({ uid }) => said.has(`${uid} ${content}${proof}`)).length;
     const claim = 'status claims no more than acks prove (I13)';
-    check(claim, pods.applied <= sayers(''), () => `${pods.applied} applied, ${sayers('')} said so`);
-    check(claim, pods.confirmed <= sayers(' Confirmed'), () => `${pods.confirmed} confirmed, ${sayers(' Confirmed')} said so`);
+    check(
+      claim,
+      pods.applied <= sayers(''),
+      () => `${pods.applied} applied, ${sayers('')} said so`,
+    );
+    check(
+      claim,
+      pods.confirmed <= sayers(' Confirmed'),
+      () => `${pods.confirmed} confirmed, ${sayers(' Confirmed')} said so`,
+    );
   }
 
   /** As far as this leader can know: a pod that has not reported may run anything. */
-  function ready({ observed: { pods, reports } }: Operator, { stableRevision, sourceRevision = stableRevision }: ReloadPolicyStatus): void {
+  function ready(
+    { observed: { pods, reports } }: Operator,
+    { stableRevision, sourceRevision = stableRevision }: ReloadPolicyStatus,
+  ): void {
     const stable = contentOf(stableRevision);
-    const others = pods.filter((pod) => isLive(pod) && !pod.terminating && (reports.get(pod.uid)?.running?.content ?? stable) !== stable);
+    const others = pods.filter(
+      (pod) =>
+        isLive(pod) &&
+        !pod.terminating &&
+        (reports.get(pod.uid)?.running?.content ?? stable) !== stable,
+    );
     const holds = others.length === 0 && sourceRevision === stableRevision;
-    check('Ready means that all pods run what the sources say (I13)', holds, () => others.map(({ name }) => name).join(', '));
+    check('Ready means that all pods run what the sources say (I13)', holds, () =>
+      others.map(({ name }) => name).join(', '),
+    );
   }
 
   /** Nobody who was asked is left elsewhere, as far as this leader can know. */
@@ -66,10 +105,16 @@ export function claimsAreProved({ context: contextOf, check, note, textOf, conte
     const left = pods.filter(isLive).filter(({ uid }) => {
       const report = reports.get(uid);
       // One that is away, and was not asked, is no matter of this rollout.
-      if (report === undefined || (report.link.kind === 'away' && report.asked === null)) return false;
+      if (report === undefined || (report.link.kind === 'away' && report.asked === null))
+        return false;
       // Nor is one that was passed over as stable went by.
-      return report.asked !== null || (report.running?.content !== stable && isCalledBack(report, status, revisionOf));
+      return (
+        report.asked !== null ||
+        (report.running?.content !== stable && isCalledBack(report, status, revisionOf))
+      );
     });
-    check('rolled back means that all are back (I13)', left.length === 0, () => left.map(({ name }) => name).join(', '));
+    check('rolled back means that all are back (I13)', left.length === 0, () =>
+      left.map(({ name }) => name).join(', '),
+    );
   }
 }

@@ -28,7 +28,12 @@ export function rolloutsEnd({ context: contextOf, check }: Judge): Partial<Hooks
     waits: () => {
       const { api, time, pods } = contextOf();
       const policy = policyIn(api);
-      if (!isResting || policy?.status?.candidateRevision === undefined || waitsForPerson(policy.status)) return;
+      if (
+        !isResting ||
+        policy?.status?.candidateRevision === undefined ||
+        waitsForPerson(policy.status)
+      )
+        return;
       if (![...pods.values()].some(({ managed, app }) => managed && app.startedAt !== null)) return;
       const { spec, status } = policy;
       const bakes = Math.max(...spec.waves.map(({ bake }) => millis(bake)));
@@ -45,18 +50,33 @@ export function rolloutsEnd({ context: contextOf, check }: Judge): Partial<Hooks
       const policy = policyIn(api);
       if (policy?.status === undefined) return;
       const { status, spec } = policy;
-      const isOver = status.candidateRevision === undefined && ((status.rollout ?? 0) === 0 || status.outcome !== undefined);
+      const isOver =
+        status.candidateRevision === undefined &&
+        ((status.rollout ?? 0) === 0 || status.outcome !== undefined);
       // The deadline counts anew from each opening of a window.
-      const isCutShort = (spec.windows ?? []).some(({ duration }) => millis(duration) <= millis(spec.deadline));
+      const isCutShort = (spec.windows ?? []).some(
+        ({ duration }) => millis(duration) <= millis(spec.deadline),
+      );
       const says = (code: string) => status.reasons?.some(({ reason }) => reason === code) ?? false;
       // Not by its word alone: nobody is there who could be told.
       const isAlone = says('Unmanaged') && ![...pods.values()].some(({ managed }) => managed);
       const isWaiting = waitsForPerson(status) || isCutShort || says('NoMembers') || isAlone;
-      check('every rollout ends, unless it waits and says so (I14)', isOver || isWaiting, () => `${status.phase}: ${status.message}`);
+      check(
+        'every rollout ends, unless it waits and says so (I14)',
+        isOver || isWaiting,
+        () => `${status.phase}: ${status.message}`,
+      );
     },
   };
 }
 
-function stepIn({ rollout, wave, candidateRevision, bakeStartedAt, outcome, memory }: ReloadPolicyStatus) {
+function stepIn({
+  rollout,
+  wave,
+  candidateRevision,
+  bakeStartedAt,
+  outcome,
+  memory,
+}: ReloadPolicyStatus) {
   return [rollout, wave, candidateRevision, bakeStartedAt, outcome, memory?.progress?.['heard']];
 }

@@ -13,15 +13,28 @@ export function quarantineLasts(judge: Judge): Partial<Hooks> {
       const frame = frameOf(judge, operator, pod, assign);
       if (frame === null || !frame.isNew) return;
       const { quarantined, stableRevision } = frame.status;
-      const hasFailed = quarantined?.some(({ revision }) => revision === assign.revision) && assign.revision !== stableRevision;
-      check('what failed a gate is newly assigned to nobody', !hasFailed, () => `${pod.name} is assigned ${assign.revision}`);
+      const hasFailed =
+        quarantined?.some(({ revision }) => revision === assign.revision) &&
+        assign.revision !== stableRevision;
+      check(
+        'what failed a gate is newly assigned to nobody',
+        !hasFailed,
+        () => `${pod.name} is assigned ${assign.revision}`,
+      );
     },
     recorded: ({ observed }, { status: before = {} }, { status: after = {} }) => {
-      const isIn = (list: typeof before.quarantined, revision: string | undefined) => list?.some((it) => it.revision === revision) ?? false;
-      const lost = (before.quarantined ?? []).filter(({ revision }) => !isIn(after.quarantined, revision));
-      const retried = [...observed.reloads.values()].find((reload) => requestName(reload) === rememberedIn(after).request);
+      const isIn = (list: typeof before.quarantined, revision: string | undefined) =>
+        list?.some((it) => it.revision === revision) ?? false;
+      const lost = (before.quarantined ?? []).filter(
+        ({ revision }) => !isIn(after.quarantined, revision),
+      );
+      const retried = [...observed.reloads.values()].find(
+        (reload) => requestName(reload) === rememberedIn(after).request,
+      );
       const lifted = lost.filter(
-        ({ rollout, reason }) => isUnproved(reason ?? '') || (retried?.spec.retry !== undefined && retried.spec.rollout === rollout),
+        ({ rollout, reason }) =>
+          isUnproved(reason ?? '') ||
+          (retried?.spec.retry !== undefined && retried.spec.rollout === rollout),
       );
       check(
         'quarantine forgets nothing that nobody lifted before it is full',

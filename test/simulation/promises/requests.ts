@@ -14,7 +14,11 @@ export function requestsAreAnswered({ context: contextOf, check }: Judge): Parti
     recorded: (_, { status: before = {} }, { status: after = {} }) => {
       const { request } = rememberedIn(after);
       if (request === null || after.rollout === before.rollout) return;
-      check('a request begins at most one rollout', !begun.has(request), () => `${request} begins another one`);
+      check(
+        'a request begins at most one rollout',
+        !begun.has(request),
+        () => `${request} begins another one`,
+      );
       check('what begins a rollout was said', said.has(request), () => `${request} was not`);
       begun.add(request);
     },
@@ -27,7 +31,8 @@ export function requestsAreAnswered({ context: contextOf, check }: Judge): Parti
       check(
         'a request has one answer',
         isSame,
-        () => `${metadata.name}: ${JSON.stringify(before.answer)}, then ${JSON.stringify(after?.answer)}`,
+        () =>
+          `${metadata.name}: ${JSON.stringify(before.answer)}, then ${JSON.stringify(after?.answer)}`,
       );
     },
     atRest: () => {
@@ -40,7 +45,9 @@ export function requestsAreAnswered({ context: contextOf, check }: Judge): Parti
       for (const { metadata, spec, status } of api.tables.reloads.values()) {
         const isRequest = spec.rollout === undefined;
         if (spec.policy !== policy.metadata.name || !(isRequest || spec.retry)) continue;
-        const isAnswered = status?.answer !== undefined && (isRequest || status.answer.reason === spec.retry?.reason);
+        const isAnswered =
+          status?.answer !== undefined &&
+          (isRequest || status.answer.reason === spec.retry?.reason);
         check('every request is answered in the end', isAnswered, () => `${metadata.name} is not`);
       }
     },

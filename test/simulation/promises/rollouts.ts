@@ -6,7 +6,13 @@ import { rememberedIn } from '../../../lib/policy/policy-status.ts';
 const MAX_STATUS_BYTES = 16 * 1024;
 
 /** Of rollouts in order, what becomes stable, when one may begin, and the size of a status. */
-export function rolloutsAreCounted({ check, note, textOf, contentOf, context }: Judge): Partial<Hooks> {
+export function rolloutsAreCounted({
+  check,
+  note,
+  textOf,
+  contentOf,
+  context,
+}: Judge): Partial<Hooks> {
   return {
     recorded: ({ observed }, { status: before = {}, spec }, { status: after }) => {
       if (after === undefined) return;
@@ -19,7 +25,11 @@ export function rolloutsAreCounted({ check, note, textOf, contentOf, context }: 
 
       const rollout = before.rollout ?? 0;
       const isBegun = after.rollout !== before.rollout && after.candidateRevision !== undefined;
-      check('rollouts are not skipped', after.rollout === rollout || isBegun, () => `${rollout} to ${after.rollout}`);
+      check(
+        'rollouts are not skipped',
+        after.rollout === rollout || isBegun,
+        () => `${rollout} to ${after.rollout}`,
+      );
       // One of a policy that was made again goes on from the Reloads that are there.
       check(
         'rollouts are not skipped',
@@ -32,19 +42,26 @@ export function rolloutsAreCounted({ check, note, textOf, contentOf, context }: 
       if (isBegun) {
         check(
           'a paused policy starts nothing',
-          !spec.paused || observed.policy?.spec.paused === false || rememberedIn(after).noWaves === 'GoingBack',
+          !spec.paused ||
+            observed.policy?.spec.paused === false ||
+            rememberedIn(after).noWaves === 'GoingBack',
           () => `${after.candidateRevision} is a candidate`,
         );
         const sinceMs = Date.parse(after.startedAt ?? '') - Date.parse(before.startedAt ?? '');
-        const isSoon = before.startedAt !== undefined && sinceMs < millis(observed.policy?.spec.trigger.minInterval ?? '0s');
+        const isSoon =
+          before.startedAt !== undefined &&
+          sinceMs < millis(observed.policy?.spec.trigger.minInterval ?? '0s');
         check(
           'rollouts begin minInterval apart, but for a person and the way back',
-          !isSoon || rememberedIn(after).request !== null || rememberedIn(after).noWaves === 'GoingBack',
+          !isSoon ||
+            rememberedIn(after).request !== null ||
+            rememberedIn(after).noWaves === 'GoingBack',
           () => `after ${sinceMs} ms`,
         );
         return;
       }
-      if (after.stableRevision === before.stableRevision || before.stableRevision === undefined) return;
+      if (after.stableRevision === before.stableRevision || before.stableRevision === undefined)
+        return;
       const isSuccess = after.outcome === 'Succeeded' && before.outcome !== 'Succeeded';
       check(
         'stable is what passed its last gate',

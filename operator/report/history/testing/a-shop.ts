@@ -15,12 +15,21 @@ export type Shop = {
   /** `create web-3`, `patch web-3`, `remove web-3`. */
   readonly writes: string[];
   /** A reconcile of the present leader. `beforeWrite` is told of each write, from 0 on; where it throws, the write is not made. */
-  readonly pass: (policy: ReloadPolicy, before: Progress | null, plan: Turn, beforeWrite?: (write: number) => void) => Promise<void>;
+  readonly pass: (
+    policy: ReloadPolicy,
+    before: Progress | null,
+    plan: Turn,
+    beforeWrite?: (write: number) => void,
+  ) => Promise<void>;
   /** Another process leads: it recalls nothing. */
   readonly anotherLeads: () => void;
 };
 
-type Turn = { readonly progress: Progress; readonly answer?: Plan['answer']; readonly observed?: Partial<Observed> };
+type Turn = {
+  readonly progress: Progress;
+  readonly answer?: Plan['answer'];
+  readonly observed?: Partial<Observed>;
+};
 
 /** `sees`: what the watch has told of; without it, all at once. */
 export function aShop(
@@ -43,7 +52,8 @@ export function aShop(
     create: async (_: string, body: Reload) => {
       const { name } = body.metadata;
       write(`create ${name}`);
-      if (reloads.has(name)) throw new KubeError('exists', { status: 409, reason: 'AlreadyExists' });
+      if (reloads.has(name))
+        throw new KubeError('exists', { status: 409, reason: 'AlreadyExists' });
       const metadata = {
         ...body.metadata,
         namespace: 'shop',
@@ -58,7 +68,10 @@ export function aShop(
       write(`patch ${name}`);
       const reload = reloads.get(name);
       if (reload === undefined) throw new KubeError('gone', { status: 404, reason: 'NotFound' });
-      reloads.set(name, { ...reload, status: { ...reload.status, ...(JSON.parse(JSON.stringify(status)) as ReloadStatus) } });
+      reloads.set(name, {
+        ...reload,
+        status: { ...reload.status, ...(JSON.parse(JSON.stringify(status)) as ReloadStatus) },
+      });
     },
     remove: async (path: string) => {
       const name = path.split('/').at(-1) ?? '';
@@ -79,7 +92,10 @@ export function aShop(
         receiversFor: () => receivers,
         now: () => NOW,
         link: { report: () => undefined },
-        reloads: { get: (key: string) => seen().find(({ metadata }) => `shop/${metadata.name}` === key), list: seen },
+        reloads: {
+          get: (key: string) => seen().find(({ metadata }) => `shop/${metadata.name}` === key),
+          list: seen,
+        },
       };
       const looked = {
         policy,
@@ -89,7 +105,12 @@ export function aShop(
         ...observed,
         situation: { pods: [], progress: before, ...observed.situation },
       };
-      await keepHistory(looked as unknown as Observed, policy, { progress, answer }, context as unknown as Context);
+      await keepHistory(
+        looked as unknown as Observed,
+        policy,
+        { progress, answer },
+        context as unknown as Context,
+      );
     },
   };
 }
@@ -105,7 +126,14 @@ export function aReload(
   return {
     apiVersion: 'fleetreload.dev/v1alpha1',
     kind: 'Reload',
-    metadata: { name, namespace: 'shop', uid: `uid-${name}`, resourceVersion: '1', creationTimestamp: '2026-01-01T00:00:00Z', ...metadata },
+    metadata: {
+      name,
+      namespace: 'shop',
+      uid: `uid-${name}`,
+      resourceVersion: '1',
+      creationTimestamp: '2026-01-01T00:00:00Z',
+      ...metadata,
+    },
     spec: {
       policy: 'web',
       revision: 'r2',
@@ -117,12 +145,18 @@ export function aReload(
   };
 }
 
-export function aPolicy(status: ReloadPolicy['status'] = {}, revisionHistoryLimit = 10): ReloadPolicy {
+export function aPolicy(
+  status: ReloadPolicy['status'] = {},
+  revisionHistoryLimit = 10,
+): ReloadPolicy {
   return {
     apiVersion: 'fleetreload.dev/v1alpha1',
     kind: 'ReloadPolicy',
     metadata: { name: 'web', namespace: 'shop', uid: 'uid-web', resourceVersion: '1' },
-    spec: { revisionHistoryLimit, sources: [{ configMap: { name: 'web' } }] } as unknown as ReloadPolicy['spec'],
+    spec: {
+      revisionHistoryLimit,
+      sources: [{ configMap: { name: 'web' } }],
+    } as unknown as ReloadPolicy['spec'],
     status,
   };
 }

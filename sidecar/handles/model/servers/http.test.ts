@@ -23,7 +23,10 @@ function aServer() {
     const [, , version = '', last = ''] = path.split('/');
     if (method !== 'GET') asked.push(`${method} ${path}`);
     if (path === '/load') {
-      const { version: wanted, from } = JSON.parse(body) as { readonly version: string; readonly from: string };
+      const { version: wanted, from } = JSON.parse(body) as {
+        readonly version: string;
+        readonly from: string;
+      };
       assert.equal(from, 'https://models/"fraud"');
       if (wanted === '9') return [500, { error: 'no such version' }];
       versions.set(wanted, 0);
@@ -44,7 +47,11 @@ function aServer() {
 test('each step is the request that the policy says', async (t) => {
   const server = aServer();
   const port = await listening(t, server.answer);
-  const app = appAt(port, { server: 'HTTP', steps: STEPS, tolerance: 0 }, { pointer: { uri: 'https://models/"fraud"' } });
+  const app = appAt(
+    port,
+    { server: 'HTTP', steps: STEPS, tolerance: 0 },
+    { pointer: { uri: 'https://models/"fraud"' } },
+  );
   assert.deepEqual(await app.precheck('1'), { kind: 'seen', before: null });
   assert.deepEqual(server.asked(), ['POST /load', 'POST /fraud/1/predict']);
   await app.fire('1');
@@ -59,7 +66,10 @@ test('each step is the request that the policy says', async (t) => {
   assert.deepEqual([server.asked(), [...server.versions.keys()]], [['DELETE /fraud/1'], ['2']]);
 
   const refused = await app.precheck('3');
-  assert.match(refused.kind === 'failed' ? refused.because : '', /^fraud-2 serves on: compare fraud-3: .*score is 3 in place of 1/);
+  assert.match(
+    refused.kind === 'failed' ? refused.because : '',
+    /^fraud-2 serves on: compare fraud-3: .*score is 3 in place of 1/,
+  );
   const unknown = await app.precheck('9');
   assert.match(
     unknown.kind === 'failed' ? unknown.because : '',
@@ -72,7 +82,10 @@ test('each step is the request that the policy says', async (t) => {
 
 test('what model.json says stays inside its place in a path and in a body', () => {
   const model = { name: 'fraud', version: '2', uri: '"}/../?x=1', files: [], memory: null };
-  const { path, body } = fillPlaceholders({ method: 'POST', path: '/load/{{uri}}', body: '{"from":"{{uri}}"}' }, model);
+  const { path, body } = fillPlaceholders(
+    { method: 'POST', path: '/load/{{uri}}', body: '{"from":"{{uri}}"}' },
+    model,
+  );
   assert.equal(path, '/load/%22%7D%2F..%2F%3Fx%3D1');
   assert.deepEqual(JSON.parse(typeof body === 'string' ? body : ''), { from: '"}/../?x=1' });
 });

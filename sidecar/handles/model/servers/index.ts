@@ -5,22 +5,37 @@
 
 import { TensorFlow } from './tensorflow.ts';
 import type { ServerName } from '../../../../crds/access.ts';
-import { type ModelServer, records, record, type Call, type HttpStep, type Connection, type HttpSteps, textIn } from './server.ts';
+import {
+  type ModelServer,
+  records,
+  record,
+  type Call,
+  type HttpStep,
+  type Connection,
+  type HttpSteps,
+  textIn,
+} from './server.ts';
 import { isVersionOf, idOf, type Model } from '../pointer.ts';
 import type { Fields } from '../../frame-fields.ts';
 
 /** The repository API of the Open Inference Protocol, V2: MLServer, KServe's runtimes, and Triton. */
 const V2: ModelServer = {
   state: async ({ name }, { send }) => {
-    const index = await send({ method: 'POST', path: '/v2/repository/index', body: { ready: true } });
+    const index = await send({
+      method: 'POST',
+      path: '/v2/repository/index',
+      body: { ready: true },
+    });
     const ready = records(index).filter(({ state }) => state === 'READY' || state === undefined);
     const ids = ready.map((each) => String(each['name'])).filter((id) => isVersionOf(name, id));
     return { loaded: [...new Set(ids)], serving: undefined };
   },
-  load: (id, _model, { send }) => send({ method: 'POST', path: `/v2/repository/models/${id}/load`, body: {} }),
+  load: (id, _model, { send }) =>
+    send({ method: 'POST', path: `/v2/repository/models/${id}/load`, body: {} }),
   infer: (id, sample) => ({ method: 'POST', path: `/v2/models/${id}/infer`, body: sample }),
   answer: (body) => record(body)['outputs'],
-  unload: (id, _model, { send }) => send({ method: 'POST', path: `/v2/repository/models/${id}/unload`, body: {} }),
+  unload: (id, _model, { send }) =>
+    send({ method: 'POST', path: `/v2/repository/models/${id}/unload`, body: {} }),
 };
 
 /**
@@ -32,7 +47,13 @@ const Triton: ModelServer = {
   state: async (model, connection) => {
     const { name } = model;
     const { loaded } = await V2.state(model, connection);
-    const config = record(await connection.send({ method: 'GET', path: `/v2/models/${name}/config`, status: [200, 400, 404] }));
+    const config = record(
+      await connection.send({
+        method: 'GET',
+        path: `/v2/models/${name}/config`,
+        status: [200, 400, 404],
+      }),
+    );
     const [step] = records(record(config['ensemble_scheduling'])['step']);
     return { loaded, serving: step === undefined ? null : String(step['model_name']) };
   },
@@ -41,19 +62,40 @@ const Triton: ModelServer = {
     const alias = buildEnsemble(id, name, config);
     // With a file in the request, Triton uses only this config, and does not search for a folder of that name.
     const parameters = { config: JSON.stringify(alias), 'file:1/alias': '' };
-    return send({ method: 'POST', path: `/v2/repository/models/${name}/load`, body: { parameters } });
+    return send({
+      method: 'POST',
+      path: `/v2/repository/models/${name}/load`,
+      body: { parameters },
+    });
   },
 };
 
 /** Builds the config of an ensemble that forwards each request to the version `id`. */
 function buildEnsemble(id: string, name: string, config: Readonly<Record<string, unknown>>) {
   const tensors = (kind: 'input' | 'output') =>
-    records(config[kind]).map((each) => ({ name: String(each['name']), data_type: each['data_type'], dims: each['dims'] }));
+    records(config[kind]).map((each) => ({
+      name: String(each['name']),
+      data_type: each['data_type'],
+      dims: each['dims'],
+    }));
   const [input, output] = [tensors('input'), tensors('output')];
-  const identityMap = (each: typeof input) => Object.fromEntries(each.map((tensor) => [tensor.name, tensor.name]));
-  const step = { model_name: id, model_version: -1, input_map: identityMap(input), output_map: identityMap(output) };
+  const identityMap = (each: typeof input) =>
+    Object.fromEntries(each.map((tensor) => [tensor.name, tensor.name]));
+  const step = {
+    model_name: id,
+    model_version: -1,
+    input_map: identityMap(input),
+    output_map: identityMap(output),
+  };
   const max_batch_size = config['max_batch_size'] ?? 0;
-  return { name, platform: 'ensemble', max_batch_size, input, output, ensemble_scheduling: { step: [step] } };
+  return {
+    name,
+    platform: 'ensemble',
+    max_batch_size,
+    input,
+    output,
+    ensemble_scheduling: { step: [step] },
+  };
 }
 
 /**
@@ -68,14 +110,26 @@ const Vllm: ModelServer = {
   },
   load: (id, { uri }, { send }) => {
     if (uri === null) throw new Error('uri is missing, which says where the adapter is');
-    return send({ method: 'POST', path: '/v1/load_lora_adapter', body: { lora_name: id, lora_path: uri } });
+    return send({
+      method: 'POST',
+      path: '/v1/load_lora_adapter',
+      body: { lora_name: id, lora_path: uri },
+    });
   },
   infer: (id, sample) => {
     const body = record(JSON.parse(sample));
-    return { method: 'POST', path: 'messages' in body ? '/v1/chat/completions' : '/v1/completions', body: { ...body, model: id } };
+    return {
+      method: 'POST',
+      path: 'messages' in body ? '/v1/chat/completions' : '/v1/completions',
+      body: { ...body, model: id },
+    };
   },
-  answer: (body) => records(record(body)['choices']).map((choice) => choice['text'] ?? record(choice['message'])['content']),
-  unload: (id, _model, { send }) => send({ method: 'POST', path: '/v1/unload_lora_adapter', body: { lora_name: id } }),
+  answer: (body) =>
+    records(record(body)['choices']).map(
+      (choice) => choice['text'] ?? record(choice['message'])['content'],
+    ),
+  unload: (id, _model, { send }) =>
+    send({ method: 'POST', path: '/v1/unload_lora_adapter', body: { lora_name: id } }),
 };
 
 /** A custom server. The policy defines a request for each step, with the placeholders `{{name}}`, `{{version}}` and `{{uri}}`. */
@@ -83,23 +137,36 @@ export const CustomHttp: ModelServer = {
   state: async (model, connection) => {
     const versions = [model, ...connection.known.filter(({ name }) => name === model.name)];
     const loaded = new Set<string>();
-    for (const version of versions) if (!loaded.has(idOf(version)) && (await isReady(version, connection))) loaded.add(idOf(version));
+    for (const version of versions)
+      if (!loaded.has(idOf(version)) && (await isReady(version, connection)))
+        loaded.add(idOf(version));
     // There is no request that tells which version is serving.
-    return { loaded: [...loaded], ...(connection.steps?.swap ? { serving: null, isSwapSilent: true } : { serving: undefined }) };
+    return {
+      loaded: [...loaded],
+      ...(connection.steps?.swap ? { serving: null, isSwapSilent: true } : { serving: undefined }),
+    };
   },
   load: async (_id, model, connection) => {
     await connection.send(createCall('load', model, connection));
     while (!(await isReady(model, connection))) await connection.pause();
   },
   swap: async (_id, model, connection) => connection.send(createCall('swap', model, connection)),
-  infer: (id, sample, connection) => ({ ...createCall('infer', modelIn(id, connection), connection), body: sample }),
+  infer: (id, sample, connection) => ({
+    ...createCall('infer', modelIn(id, connection), connection),
+    body: sample,
+  }),
   answer: (body) => body,
   unload: async (id, _model, connection) =>
-    connection.steps?.unload ? await connection.send(createCall('unload', modelIn(id, connection), connection)) : null,
+    connection.steps?.unload
+      ? await connection.send(createCall('unload', modelIn(id, connection), connection))
+      : null,
 };
 
 async function isReady(model: Model, connection: Connection): Promise<boolean> {
-  return (await connection.send({ ...createCall('ready', model, connection), isQuestion: true })) !== undefined;
+  return (
+    (await connection.send({ ...createCall('ready', model, connection), isQuestion: true })) !==
+    undefined
+  );
 }
 
 /** Finds the model for an id such as `fraud-2`. For an unknown id, it takes the name and the version from the id. */
@@ -108,21 +175,37 @@ function modelIn(id: string, { known }: Pick<Connection, 'known'>): Model {
   if (found !== undefined) return found;
   const dashIndex = id.lastIndexOf('-');
   const name = id.slice(0, dashIndex);
-  return { name, version: isVersionOf(name, id) ? id.slice(dashIndex + 1) : '', uri: null, files: [], memory: null };
+  return {
+    name,
+    version: isVersionOf(name, id) ? id.slice(dashIndex + 1) : '',
+    uri: null,
+    files: [],
+    memory: null,
+  };
 }
 
-function createCall(step: keyof HttpSteps, model: Model, { steps }: Pick<Connection, 'steps'>): Call {
+function createCall(
+  step: keyof HttpSteps,
+  model: Model,
+  { steps }: Pick<Connection, 'steps'>,
+): Call {
   const template = steps?.[step];
   if (!template) throw new Error(`the policy has no handle.model.steps.${step}`);
   return fillPlaceholders(template, model);
 }
 
 /** Fills the placeholders. Values are URL-encoded in the path, and JSON-escaped in the body. */
-export function fillPlaceholders({ method, path, body }: HttpStep, { name, version, uri }: Model): Call {
+export function fillPlaceholders(
+  { method, path, body }: HttpStep,
+  { name, version, uri }: Model,
+): Call {
   const values: Readonly<Record<string, string>> = { name, version, uri: uri ?? '' };
   const withValues = (template: string, escape: (value: string) => string) =>
-    template.replace(/\{\{(name|version|uri)\}\}/g, (_, field: string) => escape(values[field] ?? ''));
-  const text = body === null ? undefined : withValues(body, (value) => JSON.stringify(value).slice(1, -1));
+    template.replace(/\{\{(name|version|uri)\}\}/g, (_, field: string) =>
+      escape(values[field] ?? ''),
+    );
+  const text =
+    body === null ? undefined : withValues(body, (value) => JSON.stringify(value).slice(1, -1));
   return { method, path: withValues(path, encodeURIComponent), body: text };
 }
 
@@ -137,20 +220,35 @@ export const RayServe: ModelServer = {
   state: async (model, connection) => {
     const { deployment } = await fetchDeployment(model, connection);
     const { version } = record(record(deployment['deployment_config'])['user_config']);
-    const serving = version === undefined ? null : idOf({ name: model.name, version: textIn(version) });
+    const serving =
+      version === undefined ? null : idOf({ name: model.name, version: textIn(version) });
     return { loaded: serving === null ? [] : [serving], serving, isOneAtATime: true };
   },
   // `swap` also loads the new version and drops the old one, so `load` and `unload` do nothing.
   load: async () => {},
   swap: async (id, model, connection) => {
     const { details } = await fetchDeployment(model, connection);
-    await connection.send({ method: 'PUT', path: RAY_APPLICATIONS, body: withVersion(details, model) });
+    await connection.send({
+      method: 'PUT',
+      path: RAY_APPLICATIONS,
+      body: withVersion(details, model),
+    });
     for (;;) {
       const { application, deployment } = await fetchDeployment(model, connection);
       const { version } = record(record(deployment['deployment_config'])['user_config']);
-      const failed = [application, deployment].find(({ status }) => status === 'DEPLOY_FAILED' || status === 'UNHEALTHY');
-      if (failed !== undefined) throw new Error(`Ray Serve says ${textIn(failed['status'])} of ${id}: ${textIn(failed['message'])}`);
-      if (application['status'] === 'RUNNING' && deployment['status'] === 'HEALTHY' && textIn(version) === model.version) return;
+      const failed = [application, deployment].find(
+        ({ status }) => status === 'DEPLOY_FAILED' || status === 'UNHEALTHY',
+      );
+      if (failed !== undefined)
+        throw new Error(
+          `Ray Serve says ${textIn(failed['status'])} of ${id}: ${textIn(failed['message'])}`,
+        );
+      if (
+        application['status'] === 'RUNNING' &&
+        deployment['status'] === 'HEALTHY' &&
+        textIn(version) === model.version
+      )
+        return;
       await connection.pause();
     }
   },
@@ -159,7 +257,10 @@ export const RayServe: ModelServer = {
   unload: async () => {},
 };
 
-async function fetchDeployment({ name }: Model, { send }: Connection): Promise<Record<'details' | 'application' | 'deployment', Fields>> {
+async function fetchDeployment(
+  { name }: Model,
+  { send }: Connection,
+): Promise<Record<'details' | 'application' | 'deployment', Fields>> {
   const details = record(await send({ method: 'GET', path: RAY_APPLICATIONS }));
   for (const application of Object.values(record(details['applications'])).map(record)) {
     const deployment = record(application['deployments'])[name];
@@ -173,12 +274,26 @@ function withVersion(details: Fields, { name, version, uri }: Model): Fields {
   const applications = Object.values(record(details['applications'])).map((each) => {
     const application = record(each);
     const config = application['deployed_app_config'];
-    if (!config) throw new Error(`application ${textIn(application['name'])} was not deployed from a config, and would be taken away`);
-    const others = records(record(config)['deployments']).filter((deployment) => deployment['name'] !== name);
+    if (!config)
+      throw new Error(
+        `application ${textIn(application['name'])} was not deployed from a config, and would be taken away`,
+      );
+    const others = records(record(config)['deployments']).filter(
+      (deployment) => deployment['name'] !== name,
+    );
     if (record(application['deployments'])[name] === undefined) return config;
-    const modelDeployment = record(records(record(config)['deployments']).find((deployment) => deployment['name'] === name));
-    const user_config = { ...record(modelDeployment['user_config']), version, ...(uri !== null && { uri }) };
-    return { ...record(config), deployments: [...others, { ...modelDeployment, name, user_config }] };
+    const modelDeployment = record(
+      records(record(config)['deployments']).find((deployment) => deployment['name'] === name),
+    );
+    const user_config = {
+      ...record(modelDeployment['user_config']),
+      version,
+      ...(uri !== null && { uri }),
+    };
+    return {
+      ...record(config),
+      deployments: [...others, { ...modelDeployment, name, user_config }],
+    };
   });
   // JSON leaves out the options that are undefined.
   const { proxy_location, http_options, grpc_options } = details;
@@ -186,4 +301,11 @@ function withVersion(details: Fields, { name, version, uri }: Model): Fields {
 }
 
 /** The protocols of model servers. A new one needs an entry here, and its name in crds/access.ts. */
-export const SERVERS = { Triton, V2, vLLM: Vllm, TensorFlow, RayServe, HTTP: CustomHttp } as const satisfies Record<ServerName, unknown>;
+export const SERVERS = {
+  Triton,
+  V2,
+  vLLM: Vllm,
+  TensorFlow,
+  RayServe,
+  HTTP: CustomHttp,
+} as const satisfies Record<ServerName, unknown>;

@@ -7,13 +7,19 @@ import { appAt } from '../../../testing/model-app.ts';
 
 type Config = {
   readonly name: string;
-  readonly deployments: readonly { readonly name: string; readonly user_config: { readonly version: string } }[];
+  readonly deployments: readonly {
+    readonly name: string;
+    readonly user_config: { readonly version: string };
+  }[];
 };
 
 function aServe(version: string) {
   const other = { name: 'docs', route_prefix: '/docs', import_path: 'docs:app', deployments: [] };
   const deployment = { name: 'fraud', num_replicas: 2, user_config: { version, threshold: 0.5 } };
-  let configs: readonly object[] = [{ name: 'scoring', import_path: 'fraud:app', deployments: [deployment, { name: 'Ingress' }] }, other];
+  let configs: readonly object[] = [
+    { name: 'scoring', import_path: 'fraud:app', deployments: [deployment, { name: 'Ingress' }] },
+    other,
+  ];
   /** Answers until the replicas have changed. */
   let changing = 0;
   const puts: { readonly http_options: object; readonly applications: readonly Config[] }[] = [];
@@ -24,7 +30,12 @@ function aServe(version: string) {
         const status = changing > 0 ? 'DEPLOYING' : isBad ? 'DEPLOY_FAILED' : 'RUNNING';
         const deployments = config.deployments.map((each) => [
           each.name,
-          { name: each.name, status: changing > 0 ? 'UPDATING' : 'HEALTHY', message: '', deployment_config: each },
+          {
+            name: each.name,
+            status: changing > 0 ? 'UPDATING' : 'HEALTHY',
+            message: '',
+            deployment_config: each,
+          },
         ]);
         return [
           config.name,
@@ -48,7 +59,10 @@ function aServe(version: string) {
       return [200];
     }
     changing = Math.max(0, changing - 1);
-    return [200, { proxy_location: 'EveryNode', http_options: { port: 8000 }, applications: applications() }];
+    return [
+      200,
+      { proxy_location: 'EveryNode', http_options: { port: 8000 }, applications: applications() },
+    ];
   };
   return { answer, puts };
 }
@@ -71,7 +85,11 @@ test('the deployment gets the version in its user_config, and nothing else of th
       import_path: 'fraud:app',
       deployments: [
         { name: 'Ingress' },
-        { name: 'fraud', num_replicas: 2, user_config: { version: '2', threshold: 0.5, uri: 's3://models/fraud' } },
+        {
+          name: 'fraud',
+          num_replicas: 2,
+          user_config: { version: '2', threshold: 0.5, uri: 's3://models/fraud' },
+        },
       ],
     },
     { name: 'docs', route_prefix: '/docs', import_path: 'docs:app', deployments: [] },
@@ -94,12 +112,23 @@ test('a version on which the replicas do not start is refused, and they are told
 });
 
 test('an application that was deployed without a config is not taken away', async (t) => {
-  const deployments = { fraud: { name: 'fraud', status: 'HEALTHY', deployment_config: { user_config: { version: '1' } } } };
-  const applications = { scoring: { name: 'scoring', status: 'RUNNING', deployed_app_config: null, deployments } };
-  const app = appAt(await listening(t, (method) => [method === 'GET' ? 200 : 500, { applications }]), {
-    server: 'RayServe',
-    samples: undefined,
-  });
+  const deployments = {
+    fraud: {
+      name: 'fraud',
+      status: 'HEALTHY',
+      deployment_config: { user_config: { version: '1' } },
+    },
+  };
+  const applications = {
+    scoring: { name: 'scoring', status: 'RUNNING', deployed_app_config: null, deployments },
+  };
+  const app = appAt(
+    await listening(t, (method) => [method === 'GET' ? 200 : 500, { applications }]),
+    {
+      server: 'RayServe',
+      samples: undefined,
+    },
+  );
   const fired = await app.fire('2');
   assert.match(
     fired.kind === 'failed' ? fired.because : '',

@@ -32,7 +32,11 @@ export type Connection = {
   readonly steps: HttpSteps | null;
 };
 
-export type HttpStep = { readonly method: Call['method']; readonly path: string; readonly body: string | null };
+export type HttpStep = {
+  readonly method: Call['method'];
+  readonly path: string;
+  readonly body: string | null;
+};
 export const STEP_NAMES = ['ready', 'load', 'swap', 'unload', 'infer'] as const;
 export type HttpSteps = { readonly [Name in (typeof STEP_NAMES)[number]]: HttpStep | null };
 
@@ -42,7 +46,11 @@ export type ModelServer = {
   readonly load: (id: string, model: Model, connection: Connection) => Promise<unknown>;
   /** Points the model's name at this version, without downtime. It is absent if clients name a version in each request. */
   readonly swap?: (id: string, model: Model, connection: Connection) => Promise<unknown>;
-  readonly infer: (id: string, sample: string, connection: Pick<Connection, 'steps' | 'known'>) => Call;
+  readonly infer: (
+    id: string,
+    sample: string,
+    connection: Pick<Connection, 'steps' | 'known'>,
+  ) => Call;
   /** Picks the part of a response that is compared between two versions. */
   readonly answer: (body: unknown) => unknown;
   readonly unload: (id: string, model: Model, connection: Connection) => Promise<unknown>;
@@ -75,7 +83,10 @@ export type ServerState = {
 
 /** `measure` checks the free memory. `warm up` sends the sample requests. `swap` sends the clients to the version. */
 export type ModelStep =
-  | { readonly do: 'fetch' | 'measure' | 'load' | 'warm up' | 'swap' | 'unload'; readonly id: string }
+  | {
+      readonly do: 'fetch' | 'measure' | 'load' | 'warm up' | 'swap' | 'unload';
+      readonly id: string;
+    }
   /** `to` is the version that is serving. */
   | { readonly do: 'compare'; readonly id: string; readonly to: string };
 
@@ -87,15 +98,32 @@ type LoadOptions = {
 };
 
 /** The steps that load and test a version. Other versions keep serving, unless `unloadFirst` is set. */
-export function stepsToLoad(id: string, state: ServerState, { unloadFirst, hasFiles }: LoadOptions): readonly ModelStep[] {
+export function stepsToLoad(
+  id: string,
+  state: ServerState,
+  { unloadFirst, hasFiles }: LoadOptions,
+): readonly ModelStep[] {
   const { loaded, serving, isOneAtATime } = state;
   if (loaded.includes(id)) return isOneAtATime ? [] : [{ do: 'warm up', id }];
   const fetchSteps: readonly ModelStep[] = hasFiles ? [{ do: 'fetch', id }] : [];
   if (isOneAtATime) return fetchSteps;
-  if (unloadFirst) return [...fetchSteps, ...stepsToUnload(id, { loaded }), { do: 'load', id }, { do: 'warm up', id }];
+  if (unloadFirst)
+    return [
+      ...fetchSteps,
+      ...stepsToUnload(id, { loaded }),
+      { do: 'load', id },
+      { do: 'warm up', id },
+    ];
   const baseline = loaded.find((each) => each === serving) ?? loaded.at(-1);
-  const compareSteps: readonly ModelStep[] = baseline === undefined ? [] : [{ do: 'compare', id, to: baseline }];
-  return [...fetchSteps, { do: 'measure', id }, { do: 'load', id }, { do: 'warm up', id }, ...compareSteps];
+  const compareSteps: readonly ModelStep[] =
+    baseline === undefined ? [] : [{ do: 'compare', id, to: baseline }];
+  return [
+    ...fetchSteps,
+    { do: 'measure', id },
+    { do: 'load', id },
+    { do: 'warm up', id },
+    ...compareSteps,
+  ];
 }
 
 /** The steps that send the clients to this version. */
@@ -104,11 +132,17 @@ export function stepsToSwap(id: string, { serving }: ServerState): readonly Mode
 }
 
 /** The steps that unload all other versions. */
-export function stepsToUnload(id: string, { loaded }: Pick<ServerState, 'loaded'>): readonly ModelStep[] {
+export function stepsToUnload(
+  id: string,
+  { loaded }: Pick<ServerState, 'loaded'>,
+): readonly ModelStep[] {
   return loaded.filter((each) => each !== id).map((each) => ({ do: 'unload', id: each }));
 }
 
 /** True if the version is loaded, and needs no swap. */
 export function isServing(id: string, state: ServerState): boolean {
-  return state.loaded.includes(id) && (state.isSwapSilent === true || stepsToSwap(id, state).length === 0);
+  return (
+    state.loaded.includes(id) &&
+    (state.isSwapSilent === true || stepsToSwap(id, state).length === 0)
+  );
 }

@@ -18,7 +18,10 @@ test("the request is the one that TensorFlow Serving's own Python classes make",
 });
 
 /** Of a config with versions below 128 and, at the end, the label's. */
-function configIn(message: Buffer): { readonly versions: readonly number[]; readonly stable: number | null } {
+function configIn(message: Buffer): {
+  readonly versions: readonly number[];
+  readonly stable: number | null;
+} {
   const policy = message.indexOf(Buffer.from([0x3a]), message.indexOf('tensorflow'));
   const length = message[policy + 6] ?? 0;
   const versions = [...message.subarray(policy + 7, policy + 7 + length)];
@@ -38,13 +41,22 @@ async function aServer(t: TestContext) {
       configs.push(config);
       const isAvailable = config.stable === null || loaded.get(config.stable) === 'AVAILABLE';
       if (isAvailable) {
-        for (const version of loaded.keys()) if (!config.versions.includes(version)) loaded.delete(version);
-        for (const version of config.versions) if (!loaded.has(version)) loaded.set(version, version === 9 ? 'END' : 'LOADING');
+        for (const version of loaded.keys())
+          if (!config.versions.includes(version)) loaded.delete(version);
+        for (const version of config.versions)
+          if (!loaded.has(version)) loaded.set(version, version === 9 ? 'END' : 'LOADING');
         stable = config.stable;
       }
-      stream.respond({ ':status': 200, 'content-type': 'application/grpc' }, { waitForTrailers: true });
+      stream.respond(
+        { ':status': 200, 'content-type': 'application/grpc' },
+        { waitForTrailers: true },
+      );
       stream.on('wantTrailers', () =>
-        stream.sendTrailers(isAvailable ? { 'grpc-status': '0' } : { 'grpc-status': '9', 'grpc-message': 'not available' }),
+        stream.sendTrailers(
+          isAvailable
+            ? { 'grpc-status': '0' }
+            : { 'grpc-status': '9', 'grpc-message': 'not available' },
+        ),
       );
       stream.end();
     });
@@ -56,22 +68,38 @@ async function aServer(t: TestContext) {
     const state = loaded.get(version);
     if (state === 'LOADING') loaded.set(version, 'AVAILABLE');
     const status =
-      state === 'END' ? { error_code: 'NOT_FOUND', error_message: 'no saved_model.pb' } : { error_code: 'OK', error_message: '' };
+      state === 'END'
+        ? { error_code: 'NOT_FOUND', error_message: 'no saved_model.pb' }
+        : { error_code: 'OK', error_message: '' };
     return { version: String(version), state, status };
   };
   const port = await listening(t, (method, path) => {
     const [, version, label] =
-      /^\/v1\/models\/fraud(?:\/versions\/(\d+)|\/labels\/(stable))?(?::predict)?$/.exec(path) ?? assert.fail(path);
-    if (method === 'POST') return loaded.get(Number(version)) === 'AVAILABLE' ? [200, { predictions: [1] }] : [404];
-    const versions = label ? (stable === null ? [] : [stable]) : version ? [Number(version)] : [...loaded.keys()];
-    return versions.length === 0 ? [404, { error: 'not found' }] : [200, { model_version_status: versions.map(statusOf) }];
+      /^\/v1\/models\/fraud(?:\/versions\/(\d+)|\/labels\/(stable))?(?::predict)?$/.exec(path) ??
+      assert.fail(path);
+    if (method === 'POST')
+      return loaded.get(Number(version)) === 'AVAILABLE' ? [200, { predictions: [1] }] : [404];
+    const versions = label
+      ? stable === null
+        ? []
+        : [stable]
+      : version
+        ? [Number(version)]
+        : [...loaded.keys()];
+    return versions.length === 0
+      ? [404, { error: 'not found' }]
+      : [200, { model_version_status: versions.map(statusOf) }];
   });
   return { port, grpcPort: (grpc.address() as AddressInfo).port, configs };
 }
 
 test('a version is loaded beside the old one, and gets the label when it is available', async (t) => {
   const { port, grpcPort, configs } = await aServer(t);
-  const app = appAt(port, { server: 'TensorFlow', grpcPort, tolerance: 0 }, { pointer: { uri: '/models/fraud' } });
+  const app = appAt(
+    port,
+    { server: 'TensorFlow', grpcPort, tolerance: 0 },
+    { pointer: { uri: '/models/fraud' } },
+  );
   for (const version of ['1', '2']) {
     assert.deepEqual(await app.precheck(version), { kind: 'seen', before: null });
     assert.deepEqual(await app.fire(version), { kind: 'fired', at: 7, proved: true });
@@ -86,14 +114,19 @@ test('a version is loaded beside the old one, and gets the label when it is avai
   ]);
 
   const refused = await app.precheck('9');
-  const because = 'fraud-2 serves on: load fraud-9: TensorFlow Serving says NOT_FOUND: no saved_model.pb';
+  const because =
+    'fraud-2 serves on: load fraud-9: TensorFlow Serving says NOT_FOUND: no saved_model.pb';
   assert.deepEqual(refused, { kind: 'failed', because, appReached: false });
   assert.deepEqual(configs.at(-1), { versions: [2], stable: 2 }, 'it is wanted no more');
 });
 
 test('a port where nobody speaks gRPC is named', async (t) => {
   const { port } = await aServer(t);
-  const app = appAt(port, { server: 'TensorFlow', grpcPort: 1 }, { pointer: { uri: '/models/fraud' } });
+  const app = appAt(
+    port,
+    { server: 'TensorFlow', grpcPort: 1 },
+    { pointer: { uri: '/models/fraud' } },
+  );
   const refused = await app.precheck('1');
   assert.match(
     refused.kind === 'failed' ? refused.because : '',

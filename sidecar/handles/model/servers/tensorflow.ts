@@ -18,8 +18,16 @@ const RELOAD_METHOD = '/tensorflow.serving.ModelService/HandleReloadConfigReques
  */
 export const TensorFlow: ModelServer = {
   state: async ({ name }, { send }) => {
-    const all = record(await send({ method: 'GET', path: `/v1/models/${name}`, status: [200, 400, 404] }));
-    const labelled = record(await send({ method: 'GET', path: `/v1/models/${name}/labels/${LABEL}`, status: [200, 400, 404] }));
+    const all = record(
+      await send({ method: 'GET', path: `/v1/models/${name}`, status: [200, 400, 404] }),
+    );
+    const labelled = record(
+      await send({
+        method: 'GET',
+        path: `/v1/models/${name}/labels/${LABEL}`,
+        status: [200, 400, 404],
+      }),
+    );
     const available = (body: typeof all) =>
       records(body['model_version_status'])
         .filter(({ state }) => state === 'AVAILABLE')
@@ -30,7 +38,11 @@ export const TensorFlow: ModelServer = {
     const { loaded, serving } = await TensorFlow.state(model, connection);
     await reload(model, [...loaded, id], serving ?? null, connection);
     for (;;) {
-      const body = await connection.send({ method: 'GET', path: `/v1/models/${model.name}/versions/${model.version}`, status: [200, 404] });
+      const body = await connection.send({
+        method: 'GET',
+        path: `/v1/models/${model.name}/versions/${model.version}`,
+        status: [200, 404],
+      });
       const [versionStatus] = records(record(body)['model_version_status']);
       if (versionStatus?.['state'] === 'AVAILABLE') return;
       const { error_code, error_message } = record(versionStatus?.['status']);
@@ -45,7 +57,11 @@ export const TensorFlow: ModelServer = {
   },
   infer: (id, sample) => {
     const dashIndex = id.lastIndexOf('-');
-    return { method: 'POST', path: `/v1/models/${id.slice(0, dashIndex)}/versions/${id.slice(dashIndex + 1)}:predict`, body: sample };
+    return {
+      method: 'POST',
+      path: `/v1/models/${id.slice(0, dashIndex)}/versions/${id.slice(dashIndex + 1)}:predict`,
+      body: sample,
+    };
   },
   answer: (body) => record(body)['predictions'] ?? record(body)['outputs'],
   unload: async (id, model, connection) => {
@@ -55,21 +71,46 @@ export const TensorFlow: ModelServer = {
   },
 };
 
-function reload({ name, version, uri }: Model, ids: readonly string[], labelled: string | null, { grpc }: Connection): Promise<void> {
+function reload(
+  { name, version, uri }: Model,
+  ids: readonly string[],
+  labelled: string | null,
+  { grpc }: Connection,
+): Promise<void> {
   if (uri === null) throw new Error('uri is missing, which says in which folder the versions are');
-  if (!/^\d{1,18}$/.test(version)) throw new Error('TensorFlow Serving has whole numbers for versions');
+  if (!/^\d{1,18}$/.test(version))
+    throw new Error('TensorFlow Serving has whole numbers for versions');
   const numberOf = (id: string) => BigInt(id.slice(name.length + 1));
-  const config = { name, uri, versions: [...new Set(ids)].map(numberOf), labelled: labelled === null ? null : numberOf(labelled) };
+  const config = {
+    name,
+    uri,
+    versions: [...new Set(ids)].map(numberOf),
+    labelled: labelled === null ? null : numberOf(labelled),
+  };
   return grpc(RELOAD_METHOD, reloadRequest(config));
 }
 
-type Config = { readonly name: string; readonly uri: string; readonly versions: readonly bigint[]; readonly labelled: bigint | null };
+type Config = {
+  readonly name: string;
+  readonly uri: string;
+  readonly versions: readonly bigint[];
+  readonly labelled: bigint | null;
+};
 
 /** Encodes a ReloadConfigRequest. The numbers are the field numbers in TensorFlow Serving's protocol buffers. */
 export function reloadRequest({ name, uri, versions, labelled }: Config): Buffer {
   const specific = field(102, field(1, Buffer.concat(versions.map(varint))));
-  const labels = labelled === null ? [] : [field(8, Buffer.concat([field(1, LABEL), varint(2n << 3n), varint(labelled)]))];
-  const model = Buffer.concat([field(1, name), field(2, uri), field(4, 'tensorflow'), field(7, specific), ...labels]);
+  const labels =
+    labelled === null
+      ? []
+      : [field(8, Buffer.concat([field(1, LABEL), varint(2n << 3n), varint(labelled)]))];
+  const model = Buffer.concat([
+    field(1, name),
+    field(2, uri),
+    field(4, 'tensorflow'),
+    field(7, specific),
+    ...labels,
+  ]);
   return field(1, field(1, field(1, model)));
 }
 
@@ -92,29 +133,51 @@ function varint(value: bigint): Buffer {
  * Makes a unary gRPC call to the pod's loopback. It ignores the response body, and throws unless the status is OK.
  * HTTP/2 needs much memory, so it is loaded on first use.
  */
-export async function callGrpc(port: number, path: string, message: Buffer, timeoutMs: number, signal: AbortSignal): Promise<void> {
+export async function callGrpc(
+  port: number,
+  path: string,
+  message: Buffer,
+  timeoutMs: number,
+  signal: AbortSignal,
+): Promise<void> {
   const http2 = await import('node:http2');
-  const failure = (what: string) => new Error(`${path.slice(path.lastIndexOf('/') + 1)} at port ${port} ${what}`);
-  const abortedOrTimedOut = AbortSignal.any([signal, AbortSignal.timeout(Math.max(1, Math.floor(timeoutMs)))]);
+  const failure = (what: string) =>
+    new Error(`${path.slice(path.lastIndexOf('/') + 1)} at port ${port} ${what}`);
+  const abortedOrTimedOut = AbortSignal.any([
+    signal,
+    AbortSignal.timeout(Math.max(1, Math.floor(timeoutMs))),
+  ]);
   let isConnected = false;
   const session = http2.connect(`http://127.0.0.1:${port}`, () => (isConnected = true));
-  const call = session.request({ ':method': 'POST', ':path': path, 'content-type': 'application/grpc', te: 'trailers' });
+  const call = session.request({
+    ':method': 'POST',
+    ':path': path,
+    'content-type': 'application/grpc',
+    te: 'trailers',
+  });
   // `once` reports the first error of the call. The session has the same one, and a later one means nothing.
   for (const emitter of [session, call]) emitter.on('error', () => {});
   const headers: Record<string, unknown> = {};
-  for (const event of ['response', 'trailers']) call.on(event, (more: object) => Object.assign(headers, more));
+  for (const event of ['response', 'trailers'])
+    call.on(event, (more: object) => Object.assign(headers, more));
   const length = Buffer.alloc(5);
   length.writeUInt32BE(message.length, 1);
   try {
-    await once(call.resume().end(Buffer.concat([length, message])), 'end', { signal: abortedOrTimedOut });
+    await once(call.resume().end(Buffer.concat([length, message])), 'end', {
+      signal: abortedOrTimedOut,
+    });
   } catch (error) {
-    if (abortedOrTimedOut.aborted) throw failure(signal.aborted ? 'was left' : `did not answer within ${seconds(timeoutMs)}`);
+    if (abortedOrTimedOut.aborted)
+      throw failure(signal.aborted ? 'was left' : `did not answer within ${seconds(timeoutMs)}`);
     throw failure(
-      isConnected ? `broke off: ${errorSummary(error)}` : `could not be called: ${errorSummary(record(error)['cause'] ?? error)}`,
+      isConnected
+        ? `broke off: ${errorSummary(error)}`
+        : `could not be called: ${errorSummary(record(error)['cause'] ?? error)}`,
     );
   } finally {
     session.destroy();
   }
   const { 'grpc-status': status, 'grpc-message': text } = headers;
-  if (status !== '0') throw failure(`answered status ${String(status)}: ${summaryLine(textIn(text), 200)}`);
+  if (status !== '0')
+    throw failure(`answered status ${String(status)}: ${summaryLine(textIn(text), 200)}`);
 }
