@@ -1,0 +1,24 @@
+/**
+ * The one list of checks that fail today, because the product has a fault.
+ *
+ * A listed check still runs. If it passes, its suite fails until the entry is deleted.
+ * `test/support/expected-failures.ts` has that rule.
+ */
+
+export type KnownFailure = {
+  /** The check, as its suite prints it: a cell, a story or a seed. */
+  readonly name: string;
+  /** The rules that the check breaks. Breaking any other rule is a new failure. */
+  readonly breaks: readonly string[];
+  /** What a user would see. */
+  readonly fault: string;
+};
+
+/** Cells of `make apps`. */
+export const APPS: readonly KnownFailure[] = [];
+
+/** Stories of `make twin`. */
+export const TWIN: readonly KnownFailure[] = [];
+
+/** Seeds and stories of `test/simulation`. */
+export const SIMULATIONS: readonly KnownFailure[] = [];
