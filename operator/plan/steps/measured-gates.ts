@@ -48,23 +48,26 @@ export function planMeasurement(view: View, assignments: readonly Assignment[]):
     canary,
     control,
     ...planSecondTry(view),
-    ...planRest(view, since),
+    ...planRest(view),
   };
 }
 
 /** A wave may wait for days. The gate `errors` rests when it has had its time and found nothing: each further round risks a false alarm. */
-function planRest(view: View, since: Millis): Pick<Measure, 'resting'> {
+function planRest(view: View): Pick<Measure, 'resting'> {
   const { policy, progress, now } = view;
-  if (now < since + 2 * openBakeMs(policy, progress) + SUSPECT_MS) return {};
-  const isAlarmed = (name: string) =>
-    ['rising', 'suspect', 'certain'].includes(
-      lastComparison(measurementsOf(view, name))?.state ?? '',
-    );
-  return {
-    resting: policy.gates.flatMap(({ kind, name }) =>
-      kind === 'errors' && !isAlarmed(name) ? name : [],
-    ),
+  if (now < watchedSince(view) + 2 * openBakeMs(policy, progress) + SUSPECT_MS) return {};
+  const mayRest = (name: string) => {
+    const measurements = measurementsOf(view, name);
+    const state = lastComparison(measurements)?.state ?? '';
+    return measurements.length > 0 && !['rising', 'suspect', 'certain'].includes(state);
   };
+  const resting = policy.gates.filter(({ kind, name }) => kind === 'errors' && mayRest(name));
+  return { resting: resting.map(({ name }) => name) };
+}
+
+/** Since when this leader has watched the bake. The measurements of an earlier leader are lost. */
+export function watchedSince({ progress, leaderSince }: Snapshot): Millis {
+  return Math.max(progress.bakeStartedAt ?? 0, leaderSince);
 }
 
 /** A second try tells an edit's errors from those of a warm-up. Its first wave has a new pod on stable. Later waves have canaries that are warm. */
@@ -175,11 +178,28 @@ function judgeGate(view: View, gate: Gate, measurements: readonly Measurement[])
     : verdict('wait', 'its last measurement did not hold');
 }
 
+/** A comparison gathers its evidence over a whole bake, so a new leader needs one to pass it. */
+function judgeComparison(
+  view: View,
+  gate: Gate,
+  measurements: readonly Measurement[],
+): GateVerdict {
+  const { policy, progress, leaderSince, now } = view;
+  const verdict = weighComparison(view, gate, measurements);
+  const isInherited = leaderSince > (progress.bakeStartedAt ?? now);
+  if (verdict.kind !== 'pass' || !isInherited || isOnAllPods(view)) return verdict;
+
+  const waiting = { ...verdict, kind: 'wait', message: 'a new leader is measuring again' } as const;
+  const until = leaderSince + openBakeMs(policy, progress);
+  if (now < until) return { ...waiting, until };
+  return measurements.length === 0 ? waiting : verdict;
+}
+
 /**
  * A comparison without data passes. While its evidence is rising, the bake goes on for at most twice its time. A rollout that has only one try
  * fails when the errors are certain, or when a suspect canary has used up its time. A metrics gate has only one try, and waits for its scrapes.
  */
-function judgeComparison(
+function weighComparison(
   view: View,
   { name: gate, kind: gateKind }: Gate,
   measurements: readonly Measurement[],
@@ -192,7 +212,7 @@ function judgeComparison(
   const isScraped = gateKind !== 'errors';
   const isOnlyTry = isScraped || (!hasSecondTry(view) && progress.startedBy?.kind !== 'SecondTry');
   const isSuspect = last.state === 'suspect';
-  const from = (progress.bakeStartedAt ?? 0) + (isScraped ? SCRAPE_LAG_MS : 0);
+  const from = watchedSince(view) + (isScraped ? SCRAPE_LAG_MS : 0);
   if (isScraped && last.state === 'not judged' && now < from)
     return { gate, kind: 'wait', message: last.message, until: from };
   const until = from + 2 * openBakeMs(policy, progress) + (isSuspect ? SUSPECT_MS : 0);

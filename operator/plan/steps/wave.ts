@@ -24,7 +24,7 @@ import { countMissing, type View } from '../view.ts';
 import { awaitingPods, countWave, earliest, formatDuration } from '../words.ts';
 import { currentHold, finishesFirst, type Hold, holdBeforeStart } from './holds.ts';
 import { judgeWave } from './judge.ts';
-import { gatesThatJudged } from './measured-gates.ts';
+import { gatesThatJudged, watchedSince } from './measured-gates.ts';
 import {
   addToQuarantine,
   cutFailure,
@@ -123,11 +123,12 @@ export function approvalNeeded(snapshot: Snapshot): readonly Reason[] | null {
  * The time when the rollout fails for lack of progress: `deadline` after the last step of a pod, or after the end of the last hold. A running bake counts as
  * progress. Null if there are no pods.
  */
-export function progressDeadline({ policy, pods, now, progress }: Snapshot): Millis | null {
+export function progressDeadline(snapshot: Snapshot): Millis | null {
+  const { policy, pods, now, progress } = snapshot;
   const started = startedPods(pods);
   if (started.length === 0) return null;
   const bakeEndsAt =
-    progress.bakeStartedAt === null ? 0 : progress.bakeStartedAt + openBakeMs(policy, progress);
+    progress.bakeStartedAt === null ? 0 : watchedSince(snapshot) + openBakeMs(policy, progress);
   const appliedTimes = started.map((pod) =>
     runsCandidate(pod, progress) ? (pod.running?.at ?? 0) : 0,
   );
