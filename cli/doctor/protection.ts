@@ -19,6 +19,7 @@ import {
   type RawProtectable,
   readProtectable,
   whyUnprotected,
+  readsLive,
 } from '../../lib/policy/protection.ts';
 import { isPin, pinPrefixOf, withoutDigest } from '../../lib/sources/revisions.ts';
 import type { Cluster } from '../cluster/cluster.ts';
@@ -115,8 +116,8 @@ export async function readProtection(
 
 export function describeWorkload(state: WorkloadState): ProtectionRow {
   const { namespace, workload, template, policies, pods } = state;
-  // The other policies only observe, or are leaving.
-  const enforcing = policies.filter((policy) => !takesNoPods(policy));
+  // The other policies only observe, are leaving, or leave edits to Kubernetes.
+  const enforcing = policies.filter((policy) => !takesNoPods(policy) && !readsLive(policy));
   const isOwnedByEach = enforcing.map(ownedBy);
   const name = `${workload.ref.kind.toLowerCase()}/${workload.ref.name}`;
   const protectedPods =
@@ -174,11 +175,12 @@ function findGap(
   const hasOrphanedPin = ({ slot, refersTo = [] }: Pod) =>
     slot !== undefined && refersTo.some((ref) => isPin(ref) && !followed.has(withoutDigest(ref)));
   const protect = `label namespace ${namespace} ${PROTECT_LABEL}=true --overwrite`;
-  if (
-    policies.every(({ status }) => status?.stableRevision !== undefined) &&
-    pods.some(hasOrphanedPin)
-  )
-    return gap('pods are pinned to config that no policy follows', restart);
+  const orphan = pods.find(hasOrphanedPin);
+  if (orphan && policies.every(({ status }) => status?.stableRevision !== undefined)) {
+    // `rollout restart` replaces no pod of a workload with OnDelete.
+    const command = policies.some(readsLive) ? `delete pod ${orphan.name}` : restart;
+    return gap('pods are pinned to config that no policy follows', command);
+  }
 
   const [first] = policies;
   if (first === undefined) {
@@ -189,6 +191,8 @@ function findGap(
       ? gap('the operator made no policy', 'reload doctor')
       : gap('no policy', protect);
   }
+  if (readsLive(first))
+    return gap('a restart could harm it, so it reads its config live', `reload init ${name}`);
   if (enforcing.length === 0) {
     const object =
       isGenerated(first) && !first.spec.leave

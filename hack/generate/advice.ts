@@ -148,6 +148,10 @@ export const ADVICE_ON_PODS: Readonly<
     'Pods read Secrets that the operator may not see. [Grant the right](install.md#secrets), or list the other sources in `spec.sources`.',
   PodsUnpinned:
     'Pods read the live sources, so a bad edit reaches them. Run `kubectl reload pin POLICY` before the next edit.',
+  ReadsLive:
+    'A restart could harm this workload, so the label [leaves its edits to Kubernetes](../guides/protect.md#workloads-that-are-not-restarted). Write a policy to reload or restart it.',
+  PinLeftOver:
+    'The workload was scaled to one pod or changed its strategy, and now reads its sources live. Pods from before are still pinned, and get no edits. Delete them when a restart is safe.',
   NoPods: 'The selector matches no pod. Correct `spec.targets`, unless the app is scaled to zero.',
   Protected: 'Every pod is pinned or has the sidecar, and the operator sees the sources.',
 };

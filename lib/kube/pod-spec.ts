@@ -83,6 +83,7 @@ export type Volume = {
   readonly secret?: ShownKeys & { readonly secretName?: string; readonly defaultMode?: number };
   readonly projected?: { readonly defaultMode?: number; readonly sources?: readonly Projection[] };
   readonly emptyDir?: { readonly medium?: string; readonly sizeLimit?: string };
+  readonly persistentVolumeClaim?: { readonly readOnly?: boolean };
 };
 
 /** A part of a projected volume. We look at ConfigMaps and Secrets only. */
@@ -105,6 +106,21 @@ export function allContainers({ spec }: PodManifest): readonly Container[] {
 
 /** The part of a pod's spec that can refer to ConfigMaps and Secrets. */
 export type Referring = Partial<Pick<PodSpec, 'volumes' | 'initContainers' | 'containers'>>;
+
+/** Whether a container can write to a PersistentVolumeClaim. */
+export function hasWritableClaim({
+  volumes = [],
+  initContainers = [],
+  containers = [],
+}: Referring): boolean {
+  const mounts = [...initContainers, ...containers].flatMap((it) => it.volumeMounts ?? []);
+  const mountsByVolume = Map.groupBy(mounts, ({ name }) => name);
+  return volumes.some(({ name, persistentVolumeClaim: claim }) => {
+    if (claim === undefined || claim.readOnly === true) return false;
+    // A claim without a mount is a block device.
+    return mountsByVolume.get(name)?.some(({ readOnly }) => readOnly !== true) ?? true;
+  });
+}
 
 /** References that a container reads only as it starts: variables, and files that are mounted by subPath. */
 export function readOnceIn({

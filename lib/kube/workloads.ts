@@ -11,7 +11,7 @@ import {
   TEMPLATE_HASH,
   shortHash,
 } from './pod-marks.ts';
-import { placesIn, type Referring } from './pod-spec.ts';
+import { placesIn, type Referring, hasWritableClaim } from './pod-spec.ts';
 import type { Selector } from './selector.ts';
 import { BOUND_LABEL, parseBound, SET_ANNOTATIONS } from './replica-sets.ts';
 import {
@@ -35,6 +35,9 @@ export type Workload = Pick<
   readonly controller?: string;
   /** Set if the controller leaves pods of older templates running (`OnDelete`, `partition`). It says which template a new pod gets. */
   readonly keepsPods?: KeepsPods;
+  /** Its update strategy is `OnDelete`: a person decides when a pod restarts. */
+  readonly isOnDelete?: true;
+  readonly hasWritableClaim?: true;
   /** Of a DaemonSet: its pods belong on a node whose labels match one of these. */
   readonly nodes?: readonly Selector[];
   /** A pod counts as available after it has been Ready for this time. */
@@ -124,6 +127,8 @@ export function stripWorkload(
     ...strategyLimits(kind, spec, wanted),
     firstOrdinal: spec?.ordinals?.start ?? 0,
     ...(keepsPods !== null && { keepsPods }),
+    ...(spec?.updateStrategy?.type === 'OnDelete' && { isOnDelete: true }),
+    ...(hasWritableClaim(spec?.template?.spec ?? {}) && { hasWritableClaim: true }),
     ...(kind === 'DaemonSet' && {
       nodes: nodeSelectors(spec?.template?.spec as Placement | undefined),
     }),

@@ -189,6 +189,7 @@ function sightOf(observed: Observed, { sees }: Context): Sight {
     jobs: countJobPods(selected),
     unseen: unseen.map((ref) => ref.slice('Secret/'.length)).toSorted(),
     restless,
+    liveBecause: policy.spec.sources.length === 0 ? observed.harm : null,
     warnings: situation.workloads.flatMap(({ name }) =>
       warnOfDeadline(policy.spec, name, observed.workloadOf(name)?.deadlineSeconds ?? Infinity),
     ),

@@ -12,10 +12,11 @@ import type { Pod } from '../../lib/kube/pods.ts';
 import type { Template } from '../../lib/kube/workloads.ts';
 import type { Context } from '../runtime/context.ts';
 import { type Names, sourceFor } from '../../lib/sources/names.ts';
-import { newestTemplates } from './observe-workloads.ts';
+import { newestTemplates, type Workloads } from './observe-workloads.ts';
 import { selectedPods, withOtherWorkloads } from './selected-pods.ts';
 import { keyOfSource } from '../../lib/sources/source-cache.ts';
 import { reloadedIn, sourcesOfYounger } from './other-policies.ts';
+import { hasRefusedEdit } from './live-delivery.ts';
 
 type Listed = {
   /** The policy, with all sources that it rolls out in `spec.sources`. */
@@ -29,7 +30,7 @@ type Listed = {
 /** Only a policy that replaces pods gets another list than its spec has. */
 export async function withSources(
   policy: ReloadPolicy,
-  templates: readonly Template[],
+  { templates, harm }: Pick<Workloads, 'templates' | 'harm'>,
   names: Names,
   context: Context,
 ): Promise<Listed> {
@@ -42,6 +43,11 @@ export async function withSources(
       found: null,
       tooManyMessage: null,
     };
+  if (harm !== null && !hasRefusedEdit(policy)) {
+    // The list stays empty, so the webhook has nothing to pin.
+    const found = collectReferences(pods, context.slots.expected(policy.metadata.uid));
+    return { policy, found, tooManyMessage: null };
+  }
   return await withDiscoveredSources(policy, pods, templates, names, context);
 }
 

@@ -119,6 +119,7 @@ export function observePods(
     workloadOf,
     newestTemplateOf: (owner) => newest.get(owner)?.name,
     topologyOf: topologyIn,
+    harm: workloads.harm,
     unreplaced: context.cache.unreplaced.get(uid) ?? new Map<string, string>(),
     now,
   };

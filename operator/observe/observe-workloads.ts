@@ -7,8 +7,10 @@ import type { Pod } from '../../lib/kube/pods.ts';
 import { selects } from '../../lib/kube/selector.ts';
 import { type Template, templateName, type Workload } from '../../lib/kube/workloads.ts';
 import { selectedPods, withOtherWorkloads } from './selected-pods.ts';
+import type { Harm } from '../plan/harm.ts';
 import type { Millis, Owner } from '../plan/situation.ts';
 import type { Context } from '../runtime/context.ts';
+import { findHarm } from './live-delivery.ts';
 
 /** The pods that a policy selects, and their workloads. */
 export type Workloads = {
@@ -23,6 +25,8 @@ export type Workloads = {
   readonly owners: readonly Owner[];
   /** A workload has a change that its controller has not observed yet. */
   readonly isChanging: boolean;
+  /** Why the policy replaces no pod for an edit, or null. */
+  readonly harm: Harm | null;
 };
 
 export async function observeWorkloads(policy: ReloadPolicy, context: Context): Promise<Workloads> {
@@ -65,6 +69,7 @@ export async function observeWorkloads(policy: ReloadPolicy, context: Context): 
     templates,
     owners,
     isChanging,
+    harm: findHarm(policy, context),
   };
 }
 

@@ -41,7 +41,7 @@ import { hasReason } from '../../lib/inject/claim.ts';
 /** The whole input of a reconcile, collected before any decision. */
 export type Observed = Pick<
   Workloads,
-  'selected' | 'otherWorkloads' | 'templates' | 'workloadOf'
+  'selected' | 'otherWorkloads' | 'templates' | 'workloadOf' | 'harm'
 > & {
   readonly policy: ReloadPolicy;
   /** The status as it was read, even if `policy` has a reset status. */
@@ -84,12 +84,7 @@ export async function observe(key: string, context: Context): Promise<Observed |
       allNames,
     ),
   };
-  const { policy, found, tooManyMessage } = await withSources(
-    ownPolicy,
-    seen.templates,
-    allNames,
-    context,
-  );
+  const { policy, found, tooManyMessage } = await withSources(ownPolicy, seen, allNames, context);
   const sources = sourcesOf(policy.spec.sources).map((source) => ({
     ...source,
     object: objectFor(allNames, source),

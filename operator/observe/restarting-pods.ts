@@ -20,6 +20,7 @@ import {
   type SourceRef,
 } from '../../lib/sources/revisions.ts';
 import { hasOptedIn } from '../../lib/kube/pod-marks.ts';
+import { type Harm, HARMS } from '../plan/harm.ts';
 
 export type PodInput = {
   readonly contents: readonly RevisionContent[];
@@ -35,6 +36,8 @@ export type PodInput = {
   /** The name of the workload's newest template, such as `web-5d9c7b`. */
   readonly newestTemplateOf: (owner: string) => string | undefined;
   readonly topologyOf: (pod: Pod) => TargetPod['topology'];
+  /** Why no pod is replaced for an edit. */
+  readonly harm?: Harm | null;
   /** Why the API server refused to replace a pod, by pod uid. */
   readonly unreplaced: ReadonlyMap<string, string>;
   readonly now: Millis;
@@ -77,6 +80,7 @@ export function restartingPod(pod: Pod, input: PodInput): TargetPod {
     pin: {
       isPinned: slot !== undefined || readsNoSource(pod, input),
       ...renewedIn(pod, input),
+      ...(hasLeftoverPin(pod, input) && { isLeftover: true }),
       unpinnable: unpinnable === undefined ? null : firstLine(unpinnable, MESSAGE_MAX),
       on: podRevisions(pod, input),
       ...(isOlderThanEdit(pod, input) && { mayBeOlder: true }),
@@ -85,8 +89,7 @@ export function restartingPod(pod: Pod, input: PodInput): TargetPod {
       startupMs,
       firstReadyAt,
       readyAt,
-      blocked:
-        workload === undefined ? null : sayPendingRelease(pod, workload, input.newestTemplateOf),
+      blocked: workload === undefined ? null : whyBlocked(pod, workload, input),
       unreplaced: input.unreplaced.get(pod.uid) ?? null,
       trouble:
         trouble === undefined
@@ -279,6 +282,22 @@ function isOlderThanEdit(
     begunAt !== undefined &&
     refersTo.some((ref) => begunAt < (editedAt.get(ref) ?? 0) && !isRecorded(ref))
   );
+}
+
+/** The pod was pinned before its workload began to read its sources live. */
+function hasLeftoverPin({ slot }: Pod, { harm, contents, stable }: PodInput): boolean {
+  if (harm == null || slot === undefined) return false;
+  return contents.find(({ name }) => name === stable)?.sources.length === 0;
+}
+
+function whyBlocked(pod: Pod, workload: Workload, input: PodInput): string | null {
+  const { harm, newestTemplateOf } = input;
+  if (harm == null) return sayPendingRelease(pod, workload, newestTemplateOf);
+  // A new template is the owner's own request for a restart, and a crashing pod is down already.
+  const hasNewTemplate = templateOfPod(pod) !== newestTemplateOf(workload.owner);
+  const mayStop = harm !== 'OnDelete' && (hasNewTemplate || pod.trouble !== undefined);
+  if (mayStop) return sayPendingRelease(pod, workload, newestTemplateOf);
+  return `that could harm ${workload.owner}: ${HARMS[harm]}. Delete the pod when it is safe`;
 }
 
 /** Says that the pod's successor would have another template, or returns null. This applies only if the controller does not update old pods by itself. */

@@ -65,6 +65,8 @@ export type Pin = {
   readonly on: readonly Revision[] | null;
   /** The pod reads a live object, and started before the object's last edit. The content that the pod has is unknown. */
   readonly mayBeOlder?: boolean;
+  /** The workload reads its sources live by now, so no edit reaches this pinned pod. */
+  readonly isLeftover?: boolean;
   /** The pod has a sidecar, which waits for the files that the app starts with. */
   readonly isStarting?: boolean;
   /** When the first container started. Null: none has. */

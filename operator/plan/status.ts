@@ -30,6 +30,7 @@ import { rest } from './steps/between-rollouts.ts';
 import { hasOtherTemplate } from './steps/start.ts';
 import type { View } from './view.ts';
 import { firstNames } from './words.ts';
+import { type Harm, HARMS } from './harm.ts';
 
 /** Each plan derives these again. */
 const DERIVED: readonly ReasonCode[] = [
@@ -154,6 +155,8 @@ export type Sight = {
   readonly restless: readonly string[];
   /** Settings of the workloads that do not fit the policy. */
   readonly warnings?: readonly string[];
+  /** Why the pods read all their sources live, if they do. */
+  readonly liveBecause?: Harm | null;
 };
 
 /** The codes that this file adds to those of reasons.ts. */
@@ -164,6 +167,8 @@ export const FINDINGS = [
   'SecretsUnseen',
   'Unmanaged',
   'PodsUnpinned',
+  'ReadsLive',
+  'PinLeftOver',
   'NoPods',
 ] as const;
 type Finding = { readonly reason: (typeof FINDINGS)[number]; readonly text: string };
@@ -185,6 +190,9 @@ export type Verdict = {
   readonly protectedCount: number;
   readonly changesAt: Millis | null;
 };
+
+/** These gaps in the protection do not change the phase. */
+const HARMLESS_GAPS: readonly Finding['reason'][] = ['NoPods', 'PodsUnpinned', 'ReadsLive'];
 
 /** One pod on a broken node does not make a large fleet Degraded. */
 const FAILING_SHARE = 0.1;
@@ -257,11 +265,13 @@ export function judgeStatus(situation: Situation, planned: Progress, sight: Sigh
     rolloutPhase === 'Healthy' ||
     (rolloutPhase === 'Paused' && codeOf(progress.reasons) === 'Unmanaged');
   const doubts = claimsAllIsWell
-    ? gaps.filter(({ reason }) => reason !== 'NoPods' && reason !== 'PodsUnpinned')
+    ? gaps.filter(({ reason }) => !HARMLESS_GAPS.includes(reason))
     : [];
   const phase = failures.length > 0 ? 'Degraded' : doubts.length > 0 ? 'Paused' : rolloutPhase;
 
-  const findings = failures.length > 0 ? failures : doubts;
+  // We do not follow live sources, so the status must not claim that pods are up to date.
+  const disclaimers = claimsAllIsWell ? gaps.filter(({ reason }) => reason === 'ReadsLive') : [];
+  const findings = [failures, doubts, disclaimers].find(({ length }) => length > 0) ?? [];
   const reason =
     findings[0]?.reason ?? (progress === planned ? codeOf(progress.reasons) : 'GoingBack');
   // The reasons of a healthy rollout say that all is well, which a finding contradicts.
@@ -295,7 +305,8 @@ export function judgeStatus(situation: Situation, planned: Progress, sight: Sigh
           message: sayReasons(inactive),
         },
   ];
-  const protectedCount = isActive && sight.unseen.length === 0 ? sight.guarded.size : 0;
+  const followsSources = isActive && sight.unseen.length === 0 && sight.liveBecause == null;
+  const protectedCount = followsSources ? sight.guarded.size : 0;
   return { phase, findings, message, conditions, failing, protectedCount, changesAt };
 }
 
@@ -333,8 +344,9 @@ function sayOutage({ measured }: Situation, { reasons }: Progress): readonly Fin
 /** What keeps a bad edit from being stopped, each with its remedy. */
 function findGaps(
   pods: readonly TargetPod[],
-  { guarded, whyLeftOut, jobs, unseen }: Sight,
+  { guarded, whyLeftOut, jobs, unseen, liveBecause }: Sight,
 ): readonly Finding[] {
+  if (liveBecause != null) return findLiveGaps(pods, liveBecause);
   const leftOut = pods.filter(({ managed }) => !managed);
   const older = pods.filter(({ managed, pin }) => managed && pin?.mayBeOlder === true);
   const unpinned = pods.filter(
@@ -372,6 +384,17 @@ function findGaps(
       `${some(unpinned)} read the live objects (${names(unpinned)}): kubectl reload pin restarts them in waves`,
     ),
   ];
+}
+
+function findLiveGaps(pods: readonly TargetPod[], harm: Harm): readonly Finding[] {
+  const readsLive: Finding = {
+    reason: 'ReadsLive',
+    text: `edits arrive as without Fleet Reload, because a restart could harm this workload: ${HARMS[harm]}. To allow restarts, write a policy for it`,
+  };
+  const pinned = sortedNames(pods.filter(({ pin }) => pin?.isLeftover === true));
+  if (pinned.length === 0) return [readsLive];
+  const text = `no edit reaches pods that are still pinned (${firstThree(pinned)}): delete them when a restart is safe`;
+  return [{ reason: 'PinLeftOver', text }, readsLive];
 }
 
 function sayProtection(

@@ -46,7 +46,7 @@ export type Context = {
   readonly pods: Pick<Store<Pod>, 'get' | 'list'>;
   /** By namespace: the reason for its freeze, or null. A freeze is an annotation that holds all rollouts. */
   readonly freezes: Pick<Store<string | null>, 'get'>;
-  readonly nodes: Pick<Store<Readonly<Record<string, string>>>, 'get'>;
+  readonly nodes: Pick<Store<Readonly<Record<string, string>>>, 'get' | 'list'>;
   readonly budgets: Pick<Store<DisruptionBudget>, 'list'>;
   readonly limitRanges: Pick<Store<LimitRange>, 'list'>;
   /** Finds a workload by its kind and name, such as `Deployment web`. */

@@ -479,7 +479,7 @@ function open(given: ReloadPolicy = ENDING, more: object = {}, revisions: object
     reloads: { get: () => RECORD, list: () => [RECORD] },
     pods: { list: () => [] },
     freezes: { get: () => null },
-    nodes: { get: () => undefined },
+    nodes: { get: () => undefined, list: () => [] },
     budgets: { list: () => [] },
     limitRanges: { list: () => [] },
     templatesOf: () => [],

@@ -71,7 +71,10 @@ export function contextOf(
       },
     },
     freezes,
-    nodes: { get: (name) => self().watches.nodes.known.get(name) },
+    nodes: {
+      get: (name) => self().watches.nodes.known.get(name),
+      list: () => [...self().watches.nodes.known.values()],
+    },
     budgets: { list: () => [] },
     limitRanges: { list: () => [] },
     webhookPods: { areDown: () => false },

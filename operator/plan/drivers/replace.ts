@@ -20,6 +20,7 @@ import {
   runsCandidate,
   runsStable,
   unpinnedSince,
+  isFailing,
 } from '../pods/state.ts';
 import { isLastWave } from '../progress.ts';
 import { isUnbounded } from '../releases.ts';
@@ -77,6 +78,7 @@ export function replacePods(view: View, assignments: readonly Assignment[]): Res
   // In order of priority. `podToTry` tests whether the webhook is back. `trial` restarts pods to compare stable with the candidate.
   const wanted = new Set([
     ...failedUnpinned(view),
+    ...pods.filter((pod) => pod.pin?.isLeftover === true && isFailing(pod, view)),
     ...(unpinned === null ? [] : podToTry(unpinned, now)),
     ...toStable.toSorted(highestOrdinalFirst),
     ...(trial?.restart ?? []),

@@ -1,0 +1,52 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { ReloadPolicy, WorkloadRef } from '../../crds/reload-policy.ts';
+import { GENERATED_LABEL } from '../../lib/kube/pod-marks.ts';
+import { type RawWorkload, stripWorkload } from '../../lib/kube/workloads.ts';
+import { findHarm } from './live-delivery.ts';
+
+const ON_DELETE = { updateStrategy: { type: 'OnDelete' } };
+const RECREATE = { strategy: { type: 'Recreate' } };
+const NO_SURGE = { strategy: { rollingUpdate: { maxSurge: 0, maxUnavailable: 1 } } };
+const onNodes = (nodeSelector: object) => ({ template: { spec: { nodeSelector } } });
+const withClaim = (claim: object, mount: object) => ({
+  template: {
+    spec: {
+      volumes: [{ name: 'data', persistentVolumeClaim: claim }],
+      containers: [{ volumeMounts: [{ name: 'data', ...mount }] }],
+    },
+  },
+});
+
+for (const [kind, spec, harm, shape] of [
+  ['Deployment', {}, null, 'one pod that can surge'],
+  ['Deployment', RECREATE, 'OnlyPodStops', 'one pod and Recreate'],
+  ['Deployment', NO_SURGE, 'OnlyPodStops', 'one pod and no surge'],
+  ['Deployment', { ...NO_SURGE, replicas: 2 }, null, 'two pods and no surge'],
+  ['Deployment', withClaim({}, {}), 'OnlyPodHoldsState', 'one pod and a writable claim'],
+  ['Deployment', withClaim({ readOnly: true }, {}), null, 'a read-only claim'],
+  ['Deployment', withClaim({}, { readOnly: true }), null, 'a read-only mount'],
+  ['StatefulSet', {}, 'OnlyPodStops', 'one pod'],
+  ['StatefulSet', { replicas: 3 }, null, 'three pods'],
+  ['StatefulSet', { ...ON_DELETE, replicas: 3 }, 'OnDelete', 'three pods and OnDelete'],
+  ['DaemonSet', ON_DELETE, 'OnDelete', 'OnDelete'],
+  ['DaemonSet', onNodes({}), null, 'no status yet, and two nodes'],
+  ['DaemonSet', onNodes({ zone: 'a' }), 'OnlyPodStops', 'no status yet, and one node'],
+] as const) {
+  test(`replacing a pod of a ${kind} with ${shape}: ${harm ?? 'no harm'}`, () => {
+    assert.equal(harmFor(kind, spec, { [GENERATED_LABEL]: 'web' }), harm);
+  });
+}
+
+test('a policy that a person wrote may replace any pod', () => {
+  assert.equal(harmFor('StatefulSet', ON_DELETE, {}), null);
+});
+
+function harmFor(kind: WorkloadRef['kind'], spec: object, labels: object) {
+  const metadata = { name: 'web', namespace: 'shop', labels };
+  const policy = { metadata, spec: { targets: { workload: { kind, name: 'web' } } } };
+  return findHarm(policy as ReloadPolicy, {
+    workloadOf: () => stripWorkload(kind, { metadata, spec } as RawWorkload),
+    nodes: { list: () => [{ zone: 'a' }, { zone: 'b' }] },
+  });
+}

@@ -1,0 +1,37 @@
+/** Finds the generated policies whose workload reads its sources live: see plan/harm.ts. */
+
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { isGenerated } from '../../lib/inject/claim.ts';
+import type { Labels } from '../../lib/kube/client.ts';
+import { matches } from '../../lib/kube/selector.ts';
+import type { Workload } from '../../lib/kube/workloads.ts';
+import { type Harm, harmOfReplacing } from '../plan/harm.ts';
+
+type Cluster = {
+  readonly workloadOf: (namespace: string, owner: string) => Workload | undefined;
+  /** The labels of each node. An operator that is limited to some namespaces sees no nodes. */
+  readonly nodes: { readonly list: () => readonly Labels[] };
+};
+
+/** Null for a policy that a person wrote, because that is a request for restarts. */
+export function findHarm(policy: ReloadPolicy, cluster: Cluster): Harm | null {
+  const { targets, mode } = policy.spec;
+  if (!isGenerated(policy) || targets.workload === undefined || mode === 'Observe') return null;
+  const { kind, name } = targets.workload;
+  const workload = cluster.workloadOf(policy.metadata.namespace, `${kind} ${name}`);
+  if (workload === undefined) return null;
+  return harmOfReplacing({ ...workload, wanted: expectedPods(workload, cluster) });
+}
+
+/** A DaemonSet creates its first pods before its status says how many it wants. */
+function expectedPods({ wanted, nodes: selectors }: Workload, { nodes }: Cluster): number {
+  if (wanted > 0 || selectors === undefined) return wanted;
+  return nodes.list().filter((labels) => selectors.some((it) => matches(it, labels))).length;
+}
+
+/** Such sources stay pinned. Otherwise a scale-down to one pod would let the refused edit out. */
+export function hasRefusedEdit({ status }: ReloadPolicy): boolean {
+  const { sourceRevision, stableRevision, quarantined = [] } = status ?? {};
+  const isQuarantined = quarantined.some(({ revision }) => revision === sourceRevision);
+  return isQuarantined && sourceRevision !== stableRevision;
+}
