@@ -40,6 +40,8 @@ export function hasOptedIn(labels: Labels, isNamespaceLabelled: boolean): boolea
 export const PROTECT_LABEL = 'fleetreload.dev/protect';
 /** This annotation of a workload, or else of its Namespace, names the ReloadClass of the generated policy. */
 export const CLASS_ANNOTATION = 'fleetreload.dev/class';
+/** With `true` on a Deployment of one replica, its old pod stays through the bakes of a release. */
+export const RUN_TWICE_ANNOTATION = 'fleetreload.dev/can-run-twice';
 /** This label names the policy for which the operator created a Job or a `<source>-stable` object. */
 export const POLICY_LABEL = 'fleetreload.dev/policy';
 export const MANAGED_BY = 'app.kubernetes.io/managed-by';

@@ -10,6 +10,7 @@ import {
   SIDECAR_CONTAINER,
   TEMPLATE_HASH,
   shortHash,
+  RUN_TWICE_ANNOTATION,
 } from './pod-marks.ts';
 import { placesIn, type Referring, hasWritableClaim } from './pod-spec.ts';
 import type { Selector } from './selector.ts';
@@ -25,7 +26,7 @@ import {
 /** What the operator keeps of a Deployment, StatefulSet or DaemonSet. */
 export type Workload = Pick<
   Owner,
-  'wanted' | 'surge' | 'unavailable' | 'firstOrdinal' | 'stuck'
+  'wanted' | 'surge' | 'unavailable' | 'firstOrdinal' | 'stuck' | 'canRunTwice'
 > & {
   readonly namespace: string;
   /** `Deployment web`, as pods name their owner. */
@@ -141,6 +142,7 @@ export function stripWorkload(
       deadlineSeconds: spec.progressDeadlineSeconds,
     }),
     ...(spec?.paused === true && { isPaused: true }),
+    ...(metadata.annotations?.[RUN_TWICE_ANNOTATION] === 'true' && { canRunTwice: true }),
     ...(spec?.strategy?.type === 'Recreate' && {
       ownPace: 'Recreate',
       digest: digestTemplate(spec.template),

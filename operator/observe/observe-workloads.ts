@@ -136,6 +136,7 @@ export function observeOwners(
         unavailable,
         firstOrdinal,
         isPaused,
+        ...(workload?.canRunTwice && { canRunTwice: true }),
         missing: Math.max(0, wanted - (active.length - detached.length)),
         detached: detached.map(({ uid }) => uid),
         detachedReady: detached.filter(({ readySince }) => readySince !== undefined).length,

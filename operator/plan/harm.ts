@@ -3,6 +3,8 @@
  * request for such a restart, so a generated policy lets these workloads read their sources live.
  */
 
+import type { Owner } from './situation.ts';
+
 /** Each harm, with the reason that the status gives. */
 export const HARMS = {
   OnDelete: 'its update strategy is OnDelete',
@@ -27,4 +29,9 @@ export function harmOfReplacing(shape: WorkloadShape): Harm | null {
   if (shape.wanted !== 1) return null;
   if (shape.surge === 0) return 'OnlyPodStops';
   return shape.hasWritableClaim ? 'OnlyPodHoldsState' : null;
+}
+
+/** One replica may be a database, so its pods overlap no longer than Kubernetes would let them. */
+export function mustRunAlone({ wanted, canRunTwice }: Owner): boolean {
+  return wanted === 1 && canRunTwice !== true;
 }

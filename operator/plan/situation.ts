@@ -88,6 +88,8 @@ export type Owner = {
   /** Why the workload's releases cannot go in waves. `Unbounded`: another policy holds them to waves, or none does. */
   readonly ownPace?: 'Recreate' | 'Driven' | 'Unbounded' | undefined;
   readonly isPaused?: boolean | undefined;
+  /** Its author allows two pods side by side, even if it wants only one. */
+  readonly canRunTwice?: boolean | undefined;
   /** How many pods the workload wants. */
   readonly wanted: number;
   /** How many of the wanted pods do not exist. */

@@ -51,6 +51,7 @@ async function createFleet(
   if (kind === 'Deployment') fleet.workload = { ...fleet.workload, ...strategy };
   if (given.has('Recreate'))
     fleet.workload = { ...fleet.workload, surge: 0, unavailable: wanted, ownPace: 'Recreate' };
+  if (given.has('can-run-twice')) fleet.workload = { ...fleet.workload, canRunTwice: true };
   if (given.has('Flagger')) fleet.workload = { ...fleet.workload, ownPace: 'Driven' };
   fleet.hasRestartOn = fleet.onlyReloads = given.has('reloads');
   fleet.app.startsInMs = 2_000;

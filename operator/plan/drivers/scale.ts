@@ -9,6 +9,7 @@ import { isUnbounded, type Release } from '../releases.ts';
 import type { Bound, Owner, SetChange, Template } from '../situation.ts';
 import type { View } from '../view.ts';
 import { allowedInRelease, countOldCanaries } from './release.ts';
+import { mustRunAlone } from '../harm.ts';
 
 type Sized = { readonly set: Template; readonly bound: Bound | null; readonly size: number };
 
@@ -94,6 +95,7 @@ function inWave(view: View, release: Release): readonly Sized[] {
   // One stable pod more stays where the surge allows. Otherwise the Deployment would be complete before the verdict.
   const keepsSpare =
     surge > 0 &&
+    !mustRunAlone(owner) &&
     (sizeOf(from) > wanted - taken || sizeOf(template) === 0) &&
     !(hasNoRoom && needed < 0);
   const floor = Math.max(

@@ -32,6 +32,7 @@ import {
   openReleases,
   type Release,
   wasStable,
+  isReleased,
 } from '../releases.ts';
 import type {
   Millis,
@@ -40,6 +41,7 @@ import type {
   Revision,
   Snapshot,
   StartCause,
+  TargetPod,
 } from '../situation.ts';
 import { countMissing, createView, type View } from '../view.ts';
 import { sayStart } from '../words.ts';
@@ -47,6 +49,7 @@ import { currentStop, finishesFirst, holdBeforeStart } from './holds.ts';
 import { judgeGates } from './measured-gates.ts';
 import { addToQuarantine, endRollout, failCandidate } from './roll-back.ts';
 import { approvalNeeded, openWave, succeed } from './wave.ts';
+import { mustRunAlone } from '../harm.ts';
 
 const MAX_UNHEALTHY = 16;
 
@@ -107,6 +110,7 @@ function followSources(view: View): Progress | null {
       ? null
       : startIfAllowed(view, progress, revision);
 
+  if (hasOutlivedRelease(view, candidate)) return succeed(view, candidate);
   const hasOpen = view.releases.some(({ state }) => state === 'open');
   const needsTemplate =
     candidate === stable || (progress.startedBy?.kind === 'Rollback' && undone !== null);
@@ -178,6 +182,20 @@ function isOnAllPods(view: View): boolean {
     countUnreleased(view) + countMissing(view) === 0 &&
     answers.every(({ answer }) => answer.kind === 'applied');
   return isLateWave && isComplete && isBakingWell(view);
+}
+
+/**
+ * An only pod serves on the candidate, and its workload has the next template already. No spare pod
+ * kept the pipeline waiting, so this is common. Going back first would start old code for nothing.
+ */
+function hasOutlivedRelease(view: View, candidate: Revision): boolean {
+  const { releases, progress, situation } = view;
+  const hasMovedOn = releases.some(
+    ({ state, owner, from }) => state === 'waiting' && mustRunAlone(owner) && from.size === 0,
+  );
+  const servesCandidate = ({ ready, template, pin }: TargetPod) =>
+    ready && isReleased(progress, template) && pin?.on?.includes(candidate) === true;
+  return hasMovedOn && situation.pods.every(servesCandidate) && isBakingWell(view);
 }
 
 /** With `releases: None`, all pods may serve on the candidate while it still bakes. It becomes stable, so that an undo of the next release finds it. */
