@@ -9,7 +9,6 @@ export type PodManifest = { readonly metadata?: Metadata; readonly spec: PodSpec
 
 export type PodSpec = {
   readonly restartPolicy?: string | undefined;
-  readonly activeDeadlineSeconds?: number | undefined;
   readonly initContainers?: readonly Container[] | undefined;
   readonly containers: readonly Container[];
   readonly volumes?: readonly Volume[] | undefined;

@@ -91,8 +91,7 @@ export type Pod = {
   readonly isOrphan?: true;
   /** The pod had the annotation SAFE_TO_EVICT when we first saw it. So its user set that, and we leave it alone. */
   readonly hadSafeToEvict?: true;
-  /** The pod has `activeDeadlineSeconds`. */
-  readonly hasDeadline?: true;
+
   /** Since when it is Ready; absent while it is not. */
   readonly readySince?: number;
   /** When it was Ready for the first time, as far as we saw. Absent where it never was. */
@@ -233,7 +232,6 @@ function configOf(
       hadSafeToEvict: true,
     }),
     ...(isJob(spec) && { isJob: true }),
-    ...(spec?.activeDeadlineSeconds !== undefined && { hasDeadline: true }),
   };
 }
 

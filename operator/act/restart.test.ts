@@ -87,7 +87,7 @@ function aCluster(errors: Readonly<Record<string, KubeError>>) {
     return restart(
       observed as unknown as Observed,
       { progress },
-      { slots: 0, startsOn: new Map(), replace, deleteDetached: [] },
+      { slots: 0, startsOn: new Map(), replace, deleteDetached: [], evictDetached: [] },
       context,
     );
   };
@@ -96,7 +96,7 @@ function aCluster(errors: Readonly<Record<string, KubeError>>) {
 
 const POD = '/api/v1/namespaces/shop/pods/old';
 const GIVEN_BACK = `patch ${POD} {"metadata":{"uid":"old","labels":{"pod-template-hash":"5d9c7b"},"ownerReferences":null,"annotations":{"cluster-autoscaler.kubernetes.io/safe-to-evict":null}}}`;
-const EVICTED = `create ${POD}/eviction`;
+const DELETED = `remove ${POD}`;
 
 const restarts = aPolicy({ handle: { restart: {} } });
 const signals = aPolicy({
@@ -118,7 +118,7 @@ for (const [policies, ready, calls, why] of [
   [[signals], false, [GIVEN_BACK], 'its policy has another handle'],
   [[ofOthers], false, [GIVEN_BACK], 'its policy selects other pods'],
   [[inConflict], false, [GIVEN_BACK], 'its policy does nothing, because of an older one'],
-  [[], true, [EVICTED], 'its policy was deleted, and its successor is Ready'],
+  [[], true, [DELETED], 'its policy was deleted, and its successor is Ready'],
 ] as const)
   test(`a released pod is ${calls[0] === GIVEN_BACK ? 'given back to its ReplicaSet' : calls[0] ? 'evicted' : 'left alone'}: ${why}`, async () => {
     const { context, called, pass } = open();
@@ -145,27 +145,27 @@ test('where the Deployment has a newer template by now, it stays until a pod of 
   assert.deepEqual(called, []);
   context.successor = { ...context.successor, readySince: 1 };
   await pass(10_000);
-  assert.deepEqual(called, [EVICTED]);
+  assert.deepEqual(called, [DELETED]);
 });
 
-test('where a PodDisruptionBudget refuses the eviction, it is tried again', async () => {
+test('where the API server refuses the delete, it is tried again', async () => {
   const { context, called, pass } = open();
   context.successor = { ...context.successor, readySince: 1 };
-  context.fails = new KubeError('its budget says no', { status: 429, reason: 'TooManyRequests' });
+  context.fails = new KubeError('too many requests', { status: 429, reason: 'TooManyRequests' });
   await pass(10_000);
   context.fails = null;
   await pass(10_000);
-  assert.deepEqual(called, [EVICTED, EVICTED]);
+  assert.deepEqual(called, [DELETED, DELETED]);
 });
 
-test('without its Deployment it is evicted; where the operator may not see Deployments, it stays', async () => {
+test('without its Deployment it is deleted; where the operator may not see Deployments, it stays', async () => {
   const { context, called, pass } = open();
   context.workload = undefined;
   await pass(10_000);
   assert.deepEqual(called, []);
   context.deployments = [];
   await pass(10_000);
-  assert.deepEqual(called, [EVICTED]);
+  assert.deepEqual(called, [DELETED]);
 });
 
 test('once its ReplicaSet has let go of it, and no sooner, its Deployment becomes its controller', async () => {
@@ -209,7 +209,7 @@ function open() {
     managed: false,
     containers: [],
     isDetached: true,
-    hasDeadline: true,
+
     readySince: 1,
   };
   const { isDetached: _, readySince: __, ...successor } = { ...old, uid: 'new', name: 'new' };
@@ -236,6 +236,7 @@ function open() {
       },
       patch: (path: string, body: object) => call(`patch ${path} ${JSON.stringify(body)}`),
       create: (path: string) => call(`create ${path}`),
+      remove: (path: string) => call(`remove ${path}`),
     },
     pods: { get: () => state.old, list: () => [state.old, state.successor] },
     policies: { list: () => state.entries.map((policy) => ({ kind: 'policy', policy })) },

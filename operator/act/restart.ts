@@ -1,6 +1,6 @@
 /**
  * Replaces pods so that they start with new config. A pod is deleted, evicted, or "detached": it is taken out of its ReplicaSet, serves until its
- * successor is Ready, and is evicted then (`leave`).
+ * successor is Ready, and is deleted then, as in a rolling update.
  */
 
 import { isKube, KubeError } from '../../lib/kube/errors.ts';
@@ -18,8 +18,6 @@ import { createQueue, type Time } from '../../lib/kube/queue.ts';
 import { isTargetPod, isAlive } from '../observe/selected-pods.ts';
 import { policiesIn } from '../../lib/policy/read-policy.ts';
 
-/** A pod whose successor serves ends after this time, also if the operator is gone and cannot evict it. */
-const DETACHED_DEADLINE_S = 600;
 /** After a failure, a pod is tried again this often: no watch tells when a webhook allows it. */
 const RETRY_MS: Millis = 5_000;
 
@@ -67,7 +65,7 @@ export async function restart(
   context: RestartContext,
 ): Promise<Millis | null> {
   offer(observed, planned, restarts, context);
-  const { replace, deleteDetached } = restarts;
+  const { replace, deleteDetached, evictDetached } = restarts;
   const { policy, selected } = observed;
   const steps = [
     ...replace.map((it) => ({
@@ -78,7 +76,12 @@ export async function restart(
     ...deleteDetached.map((uid) => ({
       uid,
       what: 'delete detached',
-      run: (pod: Pod) => endDetachedPod(pod, context),
+      run: (pod: Pod) => deletePod(pod, context.kube),
+    })),
+    ...evictDetached.map((uid) => ({
+      uid,
+      what: 'evict detached',
+      run: (pod: Pod) => evictPod(pod, context.kube),
     })),
   ];
   const refused = new Map<string, string>();
@@ -153,22 +156,6 @@ function deploymentName(owner: Pod['owner']): string {
   return (owner ?? '').replace('Deployment ', '');
 }
 
-/** Ends a pod whose successor serves. Its activeDeadlineSeconds ends it also if the eviction fails. */
-async function endDetachedPod(
-  pod: Pod,
-  { kube, now }: Pick<RestartContext, 'kube' | 'now'>,
-): Promise<void> {
-  const { namespace, name, uid, bornAt } = pod;
-  const activeDeadlineSeconds = Math.ceil((now() - bornAt) / 1000) + DETACHED_DEADLINE_S;
-  if (!pod.hasDeadline)
-    await kube.patch(
-      pathOf(PODS, { namespace, name }),
-      { metadata: { uid }, spec: { activeDeadlineSeconds } },
-      'merge',
-    );
-  await evictPod(pod, kube);
-}
-
 async function evictPod(
   { namespace, name, uid }: Pod,
   kube: RestartContext['kube'],
@@ -239,7 +226,7 @@ export function createDetached(context: DetachedContext, time?: Time) {
             next,
             pod,
             () =>
-              next === 'delete' ? endDetachedPod(pod, context) : returnToReplicaSet(pod, context),
+              next === 'delete' ? deletePod(pod, context.kube) : returnToReplicaSet(pod, context),
             context,
           );
       }

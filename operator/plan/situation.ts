@@ -215,6 +215,8 @@ export type Restarts = {
   readonly replace: readonly Replacement[];
   /** Detached pods that may be deleted, because their successors serve. */
   readonly deleteDetached: readonly Uid[];
+  /** Detached pods that go before their successors serve, so PodDisruptionBudgets apply. */
+  readonly evictDetached: readonly Uid[];
 };
 
 /** `detach`: the pod goes after its successor has come. `delete`: the pod does not serve, so no PodDisruptionBudget applies. */

@@ -171,6 +171,7 @@ function act(
   for (const { uid, way } of restarts?.replace ?? [])
     if (!fleet.cluster.unreplaced.has(uid)) takePod(fleet, way, uid);
   for (const uid of restarts?.deleteDetached ?? []) takePod(fleet, 'end', uid);
+  for (const uid of restarts?.evictDetached ?? []) takePod(fleet, 'end', uid);
   if (!fleet.hasRestartOn) return [];
   const news = forSidecars.filter(
     ({ uid, revision }) => fleet.files.get(uid)?.revision !== revision,

@@ -125,7 +125,6 @@ const RELEASE = [
   /^f:metadata f:labels f:pod-template-hash$/,
   /^f:metadata f:annotations (\.|f:cluster-autoscaler\.kubernetes\.io\/safe-to-evict)$/,
   /^f:metadata f:ownerReferences /,
-  /^f:spec f:activeDeadlineSeconds$/,
 ];
 
 /** What the operator and the webhook change in the ReplicaSets of a release. */

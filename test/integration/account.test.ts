@@ -216,10 +216,10 @@ const DETACHED = {
   ],
 };
 
-test('the operator releases a pod from its ReplicaSet, gives it back, and says when it ends', async () => {
+test('the operator releases a pod from its ReplicaSet, and gives it back', async () => {
   const pod = `${at('pods')}/web-5d9c7b-x1`;
   const dry = (body: object) => operator.patch(pod, body, 'merge', DRY);
-  await dry({ metadata: DETACHED, spec: { activeDeadlineSeconds: 600 } });
+  await dry({ metadata: DETACHED });
   // Made as it is then: the garbage collector would delete a pod whose Deployment is not there.
   const detached = { ...DETACHED, ownerReferences: [] };
   await operator.patch(pod, { metadata: detached }, 'merge');

@@ -4,7 +4,7 @@
  */
 
 import { currentRestart } from '../causes.ts';
-import { limitReplacements, detachedToDelete } from '../pods/limits.ts';
+import { limitReplacements, endDetachedPods } from '../pods/limits.ts';
 import { hasSlot, waveSize } from '../pods/order.ts';
 import { isDue } from '../pods/renewed.ts';
 import {
@@ -55,7 +55,7 @@ export function replacePods(view: View, assignments: readonly Assignment[]): Res
     slots: 0,
     startsOn: startsOnByTemplate(view),
     replace: [],
-    deleteDetached: detachedToDelete(view),
+    ...endDetachedPods(view),
   };
   if (now < replacesFrom(view)) return idle;
   if (driver === 'reload') return { ...idle, replace: replaceForReleases(view) };

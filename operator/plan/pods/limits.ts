@@ -11,6 +11,7 @@ import type {
   Owner,
   Reason,
   Replacement,
+  Restarts,
   Share,
   Situation,
   Snapshot,
@@ -300,28 +301,53 @@ function countBroken(
   );
 }
 
-/** Detached pods that may be deleted, oldest first. Either their successors serve, or they exceed the surge and the workload allows that many unavailable pods. */
-export function detachedToDelete(snapshot: Snapshot): readonly Uid[] {
+/** The detached pods that go now, oldest first. */
+export function endDetachedPods(
+  snapshot: Snapshot,
+): Pick<Restarts, 'deleteDetached' | 'evictDetached'> {
   const podsByOwner = byOwner(snapshot.pods);
-  return snapshot.owners.flatMap((owner) => {
-    const { wanted, detached, surge } = owner;
+  const ended = snapshot.owners.map((owner) => {
     const pods = podsByOwner(owner);
-    const unready = pods.filter(({ ready }) => !ready);
-    // A detached pod with withdrawn content does not stand in for a pod that is broken for a reason of its own.
-    const { candidate, stable } = snapshot.progress;
-    const isWithdrawn =
-      candidate === null &&
-      snapshot.departed.some(({ uid, on }) => uid === detached[0] && !on.includes(stable ?? ''));
-    const broken = isWithdrawn ? countBroken(snapshot, owner, unready) : 0;
-    const spare = pods.length - unready.length + broken + detached.length - wanted;
-    // If a quota or full nodes leave no room for the successor, the workload's own `maxUnavailable` makes room.
-    const hasNoRoom = owner.stuck !== null || pods.some(({ pin }) => pin?.trouble?.isUnschedulable);
-    const beyondSurge = Math.min(
-      detached.length - (hasNoRoom ? 0 : surge),
-      spare + maxUnavailablePods(snapshot, owner),
-    );
-    return detached.slice(0, Math.max(0, Math.min(detached.length, spare), beyondSurge));
+    const spare = countSpare(snapshot, owner, pods);
+    const replaced = Math.max(0, spare);
+    const inTheWay = Math.max(0, countInTheWay(snapshot, owner, pods, spare));
+    return {
+      deleted: owner.detached.slice(0, replaced),
+      evicted: owner.detached.slice(replaced, inTheWay),
+    };
   });
+  return {
+    deleteDetached: ended.flatMap(({ deleted }) => deleted),
+    evictDetached: ended.flatMap(({ evicted }) => evicted),
+  };
+}
+
+/** How many more pods serve than the workload wants. Negative if it lacks some. */
+function countSpare(snapshot: Snapshot, owner: Owner, pods: readonly TargetPod[]): number {
+  const { wanted, detached } = owner;
+  const { candidate, stable } = snapshot.progress;
+  const unready = pods.filter(({ ready }) => !ready);
+  // A detached pod with withdrawn content does not stand in for a pod that is broken anyway.
+  const isWithdrawn =
+    candidate === null &&
+    snapshot.departed.some(({ uid, on }) => uid === detached[0] && !on.includes(stable ?? ''));
+  const broken = isWithdrawn ? countBroken(snapshot, owner, unready) : 0;
+  return pods.length - unready.length + broken + detached.length - wanted;
+}
+
+/** How many detached pods go to keep the surge, or to make room under a quota or on full nodes. */
+function countInTheWay(
+  snapshot: Snapshot,
+  owner: Owner,
+  pods: readonly TargetPod[],
+  spare: number,
+): number {
+  const { wanted, detached, surge, stuck } = owner;
+  // An edit is not worth stopping an only pod.
+  if (wanted === 1) return 0;
+  const hasNoRoom = stuck !== null || pods.some(({ pin }) => pin?.trouble?.isUnschedulable);
+  const room = hasNoRoom ? 0 : surge;
+  return Math.min(detached.length - room, spare + maxUnavailablePods(snapshot, owner));
 }
 
 /** The pod was not Ready before the rollout, and is not just starting: a standby, or a broken one. The rollout does not make it unavailable. */

@@ -129,7 +129,10 @@ function evict(
   const replace = fleet.map(({ uid, name }) => ({ uid, pod: name, way: 'evict' as const }));
   return noteReplaced(
     before,
-    { progress: after, restarts: { slots: 1, startsOn: new Map(), replace, deleteDetached: [] } },
+    {
+      progress: after,
+      restarts: { slots: 1, startsOn: new Map(), replace, deleteDetached: [], evictDetached: [] },
+    },
     {
       pods: fleet,
       now,

@@ -1000,7 +1000,8 @@ spec:
         && object.spec.?tolerations == oldObject.spec.?tolerations && object.spec.?nodeSelector == oldObject.spec.?nodeSelector
         && object.spec.?affinity == oldObject.spec.?affinity && object.spec.?schedulingGates == oldObject.spec.?schedulingGates
         && object.spec.?terminationGracePeriodSeconds == oldObject.spec.?terminationGracePeriodSeconds
-      message: of a pod's spec, the operator changes activeDeadlineSeconds only
+        && object.spec.?activeDeadlineSeconds == oldObject.spec.?activeDeadlineSeconds
+      message: of a pod's spec, the operator changes nothing
 ---
 # Source: fleet-reload/templates/account.yaml
 # ReplicaSets of Deployments: the operator sets its label, the size, and the two annotations that go with the size. The webhook only removes the label.
@@ -1070,7 +1071,7 @@ spec:
       - { apiGroups: [""], apiVersions: [v1], operations: [CREATE], resources: [pods/eviction] }
   validations:
     - expression: >-
-        request.operation == 'UPDATE' && object.spec.?activeDeadlineSeconds == oldObject.spec.?activeDeadlineSeconds
+        request.operation == 'UPDATE'
         && !object.metadata.?labels[?'pod-template-hash'].orValue('').startsWith('released-')
       message: the operator replaces no pods in kube-system and in its own namespace
 ---
