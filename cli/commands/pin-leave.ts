@@ -16,6 +16,7 @@ import { selects } from '../../lib/kube/selector.ts';
 import { policiesAt } from '../../lib/kube/client.ts';
 import { phases, warnOfRefusedTemplates } from '../actions/removal.ts';
 import { progressOf } from '../../lib/policy/policy-status.ts';
+import { readsLive, whyUnprotected } from '../../lib/policy/protection.ts';
 
 type Options = { readonly all?: boolean; readonly timeout: string };
 
@@ -51,7 +52,14 @@ export const pin = clusterCommand<Options>(
         `${name} reloads pods while they run, and gives none a pin: kubectl rollout restart gives them their sidecar`,
       );
     let stdout = '';
-    for (const { metadata } of policies) {
+    for (const policy of policies) {
+      const { metadata } = policy;
+      if (readsLive(policy)) {
+        const message = `${metadata.name} pins no pod: ${whyUnprotected(policy)}`;
+        if (!all) return refused(message);
+        stdout += `${message}\n`;
+        continue;
+      }
       if (all) console.error(`pinning the pods of ${metadata.name}`);
       const problem = await pinPods(cluster, metadata.name, timeout);
       if (problem !== null) return { exitCode: 1, stdout, stderr: [problem, TIMEOUT_ADVICE] };
