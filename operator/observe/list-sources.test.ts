@@ -9,7 +9,7 @@ test('a live source is left to the app: it is in no revision, and no pod is repl
   const context = { pods: { list: () => [] }, policies: { list: () => [] } } as unknown as Context;
   const { policy } = await withSources(
     aPolicy({ sources, handle: { restart: {} } }),
-    [],
+    { templates: [], harm: null },
     {},
     context,
   );

@@ -46,7 +46,10 @@ const POD_SECURITY = {
 };
 
 /** All workloads have the same labels, so only their kind and name tell their pods apart. */
-function workloadOf(name: string, { kind = 'Deployment', replicas = 2, annotations = {} } = {}) {
+function workloadOf(
+  name: string,
+  { kind = 'Deployment', replicas = 2, annotations = {}, more = {} } = {},
+) {
   const labels = { app: 'shop' };
   const spec = {
     terminationGracePeriodSeconds: 0,
@@ -57,7 +60,12 @@ function workloadOf(name: string, { kind = 'Deployment', replicas = 2, annotatio
     apiVersion: 'apps/v1',
     kind,
     metadata: { name, annotations },
-    spec: { replicas, selector: { matchLabels: labels }, template: { metadata: { labels }, spec } },
+    spec: {
+      replicas,
+      selector: { matchLabels: labels },
+      template: { metadata: { labels }, spec },
+      ...more,
+    },
   };
 }
 
@@ -382,5 +390,78 @@ story(
     await shop.apply(configOf('web', '3'), workloadOf('web'));
     await shop.isWhole(2);
     assert.equal(await shop.versions(), '3,3');
+  },
+);
+
+function protectionOf({ conditions }: NonNullable<ReloadPolicy['status']>): string | undefined {
+  return conditions?.find(({ type }) => type === 'Protected')?.reason;
+}
+
+story('an edit restarts no workload that a restart would harm', async (stage) => {
+  const shop = await createShop(stage);
+  const fragile = [
+    workloadOf('web', { kind: 'StatefulSet', more: { updateStrategy: { type: 'OnDelete' } } }),
+    workloadOf('web', { kind: 'StatefulSet', replicas: 1 }),
+    workloadOf('web', { replicas: 1, more: { strategy: { type: 'Recreate' } } }),
+    workloadOf('web', { kind: 'DaemonSet', more: { replicas: undefined } }),
+  ].map((workload, i) => ({ ...workload, metadata: { name: `fragile${i}` } }));
+  await shop.protect();
+  await shop.apply(configOf('web', '1'), workloadOf('web'), ...fragile);
+  await shop.isWhole(7);
+  const fragilePods = () =>
+    shop.pods().filter(({ metadata }) => metadata.name.startsWith('fragile'));
+  const uids = () => new Set(fragilePods().map(({ metadata }) => metadata.uid));
+  const before = uids();
+  assert.ok(!fragilePods().some(isPinned), 'their pods read the ConfigMap itself');
+
+  await shop.apply(configOf('web', '2'));
+  await shop.wait('the neighbour has the edit', () => shop.status().outcome === 'Succeeded');
+  assert.deepEqual(uids(), before);
+  for (const { kind, metadata } of fragile) {
+    const status = shop.status(`${kind.toLowerCase()}-${metadata.name}`);
+    assert.deepEqual([status.phase, protectionOf(status)], ['Healthy', 'ReadsLive']);
+  }
+});
+
+story('a StatefulSet reads live while it has one pod, and is protected with two', async (stage) => {
+  const shop = await createShop(stage);
+  const says = (reason: string) =>
+    shop.wait(reason, () => protectionOf(shop.status('statefulset-web')) === reason);
+  const runs = (versions: string) =>
+    shop.wait(`the pods run ${versions}`, async () => (await shop.versions()) === versions);
+  await shop.protect();
+  await shop.apply(configOf('web', '1'), workloadOf('web', { kind: 'StatefulSet' }));
+  await shop.isWhole(2);
+
+  await shop.run('scale', 'statefulset/web', '--replicas=1');
+  await shop.apply(configOf('web', '2'));
+  await says('PinLeftOver');
+  await runs('1');
+  await shop.run('delete', 'pod', 'web-0');
+  await says('ReadsLive');
+  await runs('2');
+
+  await shop.run('scale', 'statefulset/web', '--replicas=2');
+  await runs('2,2');
+  assert.equal(shop.seen.size, 4, 'no pod was replaced for a change of size');
+  await shop.apply(configOf('web', '3'));
+  await runs('3,3');
+  await says('Protected');
+});
+
+story(
+  'a budget that allows no eviction does not keep an only replica running twice',
+  async (stage) => {
+    const shop = await createShop(stage);
+    await shop.protect();
+    await shop.apply(configOf('web', '1'), workloadOf('web', { replicas: 1 }), {
+      apiVersion: 'policy/v1',
+      kind: 'PodDisruptionBudget',
+      metadata: { name: 'web' },
+      spec: { maxUnavailable: 0, selector: { matchLabels: { app: 'shop' } } },
+    });
+    await shop.isWhole(1);
+    await shop.apply(configOf('web', '2'));
+    await shop.wait('only the new pod is left', async () => (await shop.versions()) === '2');
   },
 );
