@@ -1,0 +1,30 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { endsWell, listHeads } from './commits.ts';
+import { drawStory } from './draw.ts';
+import { findConflict } from './shape.ts';
+import { formatOutages, formatStory, parseStory } from './story.ts';
+
+const drawMany = () => Array.from({ length: 200 }, (_, seed) => drawStory(seed));
+
+test('a drawn story can be replayed from its seed, and from its text', () => {
+  assert.deepEqual(drawMany().map(formatStory).map(parseStory), drawMany());
+});
+
+test('each drawn story can be played, and ends on good objects', () => {
+  for (const story of drawMany()) {
+    assert.ok(endsWell(story), formatStory(story));
+    for (const head of listHeads(story)) assert.equal(findConflict(head), null, formatStory(story));
+  }
+});
+
+test('seeds draw the rare shapes and steps, too', () => {
+  const text = drawMany().map(formatStory).join('\n');
+  const words = 'DaemonSet OnDelete =sidecar =restart hpa= quota= claim= =real picky-image unlabel';
+  for (const word of words.split(' ')) assert.ok(text.includes(word), word);
+});
+
+test('seeds draw two outages, and the part always comes back', () => {
+  const outages = new Set(drawMany().map(formatOutages));
+  assert.deepEqual(outages, new Set(['', 'operator=0 operator=2', 'webhook=0 webhook=2']));
+});

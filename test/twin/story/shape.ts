@@ -1,0 +1,95 @@
+/** The part of a story before its colon: the workload, and what stands around it. */
+
+import { z } from 'zod';
+
+const count = (usual: number) => z.coerce.number().int().min(0).default(usual);
+/** The first word is the default. */
+const oneOf = <const T extends string>(...words: [T, ...T[]]) =>
+  z.literal(words).prefault(words[0]);
+
+export const STRATEGIES = {
+  Deployment: ['default', 'surge0', 'surge1', 'both1', 'surgeAll', 'Recreate'],
+  StatefulSet: ['default', 'Parallel', 'OnDelete'],
+  DaemonSet: ['default', 'surge1', 'OnDelete'],
+} as const;
+
+/** ../README.md explains each word. `minReady` and `bake` are seconds, and `quota` counts pods. */
+export type Shape = Readonly<z.output<typeof Shape>>;
+const Shape = z.strictObject({
+  kind: oneOf('Deployment', 'StatefulSet', 'DaemonSet'),
+  replicas: count(3),
+  strategy: oneOf(...STRATEGIES.Deployment, 'Parallel', 'OnDelete'),
+  policy: oneOf('generated', 'restart', 'sidecar'),
+  history: count(10),
+  minReady: count(0),
+  pdb: oneOf('none', 'min1', 'max1', 'max0'),
+  hpa: count(0),
+  quota: count(0),
+  claim: count(0),
+  reads: oneOf('volume', 'env', 'nothing'),
+  extra: count(0),
+  prune: count(1),
+  bad: oneOf('gate', 'crash'),
+  first: oneOf('v0', 'bad'),
+  bake: count(4),
+  pods: oneOf('sham', 'real'),
+});
+
+export const USUAL_SHAPE: Shape = Shape.parse({});
+
+/** The number of made-up nodes, and so the largest DaemonSet. */
+export const MAX_NODES = 4;
+
+/** `replicas=2` gives `{ replicas: 2 }`. Throws for an unknown word or value. */
+export function parseSetting(word: string): Partial<Shape> {
+  const [key = '', value = 'missing'] = word.split('=');
+  const { data } = Shape.safeParse({ [key]: value });
+  if (data === undefined) throw new Error(`"${word}" is not a word of a story`);
+  return { [key]: data[key as keyof Shape] };
+}
+
+/** The words for all that differs from the usual shape. */
+export function formatShape(shape: Shape): readonly string[] {
+  const keys = Object.keys(USUAL_SHAPE) as (keyof Shape)[];
+  return keys.filter((key) => shape[key] !== USUAL_SHAPE[key]).map((key) => `${key}=${shape[key]}`);
+}
+
+export function needsRealPods({ policy, pods }: Shape): boolean {
+  return policy === 'sidecar' || pods === 'real';
+}
+
+/** The cluster has one real node, and no storage. */
+export function needsShamPods({ kind, replicas, claim }: Shape): boolean {
+  return claim > 0 || (kind === 'DaemonSet' && replicas > 1);
+}
+
+/** Why the shape cannot be played, or null. */
+export function findConflict(shape: Shape): string | null {
+  const { kind, strategy, replicas, hpa, policy, reads } = shape;
+  const strategies: readonly string[] = STRATEGIES[kind];
+  if (!strategies.includes(strategy)) return `a ${kind} has no strategy ${strategy}`;
+  if (kind === 'DaemonSet' && hpa > 0) return 'a DaemonSet has no autoscaler';
+  if (kind === 'DaemonSet' && replicas > MAX_NODES) return `there are ${MAX_NODES} nodes`;
+  if (policy === 'sidecar' && reads !== 'volume') return 'the sidecar needs reads=volume';
+  if (needsRealPods(shape) && needsShamPods(shape)) return 'real pods have one node and no claim';
+  return null;
+}
+
+/** How many pods the workload's own strategy may take away. */
+export function maxUnavailable({ kind, strategy, replicas }: Shape): number {
+  if (strategy === 'Recreate') return replicas;
+  if (kind !== 'Deployment') return 1;
+  if (strategy === 'default') return Math.floor(replicas / 4);
+  return strategy === 'surge0' || strategy === 'both1' ? 1 : 0;
+}
+
+/**
+ * Whether the label must leave the workload to read its sources live, because replacing a pod
+ * would do harm. This does not call the product's function: the judge must not share its mistakes.
+ */
+export function mustReadLive({ policy, kind, strategy, replicas, claim }: Shape): boolean {
+  if (policy !== 'generated') return false;
+  if (strategy === 'OnDelete') return true;
+  const canSurge = kind === 'Deployment' && strategy !== 'Recreate' && strategy !== 'surge0';
+  return replicas === 1 && (!canSurge || claim > 0);
+}

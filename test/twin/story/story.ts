@@ -1,0 +1,103 @@
+/** The language of stories, such as `replicas=2 pdb=min1 : bad-edit 5 scale=0 rest revert`. */
+
+import { findConflict, formatShape, parseSetting, type Shape, USUAL_SHAPE } from './shape.ts';
+
+export type Story = { readonly shape: Shape; readonly steps: readonly Step[] };
+
+export type Step = { readonly text: string } & (
+  | { readonly kind: 'wait'; readonly seconds: number }
+  | { readonly kind: 'rest' }
+  | { readonly kind: 'outage'; readonly verb: OutageVerb; readonly argument: string }
+  | Action
+);
+
+/** What a person does to both twins. `changes` are one commit, which `verb` then delivers. */
+export type Action = {
+  readonly kind: 'action';
+  readonly changes: readonly Change[];
+  readonly verb: ActionVerb;
+  readonly argument: string;
+};
+
+export type Change =
+  | { readonly kind: (typeof CHANGES)[number]; readonly isBad: boolean }
+  | { readonly kind: 'revert' }
+  | { readonly kind: 'setting'; readonly setting: Partial<Shape> };
+
+const CHANGES = ['edit', 'release', 'rename', 'image', 'picky-image'] as const;
+
+const NOTHING = /^$/;
+const NUMBER = /^\d+$/;
+const POD = /^(oldest|newest)$/;
+
+/** Each verb, with what may follow its `=`. */
+export type ActionVerb = keyof typeof ACTIONS;
+const ACTIONS = {
+  apply: NOTHING,
+  replace: NOTHING,
+  recreate: NOTHING,
+  orphan: NOTHING,
+  restart: NOTHING,
+  undo: NOTHING,
+  pause: NOTHING,
+  resume: NOTHING,
+  scale: NUMBER,
+  delete: POD,
+  evict: POD,
+  unlabel: NOTHING,
+  label: NOTHING,
+  'delete-old-sets': NOTHING,
+};
+
+export type OutageVerb = keyof typeof OUTAGES;
+const OUTAGES = {
+  operator: NUMBER,
+  webhook: NUMBER,
+  upgrade: NOTHING,
+  uninstall: NOTHING,
+  meet: NOTHING,
+};
+
+/** Throws for a mistake, so that no cluster is needed to find it. */
+export function parseStory(text: string): Story {
+  const [settings, steps, more] = text.split(':').map((part) => part.match(/\S+/g) ?? []);
+  if (!settings || !steps || more) throw new Error(`"${text}" is not "shape : steps"`);
+  const shape: Shape = Object.assign({}, USUAL_SHAPE, ...settings.map(parseSetting));
+  const conflict = findConflict(shape);
+  if (conflict !== null) throw new Error(`"${text}" cannot be played: ${conflict}`);
+  return { shape, steps: steps.map(parseStep) };
+}
+
+export function formatStory({ shape, steps }: Story): string {
+  return [...formatShape(shape), ':', ...steps.map(({ text }) => text)].join(' ');
+}
+
+export function parseStep(text: string): Step {
+  if (/^\d+(\.\d+)?$/.test(text)) return { text, kind: 'wait', seconds: Number(text) };
+  if (text === 'rest') return { text, kind: 'rest' };
+  const outage = parseVerb(OUTAGES, text);
+  if (outage) return { text, kind: 'outage', ...outage };
+
+  const words = text.split('+');
+  const action = parseVerb(ACTIONS, words.at(-1) ?? '');
+  const changes = (action ? words.slice(0, -1) : words).map(parseChange);
+  return { text, kind: 'action', changes, verb: 'apply', argument: '', ...action };
+}
+
+function parseVerb<Verb extends string>(verbs: Record<Verb, RegExp>, word: string) {
+  const [verb, argument = ''] = word.split('=') as [Verb, string?];
+  const isKnown = Object.hasOwn(verbs, verb) && verbs[verb].test(argument);
+  return isKnown ? { verb, argument } : null;
+}
+
+function parseChange(word: string): Change {
+  if (word === 'revert') return { kind: 'revert' };
+  const kind = CHANGES.find((it) => word === it || word === `bad-${it}`);
+  if (kind) return { kind, isBad: word !== kind };
+  return { kind: 'setting', setting: parseSetting(word) };
+}
+
+/** The steps that hit the whole cluster, such as `operator=0 operator=2`. Empty for most stories. */
+export function formatOutages({ steps }: Story): string {
+  return steps.flatMap(({ kind, text }) => (kind === 'outage' ? text : [])).join(' ');
+}
