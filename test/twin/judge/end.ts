@@ -1,0 +1,81 @@
+/** What must hold when the user's objects are good and at rest. */
+
+import { type Commit, isGood } from '../story/commits.ts';
+import { mustReadLive } from '../story/shape.ts';
+import type { Sample } from './facts.ts';
+import type { Fault } from './rules.ts';
+import { describeView, type PodView, readyPods, type View } from './view.ts';
+
+export function judgeEnd(sample: Sample): readonly Fault[] {
+  const { ours, plain, git } = sample;
+  const faults: Fault[] = [];
+  const add = (rule: string, message: string) =>
+    faults.push({ rule, message: `${message}. We have ${describeView(ours)}` });
+
+  if (!hasArrived(ours, git) && !endsLikeTwin(sample)) {
+    const wanted = `${git.replicas} of ${git.image}/${git.value}`;
+    add('wedge', `Git wants ${wanted}, and the twin has ${describeView(plain)}`);
+    return faults;
+  }
+  if (plain.isRolledOut && !ours.isRolledOut) add('wedge', 'kubectl rollout status does not end');
+  if (hasStaleSet(ours) && !hasStaleSet(plain))
+    add('wedge', 'desired-replicas of a ReplicaSet is stale, so no later template will roll out');
+  if (ours.setWrites > 150 + 5 * plain.setWrites)
+    add('churn', `ReplicaSets changed ${ours.setWrites} times, and the twin's ${plain.setWrites}`);
+  if (!sample.isInstalled) return faults;
+
+  if (hasArrived(ours, git) && !isCalm(ours, git))
+    add('status', 'the pods are right, but we go on');
+  if (ours.policy?.isProtected && hasUnmanagedPod(ours))
+    add('status', 'the policy says Protected, but a pod reads its ConfigMap directly');
+  return faults;
+}
+
+/** The workload has the pods that Git asks for, and no others. */
+export function hasArrived(view: View, git: Commit): boolean {
+  return runsTemplate(view, git) && view.pods.every(({ value }) => value === git.value);
+}
+
+/** The same, with any config: a bare edit restarts no pod of a plain workload. */
+export function runsTemplate({ pods }: View, git: Commit): boolean {
+  const isRight = (pod: PodView) => pod.isReady && !pod.isDetached && pod.image === git.image;
+  return pods.length === git.replicas && pods.every(isRight);
+}
+
+/** Equal to the twin is enough after a gap in the protection, or where Kubernetes itself stops. */
+function endsLikeTwin({ ours, plain, git, hadGap, wasAlwaysLive }: Sample): boolean {
+  const isTwinStuck = !runsTemplate(plain, git) || !plain.isRolledOut;
+  const waitsForPerson = git.strategy === 'OnDelete';
+  if (!hadGap && !isTwinStuck && !waitsForPerson) return false;
+  if (ours.pods.some(({ isDetached }) => isDetached)) return false;
+  if (!isTwinStuck && ours.pods.length > git.replicas) return false;
+
+  const isHeldBack = ours.pods.some(({ isManaged, value }) => isManaged && value !== git.value);
+  if (isHeldBack && hasArrived(plain, git)) return false;
+
+  // If both twins read live, only the second in which a pod started decides its config.
+  const servesWell = (pod: PodView) => wasAlwaysLive || isGood(pod);
+  const hasRightImage = (pod: PodView) => isTwinStuck || pod.image === git.image;
+  const count = (view: View) => readyPods(view).filter(servesWell).filter(hasRightImage).length;
+  return count(ours) >= Math.min(count(plain), git.replicas);
+}
+
+function isCalm(view: View, git: Commit): boolean {
+  const { pods, sets, policy } = view;
+  // A rollout rightly waits while there is no pod to try it on.
+  if (pods.length === 0) return true;
+  if (sets.some(({ bound }) => bound !== null && !bound.startsWith('rest'))) return false;
+  // The operator cannot know what a pod without a pin has read, and says so.
+  if (policy?.reason === 'PodsMayBeOlder') return hasUnmanagedPod(view);
+  // A documented limit: the pod was pinned before its workload began to read live.
+  if (policy?.reason === 'PinLeftOver') return mustReadLive(git) && pods.some((it) => it.isManaged);
+  return policy === null || policy.phase === 'Healthy';
+}
+
+function hasUnmanagedPod({ pods }: View): boolean {
+  return pods.some(({ isManaged }) => !isManaged);
+}
+
+function hasStaleSet({ sets, replicas }: View): boolean {
+  return sets.some((set) => set.replicas > 0 && set.desiredReplicas !== replicas);
+}

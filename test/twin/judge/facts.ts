@@ -1,0 +1,133 @@
+/** What the rules must remember of a story's past. It decides which promises apply. */
+
+import { type Commit, isBad, isGood, isMismatch } from '../story/commits.ts';
+import { mustReadLive } from '../story/shape.ts';
+import type { Action, ActionVerb, OutageVerb } from '../story/story.ts';
+import { readyPods, type Twins } from './view.ts';
+
+/** `at` is in seconds since the first step. */
+export type Moment = Twins & { readonly at: number; readonly git: Commit };
+export type Sample = Moment & Facts;
+
+export type Facts = {
+  /** The story has met none of the documented limits of "bad config reaches one pod". */
+  readonly isOnePodPromised: boolean;
+  /** Pods may have started without protection, so an edit need not reach them. */
+  readonly hadGap: boolean;
+  readonly wasAlwaysLive: boolean;
+  /** No `undo` or `pause` has made the cluster differ from Git. */
+  readonly followsGit: boolean;
+  readonly isPaused: boolean;
+  readonly isInstalled: boolean;
+  readonly isOperatorAway: boolean;
+  /** When the story itself last took pods away, or asked for more. Infinity while it does so. */
+  readonly disturbedAt: number;
+  /** All our pods have been Ready since then. */
+  readonly wasFull: boolean;
+  /** The images that Git has named since the workload was at zero. Null if it never was. */
+  readonly imagesSinceZero: ReadonlySet<string> | null;
+  /** The uids of the pods that must outlive the last bare edit. */
+  readonly podsToKeep: readonly string[];
+  /** If the last action made the workload anew: the uids of the pods of the deleted one. */
+  readonly podsOfDeleted: readonly string[] | null;
+};
+
+const RECREATING: readonly ActionVerb[] = ['replace', 'recreate'];
+const DISTURBING: readonly ActionVerb[] = [
+  ...RECREATING,
+  'scale',
+  'delete',
+  'evict',
+  'delete-old-sets',
+];
+/** The time until the controllers have acted on a step, and we have seen it. */
+const LAG_SECONDS = 3;
+
+export function beginFacts(git: Commit): Facts {
+  const hadGap = mustReadLive(git) || git.reads === 'nothing';
+  return {
+    isOnePodPromised: isGood(git) && canHaveWaves(git) && !hadGap,
+    hadGap,
+    wasAlwaysLive: mustReadLive(git),
+    followsGit: true,
+    isPaused: false,
+    isInstalled: true,
+    isOperatorAway: false,
+    disturbedAt: -Infinity,
+    wasFull: false,
+    imagesSinceZero: null,
+    podsToKeep: [],
+    podsOfDeleted: null,
+  };
+}
+
+/** `moment` has the action's commit, and the pods from before the action. */
+export function noteAction(facts: Facts, action: Action, moment: Moment): Facts {
+  const { verb, changes } = action;
+  const { git, ours } = moment;
+  const hadGap = facts.hadGap || verb === 'unlabel' || mustReadLive(git);
+  const disturbs = DISTURBING.includes(verb) || git.replicas !== ours.replicas;
+  const isBareEdit = verb === 'apply' && changes.every(({ kind }) => kind === 'edit');
+  const isAtRest = facts.wasFull && facts.followsGit && ours.isRolledOut;
+  const mustKeepPods = mustReadLive(git) && isBareEdit && isAtRest;
+  const uids = ours.pods.map(({ uid }) => uid);
+  return {
+    ...facts,
+    isOnePodPromised: facts.isOnePodPromised && !hadGap && !meetsLimit(action, moment),
+    hadGap,
+    wasAlwaysLive: facts.wasAlwaysLive && mustReadLive(git),
+    followsGit: facts.followsGit && verb !== 'undo' && verb !== 'pause',
+    isPaused: verb === 'pause' || (facts.isPaused && verb !== 'resume'),
+    podsToKeep: mustKeepPods ? uids : [],
+    podsOfDeleted: RECREATING.includes(verb) ? uids : null,
+    ...(disturbs && { wasFull: false, disturbedAt: Infinity }),
+  };
+}
+
+export function noteActionDone(facts: Facts, at: number): Facts {
+  return { ...facts, disturbedAt: Math.min(facts.disturbedAt, at) };
+}
+
+/** docs/concepts/when-something-dies.md says what an outage costs. */
+export function noteOutage(facts: Facts, verb: OutageVerb, argument: string): Facts {
+  switch (verb) {
+    case 'meet':
+    case 'upgrade':
+      return facts;
+    case 'operator':
+      return { ...facts, isOnePodPromised: false, hadGap: true, isOperatorAway: argument === '0' };
+    case 'webhook':
+      return { ...facts, isOnePodPromised: false, hadGap: true };
+    case 'uninstall':
+      return { ...noteOutage(facts, 'operator', '0'), isInstalled: false };
+  }
+}
+
+export function noteMoment(facts: Facts, moment: Moment): Facts {
+  const { at, git, ours } = moment;
+  const isFull = readyPods(ours).length >= git.replicas && at > facts.disturbedAt + LAG_SECONDS;
+  return { ...facts, wasFull: facts.wasFull || isFull, imagesSinceZero: noteImage(facts, moment) };
+}
+
+function noteImage({ imagesSinceZero, followsGit }: Facts, { git, ours }: Moment) {
+  // A rollback or an undo rightly brings an older image back.
+  if (!isGood(git) || !followsGit) return null;
+  const image = new Set([git.image]);
+  const isAtZero = git.replicas === 0 && ours.pods.length === 0;
+  return isAtZero ? image : (imagesSinceZero?.union(image) ?? null);
+}
+
+/** The limits of docs/guides/releases.md: a first template, and a mostly unhealthy workload. */
+function meetsLimit({ verb, changes }: Action, { git, ours }: Moment): boolean {
+  if (!canHaveWaves(git)) return true;
+  if (isBad(git.image) || isMismatch(git)) return true;
+  if (isGood(git)) return false;
+  if (RECREATING.includes(verb) || git.replicas === 0) return true;
+  const isMostlyUnhealthy = readyPods(ours).length < git.replicas / 2;
+  return changes.length > 0 && isMostlyUnhealthy;
+}
+
+function canHaveWaves({ kind, strategy }: Commit): boolean {
+  const isSurgingDaemonSet = kind === 'DaemonSet' && strategy === 'surge1';
+  return strategy !== 'Recreate' && !isSurgingDaemonSet;
+}

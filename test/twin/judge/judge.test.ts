@@ -1,0 +1,148 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { beginHistory, commitStep } from '../story/commits.ts';
+import { mustReadLive } from '../story/shape.ts';
+import { parseStory } from '../story/story.ts';
+import { judgeEnd } from './end.ts';
+import {
+  beginFacts,
+  noteAction,
+  noteActionDone,
+  noteMoment,
+  noteOutage,
+  type Sample,
+} from './facts.ts';
+import { judgeSamples } from './rules.ts';
+import type { PodView, View } from './view.ts';
+
+/** From the signs of a trace, such as `v1/bad1!`. */
+function aPod(text: string): PodView {
+  const [image = '', value = ''] = text.split(/[/!~*]/);
+  const [isReady, isDetached, isManaged] = [
+    !text.includes('!'),
+    text.includes('~'),
+    !text.includes('*'),
+  ];
+  return { name: text, uid: text, image, value, isReady, isDetached, isManaged };
+}
+
+function aView(text: string, replicas: number): View {
+  const pods = text.split(' ').filter(Boolean).map(aPod);
+  return { pods, replicas, sets: [], setWrites: 0, isRolledOut: true, policy: null };
+}
+
+/** The first pods serve all through the story. Then the twins have the pods `ours | plain`. */
+function aSample(text: string, pods: string, more: Partial<View> = {}): Sample {
+  const story = parseStory(text);
+  const firstPod = mustReadLive(story.shape) ? 'v0/v0* ' : 'v0/v0 ';
+  let history = beginHistory(story);
+  const atRest = () => {
+    const [git] = history;
+    const view = aView(firstPod.repeat(git.replicas), git.replicas);
+    return { at: 0, git, ours: view, plain: view };
+  };
+  let facts = noteMoment(beginFacts(history[0]), atRest());
+  for (const step of story.steps) {
+    history = commitStep(history, step);
+    if (step.kind === 'action') facts = noteActionDone(noteAction(facts, step, atRest()), 0);
+    if (step.kind === 'outage') facts = noteOutage(facts, step.verb, step.argument);
+    facts = noteMoment(facts, atRest());
+  }
+  const [git] = history;
+  const [ours = '', plain = ''] = pods.split('|');
+  return {
+    ...facts,
+    at: 0,
+    git,
+    ours: { ...aView(ours, git.replicas), ...more },
+    plain: aView(plain, git.replicas),
+  };
+}
+
+const brokenAfter = (seconds: number, sample: Sample) =>
+  judgeSamples([sample, { ...sample, at: seconds }])
+    .map(({ rule }) => rule)
+    .join();
+const brokenAtEnd = (sample: Sample) =>
+  judgeEnd(sample)
+    .map(({ rule }) => rule)
+    .join();
+
+const HEALTHY = { phase: 'Healthy', reason: '', message: '', isReady: true, isProtected: true };
+
+for (const [story, pods, seconds, rule] of [
+  ['replicas=1 : edit', 'v0/v1! | v0/v0', 2, 'capacity'],
+  ['replicas=1 : delete=oldest', 'v0/v0! | v0/v0', 12, ''],
+  ['replicas=1 : delete=oldest', 'v0/v0! | v0/v0', 13, 'capacity'],
+  ['replicas=1 : bad-image', 'bad1/v0! | bad1/v0!', 100, ''],
+  ['replicas=2 strategy=surge0 : edit', 'v0/v0 | v0/v0 v0/v0', 90, ''],
+  ['replicas=2 strategy=surge0 : edit', 'v0/v0 | v0/v0 v0/v0', 91, 'capacity'],
+  [': bad-edit', 'v0/bad1 v0/bad1! |', 2, 'blast'],
+  [': bad-edit replace', 'v0/bad1 v0/bad1 |', 2, ''],
+  [': unlabel bad-release', 'v0/bad1 v0/bad1 |', 2, ''],
+  [': webhook=0 bad-release', 'v0/bad1 v0/bad1 |', 2, ''],
+  [': bad-edit', 'v0/bad1 |', 61, 'rollback'],
+  [': scale=0', 'v0/v0~ |', 16, 'zero'],
+  [': scale=0 image scale=2', 'v0/v0 | v1/v0', 1, 'revival'],
+  [': scale=0 scale=2 image', 'v0/v0 | v1/v0', 1, ''],
+  [': edit edit+replace', 'v0/v1 |', 2, 'inheritance'],
+  [': edit edit+replace', 'v0/v0 v0/v2 |', 2, ''],
+  ['strategy=Recreate : image', 'v0/v0 v1/v0 | v1/v0', 2, 'overlap'],
+  ['replicas=1 : release', 'v0/v0 v0/v1 | v0/v1', 9, 'twice'],
+  ['replicas=1 : release', 'v0/v0 v0/v1 | v0/v0 v0/v1', 9, ''],
+  ['replicas=1 hpa=1 : release', 'v0/v0 v0/v1 | v0/v1', 9, ''],
+  ['replicas=1 minReady=5 : edit', 'v0/v0~ v0/v1 | v0/v0', 9, ''],
+  ['replicas=1 claim=1 : edit', 'v0/v1* | v0/v0', 1, 'restart'],
+  ['replicas=1 claim=1 : edit', 'v0/v0* | v0/v0', 1, ''],
+  ['replicas=1 claim=1 : edit restart', 'v0/v1* | v0/v1', 1, ''],
+  [': release+picky-image', 'picky-v1/v0! |', 21, 'mismatch'],
+] as const)
+  test(`"${story}" with [${pods}] for ${seconds} s breaks ${rule || 'no rule'}`, () =>
+    assert.equal(brokenAfter(seconds, aSample(story, pods)), rule));
+
+test('short breaches of a rule do not add up', () => {
+  const [bad, good] = [aSample(': scale=0', 'v0/v0 |'), aSample(': scale=0', '|')];
+  const samples = [bad, bad, good, bad, bad].map((it, index) => ({ ...it, at: index * 10 }));
+  assert.deepEqual(judgeSamples(samples), []);
+});
+
+for (const [story, rule] of [
+  ['replicas=1 : edit', 'status'],
+  ['replicas=1 : operator=0 edit', ''],
+  ['replicas=1 : operator=0 edit operator=2', 'status'],
+  ['replicas=1 claim=1 :', 'status'],
+] as const)
+  test(`Ready and Protected on the first config after "${story}" breaks ${rule || 'no rule'}`, () =>
+    assert.equal(brokenAfter(11, aSample(story, 'v0/v0 |', { policy: HEALTHY })), rule));
+
+for (const [story, pods, rule] of [
+  ['replicas=1 : edit', 'v0/v1 | v0/v0', ''],
+  ['replicas=1 : edit', 'v0/v0 | v0/v0', 'wedge'],
+  ['replicas=1 : edit uninstall', 'v0/v0 | v0/v0', ''],
+  ['replicas=1 : edit uninstall', 'v0/v0~ | v0/v0', 'wedge'],
+  ['replicas=1 claim=1 : edit', 'v0/v0* | v0/v0', ''],
+  ['replicas=1 claim=1 : release', 'v0/v0 | v0/v1', 'wedge'],
+  ['replicas=1 claim=1 : image', 'v0/v0* | v1/v0', 'wedge'],
+  ['replicas=1 quota=1 : image', 'v0/v0 | v0/v0', ''],
+  ['replicas=1 quota=1 : image', '| v0/v0', 'wedge'],
+  ['replicas=1 : webhook=0 bad-release revert', 'v0/bad1* | v0/v0', 'wedge'],
+] as const)
+  test(`"${story}" that ends with [${pods}] breaks ${rule || 'no rule'}`, () =>
+    assert.equal(brokenAtEnd(aSample(story, pods)), rule));
+
+const SET = { name: 'web-1', revision: 1, replicas: 1, desiredReplicas: 1, bound: 'rest.0' };
+const CAUTIOUS = { ...HEALTHY, phase: 'Paused', reason: 'PodsMayBeOlder', isProtected: false };
+
+for (const [what, pod, more, rule] of [
+  ['a bound at rest', 'v0/v0', { sets: [SET], policy: HEALTHY }, ''],
+  ['a hold', 'v0/v0', { sets: [{ ...SET, bound: '1' }] }, 'status'],
+  ['a stale ReplicaSet', 'v0/v0', { sets: [{ ...SET, desiredReplicas: 2 }] }, 'wedge'],
+  ['an unfinished workload', 'v0/v0', { isRolledOut: false }, 'wedge'],
+  ['very many writes', 'v0/v0', { setWrites: 151 }, 'churn'],
+  ['a Degraded policy', 'v0/v0', { policy: { ...HEALTHY, phase: 'Degraded' } }, 'status'],
+  ['Protected, but no pin', 'v0/v0*', { policy: HEALTHY }, 'status'],
+  ['doubt about a pod without a pin', 'v0/v0*', { policy: CAUTIOUS }, ''],
+  ['doubt about a pinned pod', 'v0/v0', { policy: CAUTIOUS }, 'status'],
+] as const)
+  test(`an end with the right pods and ${what} breaks ${rule || 'no rule'}`, () =>
+    assert.equal(brokenAtEnd(aSample('replicas=1 :', `${pod} | v0/v0`, more)), rule));
