@@ -1,0 +1,13 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { createBarrier } from './barrier.ts';
+
+test('an outage happens once, when each story has come or left', async () => {
+  const { meet, leave } = createBarrier(3);
+  let count = 0;
+  const outage = async () => ++count;
+  const waiting = [meet(outage), meet(outage)];
+  assert.equal(count, 0);
+  leave();
+  assert.deepEqual(await Promise.all(waiting), [1, 1]);
+});

@@ -1,0 +1,36 @@
+/** A check is one row of the result: a regression, a seed, or a story that somebody wrote. */
+
+import { REGRESSIONS } from './regressions.ts';
+import { drawStory } from './story/draw.ts';
+import { parseStory, type Story } from './story/story.ts';
+
+export type Check = {
+  readonly name: string;
+  readonly story: Story;
+  readonly copies: number;
+  readonly isRegression: boolean;
+};
+
+/** `text` is one story, or words such as `regressions`, `full-quota`, `19` and `1-50`. */
+export function pickChecks(text: string): readonly Check[] {
+  if (text.includes(':')) return [playOnce('story', parseStory(text))];
+  return (text.match(/\S+/g) ?? []).flatMap(pickByWord);
+}
+
+function pickByWord(word: string): readonly Check[] {
+  if (word === 'regressions') return Object.keys(REGRESSIONS).flatMap(pickByWord);
+  const regression = REGRESSIONS[word];
+  if (regression) {
+    const { story, copies = 1 } = regression;
+    return [{ name: word, story: parseStory(story), copies, isRegression: true }];
+  }
+  const [first = 0, last = first] = word.split('-').map(Number);
+  const areSeeds = /^\d+(-\d+)?$/.test(word) && first <= last;
+  if (!areSeeds) throw new Error(`"${word}" is not a story, a seed or the name of a regression`);
+  const seeds = Array.from({ length: last - first + 1 }, (_, index) => first + index);
+  return seeds.map((seed) => playOnce(`seed ${seed}`, drawStory(seed)));
+}
+
+function playOnce(name: string, story: Story): Check {
+  return { name, story, copies: 1, isRegression: false };
+}

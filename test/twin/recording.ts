@@ -1,0 +1,43 @@
+/** Samples both twins while a story plays, and writes each change into its trace. */
+
+import { appendFileSync } from 'node:fs';
+import { beginFacts, type Moment, noteMoment, type Sample } from './judge/facts.ts';
+import { describeView, type Twins } from './judge/view.ts';
+import type { History } from './story/commits.ts';
+
+export const SAMPLE_MS = 250;
+
+export type Recording = ReturnType<typeof startRecording>;
+
+/** The player keeps `state` up to date. */
+export function startRecording(history: History, viewTwins: () => Twins, traceFile: string) {
+  const startedAt = performance.now();
+  const seconds = () => (performance.now() - startedAt) / 1000;
+  const state = { history, facts: beginFacts(history[0]) };
+  const samples: Sample[] = [];
+  const lastLines = { ours: '', plain: '' };
+
+  function trace(line: string): void {
+    appendFileSync(traceFile, `${seconds().toFixed(1).padStart(6)} ${line}\n`);
+  }
+
+  function now(): Sample {
+    const moment: Moment = { ...viewTwins(), at: seconds(), git: state.history[0] };
+    return { ...moment, ...state.facts };
+  }
+
+  function takeSample(): void {
+    const moment = now();
+    state.facts = noteMoment(state.facts, moment);
+    samples.push({ ...moment, ...state.facts });
+    for (const side of ['ours', 'plain'] as const) {
+      const line = describeView(moment[side]);
+      if (line !== lastLines[side]) trace(`${side.padEnd(5)} ${line}`);
+      lastLines[side] = line;
+    }
+  }
+
+  takeSample();
+  const timer = setInterval(takeSample, SAMPLE_MS);
+  return { state, samples, seconds, now, trace, stop: () => clearInterval(timer) };
+}

@@ -1,0 +1,92 @@
+/** The shortest story of each fault that was ever found. Each comment says the right outcome. */
+
+export type Regression = {
+  readonly story: string;
+  /** For a race. The regression breaks every rule that one of its copies breaks. */
+  readonly copies?: number;
+};
+
+export const REGRESSIONS: Readonly<Record<string, Regression>> = {
+  // A Deployment that was scaled during a rollout still rolls out its next template.
+  'scale-in-rollout': {
+    story: 'replicas=2 strategy=surge0 policy=restart minReady=10 : image 7 scale=1 20 image',
+    copies: 10,
+  },
+  // An edit rolls out under a full quota, as a release does.
+  'full-quota': { story: 'replicas=2 strategy=both1 quota=2 : edit' },
+  'full-quota-of-four': { story: 'replicas=4 quota=4 : edit' },
+  // A crashing pod gets the fix at once.
+  'fix-for-crash': {
+    story: 'kind=StatefulSet replicas=1 policy=restart reads=env : picky-image 25 edit',
+  },
+  'fix-for-crash-recreate': {
+    story: 'replicas=1 strategy=Recreate policy=restart reads=env : picky-image 25 edit',
+  },
+  // A new workload of an old name starts on the present config.
+  'replaced-workload': { story: 'replicas=1 : release+picky-image+replace' },
+  'replaced-bad-workload': { story: 'replicas=1 bad=crash first=bad : 15 edit+replace' },
+  'recreated-after-undo': { story: 'replicas=1 : release+image rest undo rest recreate' },
+  // Only the new template starts.
+  'release-at-zero': { story: 'replicas=2 : scale=0 4 release+image 4 scale=2' },
+  // The workload stays protected: its pin is not blamed for a bad image.
+  'pin-blamed': { story: 'kind=StatefulSet replicas=1 policy=restart : bad-image 85 revert' },
+  // The pod that crashes gets the revert first.
+  'revert-for-crash': {
+    story:
+      'kind=StatefulSet replicas=2 strategy=Parallel bad=crash : unlabel 25 bad-release 3 label 3 revert',
+  },
+  // A detached pod goes with the others, whatever the budget says.
+  'detached-at-zero': { story: 'replicas=1 minReady=5 pdb=min1 : edit 4 scale=0' },
+  // A rollback ignores the budget that its release ignored.
+  'rollback-and-budget': {
+    story: 'kind=StatefulSet replicas=1 policy=restart pdb=min1 : bad-release 75 revert',
+  },
+  // The new image never gets the old config, also if the old ReplicaSet is gone.
+  'half-rollback': {
+    story:
+      'replicas=1 strategy=surge0 policy=restart history=0 bake=10 : bad-release+picky-image 60 revert',
+  },
+  // Pods that are added during a bad release do not get its config.
+  'scale-in-bad-release': {
+    story:
+      'kind=StatefulSet replicas=2 strategy=Parallel bad=crash : bad-release+image 5 scale=4 15 revert',
+  },
+
+  // One replica does not run twice through a bake.
+  'one-replica-release': { story: 'replicas=1 bake=30 : release+image' },
+  'one-replica-edit': { story: 'replicas=1 bake=30 : edit' },
+  // The label alone stops no pod that cannot be replaced without harm.
+  'live-on-delete': { story: 'kind=StatefulSet strategy=OnDelete : edit 20 delete=oldest' },
+  'live-only-pod': { story: 'kind=StatefulSet replicas=1 : edit 20 release+image' },
+  'live-recreate': { story: 'replicas=1 strategy=Recreate : edit 20 release+image' },
+  'live-claim': { story: 'replicas=1 claim=1 : edit 20 release+image' },
+
+  // An ordinary day passes, for the shapes that few seeds draw.
+  'day-of-daemon-set': {
+    story: 'kind=DaemonSet : bad-edit rest edit rest scale=4 5 release+image',
+  },
+  'day-with-sidecar': {
+    story: 'replicas=2 policy=sidecar : bad-edit rest edit rest release+image',
+  },
+  'day-with-autoscaler': {
+    story: 'replicas=2 hpa=1 : bad-edit scale=4 rest release+image scale=2',
+  },
+
+  // A new image gets the config that came with it, also while a part is away.
+  'operator-away': {
+    story:
+      'replicas=1 strategy=Recreate policy=restart : operator=0 3 release+picky-image 35 operator=2',
+  },
+  'webhook-away': {
+    story:
+      'replicas=1 strategy=Recreate policy=restart : webhook=0 3 release+picky-image 35 webhook=2',
+  },
+  // A revert replaces the pods that started on refused config.
+  'webhook-away-refused': {
+    story:
+      'replicas=2 : bad-release+image rest webhook=0 3 scale=0 3 scale=2 32 webhook=2 10 revert',
+  },
+  // An uninstall leaves no hold and no detached pod.
+  'uninstall-in-release': { story: 'bake=30 : release+image 6 uninstall' },
+  'uninstall-in-edit': { story: 'replicas=2 minReady=15 : edit 5 uninstall 3 image' },
+};
