@@ -39,7 +39,7 @@ export const REGRESSIONS: Readonly<Record<string, Regression>> = {
   'detached-at-zero': { story: 'replicas=1 minReady=5 pdb=min1 : edit 4 scale=0' },
   // A rollback ignores the budget that its release ignored.
   'rollback-and-budget': {
-    story: 'kind=StatefulSet replicas=1 policy=restart pdb=min1 : bad-release 75 revert',
+    story: 'kind=StatefulSet replicas=1 policy=restart pdb=min1 : bad-release 95 revert',
   },
   // The new image never gets the old config, also if the old ReplicaSet is gone.
   'half-rollback': {

@@ -43,7 +43,7 @@ export function runsTemplate({ pods }: View, git: Commit): boolean {
 }
 
 /** Equal to the twin is enough after a gap in the protection, or where Kubernetes itself stops. */
-function endsLikeTwin({ ours, plain, git, hadGap, wasAlwaysLive }: Sample): boolean {
+function endsLikeTwin({ ours, plain, git, hadGap, wasAlwaysLive, isInstalled }: Sample): boolean {
   const isTwinStuck = !runsTemplate(plain, git) || !plain.isRolledOut;
   const waitsForPerson = git.strategy === 'OnDelete';
   if (!hadGap && !isTwinStuck && !waitsForPerson) return false;
@@ -51,7 +51,8 @@ function endsLikeTwin({ ours, plain, git, hadGap, wasAlwaysLive }: Sample): bool
   if (!isTwinStuck && ours.pods.length > git.replicas) return false;
 
   const isHeldBack = ours.pods.some(({ isManaged, value }) => isManaged && value !== git.value);
-  if (isHeldBack && hasArrived(plain, git)) return false;
+  const mustDeliver = isInstalled && !isTwinStuck && !waitsForPerson && !mustReadLive(git);
+  if (isHeldBack && (mustDeliver || hasArrived(plain, git))) return false;
 
   // If both twins read live, only the second in which a pod started decides its config.
   const servesWell = (pod: PodView) => wasAlwaysLive || isGood(pod);

@@ -123,6 +123,8 @@ for (const [story, pods, rule] of [
   ['replicas=1 claim=1 : edit', 'v0/v0* | v0/v0', ''],
   ['replicas=1 claim=1 : release', 'v0/v0 | v0/v1', 'wedge'],
   ['replicas=1 claim=1 : image', 'v0/v0* | v1/v0', 'wedge'],
+  ['replicas=1 : unlabel edit label', 'v0/v0* | v0/v0', ''],
+  ['replicas=1 : unlabel edit label', 'v0/v0 | v0/v0', 'wedge'],
   ['replicas=1 quota=1 : image', 'v0/v0 | v0/v0', ''],
   ['replicas=1 quota=1 : image', '| v0/v0', 'wedge'],
   ['replicas=1 : webhook=0 bad-release revert', 'v0/bad1* | v0/v0', 'wedge'],
