@@ -252,42 +252,58 @@ export const undo = clusterCommand<WithReason & { readonly to?: string; readonly
     // An edit is still rolling out, so undo aborts it.
     if (candidate !== null && to === undefined)
       return await abortRollout(cluster, policy, { reason });
-    const reloads = await listReloads(cluster);
-    const whyNothing = to === undefined ? whyNothingToUndo(policy, reloads) : null;
-    if (whyNothing !== null) return refused(`${whyNothing}: undo changes nothing without --to`);
-    // No rollout is in the way: a new Reload asks the operator to roll out the earlier revision.
-    const revision = to ?? previousStable(policy, reloads);
-    if (revision === null)
-      return refused(`no record says what ${name} ran before: say where to go with --to`);
-    // After an undo, the revision before stable is the one that was undone. The operator's refusal would advise a retry of it.
-    if (to === undefined && policy.status?.quarantined?.some((it) => it.revision === revision))
-      return refused(
-        `${name} is undone already: ${revision} was taken back. To go back further, pick a revision from \`kubectl reload history ${name}\`, and give it to --to`,
-      );
-    const spec = { policy: name, revision, because: reason, ...(await readUserField(cluster)) };
-    const request = {
-      apiVersion: API_VERSION,
-      kind: 'Reload',
-      metadata: { generateName: `${name}-undo-` },
-      spec,
-    };
-    const { metadata } = await cluster.kube.create<Reload>(reloadsAt(cluster.namespace), request, {
-      query: MANAGER,
-    });
-    const outcome = await awaitAnswer(cluster, metadata.name);
-    if (outcome.exitCode !== 0) return outcome;
-    const policyAfterUndo = await getPolicy(cluster, name);
-    if (!hasWaves(policyAfterUndo)) return outcome;
-    if (skipWaits) return await promoteFully(cluster, policyAfterUndo, reason);
-    const history = reloads.filter((it) => it.spec.policy === name);
-    const { message } = estimateRollout(
-      toPlannerPolicy(policy.spec).waves,
-      history,
-      policy.status?.pods?.managed,
-    );
-    return { ...outcome, stderr: [`${message} ${nowHint(name)}`] };
+    return await goBack(cluster, policy, { to, skipWaits, reason });
   },
 );
+
+type UndoOptions = {
+  /** The revision to go to. Undefined stands for the previous stable one. */
+  readonly to: string | undefined;
+  readonly skipWaits: true | undefined;
+  readonly reason: string;
+};
+
+/** Creates a Reload that asks the operator to roll out an earlier revision. */
+async function goBack(
+  cluster: Cluster,
+  policy: ReloadPolicy,
+  { to, skipWaits, reason }: UndoOptions,
+): Promise<Outcome> {
+  const { name } = policy.metadata;
+  const reloads = await listReloads(cluster);
+  const whyNothing = to === undefined ? whyNothingToUndo(policy, reloads) : null;
+  if (whyNothing !== null) return refused(`${whyNothing}: undo changes nothing without --to`);
+  const revision = to ?? previousStable(policy, reloads);
+  if (revision === null)
+    return refused(`no record says what ${name} ran before: say where to go with --to`);
+  // After an undo, the revision before stable is the one that was undone. The operator's refusal would advise a retry of it.
+  if (to === undefined && policy.status?.quarantined?.some((it) => it.revision === revision))
+    return refused(
+      `${name} is undone already: ${revision} was taken back. To go back further, pick a revision from \`kubectl reload history ${name}\`, and give it to --to`,
+    );
+  const spec = { policy: name, revision, because: reason, ...(await readUserField(cluster)) };
+  const request = {
+    apiVersion: API_VERSION,
+    kind: 'Reload',
+    metadata: { generateName: `${name}-undo-` },
+    spec,
+  };
+  const { metadata } = await cluster.kube.create<Reload>(reloadsAt(cluster.namespace), request, {
+    query: MANAGER,
+  });
+  const outcome = await awaitAnswer(cluster, metadata.name);
+  if (outcome.exitCode !== 0) return outcome;
+  const policyAfterUndo = await getPolicy(cluster, name);
+  if (!hasWaves(policyAfterUndo)) return outcome;
+  if (skipWaits) return await promoteFully(cluster, policyAfterUndo, reason);
+  const history = reloads.filter((it) => it.spec.policy === name);
+  const { message } = estimateRollout(
+    toPlannerPolicy(policy.spec).waves,
+    history,
+    policy.status?.pods?.managed,
+  );
+  return { ...outcome, stderr: [`${message} ${nowHint(name)}`] };
+}
 
 /** A rollout is under way, and waits for bakes. The way back to a recent stable revision does not. */
 function hasWaves({ status }: ReloadPolicy): boolean {

@@ -123,29 +123,15 @@ export type Progress =
 
 /** Reads from the conditions whether the pods run the current content of the sources. */
 export function judgeProgress(policy: ReloadPolicy, versions: SourceVersions): Progress {
-  const { metadata, status = {} } = policy;
-  const { observedGeneration, observedSources = [], conditions = [], message = '' } = status;
-  const { change } = policy.spec;
-  const notSeen = (what: string): Progress => ({
-    kind: 'unseen',
-    message: `the operator has not seen ${what}`,
-  });
-  if (change !== undefined && change !== status.change)
-    return notSeen(`change ${change} yet, or a source has another one in its annotation ${CHANGE}`);
-  if (observedGeneration !== metadata.generation) return notSeen('the policy yet');
-  const seen = new Map(
-    observedSources.map(({ kind, name, resourceVersion }) => [`${kind}/${name}`, resourceVersion]),
-  );
-  const unseen = [...versions].flatMap(([source, version]) =>
-    seen.get(source) === version ? [] : source.replace('/', ' '),
-  );
-  if (unseen.length > 0) return notSeen(`the last edit of ${unseen.join(', ')} yet`);
+  const unseen = findUnseen(policy, versions);
+  if (unseen !== null) return { kind: 'unseen', message: `the operator has not seen ${unseen}` };
+  const { conditions = [], reasons = [], message = '' } = policy.status ?? {};
   const [ready, stalled, protection] = ['Ready', 'Stalled', 'Protected'].map((type) =>
     conditions.find((it) => it.type === type),
   );
   // After an undo the pods are healthy, but they do not run the content of the sources.
-  if (stalled?.status === 'True' || status.reasons?.some(({ reason }) => reason === 'HeldByUndo'))
-    return { kind: 'failed', message };
+  const isHeldByUndo = reasons.some(({ reason }) => reason === 'HeldByUndo');
+  if (stalled?.status === 'True' || isHeldByUndo) return { kind: 'failed', message };
   // If Ready is Unknown, nothing changes until a person acts.
   const hasSettled = ready?.status === 'True' || ready?.status === 'Unknown';
   if (hasSettled && protection?.status === 'False')
@@ -153,6 +139,24 @@ export function judgeProgress(policy: ReloadPolicy, versions: SourceVersions): P
   return ready?.status === 'True'
     ? { kind: 'succeeded', message, unproved: describeUnproved(policy) }
     : { kind: 'waits', message };
+}
+
+/** What the status does not describe yet, as the end of a sentence. Null if it is up to date. */
+function findUnseen(
+  { metadata, spec: { change }, status = {} }: ReloadPolicy,
+  versions: SourceVersions,
+): string | null {
+  const { observedGeneration, observedSources = [] } = status;
+  if (change !== undefined && change !== status.change)
+    return `change ${change} yet, or a source has another one in its annotation ${CHANGE}`;
+  if (observedGeneration !== metadata.generation) return 'the policy yet';
+  const seen = new Map(
+    observedSources.map(({ kind, name, resourceVersion }) => [`${kind}/${name}`, resourceVersion]),
+  );
+  const unseen = [...versions].flatMap(([source, version]) =>
+    seen.get(source) === version ? [] : source.replace('/', ' '),
+  );
+  return unseen.length > 0 ? `the last edit of ${unseen.join(', ')} yet` : null;
 }
 
 /** Reads only the metadata of the sources. Missing and forbidden sources are left out. */

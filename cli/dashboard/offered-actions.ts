@@ -48,25 +48,15 @@ export function offeredActions({
   rights,
   isFrozen,
 }: OfferInput): readonly OfferedAction[] {
-  const { metadata, spec, status = {} } = policy;
+  const { metadata, status = {} } = policy;
   const { name, namespace } = metadata;
-  const {
-    candidateRevision: candidate = '',
-    stableRevision: stable = '',
-    rollout = 0,
-    wave = 0,
-    reasons = [],
-  } = status;
+  const { candidateRevision: candidate = '', stableRevision: stable = '', rollout = 0 } = status;
   const reload = openReloadName(policy);
   // An open rollout without a candidate is rolling back.
   const rollbackMessage = candidate === '' ? 'The pods are on their way back to stable.' : null;
   const whyNotRunning = reload === null ? describeNoRollout(policy) : rollbackMessage;
   const isPaused = reloads.find((it) => it.metadata.name === reload)?.spec.pause !== undefined;
-  const waveAwaitingApproval = reasons.find(({ reason }) => reason === 'AwaitingApproval')?.wave;
-  const isLastWave = wave >= spec.waves.length;
   const previousRevision = previousStable(policy, reloads);
-  const failed = retryableRevisions(status).at(-1);
-
   const target = { uid: metadata.uid, rollout, revision: candidate };
 
   const whyNoUndo = () => {
@@ -77,45 +67,6 @@ export function offeredActions({
       : whyNothingToUndo(policy, reloads);
   };
 
-  const approve: Button = {
-    args: [
-      'approve',
-      name,
-      ...(waveAwaitingApproval === undefined ? [] : ['--wave', String(waveAwaitingApproval)]),
-    ],
-    effect: `Wave ${waveAwaitingApproval} of ${spec.waves.length} opens: its pods get ${candidate}.`,
-    whyUnavailable: waveAwaitingApproval === undefined ? 'No wave waits for approval.' : null,
-  };
-  const pauseOrResume: Button = isPaused
-    ? {
-        args: ['resume', name],
-        effect: `The rollout of ${candidate} goes on from where it stands.`,
-        reason: 'none',
-      }
-    : {
-        args: ['pause', name],
-        effect: `No further pod gets ${candidate}, and no wave opens, until you resume.`,
-      };
-  const promote: Button = {
-    args: ['promote', name],
-    effect: isLastWave
-      ? `The rollout ends now as a success: ${candidate} becomes stable without the rest of the bake and its gates.`
-      : `Wave ${wave + 1} of ${spec.waves.length} opens now, without the rest of the bake, its gates or an approval. Its pods get ${candidate}.`,
-  };
-  const abort: Button = {
-    args: ['abort', name],
-    effect: `Pods on ${candidate} go back to ${stable || 'what they ran before'}, and ${candidate} is in quarantine: it is not rolled out again until you retry it.`,
-  };
-  const retry: Button = {
-    args: ['retry', failed?.revision ?? '', '--policy', name],
-    effect:
-      failed?.revision === candidate
-        ? `The rollout of ${candidate} starts again at wave 1. It failed because: ${failed.message}`
-        : `${failed?.revision} leaves quarantine. If the sources still have it, it is rolled out again in waves. It failed because: ${failed?.message}`,
-    whyUnavailable: failed === undefined ? 'No revision is in quarantine.' : null,
-    reason: 'required',
-    target: { ...target, rollout: failed?.rollout ?? 0, revision: failed?.revision ?? '' },
-  };
   const undo: Button = {
     args: ['undo', name, ...(previousRevision === null ? [] : ['--to', previousRevision])],
     effect: `The fleet goes back from ${stable} to ${previousRevision}. What the sources say now is passed over until it changes.`,
@@ -148,12 +99,76 @@ export function offeredActions({
     };
   };
   return [
-    ...[approve, pauseOrResume, promote, abort, retry].map((button) =>
+    ...[...steeringButtons(policy, isPaused), retryButton(policy, target)].map((button) =>
       offer('patch reloads', button),
     ),
     offer('create reloads', undo),
     offer('patch namespaces', { ...freezeOrUnfreeze, target: null, whyUnavailable: null }),
   ];
+}
+
+/** The buttons that steer a running rollout. */
+function steeringButtons(
+  { metadata: { name }, spec, status = {} }: ReloadPolicy,
+  isPaused: boolean,
+): readonly Button[] {
+  const {
+    candidateRevision: candidate = '',
+    stableRevision: stable = '',
+    wave = 0,
+    reasons = [],
+  } = status;
+  const waveAwaitingApproval = reasons.find(({ reason }) => reason === 'AwaitingApproval')?.wave;
+  const isLastWave = wave >= spec.waves.length;
+  const approve: Button = {
+    args: [
+      'approve',
+      name,
+      ...(waveAwaitingApproval === undefined ? [] : ['--wave', String(waveAwaitingApproval)]),
+    ],
+    effect: `Wave ${waveAwaitingApproval} of ${spec.waves.length} opens: its pods get ${candidate}.`,
+    whyUnavailable: waveAwaitingApproval === undefined ? 'No wave waits for approval.' : null,
+  };
+  const pauseOrResume: Button = isPaused
+    ? {
+        args: ['resume', name],
+        effect: `The rollout of ${candidate} goes on from where it stands.`,
+        reason: 'none',
+      }
+    : {
+        args: ['pause', name],
+        effect: `No further pod gets ${candidate}, and no wave opens, until you resume.`,
+      };
+  const promote: Button = {
+    args: ['promote', name],
+    effect: isLastWave
+      ? `The rollout ends now as a success: ${candidate} becomes stable without the rest of the bake and its gates.`
+      : `Wave ${wave + 1} of ${spec.waves.length} opens now, without the rest of the bake, its gates or an approval. Its pods get ${candidate}.`,
+  };
+  const abort: Button = {
+    args: ['abort', name],
+    effect: `Pods on ${candidate} go back to ${stable || 'what they ran before'}, and ${candidate} is in quarantine: it is not rolled out again until you retry it.`,
+  };
+  return [approve, pauseOrResume, promote, abort];
+}
+
+/** Retries the revision that failed last. `target` is the present rollout with its candidate. */
+function retryButton(
+  { metadata: { name }, status = {} }: ReloadPolicy,
+  target: ActionTarget,
+): Button {
+  const candidate = target.revision;
+  const failed = retryableRevisions(status).at(-1);
+  return {
+    args: ['retry', failed?.revision ?? '', '--policy', name],
+    effect:
+      failed?.revision === candidate
+        ? `The rollout of ${candidate} starts again at wave 1. It failed because: ${failed.message}`
+        : `${failed?.revision} leaves quarantine. If the sources still have it, it is rolled out again in waves. It failed because: ${failed?.message}`,
+    whyUnavailable: failed === undefined ? 'No revision is in quarantine.' : null,
+    reason: 'required',
+    target: { ...target, rollout: failed?.rollout ?? 0, revision: failed?.revision ?? '' },
+  };
 }
 
 type Button = Pick<OfferedAction, 'args' | 'effect'> & Partial<OfferedAction>;

@@ -86,8 +86,7 @@ async function handleRequest(
   const url = URL.parse(request.url ?? '/', 'http://127.0.0.1');
   if (url === null || !isSameOrigin(request))
     return sendJson(response, 403, { message: 'only the page itself may ask here' });
-  const { pathname } = url;
-  const fileName = pathname.slice(1) || 'index.html';
+  const fileName = url.pathname.slice(1) || 'index.html';
   if (request.method === 'GET' && files.has(fileName))
     return void response
       .writeHead(200, headersFor(CONTENT_TYPES[extname(fileName)] ?? 'text/plain'))
@@ -97,6 +96,17 @@ async function handleRequest(
       message: 'the address lacks its token: open the one that the terminal shows',
     });
   const site = siteOf(decodeURIComponent(String(request.headers['x-context'] ?? '')));
+  await routeRequest(site, url, request, response);
+}
+
+/** Calls the site's handler for a request whose origin and token have been checked. */
+async function routeRequest(
+  site: Site,
+  url: URL,
+  request: IncomingMessage,
+  response: ServerResponse,
+): Promise<void> {
+  const { pathname } = url;
   const postHandler = Object.hasOwn(site.offers, pathname) ? site.offers[pathname] : undefined;
   if (request.method === 'POST' && postHandler !== undefined) {
     if (Number(request.headers['content-length'] ?? MAX_BODY_BYTES) >= MAX_BODY_BYTES)

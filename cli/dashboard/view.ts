@@ -126,7 +126,7 @@ export function policyView({ policy, reloads, pods, lines }: ViewInput): PolicyV
     namespace: metadata.namespace,
     name: metadata.name,
     phase,
-    hasFailingPods: (status.pods?.failing ?? 0) > 0 || status.reasons?.[0]?.reason === 'Outage',
+    hasFailingPods: hasFailingPods(policy),
     message: oneLine(message),
     stable: stableRevision,
     candidate: candidateRevision,
@@ -146,6 +146,11 @@ export function policyView({ policy, reloads, pods, lines }: ViewInput): PolicyV
     gates: [readinessView(status), ...gateViews(policy, lines)],
     history: history.slice(0, MAX_ROLLOUTS).map(rolloutView),
   };
+}
+
+function hasFailingPods({ status = {} }: ReloadPolicy): boolean {
+  const isOutage = status.reasons?.[0]?.reason === 'Outage';
+  return (status.pods?.failing ?? 0) > 0 || isOutage;
 }
 
 function podView(pod: ObservedPod, status: Status): PodView {
@@ -200,18 +205,15 @@ function waveViews({ spec, status = {} }: ReloadPolicy): readonly WaveView[] {
     const { pods = null, openedAt = null, passedAt = null, approvedBy } = waves[i] ?? {};
     const isNewest = i === waves.length - 1;
     const isPromoted = !isNewest || status.outcome === 'Succeeded';
+    const stateOfWave = (): WaveView['state'] => {
+      if (openedAt === null) return 'next';
+      if (passedAt) return 'passed';
+      if (isPromoted) return 'promoted';
+      return candidateRevision ? 'open' : 'ended';
+    };
     return {
       upTo: String(upTo),
-      state:
-        openedAt === null
-          ? 'next'
-          : passedAt
-            ? 'passed'
-            : isPromoted
-              ? 'promoted'
-              : candidateRevision
-                ? 'open'
-                : 'ended',
+      state: stateOfWave(),
       pods,
       needsApproval: plannedWaves[i]?.approval ?? false,
       approvedBy: approvedBy === undefined ? null : oneLine(approvedBy),

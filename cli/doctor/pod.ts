@@ -176,13 +176,10 @@ function checkReport(
     refused !== null && !isRefused
       ? `; before that it refused ${refused.revision}: ${oneLine(refused.message)}`
       : '';
+  const pending = isAcknowledged ? null : `${assignment?.revision} is under way`;
   const assignmentFinding: Finding = {
     title: `it applied what it was asked last${earlierRefusal}`,
-    problem: isRefused
-      ? `it refused ${refused.revision}: ${refused.message}`
-      : isAcknowledged
-        ? null
-        : `${assignment?.revision} is under way`,
+    problem: isRefused ? `it refused ${refused.revision}: ${refused.message}` : pending,
   };
   const hasAssignment = assignment !== null || refused !== null;
   return [

@@ -160,11 +160,8 @@ function findGap(
   name: string,
   enforcing: readonly ReloadPolicy[],
 ): ProtectionRow['gap'] {
-  const { namespace, namespaceLabels, workload, policies, pods } = state;
-  const gap = (message: string, command: string) => ({
-    message,
-    command: `kubectl ${command}${command.startsWith('label') ? '' : ` -n ${namespace}`}`,
-  });
+  const { namespace, policies, pods } = state;
+  const gap = gapIn(namespace);
   const restart = `rollout restart ${name}`;
   // A pinned pod refers to immutable copies of its sources. If no policy follows such a source, the pod never gets an edit of it.
   const followed = new Set(
@@ -174,7 +171,6 @@ function findGap(
   );
   const hasOrphanedPin = ({ slot, refersTo = [] }: Pod) =>
     slot !== undefined && refersTo.some((ref) => isPin(ref) && !followed.has(withoutDigest(ref)));
-  const protect = `label namespace ${namespace} ${PROTECT_LABEL}=true --overwrite`;
   const orphan = pods.find(hasOrphanedPin);
   if (orphan && policies.every(({ status }) => status?.stableRevision !== undefined)) {
     // `rollout restart` replaces no pod of a workload with OnDelete.
@@ -183,14 +179,7 @@ function findGap(
   }
 
   const [first] = policies;
-  if (first === undefined) {
-    if (workload.isOptedOut) return { ...gap('it opts out', `edit ${name}`), isChosen: true };
-    if (namespaceLabels?.[PROTECT_LABEL] === 'false')
-      return { ...gap('its namespace opts out', protect), isChosen: true };
-    return namespaceLabels?.[PROTECT_LABEL] === 'true'
-      ? gap('the operator made no policy', 'reload doctor')
-      : gap('no policy', protect);
-  }
+  if (first === undefined) return explainMissingPolicy(state, name);
   if (readsLive(first))
     return gap('a restart could harm it, so it reads its config live', `reload init ${name}`);
   if (enforcing.length === 0) {
@@ -203,6 +192,38 @@ function findGap(
       isChosen: true,
     };
   }
+  return findGapInPods(state, restart, enforcing);
+}
+
+/** Returns a function that builds a gap from its message and the arguments for kubectl. */
+function gapIn(namespace: string) {
+  return (message: string, command: string) => ({
+    message,
+    command: `kubectl ${command}${command.startsWith('label') ? '' : ` -n ${namespace}`}`,
+  });
+}
+
+function explainMissingPolicy(
+  { namespace, namespaceLabels, workload }: WorkloadState,
+  name: string,
+): ProtectionRow['gap'] {
+  const gap = gapIn(namespace);
+  const protect = `label namespace ${namespace} ${PROTECT_LABEL}=true --overwrite`;
+  if (workload.isOptedOut) return { ...gap('it opts out', `edit ${name}`), isChosen: true };
+  if (namespaceLabels?.[PROTECT_LABEL] === 'false')
+    return { ...gap('its namespace opts out', protect), isChosen: true };
+  return namespaceLabels?.[PROTECT_LABEL] === 'true'
+    ? gap('the operator made no policy', 'reload doctor')
+    : gap('no policy', protect);
+}
+
+/** Why an enforcing policy does not protect all pods. `restart`: kubectl's arguments to restart them. */
+function findGapInPods(
+  { namespace, namespaceLabels, workload, pods }: WorkloadState,
+  restart: string,
+  enforcing: readonly ReloadPolicy[],
+): ProtectionRow['gap'] {
+  const gap = gapIn(namespace);
   const isLabelled =
     namespaceLabels === null ||
     [

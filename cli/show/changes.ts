@@ -74,16 +74,13 @@ function diffLines(
     const isNearChange = all
       .slice(Math.max(0, i - CONTEXT_LINES), i + CONTEXT_LINES + 1)
       .some(([other]) => other !== 0);
+    if (isNearChange) return [`  ${sanitizeLine(line)}`];
     const startsOmittedRun =
       i === 0 ||
       all
         .slice(Math.max(0, i - 1 - CONTEXT_LINES), i + CONTEXT_LINES)
         .some(([other]) => other !== 0);
-    return isNearChange
-      ? [`  ${sanitizeLine(line)}`]
-      : startsOmittedRun
-        ? [paint('dim', '  …')]
-        : [];
+    return startsOmittedRun ? [paint('dim', '  …')] : [];
   });
 }
 

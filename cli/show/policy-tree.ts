@@ -138,7 +138,8 @@ function countOnCandidate(
 
 function outcomeText(outcome: ReloadPolicyStatus['outcome']): readonly Piece[] {
   if (outcome === undefined) return [['yellow', 'its pods go back to stable']];
-  return [[outcome === 'Succeeded' ? 'green' : outcome === 'Superseded' ? 'dim' : 'red', outcome]];
+  if (outcome === 'Succeeded') return [['green', outcome]];
+  return [[outcome === 'Superseded' ? 'dim' : 'red', outcome]];
 }
 
 type Wave = NonNullable<ReloadPolicyStatus['waves']>[number];
@@ -148,11 +149,10 @@ function waveLine(
   { upTo, pods, openedAt, passedAt, approvedBy }: Wave,
   isOpen: boolean,
 ): readonly Piece[] {
+  const stateUnlessPassed = isOpen ? 'open' : 'promoted';
   const state = passedAt
     ? `passed after ${formatDuration(Date.parse(passedAt) - Date.parse(openedAt))}`
-    : isOpen
-      ? 'open'
-      : 'promoted';
+    : stateUnlessPassed;
   const approved = approvedBy ? `, approved by ${oneLine(approvedBy)}` : '';
   return [
     passedAt ? ['green', '✓'] : ['cyan', '●'],
@@ -222,33 +222,39 @@ function podBranches(pods: readonly ObservedPod[], status: ReloadPolicyStatus): 
 
 /** The mark and state of a pod, with a message if the pod has a problem. */
 export function describePod(pod: ObservedPod, status: ReloadPolicyStatus): PodState {
+  const described = describeWithoutReadiness(pod, status);
+  return pod.ready ? described : { ...described, state: `${described.state}, not Ready` };
+}
+
+function describeWithoutReadiness(pod: ObservedPod, status: ReloadPolicyStatus): PodState {
   const { name, managed, ready, failure, report } = pod;
-  const unready = ready ? '' : ', not Ready';
-  if (!managed) return { mark: ['yellow', '!'], state: `takes no part${unready}` };
+  if (!managed) return { mark: ['yellow', '!'], state: 'takes no part' };
   // `status.offenders` lists the pods that refused or failed. It is the only source if the pod's log was not read.
   const offender = status.offenders?.find((it) => it.member === name);
   // A crash shows in the pod before the operator has judged it.
   if (offender?.isFailing || failure)
-    return { mark: ['red', '✗'], state: `fails${unready}`, message: offender?.message ?? failure };
+    return { mark: ['red', '✗'], state: 'fails', message: offender?.message ?? failure };
   const failureInStatus = offender?.message;
   if (report === null || typeof report === 'string')
     return {
       mark: failureInStatus ? ['red', '✗'] : ['dim', '?'],
-      state: `${failureInStatus ? 'refused' : 'not known'}${unready}`,
+      state: failureInStatus ? 'refused' : 'not known',
       message: failureInStatus ?? report ?? undefined,
     };
   const message = currentRefusal(report, status) ?? failureInStatus;
-  if (message) return { mark: ['red', '✗'], state: `refused${unready}`, message };
+  if (message) return { mark: ['red', '✗'], state: 'refused', message };
+  return describeReport(report, ready);
+}
+
+/** The state of a pod that neither fails nor has refused, by its sidecar's report. */
+function describeReport(report: PodReport, ready: boolean): PodState {
   if (report.trouble)
-    return { mark: ['yellow', '!'], state: `in trouble${unready}`, message: report.trouble };
+    return { mark: ['yellow', '!'], state: 'in trouble', message: report.trouble };
   if (!report.isAcknowledged)
-    return {
-      mark: ['cyan', '●'],
-      state: `is asked for ${report.assignment?.revision ?? ''}${unready}`,
-    };
+    return { mark: ['cyan', '●'], state: `is asked for ${report.assignment?.revision ?? ''}` };
   return {
     mark: ready ? ['green', '✓'] : ['yellow', '!'],
-    state: `${report.running?.proof ?? 'has said nothing yet'}${unready}`,
+    state: report.running?.proof ?? 'has said nothing yet',
   };
 }
 

@@ -176,7 +176,8 @@ export function progressBar(count: number, total: number): readonly Piece[] {
     BAR_CELLS - 1,
     Math.max(count > 0 ? 1 : 0, Math.round((count / total) * BAR_CELLS)),
   );
-  const filled = total === 0 ? 0 : count >= total ? BAR_CELLS : rounded;
+  const cells = count >= total ? BAR_CELLS : rounded;
+  const filled = total === 0 ? 0 : cells;
   return [
     '[',
     ['green', '█'.repeat(filled)],

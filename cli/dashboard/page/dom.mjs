@@ -46,12 +46,10 @@ function showChildren(node, wanted) {
   let at = node.firstChild;
   for (const next of wanted) {
     const key = keyOf(next);
-    const same =
-      key !== null
-        ? keyed.get(key)
-        : at !== null && keyOf(at) === null && at.nodeName === next.nodeName
-          ? at
-          : undefined;
+    const fitsHere =
+      key === null && at !== null && keyOf(at) === null && at.nodeName === next.nodeName;
+    const withSameKey = key === null ? undefined : keyed.get(key);
+    const same = fitsHere ? at : withSameKey;
     if (same === undefined) node.insertBefore(next, at);
     else {
       if (same === at) at = at.nextSibling;

@@ -14,14 +14,7 @@ export function podMap(policy, chosen) {
     return [h('h2', {}, 'Fleet'), h('p.muted', {}, 'The policy selects no pod.')];
   const groups = groupByRole(policy);
   const selected = pods.find(({ name }) => name === chosen);
-  const size =
-    pods.length <= 48
-      ? 'large'
-      : pods.length <= 400
-        ? 'medium'
-        : pods.length <= 1200
-          ? 'small'
-          : 'small.tiny';
+  const size = cellSize(pods.length);
   const shares = groups.map(({ role, pods: podCount }) =>
     h(`i.${role}`, { 'data-share': podCount / pods.length }),
   );
@@ -43,6 +36,13 @@ export function podMap(policy, chosen) {
     h('p.pod', { 'aria-live': 'polite' }, details),
     troubled(pods),
   ];
+}
+
+/** The CSS classes that size the cells. */
+function cellSize(podCount) {
+  if (podCount <= 48) return 'large';
+  if (podCount <= 400) return 'medium';
+  return podCount <= 1200 ? 'small' : 'small.tiny';
 }
 
 const ROLES = {
