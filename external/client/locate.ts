@@ -48,7 +48,8 @@ export function createLocate(kube: Pick<Kube, 'get' | 'list'>, allowed: readonly
 
 /** Without an `ip`, the name is resolved for the connection. */
 export function toDestination(url: URL, mayAsk: MayAsk, ip?: string): Destination {
-  const host = ip === undefined ? url.hostname : isIP(ip) === 6 ? `[${ip}]` : ip;
+  const isIpv6 = ip !== undefined && isIP(ip) === 6;
+  const host = isIpv6 ? `[${ip}]` : (ip ?? url.hostname);
   return {
     origin: `${url.protocol}//${host}${url.port === '' ? '' : `:${url.port}`}`,
     mayAsk,

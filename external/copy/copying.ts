@@ -132,20 +132,11 @@ export function createPoller({ configs, log, ...dependencies }: Options) {
       if (server !== null && lastFailure === null)
         for (const other of breaker.record(server, key, result))
           queue.addAfter(other, Math.random() * RECOVERY_SPREAD_MS);
-      // The next poll comes at once after `again`, after `spec.refresh` after a success, and with backoff after a failure.
       if (result.kind === 'again') {
         states.set(key, { lastPoll: result.lastPoll, failures, quietUntil: 0 });
         return queue.addAfter(key, 0);
       }
-      const nextPollNotBefore = performance.now() + (result.restMs ?? 0);
-      if (result.kind === 'copied') {
-        states.set(key, { lastPoll: result.lastPoll, failures: 0, quietUntil: nextPollNotBefore });
-        queue.addAfter(key, mayLongPoll ? 0 : refreshMs(config));
-      } else {
-        // After a failure, `since` may be invalid. The next poll reads the whole content.
-        states.set(key, { lastPoll: null, failures: failures + 1, quietUntil: nextPollNotBefore });
-        queue.addAfter(key, backoffMs(failures + 1, BACKOFF));
-      }
+      scheduleNextPoll(key, config, result, { failures, mayLongPoll });
       logResult(config, result, failures);
       await writeStatus(config, result);
     } catch (error) {
@@ -154,6 +145,24 @@ export function createPoller({ configs, log, ...dependencies }: Options) {
       runningPolls.delete(key);
       longPoll.release();
       reservation.release();
+    }
+  }
+
+  /** The next poll comes after `spec.refresh` after a success, and with backoff after a failure. */
+  function scheduleNextPoll(
+    key: string,
+    config: ExternalConfig,
+    result: Copied | Refused,
+    { failures, mayLongPoll }: { readonly failures: number; readonly mayLongPoll: boolean },
+  ): void {
+    const nextPollNotBefore = performance.now() + (result.restMs ?? 0);
+    if (result.kind === 'copied') {
+      states.set(key, { lastPoll: result.lastPoll, failures: 0, quietUntil: nextPollNotBefore });
+      queue.addAfter(key, mayLongPoll ? 0 : refreshMs(config));
+    } else {
+      // After a failure, `since` may be invalid. The next poll reads the whole content.
+      states.set(key, { lastPoll: null, failures: failures + 1, quietUntil: nextPollNotBefore });
+      queue.addAfter(key, backoffMs(failures + 1, BACKOFF));
     }
   }
 

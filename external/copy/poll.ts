@@ -63,86 +63,114 @@ export async function poll(
   dependencies: PollDependencies,
   signal: AbortSignal,
 ): Promise<Copied | Again | Refused> {
-  const { label: targetName, path } = targetOf(config);
-  const { name, namespace, generation } = config.metadata;
   try {
-    const target = await readTargetVersion(path, config, dependencies.kube);
-    const advice = 'delete it, or name another one in spec.to';
-    if (target?.isOwned === false)
-      return refused(
-        'TargetTaken',
-        `${targetName} is there already, and ${name} did not make it: ${advice}`,
-      );
-    const validLastPoll =
-      lastPoll?.resourceVersion === target?.resourceVersion && lastPoll?.generation === generation
-        ? lastPoll
-        : null;
-    const response = await readServer(
-      openServer(config.spec.from),
-      validLastPoll?.since ?? null,
-      namespace,
-      dependencies,
-      signal,
-    );
-    if (response.kind === 'refused') return response;
-    const versions = { resourceVersion: target?.resourceVersion, generation };
-    // `news`: the server has sent no content yet, and the next request reads it.
-    if (response.kind === 'news')
-      return { kind: 'again', lastPoll: { ...versions, since: response.since } };
-    const { restMs = 0 } = response;
-    if (response.kind === 'same') {
-      const since = response.since ?? validLastPoll?.since ?? null;
-      if (since === null || target === null) return UNEXPECTED_NOT_MODIFIED;
-      return {
-        kind: 'copied',
-        lastPoll: { ...versions, since },
-        content: null,
-        isWritten: false,
-        restMs,
-      };
-    }
-    const fault = refuseInvalidData(response.content.data);
-    if (fault !== null) return fault;
-    const { data, version, changedBy, isEtag = false } = response.content;
-    // An ETag may be a digest of the Secret. Anybody who can read the status could test passwords against it.
-    const mayShowVersion = !isEtag || config.spec.to.secret === undefined;
-    const content = {
-      data,
-      version: mayShowVersion ? sanitize(version) : null,
-      changedBy: sanitize(changedBy),
-    };
-    const inWriteSlot: InTurn = dependencies.inWriteSlot ?? pLimit(1);
-    const written = await inWriteSlot(async () => {
-      const before = await dependencies.kube.get<Target>(path);
-      // Do not write if the target changed during the request. Another replica may have written newer content.
-      return before?.metadata.resourceVersion === target?.resourceVersion
-        ? await writeTarget(dependencies.kube, config, before, content)
-        : null;
-    });
-    if (written === null) return pollAgain(config);
-    const { resourceVersion, isWritten } = written;
-    return {
-      kind: 'copied',
-      lastPoll: { resourceVersion, generation, since: response.since },
-      content,
-      isWritten,
-      restMs,
-    };
+    return await copyOnce(config, lastPoll, dependencies, signal);
   } catch (error) {
     if (!(error instanceof KubeError)) throw error;
-    // Another client has just written or deleted the target.
-    if (error.status === 409 || error.status === 404) return pollAgain(config);
-    // The API server's message may repeat the object.
-    if (error.reason === 'Forbidden' && config.spec.to.secret !== undefined)
-      return refused(
-        'NotWritten',
-        `there is no right to ${targetName}: grant it by the chart's value secrets`,
-      );
+    return explainKubeError(error, config);
+  }
+}
+
+/** Throws a KubeError if the API server refuses a read or the write. */
+async function copyOnce(
+  config: ExternalConfig,
+  lastPoll: LastPoll | null,
+  dependencies: PollDependencies,
+  signal: AbortSignal,
+): Promise<Copied | Again | Refused> {
+  const { label: targetName, path } = targetOf(config);
+  const { name, namespace, generation } = config.metadata;
+  const target = await readTargetVersion(path, config, dependencies.kube);
+  const advice = 'delete it, or name another one in spec.to';
+  if (target?.isOwned === false)
+    return refused(
+      'TargetTaken',
+      `${targetName} is there already, and ${name} did not make it: ${advice}`,
+    );
+  const versions = { resourceVersion: target?.resourceVersion, generation };
+  const lastSince = validSince(lastPoll, versions);
+  const response = await readServer(
+    openServer(config.spec.from),
+    lastSince,
+    namespace,
+    dependencies,
+    signal,
+  );
+  if (response.kind === 'refused') return response;
+  // `news`: the server has sent no content yet, and the next request reads it.
+  if (response.kind === 'news')
+    return { kind: 'again', lastPoll: { ...versions, since: response.since } };
+  const { restMs = 0 } = response;
+  if (response.kind === 'same') {
+    const since = response.since ?? lastSince;
+    if (since === null || target === null) return UNEXPECTED_NOT_MODIFIED;
+    return {
+      kind: 'copied',
+      lastPoll: { ...versions, since },
+      content: null,
+      isWritten: false,
+      restMs,
+    };
+  }
+  const fault = refuseInvalidData(response.content.data);
+  if (fault !== null) return fault;
+  const content = withSafeLabels(response.content, config);
+  const inWriteSlot: InTurn = dependencies.inWriteSlot ?? pLimit(1);
+  const written = await inWriteSlot(async () => {
+    const before = await dependencies.kube.get<Target>(path);
+    // Do not write if the target changed during the request. Another replica may have written newer content.
+    return before?.metadata.resourceVersion === target?.resourceVersion
+      ? await writeTarget(dependencies.kube, config, before, content)
+      : null;
+  });
+  if (written === null) return pollAgain(config);
+  const { resourceVersion, isWritten } = written;
+  return {
+    kind: 'copied',
+    lastPoll: { resourceVersion, generation, since: response.since },
+    content,
+    isWritten,
+    restMs,
+  };
+}
+
+/** The marker of the last poll. Null if the target or the spec has changed since. */
+function validSince(lastPoll: LastPoll | null, current: Omit<LastPoll, 'since'>): string | null {
+  if (lastPoll === null) return null;
+  const isSameTarget = lastPoll.resourceVersion === current.resourceVersion;
+  const isSameSpec = lastPoll.generation === current.generation;
+  return isSameTarget && isSameSpec ? lastPoll.since : null;
+}
+
+/** The content, with a version and an author that may be shown in the status. */
+function withSafeLabels(
+  { data, version, changedBy, isEtag = false }: Content,
+  config: ExternalConfig,
+): Content {
+  // An ETag may be a digest of the Secret. Anybody who can read the status could test passwords against it.
+  const mayShowVersion = !isEtag || config.spec.to.secret === undefined;
+  return {
+    data,
+    version: mayShowVersion ? sanitize(version) : null,
+    changedBy: sanitize(changedBy),
+  };
+}
+
+function explainKubeError(error: KubeError, config: ExternalConfig): Again | Refused {
+  const { label: targetName } = targetOf(config);
+  const { name } = config.metadata;
+  // Another client has just written or deleted the target.
+  if (error.status === 409 || error.status === 404) return pollAgain(config);
+  // The API server's message may repeat the object.
+  if (error.reason === 'Forbidden' && config.spec.to.secret !== undefined)
     return refused(
       'NotWritten',
-      `the API server answered ${error.reason} for what ${name} reads and writes: ${targetName} stays as it is`,
+      `there is no right to ${targetName}: grant it by the chart's value secrets`,
     );
-  }
+  return refused(
+    'NotWritten',
+    `the API server answered ${error.reason} for what ${name} reads and writes: ${targetName} stays as it is`,
+  );
 }
 
 /** Returns null if the target does not exist. Only two fields are kept: a thousand polls may wait, and metadata may take megabytes. */
