@@ -247,7 +247,8 @@ export function createNetworkCheck(entries: readonly string[]): (address: string
     const [net = '', bits] = entry.split('/');
     const version = isIP(net);
     if (version === 0) continue;
-    const length = bits === undefined ? (version === 4 ? 32 : 128) : Number(bits);
+    const addressBits = version === 4 ? 32 : 128;
+    const length = bits === undefined ? addressBits : Number(bits);
     nets.addSubnet(net, length, version === 4 ? 'ipv4' : 'ipv6');
     // The same address behind NAT64.
     if (version === 4) nets.addSubnet(`64:ff9b::${net}`, 96 + length, 'ipv6');

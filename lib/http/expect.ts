@@ -24,19 +24,10 @@ export async function checkAnswer(
   expect: Expect,
   options: JudgeOptions,
 ): Promise<string | null> {
-  const { quote, login, match } = options;
+  const { quote, match } = options;
   const isExpected =
     expect.status === null ? status >= 200 && status < 300 : expect.status.includes(status);
-  if (!isExpected) {
-    if (status === 401 && login !== null)
-      return `answered 401 to the login in Secret ${login}: correct the Secret`;
-    if (status === 403 && login !== null)
-      return `answered 403 to the login in Secret ${login}: correct the Secret, or give its user the right to do this`;
-    if (status === 401) return 'answered 401, which asks for a login: name its Secret in auth';
-    if (status >= 300 && status < 400) return `answered ${status}: redirects are not followed`;
-    const quoted = summaryLine(quote(body) ?? '');
-    return quoted === '' ? `answered ${status}` : `answered ${status}: ${quoted}`;
-  }
+  if (!isExpected) return describeWrongStatus({ status, body }, options);
   if (expect.jsonPath === null && expect.matches === null) return null;
   const value = expect.jsonPath === null ? body.trim() : valueAt(body, expect.jsonPath);
   if (value === null) return `answered ${status}, and there is nothing at ${expect.jsonPath}`;
@@ -53,6 +44,17 @@ export async function checkAnswer(
     case 'too long':
       return `answered ${value.length} characters, too many for this expression: use jsonPath, or a shorter one`;
   }
+}
+
+function describeWrongStatus({ status, body }: Answered, { quote, login }: JudgeOptions): string {
+  if (status === 401 && login !== null)
+    return `answered 401 to the login in Secret ${login}: correct the Secret`;
+  if (status === 403 && login !== null)
+    return `answered 403 to the login in Secret ${login}: correct the Secret, or give its user the right to do this`;
+  if (status === 401) return 'answered 401, which asks for a login: name its Secret in auth';
+  if (status >= 300 && status < 400) return `answered ${status}: redirects are not followed`;
+  const quoted = summaryLine(quote(body) ?? '');
+  return quoted === '' ? `answered ${status}` : `answered ${status}: ${quoted}`;
 }
 
 /**

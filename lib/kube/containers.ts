@@ -62,23 +62,28 @@ export function containerOf(
   { name, ready = false, containerID, restartCount = 0, state, lastState }: ContainerStatus,
   before: ReadonlyMap<string, Container>,
 ): Container {
-  const lastRunMs =
-    Date.parse(lastState?.terminated?.finishedAt ?? '') -
-    Date.parse(lastState?.terminated?.startedAt ?? '');
+  const lastRunMs = runMs(lastState);
+  const isRunning = state?.running?.startedAt !== undefined;
   return {
     name,
     ready,
-    id:
-      state?.running?.startedAt === undefined
-        ? null
-        : (containerID?.replace(/^[a-z-]+:\/\//, '') ?? null),
+    id: isRunning ? (containerID?.replace(/^[a-z-]+:\/\//, '') ?? null) : null,
     starts: startsOf([lastState, state], before.get(name)?.starts),
-    endedAt:
-      state?.running === undefined
-        ? Date.parse((state?.terminated ?? lastState?.terminated)?.finishedAt ?? '') || null
-        : null,
+    endedAt: endedAt(state, lastState),
     ...(restartCount > 1 && lastRunMs >= 0 && { lastRunMs }),
   };
+}
+
+/** How long a terminated container ran. NaN for any other state. */
+function runMs(state: ContainerState | undefined): number {
+  const run = state?.terminated;
+  return Date.parse(run?.finishedAt ?? '') - Date.parse(run?.startedAt ?? '');
+}
+
+function endedAt(state?: ContainerState, lastState?: ContainerState): number | null {
+  if (state?.running !== undefined) return null;
+  const lastRun = state?.terminated ?? lastState?.terminated;
+  return Date.parse(lastRun?.finishedAt ?? '') || null;
 }
 
 export function startsOf(

@@ -129,12 +129,7 @@ export function stripPod({ metadata, spec, status }: RawPod, before?: Pod): Pod 
     name: metadata.name,
     namespace: metadata.namespace ?? '',
     labels: boundLabels(metadata.labels),
-    phase:
-      status?.phase === 'Running'
-        ? 'Running'
-        : status?.phase === 'Succeeded' || status?.phase === 'Failed'
-          ? 'ended'
-          : 'Pending',
+    phase: phaseOf(status),
     terminating: metadata.deletionTimestamp !== undefined,
     ...(metadata.deletionTimestamp !== undefined && {
       graceEndsAt: Date.parse(metadata.deletionTimestamp),
@@ -152,11 +147,20 @@ export function stripPod({ metadata, spec, status }: RawPod, before?: Pod): Pod 
     ...nativeSidecarsOf(spec, status, before?.nativeSidecars),
     ...configOf(metadata, spec, sidecars.managed || sidecars.sidecars !== undefined, before),
     ...healthOf(status, before),
-    // Under pressure on the node, the message begins with "The node".
-    ...(status?.reason === 'Evicted' &&
-      /exceed(s|ed) .*limit/.test(status.message ?? '') && { isEvicted: true }),
+    ...(hasExceededStorage(status) && { isEvicted: true }),
     ...usersIn(spec, status),
   };
+}
+
+function phaseOf(status: RawPod['status']): Pod['phase'] {
+  if (status?.phase === 'Running') return 'Running';
+  const hasEnded = status?.phase === 'Succeeded' || status?.phase === 'Failed';
+  return hasEnded ? 'ended' : 'Pending';
+}
+
+function hasExceededStorage(status: RawPod['status']): boolean {
+  // Under pressure on the node, the message begins with "The node".
+  return status?.reason === 'Evicted' && /exceed(s|ed) .*limit/.test(status.message ?? '');
 }
 
 /** Adds `scheduledAt`. Only traces need it, so other installations save the memory. */
@@ -211,27 +215,35 @@ function configOf(
   const optional = before?.optional ?? intersect(refersTo, optionalIn(spec));
   const startupMs = startupMsIn(spec);
   const variables = before?.variables ?? (hasSidecar ? boundVariables(variablesIn(spec)) : []);
-  const { [SLOT_ANNOTATION]: slotText, [RENEWED_ANNOTATION]: renewed } = annotations;
-  const { [UNPINNABLE_ANNOTATION]: unpinnable, [LEFT_OUT_ANNOTATION]: leftOut } = annotations;
-  // The leader's slots are short, so a long value is forged.
-  const slot = slotText !== undefined && slotText.length <= MAX_NAME_LENGTH ? slotText : undefined;
   return {
     ...(refersTo.length > 0 && { refersTo }),
     ...(startsOn.length > 0 && { startsOn }),
     ...(optional.length > 0 && { optional }),
     ...(startupMs > 0 && { startupMs }),
     ...(variables.length > 0 && { variables }),
+    ...readAnnotations(annotations, before),
+    ...(isJob(spec) && { isJob: true }),
+  };
+}
+
+function readAnnotations(
+  annotations: NonNullable<Metadata['annotations']>,
+  before?: Pod,
+): Partial<Pod> {
+  const { [SLOT_ANNOTATION]: slotText, [RENEWED_ANNOTATION]: renewed } = annotations;
+  const { [UNPINNABLE_ANNOTATION]: unpinnable, [LEFT_OUT_ANNOTATION]: leftOut } = annotations;
+  // The leader's slots are short, so a long value is forged.
+  const slot = slotText !== undefined && slotText.length <= MAX_NAME_LENGTH ? slotText : undefined;
+  // Only the first state counts: the operator sets this annotation itself when it detaches a pod.
+  const hadSafeToEvict =
+    before === undefined ? annotations[SAFE_TO_EVICT] !== undefined : before.hadSafeToEvict;
+  return {
     ...(slot !== undefined && { slot }),
     ...(renewed !== undefined && sizeOfText(renewed) <= MAX_RENEWED_BYTES && { renewed }),
     ...(unpinnable !== undefined &&
       slot === undefined && { unpinnable: cut(unpinnable, MAX_REASON_LENGTH) }),
     ...(leftOut !== undefined && { leftOut: cut(leftOut, MAX_REASON_LENGTH) }),
-    // Only the first state counts: the operator sets this annotation itself when it detaches a pod.
-    ...((before?.hadSafeToEvict ??
-      (before === undefined && annotations[SAFE_TO_EVICT] !== undefined)) && {
-      hadSafeToEvict: true,
-    }),
-    ...(isJob(spec) && { isJob: true }),
+    ...(hadSafeToEvict && { hadSafeToEvict }),
   };
 }
 
@@ -328,6 +340,13 @@ export function ownerOf(
       ...(controller === undefined && { isOrphan: true }),
     };
   }
+  return ownerByController(controller, labels);
+}
+
+function ownerByController(
+  controller: ReturnType<typeof controllerIn>,
+  labels: Pod['labels'],
+): Pick<Pod, 'owner' | 'templateHash' | 'controller'> {
   const { [TEMPLATE_HASH]: replicaSetHash, 'controller-revision-hash': revisionHash } = labels;
   // A ReplicaSet is named `<deployment>-<hash>`, so the pod alone tells its Deployment.
   if (
@@ -339,10 +358,8 @@ export function ownerOf(
       owner: `Deployment ${controller.name.slice(0, -replicaSetHash.length - 1)}`,
       templateHash: replicaSetHash,
     };
-  if (
-    (controller?.kind === 'StatefulSet' || controller?.kind === 'DaemonSet') &&
-    revisionHash !== undefined
-  )
+  const usesRevisions = controller?.kind === 'StatefulSet' || controller?.kind === 'DaemonSet';
+  if (usesRevisions && revisionHash !== undefined)
     return { owner: `${controller.kind} ${controller.name}`, templateHash: revisionHash };
   if (controller?.apiVersion === undefined) return { owner: null, templateHash: null };
   const { apiVersion, kind, name } = controller;

@@ -114,11 +114,7 @@ export function stripWorkload(
   const wanted =
     kind === 'DaemonSet' ? (status?.desiredNumberScheduled ?? 0) : (spec?.replicas ?? 1);
   const keepsPods = keepsPodsOf(kind, spec, status);
-  const failure = findTrueCondition('ReplicaFailure', status?.conditions);
   const controller = controllerUid(metadata.ownerReferences);
-  const isDriven =
-    metadata.ownerReferences?.some(({ apiVersion }) => apiVersion?.startsWith('flagger.app/')) ||
-    Object.keys(metadata.annotations ?? {}).some((key) => key.includes('rollouts.kruise.io/'));
   return {
     namespace: metadata.namespace ?? '',
     owner: `${kind} ${metadata.name}`,
@@ -128,29 +124,61 @@ export function stripWorkload(
     ...strategyLimits(kind, spec, wanted),
     firstOrdinal: spec?.ordinals?.start ?? 0,
     ...(keepsPods !== null && { keepsPods }),
-    ...(spec?.updateStrategy?.type === 'OnDelete' && { isOnDelete: true }),
-    ...(hasWritableClaim(spec?.template?.spec ?? {}) && { hasWritableClaim: true }),
-    ...(kind === 'DaemonSet' && {
-      nodes: nodeSelectors(spec?.template?.spec as Placement | undefined),
-    }),
     minReadyMs: (spec?.minReadySeconds ?? 0) * 1000,
-    ...(failure === undefined
-      ? { stuck: null }
-      : stuckFor(failure.message, failure.lastTransitionTime)),
-    ...((status?.observedGeneration ?? 0) < (metadata.generation ?? 0) && { isChanging: true }),
+    ...(metadata.annotations?.[RUN_TWICE_ANNOTATION] === 'true' && { canRunTwice: true }),
+    ...readPodTemplate(kind, spec?.template),
+    ...readPace(metadata, spec),
+    ...readControllerState(metadata, status),
+  };
+}
+
+function readPodTemplate(
+  kind: WorkloadKind,
+  template: PodTemplate | undefined,
+): Pick<Workload, 'hasWritableClaim' | 'nodes' | 'hasSidecar'> {
+  const podSpec = template?.spec ?? {};
+  const hasSidecar = podSpec.initContainers?.some(({ name }) => name === SIDECAR_CONTAINER);
+  return {
+    ...(hasWritableClaim(podSpec) && { hasWritableClaim: true }),
+    ...(kind === 'DaemonSet' && { nodes: nodeSelectors(podSpec as Placement) }),
+    ...(hasSidecar && { hasSidecar }),
+  };
+}
+
+/** The fields that say who decides when the workload's pods are replaced. */
+function readPace(
+  metadata: RawWorkload['metadata'],
+  spec: RawWorkload['spec'],
+): Pick<Workload, 'isOnDelete' | 'deadlineSeconds' | 'isPaused' | 'ownPace' | 'digest'> {
+  const isDriven =
+    metadata.ownerReferences?.some(({ apiVersion }) => apiVersion?.startsWith('flagger.app/')) ||
+    Object.keys(metadata.annotations ?? {}).some((key) => key.includes('rollouts.kruise.io/'));
+  return {
+    ...(spec?.updateStrategy?.type === 'OnDelete' && { isOnDelete: true }),
     ...(spec?.progressDeadlineSeconds !== undefined && {
       deadlineSeconds: spec.progressDeadlineSeconds,
     }),
     ...(spec?.paused === true && { isPaused: true }),
-    ...(metadata.annotations?.[RUN_TWICE_ANNOTATION] === 'true' && { canRunTwice: true }),
     ...(spec?.strategy?.type === 'Recreate' && {
       ownPace: 'Recreate',
       digest: digestTemplate(spec.template),
     }),
     ...(isDriven && { ownPace: 'Driven' }),
-    ...(spec?.template?.spec?.initContainers?.some(({ name }) => name === SIDECAR_CONTAINER) && {
-      hasSidecar: true,
-    }),
+  };
+}
+
+/** Whether the workload's controller is stuck, or is behind the spec. */
+function readControllerState(
+  metadata: RawWorkload['metadata'],
+  status: RawWorkload['status'],
+): Pick<Workload, 'stuck' | 'stuckSince' | 'isChanging'> {
+  const failure = findTrueCondition('ReplicaFailure', status?.conditions);
+  const isChanging = (status?.observedGeneration ?? 0) < (metadata.generation ?? 0);
+  return {
+    ...(failure === undefined
+      ? { stuck: null }
+      : stuckFor(failure.message, failure.lastTransitionTime)),
+    ...(isChanging && { isChanging }),
   };
 }
 
@@ -283,30 +311,50 @@ export function stripTemplate(
   const controller = controllerIn(ownerReferences);
   const template = spec?.template ?? data?.spec?.template;
   const number = revision ?? (Number(annotations[SET_ANNOTATIONS.revision]) || 0);
-  const isRenumbered = before !== undefined && before.number !== number;
-  const restartedAt = template?.metadata?.annotations?.['kubectl.kubernetes.io/restartedAt'];
   const bound = parseBound(metadata.labels?.[BOUND_LABEL]);
   return {
     namespace: metadata.namespace ?? '',
     name: metadata.name,
     owner: controller === undefined ? '' : `${controller.kind} ${controller.name}`,
     number,
-    // A template never changes.
-    labels: before?.labels ?? boundLabels(template?.metadata?.labels),
-    spec: before?.spec ?? digestSpec(template?.spec ?? {}),
-    places: before?.places ?? placesIn(template?.spec ?? {}),
-    ...(restartedAt !== undefined && { restartedAt: cut(restartedAt, 40) }),
-    isBack:
-      annotations[SET_ANNOTATIONS.history] !== undefined || before?.isBack === true || isRenumbered,
-    since: isRenumbered
-      ? now()
-      : (before?.since ?? (Date.parse(metadata.creationTimestamp ?? '') || 0)),
+    ...describePods(template, before),
+    ...readHistory(metadata, number, before, now),
     ...(spec !== undefined && {
       size: spec.replicas ?? 1,
       desired: Number(annotations[SET_ANNOTATIONS.desired]) || 0,
       digest: before?.digest ?? digestTemplate(template),
     }),
     ...(bound !== null && { bound }),
+  };
+}
+
+/** What a template says about its pods. A template never changes, so `before` is reused. */
+function describePods(
+  template: PodTemplate | undefined,
+  before: Template | undefined,
+): Pick<Template, 'labels' | 'spec' | 'places' | 'restartedAt'> {
+  const restartedAt = template?.metadata?.annotations?.['kubectl.kubernetes.io/restartedAt'];
+  return {
+    labels: before?.labels ?? boundLabels(template?.metadata?.labels),
+    spec: before?.spec ?? digestSpec(template?.spec ?? {}),
+    places: before?.places ?? placesIn(template?.spec ?? {}),
+    ...(restartedAt !== undefined && { restartedAt: cut(restartedAt, 40) }),
+  };
+}
+
+/** Since when the template has its number, and whether its workload has gone back to it. */
+function readHistory(
+  metadata: RawTemplate['metadata'],
+  number: number,
+  before: Template | undefined,
+  now: () => number,
+): Pick<Template, 'isBack' | 'since'> {
+  const isRenumbered = before !== undefined && before.number !== number;
+  if (isRenumbered) return { isBack: true, since: now() };
+  const hadOtherNumbers = metadata.annotations?.[SET_ANNOTATIONS.history] !== undefined;
+  return {
+    isBack: hadOtherNumbers || before?.isBack === true,
+    since: before?.since ?? (Date.parse(metadata.creationTimestamp ?? '') || 0),
   };
 }
 

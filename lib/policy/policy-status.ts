@@ -152,30 +152,39 @@ function countPods({
     assigned: assigned.size,
   };
   const isObserving = progress.reasons[0]?.reason === 'Observing';
-  for (const { uid, managed, link, ready, running, asked, refused, pin } of pods) {
+  for (const pod of pods) {
+    const { uid, managed, link, ready, pin } = pod;
     if (managed) counts.managed += 1;
     if (link.kind === 'connected') counts.connected += 1;
     if (ready) counts.ready += 1;
     // A pod that started after the last edit has that edit.
     if (isObserving) counts[pin?.mayBeOlder ? 'unknown' : 'applied'] += 1;
-    if (!assigned.has(uid)) continue;
-    if (refused?.revision === wanted) counts.refused += 1;
-    // The pod is not pinned and started before the last edit, so its content is unknown.
-    if (managed && pin?.mayBeOlder) {
-      counts.unknown += 1;
-      continue;
-    }
-    // A pinned pod confirms its revision by becoming Ready.
-    if (pin !== undefined && wanted !== null && pin.on?.includes(wanted)) {
-      counts.applied += 1;
-      if (ready) counts.confirmed += 1;
-    }
-    // A pod with a sidecar reports its revision. `asked` is an attempt that it has not answered yet.
-    if (asked !== null || running?.revision !== wanted) continue;
-    counts.applied += 1;
-    if (running.proof === 'Confirmed') counts.confirmed += 1;
+    if (assigned.has(uid)) countAssignedPod(counts, pod, wanted);
   }
   return counts;
+}
+
+/** Adds a pod to which `wanted` is assigned to the counts, in place. */
+function countAssignedPod(
+  counts: Record<'refused' | 'unknown' | 'applied' | 'confirmed', number>,
+  { managed, ready, running, asked, refused, pin }: TargetPod,
+  wanted: string | null,
+): void {
+  if (refused?.revision === wanted) counts.refused += 1;
+  // The pod is not pinned and started before the last edit, so its content is unknown.
+  if (managed && pin?.mayBeOlder) {
+    counts.unknown += 1;
+    return;
+  }
+  // A pinned pod confirms its revision by becoming Ready.
+  if (pin !== undefined && wanted !== null && pin.on?.includes(wanted)) {
+    counts.applied += 1;
+    if (ready) counts.confirmed += 1;
+  }
+  // A pod with a sidecar reports its revision. `asked` is an attempt that it has not answered yet.
+  if (asked !== null || running?.revision !== wanted) return;
+  counts.applied += 1;
+  if (running.proof === 'Confirmed') counts.confirmed += 1;
 }
 
 /** Lists the pods that refused the candidate, stable, or the revision that was quarantined last, and then the pods that fail. */

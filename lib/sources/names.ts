@@ -40,12 +40,8 @@ export function followNames(policy: PolicyWithNames, templates: readonly Templat
     objects
       .flatMap((object) => [object, sourceFor(before, object), withoutHash(object)])
       .find((it) => known.has(it)) ?? withoutHash(objects[0]);
-  const names: Record<string, readonly string[]> = {};
   // A source that no template uses keeps its object.
-  for (const { kind, name, object } of sources) {
-    const objects = object === undefined ? before[`${kind}/${name}`] : [`${kind}/${object}`];
-    if (objects !== undefined) names[`${kind}/${name}`] = objects;
-  }
+  const names = previousObjects(sources, before);
   const inUse = new Set(lineages.map(({ objects }) => objects[0]));
   for (const [source, all] of Map.groupBy(lineages, sourceOf)) {
     if ((namesItsSources && !known.has(source)) || renewed.has(source)) continue;
@@ -61,6 +57,15 @@ export function followNames(policy: PolicyWithNames, templates: readonly Templat
     const objects = [...new Set([current, ...others])].slice(0, MAX_OBJECTS);
     if (objects.some((object) => object !== source)) names[source] = objects;
     else delete names[source];
+  }
+  return names;
+}
+
+function previousObjects(sources: readonly Source[], before: Names) {
+  const names: Record<string, readonly string[]> = {};
+  for (const { kind, name, object } of sources) {
+    const objects = object === undefined ? before[`${kind}/${name}`] : [`${kind}/${object}`];
+    if (objects !== undefined) names[`${kind}/${name}`] = objects;
   }
   return names;
 }

@@ -44,6 +44,13 @@ export const metrics: GateRunner<MetricsSpec> = {
   measure: metricsGate,
 };
 
+function chooseReader({ prometheus, json }: MetricsSpec, podOf: PodOf): Reader {
+  if (json) return (server, measure) => askJson(server, json, measure, podOf);
+  if (prometheus?.errors !== undefined) return compareCounters(prometheus, podOf);
+  return (server, measure) =>
+    askPrometheus(server, expandQuery(prometheus?.query ?? '', measure, podOf));
+}
+
 /** The first query waits for one interval, because the server has no data of the bake before that. Counters are noted at once. */
 export function metricsGate(
   spec: MetricsSpec,
@@ -52,12 +59,7 @@ export function metricsGate(
   const { prometheus, json } = spec;
   const { podOf } = context;
   const address = prometheus?.address ?? json?.url ?? '';
-  const read: Reader = json
-    ? (server, measure) => askJson(server, json, measure, podOf)
-    : prometheus?.errors === undefined
-      ? (server, measure) =>
-          askPrometheus(server, expandQuery(prometheus?.query ?? '', measure, podOf))
-      : compareCounters(prometheus, podOf);
+  const read = chooseReader(spec, podOf);
   return {
     name: spec.name,
     spec,
