@@ -14,6 +14,7 @@ import {
   type Process,
   type AppProcesses,
   type Try,
+  type TryAt,
   type StagedTry,
   isSameProcess,
   type LastGood,
@@ -40,60 +41,23 @@ export function advance(
   result: WorkResult,
   now: number,
 ): Decision {
-  const { journal } = state;
-  const { assign } = currentTry;
   if (result.kind === 'failed') {
-    const absent = result.absent && !assign.appRuns ? onAppAbsent(state, currentTry, now) : null;
+    const isAppAbsent = result.absent && !currentTry.assign.appRuns;
+    const absent = isAppAbsent ? onAppAbsent(state, currentTry, now) : null;
     return absent ?? failTry(state, currentTry, result.because, result.appReached, now);
   }
-  const processes = result.kind === 'seen' ? separateDraining(journal, result.before) : null;
-  const lastGood = describeLastGood(journal);
+  const processes = result.kind === 'seen' ? separateDraining(state.journal, result.before) : null;
   switch (currentTry.step) {
     case 'stage':
-      if (result.kind !== 'staged') return stay(state);
-      if (result.missingFiles.length === 0) return afterStaging(state, assign, result.placed, now);
-      return enter(
-        state,
-        {
-          ...currentTry,
-          step: 'receive',
-          placed: result.placed,
-          missingFiles: result.missingFiles,
-        },
-        now,
-      );
+      return receiveMissingFiles(state, currentTry, result, now);
     case 'receive':
-      return afterStaging(state, assign, currentTry.placed, now);
-    case 'precheck': {
-      if (state.next !== null) return leaveTry(state, currentTry, false, now);
-      const swap = {
-        assign: shortenTimeout(assign, now - currentTry.since),
-        placed: currentTry.placed,
-        before: processes,
-      };
-      return enter(
-        isReloadedBySwap(journal, assign) ? recordReload(state, assign) : state,
-        { step: 'swap', ...swap },
-        now,
-      );
-    }
+      return afterStaging(state, currentTry.assign, currentTry.placed, now);
+    case 'precheck':
+      return afterPrecheck(state, currentTry, processes, now);
     case 'swap':
-      if (state.next !== null)
-        return leaveTry(state, currentTry, isReloadedBySwap(journal, assign), now);
-      if (!journal.booted || currentTry.absent)
-        return endAsApplied(state, currentTry, 'Booted', now);
-      return enter(recordReload(state, assign), { ...currentTry, step: 'fire', since: now }, now);
-    case 'fire': {
-      const firedAt = result.kind === 'fired' ? result.at : null;
-      if (state.next !== null) return leaveTry(state, currentTry, true, now);
-      if (assign.handle.verify !== null)
-        return enter(state, { ...currentTry, step: 'verify', firedAt, resumed: false }, now);
-      const proof = result.kind === 'fired' && result.proved ? 'Confirmed' : 'Delivered';
-      return endAsApplied(state, currentTry, proof, now, {
-        firedAt,
-        tookMs: now - currentTry.since,
-      });
-    }
+      return afterSwap(state, currentTry, now);
+    case 'fire':
+      return afterFire(state, currentTry, result, now);
     case 'verify': {
       const { before, firedAt, resumed, since } = currentTry;
       return endAsApplied(markDraining(state, before), currentTry, 'Confirmed', now, {
@@ -101,6 +65,87 @@ export function advance(
         tookMs: resumed ? null : now - since,
       });
     }
+    case 'back':
+    case 'precheckBack':
+    case 'fireBack':
+    case 'verifyBack':
+      return advanceBack(state, currentTry, processes, now);
+    case 'leave':
+      return endLeaving(state, currentTry.fired, now);
+  }
+}
+
+function receiveMissingFiles(
+  state: SidecarState,
+  currentTry: TryAt<'stage'>,
+  result: WorkResult,
+  now: number,
+): Decision {
+  if (result.kind !== 'staged') return stay(state);
+  const { placed, missingFiles } = result;
+  if (missingFiles.length === 0) return afterStaging(state, currentTry.assign, placed, now);
+  return enter(state, { ...currentTry, step: 'receive', placed, missingFiles }, now);
+}
+
+function afterPrecheck(
+  state: SidecarState,
+  currentTry: TryAt<'precheck'>,
+  processes: AppProcesses | null,
+  now: number,
+): Decision {
+  const { journal } = state;
+  const { assign } = currentTry;
+  if (state.next !== null) return leaveTry(state, currentTry, false, now);
+  const swap = {
+    assign: shortenTimeout(assign, now - currentTry.since),
+    placed: currentTry.placed,
+    before: processes,
+  };
+  return enter(
+    isReloadedBySwap(journal, assign) ? recordReload(state, assign) : state,
+    { step: 'swap', ...swap },
+    now,
+  );
+}
+
+function afterSwap(state: SidecarState, currentTry: TryAt<'swap'>, now: number): Decision {
+  const { journal } = state;
+  const { assign } = currentTry;
+  if (state.next !== null)
+    return leaveTry(state, currentTry, isReloadedBySwap(journal, assign), now);
+  if (!journal.booted || currentTry.absent) return endAsApplied(state, currentTry, 'Booted', now);
+  return enter(recordReload(state, assign), { ...currentTry, step: 'fire', since: now }, now);
+}
+
+function afterFire(
+  state: SidecarState,
+  currentTry: TryAt<'fire'>,
+  result: WorkResult,
+  now: number,
+): Decision {
+  const { assign } = currentTry;
+  const firedAt = result.kind === 'fired' ? result.at : null;
+  if (state.next !== null) return leaveTry(state, currentTry, true, now);
+  if (assign.handle.verify !== null)
+    return enter(state, { ...currentTry, step: 'verify', firedAt, resumed: false }, now);
+  const proof = result.kind === 'fired' && result.proved ? 'Confirmed' : 'Delivered';
+  return endAsApplied(state, currentTry, proof, now, {
+    firedAt,
+    tookMs: now - currentTry.since,
+  });
+}
+
+/** Takes the next step on the way back to the last good files. */
+function advanceBack(
+  state: SidecarState,
+  currentTry: TryAt<'back' | 'precheckBack' | 'fireBack' | 'verifyBack'>,
+  processes: AppProcesses | null,
+  now: number,
+): Decision {
+  const { journal } = state;
+  const { assign } = currentTry;
+  const lastGood = describeLastGood(journal);
+  switch (currentTry.step) {
     case 'back':
       // If a newer assignment waits, the app is not reloaded here: that assignment reloads it anyway.
       if (currentTry.fired && state.next === null)
@@ -126,8 +171,6 @@ export function advance(
         false,
         now,
       );
-    case 'leave':
-      return endLeaving(state, currentTry.fired, now);
   }
 }
 

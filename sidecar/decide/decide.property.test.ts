@@ -6,8 +6,10 @@ import { assigned, fleetOfOne, type FleetOfOne } from '../testing/fleet-of-one.t
 type Happening = (fleet: FleetOfOne) => void;
 
 const contents = ['r1', 'r2', 'r3', 'bad', 'deadly'] as const;
-const behaviour = (content: string) =>
-  content === 'bad' ? 'keeps' : content === 'deadly' ? 'gone' : 'takes';
+function behaviour(content: string) {
+  if (content === 'bad') return 'keeps';
+  return content === 'deadly' ? 'gone' : 'takes';
+}
 
 const assign = fc
   .record({ content: fc.constantFrom(...contents), attempt: fc.constantFrom('1.1', '1.2', '1.r1') })

@@ -16,7 +16,7 @@ import {
   endAsRefused,
   isReloadedBySwap,
 } from './advance.ts';
-import { isUntouched, type Journal, type DiskRevision } from '../state/journal.ts';
+import { isUntouched, type Journal, type DiskRevision, type TryAt } from '../state/journal.ts';
 import { type Assign, compareEpochs } from '../../lib/protocol/protocol.ts';
 import {
   enter,
@@ -187,10 +187,7 @@ export function resume(journal: Journal, now: number): Decision {
       );
     case 'fire':
     case 'verify':
-      // The swap was done, and this policy has nothing to verify.
-      if (currentTry.assign.handle.verify === null && isReloadedBySwap(journal, currentTry.assign))
-        return endAsApplied(state, currentTry, 'Delivered', now);
-      return enter(state, { ...currentTry, step: 'verify', firedAt: null, resumed: true }, now);
+      return resumeReload(state, currentTry, now);
     case 'back':
     case 'precheckBack':
       if (lastGood === null)
@@ -215,4 +212,17 @@ export function resume(journal: Journal, now: number): Decision {
       if (lastGood === null) return idle;
       return enter(unsureState, currentTry, now);
   }
+}
+
+/** The app may have been reloaded already, so the sidecar only verifies. */
+function resumeReload(
+  state: SidecarState,
+  currentTry: TryAt<'fire' | 'verify'>,
+  now: number,
+): Decision {
+  const { assign } = currentTry;
+  // The swap was done, and this policy has nothing to verify.
+  const isComplete = assign.handle.verify === null && isReloadedBySwap(state.journal, assign);
+  if (isComplete) return endAsApplied(state, currentTry, 'Delivered', now);
+  return enter(state, { ...currentTry, step: 'verify', firedAt: null, resumed: true }, now);
 }

@@ -92,6 +92,9 @@ export type Try =
   /** A newer assignment came after the swap. Restores the last good files, and sends no ack. */
   | { readonly step: 'leave'; readonly assign: Assign; readonly fired: boolean };
 
+/** A try that is at one of these steps. */
+export type TryAt<Step extends Try['step']> = Extract<Try, { readonly step: Step }>;
+
 export type StagedTry = { readonly assign: Assign; readonly placed: DiskRevision };
 /** `before`: the app's processes before the reload. `since`: when the reload began. */
 type Reloading = { readonly before: AppProcesses | null; readonly since: number };

@@ -221,12 +221,10 @@ test('a redirect is followed to HTTPS and to the hosts of the policy alone, and 
   const host = await aHost(
     t,
     { ...FILES, '/plain': WEIGHTS, '/away': WEIGHTS, '/round': WEIGHTS, '/near': WEIGHTS },
-    (path) =>
-      path === '/near'
-        ? to(`https://127.0.0.1:${host.port}/w`)
-        : places[path] === undefined
-          ? undefined
-          : to(places[path]),
+    (path) => {
+      if (path === '/near') return to(`https://127.0.0.1:${host.port}/w`);
+      return places[path] === undefined ? undefined : to(places[path]);
+    },
   );
   await assert.rejects(
     host.fetchVersion('1', { m: '/plain' }),

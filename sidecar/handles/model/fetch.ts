@@ -224,14 +224,7 @@ async function receive(
     const { statusCode = 0, headers } = response;
     // The file was already complete, or it has changed on the server. The digest shows which.
     if (statusCode === 416 && partial.bytes > 0) return true;
-    if (statusCode !== 200 && statusCode !== 206) {
-      // These codes mean that the host is overloaded or unhealthy, so a retry may help.
-      if (statusCode >= 500 || statusCode === 408 || statusCode === 429)
-        throw new Error(`${url.host} answered ${statusCode}`);
-      throw new PermanentError(
-        `${file.path} could not be downloaded: ${url.host} answered ${statusCode}`,
-      );
-    }
+    if (statusCode !== 200 && statusCode !== 206) throw statusError(statusCode, url, file);
     const isContinued =
       statusCode === 206 && headers['content-range']?.startsWith(`bytes ${partial.bytes}-`);
     if (!isContinued) diskOperation(spec.volume, () => restartDownload(partial));
@@ -261,6 +254,14 @@ async function receive(
   } finally {
     response?.destroy();
   }
+}
+
+function statusError(statusCode: number, url: URL, file: ModelFile): Error {
+  const message = `${url.host} answered ${statusCode}`;
+  // These codes mean that the host is overloaded or unhealthy, so a retry may help.
+  const isTemporary = statusCode >= 500 || statusCode === 408 || statusCode === 429;
+  if (isTemporary) return new Error(message);
+  return new PermanentError(`${file.path} could not be downloaded: ${message}`);
 }
 
 /** An error that a retry cannot fix. */

@@ -27,7 +27,8 @@ function aServe(version: string) {
     Object.fromEntries(
       (configs as readonly Config[]).map((config) => {
         const isBad = config.deployments.some(({ user_config }) => user_config?.version === '9');
-        const status = changing > 0 ? 'DEPLOYING' : isBad ? 'DEPLOY_FAILED' : 'RUNNING';
+        const finalStatus = isBad ? 'DEPLOY_FAILED' : 'RUNNING';
+        const status = changing > 0 ? 'DEPLOYING' : finalStatus;
         const deployments = config.deployments.map((each) => [
           each.name,
           {

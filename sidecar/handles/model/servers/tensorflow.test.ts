@@ -79,13 +79,9 @@ async function aServer(t: TestContext) {
       assert.fail(path);
     if (method === 'POST')
       return loaded.get(Number(version)) === 'AVAILABLE' ? [200, { predictions: [1] }] : [404];
-    const versions = label
-      ? stable === null
-        ? []
-        : [stable]
-      : version
-        ? [Number(version)]
-        : [...loaded.keys()];
+    const byLabel = stable === null ? [] : [stable];
+    const byNumber = version ? [Number(version)] : [...loaded.keys()];
+    const versions = label ? byLabel : byNumber;
     return versions.length === 0
       ? [404, { error: 'not found' }]
       : [200, { model_version_status: versions.map(statusOf) }];
