@@ -32,30 +32,11 @@ export async function loadContents(
   const activeNames = [status?.stableRevision, status?.candidateRevision].filter(
     (name) => name !== undefined,
   );
-  const loaded: RevisionContent[] = [];
-  const missing = new Map<Revision, string>();
-  const fitsAsEarlier = (revision: RevisionContent) =>
-    fitsBudget(
-      policy,
-      revision,
-      [...loaded, ...context.cache.contentsOf(metadata.uid)],
-      MAX_BYTES.earlier,
-      context,
-    );
-  let isFull = false;
-  // Revisions load one by one, because each has to fit beside the earlier ones.
-  for (const name of new Set([...activeNames, ...wanted.keys()])) {
-    const known =
-      name === liveRevision?.name ? liveRevision : context.cache.content(metadata.uid, name);
-    const revision =
-      known ?? (isFull ? OVER_BUDGET : await loadRevision(policy, name, wanted, context));
-    if (typeof revision === 'string') missing.set(name, revision);
-    else if (activeNames.includes(name) || fitsAsEarlier(revision)) loaded.push(revision);
-    else {
-      missing.set(name, OVER_BUDGET);
-      isFull = true;
-    }
-  }
+  const { loaded, missing } = await loadWithinBudget(
+    policy,
+    { activeNames, wanted, liveRevision },
+    context,
+  );
 
   const stable = loaded.find(({ name }) => name === status?.stableRevision);
   const found = await findEarlierStable(policy, read, stable, context);
@@ -72,7 +53,9 @@ export async function loadContents(
   const fitsAsEdit = (revision: RevisionContent) =>
     fitsBudget(policy, revision, loaded, MAX_BYTES.edit, context);
   // A revision over the budget is visible in this reconcile. It is not cached, and its rollout does not begin.
-  const toCache = contents.filter((it) => (it === bootable ? fitsAsEarlier(it) : fitsAsEdit(it)));
+  const toCache = contents.filter((it) =>
+    it === bootable ? fitsAsEarlier(policy, it, loaded, context) : fitsAsEdit(it),
+  );
   context.cache.keep(metadata.uid, toCache);
   return {
     reading:
@@ -96,6 +79,50 @@ export async function loadContents(
       (bootable !== null && findEqual(bootable, toCache) === undefined) ||
       (next.kind === 'present' && !fitsAsEdit(next.revision)),
   };
+}
+
+type RevisionsToLoad = {
+  /** Stable and the candidate. They are loaded even if they exceed the budget. */
+  readonly activeNames: readonly Revision[];
+  readonly wanted: Wanted;
+  readonly liveRevision: RevisionContent | undefined;
+};
+
+/** `missing` has the reason for each revision that is not in `loaded`. */
+async function loadWithinBudget(
+  policy: ReloadPolicy,
+  { activeNames, wanted, liveRevision }: RevisionsToLoad,
+  context: Context,
+) {
+  const { metadata } = policy;
+  const loaded: RevisionContent[] = [];
+  const missing = new Map<Revision, string>();
+  let isFull = false;
+  // Revisions load one by one, because each has to fit beside the earlier ones.
+  for (const name of new Set([...activeNames, ...wanted.keys()])) {
+    const known =
+      name === liveRevision?.name ? liveRevision : context.cache.content(metadata.uid, name);
+    const revision =
+      known ?? (isFull ? OVER_BUDGET : await loadRevision(policy, name, wanted, context));
+    if (typeof revision === 'string') missing.set(name, revision);
+    else if (activeNames.includes(name) || fitsAsEarlier(policy, revision, loaded, context))
+      loaded.push(revision);
+    else {
+      missing.set(name, OVER_BUDGET);
+      isFull = true;
+    }
+  }
+  return { loaded, missing };
+}
+
+function fitsAsEarlier(
+  policy: ReloadPolicy,
+  revision: RevisionContent,
+  loaded: readonly RevisionContent[],
+  context: Context,
+): boolean {
+  const inMemory = [...loaded, ...context.cache.contentsOf(policy.metadata.uid)];
+  return fitsBudget(policy, revision, inMemory, MAX_BYTES.earlier, context);
 }
 
 /** Loads a revision from the objects that keep it. Returns a message if that is not possible. */

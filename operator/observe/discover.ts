@@ -74,54 +74,30 @@ export function createDiscovery(
     ): Promise<readonly Source[]> => {
       const { namespace } = policy.metadata;
       const previousSources = sourcesOfPolicy(policy);
-      const pinned = new Map(
-        previousSources
-          .toReversed()
-          .map((source) => [pinPrefixOf(source), `${source.kind}/${source.name}`]),
-      );
-      for await (const references of inBatches([
-        expected,
-        ...new Set(pods.map(({ refersTo = [] }) => refersTo)),
-      ]))
-        await addPinnedEarlier(pinned, namespace, references);
+      const pinned = await findPinnedSources(namespace, previousSources, pods, expected);
       /** The source behind a reference: a pinned pod refers to a copy with another name. */
       const sourceIn = (ref: string) =>
         sourceFor(names, (isPin(ref) ? pinned.get(withoutDigest(ref)) : undefined) ?? ref);
-      // 1. Collect what the pods refer to, what they read only at startup, and what they cannot start without.
-      const required = new Set([...expected].map(sourceIn));
-      const [refs, readAtStartup] = [new Set(required), new Set<string>()];
-      for await (const { refersTo = [], startsOn = [], optional = [] } of inBatches(pods)) {
-        for (const ref of refersTo) refs.add(sourceIn(ref));
-        for (const ref of startsOn) readAtStartup.add(sourceIn(ref));
-        for (const ref of new Set(refersTo).difference(new Set(optional)))
-          required.add(sourceIn(ref));
-      }
+      const { refs, required, readAtStartup } = await collectReferences(pods, expected, sourceIn);
       // A workload that is scaled to zero keeps its sources.
       if (pods.length === 0)
         for (const { kind, name } of previousSources) refs.add(`${kind}/${name}`);
-      // 2. Keep the objects that are config.
       const sources: Source[] = [];
       for await (const ref of inBatches([...refs].toSorted())) {
         const [kind, name] = ref.split('/') as [Source['kind'], string];
-        if (CLUSTER_CONFIG_MAPS.has(name) || (kind === 'Secret' && !sees.secrets(namespace)))
-          continue;
+        if (CLUSTER_CONFIG_MAPS.has(name) || isHidden(kind, namespace)) continue;
         const last = findSource(previousSources, { kind, name });
         const isOptional = pods.length > 0 && !required.has(ref);
         const found = await findCategory(kind, namespace, objectFor(names, { kind, name }));
         // An object that the pods' own controller writes is no source. That controller delivers its changes itself.
         if (found !== null && workloadUids.has(found.controller ?? '')) continue;
-        const category = found?.category ?? null;
-        // A deleted renewed source is skipped, because a machine will create it again.
-        if (
-          category === null &&
-          policy.status?.memory?.progress?.renewed?.some(({ source }) => source === ref)
-        )
-          continue;
         // A missing object is a source if it was one before, or if it is optional and may be created later.
+        const isAwaited = last !== undefined || isOptional;
+        // A deleted renewed source is skipped, because a machine will create it again.
         const isSource =
-          category === null
-            ? last !== undefined || isOptional
-            : category === 'config' || (category === 'certificate' && readAtStartup.has(ref));
+          found === null
+            ? isAwaited && !wasRenewed(policy, ref)
+            : isConfig(found.category, readAtStartup.has(ref));
         if (isSource)
           sources.push({
             kind,
@@ -134,6 +110,30 @@ export function createDiscovery(
     },
   };
 
+  function isHidden(kind: SourceKind, namespace: string): boolean {
+    return kind === 'Secret' && !sees.secrets(namespace);
+  }
+
+  /** Maps the prefix of each pinned copy to its source, such as `ConfigMap/web`. */
+  async function findPinnedSources(
+    namespace: string,
+    previousSources: readonly Source[],
+    pods: readonly Pod[],
+    expected: ReadonlySet<string>,
+  ): Promise<ReadonlyMap<string, string>> {
+    const pinned = new Map(
+      previousSources
+        .toReversed()
+        .map((source) => [pinPrefixOf(source), `${source.kind}/${source.name}`]),
+    );
+    for await (const references of inBatches([
+      expected,
+      ...new Set(pods.map(({ refersTo = [] }) => refersTo)),
+    ]))
+      await addPinnedEarlier(pinned, namespace, references);
+    return pinned;
+  }
+
   /** Adds the sources whose copies an earlier policy pinned the pods to. `pinned` maps the prefix of a copy to its source, such as `ConfigMap/web`. */
   async function addPinnedEarlier(
     pinned: Map<string, string>,
@@ -142,12 +142,7 @@ export function createDiscovery(
   ): Promise<void> {
     for (const ref of refs) {
       const [kind, pin] = ref.split('/') as [Source['kind'], string];
-      if (
-        !isPin(pin) ||
-        pinned.has(withoutDigest(ref)) ||
-        (kind === 'Secret' && !sees.secrets(namespace))
-      )
-        continue;
+      if (!isPin(pin) || pinned.has(withoutDigest(ref)) || isHidden(kind, namespace)) continue;
       const name = absentIn(pin) ?? (await findCopiedSource(kind, namespace, pin));
       if (name !== null && isPinOf(name, pin)) pinned.set(withoutDigest(ref), `${kind}/${name}`);
     }
@@ -191,6 +186,30 @@ export function createDiscovery(
     categories.set(key, found, now() + CACHE.ttlMs);
     return found;
   }
+}
+
+/** What the pods refer to, what they cannot start without, and what they read only at startup. */
+async function collectReferences(
+  pods: readonly Pod[],
+  expected: ReadonlySet<string>,
+  sourceIn: (ref: string) => string,
+) {
+  const required = new Set([...expected].map(sourceIn));
+  const [refs, readAtStartup] = [new Set(required), new Set<string>()];
+  for await (const { refersTo = [], startsOn = [], optional = [] } of inBatches(pods)) {
+    for (const ref of refersTo) refs.add(sourceIn(ref));
+    for (const ref of startsOn) readAtStartup.add(sourceIn(ref));
+    for (const ref of new Set(refersTo).difference(new Set(optional))) required.add(sourceIn(ref));
+  }
+  return { refs, required, readAtStartup };
+}
+
+function wasRenewed({ status }: ReloadPolicy, ref: string): boolean {
+  return status?.memory?.progress?.renewed?.some(({ source }) => source === ref) ?? false;
+}
+
+function isConfig(category: Category, isReadAtStartup: boolean): boolean {
+  return category === 'config' || (category === 'certificate' && isReadAtStartup);
 }
 
 function categorize({ type = '', metadata }: SourceData): Category {

@@ -50,22 +50,11 @@ type ReconcileInput = {
 };
 
 /** Pods get a revision in one of three ways: their sidecar reloads the app, they are replaced, or they leave the policy by being replaced. */
-export function observePods(
-  {
-    policy,
-    progress,
-    workloads,
-    reading,
-    contents,
-    hasConflict,
-    isHeldByPreflight,
-    now,
-  }: ReconcileInput,
-  context: Context,
-) {
-  const { uid, namespace } = policy.metadata;
+export function observePods(reconcileInput: ReconcileInput, context: Context) {
+  const { policy, progress, workloads, reading, contents, hasConflict } = reconcileInput;
+  const { namespace } = policy.metadata;
   const { restart, restartOn } = policy.spec.handle;
-  const { selected, templates, workloadOf } = workloads;
+  const { selected } = workloads;
   const pods = hasConflict ? [] : selected.filter(isTargetPod);
   const addresses = addressesIn(pods, policy);
   // A new leader does not read failed revisions. It knows their pods by the name that the sidecar was told.
@@ -82,16 +71,9 @@ export function observePods(
   };
 
   const isOurs = ownedBy(policy);
-  // Without its label, the namespace gets no pins, so a pending edit cannot roll out. The pods get that edit by leaving, unless it was refused.
-  const awaitsDecision = progress?.failed != null && progress.candidate !== progress.stable;
-  const isLiveUnusable =
-    reading.kind !== 'present' ||
-    (progress !== null && isQuarantined(progress, reading.revision.name));
-  const isRefused = isHeldByPreflight || awaitsDecision || isLiveUnusable;
-  const mustLeaveNow = isGenerated(policy) && !context.isLabelled(namespace) && !isRefused;
   const isLeaving =
     policy.spec.leave === true &&
-    (!pods.some(isOurs) || mayLeave(reading, progress) || mustLeaveNow);
+    (!pods.some(isOurs) || mayLeave(reading, progress) || mustLeaveNow(reconcileInput, context));
   const running = pods.flatMap((pod) => runningOf(pod) ?? []);
   // With `restartOn`, pods reload for most edits, and are replaced only if a key that the app reads at startup differs.
   const needsReplacement = (revisions: readonly string[]) =>
@@ -105,24 +87,7 @@ export function observePods(
   const isObserving = policy.spec.mode === 'Observe';
   const usesReplacement = isObserving || isLeaving || restart !== undefined || isReplacing;
 
-  const spreadKeys = [...new Set(policy.spec.waves.flatMap(({ spread }) => spread ?? []))];
-  const topologyIn = (pod: Pod) => topologyOf(pod, spreadKeys, context.nodes.get);
-  const newest = newestTemplates(templates);
-  const input: PodInput = {
-    contents,
-    isLabelled: context.isLabelled(namespace),
-    stable:
-      progress?.stable ??
-      (progress?.candidate == null && reading.kind === 'present' ? reading.revision.name : null),
-    editedAt: reading.kind === 'present' ? reading.editedAt : new Map(),
-    ...(reading.renewed !== undefined && { renewed: reading.renewed }),
-    workloadOf,
-    newestTemplateOf: (owner) => newest.get(owner)?.name,
-    topologyOf: topologyIn,
-    harm: workloads.harm,
-    unreplaced: context.cache.unreplaced.get(uid) ?? new Map<string, string>(),
-    now,
-  };
+  const input = buildPodInput(reconcileInput, context);
   const signalledContainer = signalTarget(policy.spec.handle)?.container;
   /** The first case that fits decides: observed, in a system namespace, leaving, replaced, part of a release, or else reloaded. */
   const convertPod = (pod: Pod): TargetPod => {
@@ -144,7 +109,7 @@ export function observePods(
       pod,
       hasSidecar,
       reportOf(pod),
-      topologyIn(pod),
+      input.topologyOf(pod),
       revisionNameOf,
       signalledContainer,
     );
@@ -164,6 +129,47 @@ export function observePods(
       ...(isLeaving && { isLeaving }),
       ...(isObserving && { isObserving }),
     } satisfies Partial<Situation>,
+  };
+}
+
+/**
+ * Without its label, the namespace gets no pins, so a pending edit cannot roll out. The pods get
+ * that edit by leaving, unless it was refused.
+ */
+function mustLeaveNow(
+  { policy, progress, reading, isHeldByPreflight }: ReconcileInput,
+  context: Pick<Context, 'isLabelled'>,
+): boolean {
+  const awaitsDecision = progress?.failed != null && progress.candidate !== progress.stable;
+  const isLiveUnusable =
+    reading.kind !== 'present' ||
+    (progress !== null && isQuarantined(progress, reading.revision.name));
+  const isRefused = isHeldByPreflight || awaitsDecision || isLiveUnusable;
+  return isGenerated(policy) && !context.isLabelled(policy.metadata.namespace) && !isRefused;
+}
+
+/** Collects what the conversion of every pod needs. */
+function buildPodInput(
+  { policy, progress, workloads, reading, contents, now }: ReconcileInput,
+  context: Context,
+): PodInput {
+  const { uid, namespace } = policy.metadata;
+  const { templates, workloadOf } = workloads;
+  const spreadKeys = [...new Set(policy.spec.waves.flatMap(({ spread }) => spread ?? []))];
+  const newest = newestTemplates(templates);
+  const isLiveStable = progress?.candidate == null && reading.kind === 'present';
+  return {
+    contents,
+    isLabelled: context.isLabelled(namespace),
+    stable: progress?.stable ?? (isLiveStable ? reading.revision.name : null),
+    editedAt: reading.kind === 'present' ? reading.editedAt : new Map(),
+    ...(reading.renewed !== undefined && { renewed: reading.renewed }),
+    workloadOf,
+    newestTemplateOf: (owner) => newest.get(owner)?.name,
+    topologyOf: (pod) => topologyOf(pod, spreadKeys, context.nodes.get),
+    harm: workloads.harm,
+    unreplaced: context.cache.unreplaced.get(uid) ?? new Map<string, string>(),
+    now,
   };
 }
 

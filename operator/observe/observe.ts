@@ -10,7 +10,7 @@ import { sourcesOf } from '../../crds/source.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { hasOtherDigestKey, progressOf } from '../../lib/policy/policy-status.ts';
 import type { Context } from '../runtime/context.ts';
-import type { Situation } from '../plan/situation.ts';
+import type { Millis, Situation } from '../plan/situation.ts';
 import { lastReloadOf } from '../../lib/policy/policy-reloads.ts';
 import { readActions } from './actions-and-requests.ts';
 import { maxFilesIn, type RevisionContent } from '../../lib/sources/content.ts';
@@ -74,7 +74,85 @@ export async function observe(key: string, context: Context): Promise<Observed |
   const newest = context.cache.newest(entry.policy);
   const ownPolicy = resetStaleStatus(newest, context);
 
-  // 1. The workloads, and the list of sources.
+  const listed = await listWorkloadsAndSources(ownPolicy, context);
+  const live = await readLiveContent(key, listed, entry.refused ?? null, context);
+  const stored = await observeRevisions(listed, live.read, context);
+  const { policy, workloads } = listed;
+  const { reading, contents, progress } = stored;
+  const { namespace } = policy.metadata;
+
+  // The search for conflicts yields to the event loop.
+  // The code after it is synchronous, so it sees one consistent state.
+  const isObserving = policy.spec.mode === 'Observe';
+  const conflict = isObserving
+    ? null
+    : await findConflict(
+        policy,
+        selectedPods(policy, context.pods.list(namespace)).filter(isTargetPod),
+        context,
+      );
+
+  const now = context.now();
+  const pods = workloads.selected.filter(isTargetPod);
+  const facts = { listed, live, stored, now };
+  const { held, isHeldByPreflight } = findHold(
+    facts,
+    pods,
+    { conflict, classFault: entry.classFault ?? null },
+    context,
+  );
+  const restless = restlessSources(context.cache.changes, policy, reading, now);
+  const hasConflict = conflict !== null;
+  const podInput = {
+    policy,
+    progress,
+    workloads,
+    reading,
+    contents,
+    hasConflict,
+    isHeldByPreflight,
+    now,
+  };
+  const { addresses, isReplacing, situation } = observePods(podInput, context);
+  return {
+    ...workloads,
+    policy,
+    statusRead: newest.status,
+    judged: judgedSpec(policy, live.read),
+    references: listed.found,
+    names: listed.names,
+    reading,
+    contents,
+    observedSources: reading.kind === 'unknown' ? live.lastObserved : reading.observed,
+    restless,
+    pods: new Map(pods.map((pod) => [pod.uid, pod])),
+    addresses,
+    situation: {
+      ...situation,
+      ...describePolicy(policy, contents, isReplacing),
+      ...describeSources(facts, held, restless, context),
+      ...describeOperator(policy, now, context),
+      ...describeSteering(facts, context),
+      progress,
+      now,
+      kept: contents.map((it) => it.name),
+      ...(workloads.isChanging && { isChanging: true }),
+      measured: context.gates.measured(policy),
+      bootable: stored.loaded.bootable,
+    },
+  };
+}
+
+/** The results of steps 1 to 3, and the time after them. */
+type Facts = {
+  readonly listed: Awaited<ReturnType<typeof listWorkloadsAndSources>>;
+  readonly live: Awaited<ReturnType<typeof readLiveContent>>;
+  readonly stored: Awaited<ReturnType<typeof observeRevisions>>;
+  readonly now: Millis;
+};
+
+/** Step 1. The returned `policy` names its sources, also if they were discovered. */
+async function listWorkloadsAndSources(ownPolicy: ReloadPolicy, context: Context) {
   const seen = await observeWorkloads(ownPolicy, context);
   const allNames = followNames(ownPolicy, seen.templates);
   const workloads = {
@@ -90,11 +168,18 @@ export async function observe(key: string, context: Context): Promise<Observed |
     object: objectFor(allNames, source),
   }));
   const names = namesOfSources(allNames, sources);
-  const { uid, name, namespace, creationTimestamp } = policy.metadata;
+  return { policy, workloads, sources, names, found, tooManyMessage };
+}
 
-  // 2. The live content of the sources, unless a problem keeps them from being read.
+/** Step 2. Reads the sources, unless a problem prevents it. `refusal`: why the spec is not served. */
+async function readLiveContent(
+  key: string,
+  { policy, workloads, sources, names, tooManyMessage }: Facts['listed'],
+  refusal: string | null,
+  context: Context,
+) {
   const holdBeforeRead =
-    heldBy('PolicyTooLarge', entry.refused ?? null) ??
+    heldBy('PolicyTooLarge', refusal) ??
     heldBy('SourceTooLarge', tooManyMessage) ??
     heldBy('RightMissing', missingRight(policy, context.sees));
   const changing = workloads.owners.filter(isChangingTemplate);
@@ -113,9 +198,16 @@ export async function observe(key: string, context: Context): Promise<Observed |
     holdBeforeRead === null
       ? await context.sources.read(key, sources, readOptions)
       : { ...holdBeforeRead, observed: lastObserved };
+  return { read, holdBeforeRead, lastObserved, hasNewTemplate: changing.length > 0 };
+}
 
-  // 3. The stored revisions, and the revision that would roll out next.
-  const reloads = context.reloads.list(namespace);
+/** Step 3. Loads the stored revisions. `reading` is the revision that would roll out next. */
+async function observeRevisions(
+  { policy, workloads }: Facts['listed'],
+  read: Reading,
+  context: Context,
+) {
+  const reloads = context.reloads.list(policy.metadata.namespace);
   const { requests, wanted } = observeRequests(policy, reloads, context);
   const neededByWorkloads = wantedByWorkloads(policy, workloads, reloads, read, context);
   const loaded = await loadContents(
@@ -134,7 +226,6 @@ export async function observe(key: string, context: Context): Promise<Observed |
     isRenewal,
     hidesEdit = false,
   } = renewalFirst(policy, reloads, read, regrouped ?? loaded);
-  const { gone, bootable, missing } = loaded;
   const regroupedPolicy = regrouped?.policy ?? policy;
   const progress = withEarlierRefusal(
     progressOf(regroupedPolicy.status),
@@ -142,113 +233,128 @@ export async function observe(key: string, context: Context): Promise<Observed |
     reading,
     context.now(),
   );
+  return {
+    reloads,
+    requests,
+    loaded,
+    reading,
+    contents,
+    isRenewal,
+    hidesEdit,
+    regroupedPolicy,
+    progress,
+  };
+}
 
-  // 4. The problems that hold a rollout. The search for conflicts yields to the event loop.
-  // The code after it is synchronous, so it sees one consistent state.
+/** Step 4. Finds the first problem that holds a rollout. Preflight runs only if there is no other. */
+function findHold(
+  { listed, live, stored }: Facts,
+  pods: readonly Pod[],
+  { conflict, classFault }: Record<'conflict' | 'classFault', string | null>,
+  context: Context,
+) {
+  const { loaded, regroupedPolicy, reading, contents, isRenewal } = stored;
+  const holdBeforePreflight =
+    heldBy('PolicyConflict', conflict) ??
+    live.holdBeforeRead ??
+    heldBy('ClassUnusable', classFault) ??
+    heldBy('RevisionGone', loaded.gone) ??
+    heldBy('RevisionsTooLarge', loaded.isOverBudget(reading) ? OVER_BUDGET : null);
+  const runsPreflight = holdBeforePreflight === null && listed.policy.spec.mode !== 'Observe';
+  const edit = {
+    policy: regroupedPolicy,
+    reading,
+    contents,
+    pods,
+    isReleasing: live.hasNewTemplate || isRenewal,
+  };
+  // Preflight checks an edit before any pod gets it. A call without an edit makes it drop the edit that it was checking.
+  if (!runsPreflight) context.checks.verdictOn(regroupedPolicy, null, pods);
+  const held = runsPreflight ? heldByPreflight(edit, context.checks) : holdBeforePreflight;
+  return { held, isHeldByPreflight: runsPreflight && held !== null };
+}
+
+/** `isReplacing`: the policy has `restartOn`, and this rollout replaces its pods. */
+function describePolicy(
+  policy: ReloadPolicy,
+  contents: readonly RevisionContent[],
+  isReplacing: boolean,
+): Pick<Situation, 'policy' | 'isPinning'> {
+  const plannerPolicy = toPlannerPolicy(policy.spec, maxFilesIn(contents));
+  const { restart, restartOn } = policy.spec.handle;
+  return {
+    policy:
+      isReplacing && restartOn
+        ? { ...plannerPolicy, timeoutMs: millis(restartOn.timeout) }
+        : plannerPolicy,
+    ...(policy.spec.pin === true && restart !== undefined && { isPinning: true }),
+  };
+}
+
+/** What the sources say, and whether it may roll out. */
+function describeSources(
+  { listed: { policy }, stored, now }: Facts,
+  held: ReturnType<typeof findHold>['held'],
+  restless: readonly string[],
+  context: Context,
+): Pick<Situation, 'edited' | 'source' | 'renewed' | 'turn' | 'broughtBack'> {
+  const { regroupedPolicy, reading, contents, progress, isRenewal, hidesEdit } = stored;
+  const { uid } = policy.metadata;
   const isObserving = policy.spec.mode === 'Observe';
-  const conflict = isObserving
-    ? null
-    : await findConflict(
-        policy,
-        selectedPods(policy, context.pods.list(namespace)).filter(isTargetPod),
-        context,
-      );
+  const needsTurn = held === null && !isRenewal;
+  // Restless sources are left out, because each of their changes would replace all pods.
+  const renewed = reading.renewed?.filter(
+    ({ source }) => !restless.includes(source.replace('/', ' ')),
+  );
+  return {
+    edited: editedSince(context.cache.bursts, uid, reading, progress, now),
+    source:
+      (isObserving ? null : held) ?? sourceOf(regroupedPolicy, reading, { isRenewal, hidesEdit }),
+    ...(renewed !== undefined && { renewed }),
+    turn: needsTurn ? waitForTurn(regroupedPolicy, reading, context, now) : null,
+    broughtBack: findBroughtBack(progress, reading, contents),
+  };
+}
 
-  const now = context.now();
+/** Since when this leader watches the policy, and whether the webhook is there. */
+function describeOperator(
+  { metadata: { namespace, creationTimestamp } }: ReloadPolicy,
+  now: Millis,
+  context: Context,
+): Pick<Situation, 'leaderSince' | 'isCaughtUp' | 'isWebhookAway'> {
   // A recreated policy, or a namespace that has just become visible, is treated like a leader change: its pods have not reported yet.
   const leaderSince = Math.max(
     context.lead.since,
     Date.parse(creationTimestamp ?? '') || 0,
     context.sees.policiesSince(namespace) ?? now,
   );
-  const plannerPolicy = toPlannerPolicy(policy.spec, maxFilesIn(contents));
-  const pods = workloads.selected.filter(isTargetPod);
-  const holdBeforePreflight =
-    heldBy('PolicyConflict', conflict) ??
-    holdBeforeRead ??
-    heldBy('ClassUnusable', entry.classFault ?? null) ??
-    heldBy('RevisionGone', gone) ??
-    heldBy('RevisionsTooLarge', loaded.isOverBudget(reading) ? OVER_BUDGET : null);
-  const runsPreflight = holdBeforePreflight === null && !isObserving;
-  const edit = {
-    policy: regroupedPolicy,
-    reading,
-    contents,
-    pods,
-    isReleasing: changing.length > 0 || isRenewal,
-  };
-  // Preflight checks an edit before any pod gets it. A call without an edit makes it drop the edit that it was checking.
-  if (!runsPreflight) context.checks.verdictOn(regroupedPolicy, null, pods);
-  const held = runsPreflight ? heldByPreflight(edit, context.checks) : holdBeforePreflight;
-  const restless = restlessSources(context.cache.changes, policy, reading, now);
-  // Restless sources are left out, because each of their changes would replace all pods.
-  const renewed = reading.renewed?.filter(
-    ({ source }) => !restless.includes(source.replace('/', ' ')),
-  );
-
-  // 5. The pods, as the planner sees them.
-  const hasConflict = conflict !== null;
-  const isHeldByPreflight = runsPreflight && held !== null;
-  const podInput = {
-    policy,
-    progress,
-    workloads,
-    reading,
-    contents,
-    hasConflict,
-    isHeldByPreflight,
-    now,
-  };
-  const { addresses, isReplacing, situation } = observePods(podInput, context);
-  const { restart, restartOn } = policy.spec.handle;
   return {
-    ...workloads,
-    policy,
-    statusRead: newest.status,
-    judged: judgedSpec(policy, read),
-    references: found,
-    names,
-    reading,
-    contents,
-    observedSources: reading.kind === 'unknown' ? lastObserved : reading.observed,
-    restless,
-    pods: new Map(pods.map((pod) => [pod.uid, pod])),
-    addresses,
-    situation: {
-      ...situation,
-      policy:
-        isReplacing && restartOn
-          ? { ...plannerPolicy, timeoutMs: millis(restartOn.timeout) }
-          : plannerPolicy,
-      edited: editedSince(context.cache.bursts, uid, reading, progress, now),
-      source:
-        (isObserving ? null : held) ?? sourceOf(regroupedPolicy, reading, { isRenewal, hidesEdit }),
-      ...(renewed !== undefined && { renewed }),
-      ...(policy.spec.pin === true && restart !== undefined && { isPinning: true }),
-      ...(context.webhookPods.areDown() && { isWebhookAway: true }),
-      progress,
-      lastReload: lastReloadOf(policy, reloads, progress?.rollout ?? null),
-      leaderSince,
-      ...(leaderSince === context.lead.since && context.lead.hasCaughtUp() && { isCaughtUp: true }),
-      now,
-      actions: readActions(
-        context.reloads.get(`${namespace}/${name}-${progress?.rollout ?? 0}`),
-        name,
-      ),
-      requests: requests.map((request) => ({
-        ...request,
-        missing: request.missing ?? missing.get(request.revision) ?? null,
-      })),
-      freeze: freezeOf(namespace, context.namespace, context.freezes.get),
-      window: windowNow(context.cache.windows, policy, now),
-      turn:
-        held === null && !isRenewal ? waitForTurn(regroupedPolicy, reading, context, now) : null,
-      kept: contents.map((it) => it.name),
-      ...(workloads.isChanging && { isChanging: true }),
-      broughtBack: findBroughtBack(progress, reading, contents),
-      measured: context.gates.measured(policy),
-      bootable,
-    },
+    ...(context.webhookPods.areDown() && { isWebhookAway: true }),
+    leaderSince,
+    ...(leaderSince === context.lead.since && context.lead.hasCaughtUp() && { isCaughtUp: true }),
+  };
+}
+
+/** What people have asked for: by Reloads, by a freeze, and by windows. */
+function describeSteering(
+  { listed: { policy }, stored, now }: Facts,
+  context: Context,
+): Pick<Situation, 'lastReload' | 'actions' | 'requests' | 'freeze' | 'window'> {
+  const { namespace, name } = policy.metadata;
+  const { reloads, requests, progress } = stored;
+  const { missing } = stored.loaded;
+  return {
+    lastReload: lastReloadOf(policy, reloads, progress?.rollout ?? null),
+    actions: readActions(
+      context.reloads.get(`${namespace}/${name}-${progress?.rollout ?? 0}`),
+      name,
+    ),
+    requests: requests.map((request) => ({
+      ...request,
+      missing: request.missing ?? missing.get(request.revision) ?? null,
+    })),
+    freeze: freezeOf(namespace, context.namespace, context.freezes.get),
+    window: windowNow(context.cache.windows, policy, now),
   };
 }
 

@@ -154,8 +154,10 @@ export function topologyOf(
   labelsOf: (node: string) => Labels | undefined,
 ): Labels {
   if (spreads.length === 0) return NO_TOPOLOGY;
-  const valueOf = (key: string) =>
-    node === null ? undefined : key === HOSTNAME ? node : labelsOf(node)?.[key];
+  const valueOf = (key: string) => {
+    if (node === null) return undefined;
+    return key === HOSTNAME ? node : labelsOf(node)?.[key];
+  };
   return Object.fromEntries(spreads.map((key) => [key, valueOf(key) ?? '']));
 }
 

@@ -101,21 +101,12 @@ async function logHintFor(
  */
 export async function keepFailedLog(
   { policy, pods, situation }: Observed,
-  { rollout, quarantined, failed }: Progress,
+  progress: Progress,
   { kube, policies, cache }: Pick<Context, 'kube' | 'policies' | 'cache'>,
 ): Promise<void> {
-  const { candidate = null, failed: failedBefore = null } = situation.progress ?? {};
-  const failure =
-    failedBefore === null
-      ? (failed ?? quarantined.findLast((it) => it.rollout === situation.progress?.rollout))
-      : null;
-  if (
-    candidate === null ||
-    failure == null ||
-    isByPerson(failure.reason) ||
-    situation.progress?.rollout !== rollout
-  )
-    return;
+  const { rollout } = progress;
+  const candidate = newlyFailedCandidate(situation.progress, progress);
+  if (candidate === null) return;
   const isOnCandidate = ({ pin, running, refused }: TargetPod) =>
     pin?.on?.includes(candidate) === true ||
     running?.revision === candidate ||
@@ -144,6 +135,14 @@ export async function keepFailedLog(
       rollout,
       log: { pod: pod.name, container, lines: lines.slice(-LOG_LINES_MAX) },
     });
+}
+
+/** The candidate, if it fails in this reconcile. Null also if a person took it back. */
+function newlyFailedCandidate(before: Progress | null, after: Progress): string | null {
+  if (before?.rollout !== after.rollout) return null;
+  if (before.failed !== null) return null;
+  const failure = after.failed ?? after.quarantined.findLast((it) => it.rollout === after.rollout);
+  return failure === undefined || isByPerson(failure.reason) ? null : before.candidate;
 }
 
 /** Log lines go into a status. So a log is quoted only if the app can know no Secret. */

@@ -121,33 +121,47 @@ export function createHolding({ askHold, policies, scopes, kube, log, now, time 
     };
     if (!set.owner.startsWith('Deployment ')) return raw;
     if (boundingPolicy(set, policies(namespace), true) === null) return withBound(null);
-    const listSiblings = async () =>
-      (await listBounded(namespace)).filter(
-        ({ owner, name }) => owner === set.owner && name !== set.name,
-      );
-
     // The Deployment has a new template, or goes back to an old one. Its first template has nothing to be compared with.
-    if (set.number > (before?.number ?? 1)) {
-      if (await hasLeader())
-        return withBound(
-          set.bound && isFloor(set.bound)
-            ? set.bound
-            : { role: 'candidate', pods: before?.size ?? 0 },
-        );
-      if (dryRun !== true)
-        for (const sibling of await listSiblings()) await removeBound(kube, sibling);
-      return withBound(null);
-    }
+    const isNewTemplate = set.number > (before?.number ?? 1);
+    if (isNewTemplate)
+      return withBound(await boundOfNewTemplate(namespace, set, before, dryRun === true));
     if (set.bound === undefined) return raw;
-    const allowedSize = boundedSize(set.bound, size, desired);
-    if (allowedSize === size) return raw;
-    // Two bounds need a leader: the floor at rest, and a bound of 0 after a scale from zero, when the controller writes only to the newest set.
-    const isAtRest = set.bound.role === 'rest';
-    if ((!isAtRest && (allowedSize > 0 || size < desired)) || (await hasLeader()))
-      return withBound(set.bound);
-    return withBound(
-      isAtRest || (await listSiblings()).every((it) => it.size === 0) ? null : set.bound,
-    );
+    const isWithinBound = boundedSize(set.bound, size, desired) === size;
+    if (isWithinBound) return raw;
+    return withBound((await isEnforced(namespace, set, set.bound)) ? set.bound : null);
+  }
+
+  /** Without a leader the set gets no bound, and the other sets of its Deployment lose theirs. */
+  async function boundOfNewTemplate(
+    namespace: string,
+    set: Template,
+    before: Template | null,
+    isDryRun: boolean,
+  ): Promise<Bound | null> {
+    if (await hasLeader()) {
+      if (set.bound && isFloor(set.bound)) return set.bound;
+      return { role: 'candidate', pods: before?.size ?? 0 };
+    }
+    if (!isDryRun)
+      for (const sibling of await listSiblings(namespace, set)) await removeBound(kube, sibling);
+    return null;
+  }
+
+  /** Whether the bound holds against a size that breaks it. */
+  async function isEnforced(namespace: string, set: Template, bound: Bound): Promise<boolean> {
+    const { size = 0, desired = 0 } = set;
+    const isAtRest = bound.role === 'rest';
+    // After a scale from zero, the controller writes only to the newest set.
+    const mayBlockAllPods = boundedSize(bound, size, desired) <= 0 && size >= desired;
+    const needsLeader = isAtRest || mayBlockAllPods;
+    if (!needsLeader || (await hasLeader())) return true;
+    if (isAtRest) return false;
+    return (await listSiblings(namespace, set)).some((it) => it.size !== 0);
+  }
+
+  async function listSiblings(namespace: string, set: Template): Promise<readonly Template[]> {
+    const bounded = await listBounded(namespace);
+    return bounded.filter(({ owner, name }) => owner === set.owner && name !== set.name);
   }
 
   /**
@@ -162,10 +176,9 @@ export function createHolding({ askHold, policies, scopes, kube, log, now, time 
     const pod = identify(metadata);
     const [kind = '', name = ''] = pod.owner?.split(' ') ?? [];
     const isReady = findTrueCondition('Ready', status?.conditions) !== undefined;
-    const policy =
-      isReady && (kind === 'StatefulSet' || kind === 'DaemonSet')
-        ? boundingPolicy(pod, policies(namespace), true)
-        : null;
+    const isHeldByDeletes = kind === 'StatefulSet' || kind === 'DaemonSet';
+    if (!isReady || !isHeldByDeletes) return null;
+    const policy = boundingPolicy(pod, policies(namespace), true);
     if (policy === null) return null;
     const key = `${namespace}/${pod.owner}`;
     const isHeld = await askHold({
@@ -173,20 +186,29 @@ export function createHolding({ askHold, policies, scopes, kube, log, now, time 
       pod: metadata.name,
       ...(isHurried && { isHurried }),
     });
-    if (isHeld === false) heldGenerations.set(key, undefined, now());
-    if (isHeld === false || (isHeld === 'away' && isLongAway() && !staysHeld(policy))) return null;
+    if (isHeld === false) {
+      heldGenerations.set(key, undefined, now());
+      return null;
+    }
+    const hasHoldEnded = isHeld === 'away' && isLongAway() && !staysHeld(policy);
+    if (hasHoldEnded) return null;
+    // The leader's refusal holds also if the API server is slow. The generation is needed only for a later time without a leader.
+    const generation = await readGeneration(kind, namespace, name);
+    if (generation !== undefined && isHeld === true)
+      heldGenerations.set(key, generation, now() + GENERATION_CACHE.ttlMs);
+    const wasHeld = () => generation !== undefined && heldGenerations.get(key) === generation;
+    if (isHeld !== true && !wasHeld()) return null;
+    return `this pod waits for its wave: see kubectl reload get ${policy.metadata.name} -n ${namespace}`;
+  }
+
+  /** The generation of a workload. Undefined if it cannot be read in time. */
+  async function readGeneration(kind: string, namespace: string, name: string) {
     const path = pathOf(
       { apiVersion: 'apps/v1', plural: `${kind.toLowerCase()}s` },
       { namespace, name },
     );
     const read = kube.get<KubeObject>(path, { ...REQUEST_OPTIONS, metadataOnly: true });
-    // The leader's refusal holds also if the API server is slow. The generation is needed only for a later time without a leader.
-    const generation = (await read.catch(() => null))?.metadata.generation;
-    if (generation !== undefined && isHeld === true)
-      heldGenerations.set(key, generation, now() + GENERATION_CACHE.ttlMs);
-    if (isHeld !== true && (generation === undefined || heldGenerations.get(key) !== generation))
-      return null;
-    return `this pod waits for its wave: see kubectl reload get ${policy.metadata.name} -n ${namespace}`;
+    return (await read.catch(() => null))?.metadata.generation;
   }
 
   async function hasLeader(): Promise<boolean> {

@@ -84,15 +84,15 @@ export function createWebhook(
     const { answer, result, fields } = await reviewBody(body, isHurried, options);
     const tookMs = now() - startedAt;
     onAnswer(result, tookMs);
-    const level =
-      result === 'failed'
-        ? 'error'
-        : result === 'refused' || result === 'malformed'
-          ? 'warn'
-          : 'info';
+    const level = logLevelOf(result);
     log[level]({ result, ...fields, tookMs: Math.round(tookMs * 10) / 10 }, 'pod reviewed');
     return answer;
   };
+}
+
+function logLevelOf(result: ReviewResult): 'error' | 'warn' | 'info' {
+  if (result === 'failed') return 'error';
+  return result === 'refused' || result === 'malformed' ? 'warn' : 'info';
 }
 
 type Verdict = {
@@ -138,18 +138,8 @@ async function reviewPod(
   const injections = inject(newPod, policies);
   const withSidecars = injections.findLast((it) => it.kind === 'injected')?.pod ?? newPod;
   // One policy may pin the pod, while others give it sidecars.
-  const selectingPolicy =
-    labels[INJECT_LABEL] === 'false' ? null : replacingPolicy(identify(newPod.metadata), policies);
-  // Only a pod that a controller recreates may be pinned. Any other pod would keep its revision forever.
-  const eligiblePolicy =
-    selectingPolicy && isRecreatedByController(newPod.metadata, selectingPolicy)
-      ? selectingPolicy
-      : null;
-  // With `handle.restartOn` a pod needs both. Without its sidecar it could not reload, so it gets no pin either.
-  const pinningPolicy =
-    eligiblePolicy && (isReplacing(eligiblePolicy) || hasSidecarOf(eligiblePolicy, withSidecars))
-      ? eligiblePolicy
-      : null;
+  const isOptedOut = labels[INJECT_LABEL] === 'false';
+  const pinningPolicy = isOptedOut ? null : findPinningPolicy(newPod, withSidecars, policies);
   const pinning =
     pinningPolicy &&
     (await pin({ policy: pinningPolicy, pod: withSidecars, dryRun: review.dryRun, isHurried }));
@@ -177,28 +167,48 @@ async function reviewPod(
         firstSuccess ? warningsFor(refusals, newPod, pod) : unchangedWarning(),
       ),
     },
-    result:
-      refusals.length > 0
-        ? 'refused'
-        : firstSuccess === undefined
-          ? 'none'
-          : patch.length > 0
-            ? firstSuccess.result
-            : 'unchanged',
-    fields: {
-      ...(results.length > 0 && { policy: results.map(({ policy }) => policy).join(', ') }),
-      ...(pinning?.kind === 'pinned' && {
-        revision: pinning.pod.metadata?.annotations?.[REVISION_ANNOTATION],
-      }),
-      ...(messages.length > 0 && { message: messages.join('; ') }),
-    },
+    result: overallResult(),
+    fields: logFieldsOf(results, pinning, messages),
   };
+
+  function overallResult(): ReviewResult {
+    if (refusals.length > 0) return 'refused';
+    if (firstSuccess === undefined) return 'none';
+    return patch.length > 0 ? firstSuccess.result : 'unchanged';
+  }
 
   /** Only a pod with our label, or one that a policy selects, gets a warning. Most pods of a namespace are neither. */
   function unchangedWarning(): string | null {
     const wantsWarning = labels[INJECT_LABEL] === 'true' || refusals.length > 0;
     return wantsWarning ? `fleet-reload leaves this pod as it is: ${messages.join('; ')}` : null;
   }
+}
+
+function findPinningPolicy(
+  newPod: PodManifest,
+  withSidecars: PodManifest,
+  policies: readonly ReloadPolicy[],
+): ReloadPolicy | null {
+  const policy = replacingPolicy(identify(newPod.metadata), policies);
+  if (!policy) return null;
+  // Only a pod that a controller recreates may be pinned. Any other pod would keep its revision forever.
+  if (!isRecreatedByController(newPod.metadata, policy)) return null;
+  // With `handle.restartOn` a pod needs both. Without its sidecar it could not reload, so it gets no pin either.
+  return isReplacing(policy) || hasSidecarOf(policy, withSidecars) ? policy : null;
+}
+
+function logFieldsOf(
+  results: readonly PolicyResult[],
+  pinning: Pinning | null,
+  messages: readonly string[],
+): object {
+  return {
+    ...(results.length > 0 && { policy: results.map(({ policy }) => policy).join(', ') }),
+    ...(pinning?.kind === 'pinned' && {
+      revision: pinning.pod.metadata?.annotations?.[REVISION_ANNOTATION],
+    }),
+    ...(messages.length > 0 && { message: messages.join('; ') }),
+  };
 }
 
 type PolicyResult = ReturnType<typeof toResult>;

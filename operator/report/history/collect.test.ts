@@ -131,11 +131,8 @@ async function collected({
         throw new Error(`no answer: ${path}`);
       if (shop.forbidden !== undefined && path.includes(shop.forbidden))
         throw new KubeError('403', { status: 403, reason: 'Forbidden' });
-      const found = /^\/api\/v1\/(namespaces\/shop\/)?configmaps$/.test(path)
-        ? items
-        : path.endsWith('/namespaces/shop/pods')
-          ? (shop.pods ?? [])
-          : [];
+      const pods = path.endsWith('/namespaces/shop/pods') ? (shop.pods ?? []) : [];
+      const found = /^\/api\/v1\/(namespaces\/shop\/)?configmaps$/.test(path) ? items : pods;
       return { metadata: { resourceVersion: '1' }, items: found };
     },
     get: async (path: string) => {

@@ -362,24 +362,30 @@ export async function forgetKept(policy: ReloadPolicy, context: CleanupContext):
     else await context.kube.remove(path, { preconditions: { uid: found.metadata.uid } });
   }
   if (!areOwnObjectsGone) return false;
-  const isStaying = (other: string) =>
-    policiesIn(entries).some(({ metadata }) => metadata.name === other);
-  for (const { metadata, spec, status } of context.reloads.list(namespace)) {
-    if (spec.policy !== name && (!isLastPolicy || isStaying(spec.policy))) continue;
-    // The operator may delete only Reloads that have ended. A policy can leave in the middle of a rollout.
-    if (status?.outcome === undefined)
-      await context.kube.patch(
-        reloadsAt(namespace, metadata.name, 'status'),
-        { status: { outcome: 'Superseded' } },
-        'merge',
-      );
-    await context.kube.remove(reloadsAt(namespace, metadata.name));
-  }
+  await deleteReloads();
   context.log.info(
     { namespace, policy: name },
     'the policy has left: what was kept for it is deleted',
   );
   return true;
+
+  /** The last policy also deletes the Reloads of policies that no longer exist. */
+  async function deleteReloads(): Promise<void> {
+    const isStaying = (other: string) =>
+      policiesIn(entries).some(({ metadata }) => metadata.name === other);
+    for (const { metadata, spec, status } of context.reloads.list(namespace)) {
+      const isLeftBehind = () => isLastPolicy && !isStaying(spec.policy);
+      if (spec.policy !== name && !isLeftBehind()) continue;
+      // The operator may delete only Reloads that have ended. A policy can leave in the middle of a rollout.
+      if (status?.outcome === undefined)
+        await context.kube.patch(
+          reloadsAt(namespace, metadata.name, 'status'),
+          { status: { outcome: 'Superseded' } },
+          'merge',
+        );
+      await context.kube.remove(reloadsAt(namespace, metadata.name));
+    }
+  }
 
   /** The name is not enough, because a user may have created an object with such a name. */
   function isOurs(kind: SourceKind, object: SourceData): boolean {

@@ -149,23 +149,17 @@ function finalRecordFields(
   transition: Transition,
 ): ReloadStatus {
   const { spec, status } = reload;
-  const { before, after, targetPods, receivers } = transition;
+  const { after, targetPods, receivers } = transition;
   // The policy has not reached this number. The Reload belongs to an earlier policy of the same name, or a person created it.
   if (rollout > after.rollout) return {};
-  // The progress of this record's rollout. Null if the policy had moved on before this reconcile.
-  const ownProgress =
-    rollout === after.rollout ? after : rollout === before?.rollout ? before : null;
+  const ownProgress = progressOfRollout(rollout, transition);
   const isSuperseded =
     ownProgress === null || (ownProgress !== after && ownProgress.outcome === null);
   const end = isSuperseded
     ? supersededFields(after, ownProgress, transition)
     : outcomeFields(ownProgress, transition);
   if (end.outcome === undefined) return {};
-  const startedAt = ownProgress?.startedAt ?? null;
-  const times = ownProgress && {
-    waves: wavesOf(ownProgress),
-    ...(startedAt !== null && { startedAt: timeOf(startedAt) }),
-  };
+  const times = ownProgress && timeFields(ownProgress);
   // The receivers are recorded together with the outcome. So a receiver that is added later gets no messages about old rollouts.
   const initialMarks = Object.fromEntries(receivers.map((name) => [name, DUE]));
   const messages =
@@ -186,6 +180,17 @@ function finalRecordFields(
     ...(previousDigest !== undefined && { previous: previousDigest }),
   };
   return { ...record, digest: sealOf(reload, record), ...messages };
+}
+
+/** Null if the policy had moved on from this rollout before this reconcile. */
+function progressOfRollout(rollout: number, { before, after }: Transition): Progress | null {
+  if (rollout === after.rollout) return after;
+  return rollout === before?.rollout ? before : null;
+}
+
+function timeFields(progress: Progress): Pick<ReloadStatus, 'waves' | 'startedAt'> {
+  const { startedAt } = progress;
+  return { waves: wavesOf(progress), ...(startedAt !== null && { startedAt: timeOf(startedAt) }) };
 }
 
 function outcomeFields({ outcome, reasons }: Progress, { now }: Transition): ReloadStatus {

@@ -105,14 +105,16 @@ function messageOf(
   const { policy, revision, from, changedBy } = spec;
   const change = status.change ?? spec.change;
   const isApproval = kind === 'AwaitingApproval' && wave !== null;
-  const time = kind === 'Started' ? creationTimestamp : isApproval ? undefined : status.finishedAt;
-  const because = oneLine(
-    (kind === 'Started' || isApproval ? undefined : status.message) ?? spec.because,
-  );
+  const isAboutEnd = kind !== 'Started' && !isApproval;
+  const { finishedAt, message, digest }: typeof status = isAboutEnd ? status : {};
+  const time = kind === 'Started' ? creationTimestamp : finishedAt;
+  const because = oneLine(message ?? spec.because);
   const command = isApproval
     ? `kubectl reload approve ${policy} -n ${namespace} --wave ${wave}`
     : undefined;
-  const subject = `${cluster && `${cluster}: `}${namespace}/${policy}, rollout ${rollout}${change === undefined ? '' : ` (change ${oneLine(change)})`}`;
+  const clusterPrefix = cluster && `${cluster}: `;
+  const changeSuffix = change === undefined ? '' : ` (change ${oneLine(change)})`;
+  const subject = `${clusterPrefix}${namespace}/${policy}, rollout ${rollout}${changeSuffix}`;
   return {
     id: `${uid}-${isApproval ? `${kind}-${wave}` : kind}`,
     kind,
@@ -128,9 +130,7 @@ function messageOf(
     because,
     ...(isApproval && { wave }),
     ...(command !== undefined && { command }),
-    ...(kind !== 'Started' &&
-      !isApproval &&
-      status.digest !== undefined && { digest: status.digest }),
+    ...(digest !== undefined && { digest }),
     text: `${subject} ${describe()}`,
   };
 

@@ -106,27 +106,30 @@ export function rolloutSpans(input: SpanInput): readonly Span[] {
   const isWaveOver =
     candidate !== null &&
     (isRolloutOver || isCandidateDropped || after.waves.length > before.waves.length);
-  const quarantineEntry = before.quarantined.findLast(({ rollout }) => rollout === before.rollout);
+  const isStageOver = stage !== null && stageOf(after, stage, now) !== stage;
   return [
-    ...(stage !== null && stageOf(after, stage, now) !== stage
-      ? [stageSpan(rolloutRef, stage, before, now)]
-      : []),
+    ...(isStageOver ? [stageSpan(rolloutRef, stage, before, now)] : []),
     ...(before.waves.length > 0 && isWaveOver
       ? [...waveSpans(rolloutRef, situation, before, error), ...replaceSpans(input, before)]
       : []),
-    ...(isRolloutOver && candidate === null && quarantineEntry !== undefined
-      ? [
-          {
-            ...idsOf(rolloutRef, 'way back', 'rollout'),
-            name: 'way back',
-            start: quarantineEntry.at,
-            end: now,
-            fields: {},
-            error: null,
-          },
-        ]
-      : []),
+    ...(isRolloutOver ? rollbackSpans(rolloutRef, before, now) : []),
     ...(isRolloutOver ? [rolloutSpan(rolloutRef, input, before, now)] : []),
+  ];
+}
+
+/** The span of the way back, if the rollout that has just ended had one. */
+function rollbackSpans(rolloutRef: Rollout, before: Progress, now: Millis): readonly Span[] {
+  const quarantineEntry = before.quarantined.findLast(({ rollout }) => rollout === before.rollout);
+  if (before.candidate !== null || quarantineEntry === undefined) return [];
+  return [
+    {
+      ...idsOf(rolloutRef, 'way back', 'rollout'),
+      name: 'way back',
+      start: quarantineEntry.at,
+      end: now,
+      fields: {},
+      error: null,
+    },
   ];
 }
 

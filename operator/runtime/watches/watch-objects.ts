@@ -167,12 +167,9 @@ export function watchObjects({
       if (kind !== 'removed' && object.isDetached) listener.podDetached(change.key);
       // New labels, or another owner, may take a pod out of one policy and into another.
       const policiesAfter = concerned.selecting(object);
-      const policiesBefore =
-        change.kind !== 'changed'
-          ? []
-          : isSelectedAlike(change.before, object)
-            ? policiesAfter
-            : concerned.selecting(change.before);
+      const policiesOfEarlier = (before: Pod) =>
+        isSelectedAlike(before, object) ? policiesAfter : concerned.selecting(before);
+      const policiesBefore = change.kind === 'changed' ? policiesOfEarlier(change.before) : [];
       if (policiesBefore.length > 0 && policiesAfter.length === 0) listener.podGone(object);
       for (const key of new Set([...policiesBefore, ...policiesAfter])) listener.policyTouched(key);
     },
