@@ -144,7 +144,7 @@ function validSince(lastPoll: LastPoll | null, current: Omit<LastPoll, 'since'>)
 
 /** The content, with a version and an author that may be shown in the status. */
 function withSafeLabels(
-  { data, version, changedBy, isEtag = false }: Content,
+  { data, version, changedBy, isEtag }: Content,
   config: ExternalConfig,
 ): Content {
   // An ETag may be a digest of the Secret. Anybody who can read the status could test passwords against it.
