@@ -7,11 +7,12 @@
 set -uo pipefail
 root=$(cd "$(dirname "$0")/../.." && pwd)
 lacks=()
+get_node="take it from https://nodejs.org, or run \`micromamba create -p ~/node -c conda-forge nodejs=24\` and put ~/node/bin first on the PATH. Debian 12's package nodejs is too old"
 
 if ! command -v npm >/dev/null || ! command -v node >/dev/null; then
-  lacks+=("Node.js 20 or later with npm.  Do: apt-get install nodejs npm, or take it from https://nodejs.org")
+  lacks+=("Node.js 20 or later with npm.  Do: $get_node")
 elif [ "$(node -p 'process.versions.node.split(".")[0]' 2>/dev/null || echo 0)" -lt 20 ]; then
-  lacks+=("Node.js 20 or later: this one is $(node --version 2>/dev/null || echo broken).  Do: take one from https://nodejs.org")
+  lacks+=("Node.js 20 or later: this one is $(node --version 2>/dev/null || echo broken).  Do: $get_node")
 fi
 
 has_go() { # Asks outside of a module: inside one, an old go would load a newer one first.
