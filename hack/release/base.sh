@@ -30,10 +30,11 @@ for deb in debian/*.deb; do
 done >packages.tsv
 printf '%s\t%s\t%s\n' "$npm" "$node" "$(sha256sum "$npm"-*.tgz | cut -d' ' -f1)" >>packages.tsv
 
+# Debian 12 has most of these in /lib, and Debian 13 has all of them in /usr/lib.
 for l in c.so.6 m.so.6 dl.so.2 pthread.so.0 resolv.so.2 nss_dns.so.2 nss_files.so.2 gcc_s.so.1 stdc++.so.6; do
-  cp -L "$(find unpacked/lib/$triplet unpacked/usr/lib/$triplet -name "lib$l")" "$r/lib/$triplet/"
+  cp -L "$(find unpacked -path "*/lib/$triplet/lib$l")" "$r/lib/$triplet/"
 done
-cp -L "$(find unpacked/lib/$triplet -name 'ld-linux-*')" "$r$loader"
+cp -L "$(find unpacked -path "*/lib/$triplet/ld-linux-*")" "$r$loader"
 cat unpacked/usr/share/ca-certificates/mozilla/*.crt >$r/etc/ssl/certs/ca-certificates.crt
 grep -E '^(ID|VERSION_ID|PRETTY_NAME)=' /etc/os-release >$r/etc/os-release
 printf 'root:x:0:0:root:/:/sbin/nologin\nnonroot:x:65532:65532::/tmp:/sbin/nologin\n' >$r/etc/passwd
