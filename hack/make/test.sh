@@ -1,6 +1,6 @@
 #!/bin/bash
 # test.sh: the tests without a cluster, then those of the API and a story for each promise, on one cluster with one install. It ends after the first tier that fails.
-# test.sh --all: then also the other tests that CONTRIBUTING.md lists, whichever of them fail. KEEP=1 keeps the last cluster, which is named test.
+# test.sh --all: then also the other tests that CONTRIBUTING.md lists, whichever of them fail. KEEP=1 keeps the clusters, which are named test and readme.
 . "$(dirname "$0")/lib.sh"
 all=''; [ "${1:-}" != --all ] || all=1
 if [ -n "$all" ]; then needs go; export HYGIENE=1; else needs cluster; fi
@@ -8,12 +8,18 @@ alone test; packages
 cd "$ROOT"; . hack/make/tiers.sh; begin_tests
 
 tier units
+# The README's story waits for two real bakes. It starts after the unit tests, some of which measure time.
+cluster_fresh readme
+start_tier readme
 tier simulations
 cluster_fresh test
 tier api
 progress 'installing the operator' node test/support/install-shared.ts
 tier promises
-[ -n "$all" ] || { tier new_operator; exit; }
+[ -n "$all" ] || tier new_operator
+finish_tier
+[ -n "$all" ] || exit 0
+cluster_down readme
 
 for tool in gitops oldest; do progress "building test/cluster/go/$tool" test/cluster/go-tool.sh --build $tool; done
 failed=0

@@ -18,6 +18,30 @@ tier() {
   return $failed
 }
 
+# start_tier NAME: runs one tier in the background. `finish_tier` waits for it, and prints its output.
+start_tier() {
+  BACKGROUND_LOG=$(mktemp)
+  set -m # gives the tier its own process group, so that all of it can be ended
+  tier "$1" >"$BACKGROUND_LOG" 2>&1 </dev/null 8>&- &
+  BACKGROUND_PID=$!
+  set +m
+  on_exit abort_tier
+}
+finish_tier() {
+  local failed=0
+  progress 'the tier in the background' tail -f --pid="$BACKGROUND_PID" "$BACKGROUND_LOG"
+  wait "$BACKGROUND_PID" || failed=1
+  BACKGROUND_PID=''
+  cat "$BACKGROUND_LOG"
+  return $failed
+}
+abort_tier() {
+  rm -f "$BACKGROUND_LOG"
+  [ -n "$BACKGROUND_PID" ] || return 0
+  kill -KILL -- "-$BACKGROUND_PID" 2>/dev/null || true
+  wait "$BACKGROUND_PID" 2>/dev/null || true
+}
+
 # node_test MINUTES ARG...: one run of `node --test`. A run that hangs is ended after MINUTES, and Node then names the tests that still ran.
 node_test() {
   local minutes=$1 status=0; shift
@@ -53,8 +77,7 @@ api() { node_test 10 $SIDE_BY_SIDE 'test/api/**/*.test.ts'; }
 # These stories share one install of the operator. OPERATOR=shared makes each attempt to change or kill it an error.
 promises() { OPERATOR=shared node_test 15 $SIDE_BY_SIDE 'test/promises/**/*.test.ts'; }
 e2e() { OPERATOR=shared node_test 40 --test-concurrency=$((2 * JOBS)) 'test/e2e/**/*.test.ts'; }
-# With an HTTP gate, the cells `errors` need only a short bake. `make matrix` leaves them to the gate `errors`.
-matrix() { GATE=1 OPERATOR=shared node_test 45 test/matrix/matrix.test.ts; }
+matrix() { OPERATOR=shared node_test 45 test/matrix/matrix.test.ts; }
 # `account` installs the chart's admission policies for all namespaces, so it runs alone.
 integration() {
   local failed=0
@@ -64,5 +87,7 @@ integration() {
 disruptive() { node_test 60 --test-concurrency=1 'test/disruptive/**/*.test.ts'; }
 # Promise I7 is about a new operator, so its one story cannot run beside others.
 new_operator() { OPERATOR=shared node_test 5 test/disruptive/new-operator.test.ts; }
+# This story installs the operator and stops it, so it needs a cluster of its own.
+readme() { node_test 12 test/readme/readme.test.ts; }
 # These look through all that the stories before them have left on the cluster.
 hygiene() { node_test 10 --test-concurrency=1 'test/hygiene/**/*.test.ts'; }
