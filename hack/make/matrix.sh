@@ -1,5 +1,6 @@
 #!/bin/bash
-# matrix.sh: test/matrix with the default gates, on a cluster of its own (KEEP=1 keeps it). ONLY="kustomize crashes" picks cells by their words.
+# matrix.sh: test/matrix on a cluster of its own (KEEP=1 keeps it).
+# ONLY="kustomize crashes" picks cells by their words. AT_ONCE=4 runs fewer cells side by side.
 . "$(dirname "$0")/lib.sh"
 needs cluster; alone matrix; packages
 cd "$ROOT"

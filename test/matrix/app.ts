@@ -35,7 +35,6 @@ createServer(({ url }, response) => {
     ([code, count]) => `http_requests_total{code="${code}"} ${count}\n`,
   );
   if (url === '/metrics') response.end(`# TYPE http_requests_total counter\n${samples.join('')}`);
-  // An HTTP gate quotes the answer in the status, and error pages are usually HTML.
-  else if (url === '/orders') response.writeHead(takeOrder()).end(`<p>${config}</p>`);
+  else if (url === '/orders') response.writeHead(takeOrder()).end(config);
   else response.end(config);
 }).listen(8080);

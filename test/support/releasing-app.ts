@@ -6,8 +6,10 @@ import { createServer } from 'node:http';
 let config = read();
 createServer(({ method, url }, response) => {
   if (method === 'POST') config = read();
-  if (url === '/order' && config.includes('wrong')) response.statusCode = 500;
-  response.setHeader('connection', 'close').end(config);
+  response.setHeader('connection', 'close');
+  // An HTTP gate quotes the answer in the status, and error pages are usually HTML.
+  if (url === '/order' && config.includes('wrong')) response.writeHead(500).end(`<p>${config}</p>`);
+  else response.end(config);
 }).listen(8080);
 process.once('SIGTERM', () => process.exit(0));
 

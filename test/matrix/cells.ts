@@ -1,0 +1,23 @@
+/** The cells of the matrix. ONLY="kustomize crashes" picks those that have all of these words. */
+
+/**
+ * `edit` changes the ConfigMap alone. `checksum` also changes an annotation of the template.
+ * `kustomize` renames the ConfigMap, and prunes the old one. `release` also changes the pod spec.
+ */
+const WAYS = ['edit', 'checksum', 'kustomize', 'release'] as const;
+/** `hot` is a Deployment whose app reloads. */
+const WORKLOADS = ['deployment', 'statefulset', 'hot'] as const;
+/** The slowest come first, so that the run does not end with a few long cells. */
+const CHANGES = ['good', 'errors', 'crashes'] as const;
+
+export type Cell = {
+  readonly way: (typeof WAYS)[number];
+  readonly workload: (typeof WORKLOADS)[number];
+  readonly change: (typeof CHANGES)[number];
+};
+
+const WORDS = process.env['ONLY']?.split(' ').filter(Boolean) ?? [];
+
+export const CELLS = CHANGES.flatMap((change) =>
+  WAYS.flatMap((way) => WORKLOADS.map((workload): Cell => ({ way, workload, change }))),
+).filter((cell) => WORDS.every((word) => Object.values<string>(cell).includes(word)));
