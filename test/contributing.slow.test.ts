@@ -29,6 +29,7 @@ const COPIED = [
   'charts',
   'test/fleet',
   'test/support',
+  'test/known-failures.ts',
   'package.json',
   'tsconfig.json',
 ];
