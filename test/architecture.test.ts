@@ -22,18 +22,12 @@ const LAYERS = [
   'hack',
 ];
 
-/** The leader hands its context to every step of a reconcile, so the steps import the context's types. */
-const CONTEXT = 'operator/runtime/context.ts';
-
 const ALL_FILES = globSync('{crds,lib,operator,sidecar,external,cli,hack}/**/*.ts');
 const FILES = ALL_FILES.filter((file) => !/\.test\.ts$|\/test(ing)?\//.test(file));
 const IMPORTS = FILES.flatMap(importsOf);
 
 test('imports run one way between folders', () => {
-  assertNone(
-    ({ file, target, isType }) =>
-      FILES.includes(target) && layerOf(target) > layerOf(file) && !(isType && target === CONTEXT),
-  );
+  assertNone(({ file, target }) => FILES.includes(target) && layerOf(target) > layerOf(file));
   assertNone(({ file }) => layerOf(file) === -1);
 });
 

@@ -206,6 +206,8 @@ export function createBuckets(
   };
 }
 
+export type Expiring<T> = ReturnType<typeof createExpiring<T>>;
+
 /** A cache whose values expire. Above `max` entries the oldest are dropped, so that an attacker cannot fill the memory. */
 export function createExpiring<T>(max: number, now: () => number) {
   const entries = new Map<string, { readonly value: T; until: number; isExtended: boolean }>();

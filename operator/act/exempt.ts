@@ -20,7 +20,7 @@ import {
 import type { Plan } from '../plan/situation.ts';
 import { earliest } from '../plan/words.ts';
 import { tryTo, deletePod } from './restart.ts';
-import type { Context } from '../runtime/context.ts';
+import type { ActContext } from './act-context.ts';
 import { hasOptedIn, shortHash } from '../../lib/kube/pod-marks.ts';
 import { isAlive } from '../observe/selected-pods.ts';
 
@@ -33,7 +33,7 @@ const REFUSALS_UNRELATED_TO_PIN = /exceeded quota|failed quota|violates PodSecur
 export function planExemptions(
   observed: Observed,
   { progress }: Plan,
-  context: Context,
+  context: ActContext,
 ): ExemptionPlan {
   const { policy, templates, selected, situation, workloadOf } = observed;
   const { now, source } = situation;
@@ -119,7 +119,7 @@ function startingPod(pod: Pod, policy: ReloadPolicy): StartingPod {
 export async function removeFailed(
   { selected }: Observed,
   { remove }: ExemptionPlan,
-  context: Context,
+  context: ActContext,
 ): Promise<void> {
   for (const { uid } of remove) {
     const pod = selected.find((it) => it.uid === uid);

@@ -13,7 +13,7 @@ import {
   type PolicyWrite,
   type Protectable,
 } from '../../lib/policy/protection.ts';
-import type { Context } from '../runtime/context.ts';
+import type { ActContext } from './act-context.ts';
 import { isAlive } from '../observe/selected-pods.ts';
 
 /** The part of the watches that decides about generated policies. */
@@ -30,7 +30,7 @@ export type Protection = {
 };
 
 type GeneratorContext = Pick<
-  Context,
+  ActContext,
   'kube' | 'namespace' | 'policies' | 'pods' | 'sees' | 'lead' | 'metrics' | 'log'
 >;
 

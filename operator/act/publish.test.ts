@@ -7,7 +7,7 @@ import { appOf, publish } from './publish.ts';
 import type { Progress } from '../plan/situation.ts';
 import type { RevisionContent } from '../../lib/sources/content.ts';
 import { contentOf } from '../../lib/sources/testing/a-store.ts';
-import type { Context } from '../runtime/context.ts';
+import type { ActContext } from './act-context.ts';
 
 const pod = (id: string | null) =>
   ({ containers: [{ name: 'nginx', id, ready: id !== null, starts: [] }] }) as unknown as Pod;
@@ -107,5 +107,5 @@ function aContext(pods: readonly Pod[], isLeading: () => boolean) {
     lead: { isLeading },
     pods: { get: (key: string) => byKey.get(key) },
   };
-  return { said, context: context as unknown as Context };
+  return { said, context: context as unknown as ActContext };
 }

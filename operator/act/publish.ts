@@ -19,7 +19,7 @@ import {
   sizeOf,
 } from '../../lib/sources/content.ts';
 import { traceparentOf } from '../report/traces/spans.ts';
-import type { Context } from '../runtime/context.ts';
+import type { ActContext } from './act-context.ts';
 
 /** Publishing yields to the event loop after this many bytes. Until it yields, the written bytes stay in memory about three times over. */
 const MAX_BYTES_BEFORE_YIELD = 8 * 1024 * 1024;
@@ -30,7 +30,7 @@ const ASSIGNMENT_BYTES = 1024;
 export async function publish(
   { policy, pods, addresses, contents, situation }: Observed,
   { assignments, progress }: Pick<Plan, 'assignments' | 'progress'>,
-  { link, lead, pods: currentPods, traces }: Pick<Context, 'link' | 'lead' | 'pods' | 'traces'>,
+  { link, lead, pods: currentPods, traces }: Pick<ActContext, 'link' | 'lead' | 'pods' | 'traces'>,
 ): Promise<void> {
   const { spec } = policy;
   const connected = new Set(

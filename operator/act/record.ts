@@ -14,7 +14,7 @@ import { countJobPods, isTargetPod, whyLeftOut } from '../observe/selected-pods.
 import type { Exemption } from '../plan/exemptions.ts';
 import type { Millis, Plan, Progress } from '../plan/situation.ts';
 import { type StatusFacts, buildStatus } from '../../lib/policy/policy-status.ts';
-import type { Context } from '../runtime/context.ts';
+import type { ActContext } from './act-context.ts';
 import { FINDINGS, judgeStatus, type Sight } from '../plan/status.ts';
 import { earliest } from '../plan/words.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
@@ -45,7 +45,7 @@ export async function record(
   observed: Observed,
   { progress, assignments, gates }: Plan,
   exemptions: readonly Exemption[],
-  context: Context,
+  context: ActContext,
 ): Promise<Recorded> {
   const { policy, situation, contents, reading } = observed;
   const before = policy.status;
@@ -171,7 +171,7 @@ function statusPreconditions(
 }
 
 /** Collects what the status says beside the rollout: which pods serve, which of them the policy protects (`guarded`), and why not the others. */
-function sightOf(observed: Observed, { sees }: Context): Sight {
+function sightOf(observed: Observed, { sees }: ActContext): Sight {
   const { policy, situation, selected, addresses, references, restless } = observed;
   const targets = new Map(situation.pods.map((pod) => [pod.uid, pod]));
   const serving = selected.filter((pod) => targets.has(pod.uid) || isDeparting(pod));

@@ -10,7 +10,7 @@ import { messageForUser } from '../../lib/kube/jobs.ts';
 import type { Observed } from '../observe/observe.ts';
 import type { Millis, Plan, Restarts } from '../plan/situation.ts';
 import { fateOfDetached } from '../plan/drivers/replace.ts';
-import type { Context } from '../runtime/context.ts';
+import type { ActContext } from './act-context.ts';
 import { DETACHED_PREFIX, SAFE_TO_EVICT, TEMPLATE_HASH } from '../../lib/kube/pod-marks.ts';
 import { isLeaving, replacingPolicy, hasReason } from '../../lib/inject/claim.ts';
 import { selects } from '../../lib/kube/selector.ts';
@@ -21,7 +21,7 @@ import { policiesIn } from '../../lib/policy/read-policy.ts';
 /** After a failure, a pod is tried again this often: no watch tells when a webhook allows it. */
 const RETRY_MS: Millis = 5_000;
 
-type RestartContext = Pick<Context, 'kube' | 'slots' | 'lead' | 'log' | 'now' | 'cache'>;
+type RestartContext = Pick<ActContext, 'kube' | 'slots' | 'lead' | 'log' | 'now' | 'cache'>;
 
 /** A new leader normally sees the previous leader's changes within milliseconds. New pods wait at most this long for that. */
 const CATCH_UP_MS: Millis = 1_000;
@@ -179,7 +179,7 @@ export async function tryTo(
   what: string,
   { namespace, name }: Pod,
   run: () => Promise<void>,
-  { log }: Pick<Context, 'log'>,
+  { log }: Pick<ActContext, 'log'>,
 ): Promise<Tried> {
   const fields = { namespace, pod: name, what };
   try {
@@ -196,7 +196,7 @@ export async function tryTo(
 }
 
 export type DetachedContext = Pick<
-  Context,
+  ActContext,
   'kube' | 'pods' | 'policies' | 'workloadOf' | 'lead' | 'log' | 'now'
 >;
 

@@ -4,7 +4,7 @@ import { setImmediate } from 'node:timers/promises';
 import { aPolicy } from '../../lib/inject/testing/shapes.ts';
 import { parseBound } from '../../lib/kube/replica-sets.ts';
 import type { Template } from '../../lib/kube/workloads.ts';
-import type { Context } from '../runtime/context.ts';
+import type { ActContext } from './act-context.ts';
 import { sweepBounds } from './write-bounds.ts';
 
 const POLICY = aPolicy({ handle: { restart: {} } });
@@ -80,7 +80,7 @@ for (const [phase, failingFor, bound, age, stays, why] of [
       lead: { isLeading: () => true },
       log: { info: () => {} },
       now: () => NOW,
-    } as unknown as Context;
+    } as unknown as ActContext;
     const swept = Promise.withResolvers<void>();
     const templates = () => {
       swept.resolve();

@@ -25,7 +25,7 @@ import { indexPolicies } from '../../lib/policy/protection.ts';
 import { newestTemplates } from '../observe/observe-workloads.ts';
 import type { Observed } from '../observe/observe.ts';
 import type { Millis, Plan, SetChange } from '../plan/situation.ts';
-import type { Context } from '../runtime/context.ts';
+import type { ActContext } from './act-context.ts';
 import type { Deletion } from '../webhook/slots/slots.ts';
 import { policiesIn } from '../../lib/policy/read-policy.ts';
 import { isAlive } from '../observe/selected-pods.ts';
@@ -36,7 +36,7 @@ const RETRY_MS: Millis = 2_000;
 export async function writeSets(
   { templates, workloadOf }: Pick<Observed, 'templates' | 'workloadOf'>,
   sets: Plan['sets'],
-  { kube, lead, log, now }: Pick<Context, 'kube' | 'lead' | 'log' | 'now'>,
+  { kube, lead, log, now }: Pick<ActContext, 'kube' | 'lead' | 'log' | 'now'>,
 ): Promise<Millis | null> {
   for (const change of sets) {
     const set = templates.find(
@@ -91,7 +91,7 @@ function setPatch(set: Template, { bound, size }: SetChange, { wanted, surge }: 
 export function judgeDeletions(
   { selected, templates, workloadOf }: Pick<Observed, 'selected' | 'templates' | 'workloadOf'>,
   held: Plan['held'],
-  labelsOf: Context['nodes']['get'],
+  labelsOf: ActContext['nodes']['get'],
 ): ReadonlyMap<string, Deletion> {
   const newest = newestTemplates(templates);
   const deletions = new Map<string, Deletion>();
@@ -123,7 +123,7 @@ export function judgeDeletions(
 }
 
 type SweepContext = Pick<
-  Context,
+  ActContext,
   'kube' | 'policies' | 'isLabelled' | 'webhookPods' | 'cache' | 'lead' | 'log' | 'now'
 >;
 

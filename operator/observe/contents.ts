@@ -14,7 +14,7 @@ import { addressesIn } from './selected-pods.ts';
 import { progressOf } from '../../lib/policy/policy-status.ts';
 import { earlierOfTemplates } from '../plan/releases.ts';
 import type { Revision } from '../plan/situation.ts';
-import type { Context } from '../runtime/context.ts';
+import type { ObserveContext } from './observe-context.ts';
 import { policiesIn } from '../../lib/policy/read-policy.ts';
 
 /** Kept revisions that a reconcile needs besides stable and the candidate, with their sources. */
@@ -25,7 +25,7 @@ export async function loadContents(
   policy: ReloadPolicy,
   read: Reading,
   wanted: Wanted,
-  context: Context,
+  context: ObserveContext,
 ) {
   const { metadata, status } = policy;
   const liveRevision = read.kind === 'present' ? read.revision : undefined;
@@ -92,7 +92,7 @@ type RevisionsToLoad = {
 async function loadWithinBudget(
   policy: ReloadPolicy,
   { activeNames, wanted, liveRevision }: RevisionsToLoad,
-  context: Context,
+  context: ObserveContext,
 ) {
   const { metadata } = policy;
   const loaded: RevisionContent[] = [];
@@ -119,7 +119,7 @@ function fitsAsEarlier(
   policy: ReloadPolicy,
   revision: RevisionContent,
   loaded: readonly RevisionContent[],
-  context: Context,
+  context: ObserveContext,
 ): boolean {
   const inMemory = [...loaded, ...context.cache.contentsOf(policy.metadata.uid)];
   return fitsBudget(policy, revision, inMemory, MAX_BYTES.earlier, context);
@@ -130,7 +130,7 @@ async function loadRevision(
   policy: ReloadPolicy,
   name: Revision,
   wanted: Wanted,
-  context: Context,
+  context: ObserveContext,
 ): Promise<RevisionContent | string> {
   const { metadata, status } = policy;
   const recorded = status?.revisions?.find((revision) => revision.name === name)?.sources;
@@ -164,7 +164,7 @@ function findEqual(
 export function observeRequests(
   policy: ReloadPolicy,
   reloads: readonly Reload[],
-  { cache }: Pick<Context, 'cache'>,
+  { cache }: Pick<ObserveContext, 'cache'>,
 ) {
   const requests = openRequests(policy, reloads, (reload) => knownStatus(reload, cache.reloads));
   const [first] = requests;
@@ -185,7 +185,7 @@ export function wantedByWorkloads(
   { selected, owners }: Workloads,
   reloads: readonly Reload[],
   read: Reading,
-  { link }: Pick<Context, 'link'>,
+  { link }: Pick<ObserveContext, 'link'>,
 ): Wanted {
   const progress = progressOf(policy.status);
   const earlier =
@@ -229,7 +229,7 @@ function fitsBudget(
   revision: RevisionContent,
   beside: readonly RevisionContent[],
   maxBytes: number,
-  { policies, cache }: Context,
+  { policies, cache }: ObserveContext,
 ): boolean {
   if (
     [...beside, ...cache.contentsOf(metadata.uid)].some(

@@ -32,7 +32,7 @@ import type { Pod } from '../../lib/kube/pods.ts';
 import type { StableOwner, StoredStable } from '../../lib/sources/stable.ts';
 import type { Millis } from '../plan/policy.ts';
 import { INITIAL_PROGRESS, isQuarantined, type Progress } from '../plan/progress.ts';
-import type { Context } from '../runtime/context.ts';
+import type { ObserveContext } from './observe-context.ts';
 import { isAlive, selectedPods } from './selected-pods.ts';
 import { policiesIn } from '../../lib/policy/read-policy.ts';
 
@@ -182,7 +182,7 @@ export async function findEarlierStable(
   policy: ReloadPolicy,
   read: Reading,
   stable: RevisionContent | undefined,
-  context: Context,
+  context: ObserveContext,
 ): Promise<EarlierStable | string | null> {
   const { namespace, creationTimestamp = '' } = policy.metadata;
   const isPinning = policy.spec.handle.restart !== undefined;
@@ -254,7 +254,7 @@ async function matchesRecord(
   namespace: string,
   live: readonly SourceContent[],
   stored: StoredStable,
-  context: Context,
+  context: ObserveContext,
 ): Promise<boolean> {
   for (const source of live) {
     const recorded = stored.live.get(`${source.kind}/${source.name}`) ?? null;
@@ -275,7 +275,7 @@ async function loadPinned(
   namespace: string,
   sources: readonly SourceContent[],
   pods: readonly Pod[],
-  { revisions }: Context,
+  { revisions }: ObserveContext,
 ): Promise<readonly SourceContent[] | string> {
   const serving = pods.filter(({ readySince }) => readySince !== undefined);
   const refs = (serving.length > 0 ? serving : pods)
@@ -303,7 +303,7 @@ async function loadPinned(
 export async function withOwnDigests(
   namespace: string,
   pods: readonly Pod[],
-  { revisions }: Context,
+  { revisions }: ObserveContext,
 ): Promise<readonly Pod[]> {
   const renamed = new Map<string, string>();
   for (const ref of new Set(
@@ -322,7 +322,7 @@ export async function withOwnDigests(
 /** Describes the policy as the owner of its `<source>-stable` objects. */
 export function ownerOf(
   policy: ReloadPolicy,
-  { policies }: Pick<Context, 'policies'>,
+  { policies }: Pick<ObserveContext, 'policies'>,
 ): StableOwner {
   const { namespace, name } = policy.metadata;
   const others = policiesIn(policies.list(namespace));

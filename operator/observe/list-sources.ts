@@ -10,7 +10,7 @@ import {
 } from '../../crds/source.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import type { Template } from '../../lib/kube/workloads.ts';
-import type { Context } from '../runtime/context.ts';
+import type { ObserveContext } from './observe-context.ts';
 import { type Names, sourceFor } from '../../lib/sources/names.ts';
 import { newestTemplates, type Workloads } from './observe-workloads.ts';
 import { selectedPods, withOtherWorkloads } from './selected-pods.ts';
@@ -32,7 +32,7 @@ export async function withSources(
   policy: ReloadPolicy,
   { templates, harm }: Pick<Workloads, 'templates' | 'harm'>,
   names: Names,
-  context: Context,
+  context: ObserveContext,
 ): Promise<Listed> {
   if (policy.spec.handle.restart === undefined)
     return { policy, found: null, tooManyMessage: null };
@@ -55,7 +55,7 @@ export async function withSources(
 async function withNamedSources(
   policy: ReloadPolicy,
   pods: readonly Pod[],
-  context: Context,
+  context: ObserveContext,
 ): Promise<ReloadPolicy> {
   const { namespace } = policy.metadata;
   const own = sourcesOf(policy.spec.sources);
@@ -83,7 +83,7 @@ async function withDiscoveredSources(
   selected: readonly Pod[],
   templates: readonly Template[],
   names: Names,
-  context: Context,
+  context: ObserveContext,
 ): Promise<Listed> {
   const { namespace, uid } = policy.metadata;
   const pods = (await withOtherWorkloads(selected, context.scales)).pods.filter(

@@ -35,7 +35,7 @@ import { replacesNow } from '../plan/drivers/replace.ts';
 import { isQuarantined } from '../plan/progress.ts';
 import { isReleased } from '../plan/releases.ts';
 import type { Millis, Progress, Revision, Situation, TargetPod } from '../plan/situation.ts';
-import type { Context } from '../runtime/context.ts';
+import type { ObserveContext } from './observe-context.ts';
 
 type ReconcileInput = {
   readonly policy: ReloadPolicy;
@@ -50,7 +50,7 @@ type ReconcileInput = {
 };
 
 /** Pods get a revision in one of three ways: their sidecar reloads the app, they are replaced, or they leave the policy by being replaced. */
-export function observePods(reconcileInput: ReconcileInput, context: Context) {
+export function observePods(reconcileInput: ReconcileInput, context: ObserveContext) {
   const { policy, progress, workloads, reading, contents, hasConflict } = reconcileInput;
   const { namespace } = policy.metadata;
   const { restart, restartOn } = policy.spec.handle;
@@ -138,7 +138,7 @@ export function observePods(reconcileInput: ReconcileInput, context: Context) {
  */
 function mustLeaveNow(
   { policy, progress, reading, isHeldByPreflight }: ReconcileInput,
-  context: Pick<Context, 'isLabelled'>,
+  context: Pick<ObserveContext, 'isLabelled'>,
 ): boolean {
   const awaitsDecision = progress?.failed != null && progress.candidate !== progress.stable;
   const isLiveUnusable =
@@ -151,7 +151,7 @@ function mustLeaveNow(
 /** Collects what the conversion of every pod needs. */
 function buildPodInput(
   { policy, progress, workloads, reading, contents, now }: ReconcileInput,
-  context: Context,
+  context: ObserveContext,
 ): PodInput {
   const { uid, namespace } = policy.metadata;
   const { templates, workloadOf } = workloads;

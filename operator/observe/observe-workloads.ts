@@ -9,7 +9,7 @@ import { type Template, templateName, type Workload } from '../../lib/kube/workl
 import { selectedPods, withOtherWorkloads } from './selected-pods.ts';
 import type { Harm } from '../plan/harm.ts';
 import type { Millis, Owner } from '../plan/situation.ts';
-import type { Context } from '../runtime/context.ts';
+import type { ObserveContext } from './observe-context.ts';
 import { findHarm } from './live-delivery.ts';
 
 /** The pods that a policy selects, and their workloads. */
@@ -29,7 +29,10 @@ export type Workloads = {
   readonly harm: Harm | null;
 };
 
-export async function observeWorkloads(policy: ReloadPolicy, context: Context): Promise<Workloads> {
+export async function observeWorkloads(
+  policy: ReloadPolicy,
+  context: ObserveContext,
+): Promise<Workloads> {
   const { namespace } = policy.metadata;
   const pods = selectedPods(policy, context.pods.list(namespace));
   const found = replacesPods(policy)

@@ -9,7 +9,7 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { sourcesOf } from '../../crds/source.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { hasOtherDigestKey, progressOf } from '../../lib/policy/policy-status.ts';
-import type { Context } from '../runtime/context.ts';
+import type { ObserveContext } from './observe-context.ts';
 import type { Millis, Situation } from '../plan/situation.ts';
 import { lastReloadOf } from '../../lib/policy/policy-reloads.ts';
 import { readActions } from './actions-and-requests.ts';
@@ -67,7 +67,7 @@ export type Observed = Pick<
 const FRESH_MS = 3_000;
 
 /** `key` is `namespace/name`. Null if the policy does not exist or is being deleted. Its pods then keep their revisions. */
-export async function observe(key: string, context: Context): Promise<Observed | null> {
+export async function observe(key: string, context: ObserveContext): Promise<Observed | null> {
   const entry = context.policies.get(key);
   if (entry?.kind !== 'policy' || entry.policy.metadata.deletionTimestamp !== undefined)
     return null;
@@ -152,7 +152,7 @@ type Facts = {
 };
 
 /** Step 1. The returned `policy` names its sources, also if they were discovered. */
-async function listWorkloadsAndSources(ownPolicy: ReloadPolicy, context: Context) {
+async function listWorkloadsAndSources(ownPolicy: ReloadPolicy, context: ObserveContext) {
   const seen = await observeWorkloads(ownPolicy, context);
   const allNames = followNames(ownPolicy, seen.templates);
   const workloads = {
@@ -176,7 +176,7 @@ async function readLiveContent(
   key: string,
   { policy, workloads, sources, names, tooManyMessage }: Facts['listed'],
   refusal: string | null,
-  context: Context,
+  context: ObserveContext,
 ) {
   const holdBeforeRead =
     heldBy('PolicyTooLarge', refusal) ??
@@ -205,7 +205,7 @@ async function readLiveContent(
 async function observeRevisions(
   { policy, workloads }: Facts['listed'],
   read: Reading,
-  context: Context,
+  context: ObserveContext,
 ) {
   const reloads = context.reloads.list(policy.metadata.namespace);
   const { requests, wanted } = observeRequests(policy, reloads, context);
@@ -251,7 +251,7 @@ function findHold(
   { listed, live, stored }: Facts,
   pods: readonly Pod[],
   { conflict, classFault }: Record<'conflict' | 'classFault', string | null>,
-  context: Context,
+  context: ObserveContext,
 ) {
   const { loaded, regroupedPolicy, reading, contents, isRenewal } = stored;
   const holdBeforePreflight =
@@ -296,7 +296,7 @@ function describeSources(
   { listed: { policy }, stored, now }: Facts,
   held: ReturnType<typeof findHold>['held'],
   restless: readonly string[],
-  context: Context,
+  context: ObserveContext,
 ): Pick<Situation, 'edited' | 'source' | 'renewed' | 'turn' | 'broughtBack'> {
   const { regroupedPolicy, reading, contents, progress, isRenewal, hidesEdit } = stored;
   const { uid } = policy.metadata;
@@ -320,7 +320,7 @@ function describeSources(
 function describeOperator(
   { metadata: { namespace, creationTimestamp } }: ReloadPolicy,
   now: Millis,
-  context: Context,
+  context: ObserveContext,
 ): Pick<Situation, 'leaderSince' | 'isCaughtUp' | 'isWebhookAway'> {
   // A recreated policy, or a namespace that has just become visible, is treated like a leader change: its pods have not reported yet.
   const leaderSince = Math.max(
@@ -338,7 +338,7 @@ function describeOperator(
 /** What people have asked for: by Reloads, by a freeze, and by windows. */
 function describeSteering(
   { listed: { policy }, stored, now }: Facts,
-  context: Context,
+  context: ObserveContext,
 ): Pick<Situation, 'lastReload' | 'actions' | 'requests' | 'freeze' | 'window'> {
   const { namespace, name } = policy.metadata;
   const { reloads, requests, progress } = stored;
@@ -378,7 +378,7 @@ function sourceOf(
 /** Resets the status if it names revisions that are no longer kept. The policy then starts from the beginning. */
 function resetStaleStatus(
   policy: ReloadPolicy,
-  { revisions, log }: Pick<Context, 'revisions' | 'log'>,
+  { revisions, log }: Pick<ObserveContext, 'revisions' | 'log'>,
 ): ReloadPolicy {
   const { status, spec, metadata } = policy;
   const hasOtherKey = status !== undefined && hasOtherDigestKey(status, revisions.digestKey);

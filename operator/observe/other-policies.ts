@@ -11,7 +11,7 @@ import { progressOf } from '../../lib/policy/policy-status.ts';
 import { INITIAL_PROGRESS } from '../plan/progress.ts';
 import type { Millis, Situation } from '../plan/situation.ts';
 import { type OtherPolicy, whoseTurn } from '../plan/turns.ts';
-import type { Context } from '../runtime/context.ts';
+import type { ObserveContext } from './observe-context.ts';
 import { policiesIn } from '../../lib/policy/read-policy.ts';
 import { editedSources } from './edits.ts';
 import { findSource } from '../../lib/sources/content.ts';
@@ -19,7 +19,7 @@ import { type Source, sourcesOf } from '../../crds/source.ts';
 import { selects } from '../../lib/kube/selector.ts';
 import { keyOfSource } from '../../lib/sources/source-cache.ts';
 
-type Policies = Pick<Context, 'policies'>;
+type Policies = Pick<ObserveContext, 'policies'>;
 
 /**
  * Returns the conflict with an older policy, or null. Several policies may select one pod if they claim different volumes. In a conflict the older policy wins,
@@ -90,7 +90,7 @@ const CLAIM_MS: Millis = 5_000;
 export function waitForTurn(
   policy: ReloadPolicy,
   reading: Reading,
-  context: Pick<Context, 'policies' | 'reloads' | 'cache'>,
+  context: Pick<ObserveContext, 'policies' | 'reloads' | 'cache'>,
   now: Millis,
 ): Situation['turn'] {
   const { uid, namespace } = policy.metadata;

@@ -16,7 +16,7 @@ import { isTargetPod, whyWithoutSidecar } from '../observe/selected-pods.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
 import type { KubeObject } from '../../lib/kube/client.ts';
 import type { Observed } from '../observe/observe.ts';
-import type { Context } from '../runtime/context.ts';
+import type { ReportContext } from './report-context.ts';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import { sourcePath } from '../../lib/sources/source-kinds.ts';
 import { editedSources } from '../observe/edits.ts';
@@ -46,7 +46,7 @@ export async function emitOnEditedSources(
   { policy, reading }: Observed,
   rollout: number,
   event: Event,
-  { kube, now, lead }: Pick<Context, 'kube' | 'now' | 'lead'>,
+  { kube, now, lead }: Pick<ReportContext, 'kube' | 'now' | 'lead'>,
 ): Promise<void> {
   const isStart = event.reason === 'RolloutStarted';
   if (reading.kind !== 'present' || !(isStart || event.type === 'Warning')) return;
@@ -245,9 +245,9 @@ const EVENT_TTL_MS: Millis = 3_600_000;
 /** The limit for one policy in that time. Reasons quote names that users choose, so there can be any number of them. */
 const MAX_EVENTS = 10;
 
-type EventContext = Pick<Context, 'kube' | 'now'> & {
-  readonly cache: Pick<Context['cache'], 'leftOutEvents'>;
-  readonly lead: Pick<Context['lead'], 'transitions'>;
+type EventContext = Pick<ReportContext, 'kube' | 'now'> & {
+  readonly cache: Pick<ReportContext['cache'], 'leftOutEvents'>;
+  readonly lead: Pick<ReportContext['lead'], 'transitions'>;
 };
 
 /**

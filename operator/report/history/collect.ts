@@ -18,7 +18,7 @@ import {
   stableName,
   stableNameFor,
 } from '../../../lib/sources/revisions.ts';
-import type { Context } from '../../runtime/context.ts';
+import type { ReportContext } from '../report-context.ts';
 import { referencesIn } from '../../../lib/kube/pod-spec.ts';
 import type { Reload } from '../../../crds/reload.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
@@ -57,10 +57,10 @@ export function createCollector(context: Collecting, time?: Time) {
 }
 
 export type Collecting = Pick<
-  Context,
+  ReportContext,
   'kube' | 'rights' | 'sees' | 'policies' | 'reloads' | 'cache' | 'lead' | 'log' | 'now'
 > & {
-  readonly revisions: Pick<Context['revisions'], 'isKept'>;
+  readonly revisions: Pick<ReportContext['revisions'], 'isKept'>;
 };
 
 type StoredCopy = Pick<SourceData, 'metadata'>;
@@ -201,7 +201,7 @@ async function matchesStableCopy(
   kind: SourceKind,
   namespace: string,
   copy: SourceData,
-  { kube }: Pick<Context, 'kube'>,
+  { kube }: Pick<ReportContext, 'kube'>,
 ): Promise<boolean> {
   const source = copy.metadata.name.replace(/-[0-9a-f]{16}$/, '');
   const { filesOf } = kinds[kind];
@@ -258,7 +258,7 @@ const PODS_PER_PAGE = 50;
 export async function mountedIn(
   namespace: string,
   among: ReadonlySet<string>,
-  { kube }: Pick<Context, 'kube'>,
+  { kube }: Pick<ReportContext, 'kube'>,
 ) {
   const mounted = new Set<string>();
   for await (const page of listInPages<RawPod>(kube, pathIn(PODS, namespace), PODS_PER_PAGE)) {
@@ -279,7 +279,7 @@ export async function mountedIn(
 export async function collectReloads(
   observed: Observed,
   policy: ReloadPolicy,
-  context: Context,
+  context: ReportContext,
 ): Promise<void> {
   const { namespace } = policy.metadata;
   const { revisionHistoryLimit } = policy.spec;
@@ -312,7 +312,7 @@ export async function collectReloads(
 }
 
 type CleanupContext = Pick<
-  Context,
+  ReportContext,
   'kube' | 'sees' | 'policies' | 'reloads' | 'pods' | 'revisions' | 'lead' | 'log'
 >;
 
@@ -418,7 +418,10 @@ async function listLabelledObjects(
 }
 
 /** The objects that are kept for the policy, such as `ConfigMap/web-config-3f2a9c01d2e4b6a8`. */
-function keptFor(policy: ReloadPolicy, { reloads }: Pick<Context, 'reloads'>): readonly string[] {
+function keptFor(
+  policy: ReloadPolicy,
+  { reloads }: Pick<ReportContext, 'reloads'>,
+): readonly string[] {
   const revisions = sourcesNamedBy(
     [policy],
     reloadsOf(policy, reloads.list(policy.metadata.namespace)),

@@ -17,7 +17,7 @@ import {
 } from '../../../lib/kube/client.ts';
 import type { Observed } from '../../observe/observe.ts';
 import type { Acknowledged, Plan, Progress, Revision } from '../../plan/situation.ts';
-import type { LeaderCache, Context } from '../../runtime/context.ts';
+import type { ReportCache, ReportContext } from '../report-context.ts';
 import { collectReloads } from './collect.ts';
 import { buildReloadStatus, findPodsOnCandidate, type Transition } from './reload-status.ts';
 import { knownStatus, reloadsOf, rolloutOf } from '../../../lib/policy/policy-reloads.ts';
@@ -35,7 +35,7 @@ export async function keepHistory(
   observed: Observed,
   policy: ReloadPolicy,
   { progress: after, answer }: Pick<Plan, 'progress' | 'answer'>,
-  context: Context,
+  context: ReportContext,
 ): Promise<void> {
   const { namespace, uid } = policy.metadata;
   const { pods: targetPods, progress: before } = observed.situation;
@@ -94,7 +94,7 @@ export async function keepHistory(
 /** Drops the cached status once the watch shows it. */
 function forgetWritten(
   { metadata, status = {} }: Reload,
-  { reloads: { written } }: LeaderCache,
+  { reloads: { written } }: ReportCache,
 ): void {
   if (isDeepStrictEqual(written.get(metadata.uid), cachedFields(status)))
     written.delete(metadata.uid);
@@ -116,7 +116,7 @@ function cachedFields({
 async function createReload(
   policy: ReloadPolicy,
   spec: ReloadSpec,
-  { kube, reloads, cache, now }: Context,
+  { kube, reloads, cache, now }: ReportContext,
 ): Promise<void> {
   const { namespace } = policy.metadata;
   const name = `${spec.policy}-${spec.rollout}`;

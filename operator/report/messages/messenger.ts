@@ -9,7 +9,7 @@ import type { Reload } from '../../../crds/reload.ts';
 import type { Ask, HttpRequest } from '../../../lib/http/ask.ts';
 import { type Kube, reloadsAt, findByName } from '../../../lib/kube/client.ts';
 import { backoffMs, nullIf } from '../../../lib/kube/errors.ts';
-import type { Context } from '../../runtime/context.ts';
+import type { ReportContext } from '../report-context.ts';
 import { byAge } from '../../../lib/policy/policy-reloads.ts';
 import { firstLine } from '../../../lib/text/one-line.ts';
 import {
@@ -88,9 +88,9 @@ export function createMessenger(context: MessengerContext, time?: Time) {
   };
 }
 
-export type MessengerContext = Pick<Context, 'reloads' | 'policies' | 'now' | 'log'> & {
+export type MessengerContext = Pick<ReportContext, 'reloads' | 'policies' | 'now' | 'log'> & {
   readonly kube: Pick<Kube, 'list' | 'patch'>;
-  readonly lead: Pick<Context['lead'], 'isLeading'>;
+  readonly lead: Pick<ReportContext['lead'], 'isLeading'>;
   readonly messages: Messages;
   readonly ask: Ask;
   readonly addressOf: (receiver: Receiver) => Promise<Address | string>;

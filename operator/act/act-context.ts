@@ -1,0 +1,48 @@
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import type { Kube } from '../../lib/kube/client.ts';
+import type { LimitRange } from '../../lib/kube/namespace-limits.ts';
+import type { Store } from '../../lib/kube/reflector.ts';
+import type { Link } from '../link/link.ts';
+import type { ObserveContext } from '../observe/observe-context.ts';
+import type { Millis } from '../plan/situation.ts';
+import type { Metrics } from '../report/metrics/registry.ts';
+import type { ReportContext } from '../report/report-context.ts';
+import type { Traces } from '../report/traces/traces.ts';
+
+/** What `act/` needs of the leader. */
+export type ActContext = Pick<
+  ObserveContext,
+  | 'namespace'
+  | 'sees'
+  | 'policies'
+  | 'pods'
+  | 'nodes'
+  | 'workloadOf'
+  | 'slots'
+  | 'isLabelled'
+  | 'webhookPods'
+  | 'revisions'
+  | 'log'
+  | 'now'
+> & {
+  readonly kube: Kube;
+  readonly limitRanges: Pick<Store<LimitRange>, 'list'>;
+  /** The connections to the sidecars. */
+  readonly link: Pick<Link, 'report' | 'assign' | 'withdraw'>;
+  readonly metrics: Metrics;
+  /** Null if tracing is off. */
+  readonly traces: Pick<Traces, 'add'> | null;
+  readonly cache: ActCache;
+  readonly lead: ReportContext['lead'] & {
+    /** Raises the Lease's transitions above `epoch`. This is needed after the Lease was deleted, or restored from a backup. */
+    readonly raiseAbove: (epoch: number) => Promise<void>;
+  };
+};
+
+/** A part of the leader's memory between reconciles. `createLeaderCache` describes each field. */
+type ActCache = {
+  readonly wrote: (policy: ReloadPolicy, at: Millis) => void;
+  readonly wroteAt: (uid: string) => Millis | null;
+  readonly failingSince: ReadonlyMap<string, Millis>;
+  readonly unreplaced: Map<string, ReadonlyMap<string, string>>;
+};

@@ -1,0 +1,84 @@
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import type { Reload, ReloadStatus } from '../../crds/reload.ts';
+import type { Refusals } from '../../lib/kube/kube-events.ts';
+import type { DisruptionBudget } from '../../lib/kube/namespace-limits.ts';
+import type { Pod } from '../../lib/kube/pods.ts';
+import type { Store } from '../../lib/kube/reflector.ts';
+import type { Scales } from '../../lib/kube/scales.ts';
+import type { Template, Workload } from '../../lib/kube/workloads.ts';
+import type { Expiring } from '../../lib/limits/limiters.ts';
+import type { KnownWindows } from '../../lib/policy/planned-policy.ts';
+import type { PolicyEntry } from '../../lib/policy/read-policy.ts';
+import type { Checks } from '../../lib/preflight/preflight.ts';
+import type { Log } from '../../lib/process/process.ts';
+import type { RevisionContent } from '../../lib/sources/content.ts';
+import type { SourceReader } from '../../lib/sources/read.ts';
+import type { Revisions } from '../../lib/sources/revisions.ts';
+import type { Stables } from '../../lib/sources/stable.ts';
+import type { Gates } from '../gates/measuring.ts';
+import type { Link } from '../link/link.ts';
+import type { Discovery } from './discover.ts';
+import type { Burst, Changes } from './edits.ts';
+import type { Sees } from './rights.ts';
+import type { Millis } from '../plan/situation.ts';
+import type { Slots } from '../webhook/slots/slots.ts';
+
+/**
+ * What `observe/` needs of the leader.
+ * A `Store` is the local copy of a watch, so reading it makes no request.
+ */
+export type ObserveContext = {
+  /** The operator's own namespace. A freeze on it applies to the whole cluster. */
+  readonly namespace: string;
+  /** What the watches can really read. RBAC may allow less than `rights`. */
+  readonly sees: Sees;
+  readonly policies: Pick<Store<PolicyEntry>, 'get' | 'list'>;
+  readonly reloads: Pick<Store<Reload>, 'get' | 'list'>;
+  readonly pods: Pick<Store<Pod>, 'get' | 'list'>;
+  /** By namespace: the reason for its freeze, or null. A freeze is an annotation that holds all rollouts. */
+  readonly freezes: Pick<Store<string | null>, 'get'>;
+  readonly nodes: Pick<Store<Readonly<Record<string, string>>>, 'get' | 'list'>;
+  readonly budgets: Pick<Store<DisruptionBudget>, 'list'>;
+  /** Finds a workload by its kind and name, such as `Deployment web`. */
+  readonly workloadOf: (namespace: string, owner: string) => Workload | undefined;
+  readonly scales: Scales;
+  readonly refusals: Refusals;
+  /** The ReplicaSets and ControllerRevisions of a namespace: its current and earlier pod templates. */
+  readonly templatesOf: (namespace: string) => readonly Template[];
+  /** Decides which revision a new pod starts with, when the webhook asks. */
+  readonly slots: Slots;
+  /** Finds the sources of policies that name none, from the references of their pods. */
+  readonly discovery: Discovery;
+  /** Whether the Namespace has the inject label or the protect label. Then its pods need no such label of their own. */
+  readonly isLabelled: (namespace: string) => boolean;
+  readonly gates: Pick<Gates, 'keep' | 'measured'>;
+  readonly webhookPods: { readonly areDown: () => boolean };
+  /** The preflight checks, which test an edit before any pod gets it. */
+  readonly checks: Pick<Checks, 'verdictOn'>;
+  readonly sources: Pick<SourceReader, 'read'>;
+  /** Stores immutable copies of sources, and the `<source>-stable` objects. */
+  readonly revisions: Revisions & Stables;
+  readonly log: Log;
+  readonly now: () => Millis;
+  readonly link: Pick<Link, 'report'>;
+  readonly cache: ObserveCache;
+  readonly lead: {
+    readonly since: Millis;
+    /** Whether the pod watch has delivered every change that the previous leader made. */
+    readonly hasCaughtUp: () => boolean;
+  };
+};
+
+/** A part of the leader's memory between reconciles. `createLeaderCache` describes each field. */
+export type ObserveCache = {
+  readonly content: (uid: string, revision: string) => RevisionContent | undefined;
+  readonly contentsOf: (uid: string) => readonly RevisionContent[];
+  readonly keep: (uid: string, revisions: readonly RevisionContent[]) => void;
+  readonly newest: (watched: ReloadPolicy) => ReloadPolicy;
+  readonly bursts: Map<string, Burst>;
+  readonly changes: Map<string, Changes>;
+  readonly windows: Map<string, KnownWindows>;
+  readonly unreplaced: ReadonlyMap<string, ReadonlyMap<string, string>>;
+  readonly turns: Expiring<string>;
+  readonly reloads: { readonly made: Expiring<true>; readonly written: Map<string, ReloadStatus> };
+};

@@ -1,0 +1,33 @@
+import type { Kube } from '../../lib/kube/client.ts';
+import type { RevisionContent } from '../../lib/sources/content.ts';
+import type { ObserveContext, ObserveCache } from '../observe/observe-context.ts';
+import type { Rights } from '../observe/rights.ts';
+import type { Millis } from '../plan/situation.ts';
+import type { FailedLog, PodsOnCandidate } from './history/reload-status.ts';
+
+/** What `report/` needs of the leader. */
+export type ReportContext = Pick<
+  ObserveContext,
+  'sees' | 'policies' | 'reloads' | 'pods' | 'link' | 'revisions' | 'log' | 'now'
+> & {
+  readonly kube: Kube;
+  /** The namespaces that the operator is configured to watch, and those in which it may read Secrets. */
+  readonly rights: Rights;
+  /** The names of the receivers of messages about that namespace, such as a Slack channel. */
+  readonly receiversFor: (namespace: string) => readonly string[];
+  readonly cache: ReportCache;
+  readonly lead: {
+    /** The Lease's `leaseTransitions`. It is the first number of the epoch, by which sidecars recognize and refuse an old leader. */
+    readonly transitions: () => number;
+    /** Whether the Lease is still ours. It checks the clock, so it is false at once in a process that was frozen for too long. */
+    readonly isLeading: () => boolean;
+  };
+};
+
+/** A part of the leader's memory between reconciles. `createLeaderCache` describes each field. */
+export type ReportCache = Pick<ObserveCache, 'reloads'> & {
+  readonly contents: () => readonly RevisionContent[];
+  readonly failedLogs: Map<string, FailedLog>;
+  readonly podsOnCandidate: Map<string, PodsOnCandidate>;
+  readonly leftOutEvents: Map<string, ReadonlyMap<string, Millis>>;
+};
