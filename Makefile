@@ -1,6 +1,6 @@
 # Each target is one script in hack/make/. What a machine needs is set up on the way.
 .DEFAULT_GOAL := help
-.PHONY: docs release picture outages judge coverage help demo demo-model demo-fleet test test-all compat models partners programs dashboard check unit simulate fuzz mutants attack soak twin matrix gitops generate fmt images cli cluster cluster-down bench
+.PHONY: docs release picture outages judge coverage help demo demo-model demo-fleet test test-all compat models partners programs apps dashboard check unit simulate fuzz mutants attack soak twin matrix gitops generate fmt images cli cluster cluster-down bench
 
 help: ## this list
 	@echo 'Fleet Reload: a ConfigMap edit reaches a fleet in canary waves, and a bad one stops at the canary.'
@@ -41,6 +41,9 @@ partners: ## ExternalConfigs with real servers, such as Consul and ZooKeeper, an
 
 programs: ## nginx, PostgreSQL, Envoy and others, as their official images run them, on a real Kubernetes; ONLY=envoy picks one
 	@hack/make/programs.sh
+
+apps: ## is a real program better or worse off with the label than its twin without? Needs Go and conda; ONLY="vault nginx-3" picks rows
+	@hack/make/apps.sh
 
 dashboard: ## the page of `kubectl reload dashboard` in Chromium, on made-up fleets and on a real Kubernetes
 	@hack/make/dashboard.sh

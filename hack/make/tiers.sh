@@ -61,7 +61,7 @@ units() {
   local shards=$((2 * JOBS)) shard pids=() failed=0 name='!(*.memory|*.slow).test.ts'
   for shard in $(seq $shards); do
     node_test 10 --test-isolation=none --test-shard="$shard/$shards" \
-      "{$PROGRAMS_WITH_TESTS}/**/$name" "test/$name" "test/{fleet,old-sidecars,outages,scenarios,support,twin}/**/$name" 8>&- &
+      "{$PROGRAMS_WITH_TESTS}/**/$name" "test/$name" "test/{apps,fleet,old-sidecars,outages,scenarios,support,twin}/**/$name" 8>&- &
     pids+=($!)
   done
   for shard in "${pids[@]}"; do wait "$shard" || failed=1; done

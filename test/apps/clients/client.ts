@@ -1,0 +1,41 @@
+import { connect } from 'node:net';
+
+export const REQUEST_TIMEOUT_MS = 2000;
+
+/** A user of one installed program. Each call opens a new connection, and throws if it fails. */
+export type Client = {
+  /** What an administrator does once after the install. It is repeated until it succeeds. */
+  readonly prepare?: () => Promise<void>;
+  /** One request to the Service. A database stores `id`. */
+  readonly request: (id: number) => Promise<Served>;
+  /** The value `version` of the config that a pod is running. */
+  readonly readVersion: (pod: { readonly name: string; readonly ip: string }) => Promise<number>;
+  /** The ids that a database holds now. */
+  readonly readWrites?: () => Promise<readonly number[]>;
+};
+
+/** `master` names the process that accepted a write, where only one process should do that. */
+export type Served = { readonly master?: string };
+
+/** Sends `bytes`, which must ask the server to close the connection, and returns all it answered. */
+export async function exchange(
+  server: { readonly host: string; readonly port: number },
+  bytes: string | Buffer,
+  timeoutMs = REQUEST_TIMEOUT_MS,
+): Promise<Buffer> {
+  const socket = connect({ ...server, signal: AbortSignal.timeout(timeoutMs) });
+  socket.write(bytes);
+  return Buffer.concat(await socket.toArray());
+}
+
+/** The first group of `pattern`. Throws if the answer does not match. */
+export function extract(pattern: RegExp, answer: string): string {
+  const found = pattern.exec(answer)?.[1];
+  if (found === undefined) throw new Error(`no ${pattern} in: ${answer.slice(0, 200)}`);
+  return found;
+}
+
+/** 2 for an answer that contains `version-2`, or the header `x-version: 2`. */
+export function parseVersion(answer: string): number {
+  return Number(extract(/version(?:-|: )(\d+)/i, answer));
+}

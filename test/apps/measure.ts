@@ -1,0 +1,117 @@
+/** Plays one step on both sides at the same moment, and measures both for the same time. */
+
+import assert from 'node:assert/strict';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { retry } from './retry.ts';
+import type { Row } from './rows.ts';
+import type { Cell, Measurement } from './score.ts';
+import type { Side } from './side.ts';
+import { isGood, type Step } from './steps.ts';
+import {
+  countFailed,
+  isStillFailing,
+  measureTwoMastersSeconds,
+  type Sample,
+  startTraffic,
+} from './traffic.ts';
+
+/** Longer than the slowest start of a pod, and than the operator's wait for further edits. */
+const MIN_STEP_MS = 60_000;
+/** The step goes on for this time after the last activity, so that its end shows a steady state. */
+const QUIET_MS = 20_000;
+/** A rollout that is still under way after this time is measured as it is. Helm gives up at 300 s. */
+const MAX_STEP_MS = 360_000;
+
+export async function measureStep(row: Row, step: Step, labelled: Side, twin: Side): Promise<Cell> {
+  const recordings = [startRecording(labelled, step), startRecording(twin, step)] as const;
+  const actions = Promise.all([act(row, labelled, step), act(row, twin, step)]);
+  await waitUntilQuiet(actions, labelled);
+  const status = labelled.status();
+  const [withUs, withoutUs] = await Promise.all([recordings[0](), recordings[1]()]);
+  const [labelledExit, twinExit] = await actions;
+  assert.ok(status, 'the generated policy is gone');
+  return {
+    row: row.name,
+    step: step.name,
+    isGoodConfig: isGood(step.config),
+    labelled: { ...withUs, helmExit: labelledExit },
+    twin: { ...withoutUs, helmExit: twinExit },
+    status,
+  };
+}
+
+/** Returns Helm's exit code, or null for a step without Helm. */
+async function act(row: Row, side: Side, { action, config }: Step): Promise<number | null> {
+  if (action === 'deletePod') {
+    await side.deletePod();
+    return null;
+  }
+  const helmExit = await side[action](config);
+  // The kubelet's own delay is random, and longer than the outages that we want to compare.
+  if (row.watchesFiles) await side.refreshFiles();
+  return helmExit;
+}
+
+async function waitUntilQuiet(actions: Promise<unknown>, labelled: Side): Promise<void> {
+  const startedAt = performance.now();
+  await Promise.allSettled([actions]);
+  let endsAt = Math.max(startedAt + MIN_STEP_MS, performance.now() + QUIET_MS);
+  while (performance.now() < Math.min(endsAt, startedAt + MAX_STEP_MS)) {
+    await sleep(1000);
+    const isRollingOut = labelled.status()?.phase === 'Progressing';
+    if (isRollingOut) endsAt = Math.max(endsAt, performance.now() + QUIET_MS);
+  }
+}
+
+/** The result ends the recording. */
+function startRecording(side: Side, step: Step): () => Promise<Omit<Measurement, 'helmExit'>> {
+  const earlierPodStarts = side.countPodStarts();
+  const stopTraffic = startTraffic(side.client, side.nextId);
+  const end = new AbortController();
+  const liveSeconds = measureLiveSeconds(side, step, end.signal);
+  return async () => {
+    end.abort();
+    const podStarts = side.countPodStarts() - earlierPodStarts;
+    const samples = await stopTraffic();
+    return {
+      requests: samples.length,
+      failedRequests: countFailed(samples),
+      isStillFailing: isStillFailing(samples),
+      lostWrites: await countLostWrites(side, samples),
+      twoMastersSeconds: measureTwoMastersSeconds(samples),
+      podStarts,
+      liveSeconds: await liveSeconds,
+      isLive: await side.isLive(step.config),
+    };
+  };
+}
+
+async function measureLiveSeconds(
+  side: Side,
+  { config }: Step,
+  signal: AbortSignal,
+): Promise<number | null> {
+  // These requests would change the error rate that the gate sees on a bad config.
+  if (!isGood(config)) return null;
+  const startedAt = performance.now();
+  while (!signal.aborted) {
+    if (await side.isLive(config)) return Math.round((performance.now() - startedAt) / 1000);
+    await sleep(1000);
+  }
+  return null;
+}
+
+/** Each lost write counts once, in the first step after which the database can be read. */
+async function countLostWrites(
+  { client, acknowledged }: Side,
+  samples: readonly Sample[],
+): Promise<number | null> {
+  if (client.readWrites === undefined) return null;
+  for (const { id } of samples.filter((it) => it.isServed)) acknowledged.add(id);
+  const ids = await retry('the writes are read', client.readWrites, 5000).catch(() => null);
+  if (ids === null) return null;
+  const stored = new Set(ids);
+  const lost = [...acknowledged].filter((id) => !stored.has(id));
+  for (const id of lost) acknowledged.delete(id);
+  return lost.length;
+}

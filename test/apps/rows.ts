@@ -1,0 +1,86 @@
+/** The programs. To add one, write a chart in charts/, and add an entry here. */
+
+import type { Client } from './clients/client.ts';
+import { createDnsClient } from './clients/dns.ts';
+import { createPrometheusClient, createVaultClient, createWebClient } from './clients/http.ts';
+import { createPostgresClient } from './clients/postgres.ts';
+import { createValkeyClient, createWorkerClient } from './clients/valkey.ts';
+
+type Program = {
+  /** A folder of charts/. Its ConfigMap and its workload are named `app`. */
+  readonly chart: string;
+  /** Names of test/cluster/images.sh. */
+  readonly images: readonly string[];
+  /** `host` is the address of the chart's only Service. */
+  readonly createClient: (host: string) => Client;
+  /** The chart has the claim `data-app-0`, which needs a volume. */
+  readonly hasClaim?: true;
+  /** The chart has no checksum, because the program rereads the files that the kubelet updates. */
+  readonly watchesFiles?: true;
+};
+
+export type Row = Program & { readonly name: string; readonly replicas: number };
+
+function withReplicas(counts: readonly number[], program: Program, name = program.chart): Row[] {
+  return counts.map((replicas) => ({ ...program, replicas, name: `${name}-${replicas}` }));
+}
+
+const VALKEY = { chart: 'valkey', images: ['apps-valkey'], createClient: createValkeyClient };
+const onPort = (port: number) => (host: string) => createWebClient(host, port);
+
+export const ROWS: readonly Row[] = [
+  ...withReplicas([1], { ...VALKEY, hasClaim: true }),
+  ...withReplicas([1], VALKEY, 'valkey-memory'),
+  ...withReplicas([1], {
+    chart: 'vault',
+    images: ['apps-vault'],
+    createClient: createVaultClient,
+    hasClaim: true,
+  }),
+  ...withReplicas([1], {
+    chart: 'postgres',
+    images: ['official-postgres'],
+    createClient: createPostgresClient,
+    hasClaim: true,
+  }),
+  ...withReplicas([1, 3], {
+    chart: 'coredns',
+    images: ['apps-coredns'],
+    createClient: createDnsClient,
+  }),
+  ...withReplicas([1, 3], { chart: 'django', images: ['apps-python'], createClient: onPort(8000) }),
+  ...withReplicas([1, 3], { chart: 'nginx', images: ['nginx'], createClient: onPort(8080) }),
+  ...withReplicas([1, 3], { chart: 'haproxy', images: ['haproxy'], createClient: onPort(8080) }),
+  ...withReplicas([1, 3], {
+    chart: 'worker',
+    images: ['apps-python', 'apps-valkey'],
+    createClient: createWorkerClient,
+  }),
+  ...withReplicas([1, 3], {
+    chart: 'traefik',
+    images: ['apps-traefik'],
+    createClient: onPort(8000),
+    watchesFiles: true,
+  }),
+  ...withReplicas([1], {
+    chart: 'prometheus',
+    images: ['prometheus', 'apps-configmap-reload'],
+    createClient: createPrometheusClient,
+    hasClaim: true,
+    watchesFiles: true,
+  }),
+];
+
+/** `only` has names of charts or rows, such as "vault nginx-3". An empty text selects all rows. */
+export function selectRows(only: string): readonly Row[] {
+  const words = only.split(' ').filter(Boolean);
+  if (words.length === 0) return ROWS;
+  const matches = (row: Row, word: string) => word === row.name || word === row.chart;
+  const unknown = words.find((word) => !ROWS.some((row) => matches(row, word)));
+  if (unknown !== undefined) {
+    throw new Error(
+      `ONLY: no row is named ${unknown}. Rows: ${ROWS.map((it) => it.name).join(' ')}`,
+    );
+  }
+  return ROWS.filter((row) => words.some((word) => matches(row, word)));
+}

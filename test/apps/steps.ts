@@ -1,0 +1,33 @@
+/** The values that make the config of a chart. `version` is also Helm's revision of that config. */
+export type Config = {
+  readonly version: number;
+  /** The program refuses the config. */
+  readonly typo: boolean;
+  /** The program accepts the config and passes its probes, but requests fail. */
+  readonly hiddenFault: boolean;
+};
+
+export type Step = {
+  readonly name: string;
+  readonly action: 'upgrade' | 'rollback' | 'deletePod';
+  /** The content of the sources after the step. */
+  readonly config: Config;
+};
+
+export const FIRST_CONFIG: Config = { version: 1, typo: false, hiddenFault: false };
+const GOOD: Config = { ...FIRST_CONFIG, version: 2 };
+const HIDDEN_FAULT: Config = { ...FIRST_CONFIG, version: 3, hiddenFault: true };
+const TYPO: Config = { ...FIRST_CONFIG, version: 5, typo: true };
+
+/** The pod is deleted while the typo is in the sources: a program that refused it meets it again. */
+export const STEPS: readonly Step[] = [
+  { name: 'good change', action: 'upgrade', config: GOOD },
+  { name: 'green probes', action: 'upgrade', config: HIDDEN_FAULT },
+  { name: 'rollback', action: 'rollback', config: GOOD },
+  { name: 'typo', action: 'upgrade', config: TYPO },
+  { name: 'deleted pod', action: 'deletePod', config: TYPO },
+];
+
+export function isGood(config: Config): boolean {
+  return !config.typo && !config.hiddenFault;
+}
