@@ -1,6 +1,6 @@
 # Each target is one script in hack/make/. What a machine needs is set up on the way.
 .DEFAULT_GOAL := help
-.PHONY: docs release picture outages judge coverage help demo demo-model demo-fleet test test-all compat models partners programs apps dashboard check unit simulate fuzz mutants attack soak twin matrix gitops generate fmt images cli cluster cluster-down bench
+.PHONY: docs release picture outages judge coverage help demo demo-model demo-fleet test test-all compat models partners programs apps dashboard check unit simulate fuzz mutants attack soak twin matrix gitops generate fmt fmt-shell images cli cluster cluster-down bench
 
 help: ## this list
 	@echo 'Fleet Reload: a ConfigMap edit reaches a fleet in canary waves, and a bad one stops at the canary.'
@@ -99,6 +99,9 @@ picture: ## two screenshots of `kubectl reload dashboard` in docs/pictures; inst
 
 fmt: ## format the code
 	@hack/make/npm.sh biome format --write
+
+fmt-shell: ## format the shell scripts; installs shfmt
+	@hack/make/shell.sh --write
 
 images: ## the operator's and the sidecar's images as archives, in dist/images/whole
 	@hack/make/images.sh

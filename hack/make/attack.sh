@@ -10,7 +10,7 @@ for file in "${files[@]}"; do [ -f "$file" ] || { echo "There is no $file: ONLY 
 # Nobody attacks the second cluster: it shows how long an edit takes under the same load of the machine.
 clusters=(control attack); [ "${CONTROL:-}" != no ] || clusters=(attack)
 cluster_fresh "${clusters[@]}"
-for name in "${clusters[@]}"; do cluster_env $name; progress "the operator and a neighbour ($name)" node test/attack/neighbour.ts; done
+for name in "${clusters[@]}"; do cluster_env "$name"; progress "the operator and a neighbour ($name)" node test/attack/neighbour.ts; done
 [ "${CONTROL:-}" = no ] || { export CONTROL_KUBECONFIG; CONTROL_KUBECONFIG=$(kubeconfig control); }
 # One after another: each looks whether the operator is unharmed.
 node --test --test-concurrency=1 --test-timeout=1800000 "${files[@]}"

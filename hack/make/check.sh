@@ -13,6 +13,8 @@ diff <(echo "$before") <(generated) || { echo 'The generated files are not those
 step tsc --noEmit
 step oxlint --type-aware
 step biome format
+echo '── hack/make/shell.sh'
+progress 'shellcheck and shfmt' hack/make/shell.sh
 step node hack/release/audit.ts
 echo "── static: $(passed $SECONDS)"
 exec hack/make/test.sh

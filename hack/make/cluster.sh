@@ -38,6 +38,7 @@ cluster_env() {
 kubeconfig() { echo "${XDG_STATE_HOME:-${HOME:-/root}/.local/state}/fleet-reload/$1/kubeconfig"; }
 
 # images [--whole]: the operator's and the sidecar's, made where their code changed.
+# shellcheck disable=SC2120 # images.sh passes the argument
 images() {
   progress 'the base image' "$ROOT/test/cluster/images.sh" --make node
   progress 'our images' node "$ROOT/hack/images/build.ts" "$@"

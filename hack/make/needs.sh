@@ -27,7 +27,7 @@ cluster() {
   fi
   [ "$(id -u)" = 0 ] || lacks+=("root, for namespaces, cgroups and containerd; you are $(id -un).  Do: sudo -E env PATH=\"\$PATH\" make …; \`make simulate\` needs no root")
   . "$root/test/cluster/lib.sh"; set +e
-  local packages; packages=$(lacking $CONTROL_PLANE $NODE_TOO | sort -u | xargs)
+  local packages; packages=$(lacking "${CONTROL_PLANE[@]}" "${NODE_TOO[@]}" | sort -u | xargs)
   [ -z "$packages" ] || command -v apt-get >/dev/null || lacks+=("the programs of Debian's packages $packages, and there is no apt-get here.  Do: install them")
   [ "$1" != images ] || return
   local missing; missing=$(missing_binaries)

@@ -21,7 +21,7 @@ progress() {
 }
 
 clock() {
-  local what=$1 log=$2 parent=$3 i=0 marks='|/-\'
+  local what=$1 log=$2 parent=$3 i=0 marks='\|/-'
   while kill -0 "$parent" 2>/dev/null; do # ends also where the parent was killed
     if [ -t 1 ]; then
       if [ $i -ge 5 ]; then local line; line="${marks:i%4:1} $what $(passed $((i / 5)))  $(tail -n 1 "$log" 2>/dev/null | tr -d '\r\033')"; printf '\r\033[K%s' "${line:0:79}"; fi

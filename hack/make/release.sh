@@ -11,4 +11,5 @@ for arch in aarch64 x86-64; do # each strips the other's Node
 done
 command -v "${HELM:-helm}" >/dev/null || { binaries; export HELM=$BIN/helm; }
 cd "$ROOT"; progress 'the release' node hack/release/main.ts
+# shellcheck disable=SC2012 # the names are our own
 ls -l dist/release | awk 'NR > 1 && !/json$/ {printf "  %7.1f MB  %s\n", $5 / 1e6, $9}'

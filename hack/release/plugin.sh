@@ -9,7 +9,7 @@ cp "$source" kubectl-reload.mjs
 fetch() { # fetch NAME: one bun of npm
   [ -d "$1" ] || { mkdir "$1"; npm pack --silent "@oven/$1@$BUN" >/dev/null; tar xzf "oven-$1-$BUN.tgz" -C "$1" --strip-components=2 package/bin/bun; chmod +x "$1/bun"; }
 }
-case $(uname -m) in x86_64) here=bun-linux-x64 ;; *) here=bun-linux-aarch64 ;; esac
+case $(uname -m) in x86_64) here='bun-linux-x64' ;; *) here='bun-linux-aarch64' ;; esac
 fetch $here
 while read -r platform bun target; do
   echo "the plugin for $platform"

@@ -6,9 +6,9 @@
 
 from_conda() {
   local prefix=${B%/bin}
-  say "installing from conda-forge: $CONDA_PACKAGES"
+  say "installing from conda-forge: ${CONDA_PACKAGES[*]}"
   rm -rf "$prefix"
-  "$CONDA" create --yes --quiet --prefix "$prefix" --override-channels --channel conda-forge $CONDA_PACKAGES 7>&- ||
+  "$CONDA" create --yes --quiet --prefix "$prefix" --override-channels --channel conda-forge "${CONDA_PACKAGES[@]}" 7>&- ||
     stop "$(basename "$CONDA") could not install Kubernetes from conda-forge. Check the network, or set KUBE_FROM=go to build it with Go."
   touch "$B/.complete"
 }

@@ -28,5 +28,5 @@ if ! there; then
   for b in "${built[@]}"; do mv "$W/$b" "$OUT/$b"; done
 fi
 KUBE_BIN='' KUBE_FROM=go "$HERE/binaries.sh" >&2
-for b in $PROGRAMS; do [ -x "$OUT/$b" ] || ln -sfn "../kube-$GO_KUBERNETES/$b" "$OUT/$b"; done
+for b in "${PROGRAMS[@]}"; do [ -x "$OUT/$b" ] || ln -sfn "../kube-$GO_KUBERNETES/$b" "$OUT/$b"; done
 echo "$OUT"

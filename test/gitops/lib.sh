@@ -9,7 +9,8 @@ gitops_tools() {
 three_clusters() {
   cluster_fresh staging eu us
   progress 'installing Fleet Reload in each cluster' install_in staging eu us
-  export KUBECONFIGS="$(kubeconfig staging) $(kubeconfig eu) $(kubeconfig us)"
+  export KUBECONFIGS
+  KUBECONFIGS="$(kubeconfig staging) $(kubeconfig eu) $(kubeconfig us)"
 }
 install_in() {
   local name pid pids=()
