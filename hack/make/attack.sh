@@ -2,15 +2,31 @@
 # attack.sh: tries every attack of test/attack against the operator, on a cluster of its own (KEEP=1 keeps it). ONLY="windows" picks by the file's name.
 # CONTROL=no starts no second cluster. Then no attack is judged by how much it slows a neighbour.
 . "$(dirname "$0")/lib.sh"
-needs cluster; alone attack; packages
+needs cluster
+alone attack
+packages
 cd "$ROOT"
 files=(test/attack/*.test.ts)
-[ -z "${ONLY:-}" ] || { read -ra files <<<"$ONLY"; files=("${files[@]/#/test/attack/}"); files=("${files[@]/%/.test.ts}"); }
-for file in "${files[@]}"; do [ -f "$file" ] || { echo "There is no $file: ONLY names files of test/attack, such as windows." >&2; exit 2; }; done
+[ -z "${ONLY:-}" ] || {
+  read -ra files <<<"$ONLY"
+  files=("${files[@]/#/test/attack/}")
+  files=("${files[@]/%/.test.ts}")
+}
+for file in "${files[@]}"; do [ -f "$file" ] || {
+  echo "There is no $file: ONLY names files of test/attack, such as windows." >&2
+  exit 2
+}; done
 # Nobody attacks the second cluster: it shows how long an edit takes under the same load of the machine.
-clusters=(control attack); [ "${CONTROL:-}" != no ] || clusters=(attack)
+clusters=(control attack)
+[ "${CONTROL:-}" != no ] || clusters=(attack)
 cluster_fresh "${clusters[@]}"
-for name in "${clusters[@]}"; do cluster_env "$name"; progress "the operator and a neighbour ($name)" node test/attack/neighbour.ts; done
-[ "${CONTROL:-}" = no ] || { export CONTROL_KUBECONFIG; CONTROL_KUBECONFIG=$(kubeconfig control); }
+for name in "${clusters[@]}"; do
+  cluster_env "$name"
+  progress "the operator and a neighbour ($name)" node test/attack/neighbour.ts
+done
+[ "${CONTROL:-}" = no ] || {
+  export CONTROL_KUBECONFIG
+  CONTROL_KUBECONFIG=$(kubeconfig control)
+}
 # One after another: each looks whether the operator is unharmed.
 node --test --test-concurrency=1 --test-timeout=1800000 "${files[@]}"

@@ -4,11 +4,20 @@
 . "$(dirname "$0")/lib.sh"
 read -ra only <<<"${ONLY:-plan errors sidecar writes scale tenants link dashboard rollout releases failover webhook external}"
 picks() { [[ " ${only[*]} " =~ \ ($1)\  ]]; }
-if picks 'writes|scale|tenants|link|dashboard|rollout|releases|failover|webhook|external'; then needs cluster; alone bench; packages; binaries; else needs packages; packages; fi
+if picks 'writes|scale|tenants|link|dashboard|rollout|releases|failover|webhook|external'; then
+  needs cluster
+  alone bench
+  packages
+  binaries
+else
+  needs packages
+  packages
+fi
 cd "$ROOT"
 audit="--audit-policy-file=$ROOT/hack/bench/audit-policy.yaml --audit-log-path=$ROOT/dist/bench/audit.log --audit-log-maxsize=1000"
 if picks 'writes|scale|tenants|link|dashboard'; then
-  mkdir -p dist/bench; rm -f dist/bench/*.log
+  mkdir -p dist/bench
+  rm -f dist/bench/*.log
   cluster_down bench
   on_exit 'cluster_end bench'
   export APISERVER_FLAGS=$audit

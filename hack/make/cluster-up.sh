@@ -1,7 +1,9 @@
 #!/bin/bash
 # cluster-up.sh: a cluster to develop on; again: new images in the same one.
 . "$(dirname "$0")/lib.sh"
-needs cluster; alone cluster; packages
+needs cluster
+alone cluster
+packages
 cluster_up fleet
 cat <<S
 A one-node Kubernetes with our images. Next, and after each change of the code:

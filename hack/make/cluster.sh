@@ -2,24 +2,32 @@
 
 # cluster_up NAME...: clusters with our images, side by side, and nothing of ours installed. Exports KUBECONFIG, KUBECTL, HELM, CLUSTER of the first.
 cluster_up() {
-  binaries; images
+  binaries
+  images
   progress "starting Kubernetes ($*)" cluster_start "$@"
   cluster_env "$1"
 }
 cluster_start() {
-  local name logs failed=''; logs=$(mktemp -d); declare -A started
+  local name logs failed=''
+  logs=$(mktemp -d)
+  declare -A started
   for name; do
     { "$ROOT/test/cluster/up.sh" --name "$name" && "$ROOT/test/cluster/images.sh" --name "$name" node nginx "$ROOT"/dist/images/*.tar; } >"$logs/$name" 2>&1 &
     started[$name]=$!
   done
   for name; do wait "${started[$name]}" || failed+=" $name"; done
-  for name in $failed; do echo "cluster $name:"; cat "$logs/$name"; done
-  rm -rf "$logs"; [ -z "$failed" ]
+  for name in $failed; do
+    echo "cluster $name:"
+    cat "$logs/$name"
+  done
+  rm -rf "$logs"
+  [ -z "$failed" ]
 }
 
 # cluster_fresh NAME...: the same, from nothing; what a killed run left is cleared. They end with this script unless KEEP=1.
 cluster_fresh() {
-  local name; for name; do cluster_down "$name"; done
+  local name
+  for name; do cluster_down "$name"; done
   for name; do [[ $AT_EXIT == *"cluster_end $name;"* ]] || on_exit "cluster_end $name"; done
   cluster_up "$@"
 }

@@ -1,7 +1,9 @@
 #!/bin/bash
 # dashboard.sh: the page of `kubectl reload dashboard` in Chromium: on made-up fleets, then on a cluster of its own (KEEP=1 keeps it).
 . "$(dirname "$0")/lib.sh"
-needs cluster; alone dashboard; packages
+needs cluster
+alone dashboard
+packages
 cd "$ROOT"
 hack/make/chromium.sh
 node --test --test-timeout=300000 test/dashboard/page.test.ts

@@ -1,7 +1,11 @@
 #!/bin/bash
 # demo-fleet.sh: examples/many-clusters on three clusters of its own, which go with it (KEEP=1 keeps them).
 . "$(dirname "$0")/lib.sh"
-needs go; alone gitops; packages
-cd "$ROOT"; . test/gitops/lib.sh
-gitops_tools; three_clusters
+needs go
+alone gitops
+packages
+cd "$ROOT"
+. test/gitops/lib.sh
+gitops_tools
+three_clusters
 node test/gitops/demo.ts 8>&-

@@ -3,6 +3,8 @@
 # with REGISTRY or KIND on the one that KUBECONFIG names.
 [ -z "${REGISTRY:-}${KIND:-}" ] || exec "$(dirname "$0")/demo-there.sh"
 . "$(dirname "$0")/lib.sh"
-needs cluster; alone demo; packages
+needs cluster
+alone demo
+packages
 cluster_fresh demo
 node "$ROOT/hack/demo/main.ts"

@@ -1,9 +1,14 @@
 #!/bin/bash
 # gitops.sh: the stories with a real Argo CD and a real Flux, on one cluster and then on three. ONLY=commits picks by the file's name.
 . "$(dirname "$0")/lib.sh"
-needs go; alone gitops; packages
-cd "$ROOT"; . hack/make/tiers.sh; . test/gitops/lib.sh
-gitops_tools; begin_tests
+needs go
+alone gitops
+packages
+cd "$ROOT"
+. hack/make/tiers.sh
+. test/gitops/lib.sh
+gitops_tools
+begin_tests
 if [ "${ONLY:-}" != many-clusters ]; then
   cluster_fresh gitops
   node_test 45 --test-concurrency=1 "test/gitops/${ONLY:-!(many-clusters)}.test.ts"

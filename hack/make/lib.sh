@@ -14,7 +14,11 @@ needs() { "$ROOT/hack/make/needs.sh" "$1"; }
 # on_exit CMD: runs CMD when the script ends, however it ends. The command that was added last runs first.
 AT_EXIT=''
 # shellcheck disable=SC2064 # the trap is set again after each change of the list
-on_exit() { AT_EXIT="$1; $AT_EXIT"; trap "$AT_EXIT" EXIT; trap 'exit 130' INT TERM HUP; }
+on_exit() {
+  AT_EXIT="$1; $AT_EXIT"
+  trap "$AT_EXIT" EXIT
+  trap 'exit 130' INT TERM HUP
+}
 
 # alone NAME: one of a kind at a time on this machine; the other waits, and says for what. The kernel lets go of it when we end, however we end.
 alone() {

@@ -2,7 +2,9 @@
 # matrix.sh: test/matrix on a cluster of its own (KEEP=1 keeps it).
 # ONLY="kustomize crashes" picks cells by their words. AT_ONCE=4 runs fewer cells side by side.
 . "$(dirname "$0")/lib.sh"
-needs cluster; alone matrix; packages
+needs cluster
+alone matrix
+packages
 cd "$ROOT"
 cluster_fresh matrix
 progress 'installing the operator' node test/support/install-shared.ts

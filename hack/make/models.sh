@@ -1,7 +1,8 @@
 #!/bin/bash
 # models.sh: the steps of handle.model on a real Triton and a real MLServer, which are installed once. Needs python3 and 1 GB of disk.
 . "$(dirname "$0")/lib.sh"
-needs packages; packages
+needs packages
+packages
 cd "$ROOT"
 for server in triton mlserver; do progress "$server" test/models/install.sh $server; done
 node --test --test-concurrency=1 test/models/*.test.ts

@@ -16,7 +16,8 @@ elif [ "$(node -p 'process.versions.node.split(".")[0]' 2>/dev/null || echo 0)" 
 fi
 
 has_go() { # Asks outside of a module: inside one, an old go would load a newer one first.
-  local version; version=$(cd / && GOTOOLCHAIN=local go env GOVERSION 2>/dev/null)
+  local version
+  version=$(cd / && GOTOOLCHAIN=local go env GOVERSION 2>/dev/null)
   [[ $version =~ ^go1\.([0-9]+) ]] && [ "${BASH_REMATCH[1]}" -ge 25 ]
 }
 
@@ -26,15 +27,19 @@ cluster() {
     return
   fi
   [ "$(id -u)" = 0 ] || lacks+=("root, for namespaces, cgroups and containerd; you are $(id -un).  Do: sudo -E env PATH=\"\$PATH\" make …; \`make simulate\` needs no root")
-  . "$root/test/cluster/lib.sh"; set +e
-  local packages; packages=$(lacking "${CONTROL_PLANE[@]}" "${NODE_TOO[@]}" | sort -u | xargs)
+  . "$root/test/cluster/lib.sh"
+  set +e
+  local packages
+  packages=$(lacking "${CONTROL_PLANE[@]}" "${NODE_TOO[@]}" | sort -u | xargs)
   [ -z "$packages" ] || command -v apt-get >/dev/null || lacks+=("the programs of Debian's packages $packages, and there is no apt-get here.  Do: install them")
   [ "$1" != images ] || return
-  local missing; missing=$(missing_binaries)
+  local missing
+  missing=$(missing_binaries)
   if [ -n "$missing" ] && [ $FROM = user ]; then lacks+=("in KUBE_BIN=$KUBE_BIN: $missing.  Do: put them there, or unset KUBE_BIN"); fi
   if [ -n "$missing" ] && [ $FROM = go ]; then
     has_go || lacks+=("a way to get Kubernetes: micromamba, conda, or Go 1.25 or later.  Do: install micromamba (https://mamba.readthedocs.io), which fetches Kubernetes in seconds. Go (https://go.dev/dl) builds it in 6 to 15 minutes")
-    local free; free=$(df -Pk "$(dirname "$(realpath -m "$CACHE")")" 2>/dev/null | awk 'NR==2 {print int($4 / 1048576)}')
+    local free
+    free=$(df -Pk "$(dirname "$(realpath -m "$CACHE")")" 2>/dev/null | awk 'NR==2 {print int($4 / 1048576)}')
     [ "${free:-99}" -ge 6 ] || lacks+=("6 GB of free disk to build Kubernetes with Go: there are $free GB.  Do: free some, or install micromamba")
   fi
 }

@@ -1,7 +1,8 @@
 #!/bin/bash
 # partners.sh: ExternalConfigs with the real servers that they copy from, which are built once. Needs Debian, Go, python3, Java, Maven and 2 GB of disk.
 . "$(dirname "$0")/lib.sh"
-needs packages; packages
+needs packages
+packages
 cd "$ROOT"
 for server in consul etcd kafka ministack rabbitmq spring-config zookeeper; do progress "$server" test/partners/install.sh $server; done
 node --test --test-concurrency=1 test/partners/*.test.ts

@@ -1,7 +1,9 @@
 #!/bin/bash
 # programs.sh: types the pages of examples/programs and examples/external-config on a cluster of its own (KEEP=1 keeps it). ONLY="nginx envoy" picks some of them.
 . "$(dirname "$0")/lib.sh"
-needs cluster; alone programs; packages
+needs cluster
+alone programs
+packages
 cd "$ROOT"
 cluster_fresh programs
 node --test --test-timeout=600000 test/programs/main.ts

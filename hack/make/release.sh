@@ -2,14 +2,28 @@
 # release.sh: images, chart, install.yaml and plugin as files that somebody with a registry can push, in dist/release.
 # REGISTRY=registry.example.com/team makes the chart and install.yaml name the images there.
 . "$(dirname "$0")/lib.sh"
-needs packages; packages
-command -v apt-get >/dev/null || { echo 'The images are made of packages of Debian: run this on Debian.' >&2; exit 2; }
+needs packages
+packages
+command -v apt-get >/dev/null || {
+  echo 'The images are made of packages of Debian: run this on Debian.' >&2
+  exit 2
+}
 for arch in aarch64 x86-64; do # each strips the other's Node
   case $arch in "$(uname -m | tr _ -)") p=binutils ;; *) p=binutils-$arch-linux-gnu ;; esac
-  missing=$(. "$ROOT/test/cluster/lib.sh"; lacking "${arch/-/_}-linux-gnu-strip=$p")
-  [ -z "$missing" ] || { echo "Install first: apt-get install $missing" >&2; exit 2; }
+  missing=$(
+    . "$ROOT/test/cluster/lib.sh"
+    lacking "${arch/-/_}-linux-gnu-strip=$p"
+  )
+  [ -z "$missing" ] || {
+    echo "Install first: apt-get install $missing" >&2
+    exit 2
+  }
 done
-command -v "${HELM:-helm}" >/dev/null || { binaries; export HELM=$BIN/helm; }
-cd "$ROOT"; progress 'the release' node hack/release/main.ts
+command -v "${HELM:-helm}" >/dev/null || {
+  binaries
+  export HELM=$BIN/helm
+}
+cd "$ROOT"
+progress 'the release' node hack/release/main.ts
 # shellcheck disable=SC2012 # the names are our own
 ls -l dist/release | awk 'NR > 1 && !/json$/ {printf "  %7.1f MB  %s\n", $5 / 1e6, $9}'

@@ -3,7 +3,8 @@
 # packages: npm ci where package-lock.json is another than the one that was installed; then Node 24 comes first on the PATH.
 # The mark is written last, so that a killed npm is run again. npm itself runs on the machine's Node: it replaces ours.
 packages() {
-  local mark=$ROOT/node_modules/.fleet-reload want; want=$(cat "$ROOT/package-lock.json" "$ROOT/package.json" | cksum)
+  local mark=$ROOT/node_modules/.fleet-reload want
+  want=$(cat "$ROOT/package-lock.json" "$ROOT/package.json" | cksum)
   exec 7<"$ROOT/package.json"
   if command -v flock >/dev/null; then flock -n 7 || progress 'waiting for another make that installs npm packages' flock 7; fi
   [ "$(cat "$mark" 2>/dev/null || true)" = "$want" ] || {

@@ -2,10 +2,17 @@
 # test.sh: the tests without a cluster, then those of the API and a story for each promise, on one cluster with one install. It ends after the first tier that fails.
 # test.sh --all: then also the other tests that CONTRIBUTING.md lists, whichever of them fail. KEEP=1 keeps the clusters, which are named test and readme.
 . "$(dirname "$0")/lib.sh"
-all=''; [ "${1:-}" != --all ] || all=1
-if [ -n "$all" ]; then needs go; export HYGIENE=1; else needs cluster; fi
-alone test; packages
-cd "$ROOT"; . hack/make/tiers.sh; begin_tests
+all=''
+[ "${1:-}" != --all ] || all=1
+if [ -n "$all" ]; then
+  needs go
+  export HYGIENE=1
+else needs cluster; fi
+alone test
+packages
+cd "$ROOT"
+. hack/make/tiers.sh
+begin_tests
 
 tier units
 # The README's story waits for two real bakes. It starts after the unit tests, some of which measure time.

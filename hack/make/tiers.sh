@@ -2,7 +2,8 @@
 
 # begin_tests: from now on the script ends with the failures and the counts of all tiers.
 begin_tests() {
-  TEST_RESULTS=$(mktemp); export TEST_RESULTS
+  TEST_RESULTS=$(mktemp)
+  export TEST_RESULTS
   on_exit 'node test/reporter.ts || failed_tests=1; rm -f "$TEST_RESULTS"; [ -z "${failed_tests:-}" ] || exit 1'
 }
 
@@ -12,7 +13,8 @@ JOBS=${JOBS:-$(node -p 'Math.min(4, os.availableParallelism())')}
 # tier NAME: runs the function NAME, and says how long it took.
 tier() {
   local began=$SECONDS failed=0
-  echo; echo "── $1"
+  echo
+  echo "── $1"
   "$1" || failed=1
   echo "── $1: $(passed $((SECONDS - began)))"
   return $failed
@@ -44,7 +46,8 @@ abort_tier() {
 
 # node_test MINUTES ARG...: one run of `node --test`. A run that hangs is ended after MINUTES, and Node then names the tests that still ran.
 node_test() {
-  local minutes=$1 status=0; shift
+  local minutes=$1 status=0
+  shift
   timeout --foreground --kill-after=10 "${minutes}m" node --test --import=./test/setup.ts --test-reporter=./test/reporter.ts "$@" 8>&- || status=$?
   # A run can fail although no test did, for example by an error after its last test.
   if [ $status -gt 1 ] || { [ $status = 1 ] && ! grep -q '^{"kind":"failure"' "$TEST_RESULTS"; }; then

@@ -1,12 +1,14 @@
 #!/bin/bash
 # twin.sh: test/twin on a cluster of its own (KEEP=1 keeps it). test/twin/README.md has the variables.
 . "$(dirname "$0")/lib.sh"
-needs packages; packages
+needs packages
+packages
 cd "$ROOT"
 [ -z "${PRINT:-}" ] || exec node test/twin/main.ts
 # A mistake in a story shows before the cluster starts.
 PRINT=1 node test/twin/main.ts >/dev/null
-needs cluster; alone twin
+needs cluster
+alone twin
 # Our webhook may hold a controller's worker for seconds, which must not delay the other stories.
 # Deleting a namespace takes hundreds of requests, so only one is deleted at a time.
 export KCM_FLAGS="--concurrent-deployment-syncs=20 --concurrent-replicaset-syncs=20 \

@@ -1,7 +1,10 @@
 #!/bin/bash
 # unit.sh: the tests that need no cluster. A few of them need root.
 . "$(dirname "$0")/lib.sh"
-needs packages; packages
-cd "$ROOT"; . hack/make/tiers.sh; begin_tests
+needs packages
+packages
+cd "$ROOT"
+. hack/make/tiers.sh
+begin_tests
 tier units
 tier simulations

@@ -4,10 +4,17 @@
 set -euo pipefail
 BUN=1.5.0
 source=$(realpath "$1") out=$2
-rm -rf "$out"; mkdir -p "$out"; cd "$out"
+rm -rf "$out"
+mkdir -p "$out"
+cd "$out"
 cp "$source" kubectl-reload.mjs
 fetch() { # fetch NAME: one bun of npm
-  [ -d "$1" ] || { mkdir "$1"; npm pack --silent "@oven/$1@$BUN" >/dev/null; tar xzf "oven-$1-$BUN.tgz" -C "$1" --strip-components=2 package/bin/bun; chmod +x "$1/bun"; }
+  [ -d "$1" ] || {
+    mkdir "$1"
+    npm pack --silent "@oven/$1@$BUN" >/dev/null
+    tar xzf "oven-$1-$BUN.tgz" -C "$1" --strip-components=2 package/bin/bun
+    chmod +x "$1/bun"
+  }
 }
 case $(uname -m) in x86_64) here='bun-linux-x64' ;; *) here='bun-linux-aarch64' ;; esac
 fetch $here
@@ -26,6 +33,8 @@ darwin-arm64 bun-darwin-aarch64 bun-darwin-arm64
 P
 
 echo 'the plugin runs nothing of the current folder'
-mkdir stranger; echo 'preload = ["./ran.js"]' >stranger/bunfig.toml; echo 'process.exit(9)' >stranger/ran.js
+mkdir stranger
+echo 'preload = ["./ran.js"]' >stranger/bunfig.toml
+echo 'process.exit(9)' >stranger/ran.js
 (cd stranger && "../linux-$(dpkg --print-architecture)" --help >/dev/null)
 rm -rf bun-* oven-* stranger

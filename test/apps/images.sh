@@ -18,19 +18,23 @@ conda_program() {
 }
 
 make_apps-traefik() {
-  base 65532 traefik; conda_program traefik=3.7.1 traefik
+  base 65532 traefik
+  conda_program traefik=3.7.1 traefik
   pack apps-traefik localhost/apps-traefik:1 --user 65532 --entrypoint /usr/local/bin/traefik
 }
 make_apps-valkey() {
-  base 1000 valkey; conda_program valkey-server=9.1.0 valkey-server
+  base 1000 valkey
+  conda_program valkey-server=9.1.0 valkey-server
   pack apps-valkey localhost/apps-valkey:1 --user 1000 --entrypoint /usr/local/bin/valkey-server
 }
 make_apps-vault() {
-  base 100 vault; conda_program vault=2.0.1 vault
+  base 100 vault
+  conda_program vault=2.0.1 vault
   pack apps-vault localhost/apps-vault:1 --user 100 --entrypoint /usr/local/bin/vault
 }
 make_apps-coredns() {
-  base 65532 nonroot; conda_program coredns=1.8.4 coredns
+  base 65532 nonroot
+  conda_program coredns=1.8.4 coredns
   pack apps-coredns localhost/apps-coredns:1 --user 65532 --entrypoint /usr/local/bin/coredns
 }
 make_apps-configmap-reload() {
@@ -40,7 +44,8 @@ make_apps-configmap-reload() {
   pack apps-configmap-reload localhost/apps-configmap-reload:1 --user 65534 --entrypoint /bin/configmap-reload
 }
 make_apps-python() { # the Django site and the Celery worker of python/
-  base 1000 app; python_runtime 'django==5.2.*' 'gunicorn==23.*' 'celery[redis]==5.5.*'
+  base 1000 app
+  python_runtime 'django==5.2.*' 'gunicorn==23.*' 'celery[redis]==5.5.*'
   # The image resets the times of files. Without checksums in their place, each start would compile all modules again.
   /usr/bin/python3 -m compileall -qq -f --invalidation-mode unchecked-hash "$R/usr" || true
   cp -r "$HERE/../apps/python" "$R/app"

@@ -2,7 +2,8 @@
 # binaries.sh: gets etcd, Kubernetes, CoreDNS and Helm into the cache, once, and prints their folder as its last line.
 # They come from conda-forge if micromamba or conda is on the PATH. Otherwise, or with KUBE_FROM=go, they are built from the Go modules in go/.
 # KUBE_BIN=DIR uses the programs in DIR. This script may be killed, and may run twice at once.
-. "$(dirname "$0")/lib.sh"; options "$@"
+. "$(dirname "$0")/lib.sh"
+options "$@"
 
 from_conda() {
   local prefix=${B%/bin}
@@ -15,7 +16,11 @@ from_conda() {
 
 from_go() {
   command -v go >/dev/null || stop "needs micromamba, conda, or Go 1.25 or later on the PATH"
-  mkdir -p "$B"; rm -rf "$B"/.tmp.*; tmp=$(mktemp -d "$B/.tmp.XXXXXX"); trap 'rm -rf "$tmp"' EXIT; trap 'exit 130' INT TERM HUP
+  mkdir -p "$B"
+  rm -rf "$B"/.tmp.*
+  tmp=$(mktemp -d "$B/.tmp.XXXXXX")
+  trap 'rm -rf "$tmp"' EXIT
+  trap 'exit 130' INT TERM HUP
   # A workspace or GOFLAGS of the caller must not change what is built. Nobody debugs these: no DWARF (-w), no symbols (-s).
   export CGO_ENABLED=0 GOWORK=off GOFLAGS='-mod=readonly -trimpath -buildvcs=false'
   local X=k8s.io/component-base/version c=k8s.io/kubernetes/cmd
@@ -28,8 +33,12 @@ from_go() {
 }
 
 build() { # build MODULE NAME=PACKAGE...: builds the missing programs in one go command, since they share most packages
-  local m=$1 p=() n=() x; shift
-  for x; do [ -x "$B/${x%%=*}" ] || { n+=("${x%%=*}"); p+=("${x#*=}"); }; done
+  local m=$1 p=() n=() x
+  shift
+  for x; do [ -x "$B/${x%%=*}" ] || {
+    n+=("${x%%=*}")
+    p+=("${x#*=}")
+  }; done
   [ ${#n[@]} -gt 0 ] || return 0
   say "building ${n[*]}"
   if [ ${#n[@]} = 1 ]; then set -- -o "$tmp/${n[0]}"; else set -- -o "$tmp/"; fi
@@ -39,8 +48,12 @@ build() { # build MODULE NAME=PACKAGE...: builds the missing programs in one go 
 
 if [ -n "$(missing_binaries)" ]; then
   [ $FROM != user ] || stop "KUBE_BIN=$B lacks: $(missing_binaries)"
-  mkdir -p "$CACHE"; exec 7>>"$CACHE/binaries-$FROM.lock"
-  flock -n 7 || { say "waiting for another binaries.sh"; flock 7; }
+  mkdir -p "$CACHE"
+  exec 7>>"$CACHE/binaries-$FROM.lock"
+  flock -n 7 || {
+    say "waiting for another binaries.sh"
+    flock 7
+  }
   [ -z "$(missing_binaries)" ] || "from_$FROM"
 fi
 echo "$B"

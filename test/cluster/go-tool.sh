@@ -4,19 +4,27 @@
 #   gitops           what kstatus and Argo CD's Lua say of objects
 # The first build takes a minute or two. It needs Go, but no root and no cluster.
 set -euo pipefail
-run=1; if [ "${1:-}" = --build ]; then run=''; shift; fi
-name=${1:?which program: oldest or gitops}; shift
+run=1
+if [ "${1:-}" = --build ]; then
+  run=''
+  shift
+fi
+name=${1:?which program: oldest or gitops}
+shift
 SOURCE=$(cd "$(dirname "$0")" && pwd)/go/$name
 CACHE=${FLEET_CACHE:-${XDG_CACHE_HOME:-${HOME:-/root}/.cache}/fleet-reload}
 P=$CACHE/$name-$(cat "$SOURCE"/* | cksum | tr ' ' -)
 if [ ! -x "$P" ]; then
-  mkdir -p "$CACHE"; exec 7>>"$CACHE/$name.lock"
+  mkdir -p "$CACHE"
+  exec 7>>"$CACHE/$name.lock"
   ! command -v flock >/dev/null || flock 7 # two at once would build it twice
 fi
 if [ ! -x "$P" ]; then
-  new=$(mktemp "$CACHE/.$name.XXXXXX"); trap 'rm -f "$new"' EXIT
+  new=$(mktemp "$CACHE/.$name.XXXXXX")
+  trap 'rm -f "$new"' EXIT
   (cd "$SOURCE" && CGO_ENABLED=0 GOWORK=off GOFLAGS='-mod=readonly -trimpath -buildvcs=false' go build -ldflags '-s -w' -o "$new" . 7>&-)
   # Only older builds, whose names end in a checksum: `make gitops` keeps its folder gitops-tools here, too.
-  rm -f "$CACHE/$name"-[0-9]*; mv "$new" "$P"
+  rm -f "$CACHE/$name"-[0-9]*
+  mv "$new" "$P"
 fi
 [ -z "$run" ] || exec "$P" "$@" 7>&-

@@ -2,7 +2,8 @@
 
 gitops_tools() {
   progress 'building Argo CD and Flux' test/gitops/build.sh
-  GITOPS_TOOLS=$(test/gitops/build.sh | tail -n 1); export GITOPS_TOOLS
+  GITOPS_TOOLS=$(test/gitops/build.sh | tail -n 1)
+  export GITOPS_TOOLS
 }
 
 # Three new clusters with the operator. Exports KUBECONFIGS, and the variables of cluster_env for staging.
@@ -15,7 +16,8 @@ three_clusters() {
 install_in() {
   local name pid pids=()
   for name; do
-    (cluster_env "$name" && test/cluster/images.sh --name "$name" busybox && node test/support/install-shared.ts) & pids+=($!)
+    (cluster_env "$name" && test/cluster/images.sh --name "$name" busybox && node test/support/install-shared.ts) &
+    pids+=($!)
   done
   for pid in "${pids[@]}"; do wait "$pid" || return; done
 }

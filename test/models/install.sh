@@ -4,13 +4,17 @@
 set -euo pipefail
 CACHE=${FLEET_CACHE:-${XDG_CACHE_HOME:-${HOME:-/root}/.cache}/fleet-reload}
 case ${1:-} in
-triton) packages=(--no-deps nvidia-pytriton 'numpy<2') ;;
-mlserver) packages=(--no-binary py-grpc-prometheus 'mlserver==1.7.*') ;;
-*) echo 'install.sh triton|mlserver' >&2; exit 2 ;;
+  triton) packages=(--no-deps nvidia-pytriton 'numpy<2') ;;
+  mlserver) packages=(--no-binary py-grpc-prometheus 'mlserver==1.7.*') ;;
+  *)
+    echo 'install.sh triton|mlserver' >&2
+    exit 2
+    ;;
 esac
 at=$CACHE/models/$1
 if [ ! -e "$at/whole" ]; then
-  rm -rf "$at"; python3 -m venv "$at" >&2
+  rm -rf "$at"
+  python3 -m venv "$at" >&2
   "$at/bin/pip" install --quiet --disable-pip-version-check --no-input --only-binary :all: "${packages[@]}" >&2
   if [ "$1" = triton ]; then
     # The stub that runs a model, for this machine's Python.
