@@ -9,7 +9,7 @@ export type Regression = {
 export const REGRESSIONS: Readonly<Record<string, Regression>> = {
   // A Deployment that was scaled during a rollout still rolls out its next template.
   'scale-in-rollout': {
-    story: 'replicas=2 strategy=surge0 policy=restart minReady=10 : image 7 scale=1 20 image',
+    story: 'replicas=2 strategy=surge0 policy=restart minReady=20 : image 14 scale=1 25 image',
     copies: 10,
   },
   // An edit rolls out under a full quota, as a release does.
@@ -36,7 +36,7 @@ export const REGRESSIONS: Readonly<Record<string, Regression>> = {
       'kind=StatefulSet replicas=2 strategy=Parallel bad=crash : unlabel 25 bad-release 3 label 3 revert',
   },
   // A detached pod goes with the others, whatever the budget says.
-  'detached-at-zero': { story: 'replicas=1 minReady=5 pdb=min1 : edit 4 scale=0' },
+  'detached-at-zero': { story: 'replicas=1 pdb=min1 bad=crash : bad-edit 10 scale=0 25 revert' },
   // A rollback ignores the budget that its release ignored.
   'rollback-and-budget': {
     story: 'kind=StatefulSet replicas=1 policy=restart pdb=min1 : bad-release 95 revert',
