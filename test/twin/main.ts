@@ -122,7 +122,9 @@ async function playWithProgress(context: Context, jobs: readonly Job[]): Promise
   let done = 0;
   const timer = setInterval(() => {
     const seconds = (performance.now() - startedAt) / 1000;
-    console.log(`... ${done} of ${jobs.length} plays have ended after ${seconds.toFixed()} s`);
+    const slowdown = context.stage.clock.slowdown();
+    const lag = slowdown > 1 ? `. The cluster lags: a second takes ${slowdown.toFixed(1)} s` : '';
+    console.log(`... ${done} of ${jobs.length} plays ended in ${seconds.toFixed()} s${lag}`);
   }, PROGRESS_MS);
   const counted = jobs.map(({ story, onDone }) => ({
     story,

@@ -60,9 +60,9 @@ export async function playStory(context: Context, story: Story, cue: Cue): Promi
     if (await deleteEarlyPods(stage, name, history[0]))
       await waitForStart(context, viewTwins, history[0]);
     await cue.barrier.meet();
-    await sleep(cue.delaySeconds * 1000, null, { signal });
+    await wait(context, cue.delaySeconds);
 
-    recording = startRecording(history, viewTwins, traceFile);
+    recording = startRecording(stage.clock, history, viewTwins, traceFile);
     const scene = { ...context, ...cue, sides, recording };
     for (const step of story.steps) await takeStep(scene, step);
     await waitForEnd(scene);
@@ -80,11 +80,11 @@ export async function playStory(context: Context, story: Story, cue: Cue): Promi
 }
 
 async function takeStep(scene: Scene, step: Step): Promise<unknown> {
-  const { stage, recording, barrier, signal } = scene;
+  const { stage, recording, barrier } = scene;
   const { state, trace } = recording;
   switch (step.kind) {
     case 'wait':
-      return await sleep(step.seconds * 1000, null, { signal });
+      return await wait(scene, step.seconds);
     case 'rest':
       return await waitUntilSteady(scene, 70, () => isResting(recording.now().ours));
     case 'action':
@@ -156,13 +156,19 @@ async function waitForEnd(scene: Scene): Promise<void> {
 }
 
 /** False if `isDone` has not held for STEADY_SECONDS within the time. */
-async function waitUntilSteady({ signal }: Context, maxSeconds: number, isDone: () => boolean) {
-  const endsAt = performance.now() + maxSeconds * 1000;
-  let undoneAt = performance.now();
+async function waitUntilSteady(context: Context, maxSeconds: number, isDone: () => boolean) {
+  const { seconds } = context.stage.clock;
+  const endsAt = seconds() + maxSeconds;
+  let undoneAt = seconds();
   while (undoneAt < endsAt) {
-    await sleep(SAMPLE_MS, null, { signal });
-    if (!isDone()) undoneAt = performance.now();
-    if (performance.now() - undoneAt >= STEADY_SECONDS * 1000) return true;
+    await sleep(SAMPLE_MS, null, { signal: context.signal });
+    if (!isDone()) undoneAt = seconds();
+    if (seconds() - undoneAt >= STEADY_SECONDS) return true;
   }
   return false;
+}
+
+async function wait({ stage: { clock }, signal }: Context, seconds: number): Promise<void> {
+  const endsAt = clock.seconds() + seconds;
+  while (clock.seconds() < endsAt) await sleep(SAMPLE_MS, null, { signal });
 }

@@ -3,6 +3,7 @@
 import { appendFileSync } from 'node:fs';
 import { beginFacts, type Moment, noteMoment, type Sample } from './judge/facts.ts';
 import { describeView, type Twins } from './judge/view.ts';
+import type { Clock } from './stage/clock.ts';
 import type { History } from './story/commits.ts';
 
 export const SAMPLE_MS = 250;
@@ -10,9 +11,14 @@ export const SAMPLE_MS = 250;
 export type Recording = ReturnType<typeof startRecording>;
 
 /** The player keeps `state` up to date. */
-export function startRecording(history: History, viewTwins: () => Twins, traceFile: string) {
-  const startedAt = performance.now();
-  const seconds = () => (performance.now() - startedAt) / 1000;
+export function startRecording(
+  clock: Clock,
+  history: History,
+  viewTwins: () => Twins,
+  traceFile: string,
+) {
+  const startedAt = clock.seconds();
+  const seconds = () => clock.seconds() - startedAt;
   const state = { history, facts: beginFacts(history[0]) };
   const samples: Sample[] = [];
   const lastLines = { ours: '', plain: '' };

@@ -5,7 +5,6 @@ import pLimit from 'p-limit';
 import { createBarrier } from './barrier.ts';
 import { hasRealPods } from './options.ts';
 import { type Context, type Outcome, playStory } from './play.ts';
-import { measureLagMs } from './stage/lag.ts';
 import { restoreInstall } from './stage/outages.ts';
 import { formatOutages, type Story } from './story/story.ts';
 
@@ -15,9 +14,8 @@ export type Job = { readonly story: Story; readonly onDone: (outcome: Outcome) =
 const REAL_AT_ONCE = 3;
 /** If all stories began at once, the operator would be too late to pin their first pods. */
 const STAGGER_MS = 2_000;
-/** No story begins while the controllers lag by more, unless only a few stories are playing. */
-const MAX_LAG_MS = 200;
-const MIN_AT_ONCE = 5;
+/** No story begins while the controllers lag, unless only a few stories are playing. */
+const MIN_AT_ONCE = 8;
 
 /** First the stories without an outage. Then each kind of outage, once for all its stories. */
 export async function playJobs(context: Context, jobs: readonly Job[]): Promise<void> {
@@ -41,7 +39,7 @@ async function playSideBySide(context: Context, jobs: readonly Job[]): Promise<v
   const waitForRoom = async () => {
     while (!signal.aborted) {
       await sleep(STAGGER_MS);
-      if (playing < MIN_AT_ONCE || (await measureLagMs(stage)) < MAX_LAG_MS) return;
+      if (playing < MIN_AT_ONCE || stage.clock.slowdown() === 1) return;
     }
   };
   const play = async ({ story, onDone }: Job) => {

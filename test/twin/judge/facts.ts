@@ -24,6 +24,8 @@ export type Facts = {
   readonly disturbedAt: number;
   /** All our pods have been Ready since then. */
   readonly wasFull: boolean;
+  /** Pods that the story removed in a rollout, where it may hit a Ready pod in only one twin. */
+  readonly unevenRemovals: number;
   /** The images that Git has named since the workload was at zero. Null if it never was. */
   readonly imagesSinceZero: ReadonlySet<string> | null;
   /** The uids of the pods that must outlive the last bare edit. */
@@ -55,6 +57,7 @@ export function beginFacts(git: Commit): Facts {
     isOperatorAway: false,
     disturbedAt: -Infinity,
     wasFull: false,
+    unevenRemovals: 0,
     imagesSinceZero: null,
     podsToKeep: [],
     podsOfDeleted: null,
@@ -78,6 +81,7 @@ export function noteAction(facts: Facts, action: Action, moment: Moment): Facts 
     wasAlwaysLive: facts.wasAlwaysLive && mustReadLive(git),
     followsGit: facts.followsGit && verb !== 'undo' && verb !== 'pause',
     isPaused: verb === 'pause' || (facts.isPaused && verb !== 'resume'),
+    unevenRemovals: facts.unevenRemovals + countUnevenRemovals(verb, moment),
     podsToKeep: mustKeepPods ? uids : [],
     podsOfDeleted: RECREATING.includes(verb) ? uids : null,
     ...(disturbs && { wasFull: false, disturbedAt: Infinity }),
@@ -106,7 +110,19 @@ export function noteOutage(facts: Facts, verb: OutageVerb, argument: string): Fa
 export function noteMoment(facts: Facts, moment: Moment): Facts {
   const { at, git, ours } = moment;
   const isFull = readyPods(ours).length >= git.replicas && at > facts.disturbedAt + LAG_SECONDS;
-  return { ...facts, wasFull: facts.wasFull || isFull, imagesSinceZero: noteImage(facts, moment) };
+  return {
+    ...facts,
+    ...(isFull && { wasFull: true, unevenRemovals: 0 }),
+    imagesSinceZero: noteImage(facts, moment),
+  };
+}
+
+function countUnevenRemovals(verb: ActionVerb, { ours, plain }: Twins): number {
+  const areInStep = ours.isRolledOut && plain.isRolledOut && ours.policy?.phase !== 'Progressing';
+  if (areInStep) return 0;
+  if (verb === 'delete' || verb === 'evict') return 1;
+  const deletedSets = verb === 'delete-old-sets' ? ours.sets.slice(0, -1) : [];
+  return deletedSets.reduce((sum, { replicas }) => sum + replicas, 0);
 }
 
 function noteImage({ imagesSinceZero, followsGit }: Facts, { git, ours }: Moment) {

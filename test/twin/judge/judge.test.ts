@@ -148,3 +148,13 @@ for (const [what, pod, more, rule] of [
 ] as const)
   test(`an end with the right pods and ${what} breaks ${rule || 'no rule'}`, () =>
     assert.equal(brokenAtEnd(aSample('replicas=1 :', `${pod} | v0/v0`, more)), rule));
+
+test('a pod that the story deletes in a rollout excuses one missing pod, for a while', () => {
+  const sample = (pods: string) => ({
+    ...aSample('replicas=2 : delete=newest', pods),
+    unevenRemovals: 1,
+  });
+  assert.equal(brokenAfter(13, sample('v0/v0 | v0/v0 v0/v0')), '');
+  assert.equal(brokenAfter(91, sample('v0/v0 | v0/v0 v0/v0')), 'capacity');
+  assert.equal(brokenAfter(13, sample('| v0/v0 v0/v0')), 'capacity');
+});

@@ -134,10 +134,10 @@ function findLongestBreach(samples: readonly Sample[], isBroken: Rule['isBroken'
   return longest;
 }
 
-function isBelowStrategy({ ours, plain, git }: Sample): boolean {
+function isBelowStrategy({ ours, plain, git, unevenRemovals }: Sample): boolean {
   const replicas = Math.min(git.replicas, ours.replicas);
   const floor = replicas - maxUnavailable({ ...git, replicas });
-  return countReady(ours) < Math.min(countReady(plain), floor);
+  return countReady(ours) + unevenRemovals < Math.min(countReady(plain), floor);
 }
 
 /** Promise I19. An autoscaler shows that the app can run twice. A pause freezes any overlap. */

@@ -3,12 +3,16 @@
 import { randomBytes } from 'node:crypto';
 import { type Kube, pathOf, POLICIES } from '../../../lib/kube/client.ts';
 import { createCluster } from '../../support/cluster.ts';
+import { until } from '../../support/until.ts';
 import type { View } from '../judge/view.ts';
+import { beginHistory } from '../story/commits.ts';
 import { MAX_NODES } from '../story/shape.ts';
+import { parseStory } from '../story/story.ts';
 import { apply, manifest, pathTo } from './api.ts';
 import { followApps } from './apps.ts';
+import { type Clock, startClock } from './clock.ts';
 import { createImageLoader } from './images.ts';
-import { RUN_LABEL } from './manifests.ts';
+import { RUN_LABEL, workload } from './manifests.ts';
 import { startShamNodes } from './nodes.ts';
 import { type RawPolicy, type RawWorkload, viewPolicy, viewSet, viewWorkload } from './objects.ts';
 
@@ -16,6 +20,7 @@ export type Stage = {
   /** Such as `twin-3f2a`. The names of all namespaces, classes and nodes begin with it. */
   readonly run: string;
   readonly kube: Kube;
+  readonly clock: Clock;
   readonly shamNodes: readonly string[];
   readonly nextName: () => string;
   readonly loadImage: (tag: string) => Promise<void>;
@@ -49,9 +54,19 @@ export async function createStage({ hasDaemonSets }: { hasDaemonSets: boolean })
   const findWorkload = (namespace: string) => workloads.flatMap((it) => it.list(namespace))[0];
   let count = 0;
 
+  /** Changes a plain Deployment without pods, and waits until its controller has seen that. */
+  async function probeController(): Promise<void> {
+    const generation = findWorkload(run)?.metadata.generation ?? 0;
+    const [git] = beginHistory(parseStory(`replicas=0 history=${generation} :`));
+    const isSeen = () => (findWorkload(run)?.status.observedGeneration ?? 0) > generation;
+    await apply(kube, workload(git, { run, namespace: run, isSham: true }), run);
+    await until('the controller has seen a change', () => cluster.signal.aborted || isSeen());
+  }
+
   return {
     run,
     kube,
+    clock: startClock(probeController, cluster.signal),
     shamNodes,
     nextName: () => `${run}-${++count}`,
     loadImage,
