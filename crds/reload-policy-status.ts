@@ -1,6 +1,7 @@
 // The schema of a ReloadPolicy's status. Each `describe` text becomes the field's description in the CRD.
 
 import { z } from 'zod';
+import { UncheckedMemory } from './memory.ts';
 import { changeName } from './names.ts';
 import { Conditions, LISTED_MESSAGE_MAX, MESSAGE_MAX, messageField, time } from './kind.ts';
 import { GATES_MAX } from './gates/gates.ts';
@@ -131,48 +132,6 @@ const Gate = z.object({
     ),
 });
 
-type Bounds = { readonly [Field in 'min' | 'max' | 'ratio']?: number | undefined };
-
-/** The API server stores the memory unchecked. So a new field needs no change of the CRD, and its writer must bound its size. */
-export type Memory = {
-  /** The fields of the planner's `Progress` that are not public. Read them with `progressOf`. */
-  readonly progress?: {
-    readonly renewed?: readonly { readonly source: string; readonly digest: string }[];
-  } & Record<string, unknown>;
-  /** The Lease's transitions at this write. An older leader never overwrites a newer one. */
-  readonly epoch?: number;
-  /** A fingerprint of the key that named the revisions. */
-  readonly digestKey?: string;
-  /** The objects of each source whose name changes. See lib/sources/names.ts. */
-  readonly names?: Readonly<Record<string, readonly string[]>>;
-  /** Files of the largest revision in use, if there are more than FEW_FILES. The volumes of new pods are sized for this number. */
-  readonly files?: number;
-  /** Sources that a program changes all the time, such as `ConfigMap leader`. No pod is replaced for them. */
-  readonly restless?: readonly string[];
-  /** Workloads such as `Rollout web` that are not built into Kubernetes, but recreate their pods. */
-  readonly otherWorkloads?: readonly string[];
-  /** Users such as `101:101` that only the image sets. The sidecars of later pods run as the same user, so that signals reach the app. */
-  readonly users?: readonly {
-    readonly owner: string;
-    readonly container: string;
-    readonly user: string;
-  }[];
-  /** What the namespace's LimitRanges demand of a container, in thousandths of a CPU and in MiB. */
-  readonly containerBounds?: { readonly [Resource in 'cpu' | 'memory']?: Bounds | undefined };
-  /** Templates whose pods were refused, or did not start, with the sidecar or the pin. See operator/plan/exemptions.ts. */
-  readonly exemptions?: readonly {
-    readonly template: string;
-    readonly handle: string;
-    readonly at: number;
-    readonly verdict: 'Trying' | 'Proved' | 'Cleared';
-    readonly cause: 'Refused' | 'NotStarted' | 'NoImage';
-    readonly message: string;
-  }[];
-};
-const Memory = z
-  .looseObject({})
-  .meta({ 'x-kubernetes-preserve-unknown-fields': true }) as z.ZodType<Memory>;
-
 /** The operator's only persistent state. A new leader continues a rollout from it. `rollout` is set after the first plan. */
 export type ReloadPolicyStatus = z.output<typeof ReloadPolicyStatus>;
 export const ReloadPolicyStatus = z.object({
@@ -262,7 +221,7 @@ export const ReloadPolicyStatus = z.object({
     .max(OFFENDERS_MAX)
     .optional()
     .describe('Up to 20 pods that refused or failed.'),
-  memory: Memory.optional().describe(
+  memory: UncheckedMemory.optional().describe(
     'What the operator remembers between reconciles. It is no API: any version may change it.',
   ),
 });

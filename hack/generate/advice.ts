@@ -71,6 +71,8 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
   ClassUnusable:
     "The policy's class is missing or wrong, so no edit rolls out. See `kubectl get reloadclasses`.",
   PolicyTooLarge: 'The spec or its selector exceeds [a limit](limits.md#size-limits). Shorten it.',
+  StateUnreadable:
+    'A newer operator wrote the status, or somebody edited it. Rollouts stand still, new pods start on stable, and a new pod template gets no waves. Install the newer version again. Or remove the memory: `kubectl patch rp POLICY --subresource=status --type=merge -p \'{"status":{"memory":null}}\'`. Stable and the quarantine are kept, but the operator forgets which pod templates have failed, so revert those first.',
   RevisionGone:
     'A copy of a revision was deleted or changed, so a rollback may fail. [Restore the copy](#a-copy-is-gone).',
   RevisionNotKept:

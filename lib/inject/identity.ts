@@ -2,7 +2,7 @@
 
 import { signalTarget } from '../../crds/handles/handle.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import type { Memory } from '../../crds/reload-policy-status.ts';
+import type { Memory } from '../../crds/memory.ts';
 import { isSidecar } from '../kube/pod-marks.ts';
 import { type Container, type PodManifest, type User, referencesIn } from '../kube/pod-spec.ts';
 import { ownerOf, type Pod as RunningPod } from '../kube/pods.ts';

@@ -6,6 +6,7 @@ import { INITIAL_PROGRESS } from '../../operator/plan/progress.ts';
 import { buildStatus as build, type StatusFacts, progressOf } from './policy-status.ts';
 import { sayReasons } from '../../operator/plan/reasons.ts';
 import { LISTED_MESSAGE_MAX, MESSAGE_MAX } from '../../crds/kind.ts';
+import { readMemory } from '../../crds/memory.ts';
 import { fullStatus } from '../../crds/fixtures/full-status.ts';
 import { QUARANTINED_MAX, ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import { APPROVED_BY_MAX, Outcome, BY_MAX, WAVES_MAX } from '../../crds/rollout.ts';
@@ -93,6 +94,7 @@ test('all that the planner remembers can be written to a status and read back wi
   fc.assert(
     fc.property(progresses(), (progress) => {
       const written = JSON.stringify(buildStatus({ ...nobody, progress }, undefined));
+      assert.equal(readMemory(JSON.parse(written).memory).fault, null);
       assert.deepEqual(progressOf(ReloadPolicyStatus.parse(JSON.parse(written))), progress);
     }),
   );

@@ -1,16 +1,13 @@
 /**
  * Builds a policy's status from the planner's result, and reads the planner's state (`Progress`) back from a status.
  * A few fields of `Progress` are public, and are converted. All others go into `status.memory.progress` as they are.
- * So a new field must be plain JSON, with a default in INITIAL_PROGRESS.
+ * So a new field must be plain JSON, with a default in INITIAL_PROGRESS and a schema in crds/memory.ts.
  */
 
 import { LISTED_MESSAGE_MAX, MESSAGE_MAX, timeOf } from '../../crds/kind.ts';
 import { cut } from '../text/cut.ts';
-import {
-  type Memory,
-  OFFENDERS_MAX,
-  type ReloadPolicyStatus,
-} from '../../crds/reload-policy-status.ts';
+import type { Memory, StoredProgress } from '../../crds/memory.ts';
+import { OFFENDERS_MAX, type ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import type { Verdict } from '../../operator/plan/status.ts';
 import type {
   Assignment,
@@ -71,7 +68,8 @@ export function buildStatus(
 ): ReloadPolicyStatus {
   const { progress, verdict, generation, gates = [], now } = facts;
   const stored = storeProgress(progress);
-  const { phase, reasons = [] } = stored;
+  const { phase } = progress;
+  const { reasons = [] } = stored;
   // The public phase and reasons then differ from the planner's own, which go into the memory.
   const hasFindings = verdict.phase !== phase || verdict.findings.length > 0;
   const pods = countPods(facts);
@@ -219,11 +217,12 @@ function listOffenders({
 }
 
 /** A reconcile has fewer reasons than this. */
-const REASONS_MAX = 8;
+export const REASONS_MAX = 8;
 
 /** The fields of `Progress` that are not public. */
 export function rememberedIn(status: ReloadPolicyStatus | undefined): Omit<Progress, Public> {
-  return { ...INITIAL_PROGRESS, ...(status?.memory?.progress as Partial<Progress> | undefined) };
+  const { failed, ...remembered } = { ...INITIAL_PROGRESS, ...status?.memory?.progress };
+  return { ...remembered, failed: failed && { ...failed, reason: readFailure(failed.reason) } };
 }
 type Public = Extract<keyof ReloadPolicyStatus, keyof Progress> | 'stable' | 'candidate';
 
@@ -259,9 +258,10 @@ export function progressOf(status: ReloadPolicyStatus | undefined): Progress | n
     undone: status.undone ?? null,
     outcome: status.outcome ?? null,
     phase,
-    reasons: reasons.map(
-      (it) => readReason(it) ?? { reason: 'Unclassified', text: status.message ?? '' },
-    ),
+    // The planner did not run while the state was unreadable, so that reason is not its own.
+    reasons: reasons
+      .filter(({ reason }) => reason !== 'StateUnreadable')
+      .map((it) => readReason(it) ?? { reason: 'Unclassified', text: status.message ?? '' }),
   };
 }
 
@@ -282,7 +282,9 @@ function storeProgress(progress: Progress): ReloadPolicyStatus {
     reasons,
     ...rest
   } = progress;
-  const changed = Object.entries(rest).filter(
+  // This compiles only if the schema has each field, and accepts all its values.
+  const remembered: Pick<StoredProgress, keyof typeof rest> = rest;
+  const changed = Object.entries(remembered).filter(
     ([field, value]) => !isDeepStrictEqual(value, INITIAL_PROGRESS[field as keyof Progress]),
   );
   return {

@@ -9,6 +9,7 @@ import {
   MERGED_FIELDS,
   ReloadClassSpec,
 } from '../../crds/reload-policy.ts';
+import { readMemory } from '../../crds/memory.ts';
 import { isGenerated } from '../inject/claim.ts';
 import { GENERATED_LABEL } from '../kube/pod-marks.ts';
 import { conditionsIn } from '../kube/selector.ts';
@@ -32,8 +33,15 @@ export type PolicyEntry =
       /** Set only for a policy that names a class. */
       readonly own?: OwnSpec;
       readonly classFault?: string | undefined;
+      /** Why `status.memory` cannot be read. `policy` then has only its valid fields. */
+      readonly stateFault?: string | undefined;
     }
   | { readonly kind: 'unreadable'; readonly message: string };
+
+/** Whether this version cannot read the policy, or its `status.memory`. */
+export function hasUnreadableParts(entry: PolicyEntry): boolean {
+  return entry.kind === 'unreadable' || entry.stateFault !== undefined;
+}
 
 /** The policies that could be parsed. */
 export function policiesIn(entries: readonly PolicyEntry[]): readonly ReloadPolicy[] {
@@ -84,14 +92,20 @@ export function readPolicy(
     isSpecUnchanged || refused !== undefined ? { ...raw, spec: EMPTY_SPEC } : raw,
   );
   if (!parsed.success) return { kind: 'unreadable', message: describeIssues(parsed.error) };
-  const policy = stripPolicy(
-    isSpecUnchanged ? { ...parsed.data, spec: before.policy.spec } : parsed.data,
+  const { policy, stateFault } = checkMemory(
+    stripPolicy(isSpecUnchanged ? { ...parsed.data, spec: before.policy.spec } : parsed.data),
   );
-  if (isSpecUnchanged) return { ...before, policy };
+  if (isSpecUnchanged) return { ...before, policy, stateFault };
   if (policy.spec.className === undefined)
-    return { kind: 'policy', policy, size, ...(refused !== undefined && { refused }) };
+    return { kind: 'policy', policy, size, stateFault, ...(refused !== undefined && { refused }) };
   const own = splitOwnSpec(policy.spec, spec);
-  return { kind: 'policy', size, own, ...withClass(policy, own, classOf) };
+  return { kind: 'policy', size, own, stateFault, ...withClass(policy, own, classOf) };
+}
+
+function checkMemory(policy: ReloadPolicy): { policy: ReloadPolicy; stateFault?: string } {
+  const { memory, fault } = readMemory(policy.status?.memory ?? {});
+  if (fault === null) return { policy };
+  return { policy: { ...policy, status: { ...policy.status, memory } }, stateFault: fault };
 }
 
 function withClass(policy: ReloadPolicy, own: OwnSpec, classOf: ClassLookup) {

@@ -3,7 +3,7 @@
  * Revisions, copies and sidecars use the source's name. Pod templates use the names of objects.
  */
 
-import type { Memory } from '../../crds/reload-policy-status.ts';
+import type { Memory } from '../../crds/memory.ts';
 import { type Source, type Sourced, sourcesOfPolicy, withoutHash } from '../../crds/source.ts';
 import type { Template } from '../kube/workloads.ts';
 

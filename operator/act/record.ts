@@ -1,6 +1,7 @@
 /** Writes the result of a reconcile to the policy's status. The status is the operator's only memory, so this comes before any action. */
 
 import { isDeepStrictEqual } from 'node:util';
+import { MEMORY_VERSION, readMemory } from '../../crds/memory.ts';
 import { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { isReplacing } from '../../lib/inject/claim.ts';
@@ -62,6 +63,7 @@ export async function record(
     progress,
     ...observed.judged,
     memory: {
+      version: MEMORY_VERSION,
       epoch: context.lead.transitions(),
       digestKey: context.revisions.digestKey,
       ...(files > FEW_FILES && { files }),
@@ -106,6 +108,9 @@ export async function record(
   return { policy: await write(status), status, requeueAt: changesAt };
 
   async function write(next: ReloadPolicyStatus): Promise<ReloadPolicy> {
+    // A failed reconcile is tried again. A stored fault would stop the policy until a person acts.
+    const { fault } = readMemory(next.memory ?? {});
+    if (fault !== null) throw new Error(`the new status.memory is not valid: ${fault}`);
     const { metadata } = policy;
     const { namespace, name, uid, generation } = metadata;
     const expected = {

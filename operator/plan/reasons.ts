@@ -208,6 +208,10 @@ const PAUSED = {
   RightMissing: reason(['text'], ({ text }) => text),
   ClassUnusable: reason(['text'], ({ text }) => text),
   PolicyTooLarge: reason(['text'], ({ text }) => text),
+  StateUnreadable: reason(
+    ['text'],
+    ({ text }) => `the operator cannot read status.memory, and changes no pod: ${text}`,
+  ),
   RevisionGone: reason(['text'], ({ text }) => text),
   RevisionNotKept: reason(['text'], ({ text }) => text),
   PolicyConflict: reason(['text'], ({ text }) => text),

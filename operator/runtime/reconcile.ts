@@ -27,6 +27,7 @@ import { restart } from '../act/restart.ts';
 import type { RevisionContent, SourceContent } from '../../lib/sources/content.ts';
 import { editorOfRevision, type Reading } from '../../lib/sources/read.ts';
 import { noteReplaced, rolloutSpans, stageOf } from '../report/traces/spans.ts';
+import { holdUnreadable } from './unreadable-state.ts';
 import type { Context } from './context.ts';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 
@@ -44,6 +45,11 @@ const CLEANUP_RETRY_MS: Millis = 2_000;
  * Returns the time of the next reconcile in ms since 1970, or null if only a change needs one. The queue retries after an error.
  */
 export async function reconcile(key: string, context: Context): Promise<Millis | null> {
+  const entry = context.policies.get(key);
+  if (entry?.kind === 'policy' && entry.stateFault !== undefined) {
+    await holdUnreadable(entry.policy, entry.stateFault, context);
+    return null;
+  }
   const observedWithoutLogs = await observe(key, context);
   if (observedWithoutLogs === null) return null;
   const observed = await withAppLogs(observedWithoutLogs, context);

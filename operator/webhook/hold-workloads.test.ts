@@ -192,3 +192,24 @@ test('a StatefulSet keeps a healthy pod if the leader says so, and without a lea
   world.generation += 1;
   assert.equal(await mayDelete('away'), true);
 });
+
+test('while the leader cannot read the state, old holds stay and nothing new is held', async (t) => {
+  const { world, review } = aWebhook(t);
+  const pod = {
+    metadata: {
+      name: 'web-0',
+      labels: { ...LABELS, 'controller-revision-hash': 'web-a' },
+      ownerReferences: [{ kind: 'StatefulSet', name: 'web', controller: true }],
+    },
+    status: { conditions: [{ type: 'Ready', status: 'True' }] },
+  };
+  const mayDelete = async () => (await review('pods', null, pod)).allowed;
+  const reasons = [{ reason: 'StateUnreadable' }];
+  world.policies = [{ ...POLICY, status: { ...POLICY.status, phase: 'Degraded', reasons } }];
+  assert.equal(await mayDelete(), false);
+  assert.ok((await review('replicasets', aSet('2 1 refused.0'), aSet('2 0 refused.0'))).patch);
+
+  world.generation += 1;
+  assert.equal(await mayDelete(), true);
+  assert.equal((await review('replicasets', aSet('3 1'), null)).patch, undefined);
+});

@@ -4,11 +4,12 @@
  * - A StatefulSet's or DaemonSet's controller deletes pods. The webhook refuses that for a healthy pod, if the leader says so.
  * A bound is a label on the ReplicaSet. For the role `candidate` or `refused` it is a maximum size, and for `stable` or `rest` a minimum.
  * Only a leader lifts a bound. So without a leader nothing new is held, and old holds end after ten minutes.
+ * A policy whose state the leader cannot read has no leader either. Its old holds stay.
  */
 
 import { z } from 'zod';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { boundingPolicy, identify } from '../../lib/inject/claim.ts';
+import { boundingPolicy, hasReason, identify } from '../../lib/inject/claim.ts';
 import {
   type Kube,
   pathIn,
@@ -120,43 +121,45 @@ export function createHolding({ askHold, policies, scopes, kube, log, now, time 
       };
     };
     if (!set.owner.startsWith('Deployment ')) return raw;
-    if (boundingPolicy(set, policies(namespace), true) === null) return withBound(null);
+    const policy = boundingPolicy(set, policies(namespace), true);
+    if (policy === null) return withBound(null);
     // The Deployment has a new template, or goes back to an old one. Its first template has nothing to be compared with.
     const isNewTemplate = set.number > (before?.number ?? 1);
     if (isNewTemplate)
-      return withBound(await boundOfNewTemplate(namespace, set, before, dryRun === true));
+      return withBound(await boundOfNewTemplate(policy, set, before, dryRun === true));
     if (set.bound === undefined) return raw;
     const isWithinBound = boundedSize(set.bound, size, desired) === size;
     if (isWithinBound) return raw;
-    return withBound((await isEnforced(namespace, set, set.bound)) ? set.bound : null);
+    return withBound((await isEnforced(policy, set, set.bound)) ? set.bound : null);
   }
 
   /** Without a leader the set gets no bound, and the other sets of its Deployment lose theirs. */
   async function boundOfNewTemplate(
-    namespace: string,
+    policy: ReloadPolicy,
     set: Template,
     before: Template | null,
     isDryRun: boolean,
   ): Promise<Bound | null> {
-    if (await hasLeader()) {
+    if (await isAttended(policy)) {
       if (set.bound && isFloor(set.bound)) return set.bound;
       return { role: 'candidate', pods: before?.size ?? 0 };
     }
     if (!isDryRun)
-      for (const sibling of await listSiblings(namespace, set)) await removeBound(kube, sibling);
+      for (const sibling of await listSiblings(policy.metadata.namespace, set))
+        await removeBound(kube, sibling);
     return null;
   }
 
   /** Whether the bound holds against a size that breaks it. */
-  async function isEnforced(namespace: string, set: Template, bound: Bound): Promise<boolean> {
+  async function isEnforced(policy: ReloadPolicy, set: Template, bound: Bound): Promise<boolean> {
     const { size = 0, desired = 0 } = set;
     const isAtRest = bound.role === 'rest';
     // After a scale from zero, the controller writes only to the newest set.
     const mayBlockAllPods = boundedSize(bound, size, desired) <= 0 && size >= desired;
     const needsLeader = isAtRest || mayBlockAllPods;
-    if (!needsLeader || (await hasLeader())) return true;
+    if (!needsLeader || (await isAttended(policy))) return true;
     if (isAtRest) return false;
-    return (await listSiblings(namespace, set)).some((it) => it.size !== 0);
+    return (await listSiblings(policy.metadata.namespace, set)).some((it) => it.size !== 0);
   }
 
   async function listSiblings(namespace: string, set: Template): Promise<readonly Template[]> {
@@ -176,16 +179,12 @@ export function createHolding({ askHold, policies, scopes, kube, log, now, time 
     const pod = identify(metadata);
     const [kind = '', name = ''] = pod.owner?.split(' ') ?? [];
     const isReady = findTrueCondition('Ready', status?.conditions) !== undefined;
-    const isHeldByDeletes = kind === 'StatefulSet' || kind === 'DaemonSet';
+    const isHeldByDeletes = ['StatefulSet', 'DaemonSet'].includes(kind);
     if (!isReady || !isHeldByDeletes) return null;
     const policy = boundingPolicy(pod, policies(namespace), true);
     if (policy === null) return null;
     const key = `${namespace}/${pod.owner}`;
-    const isHeld = await askHold({
-      policy: policy.metadata.uid,
-      pod: metadata.name,
-      ...(isHurried && { isHurried }),
-    });
+    const isHeld = await askAboutPod(policy, metadata.name, isHurried);
     if (isHeld === false) {
       heldGenerations.set(key, undefined, now());
       return null;
@@ -194,11 +193,21 @@ export function createHolding({ askHold, policies, scopes, kube, log, now, time 
     if (hasHoldEnded) return null;
     // The leader's refusal holds also if the API server is slow. The generation is needed only for a later time without a leader.
     const generation = await readGeneration(kind, namespace, name);
-    if (generation !== undefined && isHeld === true)
+    // A downgrade also restarts the webhook, which then remembers no refusal.
+    const isPresumedHeld = heldGenerations.get(key) === undefined && isStoppedInRollout(policy);
+    if (generation !== undefined && (isHeld === true || isPresumedHeld))
       heldGenerations.set(key, generation, now() + GENERATION_CACHE.ttlMs);
-    const wasHeld = () => generation !== undefined && heldGenerations.get(key) === generation;
-    if (isHeld !== true && !wasHeld()) return null;
+    if (isHeld !== true && !wasHeldAt(key, generation)) return null;
     return `this pod waits for its wave: see kubectl reload get ${policy.metadata.name} -n ${namespace}`;
+  }
+
+  async function askAboutPod(policy: ReloadPolicy, pod: string, isHurried: boolean) {
+    if (hasReason(policy, 'StateUnreadable')) return 'away';
+    return await askHold({ policy: policy.metadata.uid, pod, ...(isHurried && { isHurried }) });
+  }
+
+  function wasHeldAt(key: string, generation: number | undefined): boolean {
+    return generation !== undefined && heldGenerations.get(key) === generation;
   }
 
   /** The generation of a workload. Undefined if it cannot be read in time. */
@@ -209,6 +218,11 @@ export function createHolding({ askHold, policies, scopes, kube, log, now, time 
     );
     const read = kube.get<KubeObject>(path, { ...REQUEST_OPTIONS, metadataOnly: true });
     return (await read.catch(() => null))?.metadata.generation;
+  }
+
+  /** The leader's word counts: during an upgrade it can read state that this webhook cannot. */
+  async function isAttended(policy: ReloadPolicy): Promise<boolean> {
+    return !hasReason(policy, 'StateUnreadable') && (await hasLeader());
   }
 
   async function hasLeader(): Promise<boolean> {
@@ -240,4 +254,11 @@ export function createHolding({ askHold, policies, scopes, kube, log, now, time 
         );
       }
   }
+}
+
+/** The state became unreadable while a rollout was running, or after it had failed. */
+function isStoppedInRollout(policy: ReloadPolicy): boolean {
+  const { candidateRevision, phase } = policy.status ?? {};
+  const isUnfinished = candidateRevision !== undefined || phase === 'Degraded';
+  return isUnfinished && hasReason(policy, 'StateUnreadable');
 }

@@ -29,7 +29,7 @@ import { sourcesOfPolicy } from '../../../crds/source.ts';
 import { isLeaving } from '../../../lib/inject/claim.ts';
 import { CA_CONFIG_MAP } from '../../../lib/pki/authority.ts';
 import { POLICY_LABEL } from '../../../lib/kube/pod-marks.ts';
-import { policiesIn } from '../../../lib/policy/read-policy.ts';
+import { hasUnreadableParts, policiesIn } from '../../../lib/policy/read-policy.ts';
 import type { RawPod } from '../../../lib/kube/pods.ts';
 
 const INTERVAL_MS = 600_000;
@@ -169,7 +169,7 @@ function referencedIn(
 ): ReadonlySet<string> | null {
   if (sees.policiesSince(namespace) === null) return null;
   const entries = policies.list(namespace);
-  if (entries.some(({ kind }) => kind === 'unreadable')) return null;
+  if (entries.some(hasUnreadableParts)) return null;
   const ofReconciles = cache.contents().flatMap(({ sources }): readonly SourceRef[] => sources);
   return new Set(
     copyNames([...sourcesNamedBy(policiesIn(entries), reloads.list(namespace)), ...ofReconciles]),
@@ -325,7 +325,7 @@ export async function forgetKept(policy: ReloadPolicy, context: CleanupContext):
   const { namespace, name, uid } = policy.metadata;
   const entries = context.policies.list(namespace);
   // A policy that this version cannot read may name anything.
-  if (entries.some(({ kind }) => kind === 'unreadable')) return true;
+  if (entries.some(hasUnreadableParts)) return true;
   // Other policies that are leaving do not count. Objects that their pods refer to are protected below.
   const otherPolicies = policiesIn(entries).filter(
     (other) => other.metadata.uid !== uid && !isLeaving(other),
