@@ -259,10 +259,10 @@ story(
       ...[...names, 'web', 'out'].map((name) => configOf(name, '1')),
       ...names.map((name) => workloadOf(name, { replicas: 1 })),
       workloadOf('web', { replicas: 1 }),
-      workloadOf('web', { replicas: 1, kind: 'StatefulSet' }),
+      workloadOf('web', { kind: 'StatefulSet' }),
       workloadOf('out', { replicas: 1, annotations: { 'fleetreload.dev/protect': 'false' } }),
     );
-    await shop.isWhole(7);
+    await shop.isWhole(8);
     await shop.hasPolicies(
       'deployment-a,deployment-b,deployment-c,deployment-d,deployment-web,statefulset-web',
     );

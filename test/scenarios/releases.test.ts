@@ -96,6 +96,19 @@ async function perform(
     case 'quota':
       fleet.cluster.maxPods = Number(rest);
       return;
+    case 'budget':
+      fleet.cluster.minAvailable = Number(rest);
+      return;
+    case 'days':
+      fleet.now += Number(rest) * 86_400_000;
+      return;
+    case 'crash':
+      // Pods with that config begin to crash, as if its password had been revoked.
+      fleet.app.fits = (text) => text !== rest;
+      return;
+    case 'abort':
+      fleet.say({ abort: { by: 'alice', reason: null } });
+      return;
     case 'poison':
       fleet.app.poison = rest;
       return;
