@@ -67,52 +67,99 @@ function findRelease(
   const { progress, source } = input;
   const [template, ...older] = owner.templates;
   if (template === undefined) return null;
-  const unfinished = record?.isPassed === false ? record : undefined;
-  const countReady = ({ name }: Template) =>
-    pods.filter((pod) => pod.ready && pod.template === name).length;
   const hasOlderPods = older.some(({ hasPods }) => hasPods);
   // An edit belongs to a template until one of its pods is Ready.
-  const isNew = isHeld(template) || (hasOlderPods && countReady(template) === 0);
+  const isNew = isHeld(template) || (hasOlderPods && countReady(pods, template) === 0);
   if (record === undefined && !isNew) return null;
 
-  const [busiest = template] = older.toSorted(
-    (a, b) => countReady(b) - countReady(a) || Number(isHeld(a)) - Number(isHeld(b)),
-  );
-  const from =
-    unfinished === undefined
-      ? busiest
-      : owner.templates.find(({ name }) => name === unfinished.from);
-  const isRecorded = record?.template === template.name;
-  const release = {
+  const unfinished = record?.isPassed === false ? record : undefined;
+  const release = describeRelease(input, owner, template, pods, unfinished);
+  if (unfinished && isOpen(unfinished, template, progress)) {
+    return { ...release, state: 'open', noWaves: unfinished.noWaves };
+  }
+  // False if the workload went back to the template that serves, or if that template is gone.
+  const hasTwoTemplates = release.from !== template;
+  const isUndecided = isNew ? !hasPassedWith(source, template, record) : unfinished !== undefined;
+  if (hasTwoTemplates && isUndecided && needsRollout(input, release, pods, wayBack)) {
+    return { ...release, state: 'waiting' };
+  }
+  return isNew || hasOlderPods ? { ...release, state: 'passed' } : null;
+}
+
+/** `unfinished`: the workload's last release, if that has not passed. */
+function describeRelease(
+  input: Input,
+  owner: Owner,
+  template: Template,
+  pods: readonly TargetPod[],
+  unfinished: ReleaseRecord | undefined,
+): Omit<Release, 'state'> {
+  const from = unfinished
+    ? findTemplate(owner, unfinished.from)
+    : busiestOlderTemplate(owner, pods);
+  return {
     owner,
     template,
     from: from ?? template,
     isSameSpec: from?.spec === template.spec,
-    noWaves:
-      owner.ownPace ??
-      (pods.filter((pod) => isFailing(pod, input)).length > pods.length / 2 ? 'Unhealthy' : null),
-    triedWith: isRecorded ? (unfinished?.revision ?? null) : null,
-  } as const;
-  if (isRecorded && unfinished?.rollout === progress.rollout && progress.candidate !== null)
-    return { ...release, state: 'open', noWaves: unfinished.noWaves };
-  // The workload went back to the template that serves, or that template is gone.
-  const hasNoOtherTemplate = release.from === template;
-  const hasPassed =
-    isRecorded &&
-    record.isPassed &&
-    !(isNew && source.kind === 'present' && source.revision !== record.revision);
-  if (
-    !hasNoOtherTemplate &&
-    !hasPassed &&
-    (isNew || unfinished) &&
-    needsRollout(input, release, pods, wayBack)
-  )
-    return { ...release, state: 'waiting' };
-  return isNew || hasOlderPods ? { ...release, state: 'passed' } : null;
+    noWaves: owner.ownPace ?? whyNothingToProtect(input, owner, pods),
+    triedWith: unfinished?.template === template.name ? unfinished.revision : null,
+  };
+}
+
+/** Waves protect pods that serve. Null if the workload has such pods. */
+function whyNothingToProtect(
+  input: Input,
+  owner: Owner,
+  pods: readonly TargetPod[],
+): Release['noWaves'] {
+  // Our own canary is no evidence that stable fails. The detached pod that it replaces counts instead.
+  const { candidate, stable } = input.progress;
+  const isCanary = ({ pin }: TargetPod) =>
+    pin?.on?.includes(candidate ?? '') === true && !pin.on.includes(stable ?? '');
+  const others = pods.filter((pod) => !isCanary(pod));
+  const failingDetached = owner.detached.length - owner.detachedReady;
+  const failing = others.filter((pod) => isFailing(pod, input)).length + failingDetached;
+  return failing > (others.length + owner.detached.length) / 2 ? 'Unhealthy' : null;
+}
+
+function findTemplate({ templates }: Owner, name: string | undefined): Template | undefined {
+  return templates.find((template) => template.name === name);
+}
+
+function busiestOlderTemplate(
+  { templates }: Owner,
+  pods: readonly TargetPod[],
+): Template | undefined {
+  const busiestFirst = (a: Template, b: Template) =>
+    countReady(pods, b) - countReady(pods, a) || Number(isHeld(a)) - Number(isHeld(b));
+  return templates.slice(1).toSorted(busiestFirst)[0];
+}
+
+function countReady(pods: readonly TargetPod[], { name }: Template): number {
+  return pods.filter((pod) => pod.ready && pod.template === name).length;
 }
 
 function isHeld({ bound }: Template): boolean {
   return bound?.role === 'candidate' || bound?.role === 'refused';
+}
+
+function isOpen(
+  record: ReleaseRecord,
+  { name }: Template,
+  { candidate, rollout }: Progress,
+): boolean {
+  return candidate !== null && record.rollout === rollout && record.template === name;
+}
+
+/** The template has passed, and the sources were not edited since. */
+function hasPassedWith(
+  source: Input['source'],
+  { name }: Template,
+  record: ReleaseRecord | undefined,
+): boolean {
+  if (record?.template !== name || !record.isPassed) return false;
+  return source.kind !== 'present' || source.revision === record.revision;
 }
 
 function needsRollout(
@@ -121,38 +168,49 @@ function needsRollout(
   pods: readonly TargetPod[],
   wayBack: EarlierTarget | null,
 ): boolean {
-  const { source, progress, policy, edited, now, isLeaving = false } = input;
-  const { owner, template, from, triedWith, isSameSpec } = release;
+  const { source, progress, policy, edited, now, isLeaving } = input;
+  const { owner, template, triedWith, isSameSpec } = release;
   if (isLeaving) return false;
   if (template.isBack && wayBack !== null) return wayBack.revision !== progress.stable;
-  if (source.kind !== 'present')
-    return source.kind === 'unknown' || !OUR_FAULTS.includes(source.reason);
-  // A person may need a restart while the sources still have a failed edit. The new pods start on stable.
-  // A restart that brought the edit stays held, or its pipeline would be green.
-  const isLaterRestart =
-    isSameSpec && template.restartedAt !== from.restartedAt && triedWith === null;
-  if (isLaterRestart && isQuarantined(progress, source.revision))
-    return now < awaitsEditUntil(release);
-  // A template that failed is tried again after any edit. With the same spec and the content of stable, it is no change.
-  if (triedWith !== null)
-    return (
-      source.revision !== progress.stable || !isSameSpec || now < (edited?.last ?? 0) + PAIR_MS
-    );
-  // An edit may be of a source that only other workloads read. A renewal goes before an edit, and hides it meanwhile.
-  const isUnaffected =
-    pods.length > 0 &&
-    pods.every(
-      ({ pin }) => pin?.on?.includes(source.revision) && pin.on.includes(progress.stable ?? ''),
-    );
-  if (
-    source.isRenewal === true
-      ? source.hidesEdit
-      : source.revision !== progress.stable && !isUnaffected
-  )
-    return true;
-  return (
-    (policy.releases === 'All' && owner.ownPace === undefined) || now < awaitsEditUntil(release)
-  );
+  if (source.kind === 'unknown') return true;
+  if (source.kind === 'held') return !OUR_FAULTS.includes(source.reason);
+
+  const awaitsEdit = now < awaitsEditUntil(release);
+  // A person may need a restart while the sources have a failed edit. New pods start on stable.
+  if (isLaterRestart(release) && isQuarantined(progress, source.revision)) return awaitsEdit;
+  if (triedWith !== null) {
+    // A template that failed is tried again after any edit, unless it then changes nothing.
+    const changesNothing = isSameSpec && source.revision === progress.stable;
+    const awaitsTemplate = edited !== null && now < edited.last + PAIR_MS;
+    return !changesNothing || awaitsTemplate;
+  }
+  if (hasPendingEdit(source, progress, pods)) return true;
+  const stagesAllTemplates = policy.releases === 'All' && owner.ownPace === undefined;
+  return stagesAllTemplates || awaitsEdit;
+}
+
+/** A restart that brought an edit is not a later one. It stays held, or its pipeline would be green. */
+function isLaterRestart({
+  template,
+  from,
+  isSameSpec,
+  triedWith,
+}: Omit<Release, 'state'>): boolean {
+  return isSameSpec && template.restartedAt !== from.restartedAt && triedWith === null;
+}
+
+function hasPendingEdit(
+  source: Input['source'] & { readonly kind: 'present' },
+  { stable }: Progress,
+  pods: readonly TargetPod[],
+): boolean {
+  // A renewal goes before an edit, and hides it meanwhile.
+  if (source.isRenewal) return source.hidesEdit === true;
+  if (source.revision === stable) return false;
+  // The edit may be of a source that only other workloads read.
+  const isUnaffected = ({ pin }: TargetPod) =>
+    pin?.on?.includes(source.revision) && pin.on.includes(stable ?? '');
+  return pods.length === 0 || !pods.every(isUnaffected);
 }
 
 /** Until when a new template waits for an edit. The creation time is rounded down by half a second, on average. */
