@@ -185,6 +185,7 @@ function needsRollout(
     return !changesNothing || awaitsTemplate;
   }
   if (hasPendingEdit(source, progress, pods)) return true;
+  if (hasUnprovedSpec(release, progress)) return true;
   const stagesAllTemplates = policy.releases === 'All' && owner.ownPace === undefined;
   return stagesAllTemplates || awaitsEdit;
 }
@@ -197,6 +198,15 @@ function isLaterRestart({
   triedWith,
 }: Omit<Release, 'state'>): boolean {
   return isSameSpec && template.restartedAt !== from.restartedAt && triedWith === null;
+}
+
+/** The pod spec has not passed its rollout. Another checksum or a restart does not change that. */
+function hasUnprovedSpec(
+  { owner, template, isSameSpec }: Omit<Release, 'state'>,
+  { releases }: Progress,
+): boolean {
+  const unfinished = releases.find((it) => it.owner === owner.name && !it.isPassed);
+  return !isSameSpec && findTemplate(owner, unfinished?.template)?.spec === template.spec;
 }
 
 function hasPendingEdit(
