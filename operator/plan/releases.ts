@@ -307,6 +307,16 @@ export function wasStable(
   );
 }
 
+/** Whether the sources go back without waves. A bare edit may do so only within a day. */
+export function isRevert(snapshot: Snapshot, revision: Revision): boolean {
+  const { progress, releases, now } = snapshot;
+  const bringsTemplate = releases.some(({ state }) => state !== 'passed');
+  const isOfToday = progress.earlier.some(
+    (it) => it.revision === revision && now < it.leftAt + DAY_MS,
+  );
+  return wasStable(snapshot, revision) && (bringsTemplate || isOfToday);
+}
+
 /** The target before the present one counts for ever. Older ones count for a day. */
 function isRecent({ progress, now }: Input, { leftAt }: EarlierTarget): boolean {
   return leftAt >= (progress.stableSince ?? 0) || now < leftAt + DAY_MS;

@@ -5,7 +5,7 @@ import { sayRenewal } from '../pods/renewed.ts';
 import { isSince, unpinnedSince } from '../pods/state.ts';
 import { isQuarantined, openedWaves } from '../progress.ts';
 import { phaseOf } from '../reasons.ts';
-import { awaitsEditUntil, awaitsTemplateUntil, wasStable } from '../releases.ts';
+import { awaitsEditUntil, awaitsTemplateUntil, isRevert } from '../releases.ts';
 import type { Millis, Reason, Situation, Snapshot } from '../situation.ts';
 import { formatTime } from '../words.ts';
 import { recallFailure } from './roll-back.ts';
@@ -30,7 +30,7 @@ export function currentHold(snapshot: Snapshot): Hold | null {
 /** The hold that keeps the sources' revision from starting a rollout, or null. A failure of the current rollout is no such hold. */
 export function holdBeforeStart(snapshot: Snapshot): Hold | null {
   const { source, progress } = snapshot;
-  if (source.kind === 'present' && wasStable(snapshot, source.revision))
+  if (source.kind === 'present' && isRevert(snapshot, source.revision))
     return holdForPair(snapshot);
   // A fix starts without a person's decision. It needs an open window, even if the current rollout was exempt from windows.
   const asNewEdit: Snapshot = {

@@ -33,6 +33,7 @@ import {
   type Release,
   wasStable,
   isReleased,
+  isRevert,
 } from '../releases.ts';
 import type {
   Millis,
@@ -133,7 +134,7 @@ function followSources(view: View): Progress | null {
     finishesFirst(view) &&
     failed === null &&
     startCause(view, revision).kind !== 'Renewal' &&
-    !wasStable(view, revision)
+    !isRevert(view, revision)
   )
     return null;
   if (holdBeforeStart(view) !== null) return null;
@@ -221,7 +222,7 @@ function isBakingWell(view: View): boolean {
 function startCause(view: View, revision: Revision): StartCause {
   const { source, releases } = view;
   if (source.kind === 'present' && source.isRenewal === true) return { kind: 'Renewal' };
-  if (wasStable(view, revision)) return { kind: 'Rollback', by: 'the sources', reason: null };
+  if (isRevert(view, revision)) return { kind: 'Rollback', by: 'the sources', reason: null };
   return { kind: releases.some(({ state }) => state !== 'passed') ? 'Release' : 'Edit' };
 }
 
