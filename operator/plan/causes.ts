@@ -101,6 +101,7 @@ export const NO_WAVES = {
   NeverReady: { goesBack: false, words: 'no pod has ever been Ready' },
   Together: { goesBack: true, words: 'a source has together: true' },
   Unhealthy: { goesBack: false, words: 'most pods were unhealthy already' },
+  NoPods: { goesBack: false, words: 'it had no pods' },
   Recreate: { goesBack: false, words: 'its strategy is Recreate' },
   Driven: { goesBack: false, words: 'Flagger or Kruise drives it' },
   Unbounded: { goesBack: false, words: 'this policy leaves its templates to Kubernetes' },

@@ -2,7 +2,7 @@
 
 import { heldWorkloads } from './drivers/release.ts';
 import { nextReplacementAt, replacePods, sidecarAssignments } from './drivers/replace.ts';
-import { sizeSets } from './drivers/scale.ts';
+import { sizeSets, staysEmptyUntil } from './drivers/scale.ts';
 import { observeEdits } from './observe-edits.ts';
 import { assignRevisions } from './pods/assign.ts';
 import { recoveredAt } from './pods/evidence.ts';
@@ -98,6 +98,7 @@ function nextTimerAt(view: View): Millis | null {
     ...(lastRenewal(progress) === null
       ? []
       : [(lastRenewal(progress) ?? 0) + RENEWAL_DELAY_MS, nextRenewalAt(view)]),
+    ...releases.map(staysEmptyUntil),
     nextReplacementAt(view),
     recoveredAt(view),
   ];

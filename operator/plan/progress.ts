@@ -112,6 +112,7 @@ export type NoWaves =
   | 'NeverReady'
   | 'Together'
   | 'Unhealthy'
+  | 'NoPods'
   | 'Recreate'
   | 'Driven'
   | 'Unbounded';

@@ -113,6 +113,7 @@ function whyNothingToProtect(
   owner: Owner,
   pods: readonly TargetPod[],
 ): Release['noWaves'] {
+  if (isEmptyDeployment(owner)) return 'NoPods';
   // Our own canary is no evidence that stable fails. The detached pod that it replaces counts instead.
   const { candidate, stable } = input.progress;
   const isCanary = ({ pin }: TargetPod) =>
@@ -121,6 +122,11 @@ function whyNothingToProtect(
   const failingDetached = owner.detached.length - owner.detachedReady;
   const failing = others.filter((pod) => isFailing(pod, input)).length + failingDetached;
   return failing > (others.length + owner.detached.length) / 2 ? 'Unhealthy' : null;
+}
+
+/** No ReplicaSet wants a pod, as at zero replicas, or just after a scale from zero. */
+export function isEmptyDeployment({ kind, templates, detached }: Owner): boolean {
+  return kind === 'Deployment' && detached.length === 0 && templates.every(({ size }) => !size);
 }
 
 function findTemplate({ templates }: Owner, name: string | undefined): Template | undefined {

@@ -5,11 +5,14 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { byOwner } from '../pods/state.ts';
-import { isUnbounded, type Release } from '../releases.ts';
-import type { Bound, Owner, SetChange, Template } from '../situation.ts';
+import { isUnbounded, type Release, isEmptyDeployment } from '../releases.ts';
+import type { Bound, Millis, Owner, SetChange, Template } from '../situation.ts';
 import type { View } from '../view.ts';
 import { allowedInRelease, countOldCanaries } from './release.ts';
 import { mustRunAlone } from '../harm.ts';
+
+/** A new template that nothing holds has passed, or has its rollout, within this time. */
+const DECISION_MS: Millis = 10_000;
 
 type Sized = { readonly set: Template; readonly bound: Bound | null; readonly size: number };
 
@@ -28,6 +31,7 @@ export function sizeSets(view: View): readonly SetChange[] {
       release === undefined ||
       release.from === release.template ||
       isUnbounded(release, view.progress);
+    if (!isFree && view.now < staysEmptyUntil(release)) return [];
     return (isFree ? atRest(owner) : inWave(view, release))
       .filter(
         ({ set, bound, size }) =>
@@ -36,6 +40,16 @@ export function sizeSets(view: View): readonly SetChange[] {
       .toSorted((a, b) => rank(a) - rank(b))
       .map(({ set, bound, size }) => ({ owner: owner.name, template: set.name, bound, size }));
   });
+}
+
+/**
+ * Until when a Deployment without pods gets none of its old template. The new template passes in a
+ * moment, and old code must not start after a migration. A longer hold must not keep the app down.
+ */
+export function staysEmptyUntil({ owner, template, triedWith }: Release): Millis {
+  const isAboutToPass =
+    triedWith === null && owner.ownPace === undefined && isEmptyDeployment(owner);
+  return isAboutToPass ? template.since + DECISION_MS : 0;
 }
 
 /** Without a surge, the controller takes pods away before anybody has decided about a new template. So the one set that has pods keeps a floor. */

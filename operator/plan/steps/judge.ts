@@ -33,7 +33,7 @@ import { judgeGates, reasonOfFailedGates } from './measured-gates.ts';
 /** Whether the rollout may go beyond the open wave. */
 type WaveVerdict = { readonly kind: 'pass' } | Wait | Evidence;
 
-type Wait = {
+export type Wait = {
   readonly kind: 'wait';
   /** `pods`: some pods do not run the candidate yet. `bake`: all do, and the gates have to pass. */
   readonly stage: 'pods' | 'bake';

@@ -23,7 +23,7 @@ import type {
 import { countMissing, type View } from '../view.ts';
 import { awaitingPods, countWave, earliest, formatDuration } from '../words.ts';
 import { currentHold, finishesFirst, type Hold, holdBeforeStart } from './holds.ts';
-import { judgeWave } from './judge.ts';
+import { judgeWave, type Wait } from './judge.ts';
 import { gatesThatJudged, watchedSince } from './measured-gates.ts';
 import {
   addToQuarantine,
@@ -34,6 +34,7 @@ import {
   undoneBy,
 } from './roll-back.ts';
 import { findApprover, findPromoter, undoneInCandidate } from './actions.ts';
+import { isScaledToZero } from '../pods/serving.ts';
 
 /** A wave uses at most so many pods for each of its slots. Drains and scale-downs take canaries away, and each successor is another risk. */
 const PODS_PER_SLOT = 3;
@@ -150,14 +151,15 @@ export function progressDeadline(snapshot: Snapshot): Millis | null {
 }
 
 function moveWave(judged: View, candidate: Revision): StepResult {
-  const { policy, now } = judged;
+  const { now } = judged;
   // The first wave waits for approval: no pod is asked yet.
   if (judged.progress.waves.length === 0) return goBeyondWave(judged, candidate, false);
-  const isPromoted = findPromoter(judged.progress) !== null;
-  const verdict = judgeWave(judged, candidate, isPromoted);
   // A failure without a way back holds the rollout only for as long as it lasts.
   const view = hasWayBack(judged) ? judged : withProgress(judged, { failed: null });
-  const { progress } = view;
+  if (isScaledToZero(view)) return goBeyondWave(view, candidate, false);
+
+  const isPromoted = findPromoter(judged.progress) !== null;
+  const verdict = judgeWave(judged, candidate, isPromoted);
   switch (verdict.kind) {
     case 'fail':
       return fail(view, candidate, verdict.failure);
@@ -174,41 +176,47 @@ function moveWave(judged: View, candidate: Revision): StepResult {
     }
     case 'pass':
       return goBeyondWave(withProgress(view, { trialStartedAt: null }), candidate, !isPromoted);
-    case 'wait': {
-      const { until, bakeStartedAt, reasons, stage } = verdict;
-      // In a bake all pods are healthy, so there is nothing to compare any more.
-      const waiting = withProgress(view, {
-        bakeStartedAt,
-        ...(stage === 'bake' && { trialStartedAt: null }),
-      });
-      // A promotion skips the wait, except that the last wave still needs its pods on the candidate.
-      if (isPromoted && (stage === 'bake' || !isLastWave(progress)))
-        return goBeyondWave(waiting, candidate, false);
-      const usedUp = hasWayBack(view) && progress.failed === null ? findUsedUpWave(view) : null;
-      if (usedUp !== null) return wait(withProgress(waiting, { failed: usedUp }));
-      const before =
-        progress.reasons[0]?.reason === 'DeadlineExceeded' && progress.failed === null
-          ? reasons
-          : progress.reasons;
-      const isHeld = [before, reasons, currentHold(view)?.reasons ?? reasons].some(
-        (it) => phaseOf(it) !== 'Progressing',
-      );
-      const deadline = isHeld ? null : progressDeadline(waiting);
-      if (deadline === null || now < deadline)
-        return wait(waiting, reasons, earliest([until, deadline]));
-      const message = `no progress for ${formatDuration(policy.deadlineMs)} (deadline): ${sayReasons(reasons)}`;
-      if (hasWayBack(view))
-        return fail(waiting, candidate, { reason: 'DeadlineExceeded', message });
-      return wait(
-        waiting,
-        [
-          reasonOfFailure(candidate, { reason: 'DeadlineExceeded', message }),
-          { reason: 'NoWayBack' },
-        ],
-        until,
-      );
-    }
+    case 'wait':
+      return stayInWave(view, candidate, verdict, isPromoted);
   }
+}
+
+/** The wave has no verdict yet. It waits, unless a person promoted it or it has used up its pods or its time. */
+function stayInWave(
+  view: View,
+  candidate: Revision,
+  verdict: Wait,
+  isPromoted: boolean,
+): StepResult {
+  const { policy, progress, now } = view;
+  const { until, bakeStartedAt, reasons, stage } = verdict;
+  // In a bake all pods are healthy, so there is nothing to compare any more.
+  const waiting = withProgress(view, {
+    bakeStartedAt,
+    ...(stage === 'bake' && { trialStartedAt: null }),
+  });
+  const needsItsPods = stage === 'pods' && isLastWave(progress);
+  if (isPromoted && !needsItsPods) return goBeyondWave(waiting, candidate, false);
+  const usedUp = hasWayBack(view) && progress.failed === null ? findUsedUpWave(view) : null;
+  if (usedUp !== null) return wait(withProgress(waiting, { failed: usedUp }));
+
+  const deadline = isDeadlinePaused(view, reasons) ? null : progressDeadline(waiting);
+  if (deadline === null || now < deadline)
+    return wait(waiting, reasons, earliest([until, deadline]));
+  const message = `no progress for ${formatDuration(policy.deadlineMs)} (deadline): ${sayReasons(reasons)}`;
+  const failure: Failure = { reason: 'DeadlineExceeded', message };
+  if (hasWayBack(view)) return fail(waiting, candidate, failure);
+  return wait(waiting, [reasonOfFailure(candidate, failure), { reason: 'NoWayBack' }], until);
+}
+
+/** The deadline does not count while the rollout is held, or was held until this reconcile. */
+function isDeadlinePaused(view: View, reasons: readonly Reason[]): boolean {
+  const { progress } = view;
+  const isOverdue = progress.reasons[0]?.reason === 'DeadlineExceeded' && progress.failed === null;
+  const before = isOverdue ? reasons : progress.reasons;
+  return [before, reasons, currentHold(view)?.reasons ?? reasons].some(
+    (it) => phaseOf(it) !== 'Progressing',
+  );
 }
 
 /** Takes the candidate back from all pods, or waits: for a person's decision as `onFailure` says, or for the pods to recover if there is no way back. */
@@ -299,6 +307,7 @@ function sayChecked(view: View): string {
   const count = answers.filter(({ answer }) => answer.kind === 'applied').length;
   const pods = count === 1 ? '1 pod' : `${count} pods`;
   const promoter = findPromoter(progress);
+  if (isScaledToZero(view)) return 'nothing was checked, since there are no replicas';
   if (progress.noWaves !== null)
     return `${pods} got Ready; no bake and no gate ran, since ${NO_WAVES[progress.noWaves].words}`;
   if (promoter !== null)
