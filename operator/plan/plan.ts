@@ -20,6 +20,7 @@ import { followTarget } from './steps/start.ts';
 import { rollForward } from './steps/wave.ts';
 import { type View, createView } from './view.ts';
 import { earliest } from './words.ts';
+import { cureProvedAt } from './pods/serving.ts';
 
 const READ_AGAIN_MS: Millis = 5_000;
 /** Held sources are polled, because no watch reports a raised quota or a restored object. */
@@ -36,6 +37,7 @@ export function plan(situation: Situation): Plan {
   const { progress, wakeAt, answer } = advance(initialView);
   const view = createView(situation, progress, initialView);
   const assignments = assignRevisions(view);
+  const gates = progress.bakeStartedAt === null ? [] : judgeGates(view);
   return {
     progress: deriveStatus(view),
     answer,
@@ -45,8 +47,8 @@ export function plan(situation: Situation): Plan {
     sets: sizeSets(view),
     held: heldWorkloads(view),
     measure: planMeasurement(view, assignments),
-    gates: progress.bakeStartedAt === null ? [] : judgeGates(view),
-    wakeAt: earliest([wakeAt, nextSilenceAt(view, assignments), nextTimerAt(view)]),
+    gates,
+    wakeAt: earliest([wakeAt, nextSilenceAt(view, assignments), nextTimerAt(view, gates)]),
   };
 }
 
@@ -82,7 +84,7 @@ function followPods(view: View): StepResult {
 }
 
 /** The next time when the plan may change without an event. */
-function nextTimerAt(view: View): Millis | null {
+function nextTimerAt(view: View, gates: Plan['gates']): Millis | null {
   const { source, now, progress, pods, releases, edited } = view;
   const times = [
     // The watch reports an edit only once. After a failed read, a timer has to start the next one.
@@ -101,6 +103,7 @@ function nextTimerAt(view: View): Millis | null {
     ...releases.map(staysEmptyUntil),
     nextReplacementAt(view),
     recoveredAt(view),
+    cureProvedAt(view, gates),
   ];
   return earliest(times.filter((time) => time !== null && time > now));
 }

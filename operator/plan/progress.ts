@@ -36,6 +36,8 @@ export type Progress = {
   readonly takenBack: readonly { readonly revision: Revision; readonly base: Revision }[];
   /** Why the rollout has no waves, or null. */
   readonly noWaves: NoWaves | null;
+  /** Pods on stable fail, and the canary does not. The remaining waves have no bakes. */
+  readonly isCure: boolean;
   /** The names of pods that were failing when the rollout began. They get the candidate first, and their failure is no evidence. */
   readonly unhealthy: readonly string[];
   /** Those of them that have failed on the candidate, too. They go back to stable. */
@@ -169,6 +171,7 @@ export const INITIAL_PROGRESS: Progress = {
   undone: null,
   takenBack: [],
   noWaves: null,
+  isCure: false,
   unhealthy: [],
   uncured: [],
   canaries: [],

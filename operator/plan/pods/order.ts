@@ -13,6 +13,7 @@ import {
   isUnreported,
   startedPods,
   runsStable,
+  isCrashing,
 } from './state.ts';
 
 /**
@@ -58,12 +59,11 @@ export function freshPods({ pods, progress, policy }: Snapshot): readonly Target
   return [...new Map(oldestFirst.map((pod) => [pod.owner, pod])).values()];
 }
 
+/** A failing pod gets the change first, whenever it began to fail. */
 function goesFirst(snapshot: Snapshot, pod: TargetPod): boolean {
-  return (
-    !pod.ready &&
-    (snapshot.progress.unhealthy.includes(pod.name) ||
-      (pod.isBehind === true && isFailing(pod, snapshot)))
-  );
+  if (pod.ready) return false;
+  if (isCrashing(pod) || snapshot.progress.unhealthy.includes(pod.name)) return true;
+  return pod.isBehind === true && isFailing(pod, snapshot);
 }
 
 /**
@@ -125,6 +125,7 @@ export function waveSize({ pods, progress }: Snapshot): number {
 
 /** The bake of the open wave. A wave that is no longer in the policy bakes as long as the last one. */
 export function openBakeMs({ waves }: Policy, progress: Progress): number {
+  if (progress.isCure) return 0;
   return (findOpenWave({ waves }, progress) ?? waves.at(-1))?.bakeMs ?? 0;
 }
 

@@ -138,6 +138,12 @@ export function runsStable(pod: TargetPod, progress: Progress): boolean {
   return pod.running?.revision === progress.stable && !runsCandidate(pod, progress);
 }
 
+/** The pod's containers end, or cannot start with its config. Unlike a standby, it serves nobody. */
+export function isCrashing(pod: TargetPod): boolean {
+  const cause = pod.pin?.trouble?.cause;
+  return !isServing(pod) && (cause === 'ended' || cause === 'config');
+}
+
 /** The pod fails in a way that other config may cure. A pod with a sidecar counts only in a crash loop: it may be a standby. */
 export function isFailing(pod: TargetPod, snapshot: Pick<Snapshot, 'policy' | 'now'>): boolean {
   const { pin, ready, endedAt, startedAt } = pod;

@@ -24,7 +24,7 @@ import { countMissing, type View } from '../view.ts';
 import { awaitingPods, countWave, earliest, formatDuration } from '../words.ts';
 import { currentHold, finishesFirst, type Hold, holdBeforeStart } from './holds.ts';
 import { judgeWave, type Wait } from './judge.ts';
-import { gatesThatJudged, watchedSince } from './measured-gates.ts';
+import { gatesThatJudged, watchedSince, judgeGates } from './measured-gates.ts';
 import {
   addToQuarantine,
   cutFailure,
@@ -34,7 +34,7 @@ import {
   undoneBy,
 } from './roll-back.ts';
 import { findApprover, findPromoter, undoneInCandidate } from './actions.ts';
-import { isScaledToZero } from '../pods/serving.ts';
+import { isScaledToZero, isCure } from '../pods/serving.ts';
 
 /** A wave uses at most so many pods for each of its slots. Drains and scale-downs take canaries away, and each successor is another risk. */
 const PODS_PER_SLOT = 3;
@@ -52,7 +52,13 @@ export function rollForward(view: View, candidate: Revision): StepResult {
       : view.pods.filter(({ name, isUncured }) => isUncured && !progress.uncured.includes(name));
   const uncured = [...progress.uncured, ...added.map(({ name }) => name)];
   const step = moveWave(
-    withProgress(view, { waves: wavesWithPodCount(view), canaries: recordCanaries(view), uncured }),
+    withProgress(view, {
+      waves: wavesWithPodCount(view),
+      canaries: recordCanaries(view),
+      uncured,
+      isCure:
+        progress.isCure || (progress.bakeStartedAt !== null && isCure(view, judgeGates(view))),
+    }),
     candidate,
   );
   // A hold has just ended. The deadline counts from now.
@@ -312,6 +318,8 @@ function sayChecked(view: View): string {
     return `${pods} got Ready; no bake and no gate ran, since ${NO_WAVES[progress.noWaves].words}`;
   if (promoter !== null)
     return `${pods} got Ready; ${promoter} skipped the last bake and its gates`;
+  if (progress.isCure)
+    return `${pods} got Ready; bakes were skipped, since pods on stable were failing`;
   const bakedMs = Math.min(
     openBakeMs(policy, progress),
     Math.floor((now - (progress.bakeStartedAt ?? now)) / 1000) * 1000,
@@ -364,7 +372,10 @@ function queuedRevision(snapshot: Snapshot, hold: Hold | null): Hold | null {
 function withProgress(
   view: View,
   changes: Partial<
-    Pick<Progress, 'waves' | 'bakeStartedAt' | 'trialStartedAt' | 'failed' | 'canaries' | 'uncured'>
+    Pick<
+      Progress,
+      'waves' | 'bakeStartedAt' | 'trialStartedAt' | 'failed' | 'canaries' | 'uncured' | 'isCure'
+    >
   >,
 ): View {
   return { ...view, progress: { ...view.progress, ...changes } };
