@@ -181,23 +181,35 @@ export function limitReplacements(
     );
     const unhealthyToDelete = nextUnhealthy(snapshot, owner, unhealthy, replaceable);
     const serving = replaceable.filter(isServing);
-    const allowed =
-      owner.surge > 0
-        ? serving
-        : serving.filter((pod) => exhaustedBudgetName(pod, budgets) === null);
+    const allowed = serving.filter(
+      (pod) =>
+        wayToReplace(snapshot, owner, pod) !== 'evict' ||
+        exhaustedBudgetName(pod, budgets) === null,
+    );
     return [
       ...[...early, ...unhealthyToDelete].map(
         ({ uid, name: pod }): Replacement => ({ uid, pod, way: 'delete' }),
       ),
-      ...allowed.slice(0, Math.max(0, replacementBudget(snapshot, owner, serving))).map(
-        ({ uid, name: pod }): Replacement => ({
-          uid,
-          pod,
-          way: owner.surge > 0 ? 'detach' : 'evict',
-        }),
-      ),
+      ...allowed
+        .slice(0, Math.max(0, replacementBudget(snapshot, owner, serving)))
+        .map(
+          (pod): Replacement => ({
+            uid: pod.uid,
+            pod: pod.name,
+            way: wayToReplace(snapshot, owner, pod),
+          }),
+        ),
     ];
   });
+}
+
+/** A release ignores PodDisruptionBudgets, as a controller does. Its rollback has the same right. */
+function wayToReplace({ progress }: Snapshot, owner: Owner, pod: TargetPod): Replacement['way'] {
+  if (owner.surge > 0) return 'detach';
+  const isOfFailedRelease = progress.releases.some(
+    ({ template, isPassed }) => template === pod.template && !isPassed,
+  );
+  return progress.candidate === null && isOfFailedRelease ? 'delete' : 'evict';
 }
 
 /** The unhealthy pods that may go now. */
