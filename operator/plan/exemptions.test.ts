@@ -210,14 +210,10 @@ for (const [given, expected, why] of [
       progress: { quarantined: [{ revision: 'r2' } as never] },
       live: 'r2',
     },
-    ['Cleared', []],
+    [null, []],
     'a pod without a pin would start on an edit that was refused, and others serve',
   ],
-  [
-    { pods: [aPod()] },
-    ['Trying', []],
-    'three starts in vain on stable are a reason to try without the pin',
-  ],
+  [{ pods: [aPod()] }, [null, []], 'a crash says nothing about the pin'],
   [
     { pods: [aPod()], live: 'r2' },
     [null, []],
@@ -250,19 +246,7 @@ test('a workload does without the sidecar while its image is not there, though o
   assert.deepEqual(decide({ pods, before, now: AT + 2_000 }), ['Proved', ['web-1']]);
 });
 
-test('a template whose pinned pod was ever Ready keeps its pin, also when that pod is gone', () => {
-  const crashing = aPod({ unreadySince: AT - 59_000 });
-  assert.deepEqual(decide({ isPinning: true, pods: [aPod()] }), ['Trying', []]);
-  assert.deepEqual(decide({ isPinning: true, pods: [crashing] }), ['Cleared', []]);
-  assert.deepEqual(
-    decide({ isPinning: true, pods: [crashing, without(ready())], before: [exemption] }),
-    ['Cleared', []],
-  );
-  const before = [{ ...exemption, verdict: 'Cleared' } as const];
-  assert.deepEqual(decide({ isPinning: true, pods: [aPod()], before }), ['Cleared', []]);
-  assert.deepEqual(
-    decide({ isPinning: true, refused: 'forbidden', before }),
-    ['Trying', []],
-    'unless the cluster refuses the pin',
-  );
+test('a workload that an earlier version exempted for a crash gets its pin back', () => {
+  const before = [{ ...exemption, verdict: 'Proved' } as const];
+  assert.deepEqual(decide({ isPinning: true, pods: [aPod()], before }), [null, []]);
 });

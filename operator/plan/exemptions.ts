@@ -120,11 +120,9 @@ export function decideExemptions({
         now + WEBHOOK_LAG_MS,
       );
     }
-    // A pinned pod that was Ready proves that the pin lets pods start. The proof is recorded, because that pod may go.
-    const isPinProved =
-      input.isPinning && (exemption?.verdict === 'Cleared' || workload.pods.some(wasReadyWithPin));
-    if (exemption !== undefined && !(isPinProved && exemption.cause === 'NotStarted'))
-      return judgeExemption(exemption, workload, now);
+    // Earlier versions also exempted pods from their pin because they crashed.
+    const isObsolete = input.isPinning && exemption?.cause === 'NotStarted';
+    if (exemption !== undefined && !isObsolete) return judgeExemption(exemption, workload, now);
     const symptom = findSymptom(workload, input, now);
     const graceEndsAt = earliest([
       workload.refused === null ? null : workload.refused.since + REFUSAL_GRACE_MS,
@@ -133,16 +131,6 @@ export function decideExemptions({
       ),
     ]);
     const wakeAt = graceEndsAt !== null && graceEndsAt > now ? graceEndsAt : null;
-    if (isPinProved && symptom?.cause !== 'Refused') {
-      const proof = {
-        template: workload.template,
-        handle,
-        at: now,
-        cause: 'NotStarted',
-        message: 'a pinned pod was Ready',
-      } as const;
-      return planWith({ ...proof, ...exemption, verdict: 'Cleared' }, wakeAt);
-    }
     if (symptom === null) return { ...EMPTY_PLAN, wakeAt };
     return planWith(
       { template: workload.template, handle, at: now, verdict: 'Trying', ...symptom },
@@ -192,14 +180,11 @@ function findSymptom(
   const mayBeRefused = !isLiveRefused && (isPinning || managed.length === 0);
   if (refused !== null && now >= refused.since + REFUSAL_GRACE_MS && mayBeRefused)
     return { cause: 'Refused', message: `the pod was refused: ${refused.message}` };
+  // A pinned pod reads the same bytes as any other, so its crash says nothing about the pin.
+  if (isPinning) return null;
   if (managed.some((pod) => hasStarted(pod, now))) return null;
   // A bad revision may be the reason why a pod does not start.
-  if (
-    progress.candidate !== null ||
-    isReturning(progress) ||
-    (isPinning && live !== progress.stable)
-  )
-    return null;
+  if (progress.candidate !== null || isReturning(progress)) return null;
   const failed = managed.find(hasFailed);
   return failed === undefined
     ? null
@@ -253,14 +238,6 @@ function judgeExemption(
     exemption,
     earliest([pods.length === 0 ? at + TRIAL_TIMEOUT_MS : null, ...settleTimes]),
     unmanaged.length === 0 ? failed.slice(0, 1) : [],
-  );
-}
-
-/** A pod that was never Ready has been unready since before its first container started. */
-function wasReadyWithPin({ isManaged, readySince, unreadySince, begunAt }: StartingPod): boolean {
-  return (
-    isManaged &&
-    (readySince !== null || (unreadySince !== null && begunAt !== null && unreadySince > begunAt))
   );
 }
 
