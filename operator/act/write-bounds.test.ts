@@ -5,7 +5,8 @@ import { aPolicy } from '../../lib/inject/testing/shapes.ts';
 import { parseBound } from '../../lib/kube/replica-sets.ts';
 import type { Template } from '../../lib/kube/workloads.ts';
 import type { ActContext } from './act-context.ts';
-import { sweepBounds } from './write-bounds.ts';
+import { sweepBounds, writeSets } from './write-bounds.ts';
+import { KubeError } from '../../lib/kube/errors.ts';
 
 const POLICY = aPolicy({ handle: { restart: {} } });
 const MINUTE_MS = 60_000;
@@ -91,3 +92,36 @@ for (const [phase, failingFor, bound, age, stays, why] of [
     await setImmediate();
     assert.deepEqual(patched, stays ? [] : ['/apis/apps/v1/namespaces/shop/replicasets/web-2']);
   });
+
+test('a refused write stops only the later writes of its own Deployment', async () => {
+  const { patches, retryAt } = await writeFloors(['a-refused', 'a-2', 'b-1']);
+  assert.deepEqual([...patches.keys()], ['b-1']);
+  assert.notEqual(retryAt, null);
+});
+
+test('a new bound on a full ReplicaSet also brings its desired-replicas up to date', async () => {
+  const { patches } = await writeFloors(['a-1']);
+  assert.match(patches.get('a-1') ?? '', /desired-replicas","value":"1"/);
+});
+
+/** Each set has the one pod that its Deployment wants. Its first letter names that Deployment. */
+async function writeFloors(names: readonly string[]) {
+  const templates = names.map((name) => ({ name, owner: `Deployment ${name[0]}`, size: 1 }));
+  const patches = new Map<string, string>();
+  const patch = async (path: string, body: object) => {
+    if (path.endsWith('refused')) throw new KubeError('no', { status: 403, reason: 'Forbidden' });
+    patches.set(path.split('/').at(-1) ?? '', JSON.stringify(body));
+  };
+  const log = { info: () => {}, warn: () => {} };
+  const retryAt = await writeSets(
+    { templates, workloadOf: () => ({ wanted: 1, surge: 0 }) } as never,
+    templates.map(({ name, owner }) => ({
+      owner,
+      template: name,
+      bound: parseBound('rest.0'),
+      size: 1,
+    })),
+    { kube: { patch }, lead: { isLeading: () => true }, log, now: () => NOW } as never,
+  );
+  return { patches, retryAt };
+}

@@ -32,18 +32,27 @@ import { isAlive } from '../observe/selected-pods.ts';
 
 const RETRY_MS: Millis = 2_000;
 
-/** Writes the ReplicaSets in the order of the plan, up to the first write that fails. Returns when to try again, or null. */
+/**
+ * Writes the ReplicaSets in the order of the plan. A write that fails stops the later writes of its
+ * own Deployment only. Returns when to try again, or null.
+ */
 export async function writeSets(
   { templates, workloadOf }: Pick<Observed, 'templates' | 'workloadOf'>,
   sets: Plan['sets'],
   { kube, lead, log, now }: Pick<ActContext, 'kube' | 'lead' | 'log' | 'now'>,
 ): Promise<Millis | null> {
+  const stopped = new Set<string>();
   for (const change of sets) {
+    if (!lead.isLeading()) return null;
+    if (stopped.has(change.owner)) continue;
     const set = templates.find(
       ({ owner, name }) => owner === change.owner && name === change.template,
     );
     const workload = workloadOf(change.owner);
-    if (set === undefined || workload === undefined || !lead.isLeading()) return null;
+    if (set === undefined || workload === undefined) {
+      stopped.add(change.owner);
+      continue;
+    }
     const { namespace, name } = set;
     const fields = {
       namespace,
@@ -60,11 +69,13 @@ export async function writeSets(
       log.info(fields, 'ReplicaSet is sized');
     } catch (error) {
       if (!(error instanceof KubeError) || error.status === null) throw error;
-      log.info({ ...fields, message: error.message }, 'ReplicaSet could not be sized yet');
-      return now() + RETRY_MS;
+      // The controller writes the same object, so a conflict or a failed test (422) is ordinary.
+      const level = [404, 409, 422].includes(error.status) ? 'info' : 'warn';
+      log[level]({ ...fields, message: error.message }, 'ReplicaSet could not be sized yet');
+      stopped.add(change.owner);
     }
   }
-  return null;
+  return stopped.size === 0 ? null : now() + RETRY_MS;
 }
 
 /** The patch fails if the set is not as the planner saw it. A resourceVersion would also fail after each change of the set's status. */
@@ -83,7 +94,8 @@ function setPatch(set: Template, { bound, size }: SetChange, { wanted, surge }: 
     { op: 'test', path: label, value: set.bound === undefined ? null : formatBound(set.bound) },
     { op: 'add', path: label, value: bound === null ? '' : formatBound(bound) },
     ...(bound === null ? [{ op: 'remove', path: label }] : []),
-    ...(size === set.size ? [] : sizing),
+    // This write can make the controller's own update of the annotations fail, which it never repeats.
+    ...(size !== set.size || size === wanted ? sizing : []),
   ];
 }
 

@@ -181,7 +181,7 @@ export type Plan = {
   readonly forSidecars: readonly Assignment[];
   /** Null for a policy that only observes. */
   readonly restarts: Restarts | null;
-  /** The ReplicaSets that differ from what was observed. They are written in this order, up to the first write that fails. */
+  /** The ReplicaSets that differ from what was observed. They are written in this order. */
   readonly sets: readonly SetChange[];
   /** StatefulSets and DaemonSets whose controller may not delete healthy pods of older templates. `isDeciding`: a template waits for an edit. */
   readonly held: readonly { readonly owner: string; readonly isDeciding: boolean }[];
