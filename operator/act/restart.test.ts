@@ -79,7 +79,7 @@ function aCluster(errors: Readonly<Record<string, KubeError>>) {
       contents: [],
       selected,
       references: null,
-      situation: { newest: [] },
+      situation: { workloads: [] },
       templates: [],
     };
     const replace = names.map((uid) => ({ uid, pod: uid, way: 'evict' as const }));

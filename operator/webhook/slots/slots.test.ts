@@ -156,3 +156,15 @@ test('a delete is refused while the reconcile is late, but not for ever', async 
   t.mock.timers.tick(30_000);
   assert.equal(await slots.keeps('web', 'web-0', true), false);
 });
+
+test('a pod that a quota refused leaves its slot to the next pod', async () => {
+  const { clock, slots, take } = aLedger();
+  const offer = { stable, candidate, freeSlots: 1, known: null, templates: new Map() };
+  const reconcile = () => slots.offer('web', { ...offer, seen: new Set(), isRefusing: true });
+  reconcile();
+  assert.equal(await take(), 'r2');
+  const next = take();
+  clock.now += 1_000;
+  reconcile();
+  assert.equal(await next, 'r2');
+});

@@ -21,6 +21,8 @@ export type Offer = {
   readonly freeSlots: number;
   /** The leader is new, and has not yet seen the last changes of the previous leader. `freeSlots` may rise in a moment. */
   readonly isEarly?: boolean;
+  /** The API server is refusing new pods after the webhook, as a full quota does. */
+  readonly isRefusing?: boolean;
   /** The slots of pods that the reconcile has seen. `freeSlots` already accounts for them. */
   readonly seen: ReadonlySet<string>;
   /** The revision that pods of each ReplicaSet or ControllerRevision start with. `waves` means that it depends on `freeSlots`. */
@@ -63,6 +65,8 @@ class PolicySlots {
 
 /** A slot is free again if its pod does not appear in this time. For example, a quota can refuse the pod after the webhook. */
 const SLOT_EXPIRY_MS = 60_000;
+/** The same, while pods are being refused. A pod that was created is in our cache by then. */
+const REFUSED_SLOT_EXPIRY_MS = 1_000;
 /** How long a pod waits for a stable revision that its policy did not have in the last reconcile. */
 const FIRST_STABLE_MS = 800;
 /** How long a pod waits for a reconcile that has seen its new policy, template or sources. */
@@ -99,80 +103,19 @@ export function createSlots({
     offer: (uid: string, offer: Offer): void => {
       const state = stateOf(uid);
       state.offer = offer;
+      const expiryMs = offer.isRefusing ? REFUSED_SLOT_EXPIRY_MS : SLOT_EXPIRY_MS;
       for (const [slot, { at }] of state.taken)
-        if (offer.seen.has(slot) || now() >= at + SLOT_EXPIRY_MS) state.taken.delete(slot);
+        if (offer.seen.has(slot) || now() >= at + expiryMs) state.taken.delete(slot);
       for (const ref of offer.known ?? state.expected) state.expected.delete(ref);
       for (const onOffer of state.offered) onOffer();
     },
     /** Gives a new pod its revision. It may wait up to 3 s for a reconcile. Null if the policy is unknown or has no stable revision yet. */
     take: async (uid: string, request: SlotRequest = {}): Promise<SlotAnswer> => {
-      const {
-        slot = null,
-        isTrial: isDryRun,
-        isHurried,
-        isGivenUp,
-        refersTo = [],
-        template = null,
-      } = request;
       if (!stateByPolicy.has(uid) && !requestReconcile(uid)) return null;
       const state = stateOf(uid);
-      const isTemplateKnown = () =>
-        template === null || !state.offer?.templates.size || state.offer.templates.has(template);
-      const isReconciled = () =>
-        state.offer?.stable != null &&
-        state.offer.isEarly !== true &&
-        isTemplateKnown() &&
-        refersTo.every((ref) => state.offer?.known?.has(ref) ?? true);
-      // 1. Wait for a reconcile that knows the pod's template and references.
-      if (!isReconciled()) {
-        if (!isDryRun)
-          for (const ref of refersTo)
-            if (state.expected.size < MAX_EXPECTED) state.expected.add(ref);
-        requestReconcile(uid);
-        // A reconcile will surely answer these questions, but ten new workloads at once have to take turns.
-        const isSurelyAnswered =
-          !isTemplateKnown() ||
-          state.offer === null ||
-          refersTo.some((ref) => state.expected.has(ref) && !state.offer?.known?.has(ref));
-        if (!isHurried)
-          await waitUntil(
-            isReconciled,
-            state.offered,
-            isSurelyAnswered ? NEW_TEMPLATE_MS : FIRST_STABLE_MS,
-          );
-      }
-      const { offer, taken } = state;
-      if (offer === null || offer.stable === null) return null;
-      const earlierGrant = slot === null ? undefined : taken.get(slot);
-      // 2. The API server may ask twice about one pod, and gets the same answer.
-      // A third question with the same slot comes from a copied annotation: that is a new pod.
-      if (slot !== null && earlierGrant?.wasAskedAgain === false) {
-        earlierGrant.wasAskedAgain = true;
-        return {
-          ...earlierGrant.content,
-          slot,
-          renewed: offer.renewed,
-          ...(offer.names && { names: offer.names }),
-        };
-      }
-      // 3. The planner chooses the revision.
-      const { stable, candidate, freeSlots, templates } = offer;
-      const slotsInUse = [...taken.values()].filter(
-        ({ content }) => content.revision === candidate?.revision,
-      );
-      const slotsLeft = isDryRun || isGivenUp?.() ? 0 : freeSlots - slotsInUse.length;
-      const choice = revisionOfNewPod(templates.get(template ?? '') ?? 'waves', slotsLeft);
-      const content = choice === 'stable' ? stable : (candidate ?? stable);
-      const slotId = newSlot();
-      // Only slots in the wave are counted. Other answers do not depend on earlier ones, so they are not stored.
-      if (choice === 'slot' && candidate !== null)
-        taken.set(slotId, { content, at: now(), wasAskedAgain: false });
-      return {
-        ...content,
-        slot: slotId,
-        renewed: offer.renewed,
-        ...(offer.names && { names: offer.names }),
-      };
+      if (!knowsPod(state.offer, request)) await awaitReconcile(uid, request);
+      else if (mayHaveRefusedSlots(state, request)) await awaitRefusedSlots(uid);
+      return grant(state, request);
     },
     /** Sets the `Deletion` of each pod, by its name. Each reconcile calls this. */
     hold: (uid: string, deletions: ReadonlyMap<string, Deletion>): void => {
@@ -207,6 +150,85 @@ export function createSlots({
     expected: (uid: string): ReadonlySet<string> => stateByPolicy.get(uid)?.expected ?? new Set(),
     forget: (uid: string): void => void stateByPolicy.delete(uid),
   };
+
+  /** Waits for a reconcile that knows the pod's template and references. */
+  async function awaitReconcile(uid: string, request: SlotRequest): Promise<void> {
+    const { isTrial: isDryRun, isHurried, refersTo = [] } = request;
+    const state = stateOf(uid);
+    if (!isDryRun)
+      for (const ref of refersTo) if (state.expected.size < MAX_EXPECTED) state.expected.add(ref);
+    requestReconcile(uid);
+    if (isHurried) return;
+    // A reconcile will surely answer these questions, but ten new workloads have to take turns.
+    const { offer, expected, offered } = state;
+    const isSurelyAnswered =
+      offer === null ||
+      !knowsTemplate(offer, request) ||
+      refersTo.some((ref) => expected.has(ref) && !offer.known?.has(ref));
+    await waitUntil(
+      () => knowsPod(state.offer, request),
+      offered,
+      isSurelyAnswered ? NEW_TEMPLATE_MS : FIRST_STABLE_MS,
+    );
+  }
+
+  /** Waits until a reconcile has seen the pods of the taken slots, or has freed these slots. */
+  async function awaitRefusedSlots(uid: string): Promise<void> {
+    const { taken, offered } = stateOf(uid);
+    await waitUntil(() => taken.size === 0, offered, REFUSED_SLOT_EXPIRY_MS);
+    if (taken.size === 0) return;
+    requestReconcile(uid);
+    await waitUntil(() => taken.size === 0, offered, REFUSED_SLOT_EXPIRY_MS);
+  }
+
+  function grant({ offer, taken }: PolicySlots, request: SlotRequest): SlotAnswer {
+    if (offer?.stable == null) return null;
+    const { stable, candidate, freeSlots, templates, renewed, names } = offer;
+    const answer = (content: OfferedRevision, slot: string) => ({
+      ...content,
+      slot,
+      renewed,
+      ...(names && { names }),
+    });
+    // The API server may ask twice about one pod, and gets the same answer.
+    // A third question with the same slot comes from a copied annotation: that is a new pod.
+    const askedSlot = request.slot ?? '';
+    const earlierGrant = taken.get(askedSlot);
+    if (earlierGrant?.wasAskedAgain === false) {
+      earlierGrant.wasAskedAgain = true;
+      return answer(earlierGrant.content, askedSlot);
+    }
+    const slotsInUse = [...taken.values()].filter(
+      ({ content }) => content.revision === candidate?.revision,
+    );
+    const takesNoSlot = request.isTrial || request.isGivenUp?.();
+    const slotsLeft = takesNoSlot ? 0 : freeSlots - slotsInUse.length;
+    const choice = revisionOfNewPod(templates.get(request.template ?? '') ?? 'waves', slotsLeft);
+    const slot = newSlot();
+    if (choice === 'stable' || candidate === null) return answer(stable, slot);
+    // Only slots in the wave are stored. Other answers do not depend on earlier ones.
+    if (choice === 'slot') taken.set(slot, { content: candidate, at: now(), wasAskedAgain: false });
+    return answer(candidate, slot);
+  }
+}
+
+function knowsPod(offer: Offer | null, request: SlotRequest): boolean {
+  if (offer?.stable == null || offer.isEarly) return false;
+  const knowsSources = (request.refersTo ?? []).every((ref) => offer.known?.has(ref) ?? true);
+  return knowsSources && knowsTemplate(offer, request);
+}
+
+function knowsTemplate({ templates }: Offer, { template }: SlotRequest): boolean {
+  return template == null || templates.size === 0 || templates.has(template);
+}
+
+/** The wave looks full, but the pods that took its slots may never have been created. */
+function mayHaveRefusedSlots(
+  { offer, taken }: PolicySlots,
+  { slot, isTrial, isHurried }: SlotRequest,
+): boolean {
+  if (!offer?.isRefusing || isTrial || isHurried || taken.has(slot ?? '')) return false;
+  return taken.size > 0 && taken.size >= offer.freeSlots;
 }
 
 /** Resolves when `isDone` is true after a call of the listeners, or after `ms`. */
