@@ -73,6 +73,8 @@ async function perform(
       return [
         `  ${[...fleet.contents.values()].reduce((text, { name, text: content }) => text.replaceAll(name, `"${content}"`), fleet.message)}`,
       ];
+    case 'ages':
+      return [`  oldest first: ${fleet.pods.map(({ name }) => name).join(', ')}`];
     case 'started':
       return [`  ${fleet.controller.made} pods were made in all`];
     case 'policy':

@@ -28,17 +28,16 @@ export function orderPods(snapshot: Snapshot): readonly TargetPod[] {
     if (pod.pin?.blocked != null) return '4';
     if (goesFirst(snapshot, pod)) return '0';
     if (pod.isBehind && pod.running?.revision !== progress.stable) return '1';
-    return isLate(pod, progress) || fresh.includes(pod)
-      ? '3'
-      : isOnSuperseded(pod, progress)
-        ? '1'
-        : '2';
+    if (isLate(pod, progress) || fresh.includes(pod)) return '3';
+    return isOnSuperseded(pod, progress) ? '1' : '2';
   };
   // A StatefulSet's pods go from the highest number down, as its own controller replaces them.
-  const rank = ({ uid, ordinal }: TargetPod) =>
-    ordinal === undefined
-      ? hash('sha256', `${progress.candidate}/${uid}`)
-      : String(1e9 - ordinal).padStart(10, '0');
+  // Failing pods go from the lowest up, because the controller creates no pod behind one that fails.
+  const rank = (pod: TargetPod) => {
+    const { uid, ordinal } = pod;
+    if (ordinal === undefined) return hash('sha256', `${progress.candidate}/${uid}`);
+    return String(goesFirst(snapshot, pod) ? ordinal : 1e9 - ordinal).padStart(10, '0');
+  };
   return startedPods(pods)
     .map((pod) => ({ pod, rank: group(pod) + rank(pod) }))
     .toSorted((a, b) => (a.rank < b.rank ? -1 : 1))
