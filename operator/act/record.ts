@@ -59,6 +59,8 @@ export async function record(
   const files = maxFilesIn(contents);
   const sight = sightOf(observed, context);
   const verdict = judgeStatus(situation, progress, sight);
+  // A failed read is never a change.
+  const lastReadRevision = reading.kind === 'unknown' ? before?.sourceRevision : undefined;
   const facts: StatusFacts = {
     progress,
     ...observed.judged,
@@ -84,12 +86,7 @@ export async function record(
     ),
     observed: observed.observedSources,
     pods: situation.pods,
-    sourceRevision:
-      reading.kind === 'present'
-        ? reading.revision.name
-        : reading.kind === 'unknown'
-          ? before?.sourceRevision
-          : undefined,
+    sourceRevision: reading.kind === 'present' ? reading.revision.name : lastReadRevision,
     departing: sight.serving.length - situation.pods.length,
     verdict,
     assignments,

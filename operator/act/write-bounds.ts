@@ -125,13 +125,15 @@ export function judgeDeletions(
       else if (owner.startsWith('StatefulSet') && (index < 0 || index >= wanted))
         deletions.set(name, 'allowed');
       else if (templateName(owner, templateHash ?? '') !== newest.get(owner)?.name)
-        deletions.set(
-          name,
-          hold === undefined ? 'allowed' : hold.isDeciding ? 'deciding' : 'refused',
-        );
+        deletions.set(name, deletionUnder(hold));
     }
   }
   return deletions;
+}
+
+function deletionUnder(hold: Plan['held'][number] | undefined): Deletion {
+  if (hold === undefined) return 'allowed';
+  return hold.isDeciding ? 'deciding' : 'refused';
 }
 
 type SweepContext = Pick<

@@ -11,6 +11,10 @@ import type { Progress, Reason, Snapshot, StartCause, TargetPod } from './situat
 type Cause = {
   readonly waitsForWindow: boolean;
   readonly waitsForApproval: boolean;
+  /** Pod templates that wait for a rollout join this one. */
+  readonly takesTemplates: boolean;
+  /** A first suspicion of the gate `errors` is tried once more. */
+  readonly getsSecondTry: boolean;
   readonly restart?: Restart;
 };
 
@@ -31,20 +35,22 @@ const URGENT = { waitsForWindow: false, waitsForApproval: false };
 /** Of several restarts that are due, the first one in this table begins. */
 export const CAUSES: Readonly<Record<StartCause['kind'], Cause>> = {
   /** The sources changed. */
-  Edit: EDIT,
+  Edit: { ...EDIT, takesTemplates: true, getsSecondTry: true },
   /** A workload has a new pod template. Its own controller is held to the waves: see releases.ts. */
-  Release: EDIT,
+  Release: { ...EDIT, takesTemplates: true, getsSecondTry: false },
   /** The first try proved nothing, because pods on stable were unhealthy too, or the edit needed a renewal. */
-  SecondTry: ASKED_FOR,
+  SecondTry: { ...ASKED_FOR, takesTemplates: true, getsSecondTry: false },
   /** A person asked for a failed revision again. */
-  Retry: ASKED_FOR,
+  Retry: { ...ASKED_FOR, takesTemplates: true, getsSecondTry: true },
   /** A person asked for another revision than the sources have. */
-  Undo: ASKED_FOR,
+  Undo: { ...ASKED_FOR, takesTemplates: false, getsSecondTry: false },
   /** The sources or a workload went back to an earlier stable target. There are no waves: see `GoingBack` below. */
-  Rollback: URGENT,
+  Rollback: { ...URGENT, takesTemplates: true, getsSecondTry: false },
   /** `spec.leave`: pods with a sidecar or a pin are replaced by pods that read the live objects. */
   Leave: {
     ...EDIT,
+    takesTemplates: false,
+    getsSecondTry: false,
     restart: {
       concerns: () => true,
       isBehind: (_, { managed }) => managed,
@@ -62,6 +68,8 @@ export const CAUSES: Readonly<Record<StartCause['kind'], Cause>> = {
    */
   Renewal: {
     ...URGENT,
+    takesTemplates: false,
+    getsSecondTry: false,
     restart: {
       concerns: ({ pin }) => pin?.renewed !== undefined,
       isBehind: isDue,
@@ -72,6 +80,8 @@ export const CAUSES: Readonly<Record<StartCause['kind'], Cause>> = {
   /** `spec.pin`: pods that read the live objects are replaced by pinned pods. */
   Pin: {
     ...EDIT,
+    takesTemplates: false,
+    getsSecondTry: false,
     restart: {
       concerns: ({ managed }) => managed,
       isBehind: (_, { managed, pin }) =>

@@ -364,8 +364,10 @@ function isCode(word: string): word is ReasonCode {
 
 /** Renders the reasons as one message. */
 export function sayReasons(reasons: readonly Reason[]): string {
-  const separatorAfter = (before: Reason | undefined) =>
-    before === undefined ? '' : REASONS[before.reason].introduces ? ': ' : '; ';
+  const separatorAfter = (before: Reason | undefined) => {
+    if (before === undefined) return '';
+    return REASONS[before.reason].introduces ? ': ' : '; ';
+  };
   return reasons.map((it, i) => separatorAfter(reasons[i - 1]) + say(it)).join('');
 }
 

@@ -2,6 +2,7 @@
  * When the status says what. "Pods" are all pods that can serve: also detached ones, and terminating ones that are still Ready.
  *
  * - Healthy, and Ready: every pod is known to run the present content of all that it reads, and pods do not fail.
+ *   With the reason `ReadsLive` it only says that pods do not fail.
  * - Progressing: a rollout moves, or pods catch up. Pods that fail do not change this, because the rollout may be the fix.
  * - Paused: a person, a window or another policy has to act, and pods do not fail. Ready is Unknown if we cannot know what pods run.
  * - Degraded, and Stalled: an edit failed and the sources still have it, or pods fail now.
@@ -237,7 +238,7 @@ function afterRevert({ source }: Situation, progress: Progress): Progress {
 }
 
 export function judgeStatus(situation: Situation, planned: Progress, sight: Sight): Verdict {
-  const { pods, source, now } = situation;
+  const { pods, now } = situation;
   const progress = afterRevert(situation, planned);
   const targets = new Set(pods.map(({ uid }) => uid));
   const { failing, changesAt } = judgeHealth(
@@ -248,66 +249,79 @@ export function judgeStatus(situation: Situation, planned: Progress, sight: Sigh
   const isActive = inactive.length === 0;
   const gaps = isActive ? findGaps(pods, sight) : [];
 
-  const isAtRest =
-    (progress.phase === 'Healthy' || progress.phase === 'Paused') && inactive[0]?.reason !== 'Left';
+  const isAtRest = ['Healthy', 'Paused'].includes(progress.phase) && inactive[0]?.reason !== 'Left';
   const failures = isAtRest
     ? [...sayFailing(failing, pods.length, progress), ...sayOutage(situation, progress)]
     : [];
-  // The sources have moved on, or a sidecar has yet to answer for stable.
-  const isOff = (revision: string | null = null) =>
-    revision !== null && revision !== progress.stable;
-  const isBehind =
-    isActive &&
-    ((source.kind === 'present' && isOff(source.revision)) ||
-      startedPods(pods).some(({ running }) => isOff(running?.revision)));
-  const rolloutPhase = progress.phase === 'Healthy' && isBehind ? 'Progressing' : progress.phase;
-  const claimsAllIsWell =
-    rolloutPhase === 'Healthy' ||
-    (rolloutPhase === 'Paused' && codeOf(progress.reasons) === 'Unmanaged');
-  const doubts = claimsAllIsWell
-    ? gaps.filter(({ reason }) => !HARMLESS_GAPS.includes(reason))
-    : [];
-  const phase = failures.length > 0 ? 'Degraded' : doubts.length > 0 ? 'Paused' : rolloutPhase;
+  const isCatchingUp = isActive && progress.phase === 'Healthy' && isBehind(situation, progress);
+  const claimed: Progress = isCatchingUp ? { ...progress, phase: 'Progressing' } : progress;
+  const checked = checkClaim(claimed, failures, gaps);
+  const { phase, findings, message } = checked;
 
-  // We do not follow live sources, so the status must not claim that pods are up to date.
-  const disclaimers = claimsAllIsWell ? gaps.filter(({ reason }) => reason === 'ReadsLive') : [];
-  const findings = [failures, doubts, disclaimers].find(({ length }) => length > 0) ?? [];
-  const reason =
-    findings[0]?.reason ?? (progress === planned ? codeOf(progress.reasons) : 'GoingBack');
-  // The reasons of a healthy rollout say that all is well, which a finding contradicts.
-  const message = sayFindings(
-    findings,
-    findings.length > 0 && claimsAllIsWell ? [] : [sayReasons(progress.reasons)],
-  );
-  // kstatus reads these three. Reconciling and Stalled have a message only while they are True.
-  const abnormal = (isTrue: boolean) =>
-    ({ status: isTrue ? 'True' : 'False', reason, message: isTrue ? message : '' }) as const;
-  const conditions: readonly Condition[] = [
-    {
-      type: 'Ready',
-      status:
-        phase === 'Healthy'
-          ? 'True'
-          : phase === 'Paused' && doubts.length > 0
-            ? 'Unknown'
-            : 'False',
-      reason,
-      message,
-    },
-    { type: 'Reconciling', ...abnormal(phase === 'Progressing' || phase === 'Paused') },
-    { type: 'Stalled', ...abnormal(phase === 'Degraded') },
-    isActive
-      ? sayProtection(gaps, sight)
-      : {
-          type: 'Protected',
-          status: 'False',
-          reason: codeOf(inactive),
-          message: sayReasons(inactive),
-        },
+  const ownReason = progress === planned ? codeOf(progress.reasons) : 'GoingBack';
+  const conditions = [
+    ...conditionsOfPhase(checked, findings[0]?.reason ?? ownReason),
+    isActive ? sayProtection(gaps, sight) : sayInactive(inactive),
   ];
   const followsSources = isActive && sight.unseen.length === 0 && sight.liveBecause == null;
   const protectedCount = followsSources ? sight.guarded.size : 0;
   return { phase, findings, message, conditions, failing, protectedCount, changesAt };
+}
+
+/** The sources have moved on, or a sidecar has yet to answer for stable. */
+function isBehind({ source, pods }: Situation, { stable }: Progress): boolean {
+  const isOff = (revision: string | null = null) => revision !== null && revision !== stable;
+  if (source.kind === 'present' && isOff(source.revision)) return true;
+  return startedPods(pods).some(({ running }) => isOff(running?.revision));
+}
+
+type Checked = Pick<Verdict, 'phase' | 'findings' | 'message'>;
+
+/** Corrects the planner's phase by what the pods show. */
+function checkClaim(
+  progress: Progress,
+  failures: readonly Finding[],
+  gaps: readonly Finding[],
+): Checked {
+  const isOnlyUnmanaged = progress.phase === 'Paused' && codeOf(progress.reasons) === 'Unmanaged';
+  const claimsAllIsWell = progress.phase === 'Healthy' || isOnlyUnmanaged;
+  const checked = (phase: Progress['phase'], findings: readonly Finding[]): Checked => {
+    const isContradicted = claimsAllIsWell && findings.length > 0;
+    const ownWords = isContradicted ? [] : [sayReasons(progress.reasons)];
+    return { phase, findings, message: sayFindings(findings, ownWords) };
+  };
+  if (failures.length > 0) return checked('Degraded', failures);
+  if (!claimsAllIsWell) return checked(progress.phase, []);
+  const doubts = gaps.filter(({ reason }) => !HARMLESS_GAPS.includes(reason));
+  if (doubts.length > 0) return checked('Paused', doubts);
+  // We do not follow live sources, so the status must not claim that pods are up to date.
+  const disclaimers = gaps.filter(({ reason }) => reason === 'ReadsLive');
+  return checked(progress.phase, disclaimers);
+}
+
+/** kstatus reads these three. Reconciling and Stalled have a message only while they are True. */
+function conditionsOfPhase(
+  { phase, findings, message }: Checked,
+  reason: string,
+): readonly Condition[] {
+  const abnormal = (isTrue: boolean) =>
+    ({ status: isTrue ? 'True' : 'False', reason, message: isTrue ? message : '' }) as const;
+  const isInDoubt = phase === 'Paused' && findings.length > 0;
+  const notReady = isInDoubt ? 'Unknown' : 'False';
+  return [
+    { type: 'Ready', status: phase === 'Healthy' ? 'True' : notReady, reason, message },
+    { type: 'Reconciling', ...abnormal(phase === 'Progressing' || phase === 'Paused') },
+    { type: 'Stalled', ...abnormal(phase === 'Degraded') },
+  ];
+}
+
+function sayInactive(reasons: readonly Reason[]): Condition {
+  return {
+    type: 'Protected',
+    status: 'False',
+    reason: codeOf(reasons),
+    message: sayReasons(reasons),
+  };
 }
 
 function sayFailing(

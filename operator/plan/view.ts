@@ -1,7 +1,7 @@
 import { currentRestart } from './causes.ts';
 import { type AnsweredPod, readAnswer } from './pods/answer.ts';
 import { type Trial, judgeTrial } from './pods/evidence.ts';
-import { orderPods, reachedPods } from './pods/order.ts';
+import { orderPods, reachedPods, ALL_AT_ONCE } from './pods/order.ts';
 import { hasRefused, isOn, runsCandidate } from './pods/state.ts';
 import { findReleases, isUnbounded, type Release } from './releases.ts';
 import type { TargetPod, Owner, Policy, Progress, Situation, Snapshot } from './situation.ts';
@@ -41,7 +41,7 @@ export function createView(situation: Situation, progress: Progress, before?: Vi
 function withoutWaves(policy: Policy): Policy {
   return {
     ...policy,
-    waves: [{ upTo: '100%', bakeMs: 0, approval: false, spread: null }],
+    waves: [ALL_AT_ONCE],
     gates: [],
   };
 }
@@ -126,41 +126,53 @@ function withRole(snapshot: Snapshot, pod: TargetPod, release: Release | undefin
 }
 
 function inRelease({ progress }: Snapshot, pod: TargetPod, release: Release): TargetPod {
+  switch (release.state) {
+    case 'waiting':
+      return isUnbounded(release, progress) ? pod : inHeldRelease(pod, release);
+    case 'open':
+      return inOpenRelease(progress, pod, release);
+    case 'passed': {
+      // The controller is about to remove an old pod, so that pod need not catch up with stable.
+      const isOld = pod.template !== release.template.name;
+      const wouldCatchUp = progress.candidate === null && pod.running?.revision !== progress.stable;
+      return isOld && wouldCatchUp ? { ...pod, role: 'ignored' } : pod;
+    }
+  }
+}
+
+function inOpenRelease(
+  progress: Progress,
+  pod: TargetPod,
+  { owner, template, from }: Release,
+): TargetPod {
   const { candidate, stable } = progress;
-  const { state, owner, template, from } = release;
-  const { pin, running } = pod;
+  const { pin } = pod;
   const isNew = pod.template === template.name;
   // A sidecar that has not reported yet gets the content of its template.
-  const hasCandidate =
-    pin?.isStarting !== undefined && pin.on === null ? true : runsCandidate(pod, progress);
-  if (state === 'open' && isNew && hasCandidate)
-    return { ...pod, role: 'released', running: running && { ...running, revision: candidate } };
-  const isScaled = owner.kind === 'Deployment';
-  if (state === 'open') {
-    // Pods of the old template go back to stable, unless their successors would have the new template.
-    const goesBack = isScaled ? pod.template === from.name : !isNew && pin === undefined;
-    const hasStableToo = pin?.on?.includes(stable ?? '') === true;
-    const onStable = hasStableToo && running !== null ? { ...running, revision: stable } : running;
-    return { ...pod, role: goesBack ? 'stable' : 'ignored', isBehind: true, running: onStable };
+  const isUnreported = pin?.isStarting !== undefined && pin.on === null;
+  const hasCandidate = isUnreported || runsCandidate(pod, progress);
+  if (isNew && hasCandidate) return { ...countAs(pod, candidate), role: 'released' };
+
+  // Pods of the old template go back to stable, unless their successors would have the new template.
+  const reloadsInPlace = !isNew && pin === undefined;
+  const goesBack = owner.kind === 'Deployment' ? pod.template === from.name : reloadsInPlace;
+  const counted = pin?.on?.includes(stable ?? '') ? countAs(pod, stable) : pod;
+  return { ...counted, role: goesBack ? 'stable' : 'ignored', isBehind: true };
+}
+
+function inHeldRelease(pod: TargetPod, { owner, template, from, isSameSpec }: Release): TargetPod {
+  if (owner.kind === 'Deployment') {
+    // All other ReplicaSets are being scaled down.
+    return pod.template === from.name ? pod : { ...countAs(pod, 'other'), role: 'ignored' };
   }
-  if (state === 'passed')
-    return isNew || candidate !== null || running?.revision === stable
-      ? pod
-      : { ...pod, role: 'ignored' };
-  if (isUnbounded(release, progress)) return pod;
-  // The ReplicaSet of such a pod is being scaled down.
-  if (isScaled)
-    return pod.template === from.name
-      ? pod
-      : { ...pod, role: 'ignored', running: running && { ...running, revision: 'other' } };
-  if (pin === undefined || isNew || release.isSameSpec) return pod;
-  return {
-    ...pod,
-    pin: {
-      ...pin,
-      blocked: `it would come back on ${template.name}, a template that has not passed`,
-    },
-  };
+  const keepsItsSpec = pod.template === template.name || isSameSpec;
+  if (pod.pin === undefined || keepsItsSpec) return pod;
+  const blocked = `it would come back on ${template.name}, a template that has not passed`;
+  return { ...pod, pin: { ...pod.pin, blocked } };
+}
+
+function countAs(pod: TargetPod, revision: Progress['stable']): TargetPod {
+  return { ...pod, running: pod.running && { ...pod.running, revision } };
 }
 
 function isUnaffected(pod: TargetPod, progress: Progress): boolean {

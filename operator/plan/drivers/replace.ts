@@ -203,7 +203,8 @@ export function sidecarAssignments(
     const pinned = [progress.candidate, progress.stable].find(
       (revision) => revision !== null && pin.on?.includes(revision),
     );
-    const revision = pin.on !== null ? pinned : isReleased ? progress.candidate : progress.stable;
+    const ofTemplate = isReleased ? progress.candidate : progress.stable;
+    const revision = pin.on === null ? ofTemplate : pinned;
     return revision == null
       ? []
       : [{ uid, pod: name, revision, attempt: nextAttempt(view, pod, revision) }];

@@ -23,8 +23,10 @@ export function sizeSets(view: View): readonly SetChange[] {
   const deployments = view.workloads.filter(
     ({ kind, ownPace }) => kind === 'Deployment' && ownPace !== 'Unbounded',
   );
-  const rank = ({ set, bound, size }: Sized) =>
-    size < sizeOf(set) ? 0 : bound?.role === 'stable' ? 1 : 2;
+  const rank = ({ set, bound, size }: Sized) => {
+    if (size < sizeOf(set)) return 0;
+    return bound?.role === 'stable' ? 1 : 2;
+  };
   return deployments.flatMap((owner) => {
     const release = view.releases.find((it) => it.owner.name === owner.name);
     const isFree =

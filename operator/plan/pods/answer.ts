@@ -22,6 +22,8 @@ export type PodAnswer =
 /** A pod that was given the revision, and its answer. */
 export type AnsweredPod = { readonly pod: TargetPod; readonly answer: PodAnswer };
 
+type ReplacedPod = TargetPod & { readonly pin: Pin };
+
 /** This many failed starts before the first Ready are allowed. Many apps restart until their proxy or database is available. */
 const MAX_FAILED_STARTS = 3;
 
@@ -122,83 +124,92 @@ function readSidecarAnswer(snapshot: Snapshot, pod: TargetPod, revision: Revisio
  * Reads the answer of a pod that is replaced. Only a problem that its config can have caused is a failure. Checks in this order: a container that cannot
  * start, failed starts before the first Ready, restarts after it, and readiness.
  */
-function readPodState(
+function readPodState(snapshot: Snapshot, pod: ReplacedPod, revision: Revision): PodAnswer {
+  if (pod.running?.revision !== revision || pod.isBehind) {
+    return { kind: 'awaited', until: null, message: `${pod.name} is yet to be replaced` };
+  }
+  return judgeStarts(snapshot, pod, revision) ?? judgeReadiness(snapshot, pod, revision);
+}
+
+/** Null if the pod's containers can start, and have not restarted too often. */
+function judgeStarts(
   { policy, now }: Snapshot,
-  pod: TargetPod & { readonly pin: Pin },
+  pod: ReplacedPod,
   revision: Revision,
-): PodAnswer {
-  const { name, pin, running, ready, bornAt, unreadySince, startedAt: restarts } = pod;
-  const { trouble, begunAt, firstReadyAt, readyAt } = pin;
-  if (running?.revision !== revision || pod.isBehind)
-    return { kind: 'awaited', until: null, message: `${name} is yet to be replaced` };
-  const detail = trouble?.message ?? 'its container started again';
+): PodAnswer | null {
+  const { name, pin, ready, unreadySince, startedAt: restarts } = pod;
+  const cause = ready ? undefined : pin.trouble?.cause;
+  const detail = `on ${revision}: ${sayTrouble(pin)}`;
   // The pod refers to immutable objects, so a container that cannot start now will never start.
-  if (!ready && trouble?.cause === 'config')
-    return failed('MemberNotReady', `${name} failed on ${revision}: ${detail}`);
-  const hasEnded = !ready && trouble?.cause === 'ended';
-  const isAfterFirstReady = (at: Millis) => firstReadyAt !== null && at > firstReadyAt;
-  const restartsAfterReady = restarts.filter(isAfterFirstReady);
-  const failedStarts =
-    restarts.length - restartsAfterReady.length + (hasEnded && !hasStopped(pod) ? 1 : 0);
+  if (cause === 'config') return failed('MemberNotReady', `${name} failed ${detail}`);
+
+  const afterReady = restarts.filter((at) => pin.firstReadyAt !== null && at > pin.firstReadyAt);
+  // A container that has ended counts before the kubelet starts it again.
+  const pending = cause === 'ended' ? 1 : 0;
+  const failedStarts = restarts.length - afterReady.length + (hasStopped(pod) ? 0 : pending);
   if (failedStarts > MAX_FAILED_STARTS)
-    return failed('MemberRestarted', `${name} failed on ${revision}: ${detail}`);
+    return failed('MemberRestarted', `${name} failed ${detail}`);
+
+  const crashes = afterReady.length + (hasStopped(pod) ? pending : 0);
+  if (crashes <= policy.restarts) return null;
   // The failure is reported after a delay, because pods on stable may be about to restart too.
   // Further crashes do not put it off.
-  const crashedAt =
-    restartsAfterReady.toSorted((a, b) => a - b)[policy.restarts] ?? unreadySince ?? 0;
-  if (restartsAfterReady.length + (hasEnded && hasStopped(pod) ? 1 : 0) > policy.restarts)
-    return awaitFor(
-      UNREADY_MS,
-      crashedAt,
-      failed('MemberRestarted', `${name} restarted on ${revision}: ${detail}`),
-    );
-  if (ready) return { kind: 'applied' };
-  if (readyAt !== null)
-    return {
-      kind: 'awaited',
-      until: readyAt,
-      message: `${name} is Ready, and has to stay so for its minReadySeconds`,
-    };
-  // The image belongs to a release. A registry may be down for a moment.
-  if (trouble?.cause === 'outside' && pod.role === 'released' && !trouble.isUnschedulable)
-    return awaitFor(
-      IMAGE_TIMEOUT_MS,
-      bornAt,
-      failed('MemberNotReady', `${name} does not start: ${trouble.message}`),
-    );
-  if (trouble?.cause === 'outside') return awaitOutsideCause(`${name} waits: ${trouble.message}`);
-  if (begunAt === null)
-    return awaitFor(
-      timeoutMs(policy),
-      bornAt,
-      awaitOutsideCause(`${name} waits: none of its containers has started`),
-    );
-  const notReadyMessage =
-    trouble === null
-      ? `${name} runs ${revision}, and is not Ready`
-      : `${name} failed on ${revision}: ${trouble.message}`;
-  if (hasStopped(pod))
-    return awaitFor(
-      UNREADY_MS,
-      unreadySince ?? begunAt,
-      failed('MemberNotReady', `${name} runs ${revision}, and is not Ready any more`),
-    );
-  return awaitFor(
-    timeoutMs(policy, pin),
-    Math.max(begunAt, ...restarts),
-    failed('MemberNotReady', notReadyMessage),
-  );
+  const crashedAt = afterReady.toSorted((a, b) => a - b)[policy.restarts] ?? unreadySince ?? 0;
+  const failure = failed('MemberRestarted', `${name} restarted ${detail}`);
+  return awaitUntil(pod, now, crashedAt + UNREADY_MS, failure);
+}
 
-  /** Awaited for `ms` after `since`. Then the answer is `afterwards`. */
-  function awaitFor(ms: Millis, since: Millis, afterwards: PodAnswer): PodAnswer {
-    const until = since + ms;
-    const state = hasStopped(pod) ? 'is not Ready for a moment' : 'is starting';
-    const message =
-      afterwards.kind === 'failed' && (trouble !== null || restarts.length > 0)
-        ? `${name}: ${detail}`
-        : `${name} ${state}`;
-    return now < until ? { kind: 'awaited', until, message } : afterwards;
+function judgeReadiness(
+  { policy, now }: Snapshot,
+  pod: ReplacedPod,
+  revision: Revision,
+): PodAnswer {
+  const { name, pin, ready, bornAt, unreadySince, startedAt: restarts } = pod;
+  const { trouble, begunAt, readyAt } = pin;
+  const failAt = (at: Millis, what: string) =>
+    awaitUntil(pod, now, at, failed('MemberNotReady', `${name} ${what}`));
+  if (ready) return { kind: 'applied' };
+  if (readyAt !== null) {
+    const message = `${name} is Ready, and has to stay so for its minReadySeconds`;
+    return { kind: 'awaited', until: readyAt, message };
   }
+  if (trouble?.cause === 'outside') {
+    // The image belongs to a release. A registry may be down for a moment.
+    const mayBeTheImage = pod.role === 'released' && !trouble.isUnschedulable;
+    if (mayBeTheImage)
+      return failAt(bornAt + IMAGE_TIMEOUT_MS, `does not start: ${trouble.message}`);
+    return awaitOutsideCause(`${name} waits: ${trouble.message}`);
+  }
+  if (begunAt === null) {
+    const stuck = awaitOutsideCause(`${name} waits: none of its containers has started`);
+    return awaitUntil(pod, now, bornAt + timeoutMs(policy), stuck);
+  }
+  if (hasStopped(pod)) {
+    const stoppedAt = unreadySince ?? begunAt;
+    return failAt(stoppedAt + UNREADY_MS, `runs ${revision}, and is not Ready any more`);
+  }
+  const deadline = Math.max(begunAt, ...restarts) + timeoutMs(policy, pin);
+  if (trouble !== null) return failAt(deadline, `failed on ${revision}: ${trouble.message}`);
+  return failAt(deadline, `runs ${revision}, and is not Ready`);
+}
+
+/** The pod is awaited until that time. Then its answer is `afterwards`. */
+function awaitUntil(
+  pod: ReplacedPod,
+  now: Millis,
+  until: Millis,
+  afterwards: PodAnswer,
+): PodAnswer {
+  if (now >= until) return afterwards;
+  const { name, pin, startedAt: restarts } = pod;
+  const isInTrouble = afterwards.kind === 'failed' && (pin.trouble !== null || restarts.length > 0);
+  if (isInTrouble) return { kind: 'awaited', until, message: `${name}: ${sayTrouble(pin)}` };
+  const state = hasStopped(pod) ? 'is not Ready for a moment' : 'is starting';
+  return { kind: 'awaited', until, message: `${name} ${state}` };
+}
+
+function sayTrouble({ trouble }: Pin): string {
+  return trouble?.message ?? 'its container started again';
 }
 
 /** An app that boots starts after its files are in place: only a start after a reload is a restart. */

@@ -109,7 +109,7 @@ export function findOtherCause(snapshot: Snapshot): Failure | null {
   const canUseRolledBackPods =
     waves.some(({ passedAt }) => passedAt !== null) &&
     started.every((pod) => recoveryDeadline(pod, stable) <= now);
-  const comparedPods = neverEdited.length > 0 ? neverEdited : canUseRolledBackPods ? started : [];
+  const comparedPods = neverEdited.length === 0 && canUseRolledBackPods ? started : neverEdited;
   const readyCount = comparedPods.filter(({ ready }) => ready).length;
   if (started.length < 2 || comparedPods.length === 0 || readyCount > comparedPods.length / 2)
     return null;

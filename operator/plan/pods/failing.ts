@@ -70,11 +70,8 @@ function failureOf(pod: PodVitals, leaderSince: Millis | undefined) {
     (!wasReady || (leaderSince !== undefined && Math.abs(leaderSince - stoppedAt) < UNREADY_MS));
   const isDown = readySince === undefined && !isStandby;
   if (!isDown && loopEndsAt === 0) return null;
-  const from = !wasReady
-    ? bornAt + FIRST_START_MS
-    : loopEndsAt > stoppedAt
-      ? 0
-      : stoppedAt + UNREADY_MS;
+  const recoveryEndsAt = loopEndsAt > stoppedAt ? 0 : stoppedAt + UNREADY_MS;
+  const from = wasReady ? recoveryEndsAt : bornAt + FIRST_START_MS;
   const message =
     trouble?.message ??
     (loopEndsAt > stoppedAt ? 'it restarts again and again' : 'it is not Ready any more');

@@ -16,6 +16,8 @@ import {
   isCrashing,
 } from './state.ts';
 
+export const ALL_AT_ONCE: Wave = { upTo: '100%', bakeMs: 0, approval: false, spread: null };
+
 /**
  * Sorts the started pods by a hash, so that each revision has other canaries, and a restarted operator picks the same ones. Failing pods come first:
  * that costs no availability, and may be their cure. Then come pods that are off stable, so that a burst of edits uses one canary. Pods that were
@@ -134,17 +136,11 @@ export function nextWave(snapshot: Snapshot): Wave {
   const { waves } = policy;
   const open = progress.waves.at(-1);
   const isOpen = (wave: Wave | undefined) => wave !== undefined && wave.upTo === open?.upTo;
-  const openIndex =
-    open === undefined
-      ? -1
-      : isOpen(waves[progress.wave])
-        ? progress.wave
-        : waves.findIndex(isOpen);
+  if (open === undefined) return waves[0] ?? ALL_AT_ONCE;
+  const openIndex = isOpen(waves[progress.wave]) ? progress.wave : waves.findIndex(isOpen);
   const next =
-    open === undefined || openIndex >= 0
-      ? waves[openIndex + 1]
-      : waves.find((wave) => reachesFurther(snapshot, wave));
-  return next ?? waves.at(-1) ?? { upTo: '100%', bakeMs: 0, approval: false, spread: null };
+    openIndex >= 0 ? waves[openIndex + 1] : waves.find((wave) => reachesFurther(snapshot, wave));
+  return next ?? waves.at(-1) ?? ALL_AT_ONCE;
 }
 
 /** The wave reaches more pods than the open wave. For example, 10% of ten pods reaches no further than a first wave of 1. */

@@ -268,7 +268,8 @@ function allowedRetries(progress: Progress, { retries }: Policy): number {
  * and `u` for the candidate, after that has not cured the pod.
  */
 function attemptSeries(progress: Progress, { name }: TargetPod): string {
-  return `${progress.rollout}.${isGoingBack(progress) ? 'r' : progress.uncured.includes(name) ? 'u' : ''}`;
+  if (isGoingBack(progress)) return `${progress.rollout}.r`;
+  return `${progress.rollout}.${progress.uncured.includes(name) ? 'u' : ''}`;
 }
 
 /** The number of the try in an attempt: 2 for `7.2` in the series `7.`. 0 if the attempt belongs to another series. */

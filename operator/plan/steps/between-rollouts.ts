@@ -236,8 +236,8 @@ export function awaitReturn(view: View, stable: Revision): StepResult {
   const failures = answers.flatMap((answer) =>
     answer.kind === 'failed' ? [answer.failure.message] : [],
   );
-  const outcome =
-    failures.length > 0 ? 'RollbackFailed' : isAborted(progress) ? 'Aborted' : 'RolledBack';
+  const intended = isAborted(progress) ? 'Aborted' : 'RolledBack';
+  const outcome = failures.length > 0 ? 'RollbackFailed' : intended;
   const failureReasons = lastFailure(progress) ?? whyGoingBack(progress, stable);
   const reasons: readonly Reason[] =
     failures.length === 0

@@ -16,7 +16,15 @@ import {
   unreportedPods,
 } from '../pods/state.ts';
 import { isLastWave } from '../progress.ts';
-import type { Failure, TargetPod, Millis, Progress, Reason, Revision } from '../situation.ts';
+import type {
+  Failure,
+  GateVerdict,
+  TargetPod,
+  Millis,
+  Progress,
+  Reason,
+  Revision,
+} from '../situation.ts';
 import { countMissing, type View } from '../view.ts';
 import {
   awaitingPods,
@@ -45,7 +53,7 @@ export type Wait = {
 
 /** Judges the open wave: first its pods, then the bake and its measured gates. A promotion skips these gates. */
 export function judgeWave(view: View, candidate: Revision, isPromoted: boolean): WaveVerdict {
-  const { policy, pods, now, progress, answers } = view;
+  const { policy, pods, progress, answers } = view;
   if (unreportedPods(view).length > 0)
     return waitForPods(reportsDue(view), progress.bakeStartedAt, { reason: 'AwaitingReports' });
 
@@ -84,6 +92,17 @@ export function judgeWave(view: View, candidate: Revision, isPromoted: boolean):
   if (arePodsMissing || unreleased > 0 || answers.some(({ answer }) => answer.kind === 'awaited'))
     return waitForAnswers(view, candidate);
 
+  return judgeBake(view, candidate, gates, isPromoted);
+}
+
+/** All pods of the wave run the candidate, and no gate has failed. */
+function judgeBake(
+  view: View,
+  candidate: Revision,
+  gates: readonly GateVerdict[],
+  isPromoted: boolean,
+): WaveVerdict {
+  const { policy, progress, now } = view;
   // If the clock was ahead when the bake began, the bake does not get longer.
   const bakeStart = Math.min(progress.bakeStartedAt ?? now, now);
   const until = bakeStart + openBakeMs(policy, progress);
@@ -188,13 +207,12 @@ function waitForAnswers(view: View, candidate: Revision): Wait {
   );
   const rolling =
     yetToReplace.length === 0 ? [] : firstNames(rollingOwners(view).map(({ name }) => name));
-  const reason: Reason =
-    failing.length > 0
-      ? { reason: 'CanaryFailing', revision: candidate, text: sentence(failing) }
-      : rolling.length > 0
-        ? { reason: 'ReleaseInProgress', names: rolling }
-        : (whyBlocked(view, yetToBeAsked) ?? awaitingPods(candidate, progress.wave, policy));
-  return waitForPods(earliest([...deadlines, ...settleDeadlines(view)]), null, reason);
+  const waitFor = (reason: Reason) =>
+    waitForPods(earliest([...deadlines, ...settleDeadlines(view)]), null, reason);
+  if (failing.length > 0)
+    return waitFor({ reason: 'CanaryFailing', revision: candidate, text: sentence(failing) });
+  if (rolling.length > 0) return waitFor({ reason: 'ReleaseInProgress', names: rolling });
+  return waitFor(whyBlocked(view, yetToBeAsked) ?? awaitingPods(candidate, progress.wave, policy));
 }
 
 function waitForPods(until: Millis | null, bakeStartedAt: Millis | null, reason: Reason): Wait {

@@ -3,7 +3,7 @@
  * and judges their results. `lib/gates/` does the measuring.
  */
 
-import { hasWayBack } from '../causes.ts';
+import { hasWayBack, currentCause } from '../causes.ts';
 import { allowedFailures } from '../pods/limits.ts';
 import { openBakeMs, freshPods } from '../pods/order.ts';
 import { isOn, runsCandidate, runsStable, startedPods } from '../pods/state.ts';
@@ -98,9 +98,9 @@ export function reasonOfFailedGates(
  */
 function hasSecondTry(view: View): boolean {
   const { policy, progress, releases } = view;
-  const isFirstTry = progress.startedBy?.kind === 'Edit' || progress.startedBy?.kind === 'Retry';
+
   return (
-    isFirstTry &&
+    currentCause(progress).getsSecondTry &&
     policy.onFailure === 'Rollback' &&
     hasWayBack(view) &&
     releases.every(({ state }) => state !== 'open')
@@ -217,7 +217,8 @@ function weighComparison(
     return { gate, kind: 'wait', message: last.message, until: from };
   const until = from + 2 * openBakeMs(policy, progress) + (isSuspect ? SUSPECT_MS : 0);
   const waits = now < until && (last.state === 'rising' || (isSuspect && isOnlyTry));
-  const kind = waits ? 'wait' : isSuspect || last.state === 'certain' ? 'fail' : 'pass';
+  const result = isSuspect || last.state === 'certain' ? 'fail' : 'pass';
+  const kind = waits ? 'wait' : result;
   return {
     gate,
     kind,

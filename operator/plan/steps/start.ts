@@ -96,32 +96,52 @@ function followUndo(view: View): Progress | null {
 
 /** Follows the sources' present content, and the templates that wait for it. */
 function followSources(view: View): Progress | null {
-  const { source, progress, pods } = view;
+  const { source, progress } = view;
   // A read error is never a change. A source that is gone or unusable never rolls out.
   if (source.kind !== 'present') return null;
   const { revision } = source;
-  const { candidate, stable, undone, failed } = progress;
-  const waiting = view.releases.filter(({ state }) => state === 'waiting');
-  const untried = waiting.filter(({ triedWith }) => triedWith !== revision);
-  // A new template does not wait for a rollback, because it may be the fix.
-  if (isReturning(progress) && untried.length === 0) return null;
-  if (stable === null && candidate === null) return findFirstStable(view, revision);
-  if (candidate === null || currentRestart(progress))
-    return revision === stable && waiting.length === 0
-      ? null
-      : startIfAllowed(view, progress, revision);
+  const { candidate, stable } = progress;
+  if (candidate !== null && !currentRestart(progress))
+    return followDuringRollout(view, candidate, source);
 
+  // A new template does not wait for a rollback, because it may be the fix.
+  const waiting = waitingReleases(view);
+  const hasUntriedTemplate = waiting.some(({ triedWith }) => triedWith !== revision);
+  if (isReturning(progress) && !hasUntriedTemplate) return null;
+  if (stable === null) return findFirstStable(view, revision);
+  const isUpToDate = revision === stable && waiting.length === 0;
+  return isUpToDate ? null : startIfAllowed(view, progress, revision);
+}
+
+function waitingReleases({ releases }: View): readonly Release[] {
+  return releases.filter(({ state }) => state === 'waiting');
+}
+
+function followDuringRollout(
+  view: View,
+  candidate: Revision,
+  source: View['source'] & { readonly kind: 'present' },
+): Progress | null {
+  const { progress, releases, pods } = view;
+  const { stable, undone } = progress;
   if (hasOutlivedRelease(view, candidate)) return succeed(view, candidate);
-  const hasOpen = view.releases.some(({ state }) => state === 'open');
-  const needsTemplate =
-    candidate === stable || (progress.startedBy?.kind === 'Rollback' && undone !== null);
-  if (needsTemplate && !hasOpen && waiting.length === 0)
+
+  const isRolloutUndo = progress.startedBy?.kind === 'Rollback' && undone !== null;
+  const needsTemplate = candidate === stable || isRolloutUndo;
+  const hasTemplate = releases.some(({ state }) => state !== 'passed');
+  if (needsTemplate && !hasTemplate)
     return endRollout(progress, { reason: 'GoingBack', revision: stable ?? '' });
-  if (revision === undone) return null;
-  if (revision === candidate) {
-    if (stable === null && startedPods(pods).length === 0) return adoptCandidate(view, revision);
-    return source.isRenewal === true ? null : addTemplates(view, candidate, waiting);
-  }
+
+  if (source.revision === undone) return null;
+  if (source.revision !== candidate) return followNewerEdit(view, candidate, source.revision);
+  if (stable === null && startedPods(pods).length === 0) return adoptCandidate(view, candidate);
+  return source.isRenewal ? null : addTemplates(view, candidate, waitingReleases(view));
+}
+
+/** The sources have left the candidate for `revision`, which ends or supersedes the rollout, or waits. */
+function followNewerEdit(view: View, candidate: Revision, revision: Revision): Progress | null {
+  const { progress, releases } = view;
+  const { stable, failed } = progress;
   // If the candidate failed and waited for a person, it is not tried again when the sources return to it.
   const afterCandidate =
     failed === null ? progress : addToQuarantine(view, progress, candidate, failed);
@@ -129,23 +149,20 @@ function followSources(view: View): Progress | null {
     return endRollout(afterCandidate, { reason: 'SourcesWentBack', revision });
   if (isQuarantined(progress, revision))
     return endRollout(afterCandidate, { reason: 'SourcesFailedBefore', revision });
-  // A failed rollout has nothing to finish. A renewal may not wait, nor may the way back.
-  if (
-    finishesFirst(view) &&
-    failed === null &&
-    startCause(view, revision).kind !== 'Renewal' &&
-    !isRevert(view, revision)
-  )
-    return null;
+
+  const cause = startCause(view, revision);
+  const mayWait = cause.kind !== 'Renewal' && cause.kind !== 'Rollback';
+  const canFinish = failed === null;
+  if (finishesFirst(view) && canFinish && mayWait) return null;
   if (holdBeforeStart(view) !== null) return null;
   if (isRolledOutByKubernetes(view, candidate)) {
     // Both happen in one step. Between two steps, the controller would make pods of the next template on stable.
     const passed = createView(view.situation, succeed(view, candidate));
     return startRollout(passed, passed.progress, revision, startCause(passed, revision));
   }
-  return hasOpen && isOnAllPods(view)
-    ? succeed(view, candidate)
-    : startRollout(view, afterCandidate, revision, startCause(view, revision));
+  const isRelease = releases.some(({ state }) => state === 'open');
+  if (isRelease && isOnAllPods(view)) return succeed(view, candidate);
+  return startRollout(view, afterCandidate, revision, cause);
 }
 
 /** Templates came after their content. They join the rollout, or it begins again with them if earlier waves have proved nothing about them. */
@@ -228,7 +245,7 @@ function startCause(view: View, revision: Revision): StartCause {
 
 /** A restart replaces pods although the revision stays the same: see causes.ts. This begins one for which pods are due, or ends one that is no longer wanted. */
 function followRestarts(view: View): Progress | null {
-  const { progress, now, pods } = view;
+  const { progress } = view;
   const { stable, candidate, startedBy } = progress;
   if (stable === null || view.driver === 'reload') return null;
   const running = currentRestart(progress);
@@ -238,22 +255,30 @@ function followRestarts(view: View): Progress | null {
       outcome: 'Aborted',
     };
   if (running && startedBy?.kind === 'Renewal') {
-    // No pod has the newest content: the source was renewed again, so the earlier waves have proved nothing.
-    const isOvertaken =
-      openedWaves(progress) > 1 &&
-      countMissing(view) === 0 &&
-      !pods.some((pod) => runsCandidate(pod, progress));
-    return isOvertaken ? startRollout(view, progress, stable, startedBy) : null;
+    return isRenewedAgain(view) ? startRollout(view, progress, stable, startedBy) : null;
   }
   if (candidate !== null && startedBy?.kind !== 'Leave' && isDue(view, 'Leave'))
     return startRollout(view, progress, stable, { kind: 'Leave' });
-  const isRenewalComplete = now >= (lastRenewal(progress) ?? 0) + RENEWAL_DELAY_MS;
+
   if (candidate !== null || isReturning(progress))
-    return isRenewalComplete && isDue(view, 'Renewal') ? interruptForRenewal(view, stable) : null;
+    return isRenewalComplete(view) && isDue(view, 'Renewal')
+      ? interruptForRenewal(view, stable)
+      : null;
   const kind = (['Leave', 'Renewal', 'Pin'] as const).find((it) => isDue(view, it));
-  return kind === undefined || (kind === 'Renewal' && !isRenewalComplete)
+  return kind === undefined || (kind === 'Renewal' && !isRenewalComplete(view))
     ? null
     : startRollout(view, progress, stable, { kind });
+}
+
+/** No pod has the newest content, so the earlier waves of the renewal have proved nothing. */
+function isRenewedAgain(view: View): boolean {
+  const { progress, pods } = view;
+  const isOnNoPod = countMissing(view) === 0 && !pods.some((pod) => runsCandidate(pod, progress));
+  return openedWaves(progress) > 1 && isOnNoPod;
+}
+
+function isRenewalComplete({ progress, now }: View): boolean {
+  return now >= (lastRenewal(progress) ?? 0) + RENEWAL_DELAY_MS;
 }
 
 function isDue(view: View, kind: 'Leave' | 'Renewal' | 'Pin'): boolean {
@@ -303,7 +328,7 @@ export function startRollout(
   const { stable, stableSince, edits, quarantined, releases, renewed, earlier, takenBack } =
     progress;
   const unfinished = view.releases.filter(({ state }) => state !== 'passed');
-  const takesTemplates = CAUSES[startedBy.kind].restart === undefined && startedBy.kind !== 'Undo';
+  const { takesTemplates } = CAUSES[startedBy.kind];
   const initial: Progress = {
     ...INITIAL_PROGRESS,
     stable,
