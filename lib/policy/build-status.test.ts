@@ -217,6 +217,7 @@ function progresses(): fc.Arbitrary<Progress> {
     progressedAt: fc.option(at),
     failed: fc.option(plain({ reason: failure, message: words(MESSAGE_MAX) })),
     forgiven: count,
+    isCure: fc.boolean(),
     heard: fc.array(
       plain({
         verb: fc.constantFrom('abort', 'pause', 'promote', 'approve'),
