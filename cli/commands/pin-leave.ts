@@ -6,7 +6,13 @@
 import { Option } from 'commander';
 import { millis } from '../../crds/duration.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { hasLeft, isGenerated, isReplacing, takesNoPods } from '../../lib/inject/claim.ts';
+import {
+  hasLeft,
+  isGenerated,
+  isReplacing,
+  takesNoPods,
+  readsLive,
+} from '../../lib/inject/claim.ts';
 import { judgeProgress, readSourceVersions } from './wait.ts';
 import { type Cluster, poll } from '../cluster/cluster.ts';
 import { findPolicy, listPolicies, getPolicy } from '../cluster/objects.ts';
@@ -16,7 +22,7 @@ import { selects } from '../../lib/kube/selector.ts';
 import { policiesAt } from '../../lib/kube/client.ts';
 import { phases, warnOfRefusedTemplates } from '../actions/removal.ts';
 import { progressOf } from '../../lib/policy/policy-status.ts';
-import { readsLive, whyUnprotected } from '../../lib/policy/protection.ts';
+import { whyUnprotected } from '../../lib/policy/protection.ts';
 
 type Options = { readonly all?: boolean; readonly timeout: string };
 

@@ -8,7 +8,13 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { sourcesOfPolicy } from '../../crds/source.ts';
 import { sourcesIn } from '../../lib/gates/errors/errors-gate.ts';
 import type { PodManifest } from '../../lib/kube/pod-spec.ts';
-import { isGenerated, isReplacing, ownedBy, takesNoPods } from '../../lib/inject/claim.ts';
+import {
+  isGenerated,
+  isReplacing,
+  ownedBy,
+  takesNoPods,
+  readsLive,
+} from '../../lib/inject/claim.ts';
 import { type Labels, listInPages, pathIn, type Resource, PODS } from '../../lib/kube/client.ts';
 import { INJECT_LABEL, PROTECT_LABEL } from '../../lib/kube/pod-marks.ts';
 import { type Pod, type RawPod, stripPod } from '../../lib/kube/pods.ts';
@@ -19,7 +25,6 @@ import {
   type RawProtectable,
   readProtectable,
   whyUnprotected,
-  readsLive,
 } from '../../lib/policy/protection.ts';
 import { isPin, pinPrefixOf, withoutDigest } from '../../lib/sources/revisions.ts';
 import type { Cluster } from '../cluster/cluster.ts';

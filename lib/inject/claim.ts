@@ -57,6 +57,8 @@ export function boundingPolicy(
   const policy = selecting.find(replacesPods) ?? selecting[0];
   if (policy === undefined || !hasOptedIn(labels, isLabelled)) return null;
   const { spec, status } = policy;
+  // No edit can come with the template, so there is nothing to wait for.
+  if (spec.releases === 'WithConfig' && readsLive(policy)) return null;
   const hasConflict = hasReason(policy, 'PolicyConflict');
   return spec.releases === 'None' ||
     spec.leave === true ||
@@ -112,6 +114,12 @@ export function hasReason({ status }: ReloadPolicy, ...codes: readonly string[])
 /** Whether the operator made the policy for a workload. The label has the policy's name, so a person's copy with another name is not generated. */
 export function isGenerated({ metadata }: Pick<ReloadPolicy, 'metadata'>): boolean {
   return metadata.labels?.[GENERATED_LABEL] === metadata.name;
+}
+
+/** Whether the policy leaves all edits to Kubernetes, because a restart could harm its workload. */
+export function readsLive({ status }: ReloadPolicy): boolean {
+  const reason = status?.conditions?.find(({ type }) => type === 'Protected')?.reason;
+  return reason === 'ReadsLive' || reason === 'PinLeftOver';
 }
 
 /** Whether the policy leaves or only observes. New pods then get no sidecar and no pin from it. */

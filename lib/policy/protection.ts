@@ -170,12 +170,6 @@ export function whyUnprotected({ status }: ReloadPolicy): string | null {
   return condition.status === 'True' || condition.reason === 'NoPods' ? null : condition.message;
 }
 
-/** Whether the policy leaves all edits to Kubernetes, because a restart could harm its workload. */
-export function readsLive({ status }: ReloadPolicy): boolean {
-  const reason = status?.conditions?.find(({ type }) => type === 'Protected')?.reason;
-  return reason === 'ReadsLive' || reason === 'PinLeftOver';
-}
-
 /** Counts the workloads of one namespace whose pods a bad edit would reach all at once. */
 export function countUnprotected(
   workloads: readonly Protectable[],
