@@ -72,7 +72,10 @@ function followUndo(view: View): Progress | null {
       it.rollout === rollout &&
       workloads.some(({ name, templates }) => name === it.owner && templates[0]?.name === it.from),
   );
-  if (candidate !== null && undone !== undefined)
+  // The template of a revert may come after its content. It then completes the revert.
+  const isRevertOfSources =
+    progress.noWaves === 'GoingBack' && source.kind === 'present' && source.revision === candidate;
+  if (candidate !== null && undone !== undefined && !isRevertOfSources)
     return failCandidate(view, progress, candidate, {
       reason: 'ReleaseUndone',
       message: sayStart(causeOf(undone.owner, undone.from)),
