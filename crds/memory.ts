@@ -18,7 +18,16 @@ const listOf = <Shape extends z.ZodRawShape>(shape: Shape) => z.array(z.object(s
 
 const attribution = { by: text, reason: text.nullable() };
 const noWaves = z
-  .enum(['GoingBack', 'NeverReady', 'Together', 'Unhealthy', 'Recreate', 'Driven', 'Unbounded'])
+  .enum([
+    'GoingBack',
+    'NeverReady',
+    'Together',
+    'Unhealthy',
+    'NoPods',
+    'Recreate',
+    'Driven',
+    'Unbounded',
+  ])
   .nullable();
 
 /** The fields of the planner's `Progress` that are not public. That type describes them. */
@@ -34,6 +43,7 @@ const PROGRESS_FIELDS = {
   trialStartedAt: millis.nullable(),
   failed: z.object({ reason: text, message: text }).nullable(),
   forgiven: z.number(),
+  isCure: z.boolean(),
   heard: listOf({
     ...attribution,
     verb: z.enum(['abort', 'pause', 'promote', 'approve']),
