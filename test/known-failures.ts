@@ -18,7 +18,58 @@ export type KnownFailure = {
 export const APPS: readonly KnownFailure[] = [];
 
 /** Stories of `make twin`. */
-export const TWIN: readonly KnownFailure[] = [];
+export const TWIN: readonly KnownFailure[] = [
+  {
+    name: 'replaced-workload',
+    breaks: ['inheritance', 'capacity', 'mismatch', 'wedge'],
+    fault: 'A new workload starts on the config of the deleted one, and its new image crashes.',
+  },
+  {
+    name: 'replaced-bad-workload',
+    breaks: ['inheritance', 'capacity', 'wedge'],
+    fault: 'A new workload starts on the bad config of the deleted one.',
+  },
+  {
+    name: 'recreated-after-undo',
+    breaks: ['inheritance', 'wedge', 'twice'],
+    fault: 'A new workload stays on the config that the deleted one went back to.',
+  },
+  {
+    name: 'half-rollback',
+    breaks: ['mismatch'],
+    fault: 'Without the old ReplicaSet, a rollback gives the new image the old config.',
+  },
+  {
+    name: 'scale-in-bad-release',
+    breaks: ['blast'],
+    fault: 'Pods that a StatefulSet adds during a bad release get its config, too.',
+  },
+  {
+    name: 'operator-away',
+    breaks: ['mismatch'],
+    fault: 'A new image is pinned to the old config, and is down until the operator is back.',
+  },
+  {
+    name: 'webhook-away',
+    breaks: ['mismatch'],
+    fault: 'When the webhook is back, the only healthy pod is replaced by one on the old config.',
+  },
+  {
+    name: 'webhook-away-refused',
+    breaks: ['wedge'],
+    fault: 'Pods start on refused config without the webhook, and a revert does not replace them.',
+  },
+  {
+    name: 'uninstall-in-release',
+    breaks: ['wedge'],
+    fault: 'After an uninstall, the Deployment stays half way through its release.',
+  },
+  {
+    name: 'uninstall-in-edit',
+    breaks: ['wedge'],
+    fault: 'After an uninstall, a detached pod outlives the next deploy, on the old image.',
+  },
+];
 
 /** Seeds and stories of `test/simulation`. */
 export const SIMULATIONS: readonly KnownFailure[] = [];

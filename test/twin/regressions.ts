@@ -51,6 +51,11 @@ export const REGRESSIONS: Readonly<Record<string, Regression>> = {
     story:
       'kind=StatefulSet replicas=2 strategy=Parallel bad=crash : bad-release+image 5 scale=4 15 revert',
   },
+  // The revert of a bad release does not bring back an edit that Git has reverted before.
+  'revert-in-revert': {
+    story:
+      'kind=DaemonSet replicas=4 strategy=surge1 history=1 reads=env prune=0 : edit rest revert 8 delete=oldest bad-release 2 revert',
+  },
 
   // One replica does not run twice through a bake.
   'one-replica-release': { story: 'replicas=1 bake=30 : release+image' },
