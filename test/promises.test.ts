@@ -53,11 +53,18 @@ test('every scenario of an outage is in the list', () => {
     );
 });
 
+/** A call at the top level of a file, with its first argument if that is a string. */
+const CALL = /^(?!before|after)[\w.]+\(\s*(?:(['"`])(?<title>.*?)\1,)?/gm;
+
 test('every fault test is in the list', () => {
-  for (const file of globSync('test/{e2e,integration,disruptive}/faults-*.test.ts'))
-    for (const [, title] of readFileSync(file, 'utf8').matchAll(/^(?:story|test)\('(.*)', async/gm))
-      assert.ok(
-        named.some((it) => it.file === file && it.title === title),
-        `${file}: ${title}`,
-      );
+  const files = globSync('test/{e2e,integration,disruptive}/faults-*.test.ts');
+  assert.notDeepEqual(files, []);
+  for (const file of files) {
+    const calls = [...readFileSync(file, 'utf8').matchAll(CALL)];
+    const titles = calls.map(({ groups }) => groups?.['title']);
+    const listed = named.filter((it) => it.file === file).map(({ title }) => title);
+    assert.notDeepEqual(titles, [], `no test was found in ${file}`);
+    // Equal sets also show a listed test that the pattern has missed.
+    assert.deepEqual(new Set(listed), new Set(titles));
+  }
 });
