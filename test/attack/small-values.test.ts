@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { aReview } from '../../lib/inject/testing/a-review.ts';
+import { linesOf, type Pod } from '../support/containers.ts';
 import { until } from '../support/until.ts';
 import { aPolicy, attack } from './attack.ts';
 import { review } from './pods.ts';
@@ -34,7 +35,8 @@ attack(
       );
     await until('the last policy says that there is no room', isRefused, 300_000);
 
-    for (const host of operator.webhooks().flatMap(({ status }) => status?.podIP ?? [])) {
+    for (const webhook of operator.webhooks()) {
+      const host = webhook.status?.podIP ?? '';
       const ask = (containers: readonly unknown[], namespace = tenant.namespace) =>
         review(host, aReview({ namespace, object: { metadata: {}, spec: { containers } } }));
       await Promise.allSettled(
@@ -42,8 +44,10 @@ attack(
           [50_000, 1_300_000].map((count) => ask(Array(count).fill(value))),
         ),
       );
-      // No policy selects this pod, so the webhook tries to list the tenant's. The API server may be too slow for that: the webhook then fails open.
-      assert.match(await ask([{ name: 'app' }]), /"allowed":true|^injection failed$/);
+      // No policy selects this pod, so the webhook lists the tenant's policies.
+      const answer = await ask([{ name: 'app' }]);
+      if (answer === 'injection failed') await assertListTimedOut(webhook, tenant.namespace);
+      else assert.match(answer, /"allowed":true/);
       assert.match(
         await ask([{ name: 'app' }], 'default'),
         /"allowed":true/,
@@ -52,3 +56,13 @@ attack(
     }
   },
 );
+
+/** The webhook gives the same answer for each exception. Only a slow API server is an excuse. */
+async function assertListTimedOut(webhook: Pod, namespace: string): Promise<void> {
+  const failures = () =>
+    linesOf(webhook, 'webhook').filter(
+      (line) => line.includes('"result":"failed"') && line.includes(`"namespace":"${namespace}"`),
+    );
+  await until('the webhook has logged its failure', () => failures().length > 0);
+  for (const line of failures()) assert.match(line, /GET \S+\/reloadpolicies\S*: no answer within/);
+}
