@@ -6,7 +6,7 @@ import { aPolicy, createRestartingFleet, type Fleet } from '../fleet/index.ts';
 import { policyOf, requestOf } from './settings.ts';
 
 // These stories run with the workload's controller. After `> run`, each indented line is a state that lasted: the phase, its main reason,
-// and the pods as `count × template + config`. A pod in brackets is not Ready. `UPDATE=1 make scenarios` rewrites them.
+// and the pods as `count × template + config`. A pod in brackets is not Ready. `UPDATE=1 make unit` rewrites them.
 const here = new URL('releases/', import.meta.url);
 for (const file of readdirSync(here)) {
   test(file, async () => {
