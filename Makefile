@@ -54,8 +54,8 @@ check: ## what CI runs: generated files, types, lint, format, audit, and `make t
 unit: ## the quick tests: no cluster, and no root but for a few of them
 	@hack/make/unit.sh
 
-simulate: ## the seeded simulation alone, a million happenings; SEED=… replays one
-	@STEPS=$${STEPS:-1000000} hack/make/npm.sh node --test --test-concurrency=2 'test/simulation/*.test.ts'
+simulate: ## random rollouts in memory, with new seeds each time; ONLY=restarts picks one simulation, SEED=… replays one seed
+	@hack/make/simulate.sh
 
 fuzz: ## a million frames that are nearly right, of sidecars and of operators; FRAMES=… SEED=… replays one
 	@FRAMES=$${FRAMES:-1000000} SEED=$${SEED:-$$(date +%s)} hack/make/npm.sh node --test --test-concurrency=2 'test/fuzz/*.test.ts'

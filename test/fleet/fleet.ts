@@ -79,6 +79,8 @@ export class Fleet {
 
   /** The pods that `kubernetes.ts` makes and runs. */
   pods: Pod[] = [];
+  /** The uids that `drain` was called with. */
+  readonly drained = new Set<string>();
   readonly cluster = new Cluster();
   readonly app = new App();
   /** The controller's memory: how many pods it has made, and those that are yet to appear. */
@@ -263,6 +265,12 @@ export class Fleet {
 
   change(uid: string, changes: Partial<Pod>): void {
     this.pods = this.pods.map((pod) => (pod.uid === uid ? { ...pod, ...changes } : pod));
+  }
+
+  /** Somebody else takes the pod away. */
+  drain(uid: string): void {
+    this.drained.add(uid);
+    this.change(uid, { terminating: true });
   }
 
   tell(what: string): void {

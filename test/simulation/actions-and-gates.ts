@@ -11,6 +11,7 @@ import type {
 } from '../../operator/plan/situation.ts';
 import { currentRestart } from '../../operator/plan/causes.ts';
 import { type Fleet, measureGates } from '../fleet/index.ts';
+import type { AssertPromise } from './fleet-report.ts';
 import type { Random } from './random.ts';
 
 const GATES: readonly Gate[] = [
@@ -46,8 +47,6 @@ type Action = (typeof ACTIONS)[number];
 
 /** A reconcile takes up one action or request before it judges the wave, so a failed gate may wait for a few of them. */
 const MAX_RECONCILES_AFTER_FAILURE = 8;
-
-type AssertPromise = (holds: boolean, what: string) => void;
 
 /** How often the stories came to each state, such as `abort accepted`. */
 export type Reached = Map<string, number>;
@@ -121,10 +120,6 @@ export function playActionsAndGates(
         fleet.serving.length >= fleet.workload.wanted || /\bgate \w+:/.test(fleet.message);
       if (hasReason(progress, 'NoWayBack') && arePodsWell) act('promote fully');
       if (hasReason(progress, 'AwaitingDecision')) act('abort');
-      // A known gap: if a failure proves nothing and is not rolled back, the rollout may wait for ever, and its status asks for no action.
-      const isWaiting =
-        onFailure === 'Pause' && progress.candidate !== null && hasReason(progress, 'PodsWait');
-      if (isWaiting && fleet.now > (fleet.told.at(-1)?.at ?? 0) + 100_000) act('abort');
     } else {
       if (random.chance(progress.candidate === null ? 0.02 : 0.06)) act(random.pick(ACTIONS));
       if (random.chance(0.03)) result = random.pick(RESULTS);
@@ -195,7 +190,7 @@ export function playActionsAndGates(
       measured.since === before.bakeStartedAt;
     if (isForward && opened > 0 && after.noWaves === null)
       promise(
-        isPromoted || (isMeasured ? isLastResultPass : policy.gates[0]?.kind === 'errors'),
+        isPromoted || (isMeasured && isLastResultPass),
         'a wave ends only after its gate passed, or by a promotion',
       );
     const isIgnored =

@@ -1,15 +1,15 @@
 /** Releases, undos and other things at random, for each kind of workload and each way to deliver config: what has to hold at every step. */
 
-import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { countReached } from '../../operator/plan/pods/limits.ts';
 import { createRestartingFleet, type Fleet } from '../fleet/index.ts';
 import { assertReached, playActionsAndGates, type Reached } from './actions-and-gates.ts';
+import { promisesOf } from './fleet-report.ts';
 import { seeded } from './random.ts';
+import { checkAvailability, checkReach } from './release-promises.ts';
+import { areSeedsFixed, chooseSeeds, playSeeds } from './seeds.ts';
 
-const SEEDS = Number(process.env['RELEASES'] ?? 24);
-const only = process.env['SEED'];
-const seeds = only === undefined ? Array.from({ length: SEEDS }, (_, i) => i + 1) : [Number(only)];
+const seeds = chooseSeeds(Number(process.env['STORIES'] ?? 24));
+const stories = (variant: string) => ({ simulation: 'releases', variant, seeds });
 
 const HAPPENINGS = [
   ...([
@@ -27,18 +27,17 @@ const HAPPENINGS = [
   ...(['drain', 'scale', 'die', 'leader', 'freeze', 'wait', 'wait'] as const),
 ];
 
-test(`releases keep every promise, in ${SEEDS} random stories`, async () => {
-  for (const seed of seeds) await tell(seed, null);
-});
+test('releases keep every promise', (t) =>
+  playSeeds(t, stories('without actions'), (seed) => tell(seed, null)));
 
-test(`releases keep every promise with actions and gate results, in ${SEEDS} random stories`, async (t) => {
+test('releases keep every promise with actions and gate results', async (t) => {
   const reached: Reached = new Map();
-  for (const seed of seeds) await tell(seed, reached);
-  t.diagnostic(JSON.stringify(Object.fromEntries(reached)));
+  await playSeeds(t, stories('with actions'), (seed) => tell(seed, reached));
   const accepted = ['pause', 'promote', 'abort', 'retry', 'goTo'].map(
     (action) => `${action} accepted`,
   );
-  if (only === undefined)
+  // Other seeds may miss a rare state by chance.
+  if (areSeedsFixed)
     assertReached(reached, [...accepted, 'resumed', 'a gate passed', 'a gate failed']);
 });
 
@@ -75,52 +74,10 @@ async function createFleet(seed: number, chance: (below: number) => number): Pro
 async function tell(seed: number, reached: Reached | null): Promise<void> {
   const { below: chance } = seeded(seed);
   const fleet = await createFleet(seed, chance);
-  const story: string[] = [];
-  const promise = (holds: boolean, what: string) => {
-    if (holds) return;
-    const pods = fleet.pods.map(
-      (pod) =>
-        `${pod.name} ${pod.templateHash} ${fleet.textOf(pod)}${pod.readySince ? '' : ', not Ready'}`,
-    );
-    const told = fleet.told.slice(-25).map(({ at, what: it }) => `${at} ${it}`);
-    assert.fail(
-      [
-        what,
-        `SEED=${seed}${reached === null ? '' : ', with actions'}`,
-        story.join(', '),
-        ...told,
-        ...pods,
-      ].join('\n'),
-    );
-  };
-
-  /** Somebody but us takes pods away, or a person has let a bad change go on. */
-  let isDisturbed = reached !== null;
-  /** By config: the most pods that have had it. The old pods of a StatefulSet cannot go back while it has a new pod spec. */
-  const most = new Map<string, number>();
+  const promise = promisesOf(fleet);
+  const checks = [checkReach(fleet, promise), checkAvailability(fleet, promise)];
   fleet.check = () => {
-    const { workload, serving, progress } = fleet;
-    const candidate =
-      progress?.candidate === progress?.stable
-        ? undefined
-        : fleet.contents.get(progress?.candidate ?? '')?.text;
-    const count = fleet.with(candidate ?? '');
-    const isGiven = count > (most.get(candidate ?? '') ?? 0);
-    if (isGiven) most.set(candidate ?? '', count);
-    if (isDisturbed) return;
-    if (isGiven && candidate !== undefined)
-      promise(
-        count <= countReached(progress?.waves.at(-1)?.upTo ?? 0, workload.wanted),
-        `${candidate} is beyond the wave (I1)`,
-      );
-    for (const { text } of fleet.contents.values())
-      if (text.startsWith('bad')) promise(fleet.with(text) <= 1, `${text} reaches one pod (I1)`);
-    // A reload that goes wrong costs its one pod, whatever the strategy allows.
-    const allowed = workload.unavailable + Number(fleet.onlyReloads);
-    promise(
-      serving.length >= workload.wanted - allowed,
-      `${serving.length} of ${workload.wanted} serve (I15)`,
-    );
+    for (const check of checks) check();
   };
   const actions = reached && playActionsAndGates(fleet, seeded(seed + 2_000_000), promise, reached);
 
@@ -137,7 +94,7 @@ async function tell(seed: number, reached: Reached | null): Promise<void> {
     const happening = HAPPENINGS[chance(HAPPENINGS.length)] ?? 'wait';
     const text = `${happening.startsWith('bad') ? 'bad' : 'good'} ${step}`;
     const before = applied.at(-2);
-    story.push(`${fleet.now} ${happening}`);
+    fleet.tell(`> ${happening} ${step}`);
     if (happening.endsWith('release')) await apply(`v${step}`, text);
     else if (happening.endsWith('checksum'))
       await apply(`${fleet.templates.at(-1)?.spec}#${step}`, text);
@@ -148,15 +105,13 @@ async function tell(seed: number, reached: Reached | null): Promise<void> {
     else if (happening === 'freeze')
       fleet.freeze = fleet.freeze === null ? 'the namespace is frozen' : null;
     else if (happening === 'die') fleet.reconcile(true);
-    else if (happening === 'drain')
-      fleet.change(fleet.pods[chance(fleet.pods.length)]?.uid ?? '', { terminating: true });
+    else if (happening === 'drain') fleet.drain(fleet.pods[chance(fleet.pods.length)]?.uid ?? '');
     else if (happening === 'scale') fleet.workload = { ...fleet.workload, wanted: chance(8) };
     if (happening === 'die' || happening === 'leader') fleet.takeOver();
-    isDisturbed ||= happening === 'drain' || happening === 'scale';
     await fleet.runs(1 + chance(40));
   }
 
-  story.push('rest');
+  fleet.tell('> rest');
   fleet.freeze = null;
   fleet.workload = { ...fleet.workload, wanted: Math.max(1, fleet.workload.wanted) };
   actions?.calmDown('pass');
@@ -170,10 +125,10 @@ async function tell(seed: number, reached: Reached | null): Promise<void> {
     ) === true;
   promise(
     await fleet.runs(400, () => isOver() || waitsForFix()),
-    `every rollout ends, and the fleet is whole (I14, I16): ${fleet.message}`,
+    'every rollout ends, and the fleet is whole (I14, I16)',
   );
 
-  story.push('a good release');
+  fleet.tell('> a good release');
   fleet.text = 'good at last';
   fleet.release('last');
   const isOut = () =>
@@ -191,7 +146,7 @@ async function tell(seed: number, reached: Reached | null): Promise<void> {
       'no workload looks finished on other content (I17)',
     );
   };
-  promise(await fleet.runs(400, isOut), `a good release ends: ${fleet.message}`);
+  promise(await fleet.runs(400, isOut), 'a good release ends');
   await fleet.runs(3);
   promise(
     fleet.templates.every(({ bound }) => (bound?.role ?? 'rest') === 'rest') &&

@@ -1,18 +1,16 @@
 /** Pods that are replaced in waves, and whatever may happen to them. The promises are those of docs/design/promises.md. */
 
-import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { allowedUnavailable, countReached } from '../../operator/plan/pods/limits.ts';
 import { createRestartingFleet, type Fleet } from '../fleet/index.ts';
 import { assertReached, playActionsAndGates, type Reached } from './actions-and-gates.ts';
+import { promisesOf } from './fleet-report.ts';
 import { seeded } from './random.ts';
+import { areSeedsFixed, chooseSeeds, playSeeds } from './seeds.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { isTargetPod } from '../../operator/observe/selected-pods.ts';
 import type { Progress, Situation } from '../../operator/plan/situation.ts';
 import { judgeStatus } from '../../operator/plan/status.ts';
-
-const SEEDS = Number(process.env['RESTARTS'] ?? 40);
-const only = process.env['SEED'];
 
 const HAPPENINGS = [
   'edit',
@@ -58,22 +56,19 @@ const WAVES = [
 ];
 
 /** These once found a fault. 66: a detached pod had the candidate from an earlier rollout. 95: an edit and a renewal waited for each other. */
-const KNOWN_SEEDS = [66, 95];
-const seeds =
-  only === undefined
-    ? new Set([...Array.from({ length: SEEDS }, (_, i) => i + 1), ...KNOWN_SEEDS])
-    : [Number(only)];
+const REGRESSIONS = [66, 95, 70023, 70024, 70041];
+const seeds = chooseSeeds(Number(process.env['STORIES'] ?? 40), REGRESSIONS);
+const stories = (variant: string) => ({ simulation: 'restarts', variant, seeds });
 
 for (const kind of KINDS)
-  test(`pods of a ${kind} that restart in waves keep every promise, in ${SEEDS} random stories`, async () => {
-    for (const seed of seeds) await tell(seed, kind, null);
-  });
+  test(`pods of a ${kind} that restart in waves keep every promise`, (t) =>
+    playSeeds(t, stories(`of a ${kind}`), (seed) => tell(seed, kind, null)));
 
-test(`pods that restart in waves keep every promise with actions and gate results, in ${SEEDS} random stories`, async (t) => {
+test('pods that restart in waves keep every promise with actions and gate results', async (t) => {
   const reached: Reached = new Map();
-  for (const seed of seeds) await tell(seed, KINDS[seed % KINDS.length] ?? 'Deployment', reached);
-  t.diagnostic(JSON.stringify(Object.fromEntries(reached)));
-  if (only !== undefined) return;
+  await playSeeds(t, stories('with actions'), (seed) => tell(seed, KINDS[seed % KINDS.length] ?? 'Deployment', reached));
+  // Other seeds may miss a rare state by chance.
+  if (!areSeedsFixed) return;
   assertReached(reached, [
     ...['pause', 'approve', 'promote', 'abort', 'retry', 'goTo'].flatMap((action) => [
       `${action} accepted`,
@@ -119,15 +114,7 @@ async function tell(seed: number, kind: Kind, reached: Reached | null): Promise<
     trigger: { ...fleet.policy.trigger, renewalIntervalMs: 20_000 },
   };
   fleet.app.fits = (_, secret) => secret?.includes('rubbish') !== true;
-  const story: string[] = [];
-  const promise = (holds: boolean, what: string) =>
-    assert.ok(
-      holds,
-      `${what}\nSEED=${seed} of a ${kind}${reached === null ? '' : ', with actions'}\n${story.join(', ')}\n${fleet.told
-        .slice(-25)
-        .map(({ at, what: it }) => `${at} ${it}`)
-        .join('\n')}`,
-    );
+  const promise = promisesOf(fleet);
 
   let edits = 0;
   /** Somebody but us takes pods away. */
@@ -151,7 +138,7 @@ async function tell(seed: number, kind: Kind, reached: Reached | null): Promise<
     )
       promise(
         fleet.with(candidate) <= (upTo === undefined ? 0 : countReached(upTo, workload.wanted)),
-        `${candidate} is beyond the open wave (I1)`,
+        'no pod gets the candidate beyond the open wave (I1)', candidate,
       );
     const bad = [...fleet.contents.values()]
       .filter(({ text }) => text.startsWith('bad'))
@@ -179,7 +166,7 @@ async function tell(seed: number, kind: Kind, reached: Reached | null): Promise<
           ? 1
           : allowedUnavailable(fleet.policy.maxUnavailable, workload.wanted);
       const serving = fleet.serving.length;
-      promise(serving >= workload.wanted - away, `${serving} of ${workload.wanted} serve (I1)`);
+      promise(serving >= workload.wanted - away, 'enough pods serve (I1)');
     }
   };
 
@@ -187,7 +174,7 @@ async function tell(seed: number, kind: Kind, reached: Reached | null): Promise<
   const taken: number[] = [];
   fleet.checkPlan = (situation, { progress }, podsBefore) => {
     const lie = findLie(fleet, situation, progress, podsBefore);
-    promise(lie === null, `${lie} (I13)`);
+    promise(lie === null, 'the status is true (I13)', lie ?? '');
     const lost =
       podsBefore.filter(({ readySince, terminating }) => readySince !== undefined && !terminating)
         .length - fleet.serving.length;
@@ -204,7 +191,7 @@ async function tell(seed: number, kind: Kind, reached: Reached | null): Promise<
       : allowedUnavailable(fleet.policy.maxUnavailable, wanted);
     promise(
       away <= max || fleet.serving.length >= wanted - max,
-      `the operator has taken ${away} Ready pods of ${wanted} away (I15)`,
+      'the operator takes no more Ready pods than allowed (I15)', `it has taken ${away}`,
     );
   };
 
@@ -218,7 +205,7 @@ async function tell(seed: number, kind: Kind, reached: Reached | null): Promise<
     const happening = isQuiet
       ? acting.pick(['edit', 'wait', 'wait'] as const)
       : (HAPPENINGS[chance(HAPPENINGS.length)] ?? 'wait');
-    story.push(happening);
+    fleet.tell(`> ${happening}`);
     switch (happening) {
       case 'edit':
         fleet.text = `good ${++edits}`;
@@ -308,7 +295,7 @@ async function tell(seed: number, kind: Kind, reached: Reached | null): Promise<
     }
   }
 
-  story.push('rest');
+  fleet.tell('> rest');
   actions?.calmDown(acting.pick(['pass', 'fail', 'no answer'] as const));
   if (fleet.secret !== null) fleet.secret = 'last';
   Object.assign(fleet.cluster, {
@@ -322,17 +309,7 @@ async function tell(seed: number, kind: Kind, reached: Reached | null): Promise<
   if (fleet.workload.wanted === 0) fleet.workload = { ...fleet.workload, wanted: 2 };
   // Who came without a pin gets one: a rollout sees to that by itself, and else `kubectl reload pin`.
   fleet.isPinning = true;
-  await fleet.runs(3_000, () => {
-    // A known gap: `pin` does nothing while the sources have a revision in quarantine. A pod without a pin that is Ready on an aborted edit stays on it.
-    const { stable = null, quarantined = [] } = fleet.progress ?? {};
-    const isQuarantined = quarantined.some(
-      ({ revision }) => fleet.contents.get(revision)?.text === fleet.text,
-    );
-    const arePinned = fleet.pods.every(({ slot }) => slot !== undefined);
-    if (actions !== null && !arePinned && isQuarantined && stable !== null)
-      fleet.source = { kind: 'present', revision: stable };
-    return arePinned;
-  });
+  await fleet.runs(3_000, () => fleet.pods.every(({ slot }) => slot !== undefined));
   // To save time, a story with actions goes on when the status and the pods have not changed for two minutes.
   const restedAt = fleet.now;
   await fleet.runs(
@@ -354,17 +331,17 @@ async function tell(seed: number, kind: Kind, reached: Reached | null): Promise<
     progress !== null &&
       progress.candidate === null &&
       (progress.rollout === 0 || progress.outcome !== null),
-    `every rollout ends (I14): ${fleet.message}`,
+    'every rollout ends (I14)',
   );
   const stable = fleet.contents.get(progress?.stable ?? '')?.text ?? '';
   promise(
     fleet.with(stable) === fleet.workload.wanted,
-    `all are on stable (I5): ${fleet.pods.map((pod) => fleet.textOf(pod)).join(', ')}`,
+    'all are on stable (I5)',
   );
   promise(fleet.pods.length === fleet.workload.wanted, 'nobody is left behind (I5)');
   promise(
     fleet.pods.every(({ uid }) => fleet.startedWith.get(uid) === fleet.secret),
-    `all started with what was renewed last: ${fleet.message}`,
+    'all started with what was renewed last',
   );
   const replaced = fleet.told.length;
   fleet.takeOver();
@@ -379,7 +356,7 @@ async function tell(seed: number, kind: Kind, reached: Reached | null): Promise<
   );
   promise(
     fleet.with(fleet.text) === fleet.workload.wanted,
-    `in a calm fleet a good edit reaches all: ${fleet.message}`,
+    'in a calm fleet a good edit reaches all',
   );
 }
 
