@@ -70,6 +70,24 @@ test('a rollout’s end is told by its Event, though somebody wrote its Reload i
   assert.deepEqual(events, ['CalledBack', 'RolledBack']);
 });
 
+test('a recorded step has its Event, metric and span, though acting on it fails', async () => {
+  const spans: unknown[] = [];
+  let offer = () => {};
+  const { pass, counted, events } = open(ENDING, {
+    slots: { offer: () => offer(), hold() {} },
+    traces: { add: (added: readonly unknown[]) => spans.push(...added) },
+  });
+  await pass();
+  const spansBefore = spans.length;
+  offer = () => {
+    throw new KubeError('no answer', { status: null, reason: 'Timeout' });
+  };
+  await assert.rejects(pass(), /no answer/);
+  assert.deepEqual(events, ['CalledBack', 'RolledBack']);
+  assert.deepEqual(counted, ['web RolledBack']);
+  assert.ok(spans.length > spansBefore);
+});
+
 test('of a policy that was deleted meanwhile nothing is counted: nobody would take it away again', async () => {
   const { pass, counted, forget } = open();
   await pass();

@@ -78,14 +78,17 @@ export async function reconcile(key: string, context: Context): Promise<Millis |
     context,
   );
   if (!context.lead.isLeading()) return null;
-  const tryAgainAt = await assign(pinnable, planned, context);
+  // The next reconcile repeats an assignment that failed, but it does not see this change any more.
+  // So the error is thrown after the report. Pods come first, because a rollback must not wait for an Event.
+  const [assigned] = await Promise.allSettled([assign(pinnable, planned, context)]);
   if (!context.lead.isLeading()) return null;
   context.gates.keep(policy, planned.measure);
   // If the policy was deleted meanwhile, nothing would remove its metrics again.
   if (context.policies.get(key) !== undefined) updateMetrics(observed, planned, status, context);
   trace(observed, planned, context);
-  // Events come before the steps that may fail: the next reconcile repeats those steps, and does not see this change any more.
   await reportChange(observed, planned, status, context);
+  if (assigned.status === 'rejected') throw assigned.reason;
+  const tryAgainAt = assigned.value;
   // After a policy has left, nothing is kept for it.
   if (hasLeft) return null;
 
@@ -223,7 +226,7 @@ function labelsOf(reading: Reading): object {
     : {};
 }
 
-/** Called right after the record: the next reconcile does not see this change any more, and so would not count it. */
+/** Called after each record: the next reconcile does not see this change any more, and so would not count it. */
 function updateMetrics(
   { policy, situation }: Observed,
   planned: Plan,
