@@ -25,8 +25,8 @@ export const KEPT_LABEL = 'fleetreload.dev/kept';
 /** This annotation names the source of a copy. It tells a later policy which source a pinned pod reads. */
 export const SOURCE_ANNOTATION = 'fleetreload.dev/source';
 
-/** This annotation has the fingerprint of the digest key. Users can change it, so it only improves a message and proves nothing. */
-const KEY_ANNOTATION = 'fleetreload.dev/digest-key';
+/** This annotation has the fingerprint of the digest key. It tells a restored object from a changed one, and proves nothing about the writer. */
+export const KEY_ANNOTATION = 'fleetreload.dev/digest-key';
 
 /** One source of a revision, as the status lists it. */
 export type SourceRef = {

@@ -177,6 +177,15 @@ test('objects of two revisions, half written or edited by hand, are no stable', 
   assert.equal(await loadStable(owner('a'), [web, tls]), null, 'edited');
 });
 
+test('the edited object of an only source is not taken for a restore', async () => {
+  const store = aStore();
+  const { writeStable, loadStable } = createStables(store, key, versionsOf(store));
+  await writeStable(owner('a'), contentOf('good'));
+  const written = store.objects.get(at('web-stable'));
+  store.put(at('web-stable'), { ...written, data: { 'app.conf': 'by hand' } });
+  assert.equal(await loadStable(owner('a'), [web]), null);
+});
+
 test('where one source alone became another, both say that they are together', async () => {
   const store = aStore();
   const { writeStable, loadStable } = createStables(store, key, versionsOf(store));

@@ -14,10 +14,12 @@ import {
   type SourceFile,
   type SourceKind,
   findSource,
+  keyPrint,
 } from './content.ts';
 import { kinds, type SourceData, sourcePath, type VersionOf } from './source-kinds.ts';
 import {
   KEPT_LABEL,
+  KEY_ANNOTATION,
   metadataOf,
   SOURCE_ANNOTATION,
   stableName,
@@ -25,7 +27,11 @@ import {
 } from './revisions.ts';
 import { POLICY_LABEL } from '../kube/pod-marks.ts';
 
-/** This annotation has a keyed digest of the policy's name and all its sources. Users cannot forge it, or copy it from another policy. */
+/**
+ * This annotation has a keyed digest of the policy's name and all its sources. It shows objects that
+ * are half written or edited. It cannot be checked for objects that name another key, as after a
+ * restore. So the admission rule for KEPT_LABEL is what stops a forgery.
+ */
 const SIGNATURE_ANNOTATION = 'fleetreload.dev/together';
 /** The source does not exist. An empty object takes the name, so that nobody else can make it. */
 const ABSENT_ANNOTATION = 'fleetreload.dev/absent';
@@ -62,6 +68,7 @@ export function createStables(
   digestKey: Buffer,
   versionOf: VersionOf,
 ) {
+  const ownKey = keyPrint(digestKey);
   /** By the policy's key: the revision that was found, and the objects and versions that were read. This cache keeps no content alive. */
   const loaded = new Map<
     string,
@@ -103,6 +110,7 @@ export function createStables(
         const ownAnnotations = {
           [SIGNATURE_ANNOTATION]: signature,
           [RECORD_ANNOTATION]: record,
+          [KEY_ANNOTATION]: ownKey,
           [SOURCE_ANNOTATION]: source.name,
         };
         for (const stable of namesFor(owner, source))
@@ -241,6 +249,8 @@ export function createStables(
           signature: annotations?.[SIGNATURE_ANNOTATION],
         };
         first ??= origin;
+        const writersKey = annotations?.[KEY_ANNOTATION] ?? ownKey;
+        hasOtherKey &&= writersKey !== ownKey;
         if (
           !isOurs(object) ||
           origin.policy !== first.policy ||
@@ -251,11 +261,9 @@ export function createStables(
       const content = contentOf(source.kind, source.name, object);
       if (content.digest === null && !source.optional) return null;
       contents.push(content);
-      // If no object's recorded digest matches its content, another installation's key made those digests.
-      const [written, liveDigest = '-', refused] =
+      const [, liveDigest = '-', refused] =
         object?.metadata.annotations?.[RECORD_ANNOTATION]?.split(' ') ?? [];
       live.set(`${source.kind}/${source.name}`, liveDigest === '-' ? null : liveDigest);
-      hasOtherKey &&= written !== content.digest;
       isLiveRefused ||= refused !== undefined;
     }
     // Objects of our own installation must have a valid signature.
