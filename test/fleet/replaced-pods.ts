@@ -3,6 +3,7 @@
  * which reload app.conf at once. Then only a change of listen.conf replaces pods.
  */
 
+import { isDeepStrictEqual } from 'node:util';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { observeOwners, templateOfPod } from '../../operator/observe/observe-workloads.ts';
 import { budgetsOver, isTargetPod, sidecarPod } from '../../operator/observe/selected-pods.ts';
@@ -57,10 +58,18 @@ export async function aRestartingFleet(
 }
 
 async function playSecond(fleet: Fleet): Promise<void> {
-  fleet.reconcile();
+  const before = changingParts(fleet);
+  const { news } = fleet.reconcile();
   await runControllers(fleet);
-  fleet.reconcile();
+  // The planner is pure, so the same input would only give the same plan again.
+  const hasChanged = news.length > 0 || !isDeepStrictEqual(before, changingParts(fleet));
+  if (hasChanged) fleet.reconcile();
   runKubelet(fleet);
+}
+
+/** All that a reconcile or a controller can change, except the files of sidecars. */
+function changingParts({ progress, pods, templates, requests, edited, controller }: Fleet) {
+  return [progress, pods, templates, requests, edited, controller.made];
 }
 
 function observe(fleet: Fleet): ReturnType<Driver['observe']> {
