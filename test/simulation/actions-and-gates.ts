@@ -10,7 +10,9 @@ import type {
   Situation,
 } from '../../operator/plan/situation.ts';
 import { currentRestart } from '../../operator/plan/causes.ts';
-import { type Fleet, measureGates } from '../fleet/index.ts';
+import { runsCandidate } from '../../operator/plan/pods/state.ts';
+import { createView } from '../../operator/plan/view.ts';
+import { type Fleet, measureGates, recordMeasurement } from '../fleet/index.ts';
 import type { AssertPromise } from './fleet-report.ts';
 import type { Random } from './random.ts';
 
@@ -70,6 +72,7 @@ export function playActionsAndGates(
   const { check, checkPlan } = fleet;
   const onFailure = random.chance(0.4) ? 'Pause' : 'Rollback';
   fleet.policy = { ...fleet.policy, gates: [random.pick(GATES)], onFailure, deadlineMs: 90_000 };
+  const isComparing = fleet.policy.gates[0]?.kind === 'errors';
   const stables = new Set<Revision>();
   /** Aborted revisions for which nobody has asked a retry since. */
   const aborted = new Set<Revision>();
@@ -124,9 +127,15 @@ export function playActionsAndGates(
       if (random.chance(progress.candidate === null ? 0.02 : 0.06)) act(random.pick(ACTIONS));
       if (random.chance(0.03)) result = random.pick(RESULTS);
     }
-    if (result === 'no answer' || !fleet.last?.measure?.canary.length) return;
-    isLastResultPass = result === 'pass';
-    measureGates(fleet, () => !isLastResultPass);
+    if (!fleet.last?.measure?.canary.length) return;
+    if (result !== 'no answer') {
+      isLastResultPass = result === 'pass';
+      measureGates(fleet, () => !isLastResultPass);
+    } else if (isComparing) {
+      // This gate always reports. An app without logs and counters passes, as documented.
+      isLastResultPass = true;
+      recordMeasurement(fleet, 'errors', { kind: 'unknown', at: fleet.now, message: 'no data' });
+    }
   };
 
   fleet.checkPlan = (situation, plan, pods) => {
@@ -188,10 +197,15 @@ export function playActionsAndGates(
       measured?.rollout === before.rollout &&
       measured.wave === before.wave &&
       measured.since === before.bakeStartedAt;
-    if (isForward && opened > 0 && after.noWaves === null)
+    const endsWave = isForward && opened > 0 && after.noWaves === null && !isPromoted;
+    // A comparison needs a bake, which a cure skips, and a pod without the candidate.
+    const cannotCompare = isComparing && (after.isCure || isOnAllPods(situation, before));
+    const hasGatePassed = isMeasured ? isLastResultPass : cannotCompare;
+    if (endsWave) promise(hasGatePassed, 'a wave ends only after its gate passed, or by a promotion');
+    if (endsWave && isComparing && !cannotCompare)
       promise(
-        isPromoted || (isMeasured && isLastResultPass),
-        'a wave ends only after its gate passed, or by a promotion',
+        situation.now - situation.leaderSince >= Math.min(...policy.waves.map((it) => it.bakeMs)),
+        'a new leader compares the pods for a whole bake',
       );
     const isIgnored =
       isMeasured &&
@@ -214,6 +228,10 @@ export function playActionsAndGates(
       result = lastResult;
     },
   };
+}
+
+function isOnAllPods(situation: Situation, progress: Progress): boolean {
+  return createView(situation, progress).pods.every((pod) => runsCandidate(pod, progress));
 }
 
 function hasReason({ reasons }: Progress, code: string): boolean {

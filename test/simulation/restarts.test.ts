@@ -309,13 +309,7 @@ async function tell(seed: number, kind: Kind, reached: Reached | null): Promise<
   if (fleet.workload.wanted === 0) fleet.workload = { ...fleet.workload, wanted: 2 };
   // Who came without a pin gets one: a rollout sees to that by itself, and else `kubectl reload pin`.
   fleet.isPinning = true;
-  await fleet.runs(3_000, () => fleet.pods.every(({ slot }) => slot !== undefined));
-  // To save time, a story with actions goes on when the status and the pods have not changed for two minutes.
-  const restedAt = fleet.now;
-  await fleet.runs(
-    600,
-    () => actions !== null && fleet.now > Math.max(restedAt, fleet.told.at(-1)?.at ?? 0) + 120_000,
-  );
+  await settle(fleet);
   // A rollout that has lost its canaries, or has no way back, says that it waits for a person. The person mends the config.
   if (
     fleet.progress?.candidate != null &&
@@ -323,7 +317,7 @@ async function tell(seed: number, kind: Kind, reached: Reached | null): Promise<
     /waits for a person|after a fix/.test(fleet.message)
   ) {
     fleet.text = 'good again';
-    await fleet.runs(900);
+    await settle(fleet);
   }
   promise(fleet.requests.length === 0, 'every request is answered');
   const { progress } = fleet;
@@ -358,6 +352,18 @@ async function tell(seed: number, kind: Kind, reached: Reached | null): Promise<
     fleet.with(fleet.text) === fleet.workload.wanted,
     'in a calm fleet a good edit reaches all',
   );
+}
+
+/** Longer than any pod needs to start, and than any clock is ahead. */
+const QUIET_MS = 60_000;
+
+/** Plays until nothing happens any more: no change for a minute, and no timer of the planner. */
+async function settle(fleet: Fleet): Promise<void> {
+  const startedAt = fleet.now;
+  await fleet.runs(1_200, () => {
+    const changedAt = Math.max(startedAt, fleet.told.at(-1)?.at ?? 0);
+    return fleet.now > changedAt + QUIET_MS && fleet.last?.wakeAt === null;
+  });
 }
 
 /** Compares the public status with what the apps of all Ready pods started on, whether these pods are detached or terminating. */
