@@ -197,7 +197,9 @@ export function playActionsAndGates(
       measured?.rollout === before.rollout &&
       measured.wave === before.wave &&
       measured.since === before.bakeStartedAt;
-    const endsWave = isForward && opened > 0 && after.noWaves === null && !isPromoted;
+    // At zero replicas no pod needs protection, and no gate can be measured.
+    const needsGate = after.noWaves === null && !isPromoted && fleet.workload.wanted > 0;
+    const endsWave = isForward && opened > 0 && needsGate;
     // A comparison needs a bake, which a cure skips, and a pod without the candidate.
     const cannotCompare = isComparing && (after.isCure || isOnAllPods(situation, before));
     const hasGatePassed = isMeasured ? isLastResultPass : cannotCompare;
@@ -212,6 +214,7 @@ export function playActionsAndGates(
       !hasReason(after, 'AwaitingReports') &&
       !isLastResultPass &&
       !isPromoted &&
+      fleet.workload.wanted > 0 &&
       after.candidate !== null &&
       after.failed === null;
     reconcilesAfterFailure = isIgnored ? reconcilesAfterFailure + 1 : 0;

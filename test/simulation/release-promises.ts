@@ -10,6 +10,8 @@ import type { AssertPromise } from './fleet-report.ts';
 export function checkReach(fleet: Fleet, promise: AssertPromise): () => void {
   const textsByUid = () => new Map(fleet.pods.map((pod) => [pod.uid, fleet.textOf(pod)]));
   let before = textsByUid();
+  /** Configs that were rolling out at zero replicas. They go to all new pods, as without us. */
+  const unguarded = new Set<string | undefined>();
   return () => {
     const { progress, workload } = fleet;
     const changed = fleet.pods.filter((pod) => fleet.textOf(pod) !== before.get(pod.uid));
@@ -17,8 +19,10 @@ export function checkReach(fleet: Fleet, promise: AssertPromise): () => void {
     const stable = fleet.contents.get(progress?.stable ?? '')?.text;
     const candidate = fleet.contents.get(progress?.candidate ?? '')?.text;
     const reach = countReached(progress?.waves.at(-1)?.upTo ?? 0, workload.wanted);
+    if (workload.wanted === 0) unguarded.add(candidate);
     for (const pod of changed) {
       const text = fleet.textOf(pod);
+      if (unguarded.has(text)) continue;
       const count = fleet.with(text);
       if (text === candidate && text !== stable)
         promise(count <= reach, 'no pod gets the candidate beyond the open wave (I1)', text);

@@ -55,7 +55,14 @@ const WAVES = [
   [wave(1), wave(2), wave(3), wave('100%')],
 ];
 
-/** These once found a fault. 66: a detached pod had the candidate from an earlier rollout. 95: an edit and a renewal waited for each other. */
+/**
+ * These once found a fault.
+ * - 66: a detached pod had the candidate from an earlier rollout.
+ * - 95: an edit and a renewal waited for each other.
+ * - 70023: a pod that one renewal had not cured was left out of the next one.
+ * - 70024: a policy without a status adopted an edit on which no pod was ever Ready.
+ * - 70041: failing pods blocked the replacement that tests whether the webhook is back.
+ */
 const REGRESSIONS = [66, 95, 70023, 70024, 70041];
 const seeds = chooseSeeds(Number(process.env['STORIES'] ?? 40), REGRESSIONS);
 const stories = (variant: string) => ({ simulation: 'restarts', variant, seeds });
@@ -122,6 +129,8 @@ async function tell(seed: number, kind: Kind, reached: Reached | null): Promise<
   let isWebhookAway = false;
   let wentAtOnce = false;
   let isScaling = false;
+  /** Revisions that became stable at zero replicas. They go to all new pods, as without us. */
+  const unguarded = new Set<string | null>();
   const given = new Map<string, string>();
   fleet.check = () => {
     const { progress, pods, workload } = fleet;
@@ -140,8 +149,9 @@ async function tell(seed: number, kind: Kind, reached: Reached | null): Promise<
         fleet.with(candidate) <= (upTo === undefined ? 0 : countReached(upTo, workload.wanted)),
         'no pod gets the candidate beyond the open wave (I1)', candidate,
       );
+    if (workload.wanted === 0) unguarded.add(progress.stable);
     const bad = [...fleet.contents.values()]
-      .filter(({ text }) => text.startsWith('bad'))
+      .filter(({ name, text }) => text.startsWith('bad') && !unguarded.has(name))
       .map(({ text }) => fleet.with(text));
     // Without the webhook new pods have no pin, and read the edit itself.
     // If no pod has ever been Ready, an edit goes to all at once.
