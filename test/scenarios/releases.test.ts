@@ -54,6 +54,7 @@ async function createFleet(
   if (given.has('can-run-twice')) fleet.workload = { ...fleet.workload, canRunTwice: true };
   if (given.has('Flagger')) fleet.workload = { ...fleet.workload, ownPace: 'Driven' };
   fleet.hasRestartOn = fleet.onlyReloads = given.has('reloads');
+  if (given.has('secret')) fleet.secret = 'first';
   fleet.app.startsInMs = 2_000;
   fleet.reconcile();
   await fleet.runs(10);
@@ -110,6 +111,25 @@ async function perform(
       return;
     case 'abort':
       fleet.say({ abort: { by: 'alice', reason: null } });
+      return;
+    case 'secret':
+      // A machine renews the Secret. Pods that start with `rubbish` crash.
+      fleet.secret = rest;
+      fleet.app.fits = (_, secret) => secret !== 'rubbish';
+      return;
+    case 'webhook':
+      fleet.cluster.webhook = rest === 'away' ? 'unreachable' : 'answers';
+      return;
+    case 'database':
+      // Apps crash while it is away.
+      Object.assign(fleet.app, { dependency: rest !== 'away', endsAlone: true });
+      return;
+    case 'status-lost':
+      fleet.bootable = fleet.progress?.stable ?? null;
+      fleet.progress = null;
+      return;
+    case 'pin':
+      fleet.isPinning = true;
       return;
     case 'poison':
       fleet.app.poison = rest;
