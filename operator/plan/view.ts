@@ -114,6 +114,8 @@ function withRole(snapshot: Snapshot, pod: TargetPod, release: Release | undefin
   else if (candidate !== null && candidate === progress.stable && release?.state !== 'open')
     placed = { ...placed, role: placed.role ?? 'stable', isBehind: true };
   if (candidate === null || !unhealthy.includes(pod.name)) return placed;
+  // A source may have been renewed again since the pod failed. The newer content may cure it.
+  if (restart && placed.isBehind) return placed;
   // The pod was unhealthy before, so its failure says nothing about the candidate. A healthy pod gets its slot.
   const hasCandidate = isOn(placed, candidate) || hasRefused(pod, candidate, progress);
   const isUncured = progress.uncured.includes(pod.name)
