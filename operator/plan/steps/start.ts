@@ -10,6 +10,7 @@ import { RENEWAL_DELAY_MS } from '../pods/renewed.ts';
 import {
   hasStopped,
   isFailing,
+  isServing,
   runsCandidate,
   startedPods,
   UNREADY_MS,
@@ -416,8 +417,11 @@ function findFirstStable(view: View, revision: Revision): Progress | null {
   const servesOtherRevision = departed.some(
     ({ state, on }) => state === 'serving' && !on.includes(revision),
   );
-  const runsOnlyThisRevision =
-    runningRevisions.includes(revision) && !runsOtherRevision && !servesOtherRevision;
+  // An only pod may be the canary of a rollout that was forgotten. If it never served, it proves nothing.
+  const hasServed = startedPods(pods).some(
+    (pod) => pod.running?.revision === revision && (isServing(pod) || hasStopped(pod)),
+  );
+  const runsOnlyThisRevision = hasServed && !runsOtherRevision && !servesOtherRevision;
   if (bootable === null || runsOnlyThisRevision) {
     if (runsOtherRevision || isQuarantined(progress, revision))
       return startIfAllowed(view, progress, revision);
