@@ -71,15 +71,11 @@ export function replacePods(view: View, assignments: readonly Assignment[]): Res
   const toStable = pods.filter(
     ({ uid, running }) => assigned.get(uid) === stable && running?.revision !== stable,
   );
-  const unpinned =
-    candidate === null || progress.startedAt === null
-      ? null
-      : unpinnedSince(pods, progress.startedAt);
-  // In order of priority. `podToTry` tests whether the webhook is back. `trial` restarts pods to compare stable with the candidate.
+  // In order of priority. `trial` restarts pods to compare stable with the candidate.
   const wanted = new Set([
     ...failedUnpinned(view),
     ...pods.filter((pod) => pod.pin?.isLeftover === true && isFailing(pod, view)),
-    ...(unpinned === null ? [] : podToTry(unpinned, now)),
+    ...podToTestWebhook(view),
     ...toStable.toSorted(highestOrdinalFirst),
     ...(trial?.restart ?? []),
     ...failingUntilRenewed(view),
@@ -98,6 +94,20 @@ export function replacePods(view: View, assignments: readonly Assignment[]): Res
     slots: isSettled(view) || missing <= slots ? slots : 0,
     replace: [...forReleases, ...limitReplacements(view, free)],
   };
+}
+
+/**
+ * At most one pod, whose successor shows whether the webhook is back. It is a pod without a pin,
+ * unless failing pods leave no budget for that. Replacing one of those costs no availability.
+ */
+function podToTestWebhook(view: View): readonly TargetPod[] {
+  const { pods, order, progress, now } = view;
+  if (progress.candidate === null || progress.startedAt === null) return [];
+  const unpinned = unpinnedSince(pods, progress.startedAt);
+  const due = unpinned === null ? [] : podToTry(unpinned, now);
+  const isBlocked = due.some(isServing) && limitReplacements(view, due).length === 0;
+  if (!isBlocked || countMissing(view) > 0) return due;
+  return order.filter((pod) => runsStable(pod, progress) && isFailing(pod, view)).slice(0, 1);
 }
 
 /** Failed pods on stable whose renewal is due. They are replaced during an edit, or else the edit and the renewal wait for each other. */
