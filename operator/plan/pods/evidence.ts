@@ -86,6 +86,20 @@ export function weighFailures(snapshot: Snapshot, answers: readonly AnsweredPod[
   };
 }
 
+/**
+ * When the pods on stable will have served for `UNREADY_MS` again. The pods on the candidate have
+ * then had the same time to recover. Null while a pod that failed in this rollout is not Ready.
+ */
+export function stableRecoveredAt({ pods, owners, progress }: Snapshot): Millis | null {
+  const onStable = startedPods(pods).filter(
+    (pod) => runsStable(pod, progress) && !wasUnhealthyBefore(pod, progress.startedAt ?? 0),
+  );
+  const areDetachedReady = owners.every((it) => it.detachedReady === it.detached.length);
+  if (!areDetachedReady || !onStable.every(isServing)) return null;
+  const readyTimes = onStable.map(({ pin, readySince = 0 }) => pin?.readyAt ?? readySince);
+  return readyTimes.reduce((last, at) => Math.max(last, at), 0) + UNREADY_MS;
+}
+
 /** A pod that is back on stable has this time to recover. */
 const RECOVERY_MS: Millis = 10_000;
 

@@ -5,6 +5,7 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { currentCause, currentRestart, hasWayBack, NO_WAVES } from '../causes.ts';
+import { stableRecoveredAt } from '../pods/evidence.ts';
 import { openBakeMs, nextWave, reachesFurther } from '../pods/order.ts';
 import { runsCandidate, startedPods } from '../pods/state.ts';
 import { isLastWave, isQuarantined, openedWaves } from '../progress.ts';
@@ -262,8 +263,11 @@ function fail(view: View, candidate: Revision, failure: Failure): StepResult {
 function handleUndecided(view: View, candidate: Revision, failure: Failure): StepResult {
   const { policy, now, progress } = view;
   if (!hasWayBack(view)) return fail(view, candidate, failure);
-  if (policy.onFailure === 'Pause')
-    return wait(view, [{ reason: 'PodsWait', text: failure.message }]);
+  if (policy.onFailure === 'Pause') {
+    const judgedAt = stableRecoveredAt(view);
+    if (judgedAt !== null && now >= judgedAt) return fail(view, candidate, failure);
+    return wait(view, [{ reason: 'PodsWait', text: failure.message }], judgedAt);
+  }
   return {
     progress: failCandidate(view, progress, candidate, { ...failure, reason: 'Undecided' }),
     wakeAt: now,
