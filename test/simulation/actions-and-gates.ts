@@ -203,7 +203,8 @@ export function playActionsAndGates(
     // A comparison needs a bake, which a cure skips, and a pod without the candidate.
     const cannotCompare = isComparing && (after.isCure || isOnAllPods(situation, before));
     const hasGatePassed = isMeasured ? isLastResultPass : cannotCompare;
-    if (endsWave) promise(hasGatePassed, 'a wave ends only after its gate passed, or by a promotion');
+    if (endsWave)
+      promise(hasGatePassed, 'a wave ends only after its gate passed, or by a promotion');
     if (endsWave && isComparing && !cannotCompare)
       promise(
         situation.now - situation.leaderSince >= Math.min(...policy.waves.map((it) => it.bakeMs)),

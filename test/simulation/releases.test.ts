@@ -119,10 +119,12 @@ async function tell(seed: number, reached: Reached | null): Promise<void> {
     fleet.serving.length === fleet.workload.wanted && fleet.pods.length === fleet.workload.wanted;
   const isOver = () =>
     isWhole() && fleet.progress?.candidate === null && fleet.progress.phase !== 'Progressing';
-  const hasReason = (code: string) => fleet.progress?.reasons.some(({ reason }) => reason === code) === true;
+  const hasReason = (code: string) =>
+    fleet.progress?.reasons.some(({ reason }) => reason === code) === true;
   // A StatefulSet cannot make a pod on its old pod spec. The status asks for `kubectl rollout undo`.
   const waitsForTemplate = () => isWhole() && hasReason('PodsWait') && hasReason('TemplateRefused');
-  const waitsForFix = () => hasReason('NoWayBack') || hasReason('AwaitingDecision') || waitsForTemplate();
+  const waitsForFix = () =>
+    hasReason('NoWayBack') || hasReason('AwaitingDecision') || waitsForTemplate();
   promise(
     await fleet.runs(400, () => isOver() || waitsForFix()),
     'every rollout ends, and the fleet is whole (I14, I16)',

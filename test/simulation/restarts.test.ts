@@ -73,7 +73,9 @@ for (const kind of KINDS)
 
 test('pods that restart in waves keep every promise with actions and gate results', async (t) => {
   const reached: Reached = new Map();
-  await playSeeds(t, stories('with actions'), (seed) => tell(seed, KINDS[seed % KINDS.length] ?? 'Deployment', reached));
+  await playSeeds(t, stories('with actions'), (seed) =>
+    tell(seed, KINDS[seed % KINDS.length] ?? 'Deployment', reached),
+  );
   // Other seeds may miss a rare state by chance.
   if (!areSeedsFixed) return;
   assertReached(reached, [
@@ -147,7 +149,8 @@ async function tell(seed: number, kind: Kind, reached: Reached | null): Promise<
     )
       promise(
         fleet.with(candidate) <= (upTo === undefined ? 0 : countReached(upTo, workload.wanted)),
-        'no pod gets the candidate beyond the open wave (I1)', candidate,
+        'no pod gets the candidate beyond the open wave (I1)',
+        candidate,
       );
     if (workload.wanted === 0) unguarded.add(progress.stable);
     const bad = [...fleet.contents.values()]
@@ -201,7 +204,8 @@ async function tell(seed: number, kind: Kind, reached: Reached | null): Promise<
       : allowedUnavailable(fleet.policy.maxUnavailable, wanted);
     promise(
       away <= max || fleet.serving.length >= wanted - max,
-      'the operator takes no more Ready pods than allowed (I15)', `it has taken ${away}`,
+      'the operator takes no more Ready pods than allowed (I15)',
+      `it has taken ${away}`,
     );
   };
 
@@ -338,10 +342,7 @@ async function tell(seed: number, kind: Kind, reached: Reached | null): Promise<
     'every rollout ends (I14)',
   );
   const stable = fleet.contents.get(progress?.stable ?? '')?.text ?? '';
-  promise(
-    fleet.with(stable) === fleet.workload.wanted,
-    'all are on stable (I5)',
-  );
+  promise(fleet.with(stable) === fleet.workload.wanted, 'all are on stable (I5)');
   promise(fleet.pods.length === fleet.workload.wanted, 'nobody is left behind (I5)');
   promise(
     fleet.pods.every(({ uid }) => fleet.startedWith.get(uid) === fleet.secret),
