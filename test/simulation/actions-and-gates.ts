@@ -134,7 +134,12 @@ export function playActionsAndGates(
     } else if (isComparing) {
       // This gate always reports. An app without logs and counters passes, as documented.
       isLastResultPass = true;
-      recordMeasurement(fleet, 'errors', { kind: 'unknown', at: fleet.now, message: 'no data' });
+      recordMeasurement(fleet, 'errors', {
+        kind: 'unknown',
+        at: fleet.now,
+        message: 'no data',
+        mistake: false,
+      });
     }
   };
 
