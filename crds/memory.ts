@@ -44,6 +44,7 @@ const PROGRESS_FIELDS = {
   failed: z.object({ reason: text, message: text }).nullable(),
   forgiven: z.number(),
   isCure: z.boolean(),
+  isAtZero: z.boolean(),
   heard: listOf({
     ...attribution,
     verb: z.enum(['abort', 'pause', 'promote', 'approve']),

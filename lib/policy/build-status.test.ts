@@ -218,6 +218,7 @@ function progresses(): fc.Arbitrary<Progress> {
     failed: fc.option(plain({ reason: failure, message: words(MESSAGE_MAX) })),
     forgiven: count,
     isCure: fc.boolean(),
+    isAtZero: fc.boolean(),
     heard: fc.array(
       plain({
         verb: fc.constantFrom('abort', 'pause', 'promote', 'approve'),

@@ -113,7 +113,8 @@ function whyNothingToProtect(
   owner: Owner,
   pods: readonly TargetPod[],
 ): Release['noWaves'] {
-  if (isEmptyDeployment(owner)) return 'NoPods';
+  // A release without waves has no way back, which must not affect a neighbour that has pods.
+  if (input.pods.length === 0 && isEmptyDeployment(owner)) return 'NoPods';
   // Our own canary is no evidence that stable fails. The detached pod that it replaces counts instead.
   const { candidate, stable } = input.progress;
   const isCanary = ({ pin }: TargetPod) =>

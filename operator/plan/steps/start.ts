@@ -52,6 +52,7 @@ import { judgeGates } from './measured-gates.ts';
 import { addToQuarantine, endRollout, failCandidate } from './roll-back.ts';
 import { approvalNeeded, openWave, succeed } from './wave.ts';
 import { mustRunAlone } from '../harm.ts';
+import { isScaledToZero } from '../pods/serving.ts';
 
 const MAX_UNHEALTHY = 16;
 
@@ -352,6 +353,8 @@ export function startRollout(
     startedBy,
     noWaves: whyNoWaves(view, candidate, startedBy, takesTemplates ? [] : unfinished),
     unhealthy: findUnhealthy(view),
+    // A candidate under suspicion has to prove itself on a pod.
+    isAtZero: isScaledToZero(view) && startedBy.kind !== 'SecondTry',
   };
   const started = createView(situation, openReleases(initial, takesTemplates ? unfinished : []));
   const approval = approvalNeeded(started);

@@ -56,6 +56,7 @@ export function rollForward(view: View, candidate: Revision): StepResult {
     withProgress(view, {
       waves: wavesWithPodCount(view),
       canaries: recordCanaries(view),
+      isAtZero: progress.isAtZero && isScaledToZero(view),
       uncured,
       isCure:
         progress.isCure || (progress.bakeStartedAt !== null && isCure(view, judgeGates(view))),
@@ -163,7 +164,7 @@ function moveWave(judged: View, candidate: Revision): StepResult {
   if (judged.progress.waves.length === 0) return goBeyondWave(judged, candidate, false);
   // A failure without a way back holds the rollout only for as long as it lasts.
   const view = hasWayBack(judged) ? judged : withProgress(judged, { failed: null });
-  if (isScaledToZero(view)) return goBeyondWave(view, candidate, false);
+  if (view.progress.isAtZero) return goBeyondWave(view, candidate, false);
 
   const isPromoted = findPromoter(judged.progress) !== null;
   const verdict = judgeWave(judged, candidate, isPromoted);
@@ -317,7 +318,7 @@ function sayChecked(view: View): string {
   const count = answers.filter(({ answer }) => answer.kind === 'applied').length;
   const pods = count === 1 ? '1 pod' : `${count} pods`;
   const promoter = findPromoter(progress);
-  if (isScaledToZero(view)) return 'nothing was checked, since there are no replicas';
+  if (progress.isAtZero) return 'nothing was checked, since there are no replicas';
   if (progress.noWaves !== null)
     return `${pods} got Ready; no bake and no gate ran, since ${NO_WAVES[progress.noWaves].words}`;
   if (promoter !== null)
@@ -378,7 +379,14 @@ function withProgress(
   changes: Partial<
     Pick<
       Progress,
-      'waves' | 'bakeStartedAt' | 'trialStartedAt' | 'failed' | 'canaries' | 'uncured' | 'isCure'
+      | 'waves'
+      | 'bakeStartedAt'
+      | 'trialStartedAt'
+      | 'failed'
+      | 'canaries'
+      | 'uncured'
+      | 'isCure'
+      | 'isAtZero'
     >
   >,
 ): View {
