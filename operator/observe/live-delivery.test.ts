@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { ReloadPolicy, WorkloadRef } from '../../crds/reload-policy.ts';
 import { GENERATED_LABEL } from '../../lib/kube/pod-marks.ts';
 import { type RawWorkload, stripWorkload } from '../../lib/kube/workloads.ts';
-import { findHarm } from './live-delivery.ts';
+import { findHarm, hasRefusedEdit } from './live-delivery.ts';
 
 const ON_DELETE = { updateStrategy: { type: 'OnDelete' } };
 const RECREATE = { strategy: { type: 'Recreate' } };
@@ -42,9 +42,31 @@ test('a policy that a person wrote may replace any pod', () => {
   assert.equal(harmFor('StatefulSet', ON_DELETE, {}), null);
 });
 
-function harmFor(kind: WorkloadRef['kind'], spec: object, labels: object) {
+test('a workload at zero replicas reads live only if it did so before', () => {
+  const atZero = (reason: string) =>
+    harmFor(
+      'StatefulSet',
+      { replicas: 0 },
+      { [GENERATED_LABEL]: 'web' },
+      { conditions: [{ type: 'Protected', reason }] },
+    );
+  assert.deepEqual([atZero('ReadsLive'), atZero('Protected')], ['OnlyPodStops', null]);
+});
+
+for (const [state, isRefused, edit] of [
+  [{ quarantined: [{ revision: 'r2' }] }, true, 'is in quarantine'],
+  [{ reasons: [{ reason: 'PreflightFailed' }] }, true, 'failed its preflight'],
+  [{ quarantined: [{ revision: 'r0' }] }, false, 'follows a refused one'],
+] as const) {
+  test(`an edit that ${edit} ${isRefused ? 'keeps' : 'does not keep'} the sources pinned`, () => {
+    const status = { stableRevision: 'r1', sourceRevision: 'r2', ...state };
+    assert.equal(hasRefusedEdit({ status } as unknown as ReloadPolicy), isRefused);
+  });
+}
+
+function harmFor(kind: WorkloadRef['kind'], spec: object, labels: object, status = {}) {
   const metadata = { name: 'web', namespace: 'shop', labels };
-  const policy = { metadata, spec: { targets: { workload: { kind, name: 'web' } } } };
+  const policy = { metadata, status, spec: { targets: { workload: { kind, name: 'web' } } } };
   return findHarm(policy as ReloadPolicy, {
     workloadOf: () => stripWorkload(kind, { metadata, spec } as RawWorkload),
     nodes: { list: () => [{ zone: 'a' }, { zone: 'b' }] },

@@ -1,7 +1,7 @@
 /** Finds the generated policies whose workload reads its sources live: see plan/harm.ts. */
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { isGenerated } from '../../lib/inject/claim.ts';
+import { isGenerated, hasReason, readsLive } from '../../lib/inject/claim.ts';
 import type { Labels } from '../../lib/kube/client.ts';
 import { matches } from '../../lib/kube/selector.ts';
 import type { Workload } from '../../lib/kube/workloads.ts';
@@ -20,7 +20,10 @@ export function findHarm(policy: ReloadPolicy, cluster: Cluster): Harm | null {
   const { kind, name } = targets.workload;
   const workload = cluster.workloadOf(policy.metadata.namespace, `${kind} ${name}`);
   if (workload === undefined) return null;
-  return harmOfReplacing({ ...workload, wanted: expectedPods(workload, cluster) });
+  const expected = expectedPods(workload, cluster);
+  // An only pod that is stopped for maintenance comes back, and must not be pinned then.
+  const wanted = expected === 0 && readsLive(policy) ? 1 : expected;
+  return harmOfReplacing({ ...workload, wanted });
 }
 
 /** A DaemonSet creates its first pods before its status says how many it wants. */
@@ -30,8 +33,9 @@ function expectedPods({ wanted, nodes: selectors }: Workload, { nodes }: Cluster
 }
 
 /** Such sources stay pinned. Otherwise a scale-down to one pod would let the refused edit out. */
-export function hasRefusedEdit({ status }: ReloadPolicy): boolean {
-  const { sourceRevision, stableRevision, quarantined = [] } = status ?? {};
+export function hasRefusedEdit(policy: ReloadPolicy): boolean {
+  const { sourceRevision, stableRevision, quarantined = [] } = policy.status ?? {};
   const isQuarantined = quarantined.some(({ revision }) => revision === sourceRevision);
-  return isQuarantined && sourceRevision !== stableRevision;
+  const isRefused = isQuarantined || hasReason(policy, 'PreflightFailed', 'AwaitingDecision');
+  return isRefused && sourceRevision !== stableRevision;
 }
