@@ -127,6 +127,7 @@ export function observePods(reconcileInput: ReconcileInput, context: ObserveCont
       workloads: hasConflict ? [] : workloads.owners,
       ...(isReplacingNext && { isReplacingNext }),
       ...(isLeaving && { isLeaving }),
+      ...(isGenerated(policy) && { isGenerated: true }),
       ...(isObserving && { isObserving }),
     } satisfies Partial<Situation>,
   };

@@ -60,6 +60,8 @@ export type Situation = {
   readonly renewed?: readonly { readonly source: string; readonly digest: string }[];
   /** No webhook answers: new pods read the live objects. */
   readonly isWebhookAway?: boolean;
+  /** The label generated the policy, so nobody has asked for restarts. */
+  readonly isGenerated?: boolean;
   /** `mode: Observe`. */
   readonly isObserving?: boolean;
   /** `spec.leave`: pods are replaced by pods that read the live objects. */

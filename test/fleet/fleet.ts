@@ -45,6 +45,7 @@ export class Fleet {
   onlyReloads = false;
   isLeaving = false;
   isPinning = false;
+  isGenerated = false;
   progress: Progress | null = null;
   last: Plan | null = null;
   readonly told: { readonly at: number; readonly what: string }[] = [];
@@ -118,6 +119,7 @@ export class Fleet {
       isCaughtUp,
       isWebhookAway,
       turn: null,
+      isGenerated: this.isGenerated,
     };
     return {
       ...operator,

@@ -55,6 +55,7 @@ async function createFleet(
   if (given.has('Flagger')) fleet.workload = { ...fleet.workload, ownPace: 'Driven' };
   fleet.hasRestartOn = fleet.onlyReloads = given.has('reloads');
   if (given.has('secret')) fleet.secret = 'first';
+  fleet.isGenerated = given.has('label');
   fleet.app.startsInMs = 2_000;
   fleet.reconcile();
   await fleet.runs(10);

@@ -190,15 +190,13 @@ export function limitReplacements(
       ...[...early, ...unhealthyToDelete].map(
         ({ uid, name: pod }): Replacement => ({ uid, pod, way: 'delete' }),
       ),
-      ...allowed
-        .slice(0, Math.max(0, replacementBudget(snapshot, owner, serving)))
-        .map(
-          (pod): Replacement => ({
-            uid: pod.uid,
-            pod: pod.name,
-            way: wayToReplace(snapshot, owner, pod),
-          }),
-        ),
+      ...allowed.slice(0, Math.max(0, replacementBudget(snapshot, owner, serving))).map(
+        (pod): Replacement => ({
+          uid: pod.uid,
+          pod: pod.name,
+          way: wayToReplace(snapshot, owner, pod),
+        }),
+      ),
     ];
   });
 }
@@ -354,12 +352,17 @@ function countInTheWay(
   pods: readonly TargetPod[],
   spare: number,
 ): number {
-  const { wanted, detached, surge, stuck } = owner;
-  // An edit is not worth stopping an only pod.
-  if (wanted === 1) return 0;
+  const { detached, surge, stuck } = owner;
+  if (keepsOnlyPod(snapshot, owner)) return 0;
   const hasNoRoom = stuck !== null || pods.some(({ pin }) => pin?.trouble?.isUnschedulable);
   const room = hasNoRoom ? 0 : surge;
   return Math.min(detached.length - room, spare + maxUnavailablePods(snapshot, owner));
+}
+
+/** The label stops no only pod for a bare edit. A new template is its owner's request to do so. */
+function keepsOnlyPod({ isGenerated }: Snapshot, { wanted, templates }: Owner): boolean {
+  const hasNewTemplate = templates.slice(1).some(({ hasPods }) => hasPods);
+  return isGenerated === true && wanted === 1 && !hasNewTemplate;
 }
 
 /** The pod was not Ready before the rollout, and is not just starting: a standby, or a broken one. The rollout does not make it unavailable. */
