@@ -48,7 +48,7 @@ function offer(
     ...(situation.renewed !== undefined && { renewed: situation.renewed }),
     names,
     freeSlots: slots,
-    isRefusing: situation.workloads.some(({ stuck }) => stuck !== null),
+    ...(situation.workloads.some(({ stuck }) => stuck !== null) && { refusingAt: situation.now }),
     ...(progress.candidate !== null && isCatchingUp(situation) && { isEarly: true }),
     seen: new Set(selected.flatMap(({ slot }) => slot ?? [])),
     known: references,

@@ -160,7 +160,7 @@ test('a delete is refused while the reconcile is late, but not for ever', async 
 test('a pod that a quota refused leaves its slot to the next pod', async () => {
   const { clock, slots, take } = aLedger();
   const offer = { stable, candidate, freeSlots: 1, known: null, templates: new Map() };
-  const reconcile = () => slots.offer('web', { ...offer, seen: new Set(), isRefusing: true });
+  const reconcile = () => slots.offer('web', { ...offer, seen: new Set(), refusingAt: clock.now });
   reconcile();
   assert.equal(await take(), 'r2');
   const next = take();

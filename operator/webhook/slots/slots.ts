@@ -21,8 +21,8 @@ export type Offer = {
   readonly freeSlots: number;
   /** The leader is new, and has not yet seen the last changes of the previous leader. `freeSlots` may rise in a moment. */
   readonly isEarly?: boolean;
-  /** The API server is refusing new pods after the webhook, as a full quota does. */
-  readonly isRefusing?: boolean;
+  /** Set while the API server refuses new pods, as a full quota does: when `seen` was read. */
+  readonly refusingAt?: number;
   /** The slots of pods that the reconcile has seen. `freeSlots` already accounts for them. */
   readonly seen: ReadonlySet<string>;
   /** The revision that pods of each ReplicaSet or ControllerRevision start with. `waves` means that it depends on `freeSlots`. */
@@ -103,9 +103,12 @@ export function createSlots({
     offer: (uid: string, offer: Offer): void => {
       const state = stateOf(uid);
       state.offer = offer;
-      const expiryMs = offer.isRefusing ? REFUSED_SLOT_EXPIRY_MS : SLOT_EXPIRY_MS;
+      const expiredUpTo =
+        offer.refusingAt === undefined
+          ? now() - SLOT_EXPIRY_MS
+          : offer.refusingAt - REFUSED_SLOT_EXPIRY_MS;
       for (const [slot, { at }] of state.taken)
-        if (offer.seen.has(slot) || now() >= at + expiryMs) state.taken.delete(slot);
+        if (offer.seen.has(slot) || at <= expiredUpTo) state.taken.delete(slot);
       for (const ref of offer.known ?? state.expected) state.expected.delete(ref);
       for (const onOffer of state.offered) onOffer();
     },
@@ -227,7 +230,8 @@ function mayHaveRefusedSlots(
   { offer, taken }: PolicySlots,
   { slot, isTrial, isHurried }: SlotRequest,
 ): boolean {
-  if (!offer?.isRefusing || isTrial || isHurried || taken.has(slot ?? '')) return false;
+  if (offer?.refusingAt === undefined || isTrial || isHurried || taken.has(slot ?? ''))
+    return false;
   return taken.size > 0 && taken.size >= offer.freeSlots;
 }
 
