@@ -112,6 +112,11 @@ const inConflict = {
   status: { reasons: [{ reason: 'PolicyConflict' }] },
 } as unknown as ReloadPolicy;
 
+const FATES: Record<string, string> = {
+  [GIVEN_BACK]: 'given back to its ReplicaSet',
+  [DELETED]: 'deleted',
+};
+
 for (const [policies, ready, calls, why] of [
   [[restarts], true, [], 'its policy replaces it'],
   [[], false, [GIVEN_BACK], 'its policy was deleted, and its successor is not Ready'],
@@ -120,7 +125,7 @@ for (const [policies, ready, calls, why] of [
   [[inConflict], false, [GIVEN_BACK], 'its policy does nothing, because of an older one'],
   [[], true, [DELETED], 'its policy was deleted, and its successor is Ready'],
 ] as const)
-  test(`a released pod is ${calls[0] === GIVEN_BACK ? 'given back to its ReplicaSet' : calls[0] ? 'evicted' : 'left alone'}: ${why}`, async () => {
+  test(`a released pod is ${FATES[calls[0] ?? ''] ?? 'left alone'}: ${why}`, async () => {
     const { context, called, pass } = open();
     context.entries = policies;
     if (ready) context.successor = { ...context.successor, readySince: 1 };
