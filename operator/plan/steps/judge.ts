@@ -69,7 +69,11 @@ export function judgeWave(view: View, candidate: Revision, isPromoted: boolean):
     return judgeFailures(view, candidate);
   const unreleased = countUnreleased(view);
   if (answers.length === 0 && unreleased === 0)
-    return waitForPods(earliest(startsDue(view)), null, nobodyReached(pods));
+    return waitForPods(
+      earliest(startsDue(view)),
+      null,
+      whyStuck(view, [], []) ?? nobodyReached(pods),
+    );
   // `maxFailures` may allow the only pod of a canary wave to fail. A wave in which no pod runs the candidate proves nothing.
   // `forgiven` counts the failures that a person accepted by a promotion.
   const isForgiven = failures.length <= progress.forgiven && !isLastWave(progress);
