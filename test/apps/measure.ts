@@ -18,11 +18,22 @@ import {
 /** Longer than the slowest start of a pod, and than the operator's wait for further edits. */
 const MIN_STEP_MS = 60_000;
 /** The step goes on for this time after the last activity, so that its end shows a steady state. */
-const QUIET_MS = 20_000;
+const QUIET_MS = 30_000;
 /** A rollout that is still under way after this time is measured as it is. Helm gives up at 300 s. */
 const MAX_STEP_MS = 360_000;
+/**
+ * The kubelet updates a pod's files every 60 to 90 s. That random delay is longer than the outages
+ * that we compare, so we restart its timer before a change, and end it after the mean delay.
+ */
+const KUBELET_DELAY_MS = 38_000;
+/** The kubelet does not report an update that changes no file. It needs about a second. */
+const KUBELET_SYNC_MS = 5000;
 
 export async function measureStep(row: Row, step: Step, labelled: Side, twin: Side): Promise<Cell> {
+  if (row.watchesFiles) {
+    await Promise.all([labelled.refreshFiles(), twin.refreshFiles()]);
+    await sleep(KUBELET_SYNC_MS);
+  }
   const recordings = [startRecording(labelled, step), startRecording(twin, step)] as const;
   const actions = Promise.all([act(row, labelled, step), act(row, twin, step)]);
   await waitUntilQuiet(actions, labelled);
@@ -47,8 +58,10 @@ async function act(row: Row, side: Side, { action, config }: Step): Promise<numb
     return null;
   }
   const helmExit = await side[action](config);
-  // The kubelet's own delay is random, and longer than the outages that we want to compare.
-  if (row.watchesFiles) await side.refreshFiles();
+  if (row.watchesFiles) {
+    await sleep(KUBELET_DELAY_MS);
+    await side.refreshFiles();
+  }
   return helmExit;
 }
 

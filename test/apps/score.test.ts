@@ -42,6 +42,7 @@ const SCORES: readonly (readonly [Cell, string, string])[] = [
   [aCell(failed(43), failed(30)), 'same', 'two outages may differ by a probe period'],
   [aCell(failed(214), failed(200)), 'worse, failed requests', 'the tolerance does not grow'],
   [aCell({}, failed(3.25)), 'better, failed requests', 'the twin has the same tolerance'],
+  [aCell({ ...failed(30), isStillFailing: true }, failed(90)), 'same', 'our outage began later'],
   [aCell({ lostWrites: 1 }, { lostWrites: 0 }), 'worse, lost writes', 'only we lose a write'],
   [aCell({ lostWrites: 20 }, { lostWrites: 12 }), 'same', 'both lose writes in a switch'],
   [aCell({ lostWrites: 305 }, { lostWrites: 36 }), 'worse, lost writes', 'we lose far more'],

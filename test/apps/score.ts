@@ -83,6 +83,8 @@ function findDisadvantages(side: Measurement, other: Measurement, isGoodConfig: 
 export function scoreCell({ labelled, twin, isGoodConfig }: Cell): Score {
   const disadvantages = findDisadvantages(labelled, twin, isGoodConfig);
   if (disadvantages.length > 0) return { kind: 'worse', rules: disadvantages };
+  // An outage that only began later was not prevented.
+  if (labelled.isStillFailing) return { kind: 'same', rules: [] };
   const advantages = findDisadvantages(twin, labelled, isGoodConfig);
   return { kind: advantages.length > 0 ? 'better' : 'same', rules: advantages };
 }

@@ -31,7 +31,7 @@ export type Side = {
   /** Both wait with Helm's default timeout, and return Helm's exit code. */
   readonly upgrade: (config: Config) => Promise<number>;
   readonly rollback: (config: Config) => Promise<number>;
-  /** Deletes a Ready pod, or any pod if none is Ready. */
+  /** Deletes a Ready pod, or any pod if none is Ready, and waits until it is gone. */
   readonly deletePod: () => Promise<void>;
   /** A new annotation makes the kubelet update a pod's files now, and not within 90 s. */
   readonly refreshFiles: () => Promise<void>;
@@ -92,7 +92,11 @@ export async function installSide(
     deletePod: async () => {
       const pod = pods().find(isReady) ?? pods()[0];
       assert.ok(pod, `${namespace} has no pod to delete`);
-      await kube.remove(`${path}/pods/${pod.metadata.name}`);
+      const { name, uid } = pod.metadata;
+      await kube.remove(`${path}/pods/${name}`);
+      await retry(`${name} is gone`, () => {
+        assert.notEqual(allPods.get(`${namespace}/${name}`)?.metadata.uid, uid);
+      });
     },
     refreshFiles: async () => {
       const patch = { metadata: { annotations: { refreshed: new Date().toISOString() } } };
