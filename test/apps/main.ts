@@ -6,6 +6,7 @@
  */
 
 import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs';
+import { constants, setPriority } from 'node:os';
 import { join } from 'node:path';
 import pLimit from 'p-limit';
 import { APPS } from '../known-failures.ts';
@@ -38,6 +39,10 @@ function judgeCell(cell: Cell): void {
   const { kind, rules } = scoreCell(cell);
   const verdict = compareWithKnown(APPS, name, kind === 'worse' ? rules : []);
   if (verdict.kind === 'failed') failures.push(verdict.message);
+  const isTwinBroken = cell.isGoodConfig && cell.twin.isStillFailing;
+  if (isTwinBroken) {
+    failures.push(`"${name}" proves nothing: the twin fails on good config. Is the machine busy?`);
+  }
   measuredCells++;
   showProgress(`${name}: ${renderScore(cell)}`);
 }
@@ -72,6 +77,9 @@ for (const image of new Set(rows.flatMap((row) => row.images))) {
   showProgress(`preparing the image ${image}`);
   await importImage(image);
 }
+
+// This process is each client and each upstream. If it waits for a core, requests time out.
+setPriority(constants.priority.PRIORITY_HIGHEST);
 
 // All rows run side by side. They begin in turn, so that their pods do not all start at once.
 const limitInstalls = pLimit(2);

@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { chmod, mkdir, rm } from 'node:fs/promises';
+import { getPriority } from 'node:os';
 import { dirname, join } from 'node:path';
 import { API_VERSION } from '../../crds/kind.ts';
 import { type Condition, findTrueCondition, type KubeObject } from '../../lib/kube/client.ts';
@@ -138,8 +139,10 @@ function describePod(pod: Pod): string {
 }
 
 function runHelm(args: readonly string[], log: Context['log']): Promise<number> {
+  // Helm must not inherit the high priority of this process.
+  const command = ['-n', `${-getPriority()}`, process.env['HELM'] ?? 'helm', ...args];
   return new Promise((resolve, reject) => {
-    execFile(process.env['HELM'] ?? 'helm', args, (error, _, stderr) => {
+    execFile('nice', command, (error, _, stderr) => {
       const code = error === null ? 0 : error.code;
       log(`${args.at(-1)}: helm ${args[0]} ended with ${code}. ${stderr.trim()}`);
       if (typeof code === 'number') resolve(code);
