@@ -82,7 +82,7 @@ for (const image of new Set(rows.flatMap((row) => row.images))) {
 setPriority(constants.priority.PRIORITY_HIGHEST);
 
 // All rows run side by side. They begin in turn, so that their pods do not all start at once.
-const limitInstalls = pLimit(2);
+const limitInstalls = pLimit(1);
 showProgress(`playing ${rows.map((row) => row.name).join(' ')}. Logs are in ${RESULTS}`);
 const allCells = (await Promise.all(rows.map(runRow))).flat();
 clearInterval(heartbeat);
