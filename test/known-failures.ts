@@ -37,17 +37,17 @@ export const APPS: readonly KnownFailure[] = [
 export const TWIN: readonly KnownFailure[] = [
   {
     name: 'replaced-workload',
-    breaks: ['inheritance', 'capacity', 'mismatch', 'wedge'],
+    breaks: ['inheritance'],
     fault: 'A new workload starts on the config of the deleted one, and its new image crashes.',
   },
   {
     name: 'replaced-bad-workload',
-    breaks: ['inheritance', 'capacity', 'wedge'],
+    breaks: ['inheritance'],
     fault: 'A new workload starts on the bad config of the deleted one.',
   },
   {
     name: 'recreated-after-undo',
-    breaks: ['inheritance', 'wedge', 'twice'],
+    breaks: ['inheritance', 'wedge'],
     fault: 'A new workload stays on the config that the deleted one went back to.',
   },
   {
