@@ -61,6 +61,11 @@ export const TWIN: readonly KnownFailure[] = [
     fault: 'Pods that a StatefulSet adds during a bad release get its config, too.',
   },
   {
+    name: 'revert-in-full-quota',
+    breaks: ['wedge'],
+    fault: 'A detached pod stays and fills the quota, so the Deployment never finishes.',
+  },
+  {
     name: 'operator-away',
     breaks: ['mismatch'],
     fault: 'A new image is pinned to the old config, and is down until the operator is back.',

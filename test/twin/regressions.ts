@@ -15,6 +15,8 @@ export const REGRESSIONS: Readonly<Record<string, Regression>> = {
   // An edit rolls out under a full quota, as a release does.
   'full-quota': { story: 'replicas=2 strategy=both1 quota=2 : edit' },
   'full-quota-of-four': { story: 'replicas=4 quota=4 : edit' },
+  // A revert leaves no detached pod, also if the quota has refused its successor.
+  'revert-in-full-quota': { story: 'replicas=2 quota=2 : edit 10 revert' },
   // A crashing pod gets the fix at once.
   'fix-for-crash': {
     story: 'kind=StatefulSet replicas=1 policy=restart reads=env : picky-image 25 edit',
