@@ -243,14 +243,9 @@ export function createStables(
       const path = sourcePath(source.kind, namespace, stable);
       const object = version === null ? null : await kube.get<SourceData>(path);
       if (object !== null) {
-        const { labels, annotations } = object.metadata;
-        const origin = {
-          policy: labels?.[POLICY_LABEL] ?? '',
-          signature: annotations?.[SIGNATURE_ANNOTATION],
-        };
+        const origin = originOf(object);
         first ??= origin;
-        const writersKey = annotations?.[KEY_ANNOTATION] ?? ownKey;
-        hasOtherKey &&= writersKey !== ownKey;
+        hasOtherKey &&= (origin.key ?? ownKey) !== ownKey;
         if (
           !isOurs(object) ||
           origin.policy !== first.policy ||
@@ -261,10 +256,9 @@ export function createStables(
       const content = contentOf(source.kind, source.name, object);
       if (content.digest === null && !source.optional) return null;
       contents.push(content);
-      const [, liveDigest = '-', refused] =
-        object?.metadata.annotations?.[RECORD_ANNOTATION]?.split(' ') ?? [];
-      live.set(`${source.kind}/${source.name}`, liveDigest === '-' ? null : liveDigest);
-      isLiveRefused ||= refused !== undefined;
+      const record = recordIn(object);
+      live.set(`${source.kind}/${source.name}`, record.liveDigest);
+      isLiveRefused ||= record.isRefused;
     }
     // Objects of our own installation must have a valid signature.
     if (
@@ -287,6 +281,20 @@ export function createStables(
     const { [POLICY_LABEL]: _, ...labels } = object.metadata.labels ?? {};
     return { kind, name, digest: digestOf(files, digestKey), files, labels };
   }
+}
+
+function originOf({ metadata: { labels, annotations } }: SourceData) {
+  return {
+    policy: labels?.[POLICY_LABEL] ?? '',
+    signature: annotations?.[SIGNATURE_ANNOTATION],
+    key: annotations?.[KEY_ANNOTATION],
+  };
+}
+
+function recordIn(object: SourceData | null) {
+  const [, live = '-', refused] =
+    object?.metadata.annotations?.[RECORD_ANNOTATION]?.split(' ') ?? [];
+  return { liveDigest: live === '-' ? null : live, isRefused: refused !== undefined };
 }
 
 function signSources(
