@@ -80,7 +80,7 @@ function findRelease(
   // False if the workload went back to the template that serves, or if that template is gone.
   const hasTwoTemplates = release.from !== template;
   const isUndecided = isNew ? !hasPassedWith(source, template, record) : unfinished !== undefined;
-  if (hasTwoTemplates && isUndecided && needsRollout(input, release, pods, wayBack)) {
+  if (hasTwoTemplates && isUndecided && needsRollout(input, release, pods, wayBack, unfinished)) {
     return { ...release, state: 'waiting' };
   }
   return isNew || hasOlderPods ? { ...release, state: 'passed' } : null;
@@ -174,6 +174,7 @@ function needsRollout(
   release: Omit<Release, 'state'>,
   pods: readonly TargetPod[],
   wayBack: EarlierTarget | null,
+  unfinished: ReleaseRecord | undefined,
 ): boolean {
   const { source, progress, policy, edited, now, isLeaving } = input;
   const { owner, template, triedWith, isSameSpec } = release;
@@ -192,7 +193,7 @@ function needsRollout(
     return !changesNothing || awaitsTemplate;
   }
   if (hasPendingEdit(source, progress, pods)) return true;
-  if (hasUnprovedSpec(release, progress)) return true;
+  if (hasUnprovedSpec(release, unfinished)) return true;
   const stagesAllTemplates = policy.releases === 'All' && owner.ownPace === undefined;
   return stagesAllTemplates || awaitsEdit;
 }
@@ -210,9 +211,8 @@ function isLaterRestart({
 /** The pod spec has not passed its rollout. Another checksum or a restart does not change that. */
 function hasUnprovedSpec(
   { owner, template, isSameSpec }: Omit<Release, 'state'>,
-  { releases }: Progress,
+  unfinished: ReleaseRecord | undefined,
 ): boolean {
-  const unfinished = releases.find((it) => it.owner === owner.name && !it.isPassed);
   return !isSameSpec && findTemplate(owner, unfinished?.template)?.spec === template.spec;
 }
 
