@@ -10,9 +10,11 @@ const CRASH_LOOP = { restarts: 2, withinMs: 120_000 };
 /** Shares of failed requests in percent, and for how many intervals in a row they must hold. */
 const CURE_RATES = { minStable: 50, maxCanary: 5, intervals: 2 };
 
-/** No pod is wanted. The next pods should start on the present config. */
+/** No pod runs, and none is wanted. The next pods should start on the present config. */
 export function isScaledToZero({ situation }: View): boolean {
-  const { workloads } = situation;
+  const { pods, workloads } = situation;
+  // A workload that the operator cannot see seems to want no pods, too.
+  if (pods.length > 0) return false;
   return workloads.length > 0 && workloads.every(({ wanted }) => wanted === 0);
 }
 
