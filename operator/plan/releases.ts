@@ -239,32 +239,31 @@ export function awaitsEditUntil({ owner, template }: Pick<Release, 'owner' | 'te
 
 /** Until when an edit waits for a template, or null. Without the wait, pods of the old template would get the edit. */
 export function awaitsTemplateUntil(snapshot: Snapshot): Millis | null {
-  const {
-    edited,
-    releases,
-    now,
-    driver,
-    isReplacingNext = false,
-    isChanging = false,
-    source,
-    progress,
-  } = snapshot;
+  const { edited, releases, now, isChanging, source } = snapshot;
   if (edited === null || (source.kind === 'present' && source.isRenewal === true)) return null;
-  const until = edited.last + (isChanging ? CONTROLLER_TIMEOUT_MS : PAIR_MS);
+  const hasCome = releases.some(
+    ({ state, template }) => state !== 'passed' && cameWithEdit(template, edited),
+  );
+  if (hasCome) return null;
+  if (isChanging) return now < edited.last + CONTROLLER_TIMEOUT_MS ? now + SECOND_MS : null;
+  const until = pairingEndsAt(snapshot, edited);
+  return now < until ? until : null;
+}
+
+function pairingEndsAt(snapshot: Snapshot, edited: NonNullable<Situation['edited']>): Millis {
+  const { releases, driver, isReplacingNext, workloads, progress } = snapshot;
   const { earlier, stable } = progress;
   const hasHadPair =
     releases.length > 0 ||
     earlier.some(
       (it, i) => it.templates !== null && it.revision !== (earlier[i - 1]?.revision ?? stable),
     );
-  const waits = driver === 'replace' || isReplacingNext || isChanging || hasHadPair;
-  if (
-    now >= until ||
-    !waits ||
-    releases.some(({ state, template }) => state !== 'passed' && cameWithEdit(template, edited))
-  )
-    return null;
-  return isChanging ? now + SECOND_MS : until;
+  if (driver === 'replace' || isReplacingNext || hasHadPair) return edited.last + PAIR_MS;
+  // This may be the first release of an app that reloads. A busy writer must not prolong that wait.
+  const mayRelease = workloads.some(
+    ({ templates, ownPace }) => templates.length > 0 && ownPace === undefined,
+  );
+  return mayRelease ? edited.first + PAIR_MS : 0;
 }
 
 function cameWithEdit({ since }: Template, edited: Situation['edited']): boolean {
