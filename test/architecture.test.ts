@@ -7,6 +7,7 @@ import { test } from 'node:test';
 const LAYERS = [
   'crds',
   'lib/text',
+  'lib/model',
   'operator/plan',
   ...below('lib', 'process protocol limits kube pki http sources inject gates preflight policy'),
   ...below('operator', 'link gates webhook observe report act runtime'),
@@ -42,11 +43,15 @@ test('programs share only crds/, lib/ and the planner', () => {
   );
 });
 
+test('lib/ imports nothing from operator/', () => {
+  assertNone(({ file, target }) => file.startsWith('lib/') && target.startsWith('operator/'));
+});
+
 test('the planner imports nothing that has a clock, a network or a disk', () => {
   assertNone(
     ({ file, target }) =>
-      file.startsWith('operator/plan/') &&
-      !/^(operator\/plan\/|lib\/text\/cut\.ts$|node:(crypto|util)$)/.test(target),
+      /^(operator\/plan|lib\/model)\//.test(file) &&
+      !/^(operator\/plan\/|lib\/model\/|lib\/text\/cut\.ts$|node:(crypto|util)$)/.test(target),
   );
 });
 

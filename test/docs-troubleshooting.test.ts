@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { ReloadPolicyStatus } from '../crds/reload-policy-status.ts';
-import { listReasons } from '../operator/plan/reasons.ts';
+import { listReasons } from '../lib/model/reasons.ts';
 import { isSaidBy, sentencesIn } from './support/sentences.ts';
 
 const text = readFileSync('docs/operations/troubleshooting.md', 'utf8');

@@ -13,7 +13,7 @@ import {
   remembering,
 } from '../testing/objects.ts';
 import { requestAction, describeRemainingHolds, previousStable } from './request.ts';
-import type { Acknowledged } from '../../operator/plan/situation.ts';
+import type { Acknowledged } from '../../lib/model/situation.ts';
 
 /** An API server of one policy, whose operator has heard this by the time it is asked; `username`: who we are, null where it does not say. */
 function cluster(acknowledged: readonly Acknowledged[], username: string | null = 'alice') {

@@ -3,14 +3,14 @@
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { ReloadStatus, Reload } from '../../crds/reload.ts';
-import { readReason, type ReasonCode, sayReasons } from '../../operator/plan/reasons.ts';
+import { readReason, type ReasonCode, sayReasons } from '../../lib/model/reasons.ts';
 import { readUserField, type Cluster, MANAGER, poll } from '../cluster/cluster.ts';
 import { getPolicy, findReload, rolloutsOf } from '../cluster/objects.ts';
 import { done, type Outcome, refused } from '../terminal/outcome.ts';
 import { reloadsAt } from '../../lib/kube/client.ts';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import { rememberedIn } from '../../lib/policy/policy-status.ts';
-import type { Acknowledged } from '../../operator/plan/situation.ts';
+import type { Acknowledged } from '../../lib/model/situation.ts';
 
 export type ActionFields = { readonly wave?: number; readonly reason?: string };
 

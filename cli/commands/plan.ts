@@ -10,7 +10,7 @@ import { timeOf } from '../../crds/kind.ts';
 import { toPlannerPolicy, windowOf } from '../../lib/policy/planned-policy.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
 import { allowedUnavailable, countReached } from '../../operator/plan/pods/limits.ts';
-import type { Millis } from '../../operator/plan/situation.ts';
+import type { Millis } from '../../lib/model/situation.ts';
 import { isOlder, conflictWith } from '../../lib/inject/claim.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { compareWithStable } from '../../lib/preflight/content-faults.ts';

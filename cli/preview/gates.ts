@@ -11,7 +11,7 @@ import { isReplacing } from '../../lib/inject/claim.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { toPlannerPolicy } from '../../lib/policy/planned-policy.ts';
-import type { Measurement } from '../../operator/plan/situation.ts';
+import type { Measurement } from '../../lib/model/situation.ts';
 import { faultIn } from '../../operator/plan/steps/measured-gates.ts';
 import { parseServiceHost, createPodProxy, createServiceProxy } from '../cluster/proxy.ts';
 import { describeError } from '../terminal/outcome.ts';

@@ -3,10 +3,10 @@
 import type { Reload, ReloadStatus } from '../../crds/reload.ts';
 import { sealOf } from '../../lib/policy/policy-reloads.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
-import type { Wave } from '../../operator/plan/policy.ts';
+import type { Wave } from '../../lib/model/policy.ts';
 import { countReached } from '../../operator/plan/pods/limits.ts';
 import { formatDuration, renderTable } from './screen.ts';
-import type { ObservedEdit } from '../../operator/plan/progress.ts';
+import type { ObservedEdit } from '../../lib/model/progress.ts';
 
 /** Renders one line for each rollout, newest first. For an open rollout, `TOOK` is the time so far. */
 export function renderRollouts(

@@ -8,7 +8,7 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Reload } from '../../crds/reload.ts';
 import { rememberedIn } from '../../lib/policy/policy-status.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
-import { sayStart } from '../../operator/plan/words.ts';
+import { sayStart } from '../../lib/model/words.ts';
 import { type ObservedPod, type PodReport, runningRevision } from '../cluster/pods.ts';
 import { describeWarnings } from '../cluster/objects.ts';
 import { withEditor } from './history.ts';

@@ -1,7 +1,7 @@
 import type { Reload } from '../../crds/reload.ts';
 import { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
-import type { Acknowledged, Progress } from '../../operator/plan/situation.ts';
+import type { Acknowledged, Progress } from '../../lib/model/situation.ts';
 
 export const NOW = Date.parse('2026-11-02T10:45:00Z');
 export const STABLE = '3f2a9c01d2e4b6a8';

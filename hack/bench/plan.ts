@@ -1,6 +1,6 @@
 import { plan } from '../../operator/plan/plan.ts';
-import { sayReasons } from '../../operator/plan/reasons.ts';
-import type { TargetPod, Situation } from '../../operator/plan/situation.ts';
+import { sayReasons } from '../../lib/model/reasons.ts';
+import type { TargetPod, Situation } from '../../lib/model/situation.ts';
 import {
   aFleet,
   aPolicy,

@@ -3,7 +3,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { Conditions } from '../../crds/kind.ts';
 import { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
-import { listReasons } from '../../operator/plan/reasons.ts';
+import { listReasons } from '../../lib/model/reasons.ts';
 import { ADVICE, ADVICE_ON_PODS } from './advice.ts';
 import { createMetrics, createWebhookMetrics } from '../../operator/report/metrics/registry.ts';
 import type { Help } from '../../cli/commands/command.ts';

@@ -5,12 +5,7 @@
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { GateQuestion } from '../protocol/protocol.ts';
-import type {
-  Gate as Planned,
-  Measure,
-  Measurement,
-  Millis,
-} from '../../operator/plan/situation.ts';
+import type { Gate as Planned, Measure, Measurement, Millis } from '../model/situation.ts';
 import type { Kube } from '../kube/client.ts';
 import type { Pod } from '../kube/pods.ts';
 import type { Ask, InTurn } from '../http/ask.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type http from 'node:http';
 import { test } from 'node:test';
-import { turnedClock } from '../../operator/link/testing/turned-clock.ts';
+import { turnedClock } from '../process/testing/turned-clock.ts';
 import { isAllowedAddress, createAsk, type HttpRequest } from './ask.ts';
 import { aServer } from '../gates/testing/a-bake.ts';
 

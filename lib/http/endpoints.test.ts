@@ -13,7 +13,7 @@ import {
 } from './endpoints.ts';
 import { type Clock, machineClock } from '../process/process.ts';
 import type { Limits } from './listener.ts';
-import { turnedClock } from '../../operator/link/testing/turned-clock.ts';
+import { turnedClock } from '../process/testing/turned-clock.ts';
 
 const metrics = { metrics: async () => 'up 1\n', contentType: 'text/plain' };
 

@@ -3,7 +3,7 @@ import { EventEmitter } from 'node:events';
 import type { Socket } from 'node:net';
 import { test } from 'node:test';
 import { LISTENER_LIMITS, createAdmission } from './listener.ts';
-import { turnedClock } from '../../operator/link/testing/turned-clock.ts';
+import { turnedClock } from '../process/testing/turned-clock.ts';
 
 /** A connection, and whether it was cut. */
 function aSocket(remoteAddress: string, remotePort: number) {

@@ -2,7 +2,7 @@
 
 import { millis } from '../../crds/duration.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import type { Bound } from '../../operator/plan/situation.ts';
+import type { Bound } from '../model/situation.ts';
 import { type Kube, pathOf } from './client.ts';
 
 export const REPLICA_SETS = { apiVersion: 'apps/v1', plural: 'replicasets' };

@@ -1,6 +1,6 @@
 /** Reduces workloads and their pod templates (ReplicaSets, ControllerRevisions) to the fields that the operator needs. */
 
-import type { Bound, Owner, Template as PlannedTemplate } from '../../operator/plan/situation.ts';
+import type { Bound, Owner, Template as PlannedTemplate } from '../model/situation.ts';
 import { withoutHash } from '../../crds/source.ts';
 import { cut } from '../text/cut.ts';
 import {

@@ -8,7 +8,7 @@ import {
   createExpiring,
 } from './limiters.ts';
 import type { LinkPod } from '../../operator/link/authenticate.ts';
-import { turnedClock } from '../../operator/link/testing/turned-clock.ts';
+import { turnedClock } from '../process/testing/turned-clock.ts';
 
 const pod = (n: number, namespace = 'shop'): LinkPod => ({
   uid: `${namespace}-${n}`,

@@ -11,7 +11,7 @@ import {
   type Serving,
 } from './certificates.ts';
 import { until } from '../../operator/link/testing/a-link.ts';
-import { turnedClock } from '../../operator/link/testing/turned-clock.ts';
+import { turnedClock } from '../process/testing/turned-clock.ts';
 
 const NOW = Date.parse('2026-11-24T12:00:00Z');
 const SECRET = '/api/v1/namespaces/fleet-reload-system/secrets/fleet-reload-ca';

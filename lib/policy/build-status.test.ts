@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import type { TargetPod, Progress } from '../../operator/plan/situation.ts';
-import { INITIAL_PROGRESS } from '../../operator/plan/progress.ts';
+import type { TargetPod, Progress } from '../model/situation.ts';
+import { INITIAL_PROGRESS } from '../model/progress.ts';
 import { buildStatus as build, type StatusFacts, progressOf } from './policy-status.ts';
-import { sayReasons } from '../../operator/plan/reasons.ts';
+import { sayReasons } from '../model/reasons.ts';
 import { LISTED_MESSAGE_MAX, MESSAGE_MAX } from '../../crds/kind.ts';
 import { readMemory } from '../../crds/memory.ts';
 import { fullStatus } from '../../crds/fixtures/full-status.ts';

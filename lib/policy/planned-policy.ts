@@ -2,7 +2,7 @@
 
 import { millis } from '../../crds/duration.ts';
 import type { ReloadPolicySpec, ReloadPolicy } from '../../crds/reload-policy.ts';
-import type { Policy, Trigger, Millis, Window } from '../../operator/plan/situation.ts';
+import type { Policy, Trigger, Millis, Window } from '../model/situation.ts';
 import { FEW_FILES } from '../sources/content.ts';
 import { mapGates } from '../gates/table.ts';
 import { isDeepStrictEqual } from 'node:util';

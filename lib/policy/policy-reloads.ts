@@ -3,7 +3,7 @@
 import type { Reload, ReloadSpec, ReloadStatus } from '../../crds/reload.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { sourcesOfPolicy } from '../../crds/source.ts';
-import type { Revision } from '../../operator/plan/situation.ts';
+import type { Revision } from '../model/situation.ts';
 import { revisionName } from '../sources/content.ts';
 import type { SourceRef } from '../sources/revisions.ts';
 import { hash } from 'node:crypto';

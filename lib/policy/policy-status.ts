@@ -8,7 +8,6 @@ import { LISTED_MESSAGE_MAX, MESSAGE_MAX, timeOf } from '../../crds/kind.ts';
 import { cut } from '../text/cut.ts';
 import type { Memory, StoredProgress } from '../../crds/memory.ts';
 import { OFFENDERS_MAX, type ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
-import type { Verdict } from '../../operator/plan/status.ts';
 import type {
   Assignment,
   GateVerdict,
@@ -16,13 +15,14 @@ import type {
   Progress,
   TargetPod,
   Share,
-} from '../../operator/plan/situation.ts';
+} from '../model/situation.ts';
 import type { ObservedSource } from '../sources/read.ts';
 import type { SourceRef } from '../sources/revisions.ts';
 import { isDeepStrictEqual } from 'node:util';
 import { WAVES_MAX, APPROVED_BY_MAX } from '../../crds/rollout.ts';
-import { INITIAL_PROGRESS } from '../../operator/plan/progress.ts';
-import { readFailure, readReason } from '../../operator/plan/reasons.ts';
+import { INITIAL_PROGRESS } from '../model/progress.ts';
+import { readFailure, readReason } from '../model/reasons.ts';
+import type { Verdict } from '../model/verdict.ts';
 
 const VERDICTS = {
   pass: 'Pass',

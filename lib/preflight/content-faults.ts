@@ -4,7 +4,7 @@
  */
 
 import type { ReloadPolicySpec } from '../../crds/reload-policy.ts';
-import { sentence } from '../../operator/plan/words.ts';
+import { sentence } from '../model/words.ts';
 import { firstLine } from '../text/one-line.ts';
 import type { SourceContent, SourceFile } from '../sources/content.ts';
 

@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { type OutputUnit, type Schema, type SchemaDraft, Validator } from '@cfworker/json-schema';
 import { parse } from 'yaml';
 import type { ReloadPolicySpec } from '../../crds/reload-policy.ts';
-import { sentence } from '../../operator/plan/words.ts';
+import { sentence } from '../model/words.ts';
 import type { SourceContent } from '../sources/content.ts';
 import { escaped, firstLine } from '../text/one-line.ts';
 

@@ -5,7 +5,7 @@
 
 import { createHash, createHmac, randomBytes, hash } from 'node:crypto';
 import { type Assign, contentOf, type FileEntry, type SourcePath } from '../protocol/protocol.ts';
-import type { Revision } from '../../operator/plan/situation.ts';
+import type { Revision } from '../model/situation.ts';
 import { getOrCreate, type Kube, pathOf, SECRETS } from '../kube/client.ts';
 import { MANAGED_BY, shortHash } from '../kube/pod-marks.ts';
 

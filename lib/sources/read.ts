@@ -4,7 +4,7 @@ import { hash } from 'node:crypto';
 import type { Source } from '../../crds/source.ts';
 import { MAX_REVISION_BYTES, MAX_REVISION_FILES } from '../protocol/protocol.ts';
 import type { Kube } from '../kube/client.ts';
-import type { SourceFault } from '../../operator/plan/reasons.ts';
+import type { SourceFault } from '../model/reasons.ts';
 import { KubeError } from '../kube/errors.ts';
 import {
   createWeakCache,

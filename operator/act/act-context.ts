@@ -4,7 +4,7 @@ import type { LimitRange } from '../../lib/kube/namespace-limits.ts';
 import type { Store } from '../../lib/kube/reflector.ts';
 import type { Link } from '../link/link.ts';
 import type { ObserveContext } from '../observe/observe-context.ts';
-import type { Millis } from '../plan/situation.ts';
+import type { Millis } from '../../lib/model/situation.ts';
 import type { Metrics } from '../report/metrics/registry.ts';
 import type { ReportContext } from '../report/report-context.ts';
 import type { Traces } from '../report/traces/traces.ts';

@@ -17,8 +17,8 @@ import {
   type StartingPod,
   type StartingWorkload,
 } from '../plan/exemptions.ts';
-import type { Plan } from '../plan/situation.ts';
-import { earliest } from '../plan/words.ts';
+import type { Plan } from '../../lib/model/situation.ts';
+import { earliest } from '../../lib/model/words.ts';
 import { tryTo, deletePod } from './restart.ts';
 import type { ActContext } from './act-context.ts';
 import { hasOptedIn, shortHash } from '../../lib/kube/pod-marks.ts';

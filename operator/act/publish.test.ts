@@ -4,7 +4,7 @@ import type { ReloadPolicySpec } from '../../crds/reload-policy.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import type { Observed } from '../observe/observe.ts';
 import { appOf, publish } from './publish.ts';
-import type { Progress } from '../plan/situation.ts';
+import type { Progress } from '../../lib/model/situation.ts';
 import type { RevisionContent } from '../../lib/sources/content.ts';
 import { contentOf } from '../../lib/sources/testing/a-store.ts';
 import type { ActContext } from './act-context.ts';

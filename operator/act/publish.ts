@@ -11,7 +11,7 @@ import { sourcesOf } from '../../crds/source.ts';
 import type { Attempt, Handle, Verify, Assign } from '../../lib/protocol/protocol.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import type { Observed } from '../observe/observe.ts';
-import type { Plan } from '../plan/situation.ts';
+import type { Plan } from '../../lib/model/situation.ts';
 import {
   enclosedOf,
   pathOfSource,

@@ -13,12 +13,13 @@ import type { Observed } from '../observe/observe.ts';
 import { FEW_FILES, maxFilesIn } from '../../lib/sources/content.ts';
 import { countJobPods, isTargetPod, whyLeftOut } from '../observe/selected-pods.ts';
 import type { Exemption } from '../plan/exemptions.ts';
-import type { Millis, Plan, Progress } from '../plan/situation.ts';
+import type { Millis, Plan, Progress } from '../../lib/model/situation.ts';
 import { type StatusFacts, buildStatus } from '../../lib/policy/policy-status.ts';
 import type { ActContext } from './act-context.ts';
-import { FINDINGS, judgeStatus, type Sight } from '../plan/status.ts';
-import { earliest } from '../plan/words.ts';
+import { judgeStatus, type Sight } from '../plan/status.ts';
+import { earliest } from '../../lib/model/words.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
+import { FINDINGS } from '../../lib/model/verdict.ts';
 
 /** `policy`: the policy after the write. `status` is newer if its write is postponed. `requeueAt`: when the status changes or is due, or null. */
 export type Recorded = {

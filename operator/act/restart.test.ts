@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { KubeError } from '../../lib/kube/errors.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import type { Observed } from '../observe/observe.ts';
-import type { Progress } from '../plan/situation.ts';
+import type { Progress } from '../../lib/model/situation.ts';
 import { createLeaderCache, type Context } from '../runtime/context.ts';
 import { createDetached, type DetachedContext, restart } from './restart.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';

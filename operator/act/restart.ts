@@ -8,7 +8,7 @@ import { pathOf, PODS, findByName, pathIn } from '../../lib/kube/client.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { messageForUser } from '../../lib/kube/jobs.ts';
 import type { Observed } from '../observe/observe.ts';
-import type { Millis, Plan, Restarts } from '../plan/situation.ts';
+import type { Millis, Plan, Restarts } from '../../lib/model/situation.ts';
 import { fateOfDetached } from '../plan/drivers/replace.ts';
 import type { ActContext } from './act-context.ts';
 import { DETACHED_PREFIX, SAFE_TO_EVICT, TEMPLATE_HASH } from '../../lib/kube/pod-marks.ts';

@@ -24,7 +24,7 @@ import { type Template, templateName, type Workload } from '../../lib/kube/workl
 import { indexPolicies } from '../../lib/policy/protection.ts';
 import { newestTemplates } from '../observe/observe-workloads.ts';
 import type { Observed } from '../observe/observe.ts';
-import type { Millis, Plan, SetChange } from '../plan/situation.ts';
+import type { Millis, Plan, SetChange } from '../../lib/model/situation.ts';
 import type { ActContext } from './act-context.ts';
 import type { Deletion } from '../webhook/slots/slots.ts';
 import { policiesIn } from '../../lib/policy/read-policy.ts';

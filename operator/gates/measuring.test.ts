@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { turnedClock } from '../link/testing/turned-clock.ts';
-import type { Measure, Measurement } from '../plan/situation.ts';
+import { turnedClock } from '../../lib/process/testing/turned-clock.ts';
+import type { Measure, Measurement } from '../../lib/model/situation.ts';
 import { type Bake, type Gate, type Outcome } from '../../lib/gates/gate.ts';
 import { createGates, keepMeasuring } from './measuring.ts';
 import { aBake, SINCE } from '../../lib/gates/testing/a-bake.ts';

@@ -14,7 +14,7 @@ import {
   unknown,
 } from '../../lib/gates/gate.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import type { Measure, Measured, Measurement } from '../plan/situation.ts';
+import type { Measure, Measured, Measurement } from '../../lib/model/situation.ts';
 import { reasonOf } from '../../lib/text/one-line.ts';
 import { mapGates } from '../../lib/gates/table.ts';
 import { setImmediate } from 'node:timers/promises';

@@ -22,7 +22,7 @@ import {
   until,
 } from './testing/a-link.ts';
 import { createRefusalLog } from './accept.ts';
-import { turnedClock } from './testing/turned-clock.ts';
+import { turnedClock } from '../../lib/process/testing/turned-clock.ts';
 
 const noBytes = () => Buffer.alloc(0);
 

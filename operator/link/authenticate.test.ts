@@ -9,7 +9,7 @@ import {
   tokenReview,
 } from './authenticate.ts';
 import { aPod, tokenOf } from './testing/a-link.ts';
-import { turnedClock } from './testing/turned-clock.ts';
+import { turnedClock } from '../../lib/process/testing/turned-clock.ts';
 
 const MINUTE = 60_000;
 

@@ -4,7 +4,7 @@ import type { Ack, Assign, Epoch, Hello } from '../../lib/protocol/protocol.ts';
 import { createRoster, type StreamEvents, type Assignment } from './roster.ts';
 import type { Session } from './pod-stream.ts';
 import { aHello, anAssignment, aPod } from './testing/a-link.ts';
-import { turnedClock } from './testing/turned-clock.ts';
+import { turnedClock } from '../../lib/process/testing/turned-clock.ts';
 
 const r1 = anAssignment('r1', { conf: 'one' }, { attempt: '1.1' });
 const r2 = anAssignment('r2', { conf: 'two' }, { attempt: '2.1' });

@@ -7,7 +7,7 @@ import { Reload, type ReloadStatus } from '../../crds/reload.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { CACHED_METADATA } from '../../lib/policy/read-policy.ts';
 import { pickFields } from '../../lib/text/json.ts';
-import type { RevisionRequest, Revision, Attribution, Actions } from '../plan/situation.ts';
+import type { RevisionRequest, Revision, Attribution, Actions } from '../../lib/model/situation.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
 import { byAge, keptRevisions, reloadsOf, rolloutOf } from '../../lib/policy/policy-reloads.ts';
 import { latestEdit } from '../../lib/sources/source-cache.ts';

@@ -13,7 +13,7 @@ import { isChangingTemplate, type Workloads } from './observe-workloads.ts';
 import { addressesIn } from './selected-pods.ts';
 import { progressOf } from '../../lib/policy/policy-status.ts';
 import { earlierOfTemplates } from '../plan/releases.ts';
-import type { Revision } from '../plan/situation.ts';
+import type { Revision } from '../../lib/model/situation.ts';
 import type { ObserveContext } from './observe-context.ts';
 import { policiesIn } from '../../lib/policy/read-policy.ts';
 

@@ -24,14 +24,14 @@ import {
   pinnedName,
 } from '../../lib/sources/revisions.ts';
 import { type ContentParts, nextContent } from '../plan/pods/renewed.ts';
-import { isByPerson } from '../plan/reasons.ts';
+import { isByPerson } from '../../lib/model/reasons.ts';
 import { revisionInStatus } from '../../lib/policy/policy-status.ts';
 import { type Source, sourcesOf } from '../../crds/source.ts';
 import { sourcesOfOlder } from '../../lib/inject/claim.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import type { StableOwner, StoredStable } from '../../lib/sources/stable.ts';
-import type { Millis } from '../plan/policy.ts';
-import { INITIAL_PROGRESS, isQuarantined, type Progress } from '../plan/progress.ts';
+import type { Millis } from '../../lib/model/policy.ts';
+import { INITIAL_PROGRESS, isQuarantined, type Progress } from '../../lib/model/progress.ts';
 import type { ObserveContext } from './observe-context.ts';
 import { isAlive, selectedPods } from './selected-pods.ts';
 import { policiesIn } from '../../lib/policy/read-policy.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { INITIAL_PROGRESS } from '../plan/progress.ts';
+import { INITIAL_PROGRESS } from '../../lib/model/progress.ts';
 import { type Burst, burstOf, type Changes, changesOf, restlessIn } from './edits.ts';
 
 const progress = {

@@ -6,12 +6,12 @@
  */
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import type { Millis, Progress, Revision, Situation } from '../plan/situation.ts';
+import type { Millis, Progress, Revision, Situation } from '../../lib/model/situation.ts';
 import { type SourceContent, type RevisionContent, findSource } from '../../lib/sources/content.ts';
 import type { Reading } from '../../lib/sources/read.ts';
 import { sourcesOf } from '../../crds/source.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
-import type { SourceFault } from '../plan/reasons.ts';
+import type { SourceFault } from '../../lib/model/reasons.ts';
 import { rememberedIn } from '../../lib/policy/policy-status.ts';
 import { compareWithStable, findUndoneChange } from '../../lib/preflight/content-faults.ts';
 import { stableIn } from '../../crds/reload-policy-status.ts';

@@ -20,7 +20,7 @@ import type { Link } from '../link/link.ts';
 import type { Discovery } from './discover.ts';
 import type { Burst, Changes } from './edits.ts';
 import type { Sees } from './rights.ts';
-import type { Millis } from '../plan/situation.ts';
+import type { Millis } from '../../lib/model/situation.ts';
 import type { Slots } from '../webhook/slots/slots.ts';
 
 /**

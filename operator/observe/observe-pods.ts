@@ -32,9 +32,15 @@ import {
   isAlive,
 } from './selected-pods.ts';
 import { replacesNow } from '../plan/drivers/replace.ts';
-import { isQuarantined } from '../plan/progress.ts';
+import { isQuarantined } from '../../lib/model/progress.ts';
 import { isReleased } from '../plan/releases.ts';
-import type { Millis, Progress, Revision, Situation, TargetPod } from '../plan/situation.ts';
+import type {
+  Millis,
+  Progress,
+  Revision,
+  Situation,
+  TargetPod,
+} from '../../lib/model/situation.ts';
 import type { ObserveContext } from './observe-context.ts';
 
 type ReconcileInput = {

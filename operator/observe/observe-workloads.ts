@@ -8,7 +8,7 @@ import { selects } from '../../lib/kube/selector.ts';
 import { type Template, templateName, type Workload } from '../../lib/kube/workloads.ts';
 import { selectedPods, withOtherWorkloads } from './selected-pods.ts';
 import type { Harm } from '../plan/harm.ts';
-import type { Millis, Owner } from '../plan/situation.ts';
+import type { Millis, Owner } from '../../lib/model/situation.ts';
 import type { ObserveContext } from './observe-context.ts';
 import { findHarm } from './live-delivery.ts';
 

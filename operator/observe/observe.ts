@@ -10,7 +10,7 @@ import { sourcesOf } from '../../crds/source.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { hasOtherDigestKey, progressOf } from '../../lib/policy/policy-status.ts';
 import type { ObserveContext } from './observe-context.ts';
-import type { Millis, Situation } from '../plan/situation.ts';
+import type { Millis, Situation } from '../../lib/model/situation.ts';
 import { lastReloadOf } from '../../lib/policy/policy-reloads.ts';
 import { readActions } from './actions-and-requests.ts';
 import { maxFilesIn, type RevisionContent } from '../../lib/sources/content.ts';

@@ -9,7 +9,7 @@ import type { Pod } from '../../lib/kube/pods.ts';
 import { hasSecret } from '../../lib/kube/pod-spec.ts';
 import { templateName, type Workload } from '../../lib/kube/workloads.ts';
 import { isSince } from '../plan/pods/state.ts';
-import type { DepartedPod, TargetPod, Millis, Pin, Revision } from '../plan/situation.ts';
+import type { DepartedPod, TargetPod, Millis, Pin, Revision } from '../../lib/model/situation.ts';
 import { templateOfPod } from './observe-workloads.ts';
 import type { RevisionContent, SourceKind } from '../../lib/sources/content.ts';
 import type { Renewed } from '../../lib/sources/read.ts';

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { Container } from '../../lib/kube/containers.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { type Pod, type RawPod, stripPod } from '../../lib/kube/pods.ts';
-import type { TargetPod } from '../plan/situation.ts';
+import type { TargetPod } from '../../lib/model/situation.ts';
 import {
   budgetsOver,
   isTargetPod,

@@ -8,7 +8,7 @@ import type { Workload } from '../../lib/kube/workloads.ts';
 import { firstLine } from '../../lib/text/one-line.ts';
 import { selects } from '../../lib/kube/selector.ts';
 import type { Report } from '../link/report.ts';
-import type { Budget, TargetPod, Revision } from '../plan/situation.ts';
+import type { Budget, TargetPod, Revision } from '../../lib/model/situation.ts';
 import type { Container } from '../../lib/kube/containers.ts';
 import { covers, type DisruptionBudget } from '../../lib/kube/namespace-limits.ts';
 import { sidecarOf } from '../../lib/inject/claim.ts';

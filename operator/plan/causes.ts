@@ -5,8 +5,14 @@
  */
 
 import { isDue, sayRenewal } from './pods/renewed.ts';
-import type { NoWaves } from './progress.ts';
-import type { Progress, Reason, Snapshot, StartCause, TargetPod } from './situation.ts';
+import type { NoWaves } from '../../lib/model/progress.ts';
+import type {
+  Progress,
+  Reason,
+  Snapshot,
+  StartCause,
+  TargetPod,
+} from '../../lib/model/situation.ts';
 
 type Cause = {
   readonly waitsForWindow: boolean;

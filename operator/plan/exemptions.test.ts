@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { decideExemptions, type Exemption, type StartingPod } from './exemptions.ts';
-import { INITIAL_PROGRESS, type Progress } from './progress.ts';
+import { INITIAL_PROGRESS, type Progress } from '../../lib/model/progress.ts';
 
 const AT = 1_000_000;
 const aPod = (changes: Partial<StartingPod> = {}): StartingPod => ({

@@ -3,10 +3,10 @@
  * exemption then lets the workload create its next pods unchanged ("unmanaged"). If these start, our change was the cause.
  */
 
-import type { Millis } from './policy.ts';
-import { isQuarantined, isReturning, type Progress } from './progress.ts';
-import type { Source } from './situation.ts';
-import { earliest } from './words.ts';
+import type { Millis } from '../../lib/model/policy.ts';
+import { isQuarantined, isReturning, type Progress } from '../../lib/model/progress.ts';
+import type { Source } from '../../lib/model/situation.ts';
+import { earliest } from '../../lib/model/words.ts';
 
 /**
  * New pods of the template are unmanaged: they get no sidecar and no pin. `Trying`: the cause of the failure is not known yet. `Proved`: the sidecar or the pin

@@ -3,7 +3,7 @@
  * request for such a restart, so a generated policy lets these workloads read their sources live.
  */
 
-import type { Owner } from './situation.ts';
+import type { Owner } from '../../lib/model/situation.ts';
 
 /** Each harm, with the reason that the status gives. */
 export const HARMS = {

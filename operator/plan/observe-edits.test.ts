@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aPolicy } from '../../test/fleet/index.ts';
 import { observeEdits } from './observe-edits.ts';
-import { INITIAL_PROGRESS, type Progress } from './progress.ts';
-import type { TargetPod, Pin, Situation } from './situation.ts';
+import { INITIAL_PROGRESS, type Progress } from '../../lib/model/progress.ts';
+import type { TargetPod, Pin, Situation } from '../../lib/model/situation.ts';
 
 const MINUTE = 60_000;
 const EDITED = 10 * MINUTE;

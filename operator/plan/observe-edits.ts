@@ -4,7 +4,7 @@ import { type AnsweredPod, readAnswer } from './pods/answer.ts';
 import { weighFailures } from './pods/evidence.ts';
 import { countReached } from './pods/limits.ts';
 import { isSince } from './pods/state.ts';
-import { INITIAL_PROGRESS, type ObservedEdit } from './progress.ts';
+import { INITIAL_PROGRESS, type ObservedEdit } from '../../lib/model/progress.ts';
 import type {
   TargetPod,
   Millis,
@@ -13,8 +13,8 @@ import type {
   Progress,
   Situation,
   Snapshot,
-} from './situation.ts';
-import { earliest, formatDuration } from './words.ts';
+} from '../../lib/model/situation.ts';
+import { earliest, formatDuration } from '../../lib/model/words.ts';
 
 const RETENTION_MS: Millis = 30 * 24 * 3_600_000;
 const MAX_EDITS = 30;

@@ -14,7 +14,7 @@ import {
 import { needsSending } from './pods/state.ts';
 import { plan } from './plan.ts';
 import { allowedUnavailable, countReached } from './pods/limits.ts';
-import type { Policy, Share, Situation } from './situation.ts';
+import type { Policy, Share, Situation } from '../../lib/model/situation.ts';
 
 const share: fc.Arbitrary<Share> = fc.oneof(
   fc.integer({ min: 1, max: 9 }),

@@ -6,8 +6,8 @@
 import { hash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { byOwner, isFailing } from './pods/state.ts';
-import { type EarlierTarget, isQuarantined, type ReleaseRecord } from './progress.ts';
-import type { SourceFault } from './reasons.ts';
+import { type EarlierTarget, isQuarantined, type ReleaseRecord } from '../../lib/model/progress.ts';
+import type { SourceFault } from '../../lib/model/reasons.ts';
 import type {
   Millis,
   Owner,
@@ -18,7 +18,7 @@ import type {
   Snapshot,
   TargetPod,
   Template,
-} from './situation.ts';
+} from '../../lib/model/situation.ts';
 
 export type { Release };
 

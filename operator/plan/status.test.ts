@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { judgeStatus, type Sight } from './status.ts';
-import { INITIAL_PROGRESS } from './progress.ts';
-import type { Progress, Situation } from './situation.ts';
+import { INITIAL_PROGRESS } from '../../lib/model/progress.ts';
+import type { Progress, Situation } from '../../lib/model/situation.ts';
 import { aRestartingFleet } from '../../test/fleet/index.ts';
 
 const NOW = 1_000_000;

@@ -16,7 +16,7 @@
 import { CAUSES, currentRestart, NO_WAVES } from './causes.ts';
 import { type Health, judgeHealth, type PodVitals } from './pods/failing.ts';
 import { startedPods } from './pods/state.ts';
-import { isQuarantined } from './progress.ts';
+import { isQuarantined } from '../../lib/model/progress.ts';
 import {
   codeOf,
   isUnproved,
@@ -24,14 +24,15 @@ import {
   phaseOf,
   type ReasonCode,
   sayReasons,
-} from './reasons.ts';
+} from '../../lib/model/reasons.ts';
 import { isUnbounded, type Release } from './releases.ts';
-import type { Millis, Progress, Reason, Situation, TargetPod, Uid } from './situation.ts';
+import type { Progress, Reason, Situation, TargetPod, Uid } from '../../lib/model/situation.ts';
 import { rest } from './steps/between-rollouts.ts';
 import { hasOtherTemplate } from './steps/start.ts';
 import type { View } from './view.ts';
-import { firstNames } from './words.ts';
+import { firstNames } from '../../lib/model/words.ts';
 import { type Harm, HARMS } from './harm.ts';
+import type { Condition, Finding, Verdict } from '../../lib/model/verdict.ts';
 
 /** Each plan derives these again. */
 const DERIVED: readonly ReasonCode[] = [
@@ -158,38 +159,6 @@ export type Sight = {
   readonly warnings?: readonly string[];
   /** Why the pods read all their sources live, if they do. */
   readonly liveBecause?: Harm | null;
-};
-
-/** The codes that this file adds to those of reasons.ts. */
-export const FINDINGS = [
-  'PodsFailing',
-  'Outage',
-  'PodsMayBeOlder',
-  'SecretsUnseen',
-  'Unmanaged',
-  'PodsUnpinned',
-  'ReadsLive',
-  'PinLeftOver',
-  'NoPods',
-] as const;
-type Finding = { readonly reason: (typeof FINDINGS)[number]; readonly text: string };
-
-export type Condition = {
-  readonly type: 'Ready' | 'Reconciling' | 'Stalled' | 'Protected';
-  readonly status: 'True' | 'False' | 'Unknown';
-  readonly reason: string;
-  readonly message: string;
-};
-
-export type Verdict = {
-  readonly phase: Progress['phase'];
-  /** The findings that changed the phase. They come before the reasons of the progress. */
-  readonly findings: readonly Finding[];
-  readonly message: string;
-  readonly conditions: readonly Condition[];
-  readonly failing: Health['failing'];
-  readonly protectedCount: number;
-  readonly changesAt: Millis | null;
 };
 
 /** These gaps in the protection do not change the phase. */

@@ -3,8 +3,8 @@
  * edit, they wait for another edit. Otherwise an edit of a ConfigMap that 50 apps read would begin 50 canaries at once.
  */
 
-import { isUnproved } from './reasons.ts';
-import type { Millis, Progress, Revision, Situation } from './situation.ts';
+import { isUnproved } from '../../lib/model/reasons.ts';
+import type { Millis, Progress, Revision, Situation } from '../../lib/model/situation.ts';
 
 /** A policy keeps its turn this long while it waits for a second try, or is held with a pod on the edit. */
 const KEEPS_TURN_MS: Millis = 600_000;

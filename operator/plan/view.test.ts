@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aFleet, aRestartingFleet } from '../../test/fleet/index.ts';
-import { INITIAL_PROGRESS } from './progress.ts';
+import { INITIAL_PROGRESS } from '../../lib/model/progress.ts';
 import { MAX_MISSING, createView } from './view.ts';
 
 test('a Deployment may want millions of pods that its quota forbids: a bounded number stands for them', async () => {

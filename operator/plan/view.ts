@@ -4,7 +4,14 @@ import { type Trial, judgeTrial } from './pods/evidence.ts';
 import { orderPods, reachedPods, ALL_AT_ONCE } from './pods/order.ts';
 import { hasRefused, isOn, runsCandidate } from './pods/state.ts';
 import { findReleases, isUnbounded, type Release } from './releases.ts';
-import type { TargetPod, Owner, Policy, Progress, Situation, Snapshot } from './situation.ts';
+import type {
+  TargetPod,
+  Owner,
+  Policy,
+  Progress,
+  Situation,
+  Snapshot,
+} from '../../lib/model/situation.ts';
 
 /** The input of a step: the situation, one progress, and the values that follow from both. Each value is computed once, here. */
 export type View = Snapshot & {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { INITIAL_PROGRESS } from '../plan/progress.ts';
-import type { Acknowledged, Progress } from '../plan/situation.ts';
+import { INITIAL_PROGRESS } from '../../lib/model/progress.ts';
+import type { Acknowledged, Progress } from '../../lib/model/situation.ts';
 import { emitLeftOut, transitionsOf } from './events.ts';
 import { aPolicy } from '../../lib/inject/testing/shapes.ts';
 import { type RawPod, stripPod } from '../../lib/kube/pods.ts';

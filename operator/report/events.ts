@@ -3,11 +3,11 @@
  * In a progress, `heard` lists the acknowledged actions of people, and `verb` is the action: pause, abort, approve or promote.
  */
 
-import { INITIAL_PROGRESS } from '../plan/progress.ts';
+import { INITIAL_PROGRESS } from '../../lib/model/progress.ts';
 import { emitEvent, type Event } from '../../lib/kube/kube-events.ts';
-import type { Acknowledged, Millis, Plan, Progress } from '../plan/situation.ts';
-import { codeOf, sayReasons } from '../plan/reasons.ts';
-import { sayAction, sayStart } from '../plan/words.ts';
+import type { Acknowledged, Millis, Plan, Progress } from '../../lib/model/situation.ts';
+import { codeOf, sayReasons } from '../../lib/model/reasons.ts';
+import { sayAction, sayStart } from '../../lib/model/words.ts';
 import { sayRequest } from '../observe/actions-and-requests.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { withoutHash } from '../../crds/source.ts';

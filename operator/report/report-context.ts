@@ -2,7 +2,7 @@ import type { Kube } from '../../lib/kube/client.ts';
 import type { RevisionContent } from '../../lib/sources/content.ts';
 import type { ObserveContext, ObserveCache } from '../observe/observe-context.ts';
 import type { Rights } from '../observe/rights.ts';
-import type { Millis } from '../plan/situation.ts';
+import type { Millis } from '../../lib/model/situation.ts';
 import type { FailedLog, PodsOnCandidate } from './history/reload-status.ts';
 
 /** What `report/` needs of the leader. */

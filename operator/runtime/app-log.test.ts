@@ -4,11 +4,11 @@ import { test } from 'node:test';
 import type { Query } from '../../lib/kube/client.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
 import type { Observed } from '../observe/observe.ts';
-import type { TargetPod } from '../plan/situation.ts';
+import type { TargetPod } from '../../lib/model/situation.ts';
 import { createLeaderCache, type Context } from './context.ts';
 import { createRedactor, keepFailedLog, withAppLogs } from './app-log.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { INITIAL_PROGRESS } from '../plan/progress.ts';
+import { INITIAL_PROGRESS } from '../../lib/model/progress.ts';
 
 const NOW = 100_000;
 const REFUSED = {

@@ -10,12 +10,12 @@ import type { Pod } from '../../lib/kube/pods.ts';
 import { createBuckets } from '../../lib/limits/limiters.ts';
 import type { Clock } from '../../lib/process/process.ts';
 import type { Observed } from '../observe/observe.ts';
-import type { TargetPod, Millis, Progress } from '../plan/situation.ts';
+import type { TargetPod, Millis, Progress } from '../../lib/model/situation.ts';
 import type { Context } from './context.ts';
 import type { PolicyEntry } from '../../lib/policy/read-policy.ts';
 import type { Watches } from './watches/watches.ts';
 import { LOG_LINES_MAX } from '../../crds/reload.ts';
-import { isByPerson } from '../plan/reasons.ts';
+import { isByPerson } from '../../lib/model/reasons.ts';
 
 /** The most pods whose log is read in one reconcile. The other pods usually logged the same error. */
 const MAX_LOGS_PER_RECONCILE = 3;

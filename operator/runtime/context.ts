@@ -5,7 +5,7 @@ import type { RevisionContent } from '../../lib/sources/content.ts';
 import type { ActContext } from '../act/act-context.ts';
 import type { Burst, Changes } from '../observe/edits.ts';
 import type { ObserveContext } from '../observe/observe-context.ts';
-import type { Millis } from '../plan/situation.ts';
+import type { Millis } from '../../lib/model/situation.ts';
 import type { FailedLog, PodsOnCandidate } from '../report/history/reload-status.ts';
 import type { ReportContext } from '../report/report-context.ts';
 import type { Replaced, Stage } from '../report/traces/spans.ts';

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { earliest } from '../plan/words.ts';
+import { earliest } from '../../lib/model/words.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { type Source, sourcesOfPolicy } from '../../crds/source.ts';
 import { takeSnapshot } from '../report/metrics/policy-metrics.ts';
@@ -10,8 +10,8 @@ import { ownerOf } from '../observe/derived-revisions.ts';
 import { type Observed, observe } from '../observe/observe.ts';
 import { keepFailedLog, withAppLogs } from './app-log.ts';
 import { plan } from '../plan/plan.ts';
-import { codeOf, sayReasons, isUnproved } from '../plan/reasons.ts';
-import type { Millis, Plan, Progress } from '../plan/situation.ts';
+import { codeOf, sayReasons, isUnproved } from '../../lib/model/reasons.ts';
+import type { Millis, Plan, Progress } from '../../lib/model/situation.ts';
 import {
   failingEvents,
   newlyAcknowledged,

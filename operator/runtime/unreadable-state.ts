@@ -8,8 +8,8 @@ import { hasReason } from '../../lib/inject/claim.ts';
 import { policiesAt } from '../../lib/kube/client.ts';
 import { REASONS_MAX } from '../../lib/policy/policy-status.ts';
 import { cut } from '../../lib/text/cut.ts';
-import { sayReasons } from '../plan/reasons.ts';
-import type { Millis } from '../plan/situation.ts';
+import { sayReasons } from '../../lib/model/reasons.ts';
+import type { Millis } from '../../lib/model/situation.ts';
 import type { Offer } from '../webhook/slots/slots.ts';
 import type { Context } from './context.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { heldBytes } from '../../test/support/held-bytes.ts';
-import { turnedClock } from '../link/testing/turned-clock.ts';
+import { turnedClock } from '../../lib/process/testing/turned-clock.ts';
 import { createBoundedWait } from './find-policies.ts';
 
 test('a wait in vain keeps nothing of a long name', async () => {

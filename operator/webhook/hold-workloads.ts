@@ -31,7 +31,7 @@ import {
 import { type RawTemplate, stripTemplate, type Template } from '../../lib/kube/workloads.ts';
 import { createExpiring } from '../../lib/limits/limiters.ts';
 import type { Log } from '../../lib/process/process.ts';
-import type { Bound } from '../plan/situation.ts';
+import type { Bound } from '../../lib/model/situation.ts';
 import { buildResponse, patchOf, type ReviewReply } from './admission-review.ts';
 import { parseJson } from '../../lib/text/json.ts';
 import type { AskHold } from './slots/ask-slot.ts';

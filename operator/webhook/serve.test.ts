@@ -10,7 +10,7 @@ import { testCa } from '../../sidecar/testing/certificate.ts';
 import { issue, makeAuthority } from '../../lib/pki/certificates.ts';
 import { type Clock, machineClock } from '../../lib/process/process.ts';
 import { until } from '../link/testing/a-link.ts';
-import { turnedClock } from '../link/testing/turned-clock.ts';
+import { turnedClock } from '../../lib/process/testing/turned-clock.ts';
 
 import { createBodyReader, type Body, serveWebhook } from './serve.ts';
 import { aReview } from '../../lib/inject/testing/a-review.ts';

@@ -2,7 +2,7 @@ import type { Pod } from '../../lib/kube/pods.ts';
 import type { Template, Workload } from '../../lib/kube/workloads.ts';
 import { type Burst, burstOf } from '../../operator/observe/edits.ts';
 import { plan } from '../../operator/plan/plan.ts';
-import { sayReasons } from '../../operator/plan/reasons.ts';
+import { sayReasons } from '../../lib/model/reasons.ts';
 import type {
   Assignment,
   TargetPod,
@@ -13,7 +13,7 @@ import type {
   Situation,
   Source,
   Actions,
-} from '../../operator/plan/situation.ts';
+} from '../../lib/model/situation.ts';
 import { createSlots } from '../../operator/webhook/slots/slots.ts';
 import { digestOf, type RevisionContent, revisionOf } from '../../lib/sources/content.ts';
 import { App, aTemplate, Cluster } from './settings.ts';

@@ -1,4 +1,4 @@
-import type { Gate, Measurement } from '../../operator/plan/situation.ts';
+import type { Gate, Measurement } from '../../lib/model/situation.ts';
 import type { Fleet } from './fleet.ts';
 
 /** Adds a result of that gate to the present bake. The results of an earlier bake are dropped. */

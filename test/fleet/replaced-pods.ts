@@ -15,7 +15,7 @@ import type {
   Policy,
   Restarts,
   Situation,
-} from '../../operator/plan/situation.ts';
+} from '../../lib/model/situation.ts';
 import {
   departedPods,
   leavingPod,

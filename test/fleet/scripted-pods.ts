@@ -9,7 +9,7 @@ import type {
   Plan,
   Policy,
   Situation,
-} from '../../operator/plan/situation.ts';
+} from '../../lib/model/situation.ts';
 import { type Driver, Fleet } from './fleet.ts';
 import { aPolicy, aWorkload } from './settings.ts';
 

@@ -1,5 +1,5 @@
 import { type Template, templateName, type Workload } from '../../lib/kube/workloads.ts';
-import type { Policy } from '../../operator/plan/situation.ts';
+import type { Policy } from '../../lib/model/situation.ts';
 
 export const aPolicy = (changes: Partial<Policy> = {}): Policy => ({
   waves: ([1, '50%', '100%'] as const).map((upTo) => ({

@@ -1,5 +1,5 @@
 import type { Ack, StepsMs } from '../../lib/protocol/protocol.ts';
-import type { TargetPod } from '../../operator/plan/situation.ts';
+import type { TargetPod } from '../../lib/model/situation.ts';
 import {
   reloadSpans,
   rolloutSpans,

@@ -11,7 +11,7 @@ import { MAX_FRAME_BYTES } from '../../operator/link/sidecar-frames.ts';
 import { createSession } from '../../operator/link/pod-stream.ts';
 import { isSameTry } from '../../operator/link/report.ts';
 import { aHello, anAssignment, aPod } from '../../operator/link/testing/a-link.ts';
-import { turnedClock } from '../../operator/link/testing/turned-clock.ts';
+import { turnedClock } from '../../lib/process/testing/turned-clock.ts';
 import type { Ack, Hello } from '../../lib/protocol/protocol.ts';
 import { nearly } from './mutate.ts';
 import { converseOften, FRAMES } from './rounds.ts';

@@ -21,7 +21,7 @@ import {
   managed,
   tokenOf,
 } from '../../operator/link/testing/a-link.ts';
-import { turnedClock } from '../../operator/link/testing/turned-clock.ts';
+import { turnedClock } from '../../lib/process/testing/turned-clock.ts';
 import { HUP } from '../../sidecar/testing/operator-double.ts';
 import { aPod } from '../../sidecar/testing/pod.ts';
 import { createFaultProxy } from '../support/fault-proxy.ts';

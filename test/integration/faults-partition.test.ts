@@ -12,7 +12,7 @@ import {
   managed,
   tokenOf,
 } from '../../operator/link/testing/a-link.ts';
-import { turnedClock } from '../../operator/link/testing/turned-clock.ts';
+import { turnedClock } from '../../lib/process/testing/turned-clock.ts';
 import { PING_MS } from '../../lib/protocol/protocol.ts';
 import type { App } from '../../sidecar/testing/app.ts';
 import { HUP } from '../../sidecar/testing/operator-double.ts';

@@ -12,7 +12,7 @@ import { keepAuthority } from '../../lib/pki/authority.ts';
 import { issue } from '../../lib/pki/certificates.ts';
 import { type Link, createLink } from '../../operator/link/link.ts';
 import { aHello, aSidecar, refusal } from '../../operator/link/testing/a-link.ts';
-import { turnedClock } from '../../operator/link/testing/turned-clock.ts';
+import { turnedClock } from '../../lib/process/testing/turned-clock.ts';
 import { createMetrics } from '../../operator/report/metrics/registry.ts';
 import { LINK_PATH, type SourcePath, SUBPROTOCOL } from '../../lib/protocol/protocol.ts';
 import { anAssignment } from '../../sidecar/testing/operator-double.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { codeOf } from '../../operator/plan/reasons.ts';
+import { codeOf } from '../../lib/model/reasons.ts';
 import { aPolicy, createRestartingFleet, type Fleet } from '../fleet/index.ts';
 import { policyOf, requestOf } from './settings.ts';
 

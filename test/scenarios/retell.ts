@@ -1,5 +1,5 @@
-import { sayReasons } from '../../operator/plan/reasons.ts';
-import type { TargetPod, Plan } from '../../operator/plan/situation.ts';
+import { sayReasons } from '../../lib/model/reasons.ts';
+import type { TargetPod, Plan } from '../../lib/model/situation.ts';
 import { createBlast } from './blast.ts';
 import { gateLines, measureLine, quarantineLines, waveLines } from './shown.ts';
 import { gateOf, measurementOf, policyOf, requestOf } from './settings.ts';

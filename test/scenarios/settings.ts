@@ -4,7 +4,7 @@ import type {
   Policy,
   RevisionRequest,
   Share,
-} from '../../operator/plan/situation.ts';
+} from '../../lib/model/situation.ts';
 
 /** Such as `waves=1,50%,100% bake=30s retries=1 maxUnavailable=2 paused=true`. */
 export function policyOf(settings: readonly string[], before: Policy): Policy {

@@ -1,5 +1,5 @@
-import type { Millis, Plan, Progress } from '../../operator/plan/situation.ts';
-import { sayVerdict } from '../../operator/plan/words.ts';
+import type { Millis, Plan, Progress } from '../../lib/model/situation.ts';
+import { sayVerdict } from '../../lib/model/words.ts';
 
 /** What is to be measured now, and of whom. */
 export function measureLine({ measure }: Pick<Plan, 'measure'>): string {

@@ -8,7 +8,7 @@ import type {
   RevisionRequest,
   Revision,
   Situation,
-} from '../../operator/plan/situation.ts';
+} from '../../lib/model/situation.ts';
 import { currentRestart } from '../../operator/plan/causes.ts';
 import { runsCandidate } from '../../operator/plan/pods/state.ts';
 import { createView } from '../../operator/plan/view.ts';

@@ -1,7 +1,7 @@
 import type { GatesSpec } from '../../crds/gates/gates.ts';
 import type { Gate as MeasuredGate, Outcome } from '../../lib/gates/gate.ts';
 import { type Gates, keepMeasuring } from '../../operator/gates/measuring.ts';
-import type { Measure } from '../../operator/plan/situation.ts';
+import type { Measure } from '../../lib/model/situation.ts';
 import type { Operator } from './operator.ts';
 import { logOf } from './operator-context.ts';
 import type { Context } from './world.ts';

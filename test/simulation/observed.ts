@@ -2,7 +2,7 @@ import type { Reload } from '../../crds/reload.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Pod as KubePod } from '../../lib/kube/pods.ts';
 import type { Report } from '../../operator/link/report.ts';
-import type { Measured } from '../../operator/plan/situation.ts';
+import type { Measured } from '../../lib/model/situation.ts';
 
 /** What a reconcile looked at, taken as it looked. */
 export type Observed = {

@@ -9,7 +9,7 @@ import { seeded } from './random.ts';
 import { areSeedsFixed, chooseSeeds, playSeeds } from './seeds.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { isTargetPod } from '../../operator/observe/selected-pods.ts';
-import type { Progress, Situation } from '../../operator/plan/situation.ts';
+import type { Progress, Situation } from '../../lib/model/situation.ts';
 import { judgeStatus } from '../../operator/plan/status.ts';
 
 const HAPPENINGS = [

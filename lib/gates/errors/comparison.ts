@@ -4,7 +4,7 @@
  * Multinomial Count Data" (arXiv 2011.03567). docs/concepts/errors.md has the measured error rates.
  */
 
-import type { Comparison as Verdict } from '../../../operator/plan/situation.ts';
+import type { Comparison as Verdict } from '../../model/situation.ts';
 
 /** What some pods did in some time. `seconds` is the sum over the pods. `requests` is 0 for a signal that counts no requests. */
 export type Count = {

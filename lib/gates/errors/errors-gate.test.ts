@@ -4,7 +4,7 @@ import { Readable } from 'node:stream';
 import { test } from 'node:test';
 import { createAsk } from '../../http/ask.ts';
 import { KubeError } from '../../kube/errors.ts';
-import { turnedClock } from '../../../operator/link/testing/turned-clock.ts';
+import { turnedClock } from '../../process/testing/turned-clock.ts';
 import type { GateContext } from '../gate.ts';
 import { mapGates } from '../table.ts';
 import { aBake, aServer } from '../testing/a-bake.ts';

@@ -6,7 +6,7 @@
 import { RE2JS } from 're2js';
 import type { ErrorsSpec } from '../../../crds/gates/errors.ts';
 import { isSlowToCompile } from '../../../crds/re2.ts';
-import type { Comparison as Verdict, Measure } from '../../../operator/plan/situation.ts';
+import type { Comparison as Verdict, Measure } from '../../model/situation.ts';
 import type { Gate, GateContext, GateRunner, PodOf } from '../gate.ts';
 import {
   addCounts,

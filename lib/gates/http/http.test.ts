@@ -3,7 +3,7 @@ import type http from 'node:http';
 import { test, type TestContext } from 'node:test';
 import pLimit from 'p-limit';
 import { issue, makeAuthority } from '../../pki/certificates.ts';
-import { turnedClock } from '../../../operator/link/testing/turned-clock.ts';
+import { turnedClock } from '../../process/testing/turned-clock.ts';
 import { createAsk } from '../../http/ask.ts';
 import type { GateContext } from '../gate.ts';
 import { type Expression, expressionOf, httpGate } from './http.ts';

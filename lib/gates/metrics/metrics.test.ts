@@ -7,7 +7,7 @@ import pLimit from 'p-limit';
 import { parse } from 'yaml';
 import { KubeError } from '../../kube/errors.ts';
 import { issue, makeAuthority } from '../../pki/certificates.ts';
-import { turnedClock } from '../../../operator/link/testing/turned-clock.ts';
+import { turnedClock } from '../../process/testing/turned-clock.ts';
 import { type InTurn, createAsk } from '../../http/ask.ts';
 import type { GateContext, Outcome } from '../gate.ts';
 import { expandQuery, metricsGate, readAnswer } from './metrics.ts';

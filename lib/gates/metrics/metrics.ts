@@ -5,7 +5,7 @@
 
 import type { MetricsSpec, ServerAccess } from '../../../crds/gates/metrics.ts';
 import { millis } from '../../../crds/duration.ts';
-import type { Measure } from '../../../operator/plan/situation.ts';
+import type { Measure } from '../../model/situation.ts';
 import { createCounterComparison, MAX_SCRAPE_MS } from './counter-comparison.ts';
 import {
   type GateContext,

@@ -19,7 +19,7 @@ import { NO_COUNTERS } from '../counters.ts';
 import { type LinkOptions, createLink } from '../link.ts';
 import type { Assignment } from '../roster.ts';
 import { GOODBYE_MS } from '../pod-stream.ts';
-import { turnedClock } from './turned-clock.ts';
+import { turnedClock } from '../../../lib/process/testing/turned-clock.ts';
 
 /* For the tests of this folder: a real link on loopback, the sidecar's end of a real stream, and what they say to each other. */
 

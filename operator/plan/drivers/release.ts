@@ -11,7 +11,7 @@ import {
   unreportedPods,
 } from '../pods/state.ts';
 import { awaitsEditUntil, isUnbounded, type Release } from '../releases.ts';
-import type { Plan, Replacement, Snapshot, TargetPod } from '../situation.ts';
+import type { Plan, Replacement, Snapshot, TargetPod } from '../../../lib/model/situation.ts';
 import { currentHold } from '../steps/holds.ts';
 import type { View } from '../view.ts';
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { testRenewals } from '../../../test/support/renewal-stories.ts';
 import { createRestartingFleet, type Fleet } from '../../../test/fleet/index.ts';
-import { INITIAL_PROGRESS } from '../progress.ts';
+import { INITIAL_PROGRESS } from '../../../lib/model/progress.ts';
 import { followRenewals } from '../pods/renewed.ts';
 
 const waves = [

@@ -22,7 +22,7 @@ import {
   unpinnedSince,
   isFailing,
 } from '../pods/state.ts';
-import { isLastWave } from '../progress.ts';
+import { isLastWave } from '../../../lib/model/progress.ts';
 import { isUnbounded } from '../releases.ts';
 import type {
   Assignment,
@@ -33,10 +33,10 @@ import type {
   Restarts,
   Revision,
   Snapshot,
-} from '../situation.ts';
+} from '../../../lib/model/situation.ts';
 import { currentHold } from '../steps/holds.ts';
 import { countMissing, type View } from '../view.ts';
-import { earliest } from '../words.ts';
+import { earliest } from '../../../lib/model/words.ts';
 import { replaceForReleases, startsOnCandidate } from './release.ts';
 
 /** After a leader change, pods that got a slot from the previous leader may still appear for this long. */

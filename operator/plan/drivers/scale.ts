@@ -6,7 +6,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { byOwner } from '../pods/state.ts';
 import { isUnbounded, type Release, isEmptyDeployment } from '../releases.ts';
-import type { Bound, Millis, Owner, SetChange, Template } from '../situation.ts';
+import type { Bound, Millis, Owner, SetChange, Template } from '../../../lib/model/situation.ts';
 import type { View } from '../view.ts';
 import { allowedInRelease, countOldCanaries } from './release.ts';
 import { mustRunAlone } from '../harm.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aFleet, aPolicy, aRestartingFleet, change } from '../../../test/fleet/index.ts';
-import type { TargetPod } from '../situation.ts';
+import type { TargetPod } from '../../../lib/model/situation.ts';
 import type { PodAnswer } from './answer.ts';
 import { readAnswer } from './answer.ts';
 

@@ -3,7 +3,15 @@
  * the sidecar's acknowledgement (ack) of a reload, or from the pod's status if the pod gets new config by being replaced.
  */
 
-import type { Failure, TargetPod, Millis, Pin, Revision, Running, Snapshot } from '../situation.ts';
+import type {
+  Failure,
+  TargetPod,
+  Millis,
+  Pin,
+  Revision,
+  Running,
+  Snapshot,
+} from '../../../lib/model/situation.ts';
 import { hasWayBack } from '../causes.ts';
 import { awaySince, hasStopped, isExhausted, nextTryAt, timeoutMs, UNREADY_MS } from './state.ts';
 

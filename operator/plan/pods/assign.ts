@@ -3,8 +3,14 @@
  * `maxUnavailable` (the budget) also lets it change now. A pod that has or refused the candidate holds a "slot" in the wave.
  */
 
-import { isQuarantined } from '../progress.ts';
-import type { Assignment, Attempt, TargetPod, Revision, Uid } from '../situation.ts';
+import { isQuarantined } from '../../../lib/model/progress.ts';
+import type {
+  Assignment,
+  Attempt,
+  TargetPod,
+  Revision,
+  Uid,
+} from '../../../lib/model/situation.ts';
 import { currentHold, currentStop } from '../steps/holds.ts';
 import type { View } from '../view.ts';
 import { createBudget, type ReloadBudget } from './limits.ts';

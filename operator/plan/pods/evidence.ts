@@ -7,8 +7,16 @@
  * An edit is "undecided" if the comparison shows nothing. It is normally rolled back, and is tried once more when the pods are healthy.
  */
 
-import type { Failure, TargetPod, Millis, Owner, Revision, Snapshot, Uid } from '../situation.ts';
-import { earliest, joinFailures } from '../words.ts';
+import type {
+  Failure,
+  TargetPod,
+  Millis,
+  Owner,
+  Revision,
+  Snapshot,
+  Uid,
+} from '../../../lib/model/situation.ts';
+import { earliest, joinFailures } from '../../../lib/model/words.ts';
 import type { AnsweredPod } from './answer.ts';
 import {
   hasStopped,

@@ -1,7 +1,7 @@
 /** Tells which pods fail now, whatever the cause. Only the status uses the answer: the operator does not act on it. */
 
-import type { Millis, Uid } from '../situation.ts';
-import { earliest } from '../words.ts';
+import type { Millis, Uid } from '../../../lib/model/situation.ts';
+import { earliest } from '../../../lib/model/words.ts';
 import { UNREADY_MS } from './state.ts';
 
 /** What Kubernetes says about a pod. The cached `Pod` of lib/kube/pods.ts has these fields, and describes them. */

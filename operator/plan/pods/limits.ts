@@ -3,7 +3,7 @@
  * `pin` if it gets new config by being replaced.
  */
 
-import { isQuarantined } from '../progress.ts';
+import { isQuarantined } from '../../../lib/model/progress.ts';
 import type {
   Budget,
   TargetPod,
@@ -16,9 +16,9 @@ import type {
   Situation,
   Snapshot,
   Uid,
-} from '../situation.ts';
+} from '../../../lib/model/situation.ts';
 import { currentHold } from '../steps/holds.ts';
-import { firstNames, sentence } from '../words.ts';
+import { firstNames, sentence } from '../../../lib/model/words.ts';
 import {
   byOwner,
   hasFailed,

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aFleet } from '../../../test/fleet/index.ts';
 import { needsSending } from './state.ts';
-import type { TargetPod } from '../situation.ts';
+import type { TargetPod } from '../../../lib/model/situation.ts';
 
 const [pod] = [...aFleet(1).scriptedPods.values()];
 const running = (revision: string) => ({ revision, at: 0, proof: 'Confirmed' }) as const;

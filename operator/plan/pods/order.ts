@@ -1,8 +1,8 @@
 /** Decides the order in which pods get the candidate, and which pods the open wave reaches. */
 
 import { hash } from 'node:crypto';
-import { isLastWave } from '../progress.ts';
-import type { TargetPod, Policy, Progress, Snapshot, Wave } from '../situation.ts';
+import { isLastWave } from '../../../lib/model/progress.ts';
+import type { TargetPod, Policy, Progress, Snapshot, Wave } from '../../../lib/model/situation.ts';
 import { countReached } from './limits.ts';
 import {
   hasRefused,

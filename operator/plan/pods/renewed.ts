@@ -1,7 +1,7 @@
 /** Renewals: content that a machine writes, such as a certificate. This file finds the pods with older content, and the content that goes out next. */
 
 import { isDeepStrictEqual } from 'node:util';
-import { lastRenewal } from '../progress.ts';
+import { lastRenewal } from '../../../lib/model/progress.ts';
 import type {
   Millis,
   Progress,
@@ -10,8 +10,8 @@ import type {
   Situation,
   Snapshot,
   TargetPod,
-} from '../situation.ts';
-import { firstNames, formatTime } from '../words.ts';
+} from '../../../lib/model/situation.ts';
+import { firstNames, formatTime } from '../../../lib/model/words.ts';
 import { isFailing, isSince } from './state.ts';
 
 /** The number of deleted renewed sources that are remembered. A machine usually creates such an object again. */

@@ -1,6 +1,6 @@
 /** A change is held back only to protect pods that serve on stable. Here are the cases without any. */
 
-import type { GateVerdict, Millis, TargetPod } from '../situation.ts';
+import type { GateVerdict, Millis, TargetPod } from '../../../lib/model/situation.ts';
 import type { View } from '../view.ts';
 import { hasStopped, isCrashing, runsStable, startedPods, UNREADY_MS } from './state.ts';
 

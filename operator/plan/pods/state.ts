@@ -3,7 +3,7 @@
  * not acknowledged it (the ack). A "pin" makes a pod refer to immutable copies of its config. The webhook adds it when the pod is created.
  */
 
-import { isGoingBack, isQuarantined } from '../progress.ts';
+import { isGoingBack, isQuarantined } from '../../../lib/model/progress.ts';
 import type {
   Assignment,
   Attempt,
@@ -17,8 +17,8 @@ import type {
   Situation,
   Snapshot,
   TargetPod,
-} from '../situation.ts';
-import { firstNames, formatTime } from '../words.ts';
+} from '../../../lib/model/situation.ts';
+import { firstNames, formatTime } from '../../../lib/model/words.ts';
 
 /** The extra time for an ack to arrive, after the policy's `timeout`. A sidecar that was killed needs some seconds to come back. */
 export const ACK_GRACE_MS: Millis = 5_000;

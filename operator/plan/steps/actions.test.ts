@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aFleet, aPolicy, type Fleet } from '../../../test/fleet/index.ts';
-import type { Actions } from '../situation.ts';
+import type { Actions } from '../../../lib/model/situation.ts';
 
 const NOTHING: Actions = { abort: null, pause: null, promote: null, approve: null };
 

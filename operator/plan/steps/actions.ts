@@ -5,10 +5,16 @@
 
 import { currentRestart } from '../causes.ts';
 import { nextWave } from '../pods/order.ts';
-import { openedWaves } from '../progress.ts';
-import type { Acknowledged, Progress, Attribution, Actions, Snapshot } from '../situation.ts';
+import { openedWaves } from '../../../lib/model/progress.ts';
+import type {
+  Acknowledged,
+  Progress,
+  Attribution,
+  Actions,
+  Snapshot,
+} from '../../../lib/model/situation.ts';
 import type { View } from '../view.ts';
-import { sayAction } from '../words.ts';
+import { sayAction } from '../../../lib/model/words.ts';
 import { failCandidate } from './roll-back.ts';
 
 /** The priority of actions: ending a rollout comes before holding it, and holding comes before moving it. */

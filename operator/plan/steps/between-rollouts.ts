@@ -12,8 +12,8 @@ import {
   timeoutMs,
   unreportedPods,
 } from '../pods/state.ts';
-import { isQuarantined } from '../progress.ts';
-import { joinReasons, phaseOf, isUnproved } from '../reasons.ts';
+import { isQuarantined } from '../../../lib/model/progress.ts';
+import { joinReasons, phaseOf, isUnproved } from '../../../lib/model/reasons.ts';
 import type {
   Millis,
   Progress,
@@ -24,7 +24,7 @@ import type {
   Snapshot,
   StepResult,
   TargetPod,
-} from '../situation.ts';
+} from '../../../lib/model/situation.ts';
 import { isAborted } from './actions.ts';
 import { currentStop, holdBeforeStart } from './holds.ts';
 import {
@@ -36,7 +36,7 @@ import {
 } from './roll-back.ts';
 import { hasOtherTemplate, secondTryAt } from './start.ts';
 import type { View } from '../view.ts';
-import { earliest, firstNames, sentence } from '../words.ts';
+import { earliest, firstNames, sentence } from '../../../lib/model/words.ts';
 
 /** Gives the reasons between rollouts. They change only when the pods or the sources change. */
 export function rest(view: View): StepResult {

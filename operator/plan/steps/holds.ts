@@ -3,11 +3,11 @@
 import { CAUSES, currentCause, currentRestart, hasWayBack } from '../causes.ts';
 import { sayRenewal } from '../pods/renewed.ts';
 import { isSince, unpinnedSince } from '../pods/state.ts';
-import { isQuarantined, openedWaves } from '../progress.ts';
-import { phaseOf } from '../reasons.ts';
+import { isQuarantined, openedWaves } from '../../../lib/model/progress.ts';
+import { phaseOf } from '../../../lib/model/reasons.ts';
 import { awaitsEditUntil, awaitsTemplateUntil, isRevert } from '../releases.ts';
-import type { Millis, Reason, Situation, Snapshot } from '../situation.ts';
-import { formatTime } from '../words.ts';
+import type { Millis, Reason, Situation, Snapshot } from '../../../lib/model/situation.ts';
+import { formatTime } from '../../../lib/model/words.ts';
 import { recallFailure } from './roll-back.ts';
 
 /** The time from the beginning of a rollout until another edit may supersede it. */

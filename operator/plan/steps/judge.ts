@@ -15,7 +15,7 @@ import {
   startsDue,
   unreportedPods,
 } from '../pods/state.ts';
-import { isLastWave } from '../progress.ts';
+import { isLastWave } from '../../../lib/model/progress.ts';
 import type {
   Failure,
   GateVerdict,
@@ -24,7 +24,7 @@ import type {
   Progress,
   Reason,
   Revision,
-} from '../situation.ts';
+} from '../../../lib/model/situation.ts';
 import { countMissing, type View } from '../view.ts';
 import {
   awaitingPods,
@@ -35,7 +35,7 @@ import {
   joinFailures,
   sayVerdict,
   sentence,
-} from '../words.ts';
+} from '../../../lib/model/words.ts';
 import { judgeGates, reasonOfFailedGates } from './measured-gates.ts';
 
 /** Whether the rollout may go beyond the open wave. */

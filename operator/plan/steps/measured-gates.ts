@@ -17,9 +17,9 @@ import type {
   TargetPod,
   Situation,
   Snapshot,
-} from '../situation.ts';
+} from '../../../lib/model/situation.ts';
 import type { View } from '../view.ts';
-import { sentence } from '../words.ts';
+import { sentence } from '../../../lib/model/words.ts';
 
 /** In a larger wave, a sample of this many pods is enough. */
 const SAMPLE_SIZE = 256;

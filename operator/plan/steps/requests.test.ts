@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aFleet, type Fleet } from '../../../test/fleet/index.ts';
 import { plan } from '../plan.ts';
-import type { RevisionRequest } from '../situation.ts';
+import type { RevisionRequest } from '../../../lib/model/situation.ts';
 
 const GO_TO_R0: RevisionRequest = {
   reload: 'web-undo',

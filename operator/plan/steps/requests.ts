@@ -4,12 +4,18 @@
  */
 
 import { currentRestart } from '../causes.ts';
-import { isQuarantined, isReturning } from '../progress.ts';
-import { sayReasons } from '../reasons.ts';
+import { isQuarantined, isReturning } from '../../../lib/model/progress.ts';
+import { sayReasons } from '../../../lib/model/reasons.ts';
 import { wasStable } from '../releases.ts';
-import type { Failure, Plan, Progress, RevisionRequest, StartCause } from '../situation.ts';
+import type {
+  Failure,
+  Plan,
+  Progress,
+  RevisionRequest,
+  StartCause,
+} from '../../../lib/model/situation.ts';
 import type { View } from '../view.ts';
-import { sayStart } from '../words.ts';
+import { sayStart } from '../../../lib/model/words.ts';
 import { currentStop, holdsOnlyTheEdit } from './holds.ts';
 import { addToQuarantine, failCandidate, rememberUndone } from './roll-back.ts';
 import { startRollout } from './start.ts';

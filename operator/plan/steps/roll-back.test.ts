@@ -4,7 +4,7 @@ import * as status from '../../../crds/kind.ts';
 import { aFleet, apply, askedPods, refuse } from '../../../test/fleet/index.ts';
 import { cut } from '../../../lib/text/cut.ts';
 import { MESSAGE_MAX, LISTED_MESSAGE_MAX } from './roll-back.ts';
-import { sayReasons } from '../reasons.ts';
+import { sayReasons } from '../../../lib/model/reasons.ts';
 
 test('a reason is cut to what status keeps of one', () => {
   assert.deepEqual(

@@ -1,10 +1,16 @@
 /** Records the failure of a revision. The revision goes into quarantine, a list in the status that keeps it from rolling out again. */
 
 import { cut } from '../../../lib/text/cut.ts';
-import { isQuarantined } from '../progress.ts';
+import { isQuarantined } from '../../../lib/model/progress.ts';
 import { triedSpecs } from '../releases.ts';
-import type { Failure, Progress, Reason, Revision, Snapshot } from '../situation.ts';
-import { sayStart } from '../words.ts';
+import type {
+  Failure,
+  Progress,
+  Reason,
+  Revision,
+  Snapshot,
+} from '../../../lib/model/situation.ts';
+import { sayStart } from '../../../lib/model/words.ts';
 
 /** The maximum length of a failure's message in the status, alone and in a list. It is cut only here, because later reconciles compare it with the record. */
 export const MESSAGE_MAX = 512;

@@ -24,8 +24,8 @@ import {
   lastRenewal,
   type NoWaves,
   openedWaves,
-} from '../progress.ts';
-import { isByPerson, isUnproved, phaseOf } from '../reasons.ts';
+} from '../../../lib/model/progress.ts';
+import { isByPerson, isUnproved, phaseOf } from '../../../lib/model/reasons.ts';
 import {
   digestTemplates,
   findWayBack,
@@ -44,9 +44,9 @@ import type {
   Snapshot,
   StartCause,
   TargetPod,
-} from '../situation.ts';
+} from '../../../lib/model/situation.ts';
 import { countMissing, createView, type View } from '../view.ts';
-import { sayStart } from '../words.ts';
+import { sayStart } from '../../../lib/model/words.ts';
 import { currentStop, finishesFirst, holdBeforeStart } from './holds.ts';
 import { judgeGates } from './measured-gates.ts';
 import { addToQuarantine, endRollout, failCandidate } from './roll-back.ts';

@@ -8,8 +8,8 @@ import { currentCause, currentRestart, hasWayBack, NO_WAVES } from '../causes.ts
 import { stableRecoveredAt } from '../pods/evidence.ts';
 import { openBakeMs, nextWave, reachesFurther } from '../pods/order.ts';
 import { runsCandidate, startedPods } from '../pods/state.ts';
-import { isLastWave, isQuarantined, openedWaves } from '../progress.ts';
-import { joinReasons, phaseOf, sayReasons } from '../reasons.ts';
+import { isLastWave, isQuarantined, openedWaves } from '../../../lib/model/progress.ts';
+import { joinReasons, phaseOf, sayReasons } from '../../../lib/model/reasons.ts';
 import { rememberStable } from '../releases.ts';
 import type {
   Failure,
@@ -20,9 +20,9 @@ import type {
   Snapshot,
   StepResult,
   WaveRecord,
-} from '../situation.ts';
+} from '../../../lib/model/situation.ts';
 import { countMissing, type View } from '../view.ts';
-import { awaitingPods, countWave, earliest, formatDuration } from '../words.ts';
+import { awaitingPods, countWave, earliest, formatDuration } from '../../../lib/model/words.ts';
 import { currentHold, finishesFirst, type Hold, holdBeforeStart } from './holds.ts';
 import { judgeWave, type Wait } from './judge.ts';
 import { gatesThatJudged, watchedSince, judgeGates } from './measured-gates.ts';

@@ -9,7 +9,7 @@ import { KubeError } from '../../../lib/kube/errors.ts';
 import type { RevisionContent } from '../../../lib/sources/content.ts';
 import { aPolicy, aReload, aShop, madeOf, NOW } from './testing/a-shop.ts';
 import type { ReloadPolicyStatus } from '../../../crds/reload-policy-status.ts';
-import { INITIAL_PROGRESS } from '../../plan/progress.ts';
+import { INITIAL_PROGRESS } from '../../../lib/model/progress.ts';
 
 const MINUTE = 60_000;
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Acknowledged, Plan, Progress } from '../../plan/situation.ts';
-import { INITIAL_PROGRESS } from '../../plan/progress.ts';
+import type { Acknowledged, Plan, Progress } from '../../../lib/model/situation.ts';
+import { INITIAL_PROGRESS } from '../../../lib/model/progress.ts';
 import { aPolicy, aReload, aShop, madeOf, NOW } from './testing/a-shop.ts';
 import type { Kube } from '../../../lib/kube/client.ts';
 import { KubeError } from '../../../lib/kube/errors.ts';

@@ -16,14 +16,14 @@ import {
   NAMESPACES,
 } from '../../../lib/kube/client.ts';
 import type { Observed } from '../../observe/observe.ts';
-import type { Acknowledged, Plan, Progress, Revision } from '../../plan/situation.ts';
+import type { Acknowledged, Plan, Progress, Revision } from '../../../lib/model/situation.ts';
 import type { ReportCache, ReportContext } from '../report-context.ts';
 import { collectReloads } from './collect.ts';
 import { buildReloadStatus, findPodsOnCandidate, type Transition } from './reload-status.ts';
 import { knownStatus, reloadsOf, rolloutOf } from '../../../lib/policy/policy-reloads.ts';
 import { cut } from '../../../lib/text/cut.ts';
 import { currentRestart } from '../../plan/causes.ts';
-import { sayStart } from '../../plan/words.ts';
+import { sayStart } from '../../../lib/model/words.ts';
 import { editorOfRevision } from '../../../lib/sources/read.ts';
 import { nullIf } from '../../../lib/kube/errors.ts';
 

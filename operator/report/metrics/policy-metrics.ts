@@ -10,7 +10,7 @@ import type {
   Situation,
   TargetPod,
   Acknowledged,
-} from '../../plan/situation.ts';
+} from '../../../lib/model/situation.ts';
 import { startedPods } from '../../plan/pods/state.ts';
 import { createView } from '../../plan/view.ts';
 import { progressDeadline } from '../../plan/steps/wave.ts';

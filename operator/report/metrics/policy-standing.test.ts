@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aFleet, aPolicy, change } from '../../../test/fleet/index.ts';
-import type { TargetPod, Progress } from '../../plan/situation.ts';
+import type { TargetPod, Progress } from '../../../lib/model/situation.ts';
 import { lastStepOf, skewOf } from './policy-metrics.ts';
 
 type Runs = readonly [revision: string | null, at: number];

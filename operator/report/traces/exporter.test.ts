@@ -4,7 +4,7 @@ import { createServer, type IncomingHttpHeaders } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { test, type TestContext } from 'node:test';
-import { turnedClock } from '../../link/testing/turned-clock.ts';
+import { turnedClock } from '../../../lib/process/testing/turned-clock.ts';
 import { VERSION } from '../../../lib/process/process.ts';
 import { idsOf, type Span } from './spans.ts';
 import { createTraces, endpointIn } from './traces.ts';

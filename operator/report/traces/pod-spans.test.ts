@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Ack } from '../../../lib/protocol/protocol.ts';
-import { INITIAL_PROGRESS } from '../../plan/progress.ts';
-import type { TargetPod, Pin, Progress, Situation } from '../../plan/situation.ts';
+import { INITIAL_PROGRESS } from '../../../lib/model/progress.ts';
+import type { TargetPod, Pin, Progress, Situation } from '../../../lib/model/situation.ts';
 import {
   noteReplaced,
   reloadSpans,

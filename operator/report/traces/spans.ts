@@ -4,7 +4,7 @@
  */
 
 import { judgeGates } from '../../plan/steps/measured-gates.ts';
-import { codeOf, sayReasons } from '../../plan/reasons.ts';
+import { codeOf, sayReasons } from '../../../lib/model/reasons.ts';
 import type {
   Millis,
   Progress,
@@ -12,7 +12,7 @@ import type {
   TargetPod,
   Plan,
   Replacement,
-} from '../../plan/situation.ts';
+} from '../../../lib/model/situation.ts';
 import { createView } from '../../plan/view.ts';
 import { hash } from 'node:crypto';
 import { type Ack, type Attempt, STEPS, type StepsMs } from '../../../lib/protocol/protocol.ts';

@@ -5,7 +5,7 @@ import { KubeError } from '../../../lib/kube/errors.ts';
 import { type CaClient, OVERLAP_MS } from '../../../lib/pki/authority.ts';
 import { certificatesIn } from '../../../lib/pki/certificates.ts';
 import { until } from '../../link/testing/a-link.ts';
-import { turnedClock } from '../../link/testing/turned-clock.ts';
+import { turnedClock } from '../../../lib/process/testing/turned-clock.ts';
 
 const MINUTE = 60_000;
 const CONFIG_MAP = '/api/v1/namespaces/shop/configmaps/fleetreload-ca';

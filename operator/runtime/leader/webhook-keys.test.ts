@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { type Secret, decodeSecret } from '../../../lib/kube/secret-keys.ts';
 import { makeAuthority } from '../../../lib/pki/certificates.ts';
 import { until } from '../../link/testing/a-link.ts';
-import { turnedClock } from '../../link/testing/turned-clock.ts';
+import { turnedClock } from '../../../lib/process/testing/turned-clock.ts';
 import { bundlePatch, keepWebhookKeys, type WebhookConfiguration } from './ca.ts';
 
 const DAY = 24 * 3_600_000;

@@ -5,7 +5,7 @@ import { after, test } from 'node:test';
 import { until } from '../../../test/support/until.ts';
 import { createLeaderClient, type SlotQuestion } from './ask-slot.ts';
 import { issue, makeAuthority } from '../../../lib/pki/certificates.ts';
-import { turnedClock } from '../../link/testing/turned-clock.ts';
+import { turnedClock } from '../../../lib/process/testing/turned-clock.ts';
 import { type Clock, machineClock } from '../../../lib/process/process.ts';
 import { createSlots, type Deletion, type Slots } from './slots.ts';
 import { serveSlots } from './serve-slots.ts';

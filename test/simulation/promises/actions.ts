@@ -4,7 +4,7 @@ import type { ReloadPolicyStatus } from '../../../crds/reload-policy-status.ts';
 import type { Hooks } from './hooks.ts';
 import type { Judge } from './judge.ts';
 import { progressOf, rememberedIn } from '../../../lib/policy/policy-status.ts';
-import type { Acknowledged } from '../../../operator/plan/situation.ts';
+import type { Acknowledged } from '../../../lib/model/situation.ts';
 
 /** An action that is heard was said; one that is refused has no effect, and one that is taken up has its own. */
 export function actionsAreAcknowledgedOnce({ check }: Judge): Partial<Hooks> {

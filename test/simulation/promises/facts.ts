@@ -1,4 +1,4 @@
-import { phaseOf, readReason } from '../../../operator/plan/reasons.ts';
+import { phaseOf, readReason } from '../../../lib/model/reasons.ts';
 import { millis } from '../../../crds/duration.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import type { ReloadPolicyStatus } from '../../../crds/reload-policy-status.ts';

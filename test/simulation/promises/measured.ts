@@ -1,5 +1,5 @@
 import type { ReloadPolicyStatus } from '../../../crds/reload-policy-status.ts';
-import type { Measurement } from '../../../operator/plan/situation.ts';
+import type { Measurement } from '../../../lib/model/situation.ts';
 import type { Observed } from '../observed.ts';
 
 /** Gates of the policy of which the reconcile did not know that they hold in the bake that is recorded. */

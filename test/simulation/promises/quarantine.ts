@@ -3,7 +3,7 @@ import { frameOf } from './facts.ts';
 import type { Hooks } from './hooks.ts';
 import type { Judge } from './judge.ts';
 import { rememberedIn } from '../../../lib/policy/policy-status.ts';
-import { isUnproved } from '../../../operator/plan/reasons.ts';
+import { isUnproved } from '../../../lib/model/reasons.ts';
 
 /** What failed is newly assigned to nobody, and never a candidate again, unless a person lifts it: only that, and the length of the list, end a quarantine. An edit that failed while all were unhealthy is tried once more. */
 export function quarantineLasts(judge: Judge): Partial<Hooks> {

@@ -2,7 +2,7 @@ import type { Reload, ReloadSpec, ReloadStatus } from '../../../../crds/reload.t
 import type { ReloadPolicy } from '../../../../crds/reload-policy.ts';
 import { KubeError } from '../../../../lib/kube/errors.ts';
 import type { Observed } from '../../../observe/observe.ts';
-import type { Plan, Progress } from '../../../plan/situation.ts';
+import type { Plan, Progress } from '../../../../lib/model/situation.ts';
 import { createLeaderCache, type LeaderCache, type Context } from '../../../runtime/context.ts';
 import { keepHistory } from '../history.ts';
 import { revisionName } from '../../../../lib/sources/content.ts';

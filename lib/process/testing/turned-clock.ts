@@ -1,4 +1,4 @@
-import type { Clock } from '../../../lib/process/process.ts';
+import type { Clock } from '../process.ts';
 
 /** A clock for tests: time passes when `turn` says so, and what is due then runs at once. */
 export function turnedClock(
