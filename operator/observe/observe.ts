@@ -19,7 +19,8 @@ import { followNames, type Names, namesOfSources, objectFor } from '../../lib/so
 import { missingRight } from './rights.ts';
 import { findConflict, waitForTurn } from './other-policies.ts';
 import { loadContents, wantedByWorkloads, observeRequests, OVER_BUDGET } from './contents.ts';
-import { withEarlierRefusal, withOwnDigests, renewalFirst, regroup } from './derived-revisions.ts';
+import { withEarlierRefusal } from './earlier-stable.ts';
+import { withOwnDigests, renewalFirst, regroup } from './derived-revisions.ts';
 import {
   editedSince,
   restlessSources,

@@ -1,16 +1,13 @@
 import { isDeepStrictEqual } from 'node:util';
 import { earliest } from '../../lib/model/words.ts';
-import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { type Source, sourcesOfPolicy } from '../../crds/source.ts';
 import { takeSnapshot } from '../report/metrics/policy-metrics.ts';
 import { forgetKept } from '../report/history/collect.ts';
 import { keepHistory } from '../report/history/history.ts';
 import { emitEvent } from '../../lib/kube/kube-events.ts';
-import { ownerOf } from '../observe/derived-revisions.ts';
 import { type Observed, observe } from '../observe/observe.ts';
 import { keepFailedLog, withAppLogs } from './app-log.ts';
 import { plan } from '../plan/plan.ts';
-import { codeOf, sayReasons, isUnproved } from '../../lib/model/reasons.ts';
+import { codeOf, sayReasons } from '../../lib/model/reasons.ts';
 import type { Millis, Plan, Progress } from '../../lib/model/situation.ts';
 import {
   failingEvents,
@@ -24,9 +21,10 @@ import { publish } from '../act/publish.ts';
 import { record } from '../act/record.ts';
 import { judgeDeletions, writeSets } from '../act/write-bounds.ts';
 import { restart } from '../act/restart.ts';
-import type { RevisionContent, SourceContent } from '../../lib/sources/content.ts';
+import type { SourceContent } from '../../lib/sources/content.ts';
 import { editorOfRevision, type Reading } from '../../lib/sources/read.ts';
 import { noteReplaced, rolloutSpans, stageOf } from '../report/traces/spans.ts';
+import { writeStableCopies } from './stable-copies.ts';
 import { holdUnreadable } from './unreadable-state.ts';
 import type { Context } from './context.ts';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
@@ -278,55 +276,4 @@ async function reportChange(
     await emitEvent(kube, policy, event, now(), `epoch-${lead.transitions()}`);
     await emitOnEditedSources(observed, rollout, event, context);
   }
-}
-
-/** Writes `<source>-stable`, on which pods start while no operator answers. It also records the live content, for a restore without the status. */
-async function writeStableCopies(
-  observed: Observed,
-  { stable, quarantined }: Progress,
-  context: Context,
-): Promise<void> {
-  const { policy, contents, reading } = observed;
-  const { revisions, cache, log } = context;
-  const { uid, namespace, name } = policy.metadata;
-  const revision = contents.find((it) => it.name === stable);
-  const content = revision && {
-    ...revision,
-    sources: [...revision.sources, ...sourcesAddedSince(revision, policy, reading)],
-  };
-  const owner = ownerOf(policy, context);
-  const live = reading.kind === 'present' ? reading.revision : revision;
-  const isRefused =
-    live !== revision &&
-    quarantined.some((it) => it.revision === live?.name && !isUnproved(it.reason));
-  const version = `${stable} ${live?.name} ${isRefused}`;
-  if (
-    content === undefined ||
-    (cache.writtenStables.get(uid) === version && revisions.isStableWritten(owner, content))
-  )
-    return;
-  const message = await revisions.writeStable(owner, content, {
-    sources: live?.sources ?? [],
-    isRefused,
-  });
-  // The next reconcile tries a refused write again. The log has each reason once.
-  if (message === null) cache.writtenStables.set(uid, version);
-  else if (cache.stableRefusals.get(uid) !== message)
-    log.error({ namespace, policy: name, stable, message }, 'pods cannot boot on stable');
-  if (message === null) cache.stableRefusals.delete(uid);
-  else cache.stableRefusals.set(uid, message);
-}
-
-/** Sources that the policy names and the revision lacks. Each gets an empty `<source>-stable`, so that nobody else can take the name. */
-function sourcesAddedSince(
-  { sources }: RevisionContent,
-  policy: ReloadPolicy,
-  { renewed = [] }: Reading,
-): readonly SourceContent[] {
-  const isNew = ({ kind, name }: Source) =>
-    !sources.some((it) => it.kind === kind && it.name === name) &&
-    !renewed.some(({ source }) => source === `${kind}/${name}`);
-  return sourcesOfPolicy(policy)
-    .filter(isNew)
-    .map(({ kind, name }) => ({ kind, name, digest: null, files: [] }));
 }

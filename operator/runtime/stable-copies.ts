@@ -1,0 +1,60 @@
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { type Source, sourcesOfPolicy } from '../../crds/source.ts';
+import { ownerOf } from '../observe/derived-revisions.ts';
+import { type Observed } from '../observe/observe.ts';
+import { isUnproved } from '../../lib/model/reasons.ts';
+import type { Progress } from '../../lib/model/situation.ts';
+import type { RevisionContent, SourceContent } from '../../lib/sources/content.ts';
+import { type Reading } from '../../lib/sources/read.ts';
+import type { Context } from './context.ts';
+
+/** Writes `<source>-stable`, on which pods start while no operator answers. It also records the live content, for a restore without the status. */
+export async function writeStableCopies(
+  observed: Observed,
+  { stable, quarantined }: Progress,
+  context: Context,
+): Promise<void> {
+  const { policy, contents, reading } = observed;
+  const { revisions, cache, log } = context;
+  const { uid, namespace, name } = policy.metadata;
+  const revision = contents.find((it) => it.name === stable);
+  const content = revision && {
+    ...revision,
+    sources: [...revision.sources, ...sourcesAddedSince(revision, policy, reading)],
+  };
+  const owner = ownerOf(policy, context);
+  const live = reading.kind === 'present' ? reading.revision : revision;
+  const isRefused =
+    live !== revision &&
+    quarantined.some((it) => it.revision === live?.name && !isUnproved(it.reason));
+  const version = `${stable} ${live?.name} ${isRefused}`;
+  if (
+    content === undefined ||
+    (cache.writtenStables.get(uid) === version && revisions.isStableWritten(owner, content))
+  )
+    return;
+  const message = await revisions.writeStable(owner, content, {
+    sources: live?.sources ?? [],
+    isRefused,
+  });
+  // The next reconcile tries a refused write again. The log has each reason once.
+  if (message === null) cache.writtenStables.set(uid, version);
+  else if (cache.stableRefusals.get(uid) !== message)
+    log.error({ namespace, policy: name, stable, message }, 'pods cannot boot on stable');
+  if (message === null) cache.stableRefusals.delete(uid);
+  else cache.stableRefusals.set(uid, message);
+}
+
+/** Sources that the policy names and the revision lacks. Each gets an empty `<source>-stable`, so that nobody else can take the name. */
+function sourcesAddedSince(
+  { sources }: RevisionContent,
+  policy: ReloadPolicy,
+  { renewed = [] }: Reading,
+): readonly SourceContent[] {
+  const isNew = ({ kind, name }: Source) =>
+    !sources.some((it) => it.kind === kind && it.name === name) &&
+    !renewed.some(({ source }) => source === `${kind}/${name}`);
+  return sourcesOfPolicy(policy)
+    .filter(isNew)
+    .map(({ kind, name }) => ({ kind, name, digest: null, files: [] }));
+}
