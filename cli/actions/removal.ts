@@ -108,10 +108,11 @@ export async function warnOfRefusedTemplates(kube: Kube, namespace: string | nul
     .map((it) => stripTemplate(it))
     .filter(({ bound }) => bound?.role === 'refused');
   return refused.map((set) => {
-    const undo = `kubectl rollout undo ${set.owner.replace('Deployment ', 'deployment/')} -n ${set.namespace}`;
+    const { name = '', key = '' } = set.owner ?? {};
+    const undo = `kubectl rollout undo deployment/${name} -n ${set.namespace}`;
     return {
       set,
-      message: `undo the release first, since ${set.owner} would roll out ${set.name}, which failed: ${undo}`,
+      message: `undo the release first, since ${key} would roll out ${set.name}, which failed: ${undo}`,
     };
   });
 }

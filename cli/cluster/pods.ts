@@ -62,21 +62,16 @@ export async function withoutSurge(
   pods: readonly Pod[],
 ): Promise<readonly Pod[]> {
   const attached = pods.filter(({ isDetached }) => !isDetached);
-  const kept = [...Map.groupBy(attached, ({ owner }) => owner ?? '')].map(
-    async ([owner, owned]) => {
-      const [kind, name = ''] = owner.split(' ');
-      if (
-        kind !== 'Deployment' ||
-        new Set(owned.map(({ templateHash }) => templateHash)).size === 1
-      )
-        return owned;
-      const path = pathOf(DEPLOYMENTS, { namespace, name });
-      const deployment = await kube
-        .get<{ readonly spec: { readonly replicas: number } }>(path)
-        .catch(nullIf('Forbidden'));
-      return owned.toSorted((a, b) => b.bornAt - a.bornAt).slice(0, deployment?.spec.replicas);
-    },
-  );
+  const kept = [...Map.groupBy(attached, ({ owner }) => owner?.key).values()].map(async (owned) => {
+    const owner = owned[0]?.owner;
+    const hasOneTemplate = new Set(owned.map(({ templateHash }) => templateHash)).size === 1;
+    if (owner?.kind !== 'Deployment' || hasOneTemplate) return owned;
+    const path = pathOf(DEPLOYMENTS, { namespace, name: owner.name });
+    const deployment = await kube
+      .get<{ readonly spec: { readonly replicas: number } }>(path)
+      .catch(nullIf('Forbidden'));
+    return owned.toSorted((a, b) => b.bornAt - a.bornAt).slice(0, deployment?.spec.replicas);
+  });
   return (await Promise.all(kept)).flat();
 }
 

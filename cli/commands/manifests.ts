@@ -31,6 +31,7 @@ import {
 import { pathOf } from '../../lib/kube/client.ts';
 import { WORKLOADS } from '../../lib/kube/workloads.ts';
 import { done, Misuse, type Outcome, refused } from '../terminal/outcome.ts';
+import { workloadId } from '../../lib/kube/workload-id.ts';
 
 export const lint = offlineCommand<{ readonly filename: readonly string[] }>(
   {
@@ -179,7 +180,7 @@ export function proposePolicy(workload: WorkloadRef, namespace: string, pod: Pod
     pod,
     policy ? [policy] : [],
     DRY_RUN_INJECTION,
-    `${workload.kind} ${workload.name}`,
+    workloadId(workload.kind, workload.name),
   );
   if (injection.kind === 'injected')
     return done(

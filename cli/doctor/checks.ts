@@ -8,6 +8,7 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { selects } from '../../lib/kube/selector.ts';
 import { listPolicies } from '../cluster/objects.ts';
 import { type AnnotatedObject, findToolSetups, nameOf, readNamespace } from '../migrate/migrate.ts';
+import { workloadId } from '../../lib/kube/workload-id.ts';
 
 /**
  * The result of one check. `problem` says what is wrong and what to change, and is null if the check passed. With `unknown`, the check
@@ -137,7 +138,7 @@ export function findOtherRestarts(
     policies.some(({ spec }) =>
       selects(spec.targets, {
         labels: it.spec?.template?.metadata?.labels ?? {},
-        owner: nameOf(it),
+        owner: workloadId(it.kind, it.metadata.name),
       }),
     ),
   );

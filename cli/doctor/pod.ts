@@ -256,7 +256,7 @@ function checkOwner(pod: RawPod): Finding {
   const title = 'its owner makes a successor';
   const { owner, isDetached } = stripPod(pod);
   if (isDetached) return { title: `${title}: this pod leaves when that is Ready`, problem: null };
-  if (owner !== null) return { title: `${title}: ${owner}`, problem: null };
+  if (owner !== null) return { title: `${title}: ${owner.key}`, problem: null };
   const controller = pod.metadata.ownerReferences?.find((it) => it.controller === true);
   if (controller === undefined)
     return { title, problem: 'no controller makes it again: let a Deployment make it' };

@@ -92,7 +92,7 @@ export async function readProtection(
     ...workloadLists,
   ]);
   const livePods = pods.filter(({ terminating, phase }) => !terminating && phase !== 'ended');
-  const podsByOwner = Map.groupBy(livePods, (pod) => `${pod.namespace} ${pod.owner}`);
+  const podsByOwner = Map.groupBy(livePods, (pod) => `${pod.namespace} ${pod.owner?.key}`);
   const configReaders = workloads.flat().filter(({ workload }) => workload.readsConfig);
   const rows: ProtectionRow[] = [];
   for (const [namespace, found] of Map.groupBy(configReaders, (it) => it.namespace)) {
@@ -103,7 +103,7 @@ export async function readProtection(
       policies.filter(({ metadata }) => metadata.namespace === namespace),
     );
     for (const it of found) {
-      const ownPods = podsByOwner.get(`${namespace} ${it.workload.owner}`) ?? [];
+      const ownPods = podsByOwner.get(`${namespace} ${it.workload.owner.key}`) ?? [];
       rows.push(
         describeWorkload({
           ...it,

@@ -10,6 +10,7 @@ import { checkExpressions } from '../../crds/re2.ts';
 import { tooLarge } from '../../lib/policy/read-policy.ts';
 import type { PodManifest } from '../../lib/kube/pod-spec.ts';
 import { isObject } from '../../lib/text/json.ts';
+import { type WorkloadId, workloadId } from '../../lib/kube/workload-id.ts';
 
 export type ManifestFile = { readonly name: string; readonly text: string };
 
@@ -164,8 +165,8 @@ export function unknownFields(written: unknown, parsed: unknown, path = ''): rea
 
 /** A pod, or the pod template of a workload, from a file. */
 export type PodTemplateRef = {
-  /** The object's kind and name, such as `Deployment web`. */
-  readonly label: string;
+  /** The object that has the template. */
+  readonly owner: WorkloadId;
   readonly namespace: string | undefined;
   readonly pod: PodManifest;
   /** A Deployment's `progressDeadlineSeconds`. */
@@ -213,14 +214,14 @@ export function findPodTemplate(object: unknown): PodTemplateRef | string | null
   const { kind = '', metadata = {} } = KindAndMetadata.safeParse(object).data ?? {};
   const path = TEMPLATE_PATHS.get(kind);
   if (!path) return null;
-  const label = `${kind} ${metadata.name ?? metadata.generateName ?? 'without a name'}`;
+  const owner = workloadId(kind, metadata.name ?? metadata.generateName ?? 'without a name');
   const pod = valueAt(object, path);
   const issue = PodShape.safeParse(pod).error?.issues[0];
-  if (issue) return `${label}: ${[...path, ...issue.path].join('.')}: ${issue.message}`;
+  if (issue) return `${owner.key}: ${[...path, ...issue.path].join('.')}: ${issue.message}`;
   const deadlineSeconds = Number(valueAt(object, ['spec', 'progressDeadlineSeconds'])) || undefined;
   const withPod = (other: PodManifest) => replaceAt(object, path, other);
   return {
-    label,
+    owner,
     namespace: metadata.namespace,
     deadlineSeconds,
     pod: pod as PodManifest,

@@ -79,18 +79,18 @@ function injectObject(
   if (template === null) return { value: object, notes: [] };
   if (typeof template === 'string')
     return { value: object, notes: [{ exitCode: 2, message: template }] };
-  const { label, namespace } = template;
+  const { owner, namespace } = template;
   const policiesInNamespace = policies.filter((policy) => sameNamespace(policy, namespace));
-  const injections = injectEach(template.pod, policiesInNamespace, options, label);
+  const injections = injectEach(template.pod, policiesInNamespace, options, owner);
   // Each injection builds on the one before, so the last one has all sidecars.
   const injected = injections.findLast(({ kind }) => kind === 'injected');
   const notes = injections.flatMap((it): readonly Note[] => {
     if (it.kind === 'refused')
       return [
-        { exitCode: 1, message: `${label} is refused by policy ${it.policy}: ${it.message}` },
+        { exitCode: 1, message: `${owner.key} is refused by policy ${it.policy}: ${it.message}` },
       ];
     return it.kind === 'none'
-      ? [{ exitCode: 0, message: `${label} stays as it is: ${it.message}` }]
+      ? [{ exitCode: 0, message: `${owner.key} stays as it is: ${it.message}` }]
       : [];
   });
   return { value: injected?.kind === 'injected' ? template.withPod(injected.pod) : object, notes };

@@ -60,7 +60,7 @@ export function lintFiles(files: readonly ManifestFile[]): Outcome {
       ...sourceMistakes(policy, sources),
     ]),
     ...templates.flatMap((it) =>
-      templateMistakes(it, policies).map((message) => `${it.location}: ${it.label} ${message}`),
+      templateMistakes(it, policies).map((message) => `${it.location}: ${it.owner.key} ${message}`),
     ),
   ];
   if (mistakes.length > 0) return refused(mistakes);
@@ -102,9 +102,9 @@ function findShortDeadlines(
   { spec }: ReloadPolicy,
   templates: readonly PodTemplateRef[],
 ): readonly string[] {
-  const deployments = templates.filter(({ label }) => label.startsWith('Deployment '));
-  return deployments.flatMap(({ label, deadlineSeconds = 600 }) =>
-    warnOfDeadline(spec, label, deadlineSeconds),
+  const deployments = templates.filter(({ owner }) => owner.kind === 'Deployment');
+  return deployments.flatMap(({ owner, deadlineSeconds = 600 }) =>
+    warnOfDeadline(spec, owner.key, deadlineSeconds),
   );
 }
 
@@ -126,7 +126,7 @@ function selectorMistakes(
       'spec.targets.selector selects none of the pods in the files: give it labels of a pod template',
     ];
   return [
-    `spec.targets.workload is none of the workloads in the files: they have ${inNamespace.map(({ label }) => label).join(', ')}`,
+    `spec.targets.workload is none of the workloads in the files: they have ${inNamespace.map(({ owner }) => owner.key).join(', ')}`,
   ];
 }
 
@@ -180,7 +180,7 @@ function templateMistakes(
     template.pod,
     selectingPolicies,
     DRY_RUN_INJECTION,
-    template.label,
+    template.owner,
   ).flatMap((it) =>
     it.kind === 'refused' ? [`is refused by policy ${it.policy}: ${it.message}`] : [],
   );
@@ -189,9 +189,9 @@ function templateMistakes(
     : refusals;
 }
 
-function selectsTemplate(policy: ReloadPolicy, { pod, label, namespace }: PodTemplateRef): boolean {
+function selectsTemplate(policy: ReloadPolicy, { pod, owner, namespace }: PodTemplateRef): boolean {
   return (
     sameNamespace(policy, namespace) &&
-    selects(policy.spec.targets, { labels: pod.metadata?.labels ?? {}, owner: label })
+    selects(policy.spec.targets, { labels: pod.metadata?.labels ?? {}, owner })
   );
 }

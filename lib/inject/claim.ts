@@ -15,6 +15,7 @@ import {
 } from '../kube/pod-marks.ts';
 import { indexReferences, stableName, stableNameFor } from '../sources/revisions.ts';
 import type { Metadata } from '../kube/client.ts';
+import { workloadId } from '../kube/workload-id.ts';
 
 /** Returns the labels and the workload of a pod that is being created. */
 export function identify(metadata: Metadata = {}): Selectable {
@@ -80,7 +81,9 @@ export function isRecreatedByController(
   if (owner !== null) return true;
   return (
     controller !== undefined &&
-    (status?.memory?.otherWorkloads ?? []).includes(`${controller.kind} ${controller.name}`)
+    (status?.memory?.otherWorkloads ?? []).includes(
+      workloadId(controller.kind, controller.name).key,
+    )
   );
 }
 

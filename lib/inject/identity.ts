@@ -126,7 +126,7 @@ export function usersOf({ spec }: ReloadPolicy, pods: readonly RunningPod[]): Co
   for (const pod of pods.toSorted((a, b) => a.bornAt - b.bornAt || (a.uid < b.uid ? -1 : 1)))
     for (const [container, user] of Object.entries(pod.users ?? {}))
       if (pod.owner !== null && (target.container ?? container) === container)
-        users.set(`${pod.owner}/${container}`, { owner: pod.owner, container, user });
+        users.set(`${pod.owner.key}/${container}`, { owner: pod.owner.key, container, user });
   return [...users].toSorted(([a], [b]) => (a < b ? -1 : 1)).map(([, user]) => user);
 }
 
@@ -137,7 +137,7 @@ export function userSeen(
   container: string,
 ): string | undefined {
   const { owner } = ownerOf(metadata);
-  return status?.memory?.users?.find((it) => it.owner === owner && it.container === container)
+  return status?.memory?.users?.find((it) => it.owner === owner?.key && it.container === container)
     ?.user;
 }
 

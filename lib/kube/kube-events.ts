@@ -5,6 +5,7 @@ import { type Kube, pathIn } from './client.ts';
 import { KubeError } from './errors.ts';
 import type { Pod } from './pods.ts';
 import { stuckFor, type Workload } from './workloads.ts';
+import { ownsPodsDirectly } from './workload-id.ts';
 
 /**
  * Finds out why the API server refuses a workload's new pods, for example because of a quota.
@@ -33,7 +34,7 @@ const MAX_EVENTS_SIZE = 1 << 20;
 
 /** Whether a StatefulSet or DaemonSet should have created another pod by now. A StatefulSet waits until its other pods are Ready. */
 export function lacksPods({ owner, wanted }: Workload, pods: readonly Pod[]): boolean {
-  const hasNoFailureCondition = owner.startsWith('StatefulSet ') || owner.startsWith('DaemonSet ');
+  const hasNoFailureCondition = ownsPodsDirectly(owner);
   return (
     hasNoFailureCondition &&
     pods.length < wanted &&
@@ -49,7 +50,7 @@ export function createRefusals(kube: Pick<Kube, 'list'>, now: () => number = Dat
      * It asks the API server at most every 10 s for each workload.
      */
     withStuckReason: async (workload: Workload, pods: readonly Pod[]): Promise<Workload> => {
-      const newest = await cache(`${workload.namespace}/${workload.owner}`, () =>
+      const newest = await cache(`${workload.namespace}/${workload.owner.key}`, () =>
         readNewest(workload),
       );
       const newestPodAt = Math.max(0, ...pods.map(({ bornAt }) => bornAt));
@@ -60,7 +61,7 @@ export function createRefusals(kube: Pick<Kube, 'list'>, now: () => number = Dat
   };
 
   async function readNewest({ namespace, owner }: Workload): Promise<NewestEvent | null> {
-    const [kind, name] = owner.split(' ');
+    const { kind, name } = owner;
     const query = {
       fieldSelector: `involvedObject.kind=${kind},involvedObject.name=${name},reason=FailedCreate`,
       limit: MAX_EVENTS,

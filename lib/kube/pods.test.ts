@@ -65,7 +65,7 @@ const cases: [
 for (const [kind, name, labels, owner, why] of cases) {
   test(`a pod of ${kind} ${name} is ${owner === null ? "nobody's" : `of ${owner}`}: ${why}`, () => {
     const pod = stripPod(aPod(kind, name, labels));
-    assert.equal(pod.owner, owner);
+    assert.equal(pod.owner?.key ?? null, owner);
     assert.equal(pod.templateHash, owner === null ? null : (Object.values(labels)[0] ?? null));
   });
 }

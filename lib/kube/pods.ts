@@ -33,6 +33,7 @@ import {
   allStatuses,
 } from './containers.ts';
 import type { KubeObject, Metadata } from './client.ts';
+import { ownsPodsDirectly, type WorkloadId, workloadId } from './workload-id.ts';
 
 /** What the operator keeps of a pod: usually about half a kilobyte. pod-marks.ts has the limits. */
 export type Pod = {
@@ -51,8 +52,8 @@ export type Pod = {
   /** The name of the node that it is bound to. */
   readonly node: string | null;
   readonly ip: string | null;
-  /** The Deployment, StatefulSet or DaemonSet of the pod, such as `Deployment web`. Null for any other pod. */
-  readonly owner: string | null;
+  /** The Deployment, StatefulSet or DaemonSet of the pod. Null for any other pod. */
+  readonly owner: WorkloadId | null;
   /** The hash of the owner's pod template that the pod was created from. */
   readonly templateHash: string | null;
   /** The controller of a pod without such an owner. Absent where the pod has an owner, or no controller at all. */
@@ -321,7 +322,7 @@ function unreadySince(status: RawPod['status']): number | null {
     : null;
 }
 
-/** Returns the pod's workload, such as `Deployment web`, and the hash of the template that the pod was created from. */
+/** Returns the pod's workload, and the hash of the template that the pod was created from. */
 export function ownerOf(
   metadata: Metadata = {},
 ): Pick<Pod, 'owner' | 'templateHash' | 'isDetached' | 'isOrphan' | 'controller'> {
@@ -332,7 +333,7 @@ export function ownerOf(
   const controller = controllerIn(ownerReferences);
   // A detached pod changes its controller. So its generateName tells which Deployment it belongs to.
   if (detachedHash !== null && generateName.endsWith(`-${detachedHash}-`)) {
-    const owner = `Deployment ${generateName.slice(0, -detachedHash.length - 2)}`;
+    const owner = workloadId('Deployment', generateName.slice(0, -detachedHash.length - 2));
     return {
       owner,
       templateHash: detachedHash,
@@ -355,12 +356,12 @@ function ownerByController(
     controller.name.endsWith(`-${replicaSetHash}`)
   )
     return {
-      owner: `Deployment ${controller.name.slice(0, -replicaSetHash.length - 1)}`,
+      owner: workloadId('Deployment', controller.name.slice(0, -replicaSetHash.length - 1)),
       templateHash: replicaSetHash,
     };
-  const usesRevisions = controller?.kind === 'StatefulSet' || controller?.kind === 'DaemonSet';
+  const usesRevisions = controller !== undefined && ownsPodsDirectly(controller);
   if (usesRevisions && revisionHash !== undefined)
-    return { owner: `${controller.kind} ${controller.name}`, templateHash: revisionHash };
+    return { owner: workloadId(controller.kind, controller.name), templateHash: revisionHash };
   if (controller?.apiVersion === undefined) return { owner: null, templateHash: null };
   const { apiVersion, kind, name } = controller;
   return { owner: null, templateHash: null, controller: { apiVersion, kind, name } };

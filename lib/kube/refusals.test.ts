@@ -3,9 +3,15 @@ import { test } from 'node:test';
 import type { Pod } from './pods.ts';
 import { lacksPods, createRefusals } from './kube-events.ts';
 import type { Workload } from './workloads.ts';
+import { workloadId } from './workload-id.ts';
 
 const AT = Date.parse('2026-02-01T00:10:00Z');
-const db = { namespace: 'shop', owner: 'StatefulSet db', wanted: 2, stuck: null } as Workload;
+const db = {
+  namespace: 'shop',
+  owner: workloadId('StatefulSet', 'db'),
+  wanted: 2,
+  stuck: null,
+} as Workload;
 const pod = (bornAt: number, readySince: number | undefined = bornAt) =>
   ({ bornAt, readySince }) as Pod;
 
@@ -14,9 +20,14 @@ for (const [workload, pods, expected, why] of [
   [db, [pod(AT)], true, 'the first one is Ready'],
   [db, [{ bornAt: AT } as Pod], false, 'a StatefulSet waits until the first one is Ready'],
   [db, [pod(AT), pod(AT)], false, 'all are there'],
-  [{ ...db, owner: 'Deployment db' }, [], false, 'the status of a Deployment says why'],
+  [
+    { ...db, owner: workloadId('Deployment', 'db') },
+    [],
+    false,
+    'the status of a Deployment says why',
+  ],
 ] as const)
-  test(`${workload.owner} with ${pods.length} of 2 pods is ${expected ? '' : 'not '}short of pods: ${why}`, () =>
+  test(`${workload.owner.key} with ${pods.length} of 2 pods is ${expected ? '' : 'not '}short of pods: ${why}`, () =>
     assert.equal(lacksPods(workload, pods), expected));
 
 test('a StatefulSet is stuck for the reason in its newest Event, unless it has made a pod since', async () => {

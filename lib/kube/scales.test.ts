@@ -49,7 +49,7 @@ test('a controller with a scale that selects the pod makes it again, and is aske
   const scales = createScales(kube, () => time);
   const rollout = { apiVersion: 'argoproj.io/v1alpha1', kind: 'Rollout', name: 'web' };
   const workload = await scales.workloadFor({ namespace: 'shop', labels }, rollout);
-  assert.deepEqual([workload?.owner, workload?.wanted, workload?.surge], ['Rollout web', 3, 0]);
+  assert.deepEqual([workload?.owner.key, workload?.wanted, workload?.surge], ['Rollout web', 3, 0]);
   assert.equal(
     await scales.workloadFor({ namespace: 'shop', labels: { app: 'api' } }, rollout),
     null,

@@ -8,6 +8,7 @@ import { type Kube, pathOf } from './client.ts';
 import type { Controller, Pod } from './pods.ts';
 import type { Workload } from './workloads.ts';
 import { nullIf } from './errors.ts';
+import { workloadId } from './workload-id.ts';
 
 export type Scales = ReturnType<typeof createScales>;
 
@@ -42,10 +43,9 @@ export function createScales(kube: Pick<Kube, 'get'>, now: () => number = Date.n
       const key = `${namespace}/${controller.apiVersion}/${kind}/${name}`;
       const scale = await scales(key, () => readScale(namespace, controller));
       if (scale === null || !selects(scale.status?.selector ?? '', labels)) return null;
-      const owner = `${kind} ${name}`;
       return {
         namespace,
-        owner,
+        owner: workloadId(kind, name),
         wanted: scale.spec?.replicas ?? 0,
         surge: 0,
         unavailable: 1,

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { matches, type Selector, selects } from './selector.ts';
+import { type WorkloadId, workloadId } from './workload-id.ts';
 
 const pod = { app: 'web', tier: 'front' };
 const cases: [selector: Selector, holds: boolean, why: string][] = [
@@ -45,8 +46,13 @@ for (const [selector, holds, why] of cases) {
 }
 
 test('targets.workload selects the pods of that kind and name, whatever their labels are', () => {
-  const owners = ['Deployment web', 'StatefulSet web', 'Deployment my-web', null];
-  const isSelected = (owner: string | null) =>
+  const owners = [
+    workloadId('Deployment', 'web'),
+    workloadId('StatefulSet', 'web'),
+    workloadId('Deployment', 'my-web'),
+    null,
+  ];
+  const isSelected = (owner: WorkloadId | null) =>
     selects({ workload: { kind: 'Deployment', name: 'web' } }, { labels: { app: 'web' }, owner });
-  assert.deepEqual(owners.filter(isSelected), ['Deployment web']);
+  assert.deepEqual(owners.filter(isSelected), [workloadId('Deployment', 'web')]);
 });

@@ -2,12 +2,13 @@
 
 import type { ReloadPolicySpec } from '../../crds/reload-policy.ts';
 import type { Labels } from './client.ts';
+import type { WorkloadId } from './workload-id.ts';
 
 /** A LabelSelector of Kubernetes. All its conditions must hold. */
 export type Selector = NonNullable<Targets['selector']>;
 
-/** A pod, or the pods of a template. `owner` is the workload, such as `Deployment web`. */
-export type Selectable = { readonly labels: Labels; readonly owner: string | null };
+/** A pod, or the pods of a template. */
+export type Selectable = { readonly labels: Labels; readonly owner: WorkloadId | null };
 
 /** A policy's `spec.targets`. It has exactly one of the two fields. */
 export type Targets = ReloadPolicySpec['targets'];
@@ -15,10 +16,7 @@ export type Targets = ReloadPolicySpec['targets'];
 /** A workload's pods are found by their owner, not by its selector: the selectors of two workloads may overlap. */
 export function selects({ workload, selector }: Targets, { labels, owner }: Selectable): boolean {
   if (workload === undefined) return selector !== undefined && matches(selector, labels);
-  // `endsWith` is a shortcut: most pods fail it, and then no string is built.
-  return (
-    owner !== null && owner.endsWith(workload.name) && owner === `${workload.kind} ${workload.name}`
-  );
+  return owner?.name === workload.name && owner.kind === workload.kind;
 }
 
 export function matches({ matchLabels, matchExpressions = [] }: Selector, labels: Labels): boolean {

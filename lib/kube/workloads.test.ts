@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type RawTemplate, stripTemplate, templateName, templateOf } from './workloads.ts';
+import { workloadId } from './workload-id.ts';
 
 const DIGEST = 'b1946ac92492d2347c6235b4d2611184';
 type Part = {
@@ -60,7 +61,7 @@ test('a template says whose it is, and since when', () => {
   const { owner, number, isBack, since, labels } = strip(replicaSet());
   assert.deepEqual(
     [owner, number, isBack, since, labels],
-    ['Deployment web', 2, false, Date.parse('2026-01-01'), { app: 'web' }],
+    [workloadId('Deployment', 'web'), 2, false, Date.parse('2026-01-01'), { app: 'web' }],
   );
 });
 
@@ -86,16 +87,16 @@ test('a ControllerRevision to which its StatefulSet goes back gets a new number'
   const back = stripTemplate(revision(3), again, () => 7);
   assert.deepEqual(
     [first.owner, first.isBack, again.isBack, again.since],
-    ['StatefulSet db', false, false, first.since],
+    [workloadId('StatefulSet', 'db'), false, false, first.since],
   );
   assert.deepEqual([back.number, back.isBack, back.since], [3, true, 7]);
   assert.equal(stripTemplate(revision(3), back).isBack, true);
 });
 
 test('the name of the template is read off the pod, also of one that is being made', () => {
-  assert.equal(templateName('Deployment web', '77aa'), 'web-77aa');
-  assert.equal(templateName('StatefulSet db', 'db-5c9d'), 'db-5c9d');
-  assert.equal(templateName('DaemonSet log', '5c9d'), 'log-5c9d');
+  assert.equal(templateName(workloadId('Deployment', 'web'), '77aa'), 'web-77aa');
+  assert.equal(templateName(workloadId('StatefulSet', 'db'), 'db-5c9d'), 'db-5c9d');
+  assert.equal(templateName(workloadId('DaemonSet', 'log'), '5c9d'), 'log-5c9d');
   const madeBy = (kind: string, hash: string) =>
     templateOf({
       labels: { 'controller-revision-hash': hash },

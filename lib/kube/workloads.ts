@@ -22,6 +22,7 @@ import {
   type Condition,
   type Labels,
 } from './client.ts';
+import { ownsPodsDirectly, type WorkloadId, workloadId } from './workload-id.ts';
 
 /** What the operator keeps of a Deployment, StatefulSet or DaemonSet. */
 export type Workload = Pick<
@@ -29,8 +30,8 @@ export type Workload = Pick<
   'wanted' | 'surge' | 'unavailable' | 'firstOrdinal' | 'stuck' | 'canRunTwice'
 > & {
   readonly namespace: string;
-  /** `Deployment web`, as pods name their owner. */
-  readonly owner: string;
+  /** The workload itself, as its pods name their owner. */
+  readonly owner: WorkloadId;
   readonly uid?: string;
   /** The uid of the object that controls it, such as a Prometheus. */
   readonly controller?: string;
@@ -117,7 +118,7 @@ export function stripWorkload(
   const controller = controllerUid(metadata.ownerReferences);
   return {
     namespace: metadata.namespace ?? '',
-    owner: `${kind} ${metadata.name}`,
+    owner: workloadId(kind, metadata.name),
     uid: metadata.uid,
     ...(controller !== undefined && { controller }),
     wanted,
@@ -271,8 +272,8 @@ export type Template = Pick<
   'name' | 'spec' | 'since' | 'isBack' | 'restartedAt' | 'size'
 > & {
   readonly namespace: string;
-  /** `Deployment web`, as pods name their owner. */
-  readonly owner: string;
+  /** Null if no workload controls it. */
+  readonly owner: WorkloadId | null;
   /** The labels of the template's pods. */
   readonly labels: Readonly<Record<string, string>>;
   /** The owner's newest template has the highest number. One that it goes back to gets a new number. */
@@ -315,7 +316,7 @@ export function stripTemplate(
   return {
     namespace: metadata.namespace ?? '',
     name: metadata.name,
-    owner: controller === undefined ? '' : `${controller.kind} ${controller.name}`,
+    owner: controller === undefined ? null : workloadId(controller.kind, controller.name),
     number,
     ...describePods(template, before),
     ...readHistory(metadata, number, before, now),
@@ -359,8 +360,10 @@ function readHistory(
 }
 
 /** `web-5d9c7b`: the ReplicaSet or ControllerRevision from which a pod of that owner was made. */
-export function templateName(owner: string, hash: string): string {
-  const [kind, name = ''] = owner.split(' ');
+export function templateName(
+  { kind, name }: Pick<WorkloadId, 'kind' | 'name'>,
+  hash: string,
+): string {
   // A StatefulSet labels its pods with the whole name.
   return kind === 'StatefulSet' ? hash : `${name}-${hash}`;
 }
@@ -370,10 +373,8 @@ export function templateOf({ labels = {}, ownerReferences = [] }: Metadata): str
   const controller = ownerReferences.find((it) => it.controller === true);
   if (controller?.kind === 'ReplicaSet') return controller.name;
   const { 'controller-revision-hash': hash } = labels;
-  const isKnown = controller?.kind === 'StatefulSet' || controller?.kind === 'DaemonSet';
-  return isKnown && hash !== undefined
-    ? templateName(`${controller.kind} ${controller.name}`, hash)
-    : null;
+  if (controller === undefined || hash === undefined) return null;
+  return ownsPodsDirectly(controller) ? templateName(controller, hash) : null;
 }
 
 const DIGEST = /^(sha256:)?([0-9a-f]{32}|[0-9a-f]{40}|[0-9a-f]{64})$/;

@@ -15,10 +15,11 @@ import {
   shortHash,
 } from '../kube/pod-marks.ts';
 import { configIn } from '../kube/pod-spec.ts';
-import { selects } from '../kube/selector.ts';
+import { type Selectable, selects } from '../kube/selector.ts';
 import type { KubeObject, Metadata } from '../kube/client.ts';
 import { cut } from '../text/cut.ts';
 import type { PodTemplate } from '../kube/workloads.ts';
+import { type WorkloadId, workloadId } from '../kube/workload-id.ts';
 
 /** The facts about a workload that decide its protection. `labels` are those of its pod template. */
 export type Protectable = Readonly<ReturnType<typeof readProtectable>>;
@@ -28,7 +29,7 @@ export type RawProtectable = KubeObject & { readonly spec?: { readonly template?
 export function readProtectable(kind: WorkloadRef['kind'], { metadata, spec }: RawProtectable) {
   const labels = boundLabels(spec?.template?.metadata?.labels);
   return {
-    owner: `${kind} ${metadata.name}`,
+    owner: workloadId(kind, metadata.name),
     ref: { kind, name: metadata.name },
     uid: metadata.uid,
     labels,
@@ -65,15 +66,15 @@ export function isGeneratedName(name: string): boolean {
 /** Returns a function that finds the policies of a workload. A namespace may have thousands of policies that each name one workload. */
 export function indexPolicies(
   policies: readonly ReloadPolicy[],
-): (workload: Pick<Protectable, 'owner' | 'labels'>) => readonly ReloadPolicy[] {
+): (workload: Selectable) => readonly ReloadPolicy[] {
   const byOwner = Map.groupBy(
     policies,
     ({ spec: { targets } }) =>
-      targets.workload && `${targets.workload.kind} ${targets.workload.name}`,
+      targets.workload && workloadId(targets.workload.kind, targets.workload.name).key,
   );
   const withSelector = byOwner.get(undefined) ?? [];
   return (workload) => [
-    ...(byOwner.get(workload.owner) ?? []),
+    ...((workload.owner && byOwner.get(workload.owner.key)) ?? []),
     ...withSelector.filter(({ spec }) => selects(spec.targets, workload)),
   ];
 }
@@ -90,7 +91,7 @@ export type NamespaceState = {
   readonly policies: readonly ReloadPolicy[];
   /** Whether the class has `mode: Observe`. */
   readonly isObserving: (className: string) => boolean;
-  readonly hasPinnedPods: (owner: string) => boolean;
+  readonly hasPinnedPods: (owner: WorkloadId) => boolean;
 };
 
 /** Returns the writes that bring the generated policies of a namespace up to date. At rest there are none. */

@@ -26,14 +26,15 @@ import { kinds, type SourceData, sourcePath } from '../sources/source-kinds.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { selects } from '../kube/selector.ts';
 import { KEPT_LABEL } from '../sources/revisions.ts';
+import type { WorkloadId } from '../kube/workload-id.ts';
 
 /** The content to check with the policy's `preflight.command`, and the workload whose config it is. */
 type CheckInput = {
   readonly policy: ReloadPolicy;
   /** A Job that was created for another revision is replaced. */
   readonly content: Pick<RevisionContent, 'name' | 'sources'>;
-  /** The workload whose pods will read the sources, such as `Deployment web`. Null if the pods have no such owner. */
-  readonly owner: string | null;
+  /** The workload whose pods will read the sources. Null if the pods have no such owner. */
+  readonly owner: WorkloadId | null;
   /** A person runs the check. Its Job has a name of its own, and does not belong to the policy. */
   readonly isManual?: boolean;
 };
@@ -227,9 +228,8 @@ export function createCheck(
   }
 
   /** Reads the workload's pod template. It does not have what webhooks add to pods. */
-  async function readTemplate(owner: string): Promise<PodManifest | null> {
-    const [kind, workloadName = ''] = owner.split(' ');
-    const plural = WORKLOADS.find((it) => it.kind === kind)?.plural;
+  async function readTemplate(owner: WorkloadId): Promise<PodManifest | null> {
+    const plural = WORKLOADS.find((it) => it.kind === owner.kind)?.plural;
     if (plural === undefined) return null;
     type Workload = { readonly spec: { readonly template: PodManifest } };
     return (
@@ -237,7 +237,7 @@ export function createCheck(
         await findByName<Workload>(
           kube,
           pathIn({ apiVersion: 'apps/v1', plural }, namespace),
-          workloadName,
+          owner.name,
         )
       )?.spec.template ?? null
     );

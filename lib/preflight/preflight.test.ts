@@ -6,10 +6,11 @@ import type { Pod } from '../kube/pods.ts';
 import { passingTime } from '../kube/testing/passing-time.ts';
 import { contentOf } from '../sources/testing/a-store.ts';
 import { createChecks } from './preflight.ts';
+import { workloadId } from '../kube/workload-id.ts';
 
 const COMMAND = { command: { command: ['nginx', '-t'] } };
 const SCHEMA = { jsonSchema: [{ source: 'web', key: 'app.conf', schema: { type: 'number' } }] };
-const PODS = [{ owner: 'Deployment web' } as Pod];
+const PODS = [{ owner: workloadId('Deployment', 'web') } as Pod];
 
 test('an edit that passed stays so, though nobody answers as the Job of its check is taken away', async () => {
   const { checks, jobs, pass } = open();

@@ -104,7 +104,7 @@ export function createChecks({
     // Without pods, the workload to check with is unknown, and no pod needs the edit yet.
     if (command !== undefined && pods.length === 0) return RUNNING;
     const owner = command && pods.find((pod) => pod.owner !== null)?.owner;
-    const fingerprint = JSON.stringify([content.name, jsonSchema, command, owner]);
+    const fingerprint = JSON.stringify([content.name, jsonSchema, command, owner?.key]);
     const before = byUid.get(uid);
     if (before?.fingerprint === fingerprint) return before.verdict;
     forget(uid);

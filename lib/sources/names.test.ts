@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { stripTemplate, type Template } from '../kube/workloads.ts';
 import { followNames, type Names } from './names.ts';
+import { workloadId } from '../kube/workload-id.ts';
 
 const [OLD, NEW] = ['web-7c8d9bk4t2', 'web-g5h6f2m9t8'];
 const refs = (...names: readonly string[]) => names.map((name) => `ConfigMap/${name}`);
@@ -20,7 +21,10 @@ function history(owner: string, ...templates: readonly string[]): readonly Templ
       resourceVersion: '',
       creationTimestamp: `2026-01-0${i + 1}`,
     };
-    return { ...stripTemplate({ metadata, spec: { template: { spec } }, revision: i + 1 }), owner };
+    return {
+      ...stripTemplate({ metadata, spec: { template: { spec } }, revision: i + 1 }),
+      owner: workloadId('Deployment', owner),
+    };
   });
 }
 

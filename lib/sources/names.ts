@@ -33,7 +33,7 @@ export function followNames(policy: PolicyWithNames, templates: readonly Templat
   const known = new Set(sources.map(({ kind, name }) => `${kind}/${name}`));
   // Pods read a renewed source by its own name. A policy that names its sources means these names, whatever else a volume had before.
   const renewed = new Set(policy.status?.memory?.progress?.renewed?.map(({ source }) => source));
-  const lineages = [...Map.groupBy(templates, ({ owner }) => owner).values()].flatMap((own) =>
+  const lineages = [...Map.groupBy(templates, ({ owner }) => owner?.key).values()].flatMap((own) =>
     findLineages(own, !namesItsSources),
   );
   const sourceOf = ({ objects }: Lineage) =>

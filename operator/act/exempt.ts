@@ -42,16 +42,16 @@ export function planExemptions(
   const isNamespaceLabelled = context.isLabelled(policy.metadata.namespace);
   const activePods = selected.filter((pod) => isAlive(pod) && pod.isJob !== true);
   const pollTimes: number[] = [];
-  const podsByOwner = Map.groupBy(activePods, ({ owner }) => owner);
+  const podsByOwner = Map.groupBy(activePods, ({ owner }) => owner?.key);
   const workloads = [...newestTemplates(templates)].flatMap(
-    ([owner, { name: template, labels }]): readonly StartingWorkload[] => {
-      if (owner === '' || !hasOptedIn(labels, isNamespaceLabelled)) return [];
-      const ownerPods = podsByOwner.get(owner) ?? [];
+    ([, { owner, name: template, labels }]): readonly StartingWorkload[] => {
+      if (owner === null || !hasOptedIn(labels, isNamespaceLabelled)) return [];
+      const ownerPods = podsByOwner.get(owner.key) ?? [];
       // The sidecar depends on the template. A pin is the same for all.
       const isOfTemplate = (pod: Pod) =>
         templateName(owner, pod.templateHash ?? '') === template && !pod.isDetached;
       const pods = isPinning ? ownerPods : ownerPods.filter(isOfTemplate);
-      const workload = workloadOf(owner);
+      const workload = workloadOf(owner.key);
       // The reason for missing pods may be only in an Event, so the policy polls.
       if (workload !== undefined && lacksPods(workload, ownerPods))
         pollTimes.push(now + EVENT_POLL_MS);

@@ -15,6 +15,7 @@ import {
 } from '../../lib/policy/protection.ts';
 import type { ActContext } from './act-context.ts';
 import { isAlive } from '../observe/selected-pods.ts';
+import { distinctOwners, type WorkloadId } from '../../lib/kube/workload-id.ts';
 
 /** The part of the watches that decides about generated policies. */
 export type Protection = {
@@ -72,7 +73,7 @@ export function createPolicyGenerator(
 
   async function updateNamespace(namespace: string): Promise<void> {
     if (!isServed(namespace)) return;
-    let pinnedOwners: ReadonlySet<string | null> | undefined;
+    let pinnedOwners: ReadonlyMap<string, WorkloadId> | undefined;
     const pinnedPods = () =>
       context.pods.list(namespace).filter((pod) => pod.slot !== undefined && isAlive(pod));
     const writes = planGeneratedPolicies({
@@ -83,8 +84,7 @@ export function createPolicyGenerator(
         const found = classOf(className);
         return typeof found === 'object' && found.mode === 'Observe';
       },
-      hasPinnedPods: (owner) =>
-        (pinnedOwners ??= new Set(pinnedPods().map((pod) => pod.owner))).has(owner),
+      hasPinnedPods: (owner) => (pinnedOwners ??= distinctOwners(pinnedPods())).has(owner.key),
     });
     // One refused write does not stop the others.
     const errors: unknown[] = [];

@@ -10,6 +10,7 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { aPolicy } from '../../lib/inject/testing/shapes.ts';
 import { passingTime } from '../../lib/kube/testing/passing-time.ts';
 import type { Workload } from '../../lib/kube/workloads.ts';
+import { workloadId } from '../../lib/kube/workload-id.ts';
 
 const DENIED =
   'POST /api/v1/namespaces/shop/pods/web-1/eviction: 403 Forbidden: admission webhook "drain" denied the request';
@@ -209,7 +210,7 @@ function open() {
     unreadySince: null,
     node: null,
     ip: null,
-    owner: 'Deployment web',
+    owner: workloadId('Deployment', 'web'),
     templateHash: '5d9c7b',
     managed: false,
     containers: [],

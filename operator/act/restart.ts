@@ -136,7 +136,7 @@ async function adopt(
   const deployment = {
     apiVersion: 'apps/v1',
     kind: 'Deployment',
-    name: deploymentName(owner),
+    name: owner?.name,
     uid: ownerUid,
     controller: true,
   };
@@ -151,10 +151,6 @@ async function adopt(
     { op: 'add', path: '/metadata/ownerReferences', value: [deployment] },
   ];
   await kube.patch(pathOf(PODS, { namespace, name }), patch, 'json');
-}
-
-function deploymentName(owner: Pod['owner']): string {
-  return (owner ?? '').replace('Deployment ', '');
 }
 
 async function evictPod(
@@ -248,7 +244,8 @@ export function createDetached(context: DetachedContext, time?: Time) {
 
 /** The uid of the Deployment that is yet to become the pod's controller. */
 function adopterUid(pod: Pod | undefined, { workloadOf }: DetachedContext): string | undefined {
-  return pod?.isOrphan ? workloadOf(pod.namespace, pod.owner ?? '')?.uid : undefined;
+  if (!pod?.isOrphan || pod.owner === null) return undefined;
+  return workloadOf(pod.namespace, pod.owner)?.uid;
 }
 
 function isActiveDetached(pod: Pod): boolean {
@@ -268,17 +265,16 @@ async function nextAction(
   { namespace, owner, templateHash }: Pod,
   { kube, pods, workloadOf, now }: DetachedContext,
 ) {
-  const workload = workloadOf(namespace, owner ?? '');
+  if (owner === null) return 'wait';
+  const workload = workloadOf(namespace, owner);
   if (workload === undefined) {
     // Without a right to see Deployments, this list is refused too, and the pod stays.
     const deployments = pathIn({ apiVersion: 'apps/v1', plural: 'deployments' }, namespace);
-    return (await findByName(kube, deployments, deploymentName(owner))) === undefined
-      ? 'delete'
-      : 'wait';
+    return (await findByName(kube, deployments, owner.name)) === undefined ? 'delete' : 'wait';
   }
   const attachedPods = pods
     .list(namespace)
-    .filter((pod) => pod.owner === owner && isTargetPod(pod));
+    .filter((pod) => pod.owner?.key === owner.key && isTargetPod(pod));
   const attached = attachedPods.map((pod) => ({
     isReady: pod.readySince !== undefined && pod.readySince + workload.minReadyMs <= now(),
     hasSameTemplate: pod.templateHash === templateHash,

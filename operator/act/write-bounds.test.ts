@@ -7,6 +7,7 @@ import type { Template } from '../../lib/kube/workloads.ts';
 import type { ActContext } from './act-context.ts';
 import { sweepBounds, writeSets } from './write-bounds.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
+import { workloadId } from '../../lib/kube/workload-id.ts';
 
 const POLICY = aPolicy({ handle: { restart: {} } });
 const MINUTE_MS = 60_000;
@@ -62,7 +63,7 @@ for (const [phase, failingFor, bound, age, stays, why] of [
     const set = {
       namespace: 'shop',
       name: 'web-2',
-      owner: 'Deployment web',
+      owner: workloadId('Deployment', 'web'),
       labels,
       bound: parseBound(bound),
       since: NOW - age * MINUTE_MS,
@@ -106,7 +107,11 @@ test('a new bound on a full ReplicaSet also brings its desired-replicas up to da
 
 /** Each set has the one pod that its Deployment wants. Its first letter names that Deployment. */
 async function writeFloors(names: readonly string[]) {
-  const templates = names.map((name) => ({ name, owner: `Deployment ${name[0]}`, size: 1 }));
+  const templates = names.map((name) => ({
+    name,
+    owner: workloadId('Deployment', name.charAt(0)),
+    size: 1,
+  }));
   const patches = new Map<string, string>();
   const patch = async (path: string, body: object) => {
     if (path.endsWith('refused')) throw new KubeError('no', { status: 403, reason: 'Forbidden' });
@@ -116,7 +121,7 @@ async function writeFloors(names: readonly string[]) {
   const retryAt = await writeSets(
     { templates, workloadOf: () => ({ wanted: 1, surge: 0 }) } as never,
     templates.map(({ name, owner }) => ({
-      owner,
+      owner: owner.key,
       template: name,
       bound: parseBound('rest.0'),
       size: 1,

@@ -29,6 +29,7 @@ import type { ActContext } from './act-context.ts';
 import type { Deletion } from '../webhook/slots/slots.ts';
 import { policiesIn } from '../../lib/policy/read-policy.ts';
 import { isAlive } from '../observe/selected-pods.ts';
+import { ownsPodsDirectly } from '../../lib/kube/workload-id.ts';
 
 const RETRY_MS: Millis = 2_000;
 
@@ -46,7 +47,7 @@ export async function writeSets(
     if (!lead.isLeading()) return null;
     if (stopped.has(change.owner)) continue;
     const set = templates.find(
-      ({ owner, name }) => owner === change.owner && name === change.template,
+      ({ owner, name }) => owner?.key === change.owner && name === change.template,
     );
     const workload = workloadOf(change.owner);
     if (set === undefined || workload === undefined) {
@@ -108,10 +109,11 @@ export function judgeDeletions(
   const newest = newestTemplates(templates);
   const deletions = new Map<string, Deletion>();
   const living = selected.filter(isAlive);
-  for (const [owner, pods] of Map.groupBy(living, (pod) => pod.owner)) {
-    if (owner === null || !/^(Stateful|Daemon)Set /.test(owner)) continue;
-    const { wanted = 0, firstOrdinal = 0, nodes: selectors } = workloadOf(owner) ?? {};
-    const hold = held.find((it) => it.owner === owner);
+  for (const pods of Map.groupBy(living, (pod) => pod.owner?.key).values()) {
+    const owner = pods[0]?.owner;
+    if (!owner || !ownsPodsDirectly(owner)) continue;
+    const { wanted = 0, firstOrdinal = 0, nodes: selectors } = workloadOf(owner.key) ?? {};
+    const hold = held.find((it) => it.owner === owner.key);
     // With a surge, a DaemonSet has two pods on a node for a while.
     const nodes = new Set(pods.flatMap(({ node }) => node ?? [])).size;
     for (const { name, templateHash, node } of pods) {
@@ -122,9 +124,9 @@ export function judgeDeletions(
         (selector) => labels === undefined || !matches(selector, labels),
       );
       if (isMisplaced === true && nodes > wanted) deletions.set(name, 'surplus');
-      else if (owner.startsWith('StatefulSet') && (index < 0 || index >= wanted))
+      else if (owner.kind === 'StatefulSet' && (index < 0 || index >= wanted))
         deletions.set(name, 'allowed');
-      else if (templateName(owner, templateHash ?? '') !== newest.get(owner)?.name)
+      else if (templateName(owner, templateHash ?? '') !== newest.get(owner.key)?.name)
         deletions.set(name, deletionUnder(hold));
     }
   }
@@ -166,11 +168,11 @@ export function sweepBounds(
   async function sweep(namespace: string, sets: readonly Template[]): Promise<void> {
     const indexNow = () => indexPolicies(policiesIn(policies.list(namespace)));
     let policiesOf = indexNow();
-    const byOwner = Map.groupBy(sets, ({ owner }) => owner);
+    const byOwner = Map.groupBy(sets, ({ owner }) => owner?.key);
     for (const set of sets) {
       const policy = boundingPolicy(set, policiesOf(set), isLabelled(namespace));
       if (
-        (policy !== null && staysBounded(policy, byOwner.get(set.owner) ?? [])) ||
+        (policy !== null && staysBounded(policy, byOwner.get(set.owner?.key) ?? [])) ||
         !lead.isLeading()
       )
         continue;

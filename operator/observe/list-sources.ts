@@ -17,6 +17,7 @@ import { selectedPods, withOtherWorkloads } from './selected-pods.ts';
 import { keyOfSource } from '../../lib/sources/source-cache.ts';
 import { reloadedIn, sourcesOfYounger } from './other-policies.ts';
 import { hasRefusedEdit } from './live-delivery.ts';
+import { distinctOwners } from '../../lib/kube/workload-id.ts';
 
 type Listed = {
   /** The policy, with all sources that it rolls out in `spec.sources`. */
@@ -98,7 +99,7 @@ async function withDiscoveredSources(
     tooManyMessage: `its pods refer to ${count} ConfigMaps and Secrets, and a policy has at most ${SOURCES_MAX} sources: name those that matter in spec.sources, or make a policy for each app`,
   });
   if (found.size > MAX_REFERENCES) return tooMany(`more than ${MAX_REFERENCES}`);
-  const workloads = [...new Set(pods.map(({ owner }) => owner ?? ''))].flatMap(
+  const workloads = [...distinctOwners(pods).values()].flatMap(
     (owner) => context.workloadOf(namespace, owner) ?? [],
   );
   const workloadUids = new Set(

@@ -6,9 +6,10 @@ import type { Labels } from '../../lib/kube/client.ts';
 import { matches } from '../../lib/kube/selector.ts';
 import type { Workload } from '../../lib/kube/workloads.ts';
 import { type Harm, harmOfReplacing } from '../plan/harm.ts';
+import { type WorkloadId, workloadId } from '../../lib/kube/workload-id.ts';
 
 type Cluster = {
-  readonly workloadOf: (namespace: string, owner: string) => Workload | undefined;
+  readonly workloadOf: (namespace: string, owner: WorkloadId) => Workload | undefined;
   /** The labels of each node. An operator that is limited to some namespaces sees no nodes. */
   readonly nodes: { readonly list: () => readonly Labels[] };
 };
@@ -18,7 +19,7 @@ export function findHarm(policy: ReloadPolicy, cluster: Cluster): Harm | null {
   const { targets, mode } = policy.spec;
   if (!isGenerated(policy) || targets.workload === undefined || mode === 'Observe') return null;
   const { kind, name } = targets.workload;
-  const workload = cluster.workloadOf(policy.metadata.namespace, `${kind} ${name}`);
+  const workload = cluster.workloadOf(policy.metadata.namespace, workloadId(kind, name));
   if (workload === undefined) return null;
   const expected = expectedPods(workload, cluster);
   // An only pod that is stopped for maintenance comes back, and must not be pinned then.

@@ -22,6 +22,7 @@ import type { Burst, Changes } from './edits.ts';
 import type { Sees } from './rights.ts';
 import type { Millis } from '../../lib/model/situation.ts';
 import type { Slots } from '../webhook/slots/slots.ts';
+import type { WorkloadId } from '../../lib/kube/workload-id.ts';
 
 /**
  * What `observe/` needs of the leader.
@@ -40,7 +41,7 @@ export type ObserveContext = {
   readonly nodes: Pick<Store<Readonly<Record<string, string>>>, 'get' | 'list'>;
   readonly budgets: Pick<Store<DisruptionBudget>, 'list'>;
   /** Finds a workload by its kind and name, such as `Deployment web`. */
-  readonly workloadOf: (namespace: string, owner: string) => Workload | undefined;
+  readonly workloadOf: (namespace: string, owner: WorkloadId) => Workload | undefined;
   readonly scales: Scales;
   readonly refusals: Refusals;
   /** The ReplicaSets and ControllerRevisions of a namespace: its current and earlier pod templates. */

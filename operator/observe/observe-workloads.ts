@@ -11,6 +11,7 @@ import type { Harm } from '../plan/harm.ts';
 import type { Millis, Owner } from '../../lib/model/situation.ts';
 import type { ObserveContext } from './observe-context.ts';
 import { findHarm } from './live-delivery.ts';
+import { distinctOwners, ownsPodsDirectly, type WorkloadId } from '../../lib/kube/workload-id.ts';
 
 /** The pods that a policy selects, and their workloads. */
 export type Workloads = {
@@ -18,7 +19,8 @@ export type Workloads = {
   readonly selected: readonly Pod[];
   /** The workloads of custom kinds, such as Argo Rollouts. */
   readonly otherWorkloads: readonly string[];
-  readonly workloadOf: (owner: string) => Workload | undefined;
+  /** Finds the workload of a selected pod or template by its key, which is the planner's name for it. */
+  readonly workloadOf: (key: string) => Workload | undefined;
   /** The current and earlier pod templates of the workloads. */
   readonly templates: readonly Template[];
   /** The workloads as the planner sees them. */
@@ -38,21 +40,26 @@ export async function observeWorkloads(
   const found = replacesPods(policy)
     ? await withOtherWorkloads(pods, context.scales)
     : { pods, workloads: new Map<string, Workload>() };
-  const withPods = new Set(found.pods.map(({ owner }) => owner));
+  const withPods = distinctOwners(found.pods);
+  const hasOwnerWithPods = ({ owner }: Template) => owner !== null && withPods.has(owner.key);
   // A workload that has no pod yet is known by the labels that its pods will have.
   const templates = context
     .templatesOf(namespace)
-    .filter((template) => withPods.has(template.owner) || selects(policy.spec.targets, template));
-  const podsByOwner = Map.groupBy(found.pods, ({ owner }) => owner);
+    .filter((template) => hasOwnerWithPods(template) || selects(policy.spec.targets, template));
+  const podsByOwner = Map.groupBy(found.pods, ({ owner }) => owner?.key);
   const stuck = new Map<string, Workload>();
-  for (const owner of new Set(templates.map((template) => template.owner))) {
+  const withTemplates = distinctOwners(templates);
+  for (const [key, owner] of withTemplates) {
     const workload = context.workloadOf(namespace, owner);
-    const pods = (podsByOwner.get(owner) ?? []).filter(({ phase }) => phase !== 'ended');
+    const pods = (podsByOwner.get(key) ?? []).filter(({ phase }) => phase !== 'ended');
     if (workload !== undefined && lacksPods(workload, pods))
-      stuck.set(owner, await context.refusals.withStuckReason(workload, pods));
+      stuck.set(key, await context.refusals.withStuckReason(workload, pods));
   }
-  const workloadOf = (owner: string) =>
-    found.workloads.get(owner) ?? stuck.get(owner) ?? context.workloadOf(namespace, owner);
+  const workloadOf = (key: string) => {
+    const owner = withPods.get(key) ?? withTemplates.get(key);
+    if (owner === undefined) return undefined;
+    return found.workloads.get(key) ?? stuck.get(key) ?? context.workloadOf(namespace, owner);
+  };
   const policies = context.policies
     .list(namespace)
     .flatMap((entry) => (entry.kind === 'policy' ? context.cache.newest(entry.policy) : []));
@@ -96,14 +103,13 @@ export function observeOwners(
   allTemplates: readonly Template[],
   { workloadOf, isBounded, now }: OwnerInput,
 ): readonly Owner[] {
-  const podsByOwner = Map.groupBy(selected, ({ owner }) => owner);
-  const templatesByOwner = Map.groupBy(allTemplates, ({ owner }) => owner);
-  const names = new Set([
-    ...podsByOwner.keys(),
-    ...[...templatesByOwner.keys()].filter((name) => workloadOf(name) !== undefined),
+  const podsByOwner = Map.groupBy(selected, ({ owner }) => owner?.key);
+  const templatesByOwner = Map.groupBy(allTemplates, ({ owner }) => owner?.key);
+  const owners = new Map([
+    ...distinctOwners(selected),
+    ...[...distinctOwners(allTemplates)].filter(([key]) => workloadOf(key) !== undefined),
   ]);
-  return [...names].flatMap((name): readonly Owner[] => {
-    if (name === null) return [];
+  return [...owners].map(([name, owner]): Owner => {
     const pods = (podsByOwner.get(name) ?? []).filter(({ phase }) => phase !== 'ended');
     const active = pods.filter(({ terminating }) => !terminating);
     const detached = active
@@ -125,27 +131,25 @@ export function observeOwners(
         ? []
         : (templatesByOwner.get(name) ?? []).toSorted((a, b) => b.number - a.number);
     const withPods = new Set(pods.map(templateOfPod));
-    return [
-      {
-        name,
-        kind: name.slice(0, name.indexOf(' ')),
-        templates: templates.map((template) => ({
-          ...template,
-          hasPods: withPods.has(template.name),
-        })),
-        ownPace: templates[0] === undefined || isBounded(templates[0]) ? ownPace : 'Unbounded',
-        wanted,
-        surge,
-        unavailable,
-        firstOrdinal,
-        isPaused,
-        ...(workload?.canRunTwice && { canRunTwice: true }),
-        missing: Math.max(0, wanted - (active.length - detached.length)),
-        detached: detached.map(({ uid }) => uid),
-        detachedReady: detached.filter(({ readySince }) => readySince !== undefined).length,
-        stuck: stuck ?? whyBlockedByTermination(name, pods, now),
-      },
-    ];
+    return {
+      name,
+      kind: owner.kind,
+      templates: templates.map((template) => ({
+        ...template,
+        hasPods: withPods.has(template.name),
+      })),
+      ownPace: templates[0] === undefined || isBounded(templates[0]) ? ownPace : 'Unbounded',
+      wanted,
+      surge,
+      unavailable,
+      firstOrdinal,
+      isPaused,
+      ...(workload?.canRunTwice && { canRunTwice: true }),
+      missing: Math.max(0, wanted - (active.length - detached.length)),
+      detached: detached.map(({ uid }) => uid),
+      detachedReady: detached.filter(({ readySince }) => readySince !== undefined).length,
+      stuck: stuck ?? whyBlockedByTermination(owner, pods, now),
+    };
   });
 }
 
@@ -156,18 +160,26 @@ const TERMINATION_MS: Millis = 60_000;
  * Returns a message if a terminating pod blocks its successor, as in a StatefulSet or a DaemonSet. If its node is down, the pod stays until a person deletes the
  * pod or the node.
  */
-function whyBlockedByTermination(owner: string, pods: readonly Pod[], now: Millis): string | null {
-  if (!/^(StatefulSet|DaemonSet) /.test(owner)) return null;
+function whyBlockedByTermination(
+  owner: WorkloadId,
+  pods: readonly Pod[],
+  now: Millis,
+): string | null {
+  if (!ownsPodsDirectly(owner)) return null;
   const pod = pods.find((it) => it.terminating && now >= (it.graceEndsAt ?? now) + TERMINATION_MS);
   return pod === undefined
     ? null
     : `${pod.name} was deleted, and is still there. If its node is gone, delete the pod with --force`;
 }
 
-/** Maps each owner to its template with the highest number. */
-export function newestTemplates(templates: readonly Template[]): ReadonlyMap<string, Template> {
+/** Maps the key of each owner to its template with the highest number. */
+export function newestTemplates(
+  templates: readonly Template[],
+): ReadonlyMap<string | undefined, Template> {
   return new Map(
-    templates.toSorted((a, b) => a.number - b.number).map((template) => [template.owner, template]),
+    templates
+      .toSorted((a, b) => a.number - b.number)
+      .map((template) => [template.owner?.key, template]),
   );
 }
 

@@ -32,9 +32,9 @@ export type PodInput = {
   readonly renewed?: readonly Renewed[];
   /** The namespace has the inject label, so its pods take part by default. */
   readonly isLabelled: boolean;
-  readonly workloadOf: (owner: string) => Workload | undefined;
+  readonly workloadOf: (key: string) => Workload | undefined;
   /** The name of the workload's newest template, such as `web-5d9c7b`. */
-  readonly newestTemplateOf: (owner: string) => string | undefined;
+  readonly newestTemplateOf: (key: string) => string | undefined;
   readonly topologyOf: (pod: Pod) => TargetPod['topology'];
   /** Why no pod is replaced for an edit. */
   readonly harm?: Harm | null;
@@ -56,7 +56,7 @@ export function restartingPod(pod: Pod, input: PodInput): TargetPod {
     startupMs = 0,
     firstReadyAt = null,
   } = pod;
-  const workload = owner === null ? undefined : input.workloadOf(owner);
+  const workload = owner === null ? undefined : input.workloadOf(owner.key);
   const readyAt = readySince === undefined ? null : readySince + (workload?.minReadyMs ?? 0);
   return {
     uid: pod.uid,
@@ -127,7 +127,7 @@ export function reloadedPod(
   const pinnedRevisions = pod.slot === undefined ? null : pin.on;
   // A running pod that has not reported to this leader may have reloaded since its creation. An unknown revision is no reason to replace it.
   const assumedRevisions = isStarting || pinnedRevisions?.length ? pinnedRevisions : null;
-  const isManaged = pod.owner !== null && input.workloadOf(pod.owner) !== undefined;
+  const isManaged = pod.owner !== null && input.workloadOf(pod.owner.key) !== undefined;
   return {
     ...converted,
     managed: isManaged,
@@ -151,9 +151,9 @@ export function podOfRelease(pod: Pod, reloaded: Reloaded, input: PodInput): Tar
 /** Converts a pod of a policy that leaves. The pod is `managed` while it has the policy's sidecar or pin. */
 export function leavingPod(pod: Pod, managed: boolean, input: PodInput): TargetPod {
   const converted = restartingPod(pod, input);
-  const workload = pod.owner === null ? undefined : input.workloadOf(pod.owner);
+  const workload = pod.owner === null ? undefined : input.workloadOf(pod.owner.key);
   const withSidecar = workload?.hasSidecar
-    ? `${pod.owner} has the sidecar in its own template: take it out there`
+    ? `${workload.owner.key} has the sidecar in its own template: take it out there`
     : null;
   const stranded =
     workload === undefined ? 'no controller recreates it: delete the pod yourself' : withSidecar;
@@ -170,10 +170,9 @@ export function leavingPod(pod: Pod, managed: boolean, input: PodInput): TargetP
 
 /** Adds the pod's workload, its template, and its number in a StatefulSet. */
 export function withOwner(converted: TargetPod, pod: Pod): TargetPod {
-  const ordinal = pod.owner?.startsWith('StatefulSet ')
-    ? (ordinalIn(pod.name) ?? undefined)
-    : undefined;
-  return { ...converted, owner: pod.owner ?? undefined, template: templateOfPod(pod), ordinal };
+  const ordinal =
+    pod.owner?.kind === 'StatefulSet' ? (ordinalIn(pod.name) ?? undefined) : undefined;
+  return { ...converted, owner: pod.owner?.key, template: templateOfPod(pod), ordinal };
 }
 
 /** The pods that are no targets any more, and still matter. `runningOf`: the revision that a pod's sidecar reported. */
@@ -294,10 +293,10 @@ function whyBlocked(pod: Pod, workload: Workload, input: PodInput): string | nul
   const { harm, newestTemplateOf } = input;
   if (harm == null) return sayPendingRelease(pod, workload, newestTemplateOf);
   // A new template is the owner's own request for a restart, and a crashing pod is down already.
-  const hasNewTemplate = templateOfPod(pod) !== newestTemplateOf(workload.owner);
+  const hasNewTemplate = templateOfPod(pod) !== newestTemplateOf(workload.owner.key);
   const mayStop = harm !== 'OnDelete' && (hasNewTemplate || pod.trouble !== undefined);
   if (mayStop) return sayPendingRelease(pod, workload, newestTemplateOf);
-  return `that could harm ${workload.owner}: ${HARMS[harm]}. Delete the pod when it is safe`;
+  return `that could harm ${workload.owner.key}: ${HARMS[harm]}. Delete the pod when it is safe`;
 }
 
 /** Says that the pod's successor would have another template, or returns null. This applies only if the controller does not update old pods by itself. */
@@ -309,10 +308,10 @@ function sayPendingRelease(
   if (keepsPods === undefined || owner === null || templateHash === null) return null;
   const { updateRevision, currentRevision, partition } = keepsPods;
   const isKept = (ordinalIn(name) ?? 0) < partition;
-  const next = isKept ? currentRevision : (updateRevision ?? newestTemplateOf(owner) ?? null);
+  const next = isKept ? currentRevision : (updateRevision ?? newestTemplateOf(owner.key) ?? null);
   return next === null || next === templateName(owner, templateHash)
     ? null
-    : `it would come back on ${next}: ${owner} has a release that is yet to be rolled out`;
+    : `it would come back on ${next}: ${owner.key} has a release that is yet to be rolled out`;
 }
 
 function ordinalIn(name: string): number | null {

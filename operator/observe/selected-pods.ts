@@ -23,14 +23,14 @@ export function selectedPods({ spec }: ReloadPolicy, pods: readonly Pod[]): read
 
 /** Sets the owner of pods of Argo Rollouts, CloneSets and similar kinds, if that owner recreates pods. Pods without an owner are never replaced. */
 export async function withOtherWorkloads(pods: readonly Pod[], { workloadFor }: Scales) {
-  /** The workloads of custom kinds, by name. */
+  /** The workloads of custom kinds, by key. */
   const workloads = new Map<string, Workload>();
   const found = await Promise.all(
     pods.map(async (pod) => {
       if (pod.controller === undefined || pod.isJob) return pod;
       const workload = await workloadFor(pod, pod.controller);
       if (workload === null) return pod;
-      workloads.set(workload.owner, workload);
+      workloads.set(workload.owner.key, workload);
       return { ...pod, owner: workload.owner };
     }),
   );

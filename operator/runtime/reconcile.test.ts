@@ -11,6 +11,7 @@ import { contentOf } from '../../lib/sources/testing/a-store.ts';
 import { type Pod, stripPod } from '../../lib/kube/pods.ts';
 import { createLoop } from './leader/loop.ts';
 import { rememberedIn } from '../../lib/policy/policy-status.ts';
+import { type WorkloadId, workloadId } from '../../lib/kube/workload-id.ts';
 
 const NOW = Date.parse('2026-02-01T00:00:00Z');
 const [r1, r2] = [contentOf('one'), contentOf('two')];
@@ -218,7 +219,7 @@ for (const [what, more] of [
       const { pass } = open(policy, {
         slots: { offer() {}, hold() {} },
         pods: { list: () => pods },
-        workloadOf: (_: string, owner: string) => ({ ...workload, owner }),
+        workloadOf: (_: string, owner: WorkloadId) => ({ ...workload, owner }),
         templatesOf: () => templates,
       });
       for (let i = 0; i < 3; i++) await pass();
@@ -241,7 +242,7 @@ function aFleet(pods: number, workloads: number): readonly Pod[] {
     });
     return {
       ...pod,
-      owner: `StatefulSet web-${i % workloads}`,
+      owner: workloadId('StatefulSet', `web-${i % workloads}`),
       templateHash: `web-${i}-1`,
       slot: `${i}`,
       readySince: 1,
@@ -317,7 +318,7 @@ test('where a policy has gained a source, nobody else says what pods start on in
 
 test("in the operator's own namespace no pod takes part in restarts, and the status says why", async () => {
   const times = { bornAt: 0, begunAt: 0, readySince: 0, unreadySince: null };
-  const [namespace, labels, owner] = ['shop', { app: 'web' }, 'Deployment web'];
+  const [namespace, labels, owner] = ['shop', { app: 'web' }, workloadId('Deployment', 'web')];
   const pod = {
     uid: 'a',
     name: 'a',
@@ -354,7 +355,7 @@ test("in the operator's own namespace no pod takes part in restarts, and the sta
 
 test('a policy that only observes writes nothing but its status, and says what an edit did', async () => {
   const pod = (name: string, at: number, more: object = {}) => {
-    const [namespace, labels, owner] = ['shop', { app: 'web' }, 'Deployment web'];
+    const [namespace, labels, owner] = ['shop', { app: 'web' }, workloadId('Deployment', 'web')];
     const times = { bornAt: at, begunAt: at, unreadySince: null };
     return {
       uid: name,
@@ -386,7 +387,7 @@ test('a policy that only observes writes nothing but its status, and says what a
       sources: { read: async () => ({ ...said, revision: content }) },
       workloadOf: () => ({
         namespace: 'shop',
-        owner: 'Deployment web',
+        owner: workloadId('Deployment', 'web'),
         wanted: 2,
         surge: 1,
         unavailable: 0,

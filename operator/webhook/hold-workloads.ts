@@ -36,6 +36,7 @@ import { buildResponse, patchOf, type ReviewReply } from './admission-review.ts'
 import { parseJson } from '../../lib/text/json.ts';
 import type { AskHold } from './slots/ask-slot.ts';
 import type { RawPod } from '../../lib/kube/pods.ts';
+import { ownsPodsDirectly, type WorkloadId } from '../../lib/kube/workload-id.ts';
 
 type HoldingOptions = {
   readonly askHold: AskHold;
@@ -120,7 +121,7 @@ export function createHolding({ askHold, policies, scopes, kube, log, now, time 
         spec: { ...raw.spec, replicas: bound === null ? size : boundedSize(bound, size, desired) },
       };
     };
-    if (!set.owner.startsWith('Deployment ')) return raw;
+    if (set.owner?.kind !== 'Deployment') return raw;
     const policy = boundingPolicy(set, policies(namespace), true);
     if (policy === null) return withBound(null);
     // The Deployment has a new template, or goes back to an old one. Its first template has nothing to be compared with.
@@ -164,7 +165,7 @@ export function createHolding({ askHold, policies, scopes, kube, log, now, time 
 
   async function listSiblings(namespace: string, set: Template): Promise<readonly Template[]> {
     const bounded = await listBounded(namespace);
-    return bounded.filter(({ owner, name }) => owner === set.owner && name !== set.name);
+    return bounded.filter(({ owner, name }) => owner?.key === set.owner?.key && name !== set.name);
   }
 
   /**
@@ -177,13 +178,13 @@ export function createHolding({ askHold, policies, scopes, kube, log, now, time 
   ): Promise<string | null> {
     const { metadata, status } = oldObject as unknown as RawPod;
     const pod = identify(metadata);
-    const [kind = '', name = ''] = pod.owner?.split(' ') ?? [];
+    const { owner } = pod;
     const isReady = findTrueCondition('Ready', status?.conditions) !== undefined;
-    const isHeldByDeletes = ['StatefulSet', 'DaemonSet'].includes(kind);
+    const isHeldByDeletes = owner !== null && ownsPodsDirectly(owner);
     if (!isReady || !isHeldByDeletes) return null;
     const policy = boundingPolicy(pod, policies(namespace), true);
     if (policy === null) return null;
-    const key = `${namespace}/${pod.owner}`;
+    const key = `${namespace}/${owner.key}`;
     const isHeld = await askAboutPod(policy, metadata.name, isHurried);
     if (isHeld === false) {
       heldGenerations.set(key, undefined, now());
@@ -192,7 +193,7 @@ export function createHolding({ askHold, policies, scopes, kube, log, now, time 
     const hasHoldEnded = isHeld === 'away' && isLongAway() && !staysHeld(policy);
     if (hasHoldEnded) return null;
     // The leader's refusal holds also if the API server is slow. The generation is needed only for a later time without a leader.
-    const generation = await readGeneration(kind, namespace, name);
+    const generation = await readGeneration(namespace, owner);
     // A downgrade also restarts the webhook, which then remembers no refusal.
     const isPresumedHeld = heldGenerations.get(key) === undefined && isStoppedInRollout(policy);
     if (generation !== undefined && (isHeld === true || isPresumedHeld))
@@ -211,7 +212,7 @@ export function createHolding({ askHold, policies, scopes, kube, log, now, time 
   }
 
   /** The generation of a workload. Undefined if it cannot be read in time. */
-  async function readGeneration(kind: string, namespace: string, name: string) {
+  async function readGeneration(namespace: string, { kind, name }: WorkloadId) {
     const path = pathOf(
       { apiVersion: 'apps/v1', plural: `${kind.toLowerCase()}s` },
       { namespace, name },
@@ -242,7 +243,7 @@ export function createHolding({ askHold, policies, scopes, kube, log, now, time 
   async function endOldBounds(scope: string | null): Promise<void> {
     for (const sets of Map.groupBy(
       await listBounded(scope),
-      ({ namespace, owner }) => `${namespace}/${owner}`,
+      ({ namespace, owner }) => `${namespace}/${owner?.key}`,
     ).values())
       for (const set of sets) {
         const policy = boundingPolicy(set, policies(set.namespace), true);

@@ -130,17 +130,17 @@ test('a pod is known with its place, its address and who replaces it', async () 
   });
   await until('its pod is seen', () => watches.pods.list(OTHER).length === 1);
   const [pod] = watches.pods.list(OTHER);
-  assert.deepEqual([pod?.owner, pod?.node, pod?.ip], ['Deployment api', null, null]);
+  assert.deepEqual([pod?.owner?.key, pod?.node, pod?.ip], ['Deployment api', null, null]);
   await kube.patch(
     `${deployments}/api`,
     { spec: { template: { metadata: { annotations: { restarted: 'now' } } } } },
     'merge',
   );
   await until('a pod of another template is seen', () => watches.pods.list(OTHER).length === 2);
-  assert.equal(new Set(watches.pods.list(OTHER).map(({ owner }) => owner)).size, 1);
+  assert.equal(new Set(watches.pods.list(OTHER).map(({ owner }) => owner?.key)).size, 1);
   assert.equal(new Set(watches.pods.list(OTHER).map(({ templateHash }) => templateHash)).size, 2);
   const templates = () =>
-    watches.templatesOf(OTHER).filter(({ owner }) => owner === 'Deployment api');
+    watches.templatesOf(OTHER).filter(({ owner }) => owner?.key === 'Deployment api');
   await until('both templates are seen', () => templates().length === 2);
   assert.equal(
     new Set(templates().map(({ spec }) => spec)).size,

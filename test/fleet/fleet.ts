@@ -210,7 +210,7 @@ export class Fleet {
     const fresh = aTemplate(owner, hash, (this.templates.at(-1)?.number ?? 0) + 1);
     const before = this.templates.find(({ name }) => name === fresh.name);
     const isHeld =
-      owner.startsWith('Deployment') &&
+      owner.kind === 'Deployment' &&
       this.isBounding &&
       !['stable', 'rest'].includes(before?.bound?.role ?? '');
     const held = isHeld && { bound: { role: 'candidate', pods: before?.size ?? 0 } as const };

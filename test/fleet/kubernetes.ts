@@ -17,10 +17,11 @@ export async function runControllers(fleet: Fleet): Promise<void> {
     ...fleet.pods.filter(({ uid, terminating }) => !terminating || cluster.lingering.has(uid)),
     ...appeared,
   ];
-  await (workload.owner.startsWith('StatefulSet') ? runStatefulSet(fleet) : runDeployment(fleet));
+  await (workload.owner.kind === 'StatefulSet' ? runStatefulSet(fleet) : runDeployment(fleet));
 }
 
-const hashOf = ({ name, owner }: Template) => name.slice(templateName(owner, '').length);
+const hashOf = ({ name, owner }: Template) =>
+  owner === null ? name : name.slice(templateName(owner, '').length);
 const sizeOf = ({ size = 0 }: Template) => size;
 
 export function hasRoom({ cluster, pods }: Fleet): boolean {
@@ -153,7 +154,7 @@ async function makePod(fleet: Fleet, spec: string): Promise<void> {
     fleet.files.set(uid, { revision: pin.revision, at: now, proof: 'Booted' });
   const pod: Pod = {
     uid,
-    name: workload.owner.startsWith('StatefulSet') ? (ordinal ?? uid) : uid,
+    name: workload.owner.kind === 'StatefulSet' ? (ordinal ?? uid) : uid,
     namespace: 'shop',
     labels: { app: 'web', 'fleetreload.dev/inject': 'true' },
     phase: 'Pending',

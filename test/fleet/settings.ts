@@ -1,5 +1,6 @@
 import { type Template, templateName, type Workload } from '../../lib/kube/workloads.ts';
 import type { Policy } from '../../lib/model/situation.ts';
+import { type WorkloadId, workloadId } from '../../lib/kube/workload-id.ts';
 
 export const aPolicy = (changes: Partial<Policy> = {}): Policy => ({
   waves: ([1, '50%', '100%'] as const).map((upTo) => ({
@@ -32,7 +33,7 @@ export function aWorkload(kind: WorkloadKind, wanted: number): Workload {
       : { surge: 0, unavailable: 1 };
   return {
     namespace: 'shop',
-    owner: `${kind} web`,
+    owner: workloadId(kind, 'web'),
     wanted,
     ...strategy,
     firstOrdinal: 0,
@@ -41,7 +42,7 @@ export function aWorkload(kind: WorkloadKind, wanted: number): Workload {
   };
 }
 
-export function aTemplate(owner: string, hash: string, number: number): Template {
+export function aTemplate(owner: WorkloadId, hash: string, number: number): Template {
   const [spec = '', annotation] = hash.split('#');
   const restart = annotation === 'restarted' && { restartedAt: 'now' };
   return {

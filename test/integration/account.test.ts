@@ -20,6 +20,7 @@ import { applyDefinitions } from '../support/definitions.ts';
 import { makeAnew } from '../support/fleet.ts';
 import { kubectl, onCluster } from '../support/kubectl.ts';
 import { until } from '../support/until.ts';
+import { workloadId } from '../../lib/kube/workload-id.ts';
 
 const OWN = 'account-system';
 const SHOP = 'account-shop';
@@ -120,7 +121,7 @@ test('the operator runs checks of content that no pod has yet', async () => {
   const check = createCheck(operator, {
     policy: ReloadPolicy.parse(policy),
     content: contentOf('one'),
-    owner: 'Deployment web',
+    owner: workloadId('Deployment', 'web'),
   });
   assert.deepEqual(await check.poll(), { kind: 'running' });
   const { items } = await admin.list(at('configmaps'), {

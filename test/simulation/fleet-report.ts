@@ -17,7 +17,7 @@ export function promisesOf(fleet: Fleet): AssertPromise {
     throw new BrokenPromise(rule, [
       detail,
       ...fleet.told.slice(-LAST_LINES).map(({ at, what }) => `${at} ${what}`),
-      `${fleet.now} ${owner}: ${wanted} replicas, maxSurge ${surge}, maxUnavailable ${unavailable}`,
+      `${fleet.now} ${owner.key}: ${wanted} replicas, maxSurge ${surge}, maxUnavailable ${unavailable}`,
       `source: ${fleet.text}; template: ${fleet.templates.at(-1)?.name}`,
       ...fleet.pods.map((pod) => describePod(fleet, pod)),
     ]);

@@ -4,6 +4,7 @@ import { NAMESPACE } from './api.ts';
 import { isHeads, temperOf } from './content.ts';
 import type { Sidecar } from './sidecar.ts';
 import type { Stream } from './stream.ts';
+import { workloadId } from '../../lib/kube/workload-id.ts';
 
 export type Pod = {
   readonly name: string;
@@ -97,7 +98,7 @@ export function kubePod({ name, uid, bornAt, managed, app, template, node, leave
     unreadySince: app.unreadySince && toSecond(app.unreadySince),
     node,
     ip: '10.0.0.1',
-    owner: 'Deployment web',
+    owner: workloadId('Deployment', 'web'),
     templateHash: String(template),
     managed,
     // A status names the last two starts.

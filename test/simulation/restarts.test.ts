@@ -199,9 +199,8 @@ async function tell(seed: number, kind: Kind, reached: Reached | null): Promise<
     );
     const away = countWithoutSuccessor(taken, fleet);
     const { wanted, owner } = fleet.workload;
-    const max = owner.startsWith('StatefulSet')
-      ? 1
-      : allowedUnavailable(fleet.policy.maxUnavailable, wanted);
+    const max =
+      owner.kind === 'StatefulSet' ? 1 : allowedUnavailable(fleet.policy.maxUnavailable, wanted);
     promise(
       away <= max || fleet.serving.length >= wanted - max,
       'the operator takes no more Ready pods than allowed (I15)',

@@ -9,6 +9,7 @@ import type { GateContext } from '../gate.ts';
 import { mapGates } from '../table.ts';
 import { aBake, aServer } from '../testing/a-bake.ts';
 import { errorsGate, parseLog } from './errors-gate.ts';
+import { workloadId } from '../../kube/workload-id.ts';
 
 type Given = {
   readonly errors?: object;
@@ -58,7 +59,7 @@ async function measure(rounds: number, given: Given) {
   const podOf = (name: string) => ({
     name,
     ip: '127.0.0.1',
-    owner: name.split('-')[0] ?? '',
+    owner: workloadId('Deployment', name.split('-')[0] ?? ''),
     ...(!/unready/.test(name) && { readySince: 1 }),
   });
   const bake = aBake({ gates: { errors }, measure: { canary, control, ...given.secondTry } });

@@ -215,7 +215,7 @@ function chooseWorkloads(
               name: pod.name,
               ip: pod.ip,
               isFresh: fresh.includes(uid),
-              owner: pod.owner ?? pod.controller?.name ?? '',
+              owner: pod.owner?.key ?? pod.controller?.name ?? '',
             },
           ];
     });

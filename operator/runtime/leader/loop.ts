@@ -91,7 +91,7 @@ export function createChangedPods(enqueuePolicies: (pod: Pod) => void): (pod: Po
     // The watch gives pods with equal labels the same labels object, so the object can be the key.
     // Two workloads may have the same labels, and a policy each.
     const waiting = pods.get(pod.labels);
-    if (waiting !== undefined && waiting.owner !== pod.owner) enqueuePolicies(waiting);
+    if (waiting !== undefined && waiting.owner?.key !== pod.owner?.key) enqueuePolicies(waiting);
     pods.set(pod.labels, pod);
     if (byNamespace.has(pod.namespace)) return;
     byNamespace.set(pod.namespace, pods);

@@ -37,7 +37,7 @@ export function createConcernedPolicies(policies: () => Pick<WatchCache<PolicyEn
     /** Policies that select at least one of these pods of the namespace. */
     selectingAny: (namespace: string, pods: readonly Pod[]): Iterable<string> => {
       // Pods with the same owner and labels are selected by the same policies.
-      const distinctPods = [...Map.groupBy(pods, ({ owner }) => owner).values()].flatMap(
+      const distinctPods = [...Map.groupBy(pods, ({ owner }) => owner?.key).values()].flatMap(
         (ofOwner) => [...new Map(ofOwner.map((pod) => [pod.labels, pod])).values()],
       );
       if (distinctPods.length * policies().list(namespace).length > MAX_PAIRS)

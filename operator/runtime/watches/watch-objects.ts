@@ -256,7 +256,7 @@ export function watchObjects({
     reflectors.watch<RawTemplate, Template>({
       ...inScopes({ apiVersion: 'apps/v1', plural }),
       ifRefused: 'do without',
-      strip: (raw, before) => intern(stripTemplate(raw, before), 'labels', 'places'),
+      strip: (raw, before) => intern(stripTemplate(raw, before), 'owner', 'labels', 'places'),
       onChange: touching(({ object }) =>
         concerned.matching(object.namespace, ({ spec }) => selects(spec.targets, object)),
       ),
@@ -356,7 +356,7 @@ function isSame(a: unknown, b: unknown): boolean {
 }
 
 function isSelectedAlike(a: Pod, b: Pod): boolean {
-  return a.owner === b.owner && isSame(a.labels, b.labels);
+  return a.owner?.key === b.owner?.key && isSame(a.labels, b.labels);
 }
 
 /** The parts of a policy that decide about generated policies. Most writes of the status change none of them. */

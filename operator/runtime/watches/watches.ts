@@ -7,6 +7,7 @@ import { partsOf } from '../../link/authenticate.ts';
 import { kinds } from '../../../lib/sources/source-kinds.ts';
 import type { Sees } from '../../observe/rights.ts';
 import { KEPT_PREFIX, watchObjects, type WatchOptions } from './watch-objects.ts';
+import type { WorkloadId } from '../../../lib/kube/workload-id.ts';
 
 /** The operator's local view of the cluster. A `WatchCache` is the cache of one watch, like an informer's store: reading it makes no request. */
 export type Watches = ReturnType<typeof createWatches>;
@@ -51,9 +52,8 @@ export function createWatches(options: WatchOptions) {
       const pod = podsByUid.get(podUid);
       return container === null || pod?.sidecars?.includes(container) ? pod : undefined;
     },
-    /** Finds a workload such as `Deployment web`. Undefined if it does not exist, or the operator may not list its kind. */
-    workloadOf: (namespace: string, owner: string): Workload | undefined => {
-      const [kind = '', name = ''] = owner.split(' ');
+    /** Finds a workload. Undefined if it does not exist, or the operator may not list its kind. */
+    workloadOf: (namespace: string, { kind, name, key }: WorkloadId): Workload | undefined => {
       const workload = workloads.get(kind)?.get(`${namespace}/${name}`);
       // Flagger owns the Deployment `<name>-primary`, and scales the user's Deployment, too.
       if (
@@ -64,7 +64,7 @@ export function createWatches(options: WatchOptions) {
       if (workload?.digest === undefined || workload.isPaused) return workload;
       // With Recreate, the controller makes the new ReplicaSet only after the old pods are gone.
       const hasSet = templatesOf(namespace).some(
-        (it) => it.owner === owner && it.digest === workload.digest,
+        (it) => it.owner?.key === key && it.digest === workload.digest,
       );
       return hasSet ? workload : { ...workload, isChanging: true };
     },
