@@ -1,7 +1,7 @@
 /** What each reason code means, and what to do, for docs/operations/troubleshooting.md. The type demands an entry for a new code. */
 
 import type { ReasonCode } from '../../lib/model/reasons.ts';
-import { FINDINGS } from '../../lib/model/verdict.ts';
+import type { FINDINGS } from '../../lib/model/verdict.ts';
 
 const FIX_OR_RETRY = '[Fix the edit, or retry it](#an-edit-failed).';
 const SEE_NEXT = 'The rest of the message says why.';
