@@ -93,10 +93,4 @@ export const TWIN: readonly KnownFailure[] = [
 ];
 
 /** Seeds and stories of `test/simulation`. */
-export const SIMULATIONS: readonly KnownFailure[] = [
-  {
-    name: 'reloads by sidecars, seed 4',
-    breaks: ['what changes nothing signals nobody (I6, I7)'],
-    fault: 'Two apps reload although nothing has changed. The cause is not known yet.',
-  },
-];
+export const SIMULATIONS: readonly KnownFailure[] = [];

@@ -38,3 +38,21 @@ test('a new leader whose clock is behind waits for the pod on the failed revisio
   assert.equal(failure, null);
   assert.match(told.join('\n'), /pod-4 <- good-7 \(1\.r1\).*RolledBack/s);
 });
+
+const NEW_LEADER_BEFORE_APPROVAL = `create
+policy waves=1,100% bake=8s approval=2
+join pod-1
+join pod-2
+edit good-0
+elect
+rest
+edit good-1
+rest
+crash leader
+rest`;
+
+test('a new leader measures the default gate again, and the wave still waits for approval', async () => {
+  const { failure, told } = await retell(NEW_LEADER_BEFORE_APPROVAL.split('\n'), true);
+  assert.equal(failure, null);
+  assert.match(told.findLast((line) => line.includes('recorded:')) ?? '', /waits for approval/);
+});

@@ -1,5 +1,6 @@
 import type { GatesSpec } from '../../crds/gates/gates.ts';
 import type { Gate as MeasuredGate, Outcome } from '../../lib/gates/gate.ts';
+import { mapGates } from '../../lib/gates/table.ts';
 import { type Gates, keepMeasuring } from '../../operator/gates/measuring.ts';
 import type { Measure } from '../../lib/model/situation.ts';
 import type { Operator } from './operator.ts';
@@ -15,6 +16,8 @@ export type Asking = {
 };
 
 const EVERY_MS = 5_000;
+/** Longer than some bakes, as the warm-up of the real gate is. */
+const COMPARE_MS = 18_000;
 
 /** The real rounds, over measurements that the story ends. */
 export function gatesOf(context: Context, self: () => Operator): Gates {
@@ -28,15 +31,23 @@ export function gatesOf(context: Context, self: () => Operator): Gates {
   });
 }
 
-function all(
-  { metrics = [], http = [], job }: GatesSpec,
-  self: () => Operator,
-): readonly MeasuredGate[] {
-  return [
-    ...metrics.map((spec) => gate(spec.name, 'metrics', spec, self)),
-    ...http.map((spec) => gate(spec.name, 'http', spec, self)),
-    ...(job ? [gate('job', 'job', job, self)] : []),
-  ];
+/** From the operator's own table: the planner waits for each of its gates, also a default one. */
+function all(spec: GatesSpec, self: () => Operator): readonly MeasuredGate[] {
+  return mapGates(spec, (runner, entry, kind) => {
+    const { name } = runner.plan(entry);
+    return kind === 'errors' ? quietErrorsGate(name) : gate(name, kind, { entry }, self);
+  });
+}
+
+/** These apps serve no requests, so their error rates are always alike. */
+function quietErrorsGate(name: string): MeasuredGate {
+  return {
+    name,
+    spec: {},
+    firstMs: COMPARE_MS,
+    everyMs: COMPARE_MS,
+    measure: async () => ({ kind: 'compared', state: 'alike', message: 'no errors' }),
+  };
 }
 
 function gate(
