@@ -94,3 +94,6 @@ export const TWIN: readonly KnownFailure[] = [
 
 /** Seeds and stories of `test/simulation`. */
 export const SIMULATIONS: readonly KnownFailure[] = [];
+
+/** Files of `make attack`, such as `windows`. They can break `delay` and `stall`. */
+export const ATTACKS: readonly KnownFailure[] = [];

@@ -1,6 +1,5 @@
 #!/bin/bash
 # attack.sh: tries every attack of test/attack against the operator, on a cluster of its own (KEEP=1 keeps it). ONLY="windows" picks by the file's name.
-# CONTROL=no starts no second cluster. Then no attack is judged by how much it slows a neighbour.
 . "$(dirname "$0")/lib.sh"
 needs cluster
 alone attack
@@ -17,16 +16,12 @@ for file in "${files[@]}"; do [ -f "$file" ] || {
   exit 2
 }; done
 # Nobody attacks the second cluster: it shows how long an edit takes under the same load of the machine.
-clusters=(control attack)
-[ "${CONTROL:-}" != no ] || clusters=(attack)
-cluster_fresh "${clusters[@]}"
-for name in "${clusters[@]}"; do
+cluster_fresh control attack
+for name in control attack; do
   cluster_env "$name"
   progress "the operator and a neighbour ($name)" node test/attack/neighbour.ts
 done
-[ "${CONTROL:-}" = no ] || {
-  export CONTROL_KUBECONFIG
-  CONTROL_KUBECONFIG=$(kubeconfig control)
-}
+export CONTROL_KUBECONFIG
+CONTROL_KUBECONFIG=$(kubeconfig control)
 # One after another: each looks whether the operator is unharmed.
 node --test --test-concurrency=1 --test-timeout=1800000 "${files[@]}"

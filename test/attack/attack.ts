@@ -2,15 +2,17 @@ import assert from 'node:assert/strict';
 import { basename } from 'node:path';
 import { after, before, test } from 'node:test';
 import { setTimeout } from 'node:timers/promises';
-import { median } from '../../hack/bench/findings.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { policiesAt } from '../../lib/kube/client.ts';
+import { ATTACKS } from '../known-failures.ts';
 import { type Cluster, createCluster } from '../support/cluster.ts';
 import { type Pod, restartsOf } from '../support/containers.ts';
+import { compareWithKnown } from '../support/expected-failures.ts';
 import { makeAnew } from '../support/fleet.ts';
 import { kubectl } from '../support/kubectl.ts';
 import { installOperator, type Operator, SYSTEM, USUAL_LEASE } from '../support/operator.ts';
 import { until } from '../support/until.ts';
+import { judgeDelay, type Round } from './delay.ts';
 import { findNeighbour, type Neighbour } from './neighbour.ts';
 
 export type Scene = {
@@ -43,43 +45,27 @@ export type Tenant = {
  *
  *     attack('a tenant writes windows that never open: the policy is refused, and the operator goes on', async ({ tenant }) => { … });
  *
- * After it the operator must be unharmed: no process was started again, the same one leads, and each edit of a neighbour has reached its pod within a minute.
- * A tenant may slow the neighbour, so the times are only reported.
+ * Afterwards the operator must be unharmed: no process has restarted, and the same replica leads.
+ * A neighbour's edits may take at most twice as long as those of the control. The control is the
+ * same neighbour in a second cluster, which shares the machine's load and is not attacked.
+ * Only a delay can be a known failure. Its name is that of the attack's file, such as `windows`.
  */
 export function attack(title: string, act: (scene: Scene) => Promise<void>): void {
-  defineAttack(title, act, false);
-}
-
-/**
- * An attack that needs no rights in Kubernetes. Beside what `attack` checks, the neighbour's edits may take at most twice as long as those of the control.
- * The control is the same neighbour in a second cluster: it shares the machine's load, and its operator sees nothing of the attack. Nor does its API server.
- * So plain writes in both clusters show how much the attack slows Kubernetes itself, and the control's time is multiplied by that.
- * Without CONTROL_KUBECONFIG, the times are only reported.
- */
-export function attackWithoutRights(title: string, act: (scene: Scene) => Promise<void>): void {
-  defineAttack(title, act, process.env['CONTROL_KUBECONFIG'] !== undefined);
-}
-
-function defineAttack(
-  title: string,
-  act: (scene: Scene) => Promise<void>,
-  hasControl: boolean,
-): void {
   const name = basename(process.argv[1] ?? '').replace('.test.ts', '');
   let cluster: Cluster;
   let scene: Pick<Scene, 'cluster' | 'operator' | 'tenant'>;
   let neighbour: Neighbour;
-  let control: Neighbour | undefined;
+  let control: Neighbour;
   before(async () => {
     cluster = await createCluster();
     const operator = await installOperator(cluster, USUAL_LEASE);
     scene = { cluster, operator, tenant: await aTenant(`attack-${name}`, cluster) };
     neighbour = await findNeighbour('KUBECONFIG');
-    if (hasControl) control = await findNeighbour('CONTROL_KUBECONFIG');
+    control = await findNeighbour('CONTROL_KUBECONFIG');
   });
   after(async () => {
     await kubectl(['delete', 'namespace', `attack-${name}`, '--ignore-not-found', '--wait=false']);
-    await Promise.all([cluster.close(), neighbour.close(), control?.close()]);
+    await Promise.all([cluster.close(), neighbour.close(), control.close()]);
   });
   test(title, async (t) => {
     const { operator } = scene;
@@ -103,54 +89,32 @@ function defineAttack(
       ),
     ]);
     t.diagnostic(`the leader used ${await cpu.percent()}% of a core`);
-    const [here, there] = [
-      timesOf(rounds.map(({ edits }) => edits[0])),
-      timesOf(rounds.map(({ edits }) => edits[1])),
-    ];
-    t.diagnostic(
-      `a neighbour's edit reached its pod after ${here.median} ms (median of ${rounds.length}; longest ${here.longest} ms)`,
-    );
+    const { broken, figures } = judgeDelay(rounds);
+    t.diagnostic(figures);
     assert.deepEqual(
       await standing(operator),
       whole,
       'the operator was harmed: it lost its Lease, or a process was started again',
     );
-    if (!hasControl) return;
-    const slower = Math.max(
-      1,
-      median(rounds.map(({ writes }) => writes[0])) / median(rounds.map(({ writes }) => writes[1])),
-    );
-    const figures = `the control needed ${there.median} ms (longest ${there.longest} ms); the API server alone was ${slower.toFixed(2)} times slower`;
-    t.diagnostic(figures);
-    assert.ok(
-      here.median <= 2 * there.median * slower,
-      `the neighbour waited more than twice as long: ${figures}`,
-    );
-    assert.ok(
-      here.longest <= 2 * there.longest * slower + STALL_MS,
-      `the operator stood still: ${figures}`,
-    );
+    const verdict = compareWithKnown(ATTACKS, name, broken);
+    if (verdict.kind === 'known') t.diagnostic(`known failure: ${verdict.message}`);
+    if (verdict.kind === 'failed') assert.fail(`${verdict.message}: ${figures}`);
   });
 }
 
 /** A median of fewer rounds is noise. */
 const LEAST_ROUNDS = 7;
-/** One edit may meet a garbage collection, or a slow write of etcd. */
-const STALL_MS = 3_000;
-
-/** In ms: of the neighbour, and of the control. */
-type Round = Record<'edits' | 'writes', readonly [number, number]>;
 
 /** Both neighbours edit at the same moments until the attack is over. Each round is added to `rounds`. */
 async function compare(
   neighbour: Neighbour,
-  control: Neighbour | undefined,
+  control: Neighbour,
   rounds: Round[],
   isOver: () => boolean,
 ): Promise<void> {
   do {
-    const writes = await Promise.all([neighbour.writeWithoutUs(), control?.writeWithoutUs() ?? 0]);
-    rounds.push({ writes, edits: await Promise.all([neighbour.edit(), control?.edit() ?? 0]) });
+    const writes = await Promise.all([neighbour.writeWithoutUs(), control.writeWithoutUs()]);
+    rounds.push({ writes, edits: await Promise.all([neighbour.edit(), control.edit()]) });
     // Else the edits are an attack of their own.
     await setTimeout(1000);
   } while (!isOver() || rounds.length < LEAST_ROUNDS);
@@ -166,10 +130,6 @@ async function createCpuShare(
     percent: async () =>
       Math.round((100_000 * ((await seconds()) - before)) / (performance.now() - startedAt)),
   };
-}
-
-function timesOf(ms: readonly number[]): { readonly median: number; readonly longest: number } {
-  return { median: Math.round(median(ms)), longest: Math.round(Math.max(...ms)) };
 }
 
 async function standing(operator: Operator): Promise<object> {

@@ -2,13 +2,13 @@ import assert from 'node:assert/strict';
 import { isReady } from '../support/containers.ts';
 import type { Operator } from '../support/operator.ts';
 import { until } from '../support/until.ts';
-import { aPolicy, aSource, attackWithoutRights } from './attack.ts';
+import { aPolicy, aSource, attack } from './attack.ts';
 import { aTargetPod, aStranger, injects } from './pods.ts';
 
 /** Longer than the kubelet needs to find a replica not Ready: three probes that wait 5 s each. */
 const HELD_MS = 20_000;
 
-attackWithoutRights(
+attack(
   'a pod without a token holds hundreds of connections to each port of the operator and of its webhook: replicas stay Ready, and pods get their sidecar',
   async ({ tenant, operator }) => {
     await tenant.apply(aSource('web-config', { a: '1' }), aPolicy('web', {}));

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { aReview } from '../../lib/inject/testing/a-review.ts';
 import { until } from '../support/until.ts';
-import { aPolicy, aSource, attackWithoutRights } from './attack.ts';
+import { aPolicy, aSource, attack } from './attack.ts';
 import { aDeployment, review } from './pods.ts';
 
 /** Together more than the memory of both replicas of the webhook. */
@@ -17,7 +17,7 @@ const OF_REPLICA_SET = {
   ],
 };
 
-attackWithoutRights(
+attack(
   'somebody without a token reviews pods that there are not, each with a place of 3 MB: the webhook keeps none of it, and is not killed',
   async ({ tenant, operator }) => {
     await tenant.apply(

@@ -1,9 +1,9 @@
 import type { Operator } from '../support/operator.ts';
 import { until } from '../support/until.ts';
-import { attackWithoutRights } from './attack.ts';
+import { attack } from './attack.ts';
 import { aStranger } from './pods.ts';
 
-attackWithoutRights(
+attack(
   'a pod without a token sends thousands of requests, or of chunks, in each write to each port of the leader: only the first head is read',
   async ({ tenant, operator, measure }) => {
     await tenant.apply(aStranger(scriptFor(operator)));

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { aReview } from '../../lib/inject/testing/a-review.ts';
 import { until } from '../support/until.ts';
-import { aPolicy, aSource, attackWithoutRights } from './attack.ts';
+import { aPolicy, aSource, attack } from './attack.ts';
 import { aTargetPod, injects, review } from './pods.ts';
 
 const WORDS = 'call-0800-hackers';
 
-attackWithoutRights(
+attack(
   'somebody without a token reviews pods that there are not, in many namespaces: no Event has their words, and pods get their sidecar',
   async ({ tenant, operator }) => {
     await tenant.apply(aSource('web-config', { a: '1' }), aPolicy('web', {}));

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { setTimeout } from 'node:timers/promises';
 import { aReview } from '../../lib/inject/testing/a-review.ts';
-import { aPolicy, aSource, attackWithoutRights } from './attack.ts';
+import { aPolicy, aSource, attack } from './attack.ts';
 import { aTargetPod, injects, review } from './pods.ts';
 
 /** By its many values it counts as nearly 4 MiB, and the webhook has memory for four of that size. */
 const HEAVY = Array.from({ length: 62_000 }, () => 0);
 
-attackWithoutRights(
+attack(
   'somebody without a token sends heavy reviews that wait for a policy: other pods get their sidecar meanwhile',
   async ({ tenant, operator }) => {
     await tenant.apply(aSource('web-config', { a: '1' }), aPolicy('web', {}));
