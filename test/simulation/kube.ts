@@ -131,11 +131,12 @@ function record(
     )
       throw refused(`${name} was changed meanwhile: ${path}`, 409, 'Conflict');
   const status = operations.find(({ op }) => op === 'add')?.value;
-  const written = ReloadPolicy.parse({
+  const written = {
     ...before,
     metadata: { ...before.metadata, resourceVersion: String(++api.version) },
-    status,
-  });
+    // The spec was parsed when it was written.
+    status: ReloadPolicy.shape.status.parse(status),
+  };
   put(api, 'policies', name, written);
   context.promises.recorded(operator, before, written);
   operator.wrote = written;
