@@ -32,6 +32,9 @@ cluster_fresh() {
   cluster_up "$@"
 }
 
+# trade_memory_for_cpu: Kubernetes, kubectl and Helm collect garbage a third as often. Pods do not inherit this.
+trade_memory_for_cpu() { export GOGC=${GOGC:-300}; }
+
 cluster_end() {
   if [ -n "${KEEP:-}" ]; then echo "Kept: export KUBECONFIG=$(kubeconfig "$1"); end it with test/cluster/down.sh --name $1"; else cluster_down "$1"; fi
 }

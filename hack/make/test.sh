@@ -14,17 +14,22 @@ cd "$ROOT"
 . hack/make/tiers.sh
 begin_tests
 
+# The simulations have a clock of their own, so they can live on the CPU time that other tiers leave.
+start_tier simulations 19
 tier units
 # The README's story waits for two real bakes. It starts after the unit tests, some of which measure time.
-cluster_fresh readme
+trade_memory_for_cpu
+cluster_fresh readme test
 start_tier readme
-tier simulations
-cluster_fresh test
+tier fuzz
+cluster_env test
 tier api
 progress 'installing the operator' node test/support/install-shared.ts
+# Niceness does not protect a cluster's daemons, and stories with pods have deadlines.
+finish_tier simulations
 tier promises
 [ -n "$all" ] || tier new_operator
-finish_tier
+finish_tier readme
 [ -n "$all" ] || exit 0
 cluster_down readme
 

@@ -20,35 +20,38 @@ tier() {
   return $failed
 }
 
-# start_tier NAME: runs one tier in the background. `finish_tier` waits for it, and prints its output.
+# start_tier NAME [NICENESS]: runs a tier in the background. `finish_tier NAME` waits for it, and prints its output.
 start_tier() {
-  BACKGROUND_LOG=$(mktemp)
+  declare -gA TIER_LOGS TIER_PIDS
+  TIER_LOGS[$1]=$(mktemp)
   set -m # gives the tier its own process group, so that all of it can be ended
-  tier "$1" >"$BACKGROUND_LOG" 2>&1 </dev/null 8>&- &
-  BACKGROUND_PID=$!
+  NICENESS=${2:-0} tier "$1" >"${TIER_LOGS[$1]}" 2>&1 </dev/null 8>&- &
+  TIER_PIDS[$1]=$!
   set +m
-  on_exit abort_tier
+  on_exit "abort_tier $1"
 }
 finish_tier() {
-  local failed=0
-  progress 'the tier in the background' tail -f --pid="$BACKGROUND_PID" "$BACKGROUND_LOG"
-  wait "$BACKGROUND_PID" || failed=1
-  BACKGROUND_PID=''
-  cat "$BACKGROUND_LOG"
+  local failed=0 pid=${TIER_PIDS[$1]} log=${TIER_LOGS[$1]}
+  progress "waiting for the tier $1" tail -f --pid="$pid" "$log"
+  wait "$pid" || failed=1
+  TIER_PIDS[$1]=''
+  cat "$log"
   return $failed
 }
 abort_tier() {
-  rm -f "$BACKGROUND_LOG"
-  [ -n "$BACKGROUND_PID" ] || return 0
-  kill -KILL -- "-$BACKGROUND_PID" 2>/dev/null || true
-  wait "$BACKGROUND_PID" 2>/dev/null || true
+  local pid=${TIER_PIDS[$1]}
+  rm -f "${TIER_LOGS[$1]}"
+  [ -n "$pid" ] || return 0
+  kill -KILL -- "-$pid" 2>/dev/null || true
+  wait "$pid" 2>/dev/null || true
 }
 
 # node_test MINUTES ARG...: one run of `node --test`. A run that hangs is ended after MINUTES, and Node then names the tests that still ran.
 node_test() {
   local minutes=$1 status=0
   shift
-  timeout --foreground --kill-after=10 "${minutes}m" node --test --import=./test/setup.ts --test-reporter=./test/reporter.ts "$@" 8>&- || status=$?
+  timeout --foreground --kill-after=10 "${minutes}m" nice -n "${NICENESS:-0}" \
+    node --test --import=./test/setup.ts --test-reporter=./test/reporter.ts "$@" 8>&- || status=$?
   # A run can fail although no test did, for example by an error after its last test.
   if [ $status -gt 1 ] || { [ $status = 1 ] && ! grep -q '^{"kind":"failure"' "$TEST_RESULTS"; }; then
     printf '{"kind":"failure","title":"node --test ended with code %s","details":"%s"}\n' $status \
@@ -70,8 +73,12 @@ units() {
   for shard in "${pids[@]}"; do wait "$shard" || failed=1; done
   return $failed
 }
+# The simulations create short-lived objects all the time, which a large young heap makes cheap.
+SIMULATION_HEAP=(--min-semi-space-size=64 --max-semi-space-size=64)
+# All files start at once, so that no long one is left alone at the end.
+simulations() { node_test 15 "${SIMULATION_HEAP[@]}" --test-concurrency=8 'test/simulation/*.test.ts'; }
 # These keep a core busy, measure memory or take 10 s and more: each file has a process of its own.
-simulations() { node_test 10 --test-concurrency="$JOBS" 'test/{simulation,fuzz}/*.test.ts'; }
+fuzz() { node_test 10 --test-concurrency="$JOBS" 'test/fuzz/*.test.ts'; }
 slow() { node_test 15 --test-concurrency="$JOBS" "{$PROGRAMS_WITH_TESTS,test}/**/*.{slow,memory}.test.ts"; }
 
 # The tiers below need a cluster. `api` needs one without our chart.

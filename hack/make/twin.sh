@@ -13,6 +13,7 @@ alone twin
 # Deleting a namespace takes hundreds of requests, so only one is deleted at a time.
 export KCM_FLAGS="--concurrent-deployment-syncs=20 --concurrent-replicaset-syncs=20 \
   --concurrent-statefulset-syncs=20 --concurrent-namespace-syncs=1 ${KCM_FLAGS:-}"
+trade_memory_for_cpu
 cluster_fresh twin
 unset OPERATOR
 progress 'installing the operator' node test/support/install-shared.ts

@@ -7,4 +7,5 @@ cd "$ROOT"
 . hack/make/tiers.sh
 begin_tests
 tier units
+tier fuzz
 tier simulations
