@@ -6,13 +6,14 @@
  */
 
 import assert from 'node:assert/strict';
+import { appendFileSync } from 'node:fs';
 import type { TestContext } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { inspect } from 'node:util';
 import { SIMULATIONS } from '../known-failures.ts';
 import { compareWithKnown } from '../support/expected-failures.ts';
 
-const { SEED, FROM } = process.env;
+const { SEED, FROM, FAILED_SEEDS } = process.env;
 const PROGRESS_MS = 5_000;
 
 export const areSeedsFixed = SEED === undefined && FROM === undefined;
@@ -68,6 +69,8 @@ export async function playSeeds(
     }
     if (verdict.kind === 'failed') {
       const replay = `Replay: ONLY=${simulation} SEED=${seed} make simulate`;
+      // `make simulate` prints this file last.
+      if (FAILED_SEEDS) appendFileSync(FAILED_SEEDS, `${verdict.message}. ${replay}\n`);
       await t.test(name, () => assert.fail([verdict.message, broken?.message, replay].join('\n')));
     }
   }

@@ -6,7 +6,7 @@ import { shrink } from './shrink.ts';
 import { tell } from './story.ts';
 
 const STEPS_A_SEED = 2_500;
-const SHRINK_MS = 60_000;
+const SHRINK_MS = Number(process.env['SHRINK'] ?? 1) * 60_000;
 /** Of what is printed: how it ended is what matters. */
 const LAST = 60;
 
@@ -23,10 +23,13 @@ async function play(seed: number): Promise<void> {
   const story = await tell(seed, STEPS_A_SEED);
   if (story.failure === null) return;
   const { failure, lines, told } = await shrink(story, SHRINK_MS);
-  throw new BrokenPromise(failure instanceof Broken ? failure.promise : 'nothing throws', [
-    failure instanceof Broken ? failure.message : inspect(failure),
+  const shortStory = [
     `In short (${lines.length} of ${story.lines.length} lines):`,
     ...lines.map((line) => `  ${line}`),
+  ];
+  throw new BrokenPromise(failure instanceof Broken ? failure.promise : 'nothing throws', [
+    failure instanceof Broken ? failure.message : inspect(failure),
+    ...(SHRINK_MS > 0 ? shortStory : []),
     'How it ended:',
     ...told.slice(-LAST),
   ]);
