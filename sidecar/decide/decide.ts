@@ -4,18 +4,9 @@
  * The journal is the persistent state. `journal.unsure` means that the app may not run the last good files.
  */
 
-import {
-  advance,
-  failTry,
-  leaveTry,
-  describeLastGood,
-  ack,
-  endAsApplied,
-  beginTry,
-  isSameTry,
-  endAsRefused,
-  isReloadedBySwap,
-} from './advance.ts';
+import { advance } from './advance.ts';
+import { describeLastGood, failTry, leaveTry } from './go-back.ts';
+import { ack, beginTry, endAsApplied, endAsRefused, isReloadedBySwap, isSameTry } from './tries.ts';
 import { isUntouched, type Journal, type DiskRevision, type TryAt } from '../state/journal.ts';
 import { type Assign, compareEpochs } from '../../lib/protocol/protocol.ts';
 import {

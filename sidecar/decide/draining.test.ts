@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { markDraining, separateDraining } from './advance.ts';
+import { markDraining, separateDraining } from './draining.ts';
 import { findTarget } from '../handles/signal/signal.ts';
 import { checkWorkers } from '../handles/verify.ts';
 import { EMPTY_JOURNAL, type AppProcesses } from '../state/journal.ts';

@@ -27,7 +27,7 @@ import { summaryLine, errorSummary, seconds } from '../../lib/text/one-line.ts';
 import { discard, stage, receive, type Receiver } from '../files/staging.ts';
 import { areInPlace, swap } from '../files/swap.ts';
 import { type Effect, type WorkResult, type Work, failed } from '../state/work.ts';
-import { isSameTry } from '../decide/advance.ts';
+import { isSameTry } from '../decide/tries.ts';
 import type { PodContext, HandleContext } from '../handles/kind.ts';
 import { nullIfFails } from '../files/folder.ts';
 

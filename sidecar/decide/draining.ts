@@ -1,0 +1,30 @@
+/**
+ * An old worker stays until its last connection ends, which may take days.
+ * Not every server renames such workers. So the journal records the workers from before a verified reload as draining.
+ */
+
+import { type Journal, type Process, type AppProcesses, isSameProcess } from '../state/journal.ts';
+import { type SidecarState } from '../state/work.ts';
+
+/** Moves the workers that the journal knows as draining from `workers` to `draining`. */
+export function separateDraining(
+  { draining }: Journal,
+  found: AppProcesses | null,
+): AppProcesses | null {
+  if (found === null) return null;
+  const isDraining = (worker: Process) => draining.some((known) => isSameProcess(known, worker));
+  return {
+    ...found,
+    workers: found.workers.filter((worker) => !isDraining(worker)),
+    draining: [...(found.draining ?? []), ...found.workers.filter(isDraining)],
+  };
+}
+
+/** After a verified reload, all earlier workers count as draining. */
+export function markDraining(state: SidecarState, before: AppProcesses | null): SidecarState {
+  if (before === null) return state;
+  return {
+    ...state,
+    journal: { ...state.journal, draining: [...before.workers, ...(before.draining ?? [])] },
+  };
+}

@@ -1,0 +1,160 @@
+/** Goes back to the last good files, after a try has failed or a newer assignment has come. */
+
+import {
+  type Journal,
+  type AppProcesses,
+  type Try,
+  type TryAt,
+  type StagedTry,
+} from '../state/journal.ts';
+import { enter, type Decision, type SidecarState, withEffects } from '../state/work.ts';
+import { markDraining } from './draining.ts';
+import { endAsRefused, isReloadedBySwap, startNext } from './tries.ts';
+
+/** Handles a failed step. Before the swap it only refuses the assignment. After the swap it also restores the last good files. */
+export function failTry(
+  state: SidecarState,
+  currentTry: Try,
+  because: string,
+  appReached: boolean,
+  now: number,
+): Decision {
+  const { assign } = currentTry;
+  const swapReloads = isReloadedBySwap(state.journal, assign);
+  const refuse = () =>
+    endAsRefused(state, { assign, because, firedAt: null }, null, state.journal.unsure, now);
+  switch (currentTry.step) {
+    case 'stage':
+    case 'receive':
+      return refuse();
+    case 'precheck':
+      return currentTry.swapped
+        ? goBack(state, currentTry, { because, firedAt: null, fired: swapReloads }, now)
+        : refuse();
+    case 'swap':
+      // With several volumes, the first ones may already be swapped.
+      return goBack(state, currentTry, { because, firedAt: null, fired: swapReloads }, now);
+    case 'fire':
+      return goBack(
+        state,
+        currentTry,
+        { because, firedAt: null, fired: appReached || swapReloads },
+        now,
+      );
+    case 'verify': {
+      const isUnknown = currentTry.resumed && !swapReloads;
+      const message = isUnknown
+        ? `unknown: the sidecar was restarted while it told the app, and ${because}`
+        : because;
+      return goBack(
+        state,
+        currentTry,
+        { because: message, firedAt: currentTry.firedAt, fired: true },
+        now,
+      );
+    }
+    case 'back':
+    case 'precheckBack':
+    case 'fireBack':
+    case 'verifyBack':
+      return endAsRefused(
+        state,
+        currentTry,
+        `going back to ${describeLastGood(state.journal)} failed: ${because}`,
+        true,
+        now,
+      );
+    case 'leave':
+      return endLeaving(state, true, now);
+  }
+}
+
+type Refusal = {
+  readonly because: string;
+  readonly firedAt: number | null;
+  readonly fired: boolean;
+};
+
+/** Starts to restore the last good files. `refusal.fired`: the app may have loaded the refused files. */
+function goBack(
+  state: SidecarState,
+  { assign, placed }: StagedTry,
+  refusal: Refusal,
+  now: number,
+): Decision {
+  const { good: lastGood } = state.journal;
+  const refusedTry = { ...refusal, assign };
+  if (lastGood === null)
+    return endAsRefused(state, refusedTry, 'there was nothing to go back to', refusal.fired, now);
+  if (lastGood.content !== assign.content)
+    return enter(state, { ...refusedTry, step: 'back' }, now);
+  // The app refused the last good config itself. Another reload would only repeat the failure.
+  if (!isReloadedBySwap(state.journal, assign))
+    return enter(state, { ...refusedTry, step: 'back', fired: false }, now);
+  const journal = { ...state.journal, good: { ...lastGood, ...placed } };
+  return endAsRefused({ ...state, journal }, refusedTry, 'its files stay in place', true, now);
+}
+
+/** Takes the next step on the way back to the last good files. */
+export function advanceBack(
+  state: SidecarState,
+  currentTry: TryAt<'back' | 'precheckBack' | 'fireBack' | 'verifyBack'>,
+  processes: AppProcesses | null,
+  now: number,
+): Decision {
+  const { journal } = state;
+  const { assign } = currentTry;
+  const lastGood = describeLastGood(journal);
+  switch (currentTry.step) {
+    case 'back':
+      // If a newer assignment waits, the app is not reloaded here: that assignment reloads it anyway.
+      if (currentTry.fired && state.next === null)
+        return enter(state, { ...currentTry, step: 'precheckBack' }, now);
+      return endAsRefused(
+        state,
+        currentTry,
+        `the files are those of ${lastGood} again`,
+        currentTry.fired || journal.unsure,
+        now,
+      );
+    case 'precheckBack':
+      return enter(state, { ...currentTry, step: 'fireBack', before: processes, since: now }, now);
+    case 'fireBack':
+      if (assign.handle.verify !== null)
+        return enter(state, { ...currentTry, step: 'verifyBack' }, now);
+      return endAsRefused(state, currentTry, `told the app to go back to ${lastGood}`, false, now);
+    case 'verifyBack':
+      return endAsRefused(
+        markDraining(state, currentTry.before),
+        currentTry,
+        `back on ${lastGood}`,
+        false,
+        now,
+      );
+  }
+}
+
+/**
+ * A newer assignment came after the swap. Restores the last good files, and then starts the newer one.
+ * `fired`: the app may have reloaded.
+ */
+export function leaveTry(
+  state: SidecarState,
+  { assign }: Try,
+  fired: boolean,
+  now: number,
+): Decision {
+  if (state.journal.good === null) return endLeaving(state, fired, now);
+  return withEffects([{ do: 'abandon' }], enter(state, { step: 'leave', assign, fired }, now));
+}
+
+export function endLeaving(state: SidecarState, fired: boolean, now: number): Decision {
+  return startNext(
+    { ...state, journal: { ...state.journal, try: null, unsure: state.journal.unsure || fired } },
+    now,
+  );
+}
+
+export function describeLastGood({ good: lastGood }: Journal): string {
+  return lastGood?.revision ?? 'the files it booted on';
+}

@@ -1,0 +1,168 @@
+/** Begins a try, and ends it with an ack. advance.ts has the steps in between, and the terms. */
+
+import {
+  type Journal,
+  type StagedTry,
+  type LastGood,
+  type FailedTry,
+  storedRevisions,
+} from '../state/journal.ts';
+import type { Assign, Handle, Outcome, Proof } from '../../lib/protocol/protocol.ts';
+import {
+  enter,
+  type Decision,
+  stay,
+  type SidecarState,
+  withEffects,
+  type Effect,
+} from '../state/work.ts';
+import { runnerFor } from '../handles/index.ts';
+import { pickFields } from '../../lib/text/json.ts';
+
+/** Handles an assignment while the sidecar is idle: repeats an earlier ack, adopts the current files, or starts a try. */
+export function beginTry(state: SidecarState, assign: Assign, now: number): Decision {
+  const { journal } = state;
+  const { good: lastGood, refused, unsure } = journal;
+  if (refused !== null && isSameTry(refused, assign)) {
+    const outcome = { kind: 'refused', because: refused.because, agoMs: now - refused.at } as const;
+    return { state, effects: [ack(journal, assign, outcome, refused.firedAt)] };
+  }
+  if (lastGood !== null && lastGood.content === assign.content && !unsure)
+    return adopt(state, lastGood, assign, now);
+  // This try has reloaded the app before, and must not reload it twice.
+  if (journal.fired.includes(`${assign.content} ${assign.attempt}`)) {
+    const because = `attempt ${assign.attempt} of revision ${assign.revision} was made before, and it is not what runs: ask with a new attempt`;
+    return { state, effects: [ack(journal, assign, { kind: 'refused', because, agoMs: 0 })] };
+  }
+  return enter(state, { step: 'stage', assign }, now);
+}
+
+/** The assigned files are already in place, so the app is not reloaded. Files from the bootstrap volume get their revision name. */
+function adopt(state: SidecarState, lastGood: LastGood, assign: Assign, now: number): Decision {
+  const { handle: _oldHandle, ...withoutHandle } = lastGood;
+  const withCurrentHandle = { ...withoutHandle, ...handleToKeep(assign) };
+  const adopted =
+    lastGood.revision === null
+      ? { ...withCurrentHandle, revision: assign.revision, proof: 'Adopted' as const }
+      : withCurrentHandle;
+  const journal = { ...state.journal, good: adopted };
+  const { firedAt, tookMs } =
+    adopted.attempt === assign.attempt ? adopted : { firedAt: null, tookMs: null };
+  const outcome = {
+    kind: 'applied',
+    proof: adopted.proof,
+    agoMs: Math.max(0, now - adopted.at),
+  } as const;
+  return {
+    state: { ...state, journal },
+    effects: [ack(journal, assign, outcome, firedAt, tookMs)],
+  };
+}
+
+type TryId = Pick<Assign, 'content' | 'attempt'>;
+
+export function isSameTry(a: TryId, b: TryId): boolean {
+  return a.content === b.content && a.attempt === b.attempt;
+}
+
+/** Ends a successful try. Its files become the last good files. `firedAt` and `tookMs` are null if the app was not reloaded. */
+export function endAsApplied(
+  state: SidecarState,
+  { assign, placed }: StagedTry,
+  proof: Proof,
+  now: number,
+  { firedAt, tookMs }: Pick<LastGood, 'firedAt' | 'tookMs'> = { firedAt: null, tookMs: null },
+): Decision {
+  const { good: lastGood, previous } = state.journal;
+  const journal: Journal = {
+    ...state.journal,
+    good: {
+      ...placed,
+      proof,
+      at: now,
+      attempt: assign.attempt,
+      firedAt,
+      tookMs,
+      ...handleToKeep(assign),
+    },
+    previous:
+      lastGood === null || lastGood.content === placed.content
+        ? previous
+        : pickFields(lastGood, ['content', 'revision', 'files', 'folders']),
+    unsure: false,
+    try: null,
+    refused: null,
+  };
+  return endTry(
+    { ...state, journal },
+    ack(journal, assign, { kind: 'applied', proof, agoMs: 0 }, firedAt, tookMs),
+    now,
+  );
+}
+
+/** Ends a try with a refusal. `after` describes what happened to the files and the app, or is null if nothing changed. */
+export function endAsRefused(
+  state: SidecarState,
+  currentTry: FailedTry,
+  after: string | null,
+  unsure: boolean,
+  now: number,
+): Decision {
+  const { assign, firedAt } = currentTry;
+  const because = after === null ? currentTry.because : `${currentTry.because}; ${after}`;
+  const { content, revision, attempt } = assign;
+  const journal: Journal = {
+    ...state.journal,
+    try: null,
+    unsure,
+    refused: { content, revision, attempt, because, at: now, firedAt },
+  };
+  return endTry(
+    { ...state, journal },
+    ack(journal, assign, { kind: 'refused', because, agoMs: 0 }, firedAt),
+    now,
+  );
+}
+
+/** The effect that sends the result of an assignment to the operator. */
+export function ack(
+  journal: Journal,
+  assign: Assign,
+  outcome: Outcome,
+  firedAt: number | null = null,
+  tookMs: number | null = null,
+): Effect {
+  const { epoch, revision, content, attempt } = assign;
+  // The last good files may be back while the app runs others. `running: null` makes the operator send a new attempt.
+  const running = journal.unsure ? null : (journal.good?.content ?? null);
+  return {
+    do: 'ack',
+    ack: { type: 'ack', epoch, revision, content, attempt, outcome, running, firedAt, tookMs },
+  };
+}
+
+/** Sends the ack, deletes all files but those of the last two applied revisions, and starts the next assignment. */
+function endTry(state: SidecarState, ackEffect: Effect, now: number): Decision {
+  return withEffects(
+    [ackEffect, { do: 'collect', keep: storedRevisions(state.journal) }],
+    startNext(state, now),
+  );
+}
+
+/** Starts the assignment that arrived during the last try, if there is one. */
+export function startNext(state: SidecarState, now: number): Decision {
+  return state.next === null ? stay(state) : beginTry({ ...state, next: null }, state.next, now);
+}
+
+/**
+ * True if the app has started and watches its files. Then each swap is a reload, including the swap back.
+ * So the journal must record the intent to fire before the swap.
+ */
+export function isReloadedBySwap({ booted }: Journal, { handle }: Assign): boolean {
+  return booted && runnerFor(handle).reloadsOnSwap === true;
+}
+
+/** The journal stores the handle only for kinds with `keep`, which need it after a restart of the app. */
+function handleToKeep({ handle }: Assign): { readonly handle?: Handle } {
+  return runnerFor(handle).keep === undefined ? {} : { handle };
+}
