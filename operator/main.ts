@@ -21,6 +21,7 @@ import { endpointIn, createTraces } from './report/traces/traces.ts';
 import { policyWithUid } from '../lib/policy/read-policy.ts';
 import { createWatches } from './runtime/watches/watches.ts';
 import { serveMonitoring } from '../lib/http/endpoints.ts';
+import { Problem } from '../lib/text/problem.ts';
 
 runProgram('fleet-reload', parseOptions(process.argv.slice(2), process.env), run);
 
@@ -43,7 +44,7 @@ async function run(options: Options, signal: AbortSignal): Promise<void> {
   log.info({ version: VERSION, namespace }, 'fleet-reload starts');
 
   const endpoint = endpointIn(process.env);
-  if (typeof endpoint === 'string') log.warn({ message: endpoint }, 'there are no traces');
+  if (endpoint instanceof Problem) log.warn({ message: endpoint.message }, 'there are no traces');
   const traces = endpoint instanceof URL ? await createTraces(endpoint, machineClock, log) : null;
   const { rights, messages, podName } = options;
   const publishCa = (policyNamespace: string, labels?: object) =>

@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import type { Kube } from '../../lib/kube/client.ts';
 import { observePods, parseSidecarLog } from './pods.ts';
 import { aPolicy, CANDIDATE, rolling, STABLE } from '../testing/objects.ts';
+import { Problem } from '../../lib/text/problem.ts';
 
 const sources = (digest: string) => [{ kind: 'ConfigMap' as const, name: 'web', digest }];
 const [OLD, NEW] = ['0'.repeat(16), '1'.repeat(16)];
@@ -46,7 +47,7 @@ test('of pods that restart in waves, each is shown with the revision that it is 
     targetPods.map(({ name, managed, report }) => [
       name,
       managed,
-      typeof report === 'object' && report?.running,
+      !(report instanceof Problem) && report?.running,
     ]),
     [
       ['web-1', true, { revision: CANDIDATE, proof: 'Booted' }],

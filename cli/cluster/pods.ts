@@ -10,10 +10,11 @@ import { SIDECAR_CONTAINER } from '../../lib/kube/pod-marks.ts';
 import { type Pod, type RawPod, stripPod } from '../../lib/kube/pods.ts';
 import { selects } from '../../lib/kube/selector.ts';
 import { isPinOf, pinnedName } from '../../lib/sources/revisions.ts';
-import { describeError } from '../terminal/outcome.ts';
+import { toProblem } from '../terminal/outcome.ts';
 import type { Cluster } from './cluster.ts';
 import { DEPLOYMENTS } from './operators.ts';
 import { isObject, parseJson } from '../../lib/text/json.ts';
+import { Problem } from '../../lib/text/problem.ts';
 
 export type ObservedPod = {
   readonly name: string;
@@ -21,8 +22,8 @@ export type ObservedPod = {
   readonly managed: boolean;
   /** Why a container crashes or cannot start. Absent if the cause is not the config, such as a missing image. */
   readonly failure?: string | undefined;
-  /** The report from the sidecar's log, or from the pin. A string is the error of reading the log. Null means that the log was not read. */
-  readonly report: PodReport | string | null;
+  /** The report from the sidecar's log, or from the pin. A Problem says why the log cannot be read. Null means that the log was not read. */
+  readonly report: PodReport | Problem | null;
 };
 
 /** Each log costs one request. For the other pods, the policy's status still names those that refused. */
@@ -95,7 +96,7 @@ export async function observePods(
 export function withReports(
   policy: ReloadPolicy,
   pods: readonly Pod[],
-  loggedBy: (pod: Pod) => PodReport | string | undefined,
+  loggedBy: (pod: Pod) => PodReport | Problem | undefined,
 ): readonly ObservedPod[] {
   const isManaged = managedBy(policy);
   return pods.map((pod) => ({
@@ -154,12 +155,12 @@ export function isReady({ unreadySince, containers }: Pod): boolean {
   return unreadySince === null && containers.length > 0 && containers.every(({ ready }) => ready);
 }
 
-/** Reads the end of a sidecar's log. Returns the error message if the log cannot be read. */
+/** Reads the end of a sidecar's log. Returns a Problem if the log cannot be read. */
 export async function readSidecarReport(
   kube: Kube,
   pod: Pick<Pod, 'namespace' | 'name'>,
   sidecar: string | null,
-): Promise<PodReport | string> {
+): Promise<PodReport | Problem> {
   const { namespace, name } = pod;
   const query = {
     watch: undefined,
@@ -175,13 +176,13 @@ export async function readSidecarReport(
     });
     return parseSidecarLog(await text(log));
   } catch (error) {
-    return describeError(error);
+    return toProblem(error);
   }
 }
 
 /** The revision that a pod runs. Null if its log was not read, and '' if the report names none. */
 export function runningRevision({ report }: ObservedPod): string | null {
-  return report === null || typeof report === 'string' ? null : (report.running?.revision ?? '');
+  return report === null || report instanceof Problem ? null : (report.running?.revision ?? '');
 }
 
 /** The latest state of a pod, as its sidecar logged it. */

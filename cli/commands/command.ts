@@ -15,8 +15,10 @@ import {
   type Outcome,
   refused,
   describeError,
+  toProblem,
 } from '../terminal/outcome.ts';
 import { DURATION } from '../../crds/duration.ts';
+import { Problem } from '../../lib/text/problem.ts';
 
 export type Help = {
   /** `approve <name>` */
@@ -117,17 +119,16 @@ async function runOnContexts<O>(
   // An empty name would mean the current context, and no context at all would be a success.
   if (names.length === 0 || names.includes(''))
     return misused('a context has no name: write --contexts staging,eu, or check the kubeconfig');
-  // Each context has its cluster, or the error message if it cannot be opened.
+  // Each context has its cluster, or a Problem if it cannot be opened.
   const opened = await Promise.all(
     names.map(
-      async (context) =>
-        [context, await open({ ...options, context }).catch(describeError)] as const,
+      async (context) => [context, await open({ ...options, context }).catch(toProblem)] as const,
     ),
   );
   const clusters = opened.map(([context, cluster]) => ({
     context,
     open: () => {
-      if (typeof cluster === 'string') throw new Error(cluster);
+      if (cluster instanceof Problem) throw new Error(cluster.message);
       return cluster;
     },
   }));
@@ -137,9 +138,7 @@ async function runOnContexts<O>(
     return refused(describeError(error));
   } finally {
     await Promise.all(
-      opened.map(
-        async ([, cluster]) => typeof cluster === 'string' || (await cluster.kube.close()),
-      ),
+      opened.map(async ([, cluster]) => cluster instanceof Problem || (await cluster.kube.close())),
     );
   }
 }
@@ -196,8 +195,8 @@ async function runOnCluster<O>(
   { open }: CommandContext,
   run: (call: ClusterCall<O>) => Promise<Outcome>,
 ): Promise<Outcome> {
-  const cluster = await open(input.options).catch(describeError);
-  if (typeof cluster === 'string') return misused(cluster);
+  const cluster = await open(input.options).catch(toProblem);
+  if (cluster instanceof Problem) return misused(cluster.message);
   try {
     return await run({ ...input, cluster, screen: createScreen() });
   } catch (error) {

@@ -22,6 +22,7 @@ import { clusterCommand } from './command.ts';
 import { VERSION } from '../../lib/process/process.ts';
 import { findOperators, getNamespace, type Namespace } from '../cluster/operators.ts';
 import { describeError, done } from '../terminal/outcome.ts';
+import { Problem } from '../../lib/text/problem.ts';
 
 export const doctor = clusterCommand<{ readonly system?: string }>(
   {
@@ -64,7 +65,8 @@ async function checkNamedPod(cluster: Cluster, name: string): Promise<readonly F
       ),
     ),
   );
-  const getReport = (sidecar: string) => reports.get(sidecar) ?? 'its log was not read';
+  const getReport = (sidecar: string) =>
+    reports.get(sidecar) ?? new Problem('its log was not read');
   const hasLabel = (it: Namespace | null) =>
     [INJECT_LABEL, PROTECT_LABEL].some((label) => it?.metadata.labels?.[label] === 'true');
   const policies = await listPolicies(cluster);

@@ -27,9 +27,10 @@ import {
   renderTree,
   formatDuration,
 } from '../show/screen.ts';
-import { done, type Outcome, describeError } from '../terminal/outcome.ts';
+import { done, type Outcome, toProblem } from '../terminal/outcome.ts';
 import { type ContextsCall, clusterCommand, multiClusterCommand } from './command.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
+import type { Problem } from '../../lib/text/problem.ts';
 
 type ListOptions = { readonly allNamespaces?: true; readonly output?: Format };
 const LIST_OPTIONS = [new Option('-A, --all-namespaces', 'of all namespaces'), outputOption()];
@@ -179,14 +180,14 @@ async function renderPolicyTree(cluster: Cluster, name: string, screen: Screen):
   const { rollout = 0 } = policy.status ?? {};
   const [reload, pods] = await Promise.all([
     rollout === 0 ? null : findReload(cluster, `${name}-${rollout}`),
-    observePods(cluster, policy).catch(describeForbidden),
+    observePods(cluster, policy).catch(problemIfForbidden),
   ]);
   return renderTree(buildPolicyTree({ policy, reload, pods }), screen);
 }
 
 /** An approver may have the right to read the policy, but not its pods. */
-function describeForbidden(error: unknown): string {
-  if (isKube(error, 'Forbidden')) return describeError(error);
+function problemIfForbidden(error: unknown): Problem {
+  if (isKube(error, 'Forbidden')) return toProblem(error);
   throw error;
 }
 

@@ -4,7 +4,7 @@ import { listPolicies, listPoliciesIn, listReloads } from '../cluster/objects.ts
 import { observePods } from '../cluster/pods.ts';
 import { multiClusterCommand } from '../commands/command.ts';
 import type { Screen } from '../show/screen.ts';
-import { done, describeError, type Outcome } from '../terminal/outcome.ts';
+import { done, type Outcome, toProblem } from '../terminal/outcome.ts';
 import { createDashboard } from './dashboard.ts';
 import { createOverview, overviewOf } from './overview.ts';
 import type { Dashboard } from './server.ts';
@@ -48,7 +48,7 @@ export const dashboard = multiClusterCommand<Options>(
         const policyCluster = { ...cluster, namespace: policy.metadata.namespace };
         const [reloads, pods] = await Promise.all([
           listReloads(policyCluster),
-          observePods(policyCluster, policy).catch(describeError),
+          observePods(policyCluster, policy).catch(toProblem),
         ]);
         return policyView({ policy, reloads, pods });
       });

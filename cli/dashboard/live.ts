@@ -24,6 +24,7 @@ import { selectPods, type PodReport, readSidecarReport, withReports } from '../c
 import { withoutRequest } from '../terminal/outcome.ts';
 import { createGateLines } from './gate-lines.ts';
 import { stableIfAllPodsRunIt, type PolicyView, policyView } from './view.ts';
+import { Problem } from '../../lib/text/problem.ts';
 
 /** `failing` says why the data may be stale, and is null while the watches work. */
 export type LiveView = {
@@ -115,7 +116,7 @@ export function watchCluster(
     const { policy } = target;
     const observed = pods.isSynced()
       ? logs.pods(target)
-      : (watchFailure(pods) ?? 'they are being listed');
+      : new Problem(watchFailure(pods) ?? 'they are being listed');
     return policyView({
       policy,
       reloads: reloads.list(policy.metadata.namespace),
@@ -151,7 +152,7 @@ const MAX_OUTDATED_LOGS = 1000;
 
 /** `turn` is the number of the batch that read the log. `version` and `stage` describe the policy at that time. */
 type CachedReport = {
-  readonly report: PodReport | string;
+  readonly report: PodReport | Problem;
   readonly turn: number;
   readonly version: string;
   readonly stage: string;
@@ -184,8 +185,9 @@ function createReportCache(kube: Kube) {
             (candidateRevision !== undefined || last?.version !== version);
           // The status says that pods have moved, and this pod may be one of them.
           const hasArrived =
-            typeof last?.report === 'object' &&
-            last.report?.running?.revision === (candidateRevision ?? stableRevision);
+            last !== undefined &&
+            !(last.report instanceof Problem) &&
+            last.report.running?.revision === (candidateRevision ?? stableRevision);
           const isOutdated = last?.stage !== stage && !hasArrived;
           return isDue
             ? [

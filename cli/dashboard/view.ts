@@ -16,6 +16,7 @@ import { describeWarnings, rolloutsOf } from '../cluster/objects.ts';
 import { withEditor } from '../show/history.ts';
 import { describePod } from '../show/policy-tree.ts';
 import type { GateLine } from './gate-lines.ts';
+import { Problem } from '../../lib/text/problem.ts';
 
 type Status = NonNullable<ReloadPolicy['status']>;
 
@@ -100,11 +101,11 @@ export type PolicyView = {
 /** The page shows at most this many rollouts. */
 const MAX_ROLLOUTS = 20;
 
-/** `reloads` are all Reloads of the namespace. A string in `pods` says why the pods are unknown. */
+/** `reloads` are all Reloads of the namespace. A Problem in `pods` says why the pods are unknown. */
 export type ViewInput = {
   readonly policy: ReloadPolicy;
   readonly reloads: readonly Reload[];
-  readonly pods: readonly ObservedPod[] | string;
+  readonly pods: readonly ObservedPod[] | Problem;
   /** The charts, by gate name. */
   readonly lines?: ReadonlyMap<string, GateLine>;
 };
@@ -141,7 +142,7 @@ export function policyView({ policy, reloads, pods, lines }: ViewInput): PolicyV
       : null,
     awaitsApproval:
       status.reasons?.find(({ reason }) => reason === 'AwaitingApproval')?.wave ?? null,
-    pods: typeof pods === 'string' ? pods : pods.map((pod) => podView(pod, status)),
+    pods: pods instanceof Problem ? pods.message : pods.map((pod) => podView(pod, status)),
     waves: waveViews(policy),
     gates: [readinessView(status), ...gateViews(policy, lines)],
     history: history.slice(0, MAX_ROLLOUTS).map(rolloutView),
@@ -171,15 +172,14 @@ function podView(pod: ObservedPod, status: Status): PodView {
 /** A report in place of the sidecar's log, if the status says that all pods run stable. Else null. */
 function reportFromCounts(status: Status): ObservedPod['report'] {
   const revision = stableIfAllPodsRunIt(status);
-  return (
-    revision && {
-      running: { revision, proof: 'on stable' },
-      assignment: null,
-      isAcknowledged: true,
-      refused: null,
-      trouble: null,
-    }
-  );
+  if (!revision) return null;
+  return {
+    running: { revision, proof: 'on stable' },
+    assignment: null,
+    isAcknowledged: true,
+    refused: null,
+    trouble: null,
+  };
 }
 
 /** The stable revision, if the status counts all pods on it. Else null. */

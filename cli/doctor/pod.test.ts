@@ -4,6 +4,7 @@ import type { PodManifest } from '../../lib/kube/pod-spec.ts';
 import { aPolicy, CANDIDATE, healthy, STABLE } from '../testing/objects.ts';
 import { checkPod } from './pod.ts';
 import type { PodReport } from '../cluster/pods.ts';
+import { Problem } from '../../lib/text/problem.ts';
 
 const POLICY = aPolicy(healthy);
 const WORDS: PodReport = {
@@ -26,7 +27,7 @@ const POD: PodManifest = {
 };
 const REFUSED = { attempt: '7.1', revision: CANDIDATE, message: 'nginx kept its workers' };
 
-const wrongOf = (pod: PodManifest, policies = [POLICY], report: PodReport | string = WORDS) =>
+const wrongOf = (pod: PodManifest, policies = [POLICY], report: PodReport | Problem = WORDS) =>
   checkPod(pod, policies, () => report).flatMap(({ problem }) => problem ?? []);
 const withSpec = (spec: object): PodManifest => ({ ...POD, spec: { ...POD.spec, ...spec } });
 
@@ -84,7 +85,7 @@ for (const [pod, policies, report, says, message] of [
       metadata: { labels: { app: 'web', 'fleetreload.dev/inject': 'true' } },
     },
     [POLICY],
-    'container fleet-reload is not valid for pod web',
+    new Problem('container fleet-reload is not valid for pod web'),
     /^nothing hinders it any more: let its controller make the pod again, kubectl rollout restart$/,
     'it was made before its policy, and asks for the sidecar',
   ],
@@ -165,7 +166,7 @@ for (const [pod, policies, report, says, message] of [
     /^it refused 9c01d2e4b6a83f2a: nginx kept/,
     'its app refused',
   ],
-  [POD, [POLICY], 'pods "web" is forbidden', /forbidden/, 'its log may not be read'],
+  [POD, [POLICY], new Problem('pods "web" is forbidden'), /forbidden/, 'its log may not be read'],
 ] as const)
   test(`something is wrong with a pod: ${message}`, () => {
     const [problem = '', ...more] = wrongOf(pod, [...policies], report);
@@ -278,7 +279,7 @@ for (const [metadata, isLabelled, says, message] of [
     const problem = checkPod(
       pod,
       [restarts],
-      () => 'no container fleet-reload',
+      () => new Problem('no container fleet-reload'),
       isLabelled,
     ).flatMap((it) => it.problem ?? []);
     assert.equal(problem.length, says.length, problem.join());

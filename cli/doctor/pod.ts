@@ -14,6 +14,7 @@ import { oneLine } from '../../lib/text/one-line.ts';
 import type { Finding } from './checks.ts';
 import type { PodReport } from '../cluster/pods.ts';
 import { DRY_RUN_INJECTION } from '../manifests/files.ts';
+import { Problem } from '../../lib/text/problem.ts';
 
 const HAS_SIDECAR_TITLE = 'it has the sidecar';
 
@@ -24,7 +25,7 @@ const HAS_SIDECAR_TITLE = 'it has the sidecar';
 export function checkPod(
   pod: PodManifest,
   policies: readonly ReloadPolicy[],
-  getReport: (sidecar: string) => PodReport | string,
+  getReport: (sidecar: string) => PodReport | Problem,
   isNamespaceLabelled: boolean | null = null,
 ): readonly Finding[] {
   const selectingPolicies = policiesSelecting(identify(pod.metadata), policies);
@@ -155,12 +156,12 @@ function annotatedUser({ metadata }: PodManifest): number | undefined {
  * revision. `trouble` says why the sidecar is disconnected or waits for files.
  */
 function checkReport(
-  report: PodReport | string,
+  report: PodReport | Problem,
   policy: ReloadPolicy,
   sidecar: string,
 ): readonly Finding[] {
   const title = 'its sidecar is connected';
-  if (typeof report === 'string') return [{ title, problem: report, unknown: true }];
+  if (report instanceof Problem) return [{ title, problem: report.message, unknown: true }];
   const { running, trouble, refused, isAcknowledged, assignment } = report;
   if ([running, assignment, refused, trouble].every((it) => it === null))
     return [

@@ -11,6 +11,7 @@ import { tooLarge } from '../../lib/policy/read-policy.ts';
 import type { PodManifest } from '../../lib/kube/pod-spec.ts';
 import { isObject } from '../../lib/text/json.ts';
 import { type WorkloadId, workloadId } from '../../lib/kube/workload-id.ts';
+import { Problem } from '../../lib/text/problem.ts';
 
 export type ManifestFile = { readonly name: string; readonly text: string };
 
@@ -209,15 +210,16 @@ const PodShape = z.looseObject({
   }),
 });
 
-/** Returns null if the kind has no pod template, and an error message if the template is malformed. */
-export function findPodTemplate(object: unknown): PodTemplateRef | string | null {
+/** Returns null if the kind has no pod template, and a Problem if the template is malformed. */
+export function findPodTemplate(object: unknown): PodTemplateRef | Problem | null {
   const { kind = '', metadata = {} } = KindAndMetadata.safeParse(object).data ?? {};
   const path = TEMPLATE_PATHS.get(kind);
   if (!path) return null;
   const owner = workloadId(kind, metadata.name ?? metadata.generateName ?? 'without a name');
   const pod = valueAt(object, path);
   const issue = PodShape.safeParse(pod).error?.issues[0];
-  if (issue) return `${owner.key}: ${[...path, ...issue.path].join('.')}: ${issue.message}`;
+  if (issue)
+    return new Problem(`${owner.key}: ${[...path, ...issue.path].join('.')}: ${issue.message}`);
   const deadlineSeconds = Number(valueAt(object, ['spec', 'progressDeadlineSeconds'])) || undefined;
   const withPod = (other: PodManifest) => replaceAt(object, path, other);
   return {

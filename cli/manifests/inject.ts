@@ -13,6 +13,7 @@ import {
   unpackList,
 } from './files.ts';
 import { editDocument } from './yaml-documents.ts';
+import { Problem } from '../../lib/text/problem.ts';
 
 /** A message about one object, with the exit code that it causes. */
 type Note = { readonly exitCode: Outcome['exitCode']; readonly message: string };
@@ -77,8 +78,8 @@ function injectObject(
   }
   const template = findPodTemplate(object);
   if (template === null) return { value: object, notes: [] };
-  if (typeof template === 'string')
-    return { value: object, notes: [{ exitCode: 2, message: template }] };
+  if (template instanceof Problem)
+    return { value: object, notes: [{ exitCode: 2, message: template.message }] };
   const { owner, namespace } = template;
   const policiesInNamespace = policies.filter((policy) => sameNamespace(policy, namespace));
   const injections = injectEach(template.pod, policiesInNamespace, options, owner);

@@ -22,6 +22,7 @@ import {
   sameNamespace,
   unpackList,
 } from './files.ts';
+import { Problem } from '../../lib/text/problem.ts';
 
 /**
  * Finds invalid policies, and valid policies with likely mistakes. Exit codes: 1 a mistake; 2 a file is wrong or has no policy; 3 nothing
@@ -41,7 +42,7 @@ export function lintFiles(files: readonly ManifestFile[]): Outcome {
   );
   const templates = objects.flatMap(({ location, value }) => {
     const template = findPodTemplate(value);
-    return template === null || typeof template === 'string' ? [] : [{ ...template, location }];
+    return template === null || template instanceof Problem ? [] : [{ ...template, location }];
   });
   const sources = objects.map(({ value }) => (value ?? {}) as Source);
   const checkEachPolicy = (check: (policy: ReloadPolicy) => readonly string[]) =>

@@ -12,6 +12,7 @@ import {
 } from '../testing/objects.ts';
 import { buildPolicyTree } from './policy-tree.ts';
 import { plain, renderTree } from './screen.ts';
+import { Problem } from '../../lib/text/problem.ts';
 
 const WORDS: PodReport = {
   running: { revision: STABLE, proof: 'Confirmed' },
@@ -160,7 +161,9 @@ test('of a large fleet those in trouble come first, and the others are counted',
 });
 
 test('a log that may not be read is said to be so, and nothing is claimed of its pod', () => {
-  const pods = [{ name: 'web-a', ready: true, managed: true, report: 'pods "web-a" is forbidden' }];
+  const pods = [
+    { name: 'web-a', ready: true, managed: true, report: new Problem('pods "web-a" is forbidden') },
+  ];
   const shown = renderTree(buildPolicyTree({ policy: aPolicy(healthy), reload: null, pods }), {
     columns: null,
     paint: plain,
@@ -171,7 +174,7 @@ test('a log that may not be read is said to be so, and nothing is claimed of its
 test('where pods may not be read, the rollout is shown by what the policy counts', () => {
   const message = 'pods is forbidden: User "carol" cannot list it';
   const text = renderTree(
-    buildPolicyTree({ policy: aPolicy(rolling), reload: aReload(7), pods: message }),
+    buildPolicyTree({ policy: aPolicy(rolling), reload: aReload(7), pods: new Problem(message) }),
     {
       columns: null,
       paint: plain,

@@ -13,12 +13,13 @@ import { type ObservedPod, type PodReport, runningRevision } from '../cluster/po
 import { describeWarnings } from '../cluster/objects.ts';
 import { withEditor } from './history.ts';
 import { type Colour, formatDuration, progressBar, type Branch, type Piece } from './screen.ts';
+import { Problem } from '../../lib/text/problem.ts';
 
-/** `reload` belongs to the current or last rollout, and is null if there is none. `pods` is an error message if the user may not read pods. */
+/** `reload` belongs to the current or last rollout, and is null if there is none. `pods` is a Problem if the user may not read pods. */
 export type PolicySnapshot = {
   readonly policy: ReloadPolicy;
   readonly reload: Reload | null;
-  readonly pods: readonly ObservedPod[] | string;
+  readonly pods: readonly ObservedPod[] | Problem;
 };
 
 const PHASE_COLOURS: Readonly<Record<NonNullable<ReloadPolicyStatus['phase']>, Colour>> = {
@@ -28,8 +29,8 @@ const PHASE_COLOURS: Readonly<Record<NonNullable<ReloadPolicyStatus['phase']>, C
   Degraded: 'red',
 };
 
-export function buildPolicyTree({ policy, reload, pods: podsOrError }: PolicySnapshot): Branch {
-  const pods = typeof podsOrError === 'string' ? [] : podsOrError;
+export function buildPolicyTree({ policy, reload, pods: podsOrProblem }: PolicySnapshot): Branch {
+  const pods = podsOrProblem instanceof Problem ? [] : podsOrProblem;
   const { metadata, status = {} } = policy;
   const { phase, message, stableRevision, candidateRevision } = status;
   const rollout = rolloutBranch(policy, reload, pods);
@@ -49,8 +50,8 @@ export function buildPolicyTree({ policy, reload, pods: podsOrError }: PolicySna
         : []),
       ...describeWarnings(policy).map((warning) => ({ line: [['yellow', warning]] }) as const),
       ...(rollout ? [rollout] : []),
-      ...(typeof podsOrError === 'string'
-        ? [{ line: ['pods are not known'], message: podsOrError }]
+      ...(podsOrProblem instanceof Problem
+        ? [{ line: ['pods are not known'], message: podsOrProblem.message }]
         : podList),
     ],
   };
@@ -167,7 +168,7 @@ function waveIndexByPod(
 ): Map<string, number> {
   const indexes = new Map<string, number>();
   for (const { name, report } of pods) {
-    const assignment = typeof report === 'string' ? null : report?.assignment;
+    const assignment = report instanceof Problem ? null : report?.assignment;
     // An attempt starts with the rollout's number, as in `7.1`. A pod that starts during the rollout may get stable in the same attempt.
     if (!assignment?.attempt.startsWith(`${rollout}.`) || assignment.revision !== candidateRevision)
       continue;
@@ -235,11 +236,11 @@ function describeWithoutReadiness(pod: ObservedPod, status: ReloadPolicyStatus):
   if (offender?.isFailing || failure)
     return { mark: ['red', '✗'], state: 'fails', message: offender?.message ?? failure };
   const failureInStatus = offender?.message;
-  if (report === null || typeof report === 'string')
+  if (report === null || report instanceof Problem)
     return {
       mark: failureInStatus ? ['red', '✗'] : ['dim', '?'],
       state: failureInStatus ? 'refused' : 'not known',
-      message: failureInStatus ?? report ?? undefined,
+      message: failureInStatus ?? report?.message,
     };
   const message = currentRefusal(report, status) ?? failureInStatus;
   if (message) return { mark: ['red', '✗'], state: 'refused', message };

@@ -1,6 +1,7 @@
 /** The result of a command (exit code, stdout and stderr), and the words for its errors. */
 
 import { KubeError } from '../../lib/kube/errors.ts';
+import { Problem } from '../../lib/text/problem.ts';
 
 /**
  * The result of a command. Exit codes: 0 done; 1 failed or refused; 2 the files or the command line are wrong; 3 done, but nothing checks
@@ -33,6 +34,11 @@ export function misused(message: string | readonly string[]): Outcome {
 
 /** The command line is wrong, or a file that it names. The command prints the message and exits with 2. */
 export class Misuse extends Error {}
+
+/** For `.catch`, where a command goes on after an error and shows it to the user. */
+export function toProblem(error: unknown): Problem {
+  return new Problem(describeError(error));
+}
 
 /** One sentence about an error, for the user. */
 export function describeError(error: unknown): string {

@@ -9,6 +9,7 @@ import { type Kube, pathOf } from '../../lib/kube/client.ts';
 import { isKube } from '../../lib/kube/errors.ts';
 import type { Locate } from './locate.ts';
 import { type Refused, refused, type Role, SEND_TO, RefusedError } from '../presets/preset.ts';
+import { Problem } from '../../lib/text/problem.ts';
 
 /** Returns the access key's id, its secret, and the session token. `origin` is the server that they are for. Throws if the API server fails. */
 export type AssumeRole = (
@@ -121,7 +122,7 @@ export function createAssumeRole({ kube, ask, locate, now = Date.now }: Options)
   /** Replaces the SDK's HTTP client, so that the rules for addresses apply. The ExternalConfig's `ca` is not trusted here. */
   async function askSts({ hostname, path, headers, body }: StsRequest, namespace: string) {
     const located = await locate(new URL(`https://${hostname}`), namespace);
-    if (typeof located === 'string') throw new RefusedError('AddressRefused', located);
+    if (located instanceof Problem) throw new RefusedError('AddressRefused', located.message);
     const { servername, ...destination } = located;
     const request = {
       method: 'POST',

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Kube } from '../../lib/kube/client.ts';
 import { createLocate } from './locate.ts';
+import { Problem } from '../../lib/text/problem.ts';
 
 const SERVICES: Readonly<Record<string, object>> = {
   '/api/v1/namespaces/shop/services/consul': { spec: { clusterIP: '10.96.0.7' } },
@@ -32,7 +33,7 @@ for (const [address, origin] of services) {
   test(`a Service of the same namespace is asked by its own address: ${address}`, async () => {
     const url = new URL(address);
     const located = await locate(url, 'shop');
-    assert.ok(typeof located === 'object');
+    assert.ok(!(located instanceof Problem));
     assert.deepEqual(
       [located.origin, located.headers.host, located.servername],
       [origin, url.host, url.hostname],
@@ -43,10 +44,10 @@ for (const [address, origin] of services) {
 test('a Service that is another name, or none, is not asked', async () => {
   const alias =
     'Service alias of namespace shop is only another name: write its externalName into address';
-  assert.equal(await locate(new URL('http://alias'), 'shop'), alias);
-  assert.equal(
+  assert.deepEqual(await locate(new URL('http://alias'), 'shop'), new Problem(alias));
+  assert.deepEqual(
     await locate(new URL('http://nobody'), 'shop'),
-    'there is no Service nobody of namespace shop',
+    new Problem('there is no Service nobody of namespace shop'),
   );
 });
 
@@ -73,7 +74,7 @@ const addresses: readonly [string, string, boolean][] = [
 for (const [address, ip, may] of addresses) {
   test(`${address} at ${ip} ${may ? 'may' : 'may not'} be asked`, async () => {
     const located = await locate(new URL(address), 'shop');
-    assert.ok(typeof located === 'object');
+    assert.ok(!(located instanceof Problem));
     assert.equal(located.mayAsk?.(ip), may);
   });
 }

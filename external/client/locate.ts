@@ -15,6 +15,7 @@ import {
   createNetworkCheck,
 } from '../../lib/http/ask.ts';
 import { type Kube, pathOf } from '../../lib/kube/client.ts';
+import { Problem } from '../../lib/text/problem.ts';
 
 /** The destination of a request, in the form that `ask` needs. */
 export type Destination = Pick<HttpRequest, 'origin' | 'mayAsk'> & {
@@ -22,8 +23,8 @@ export type Destination = Pick<HttpRequest, 'origin' | 'mayAsk'> & {
   readonly servername: string;
 };
 
-/** Returns an error message if the address is not allowed, or if its Service has no address. */
-export type Locate = (url: URL, namespace: string) => Promise<Destination | string>;
+/** Returns a Problem if the address is not allowed, or if its Service has no address. */
+export type Locate = (url: URL, namespace: string) => Promise<Destination | Problem>;
 
 /**
  * Requests come from this program's pod, so an ExternalConfig must not reach more than its author's pods can.
@@ -35,8 +36,8 @@ export function createLocate(kube: Pick<Kube, 'get' | 'list'>, allowed: readonly
   return async (url, namespace) => {
     const service = serviceIn(url.hostname, namespace);
     const address = service === null ? null : await findServiceIp(kube, namespace, service);
-    if (address !== null)
-      return 'ip' in address ? toDestination(url, isAllowedAddress, address.ip) : address.message;
+    if (address instanceof Problem) return address;
+    if (address !== null) return toDestination(url, isAllowedAddress, address.ip);
     // `isAllowedAddress` rejects loopback, link-local and cloud metadata addresses, even if they are listed.
     const isListed = allowed.includes(url.hostname);
     return toDestination(
@@ -90,14 +91,14 @@ async function findServiceIp(
   kube: Pick<Kube, 'get' | 'list'>,
   namespace: string,
   { name, pod }: { readonly name: string; readonly pod?: string },
-): Promise<{ readonly ip: string } | { readonly message: string }> {
+): Promise<{ readonly ip: string } | Problem> {
   const service = await kube.get<Service>(
     pathOf({ apiVersion: 'v1', plural: 'services' }, { namespace, name }),
   );
   const serviceName = `Service ${name} of namespace ${namespace}`;
-  if (service === null) return { message: `there is no ${serviceName}` };
+  if (service === null) return new Problem(`there is no ${serviceName}`);
   if (service.spec.type === 'ExternalName')
-    return { message: `${serviceName} is only another name: write its externalName into address` };
+    return new Problem(`${serviceName} is only another name: write its externalName into address`);
   if (pod === undefined && service.spec.clusterIP && service.spec.clusterIP !== 'None')
     return { ip: service.spec.clusterIP };
   const slices = await kube.list<EndpointSlice>(
@@ -114,7 +115,7 @@ async function findServiceIp(
     );
   const [ip] = ready.flatMap(({ addresses }) => addresses);
   return ip === undefined
-    ? { message: `${serviceName} has no pod ${pod === undefined ? '' : `${pod} `}that is ready` }
+    ? new Problem(`${serviceName} has no pod ${pod === undefined ? '' : `${pod} `}that is ready`)
     : { ip };
 }
 

@@ -28,6 +28,7 @@ import {
   TooManyValues,
 } from '../presets/preset.ts';
 import { createLimiter, type Reservation } from '../../lib/limits/limiters.ts';
+import { Problem } from '../../lib/text/problem.ts';
 
 export type ReadDependencies = {
   readonly kube: Pick<Kube, 'get'>;
@@ -72,7 +73,7 @@ export async function resolveServer(
   const credentials = await readCredentials(server, originOf(url), namespace, dependencies.kube);
   if ('reason' in credentials) return credentials;
   const located = await dependencies.locate(url, namespace);
-  if (typeof located === 'string') return refused('AddressRefused', located);
+  if (located instanceof Problem) return refused('AddressRefused', located.message);
   const login =
     server.role === undefined
       ? credentials.login
@@ -176,7 +177,7 @@ async function readCredentials(
   const values: string[] = [];
   for (const key of [...certificateKeys, ...server.login]) {
     const read = await readSecretFor(origin, kube, namespace, key, SEND_TO);
-    if (typeof read === 'string') return refused('LoginMissing', read);
+    if (read instanceof Problem) return refused('LoginMissing', read.message);
     if (!certificateKeys.includes(key) && !/^[\x20-\x7e]+$/.test(read.value))
       return refused(
         'LoginMissing',
@@ -185,7 +186,7 @@ async function readCredentials(
     values.push(read.value);
   }
   const read = await readKeys(kube, namespace, keysOf({ scheme: 'HTTPS', ca: server.ca }));
-  if (typeof read === 'string') return refused('LoginMissing', read);
+  if (read instanceof Problem) return refused('LoginMissing', read.message);
   const [ca] = read.values;
   const fault = caFault(ca ?? '');
   if (fault !== null) return refused('LoginMissing', fault);

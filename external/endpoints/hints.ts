@@ -12,6 +12,7 @@ import type { Kube } from '../../lib/kube/client.ts';
 import { createExpiring } from '../../lib/limits/limiters.ts';
 import type { Clock } from '../../lib/process/process.ts';
 import { serveRequests, type Reply, type OpenPort } from '../../lib/http/endpoints.ts';
+import { Problem } from '../../lib/text/problem.ts';
 
 type Options = {
   readonly port: number;
@@ -93,7 +94,7 @@ export async function serveHints({
     const cached = secrets.get(id);
     if (cached !== undefined) return cached;
     const value = readSecret(kube, namespace, { secret: { name, key: HINT_KEY } }).then((read) =>
-      typeof read === 'string' ? null : shortKey(read.value),
+      read instanceof Problem ? null : shortKey(read.value),
     );
     secrets.set(id, value, clock.now() + SECRET_CACHE_MS);
     return value;

@@ -18,6 +18,7 @@ import {
   readServer,
 } from '../client/read-server.ts';
 import { toSocketAddress } from '../client/locate.ts';
+import { Problem } from '../../lib/text/problem.ts';
 
 type Options = ReadDependencies & { readonly log: Log; readonly pollNow: (key: string) => void };
 
@@ -100,7 +101,7 @@ export function createBrokerListeners({ log, pollNow, ...dependencies }: Options
           login: credentials.login,
           findAddress: async (address) => {
             const located = await dependencies.locate(new URL(address), namespace);
-            if (typeof located === 'string') throw new Error(located);
+            if (located instanceof Problem) throw new Error(located.message);
             return toSocketAddress(located, credentials.tls);
           },
           read: (httpServer, since) => {

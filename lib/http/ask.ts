@@ -9,6 +9,7 @@ import { buildConnector, Client } from 'undici';
 import type { Tls } from '../kube/transport.ts';
 import type { Clock } from '../process/process.ts';
 import { reasonOf } from '../text/one-line.ts';
+import { Problem } from '../text/problem.ts';
 
 export type HttpRequest = {
   /** `http://[fd00::1]:8080`. */
@@ -287,14 +288,14 @@ function neverAsked(host: string): NodeJS.ErrnoException {
 /** All public CAs together fit into this size. Parsing them blocks the event loop for 100 ms. */
 const MAX_CA_KIB = 256;
 
-/** Reads a gate's CA certificates (PEM) once for all requests of a round, in its namespace's turn. Returns a message if they are too large. */
+/** Reads a gate's CA certificates (PEM) once for all requests of a round, in its namespace's turn. Returns a Problem if they are too large. */
 export async function loadCa(
   certificates: string,
   inTurn: InTurn,
-): Promise<SecureContext | string> {
-  return (
-    caFault(certificates) ?? (await inTurn(async () => createSecureContext({ ca: certificates })))
-  );
+): Promise<SecureContext | Problem> {
+  const fault = caFault(certificates);
+  if (fault !== null) return new Problem(fault);
+  return await inTurn(async () => createSecureContext({ ca: certificates }));
 }
 
 /** Why CA certificates are too large to read; null if they are not. */

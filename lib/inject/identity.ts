@@ -6,14 +6,15 @@ import type { Memory } from '../../crds/memory.ts';
 import { isSidecar } from '../kube/pod-marks.ts';
 import { type Container, type PodManifest, type User, referencesIn } from '../kube/pod-spec.ts';
 import { ownerOf, type Pod as RunningPod } from '../kube/pods.ts';
+import { Problem } from '../text/problem.ts';
 
 /** An annotation with the app's user, for pods whose spec does not have it: `101`, or `101:101` with the group. */
 export const RUN_AS_USER = 'fleetreload.dev/run-as-user';
 
 const MAX_ID = 2 ** 31 - 1;
 
-/** The sidecar's user, or a message that says why the pod gets no sidecar. Without `runAsUser`, the sidecar's image sets the user. */
-export type Identity = User | string;
+/** The sidecar's user, or why the pod gets no sidecar. Without `runAsUser`, the sidecar's image sets the user. */
+export type Identity = User | Problem;
 
 /** The user of that container in another pod of the same owner, such as `101:101`. */
 export type ReportedUser = (container: string) => string | undefined;
@@ -35,7 +36,9 @@ export function identityOf(
   const targets =
     signal?.container === undefined ? apps : apps.filter(({ name }) => name === signal.container);
   if (targets.length === 0)
-    return `the policy signals container ${signal?.container}, and the pod has none of that name: let handle.${signal?.handle}.container be one of ${apps.map(({ name }) => name).join(', ')}`;
+    return new Problem(
+      `the policy signals container ${signal?.container}, and the pod has none of that name: let handle.${signal?.handle}.container be one of ${apps.map(({ name }) => name).join(', ')}`,
+    );
   const users = targets.map((each) => userOf(pod, each));
   const annotation = pod.metadata?.annotations?.[RUN_AS_USER];
   const declared = annotation === undefined ? identityFromSpec(users) : parseUser(annotation);
@@ -43,12 +46,11 @@ export function identityOf(
     declared ?? (signal ? identityForSignal(users, signal.handle, reportedUser) : null);
   // No user is set, so the sidecar inherits the pod's `runAsUser`, or else the user of its own image.
   if (identity === null) return { runAsNonRoot: pod.spec.securityContext?.runAsUser !== 0 };
-  if (
-    typeof identity !== 'string' &&
-    !identity.runAsNonRoot &&
-    users.some(({ runAsNonRoot }) => runAsNonRoot)
-  )
-    return 'the pod says runAsNonRoot: true, and the sidecar would have to run as root: take the one or the other out';
+  if (identity instanceof Problem) return identity;
+  if (!identity.runAsNonRoot && users.some(({ runAsNonRoot }) => runAsNonRoot))
+    return new Problem(
+      'the pod says runAsNonRoot: true, and the sidecar would have to run as root: take the one or the other out',
+    );
   return identity;
 }
 
@@ -60,17 +62,21 @@ function identityForSignal(
 ): Identity | null {
   const users = declared.map((user) => {
     const reported = parseUser(reportedUser(user.name) ?? '');
-    return typeof user.runAsUser === 'number' || typeof reported === 'string'
+    return typeof user.runAsUser === 'number' || reported instanceof Problem
       ? user
       : { name: user.name, ...reported };
   });
   const [first, ...others] = users.filter(({ runAsUser }) => typeof runAsUser === 'number');
   const differing = others.find(({ runAsUser }) => runAsUser !== first?.runAsUser);
   if (differing !== undefined)
-    return `containers ${first?.name} and ${differing.name} run as different users, and a signal reaches its own user's processes only: say which one it is for in handle.${handle}.container`;
+    return new Problem(
+      `containers ${first?.name} and ${differing.name} run as different users, and a signal reaches its own user's processes only: say which one it is for in handle.${handle}.container`,
+    );
   const unknown = users.find(({ runAsUser }) => typeof runAsUser !== 'number');
   if (unknown === undefined) return identityFromSpec(users);
-  return `container ${unknown.name} has no runAsUser, and the sidecar must run as the same user to send it a signal: set securityContext.runAsUser, or the annotation ${RUN_AS_USER}`;
+  return new Problem(
+    `container ${unknown.name} has no runAsUser, and the sidecar must run as the same user to send it a signal: set securityContext.runAsUser, or the annotation ${RUN_AS_USER}`,
+  );
 }
 
 /** The `runAsUser` that all containers share, or else root if one of them may be root. Without `runAsUser` and `runAsNonRoot`, it may. */
@@ -97,7 +103,9 @@ export function appsOf({ spec }: PodManifest): readonly Container[] {
 function parseUser(annotation: string): Identity {
   const [, uid, gid] = /^(\d{1,10})(?::(\d{1,10}))?$/.exec(annotation) ?? [];
   if (uid === undefined || Math.max(Number(uid), Number(gid ?? 0)) > MAX_ID)
-    return `the annotation ${RUN_AS_USER} is ${JSON.stringify(annotation.slice(0, 40))}: write a user such as "101", or "101:101" with its group`;
+    return new Problem(
+      `the annotation ${RUN_AS_USER} is ${JSON.stringify(annotation.slice(0, 40))}: write a user such as "101", or "101:101" with its group`,
+    );
   return knownIdentity(Number(uid), gid === undefined ? undefined : Number(gid));
 }
 

@@ -47,6 +47,7 @@ import {
 import { withoutHashes } from './pin.ts';
 import { exemptedBy, checkEligibility } from './eligibility.ts';
 import { gatesIn } from '../../crds/gates/gates.ts';
+import { Problem } from '../text/problem.ts';
 
 export type { InjectOptions } from './sidecar-container.ts';
 
@@ -188,7 +189,7 @@ function injectFor(
   const message = checkEligibility(input);
   if (message !== null) return refused(message);
   const user = identityOf(uncontestedPod, handle, (each) => userSeen(policy, pod, each));
-  if (typeof user === 'string') return refused(user);
+  if (user instanceof Problem) return refused(user.message);
   const sharingRefusal = checkProcessSharing(uncontestedPod, handle);
   if (sharingRefusal !== null) return refused(sharingRefusal);
   return { kind: 'injected', policy: name, pod: restore(withSidecar(input, user)) };

@@ -3,6 +3,7 @@
 import type { MountedKey } from '../protocol/protocol.ts';
 import { type Kube, pathOf, SECRETS, type Metadata } from './client.ts';
 import { isKube } from './errors.ts';
+import { Problem } from '../text/problem.ts';
 
 /** This annotation of a Secret names the origin that its content may be sent to. Without it, a policy's author could read any Secret. */
 const PROMETHEUS_ANNOTATION = 'fleetreload.dev/prometheus';
@@ -12,15 +13,15 @@ export type Secret = {
   readonly metadata: Metadata;
   readonly data?: Readonly<Record<string, string>>;
 };
-/** The trimmed value, or a message that says why it cannot be read. */
-type ValueOrMessage = { readonly value: string } | string;
+/** The trimmed value, or why it cannot be read. */
+type ValueOrProblem = { readonly value: string } | Problem;
 
-/** Reads keys of Secrets or ConfigMaps. Returns a message for the first key that cannot be read. */
+/** Reads keys of Secrets or ConfigMaps. Returns a Problem for the first key that cannot be read. */
 export async function readKeys(
   kube: Pick<Kube, 'get'>,
   namespace: string,
   keys: readonly MountedKey[],
-): Promise<{ readonly values: readonly string[] } | string> {
+): Promise<{ readonly values: readonly string[] } | Problem> {
   const values: string[] = [];
   for (const { source, key } of keys) {
     const [kind, name = ''] = source.split('/');
@@ -28,7 +29,7 @@ export async function readKeys(
       kind === 'secrets'
         ? await readSecret(kube, namespace, { secret: { name, key } })
         : await readConfigMap(kube, namespace, name, key);
-    if (typeof found === 'string') return found;
+    if (found instanceof Problem) return found;
     values.push(found.value);
   }
   return { values };
@@ -39,13 +40,13 @@ async function readConfigMap(
   namespace: string,
   name: string,
   key: string,
-): Promise<ValueOrMessage> {
+): Promise<ValueOrProblem> {
   const path = pathOf({ apiVersion: 'v1', plural: 'configmaps' }, { namespace, name });
   const value = (
     await kube.get<{ readonly data?: Readonly<Record<string, string>> }>(path)
   )?.data?.[key]?.trim();
   return value === undefined || value === ''
-    ? `ConfigMap ${name} has no key ${key}: write it there`
+    ? new Problem(`ConfigMap ${name} has no key ${key}: write it there`)
     : { value };
 }
 
@@ -59,7 +60,7 @@ export function readSecretFor(
   namespace: string,
   ref: SecretKeyRef,
   annotation = PROMETHEUS_ANNOTATION,
-): Promise<ValueOrMessage> {
+): Promise<ValueOrProblem> {
   return readSecret(kube, namespace, ref, ({ metadata }) => {
     if (originOf(metadata.annotations?.[annotation] ?? '') === origin) return null;
     return `Secret ${ref.secret.name} does not let its content be sent to ${origin}: annotate it with ${annotation}=${origin}`;
@@ -75,19 +76,22 @@ export async function readSecret(
   namespace: string,
   { secret: { name, key } }: SecretKeyRef,
   checkAllowed: (secret: Secret) => string | null = () => null,
-): Promise<ValueOrMessage> {
+): Promise<ValueOrProblem> {
   try {
     const secret = await kube.get<Secret>(pathOf(SECRETS, { namespace, name }));
-    if (secret === null) return `Secret ${name} is not there: make it, with the key ${key}`;
+    if (secret === null)
+      return new Problem(`Secret ${name} is not there: make it, with the key ${key}`);
     const message = checkAllowed(secret);
-    if (message !== null) return message;
+    if (message !== null) return new Problem(message);
     const base64 = secret.data?.[key];
-    if (base64 === undefined) return `Secret ${name} has no key ${key}`;
+    if (base64 === undefined) return new Problem(`Secret ${name} has no key ${key}`);
     const value = Buffer.from(base64, 'base64').toString('utf8').trim();
-    return value === '' ? `the key ${key} of Secret ${name} is empty` : { value };
+    return value === '' ? new Problem(`the key ${key} of Secret ${name} is empty`) : { value };
   } catch (error) {
     if (isKube(error, 'Forbidden'))
-      return `the operator has no right to Secret ${name}: grant it by the chart's value secrets`;
+      return new Problem(
+        `the operator has no right to Secret ${name}: grant it by the chart's value secrets`,
+      );
     throw error;
   }
 }

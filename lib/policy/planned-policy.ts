@@ -10,6 +10,7 @@ import { Cron } from 'croner';
 import { LISTED_MESSAGE_MAX } from '../../crds/kind.ts';
 import { cut } from '../text/cut.ts';
 import { oneLine } from '../text/one-line.ts';
+import { Problem } from '../text/problem.ts';
 
 /** The time that a sidecar needs to write one file on a busy node. */
 const FILE_MS = 2;
@@ -103,7 +104,8 @@ export function windowOf(specs: readonly Spec[] = [], now: Millis): Window {
   for (const [index, spec] of specs.entries()) {
     const opening = parseOpening(spec, index, now);
     // Stop at the first mistake: a search that finds nothing is slow.
-    if (typeof opening === 'string') return { open: false, changesAt: null, mistake: opening };
+    if (opening instanceof Problem)
+      return { open: false, changesAt: null, mistake: opening.message };
     openings.push(opening);
   }
   return joinOpenings(openings, now);
@@ -133,16 +135,18 @@ function lastClosingTime({ cron, lastsMs }: Opening, time: Millis): Millis {
   return opened === undefined ? Number.NEGATIVE_INFINITY : opened.getTime() + lastsMs;
 }
 
-/** Returns a message if the window is invalid, or never opens. */
+/** Returns a Problem if the window is invalid, or never opens. */
 function parseOpening(
   { cron: text, duration, timeZone }: Spec,
   index: number,
   now: Millis,
-): Opening | string {
+): Opening | Problem {
   const field = `spec.windows[${index}]`;
   const timezone = canonicalZone(timeZone);
   if (timezone === null)
-    return `${field}.timeZone "${timeZone}" is not understood: it is no time zone such as Europe/Berlin`;
+    return new Problem(
+      `${field}.timeZone "${timeZone}" is not understood: it is no time zone such as Europe/Berlin`,
+    );
   const year = new Date(now).getUTCFullYear();
   try {
     // Daylight saving works as in Vixie cron: a skipped time opens right after the skip, and a repeated time opens the first time.
@@ -155,9 +159,13 @@ function parseOpening(
     } as const;
     const cron = new Cron(`0 ${text} ${year - 1}-${year + YEARS_AHEAD}`, options);
     if (cron.nextRun(new Date(now)) !== null) return { cron, lastsMs: millis(duration) };
-    return `${field}.cron "${text}" never opens in the next ${YEARS_AHEAD} years: name a day and a time that come, or remove it`;
+    return new Problem(
+      `${field}.cron "${text}" never opens in the next ${YEARS_AHEAD} years: name a day and a time that come, or remove it`,
+    );
   } catch (error) {
-    return `${field}.cron "${text}" is not understood: ${error instanceof Error ? error.message.replace(/^CronPattern: /, '') : String(error)}`;
+    return new Problem(
+      `${field}.cron "${text}" is not understood: ${error instanceof Error ? error.message.replace(/^CronPattern: /, '') : String(error)}`,
+    );
   }
 }
 

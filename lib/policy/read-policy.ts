@@ -19,6 +19,7 @@ import { sizeOfJson } from '../limits/limiters.ts';
 import { Gates } from '../../crds/gates/gates.ts';
 import { nullIf } from '../kube/errors.ts';
 import { describeIssues, pickFields } from '../text/json.ts';
+import { Problem } from '../text/problem.ts';
 
 /** A parsed policy, or the reason why it cannot be parsed. A newer version may have written it, for example. */
 export type PolicyEntry =
@@ -206,7 +207,7 @@ export function stripPolicy(policy: ReloadPolicy): ReloadPolicy {
 }
 
 /** The spec of a class, or the reason why this version cannot read it. */
-export type ClassEntry = ReloadClassSpec | string;
+export type ClassEntry = ReloadClassSpec | Problem;
 export type ClassLookup = (name: string) => ClassEntry | undefined;
 
 /** The options for a watch of all classes. */
@@ -219,7 +220,7 @@ export const CLASS_WATCH = {
 
 export function readClass(raw: KubeObject): ClassEntry {
   const { data, error } = ReloadClassSpec.safeParse((raw as { readonly spec?: unknown }).spec);
-  return data ?? describeIssues(error, 'spec.');
+  return data ?? new Problem(describeIssues(error, 'spec.'));
 }
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -254,8 +255,8 @@ export function inherit({ spec, overrides }: OwnSpec, classOf: ClassLookup): Inh
       spec,
       classFault: `there is no ReloadClass ${className}: create it, or name another class`,
     };
-  if (typeof found === 'string')
-    return { spec, classFault: `ReloadClass ${className} is not valid: ${found}` };
+  if (found instanceof Problem)
+    return { spec, classFault: `ReloadClass ${className} is not valid: ${found.message}` };
   const effective = overlay({ ...spec, ...found } as ReloadPolicySpec, overrides);
   // Each object is valid alone. Only the names of gates can clash between them.
   const clash =

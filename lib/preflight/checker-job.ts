@@ -27,6 +27,7 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { selects } from '../kube/selector.ts';
 import { KEPT_LABEL } from '../sources/revisions.ts';
 import type { WorkloadId } from '../kube/workload-id.ts';
+import { Problem } from '../text/problem.ts';
 
 /** The content to check with the policy's `preflight.command`, and the workload whose config it is. */
 type CheckInput = {
@@ -91,7 +92,7 @@ export function createCheck(
         'no Deployment, StatefulSet or DaemonSet makes the pods, which would say what to run',
       );
     const spec = buildPodSpec(template, '');
-    if (typeof spec === 'string') return failed(spec);
+    if (spec instanceof Problem) return failed(spec.message);
     const fingerprint = shortHash(JSON.stringify([content.name, checker, spec]), 16);
     const job = await kube.get<Job>(path);
     if (job === null) return await createJob(template, fingerprint);
@@ -211,11 +212,13 @@ export function createCheck(
   function buildPodSpec(
     template: PodManifest,
     copySuffix: string,
-  ): Readonly<Record<string, unknown>> | string {
+  ): Readonly<Record<string, unknown>> | Problem {
     // A volume that a sidecar fills is empty in a template.
     const app = withoutSidecars(template);
     if (app === null)
-      return 'preflight.command cannot run: the sidecar in the manifest does not list the volumes that it fills. Remove the sidecar from the manifest, and let the webhook add it';
+      return new Problem(
+        'preflight.command cannot run: the sidecar in the manifest does not list the volumes that it fills. Remove the sidecar from the manifest, and let the webhook add it',
+      );
     const appOnCopies = withRenamedSources(app, (kind, source) => {
       const i = sources.findIndex((it) => it.kind === kind && it.name === source);
       return i < 0 ? null : copyName(copySuffix, i);

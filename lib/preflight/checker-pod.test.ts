@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { PodManifest } from '../kube/pod-spec.ts';
 import { checkerPod } from './checker-pod.ts';
+import { Problem } from '../text/problem.ts';
 
 const COMMAND = { command: ['nginx', '-t'], timeout: '2m' };
 
@@ -94,5 +95,5 @@ test('a trial start runs what the app runs', () => {
 test('a container that is not there is said, with those that are', () => {
   const message =
     'preflight.command.container: the pod has no container nginx, but migrate, logs, web';
-  assert.equal(checkerPod(template, { ...COMMAND, container: 'nginx' }), message);
+  assert.deepEqual(checkerPod(template, { ...COMMAND, container: 'nginx' }), new Problem(message));
 });

@@ -23,6 +23,7 @@ import {
 } from '../inject/filled-volumes.ts';
 import { VOLUMES_FOLDER, projectionOf } from '../inject/sidecar-container.ts';
 import { pickFields } from '../text/json.ts';
+import { Problem } from '../text/problem.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -75,12 +76,12 @@ const BASELINE_CAPABILITIES = new Set(
 /**
  * Returns the spec of the checker pod, which has one container and no ServiceAccount token.
  * The container is the one that the policy names, else the first that reads config, else the first.
- * Returns a message if the template has no container of that name.
+ * Returns a Problem if the template has no container of that name.
  */
 export function checkerPod(
   template: PodManifest,
   { container: wanted, command }: Checker,
-): Fields | string {
+): Fields | Problem {
   const containers = allContainers(template);
   const readsConfig = readsConfigIn(template);
   const container =
@@ -88,7 +89,9 @@ export function checkerPod(
       ? (containers.find(readsConfig) ?? containers[0])
       : containers.find(({ name }) => name === wanted);
   if (container === undefined)
-    return `preflight.command.container: the pod has no container ${wanted ?? ''}, but ${containers.map(({ name }) => name).join(', ')}`;
+    return new Problem(
+      `preflight.command.container: the pod has no container ${wanted ?? ''}, but ${containers.map(({ name }) => name).join(', ')}`,
+    );
   const mounted = new Set(container.volumeMounts?.map(({ name }) => name));
   return {
     ...pickFields(template.spec as Fields, POD_FIELDS),

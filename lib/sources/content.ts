@@ -8,6 +8,7 @@ import { type Assign, contentOf, type FileEntry, type SourcePath } from '../prot
 import type { Revision } from '../model/situation.ts';
 import { getOrCreate, type Kube, pathOf, SECRETS } from '../kube/client.ts';
 import { MANAGED_BY, shortHash } from '../kube/pod-marks.ts';
+import { Problem } from '../text/problem.ts';
 
 export type SourceKind = 'ConfigMap' | 'Secret';
 
@@ -166,13 +167,13 @@ export async function digestKeyOf(
 /** A cache that holds its values weakly. Callers with the same key share one value, and one call of `make`. */
 export type WeakCache<T extends object> = (
   key: string,
-  make: () => Promise<T | string>,
-) => Promise<T | string>;
+  make: () => Promise<T | Problem>,
+) => Promise<T | Problem>;
 
-/** If `make` returns a string, that is an error message. It is not cached. */
+/** A Problem that `make` returns is not cached. */
 export function createWeakCache<T extends object>(): WeakCache<T> {
   const values = new Map<string, WeakRef<T>>();
-  const inFlight = new Map<string, Promise<T | string>>();
+  const inFlight = new Map<string, Promise<T | Problem>>();
   const finalizer = new FinalizationRegistry<string>((key) => {
     if (values.get(key)?.deref() === undefined) values.delete(key);
   });
@@ -183,7 +184,7 @@ export function createWeakCache<T extends object>(): WeakCache<T> {
     const pending = inFlight.get(key) ?? make().finally(() => inFlight.delete(key));
     inFlight.set(key, pending);
     const value = await pending;
-    if (typeof value === 'string' || values.get(key)?.deref() === value) return value;
+    if (value instanceof Problem || values.get(key)?.deref() === value) return value;
     values.set(key, new WeakRef(value));
     finalizer.register(value, key);
     return value;

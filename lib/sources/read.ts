@@ -24,6 +24,7 @@ import {
   sizeOfValues,
 } from './source-cache.ts';
 import { namespaceOf } from '../kube/cache.ts';
+import { Problem } from '../text/problem.ts';
 
 /**
  * The current content of a policy's sources.
@@ -201,7 +202,7 @@ export function sourceReader(
     }
 
     const revision = await cachedRevision(namespace, sources, objects);
-    if (typeof revision === 'string') return held('SourceTooLarge', revision);
+    if (revision instanceof Problem) return held('SourceTooLarge', revision.message);
     const changes = [...new Set(objects.flatMap((object) => object?.change || []))];
     return {
       kind: 'present',
@@ -219,14 +220,18 @@ function buildRevision(
   sources: readonly Source[],
   objects: SourceObjects,
   digestKey: Buffer,
-): RevisionContent | string {
+): RevisionContent | Problem {
   const selected = sources.map(({ keys }, i) => selectFiles(objects[i]?.files ?? [], keys));
   const size = selected.reduce((sum, files) => sum + sizeOfValues(files), 0);
   if (size > MAX_REVISION_BYTES)
-    return `the sources have ${size} bytes together, and a revision is at most ${MAX_REVISION_BYTES}`;
+    return new Problem(
+      `the sources have ${size} bytes together, and a revision is at most ${MAX_REVISION_BYTES}`,
+    );
   const keys = selected.reduce((sum, { length }) => sum + length, 0);
   if (keys > MAX_REVISION_FILES)
-    return `the sources have ${keys} keys together, and a revision is at most ${MAX_REVISION_FILES}`;
+    return new Problem(
+      `the sources have ${keys} keys together, and a revision is at most ${MAX_REVISION_FILES}`,
+    );
   return revisionOf(
     sources.map(({ kind, name }, i): SourceContent => {
       const [object = null, files = []] = [objects[i], selected[i]];

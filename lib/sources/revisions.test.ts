@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { createRevisions } from './revisions.ts';
 import type { SourceData } from './source-kinds.ts';
 import { aStore, at, contentOf, key, sourceOf } from './testing/a-store.ts';
+import { Problem } from '../text/problem.ts';
 
 test('a revision is kept as an immutable object, and comes back with its bytes', async () => {
   const store = aStore();
@@ -10,7 +11,7 @@ test('a revision is kept as an immutable object, and comes back with its bytes',
   const revision = contentOf('good');
   assert.equal(await revisions.store('shop', sourceOf('good')), null);
   const back = await revisions.load('shop', revision.sources);
-  assert.ok(typeof back !== 'string');
+  assert.ok(!(back instanceof Problem));
   assert.equal(back.content, revision.content);
   assert.equal(store.objects.size, 1);
 });
@@ -48,7 +49,7 @@ test('an object of somebody else is no revision, whatever is in it: they could c
     await revisions.store('shop', sourceOf('good')),
     `${message}: delete it, and it is made anew`,
   );
-  assert.equal(await revisions.load('shop', sources), message);
+  assert.deepEqual(await revisions.load('shop', sources), new Problem(message));
 });
 
 test('who replaces what is kept by other content, and says that another key named it, is not believed', async () => {
@@ -66,7 +67,7 @@ test('who replaces what is kept by other content, and says that another key name
   });
   assert.match(
     JSON.stringify(await revisions.load('shop', sources)),
-    /was named with another digest key, and so its content cannot be checked"$/,
+    /was named with another digest key, and so its content cannot be checked"}$/,
   );
   assert.match(
     String(await createRevisions(store, key, () => false).store('shop', sourceOf('good'))),

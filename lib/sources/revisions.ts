@@ -18,6 +18,7 @@ import {
 } from './content.ts';
 import { kinds, type SourceData, sourcePath } from './source-kinds.ts';
 import { MANAGED_BY, shortHash } from '../kube/pod-marks.ts';
+import { Problem } from '../text/problem.ts';
 
 /** This label is on every object that the operator stores. An object without it is never rewritten or collected. */
 export const KEPT_LABEL = 'fleetreload.dev/kept';
@@ -97,16 +98,16 @@ export function createRevisions(
   return {
     /** Stores the copy of one source, or recreates it. Returns null, or a message if the copy is refused or exists with other content. */
     store: storeSource,
-    /** Loads the copies and checks their digests. Returns a message if a copy is gone or has other content. */
-    load: (namespace: string, refs: readonly SourceRef[]): Promise<RevisionContent | string> =>
+    /** Loads the copies and checks their digests. Returns a Problem if a copy is gone or has other content. */
+    load: (namespace: string, refs: readonly SourceRef[]): Promise<RevisionContent | Problem> =>
       loadShared(
         `${namespace} ${JSON.stringify(refs.map(({ kind, name, digest }) => [kind, name, digest]))}`,
         async () => {
           const loaded = await Promise.all(refs.map((ref) => loadSource(namespace, ref)));
-          const failures = loaded.filter((it) => typeof it === 'string');
-          return failures.length > 0
-            ? failures.join('; ')
-            : revisionOf(loaded.filter((it) => typeof it !== 'string'));
+          const problems = loaded.filter((it) => it instanceof Problem);
+          if (problems.length > 0)
+            return new Problem(problems.map(({ message }) => message).join('; '));
+          return revisionOf(loaded.flatMap((it) => (it instanceof Problem ? [] : it)));
         },
       ),
     /** Loads the copy that pods are pinned to, whichever digest key named it. The result has our own digest. Null if there is no such copy. */
@@ -175,7 +176,9 @@ export function createRevisions(
     } catch (error) {
       if (isKube(error, 'AlreadyExists')) {
         const existing = await readSource(namespace, { kind, name, digest });
-        return typeof existing === 'string' ? `${existing}: delete it, and it is made anew` : null;
+        return existing instanceof Problem
+          ? `${existing.message}: delete it, and it is made anew`
+          : null;
       }
       if (error instanceof KubeError && error.kind === 'refusal')
         return `${kind} ${copyName} could not be kept: ${error.message}`;
@@ -186,33 +189,37 @@ export function createRevisions(
   async function loadSource(
     namespace: string,
     { kind, name, digest }: SourceRef,
-  ): Promise<SourceContent | string> {
+  ): Promise<SourceContent | Problem> {
     if (digest == null) return { kind, name, digest: null, files: [] };
     const copy = await readSource(namespace, { kind, name, digest });
     return (
       copy ??
-      `${kind} ${keptName(name, digest)} is gone: somebody deleted a revision that is in use`
+      new Problem(
+        `${kind} ${keptName(name, digest)} is gone: somebody deleted a revision that is in use`,
+      )
     );
   }
 
-  /** Returns null if the copy does not exist, and a message if it is not ours or does not match its digest. */
+  /** Returns null if the copy does not exist, and a Problem if it is not ours or does not match its digest. */
   async function readSource(
     namespace: string,
     { kind, name, digest }: CopyRef,
-  ): Promise<SourceContent | string | null> {
+  ): Promise<SourceContent | Problem | null> {
     const copyName = keptName(name, digest);
     const object = await kube.get<SourceData>(sourcePath(kind, namespace, copyName));
     if (object === null) return null;
     // The user who created the object could replace it later, while pods run on it.
     if (object.metadata.labels?.[KEPT_LABEL] === undefined)
-      return `${kind} ${copyName} is not ours, and has the name of a revision`;
+      return new Problem(`${kind} ${copyName} is not ours, and has the name of a revision`);
     const files = kinds[kind].filesOf(object);
     if (digestOf(files, digestKey) === digest)
       return { kind, name, digest, files, labels: object.metadata.labels };
     const copyKeyFingerprint = object.metadata.annotations?.[KEY_ANNOTATION];
     return copyKeyFingerprint === undefined || copyKeyFingerprint === keyFingerprint
-      ? `${kind} ${copyName} has other content than its name says`
-      : `${kind} ${copyName} was named with another digest key, and so its content cannot be checked`;
+      ? new Problem(`${kind} ${copyName} has other content than its name says`)
+      : new Problem(
+          `${kind} ${copyName} was named with another digest key, and so its content cannot be checked`,
+        );
   }
 }
 

@@ -16,6 +16,7 @@ import {
 import type { ActContext } from './act-context.ts';
 import { isAlive } from '../observe/selected-pods.ts';
 import { distinctOwners, type WorkloadId } from '../../lib/kube/workload-id.ts';
+import { Problem } from '../../lib/text/problem.ts';
 
 /** The part of the watches that decides about generated policies. */
 export type Protection = {
@@ -82,7 +83,7 @@ export function createPolicyGenerator(
       policies: listPolicies(namespace),
       isObserving: (className) => {
         const found = classOf(className);
-        return typeof found === 'object' && found.mode === 'Observe';
+        return !(found instanceof Problem) && found?.mode === 'Observe';
       },
       hasPinnedPods: (owner) => (pinnedOwners ??= distinctOwners(pinnedPods())).has(owner.key),
     });

@@ -6,6 +6,7 @@ import type { RevisionContent } from '../../lib/sources/content.ts';
 import type { Reading } from '../../lib/sources/read.ts';
 import { contentOf } from '../../lib/sources/testing/a-store.ts';
 import { loadContents, type Wanted } from './contents.ts';
+import { Problem } from '../../lib/text/problem.ts';
 
 const [r1, r2, r3] = [contentOf('one'), contentOf('two'), contentOf('three')];
 const refs = ({ sources }: RevisionContent) =>
@@ -48,7 +49,9 @@ function start({ kept = [], boots = null, live = r2, pods = [] }: Kept = {}) {
       kept.flatMap(({ sources }) => sources).find((it) => it.digest === digest) ?? null,
     load: async (_, [ref]) => {
       asked.push(ref?.digest ?? '');
-      return kept.find(({ sources }) => sources[0]?.digest === ref?.digest) ?? 'it is gone';
+      return (
+        kept.find(({ sources }) => sources[0]?.digest === ref?.digest) ?? new Problem('it is gone')
+      );
     },
     loadStable: async () => {
       asked.push('stable');

@@ -17,6 +17,7 @@ import { earlierOfTemplates } from '../plan/releases.ts';
 import type { Revision } from '../../lib/model/situation.ts';
 import type { ObserveContext } from './observe-context.ts';
 import { policiesIn } from '../../lib/policy/read-policy.ts';
+import { Problem } from '../../lib/text/problem.ts';
 
 /** Kept revisions that a reconcile needs besides stable and the candidate, with their sources. */
 export type Wanted = ReadonlyMap<Revision, readonly SourceRef[]>;
@@ -104,8 +105,9 @@ async function loadWithinBudget(
     const known =
       name === liveRevision?.name ? liveRevision : context.cache.content(metadata.uid, name);
     const revision =
-      known ?? (isFull ? OVER_BUDGET : await loadRevision(policy, name, wanted, context));
-    if (typeof revision === 'string') missing.set(name, revision);
+      known ??
+      (isFull ? new Problem(OVER_BUDGET) : await loadRevision(policy, name, wanted, context));
+    if (revision instanceof Problem) missing.set(name, revision.message);
     else if (activeNames.includes(name) || fitsAsEarlier(policy, revision, loaded, context))
       loaded.push(revision);
     else {
@@ -126,21 +128,24 @@ function fitsAsEarlier(
   return fitsBudget(policy, revision, inMemory, MAX_BYTES.earlier, context);
 }
 
-/** Loads a revision from the objects that keep it. Returns a message if that is not possible. */
+/** Loads a revision from the objects that keep it. Returns a Problem if that is not possible. */
 async function loadRevision(
   policy: ReloadPolicy,
   name: Revision,
   wanted: Wanted,
   context: ObserveContext,
-): Promise<RevisionContent | string> {
+): Promise<RevisionContent | Problem> {
   const { metadata, status } = policy;
   const recorded = status?.revisions?.find((revision) => revision.name === name)?.sources;
   const sources = recorded ?? wanted.get(name);
-  if (sources === undefined) return `status.revisions does not say what ${name} is made of`;
+  if (sources === undefined)
+    return new Problem(`status.revisions does not say what ${name} is made of`);
   if (sources.some(({ kind }) => kind === 'Secret') && !context.sees.secrets(metadata.namespace))
-    return `revision ${name} has Secrets, which the operator may not read in ${metadata.namespace}`;
+    return new Problem(
+      `revision ${name} has Secrets, which the operator may not read in ${metadata.namespace}`,
+    );
   const content = await context.revisions.load(metadata.namespace, sources);
-  if (typeof content === 'string') {
+  if (content instanceof Problem) {
     // Somebody deleted a copy. If `<source>-stable` has the same content, the reconcile stores the copy again.
     const optionalSources = sources.map((it) => ({ ...it, keys: null, optional: true }));
     const spare = await context.revisions.loadStable(ownerOf(policy, context), optionalSources);
@@ -148,7 +153,9 @@ async function loadRevision(
   }
   // The operator wrote the names in the status. A name from a Reload may be forged, so it is verified.
   if (recorded === undefined && content.name !== name)
-    return `revision ${name} is not what it says: its content is that of ${content.name}`;
+    return new Problem(
+      `revision ${name} is not what it says: its content is that of ${content.name}`,
+    );
   // The object is reused if possible, because several policies share it.
   return content.name === name ? content : { ...content, name };
 }

@@ -33,6 +33,7 @@ import {
 import { aPolicy } from '../report/history/testing/a-shop.ts';
 import { sourceReader } from '../../lib/sources/read.ts';
 import { MAX_KEYS } from '../../lib/sources/source-kinds.ts';
+import { Problem } from '../../lib/text/problem.ts';
 
 const metadata = { name: 'web', namespace: 'shop', uid: 'u', resourceVersion: '1', generation: 1 };
 const many = <T>(count: number, make: (i: number) => T): T[] =>
@@ -250,7 +251,7 @@ for (const text of [
     assert.ok(text.length <= 256 && isSlowToCompile(text));
     assert.ok(expression('matches').safeParse(text).success, 'the API server has let it in');
     const read = expressionOf(text, pLimit(1));
-    assert.match(typeof read === 'string' ? read : '', /^matches takes too long to read/);
+    assert.match(read instanceof Problem ? read.message : '', /^matches takes too long to read/);
   });
 
 test('an expression that people write is read', () => {

@@ -12,6 +12,7 @@ import { type Pod, stripPod } from '../../lib/kube/pods.ts';
 import { createLoop } from './leader/loop.ts';
 import { rememberedIn } from '../../lib/policy/policy-status.ts';
 import { type WorkloadId, workloadId } from '../../lib/kube/workload-id.ts';
+import { Problem } from '../../lib/text/problem.ts';
 
 const NOW = Date.parse('2026-02-01T00:00:00Z');
 const [r1, r2] = [contentOf('one'), contentOf('two')];
@@ -518,7 +519,7 @@ function open(given: ReloadPolicy = ENDING, more: object = {}, revisions: object
     },
     revisions: {
       load: async (_: string, [ref]: readonly { readonly digest: string }[]) =>
-        [r1, r2].find((it) => it.sources[0]?.digest === ref?.digest) ?? 'it is gone',
+        [r1, r2].find((it) => it.sources[0]?.digest === ref?.digest) ?? new Problem('it is gone'),
       digestKey: '01234567',
       loadStable: async () => null,
       store: async () => null,

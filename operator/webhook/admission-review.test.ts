@@ -4,6 +4,7 @@ import fc from 'fast-check';
 import jsonPatch, { type Operation } from 'fast-json-patch';
 import { buildResponse, parseReview, patchOf } from './admission-review.ts';
 import { answerIn, aPod, aReview } from '../../lib/inject/testing/a-review.ts';
+import { Problem } from '../../lib/text/problem.ts';
 
 test('the namespace is that of the request: a pod that a controller makes does not say its own', () => {
   assert.deepEqual(parseReview(aReview()), {
@@ -48,16 +49,16 @@ const malformed: [body: string, says: string, message: string][] = [
 for (const [body, says, message] of malformed) {
   test(`a review is not understood: ${message}`, () => {
     const asked = parseReview(body);
-    assert.ok(typeof asked === 'string', 'it was understood');
-    assert.ok(asked.startsWith(`no review of a new pod: ${says}`), asked);
+    assert.ok(asked instanceof Problem, 'it was understood');
+    assert.ok(asked.message.startsWith(`no review of a new pod: ${says}`), asked.message);
   });
 }
 
 test('thousands of wrong containers are one fault', () => {
   const object = { metadata: {}, spec: { containers: Array(5_000).fill(0) } };
-  assert.equal(
+  assert.deepEqual(
     parseReview(aReview({ object })),
-    'no review of a new pod: request.object.spec.containers',
+    new Problem('no review of a new pod: request.object.spec.containers'),
   );
 });
 

@@ -5,6 +5,7 @@ import jsonPatch, { type Operation } from 'fast-json-patch';
 import { z } from 'zod';
 import { cut } from '../../lib/text/cut.ts';
 import { parseJson } from '../../lib/text/json.ts';
+import { Problem } from '../../lib/text/problem.ts';
 
 /** The fields of an AdmissionReview that the webhook uses. The pod is as it was sent. */
 export type PodReview = {
@@ -44,11 +45,13 @@ const Review = z.object({
   }),
 });
 
-/** Parses a review, or returns an error message. The message quotes nothing, because the pod may have secrets in its environment. */
-export function parseReview(body: string): PodReview | string {
+/** Parses a review, or returns a Problem. Its message quotes nothing, because the pod may have secrets in its environment. */
+export function parseReview(body: string): PodReview | Problem {
   const parsed = Review.safeParse(parseJson(body));
   if (!parsed.success)
-    return `no review of a new pod: ${parsed.error.issues.map(({ path }) => path.join('.') || 'the body').join(', ')}`;
+    return new Problem(
+      `no review of a new pod: ${parsed.error.issues.map(({ path }) => path.join('.') || 'the body').join(', ')}`,
+    );
   const { uid, namespace, dryRun = false, object } = parsed.data.request;
   return { uid, namespace, dryRun, pod: object };
 }

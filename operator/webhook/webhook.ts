@@ -45,6 +45,7 @@ import { templateOf } from '../../lib/kube/workloads.ts';
 import { exemptedBy } from '../../lib/inject/eligibility.ts';
 import { type AskSlot, MAX_REFERENCES, SlotQuestion } from './slots/ask-slot.ts';
 import { stableIn } from '../../crds/reload-policy-status.ts';
+import { Problem } from '../../lib/text/problem.ts';
 
 export type ReviewOptions = {
   readonly inject: (pod: PodManifest, policies: readonly ReloadPolicy[]) => readonly Injection[];
@@ -107,11 +108,11 @@ async function reviewBody(
   options: ReviewOptions,
 ): Promise<Verdict> {
   const review = parseReview(body);
-  if (typeof review === 'string')
+  if (review instanceof Problem)
     return {
-      answer: { status: 400, body: review },
+      answer: { status: 400, body: review.message },
       result: 'malformed',
-      fields: { message: review },
+      fields: { message: review.message },
     };
   const { namespace, dryRun } = review;
   const podFields = { namespace, pod: nameOf(review), ...(dryRun && { dryRun }) };

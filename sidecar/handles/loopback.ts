@@ -13,6 +13,7 @@ import { type JudgeOptions, matchExpression, checkAnswer } from '../../lib/http/
 import { type Failure, failed } from '../state/work.ts';
 import { PLAIN_HTTP } from './frame-fields.ts';
 import type { HandleContext } from './kind.ts';
+import { Problem } from '../../lib/text/problem.ts';
 
 /** A larger answer counts as a failure. */
 const MAX_BODY_BYTES = 64 * 1024;
@@ -46,8 +47,10 @@ export async function askApp(request: AppRequest, context: AskContext): Promise<
   const startedAt = performance.now();
   const { access = PLAIN_HTTP } = request;
   const connectOptions = readConnectOptions(access, context.logins);
-  if (typeof connectOptions === 'string')
-    return failed(`${describeRequest('127.0.0.1', request)} was not sent: ${connectOptions}`);
+  if (connectOptions instanceof Problem)
+    return failed(
+      `${describeRequest('127.0.0.1', request)} was not sent: ${connectOptions.message}`,
+    );
   const answer = await askAt('127.0.0.1', request, connectOptions, context);
   if (answer.kind === 'answer' || answer.absent !== true) return answer;
   // The app got nothing. It may listen only on IPv6.
@@ -67,12 +70,15 @@ type ConnectOptions = {
   readonly login: readonly string[];
 };
 
-/** Returns an error message if the login or the CA certificate is missing. */
-function readConnectOptions({ scheme, ca, auth }: Access, logins: string): ConnectOptions | string {
+/** Returns a Problem if the login or the CA certificate is missing. */
+function readConnectOptions(
+  { scheme, ca, auth }: Access,
+  logins: string,
+): ConnectOptions | Problem {
   const certificates = ca === null ? null : readMountedKeys(logins, [ca]);
-  if (typeof certificates === 'string') return certificates;
+  if (certificates instanceof Problem) return certificates;
   const login = auth === null ? null : readMountedKeys(logins, loginKeys(auth));
-  if (typeof login === 'string') return login;
+  if (login instanceof Problem) return login;
   return {
     tls: scheme === 'HTTP' ? null : tlsFor(certificates?.values[0]),
     login:
@@ -221,17 +227,17 @@ function explainResponseError(error: Error): string {
 }
 
 /**
- * Reads the values of `keys` from their files, such as `<root>/secrets/reload-token/token`. Returns an error message if one is missing or empty.
+ * Reads the values of `keys` from their files, such as `<root>/secrets/reload-token/token`. Returns a Problem if one is missing or empty.
  * Nothing is cached, so the next request uses a rotated Secret.
  */
 export function readMountedKeys(
   root: string,
   keys: readonly MountedKey[],
-): { readonly values: readonly string[] } | string {
+): { readonly values: readonly string[] } | Problem {
   const values: string[] = [];
   for (const mountedKey of keys) {
     const value = readOrEmpty(path.join(root, mountedKey.source, mountedKey.key)).trim();
-    if (value === '') return describeMissingKey(mountedKey, keys);
+    if (value === '') return new Problem(describeMissingKey(mountedKey, keys));
     values.push(value);
   }
   return { values };

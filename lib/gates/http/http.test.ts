@@ -8,6 +8,7 @@ import { createAsk } from '../../http/ask.ts';
 import type { GateContext } from '../gate.ts';
 import { type Expression, expressionOf, httpGate } from './http.ts';
 import { aBake as withControl, aServer, podsAt } from '../testing/a-bake.ts';
+import { Problem } from '../../text/problem.ts';
 
 const answers: readonly [string, object, string, string | null][] = [
   ['2xx is enough where nothing must match', {}, '204 ', null],
@@ -422,12 +423,12 @@ for (const [text, value, expected, title] of looks) {
 }
 
 test('what is no expression says so', () => {
-  const message = expressionOf('(?=ahead)', pLimit(1));
-  assert.match(typeof message === 'string' ? message : '', /^matches is no expression: /);
+  const problem = expressionOf('(?=ahead)', pLimit(1));
+  assert.match(problem instanceof Problem ? problem.message : '', /^matches is no expression: /);
 });
 
 function parsed(text: string): Expression {
   const expression = expressionOf(text, pLimit(1));
-  if (typeof expression === 'string') throw new Error(expression);
+  if (expression instanceof Problem) throw new Error(expression.message);
   return expression;
 }

@@ -35,6 +35,7 @@ import {
 } from '../gate.ts';
 import { readKeys } from '../../kube/secret-keys.ts';
 import { originAt } from '../../kube/transport.ts';
+import { Problem } from '../../text/problem.ts';
 
 const TIMEOUT_MS = 5_000;
 const MAX_BODY_BYTES = 64 * 1024;
@@ -68,7 +69,7 @@ export function httpGate(spec: HttpSpec, context: HttpGateContext): Gate {
     firstMs: 0,
     everyMs: millis(spec.interval),
     measure: async ({ measure, policy }, signal) => {
-      if (typeof expression === 'string') return mistake(expression);
+      if (expression instanceof Problem) return mistake(expression.message);
       if (measure.canary.length === 0) return unknown('there is no pod to ask');
       const hasSidecars = policy.spec.handle.restart === undefined;
       const throughSidecar = probeThroughSidecar(spec, expect, context);
@@ -76,7 +77,7 @@ export function httpGate(spec: HttpSpec, context: HttpGateContext): Gate {
         hasSidecars && keysOf(spec).length > 0
           ? throughSidecar
           : await probeDirectly(spec, { policy, expect, expression }, context);
-      if (typeof probe === 'string') return mistake(probe);
+      if (probe instanceof Problem) return mistake(probe.message);
       const askAll = (pods: readonly ReachablePod[]) =>
         probeAll(
           pods,
@@ -158,21 +159,21 @@ type Expectation = {
   readonly expression: Expression | null;
 };
 
-/** Sends the requests from the operator. Returns a message if the login or the CA cannot be read. */
+/** Sends the requests from the operator. Returns a Problem if the login or the CA cannot be read. */
 async function probeDirectly(
   spec: HttpSpec,
   { policy, expect, expression }: Expectation,
   { kube, ask, podOf, inTurn }: HttpGateContext,
-): Promise<Probe | string> {
+): Promise<Probe | Problem> {
   const { namespace } = policy.metadata;
   const { ca, auth } = accessToWire(spec);
   const certificates = ca === null ? null : await readKeys(kube, namespace, [ca]);
-  if (typeof certificates === 'string') return certificates;
+  if (certificates instanceof Problem) return certificates;
   const secureContext =
     certificates === null ? null : await loadCa(certificates.values.join('\n'), inTurn);
-  if (typeof secureContext === 'string') return secureContext;
+  if (secureContext instanceof Problem) return secureContext;
   const login = auth === null ? null : await readKeys(kube, namespace, loginKeys(auth));
-  if (typeof login === 'string') return login;
+  if (login instanceof Problem) return login;
   // The name in the certificate is not checked: the pod is asked by its address.
   const tls =
     secureContext === null
@@ -220,15 +221,17 @@ async function probeDirectly(
 
 export type Expression = { readonly probe: (text: string) => Promise<MatchResult> };
 
-/** Checks a user's regular expression, which may match anywhere in a text. Returns a message if it is invalid or too costly. */
-export function expressionOf(text: string, inTurn: InTurn): Expression | string {
+/** Checks a user's regular expression, which may match anywhere in a text. Returns a Problem if it is invalid or too costly. */
+export function expressionOf(text: string, inTurn: InTurn): Expression | Problem {
   if (isSlowToCompile(text))
-    return 'matches takes too long to read: use fewer counts such as {0,1000}, and with (?i) fewer classes of letters';
+    return new Problem(
+      'matches takes too long to read: use fewer counts such as {0,1000}, and with (?i) fewer classes of letters',
+    );
   try {
     RE2JS.compile(text);
     // A compiled expression may take a megabyte, and a namespace may have thousands of gates: none is kept.
     return { probe: (value) => inTurn(async () => matchExpression(RE2JS.compile(text), value)) };
   } catch (error) {
-    return `matches is no expression: ${reasonOf(error)}`;
+    return new Problem(`matches is no expression: ${reasonOf(error)}`);
   }
 }

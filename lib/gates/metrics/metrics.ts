@@ -22,6 +22,7 @@ import { atPath, parseJson } from '../../text/json.ts';
 import { firstLine } from '../../text/one-line.ts';
 import { authorization } from '../../http/auth-headers.ts';
 import { readSecret, readSecretFor } from '../../kube/secret-keys.ts';
+import { Problem } from '../../text/problem.ts';
 
 /** The most pod names for {{canary}}, and for {{control}}. More names make the query slow, and a sample is enough. */
 const MAX_NAMES = 100;
@@ -72,7 +73,7 @@ export function metricsGate(
         { ...prometheus, ...json },
         { ...context, namespace, signal },
       );
-      return typeof server === 'string' ? mistake(server) : await read(server, measure);
+      return server instanceof Problem ? mistake(server.message) : await read(server, measure);
     },
   };
 }
@@ -251,25 +252,25 @@ const MAX_BODY_BYTES = 1024 * 1024;
 /** The characters that are valid in a header. */
 const VALID_HEADER = /^[ -~]+$/;
 
-type MetricsServer = Exclude<Awaited<ReturnType<typeof connectToServer>>, string>;
+type MetricsServer = Exclude<Awaited<ReturnType<typeof connectToServer>>, Problem>;
 
 type ServerContext = Pick<GateContext, 'kube' | 'ask' | 'inTurn'> & {
   readonly namespace: string;
   readonly signal: AbortSignal;
 };
 
-/** Reads the Secrets for one round. Returns a message if one cannot be read, or may not be sent to this server. */
+/** Reads the Secrets for one round. Returns a Problem if one cannot be read, or may not be sent to this server. */
 async function connectToServer(address: string, access: ServerAccess, context: ServerContext) {
   const { kube, ask, inTurn, namespace, signal } = context;
   const url = new URL(address);
   const headers = await readHeaders(access, (secret) =>
     readSecretFor(url.origin, kube, namespace, { secret }),
   );
-  if (typeof headers === 'string') return headers;
+  if (headers instanceof Problem) return headers;
   const certificates = access.ca && (await readSecret(kube, namespace, access.ca));
-  if (typeof certificates === 'string') return certificates;
+  if (certificates instanceof Problem) return certificates;
   const secureContext = certificates && (await loadCa(certificates.value, inTurn));
-  if (typeof secureContext === 'string') return secureContext;
+  if (secureContext instanceof Problem) return secureContext;
   const common = {
     origin: url.origin,
     tls: secureContext ? { secureContext } : {},
@@ -310,7 +311,7 @@ async function readHeaders(
     readonly name: string;
     readonly key: string;
   }) => ReturnType<typeof readSecretFor>,
-): Promise<Readonly<Record<string, string>> | string> {
+): Promise<Readonly<Record<string, string>> | Problem> {
   const headers: Record<string, string> = { accept: 'application/json' };
   for (const { name, secret, value = '' } of [
     ...wanted,
@@ -318,18 +319,18 @@ async function readHeaders(
   ]) {
     // A proxy routes by this header. It could pass a Secret on to another server than the one that the Secret names.
     if (name.toLowerCase() === 'host')
-      return 'the header Host cannot be set: remove it from headers';
+      return new Problem('the header Host cannot be set: remove it from headers');
     const found = secret ? await read(secret) : null;
-    if (typeof found === 'string') return found;
+    if (found instanceof Problem) return found;
     if (found && !VALID_HEADER.test(found.value))
-      return `the key ${secret?.key} of Secret ${secret?.name} is no token`;
+      return new Problem(`the key ${secret?.key} of Secret ${secret?.name} is no token`);
     headers[name.toLowerCase()] = value + (found?.value ?? '');
   }
   if (basicAuth === undefined) return headers;
   const login: string[] = [];
   for (const key of ['username', 'password']) {
     const found = await read({ ...basicAuth.secret, key });
-    if (typeof found === 'string') return found;
+    if (found instanceof Problem) return found;
     login.push(found.value);
   }
   return { ...headers, authorization: authorization('Basic', login) };

@@ -8,6 +8,7 @@ import { oneLine } from '../../../lib/text/one-line.ts';
 import { z } from 'zod';
 import { readReceiverKeys } from '../../../lib/http/auth-headers.ts';
 import { parseJsonFlag } from '../../../lib/text/json.ts';
+import { Problem } from '../../../lib/text/problem.ts';
 
 /** The subject of a message. The last message of a rollout has its outcome as the kind. */
 export type MessageKind = (typeof MESSAGE_KINDS)[number];
@@ -280,20 +281,22 @@ export type Address = {
   readonly ca: string | null;
 };
 
-/** Reads the receiver's address from its mounted Secret, or returns an error message. */
+/** Reads the receiver's address from its mounted Secret, or returns a Problem. */
 export async function readAddress(
   { name, relay }: Pick<Receiver, 'name' | 'relay'>,
   folder?: string,
-): Promise<Address | string> {
+): Promise<Address | Problem> {
   const [address, key, ca] = await readReceiverKeys(name, ['url', 'key', 'ca.crt'], folder);
   if (relay !== undefined)
     return key
       ? { url: new URL(relay), key, ca: null }
-      : 'its Secret is not there, or has no entry named key: messages to a broker must be signed';
-  if (!address) return 'its Secret is not there, or has no key url';
+      : new Problem(
+          'its Secret is not there, or has no entry named key: messages to a broker must be signed',
+        );
+  if (!address) return new Problem('its Secret is not there, or has no key url');
   const url = URL.parse(address);
   // The message does not quote the URL, because anybody who has it can write to the channel.
   if (url === null || !/^https?:$/.test(url.protocol))
-    return 'the key url of its Secret is no http:// or https:// address';
+    return new Problem('the key url of its Secret is no http:// or https:// address');
   return { url, key: key || null, ca: ca || null };
 }

@@ -23,6 +23,7 @@ import {
 } from './message.ts';
 import { signWebhook } from '../../../lib/http/auth-headers.ts';
 import { policyIn } from '../../../lib/policy/read-policy.ts';
+import { Problem } from '../../../lib/text/problem.ts';
 
 /** Changes within this time share one delivery. */
 const DEBOUNCE_MS = 500;
@@ -93,7 +94,7 @@ export type MessengerContext = Pick<ReportContext, 'reloads' | 'policies' | 'now
   readonly lead: Pick<ReportContext['lead'], 'isLeading'>;
   readonly messages: Messages;
   readonly ask: Ask;
-  readonly addressOf: (receiver: Receiver) => Promise<Address | string>;
+  readonly addressOf: (receiver: Receiver) => Promise<Address | Problem>;
   readonly onAnswer: (receiver: string, result: Delivery['kind']) => void;
 };
 
@@ -200,7 +201,8 @@ async function send(
 ): Promise<Delivery> {
   const { kind, template, relay } = receiver;
   const address = await addressOf(receiver);
-  if (typeof address === 'string') return { kind: 'away', reason: address, retryAfterMs: null };
+  if (address instanceof Problem)
+    return { kind: 'away', reason: address.message, retryAfterMs: null };
   const { url, key, ca } = address;
   const { type, body } = FORMATS[kind](message, template);
   let retryAfterMs: number | null = null;

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { parseMessages, readAddress } from './message.ts';
+import { Problem } from '../../../lib/text/problem.ts';
 
 const team = { name: 'team', kind: 'Slack' };
 for (const [receivers, says] of [
@@ -39,6 +40,6 @@ test('an address comes from the mounted Secret, and is named in no reason', asyn
   assert.deepEqual(await readAddress(bus, folder), { url: new URL(bus.relay), key: 'k', ca: null });
 });
 
-function because(read: object | string): string {
-  return typeof read === 'string' ? read : 'nothing is wrong';
+function because(read: object): string {
+  return read instanceof Problem ? read.message : 'nothing is wrong';
 }

@@ -8,6 +8,7 @@ import { turnedClock } from '../../../lib/process/testing/turned-clock.ts';
 import { VERSION } from '../../../lib/process/process.ts';
 import { idsOf, type Span } from './spans.ts';
 import { createTraces, endpointIn } from './traces.ts';
+import { Problem } from '../../../lib/text/problem.ts';
 
 const BASE = { OTEL_EXPORTER_OTLP_ENDPOINT: 'http://otel:4318/' };
 const endpoints: readonly [string, NodeJS.ProcessEnv, string | null][] = [
@@ -24,7 +25,7 @@ const endpoints: readonly [string, NodeJS.ProcessEnv, string | null][] = [
 for (const [title, env, expected] of endpoints)
   test(`${expected ?? 'no traces'}: ${title}`, () => {
     const endpoint = endpointIn(env);
-    assert.ok(typeof endpoint !== 'string');
+    assert.ok(!(endpoint instanceof Problem));
     assert.equal(endpoint?.href ?? null, expected);
   });
 

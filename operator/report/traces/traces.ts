@@ -3,9 +3,10 @@
 import type { Clock, Log } from '../../../lib/process/process.ts';
 import type { Send } from './otlp.ts';
 import type { Span } from './spans.ts';
+import { Problem } from '../../../lib/text/problem.ts';
 
-/** The collector's URL, from OpenTelemetry's variables. Null if traces are off. A string says why the variables cannot be used. */
-export function endpointIn(env: NodeJS.ProcessEnv): URL | string | null {
+/** The collector's URL, from OpenTelemetry's variables. Null if traces are off. A Problem says why the variables cannot be used. */
+export function endpointIn(env: NodeJS.ProcessEnv): URL | Problem | null {
   const base = (env['OTEL_EXPORTER_OTLP_ENDPOINT'] ?? '').trim().replace(/\/$/, '');
   const text =
     (env['OTEL_EXPORTER_OTLP_TRACES_ENDPOINT'] ?? '').trim() || (base && `${base}/v1/traces`);
@@ -17,12 +18,14 @@ export function endpointIn(env: NodeJS.ProcessEnv): URL | string | null {
     return null;
   const url = URL.parse(text);
   if (url === null || !/^https?:$/.test(url.protocol))
-    return 'the endpoint is no http:// or https:// address';
+    return new Problem('the endpoint is no http:// or https:// address');
   if (
     (env['OTEL_EXPORTER_OTLP_TRACES_PROTOCOL'] || env['OTEL_EXPORTER_OTLP_PROTOCOL'])?.trim() ===
     'grpc'
   )
-    return 'traces are sent over HTTP, and not by gRPC: name the port for HTTP, usually 4318, and the protocol http/json';
+    return new Problem(
+      'traces are sent over HTTP, and not by gRPC: name the port for HTTP, usually 4318, and the protocol http/json',
+    );
   return url;
 }
 

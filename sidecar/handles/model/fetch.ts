@@ -35,6 +35,7 @@ import {
   readKeyReference,
 } from '../frame-fields.ts';
 import type { HandleContext } from '../kind.ts';
+import { Problem } from '../../../lib/text/problem.ts';
 
 export type FetchSpec = ReturnType<typeof readFetch>;
 
@@ -286,7 +287,7 @@ async function requestFile(
   const { hosts, ca, auth, bucket } = spec;
   const readValues = (keys: Parameters<typeof readMountedKeys>[1]) => {
     const mounted = readMountedKeys(logins, keys);
-    if (typeof mounted === 'string') throw new PermanentError(mounted);
+    if (mounted instanceof Problem) throw new PermanentError(mounted.message);
     return mounted.values;
   };
   const certificates = ca === null ? {} : { ca: readValues([ca]) as string[] };
