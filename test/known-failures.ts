@@ -80,16 +80,6 @@ export const TWIN: readonly KnownFailure[] = [
     breaks: ['wedge'],
     fault: 'Pods start on refused config without the webhook, and a revert does not replace them.',
   },
-  {
-    name: 'uninstall-in-release',
-    breaks: ['wedge'],
-    fault: 'After an uninstall, the Deployment stays half way through its release.',
-  },
-  {
-    name: 'uninstall-in-edit',
-    breaks: ['wedge'],
-    fault: 'After an uninstall, a detached pod outlives the next deploy, on the old image.',
-  },
 ];
 
 /** Seeds and stories of `test/simulation`. */

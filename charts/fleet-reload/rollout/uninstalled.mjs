@@ -1,45 +1,154 @@
-// After `helm uninstall`: no operator writes the status any more, so this marks each policy. NAMESPACES is empty for the whole cluster.
+// Runs after `helm uninstall`. It marks each policy, and hands unfinished rollouts to Kubernetes.
+// NAMESPACES is empty for the whole cluster.
 import { readFileSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
 
+const POLICIES = { group: 'apis/fleetreload.dev/v1alpha1', plural: 'reloadpolicies' };
+const REPLICA_SETS = { group: 'apis/apps/v1', plural: 'replicasets' };
+const PODS = { group: 'api/v1', plural: 'pods' };
+const BOUND_LABEL = 'fleetreload.dev/reach';
+const TEMPLATE_HASH = 'pod-template-hash';
+const DETACHED_PREFIX = 'released-';
+const METADATA_ONLY = 'application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1';
+const SUCCESSOR_TIMEOUT_MS = 60_000;
+
+const { KUBERNETES_SERVICE_HOST, KUBERNETES_SERVICE_PORT, NAMESPACES } = process.env;
+const server = `https://${KUBERNETES_SERVICE_HOST.replace(/.*:.*/, '[$&]')}:${KUBERNETES_SERVICE_PORT}`;
 const authorization = `Bearer ${readFileSync('/var/run/secrets/kubernetes.io/serviceaccount/token', 'utf8')}`;
-const api = `https://${process.env.KUBERNETES_SERVICE_HOST.replace(/.*:.*/, '[$&]')}:${process.env.KUBERNETES_SERVICE_PORT}/apis/fleetreload.dev/v1alpha1`;
-const message =
-  'Fleet Reload is uninstalled: pinned pods, and pods with the sidecar, ignore edits until you restart them (kubectl rollout restart). Revert a refused edit first: new pods get it';
-const condition = {
-  status: 'False',
-  reason: 'Uninstalled',
-  message,
-  lastTransitionTime: new Date().toISOString(),
-};
-const status = {
-  phase: 'Degraded',
-  message,
-  protected: null,
-  conditions: ['Ready', 'Protected'].map((type) => ({ type, ...condition })),
-};
 
-const marked = [];
-for (const namespace of process.env.NAMESPACES.split(',')) {
-  // With crds.keep=false the policies are gone, and the answer has no items.
-  const answer = await fetch(`${api}${namespace && `/namespaces/${namespace}`}/reloadpolicies`, {
-    headers: {
-      authorization,
-      accept: 'application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1',
-    },
-  });
-  for (const { metadata } of (answer.ok && (await answer.json()).items) || []) {
-    const { ok } = await fetch(
-      `${api}/namespaces/${metadata.namespace}/reloadpolicies/${metadata.name}/status`,
-      {
-        method: 'PATCH',
-        headers: { authorization, 'content-type': 'application/merge-patch+json' },
-        body: JSON.stringify({ status }),
-      },
+await markPolicies();
+// Pods go back first, so that their Deployment counts them when it moves on.
+let detached = await returnPods(await findDetachedPods());
+await removeBounds();
+const deadline = Date.now() + SUCCESSOR_TIMEOUT_MS;
+while (detached.length > 0 && Date.now() < deadline) {
+  await sleep(3_000);
+  detached = await returnPods(detached);
+}
+for (const { namespace, name } of detached)
+  console.log(`Delete pod ${namespace}/${name} when its successor is Ready: no ReplicaSet has it`);
+
+/** No operator writes the status any more, so it would say Healthy for ever. */
+async function markPolicies() {
+  const message =
+    'Fleet Reload is uninstalled: pinned pods, and pods with the sidecar, ignore edits until you restart them (kubectl rollout restart). Revert a refused edit first: new pods get it';
+  const condition = {
+    status: 'False',
+    reason: 'Uninstalled',
+    message,
+    lastTransitionTime: new Date().toISOString(),
+  };
+  const conditions = ['Ready', 'Protected'].map((type) => ({ type, ...condition }));
+  const status = { phase: 'Degraded', message, protected: null, conditions };
+  const marked = [];
+  for await (const metadata of listEverywhere(POLICIES))
+    if (await patch(POLICIES, metadata, { status }, '/status'))
+      marked.push(`${metadata.namespace}/${metadata.name}`);
+  const examples = marked.slice(0, 5).join(', ');
+  if (marked.length > 0)
+    console.log(`${message}. Policies that stay: ${marked.length}, such as ${examples}`);
+}
+
+/**
+ * Nothing enforces a bound any more, but the Deployment's controller notices that only at a write.
+ * A refused template is no exception: it would roll out at the next event, when nobody is watching.
+ */
+async function removeBounds() {
+  for await (const set of listEverywhere(REPLICA_SETS, BOUND_LABEL)) {
+    await patch(REPLICA_SETS, set, { metadata: { labels: { [BOUND_LABEL]: null } } });
+    if (!set.labels[BOUND_LABEL].startsWith('refused.')) continue;
+    const undo = `kubectl rollout undo deployment/${controllerOf(set)?.name} -n ${set.namespace}`;
+    console.log(
+      `Kubernetes is rolling out ${set.name}, which failed. Revert its config, and run: ${undo}`,
     );
-    if (ok) marked.push(`${metadata.namespace}/${metadata.name}`);
   }
 }
-if (marked.length > 0)
-  console.log(
-    `${message}. Policies that stay: ${marked.length}, such as ${marked.slice(0, 5).join(', ')}`,
-  );
+
+async function findDetachedPods() {
+  const pods = [];
+  for await (const pod of listEverywhere(PODS, TEMPLATE_HASH))
+    if (pod.labels[TEMPLATE_HASH].startsWith(DETACHED_PREFIX) && !pod.deletionTimestamp)
+      pods.push(pod);
+  return pods;
+}
+
+/** A ReplicaSet that gets a pod back deletes one, and prefers one that is not Ready. */
+async function returnPods(pods) {
+  const waiting = [];
+  for (const [namespace, podsOfNamespace] of Map.groupBy(pods, (pod) => pod.namespace)) {
+    const sets = await Array.fromAsync(list(REPLICA_SETS, namespace, TEMPLATE_HASH), stripSet);
+    for (const pod of podsOfNamespace)
+      if (isSafeToReturn(pod, sets)) await returnPod(pod);
+      else waiting.push(pod);
+  }
+  return waiting;
+}
+
+/** A ReplicaSet that wants no pods deletes the pod at once, so its successors must serve first. */
+function isSafeToReturn({ generateName }, sets) {
+  const own = sets.find(({ name }) => `${name}-` === generateName);
+  if (own === undefined) return false;
+  if (own.size > 0) return true;
+  const siblings = sets.filter(({ deployment }) => deployment === own.deployment);
+  return siblings.every(({ size, available }) => available >= size);
+}
+
+function returnPod(pod) {
+  const metadata = {
+    uid: pod.uid,
+    labels: { [TEMPLATE_HASH]: pod.labels[TEMPLATE_HASH].slice(DETACHED_PREFIX.length) },
+    annotations: { 'cluster-autoscaler.kubernetes.io/safe-to-evict': null },
+    ownerReferences: null,
+  };
+  return patch(PODS, pod, { metadata });
+}
+
+function stripSet({ metadata, spec, status }) {
+  return {
+    name: metadata.name,
+    deployment: controllerOf(metadata)?.uid,
+    size: spec.replicas,
+    available: status.availableReplicas ?? 0,
+  };
+}
+
+function controllerOf({ ownerReferences = [] }) {
+  return ownerReferences.find(({ controller }) => controller);
+}
+
+/** Yields the metadata of the objects in all namespaces that the operator served. */
+async function* listEverywhere(resource, labelSelector = '') {
+  for (const namespace of NAMESPACES.split(','))
+    for await (const { metadata } of list(resource, namespace, labelSelector, METADATA_ONLY))
+      yield metadata;
+}
+
+async function* list(resource, namespace, labelSelector, accept = 'application/json') {
+  let next = '';
+  do {
+    const query = new URLSearchParams({ labelSelector, limit: '250', continue: next });
+    const page = await request(`${pathOf(resource, namespace)}?${query.toString()}`, { accept });
+    yield* page?.items ?? [];
+    next = page?.metadata.continue;
+  } while (next);
+}
+
+function patch(resource, { namespace, name }, body, subresource = '') {
+  const path = `${pathOf(resource, namespace)}/${name}${subresource}`;
+  const headers = { 'content-type': 'application/merge-patch+json' };
+  return request(path, headers, { method: 'PATCH', body: JSON.stringify(body) });
+}
+
+function pathOf({ group, plural }, namespace) {
+  return `/${group}${namespace && `/namespaces/${namespace}`}/${plural}`;
+}
+
+/** Returns null after a refusal: one object must not stop the others, or fail the uninstall. */
+async function request(path, headers, options = {}) {
+  const answer = await fetch(server + path, { ...options, headers: { ...headers, authorization } });
+  if (answer.ok) return await answer.json();
+  const text = await answer.text();
+  // The object was deleted meanwhile, or the policies went with their CRD.
+  if (answer.status !== 404) console.log(`The API server refused ${path}: ${text}`);
+  return null;
+}

@@ -5,9 +5,8 @@
     helm.sh/hook: Post-Delete
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded,hook-failed
 {{- end }}
-{{- if .Values.crds.keep }}
 {{- $name := printf "%s-gone" (include "fleet-reload.name" .) }}
-# Policies outlive the release, and would say Healthy for ever. This Job marks them, and Helm prints its warning.
+# This Job marks the policies, removes the bounds of ReplicaSets, and gives detached pods back. Helm prints its warnings.
 # It runs when all else is deleted, so a Job that cannot start keeps nothing installed.
 apiVersion: v1
 kind: ServiceAccount
@@ -24,6 +23,57 @@ metadata:
 rules:
   - { apiGroups: [fleetreload.dev], resources: [reloadpolicies], verbs: [list] }
   - { apiGroups: [fleetreload.dev], resources: [reloadpolicies/status], verbs: [patch] }
+  - { apiGroups: [apps], resources: [replicasets], verbs: [list, patch] }
+  - { apiGroups: [""], resources: [pods], verbs: [list, patch] }
+---
+# The rules of account.yaml are deleted by now, so the Job's account has its own. They are created before its rights.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: {{ $name }}
+  {{- include "fleet-reload.afterUninstall" . }}
+    helm.sh/hook-weight: "-1"
+spec:
+  failurePolicy: Fail
+  matchConditions:
+    - name: the-uninstall-job
+      expression: request.userInfo.username == 'system:serviceaccount:{{ .Release.Namespace }}:{{ $name }}'
+  matchConstraints:
+    resourceRules:
+      - { apiGroups: [apps], apiVersions: [v1], operations: [UPDATE], resources: [replicasets] }
+      - { apiGroups: [""], apiVersions: [v1], operations: [UPDATE], resources: [pods] }
+  variables:
+    - name: isPod
+      expression: request.resource.resource == 'pods'
+    - name: labels
+      expression: "[object, oldObject].map(it, it.metadata.?labels.orValue({}))"
+    - name: annotations
+      expression: "[object, oldObject].map(it, it.metadata.?annotations.orValue({}))"
+  validations:
+    - expression: >-
+        object.spec == oldObject.spec && object.metadata.?finalizers == oldObject.metadata.?finalizers
+        && variables.labels.all(some, some.all(key, key == (variables.isPod ? 'pod-template-hash' : 'fleetreload.dev/reach')
+        || variables.labels[0][?key] == variables.labels[1][?key]))
+        && variables.annotations.all(some, some.all(key, key == 'cluster-autoscaler.kubernetes.io/safe-to-evict'
+        || variables.annotations[0][?key] == variables.annotations[1][?key]))
+      message: the uninstall changes only what the operator has set
+    - expression: >-
+        variables.isPod || (!('fleetreload.dev/reach' in variables.labels[0]) && object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences)
+      message: the uninstall only removes the bound of a ReplicaSet
+    - expression: >-
+        !variables.isPod || (!has(object.metadata.ownerReferences)
+        && variables.labels[1][?'pod-template-hash'].orValue('') == 'released-' + variables.labels[0][?'pod-template-hash'].orValue(''))
+      message: the uninstall only gives a detached pod back to its ReplicaSet
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: {{ $name }}
+  {{- include "fleet-reload.afterUninstall" . }}
+    helm.sh/hook-weight: "-1"
+spec:
+  policyName: {{ $name }}
+  validationActions: [Deny]
 {{- range .Values.namespaces | default (list "") }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -56,7 +106,7 @@ spec:
       restartPolicy: Never
       {{- include "fleet-reload.scheduling" . }}
       containers:
-        - name: mark
+        - name: clean-up
           image: {{ include "fleet-reload.image" (list .Values.image .Chart) }}
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           command: [/usr/bin/node, --input-type=module, --eval, {{ .Files.Get "rollout/uninstalled.mjs" | replace "$" "$$" | toJson }}]
@@ -67,4 +117,3 @@ spec:
             requests: { cpu: 5m, memory: 64Mi }
             limits: { memory: 256Mi }
           securityContext: { allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: { drop: [ALL] } }
-{{- end }}

@@ -1604,7 +1604,7 @@ metadata:
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
 ---
 # Source: fleet-reload/templates/uninstalled.yaml
-# Policies outlive the release, and would say Healthy for ever. This Job marks them, and Helm prints its warning.
+# This Job marks the policies, removes the bounds of ReplicaSets, and gives detached pods back. Helm prints its warnings.
 # It runs when all else is deleted, so a Job that cannot start keeps nothing installed.
 apiVersion: v1
 kind: ServiceAccount
@@ -1650,20 +1650,32 @@ data:
     const policy = () => ask('GET', `${OURS}/reloadpolicies/app`);
     
     // A pod that starts before the namespace has the CA would wait for its kubelet's next look.
-    await until(`the operator has put its CA into ${NAMESPACE}`, () => ask('GET', `${CORE}/configmaps/fleetreload-ca`));
-    await ask('PATCH', `/apis/apps/v1/namespaces/${NAMESPACE}/deployments/app/scale`, { spec: { replicas: 2 } });
+    await until(`the operator has put its CA into ${NAMESPACE}`, () =>
+      ask('GET', `${CORE}/configmaps/fleetreload-ca`),
+    );
+    await ask('PATCH', `/apis/apps/v1/namespaces/${NAMESPACE}/deployments/app/scale`, {
+      spec: { replicas: 2 },
+    });
     await until('two pods have the sidecar, and are connected to the operator', async () => {
       const { status } = await policy();
-      return status?.phase === 'Healthy' && status.pods?.connected === 2 && (await versions()).every((version) => version === 'v1');
+      return (
+        status?.phase === 'Healthy' &&
+        status.pods?.connected === 2 &&
+        (await versions()).every((version) => version === 'v1')
+      );
     });
     
     await ask('PATCH', `${CORE}/configmaps/app`, { data: { version: 'v2' } });
     await until('the edit is rolled out', async () => (await reload())?.status?.outcome);
     const { metadata, status } = await reload();
-    if (status.outcome !== 'Succeeded') fail(`${metadata.name} ended ${status.outcome}: ${status.message}`);
+    if (status.outcome !== 'Succeeded')
+      fail(`${metadata.name} ended ${status.outcome}: ${status.message}`);
     const running = await versions();
-    if (running.length !== 2 || running.some((version) => version !== 'v2')) fail(`the apps run ${running.join(', ')}, not v2`);
-    console.log(`${metadata.name} ${status.outcome}: both apps run v2, after ${status.waves.length} waves`);
+    if (running.length !== 2 || running.some((version) => version !== 'v2'))
+      fail(`the apps run ${running.join(', ')}, not v2`);
+    console.log(
+      `${metadata.name} ${status.outcome}: both apps run v2, after ${status.waves.length} waves`,
+    );
     
     async function reload() {
       return (await ask('GET', `${OURS}/reloads`)).items[0];
@@ -1671,7 +1683,9 @@ data:
     
     async function versions() {
       const { items } = await ask('GET', `${CORE}/pods`);
-      return Promise.all(items.map(async (pod) => (await fetch(`http://${hostOf(pod.status.podIP)}:8080`)).text()));
+      return Promise.all(
+        items.map(async (pod) => (await fetch(`http://${hostOf(pod.status.podIP)}:8080`)).text()),
+      );
     }
     
     function hostOf(address = '') {
@@ -1686,7 +1700,8 @@ data:
         body: body && JSON.stringify(body),
       });
       if (response.status === 404) return undefined;
-      if (!response.ok) throw new Error(`${method} ${path}: ${response.status} ${await response.text()}`);
+      if (!response.ok)
+        throw new Error(`${method} ${path}: ${response.status} ${await response.text()}`);
       return response.json();
     }
     
@@ -1701,7 +1716,9 @@ data:
         await sleep(1000);
       }
       const { conditions = [] } = (await policy())?.status ?? {};
-      fail(`waited in vain until ${what}. The policy says: ${conditions.find(({ type }) => type === 'Ready')?.message ?? 'nothing'}`);
+      fail(
+        `waited in vain until ${what}. The policy says: ${conditions.find(({ type }) => type === 'Ready')?.message ?? 'nothing'}`,
+      );
     }
     
     function fail(message) {
@@ -1775,6 +1792,8 @@ metadata:
 rules:
   - { apiGroups: [fleetreload.dev], resources: [reloadpolicies], verbs: [list] }
   - { apiGroups: [fleetreload.dev], resources: [reloadpolicies/status], verbs: [patch] }
+  - { apiGroups: [apps], resources: [replicasets], verbs: [list, patch] }
+  - { apiGroups: [""], resources: [pods], verbs: [list, patch] }
 ---
 # Source: fleet-reload/templates/uninstalled.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -1976,10 +1995,10 @@ spec:
         runAsGroup: 65532
         seccompProfile: { type: RuntimeDefault }
       containers:
-        - name: mark
+        - name: clean-up
           image: localhost/fleet-reload-operator:dev
           imagePullPolicy: IfNotPresent
-          command: [/usr/bin/node, --input-type=module, --eval, "// After `helm uninstall`: no operator writes the status any more, so this marks each policy. NAMESPACES is empty for the whole cluster.\nimport { readFileSync } from 'node:fs';\n\nconst authorization = `Bearer $${readFileSync('/var/run/secrets/kubernetes.io/serviceaccount/token', 'utf8')}`;\nconst api = `https://$${process.env.KUBERNETES_SERVICE_HOST.replace(/.*:.*/, '[$$\u0026]')}:$${process.env.KUBERNETES_SERVICE_PORT}/apis/fleetreload.dev/v1alpha1`;\nconst message =\n  'Fleet Reload is uninstalled: pinned pods, and pods with the sidecar, ignore edits until you restart them (kubectl rollout restart). Revert a refused edit first: new pods get it';\nconst condition = { status: 'False', reason: 'Uninstalled', message, lastTransitionTime: new Date().toISOString() };\nconst status = { phase: 'Degraded', message, protected: null, conditions: ['Ready', 'Protected'].map((type) =\u003e ({ type, ...condition })) };\n\nconst marked = [];\nfor (const namespace of process.env.NAMESPACES.split(',')) {\n  // With crds.keep=false the policies are gone, and the answer has no items.\n  const answer = await fetch(`$${api}$${namespace \u0026\u0026 `/namespaces/$${namespace}`}/reloadpolicies`, {\n    headers: { authorization, accept: 'application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1' },\n  });\n  for (const { metadata } of (answer.ok \u0026\u0026 (await answer.json()).items) || []) {\n    const { ok } = await fetch(`$${api}/namespaces/$${metadata.namespace}/reloadpolicies/$${metadata.name}/status`, {\n      method: 'PATCH',\n      headers: { authorization, 'content-type': 'application/merge-patch+json' },\n      body: JSON.stringify({ status }),\n    });\n    if (ok) marked.push(`$${metadata.namespace}/$${metadata.name}`);\n  }\n}\nif (marked.length \u003e 0) console.log(`$${message}. Policies that stay: $${marked.length}, such as $${marked.slice(0, 5).join(', ')}`);\n"]
+          command: [/usr/bin/node, --input-type=module, --eval, "// Runs after `helm uninstall`. It marks each policy, and hands unfinished rollouts to Kubernetes.\n// NAMESPACES is empty for the whole cluster.\nimport { readFileSync } from 'node:fs';\nimport { setTimeout as sleep } from 'node:timers/promises';\n\nconst POLICIES = { group: 'apis/fleetreload.dev/v1alpha1', plural: 'reloadpolicies' };\nconst REPLICA_SETS = { group: 'apis/apps/v1', plural: 'replicasets' };\nconst PODS = { group: 'api/v1', plural: 'pods' };\nconst BOUND_LABEL = 'fleetreload.dev/reach';\nconst TEMPLATE_HASH = 'pod-template-hash';\nconst DETACHED_PREFIX = 'released-';\nconst METADATA_ONLY = 'application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1';\nconst SUCCESSOR_TIMEOUT_MS = 60_000;\n\nconst { KUBERNETES_SERVICE_HOST, KUBERNETES_SERVICE_PORT, NAMESPACES } = process.env;\nconst server = `https://$${KUBERNETES_SERVICE_HOST.replace(/.*:.*/, '[$$\u0026]')}:$${KUBERNETES_SERVICE_PORT}`;\nconst authorization = `Bearer $${readFileSync('/var/run/secrets/kubernetes.io/serviceaccount/token', 'utf8')}`;\n\nawait markPolicies();\n// Pods go back first, so that their Deployment counts them when it moves on.\nlet detached = await returnPods(await findDetachedPods());\nawait removeBounds();\nconst deadline = Date.now() + SUCCESSOR_TIMEOUT_MS;\nwhile (detached.length \u003e 0 \u0026\u0026 Date.now() \u003c deadline) {\n  await sleep(3_000);\n  detached = await returnPods(detached);\n}\nfor (const { namespace, name } of detached)\n  console.log(`Delete pod $${namespace}/$${name} when its successor is Ready: no ReplicaSet has it`);\n\n/** No operator writes the status any more, so it would say Healthy for ever. */\nasync function markPolicies() {\n  const message =\n    'Fleet Reload is uninstalled: pinned pods, and pods with the sidecar, ignore edits until you restart them (kubectl rollout restart). Revert a refused edit first: new pods get it';\n  const condition = {\n    status: 'False',\n    reason: 'Uninstalled',\n    message,\n    lastTransitionTime: new Date().toISOString(),\n  };\n  const conditions = ['Ready', 'Protected'].map((type) =\u003e ({ type, ...condition }));\n  const status = { phase: 'Degraded', message, protected: null, conditions };\n  const marked = [];\n  for await (const metadata of listEverywhere(POLICIES))\n    if (await patch(POLICIES, metadata, { status }, '/status'))\n      marked.push(`$${metadata.namespace}/$${metadata.name}`);\n  const examples = marked.slice(0, 5).join(', ');\n  if (marked.length \u003e 0)\n    console.log(`$${message}. Policies that stay: $${marked.length}, such as $${examples}`);\n}\n\n/**\n * Nothing enforces a bound any more, but the Deployment's controller notices that only at a write.\n * A refused template is no exception: it would roll out at the next event, when nobody is watching.\n */\nasync function removeBounds() {\n  for await (const set of listEverywhere(REPLICA_SETS, BOUND_LABEL)) {\n    await patch(REPLICA_SETS, set, { metadata: { labels: { [BOUND_LABEL]: null } } });\n    if (!set.labels[BOUND_LABEL].startsWith('refused.')) continue;\n    const undo = `kubectl rollout undo deployment/$${controllerOf(set)?.name} -n $${set.namespace}`;\n    console.log(\n      `Kubernetes is rolling out $${set.name}, which failed. Revert its config, and run: $${undo}`,\n    );\n  }\n}\n\nasync function findDetachedPods() {\n  const pods = [];\n  for await (const pod of listEverywhere(PODS, TEMPLATE_HASH))\n    if (pod.labels[TEMPLATE_HASH].startsWith(DETACHED_PREFIX) \u0026\u0026 !pod.deletionTimestamp)\n      pods.push(pod);\n  return pods;\n}\n\n/** A ReplicaSet that gets a pod back deletes one, and prefers one that is not Ready. */\nasync function returnPods(pods) {\n  const waiting = [];\n  for (const [namespace, podsOfNamespace] of Map.groupBy(pods, (pod) =\u003e pod.namespace)) {\n    const sets = await Array.fromAsync(list(REPLICA_SETS, namespace, TEMPLATE_HASH), stripSet);\n    for (const pod of podsOfNamespace)\n      if (isSafeToReturn(pod, sets)) await returnPod(pod);\n      else waiting.push(pod);\n  }\n  return waiting;\n}\n\n/** A ReplicaSet that wants no pods deletes the pod at once, so its successors must serve first. */\nfunction isSafeToReturn({ generateName }, sets) {\n  const own = sets.find(({ name }) =\u003e `$${name}-` === generateName);\n  if (own === undefined) return false;\n  if (own.size \u003e 0) return true;\n  const siblings = sets.filter(({ deployment }) =\u003e deployment === own.deployment);\n  return siblings.every(({ size, available }) =\u003e available \u003e= size);\n}\n\nfunction returnPod(pod) {\n  const metadata = {\n    uid: pod.uid,\n    labels: { [TEMPLATE_HASH]: pod.labels[TEMPLATE_HASH].slice(DETACHED_PREFIX.length) },\n    annotations: { 'cluster-autoscaler.kubernetes.io/safe-to-evict': null },\n    ownerReferences: null,\n  };\n  return patch(PODS, pod, { metadata });\n}\n\nfunction stripSet({ metadata, spec, status }) {\n  return {\n    name: metadata.name,\n    deployment: controllerOf(metadata)?.uid,\n    size: spec.replicas,\n    available: status.availableReplicas ?? 0,\n  };\n}\n\nfunction controllerOf({ ownerReferences = [] }) {\n  return ownerReferences.find(({ controller }) =\u003e controller);\n}\n\n/** Yields the metadata of the objects in all namespaces that the operator served. */\nasync function* listEverywhere(resource, labelSelector = '') {\n  for (const namespace of NAMESPACES.split(','))\n    for await (const { metadata } of list(resource, namespace, labelSelector, METADATA_ONLY))\n      yield metadata;\n}\n\nasync function* list(resource, namespace, labelSelector, accept = 'application/json') {\n  let next = '';\n  do {\n    const query = new URLSearchParams({ labelSelector, limit: '250', continue: next });\n    const page = await request(`$${pathOf(resource, namespace)}?$${query.toString()}`, { accept });\n    yield* page?.items ?? [];\n    next = page?.metadata.continue;\n  } while (next);\n}\n\nfunction patch(resource, { namespace, name }, body, subresource = '') {\n  const path = `$${pathOf(resource, namespace)}/$${name}$${subresource}`;\n  const headers = { 'content-type': 'application/merge-patch+json' };\n  return request(path, headers, { method: 'PATCH', body: JSON.stringify(body) });\n}\n\nfunction pathOf({ group, plural }, namespace) {\n  return `/$${group}$${namespace \u0026\u0026 `/namespaces/$${namespace}`}/$${plural}`;\n}\n\n/** Returns null after a refusal: one object must not stop the others, or fail the uninstall. */\nasync function request(path, headers, options = {}) {\n  const answer = await fetch(server + path, { ...options, headers: { ...headers, authorization } });\n  if (answer.ok) return await answer.json();\n  const text = await answer.text();\n  // The object was deleted meanwhile, or the policies went with their CRD.\n  if (answer.status !== 404) console.log(`The API server refused $${path}: $${text}`);\n  return null;\n}\n"]
           env:
             - { name: NAMESPACES, value: "" }
             - { name: NODE_EXTRA_CA_CERTS, value: /var/run/secrets/kubernetes.io/serviceaccount/ca.crt }
@@ -2034,3 +2053,70 @@ spec:
   waves:
     - { upTo: 1, bake: 2s }
     - { upTo: 100%, bake: 0s }
+---
+# Source: fleet-reload/templates/uninstalled.yaml
+# The rules of account.yaml are deleted by now, so the Job's account has its own. They are created before its rights.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: fleet-reload-gone
+  labels:
+    app.kubernetes.io/name: fleet-reload
+    app.kubernetes.io/instance: fleet-reload
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: fleet-reload-0.1.0
+  annotations:
+    helm.sh/hook: Post-Delete
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded,hook-failed
+    helm.sh/hook-weight: "-1"
+spec:
+  failurePolicy: Fail
+  matchConditions:
+    - name: the-uninstall-job
+      expression: request.userInfo.username == 'system:serviceaccount:fleet-reload-system:fleet-reload-gone'
+  matchConstraints:
+    resourceRules:
+      - { apiGroups: [apps], apiVersions: [v1], operations: [UPDATE], resources: [replicasets] }
+      - { apiGroups: [""], apiVersions: [v1], operations: [UPDATE], resources: [pods] }
+  variables:
+    - name: isPod
+      expression: request.resource.resource == 'pods'
+    - name: labels
+      expression: "[object, oldObject].map(it, it.metadata.?labels.orValue({}))"
+    - name: annotations
+      expression: "[object, oldObject].map(it, it.metadata.?annotations.orValue({}))"
+  validations:
+    - expression: >-
+        object.spec == oldObject.spec && object.metadata.?finalizers == oldObject.metadata.?finalizers
+        && variables.labels.all(some, some.all(key, key == (variables.isPod ? 'pod-template-hash' : 'fleetreload.dev/reach')
+        || variables.labels[0][?key] == variables.labels[1][?key]))
+        && variables.annotations.all(some, some.all(key, key == 'cluster-autoscaler.kubernetes.io/safe-to-evict'
+        || variables.annotations[0][?key] == variables.annotations[1][?key]))
+      message: the uninstall changes only what the operator has set
+    - expression: >-
+        variables.isPod || (!('fleetreload.dev/reach' in variables.labels[0]) && object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences)
+      message: the uninstall only removes the bound of a ReplicaSet
+    - expression: >-
+        !variables.isPod || (!has(object.metadata.ownerReferences)
+        && variables.labels[1][?'pod-template-hash'].orValue('') == 'released-' + variables.labels[0][?'pod-template-hash'].orValue(''))
+      message: the uninstall only gives a detached pod back to its ReplicaSet
+---
+# Source: fleet-reload/templates/uninstalled.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: fleet-reload-gone
+  labels:
+    app.kubernetes.io/name: fleet-reload
+    app.kubernetes.io/instance: fleet-reload
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: fleet-reload-0.1.0
+  annotations:
+    helm.sh/hook: Post-Delete
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded,hook-failed
+    helm.sh/hook-weight: "-1"
+spec:
+  policyName: fleet-reload-gone
+  validationActions: [Deny]
