@@ -100,6 +100,8 @@ const FIELDS = {
   files: z.number(),
   /** Sources that change all the time, such as `ConfigMap leader`. No pod is replaced for them. */
   restless: texts,
+  /** The workloads to which stable belongs, and a digest of their pod specs. */
+  workloads: z.object({ uids: texts, specs: text }),
   /** Workloads such as `Rollout web` that are not built into Kubernetes, but recreate pods. */
   otherWorkloads: texts,
   /** Users such as `101:101` that only the image sets. Sidecars need them to signal the app. */

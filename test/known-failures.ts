@@ -36,21 +36,6 @@ export const APPS: readonly KnownFailure[] = [
 /** Stories of `make twin`. */
 export const TWIN: readonly KnownFailure[] = [
   {
-    name: 'replaced-workload',
-    breaks: ['inheritance'],
-    fault: 'A new workload starts on the config of the deleted one, and its new image crashes.',
-  },
-  {
-    name: 'replaced-bad-workload',
-    breaks: ['inheritance'],
-    fault: 'A new workload starts on the bad config of the deleted one.',
-  },
-  {
-    name: 'recreated-after-undo',
-    breaks: ['inheritance', 'wedge'],
-    fault: 'A new workload stays on the config that the deleted one went back to.',
-  },
-  {
     name: 'half-rollback',
     breaks: ['mismatch'],
     fault: 'Without the old ReplicaSet, a rollback gives the new image the old config.',

@@ -6,18 +6,19 @@ import {
   boundReferences,
   boundVariables,
   controllerIn,
+  controllerUid,
+  DETACHED_PREFIX,
   isSidecar,
   LEFT_OUT_ANNOTATION,
+  MAX_CONTAINERS,
   MAX_NAME_LENGTH,
   MAX_REASON_LENGTH,
-  MAX_CONTAINERS,
   MAX_SIDECARS,
-  SLOT_ANNOTATION,
-  DETACHED_PREFIX,
   RENEWED_ANNOTATION,
   SAFE_TO_EVICT,
   SIDECAR_CONTAINER,
   sizeOfText,
+  SLOT_ANNOTATION,
   TEMPLATE_HASH,
   UNPINNABLE_ANNOTATION,
 } from './pod-marks.ts';
@@ -58,6 +59,8 @@ export type Pod = {
   readonly templateHash: string | null;
   /** The controller of a pod without such an owner. Absent where the pod has an owner, or no controller at all. */
   readonly controller?: Controller;
+  /** The uid of its ReplicaSet, or of whatever else controls it directly. */
+  readonly controllerUid?: string;
   /** The pod has the container `fleet-reload`, which is the sidecar's name if only one policy reloads the pod. */
   readonly managed: boolean;
   /** The names of the sidecars, if several policies reload the pod. */
@@ -125,6 +128,7 @@ export type RawPod = KubeObject & {
 export function stripPod({ metadata, spec, status }: RawPod, before?: Pod): Pod {
   const known = byName(before?.containers);
   const sidecars = sidecarsIn(spec);
+  const controller = controllerUid(metadata.ownerReferences);
   return {
     uid: metadata.uid,
     name: metadata.name,
@@ -140,6 +144,7 @@ export function stripPod({ metadata, spec, status }: RawPod, before?: Pod): Pod 
     node: spec?.nodeName ?? null,
     ip: status?.podIP ?? null,
     ...ownerOf(metadata),
+    ...(controller !== undefined && { controllerUid: controller }),
     ...sidecars,
     containers: (status?.containerStatuses ?? [])
       .filter(({ name }) => !isSidecar(name))

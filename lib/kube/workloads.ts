@@ -33,6 +33,7 @@ export type Workload = Pick<
   /** The workload itself, as its pods name their owner. */
   readonly owner: WorkloadId;
   readonly uid?: string;
+  readonly createdAt?: number;
   /** The uid of the object that controls it, such as a Prometheus. */
   readonly controller?: string;
   /** Set if the controller leaves pods of older templates running (`OnDelete`, `partition`). It says which template a new pod gets. */
@@ -120,6 +121,7 @@ export function stripWorkload(
     namespace: metadata.namespace ?? '',
     owner: workloadId(kind, metadata.name),
     uid: metadata.uid,
+    ...readCreation(metadata),
     ...(controller !== undefined && { controller }),
     wanted,
     ...strategyLimits(kind, spec, wanted),
@@ -274,6 +276,10 @@ export type Template = Pick<
   readonly namespace: string;
   /** Null if no workload controls it. */
   readonly owner: WorkloadId | null;
+  readonly ownerUid?: string;
+  /** The uid that its pods name as their controller: a ReplicaSet's own, or else `ownerUid`. */
+  readonly podControllerUid?: string;
+  readonly createdAt?: number;
   /** The labels of the template's pods. */
   readonly labels: Readonly<Record<string, string>>;
   /** The owner's newest template has the highest number. One that it goes back to gets a new number. */
@@ -318,6 +324,8 @@ export function stripTemplate(
     name: metadata.name,
     owner: controller === undefined ? null : workloadId(controller.kind, controller.name),
     number,
+    ...readUids(metadata, spec !== undefined),
+    ...readCreation(metadata),
     ...describePods(template, before),
     ...readHistory(metadata, number, before, now),
     ...(spec !== undefined && {
@@ -327,6 +335,19 @@ export function stripTemplate(
     }),
     ...(bound !== null && { bound }),
   };
+}
+
+function readUids(
+  { uid, ownerReferences }: KubeObject['metadata'],
+  isReplicaSet: boolean,
+): Pick<Template, 'ownerUid' | 'podControllerUid'> {
+  const ownerUid = controllerUid(ownerReferences);
+  const podControllerUid = isReplicaSet ? uid : ownerUid;
+  return { ...(ownerUid && { ownerUid }), ...(podControllerUid && { podControllerUid }) };
+}
+
+function readCreation({ creationTimestamp }: KubeObject['metadata']): Pick<Template, 'createdAt'> {
+  return creationTimestamp ? { createdAt: Date.parse(creationTimestamp) } : {};
 }
 
 /** What a template says about its pods. A template never changes, so `before` is reused. */

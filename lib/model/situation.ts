@@ -50,6 +50,8 @@ export type Situation = {
   readonly measured: Measured | null;
   /** The revision in `<source>-stable`, for a policy that knows no stable. Null where there is none, or where it does not matter. */
   readonly bootable: Revision | null;
+  /** Set while all workloads are new and no pod has config: digests of their pod specs, and of their predecessors'. */
+  readonly newWorkload?: { readonly specs: string; readonly formerSpecs: string | undefined };
   /** How pods get a revision: sidecars `reload` their apps, or we `replace` the pods. A release has its own drivers. */
   readonly driver: 'reload' | 'replace';
   /** The workloads that make the pods. */

@@ -51,7 +51,12 @@ test("a user's own object of that name is never rewritten", async () => {
   store.put(at('web-stable'), { metadata: { name: 'web-stable' }, data: {} });
   assert.match(
     String(
-      await createStables(store, key, versionsOf(store)).writeStable(owner('a'), contentOf('good')),
+      (
+        await createStables(store, key, versionsOf(store)).writeStable(
+          owner('a'),
+          contentOf('good'),
+        )
+      )?.message,
     ),
     /is not ours/,
   );
@@ -72,7 +77,7 @@ for (const [verb, status, reason] of [
       versionsOf(store),
     );
     assert.equal(
-      await writeStable(owner('a'), contentOf('next')),
+      (await writeStable(owner('a'), contentOf('next')))?.message,
       `ConfigMap web-stable could not be written: ${status} ${reason}`,
     );
   });
@@ -199,15 +204,15 @@ test('a restore with another digest key finds stable, and that the live content 
   const { sources } = contentOf('bad');
   await createStables(store, key, versionsOf(store)).writeStable(owner('a'), contentOf('good'), {
     sources,
-    isRefused: true,
+    hold: { kind: 'refused', specs: ['s1'] },
   });
   const found = await createStables(store, Buffer.alloc(32, 8), versionsOf(store)).loadStable(
     owner('a'),
     [web],
   );
   assert.deepEqual(
-    [found?.content.content, found?.hasOtherKey, found?.isLiveRefused],
-    [contentOf('good').content, true, true],
+    [found?.content.content, found?.hasOtherKey, found?.hold],
+    [contentOf('good').content, true, { kind: 'refused', specs: ['s1'] }],
   );
   assert.equal(found?.live.get('ConfigMap/web'), sources[0]?.digest);
 });
@@ -242,11 +247,14 @@ test('what pods start on is written again where somebody else wrote or deleted i
 test('what cannot be written for one source keeps no other from being written', async () => {
   const store = aStore();
   store.put(at('web-stable'), { metadata: { name: 'web-stable' }, data: {} });
-  const message = await createStables(store, key, versionsOf(store)).writeStable(
+  const problem = await createStables(store, key, versionsOf(store)).writeStable(
     owner('a'),
     bothOf('good'),
   );
-  assert.equal(message, 'ConfigMap web-stable is not ours, and pods may start on it: delete it');
+  assert.equal(
+    problem?.message,
+    'ConfigMap web-stable is not ours, and pods may start on it: delete it',
+  );
   assert.ok(store.objects.has(at('tls-stable', 'secrets')));
 });
 

@@ -26,6 +26,8 @@ import {
   stableNameFor,
 } from './revisions.ts';
 import { POLICY_LABEL } from '../kube/pod-marks.ts';
+import { Problem } from '../text/problem.ts';
+import { formatRecord, type LiveHold, parseRecord, RECORD_ANNOTATION } from './stable-record.ts';
 
 /**
  * This annotation has a keyed digest of the policy's name and all its sources. It shows objects that
@@ -35,8 +37,6 @@ import { POLICY_LABEL } from '../kube/pod-marks.ts';
 const SIGNATURE_ANNOTATION = 'fleetreload.dev/together';
 /** The source does not exist. An empty object takes the name, so that nobody else can make it. */
 const ABSENT_ANNOTATION = 'fleetreload.dev/absent';
-/** `<digest of this content> <digest of the live content>`, and `refused` if the live content is in quarantine. A backup has it, unlike the status. */
-const RECORD_ANNOTATION = 'fleetreload.dev/record';
 
 export type Stables = ReturnType<typeof createStables>;
 
@@ -46,13 +46,13 @@ export type StoredStable = {
   readonly content: RevisionContent;
   /** By `ConfigMap/web`: the digest that the live source had. */
   readonly live: ReadonlyMap<string, string | null>;
-  readonly isLiveRefused: boolean;
+  readonly hold: LiveHold | null;
   /** Another installation wrote the objects, and they were restored here. */
   readonly hasOtherKey: boolean;
 };
 
-/** The sources as they are in the cluster now. `isRefused`: that content is in quarantine. */
-type LiveContent = { readonly sources: readonly SourceContent[]; readonly isRefused: boolean };
+/** The sources as they are in the cluster now. */
+type LiveContent = { readonly sources: readonly SourceContent[]; readonly hold: LiveHold | null };
 
 export type StableOwner = {
   readonly namespace: string;
@@ -63,108 +63,114 @@ export type StableOwner = {
   readonly isGone?: (policy: string) => boolean;
 };
 
+/** The stable object of a source. `version` is null if the watch does not know the object. */
+type StableObject = {
+  readonly source: Source;
+  readonly name: string;
+  readonly version: string | null;
+};
+
+/** The last read of a policy's objects. It keeps no content alive. */
+type CachedRead = {
+  /** Names the objects and their versions. */
+  readonly requestKey: string;
+  /** Null if the objects are no revision. */
+  readonly found: { readonly policy: string; readonly stored: WeakRef<StoredStable> } | null;
+};
+
 export function createStables(
   kube: Pick<Kube, 'get' | 'create' | 'replace'>,
   digestKey: Buffer,
   versionOf: VersionOf,
 ) {
   const ownKey = keyPrint(digestKey);
-  /** By the policy's key: the revision that was found, and the objects and versions that were read. This cache keeps no content alive. */
-  const loaded = new Map<
-    string,
-    {
-      readonly requestKey: string;
-      readonly policy: string | null;
-      readonly found?: WeakRef<StoredStable>;
-    }
-  >();
+  /** By the policy's key. */
+  const lastReads = new Map<string, CachedRead>();
   /** By the policy's key, then by kind and name: the resourceVersion of each object that we wrote, or found as we would write it. */
   const writtenVersions = new Map<string, Map<string, string>>();
 
-  return {
-    /** Whether all stable objects exist and are unchanged since we wrote them, as far as the watch knows. */
-    isStableWritten: (owner: StableOwner, { sources }: RevisionContent): boolean =>
-      sources.every((source) =>
-        namesFor(owner, source).every((stable) => {
-          const version = versionOf(source.kind, owner.namespace, stable);
-          const last = writtenVersions.get(keyOf(owner))?.get(`${source.kind}/${stable}`);
-          // The watch may still have an older version.
-          return version !== null && last !== undefined && BigInt(version) <= BigInt(last);
-        }),
-      ),
-    /** Returns null, or a message if an object belongs to a user or the API server refuses the write. */
-    writeStable: async (
-      owner: StableOwner,
-      { sources }: RevisionContent,
-      live: LiveContent = { sources, isRefused: false },
-    ) => {
-      const signature = signSources(owner, sources, digestKey);
-      // A policy that writes its stable knows it, and does not read it again.
-      loaded.delete(keyOf(owner));
-      writtenVersions.set(keyOf(owner), new Map());
-      let refused: string | null = null;
-      // A refusal for one source does not stop the others.
-      for (const source of sources) {
-        const { digest, labels = source.labels ?? {} } = findSource(live.sources, source) ?? {};
-        const record = `${source.digest ?? '-'} ${digest ?? '-'}${live.isRefused ? ' refused' : ''}`;
-        const ownAnnotations = {
-          [SIGNATURE_ANNOTATION]: signature,
-          [RECORD_ANNOTATION]: record,
-          [KEY_ANNOTATION]: ownKey,
-          [SOURCE_ANNOTATION]: source.name,
-        };
-        for (const stable of namesFor(owner, source))
-          try {
-            refused =
-              (await write(owner, { ...source, labels }, stable, ownAnnotations)) ?? refused;
-          } catch (error) {
-            if (!isRefused(error)) throw error;
-            refused = `${source.kind} ${stable} could not be written: ${error.message}`;
-          }
-      }
-      return refused;
-    },
-    /** Returns null if a required source has no stable object, or if the objects belong to another policy or to different revisions. */
-    loadStable: async (
-      owner: StableOwner,
-      sources: readonly Source[],
-    ): Promise<StoredStable | null> => {
-      const stables = sources.map((source) => {
-        const [stable] = namesFor(owner, source);
-        return { source, stable, version: versionOf(source.kind, owner.namespace, stable) };
-      });
-      if (stables.some(({ source, version }) => version === null && !source.optional)) return null;
-      const requestKey = JSON.stringify(
-        stables.map(({ source, stable, version }) => [
-          source.kind,
-          source.name,
-          source.optional,
-          stable,
-          version,
-        ]),
-      );
-      const last = loaded.get(keyOf(owner));
-      const isOwn = (policy: string | null) =>
-        policy !== null && (policy === owner.policy || owner.isGone?.(policy) === true);
-      if (last?.requestKey === requestKey) {
-        // Null: the objects are not this policy's. Undefined: the content was garbage-collected, and is read again.
-        const known = isOwn(last.policy) ? last.found?.deref() : null;
-        if (known !== undefined) return known;
-      }
-      const found = await readStables(owner.namespace, stables);
-      loaded.set(keyOf(owner), {
-        requestKey,
-        policy: found?.policy ?? null,
-        ...(found && { found: new WeakRef(found) }),
-      });
-      return found !== null && isOwn(found.policy) ? found : null;
-    },
-    /** Forgets a deleted policy. `policy` is `NAMESPACE/NAME`. */
-    forgetStable: (policy: string): void => {
-      loaded.delete(policy);
-      writtenVersions.delete(policy);
-    },
-  };
+  return { isStableWritten, writeStable, loadStable, forgetStable };
+
+  /** Whether all stable objects exist and are unchanged since we wrote them, as far as the watch knows. */
+  function isStableWritten(owner: StableOwner, { sources }: RevisionContent): boolean {
+    const isUnchanged = (kind: SourceKind, name: string) => {
+      const watched = versionOf(kind, owner.namespace, name);
+      const written = writtenVersions.get(keyOf(owner))?.get(`${kind}/${name}`);
+      // The watch may still have an older version.
+      return watched !== null && written !== undefined && BigInt(watched) <= BigInt(written);
+    };
+    return sources.every((it) => namesFor(owner, it).every((name) => isUnchanged(it.kind, name)));
+  }
+
+  /** Returns a problem if an object belongs to a user, or if the API server refuses a write. */
+  async function writeStable(
+    owner: StableOwner,
+    { sources }: RevisionContent,
+    live: LiveContent = { sources, hold: null },
+  ): Promise<Problem | null> {
+    const signature = signSources(owner, sources, digestKey);
+    lastReads.delete(keyOf(owner));
+    writtenVersions.set(keyOf(owner), new Map());
+    let problem: Problem | null = null;
+    // A problem with one source does not stop the others.
+    for (const source of sources) {
+      const liveSource = findSource(live.sources, source);
+      const labels = liveSource?.labels ?? source.labels ?? {};
+      const record = { stable: source.digest, live: liveSource?.digest ?? null, hold: live.hold };
+      const annotations = {
+        [SIGNATURE_ANNOTATION]: signature,
+        [RECORD_ANNOTATION]: formatRecord(record),
+        [KEY_ANNOTATION]: ownKey,
+        [SOURCE_ANNOTATION]: source.name,
+      };
+      for (const name of namesFor(owner, source))
+        try {
+          problem = (await write(owner, { ...source, labels }, name, annotations)) ?? problem;
+        } catch (error) {
+          if (!isRefused(error)) throw error;
+          problem = new Problem(`${source.kind} ${name} could not be written: ${error.message}`);
+        }
+    }
+    return problem;
+  }
+
+  /** Returns null if a required source has no stable object, or if the objects belong to another policy or to different revisions. */
+  async function loadStable(
+    owner: StableOwner,
+    sources: readonly Source[],
+  ): Promise<StoredStable | null> {
+    const objects = sources.map((source): StableObject => {
+      const [name] = namesFor(owner, source);
+      return { source, name, version: versionOf(source.kind, owner.namespace, name) };
+    });
+    if (objects.some(({ source, version }) => version === null && !source.optional)) return null;
+
+    const requestKey = JSON.stringify(
+      objects.map(({ source, name, version }) => [
+        source.kind,
+        source.name,
+        source.optional,
+        name,
+        version,
+      ]),
+    );
+    const last = lastReads.get(keyOf(owner));
+    if (last?.requestKey === requestKey) {
+      if (last.found === null || !mayUse(owner, last.found.policy)) return null;
+      const cached = last.found.stored.deref();
+      if (cached !== undefined) return cached;
+    }
+    const stored = await readStables(owner.namespace, objects);
+    const found = stored && { policy: stored.policy, stored: new WeakRef(stored) };
+    lastReads.set(keyOf(owner), { requestKey, found });
+    return stored !== null && mayUse(owner, stored.policy) ? stored : null;
+  }
+
+  /** Forgets a deleted policy. `policy` is `NAMESPACE/NAME`. */
+  function forgetStable(policy: string): void {
+    lastReads.delete(policy);
+    writtenVersions.delete(policy);
+  }
 
   /** Returns the stable objects of a source. The policy's own object stays up to date after the older policy is gone: pods may mount it. */
   function namesFor(
@@ -183,7 +189,7 @@ export function createStables(
     source: SourceContent,
     stable: string,
     ownAnnotations: Labels,
-  ): Promise<string | null> {
+  ): Promise<Problem | null> {
     const { namespace, policy } = owner;
     const { kind, digest, files, labels: copied } = source;
     const { bodyOf, filesOf } = kinds[kind];
@@ -205,7 +211,7 @@ export function createStables(
       return null;
     }
     if (!isOurs(existing))
-      return `${kind} ${stable} is not ours, and pods may start on it: delete it`;
+      return new Problem(`${kind} ${stable} is not ours, and pods may start on it: delete it`);
     const writtenFor = existing.metadata.labels?.[POLICY_LABEL];
     const isUpToDate =
       writtenFor === policy &&
@@ -229,50 +235,32 @@ export function createStables(
   /** Reads the objects one by one, because a tenant may have made 64 large ones. Stops at the first object that is not part of the same revision. */
   async function readStables(
     namespace: string,
-    stables: readonly {
-      readonly source: Source;
-      readonly stable: string;
-      readonly version: string | null;
-    }[],
+    objects: readonly StableObject[],
   ): Promise<StoredStable | null> {
     const contents: SourceContent[] = [];
+    const origins: Origin[] = [];
     const live = new Map<string, string | null>();
-    let [hasOtherKey, isLiveRefused] = [true, false];
-    let first: { readonly policy: string; readonly signature: string | undefined } | undefined;
-    for (const { source, stable, version } of stables) {
-      const path = sourcePath(source.kind, namespace, stable);
+    let hold: LiveHold | null = null;
+    for (const { source, name, version } of objects) {
+      const path = sourcePath(source.kind, namespace, name);
       const object = version === null ? null : await kube.get<SourceData>(path);
       if (object !== null) {
-        const origin = originOf(object);
-        first ??= origin;
-        hasOtherKey &&= (origin.key ?? ownKey) !== ownKey;
-        if (
-          !isOurs(object) ||
-          origin.policy !== first.policy ||
-          origin.signature !== first.signature
-        )
-          return null;
+        origins.push(originOf(object));
+        if (!isOurs(object) || !areWrittenTogether(origins)) return null;
       }
       const content = contentOf(source.kind, source.name, object);
       if (content.digest === null && !source.optional) return null;
       contents.push(content);
-      const record = recordIn(object);
-      live.set(`${source.kind}/${source.name}`, record.liveDigest);
-      isLiveRefused ||= record.isRefused;
+      const record = parseRecord(object?.metadata.annotations?.[RECORD_ANNOTATION]);
+      live.set(`${source.kind}/${source.name}`, record.live);
+      hold ??= record.hold;
     }
-    // Objects of our own installation must have a valid signature.
-    if (
-      first === undefined ||
-      (!hasOtherKey && first.signature !== signSources(first, contents, digestKey))
-    )
-      return null;
-    return {
-      policy: first.policy,
-      content: revisionOf(contents),
-      live,
-      isLiveRefused,
-      hasOtherKey,
-    };
+    const [origin] = origins;
+    if (origin === undefined) return null;
+    const hasOtherKey = origins.every(({ key = ownKey }) => key !== ownKey);
+    const isTrusted = hasOtherKey || origin.signature === signSources(origin, contents, digestKey);
+    if (!isTrusted) return null;
+    return { policy: origin.policy, content: revisionOf(contents), live, hold, hasOtherKey };
   }
 
   function contentOf(kind: SourceKind, name: string, object: SourceData | null): SourceContent {
@@ -283,6 +271,9 @@ export function createStables(
   }
 }
 
+/** For which policy, in which revision and with which digest key an object was written. */
+type Origin = ReturnType<typeof originOf>;
+
 function originOf({ metadata: { labels, annotations } }: SourceData) {
   return {
     policy: labels?.[POLICY_LABEL] ?? '',
@@ -291,10 +282,13 @@ function originOf({ metadata: { labels, annotations } }: SourceData) {
   };
 }
 
-function recordIn(object: SourceData | null) {
-  const [, live = '-', refused] =
-    object?.metadata.annotations?.[RECORD_ANNOTATION]?.split(' ') ?? [];
-  return { liveDigest: live === '-' ? null : live, isRefused: refused !== undefined };
+function areWrittenTogether([first, ...others]: readonly Origin[]): boolean {
+  return others.every((it) => it.policy === first?.policy && it.signature === first.signature);
+}
+
+/** A policy may use its own objects, and those of a deleted policy. */
+function mayUse(owner: StableOwner, writtenFor: string): boolean {
+  return writtenFor === owner.policy || owner.isGone?.(writtenFor) === true;
 }
 
 function signSources(

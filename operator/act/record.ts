@@ -71,6 +71,7 @@ export async function record(
       digestKey: context.revisions.digestKey,
       ...(files > FEW_FILES && { files }),
       names: observed.names,
+      ...(observed.succession.remembered && { workloads: observed.succession.remembered }),
       restless: observed.restless.toSorted(),
       otherWorkloads: observed.otherWorkloads.toSorted().slice(0, LISTED_MAX),
       users: usersOf(policy, observed.selected).slice(0, LISTED_MAX),

@@ -82,6 +82,7 @@ function aCluster(errors: Readonly<Record<string, KubeError>>) {
       references: null,
       situation: { workloads: [] },
       templates: [],
+      succession: {},
     };
     const replace = names.map((uid) => ({ uid, pod: uid, way: 'evict' as const }));
     const progress = { stable: null, candidate: null } as Progress;

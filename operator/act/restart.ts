@@ -32,7 +32,7 @@ function isCatchingUp({ isCaughtUp = false, leaderSince, now }: Observed['situat
 
 /** Tells the webhook which revisions new pods start with, and how many of them may start on the candidate (the slots). */
 function offer(
-  { policy, contents, selected, references, names, situation, templates }: Observed,
+  { policy, contents, selected, references, names, situation, templates, succession }: Observed,
   { progress }: Pick<Plan, 'progress'>,
   { slots, startsOn }: Restarts,
   context: Pick<RestartContext, 'slots'>,
@@ -52,6 +52,7 @@ function offer(
     ...(progress.candidate !== null && isCatchingUp(situation) && { isEarly: true }),
     seen: new Set(selected.flatMap(({ slot }) => slot ?? [])),
     known: references,
+    controllers: succession.controllers,
     templates: new Map(
       templates.map((template) => [template.name, startsOn.get(template.name) ?? 'waves']),
     ),

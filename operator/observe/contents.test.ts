@@ -61,7 +61,7 @@ function start({ kept = [], boots = null, live = r2, pods = [] }: Kept = {}) {
           policy: 'web',
           content: boots,
           live: digests,
-          isLiveRefused: true,
+          hold: { kind: 'refused', specs: [] },
           hasOtherKey: false,
         }
       );
@@ -122,11 +122,11 @@ test('what pods start on is the revision of the sources where its bytes are the 
 
 test('without pods, what they started on counts only while the sources have not changed since', async () => {
   const restored = await start({ boots: r1, live: r2 }).look(aPolicy({}), saying(r2));
-  assert.deepEqual([restored.bootable, restored.earlier?.isLiveRefused], [r1.name, true]);
+  assert.deepEqual([restored.bootable, restored.earlier?.hold?.kind], [r1.name, 'refused']);
   assert.equal((await start({ boots: r1, live: r2 }).look(aPolicy({}), saying(r3))).earlier, null);
   const pods = [{ labels: { app: 'web' }, phase: 'Running', managed: true }];
   const inUse = await start({ boots: r1, live: r2, pods }).look(aPolicy({}), saying(r3));
-  assert.deepEqual([inUse.bootable, inUse.earlier?.isLiveRefused], [r1.name, false]);
+  assert.deepEqual([inUse.bootable, inUse.earlier?.hold], [r1.name, null]);
 });
 
 test('a kept revision that is wanted comes along, and one that is gone is missing without holding anything', async () => {

@@ -42,7 +42,7 @@ export async function loadContents(
 
   const stable = loaded.find(({ name }) => name === status?.stableRevision);
   const found = await findEarlierStable(policy, read, stable, context);
-  const [earlier, unreadable] = typeof found === 'string' ? [null, [found]] : [found, []];
+  const [earlier, unreadable] = found instanceof Problem ? [null, [found.message]] : [found, []];
   const bootable = status?.stableRevision === undefined ? (earlier?.content ?? null) : null;
   const liveAndBootable = [
     ...(liveRevision ? [liveRevision] : []),

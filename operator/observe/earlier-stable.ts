@@ -17,57 +17,81 @@ import { INITIAL_PROGRESS, isQuarantined, type Progress } from '../../lib/model/
 import type { ObserveContext } from './observe-context.ts';
 import { isAlive, selectedPods } from './selected-pods.ts';
 import { ownerOf, withKnownContent } from './derived-revisions.ts';
+import type { LiveHold } from '../../lib/sources/stable-record.ts';
+import { Problem } from '../../lib/text/problem.ts';
 
-/** `isLiveRefused`: the live content was in quarantine. */
-type EarlierStable = { readonly content: RevisionContent; readonly isLiveRefused: boolean };
+type EarlierStable = { readonly content: RevisionContent; readonly hold: LiveHold | null };
+
+const RESTORED_FAILURES = {
+  refused: {
+    reason: 'GateFailed',
+    message: 'it was refused before the policy was restored or created again',
+  },
+  undone: {
+    reason: 'ReleaseUndone',
+    message: 'its release was undone before the policy was restored or created again',
+  },
+} as const;
 
 /**
- * Looks for the earlier content of the sources that `stable` lacks: in `<source>-stable`, or else in the copies that pods are pinned to.
- * The live content is no answer, because it may be an edit that was refused.
- * Returns null if there is none, and a message if Ready pods are pinned to content that cannot be read.
+ * Looks for the earlier content of the sources that `stable` lacks: in `<source>-stable`, or else in
+ * the copies that pods are pinned to. The live content is no answer, because it may be a refused edit.
+ * The planner decides whether a new workload gets the result: see plan/new-workload.ts.
+ * Returns a problem if Ready pods are pinned to content that cannot be read.
  */
 export async function findEarlierStable(
   policy: ReloadPolicy,
   read: Reading,
   stable: RevisionContent | undefined,
   context: ObserveContext,
-): Promise<EarlierStable | string | null> {
-  const { namespace, creationTimestamp = '' } = policy.metadata;
+): Promise<EarlierStable | Problem | null> {
+  const { namespace } = policy.metadata;
   const isPinning = policy.spec.handle.restart !== undefined;
   const live = read.kind === 'present' ? read.revision.sources : [];
   const added = live.filter((source) => findSource(stable?.sources, source) === undefined);
-  if (
-    policy.status?.stableRevision !== undefined &&
-    (!isPinning || stable === undefined || added.length === 0)
-  )
-    return null;
+  const hasStable = policy.status?.stableRevision !== undefined;
+  const hasNewSources = isPinning && stable !== undefined && added.length > 0;
+  if (hasStable && !hasNewSources) return null;
 
   const pods = selectedPods(policy, context.pods.list(namespace)).filter(isAlive);
   const pinned = isPinning ? await loadPinned(namespace, added, pods, context) : [];
-  const isNotRenewed = ({ kind, name }: Source) =>
-    !read.renewed?.some(({ source }) => source === `${kind}/${name}`);
-  const stored = await context.revisions.loadStable(
-    ownerOf(policy, context),
-    sourcesOf(policy.spec.sources).filter(isNotRenewed),
-  );
-  const hasOurSidecar = ({ managed, sidecars, phase, bornAt }: Pod) =>
-    (managed || sidecars !== undefined) &&
-    (phase === 'Running' || bornAt <= Date.parse(creationTimestamp));
-  const isInUse = isPinning ? pinned.length > 0 : pods.some(hasOurSidecar);
-  // `<source>-stable` records the live content of its time. If that is still the live content, nothing was edited since.
-  const isLiveAsRecorded =
-    stored !== null && (await matchesRecord(namespace, live, stored, context));
-  // An app that was deleted and made again has no pod to protect, and has newer content. Then `<source>-stable` is only a leftover.
-  if (stored !== null && (isInUse || isLiveAsRecorded || stored.hasOtherKey)) {
-    const known = stored.content.sources.filter(({ digest }) => digest !== null);
-    const content =
-      stable === undefined ? stored.content : revisionOf(withKnownContent(live, known));
-    return { content, isLiveRefused: isLiveAsRecorded && stored.isLiveRefused };
+  const hasPins = pinned instanceof Problem || pinned.length > 0;
+  const isInUse = isPinning ? hasPins : pods.some((pod) => hasEarlierSidecar(pod, policy));
+  const recorded = await loadRecorded(policy, read, isInUse, context);
+  if (recorded !== null) {
+    if (stable === undefined) return recorded;
+    const known = recorded.content.sources.filter(({ digest }) => digest !== null);
+    return { ...recorded, content: revisionOf(withKnownContent(live, known)) };
   }
-  if (typeof pinned === 'string') return pinned;
-  return pinned.length === 0
-    ? null
-    : { content: revisionOf(withKnownContent(live, pinned)), isLiveRefused: false };
+  if (pinned instanceof Problem) return pinned;
+  return hasPins ? { content: revisionOf(withKnownContent(live, pinned)), hold: null } : null;
+}
+
+/** The pod runs our sidecar, or got it before this policy existed. */
+function hasEarlierSidecar(pod: Pod, { metadata }: ReloadPolicy): boolean {
+  if (!pod.managed && pod.sidecars === undefined) return false;
+  return pod.phase === 'Running' || pod.bornAt <= Date.parse(metadata.creationTimestamp ?? '');
+}
+
+/** Loads `<source>-stable`. Null if there is none, or if it is only the leftover of a deleted app. */
+async function loadRecorded(
+  policy: ReloadPolicy,
+  read: Reading,
+  isInUse: boolean,
+  context: ObserveContext,
+): Promise<EarlierStable | null> {
+  const isRenewed = ({ kind, name }: Source) =>
+    read.renewed?.some(({ source }) => source === `${kind}/${name}`);
+  const sources = sourcesOf(policy.spec.sources).filter((source) => !isRenewed(source));
+  const stored = await context.revisions.loadStable(ownerOf(policy, context), sources);
+  if (stored === null) return null;
+  const { content, hold, hasOtherKey } = stored;
+  const live = read.kind === 'present' ? read.revision.sources : [];
+  const isUnedited = await matchesRecord(policy.metadata.namespace, live, stored, context);
+  if (!isUnedited) return isInUse || hasOtherKey ? { content, hold: null } : null;
+  // Another cluster may give the same pod spec other defaults, and so another digest.
+  const hasForeignSpecs = hasOtherKey && hold?.kind === 'refused';
+  return { content, hold: hasForeignSpecs ? { ...hold, specs: [] } : hold };
 }
 
 /** Puts the live content into quarantine again, if it was there before. */
@@ -76,25 +100,16 @@ export function withEarlierRefusal(
   earlier: EarlierStable | null,
   reading: Reading,
   at: Millis,
-) {
+): Progress | null {
+  const hold = earlier?.hold;
+  if (!hold || reading.kind !== 'present') return progress;
   const before = progress ?? INITIAL_PROGRESS;
-  if (
-    !earlier?.isLiveRefused ||
-    reading.kind !== 'present' ||
-    isQuarantined(before, reading.revision.name)
-  )
-    return progress;
-  const failure = {
-    reason: 'GateFailed',
-    message: 'it was refused before the policy was restored or created again',
-  } as const;
-  return {
-    ...before,
-    quarantined: [
-      ...before.quarantined,
-      { ...failure, revision: reading.revision.name, at, rollout: 0 },
-    ],
-  };
+  const revision = reading.revision.name;
+  if (isQuarantined(before, revision)) return progress;
+  // An entry has room for one digest. Without any, it keeps the content from every new workload.
+  const specs = hold.kind === 'refused' && hold.specs.length === 1 && { specs: hold.specs[0] };
+  const entry = { ...RESTORED_FAILURES[hold.kind], ...specs, revision, at, rollout: 0 };
+  return { ...before, quarantined: [...before.quarantined, entry] };
 }
 
 /** Whether the sources have the content that they had when `<source>-stable` was written. Digests of another key are compared through their copies. */
@@ -107,13 +122,10 @@ async function matchesRecord(
   for (const source of live) {
     const recorded = stored.live.get(`${source.kind}/${source.name}`) ?? null;
     const copy = `${source.kind}/${pinnedName(source.name, recorded)}`;
-    if (
-      source.digest !==
-      (stored.hasOtherKey
-        ? digestIn(await context.revisions.withOwnDigest(namespace, copy))
-        : recorded)
-    )
-      return false;
+    const ownDigest = stored.hasOtherKey
+      ? digestIn(await context.revisions.withOwnDigest(namespace, copy))
+      : recorded;
+    if (source.digest !== ownDigest) return false;
   }
   return true;
 }
@@ -124,7 +136,7 @@ async function loadPinned(
   sources: readonly SourceContent[],
   pods: readonly Pod[],
   { revisions }: ObserveContext,
-): Promise<readonly SourceContent[] | string> {
+): Promise<readonly SourceContent[] | Problem> {
   const serving = pods.filter(({ readySince }) => readySince !== undefined);
   const refs = (serving.length > 0 ? serving : pods)
     .toSorted((a, b) => a.bornAt - b.bornAt)
@@ -142,7 +154,9 @@ async function loadPinned(
       digest === source.digest ? source : await revisions.loadPin(namespace, { ...source, digest });
     if (copy !== null) found.push(copy);
     else if (serving.length > 0)
-      return `pods are pinned to ${pin.replace('/', ' ')}, which is gone: restore it, or delete these pods`;
+      return new Problem(
+        `pods are pinned to ${pin.replace('/', ' ')}, which is gone: restore it, or delete these pods`,
+      );
   }
   return found;
 }

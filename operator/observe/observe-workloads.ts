@@ -12,6 +12,8 @@ import type { Millis, Owner } from '../../lib/model/situation.ts';
 import type { ObserveContext } from './observe-context.ts';
 import { findHarm } from './live-delivery.ts';
 import { distinctOwners, ownsPodsDirectly, type WorkloadId } from '../../lib/kube/workload-id.ts';
+import { observeSuccession, type Succession, withoutLeftovers } from './succession.ts';
+import { digestTemplates } from '../plan/releases.ts';
 
 /** The pods that a policy selects, and their workloads. */
 export type Workloads = {
@@ -29,6 +31,7 @@ export type Workloads = {
   readonly isChanging: boolean;
   /** Why the policy replaces no pod for an edit, or null. */
   readonly harm: Harm | null;
+  readonly succession: Succession;
 };
 
 export async function observeWorkloads(
@@ -36,17 +39,22 @@ export async function observeWorkloads(
   context: ObserveContext,
 ): Promise<Workloads> {
   const { namespace } = policy.metadata;
-  const pods = selectedPods(policy, context.pods.list(namespace));
+  const findWorkload = (owner: WorkloadId) => context.workloadOf(namespace, owner);
+  const matching = selectedPods(policy, context.pods.list(namespace));
   const found = replacesPods(policy)
-    ? await withOtherWorkloads(pods, context.scales)
-    : { pods, workloads: new Map<string, Workload>() };
+    ? await withOtherWorkloads(matching, context.scales)
+    : { pods: matching, workloads: new Map<string, Workload>() };
   const withPods = distinctOwners(found.pods);
   const hasOwnerWithPods = ({ owner }: Template) => owner !== null && withPods.has(owner.key);
   // A workload that has no pod yet is known by the labels that its pods will have.
-  const templates = context
+  const isSelected = (it: Template) => hasOwnerWithPods(it) || selects(policy.spec.targets, it);
+  // An orphaned template shows that its pods will stay.
+  const related = context
     .templatesOf(namespace)
-    .filter((template) => hasOwnerWithPods(template) || selects(policy.spec.targets, template));
-  const podsByOwner = Map.groupBy(found.pods, ({ owner }) => owner?.key);
+    .filter((it) => it.owner === null || isSelected(it));
+  const present = withoutLeftovers({ pods: found.pods, templates: related }, findWorkload);
+  const templates = present.templates.filter(isSelected);
+  const podsByOwner = Map.groupBy(present.pods, ({ owner }) => owner?.key);
   const stuck = new Map<string, Workload>();
   const withTemplates = distinctOwners(templates);
   for (const [key, owner] of withTemplates) {
@@ -66,20 +74,22 @@ export async function observeWorkloads(
   const isBounded = (newest: Template) =>
     boundingPolicy(newest, policies, context.isLabelled(namespace))?.metadata.uid ===
     policy.metadata.uid;
-  const owners = observeOwners(found.pods, templates, {
+  const owners = observeOwners(present.pods, templates, {
     workloadOf,
     isBounded,
     now: context.now(),
   });
   const isChanging = owners.some(({ name }) => workloadOf(name)?.isChanging === true);
+  const { specs } = digestTemplates(owners, []);
   return {
-    selected: found.pods,
+    selected: present.pods,
     otherWorkloads: [...found.workloads.keys()],
     workloadOf,
     templates,
     owners,
     isChanging,
     harm: findHarm(policy, context),
+    succession: observeSuccession(policy, { pods: present.pods, templates, specs }, findWorkload),
   };
 }
 

@@ -42,7 +42,7 @@ import { hasReason } from '../../lib/inject/claim.ts';
 /** The whole input of a reconcile, collected before any decision. */
 export type Observed = Pick<
   Workloads,
-  'selected' | 'otherWorkloads' | 'templates' | 'workloadOf' | 'harm'
+  'selected' | 'otherWorkloads' | 'templates' | 'workloadOf' | 'harm' | 'succession'
 > & {
   readonly policy: ReloadPolicy;
   /** The status as it was read, even if `policy` has a reset status. */
@@ -103,6 +103,7 @@ export async function observe(key: string, context: ObserveContext): Promise<Obs
     context,
   );
   const restless = restlessSources(context.cache.changes, policy, reading, now);
+  const { newWorkload } = workloads.succession;
   const hasConflict = conflict !== null;
   const podInput = {
     policy,
@@ -138,6 +139,7 @@ export async function observe(key: string, context: ObserveContext): Promise<Obs
       now,
       kept: contents.map((it) => it.name),
       ...(workloads.isChanging && { isChanging: true }),
+      ...(newWorkload && { newWorkload }),
       measured: context.gates.measured(policy),
       bootable: stored.loaded.bootable,
     },
@@ -187,6 +189,7 @@ async function readLiveContent(
   // Config is applied before a new template or a new spec.change, but the watch of the sources may lag. So the sources are read fresh.
   const needsFreshRead =
     isNewChange(policy) ||
+    workloads.succession.newWorkload !== undefined ||
     !isDeepStrictEqual(names, policy.status?.memory?.names ?? {}) ||
     changing.some(({ templates }) => context.now() < (templates[0]?.since ?? 0) + FRESH_MS);
   const readOptions = {

@@ -3,6 +3,7 @@
 import { heldWorkloads } from './drivers/release.ts';
 import { nextReplacementAt, replacePods, sidecarAssignments } from './drivers/replace.ts';
 import { sizeSets, staysEmptyUntil } from './drivers/scale.ts';
+import { adoptForNewWorkload } from './new-workload.ts';
 import { observeEdits } from './observe-edits.ts';
 import { assignRevisions } from './pods/assign.ts';
 import { recoveredAt } from './pods/evidence.ts';
@@ -57,6 +58,8 @@ function advance(view: View): StepResult & Pick<Plan, 'answer'> {
   const { now, progress: before, situation } = view;
   const left = hasLeft(view);
   if (left !== null) return { progress: left, wakeAt: null, answer: null };
+  const adopted = adoptForNewWorkload(situation, before);
+  if (adopted !== null) return { progress: adopted, wakeAt: now, answer: null };
   const acknowledged = acknowledgeAction(view);
   if (acknowledged !== before) return { progress: acknowledged, wakeAt: now, answer: null };
   const { progress: afterRequest, answer } = takeRequest(view);

@@ -2,21 +2,23 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { type Source, sourcesOfPolicy } from '../../crds/source.ts';
 import { ownerOf } from '../observe/derived-revisions.ts';
 import { type Observed } from '../observe/observe.ts';
-import { isUnproved } from '../../lib/model/reasons.ts';
 import type { Progress } from '../../lib/model/situation.ts';
 import type { RevisionContent, SourceContent } from '../../lib/sources/content.ts';
 import { type Reading } from '../../lib/sources/read.ts';
+import type { LiveHold } from '../../lib/sources/stable-record.ts';
+import { findRefusal } from '../plan/new-workload.ts';
 import type { Context } from './context.ts';
 
 /** Writes `<source>-stable`, on which pods start while no operator answers. It also records the live content, for a restore without the status. */
 export async function writeStableCopies(
   observed: Observed,
-  { stable, quarantined }: Progress,
+  progress: Progress,
   context: Context,
 ): Promise<void> {
   const { policy, contents, reading } = observed;
   const { revisions, cache, log } = context;
   const { uid, namespace, name } = policy.metadata;
+  const { stable } = progress;
   const revision = contents.find((it) => it.name === stable);
   const content = revision && {
     ...revision,
@@ -24,25 +26,35 @@ export async function writeStableCopies(
   };
   const owner = ownerOf(policy, context);
   const live = reading.kind === 'present' ? reading.revision : revision;
-  const isRefused =
-    live !== revision &&
-    quarantined.some((it) => it.revision === live?.name && !isUnproved(it.reason));
-  const version = `${stable} ${live?.name} ${isRefused}`;
-  if (
-    content === undefined ||
-    (cache.writtenStables.get(uid) === version && revisions.isStableWritten(owner, content))
-  )
+  if (content === undefined || live === undefined) return;
+  const hold = findLiveHold(progress, live.name, observed.succession.remembered?.specs);
+  const version = JSON.stringify([stable, live.name, hold]);
+  if (cache.writtenStables.get(uid) === version && revisions.isStableWritten(owner, content))
     return;
-  const message = await revisions.writeStable(owner, content, {
-    sources: live?.sources ?? [],
-    isRefused,
-  });
+
+  const problem = await revisions.writeStable(owner, content, { sources: live.sources, hold });
+  if (problem === null) {
+    cache.writtenStables.set(uid, version);
+    cache.stableRefusals.delete(uid);
+    return;
+  }
   // The next reconcile tries a refused write again. The log has each reason once.
-  if (message === null) cache.writtenStables.set(uid, version);
-  else if (cache.stableRefusals.get(uid) !== message)
+  const { message } = problem;
+  if (cache.stableRefusals.get(uid) !== message)
     log.error({ namespace, policy: name, stable, message }, 'pods cannot boot on stable');
-  if (message === null) cache.stableRefusals.delete(uid);
-  else cache.stableRefusals.set(uid, message);
+  cache.stableRefusals.set(uid, message);
+}
+
+function findLiveHold(
+  progress: Progress,
+  live: string,
+  lastSpecs: string | undefined,
+): LiveHold | null {
+  if (live === progress.stable) return null;
+  const refusal = findRefusal(progress, live, lastSpecs);
+  if (refusal !== null) return { kind: 'refused', specs: refusal.specs };
+  const entry = progress.quarantined.find(({ revision }) => revision === live);
+  return entry?.reason === 'ReleaseUndone' ? { kind: 'undone' } : null;
 }
 
 /** Sources that the policy names and the revision lacks. Each gets an empty `<source>-stable`, so that nobody else can take the name. */

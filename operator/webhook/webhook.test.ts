@@ -157,6 +157,35 @@ test('a pod that nobody makes again is never pinned: it would stay on that confi
   assert.deepEqual(results, ['none']);
 });
 
+test('a pod that meets the generated policy of a deleted workload is pinned by its successor', async () => {
+  const policy = aPolicy({ sources: [], handle: { restart: {} } });
+  const labels = { 'fleetreload.dev/generated': policy.metadata.name };
+  const generations = ['old', 'new'].map((uid) => ({
+    ...policy,
+    metadata: { ...policy.metadata, labels, uid },
+  }));
+  const results: string[] = [];
+  const answer = createWebhook({
+    inject: () => [],
+    pin: async (request) =>
+      request.policy.metadata.uid === 'new'
+        ? { kind: 'pinned', pod: injected }
+        : { kind: 'none', message: 'it is gone' },
+    policiesFor: async () => generations.splice(0, 1),
+    onAnswer: (result) => void results.push(result),
+    log: { debug() {}, info() {}, warn() {}, error() {} },
+    now: () => 0,
+  });
+  const metadata = {
+    labels: { app: 'web', 'controller-revision-hash': 'web-1' },
+    ownerReferences: [
+      { apiVersion: 'apps/v1', kind: 'StatefulSet', name: 'web', controller: true },
+    ],
+  };
+  await answer(aReview({ object: { ...aPod, metadata } }));
+  assert.deepEqual(results, ['pinned']);
+});
+
 /** `pinning`: the policy restarts its pods, and this is what becomes of one. */
 function aWebhook(injection: Injection | (() => never), pinning?: Pinning) {
   const results: string[] = [];

@@ -16,11 +16,12 @@ import {
   checkPinnable,
 } from '../../lib/inject/pin.ts';
 import {
+  hasReason,
   identify,
+  isGenerated,
   isRecreatedByController,
   isReplacing,
   replacingPolicy,
-  hasReason,
 } from '../../lib/inject/claim.ts';
 import type { FindPolicies } from './find-policies.ts';
 import { hasSidecarOf, type Injection } from '../../lib/inject/inject.ts';
@@ -34,11 +35,12 @@ import {
 import { type PodManifest, referencesIn } from '../../lib/kube/pod-spec.ts';
 import { SHARED_PROCESSES } from '../../lib/inject/identity.ts';
 import {
+  controllerUid,
   INJECT_LABEL,
   LEFT_OUT_ANNOTATION,
-  UNPINNABLE_ANNOTATION,
-  SLOT_ANNOTATION,
   MAX_NAME_LENGTH,
+  SLOT_ANNOTATION,
+  UNPINNABLE_ANNOTATION,
 } from '../../lib/kube/pod-marks.ts';
 import { type Source, sourcesOf } from '../../crds/source.ts';
 import { templateOf } from '../../lib/kube/workloads.ts';
@@ -131,8 +133,9 @@ async function reviewBody(
 async function reviewPod(
   review: PodReview,
   isHurried: boolean,
-  { inject, pin, policiesFor }: ReviewOptions,
+  options: ReviewOptions,
 ): Promise<Verdict> {
+  const { inject, policiesFor } = options;
   const newPod = review.pod as PodManifest;
   const labels = newPod.metadata?.labels ?? {};
   const policies = await policiesFor(review.namespace, newPod, isHurried);
@@ -143,7 +146,10 @@ async function reviewPod(
   const pinningPolicy = isOptedOut ? null : findPinningPolicy(newPod, withSidecars, policies);
   const pinning =
     pinningPolicy &&
-    (await pin({ policy: pinningPolicy, pod: withSidecars, dryRun: review.dryRun, isHurried }));
+    (await pinOrAskSuccessor(
+      { policy: pinningPolicy, pod: withSidecars, dryRun: review.dryRun, isHurried },
+      options,
+    ));
 
   // Collect the result of each policy, for the pod's annotations, the warning and the log.
   const results = [
@@ -183,6 +189,20 @@ async function reviewPod(
     const wantsWarning = labels[INJECT_LABEL] === 'true' || refusals.length > 0;
     return wantsWarning ? `fleet-reload leaves this pod as it is: ${messages.join('; ')}` : null;
   }
+}
+
+/** The first pod of a workload may meet the generated policy of a deleted one, just before that goes. */
+async function pinOrAskSuccessor(
+  request: PinRequest,
+  { pin, policiesFor }: ReviewOptions,
+): Promise<Pinning> {
+  const { policy, pod, isHurried } = request;
+  const pinning = await pin(request);
+  if (pinning.kind !== 'none' || !isGenerated(policy)) return pinning;
+  const policies = await policiesFor(policy.metadata.namespace, pod, isHurried);
+  const successor = findPinningPolicy(pod, pod, policies);
+  if (successor === null || successor.metadata.uid === policy.metadata.uid) return pinning;
+  return await pin({ ...request, policy: successor });
 }
 
 function findPinningPolicy(
@@ -335,8 +355,10 @@ function questionFor(
   const parsedTemplate = template.safeParse(templateOf(pod.metadata ?? {}));
   // The leader needs the pod's references only if the policy names no sources.
   const references = spec.sources.length > 0 ? [] : referencesIn(pod.spec);
+  const controller = controllerUid(pod.metadata?.ownerReferences);
   return {
     policy: metadata.uid,
+    ...(controller !== undefined && { controller }),
     slot: parsedSlot.data ?? null,
     template: parsedTemplate.data ?? null,
     refersTo: references

@@ -28,6 +28,14 @@ export const REGRESSIONS: Readonly<Record<string, Regression>> = {
   'replaced-workload': { story: 'replicas=1 : release+picky-image+replace' },
   'replaced-bad-workload': { story: 'replicas=1 bad=crash first=bad : 15 edit+replace' },
   'recreated-after-undo': { story: 'replicas=1 : release+image rest undo rest recreate' },
+  'replaced-under-policy': { story: 'replicas=2 policy=restart bake=30 : edit 6 replace' },
+  'replaced-stateful-set': { story: 'kind=StatefulSet replicas=2 : edit+replace' },
+  'replaced-with-sidecar': {
+    story: 'replicas=1 policy=sidecar : release+image rest undo rest replace',
+  },
+  // A workload that adopts the pods of a deleted one keeps their stable.
+  'orphaned-workload': { story: 'replicas=3 : bad-edit+orphan 20 revert' },
+  'orphaned-under-policy': { story: 'kind=StatefulSet policy=restart : bad-edit+orphan 20 revert' },
   // Only the new template starts.
   'release-at-zero': { story: 'replicas=2 : scale=0 4 release+image 4 scale=2' },
   // The workload stays protected: its pin is not blamed for a bad image.

@@ -22,6 +22,8 @@ export const SlotQuestion = z.strictObject({
   slot: z.uuid().nullable(),
   /** The ReplicaSet or ControllerRevision, such as `web-5d9c7b`. */
   template: z.string().max(253).nullable(),
+  /** The uid of the pod's controller. A new workload may use the template names of a deleted one. */
+  controller: z.string().max(253).optional(),
   /** The pod's references, such as `ConfigMap/web`. */
   refersTo: z.array(z.string().max(264)).max(MAX_REFERENCES),
   /** A dry run takes no slot. */

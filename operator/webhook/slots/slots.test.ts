@@ -168,3 +168,24 @@ test('a pod that a quota refused leaves its slot to the next pod', async () => {
   reconcile();
   assert.equal(await next, 'r2');
 });
+
+test('a pod of a new workload does not get the offer for a deleted one of the same name', async () => {
+  const { take, slots } = aLedger();
+  const offerFor = (controller: string, content: typeof stable) =>
+    slots.offer('web', {
+      stable: content,
+      candidate: null,
+      freeSlots: 0,
+      seen: new Set(),
+      known: null,
+      templates: new Map([['web-1', 'waves']]),
+      controllers: new Set([controller]),
+    });
+  offerFor('first', stable);
+  const second = take({ template: 'web-1', controller: 'second' });
+  offerFor('second', candidate);
+  assert.equal(await second, 'r2');
+  const third = take({ template: 'web-1', controller: 'third' });
+  slots.forget('web');
+  assert.equal(await third, null, 'the policy was deleted while the pod waited');
+});

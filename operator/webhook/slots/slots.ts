@@ -27,6 +27,8 @@ export type Offer = {
   readonly seen: ReadonlySet<string>;
   /** The revision that pods of each ReplicaSet or ControllerRevision start with. `waves` means that it depends on `freeSlots`. */
   readonly templates: ReadonlyMap<string, 'candidate' | 'stable' | 'waves'>;
+  /** The uids of the pod controllers that the reconcile has judged. Other pods wait for the next one. */
+  readonly controllers?: ReadonlySet<string> | undefined;
   /** The ConfigMaps and Secrets that the reconcile has examined as possible sources. Null if the policy names its sources. */
   readonly known: ReadonlySet<string> | null;
 };
@@ -50,6 +52,7 @@ type SlotRequest = Partial<Omit<SlotQuestion, 'policy'>> & {
 /** The state of one policy. */
 class PolicySlots {
   offer: Offer | null = null;
+  isDeleted = false;
   deletions: ReadonlyMap<string, Deletion> = new Map();
   /** Since when a question about a delete waits for a reconcile. */
   askedAt: number | null = null;
@@ -151,7 +154,14 @@ export function createSlots({
     },
     /** The references of pods that are being created. The next reconcile examines them as possible sources. */
     expected: (uid: string): ReadonlySet<string> => stateByPolicy.get(uid)?.expected ?? new Set(),
-    forget: (uid: string): void => void stateByPolicy.delete(uid),
+    /** Pods that wait get nothing from the deleted policy. */
+    forget: (uid: string): void => {
+      const state = stateOf(uid);
+      stateByPolicy.delete(uid);
+      state.offer = null;
+      state.isDeleted = true;
+      for (const onOffer of state.offered) onOffer();
+    },
   };
 
   /** Waits for a reconcile that knows the pod's template and references. */
@@ -169,10 +179,12 @@ export function createSlots({
       !knowsTemplate(offer, request) ||
       refersTo.some((ref) => expected.has(ref) && !offer.known?.has(ref));
     await waitUntil(
-      () => knowsPod(state.offer, request),
+      () => state.isDeleted || knowsPod(state.offer, request),
       offered,
       isSurelyAnswered ? NEW_TEMPLATE_MS : FIRST_STABLE_MS,
     );
+    // The webhook looks for the policy's successor next, so its watch must have the deletion.
+    if (state.isDeleted) await new Promise((resolve) => setTimeout(resolve, WATCH_LAG_MS));
   }
 
   /** Waits until a reconcile has seen the pods of the taken slots, or has freed these slots. */
@@ -221,8 +233,13 @@ function knowsPod(offer: Offer | null, request: SlotRequest): boolean {
   return knowsSources && knowsTemplate(offer, request);
 }
 
-function knowsTemplate({ templates }: Offer, { template }: SlotRequest): boolean {
-  return template == null || templates.size === 0 || templates.has(template);
+function knowsTemplate(
+  { templates, controllers }: Offer,
+  { template, controller }: SlotRequest,
+): boolean {
+  if (template == null) return true;
+  if (controller !== undefined && controllers?.has(controller) === false) return false;
+  return templates.size === 0 || templates.has(template);
 }
 
 /** The wave looks full, but the pods that took its slots may never have been created. */

@@ -1,0 +1,35 @@
+/** The record on a `<source>-stable` object. A backup has it, unlike the policy's status. */
+
+import { z } from 'zod';
+import { parseJson } from '../text/json.ts';
+
+export const RECORD_ANNOTATION = 'fleetreload.dev/record';
+
+const digest = z.string().max(64);
+
+/** Why pods do not get the live content. */
+export type LiveHold = z.output<typeof LiveHold>;
+const LiveHold = z.discriminatedUnion('kind', [
+  /** A gate or a person refused it. `specs`: the digests of the pod specs that this concerns. */
+  z.object({ kind: z.literal('refused'), specs: z.array(digest).max(8).readonly() }),
+  /** Its workload went back to an older template, as with `kubectl rollout undo`. */
+  z.object({ kind: z.literal('undone') }),
+]);
+
+export type StableRecord = z.output<typeof StableRecord>;
+const StableRecord = z.object({
+  /** The digest of the object's own content. Null if the source was absent. */
+  stable: digest.nullable(),
+  /** The digest that the source itself had when the object was written. */
+  live: digest.nullable(),
+  hold: LiveHold.nullable(),
+});
+
+export function formatRecord(record: StableRecord): string {
+  return JSON.stringify(record);
+}
+
+/** A missing or malformed record is an empty one. */
+export function parseRecord(text = ''): StableRecord {
+  return StableRecord.safeParse(parseJson(text)).data ?? { stable: null, live: null, hold: null };
+}

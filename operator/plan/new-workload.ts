@@ -1,0 +1,58 @@
+/**
+ * Stable belongs to the workload that ran it. A new workload has no pod to protect, so it starts on
+ * the present content. Only a target that was refused stays refused. See ADR 0081.
+ */
+
+import { INITIAL_PROGRESS, type Progress } from '../../lib/model/progress.ts';
+import { isUnproved } from '../../lib/model/reasons.ts';
+import type { Revision, Situation } from '../../lib/model/situation.ts';
+
+/** The pod specs in which a revision is refused, as digests. If none is known, all are meant. */
+export type Refusal = { readonly specs: readonly string[] };
+
+type Input = Pick<Situation, 'newWorkload' | 'source' | 'kept' | 'isLeaving' | 'now'>;
+
+/** Makes the present content stable for a new workload. Null if nothing changes. */
+export function adoptForNewWorkload(input: Input, progress: Progress): Progress | null {
+  const { newWorkload, source, kept, isLeaving, now } = input;
+  if (newWorkload === undefined || isLeaving || source.kind !== 'present') return null;
+  const { revision } = source;
+  if (revision === progress.stable || !kept.includes(revision)) return null;
+  const refusal = findRefusal(progress, revision, newWorkload.formerSpecs);
+  if (refusal !== null && appliesTo(refusal, newWorkload.specs)) return null;
+
+  const { rollout, outcome, renewed, request, quarantined } = progress;
+  return {
+    ...INITIAL_PROGRESS,
+    rollout,
+    // An unfinished rollout of the deleted workload ends here.
+    outcome: rollout === 0 ? null : (outcome ?? 'Aborted'),
+    renewed,
+    request,
+    quarantined: quarantined.filter((entry) => entry.revision !== revision),
+    stable: revision,
+    stableSince: now,
+    reasons: [{ reason: 'Adopted', revision }],
+  };
+}
+
+/**
+ * Null unless a gate or a person has refused the revision. The refusal is for the pod specs in which
+ * it failed, and for `lastSpecs`, from which it was last kept: those are what a backup restores.
+ */
+export function findRefusal(
+  { quarantined, stable, candidate, failed }: Progress,
+  revision: Revision,
+  lastSpecs: string | undefined,
+): Refusal | null {
+  if (revision === stable) return null;
+  const entry = quarantined.find((it) => it.revision === revision);
+  // With `onFailure: Pause`, a candidate that failed is not in quarantine yet.
+  const failure = revision === candidate ? failed : entry;
+  if (!failure || isUnproved(failure.reason) || failure.reason === 'ReleaseUndone') return null;
+  return { specs: [...new Set([entry?.specs, lastSpecs])].filter((it) => it !== undefined) };
+}
+
+function appliesTo(refusal: Refusal, specs: string): boolean {
+  return refusal.specs.length === 0 || refusal.specs.includes(specs);
+}
