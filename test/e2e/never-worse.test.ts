@@ -1,6 +1,7 @@
 /** Clusters and apps with which the operator once did harm: without it, their pods would have run. */
 
 import assert from 'node:assert/strict';
+import { KEY_ANNOTATION } from '../../lib/sources/revisions.ts';
 import { SOME_CPU } from '../support/containers.ts';
 import { kubectl } from '../support/kubectl.ts';
 import { ask, createStartingFleet, type StartingFleet } from '../support/starting-fleet.ts';
@@ -126,7 +127,11 @@ story(
     await inNamespace(fleet, 'delete', 'configmaps', '--all');
 
     // Another key gives the same content other digests. A backup tool drops the status, the uids and the owners.
-    const renamed = backup.replaceAll(/\b[0-9a-f]{16}\b/g, (digest) =>
+    const withOtherKey = backup.replaceAll(
+      new RegExp(`(?<="${KEY_ANNOTATION}": ")\\w+`, 'g'),
+      'ffffffff',
+    );
+    const renamed = withOtherKey.replaceAll(/\b[0-9a-f]{16}\b/g, (digest) =>
       digest.split('').toReversed().join(''),
     );
     type Item = {
