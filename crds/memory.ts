@@ -33,6 +33,9 @@ const noWaves = z
 /** The fields of the planner's `Progress` that are not public. That type describes them. */
 const PROGRESS_FIELDS = {
   stableSince: millis.nullable(),
+  stableSpecs: text.nullable(),
+  candidateSpecs: text.nullable(),
+  pace: z.enum(['Moving', 'Held', 'Overdue']),
   startedBy: z
     .discriminatedUnion('kind', [
       z.object({ kind: z.enum(['Edit', 'Release', 'Renewal', 'Pin', 'Leave', 'SecondTry']) }),
@@ -66,8 +69,14 @@ const PROGRESS_FIELDS = {
     noWaves,
     isPassed: z.boolean(),
   }),
-  earlier: listOf({ revision: text, specs: text, templates: text.nullable(), leftAt: millis }),
-  renewed: listOf({ source: text, digest: text, at: millis.nullable() }),
+  earlier: listOf({
+    revision: text,
+    specs: text.optional(),
+    templates: text.nullable(),
+    leftAt: millis,
+  }),
+  renewedAt: millis.nullable(),
+  hasLeft: z.boolean(),
   edits: listOf({
     revision: text,
     at: millis,
@@ -98,10 +107,12 @@ const FIELDS = {
   names: z.record(text, texts),
   /** Files of the largest revision in use, if more than FEW_FILES. It sizes new pods' volumes. */
   files: z.number(),
-  /** Sources that change all the time, such as `ConfigMap leader`. No pod is replaced for them. */
+  /** Sources that change all the time, such as `ConfigMap leader`. */
   restless: texts,
   /** The workloads to which stable belongs, and a digest of their pod specs. */
   workloads: z.object({ uids: texts, specs: text }),
+  /** Sources that machines renew, such as `Secret/db`. Without a leader, new pods read them live. */
+  renewed: texts,
   /** Workloads such as `Rollout web` that are not built into Kubernetes, but recreate pods. */
   otherWorkloads: texts,
   /** Users such as `101:101` that only the image sets. Sidecars need them to signal the app. */

@@ -109,9 +109,6 @@ export type Sourced = {
   readonly status?:
     | {
         readonly revisions?: readonly { readonly sources: readonly RevisionSource[] }[] | undefined;
-        readonly memory?:
-          | { readonly progress?: { readonly renewed?: readonly { readonly source: string }[] } }
-          | undefined;
       }
     | undefined;
 };
@@ -128,11 +125,6 @@ export function sourcesOfPolicy({ spec, status }: Sourced): readonly Source[] {
     const optional =
       digest === undefined && (sourcesByRef.get(`${kind}/${name}`)?.optional ?? true);
     sourcesByRef.set(`${kind}/${name}`, { kind, name, keys: null, optional });
-  }
-  // `renewed` has the sources that a program rewrites, such as certificates. They are listed apart from the revisions.
-  for (const { source } of status?.memory?.progress?.renewed ?? []) {
-    const [kind, name] = source.split('/') as [Source['kind'], string];
-    sourcesByRef.set(source, { kind, name, keys: null, optional: true });
   }
   return [...sourcesByRef.values()];
 }

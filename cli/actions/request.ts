@@ -149,7 +149,7 @@ export function previousStable(
   return rolloutOfStable?.spec.from ?? null;
 }
 
-/** A renewal, a pin or a leave: pods were replaced, and both the revision and the pod templates stayed the same. */
+/** A pin or a leave: pods were replaced, and both the revision and the pod templates stayed the same. */
 function isRestart({ spec, status }: Reload): boolean {
   return spec.revision === spec.from && status?.templates === undefined;
 }

@@ -9,7 +9,6 @@ import { sourcesOfPolicy } from '../../crds/source.ts';
 import { timeOf } from '../../crds/kind.ts';
 import { toPlannerPolicy, windowOf } from '../../lib/policy/planned-policy.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
-import { allowedUnavailable, countReached } from '../../operator/plan/pods/limits.ts';
 import type { Millis } from '../../lib/model/situation.ts';
 import { isOlder, conflictWith } from '../../lib/inject/claim.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
@@ -41,6 +40,7 @@ import { formatDuration, plain, renderTable } from '../show/screen.ts';
 import { done, Misuse } from '../terminal/outcome.ts';
 import { clusterCommand } from './command.ts';
 import { nullIf } from '../../lib/kube/errors.ts';
+import { allowedUnavailable, countReached } from '../../operator/plan/pods/shares.ts';
 
 type Options = Omit<ProposalArguments, 'name'> & { readonly check?: true };
 

@@ -34,9 +34,9 @@ import { readUserField, type Cluster, MANAGER } from '../cluster/cluster.ts';
 import { reloadsAt } from '../../lib/kube/client.ts';
 import { estimateRollout } from '../show/history.ts';
 import { progressOf, rememberedIn } from '../../lib/policy/policy-status.ts';
-import { currentRestart } from '../../operator/plan/causes.ts';
 import { WAVES_MAX } from '../../crds/rollout.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
+import { causeOf } from '../../operator/plan/causes.ts';
 
 /** The reason is shown next to the action in the Reload, in Events and in the policy's status. */
 const REASON = new Option(
@@ -238,8 +238,8 @@ export const undo = clusterCommand<WithReason & { readonly to?: string; readonly
     const to =
       typedRevision && expandRevision(typedRevision, (await readRevisions(cluster)).keys());
     const progress = progressOf(policy.status);
-    // A renewal, a pin or a leave changes no content, so undo looks at the rollout before it.
-    const candidate = progress === null || currentRestart(progress) ? null : progress.candidate;
+    // A pin or a leave changes no content, so undo looks at the rollout before it.
+    const candidate = progress === null || causeOf(progress).restart ? null : progress.candidate;
     const isGoingBack = progress?.startedBy?.kind === 'Undo' || progress?.noWaves === 'GoingBack';
     // The way back to this revision is rolling out already. --now speeds it up.
     if (candidate !== null && isGoingBack && (to ?? candidate) === candidate) {

@@ -4,9 +4,9 @@ import type { Reload, ReloadStatus } from '../../crds/reload.ts';
 import { sealOf } from '../../lib/policy/policy-reloads.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
 import type { Wave } from '../../lib/model/policy.ts';
-import { countReached } from '../../operator/plan/pods/limits.ts';
 import { formatDuration, renderTable } from './screen.ts';
 import type { ObservedEdit } from '../../lib/model/progress.ts';
+import { countReached } from '../../operator/plan/pods/shares.ts';
 
 /** Renders one line for each rollout, newest first. For an open rollout, `TOOK` is the time so far. */
 export function renderRollouts(

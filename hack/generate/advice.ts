@@ -19,8 +19,6 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
   Undone: 'A person went back to an earlier revision. The source still has the edit: revert it.',
   ReleaseUndone:
     'The workload went back to an earlier template, so its config went back, too. Revert the source if its content is wrong.',
-  RenewalFailed:
-    'Correct the value in the program that writes the Secret. The corrected Secret rolls out at once.',
   ComparingPods:
     'Wait: the edit is refused only if its pod alone fails. If both pods fail, look for a shared cause, such as a database.',
   MembersNotBack:
@@ -109,7 +107,7 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
   AwaitingInterval: 'Wait, or lower that interval.',
   AwaitingTurn: 'If this stays, look at the other policy.',
   PromotionHeld: 'Promote does not skip a pause, a freeze or a closed window.',
-  Renewing: 'Wait. See [renewed Secrets](../guides/renewed-secrets.md).',
+  RenewalComesAfter: 'Wait. See [renewed Secrets](../guides/renewed-secrets.md).',
   RenewalWaits: '`trigger.renewalInterval` sets this wait.',
   Pinning: 'Somebody ran `kubectl reload pin`. Wait.',
   Leaving: 'Wait. See [leaving](../guides/leaving.md).',

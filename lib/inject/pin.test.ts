@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parse } from 'yaml';
-import { pinPod } from './pin.ts';
+import { pinPod, withoutRenewed } from './pin.ts';
+import { aPolicy } from './testing/shapes.ts';
 
 const web = { kind: 'ConfigMap', name: 'web', digest: 'aaaaaaaaaaaaaaaa' } as const;
 const login = { kind: 'Secret', name: 'login', digest: 'bbbbbbbbbbbbbbbb' } as const;
@@ -64,12 +65,10 @@ test('a pod that cannot start without a source that is not there yet reads it li
 test('a pod that refers to no source is left alone', () =>
   assert.equal(pinPod(parse(POD), { ...revision, sources: [{ ...web, name: 'nobody' }] }), null));
 
-test('what a machine renews stays live, and the pod says with which content it started', () => {
-  const renewed = [
-    { source: 'Secret/login', digest: 'eeeeeeeeeeeeeeee' },
-    { source: 'Secret/others', digest: 'ffffffffffffffff' },
-  ];
-  const { spec, metadata } = pinPod(parse(POD), { ...revision, sources: [], renewed }) ?? {};
-  assert.deepEqual(spec, parse(POD).spec);
-  assert.equal(metadata?.annotations?.['fleetreload.dev/renewed'], 'Secret/login=eeeeeeeeeeeeeeee');
+test('without a leader, a new pod reads a renewed Secret live', () => {
+  const policy = {
+    ...aPolicy({ handle: { restart: {} } }),
+    status: { memory: { renewed: ['Secret/login'] } },
+  };
+  assert.deepEqual(withoutRenewed(policy, [web, { kind: 'Secret', name: 'login' }]), [web]);
 });

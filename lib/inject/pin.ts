@@ -19,12 +19,12 @@ import {
   stableNameFor,
   withoutDigest,
 } from '../sources/revisions.ts';
-import { SLOT_ANNOTATION, RENEWED_ANNOTATION } from '../kube/pod-marks.ts';
+import { SLOT_ANNOTATION } from '../kube/pod-marks.ts';
 import { type Source, withoutHash } from '../../crds/source.ts';
 import type { Names } from '../sources/names.ts';
-import type { Renewed } from '../sources/read.ts';
 import { sourceIn } from './filled-volumes.ts';
 import { checkVolumeKeys, describeSource } from './eligibility.ts';
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 
 /** An annotation of a pinned pod with the revision that it was made with. It is for people only. */
 export const REVISION_ANNOTATION = 'fleetreload.dev/revision';
@@ -34,8 +34,6 @@ export type PinOptions = {
   readonly sources: readonly SourceRef[];
   /** The leader's permission for this pod to start on the revision. It is recorded in an annotation. */
   readonly slot: string;
-  /** The sources that a controller renews. The pod reads them live, and an annotation records the digests that it started with. */
-  readonly renewed?: readonly Renewed[] | undefined;
   /** The objects that stand for sources in the pod's template. */
   readonly names?: Names | undefined;
   /** The policy's sidecar fills the pod's files: the sidecar then starts on this revision in place of `<source>-stable`. */
@@ -48,7 +46,7 @@ export type PinOptions = {
  */
 export function pinPod(
   pod: PodManifest,
-  { revision, sources, slot, renewed = [], names: objects = {}, sidecar }: PinOptions,
+  { revision, sources, slot, names: objects = {}, sidecar }: PinOptions,
 ): PodManifest | null {
   const refersTo = new Set(referencesIn(pod.spec));
   const optional = new Set(optionalIn(pod.spec));
@@ -82,17 +80,13 @@ export function pinPod(
       return null;
     return pinnedName(source.name, source.digest);
   });
-  const renewedDigests = renewed
-    .filter(({ source }) => refersTo.has(source))
-    .map(({ source, digest }) => `${source}=${digest}`);
-  if (renamed === null && renewedDigests.length === 0) return null;
+  if (renamed === null) return null;
   const annotations = {
     ...pod.metadata?.annotations,
     [REVISION_ANNOTATION]: revision,
     [SLOT_ANNOTATION]: slot,
-    ...(renewedDigests.length > 0 && { [RENEWED_ANNOTATION]: renewedDigests.join(',') }),
   };
-  return { ...(renamed ?? pod), metadata: { ...pod.metadata, annotations } };
+  return { ...renamed, metadata: { ...pod.metadata, annotations } };
 }
 
 /**
@@ -197,4 +191,16 @@ function checkVariableKeys(container: Container, sources: readonly Source[]): st
     return `container ${container.name} takes its ${what} from ${read} of ${describeSource(source)}, and the policy takes only ${source.keys.join(', ')} of it: let the policy take more keys`;
   }
   return null;
+}
+
+/**
+ * The sources to pin while no leader is rolling renewals out. New pods then read renewed Secrets live,
+ * because the copies may expire. With `restartOn`, a sidecar needs all sources of one revision.
+ */
+export function withoutRenewed(
+  { spec, status }: ReloadPolicy,
+  sources: readonly SourceRef[],
+): readonly SourceRef[] {
+  if (spec.handle.restartOn !== undefined) return sources;
+  return sources.filter(({ kind, name }) => !status?.memory?.renewed?.includes(`${kind}/${name}`));
 }

@@ -49,11 +49,6 @@ export const MANAGED_BY = 'app.kubernetes.io/managed-by';
 export const GENERATED_LABEL = 'fleetreload.dev/generated';
 /** A pinned pod refers to immutable copies of its config. This annotation has its slot: the leader's permission to start on them. */
 export const SLOT_ANNOTATION = 'fleetreload.dev/place';
-/**
- * This annotation has the digests of sources that a controller renews, such as certificates, when the pod started.
- * Entries such as `Secret/app-tls=3f2a9c01d2e4b6a8` are joined by commas.
- */
-export const RENEWED_ANNOTATION = 'fleetreload.dev/renewed';
 /** An annotation that says why a pod could not be pinned. */
 export const UNPINNABLE_ANNOTATION = 'fleetreload.dev/unpinnable';
 /** An annotation that says why a pod got no sidecar, with a line for each policy. */

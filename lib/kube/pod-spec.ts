@@ -215,6 +215,11 @@ export function placesIn(spec: Referring): Readonly<Record<string, string>> {
   return Object.fromEntries(places);
 }
 
+/** The objects among the result of `placesIn` that no volume uses. Only a volume's place has a slash. */
+export function usedInVariables(places: Readonly<Record<string, string>>): readonly string[] {
+  return Object.keys(places).filter((object) => !places[object]?.includes('/'));
+}
+
 /** Plain loops: with flatMap, a pod of 8,000 variables held the leader for 200 ms. */
 function forEachReference(
   { volumes = [], initContainers = [], containers = [] }: Referring,

@@ -14,10 +14,8 @@ import {
   MAX_NAME_LENGTH,
   MAX_REASON_LENGTH,
   MAX_SIDECARS,
-  RENEWED_ANNOTATION,
   SAFE_TO_EVICT,
   SIDECAR_CONTAINER,
-  sizeOfText,
   SLOT_ANNOTATION,
   TEMPLATE_HASH,
   UNPINNABLE_ANNOTATION,
@@ -79,8 +77,6 @@ export type Pod = {
   readonly variables?: readonly string[];
   /** Set if the webhook pinned the pod to immutable copies of its config. The slot is the leader's permission for that. */
   readonly slot?: string;
-  /** The value of RENEWED_ANNOTATION: the digests of renewed sources when the pod started. */
-  readonly renewed?: string;
   /** Why the webhook could not pin its config. */
   readonly unpinnable?: string;
   /** Why the webhook gave the pod no sidecar: a line `<policy>: <message>` for each policy. */
@@ -206,9 +202,6 @@ function usersIn(
   return users.length === 0 ? {} : { users: Object.fromEntries(users.slice(0, MAX_CONTAINERS)) };
 }
 
-/** The digests of 64 sources with long names fit. The webhook never writes a longer annotation. */
-const MAX_RENEWED_BYTES = 8_192;
-
 /** Returns the fields that come from a pod's spec and annotations. References never change, so they are taken from `before` if possible. */
 function configOf(
   { annotations = {} }: Metadata,
@@ -236,7 +229,7 @@ function readAnnotations(
   annotations: NonNullable<Metadata['annotations']>,
   before?: Pod,
 ): Partial<Pod> {
-  const { [SLOT_ANNOTATION]: slotText, [RENEWED_ANNOTATION]: renewed } = annotations;
+  const { [SLOT_ANNOTATION]: slotText } = annotations;
   const { [UNPINNABLE_ANNOTATION]: unpinnable, [LEFT_OUT_ANNOTATION]: leftOut } = annotations;
   // The leader's slots are short, so a long value is forged.
   const slot = slotText !== undefined && slotText.length <= MAX_NAME_LENGTH ? slotText : undefined;
@@ -245,7 +238,6 @@ function readAnnotations(
     before === undefined ? annotations[SAFE_TO_EVICT] !== undefined : before.hadSafeToEvict;
   return {
     ...(slot !== undefined && { slot }),
-    ...(renewed !== undefined && sizeOfText(renewed) <= MAX_RENEWED_BYTES && { renewed }),
     ...(unpinnable !== undefined &&
       slot === undefined && { unpinnable: cut(unpinnable, MAX_REASON_LENGTH) }),
     ...(leftOut !== undefined && { leftOut: cut(leftOut, MAX_REASON_LENGTH) }),

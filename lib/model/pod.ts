@@ -40,7 +40,7 @@ export type TargetPod = {
    * or goes back to it. `ignored`: it gets no assignment, because it is about to be removed, or because its failure says nothing.
    */
   readonly role?: 'released' | 'stable' | 'ignored';
-  /** Set by the planner. Whatever its revision, the pod lacks a part of the candidate: the template, the renewed content, or the pin. */
+  /** Set by the planner. Whatever its revision, the pod lacks a part of the candidate: the template, or the pin. */
   readonly isBehind?: boolean;
   /** Set by the planner. The pod was unhealthy before the rollout, and the candidate has not cured it. */
   readonly isUncured?: boolean;
@@ -57,8 +57,6 @@ export type DepartedPod = Pick<TargetPod, 'uid' | 'name' | 'bornAt' | 'template'
 export type Pin = {
   /** The webhook pinned the config when the pod was created. Otherwise the pod reads the live objects. */
   readonly isPinned: boolean;
-  /** The renewed sources that the pod reads, each with the digest that the pod started with (null if unknown). Absent if it reads none. */
-  readonly renewed?: readonly { readonly source: string; readonly digest: string | null }[];
   /** Why the webhook could not pin the pod. Such a pod is unmanaged. Null if the webhook pinned it, or did not try. */
   readonly unpinnable: string | null;
   /** The known revisions whose objects the pod refers to. Several, where they differ only in what the pod does not read. Null: unknown. */

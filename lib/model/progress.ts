@@ -1,15 +1,28 @@
 import type { Millis, Revision, Share } from './policy.ts';
 import type { Failure, Reason } from './reasons.ts';
 
-/** The state that the policy's status records. The operator has no other durable state. */
+/** What pods run: content, together with the pod specs that it runs in. */
+export type Target = {
+  readonly revision: Revision;
+  /** One digest over the pod specs of the policy's workloads. Absent if they are unknown. */
+  readonly specs?: string | undefined;
+};
+
+/**
+ * The planner's state in the flat form that the status stores and the reports compare. The operator
+ * has no other durable state. The planner itself works on `State`, in operator/plan/rollout.ts.
+ */
 export type Progress = {
   /** Rollouts of this policy so far; the present one is `<policy>-<n>`. Recorded before the Reload is made. */
   readonly rollout: number;
   /** The last revision that passed its last gate. */
   readonly stable: Revision | null;
   readonly stableSince: Millis | null;
+  readonly stableSpecs: string | null;
   /** The revision that is rolling out; null between rollouts. */
   readonly candidate: Revision | null;
+  readonly candidateSpecs: string | null;
+  readonly pace: Pace;
   /** The open wave, from 0. */
   readonly wave: number;
   readonly startedAt: Millis | null;
@@ -50,8 +63,10 @@ export type Progress = {
   readonly releases: readonly ReleaseRecord[];
   /** The targets that were stable before, the latest first. Going back to one is quick. */
   readonly earlier: readonly EarlierTarget[];
-  /** The renewed sources, each with the digest that pods should have. */
-  readonly renewed: readonly Renewed[];
+  /** When the last renewal began. Null if there was none, or if it failed. */
+  readonly renewedAt: Millis | null;
+  /** `spec.leave` is complete. */
+  readonly hasLeft: boolean;
   /** The results of edits in `mode: Observe`, oldest first. The last one is the current content. */
   readonly edits: readonly ObservedEdit[];
   /** The name of the last accepted request, so that it is not applied twice. */
@@ -87,20 +102,15 @@ export type ReleaseRecord = {
   readonly isPassed: boolean;
 };
 
-/** `specs` and `templates` are digests over all workloads. `templates` is null if an edit alone ended the target. */
-export type EarlierTarget = {
-  readonly revision: Revision;
-  readonly specs: string;
+/** A target that was stable until `leftAt`. */
+export type EarlierTarget = Target & {
+  /** One digest over the names of its templates. Null if an edit alone ended the target. */
   readonly templates: string | null;
   readonly leftAt: Millis;
 };
 
-/** `at`: when the replacement of pods for this digest began. Null for the digest that the policy saw first. */
-export type Renewed = {
-  readonly source: string;
-  readonly digest: string;
-  readonly at: Millis | null;
-};
+/** `Held`: the deadline does not count. `Overdue`: it has passed, and there is no way back. */
+export type Pace = 'Moving' | 'Held' | 'Overdue';
 
 /** The author of an action or request, and their reason. `by` is the user if admission knows the user, or else the field manager of the write. */
 export type Attribution = { readonly by: string; readonly reason: string | null };
@@ -142,23 +152,24 @@ export type Acknowledged = Attribution & {
   readonly refused: string | null;
 };
 
-/** The revision failed a gate. No pod is assigned it again while its content stays the same. */
-export type Quarantined = Failure & {
-  readonly revision: Revision;
-  readonly at: Millis;
-  readonly rollout: number;
-  /** The revision failed on its second try, and gets no third one. */
-  readonly isFinal?: boolean;
-  /** A digest of the pod specs with which it failed. A new template with another spec tries it again. */
-  readonly specs?: string | undefined;
-};
+/** A target that failed. Its content does not roll out again, unless it comes with another pod spec. */
+export type Quarantined = Target &
+  Failure & {
+    readonly at: Millis;
+    readonly rollout: number;
+    /** The target failed on its second try. */
+    readonly isFinal?: boolean;
+  };
 
 /** The progress of a policy that was never planned. */
 export const INITIAL_PROGRESS: Progress = {
   rollout: 0,
   stable: null,
   stableSince: null,
+  stableSpecs: null,
   candidate: null,
+  candidateSpecs: null,
+  pace: 'Moving',
   wave: 0,
   startedAt: null,
   bakeStartedAt: null,
@@ -181,39 +192,27 @@ export const INITIAL_PROGRESS: Progress = {
   releases: [],
   earlier: [],
   edits: [],
-  renewed: [],
+  renewedAt: null,
+  hasLeft: false,
   request: null,
   outcome: null,
   phase: 'Progressing',
   reasons: [{ reason: 'AwaitingSources' }],
 };
 
-/** When the replacement of pods for the last renewal began. Null if there was no renewal. */
-export function lastRenewal({ renewed }: Progress): Millis | null {
-  const times = renewed.flatMap(({ at }) => at ?? []);
-  return times.length === 0 ? null : Math.max(...times);
-}
-
 /** Stable is in the list after a new template failed with it. That concerns only the template. */
-export function isQuarantined({ quarantined, stable }: Progress, revision: Revision): boolean {
+export function isQuarantined(
+  { quarantined, stable }: Pick<Progress, 'quarantined' | 'stable'>,
+  revision: Revision,
+): boolean {
   return revision !== stable && quarantined.some((entry) => entry.revision === revision);
 }
 
-export function isLastWave({ waves }: Progress): boolean {
+export function isLastWave({ waves }: Pick<Progress, 'waves'>): boolean {
   return waves.at(-1)?.upTo === '100%';
 }
 
 /** How many waves of the present rollout were opened. */
-export function openedWaves({ waves, wave }: Progress): number {
+export function openedWaves({ waves, wave }: Pick<Progress, 'waves' | 'wave'>): number {
   return waves.length === 0 ? 0 : wave + 1;
-}
-
-/** The rollout failed, and its pods are still on their way back to stable. */
-export function isReturning({ candidate, stable, rollout, outcome }: Progress): boolean {
-  return candidate === null && stable !== null && rollout > 0 && outcome === null;
-}
-
-/** The last rollout did not succeed: pods go back to stable, or went back since. */
-export function isGoingBack({ rollout, candidate, outcome }: Progress): boolean {
-  return candidate === null && outcome !== 'Succeeded' && rollout > 0;
 }

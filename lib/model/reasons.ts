@@ -118,16 +118,11 @@ const PROGRESSING = {
       `policy ${sayNames(names)} reads the same source and has the edit first: its first wave has to pass`,
   ),
   PromotionHeld: reason(['by'], ({ by }) => `the promotion by ${by} waits for this hold`),
-  Renewing: reason(
-    ['names'],
-    ({ names }) =>
-      `a machine renewed ${sayNames(names)}: pods that started with the older content are replaced in waves`,
-  ),
   RenewalWaits: reason(
-    ['names', 'at'],
-    ({ names, at }) =>
-      `a machine renewed ${sayNames(names)} again: pods that started with the older content are replaced from ${at} on`,
+    ['at'],
+    ({ at }) => `the next renewal may begin at ${at} (trigger.renewalInterval)`,
   ),
+  RenewalComesAfter: reason([], () => 'a renewal waits for an edit that is rolling out'),
   Pinning: reason(
     [],
     () => 'pods that read the live objects are replaced in waves, by pods that have a pin',
@@ -236,11 +231,6 @@ const DEGRADED = {
   Aborted: reason(['revision', 'text'], ({ text }) => text),
   Undone: reason(['revision', 'text'], ({ text }) => text),
   ReleaseUndone: reason(['revision', 'text'], ({ text }) => text),
-  RenewalFailed: reason(
-    ['revision', 'text'],
-    ({ text }) =>
-      `a pod failed on what a machine renewed, so no other pod is replaced for it: ${text}`,
-  ),
   ComparingPods: reason(
     ['revision', 'text'],
     ({ revision, text }) =>
@@ -310,13 +300,17 @@ const FAILURES = [
   'Aborted',
   'Undone',
   'ReleaseUndone',
-  'RenewalFailed',
 ] as const satisfies readonly ReasonCode[];
 type FailureCode = (typeof FAILURES)[number];
 
 /** The failure has not proved the revision bad, so the revision gets a second try. */
 export function isUnproved(reason: string): boolean {
   return reason === 'Undecided' || reason === 'Suspected';
+}
+
+/** Pods crashed on the revision, or were not Ready. */
+export function isHealthFailure(reason: string): boolean {
+  return reason === 'MemberNotReady' || reason === 'MemberRestarted';
 }
 
 /** A person or a workload rollback took the revision back. The planner never retries such a revision by itself. */

@@ -1,6 +1,6 @@
 import type { DepartedPod, TargetPod } from './pod.ts';
 import type { Attempt, Millis, Policy, Revision, Uid } from './policy.ts';
-import type { Progress, Attribution, NoWaves } from './progress.ts';
+import type { Progress, Attribution } from './progress.ts';
 import type { SourceFault } from './reasons.ts';
 export type * from './policy.ts';
 export type * from './pod.ts';
@@ -58,8 +58,6 @@ export type Situation = {
   readonly workloads: readonly Owner[];
   /** Pods reload now, but the sources' revision has changes that need a replacement. */
   readonly isReplacingNext?: boolean;
-  /** The renewed sources, such as `Secret/app-tls`, with their current digests. Absent if they are unknown, or if sidecars deliver the config. */
-  readonly renewed?: readonly { readonly source: string; readonly digest: string }[];
   /** No webhook answers: new pods read the live objects. */
   readonly isWebhookAway?: boolean;
   /** The label generated the policy, so nobody has asked for restarts. */
@@ -71,17 +69,6 @@ export type Situation = {
   /** `spec.pin`: pods that read the live objects are replaced, though there is no other revision. */
   readonly isPinning?: boolean;
 };
-
-/** The situation with the progress that a step starts from: the recorded progress, or the result of earlier steps in this reconcile. */
-export type Snapshot = Omit<Situation, 'progress'> & {
-  readonly progress: Progress;
-  readonly releases: readonly Release[];
-  /** The workloads whose pods the rollout replaces. */
-  readonly owners: readonly Owner[];
-};
-
-/** The result of a step: the next progress, and the time when it could change without an event. */
-export type StepResult = { readonly progress: Progress; readonly wakeAt: Millis | null };
 
 /** A Deployment, StatefulSet or DaemonSet. */
 export type Owner = {
@@ -240,17 +227,23 @@ export type Assignment = {
 
 /** The sources' present content. `unknown`: reading failed. That is never a change. */
 export type Source =
-  /** `isRenewal`: the revision combines renewed content with the last good edit. `hidesEdit`: a newer edit comes after it. `isTogether`: it changes a source with `together: true`. */
-  | {
-      readonly kind: 'present';
-      readonly revision: Revision;
-      readonly isRenewal?: boolean;
-      readonly hidesEdit?: boolean;
-      readonly isTogether?: boolean;
-    }
+  | PresentSource
   | { readonly kind: 'unknown'; readonly message: string }
   /** A source is missing, too large, or cannot be stored, or preflight holds it. Nothing new rolls out. */
   | { readonly kind: 'held'; readonly reason: SourceFault; readonly message: string };
+
+export type PresentSource = {
+  readonly kind: 'present';
+  readonly revision: Revision;
+  /** The revision combines renewed content with the last good edit. */
+  readonly isRenewal?: boolean;
+  /** The sources also have an edit, which comes after that renewal. */
+  readonly hidesEdit?: 'untried' | 'failed';
+  /** The edit has no try left. `revision` names its last failure, which had an older renewal. */
+  readonly isSpent?: boolean;
+  /** The revision changes a source with `together: true`. */
+  readonly isTogether?: boolean;
+};
 
 /** What to measure in one bake. The canary runs the candidate, the control runs stable. Both are in the order of the rollout. */
 export type Measure = {
@@ -324,22 +317,4 @@ export type GateVerdict = {
   readonly rates?: Comparison['rates'];
   /** For `wait`: the time when the gate passes without another measurement. */
   readonly until?: Millis;
-};
-
-/**
- * A workload's new pod template.
- * `waiting`: the template needs a rollout, which has not begun or has failed. `open`: the rollout runs.
- * `passed`: the rest is left to the workload's controller.
- */
-export type Release = {
-  readonly state: 'waiting' | 'open' | 'passed';
-  readonly owner: Owner;
-  readonly template: Template;
-  /** The template that serves on stable. */
-  readonly from: Template;
-  /** The two differ only in annotations, labels and hashes of config. */
-  readonly isSameSpec: boolean;
-  readonly noWaves: NoWaves | null;
-  /** The revision with which a rollout has tried this template, or null. */
-  readonly triedWith: Revision | null;
 };

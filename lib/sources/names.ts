@@ -31,8 +31,6 @@ export function followNames(policy: PolicyWithNames, templates: readonly Templat
   const before = namesItsSources ? {} : (policy.status?.memory?.names ?? {});
   const sources = sourcesOfPolicy(policy);
   const known = new Set(sources.map(({ kind, name }) => `${kind}/${name}`));
-  // Pods read a renewed source by its own name. A policy that names its sources means these names, whatever else a volume had before.
-  const renewed = new Set(policy.status?.memory?.progress?.renewed?.map(({ source }) => source));
   const lineages = [...Map.groupBy(templates, ({ owner }) => owner?.key).values()].flatMap((own) =>
     findLineages(own, !namesItsSources),
   );
@@ -44,7 +42,8 @@ export function followNames(policy: PolicyWithNames, templates: readonly Templat
   const names = previousObjects(sources, before);
   const inUse = new Set(lineages.map(({ objects }) => objects[0]));
   for (const [source, all] of Map.groupBy(lineages, sourceOf)) {
-    if ((namesItsSources && !known.has(source)) || renewed.has(source)) continue;
+    // A policy that names its sources means these names, whatever else a volume had before.
+    if (namesItsSources && !known.has(source)) continue;
     const newestFirst = all.toSorted((a, b) => b.since - a.since).map(({ objects }) => objects);
     // Two workloads may use different objects on purpose. Unless the policy says that they are one source, it keeps its object, and the other is a new source.
     const kept = [source, before[source]?.[0]].find(

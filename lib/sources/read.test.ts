@@ -129,20 +129,16 @@ test('keys take room too, however small their values are', async () => {
   assert.equal(kinds.indexOf('held'), 26);
 });
 
-test('what a machine renews is no part of the revision where pods are replaced, and part of it where sidecars bring the files', async () => {
-  const { edit, read, reader } = start();
+test('what a machine renews is a part of the revision, and is listed', async () => {
+  const { edit, reader } = start();
   edit('web', { a: '1' });
-  const written = nameOf(await read(web));
-  const sources = [web, { ...extra, optional: false }];
-  const readApart = async (text: string) => {
+  const readWith = async (text: string) => {
     edit('extra', { a: text }, { annotations: { 'cert-manager.io/certificate-name': 'extra' } });
-    return await reader.read('shop/web', sources, { isRenewedApart: true });
+    return await reader.read('shop/web', [web, { ...extra, optional: false }]);
   };
-  const [first, second] = [await readApart('1'), await readApart('2')];
-  assert.deepEqual([nameOf(first), nameOf(second)], [written, written]);
-  assert.equal(first.renewed?.[0]?.source, 'ConfigMap/extra');
-  assert.notEqual(first.renewed[0].digest, second.renewed?.[0]?.digest);
-  assert.notEqual(nameOf(await reader.read('shop/web', sources)), written);
+  const [first, second] = [await readWith('1'), await readWith('2')];
+  assert.notEqual(nameOf(first), nameOf(second));
+  assert.deepEqual(first.kind === 'present' && first.renewed, ['ConfigMap/extra']);
 });
 
 test('sources with too many keys together are refused before any key is digested', async () => {

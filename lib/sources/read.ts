@@ -31,9 +31,8 @@ import { Problem } from '../text/problem.ts';
  * - `present`: the sources give a revision.
  * - `unknown`: the API server could not be read.
  * - `held`: a source is missing or too large, so the pods keep their config.
- * `renewed` lists the sources that a controller renews, such as certificates, if they are left out of the revision.
  */
-export type Reading = { readonly renewed?: readonly Renewed[] } & (
+export type Reading =
   | {
       readonly kind: 'present';
       readonly revision: RevisionContent;
@@ -43,6 +42,8 @@ export type Reading = { readonly renewed?: readonly Renewed[] } & (
       readonly changes?: readonly string[];
       /** By `ConfigMap/web`: when the object was edited last. */
       readonly editedAt: ReadonlyMap<string, number>;
+      /** The sources that a machine renews, such as `Secret/db`. */
+      readonly renewed?: readonly string[];
     }
   | { readonly kind: 'unknown'; readonly message: string }
   | {
@@ -50,11 +51,7 @@ export type Reading = { readonly renewed?: readonly Renewed[] } & (
       readonly reason: SourceFault;
       readonly message: string;
       readonly observed: readonly ObservedSource[];
-    }
-);
-
-/** `source`: as pods refer to it, such as `Secret/app-tls`. */
-export type Renewed = { readonly source: string; readonly digest: string };
+    };
 
 export type ObservedSource = {
   readonly kind: 'ConfigMap' | 'Secret';
@@ -63,8 +60,6 @@ export type ObservedSource = {
 };
 
 type ReadOptions = {
-  /** Leaves the sources that a controller renews out of the revision. */
-  readonly isRenewedApart?: boolean;
   /** Reads each object even if the watch knows of no change. The watch may lag. */
   readonly isFresh?: boolean;
 };
@@ -92,7 +87,7 @@ export function sourceReader(
     read: async (
       policy: string,
       sources: readonly Source[],
-      { isRenewedApart, isFresh = false }: ReadOptions = {},
+      { isFresh = false }: ReadOptions = {},
     ): Promise<Reading> => {
       try {
         const byObjectName = sources.map(({ object, ...source }) => ({
@@ -100,11 +95,7 @@ export function sourceReader(
           name: object ?? source.name,
         }));
         const found = await objects.read(policy, byObjectName, isFresh);
-        return await (isRenewedApart ? withoutRenewed : buildReading)(
-          namespaceOf(policy),
-          sources,
-          found,
-        );
+        return await buildReading(namespaceOf(policy), sources, found);
       } catch (error) {
         // A read error is never a change.
         if (error instanceof KubeError) return { kind: 'unknown', message: error.message };
@@ -112,40 +103,6 @@ export function sourceReader(
       }
     },
   };
-
-  /** Builds the revision of the sources that people edit. Of the renewed sources it reports only the digests. */
-  async function withoutRenewed(
-    namespace: string,
-    sources: readonly Source[],
-    found: SourceObjects,
-  ): Promise<Reading> {
-    const isRenewedAt = (_: unknown, i: number) => found[i]?.isRenewed === true;
-    const isEditedAt = (_: unknown, i: number) => found[i]?.isRenewed !== true;
-    const renewed = await buildReading(
-      namespace,
-      sources.filter(isRenewedAt),
-      found.filter(isRenewedAt),
-    );
-    const edited = await buildReading(
-      namespace,
-      sources.filter(isEditedAt),
-      found.filter(isEditedAt),
-    );
-    // If the renewed sources give no revision, for example because one is too large, no renewal is reported.
-    if (edited.kind === 'unknown' || renewed.kind !== 'present') return edited;
-    const contents = renewed.revision.sources.map(({ kind, name, digest }) => ({
-      source: `${kind}/${name}`,
-      digest: digest ?? '',
-    }));
-    const observed = [...edited.observed, ...renewed.observed];
-    if (edited.kind === 'held') return { ...edited, observed, renewed: contents };
-    return {
-      ...edited,
-      observed,
-      editedAt: new Map([...edited.editedAt, ...renewed.editedAt]),
-      renewed: contents,
-    };
-  }
 
   /** The same objects are digested once, however many reconciles and policies look at them. */
   function cachedRevision(namespace: string, sources: readonly Source[], found: SourceObjects) {
@@ -211,6 +168,7 @@ export function sourceReader(
       changes,
       changedBy: changedBy(objects),
       editedAt: editTimes(sources, objects),
+      renewed: sources.filter((_, i) => objects[i]?.isRenewed).map(keyOfSource),
     };
   }
 }

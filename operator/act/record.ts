@@ -16,10 +16,11 @@ import type { Exemption } from '../plan/exemptions.ts';
 import type { Millis, Plan, Progress } from '../../lib/model/situation.ts';
 import { type StatusFacts, buildStatus } from '../../lib/policy/policy-status.ts';
 import type { ActContext } from './act-context.ts';
-import { judgeStatus, type Sight } from '../plan/status.ts';
+import { judgeStatus } from '../plan/status.ts';
 import { earliest } from '../../lib/model/words.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { FINDINGS } from '../../lib/model/verdict.ts';
+import type { Sight } from '../plan/protection-gaps.ts';
 
 /** `policy`: the policy after the write. `status` is newer if its write is postponed. `requeueAt`: when the status changes or is due, or null. */
 export type Recorded = {
@@ -73,6 +74,7 @@ export async function record(
       names: observed.names,
       ...(observed.succession.remembered && { workloads: observed.succession.remembered }),
       restless: observed.restless.toSorted(),
+      renewed: renewedSources(observed),
       otherWorkloads: observed.otherWorkloads.toSorted().slice(0, LISTED_MAX),
       users: usersOf(policy, observed.selected).slice(0, LISTED_MAX),
       exemptions: exemptions.slice(0, EXEMPTIONS_MAX),
@@ -240,4 +242,10 @@ function urgentFields(status: ReloadPolicyStatus | undefined) {
     edits.map(({ pods: _started, ready: _ready, ...edit }) => edit),
     exemptions.map(({ template, handle, verdict }) => [template, handle, verdict]),
   ];
+}
+
+/** The sources that machines renew. While they cannot be read, the last list stays. */
+function renewedSources({ reading, policy }: Observed): readonly string[] {
+  if (reading.kind !== 'present') return policy.status?.memory?.renewed ?? [];
+  return reading.renewed ?? [];
 }

@@ -9,7 +9,6 @@ import type { Pod } from '../../lib/kube/pods.ts';
 import { messageForUser } from '../../lib/kube/jobs.ts';
 import type { Observed } from '../observe/observe.ts';
 import type { Millis, Plan, Restarts } from '../../lib/model/situation.ts';
-import { fateOfDetached } from '../plan/drivers/replace.ts';
 import type { ActContext } from './act-context.ts';
 import { DETACHED_PREFIX, SAFE_TO_EVICT, TEMPLATE_HASH } from '../../lib/kube/pod-marks.ts';
 import { isLeaving, replacingPolicy, hasReason } from '../../lib/inject/claim.ts';
@@ -17,6 +16,7 @@ import { selects } from '../../lib/kube/selector.ts';
 import { createQueue, type Time } from '../../lib/kube/queue.ts';
 import { isTargetPod, isAlive } from '../observe/selected-pods.ts';
 import { policiesIn } from '../../lib/policy/read-policy.ts';
+import { fateOfDetached } from '../plan/pods/detached.ts';
 
 /** After a failure, a pod is tried again this often: no watch tells when a webhook allows it. */
 const RETRY_MS: Millis = 5_000;
@@ -45,7 +45,6 @@ function offer(
   context.slots.offer(uid, {
     stable: contentOf(progress.stable),
     candidate: contentOf(progress.candidate),
-    ...(situation.renewed !== undefined && { renewed: situation.renewed }),
     names,
     freeSlots: slots,
     ...(situation.workloads.some(({ stuck }) => stuck !== null) && { refusingAt: situation.now }),

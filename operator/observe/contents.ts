@@ -13,11 +13,11 @@ import { ownerOf } from './derived-revisions.ts';
 import { isChangingTemplate, type Workloads } from './observe-workloads.ts';
 import { addressesIn } from './selected-pods.ts';
 import { progressOf } from '../../lib/policy/policy-status.ts';
-import { earlierOfTemplates } from '../plan/releases.ts';
 import type { Revision } from '../../lib/model/situation.ts';
 import type { ObserveContext } from './observe-context.ts';
 import { policiesIn } from '../../lib/policy/read-policy.ts';
 import { Problem } from '../../lib/text/problem.ts';
+import { earlierOfTemplates } from '../plan/targets.ts';
 
 /** Kept revisions that a reconcile needs besides stable and the candidate, with their sources. */
 export type Wanted = ReadonlyMap<Revision, readonly SourceRef[]>;

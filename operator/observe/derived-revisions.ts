@@ -1,12 +1,6 @@
-/**
- * Builds revisions that combine stored content with live content. That is needed in two cases:
- * - The policy's list of sources changed (`regroup`).
- * - A machine renewed a source, such as a certificate (`renewalFirst`).
- */
+/** Rebuilds revisions after the policy's list of sources has changed, or after a restore. */
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import type { Reload } from '../../crds/reload.ts';
-import { keptRevisions } from '../../lib/policy/policy-reloads.ts';
 import {
   type RevisionContent,
   revisionName,
@@ -15,9 +9,7 @@ import {
   findSource,
 } from '../../lib/sources/content.ts';
 import type { Reading } from '../../lib/sources/read.ts';
-import { type SourceRef, isPin } from '../../lib/sources/revisions.ts';
-import { type ContentParts, nextContent } from '../plan/pods/renewed.ts';
-import { isByPerson } from '../../lib/model/reasons.ts';
+import { isPin } from '../../lib/sources/revisions.ts';
 import { revisionInStatus } from '../../lib/policy/policy-status.ts';
 import { sourcesOfOlder } from '../../lib/inject/claim.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
@@ -93,70 +85,6 @@ export function withKnownContent(
   known: readonly SourceContent[],
 ): readonly SourceContent[] {
   return sources.map((source) => findSource(known, source) ?? source);
-}
-
-type Next = {
-  readonly reading: Reading;
-  readonly contents: readonly RevisionContent[];
-  /** The reading combines renewed content with the last good edit. */
-  readonly isRenewal: boolean;
-  /** A newer edit waits for that renewal. */
-  readonly hidesEdit?: boolean;
-};
-
-/** Picks the revision that rolls out next, if sidecars deliver both edited and renewed sources. A renewal gets its own rollout, so that no edit holds it back. */
-export function renewalFirst(
-  policy: ReloadPolicy,
-  reloads: readonly Reload[],
-  read: Reading,
-  { reading, contents }: Pick<Next, 'reading' | 'contents'>,
-): Next {
-  const { stableRevision, quarantined = [] } = policy.status ?? {};
-  const result = (revision: Reading, added: readonly RevisionContent[] = []): Next => ({
-    reading: revision,
-    contents: [
-      ...contents,
-      ...added.filter(({ name }) => !contents.some((it) => it.name === name)),
-    ],
-    isRenewal: added.length > 0,
-  });
-  const stable = contents.find(({ name }) => name === stableRevision);
-  if (reading.kind !== 'present' || read.kind !== 'present' || stable === undefined)
-    return result(reading);
-  const { revision } = reading;
-  const renewedSources = read.revision.sources.filter(({ isRenewed }) => isRenewed);
-  if (renewedSources.length === 0 || revision.name === stable.name) return result(reading);
-
-  const isWrittenByPeople = (source: SourceRef) => findSource(renewedSources, source) === undefined;
-  const splitContent = (sources: readonly SourceRef[]): ContentParts => ({
-    written: revisionName(sources.filter(isWrittenByPeople)),
-    renewed: revisionName(sources.filter((source) => !isWrittenByPeople(source))),
-  });
-  const kept =
-    quarantined.length === 0
-      ? new Map<string, readonly SourceRef[]>()
-      : keptRevisions(policy, reloads);
-  const failed = quarantined.flatMap(({ revision: name, reason }) => {
-    const sources = kept.get(name);
-    return sources === undefined
-      ? []
-      : [{ name, isFinal: isByPerson(reason), ...splitContent(sources) }];
-  });
-  const live = splitContent(revision.sources);
-  const next = nextContent(live, splitContent(stable.sources), failed);
-  if (next === live) return result(reading);
-  if (next === null) {
-    // The edit has no try left. It takes the name of its last failed revision, so that it stays in quarantine.
-    const last = failed.findLast(({ written }) => written === live.written);
-    return result(
-      last === undefined ? reading : { ...reading, revision: { ...revision, name: last.name } },
-    );
-  }
-  const renewal = revisionOf([...stable.sources.filter(isWrittenByPeople), ...renewedSources]);
-  return {
-    ...result({ ...reading, revision: renewal }, [renewal]),
-    hidesEdit: live.written !== next.written,
-  };
 }
 
 /** Restored pods may be pinned to copies that another digest key named. With our names for the same content, they count as up to date and are not replaced. */

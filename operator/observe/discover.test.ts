@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
+import type { Template } from '../../lib/kube/workloads.ts';
 import { createDiscovery } from './discover.ts';
 
 const ownedBy = (uid: string) => ({ metadata: { ownerReferences: [{ uid, controller: true }] } });
@@ -49,6 +50,25 @@ for (const [ref, object, isSource, why] of [
     const pod = { refersTo: [ref], ...('isOnce' in object && { startsOn: [ref] }) };
     assert.equal((await find(pod)).length, isSource ? 1 : 0);
   });
+
+test('with the label alone, the kubelet keeps delivering a renewed Secret that is mounted as a directory', async () => {
+  const { find } = aNamespace(CERTIFICATE);
+  const countSources = async (spec: Referring) => {
+    const template = { places: placesIn(spec) } as Template;
+    return (await find({ refersTo: ['Secret/tls'] }, { [GENERATED_LABEL]: 'web' }, [template]))
+      .length;
+  };
+  assert.equal(
+    await countSources({ volumes: [{ name: 'tls', secret: { secretName: 'tls' } }] }),
+    0,
+  );
+  assert.equal(
+    await countSources({
+      containers: [{ name: 'app', envFrom: [{ secretRef: { name: 'tls' } }] }],
+    }),
+    1,
+  );
+});
 
 test('an object is asked for once, and again after a while: it may have been made anew as another one', async () => {
   const state = aNamespace({ type: 'kubernetes.io/dockercfg' });
@@ -106,11 +126,22 @@ function aNamespace(first: object | null, others: Readonly<Record<string, object
   );
   return state;
 
-  function find(pod: Pick<Pod, 'refersTo' | 'startsOn' | 'optional'>) {
+  function find(
+    pod: Pick<Pod, 'refersTo' | 'startsOn' | 'optional'>,
+    labels = {},
+    templates: readonly Template[] = [],
+  ) {
     const policy = {
-      metadata: { namespace: 'shop' },
+      metadata: { namespace: 'shop', name: 'web', labels },
       spec: { sources: [] },
     } as unknown as ReloadPolicy;
-    return discovery.sourcesFor(policy, [pod as Pod], new Set(), new Set(['prometheus']));
+    return discovery.sourcesFor(
+      policy,
+      [pod as Pod],
+      new Set(),
+      new Set(['prometheus']),
+      {},
+      templates,
+    );
   }
 }

@@ -8,7 +8,7 @@ import { type Source, sourcesOfPolicy } from '../../crds/source.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import { controllerUid, MAX_NAME_LENGTH } from '../../lib/kube/pod-marks.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
-import { CLUSTER_CONFIG_MAPS } from '../../lib/kube/pod-spec.ts';
+import { CLUSTER_CONFIG_MAPS, usedInVariables } from '../../lib/kube/pod-spec.ts';
 import { createExpiring, inBatches } from '../../lib/limits/limiters.ts';
 import type { Sees } from './rights.ts';
 import { type Names, objectFor, sourceFor } from '../../lib/sources/names.ts';
@@ -28,12 +28,18 @@ import {
   withoutDigest,
 } from '../../lib/sources/revisions.ts';
 import { type SourceKind, findSource } from '../../lib/sources/content.ts';
+import type { Template } from '../../lib/kube/workloads.ts';
+import { isGenerated } from '../../lib/inject/claim.ts';
 
 /** Finds the sources of a policy that names none: the ConfigMaps and Secrets that its pods refer to. */
 export type Discovery = ReturnType<typeof createDiscovery>;
 
-/** A `certificate` is a source only if an app reads it at startup. Otherwise the kubelet delivers the next certificate to running pods. */
-type Category = 'config' | 'certificate' | 'ignored';
+/**
+ * The kubelet updates a mounted directory in running pods, and apps may count on that for content
+ * that expires. So a `certificate` is a source only if an app reads it at startup. The same goes for
+ * a `renewed` object, unless a person has asked for restarts by writing a policy.
+ */
+type Category = 'config' | 'certificate' | 'renewed' | 'ignored';
 /** `controller` is the uid of the object's controller. */
 type Categorized = { readonly category: Category; readonly controller: string | undefined };
 
@@ -71,6 +77,7 @@ export function createDiscovery(
       expected: ReadonlySet<string>,
       workloadUids: ReadonlySet<string> = new Set(),
       names: Names = {},
+      templates: readonly Template[] = [],
     ): Promise<readonly Source[]> => {
       const { namespace } = policy.metadata;
       const previousSources = sourcesOfPolicy(policy);
@@ -79,6 +86,9 @@ export function createDiscovery(
       const sourceIn = (ref: string) =>
         sourceFor(names, (isPin(ref) ? pinned.get(withoutDigest(ref)) : undefined) ?? ref);
       const { refs, required, readAtStartup } = await collectReferences(pods, expected, sourceIn);
+      // The first pod must be pinned, too, and only its template is known yet.
+      for (const { places = {} } of templates)
+        for (const ref of usedInVariables(places)) readAtStartup.add(sourceIn(ref));
       // A workload that is scaled to zero keeps its sources.
       if (pods.length === 0)
         for (const { kind, name } of previousSources) refs.add(`${kind}/${name}`);
@@ -93,11 +103,8 @@ export function createDiscovery(
         if (found !== null && workloadUids.has(found.controller ?? '')) continue;
         // A missing object is a source if it was one before, or if it is optional and may be created later.
         const isAwaited = last !== undefined || isOptional;
-        // A deleted renewed source is skipped, because a machine will create it again.
         const isSource =
-          found === null
-            ? isAwaited && !wasRenewed(policy, ref)
-            : isConfig(found.category, readAtStartup.has(ref));
+          found === null ? isAwaited : isConfig(found.category, readAtStartup.has(ref), policy);
         if (isSource)
           sources.push({
             kind,
@@ -204,12 +211,17 @@ async function collectReferences(
   return { refs, required, readAtStartup };
 }
 
-function wasRenewed({ status }: ReloadPolicy, ref: string): boolean {
-  return status?.memory?.progress?.renewed?.some(({ source }) => source === ref) ?? false;
-}
-
-function isConfig(category: Category, isReadAtStartup: boolean): boolean {
-  return category === 'config' || (category === 'certificate' && isReadAtStartup);
+function isConfig(category: Category, isReadAtStartup: boolean, policy: ReloadPolicy): boolean {
+  switch (category) {
+    case 'config':
+      return true;
+    case 'certificate':
+      return isReadAtStartup;
+    case 'renewed':
+      return isReadAtStartup || !isGenerated(policy);
+    case 'ignored':
+      return false;
+  }
 }
 
 function categorize({ type = '', metadata }: SourceData): Category {
@@ -221,5 +233,6 @@ function categorize({ type = '', metadata }: SourceData): Category {
     LEADER_LOCK_ANNOTATION in annotations
   )
     return 'ignored';
-  return type === TLS_SECRET_TYPE && !isRenewed(metadata) ? 'certificate' : 'config';
+  if (isRenewed(metadata)) return 'renewed';
+  return type === TLS_SECRET_TYPE ? 'certificate' : 'config';
 }

@@ -9,7 +9,7 @@ import {
 } from '../../lib/sources/content.ts';
 import type { Reading } from '../../lib/sources/read.ts';
 import { digestIn, indexReferences, pinnedName } from '../../lib/sources/revisions.ts';
-import { type Source, sourcesOf } from '../../crds/source.ts';
+import { sourcesOf } from '../../crds/source.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import type { StoredStable } from '../../lib/sources/stable.ts';
 import type { Millis } from '../../lib/model/policy.ts';
@@ -80,9 +80,7 @@ async function loadRecorded(
   isInUse: boolean,
   context: ObserveContext,
 ): Promise<EarlierStable | null> {
-  const isRenewed = ({ kind, name }: Source) =>
-    read.renewed?.some(({ source }) => source === `${kind}/${name}`);
-  const sources = sourcesOf(policy.spec.sources).filter((source) => !isRenewed(source));
+  const sources = sourcesOf(policy.spec.sources);
   const stored = await context.revisions.loadStable(ownerOf(policy, context), sources);
   if (stored === null) return null;
   const { content, hold, hasOtherKey } = stored;

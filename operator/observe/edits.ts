@@ -84,18 +84,9 @@ export function restlessSources(
     changesByPolicy.get(uid) ??
     new Map((status?.memory?.restless ?? []).map((source) => [source, overLimit]));
   const changes =
-    reading.kind === 'present'
-      ? changesOf(before, [...reading.revision.sources, ...renewedSources(reading)], now)
-      : before;
+    reading.kind === 'present' ? changesOf(before, reading.revision.sources, now) : before;
   changesByPolicy.set(uid, changes);
   return restlessIn(changes);
-}
-
-function renewedSources({ renewed = [] }: Reading): readonly SourceDigest[] {
-  return renewed.map(({ source, digest }) => {
-    const [kind, name] = source.split('/') as [SourceContent['kind'], string];
-    return { kind, name, digest };
-  });
 }
 
 type SourceDigest = Pick<SourceContent, 'kind' | 'name' | 'digest'>;

@@ -111,6 +111,7 @@ async function withDiscoveredSources(
     newPodReferences,
     workloadUids,
     names,
+    [...newestTemplates(templates).values()],
   );
   const reloadedByOthers = await reloadedIn(pods, namespace, context);
   // A release may delete a source that only the old template uses. If that source were required, it would hold the release for ever.

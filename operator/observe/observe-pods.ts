@@ -31,9 +31,7 @@ import {
   topologyOf,
   isAlive,
 } from './selected-pods.ts';
-import { replacesNow } from '../plan/drivers/replace.ts';
 import { isQuarantined } from '../../lib/model/progress.ts';
-import { isReleased } from '../plan/releases.ts';
 import type {
   Millis,
   Progress,
@@ -42,6 +40,8 @@ import type {
   TargetPod,
 } from '../../lib/model/situation.ts';
 import type { ObserveContext } from './observe-context.ts';
+import { isReleased } from '../plan/releases/release-records.ts';
+import { replacesNow } from '../plan/drivers/reload.ts';
 
 type ReconcileInput = {
   readonly policy: ReloadPolicy;
@@ -170,7 +170,6 @@ function buildPodInput(
     isLabelled: context.isLabelled(namespace),
     stable: progress?.stable ?? (isLiveStable ? reading.revision.name : null),
     editedAt: reading.kind === 'present' ? reading.editedAt : new Map(),
-    ...(reading.renewed !== undefined && { renewed: reading.renewed }),
     workloadOf,
     newestTemplateOf: (owner) => newest.get(owner)?.name,
     topologyOf: (pod) => topologyOf(pod, spreadKeys, context.nodes.get),

@@ -13,7 +13,7 @@ import type { ObserveContext } from './observe-context.ts';
 import { findHarm } from './live-delivery.ts';
 import { distinctOwners, ownsPodsDirectly, type WorkloadId } from '../../lib/kube/workload-id.ts';
 import { observeSuccession, type Succession, withoutLeftovers } from './succession.ts';
-import { digestTemplates } from '../plan/releases.ts';
+import { digestSpecs } from '../plan/targets.ts';
 
 /** The pods that a policy selects, and their workloads. */
 export type Workloads = {
@@ -80,7 +80,7 @@ export async function observeWorkloads(
     now: context.now(),
   });
   const isChanging = owners.some(({ name }) => workloadOf(name)?.isChanging === true);
-  const { specs } = digestTemplates(owners, []);
+  const specs = digestSpecs(owners);
   return {
     selected: present.pods,
     otherWorkloads: [...found.workloads.keys()],

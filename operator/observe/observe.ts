@@ -11,7 +11,7 @@ import type { Pod } from '../../lib/kube/pods.ts';
 import { hasOtherDigestKey, progressOf } from '../../lib/policy/policy-status.ts';
 import type { ObserveContext } from './observe-context.ts';
 import type { Millis, Situation } from '../../lib/model/situation.ts';
-import { lastReloadOf } from '../../lib/policy/policy-reloads.ts';
+import { keptRevisions, lastReloadOf } from '../../lib/policy/policy-reloads.ts';
 import { readActions } from './actions-and-requests.ts';
 import { maxFilesIn, type RevisionContent } from '../../lib/sources/content.ts';
 import type { ObservedSource, Reading } from '../../lib/sources/read.ts';
@@ -20,7 +20,7 @@ import { missingRight } from './rights.ts';
 import { findConflict, waitForTurn } from './other-policies.ts';
 import { loadContents, wantedByWorkloads, observeRequests, OVER_BUDGET } from './contents.ts';
 import { withEarlierRefusal } from './earlier-stable.ts';
-import { withOwnDigests, renewalFirst, regroup } from './derived-revisions.ts';
+import { withOwnDigests, regroup } from './derived-revisions.ts';
 import {
   editedSince,
   restlessSources,
@@ -38,6 +38,7 @@ import { toPlannerPolicy, freezeOf, windowNow } from '../../lib/policy/planned-p
 import { isTargetPod, selectedPods } from './selected-pods.ts';
 import { withSourceNames, withSources } from './list-sources.ts';
 import { hasReason } from '../../lib/inject/claim.ts';
+import { renewalFirst, type RenewalTraits } from './renewal-first.ts';
 
 /** The whole input of a reconcile, collected before any decision. */
 export type Observed = Pick<
@@ -132,7 +133,7 @@ export async function observe(key: string, context: ObserveContext): Promise<Obs
     situation: {
       ...situation,
       ...describePolicy(policy, contents, isReplacing),
-      ...describeSources(facts, held, restless, context),
+      ...describeSources(facts, held, context),
       ...describeOperator(policy, now, context),
       ...describeSteering(facts, context),
       progress,
@@ -192,15 +193,11 @@ async function readLiveContent(
     workloads.succession.newWorkload !== undefined ||
     !isDeepStrictEqual(names, policy.status?.memory?.names ?? {}) ||
     changing.some(({ templates }) => context.now() < (templates[0]?.since ?? 0) + FRESH_MS);
-  const readOptions = {
-    isRenewedApart: policy.spec.handle.restart !== undefined,
-    isFresh: needsFreshRead,
-  };
   // Sources that are not read keep the versions that the status has.
   const lastObserved = policy.status?.observedSources ?? [];
   const read =
     holdBeforeRead === null
-      ? await context.sources.read(key, sources, readOptions)
+      ? await context.sources.read(key, sources, { isFresh: needsFreshRead })
       : { ...holdBeforeRead, observed: lastObserved };
   return { read, holdBeforeRead, lastObserved, hasNewTemplate: changing.length > 0 };
 }
@@ -224,29 +221,36 @@ async function observeRevisions(
     loaded.gone === null
       ? regroup(policy, read, loaded.contents, loaded.earlier?.content.sources)
       : null;
-  const {
-    reading,
-    contents,
-    isRenewal,
-    hidesEdit = false,
-  } = renewalFirst(policy, reloads, read, regrouped ?? loaded);
   const regroupedPolicy = regrouped?.policy ?? policy;
+  const { reading, contents } = regrouped ?? loaded;
+  const now = context.now();
   const progress = withEarlierRefusal(
     progressOf(regroupedPolicy.status),
     loaded.earlier,
     reading,
-    context.now(),
+    now,
   );
-  return {
-    reloads,
-    requests,
-    loaded,
-    reading,
+  const stored = { reloads, requests, loaded, reading, contents, regroupedPolicy, progress };
+  const noTraits: RenewalTraits = {};
+  if (reading.kind !== 'present' || read.kind !== 'present') return { ...stored, traits: noTraits };
+
+  let kept: ReturnType<typeof keptRevisions> | undefined;
+  const { revision, ...traits } = renewalFirst({
+    live: reading.revision,
+    editedAt: reading.editedAt,
+    renewed: read.revision.sources.filter(({ isRenewed }) => isRenewed),
+    sourcesOf: (name) => (kept ??= keptRevisions(policy, reloads)).get(name),
     contents,
-    isRenewal,
-    hidesEdit,
-    regroupedPolicy,
     progress,
+    workloads: workloads.owners,
+    now,
+  });
+  const isNewContent = traits.isRenewal && !contents.some(({ name }) => name === revision.name);
+  return {
+    ...stored,
+    reading: { ...reading, revision },
+    contents: isNewContent ? [...contents, revision] : contents,
+    traits,
   };
 }
 
@@ -257,7 +261,7 @@ function findHold(
   { conflict, classFault }: Record<'conflict' | 'classFault', string | null>,
   context: ObserveContext,
 ) {
-  const { loaded, regroupedPolicy, reading, contents, isRenewal } = stored;
+  const { loaded, regroupedPolicy, reading, contents, traits } = stored;
   const holdBeforePreflight =
     heldBy('PolicyConflict', conflict) ??
     live.holdBeforeRead ??
@@ -270,7 +274,7 @@ function findHold(
     reading,
     contents,
     pods,
-    isReleasing: live.hasNewTemplate || isRenewal,
+    isReleasing: live.hasNewTemplate || traits.isRenewal === true,
   };
   // Preflight checks an edit before any pod gets it. A call without an edit makes it drop the edit that it was checking.
   if (!runsPreflight) context.checks.verdictOn(regroupedPolicy, null, pods);
@@ -299,22 +303,16 @@ function describePolicy(
 function describeSources(
   { listed: { policy }, stored, now }: Facts,
   held: ReturnType<typeof findHold>['held'],
-  restless: readonly string[],
   context: ObserveContext,
-): Pick<Situation, 'edited' | 'source' | 'renewed' | 'turn' | 'broughtBack'> {
-  const { regroupedPolicy, reading, contents, progress, isRenewal, hidesEdit } = stored;
+): Pick<Situation, 'edited' | 'source' | 'turn' | 'broughtBack'> {
+  const { regroupedPolicy, reading, contents, progress, traits } = stored;
   const { uid } = policy.metadata;
   const isObserving = policy.spec.mode === 'Observe';
-  const needsTurn = held === null && !isRenewal;
-  // Restless sources are left out, because each of their changes would replace all pods.
-  const renewed = reading.renewed?.filter(
-    ({ source }) => !restless.includes(source.replace('/', ' ')),
-  );
+  const needsTurn = held === null && !traits.isRenewal;
   return {
     edited: editedSince(context.cache.bursts, uid, reading, progress, now),
-    source:
-      (isObserving ? null : held) ?? sourceOf(regroupedPolicy, reading, { isRenewal, hidesEdit }),
-    ...(renewed !== undefined && { renewed }),
+    source: (isObserving ? null : held) ?? sourceOf(regroupedPolicy, reading, traits),
+
     turn: needsTurn ? waitForTurn(regroupedPolicy, reading, context, now) : null,
     broughtBack: findBroughtBack(progress, reading, contents),
   };
@@ -366,7 +364,7 @@ function describeSteering(
 function sourceOf(
   policy: ReloadPolicy,
   reading: Reading,
-  traits: Record<'isRenewal' | 'hidesEdit', boolean>,
+  traits: RenewalTraits,
 ): Situation['source'] {
   if (reading.kind === 'unknown') return { kind: 'unknown', message: reading.message };
   if (reading.kind === 'held')

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { aPolicy } from '../../lib/inject/testing/shapes.ts';
 import { type RevisionContent, revisionOf } from '../../lib/sources/content.ts';
-import type { Reading } from '../../lib/sources/read.ts';
-import { renewalFirst } from './derived-revisions.ts';
+import { renewalFirst } from './renewal-first.ts';
+import type { Failure } from '../../lib/model/reasons.ts';
+import { INITIAL_PROGRESS } from '../../lib/model/progress.ts';
 
 /** What a person wrote into ConfigMap web, and the certificate that a machine renews. */
 function made(config: string, certificate: string): RevisionContent {
@@ -24,47 +24,37 @@ const stable = made('good', 'may');
 
 function nextOf(
   live: RevisionContent,
-  failed: readonly { readonly content: RevisionContent; readonly reason: string }[] = [],
+  failed: readonly { readonly content: RevisionContent; readonly reason: Failure['reason'] }[] = [],
 ) {
-  const sources = [{ configMap: { name: 'web' } }, { secret: { name: 'tls' } }];
-  const refs = ({ sources: its }: RevisionContent) =>
-    its.map(({ kind, name, digest }) => ({ kind, name, ...(digest !== null && { digest }) }));
-  const policy = {
-    ...aPolicy({ sources, handle: { signal: { process: 'nginx' } } }),
-    status: {
-      stableRevision: stable.name,
-      revisions: [stable, ...failed.map(({ content }) => content)].map((it) => ({
-        name: it.name,
-        sources: refs(it),
-      })),
-      quarantined: failed.map(({ content, reason }) => ({
-        revision: content.name,
-        at: '2026-12-22T00:00:00Z',
-        reason,
-        message: '',
-      })),
-    },
-  };
-  const reading: Reading = {
-    kind: 'present',
-    revision: live,
-    observed: [],
-    changedBy: null,
+  const quarantined = failed.map(({ content, reason }) => ({
+    revision: content.name,
+    reason,
+    message: '',
+    at: 0,
+    rollout: 1,
+  }));
+  const {
+    revision,
+    isRenewal = false,
+    isSpent,
+  } = renewalFirst({
+    live,
+    renewed: live.sources.filter(({ isRenewed }) => isRenewed),
+    contents: [stable],
+    sourcesOf: (name) => failed.find(({ content }) => content.name === name)?.content.sources,
+    progress: { ...INITIAL_PROGRESS, stable: stable.name, quarantined },
+    workloads: [],
     editedAt: new Map(),
-  };
-  const next = renewalFirst(policy, [], reading, { reading, contents: [stable] });
-  return {
-    revision: next.reading.kind === 'present' ? next.reading.revision.name : null,
-    isRenewal: next.isRenewal,
-    contents: next.contents,
-  };
+    now: 0,
+  });
+  return { revision: revision.name, content: revision.content, isRenewal, isSpent };
 }
 
 test('a renewed certificate goes out beside the last good config, while a bad edit is in quarantine', () => {
-  const failed = [{ content: made('bad', 'may'), reason: 'MemberRefused' }];
-  const { revision, isRenewal, contents } = nextOf(made('bad', 'august'), failed);
+  const failed = [{ content: made('bad', 'may'), reason: 'MemberRefused' }] as const;
+  const { revision, isRenewal, content } = nextOf(made('bad', 'august'), failed);
   assert.deepEqual([revision, isRenewal], [made('good', 'august').name, true]);
-  assert.deepEqual(contents.at(-1)?.content, made('good', 'august').content);
+  assert.deepEqual(content, made('good', 'august').content);
 });
 
 test('an edit alone is an edit', () => {
@@ -79,5 +69,6 @@ for (const [reason, why] of [
   test(`an edit that ${why} stays in quarantine beside the next certificate`, () => {
     const tries = [made('bad', 'march'), made('bad', 'april')].slice(reason === 'Undone' ? 1 : 0);
     const failed = tries.map((content) => ({ content, reason }));
-    assert.equal(nextOf(made('bad', 'may'), failed).revision, made('bad', 'april').name);
+    const { revision, isSpent } = nextOf(made('bad', 'may'), failed);
+    assert.deepEqual([revision, isSpent], [made('bad', 'april').name, true]);
   });

@@ -39,7 +39,7 @@ for (const [begunAt, reads, mayBeOlder, message] of [
     );
   });
 
-test('a pinned pod may run older content of what its policy named later; of what machines renew, it has a record', () => {
+test('a pinned pod may run older content of what its policy named later', () => {
   const refersTo = [COPY, 'ConfigMap/named-later'];
   const pod = {
     labels: {},
@@ -50,9 +50,7 @@ test('a pinned pod may run older content of what its policy named later; of what
     slot: 'shop/web',
   } as unknown as Pod;
   const looking = { ...LOOKING, editedAt: new Map([['ConfigMap/named-later', 2_000]]) };
-  const renewed = [{ source: 'ConfigMap/named-later', digest: 'a' }];
   assert.equal(restartingPod(pod, looking).pin?.mayBeOlder, true);
-  assert.equal(restartingPod(pod, { ...looking, renewed }).pin?.mayBeOlder, undefined);
 });
 
 for (const [cause, refersTo, message, why] of [

@@ -9,16 +9,10 @@ import type { Pod } from '../../lib/kube/pods.ts';
 import { hasSecret } from '../../lib/kube/pod-spec.ts';
 import { templateName, type Workload } from '../../lib/kube/workloads.ts';
 import { isSince } from '../plan/pods/state.ts';
-import type { DepartedPod, TargetPod, Millis, Pin, Revision } from '../../lib/model/situation.ts';
+import type { DepartedPod, TargetPod, Millis, Revision } from '../../lib/model/situation.ts';
 import { templateOfPod } from './observe-workloads.ts';
-import type { RevisionContent, SourceKind } from '../../lib/sources/content.ts';
-import type { Renewed } from '../../lib/sources/read.ts';
-import {
-  digestIn,
-  indexReferences,
-  pinnedName,
-  type SourceRef,
-} from '../../lib/sources/revisions.ts';
+import type { RevisionContent } from '../../lib/sources/content.ts';
+import { indexReferences, pinnedName, type SourceRef } from '../../lib/sources/revisions.ts';
 import { hasOptedIn } from '../../lib/kube/pod-marks.ts';
 import { type Harm, HARMS } from '../plan/harm.ts';
 
@@ -28,8 +22,6 @@ export type PodInput = {
   readonly stable: Revision | null;
   /** The time of each source's last edit, keyed like `ConfigMap/web`. */
   readonly editedAt: ReadonlyMap<string, Millis>;
-  /** The sources that machines renew. Pods read them live. */
-  readonly renewed?: readonly Renewed[];
   /** The namespace has the inject label, so its pods take part by default. */
   readonly isLabelled: boolean;
   readonly workloadOf: (key: string) => Workload | undefined;
@@ -79,7 +71,7 @@ export function restartingPod(pod: Pod, input: PodInput): TargetPod {
     refused: null,
     pin: {
       isPinned: slot !== undefined || readsNoSource(pod, input),
-      ...renewedIn(pod, input),
+
       ...(hasLeftoverPin(pod, input) && { isLeftover: true }),
       unpinnable: unpinnable === undefined ? null : firstLine(unpinnable, MESSAGE_MAX),
       on: podRevisions(pod, input),
@@ -211,13 +203,9 @@ export function systemPod(pod: Pod, input: PodInput): TargetPod {
 }
 
 /** The webhook has nothing to pin in such a pod, as after a release that removed the last source. */
-function readsNoSource({ refersTo = [] }: Pod, { contents, renewed = [] }: PodInput): boolean {
+function readsNoSource({ refersTo = [] }: Pod, { contents }: PodInput): boolean {
   const { isLive } = indexReferences(refersTo);
-  return (
-    contents.length > 0 &&
-    !contents.some(({ sources }) => sources.some(isLive)) &&
-    !renewed.some(({ source }) => refersTo.includes(source))
-  );
+  return contents.length > 0 && !contents.some(({ sources }) => sources.some(isLive));
 }
 
 /** An app's last output may quote its Secrets, so it is left out for a pod with Secrets. With the cause `outside`, the text is not from the app. */
@@ -225,26 +213,6 @@ function sayTrouble({ cause, message, words }: NonNullable<Pod['trouble']>, pod:
   return words === null || (cause !== 'outside' && hasSecret(pod))
     ? message
     : `${message}: ${words}`;
-}
-
-/** The renewed sources that the pod reads, each with the digest that the webhook recorded. A pod may also be pinned to a copy from before a machine took the object over. */
-function renewedIn(
-  { refersTo = [], renewed: recordedDigests = '' }: Pod,
-  { renewed = [] }: PodInput,
-): Partial<Pick<Pin, 'renewed'>> {
-  if (renewed.length === 0) return {};
-  const digests = new Map(
-    recordedDigests.split(',').map((entry) => entry.split('=', 2) as [string, string | undefined]),
-  );
-  const { isLive, pinsOf } = indexReferences(refersTo);
-  const readSources = renewed.flatMap(({ source }) => {
-    const [kind, name] = source.split('/') as [SourceKind, string];
-    const ref = isLive({ kind, name }) ? source : pinsOf({ kind, name })[0];
-    if (ref === undefined) return [];
-    const digest = digests.get(source) ?? null;
-    return [{ source, digest: ref === source ? digest : (digestIn(ref) ?? 'absent') }];
-  });
-  return readSources.length === 0 ? {} : { renewed: readSources };
 }
 
 /** The revisions whose objects the pod refers to. A source that the pod reads live counts with its content in stable. Null if the pod has no pin and stable is unknown. */
@@ -270,17 +238,8 @@ function podRevisions(
 }
 
 /** The pod reads a live object that was edited after the pod started. A pinned pod can do so if the object was added to the policy later. */
-function isOlderThanEdit(
-  { refersTo = [], begunAt, slot }: Pod,
-  { editedAt, renewed = [] }: PodInput,
-): boolean {
-  // A pinned pod has recorded digests for the renewed sources.
-  const isRecorded = (ref: string) =>
-    slot !== undefined && renewed.some(({ source }) => source === ref);
-  return (
-    begunAt !== undefined &&
-    refersTo.some((ref) => begunAt < (editedAt.get(ref) ?? 0) && !isRecorded(ref))
-  );
+function isOlderThanEdit({ refersTo = [], begunAt }: Pod, { editedAt }: PodInput): boolean {
+  return begunAt !== undefined && refersTo.some((ref) => begunAt < (editedAt.get(ref) ?? 0));
 }
 
 /** The pod was pinned before its workload began to read its sources live. */

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Pod, type RawPod, stripPod } from '../../lib/kube/pods.ts';
-import { replacesNow } from '../plan/drivers/replace.ts';
 import { revisionOf } from '../../lib/sources/content.ts';
 import { startReader } from './observe-pods.ts';
+import { replacesNow } from '../plan/drivers/reload.ts';
 
 type Data = Readonly<Record<string, string>>;
 const contentOf = (data: Data, secret: Data = {}) =>

@@ -1,137 +1,130 @@
 /**
- * Every change is a rollout: it moves the pods from the stable target to the candidate. A target is a revision, with the pod template that it
- * runs in. Waves, gates, limits and holds are the same for each cause. The tables here have what differs.
- * pods/renewed.ts says when a renewal is due, and that it goes before an edit.
+ * Every change is a rollout: it moves the pods from the stable target to the candidate. Waves, gates,
+ * limits and holds are the same for each cause. The table here has all that differs.
  */
 
-import { isDue, sayRenewal } from './pods/renewed.ts';
-import type { NoWaves } from '../../lib/model/progress.ts';
-import type {
-  Progress,
-  Reason,
-  Snapshot,
-  StartCause,
-  TargetPod,
-} from '../../lib/model/situation.ts';
+import type { Reason, StartCause, TargetPod } from '../../lib/model/situation.ts';
+import { isActive, type Rollout } from './rollout.ts';
+import type { Snapshot } from './snapshot.ts';
 
-type Cause = {
+export type Cause = {
   readonly waitsForWindow: boolean;
   readonly waitsForApproval: boolean;
+  /** With `onNewRevision: Finish`, it waits for the end of the present rollout. */
+  readonly waitsForFinish: boolean;
   /** Pod templates that wait for a rollout join this one. */
   readonly takesTemplates: boolean;
+  readonly skipsWaves: 'never' | 'ifStableBefore' | 'always';
   /** A first suspicion of the gate `errors` is tried once more. */
   readonly getsSecondTry: boolean;
-  readonly restart?: Restart;
+  /** The candidate has failed before. It must prove itself on a pod, and a failure is final. */
+  readonly isLastTry: boolean;
+  /** The gate `errors` compares the canary with a stable pod that has just started, too. */
+  readonly comparesFreshPods: boolean;
+  /** A person named the revision, so it may bring back a change that was undone. */
+  readonly isNamedByPerson: boolean;
+  /** The candidate is not the sources' content, so an edit that is held does not hold it. */
+  readonly bypassesSources: boolean;
+  /** The failure that is recorded for the sources' content, if the rollout leaves it behind. */
+  readonly undoesAs: 'Undone' | 'ReleaseUndone';
+  /** The candidate has new credentials, so those of earlier targets may have stopped working. */
+  readonly renews: boolean;
+  readonly restart: Restart | null;
 };
 
-/** Pods are replaced although the revision stays the same. There is no way back: after a failure, the rollout waits until the pods recover. */
+/**
+ * Pods are replaced although the target stays the same. There is no way back: after a failure, the
+ * rollout waits until the pods recover.
+ */
 export type Restart = {
+  readonly isWanted: (snapshot: Snapshot) => boolean;
   /** Whether the pod counts in the waves. */
   readonly concerns: (pod: TargetPod) => boolean;
   /** Whether the pod has yet to be replaced. */
-  readonly isBehind: (snapshot: Snapshot, pod: TargetPod) => boolean;
-  readonly isWanted: (snapshot: Snapshot) => boolean;
-  readonly say: (snapshot: Snapshot) => Reason | null;
+  readonly isBehind: (pod: TargetPod) => boolean;
+  /** It ends a rollout of another cause, instead of waiting for it. */
+  readonly interrupts: boolean;
+  readonly reason: Reason;
 };
 
-const EDIT = { waitsForWindow: true, waitsForApproval: true };
-const ASKED_FOR = { waitsForWindow: false, waitsForApproval: true };
-const URGENT = { waitsForWindow: false, waitsForApproval: false };
+/** Each row of the table lists how its cause differs from this. */
+const USUAL: Cause = {
+  waitsForWindow: true,
+  waitsForApproval: true,
+  waitsForFinish: true,
+  takesTemplates: true,
+  skipsWaves: 'never',
+  getsSecondTry: false,
+  isLastTry: false,
+  comparesFreshPods: false,
+  isNamedByPerson: false,
+  bypassesSources: false,
+  undoesAs: 'Undone',
+  renews: false,
+  restart: null,
+};
+const URGENT = { ...USUAL, waitsForWindow: false, waitsForApproval: false, waitsForFinish: false };
 
-/** Of several restarts that are due, the first one in this table begins. */
 export const CAUSES: Readonly<Record<StartCause['kind'], Cause>> = {
   /** The sources changed. */
-  Edit: { ...EDIT, takesTemplates: true, getsSecondTry: true },
-  /** A workload has a new pod template. Its own controller is held to the waves: see releases.ts. */
-  Release: { ...EDIT, takesTemplates: true, getsSecondTry: false },
-  /** The first try proved nothing, because pods on stable were unhealthy too, or the edit needed a renewal. */
-  SecondTry: { ...ASKED_FOR, takesTemplates: true, getsSecondTry: false },
+  Edit: { ...USUAL, getsSecondTry: true },
+  /** A workload has a new pod template. Its own controller is held to the waves. */
+  Release: USUAL,
+  /** A machine renewed a source, such as a certificate: see renewals.ts. */
+  Renewal: { ...URGENT, renews: true },
+  /** The first try proved nothing: pods on stable were unhealthy too, or the canary was cold. */
+  SecondTry: { ...USUAL, waitsForWindow: false, isLastTry: true, comparesFreshPods: true },
   /** A person asked for a failed revision again. */
-  Retry: { ...ASKED_FOR, takesTemplates: true, getsSecondTry: true },
+  Retry: { ...USUAL, waitsForWindow: false, getsSecondTry: true, isNamedByPerson: true },
   /** A person asked for another revision than the sources have. */
-  Undo: { ...ASKED_FOR, takesTemplates: false, getsSecondTry: false },
-  /** The sources or a workload went back to an earlier stable target. There are no waves: see `GoingBack` below. */
-  Rollback: { ...URGENT, takesTemplates: true, getsSecondTry: false },
+  Undo: {
+    ...USUAL,
+    waitsForWindow: false,
+    takesTemplates: false,
+    skipsWaves: 'ifStableBefore',
+    isNamedByPerson: true,
+    bypassesSources: true,
+  },
+  /** The sources or a workload went back to an earlier stable target. */
+  Rollback: { ...URGENT, skipsWaves: 'always', undoesAs: 'ReleaseUndone' },
   /** `spec.leave`: pods with a sidecar or a pin are replaced by pods that read the live objects. */
   Leave: {
-    ...EDIT,
+    ...USUAL,
     takesTemplates: false,
-    getsSecondTry: false,
     restart: {
-      concerns: () => true,
-      isBehind: (_, { managed }) => managed,
       isWanted: ({ isLeaving = false }) => isLeaving,
-      say: () => ({ reason: 'Leaving' }),
-    },
-  },
-  /**
-   * A machine renewed a source, such as a certificate. It has the waves and gates of an edit, and differs in this:
-   * - It waits for no window and no approval, because the old content expires.
-   * - Sidecars deliver it as a revision, with the last good edit. Other pods read it live, and are restarted: for them there is no way back.
-   * - It goes before an edit that has not begun. It replaces a rollout that stands still.
-   * - Restarts begin `RENEWAL_DELAY_MS` after it, and at most once in `trigger.renewalInterval`.
-   * - An edit that failed before it gets one more try, because the edit may have needed it.
-   */
-  Renewal: {
-    ...URGENT,
-    takesTemplates: false,
-    getsSecondTry: false,
-    restart: {
-      concerns: ({ pin }) => pin?.renewed !== undefined,
-      isBehind: isDue,
-      isWanted: ({ isLeaving = false }) => !isLeaving,
-      say: sayRenewal,
+      concerns: () => true,
+      isBehind: ({ managed }) => managed,
+      interrupts: true,
+      reason: { reason: 'Leaving' },
     },
   },
   /** `spec.pin`: pods that read the live objects are replaced by pinned pods. */
   Pin: {
-    ...EDIT,
+    ...USUAL,
     takesTemplates: false,
-    getsSecondTry: false,
     restart: {
-      concerns: ({ managed }) => managed,
-      isBehind: (_, { managed, pin }) =>
-        managed && (pin?.isPinned === false || pin?.mayBeOlder === true),
       isWanted: ({ isPinning = false }) => isPinning,
-      say: () => ({ reason: 'Pinning' }),
+      concerns: ({ managed }) => managed,
+      isBehind: ({ managed, pin }) =>
+        managed && (pin?.isPinned === false || pin?.mayBeOlder === true),
+      interrupts: false,
+      reason: { reason: 'Pinning' },
     },
   },
 };
 
-/** The row of the rollout that runs. Between rollouts it is that of an edit. */
-export function currentCause({ candidate, startedBy }: Progress): Cause {
-  return CAUSES[candidate === null ? 'Edit' : (startedBy?.kind ?? 'Edit')];
+/** The row of a rollout, also after it has ended. */
+export function causeOf({ startedBy }: Pick<Rollout, 'startedBy'>): Cause {
+  return CAUSES[startedBy?.kind ?? 'Edit'];
 }
 
-/** The restart that runs, if the rollout is one. */
-export function currentRestart(progress: Progress): Restart | undefined {
-  return progress.candidate === progress.stable ? currentCause(progress).restart : undefined;
+/** The row of the active rollout. Between rollouts it is that of an edit. */
+export function currentCause(rollout: Rollout): Cause {
+  return isActive(rollout) ? causeOf(rollout) : CAUSES.Edit;
 }
 
-/**
- * Why a rollout, or the release of one workload, has no waves: they could only hurt. All pods then move at the workload's own pace.
- * `goesBack`: a failure is rolled back. Otherwise the pods stay, as they would without us.
- */
-export const NO_WAVES = {
-  GoingBack: { goesBack: false, words: 'it was stable before' },
-  NeverReady: { goesBack: false, words: 'no pod has ever been Ready' },
-  Together: { goesBack: true, words: 'a source has together: true' },
-  Unhealthy: { goesBack: false, words: 'most pods were unhealthy already' },
-  NoPods: { goesBack: false, words: 'it had no pods' },
-  Recreate: { goesBack: false, words: 'its strategy is Recreate' },
-  Driven: { goesBack: false, words: 'Flagger or Kruise drives it' },
-  Unbounded: { goesBack: false, words: 'this policy leaves its templates to Kubernetes' },
-} as const satisfies Record<NoWaves, object>;
-
-/** Whether a failure of the rollout is rolled back. Recreate goes back only to the same pod spec: a new version may have changed the data. */
-export function hasWayBack({ progress, releases }: Snapshot): boolean {
-  const goesBack = (noWaves: NoWaves | null) => noWaves === null || NO_WAVES[noWaves].goesBack;
-  const open = releases.filter(({ state }) => state === 'open');
-  return (
-    currentRestart(progress) === undefined &&
-    goesBack(progress.noWaves) &&
-    open.every(
-      ({ noWaves, isSameSpec }) => goesBack(noWaves) || (noWaves === 'Recreate' && isSameSpec),
-    )
-  );
+/** Null unless the active rollout is a restart. */
+export function currentRestart(rollout: Rollout): Restart | null {
+  return currentCause(rollout).restart;
 }

@@ -3,10 +3,10 @@
  * exemption then lets the workload create its next pods unchanged ("unmanaged"). If these start, our change was the cause.
  */
 
-import type { Millis } from '../../lib/model/policy.ts';
-import { isQuarantined, isReturning, type Progress } from '../../lib/model/progress.ts';
-import type { Source } from '../../lib/model/situation.ts';
+import { isQuarantined } from '../../lib/model/progress.ts';
+import type { Millis, Progress, Source } from '../../lib/model/situation.ts';
 import { earliest } from '../../lib/model/words.ts';
+import { loadState } from './stored-state.ts';
 
 /**
  * New pods of the template are unmanaged: they get no sidecar and no pin. `Trying`: the cause of the failure is not known yet. `Proved`: the sidecar or the pin
@@ -184,7 +184,7 @@ function findSymptom(
   if (isPinning) return null;
   if (managed.some((pod) => hasStarted(pod, now))) return null;
   // A bad revision may be the reason why a pod does not start.
-  if (progress.candidate !== null || isReturning(progress)) return null;
+  if (loadState(progress).rollout.kind !== 'Idle') return null;
   const failed = managed.find(hasFailed);
   return failed === undefined
     ? null

@@ -3,35 +3,34 @@
  * the present content. Only a target that was refused stays refused. See ADR 0081.
  */
 
-import { INITIAL_PROGRESS, type Progress } from '../../lib/model/progress.ts';
+import { INITIAL_PROGRESS } from '../../lib/model/progress.ts';
 import { isUnproved } from '../../lib/model/reasons.ts';
-import type { Revision, Situation } from '../../lib/model/situation.ts';
+import type { Progress, Revision } from '../../lib/model/situation.ts';
+import { endAs, type State } from './rollout.ts';
+import type { View } from './snapshot.ts';
+import { loadState, storeState } from './stored-state.ts';
 
 /** The pod specs in which a revision is refused, as digests. If none is known, all are meant. */
 export type Refusal = { readonly specs: readonly string[] };
 
-type Input = Pick<Situation, 'newWorkload' | 'source' | 'kept' | 'isLeaving' | 'now'>;
-
-/** Makes the present content stable for a new workload. Null if nothing changes. */
-export function adoptForNewWorkload(input: Input, progress: Progress): Progress | null {
-  const { newWorkload, source, kept, isLeaving, now } = input;
+/** Any state → Idle: makes the present content stable for a new workload. Null if nothing changes. */
+export function adoptForNewWorkload(view: View): State | null {
+  const { newWorkload, source, kept, isLeaving, now, state, stable, rollout } = view;
   if (newWorkload === undefined || isLeaving || source.kind !== 'present') return null;
   const { revision } = source;
-  if (revision === progress.stable || !kept.includes(revision)) return null;
-  const refusal = findRefusal(progress, revision, newWorkload.formerSpecs);
+  if (revision === stable || !kept.includes(revision)) return null;
+  const refusal = findRefusal(storeState(state), revision, newWorkload.formerSpecs);
   if (refusal !== null && appliesTo(refusal, newWorkload.specs)) return null;
 
-  const { rollout, outcome, renewed, request, quarantined } = progress;
+  // An unfinished rollout of the deleted workload ends here.
+  const outcome = rollout.kind === 'Idle' ? rollout.outcome : 'Aborted';
+  const fresh = loadState(INITIAL_PROGRESS);
   return {
-    ...INITIAL_PROGRESS,
-    rollout,
-    // An unfinished rollout of the deleted workload ends here.
-    outcome: rollout === 0 ? null : (outcome ?? 'Aborted'),
-    renewed,
-    request,
-    quarantined: quarantined.filter((entry) => entry.revision !== revision),
-    stable: revision,
-    stableSince: now,
+    ...fresh,
+    stable: { revision, specs: newWorkload.specs, since: now },
+    quarantined: state.quarantined.filter((entry) => entry.revision !== revision),
+    rollout: endAs({ ...fresh.rollout, number: rollout.number }, { kind: 'Idle', outcome }),
+    request: state.request,
     reasons: [{ reason: 'Adopted', revision }],
   };
 }

@@ -3,7 +3,8 @@ import { test } from 'node:test';
 import { aPolicy } from '../../test/fleet/index.ts';
 import { observeEdits } from './observe-edits.ts';
 import { INITIAL_PROGRESS, type Progress } from '../../lib/model/progress.ts';
-import type { TargetPod, Pin, Situation } from '../../lib/model/situation.ts';
+import type { TargetPod, Pin } from '../../lib/model/situation.ts';
+import type { PlanInput } from './snapshot.ts';
 
 const MINUTE = 60_000;
 const EDITED = 10 * MINUTE;
@@ -96,7 +97,7 @@ function look(
     newest: [],
     leaderSince: 0,
   };
-  const plan = observeEdits(situation as unknown as Situation, before);
+  const plan = observeEdits(situation as unknown as PlanInput, before);
   assert.deepEqual(
     [plan.assignments, plan.restarts, plan.measure],
     [[], null, null],

@@ -1,20 +1,22 @@
 /** `mode: Observe` changes no pod. It records how the pods that start on an edit behave, and which wave would have stopped the edit. */
 
-import { type AnsweredPod, readAnswer } from './pods/answer.ts';
-import { weighFailures } from './pods/evidence.ts';
-import { countReached } from './pods/limits.ts';
-import { isSince } from './pods/state.ts';
-import { INITIAL_PROGRESS, type ObservedEdit } from '../../lib/model/progress.ts';
+import { INITIAL_PROGRESS } from '../../lib/model/progress.ts';
 import type {
-  TargetPod,
   Millis,
+  ObservedEdit,
   Plan,
   Policy,
   Progress,
-  Situation,
-  Snapshot,
+  TargetPod,
 } from '../../lib/model/situation.ts';
 import { earliest, formatDuration } from '../../lib/model/words.ts';
+import { readAnswer } from './pods/answer.ts';
+import { weighFailures } from './pods/evidence.ts';
+import { countReached } from './pods/shares.ts';
+import { isSince } from './pods/state.ts';
+import { type AnsweredPod, NO_MOVES, type PlanInput, type Snapshot } from './snapshot.ts';
+import { loadState } from './stored-state.ts';
+import { withState } from './view.ts';
 
 const RETENTION_MS: Millis = 30 * 24 * 3_600_000;
 const MAX_EDITS = 30;
@@ -22,7 +24,7 @@ const MAX_EDITS = 30;
 /** Stands for the unknown revision that pods had before the edit. */
 const REVISION_BEFORE_EDIT = 'before';
 
-export function observeEdits(situation: Situation, before: Progress): Plan {
+export function observeEdits(situation: PlanInput, before: Progress): Plan {
   const { source, now, requests } = situation;
   const previousEdit = before.edits.at(-1);
   const isNewEdit = source.kind === 'present' && source.revision !== previousEdit?.revision;
@@ -54,23 +56,21 @@ export function observeEdits(situation: Situation, before: Progress): Plan {
       reasons: [{ reason: 'Observing' }],
     },
     assignments: [],
-    forSidecars: [],
+    ...NO_MOVES,
     answer:
       request === undefined
         ? null
         : { reload: request.reload, refused: 'the policy only observes (mode)' },
     measure: null,
     gates: [],
-    restarts: null,
-    sets: [],
-    held: [],
+
     wakeAt: judged?.wakeAt ?? null,
   };
 }
 
 /** Judges an edit like a canary: compares the pods that started on the edit with the pods that started before it. */
 function judgeEdit(
-  situation: Situation,
+  situation: PlanInput,
   edit: ObservedEdit,
 ): { readonly edit: ObservedEdit; readonly wakeAt: Millis | null } {
   const { revision, at } = edit;
@@ -95,9 +95,8 @@ function judgeEdit(
     startedAt: at,
   };
   const snapshot: Snapshot = {
-    ...situation,
+    ...withState(situation, loadState(progress)),
     pods,
-    progress,
     releases: [],
     owners: situation.workloads,
   };

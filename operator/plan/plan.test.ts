@@ -11,10 +11,10 @@ import {
   join,
   refuse,
 } from '../../test/fleet/index.ts';
-import { needsSending } from './pods/state.ts';
 import { plan } from './plan.ts';
-import { allowedUnavailable, countReached } from './pods/limits.ts';
 import type { Policy, Share, Situation } from '../../lib/model/situation.ts';
+import { allowedUnavailable, countReached } from './pods/shares.ts';
+import { needsSending } from './pods/attempts.ts';
 
 const share: fc.Arbitrary<Share> = fc.oneof(
   fc.integer({ min: 1, max: 9 }),

@@ -1,127 +1,135 @@
-/** The entry point of the planner. It is a pure function from the observed state of one policy to the actions of one reconcile. */
+/**
+ * The entry point of the planner. It is a pure function from the observed state of one policy to the
+ * actions of one reconcile.
+ */
 
-import { heldWorkloads } from './drivers/release.ts';
-import { nextReplacementAt, replacePods, sidecarAssignments } from './drivers/replace.ts';
-import { sizeSets, staysEmptyUntil } from './drivers/scale.ts';
+import { INITIAL_PROGRESS } from '../../lib/model/progress.ts';
+import type { Millis, Plan, Progress, Situation } from '../../lib/model/situation.ts';
+import { earliest } from '../../lib/model/words.ts';
+import { deriveReasons, withoutDerived } from './derived-reasons.ts';
+import { reloadDriver } from './drivers/reload.ts';
+import { replaceDriver } from './drivers/replace.ts';
+import { scaleDriver } from './drivers/scale.ts';
 import { adoptForNewWorkload } from './new-workload.ts';
 import { observeEdits } from './observe-edits.ts';
 import { assignRevisions } from './pods/assign.ts';
 import { recoveredAt } from './pods/evidence.ts';
-import { followRenewals, nextRenewalAt, RENEWAL_DELAY_MS } from './pods/renewed.ts';
-import { needsSending, nextTryAt, timeoutMs } from './pods/state.ts';
-import { INITIAL_PROGRESS, isReturning, lastRenewal } from '../../lib/model/progress.ts';
-import { awaitsEditUntil, recordPassed } from './releases.ts';
-import type { Assignment, Millis, Plan, Situation, StepResult } from '../../lib/model/situation.ts';
-import { deriveStatus, withoutDerived } from './status.ts';
-import { acknowledgeAction } from './steps/actions.ts';
-import { awaitReturn, hasLeft, reconsider, rest } from './steps/between-rollouts.ts';
-import { judgeGates, planMeasurement } from './steps/measured-gates.ts';
-import { takeRequest } from './steps/requests.ts';
-import { followTarget } from './steps/start.ts';
-import { rollForward } from './steps/wave.ts';
-import { type View, createView } from './view.ts';
-import { earliest } from '../../lib/model/words.ts';
 import { cureProvedAt } from './pods/serving.ts';
+import { pairingTimes } from './releases/pairing.ts';
+import { recordPassed } from './releases/release-records.ts';
+import { hasCandidate, NO_MOVES, type PlanInput, type StepResult, type View } from './snapshot.ts';
+import { acknowledgeAction } from './steps/actions.ts';
+import { awaitReturn, reconsider } from './steps/await-return.ts';
+import { completeLeave, rest } from './steps/between-rollouts.ts';
+import { followTarget } from './steps/follow-target.ts';
+import { judgeGates } from './steps/measured-gates.ts';
+import { planMeasurement } from './steps/plan-measurement.ts';
+import { takeRequest } from './steps/requests.ts';
+import { rollForward } from './steps/wave.ts';
+import { loadState, storeState } from './stored-state.ts';
+import { createView } from './view.ts';
+
+const DRIVERS = { reload: reloadDriver, replace: replaceDriver, scale: scaleDriver };
 
 const READ_AGAIN_MS: Millis = 5_000;
 /** Held sources are polled, because no watch reports a raised quota or a restored object. */
 const HELD_POLL_MS: Millis = 30_000;
 
 /**
- * Moves the rollout by one step, lets the drivers say which pods move, and derives the status. The same situation always gives the same plan. A
- * reconcile opens at most one wave.
+ * Moves the rollout by one step, lets the drivers say which pods move, and derives the status.
+ * The same situation always gives the same plan. A reconcile opens at most one wave.
  */
 export function plan(situation: Situation): Plan {
-  const before = followRenewals(situation, withoutDerived(situation.progress ?? INITIAL_PROGRESS));
-  if (situation.isObserving) return observeEdits(situation, before);
-  const initialView = createView(situation, before);
-  const { progress, wakeAt, answer } = advance(initialView);
-  const view = createView(situation, progress, initialView);
+  const input = withDrivers(situation);
+  const recorded = withoutDerived(situation.progress ?? INITIAL_PROGRESS);
+  if (situation.isObserving) return observeEdits(input, recorded);
+
+  const before = createView(input, loadState(recorded));
+  const { state, wakeAt, answer } = advance(before);
+  const view = createView(input, state, before);
+
   const assignments = assignRevisions(view);
-  const gates = progress.bakeStartedAt === null ? [] : judgeGates(view);
+  const drivers = Object.values(DRIVERS);
+  const moves = drivers.reduce(
+    (all, { move }) => ({ ...all, ...move(view, assignments) }),
+    NO_MOVES,
+  );
+  const gates = view.rollout.kind === 'Baking' ? judgeGates(view) : [];
+  const timers = [
+    ...timersOfSteps(view, gates),
+    ...drivers.flatMap(({ wakeTimes }) => wakeTimes(view, assignments)),
+  ];
   return {
-    progress: deriveStatus(view),
+    progress: storeState({ ...state, reasons: deriveReasons(view) }),
     answer,
     assignments,
-    forSidecars: sidecarAssignments(view, assignments),
-    restarts: replacePods(view, assignments),
-    sets: sizeSets(view),
-    held: heldWorkloads(view),
+    ...moves,
     measure: planMeasurement(view, assignments),
     gates,
-    wakeAt: earliest([wakeAt, nextSilenceAt(view, assignments), nextTimerAt(view, gates)]),
+    wakeAt: earliest([wakeAt, ...timers.filter((time) => time !== null && time > view.now)]),
   };
 }
 
-/** Moves the rollout by at most one step. Actions and requests come first, then the sources and templates, then the pods' answers. */
-function advance(view: View): StepResult & Pick<Plan, 'answer'> {
-  const { now, progress: before, situation } = view;
-  const left = hasLeft(view);
-  if (left !== null) return { progress: left, wakeAt: null, answer: null };
-  const adopted = adoptForNewWorkload(situation, before);
-  if (adopted !== null) return { progress: adopted, wakeAt: now, answer: null };
-  const acknowledged = acknowledgeAction(view);
-  if (acknowledged !== before) return { progress: acknowledged, wakeAt: now, answer: null };
-  const { progress: afterRequest, answer } = takeRequest(view);
-  if (afterRequest !== before) return { progress: afterRequest, wakeAt: now, answer };
-  const next = followTarget(view);
-  // A new rollout clears the record of the accepted request, so it waits until the answer is written. It does not wait for a refusal.
-  const owesAnswer = answer !== null && answer.refused === null && next?.rollout !== before.rollout;
-  if (next !== null && !owesAnswer) return { progress: next, wakeAt: now, answer };
-  const recorded = recordPassed(view);
+/** The planner's view of a recorded progress, for reports. */
+export function viewOf(situation: Situation, progress: Progress): View {
+  return createView(withDrivers(situation), loadState(progress));
+}
+
+function withDrivers(situation: Situation): PlanInput {
   return {
-    ...followPods(recorded === before ? view : createView(situation, recorded, view)),
-    answer,
+    ...situation,
+    driver: DRIVERS[situation.driver],
+    driverOfRelease: ({ kind }) => (kind === 'Deployment' ? DRIVERS.scale : DRIVERS.replace),
   };
 }
 
-/** The step that depends on the pods: move the rollout, check a recent failure again, wait for a rollback, or only update the status. */
+/** Takes at most one step. People come first, then the sources and templates, and then the pods. */
+function advance(view: View): StepResult & Pick<Plan, 'answer'> {
+  const { now, state, rollout, situation } = view;
+  const left = completeLeave(view);
+  if (left !== null) return { state: left, wakeAt: null, answer: null };
+
+  const adopted = adoptForNewWorkload(view);
+  if (adopted !== null) return { state: adopted, wakeAt: now, answer: null };
+
+  const acknowledged = acknowledgeAction(view);
+  if (acknowledged !== null) return { state: acknowledged, wakeAt: now, answer: null };
+  const { state: requested, answer } = takeRequest(view);
+  if (requested !== state) return { state: requested, wakeAt: now, answer };
+
+  const next = followTarget(view);
+  // A new rollout forgets the accepted request, so it waits until the answer is written.
+  const owesAnswer = answer?.refused === null && next?.rollout.number !== rollout.number;
+  if (next !== null && !owesAnswer) return { state: next, wakeAt: now, answer };
+
+  const recorded = recordPassed(view);
+  const current = recorded === state ? view : createView(situation, recorded, view);
+  return { ...followPods(current), answer };
+}
+
 function followPods(view: View): StepResult {
-  const { progress } = view;
-  const { candidate, stable } = progress;
-  if (candidate !== null) return rollForward(view, candidate);
+  if (hasCandidate(view)) return rollForward(view);
+  const { rollout, stable, now } = view;
   const reconsidered = reconsider(view);
-  if (reconsidered !== progress) return { progress: reconsidered, wakeAt: view.now };
-  if (isReturning(progress) && stable !== null) return awaitReturn(view, stable);
+  if (reconsidered !== null) return { state: reconsidered, wakeAt: now };
+  if (rollout.kind === 'Returning' && stable !== null) return awaitReturn(view, stable);
   return rest(view);
 }
 
-/** The next time when the plan may change without an event. */
-function nextTimerAt(view: View, gates: Plan['gates']): Millis | null {
-  const { source, now, progress, pods, releases, edited } = view;
-  const times = [
-    // The watch reports an edit only once. After a failed read, a timer has to start the next one.
-    source.kind === 'present'
-      ? null
-      : now + (source.kind === 'held' ? HELD_POLL_MS : READ_AGAIN_MS),
+/** The times at which a step may be due without an event. */
+function timersOfSteps(view: View, gates: Plan['gates']): readonly (Millis | null)[] {
+  return [
+    nextReadAt(view),
     // The status of a rollout changes when its window closes.
-    progress.candidate === null ? null : view.window.changesAt,
-    ...pods.map((pod) =>
-      pod.refused?.revision === progress.stable ? nextTryAt(progress, pod) : null,
-    ),
-    ...releases.flatMap((it) => [awaitsEditUntil(it), edited && edited.last + 2_000]),
-    ...(lastRenewal(progress) === null
-      ? []
-      : [(lastRenewal(progress) ?? 0) + RENEWAL_DELAY_MS, nextRenewalAt(view)]),
-    ...releases.map(staysEmptyUntil),
-    nextReplacementAt(view),
+    view.candidate === null ? null : view.window.changesAt,
+    ...pairingTimes(view),
     recoveredAt(view),
     cureProvedAt(view, gates),
   ];
-  return earliest(times.filter((time) => time !== null && time > now));
 }
 
-/** The next timeout of a pod that has not answered. No event reports silence, so a timer is needed. */
-function nextSilenceAt(
-  { pods, policy, now }: View,
-  assignments: readonly Assignment[],
-): Millis | null {
-  const assigned = new Map(assignments.map((assignment) => [assignment.uid, assignment]));
-  const times = pods.flatMap((pod) => {
-    const assignment = assigned.get(pod.uid);
-    if (assignment !== undefined && pod.link.kind === 'connected' && needsSending(pod, assignment))
-      return [now + timeoutMs(policy)];
-    return pod.asked === null ? [] : [pod.asked.at + timeoutMs(policy)];
-  });
-  return earliest(times.filter((time) => time > now));
+/** The watch reports an edit only once. After a failed read, a timer has to start the next one. */
+function nextReadAt({ source, now }: View): Millis | null {
+  if (source.kind === 'present') return null;
+  return now + (source.kind === 'held' ? HELD_POLL_MS : READ_AGAIN_MS);
 }

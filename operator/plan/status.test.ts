@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { judgeStatus, type Sight } from './status.ts';
+import { judgeStatus } from './status.ts';
 import { INITIAL_PROGRESS } from '../../lib/model/progress.ts';
 import type { Progress, Situation } from '../../lib/model/situation.ts';
 import { aRestartingFleet } from '../../test/fleet/index.ts';
+import type { Sight } from './protection-gaps.ts';
 
 const NOW = 1_000_000;
 type Kind = 'pinned' | 'unpinned' | 'older' | 'plain' | 'crashing';

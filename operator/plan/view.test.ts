@@ -2,7 +2,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aFleet, aRestartingFleet } from '../../test/fleet/index.ts';
 import { INITIAL_PROGRESS } from '../../lib/model/progress.ts';
-import { MAX_MISSING, createView } from './view.ts';
+import { createView } from './view.ts';
+import { MAX_MISSING } from './pods/missing.ts';
+import { loadState } from './stored-state.ts';
+import { viewOf } from './plan.ts';
 
 test('a Deployment may want millions of pods that its quota forbids: a bounded number stands for them', async () => {
   const fleet = await aRestartingFleet(2);
@@ -12,7 +15,7 @@ test('a Deployment may want millions of pods that its quota forbids: a bounded n
   assert.ok(owner);
   const workloads = [owner, { ...owner, name: 'Deployment api' }];
   assert.equal(
-    createView({ ...situation, workloads }, fleet.progress ?? INITIAL_PROGRESS).pods.length,
+    viewOf({ ...situation, workloads }, fleet.progress ?? INITIAL_PROGRESS).pods.length,
     2 + MAX_MISSING,
   );
 });
@@ -23,17 +26,17 @@ test('the fleet is ordered once in a pass, and again for another candidate', () 
   fleet.source = { kind: 'present', revision: 'r2' };
   const { progress } = fleet.reconcile();
   const situation = fleet.situation();
-  const first = createView(situation, progress);
+  const first = viewOf(situation, progress);
   assert.equal(first.order.length, 20);
   assert.equal(
-    createView(situation, { ...progress, bakeStartedAt: 1 }, first).order,
+    createView(first.situation, loadState({ ...progress, bakeStartedAt: 1 }), first).order,
     first.order,
     'it is not made again',
   );
   const other = { ...progress, candidate: 'r3' };
-  const next = createView(situation, other, first);
+  const next = createView(first.situation, loadState(other), first);
   assert.notDeepEqual(next.order, first.order);
-  assert.deepEqual(next.order, createView(situation, other).order);
-  const half = { ...situation, pods: situation.pods.slice(0, 10) };
-  assert.equal(createView(half, progress, first).order.length, 10);
+  assert.deepEqual(next.order, viewOf(situation, other).order);
+  const half = { ...first.situation, pods: situation.pods.slice(0, 10) };
+  assert.equal(createView(half, loadState(progress), first).order.length, 10);
 });

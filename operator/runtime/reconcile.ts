@@ -150,7 +150,7 @@ async function assign(observed: Observed, planned: Plan, context: Context): Prom
 
 /** Whether `spec.leave` is complete: no pod has a sidecar or a pinned revision of the policy any more. */
 function hasPolicyLeft({ progress }: { readonly progress: Progress | null }): boolean {
-  return progress?.reasons.some(({ reason }) => reason === 'Left') ?? false;
+  return progress?.hasLeft ?? false;
 }
 
 /**

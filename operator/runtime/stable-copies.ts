@@ -4,7 +4,6 @@ import { ownerOf } from '../observe/derived-revisions.ts';
 import { type Observed } from '../observe/observe.ts';
 import type { Progress } from '../../lib/model/situation.ts';
 import type { RevisionContent, SourceContent } from '../../lib/sources/content.ts';
-import { type Reading } from '../../lib/sources/read.ts';
 import type { LiveHold } from '../../lib/sources/stable-record.ts';
 import { findRefusal } from '../plan/new-workload.ts';
 import type { Context } from './context.ts';
@@ -22,7 +21,7 @@ export async function writeStableCopies(
   const revision = contents.find((it) => it.name === stable);
   const content = revision && {
     ...revision,
-    sources: [...revision.sources, ...sourcesAddedSince(revision, policy, reading)],
+    sources: [...revision.sources, ...sourcesAddedSince(revision, policy)],
   };
   const owner = ownerOf(policy, context);
   const live = reading.kind === 'present' ? reading.revision : revision;
@@ -61,11 +60,9 @@ function findLiveHold(
 function sourcesAddedSince(
   { sources }: RevisionContent,
   policy: ReloadPolicy,
-  { renewed = [] }: Reading,
 ): readonly SourceContent[] {
   const isNew = ({ kind, name }: Source) =>
-    !sources.some((it) => it.kind === kind && it.name === name) &&
-    !renewed.some(({ source }) => source === `${kind}/${name}`);
+    !sources.some((it) => it.kind === kind && it.name === name);
   return sourcesOfPolicy(policy)
     .filter(isNew)
     .map(({ kind, name }) => ({ kind, name, digest: null, files: [] }));

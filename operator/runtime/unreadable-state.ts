@@ -12,6 +12,7 @@ import { sayReasons } from '../../lib/model/reasons.ts';
 import type { Millis } from '../../lib/model/situation.ts';
 import type { Offer } from '../webhook/slots/slots.ts';
 import type { Context } from './context.ts';
+import { withoutRenewed } from '../../lib/inject/pin.ts';
 
 const REASON = 'StateUnreadable';
 
@@ -35,11 +36,14 @@ export async function holdUnreadable(
 /** Without an offer, a new pod would read the live sources, which may have a refused edit. */
 function stableOffer(policy: ReloadPolicy): Offer {
   const stable = hasReason(policy, 'RevisionGone') ? undefined : stableIn(policy.status);
-  const { names = {}, progress } = policy.status?.memory ?? {};
+  const { names = {} } = policy.status?.memory ?? {};
   return {
-    stable: stable === undefined ? null : { revision: stable.name, sources: stable.sources },
+    stable:
+      stable === undefined
+        ? null
+        : { revision: stable.name, sources: withoutRenewed(policy, stable.sources) },
     candidate: null,
-    renewed: progress?.renewed ?? [],
+
     names,
     freeSlots: 0,
     seen: new Set(),

@@ -10,10 +10,11 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { escaped, firstLine } from '../../lib/text/one-line.ts';
 import type { Log } from '../../lib/process/process.ts';
 import {
-  REVISION_ANNOTATION,
-  pinPod,
-  type PinOptions,
   checkPinnable,
+  type PinOptions,
+  pinPod,
+  REVISION_ANNOTATION,
+  withoutRenewed,
 } from '../../lib/inject/pin.ts';
 import {
   hasReason,
@@ -314,10 +315,7 @@ export function createPinning({
 }: PinningOptions): (request: PinRequest) => Promise<Pinning> {
   return async ({ policy, pod, dryRun, isHurried = false }) => {
     const { restartOn } = policy.spec.handle;
-    // Pods keep reading the original of a `live` source, and of a source that a controller renews, such as a certificate.
-    const isPinnedSource = ({ kind, name, live }: Source) =>
-      live !== true &&
-      !policy.status?.memory?.progress?.renewed?.some(({ source }) => source === `${kind}/${name}`);
+    const isPinnedSource = ({ live }: Source) => live !== true;
     // A copy may have only some keys of its source. A pod that reads another key cannot be pinned.
     const missingKeyMessage =
       restartOn?.variables === false
@@ -372,12 +370,11 @@ function questionFor(
 function stableOf(policy: ReloadPolicy, newSlot: () => string): PinOptions | null {
   const stable = stableIn(policy.status);
   if (stable === undefined || hasReason(policy, 'RevisionGone')) return null;
-  const { names, progress } = policy.status?.memory ?? {};
+  const { names } = policy.status?.memory ?? {};
   return {
     revision: stable.name,
-    sources: stable.sources,
+    sources: withoutRenewed(policy, stable.sources),
     slot: newSlot(),
     names,
-    renewed: progress?.renewed,
   };
 }

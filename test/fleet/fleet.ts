@@ -15,8 +15,14 @@ import type {
   Actions,
 } from '../../lib/model/situation.ts';
 import { createSlots } from '../../operator/webhook/slots/slots.ts';
-import { digestOf, type RevisionContent, revisionOf } from '../../lib/sources/content.ts';
+import {
+  digestOf,
+  type RevisionContent,
+  revisionOf,
+  type SourceContent,
+} from '../../lib/sources/content.ts';
 import { App, aTemplate, Cluster } from './settings.ts';
+import { renewalFirst } from '../../operator/observe/renewal-first.ts';
 
 /** How the pods get config: `scripted-pods.ts` or `replaced-pods.ts`. A driver has no state of its own. */
 export type Driver = {
@@ -30,6 +36,8 @@ export type Driver = {
   /** All that happens in one second of `Fleet.runs`. */
   readonly playSecond: (fleet: Fleet) => Promise<void> | void;
 };
+
+type Content = RevisionContent & { readonly text: string; readonly secret: string | null };
 
 const KEY = Buffer.alloc(32, 7);
 
@@ -59,9 +67,9 @@ export class Fleet {
   edited: Burst | null = null;
   bootable: Revision | null = null;
   /** Revisions that were made from a `text`. Scripted pods need only a name, such as `r2`. */
-  readonly contents = new Map<Revision, RevisionContent & { readonly text: string }>();
-  /** The content of Secret db, which a machine renews and apps read as they start. Null: they read none. */
-  secret: string | null = null;
+  readonly contents = new Map<Revision, Content>();
+  private live: Content | null = null;
+  private textEditedAt = 0;
 
   actions: Actions | null = null;
   requests: Situation['requests'] = [];
@@ -185,6 +193,7 @@ export class Fleet {
 
   /** The operator sees the sources: in each reconcile, or at once if a test calls this. */
   noteEdit(): void {
+    this.readRenewal();
     if (this.source.kind === 'present')
       this.edited = burstOf(this.edited, this.source.revision, this.progress, this.now);
   }
@@ -231,18 +240,62 @@ export class Fleet {
 
   /** The content of ConfigMap web. In `good 1, port 80` the second part is listen.conf, which apps read only as they start. */
   get text(): string {
-    return (this.source.kind === 'present' && this.contents.get(this.source.revision)?.text) || '';
+    return this.live?.text ?? '';
   }
 
   set text(text: string) {
+    this.textEditedAt = this.now;
+    this.write(text, this.secret);
+  }
+
+  /** The content of Secret db, which a machine renews and apps read as they start. Null: they read none. */
+  get secret(): string | null {
+    return this.live?.secret ?? null;
+  }
+
+  set secret(secret: string | null) {
+    this.write(this.text, secret);
+  }
+
+  private write(text: string, secret: string | null): void {
     const files = text
       .split(', ')
       .map((part, i) => ({ key: i === 0 ? 'app.conf' : 'listen.conf', bytes: Buffer.from(part) }));
-    const content = revisionOf([
+    const sources: SourceContent[] = [
       { kind: 'ConfigMap', name: 'web', digest: digestOf(files, KEY), files },
-    ]);
-    if (!this.contents.has(content.name)) this.contents.set(content.name, { ...content, text });
-    this.source = { kind: 'present', revision: content.name };
+    ];
+    if (secret !== null) {
+      const password = [{ key: 'password', bytes: Buffer.from(secret) }];
+      sources.push({
+        kind: 'Secret',
+        name: 'db',
+        digest: digestOf(password, KEY),
+        files: password,
+      });
+    }
+    this.live = { ...revisionOf(sources), text, secret };
+    this.contents.set(this.live.name, this.live);
+    this.source = { kind: 'present', revision: this.live.name };
+  }
+
+  /** Puts a renewal before an edit, as the operator does when it reads the sources. */
+  private readRenewal(): void {
+    const { live, progress, contents, now } = this;
+    if (live?.secret == null || this.source.kind !== 'present') return;
+    const stable = contents.get(progress?.stable ?? '');
+    const { revision, ...traits } = renewalFirst({
+      live,
+      renewed: live.sources.filter(({ kind }) => kind === 'Secret'),
+      contents: stable === undefined ? [] : [stable],
+      editedAt: new Map([['ConfigMap/web', this.textEditedAt]]),
+      sourcesOf: (name) => contents.get(name)?.sources,
+      workloads: this.templates.length > 1 ? this.driver.observe(this).workloads : [],
+      progress,
+      now,
+    });
+    if (!contents.has(revision.name))
+      contents.set(revision.name, { ...revision, text: stable?.text ?? '', secret: live.secret });
+    this.source = { kind: 'present', revision: revision.name, ...traits };
   }
 
   /** `live`: the pod has no revision, and reads the ConfigMap itself. */

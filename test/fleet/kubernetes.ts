@@ -148,8 +148,7 @@ async function makePod(fleet: Fleet, spec: string): Promise<void> {
     cluster.webhook === 'answers' && !fleet.onlyReloads
       ? await slots.take('web', { template })
       : null;
-  const renewed = pin?.renewed?.map((it) => `${it.source}=${it.digest}`).join(',');
-  fleet.startedWith.set(uid, secret);
+  fleet.startedWith.set(uid, fleet.contents.get(pin?.revision ?? '')?.secret ?? secret);
   if (pin !== null && !fleet.hasRestartOn)
     fleet.files.set(uid, { revision: pin.revision, at: now, proof: 'Booted' });
   const pod: Pod = {
@@ -169,10 +168,11 @@ async function makePod(fleet: Fleet, spec: string): Promise<void> {
     containers: [],
     refersTo: [
       `ConfigMap/${pin === null ? 'web' : pinnedName('web', pin.sources[0]?.digest)}`,
-      ...(secret === null ? [] : ['Secret/db']),
+      ...(secret === null
+        ? []
+        : [`Secret/${pin === null ? 'db' : pinnedName('db', pin.sources[1]?.digest)}`]),
     ],
     ...(pin !== null && { slot: pin.slot }),
-    ...(renewed && { renewed }),
     ...(cluster.webhook === 'refuses' && { unpinnable: 'it reads other keys' }),
   };
   if (cluster.lateMs > 0) controller.coming.push({ pod, at: now + cluster.lateMs });

@@ -7,7 +7,6 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { observeOwners, templateOfPod } from '../../operator/observe/observe-workloads.ts';
 import { budgetsOver, isTargetPod, sidecarPod } from '../../operator/observe/selected-pods.ts';
-import { isReleased } from '../../operator/plan/releases.ts';
 import type {
   Assignment,
   TargetPod,
@@ -29,6 +28,7 @@ import { isReplacedNow } from '../../operator/observe/observe-pods.ts';
 import { type Driver, Fleet } from './fleet.ts';
 import { hasRoom, runControllers, runKubelet, writeSet } from './kubernetes.ts';
 import { aPolicy, aWorkload, type WorkloadKind } from './settings.ts';
+import { isReleased } from '../../operator/plan/releases/release-records.ts';
 
 const RESTART_ON = { keys: ['listen.*'], variables: false, timeout: '1m' };
 /** How long sidecars take to report to a new leader. */
@@ -73,8 +73,7 @@ function changingParts({ progress, pods, templates, requests, edited, controller
 }
 
 function observe(fleet: Fleet): ReturnType<Driver['observe']> {
-  const { pods, templates, progress, secret, cluster } = fleet;
-  const renewed = secret === null ? [] : [{ source: 'Secret/db', digest: secret }];
+  const { pods, templates, progress, cluster } = fleet;
   // The operator keeps only the revisions that are in use.
   const earlier = (progress?.earlier ?? []).map(({ revision }) => revision);
   const inUse = [
@@ -88,7 +87,6 @@ function observe(fleet: Fleet): ReturnType<Driver['observe']> {
   const lacksPods =
     templates.reduce((sum, { size = 0 }) => sum + size, 0) > pods.filter(isTargetPod).length;
   const looking: PodInput = {
-    renewed,
     contents,
     isLabelled: false,
     editedAt: new Map(),
@@ -125,7 +123,6 @@ function observe(fleet: Fleet): ReturnType<Driver['observe']> {
       isBounded: () => fleet.policy.releases !== 'None' && !fleet.isLeaving,
     }),
     kept: contents.map(({ name }) => name),
-    renewed,
     budgets: budgetsOver(targetPods, isReplacing && cluster.minAvailable !== null ? [budget] : []),
     isChanging: fleet.workload.isChanging === true,
   };
@@ -217,7 +214,6 @@ function offerPlaces(
   slots.offer('web', {
     stable,
     candidate,
-    renewed: snapshot.renewed ?? [],
     freeSlots: room,
     known: null,
     templates: rules,

@@ -1,7 +1,5 @@
 /** Pods with sidecars that do only what a test tells them. The scenarios run on these. */
 
-import { needsSending } from '../../operator/plan/pods/state.ts';
-import { replacesNow } from '../../operator/plan/drivers/replace.ts';
 import type {
   Assignment,
   TargetPod,
@@ -12,6 +10,8 @@ import type {
 } from '../../lib/model/situation.ts';
 import { type Driver, Fleet } from './fleet.ts';
 import { aPolicy, aWorkload } from './settings.ts';
+import { needsSending } from '../../operator/plan/pods/attempts.ts';
+import { replacesNow } from '../../operator/plan/drivers/reload.ts';
 
 const OWNER = 'Deployment web';
 

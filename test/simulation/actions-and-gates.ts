@@ -9,12 +9,12 @@ import type {
   Revision,
   Situation,
 } from '../../lib/model/situation.ts';
-import { currentRestart } from '../../operator/plan/causes.ts';
 import { runsCandidate } from '../../operator/plan/pods/state.ts';
-import { createView } from '../../operator/plan/view.ts';
 import { type Fleet, measureGates, recordMeasurement } from '../fleet/index.ts';
 import type { AssertPromise } from './fleet-report.ts';
 import type { Random } from './random.ts';
+import { causeOf } from '../../operator/plan/causes.ts';
+import { viewOf } from '../../operator/plan/plan.ts';
 
 const GATES: readonly Gate[] = [
   { kind: 'job', name: 'job' },
@@ -177,7 +177,7 @@ export function playActionsAndGates(
       );
 
     if (before.candidate === null) return;
-    if (actions?.abort != null && currentRestart(before) === undefined) {
+    if (actions?.abort != null && causeOf(before).restart === null) {
       promise(
         after.candidate === null && after.stable === before.stable,
         'an abort ends the rollout at once',
@@ -240,7 +240,8 @@ export function playActionsAndGates(
 }
 
 function isOnAllPods(situation: Situation, progress: Progress): boolean {
-  return createView(situation, progress).pods.every((pod) => runsCandidate(pod, progress));
+  const view = viewOf(situation, progress);
+  return view.pods.every((pod) => runsCandidate(pod, view));
 }
 
 function hasReason({ reasons }: Progress, code: string): boolean {

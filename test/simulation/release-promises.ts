@@ -3,9 +3,9 @@
  * second. A check judges what changed in that second, so it also holds after a drain or a scaling.
  */
 
-import { countReached } from '../../operator/plan/pods/limits.ts';
 import type { Fleet } from '../fleet/index.ts';
 import type { AssertPromise } from './fleet-report.ts';
+import { countReached } from '../../operator/plan/pods/shares.ts';
 
 export function checkReach(fleet: Fleet, promise: AssertPromise): () => void {
   const textsByUid = () => new Map(fleet.pods.map((pod) => [pod.uid, fleet.textOf(pod)]));

@@ -1,7 +1,6 @@
 /** Pods that are replaced in waves, and whatever may happen to them. The promises are those of docs/design/promises.md. */
 
 import { test } from 'node:test';
-import { allowedUnavailable, countReached } from '../../operator/plan/pods/limits.ts';
 import { createRestartingFleet, type Fleet } from '../fleet/index.ts';
 import { assertReached, playActionsAndGates, type Reached } from './actions-and-gates.ts';
 import { promisesOf } from './fleet-report.ts';
@@ -11,6 +10,7 @@ import type { Pod } from '../../lib/kube/pods.ts';
 import { isTargetPod } from '../../operator/observe/selected-pods.ts';
 import type { Progress, Situation } from '../../lib/model/situation.ts';
 import { judgeStatus } from '../../operator/plan/status.ts';
+import { allowedUnavailable, countReached } from '../../operator/plan/pods/shares.ts';
 
 const HAPPENINGS = [
   'edit',

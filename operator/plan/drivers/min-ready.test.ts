@@ -38,18 +38,3 @@ test('such a pod is not replaced since it has no pin', async () => {
   await fleet.runs(400);
   assert.deepEqual(deleted(fleet), []);
 });
-
-test('such a pod is no failure of a renewal', async () => {
-  const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves });
-  fleet.secret = 'first';
-  fleet.change('web-1', { terminating: true });
-  fleet.change('web-2', { terminating: true });
-  await fleet.runs(10);
-  fleet.workload = { ...fleet.workload, minReadyMs: 60_000 };
-  await fleet.runs(61);
-  fleet.secret = 'second';
-  const said = new Set<string>();
-  fleet.check = () => void said.add(fleet.progress?.reasons[0]?.reason ?? '');
-  await fleet.runs(100);
-  assert.ok(said.has('Renewing') && !said.has('RenewalFailed'), [...said].join(', '));
-});

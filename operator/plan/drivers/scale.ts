@@ -4,51 +4,70 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
-import { byOwner } from '../pods/state.ts';
-import { isUnbounded, type Release, isEmptyDeployment } from '../releases.ts';
-import type { Bound, Millis, Owner, SetChange, Template } from '../../../lib/model/situation.ts';
-import type { View } from '../view.ts';
-import { allowedInRelease, countOldCanaries } from './release.ts';
+import type {
+  Bound,
+  Millis,
+  Owner,
+  SetChange,
+  TargetPod,
+  Template,
+} from '../../../lib/model/situation.ts';
 import { mustRunAlone } from '../harm.ts';
+import { isEmptyDeployment } from '../pods/serving.ts';
+import { byOwner } from '../pods/state.ts';
+import { isUnbounded } from '../releases/find-releases.ts';
+import { allowedInRelease, countOldCanaries } from '../releases/reach.ts';
+import type { Driver, Release, View } from '../snapshot.ts';
 
 /** A new template that nothing holds has passed, or has its rollout, within this time. */
 const DECISION_MS: Millis = 10_000;
 
 type Sized = { readonly set: Template; readonly bound: Bound | null; readonly size: number };
 
-/** The ReplicaSets whose bound or size has to change: first those that shrink, so that the surge holds, and then the stable one. */
-export function sizeSets(view: View): readonly SetChange[] {
+/** The Deployment's own controller replaces the pods. */
+export const scaleDriver: Driver = {
+  replacesPods: true,
+  keepsOldTemplate: true,
+  move: (view) => ({ sets: sizeSets(view) }),
+  wakeTimes: ({ releases }) => releases.map(staysEmptyUntil),
+};
+
+/** The ReplicaSets whose bound or size has to change, in the order in which they are written. */
+function sizeSets(view: View): readonly SetChange[] {
   // Without the webhook no bound holds, and the controller would undo each write.
   if (view.isWebhookAway === true) return [];
   const deployments = view.workloads.filter(
-    ({ kind, ownPace }) => kind === 'Deployment' && ownPace !== 'Unbounded',
+    (owner) => view.driverOfRelease(owner) === scaleDriver && owner.ownPace !== 'Unbounded',
   );
-  const rank = ({ set, bound, size }: Sized) => {
-    if (size < sizeOf(set)) return 0;
-    return bound?.role === 'stable' ? 1 : 2;
-  };
-  return deployments.flatMap((owner) => {
-    const release = view.releases.find((it) => it.owner.name === owner.name);
-    const isFree =
-      release === undefined ||
-      release.from === release.template ||
-      isUnbounded(release, view.progress);
-    if (!isFree && view.now < staysEmptyUntil(release)) return [];
-    return (isFree ? atRest(owner) : inWave(view, release))
+  return deployments.flatMap((owner) =>
+    wantedSets(view, owner)
       .filter(
         ({ set, bound, size }) =>
           size !== sizeOf(set) || !isDeepStrictEqual(bound, set.bound ?? null),
       )
-      .toSorted((a, b) => rank(a) - rank(b))
-      .map(({ set, bound, size }) => ({ owner: owner.name, template: set.name, bound, size }));
-  });
+      .toSorted((a, b) => writeOrder(a) - writeOrder(b))
+      .map(({ set, bound, size }) => ({ owner: owner.name, template: set.name, bound, size })),
+  );
+}
+
+/** First the sets that shrink, so that the surge holds, and then the stable one. */
+function writeOrder({ set, bound, size }: Sized): number {
+  if (size < sizeOf(set)) return 0;
+  return bound?.role === 'stable' ? 1 : 2;
+}
+
+function wantedSets(view: View, owner: Owner): readonly Sized[] {
+  const release = view.releases.find((it) => it.owner.name === owner.name);
+  const hasOneTemplate = release === undefined || release.from === release.template;
+  if (hasOneTemplate || isUnbounded(release, view.rollout)) return atRest(owner);
+  return view.now < staysEmptyUntil(release) ? [] : inWave(view, release);
 }
 
 /**
  * Until when a Deployment without pods gets none of its old template. The new template passes in a
  * moment, and old code must not start after a migration. A longer hold must not keep the app down.
  */
-export function staysEmptyUntil({ owner, template, triedWith }: Release): Millis {
+function staysEmptyUntil({ owner, template, triedWith }: Release): Millis {
   const isAboutToPass =
     triedWith === null && owner.ownPace === undefined && isEmptyDeployment(owner);
   return isAboutToPass ? template.since + DECISION_MS : 0;
@@ -68,61 +87,98 @@ function atRest({ templates, surge, wanted, ownPace }: Owner): readonly Sized[] 
   });
 }
 
-/**
- * One rule serves the way forward and the way back, since a template that waits or has failed has a reach of 0. Pods beyond the reach go at once if
- * they are not Ready, and otherwise as soon as `maxUnavailable` allows.
- */
+/** One rule serves both directions, since a template that waits or has failed has a reach of 0. */
 function inWave(view: View, release: Release): readonly Sized[] {
-  const { owner, template, from, triedWith, state } = release;
-  const { wanted, surge, unavailable, templates, ownPace, stuck } = owner;
+  const { owner, template, from, stage } = release;
   const pods = byOwner(view.pods)(owner);
-  // An app may be ready while a readiness gate keeps its pod from serving.
-  const ready = pods.filter((pod) => pod.ready && pod.unreadySince === null);
-  const countReady = (set: Template) =>
-    Math.min(sizeOf(set), ready.filter((pod) => pod.template === set.name).length);
-  const allowed = state === 'open' ? allowedInRelease(view, release) : 0;
+  const allowed = stage === 'open' ? allowedInRelease(view, release) : 0;
+  // Canaries of the old template count in the wave, but take no pod away that the new one has.
   const reach = Math.max(
     Math.min(sizeOf(template), allowed),
     allowed - countOldCanaries(view, release),
   );
+  const { capped, spareReady } = capOtherSets(release, pods, reach);
 
-  let needed = wanted - unavailable - countReady(from);
-  const others = templates
-    .filter((set) => set !== from)
-    .map((set): Sized => {
-      const cap = Math.max(set === template ? reach : 0, Math.min(countReady(set), needed));
-      needed -= Math.min(cap, countReady(set));
-      const role =
-        set === template && (state === 'open' || triedWith === null) ? 'candidate' : 'refused';
-      return {
-        set,
-        bound: cap > 0 || set === template ? { role, pods: cap } : null,
-        size: Math.min(sizeOf(set), cap),
-      };
-    });
-  // Recreate never runs two templates at once, and its controller makes no new set while the old one has pods.
-  if (ownPace === 'Recreate' && (view.isChanging === true || others.some(({ set }) => set.hasPods)))
-    return [...others, { set: from, bound: null, size: sizeOf(from) }];
+  // Recreate never runs two templates at once, and makes no new set while the old one has pods.
+  const isSwitching = view.isChanging === true || capped.some(({ set }) => set.hasPods);
+  if (owner.ownPace === 'Recreate' && isSwitching)
+    return [...capped, { set: from, bound: null, size: sizeOf(from) }];
 
-  const taken = others.reduce((sum, { bound }) => sum + (bound?.pods ?? 0), 0);
-  const hasNoRoom =
-    stuck !== null ||
-    pods.some(({ role, pin }) => role === 'released' && pin?.trouble?.isUnschedulable);
-  // One stable pod more stays where the surge allows. Otherwise the Deployment would be complete before the verdict.
-  const keepsSpare =
-    surge > 0 &&
-    !mustRunAlone(owner) &&
-    (sizeOf(from) > wanted - taken || sizeOf(template) === 0) &&
-    !(hasNoRoom && needed < 0);
-  const floor = Math.max(
-    0,
-    Math.min(wanted, wanted - taken + (taken > reach ? surge : Number(keepsSpare))),
+  const isUnschedulable = pods.some(
+    ({ role, pin }) => role === 'released' && pin?.trouble?.isUnschedulable,
   );
   // The controller lowers the stable set only when the surge is used up, which a quota may prevent.
-  const lowered = Math.min(wanted, sizeOf(from) + (hasNoRoom ? Math.min(0, needed) : 0));
-  // The controller of a paused Deployment fills the surge at each sync. We would take turns with it for ever.
-  const size = Math.max(floor, owner.isPaused ? sizeOf(from) : lowered);
-  return [...others, { set: from, bound: { role: 'stable', pods: wanted - floor }, size }];
+  const evictable = owner.stuck !== null || isUnschedulable ? spareReady : 0;
+  const elsewhere = capped.reduce((sum, { bound }) => sum + (bound?.pods ?? 0), 0);
+  return [...capped, sizeStableSet(release, { reach, elsewhere, evictable })];
+}
+
+/**
+ * Caps each set but the stable one. Pods beyond the reach go at once, unless `maxUnavailable` still
+ * needs them. `spareReady` is the number of Ready pods that the Deployment can lose after that.
+ */
+function capOtherSets(release: Release, pods: readonly TargetPod[], reach: number) {
+  const { owner, template, from, triedWith, stage } = release;
+  const isRefused = stage !== 'open' && triedWith !== null;
+  const capped: Sized[] = [];
+  let neededReady = owner.wanted - owner.unavailable - countAvailable(pods, from);
+  for (const set of owner.templates.filter((it) => it !== from)) {
+    const isNewest = set === template;
+    const available = countAvailable(pods, set);
+    const cap = Math.max(isNewest ? reach : 0, Math.min(available, neededReady));
+    neededReady -= Math.min(cap, available);
+    const bound: Bound = { role: isNewest && !isRefused ? 'candidate' : 'refused', pods: cap };
+    capped.push({
+      set,
+      bound: isNewest || cap > 0 ? bound : null,
+      size: Math.min(sizeOf(set), cap),
+    });
+  }
+  return { capped, spareReady: Math.max(0, -neededReady) };
+}
+
+type PodCounts = {
+  /** The pods that the wave gives to the new template. */
+  readonly reach: number;
+  /** The pods that other sets may have. In a rollback these are more than the reach. */
+  readonly elsewhere: number;
+  /** The stable pods that may go to make room for new ones. */
+  readonly evictable: number;
+};
+
+function sizeStableSet(release: Release, counts: PodCounts): Sized {
+  const { owner, from } = release;
+  const { wanted, isPaused } = owner;
+  const share = wanted - counts.elsewhere + countExtraPods(release, counts);
+  const floor = Math.max(0, Math.min(wanted, share));
+  // The controller of a paused Deployment fills the surge at each sync. We would take turns with it.
+  const lowered = isPaused ? sizeOf(from) : Math.min(wanted, sizeOf(from) - counts.evictable);
+  return {
+    set: from,
+    bound: { role: 'stable', pods: wanted - floor },
+    size: Math.max(floor, lowered),
+  };
+}
+
+/** How much of the surge the stable set uses. */
+function countExtraPods(
+  { owner, template, from }: Release,
+  { reach, elsewhere, evictable }: PodCounts,
+): number {
+  const isRollingBack = elsewhere > reach;
+  if (isRollingBack) return owner.surge;
+  // One spare pod stays. Otherwise the Deployment would be complete before the verdict.
+  const mayHaveSpare = owner.surge > 0 && !mustRunAlone(owner) && evictable === 0;
+  const stillHasSpare = sizeOf(from) > owner.wanted - elsewhere || sizeOf(template) === 0;
+  return mayHaveSpare && stillHasSpare ? 1 : 0;
+}
+
+function countAvailable(pods: readonly TargetPod[], set: Template): number {
+  // An app may be ready while a readiness gate keeps its pod from serving.
+  const available = pods.filter(
+    (pod) => pod.template === set.name && pod.ready && pod.unreadySince === null,
+  );
+  return Math.min(sizeOf(set), available.length);
 }
 
 function sizeOf({ size = 0 }: Template): number {

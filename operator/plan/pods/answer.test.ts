@@ -2,8 +2,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aFleet, aPolicy, aRestartingFleet, change } from '../../../test/fleet/index.ts';
 import type { TargetPod } from '../../../lib/model/situation.ts';
-import type { PodAnswer } from './answer.ts';
 import { readAnswer } from './answer.ts';
+import type { PodAnswer } from '../snapshot.ts';
+import { viewOf } from '../plan.ts';
 
 const T = 1_000_000;
 
@@ -22,7 +23,7 @@ function answerAt(now: number, changes: Partial<TargetPod>): PodAnswer {
   const [pod] = situation.pods;
   assert.ok(pod);
   return readAnswer(
-    { ...situation, releases: [], owners: [], progress: { ...progress, bakeStartedAt: T + 1_000 } },
+    viewOf(situation, { ...progress, candidate: 'r2', bakeStartedAt: T + 1_000 }),
     pod,
     'r2',
   );
@@ -84,7 +85,7 @@ test('a replaced pod that crashes again and again has failed 30 s after its firs
     running: { revision, at: T, proof: 'Booted' },
     startedAt: [T + 10_000, T + 35_000],
   } as const;
-  const snapshot = { ...situation, releases: [], owners: [], progress: fleet.progress };
+  const snapshot = viewOf(situation, fleet.progress);
   const kinds = [39_000, 40_000].map(
     (ms) => readAnswer({ ...snapshot, now: T + ms }, crashing, revision).kind,
   );

@@ -5,30 +5,16 @@
 
 import type {
   Failure,
-  TargetPod,
   Millis,
   Pin,
   Revision,
   Running,
-  Snapshot,
+  TargetPod,
 } from '../../../lib/model/situation.ts';
-import { hasWayBack } from '../causes.ts';
-import { awaySince, hasStopped, isExhausted, nextTryAt, timeoutMs, UNREADY_MS } from './state.ts';
-
-/** `until`: the time when the wait becomes a failure. */
-export type PodAnswer =
-  | { readonly kind: 'applied' }
-  /** `isOutside`: the pod has a problem that the revision cannot have caused, such as a missing node. */
-  | {
-      readonly kind: 'awaited';
-      readonly until: Millis | null;
-      readonly message: string;
-      readonly isOutside?: true;
-    }
-  | { readonly kind: 'failed'; readonly failure: Failure };
-
-/** A pod that was given the revision, and its answer. */
-export type AnsweredPod = { readonly pod: TargetPod; readonly answer: PodAnswer };
+import type { PodAnswer, Snapshot } from '../snapshot.ts';
+import { hasWayBack } from '../way-back.ts';
+import { isExhausted, nextTryAt } from './attempts.ts';
+import { awaySince, hasStopped, timeoutMs, UNREADY_MS } from './state.ts';
 
 type ReplacedPod = TargetPod & { readonly pin: Pin };
 
@@ -59,7 +45,7 @@ export function readAnswer(snapshot: Snapshot, pod: TargetPod, revision: Revisio
 
 /** Checks in this order: a final refusal, a missing ack, a lost connection, too many restarts, and readiness. */
 function readSidecarAnswer(snapshot: Snapshot, pod: TargetPod, revision: Revision): PodAnswer {
-  const { policy, leaderSince, now, progress } = snapshot;
+  const { policy, leaderSince, now, rollout } = snapshot;
   const { name, asked, refused, running } = pod;
   if (isExhausted(snapshot, pod, revision))
     return failed('MemberRefused', `${name} refused ${revision}: ${refused?.message}`);
@@ -79,7 +65,7 @@ function readSidecarAnswer(snapshot: Snapshot, pod: TargetPod, revision: Revisio
         disconnectedAt,
         `${name} was asked and has been away since`,
       );
-    const retryAt = nextTryAt(progress, pod);
+    const retryAt = nextTryAt(snapshot, pod);
     return {
       kind: 'awaited',
       until: now < retryAt ? retryAt : null,
@@ -113,7 +99,7 @@ function readSidecarAnswer(snapshot: Snapshot, pod: TargetPod, revision: Revisio
   if (restartTimes.length < policy.restarts && now < restartReportedBy)
     return { kind: 'awaited', until: restartReportedBy, message: notReadyMessage };
   // A reload may cost a moment of readiness. A pod that applied before the bake began was Ready after that, and is not any more.
-  if (progress.bakeStartedAt !== null && running.at <= progress.bakeStartedAt)
+  if (rollout.kind === 'Baking' && running.at <= rollout.since)
     return failed('MemberNotReady', notReadyMessage);
   return awaitUntilTimeout(
     'MemberNotReady',

@@ -7,34 +7,26 @@ import { isQuarantined } from '../../../lib/model/progress.ts';
 import type {
   Assignment,
   Attempt,
-  TargetPod,
   Revision,
+  TargetPod,
   Uid,
 } from '../../../lib/model/situation.ts';
+import type { View } from '../snapshot.ts';
 import { currentHold, currentStop } from '../steps/holds.ts';
-import type { View } from '../view.ts';
-import { createBudget, type ReloadBudget } from './limits.ts';
+import { hasRefused, isExhausted, needsSending, nextAttempt } from './attempts.ts';
 import { hasSlot } from './order.ts';
-import {
-  hasRefused,
-  isCalledBack,
-  isExhausted,
-  needsSending,
-  isOnSuperseded,
-  startedPods,
-  nextAttempt,
-} from './state.ts';
+import { createBudget, type ReloadBudget } from './reload-budget.ts';
+import { isCalledBack, isOnSuperseded, startedPods } from './state.ts';
 
 /**
  * Assigns a revision to every pod. Rollback needs no special case: without a candidate no pod is reached, so every pod is assigned stable. Pods that have to go
  * back get stable at once. Pods that an earlier rollout skipped get it when there is budget.
  */
 export function assignRevisions(view: View): readonly Assignment[] {
-  const { progress, pods, trial } = view;
-  const { candidate, stable } = progress;
+  const { pods, trial, candidate, stable, rollout } = view;
   const { admitted, waiting, budget } =
     candidate === null ? admitNobody(view) : admit(view, candidate);
-  const isLeft = candidate !== null && progress.noWaves === 'GoingBack';
+  const isLeft = candidate !== null && rollout.noWaves === 'GoingBack';
   return pods
     .toSorted((a, b) => (a.name < b.name ? -1 : 1))
     .flatMap((pod): Assignment[] => {
@@ -52,11 +44,11 @@ export function assignRevisions(view: View): readonly Assignment[] {
       if (
         isLeft &&
         phase === 'running' &&
-        !isCalledBack(pod, progress) &&
+        !isCalledBack(pod, view) &&
         needsSending(pod, assignment)
       )
         return [];
-      return isCalledBack(pod, progress) ||
+      return isCalledBack(pod, view) ||
         isOldCanary(pod, view) ||
         !hasToWait(pod, assignment, budget)
         ? [assignment]
@@ -65,8 +57,8 @@ export function assignRevisions(view: View): readonly Assignment[] {
 }
 
 /** The pod got the candidate before the template came that the candidate belongs to. */
-function isOldCanary({ role, running }: TargetPod, { progress }: View): boolean {
-  return role === 'stable' && running?.revision === progress.candidate;
+function isOldCanary({ role, running }: TargetPod, { candidate }: View): boolean {
+  return role === 'stable' && running?.revision === candidate;
 }
 
 /** A booting pod, or one without files, starts on stable and is not asked. A pod that is away is asked when it is back. */
@@ -76,7 +68,7 @@ function hasToWait(pod: TargetPod, assignment: Assignment, budget: ReloadBudget)
   return link.kind !== 'connected' || !budget.take(pod);
 }
 
-function createAssignment(view: View, pod: TargetPod, revision: Revision): Assignment {
+export function createAssignment(view: View, pod: TargetPod, revision: Revision): Assignment {
   return { uid: pod.uid, pod: pod.name, revision, attempt: nextAttempt(view, pod, revision) };
 }
 
@@ -106,7 +98,6 @@ function admit(
   candidate: Revision,
   leaving: ReadonlySet<TargetPod> = new Set(),
 ): Admission {
-  const { progress } = view;
   const admitted = new Map<Uid, Attempt>();
   const waiting = new Set<Uid>();
   const reached = view.reached.filter((pod) => !leaving.has(pod));
@@ -117,7 +108,7 @@ function admit(
     const attempt = nextAttempt(view, pod, candidate);
     const { uid, asked, refused } = pod;
     const mayRetry =
-      asked === null && hasRefused(pod, candidate, progress) && !isExhausted(view, pod, candidate);
+      asked === null && hasRefused(pod, candidate, view) && !isExhausted(view, pod, candidate);
     if (hasSlot(view, pod) && !mayRetry) admitted.set(uid, attempt);
     else if (budget.take(pod)) admitted.set(uid, attempt);
     // No budget for a retry: the refused attempt is assigned again, so nothing is sent.
@@ -125,8 +116,8 @@ function admit(
     // The pod gets no assignment until there is budget. If it went to stable first, it would reload twice and lose its slot. A pod on a failed revision does not
     // wait.
     else if (
-      isOnSuperseded(pod, progress) &&
-      !isQuarantined(progress, pod.running?.revision ?? '') &&
+      isOnSuperseded(pod, view) &&
+      !isQuarantined(view, pod.running?.revision ?? '') &&
       budget.isFreedSoon()
     )
       waiting.add(uid);
@@ -142,14 +133,13 @@ function admit(
 
 /** Pods that go back to stable in this reconcile, regardless of the budget. */
 function returningPods(view: View, stays: (pod: TargetPod) => boolean): readonly TargetPod[] {
-  const { progress, pods } = view;
-  const { stable } = progress;
+  const { pods, stable } = view;
   if (stable === null) return [];
   return startedPods(pods).filter(
     (pod) =>
       pod.link.kind === 'connected' &&
       pod.role !== 'ignored' &&
-      isCalledBack(pod, progress) &&
+      isCalledBack(pod, view) &&
       !stays(pod) &&
       needsSending(pod, createAssignment(view, pod, stable)),
   );

@@ -3,26 +3,20 @@
  * pods on the candidate (the edited config) are compared with the pods on stable (the last good config):
  * - `weighFailures` compares them before the rollback, for pods that get new config by being replaced.
  * - `findOtherCause` compares them after the rollback, for pods that a sidecar reloads.
- * - `judgeTrial` replaces two pods and compares these, if no pod is left on stable.
+ * - trial.ts replaces two pods and compares these, if no pod is left on stable.
  * An edit is "undecided" if the comparison shows nothing. It is normally rolled back, and is tried once more when the pods are healthy.
  */
 
-import type {
-  Failure,
-  TargetPod,
-  Millis,
-  Owner,
-  Revision,
-  Snapshot,
-  Uid,
-} from '../../../lib/model/situation.ts';
+import { isHealthFailure } from '../../../lib/model/reasons.ts';
+import type { Failure, Millis, Owner, Revision, TargetPod } from '../../../lib/model/situation.ts';
 import { earliest, joinFailures } from '../../../lib/model/words.ts';
-import type { AnsweredPod } from './answer.ts';
+import { causeOf } from '../causes.ts';
+import { lastFailure } from '../rollout.ts';
+import type { AnsweredPod, Snapshot } from '../snapshot.ts';
 import {
   hasStopped,
   isServing,
   isSince,
-  runsCandidate,
   runsStable,
   startedPods,
   timeoutMs,
@@ -41,7 +35,7 @@ export type Evidence = {
 
 /** Compares the pods that failed on the candidate with the same workloads' pods on stable. A second try is never undecided: it fails instead. */
 export function weighFailures(snapshot: Snapshot, answers: readonly AnsweredPod[]): Evidence {
-  const { owners, progress, pods } = snapshot;
+  const { owners, pods, rollout, candidate, stable } = snapshot;
   const failures = answers.flatMap(({ answer }) =>
     answer.kind === 'failed' ? [answer.failure] : [],
   );
@@ -49,13 +43,13 @@ export function weighFailures(snapshot: Snapshot, answers: readonly AnsweredPod[
   const failed = answers.flatMap(({ pod, answer }) => (answer.kind === 'failed' ? pod : []));
   // With sidecars, the rollback comes first and the comparison later.
   if (failed.every(({ pin }) => pin === undefined)) return { kind: 'fail', failure };
-  const isSecondTry = progress.startedBy?.kind === 'SecondTry';
+  const { isLastTry } = causeOf(rollout);
   const failedOwnerNames = failed.map(({ owner }) => owner);
   const onStable = startedPods(pods).filter(
-    (pod) => runsStable(pod, progress) && failedOwnerNames.includes(pod.owner),
+    (pod) => runsStable(pod, snapshot) && failedOwnerNames.includes(pod.owner),
   );
   // A pod that was unhealthy before the rollout is no evidence.
-  const comparable = onStable.filter((pod) => !wasUnhealthyBefore(pod, progress.startedAt ?? 0));
+  const comparable = onStable.filter((pod) => !wasUnhealthyBefore(pod, rollout.startedAt ?? 0));
   const failedOwners = owners.filter(({ name }) => failedOwnerNames.includes(name));
   const sumOverOwners = (count: (owner: Owner) => number) =>
     failedOwners.reduce((sum, owner) => sum + count(owner), 0);
@@ -63,21 +57,20 @@ export function weighFailures(snapshot: Snapshot, answers: readonly AnsweredPod[
   const stableCount = comparable.length + sumOverOwners(({ detached }) => detached.length);
   const wanted = sumOverOwners((owner) => owner.wanted);
   // `compare` begins a trial, which needs two pods to replace, and other content to compare with.
-  const canCompare =
-    progress.candidate !== progress.stable && failed.every(({ role }) => role === undefined);
+  const canCompare = candidate !== stable && failed.every(({ role }) => role === undefined);
   if (stableCount === 0 && wanted > 1 && answers.length > 1 && canCompare)
     return { kind: 'compare', failure };
   // A second try would stop an only pod once more, or all pods if there are no waves.
   const hasNoWaves =
-    progress.noWaves !== null ||
-    snapshot.releases.some(({ state, noWaves }) => state === 'open' && noWaves !== null);
+    rollout.noWaves !== null ||
+    snapshot.releases.some(({ stage, noWaves }) => stage === 'open' && noWaves !== null);
   if (stableCount === 0)
     return {
-      kind: isSecondTry || wanted <= 1 || hasNoWaves ? 'fail' : 'undecided',
+      kind: isLastTry || wanted <= 1 || hasNoWaves ? 'fail' : 'undecided',
       failure: appendToMessage(failure, 'there is no other pod to compare it with'),
     };
   const unhealthyStableCount =
-    comparable.filter((pod) => isUnhealthySince(snapshot, pod, progress.startedAt ?? 0)).length +
+    comparable.filter((pod) => isUnhealthySince(snapshot, pod, rollout.startedAt ?? 0)).length +
     sumOverOwners(({ detached, detachedReady }) => detached.length - detachedReady);
   const healthyOfAll = `${stableCount - unhealthyStableCount} of ${stableCount}`;
   // Undecided if the failure rate on stable is at least half of the rate on the candidate.
@@ -89,7 +82,7 @@ export function weighFailures(snapshot: Snapshot, answers: readonly AnsweredPod[
       failure: appendToMessage(failure, `${healthyOfAll} pods on stable are healthy`),
     };
   return {
-    kind: isSecondTry ? 'fail' : 'undecided',
+    kind: isLastTry ? 'fail' : 'undecided',
     failure: appendToMessage(failure, `but only ${healthyOfAll} pods on stable are healthy`),
   };
 }
@@ -98,9 +91,10 @@ export function weighFailures(snapshot: Snapshot, answers: readonly AnsweredPod[
  * When the pods on stable will have served for `UNREADY_MS` again. The pods on the candidate have
  * then had the same time to recover. Null while a pod that failed in this rollout is not Ready.
  */
-export function stableRecoveredAt({ pods, owners, progress }: Snapshot): Millis | null {
+export function stableRecoveredAt(snapshot: Snapshot): Millis | null {
+  const { pods, owners, rollout } = snapshot;
   const onStable = startedPods(pods).filter(
-    (pod) => runsStable(pod, progress) && !wasUnhealthyBefore(pod, progress.startedAt ?? 0),
+    (pod) => runsStable(pod, snapshot) && !wasUnhealthyBefore(pod, rollout.startedAt ?? 0),
   );
   const areDetachedReady = owners.every((it) => it.detachedReady === it.detached.length);
   if (!areDetachedReady || !onStable.every(isServing)) return null;
@@ -118,8 +112,8 @@ const RECOVERY_MS: Millis = 10_000;
  * each pod has its own probe.
  */
 export function findOtherCause(snapshot: Snapshot): Failure | null {
-  const { progress, pods, now } = snapshot;
-  const { startedAt, waves, stable } = progress;
+  const { pods, now, stable, rollout } = snapshot;
+  const { startedAt, waves } = rollout;
   const failure = recentHealthFailure(snapshot);
   if (failure === null) return null;
   const started = startedPods(pods).filter((pod) => !wasUnhealthyBefore(pod, startedAt ?? 0));
@@ -143,8 +137,7 @@ export function findOtherCause(snapshot: Snapshot): Failure | null {
 
 /** The next time when an unhealthy pod should have recovered on stable. Null if no pod is awaited. */
 export function recoveredAt(snapshot: Snapshot): Millis | null {
-  const { pods, progress, now } = snapshot;
-  const { candidate, stable } = progress;
+  const { pods, now, candidate, stable } = snapshot;
   if (candidate !== null || recentHealthFailure(snapshot) === null) return null;
   const times = startedPods(pods).flatMap((pod) =>
     pod.ready ? [] : [recoveryDeadline(pod, stable)],
@@ -153,15 +146,11 @@ export function recoveredAt(snapshot: Snapshot): Millis | null {
 }
 
 /** Returns the failure if the rollout has just failed because of unhealthy pods. Always null for a second try, and for pods that are replaced. */
-function recentHealthFailure({ progress, driver, now }: Snapshot): Failure | null {
-  const last = progress.quarantined.findLast(({ rollout }) => rollout === progress.rollout);
-  const isHealthFailure = last?.reason === 'MemberNotReady' || last?.reason === 'MemberRestarted';
-  return driver === 'replace' ||
-    !isHealthFailure ||
-    progress.startedBy?.kind === 'SecondTry' ||
-    now >= last.at + UNREADY_MS
-    ? null
-    : last;
+function recentHealthFailure(snapshot: Snapshot): Failure | null {
+  const { rollout, driver, now } = snapshot;
+  const last = lastFailure(snapshot);
+  if (last === undefined || driver.replacesPods || causeOf(rollout).isLastTry) return null;
+  return isHealthFailure(last.reason) && now < last.at + UNREADY_MS ? last : null;
 }
 
 /** The end of the pod's time to recover on stable. Infinity if the pod is not back on stable yet. */
@@ -175,7 +164,7 @@ function appendToMessage({ reason, message }: Failure, addition: string): Failur
   return { reason, message: `${message}; ${addition}` };
 }
 
-function wasUnhealthyBefore(pod: TargetPod, startedAt: Millis): boolean {
+export function wasUnhealthyBefore(pod: TargetPod, startedAt: Millis): boolean {
   const { unreadySince, bornAt } = pod;
   return !isServing(pod) && !isSince(Math.max(unreadySince ?? 0, bornAt), startedAt);
 }
@@ -193,100 +182,4 @@ function isUnhealthySince({ policy, now }: Snapshot, pod: TargetPod, startedAt: 
     (pin.trouble !== null && pin.trouble.cause !== 'outside') ||
     now >= (pin.begunAt ?? bornAt) + timeoutMs(policy, pin)
   );
-}
-
-/** A pod that is not Ready for this long, while most others are Ready, has a problem of its own. It no longer delays the second try. */
-const MAX_WAIT_FOR_POD_MS: Millis = 600_000;
-
-/**
- * Returns when the pods will have been Ready for `bakeMs`. An undecided edit is tried again at that time. Null if at least half of the pods are not Ready. Pods
- * that were unhealthy before the rollout, such as standbys, do not count.
- */
-export function healthyAt(
-  { pods: allPods, progress }: Pick<Snapshot, 'pods' | 'progress'>,
-  bakeMs: Millis,
-): Millis | null {
-  const pods = startedPods(allPods).filter(
-    (pod) => !wasUnhealthyBefore(pod, progress.startedAt ?? 0),
-  );
-  const unhealthy = pods.filter((pod) => !isServing(pod));
-  if (unhealthy.length > 0 && unhealthy.length >= pods.length / 2) return null;
-  const settledTimes = pods.map((pod) => {
-    const { pin, readySince = 0, unreadySince, bornAt } = pod;
-    return unhealthy.includes(pod)
-      ? (unreadySince ?? bornAt) + MAX_WAIT_FOR_POD_MS
-      : (pin?.readyAt ?? readySince);
-  });
-  const failedAt = progress.quarantined.at(-1)?.at ?? 0;
-  return settledTimes.reduce((last, at) => Math.max(last, at), failedAt) + bakeMs;
-}
-
-/**
- * In the last wave, no pod is left on stable to compare with. If pods fail there, a trial replaces two unhealthy pods: one on stable, and one on the candidate.
- * Their health shows whether the edit is at fault, or whether the pods only needed a restart.
- */
-export type Trial = {
-  /** `keep`: the new pod on the candidate is healthy. `refuse`: that pod is unhealthy, and the pod on stable is healthy. `wait`: there is no result yet. */
-  readonly verdict: 'keep' | 'refuse' | 'wait';
-  /** Pods that the trial puts on stable, or has put there. */
-  readonly onStable: ReadonlySet<Uid>;
-  /** How many new pods have to start on stable before others may start on the candidate. */
-  readonly stableWanted: number;
-  /** Unhealthy pods that start again on the candidate. */
-  readonly restart: readonly TargetPod[];
-};
-
-/**
- * Returns the state of the trial and its next step, or null if no trial runs. Only the start time is stored: pods that are younger than the trial are
- * its replacements. The steps:
- * 1. Replace one failed pod by a pod on stable.
- * 2. Replace another failed pod by a new pod on the candidate.
- * 3. If that new pod gets Ready, keep the candidate. If it fails while stable is healthy, refuse the candidate.
- */
-export function judgeTrial(snapshot: Snapshot, answers: readonly AnsweredPod[]): Trial | null {
-  const { progress, pods: allPods, owners, policy, now } = snapshot;
-  const { trialStartedAt: since, candidate, stable } = progress;
-  if (since === null || candidate === null || stable === null) return null;
-  const pods = startedPods(allPods).filter(
-    ({ pin, role }) => pin !== undefined && role === undefined,
-  );
-  const isNew = ({ bornAt }: TargetPod) => isSince(bornAt, since);
-  const onStable = pods.filter((pod) => runsStable(pod, progress));
-  const onCandidate = pods.filter((pod) => runsCandidate(pod, progress));
-  const newOnCandidate = onCandidate.filter(isNew);
-  const failed = answers.flatMap(({ pod, answer }) => (answer.kind === 'failed' ? [pod] : []));
-  const missingCount = owners.reduce((sum, owner) => sum + owner.missing, 0);
-  const isAnyReady = pods.some(({ ready }) => ready);
-  // While no pod serves, a pod that the trial restarted may go back to stable too.
-  const unhealthy = isAnyReady ? failed.filter((pod) => !isNew(pod)) : failed;
-
-  if (newOnCandidate.some(({ ready }) => ready))
-    return { verdict: 'keep', onStable: new Set(), stableWanted: 0, restart: unhealthy };
-  // The other pods recovered by themselves. The pod on stable now moves to the candidate, and serves as the restarted pod.
-  if (isAnyReady && unhealthy.length + newOnCandidate.length + missingCount === 0)
-    return { verdict: 'wait', onStable: new Set(), stableWanted: 0, restart: [] };
-  // Without a pod on stable, any Ready pod shows that there is no general outage.
-  const isStableHealthy =
-    onStable.some(({ ready }) => ready) || (onStable.length === 0 && isAnyReady);
-  const verdict = isStableHealthy && failed.some(isNew) ? 'refuse' : 'wait';
-  // While no pod serves, one more pod may go back after each timeout. That cannot make things worse.
-  const extraPodsOnStable = isAnyReady ? 0 : Math.floor((now - since) / timeoutMs(policy));
-  // A single unhealthy pod among healthy pods needs no pod on stable, and is only restarted. The others show that the candidate can run.
-  const stableWanted =
-    onStable.length > 0 || unhealthy.length > 1 || !isAnyReady ? 1 + extraPodsOnStable : 0;
-  // No pod is replaced while a workload has yet to create a pod.
-  const movingToStable =
-    missingCount > 0 ? [] : unhealthy.slice(0, Math.max(0, stableWanted - onStable.length));
-  const mayRestartOnCandidate =
-    newOnCandidate.length === 0 &&
-    missingCount === 0 &&
-    onStable.length >= Math.min(stableWanted, 1);
-  return {
-    verdict,
-    onStable: new Set([...onStable, ...movingToStable].map(({ uid }) => uid)),
-    stableWanted,
-    restart: mayRestartOnCandidate
-      ? unhealthy.filter((pod) => !movingToStable.includes(pod)).slice(0, 1)
-      : [],
-  };
 }

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aFleet } from '../../../test/fleet/index.ts';
-import { needsSending } from './state.ts';
 import type { TargetPod } from '../../../lib/model/situation.ts';
+import { needsSending } from './attempts.ts';
 
 const [pod] = [...aFleet(1).scriptedPods.values()];
 const running = (revision: string) => ({ revision, at: 0, proof: 'Confirmed' }) as const;

@@ -2,21 +2,25 @@
 
 import { hash } from 'node:crypto';
 import { isLastWave } from '../../../lib/model/progress.ts';
-import type { TargetPod, Policy, Progress, Snapshot, Wave } from '../../../lib/model/situation.ts';
-import { countReached } from './limits.ts';
+import type { TargetPod } from '../../../lib/model/situation.ts';
+import { causeOf } from '../causes.ts';
+import { isActive, type Rollout } from '../rollout.ts';
+import type { Snapshot } from '../snapshot.ts';
+import { hasRefused } from './attempts.ts';
 import {
-  hasRefused,
   isBroken,
+  isCrashing,
   isFailing,
   isOn,
   isOnSuperseded,
   isUnreported,
-  startedPods,
   runsStable,
-  isCrashing,
+  startedPods,
 } from './state.ts';
+import { findOpenWave, waveSize } from './waves.ts';
 
-export const ALL_AT_ONCE: Wave = { upTo: '100%', bakeMs: 0, approval: false, spread: null };
+/** The first character of a pod's sort key. */
+const GROUPS = { failing: '0', offStable: '1', usual: '2', late: '3', blocked: '4' };
 
 /**
  * Sorts the started pods by a hash, so that each revision has other canaries, and a restarted operator picks the same ones. Failing pods come first:
@@ -24,20 +28,20 @@ export const ALL_AT_ONCE: Wave = { upTo: '100%', bakeMs: 0, approval: false, spr
  * created during the rollout come last.
  */
 export function orderPods(snapshot: Snapshot): readonly TargetPod[] {
-  const { pods, progress } = snapshot;
+  const { pods, stable, candidate, rollout } = snapshot;
   const fresh = freshPods(snapshot);
   const group = (pod: TargetPod) => {
-    if (pod.pin?.blocked != null) return '4';
-    if (goesFirst(snapshot, pod)) return '0';
-    if (pod.isBehind && pod.running?.revision !== progress.stable) return '1';
-    if (isLate(pod, progress) || fresh.includes(pod)) return '3';
-    return isOnSuperseded(pod, progress) ? '1' : '2';
+    if (pod.pin?.blocked != null) return GROUPS.blocked;
+    if (goesFirst(snapshot, pod)) return GROUPS.failing;
+    if (pod.isBehind && pod.running?.revision !== stable) return GROUPS.offStable;
+    if (isLate(pod, rollout) || fresh.includes(pod)) return GROUPS.late;
+    return isOnSuperseded(pod, snapshot) ? GROUPS.offStable : GROUPS.usual;
   };
   // A StatefulSet's pods go from the highest number down, as its own controller replaces them.
   // Failing pods go from the lowest up, because the controller creates no pod behind one that fails.
   const rank = (pod: TargetPod) => {
     const { uid, ordinal } = pod;
-    if (ordinal === undefined) return hash('sha256', `${progress.candidate}/${uid}`);
+    if (ordinal === undefined) return hash('sha256', `${candidate}/${uid}`);
     return String(goesFirst(snapshot, pod) ? ordinal : 1e9 - ordinal).padStart(10, '0');
   };
   return startedPods(pods)
@@ -47,13 +51,11 @@ export function orderPods(snapshot: Snapshot): readonly TargetPod[] {
 }
 
 /** In a second try: of each workload, the pod that got stable last. It stays there as long as it can, for the gate `errors` to compare with. */
-export function freshPods({ pods, progress, policy }: Snapshot): readonly TargetPod[] {
-  if (
-    progress.startedBy?.kind !== 'SecondTry' ||
-    !policy.gates.some(({ kind }) => kind === 'errors')
-  )
+export function freshPods(snapshot: Snapshot): readonly TargetPod[] {
+  const { pods, policy, rollout } = snapshot;
+  if (!causeOf(rollout).comparesFreshPods || !policy.gates.some(({ kind }) => kind === 'errors'))
     return [];
-  const onStable = startedPods(pods).filter((pod) => runsStable(pod, progress));
+  const onStable = startedPods(pods).filter((pod) => runsStable(pod, snapshot));
   const oldestFirst = onStable.toSorted(
     (a, b) => (a.running?.at ?? 0) - (b.running?.at ?? 0) || (a.uid < b.uid ? -1 : 1),
   );
@@ -62,8 +64,10 @@ export function freshPods({ pods, progress, policy }: Snapshot): readonly Target
 
 /** A failing pod gets the change first, whenever it began to fail. */
 function goesFirst(snapshot: Snapshot, pod: TargetPod): boolean {
+  const { rollout } = snapshot;
   if (pod.ready) return false;
-  if (isCrashing(pod) || snapshot.progress.unhealthy.includes(pod.name)) return true;
+  const wasUnhealthy = isActive(rollout) && rollout.unhealthy.includes(pod.name);
+  if (isCrashing(pod) || wasUnhealthy) return true;
   return pod.isBehind === true && isFailing(pod, snapshot);
 }
 
@@ -72,16 +76,16 @@ function goesFirst(snapshot: Snapshot, pod: TargetPod): boolean {
  * A scale-down takes the candidate from no pod. The slot of a deleted pod goes to the next pod.
  */
 export function reachedPods(snapshot: Snapshot, order: readonly TargetPod[]): readonly TargetPod[] {
+  const { rollout } = snapshot;
   const inWaves = order.filter(({ role }) => role === undefined);
   const slotHolders = inWaves.filter((pod) => hasSlot(snapshot, pod));
-  const takesAll =
-    isBroken(snapshot) || (snapshot.progress.noWaves !== null && snapshot.driver === 'replace');
+  const takesAll = isBroken(snapshot) || (rollout.noWaves !== null && snapshot.driver.replacesPods);
   // Nothing catches up with a restart later, so its last wave skips no pod.
   const isDue = (pod: TargetPod) =>
     pod.ready ||
     takesAll ||
     goesFirst(snapshot, pod) ||
-    (pod.isBehind === true && isLastWave(snapshot.progress));
+    (pod.isBehind === true && isLastWave(rollout));
   const eligible = inWaves.filter(
     (pod) => !hasSlot(snapshot, pod) && pod.link.kind === 'connected' && isDue(pod),
   );
@@ -96,7 +100,7 @@ export function pickNext(
   waiting: readonly TargetPod[],
   count: number,
 ): readonly TargetPod[] {
-  const spread = findOpenWave(snapshot.policy, snapshot.progress)?.spread ?? null;
+  const spread = findOpenWave(snapshot)?.spread ?? null;
   return (spread === null ? waiting : spreadOver(spread, inWave, waiting)).slice(
     0,
     Math.max(0, count),
@@ -108,57 +112,15 @@ export function pickNext(
  * a new leader.
  */
 export function hasSlot(snapshot: Snapshot, pod: TargetPod): boolean {
-  const { progress } = snapshot;
-  const { candidate } = progress;
+  const { candidate } = snapshot;
   if (candidate === null || (pod.role ?? 'released') !== 'released') return false;
   return (
-    isOn(pod, candidate) || hasRefused(pod, candidate, progress) || isUnreported(snapshot, pod)
-  );
-}
-
-/** How many pods the open wave reaches. The share was recorded when the wave opened, so an edit of the policy applies from the next wave on. */
-export function waveSize({ pods, progress }: Snapshot): number {
-  const open = progress.waves.at(-1);
-  return open === undefined
-    ? 0
-    : countReached(open.upTo, startedPods(pods).filter(({ role }) => role === undefined).length);
-}
-
-/** The bake of the open wave. A wave that is no longer in the policy bakes as long as the last one. */
-export function openBakeMs({ waves }: Policy, progress: Progress): number {
-  if (progress.isCure) return 0;
-  return (findOpenWave({ waves }, progress) ?? waves.at(-1))?.bakeMs ?? 0;
-}
-
-/** The wave after the open one, or the first one. Where the open wave is no longer in the policy: the first wave that reaches further. */
-export function nextWave(snapshot: Snapshot): Wave {
-  const { policy, progress } = snapshot;
-  const { waves } = policy;
-  const open = progress.waves.at(-1);
-  const isOpen = (wave: Wave | undefined) => wave !== undefined && wave.upTo === open?.upTo;
-  if (open === undefined) return waves[0] ?? ALL_AT_ONCE;
-  const openIndex = isOpen(waves[progress.wave]) ? progress.wave : waves.findIndex(isOpen);
-  const next =
-    openIndex >= 0 ? waves[openIndex + 1] : waves.find((wave) => reachesFurther(snapshot, wave));
-  return next ?? waves.at(-1) ?? ALL_AT_ONCE;
-}
-
-/** The wave reaches more pods than the open wave. For example, 10% of ten pods reaches no further than a first wave of 1. */
-export function reachesFurther(
-  { pods, progress, releases }: Snapshot,
-  { upTo }: Pick<Wave, 'upTo'>,
-): boolean {
-  const inReleases = releases.flatMap(({ state, noWaves, owner }) =>
-    state === 'open' && noWaves === null ? owner.wanted : [],
-  );
-  const sizes = [startedPods(pods).filter(({ role }) => role === undefined).length, ...inReleases];
-  return sizes.some(
-    (size) => countReached(upTo, size) > countReached(progress.waves.at(-1)?.upTo ?? 0, size),
+    isOn(pod, candidate) || hasRefused(pod, candidate, snapshot) || isUnreported(snapshot, pod)
   );
 }
 
 /** The pod was created after the rollout began. It comes last in the order, and does not restart the bake. */
-export function isLate({ bornAt }: TargetPod, { startedAt }: Progress): boolean {
+export function isLate({ bornAt }: TargetPod, { startedAt }: Rollout): boolean {
   return startedAt !== null && bornAt > startedAt;
 }
 
@@ -181,9 +143,4 @@ function spreadOver(
     .map((pod, index) => ({ pod, slot: index, turn: countOne(domainOf(pod)) }))
     .toSorted((a, b) => a.turn - b.turn || a.slot - b.slot)
     .map(({ pod }) => pod);
-}
-
-function findOpenWave({ waves }: Pick<Policy, 'waves'>, progress: Progress): Wave | undefined {
-  const upTo = progress.waves.at(-1)?.upTo;
-  return waves.find((wave) => wave.upTo === upTo);
 }

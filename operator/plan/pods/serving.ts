@@ -1,14 +1,31 @@
 /** A change is held back only to protect pods that serve on stable. Here are the cases without any. */
 
-import type { GateVerdict, Millis, TargetPod } from '../../../lib/model/situation.ts';
-import type { View } from '../view.ts';
-import { hasStopped, isCrashing, runsStable, startedPods, UNREADY_MS } from './state.ts';
+import type {
+  GateVerdict,
+  Millis,
+  NoWaves,
+  Owner,
+  TargetPod,
+} from '../../../lib/model/situation.ts';
+import { bakingSince, isActive } from '../rollout.ts';
+import type { Facts, View } from '../snapshot.ts';
+import {
+  hasStopped,
+  isCrashing,
+  isFailing,
+  isPinnedTo,
+  runsStable,
+  startedPods,
+  UNREADY_MS,
+} from './state.ts';
 
 /** After an outage of a shared dependency, the canary may just be the first pod to recover. */
 const CURE_MS: Millis = 10_000;
 const CRASH_LOOP = { restarts: 2, withinMs: 120_000 };
 /** Shares of failed requests in percent, and for how many intervals in a row they must hold. */
 const CURE_RATES = { minStable: 50, maxCanary: 5, intervals: 2 };
+
+const MAX_UNHEALTHY = 16;
 
 /** No pod runs, and none is wanted. The next pods should start on the present config. */
 export function isScaledToZero({ situation }: View): boolean {
@@ -26,8 +43,8 @@ export function isCure(view: View, gates: readonly GateVerdict[]): boolean {
 
 /** When the candidate counts as the cure if nothing changes. Null if nothing suggests that. */
 export function cureProvedAt(view: View, gates: readonly GateVerdict[]): Millis | null {
-  const { progress, answers, workloads } = view;
-  const { bakeStartedAt } = progress;
+  const { answers, workloads, rollout } = view;
+  const bakeStartedAt = bakingSince(rollout);
   // One workload's cure says nothing about another workload.
   if (bakeStartedAt === null || workloads.length > 1) return null;
   const isCanaryHealthy =
@@ -42,7 +59,7 @@ export function cureProvedAt(view: View, gates: readonly GateVerdict[]): Millis 
 }
 
 function isStableDown(view: View): boolean {
-  const onStable = startedPods(view.pods).filter((pod) => runsStable(pod, view.progress));
+  const onStable = startedPods(view.pods).filter((pod) => runsStable(pod, view));
   const down = onStable.filter((pod) => isLastingFailure(pod, view.now));
   // One pod that only stopped being Ready may be the leader from which the canary took over.
   const mayBeStandby = down.length === 1 && !down.some(isCrashing);
@@ -62,4 +79,57 @@ function failsOnlyOnStable({ rates }: GateVerdict): boolean {
   if (rates?.unit !== '%' || rates.stable.length < intervals) return false;
   const isStableFailing = rates.stable.slice(-intervals).every((rate) => rate >= minStable);
   return isStableFailing && rates.canary.slice(-intervals).every((rate) => rate <= maxCanary);
+}
+
+/** Why a workload's release needs no waves. Null if the workload has pods to protect. */
+export function whyNothingToProtect(
+  facts: Facts,
+  owner: Owner,
+  pods: readonly TargetPod[],
+): NoWaves | null {
+  const { candidate, stable } = facts;
+  // A release without waves has no way back, which must not affect a neighbour that has pods.
+  if (facts.pods.length === 0 && isEmptyDeployment(owner)) return 'NoPods';
+  // Our own canary is no evidence that stable fails. The detached pod that it replaces counts instead.
+  const isCanary = (pod: TargetPod) => isPinnedTo(pod, candidate) && !isPinnedTo(pod, stable);
+  const others = pods.filter((pod) => !isCanary(pod));
+  const failingDetached = owner.detached.length - owner.detachedReady;
+  const failing = others.filter((pod) => isFailing(pod, facts)).length + failingDetached;
+  return failing > (others.length + owner.detached.length) / 2 ? 'Unhealthy' : null;
+}
+
+/** No ReplicaSet wants a pod, as at zero replicas, or just after a scale from zero. */
+export function isEmptyDeployment({ kind, templates, detached }: Owner): boolean {
+  return kind === 'Deployment' && detached.length === 0 && templates.every(({ size }) => !size);
+}
+
+/** The app fails on its very first config, and no pod has ever been Ready. */
+export function hasNeverServed(view: View): boolean {
+  const pods = startedPods(view.situation.pods);
+  const wasNeverReady = (pod: TargetPod) => pod.pin?.firstReadyAt === null && !hasStopped(pod);
+  const failsOnStable = (pod: TargetPod) => isFailing(pod, view) && mayRunStable(pod, view);
+  const isFirstTarget = view.state.earlier.length === 0;
+  return isFirstTarget && pods.length > 0 && pods.every(wasNeverReady) && pods.every(failsOnStable);
+}
+
+/** The names of the pods that fail while others serve. A new rollout is not blamed for them. */
+export function findUnhealthy(view: View): readonly string[] {
+  const { situation, rollout } = view;
+  const pods = startedPods(situation.pods);
+  if (!pods.some(({ ready }) => ready)) return [];
+  // A pod that failed on the last candidate stays excused only if it was so then.
+  const excused = isActive(rollout) ? rollout.unhealthy : [];
+  const failing = pods
+    .filter((pod) => isFailing(pod, view) && pod.pin?.isPinned !== false)
+    .filter((pod) => mayRunStable(pod, view) || excused.includes(pod.name));
+  // If most pods are not Ready without an error, they are standbys, which may take over.
+  const isMinority = failing.length < pods.length / 2;
+  const counted = isMinority ? failing : failing.filter(({ pin }) => pin?.trouble !== null);
+  return counted.map(({ name }) => name).slice(0, MAX_UNHEALTHY);
+}
+
+/** For a pod as it was observed, before it has a role. Unknown content counts as stable. */
+function mayRunStable(pod: TargetPod, { stable }: Facts): boolean {
+  if (pod.pin?.on != null) return isPinnedTo(pod, stable);
+  return pod.running === null || pod.running.revision === stable;
 }

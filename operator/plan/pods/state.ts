@@ -3,22 +3,18 @@
  * not acknowledged it (the ack). A "pin" makes a pod refer to immutable copies of its config. The webhook adds it when the pod is created.
  */
 
-import { isGoingBack, isQuarantined } from '../../../lib/model/progress.ts';
+import { isQuarantined } from '../../../lib/model/progress.ts';
 import type {
-  Assignment,
-  Attempt,
+  DepartedPod,
   Millis,
   Owner,
   Pin,
   Policy,
-  Progress,
-  Reason,
   Revision,
   Situation,
-  Snapshot,
   TargetPod,
 } from '../../../lib/model/situation.ts';
-import { firstNames, formatTime } from '../../../lib/model/words.ts';
+import type { Facts, Snapshot } from '../snapshot.ts';
 
 /** The extra time for an ack to arrive, after the policy's `timeout`. A sidecar that was killed needs some seconds to come back. */
 export const ACK_GRACE_MS: Millis = 5_000;
@@ -28,11 +24,6 @@ export const ACK_GRACE_MS: Millis = 5_000;
  * leader starts.
  */
 export const REPORT_MS: Millis = 45_000;
-
-/** Rollback retries at least twice, even if the policy allows fewer retries: the app may be restarting. */
-const ROLLBACK_RETRIES = 2;
-/** The time between the retries of a rollback. A container needs that long to start and to be reported. */
-const ROLLBACK_RETRY_MS: Millis = 3_000;
 
 type Clock = Pick<Situation, 'policy' | 'leaderSince' | 'now'>;
 type PodsAndClock = Pick<Situation, 'pods'> & Clock;
@@ -129,13 +120,14 @@ export function isOn({ running, asked, isBehind }: TargetPod, revision: Revision
   return (asked ?? running)?.revision === revision && isBehind !== true;
 }
 
-export function runsCandidate({ running, isBehind }: TargetPod, { candidate }: Progress): boolean {
+export function runsCandidate({ running, isBehind }: TargetPod, { candidate }: Snapshot): boolean {
   return candidate !== null && running?.revision === candidate && isBehind !== true;
 }
 
 /** Stable and the candidate may be the same revision. Then the pods that are behind run stable. */
-export function runsStable(pod: TargetPod, progress: Progress): boolean {
-  return pod.running?.revision === progress.stable && !runsCandidate(pod, progress);
+export function runsStable(pod: TargetPod, snapshot: Snapshot): boolean {
+  const { stable } = snapshot;
+  return pod.running?.revision === stable && !runsCandidate(pod, snapshot);
 }
 
 /** The pod's containers end, or cannot start with its config. Unlike a standby, it serves nobody. */
@@ -158,14 +150,14 @@ export function isFailing(pod: TargetPod, snapshot: Pick<Snapshot, 'policy' | 'n
  */
 export const MIN_POD_AGE_MS: Millis = 60_000;
 
-export function isYoung({ now, progress }: Snapshot, { bornAt }: TargetPod): boolean {
-  return bornAt >= (progress.waves.at(-1)?.openedAt ?? 0) && now < bornAt + MIN_POD_AGE_MS;
+export function isYoung({ now, rollout }: Snapshot, { bornAt }: TargetPod): boolean {
+  return bornAt >= (rollout.waves.at(-1)?.openedAt ?? 0) && now < bornAt + MIN_POD_AGE_MS;
 }
 
 /** The pod runs, or is being asked for, a revision that is neither stable nor the candidate. It needs a new assignment in any case. */
 export function isOnSuperseded(
   { running, asked }: TargetPod,
-  { stable, candidate }: Progress,
+  { stable, candidate }: Snapshot,
 ): boolean {
   const revision = asked?.revision ?? running?.revision ?? null;
   return stable !== null && revision !== null && revision !== stable && revision !== candidate;
@@ -175,11 +167,12 @@ export function isOnSuperseded(
  * The pod goes back to stable without waiting for budget: its revision failed or was given up, or it is being asked. A pod on an earlier stable waits for budget.
  * A pod on a superseded revision waits too, so that two good edits do not reload all pods at once.
  */
-export function isCalledBack({ running, asked }: TargetPod, progress: Progress): boolean {
+export function isCalledBack({ running, asked }: TargetPod, snapshot: Snapshot): boolean {
+  const { candidate, state } = snapshot;
   // If the pod's revision is unknown, stable is the safest one.
   if (asked !== null || running === null || running.revision === null) return true;
-  if (isQuarantined(progress, running.revision)) return true;
-  return progress.candidate === null && running.at >= (progress.stableSince ?? 0);
+  if (isQuarantined(snapshot, running.revision)) return true;
+  return candidate === null && running.at >= (state.stable?.since ?? 0);
 }
 
 /** Since when the pod's sidecar is not connected; null while it is. */
@@ -199,149 +192,24 @@ export function isSince(at: Millis, since: Millis): boolean {
   return at >= Math.floor(since / 1000) * 1000;
 }
 
-/**
- * The attempt that the pod should be at: `7.1` is the first one of rollout 7, `7.r1` the first one on its way back to stable. After a refusal with retries
- * left it is the next one. Otherwise it is the known one again, so that a restart of the operator asks nothing twice.
- */
-export function nextAttempt(
-  { policy, now, progress }: Snapshot,
-  pod: TargetPod,
-  revision: Revision,
-): Attempt {
-  const series = attemptSeries(progress, pod);
-  const { refused, asked } = pod;
-  // The pod is still at an attempt of an earlier rollout.
-  if (asked?.revision === revision) return asked.attempt;
-  const tries = refused?.revision === revision ? countTries(series, refused.attempt) : 0;
-  if (
-    refused !== null &&
-    tries > 0 &&
-    (tries > allowedRetries(progress, policy) || now < nextTryAt(progress, pod))
-  )
-    return refused.attempt;
-  return series + (tries + 1);
-}
-
-/** The pod refused the revision in this rollout. Refusals of earlier rollouts do not count. */
-export function hasRefused(pod: TargetPod, revision: Revision, progress: Progress): boolean {
-  const { refused } = pod;
-  return (
-    refused?.revision === revision && countTries(attemptSeries(progress, pod), refused.attempt) > 0
-  );
-}
-
-/** The pod refused the revision in this rollout, and has no retries left. */
-export function isExhausted(
-  { policy, progress }: Snapshot,
-  pod: TargetPod,
-  revision: Revision,
-): boolean {
-  const { refused } = pod;
-  return (
-    refused?.revision === revision &&
-    countTries(attemptSeries(progress, pod), refused.attempt) > allowedRetries(progress, policy)
-  );
-}
-
-/** When a pod that refused may be asked again. */
-export function nextTryAt(progress: Progress, { refused }: TargetPod): Millis {
-  return refused === null || !isGoingBack(progress) ? 0 : refused.at + ROLLBACK_RETRY_MS;
-}
-
-/** Whether the assignment has to be sent: the pod is not being asked for it, does not run it, and has not refused this attempt. */
-export function needsSending(
-  { running, asked, refused }: TargetPod,
-  { revision, attempt }: Pick<Assignment, 'revision' | 'attempt'>,
-): boolean {
-  if (asked !== null) return asked.revision !== revision || asked.attempt !== attempt;
-  // A sidecar reports a revision that it refused as running only once it does run it.
-  if (running?.revision === revision) return false;
-  return refused?.revision !== revision || refused.attempt !== attempt;
-}
-
-function allowedRetries(progress: Progress, { retries }: Policy): number {
-  return isGoingBack(progress) ? Math.max(retries, ROLLBACK_RETRIES) : retries;
-}
-
-/**
- * A sidecar runs each attempt only once. So a pod that may get a revision twice in one rollout needs another series: `r` for stable in a rollback,
- * and `u` for the candidate, after that has not cured the pod.
- */
-function attemptSeries(progress: Progress, { name }: TargetPod): string {
-  if (isGoingBack(progress)) return `${progress.rollout}.r`;
-  return `${progress.rollout}.${progress.uncured.includes(name) ? 'u' : ''}`;
-}
-
-/** The number of the try in an attempt: 2 for `7.2` in the series `7.`. 0 if the attempt belongs to another series. */
-function countTries(series: string, attempt: Attempt): number {
-  const tries = attempt.startsWith(series) ? Number(attempt.slice(series.length)) : Number.NaN;
-  return Number.isInteger(tries) ? tries : 0;
-}
-
-/** One unpinned pod is replaced after this time, in case the webhook is back. The wait doubles with each try, up to `MAX_PIN_RETRY_MS`. */
-const PIN_RETRY_MS: Millis = 60_000;
-/** The wait needs a limit, because a rollout may have begun days ago. */
-const MAX_PIN_RETRY_MS: Millis = 600_000;
-
-type Unpinned = {
-  readonly pods: readonly TargetPod[];
-  /** When one of the pods is replaced as a test. */
-  readonly triedAt: Millis;
-  readonly reason: Reason;
-};
-
-/**
- * Finds the pods that were created without a pin after `since`, because the webhook did not answer. They read the live objects. Null if there are none, or if a
- * newer pod has a pin: then it is safe to replace more pods.
- */
-export function unpinnedSince(allPods: readonly TargetPod[], since: Millis): Unpinned | null {
-  const pods = allPods.filter(
-    ({ managed, pin, bornAt }) => managed && pin?.isPinned === false && isSince(bornAt, since),
-  );
-  if (pods.length === 0) return null;
-  const newestBornAt = Math.max(...pods.map(({ bornAt }) => bornAt));
-  if (
-    allPods.some(
-      ({ managed, pin, bornAt }) => managed && pin?.isPinned === true && bornAt > newestBornAt,
-    )
-  )
-    return null;
-  const triedAt =
-    newestBornAt + Math.min(MAX_PIN_RETRY_MS, Math.max(PIN_RETRY_MS, newestBornAt - since));
-  return {
-    pods,
-    triedAt,
-    reason: {
-      reason: 'WebhookUnreachable',
-      names: firstNames(pods.map(({ name }) => name)),
-      at: formatTime(triedAt),
-    },
-  };
-}
-
-/** Returns at most one unpinned pod that fails on the live objects. Its successor is pinned to stable if the webhook is back. Without a stable revision, no pod is returned. */
-export function failedUnpinned(snapshot: Snapshot): readonly TargetPod[] {
-  const { pods, now, progress } = snapshot;
-  const failed = pods.filter(
-    (pod) =>
-      pod.managed &&
-      pod.pin?.isPinned === false &&
-      pod.pin.unpinnable == null &&
-      hasFailed(pod, snapshot),
-  );
-  const isYoung = failed.some(({ bornAt }) => now < bornAt + PIN_RETRY_MS);
-  return progress.stable === null || isYoung ? [] : failed.slice(0, 1);
-}
-
-/** The one pod that is replaced now, to see whether its successor has a pin. */
-export function podToTry({ pods, triedAt }: Unpinned, now: Millis): readonly TargetPod[] {
-  return now < triedAt ? [] : pods.slice(0, 1);
-}
-
 /** Finds the pods of a workload by one lookup: a policy may select 10,000 pods of as many workloads. */
 export function byOwner<T extends TargetPod>(
   candidates: readonly T[],
 ): (owner: Pick<Owner, 'name'>) => readonly T[] {
   const groups = Map.groupBy(candidates, ({ owner }) => owner);
   return ({ name }) => groups.get(name) ?? [];
+}
+
+/** The pod refers to the copies of that revision. That may be true of several revisions at once. */
+export function isPinnedTo({ pin }: TargetPod, revision: Revision | null): boolean {
+  return revision !== null && pin?.on?.includes(revision) === true;
+}
+
+/** A detached or terminating pod has the candidate's content, and that differs from stable. */
+export function departsWithCandidate({ on }: DepartedPod, { candidate, stable }: Facts): boolean {
+  return candidate !== null && on.includes(candidate) && !on.includes(stable ?? '');
+}
+
+export function wasEverReady({ ready, pin }: TargetPod): boolean {
+  return ready || pin?.firstReadyAt != null;
 }

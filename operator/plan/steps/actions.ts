@@ -1,68 +1,68 @@
 /**
- * Applies the actions that people write on a rollout's Reload object: abort, pause, promote and approve. `progress.heard` records the actions that were
- * read.
+ * Applies the actions that people write on a rollout's Reload: abort, pause, promote and approve.
+ * `rollout.heard` records the actions that were read.
  */
 
-import { currentRestart } from '../causes.ts';
-import { nextWave } from '../pods/order.ts';
 import { openedWaves } from '../../../lib/model/progress.ts';
-import type {
-  Acknowledged,
-  Progress,
-  Attribution,
-  Actions,
-  Snapshot,
-} from '../../../lib/model/situation.ts';
-import type { View } from '../view.ts';
+import type { Acknowledged, Actions, Attribution } from '../../../lib/model/situation.ts';
 import { sayAction } from '../../../lib/model/words.ts';
+import { causeOf, currentRestart } from '../causes.ts';
+import { nextWave } from '../pods/waves.ts';
+import { isActive, type Rollout, type State } from '../rollout.ts';
+import { hasCandidate, liveRevision, type Snapshot, type View } from '../snapshot.ts';
 import { failCandidate } from './roll-back.ts';
 
 /** The priority of actions: ending a rollout comes before holding it, and holding comes before moving it. */
 const ACTIONS_BY_PRIORITY = ['abort', 'pause', 'promote', 'approve'] as const;
 
 /**
- * Acknowledges at most one action that is new or was withdrawn. Returns the same progress if there is none. An action is read once, so a refused action does not
- * take effect later.
+ * Acknowledges at most one action that is new or was withdrawn. Null if there is none. An action is
+ * read once, so a refused action does not take effect later.
  */
-export function acknowledgeAction(view: View): Progress {
-  const { actions, progress, now } = view;
-  if (actions === null) return progress;
+export function acknowledgeAction(view: View): State | null {
+  const { actions, state, rollout, now } = view;
+  if (actions === null) return null;
   for (const action of ACTIONS_BY_PRIORITY) {
     const given = actions[action];
-    const last = progress.heard.find((acknowledged) => acknowledged.verb === action);
-    if (given === null && last !== undefined) return withdrawAction(progress, last, now);
+    const last = rollout.heard.find(({ verb }) => verb === action);
+    if (given === null && last !== undefined)
+      return { ...state, rollout: withdrawAction(rollout, last, now) };
     if (given !== null && !isAlreadyRecorded(given, last)) return applyAction(view, action, given);
   }
-  return progress;
+  return null;
 }
 
 /** The user who approved or promoted the next wave, or null. */
-export function findApprover(progress: Progress): string | null {
-  const wave = openedWaves(progress) + 1;
-  const approve = findAccepted(progress, 'approve');
-  return approve?.wave === wave ? approve.by : findPromoter(progress);
+export function findApprover(rollout: Rollout): string | null {
+  const wave = openedWaves(rollout) + 1;
+  const approve = findAccepted(rollout, 'approve');
+  return approve?.wave === wave ? approve.by : findPromoter(rollout);
 }
 
 /** The user whose promotion covers the next wave, or null. A promotion skips bakes and gates, also those of the last wave. */
-export function findPromoter(progress: Progress): string | null {
-  const promote = findAccepted(progress, 'promote');
-  return promote !== undefined && (promote.wave === null || promote.wave > openedWaves(progress))
+export function findPromoter(rollout: Rollout): string | null {
+  const promote = findAccepted(rollout, 'promote');
+  return promote !== undefined && (promote.wave === null || promote.wave > openedWaves(rollout))
     ? promote.by
     : null;
 }
 
 /** The undone change that the first wave would bring back. A retry and an undo ask for their content by name, so they need no approval for it. */
-export function undoneInCandidate({ progress, source, broughtBack }: Snapshot): string | undefined {
-  const isAskedFor = progress.startedBy?.kind === 'Retry' || progress.startedBy?.kind === 'Undo';
-  const isOfSources = source.kind === 'present' && source.revision === progress.candidate;
-  return isOfSources && !isAskedFor && openedWaves(progress) === 0 ? broughtBack : undefined;
+export function undoneInCandidate({
+  rollout,
+  candidate,
+  source,
+  broughtBack,
+}: Snapshot): string | undefined {
+  if (rollout.kind !== 'Pending' || causeOf(rollout).isNamedByPerson) return undefined;
+  return liveRevision(source) === candidate ? broughtBack : undefined;
 }
 
-export function isAborted(progress: Progress): boolean {
-  return findAccepted(progress, 'abort') !== undefined;
+export function isAborted(rollout: Rollout): boolean {
+  return findAccepted(rollout, 'abort') !== undefined;
 }
 
-function findAccepted({ heard }: Progress, action: Acknowledged['verb']): Acknowledged | undefined {
+function findAccepted({ heard }: Rollout, action: Acknowledged['verb']): Acknowledged | undefined {
   return heard.find((entry) => entry.verb === action && entry.refused === null);
 }
 
@@ -87,54 +87,61 @@ function isRecordedAs(recorded: string | null, given: string | null): boolean {
 }
 
 /** A withdrawn pause resumes the rollout. Withdrawing a promotion or an abort does not undo its effects. */
-function withdrawAction(progress: Progress, last: Acknowledged, now: number): Progress {
-  const heard = progress.heard.filter((entry) => entry !== last);
-  return last.verb === 'pause' ? { ...progress, heard, progressedAt: now } : { ...progress, heard };
+function withdrawAction(rollout: Rollout, last: Acknowledged, now: number): Rollout {
+  const heard = rollout.heard.filter((entry) => entry !== last);
+  const isResumed = last.verb === 'pause' && isActive(rollout);
+  return isResumed ? { ...rollout, heard, progressedAt: now } : { ...rollout, heard };
 }
 
 function applyAction(
   view: View,
   verb: Acknowledged['verb'],
   given: NonNullable<Actions[typeof verb]>,
-): Progress {
-  const { progress, now, answers } = view;
+): State {
+  const { state, rollout, now, answers } = view;
   const { by, reason } = given;
   const wave = 'wave' in given ? given.wave : null;
   const refused = whyRefused(view, verb, wave);
-  const entry: Acknowledged = { verb, by, reason, wave, at: now, refused };
-  const next = {
-    ...progress,
-    heard: [...progress.heard.filter((acknowledged) => acknowledged.verb !== verb), entry],
-  };
-  if (refused !== null || progress.candidate === null) return next;
+  const others = rollout.heard.filter((it) => it.verb !== verb);
+  const heard = [...others, { verb, by, reason, wave, at: now, refused }];
+  const acknowledged = { ...state, rollout: { ...rollout, heard } };
+  if (refused !== null || !hasCandidate(view)) return acknowledged;
   switch (verb) {
     case 'abort':
-      return failCandidate(view, next, progress.candidate, {
+      return failCandidate(view, acknowledged, {
         reason: 'Aborted',
         message: sayAction('aborted', given),
       });
     case 'promote': {
       // A promotion accepts the pods that have failed so far.
       const forgiven = answers.filter(({ answer }) => answer.kind === 'failed').length;
-      return { ...next, failed: null, canaries: [], forgiven, progressedAt: now };
+      return {
+        ...state,
+        rollout: {
+          ...view.rollout,
+          heard,
+          forgiven,
+          failed: null,
+          canaries: [],
+          progressedAt: now,
+        },
+      };
     }
     case 'pause':
     case 'approve':
-      return next;
+      return acknowledged;
   }
 }
 
 /** Why the action is refused, or null. */
 function whyRefused(view: View, action: Acknowledged['verb'], wave: number | null): string | null {
-  const { candidate, outcome } = view.progress;
-  if (candidate === null)
-    return outcome === null
-      ? 'its pods are on their way back to stable already'
-      : `the rollout has ended: ${outcome}`;
-  if (action === 'abort' && currentRestart(view.progress))
+  const { rollout } = view;
+  if (rollout.kind === 'Returning') return 'its pods are on their way back to stable already';
+  if (!isActive(rollout)) return `the rollout has ended: ${rollout.outcome ?? 'it never began'}`;
+  if (action === 'abort' && currentRestart(rollout))
     return 'the content stays the same, so there is no way back: pause the rollout';
   if (action === 'abort' || action === 'pause') return null;
-  const opened = openedWaves(view.progress);
+  const opened = openedWaves(rollout);
   const { waves } = view.policy;
   if (wave !== null && wave <= opened) return `wave ${wave} is open already`;
   // If the policy was edited, more waves may be open than it has now.

@@ -1,54 +1,33 @@
-/** The steps without a candidate: report the state of the pods, and wait until the pods of a failed rollout are back on stable. */
+/** Gives the reasons of an Idle policy: why an edit has not begun, and which pods are not on stable. */
 
-import { readAnswer } from '../pods/answer.ts';
-import { findOtherCause } from '../pods/evidence.ts';
-import { whyBlocked, settleDeadlines, whyStuck } from '../pods/limits.ts';
+import { isUnproved, joinReasons, phaseOf } from '../../../lib/model/reasons.ts';
+import type { Millis, Quarantined, Reason, Revision } from '../../../lib/model/situation.ts';
+import { earliest, firstNames, sentence } from '../../../lib/model/words.ts';
+import { settleDeadlines, whyBlocked } from '../pods/reload-budget.ts';
 import {
-  hasRefused,
   areAllUnmanaged,
-  isCalledBack,
   reportsDue,
   startedPods,
   timeoutMs,
   unreportedPods,
 } from '../pods/state.ts';
-import { isQuarantined } from '../../../lib/model/progress.ts';
-import { joinReasons, phaseOf, isUnproved } from '../../../lib/model/reasons.ts';
-import type {
-  Millis,
-  Progress,
-  Quarantined,
-  Reason,
-  Revision,
-  Situation,
-  Snapshot,
-  StepResult,
-  TargetPod,
-} from '../../../lib/model/situation.ts';
-import { isAborted } from './actions.ts';
+import { endAs, type State } from '../rollout.ts';
+import type { StepResult, View } from '../snapshot.ts';
+import { hasOtherTemplate, secondTryAt } from './another-try.ts';
 import { currentStop, holdBeforeStart } from './holds.ts';
-import {
-  addToQuarantine,
-  cutFailure,
-  endRollout,
-  reasonOfFailure,
-  recallFailure,
-} from './roll-back.ts';
-import { hasOtherTemplate, secondTryAt } from './start.ts';
-import type { View } from '../view.ts';
-import { earliest, firstNames, sentence } from '../../../lib/model/words.ts';
+import { recallFailure } from './roll-back.ts';
 
 /** Gives the reasons between rollouts. They change only when the pods or the sources change. */
 export function rest(view: View): StepResult {
-  const { source, progress, releases } = view;
+  const { source, state, releases } = view;
   switch (source.kind) {
     case 'unknown':
-      return { progress, wakeAt: null };
+      return { state, wakeAt: null };
     case 'held':
       return withPodsBehind(view, [{ reason: source.reason, text: source.message }]);
     case 'present': {
       const isOnStable =
-        source.revision === progress.stable && releases.every(({ state }) => state !== 'waiting');
+        source.revision === view.stable && releases.every(({ stage }) => stage !== 'waiting');
       return isOnStable
         ? reportOnStable(view, source.revision)
         : reportPendingRevision(view, source.revision);
@@ -56,62 +35,64 @@ export function rest(view: View): StepResult {
   }
 }
 
-/** `spec.leave` is complete when no pod has our sidecar or pin any more. Null before that. */
-export function hasLeft({ isLeaving, situation, workloads, progress }: View): Progress | null {
-  if (
-    isLeaving !== true ||
-    situation.pods.some(({ managed }) => managed) ||
-    workloads.some(({ detached }) => detached.length > 0)
-  )
-    return null;
-  const outcome = progress.rollout === 0 ? null : (progress.outcome ?? 'Succeeded');
-  return { ...endRollout(progress, { reason: 'Left' }), outcome, releases: [] };
+/** Any state → Left: `spec.leave` is complete when no pod has our sidecar or pin. Null before that. */
+export function completeLeave({
+  isLeaving,
+  situation,
+  workloads,
+  state,
+  rollout,
+}: View): State | null {
+  if (!isLeaving || situation.pods.some(({ managed }) => managed)) return null;
+  if (workloads.some(({ detached }) => detached.length > 0)) return null;
+  const outcome = rollout.kind === 'Idle' ? rollout.outcome : 'Succeeded';
+  return {
+    ...state,
+    rollout: endAs(rollout, { kind: 'Left', outcome }),
+    releases: [],
+    reasons: [{ reason: 'Left' }],
+  };
 }
 
 /** The sources have another revision than stable, or a template waits: it failed before, or may not begin yet. */
 function reportPendingRevision(view: View, revision: Revision): StepResult {
-  const { progress } = view;
-  const { stable, quarantined } = progress;
-  const failed = quarantined.find(
-    (entry) => entry.revision === revision && !hasOtherTemplate(view, entry),
-  );
-  if (failed && stable === null)
-    return withReasons(progress, [
-      { reason: 'NoStable', revision },
-      recallFailure(progress, failed),
-    ]);
-  if (failed?.reason === 'Undone' || failed?.reason === 'ReleaseUndone')
-    return withPodsBehind(view, [
-      { reason: 'HeldByUndo', revision, text: failed.message },
-      ...howToRetry(failed),
-    ]);
+  const { state, stable, quarantined } = view;
+  const failed = quarantined.find((it) => it.revision === revision && !hasOtherTemplate(view, it));
+  if (failed !== undefined) return reportFailure(view, failed);
+
   const hold = holdBeforeStart(view);
-  if (failed && isUnproved(failed.reason))
-    return withPodsBehind(
-      view,
-      [recallFailure(progress, failed), { reason: 'AwaitingStablePods', revision }],
-      hold === null ? secondTryAt(view) : hold.until,
-    );
-  if (failed) return withPodsBehind(view, quarantineReasons(progress, failed));
-  if (stable === null && (hold === null || unreportedPods(view).length > 0))
-    return withReasons(progress, [{ reason: 'AwaitingReports' }], reportsDue(view));
-  const waits: readonly Reason[] =
-    hold === null
-      ? [{ reason: 'RevisionComesNext', revision }]
-      : [{ reason: 'RevisionWaits', revision }, ...hold.reasons];
-  return withPodsBehind(view, waits, hold?.until);
+  const awaitsFirstReports = stable === null && (hold === null || unreportedPods(view).length > 0);
+  if (awaitsFirstReports)
+    return withReasons(state, [{ reason: 'AwaitingReports' }], reportsDue(view));
+  if (hold === null) return withPodsBehind(view, [{ reason: 'RevisionComesNext', revision }]);
+  return withPodsBehind(view, [{ reason: 'RevisionWaits', revision }, ...hold.reasons], hold.until);
+}
+
+/** The sources still have a revision that is in quarantine. */
+function reportFailure(view: View, failed: Quarantined): StepResult {
+  const { state, stable } = view;
+  const { revision, reason, message: text } = failed;
+  const failure = recallFailure(state, failed);
+  if (stable === null) return withReasons(state, [{ reason: 'NoStable', revision }, failure]);
+  if (reason === 'Undone' || reason === 'ReleaseUndone')
+    return withPodsBehind(view, [{ reason: 'HeldByUndo', revision, text }, ...howToRetry(failed)]);
+  if (!isUnproved(reason)) return withPodsBehind(view, quarantineReasons(state, failed));
+
+  const hold = holdBeforeStart(view);
+  const triedAt = hold === null ? secondTryAt(view) : hold.until;
+  return withPodsBehind(view, [failure, { reason: 'AwaitingStablePods', revision }], triedAt);
 }
 
 /** Keeps the recorded reasons of the failure if they are still there, because they also name the pods that are not back. */
-function quarantineReasons(progress: Progress, failed: Quarantined): readonly Reason[] {
-  const { reasons } = progress;
+function quarantineReasons(state: State, failed: Quarantined): readonly Reason[] {
+  const { reasons } = state;
   const { revision } = failed;
   const [first] = reasons;
   if (first?.reason === failed.reason && first.revision === revision)
     return reasons.filter(({ reason }, i) => i === 0 || reason === 'MembersNotBack');
   return [
     { reason: 'InQuarantine', revision },
-    recallFailure(progress, failed),
+    recallFailure(state, failed),
     ...howToRetry(failed),
   ];
 }
@@ -127,15 +108,15 @@ function withPodsBehind(
   reasons: readonly Reason[],
   until: Millis | null = null,
 ): StepResult {
-  const { stable } = view.progress;
+  const { stable } = view;
   const behind = stable === null ? [] : describePodsBehind(view, stable);
-  if (stable === null || behind.length === 0) return withReasons(view.progress, reasons, until);
+  if (stable === null || behind.length === 0) return withReasons(view.state, reasons, until);
   const stop = currentStop(view);
   const joined = joinReasons(reasons, stop?.reasons, [
     { reason: 'MembersBehind', revision: stable, names: firstNames(behind) },
   ]);
   return withReasons(
-    view.progress,
+    view.state,
     joined,
     earliest([until, stop?.until ?? null, ...settleDeadlines(view)]),
   );
@@ -143,20 +124,20 @@ function withPodsBehind(
 
 /** The sources equal stable. The policy is Healthy, unless pods refused stable, do not run it yet, or are all unmanaged. */
 function reportOnStable(view: View, stable: Revision): StepResult {
-  const { progress, pods } = view;
+  const { state, pods } = view;
   const started = startedPods(pods);
   const refusals = started.flatMap(({ name, refused }) =>
     refused?.revision === stable ? [`${name} refused ${stable}: ${refused.message}`] : [],
   );
   if (refusals.length > 0)
-    return withReasons(progress, [
+    return withReasons(state, [
       { reason: 'MemberRefused', revision: stable, text: sentence(refusals) },
     ]);
   // No pod is managed, so the kubelets deliver every edit to all pods at once.
-  if (areAllUnmanaged(pods)) return withReasons(progress, [{ reason: 'Unmanaged' }]);
+  if (areAllUnmanaged(pods)) return withReasons(state, [{ reason: 'Unmanaged' }]);
   const isBehind = started.some(({ running }) => running !== null && running.revision !== stable);
   // The reason that says how the revision became stable stays.
-  const origin = progress.reasons.find(
+  const origin = state.reasons.find(
     (it) => phaseOf([it]) === 'Healthy' && 'revision' in it && it.revision === stable,
   );
   return withPodsBehind(
@@ -167,9 +148,12 @@ function reportOnStable(view: View, stable: Revision): StepResult {
 }
 
 /** Detached and terminating pods that still serve on another revision than stable, or on a template that has not passed. */
-function departedOffStable({ departed, releases }: View, stable: Revision): readonly string[] {
-  const refused = releases.flatMap(({ state, owner, template }) =>
-    state === 'waiting' && owner.kind === 'Deployment' ? template.name : [],
+export function departedOffStable(
+  { departed, releases }: View,
+  stable: Revision,
+): readonly string[] {
+  const refused = releases.flatMap(({ stage, driver, template }) =>
+    stage === 'waiting' && driver.keepsOldTemplate ? template.name : [],
   );
   const isOff = ({ on, template = '' }: View['departed'][number]) =>
     !on.includes(stable) || refused.includes(template);
@@ -195,127 +179,10 @@ function describePodsBehind(view: View, stable: Revision): readonly string[] {
   return [...described, ...departedOffStable(view, stable)];
 }
 
-function withReasons(
-  progress: Progress,
+export function withReasons(
+  state: State,
   reasons: readonly Reason[],
   wakeAt: Millis | null = null,
 ): StepResult {
-  return { progress: { ...progress, reasons }, wakeAt };
-}
-
-/** Waits until the pods of a failed rollout are back on stable, and then records the outcome. `assignRevisions` sends the pods back, within their retries. */
-export function awaitReturn(view: View, stable: Revision): StepResult {
-  if (unreportedPods(view).length > 0) return { progress: view.progress, wakeAt: reportsDue(view) };
-  const { source, pods, now } = view;
-  const progress =
-    source.kind === 'present'
-      ? { ...view.progress, reasons: whyGoingBack(view.progress, stable) }
-      : view.progress;
-  const returning = startedPods(pods).filter((pod) => hasToReturn(pod, progress, stable));
-  // A pod is back when it applied stable. Whether it is Ready on stable does not matter here.
-  const answers = returning.map((pod) =>
-    readAnswer({ ...view, progress }, { ...pod, ready: true, startedAt: [] }, stable),
-  );
-  const awaited = returning.filter((_, i) => answers[i]?.kind === 'awaited');
-  if (awaited.length > 0 || departedOffStable(view, stable).length > 0) {
-    const deadlines = answers.flatMap((answer) =>
-      answer.kind === 'awaited' && answer.until !== null ? [answer.until] : [],
-    );
-    const stuck = whyStuck(view, [], awaited);
-    const waiting = withNextRevision(
-      view,
-      stuck === null ? progress : { ...progress, reasons: [...progress.reasons, stuck] },
-      stable,
-    );
-    if (deadlines.length > 0) return { progress: waiting, wakeAt: Math.min(...deadlines) };
-    return source.kind === 'held' ? pause(source) : { progress: waiting, wakeAt: null };
-  }
-  // Another policy has taken over all pods: whether they came back is unknown.
-  if (source.kind === 'held' && pods.length === 0) return pause(source);
-  // No pod is awaited any more, so the rollback has ended.
-  const failures = answers.flatMap((answer) =>
-    answer.kind === 'failed' ? [answer.failure.message] : [],
-  );
-  const intended = isAborted(progress) ? 'Aborted' : 'RolledBack';
-  const outcome = failures.length > 0 ? 'RollbackFailed' : intended;
-  const failureReasons = lastFailure(progress) ?? whyGoingBack(progress, stable);
-  const reasons: readonly Reason[] =
-    failures.length === 0
-      ? failureReasons
-      : [
-          ...failureReasons,
-          { reason: 'MembersNotBack', revision: stable, text: sentence(failures) },
-        ];
-  return { progress: { ...progress, outcome, reasons }, wakeAt: now };
-
-  function pause({ reason, message }: Situation['source'] & { readonly kind: 'held' }): StepResult {
-    return withReasons(progress, [{ reason, text: message }]);
-  }
-}
-
-/** Changes the last failure to `Undecided` if pods on stable turn out to be unhealthy too. The revision is then tried once more when they are healthy. */
-export function reconsider(snapshot: Snapshot): Progress {
-  const { progress } = snapshot;
-  const otherCause = findOtherCause(snapshot);
-  const last = progress.quarantined.findLast(({ rollout }) => rollout === progress.rollout);
-  if (otherCause === null || last === undefined) return progress;
-  const failure = cutFailure({ ...otherCause, reason: 'Undecided' });
-  return {
-    ...addToQuarantine({ ...snapshot, now: last.at }, progress, last.revision, failure),
-    reasons: [reasonOfFailure(last.revision, failure)],
-  };
-}
-
-/** Each reconcile adds these reasons again while they apply. */
-const TRANSIENT_REASONS: ReadonlySet<Reason['reason']> = new Set([
-  'RevisionComesNext',
-  'PodsWait',
-  'BudgetExhausted',
-]);
-
-/** Why the pods go back, without the reasons that hold only for a while. */
-function whyGoingBack(progress: Progress, stable: Revision): readonly Reason[] {
-  const reasons = progress.reasons.filter(({ reason }) => !TRANSIENT_REASONS.has(reason));
-  // A fault of the sources has replaced the reasons for a while.
-  return phaseOf(reasons) === 'Paused'
-    ? (lastFailure(progress) ?? [{ reason: 'GoingBack', revision: stable }])
-    : reasons;
-}
-
-function lastFailure(progress: Progress): readonly Reason[] | null {
-  const last = progress.quarantined.findLast(({ rollout }) => rollout === progress.rollout);
-  return last === undefined ? null : [recallFailure(progress, last)];
-}
-
-/** Adds the revision that begins when all pods are back. */
-function withNextRevision(
-  { source }: Pick<Situation, 'source'>,
-  progress: Progress,
-  stable: Revision,
-): Progress {
-  if (
-    source.kind !== 'present' ||
-    source.revision === stable ||
-    isQuarantined(progress, source.revision)
-  )
-    return progress;
-  return {
-    ...progress,
-    reasons: [...progress.reasons, { reason: 'RevisionComesNext', revision: source.revision }],
-  };
-}
-
-/** The pod does not run stable, or is being asked. A pod that is away counts only if this rollout reached it. */
-function hasToReturn(pod: TargetPod, progress: Progress, stable: Revision): boolean {
-  const { link, running, asked } = pod;
-  const isRefusing = hasRefused(pod, stable, progress);
-  const isOffStable = running?.revision !== stable || asked !== null || isRefusing;
-  switch (link.kind) {
-    case 'connected':
-      return isOffStable && (isCalledBack(pod, progress) || isRefusing);
-    case 'away':
-      return isOffStable && (asked !== null || (running?.at ?? 0) >= (progress.startedAt ?? 0));
-    case 'unreported':
-      return false;
-  }
+  return { state: { ...state, reasons }, wakeAt };
 }

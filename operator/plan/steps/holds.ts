@@ -1,13 +1,20 @@
 /** Holds: the reasons why a rollout does not go forward. A rollback is never held. */
 
-import { CAUSES, currentCause, currentRestart, hasWayBack } from '../causes.ts';
-import { sayRenewal } from '../pods/renewed.ts';
-import { isSince, unpinnedSince } from '../pods/state.ts';
+import { isDeepStrictEqual } from 'node:util';
 import { isQuarantined, openedWaves } from '../../../lib/model/progress.ts';
-import { phaseOf } from '../../../lib/model/reasons.ts';
-import { awaitsEditUntil, awaitsTemplateUntil, isRevert } from '../releases.ts';
-import type { Millis, Reason, Situation, Snapshot } from '../../../lib/model/situation.ts';
+import type { Millis, Reason, Revision, Situation } from '../../../lib/model/situation.ts';
 import { formatTime } from '../../../lib/model/words.ts';
+import { type Cause, causeOf, CAUSES, currentCause, currentRestart } from '../causes.ts';
+import { isSince } from '../pods/state.ts';
+import { unpinnedSince } from '../pods/unpinned.ts';
+import { waitingReleases } from '../releases/find-releases.ts';
+import { awaitsEditUntil, awaitsTemplateUntil } from '../releases/pairing.ts';
+import { recordsOfRollout } from '../releases/release-records.ts';
+import { isRenewal, nextRenewalAt, waitsForEdit } from '../renewals.ts';
+import { isActive } from '../rollout.ts';
+import { type ActiveSnapshot, hasCandidate, liveRevision, type Snapshot } from '../snapshot.ts';
+import { isRevert } from '../targets.ts';
+import { hasWayBack } from '../way-back.ts';
 import { recallFailure } from './roll-back.ts';
 
 /** The time from the beginning of a rollout until another edit may supersede it. */
@@ -22,55 +29,52 @@ export type Hold = { readonly reasons: readonly Reason[]; readonly until: Millis
 
 /** The hold of the current rollout, or null. */
 export function currentHold(snapshot: Snapshot): Hold | null {
-  if (snapshot.progress.noWaves === 'GoingBack' && snapshot.progress.candidate !== null)
-    return pauseOfRollout(snapshot);
-  return holdForPerson(snapshot) ?? holdByNextRevision(snapshot);
+  const { rollout } = snapshot;
+  if (isActive(rollout) && rollout.noWaves === 'GoingBack') return pauseOfRollout(snapshot);
+  return (
+    holdBySources(snapshot, currentCause(rollout)) ??
+    holdByUnpinnedPods(snapshot) ??
+    holdByFailure(snapshot) ??
+    currentStop(snapshot) ??
+    holdByNextRevision(snapshot)
+  );
 }
 
 /** The hold that keeps the sources' revision from starting a rollout, or null. A failure of the current rollout is no such hold. */
 export function holdBeforeStart(snapshot: Snapshot): Hold | null {
-  const { source, progress } = snapshot;
+  const { source } = snapshot;
   if (source.kind === 'present' && isRevert(snapshot, source.revision))
     return holdForPair(snapshot);
-  // A fix starts without a person's decision. It needs an open window, even if the current rollout was exempt from windows.
-  const asNewEdit: Snapshot = {
-    ...snapshot,
-    progress: { ...progress, failed: null, startedBy: { kind: 'Edit' } },
-  };
-  if (source.kind === 'present' && source.isRenewal === true)
-    return (
-      holdForPerson({ ...asNewEdit, window: { open: true, changesAt: null } }) ??
-      holdByEditRate(snapshot)
-    );
-  return (
-    holdForPerson(asNewEdit) ??
-    holdByEditRate(snapshot) ??
-    holdByInterval(snapshot) ??
-    holdByRenewal(snapshot) ??
-    holdByOtherPolicy(snapshot)
-  );
+  const cause = isRenewal(snapshot) ? CAUSES.Renewal : CAUSES.Edit;
+  const hold =
+    holdBySources(snapshot, cause) ??
+    holdByUnpinnedPods(snapshot) ??
+    currentStop(snapshot, cause) ??
+    holdByEditRate(snapshot);
+  if (hold !== null) return hold;
+  if (cause.renews) return holdOfRenewal(snapshot);
+  return holdByInterval(snapshot) ?? holdByOtherPolicy(snapshot);
 }
 
 /** A pause, a freeze or a closed window. It stops every assignment except a rollback, including pods that catch up with stable. */
-export function currentStop(snapshot: Snapshot): Hold | null {
-  const { policy, freeze, window, progress } = snapshot;
+export function currentStop(
+  snapshot: Snapshot,
+  cause: Cause = currentCause(snapshot.rollout),
+): Hold | null {
+  const { policy, freeze, window } = snapshot;
   if (policy.paused) return untimed({ reason: 'PolicyPaused' });
   const pause = pauseOfRollout(snapshot);
   if (pause !== null) return pause;
   if (freeze !== null) return untimed({ reason: 'Frozen', text: freeze });
-  if (window.open || !currentCause(progress).waitsForWindow) return null;
+  if (window.open || !cause.waitsForWindow) return null;
   if (window.changesAt === null) return untimed({ reason: 'WindowInvalid', text: window.mistake });
   return timed({ reason: 'WindowClosed', at: formatTime(window.changesAt) }, window.changesAt);
 }
 
-function pauseOfRollout({ progress }: Snapshot): Hold | null {
-  const pause =
-    progress.candidate === null
-      ? undefined
-      : progress.heard.find(({ verb, refused }) => verb === 'pause' && refused === null);
-  return pause === undefined
-    ? null
-    : untimed({ reason: 'RolloutPaused', by: pause.by, text: pause.reason ?? '' });
+function pauseOfRollout({ rollout }: Snapshot): Hold | null {
+  const pause = rollout.heard.find(({ verb, refused }) => verb === 'pause' && refused === null);
+  if (pause === undefined || !isActive(rollout)) return null;
+  return untimed({ reason: 'RolloutPaused', by: pause.by, text: pause.reason ?? '' });
 }
 
 /** These reasons hold an edit. They do not hold an undo, which goes to a revision that the pods have run before. */
@@ -82,70 +86,70 @@ export function holdsOnlyTheEdit({
   );
 }
 
-/**
- * The holds that usually need a person: a fault of the sources, new pods that the webhook missed, a pause, freeze or window, or a failure that awaits a
- * decision.
- */
-function holdForPerson(snapshot: Snapshot): Hold | null {
-  const { source, progress } = snapshot;
-  const { candidate, failed } = progress;
-  const needsNoEdit =
-    candidate !== null &&
-    (progress.startedBy?.kind === 'Undo' || currentRestart(progress) !== undefined);
-  if (
-    source.kind === 'held' &&
-    !(needsNoEdit && (holdsOnlyTheEdit(source) || currentRestart(progress)))
-  )
-    return untimed({ reason: source.reason, text: source.message });
-  const unpinned = holdByUnpinnedPods(snapshot);
-  if (unpinned !== null) return unpinned;
-  const stop = currentStop(snapshot);
-  if (failed === null) return stop;
-  const failure = recallFailure(progress, { revision: candidate ?? '', ...failed });
-  return untimed(...(stop?.reasons ?? []), failure, {
-    reason: hasWayBack(snapshot) ? 'AwaitingDecision' : 'NoWayBack',
-  });
+/** A fault of the sources holds each rollout that needs their content. */
+function holdBySources({ source }: Snapshot, { restart, bypassesSources }: Cause): Hold | null {
+  if (source.kind !== 'held' || restart !== null) return null;
+  if (bypassesSources && holdsOnlyTheEdit(source)) return null;
+  return untimed({ reason: source.reason, text: source.message });
 }
 
-/** The rollout ends before the next edit begins. An edit belongs to a template that came alone only until that has passed its first wave. */
-export function finishesFirst({ policy, progress, releases, broughtBack }: Snapshot): boolean {
+/** The candidate has failed. It waits for a person, or for its pods to recover. */
+function holdByFailure(snapshot: Snapshot): Hold | null {
+  const { state, rollout } = snapshot;
+  if (!isActive(rollout) || rollout.failed === null) return null;
+  const failure = recallFailure(state, { ...rollout.candidate, ...rollout.failed });
+  const reason = hasWayBack(snapshot) ? 'AwaitingDecision' : 'NoWayBack';
+  return untimed(...(currentStop(snapshot)?.reasons ?? []), failure, { reason });
+}
+
+/** Whether the rollout ends before the next edit begins. */
+export function finishesFirst(snapshot: ActiveSnapshot): boolean {
+  const { policy, rollout, candidate, stable, broughtBack } = snapshot;
+  const { restart, bypassesSources } = causeOf(rollout);
+  const releasing = recordsOfRollout(snapshot).map(({ owner }) => owner);
   // A workload has gone on to another template, so its release cannot finish.
-  const isInRollout = (name: string) =>
-    progress.releases.some(({ owner, rollout }) => owner === name && rollout === progress.rollout);
-  if (releases.some(({ state, owner }) => state === 'waiting' && isInRollout(owner.name)))
-    return false;
+  const hasMovedOn = waitingReleases(snapshot).some(({ owner }) => releasing.includes(owner.name));
+  if (hasMovedOn || restart !== null) return false;
   // An edit that still has the undone change must not end the undo.
-  if (progress.startedBy?.kind === 'Undo' && broughtBack !== undefined) return true;
-  const isTemplateAlone = progress.candidate === progress.stable && openedWaves(progress) > 1;
-  return (
-    currentRestart(progress) === undefined && (policy.onNewRevision === 'Finish' || isTemplateAlone)
-  );
+  if (bypassesSources && broughtBack !== undefined) return true;
+  // An edit belongs to a template that came alone only until that has passed its first wave.
+  const isProvedTemplate = candidate === stable && openedWaves(rollout) > 1;
+  return policy.onNewRevision === 'Finish' || isProvedTemplate;
+}
+
+/** The sources' revision, if it is neither a part of the rollout nor in quarantine. */
+function newerRevision(snapshot: ActiveSnapshot): Revision | null {
+  const live = liveRevision(snapshot.source);
+  if (live === null || isQuarantined(snapshot, live)) return null;
+  return live === snapshot.candidate || live === snapshot.rollout.undone ? null : live;
+}
+
+/** Names a newer revision, and why it does not supersede the candidate yet. `hold` is said already. */
+export function queuedRevision(snapshot: ActiveSnapshot, hold: Hold | null): Hold | null {
+  const revision = newerRevision(snapshot);
+  if (revision === null) return null;
+  if (finishesFirst(snapshot)) return untimed({ reason: 'RevisionComesAfter', revision });
+  const startHold = holdBeforeStart(snapshot);
+  if (startHold === null) return null;
+  const unsaid = isDeepStrictEqual(startHold.reasons, hold?.reasons) ? [] : startHold.reasons;
+  return { ...startHold, reasons: [{ reason: 'RevisionComesNext', revision }, ...unsaid] };
 }
 
 /** Another rollout begins in a moment, so no more pods get this candidate. */
 function holdByNextRevision(snapshot: Snapshot): Hold | null {
-  const { source, progress } = snapshot;
-  const { candidate, stable, undone } = progress;
-  if (
-    candidate === null ||
-    source.kind !== 'present' ||
-    finishesFirst(snapshot) ||
-    currentRestart(progress)
-  )
-    return null;
-  const { revision } = source;
-  if ([candidate, stable, undone].includes(revision) || isQuarantined(progress, revision))
-    return null;
-  const pace = holdByEditRate(snapshot);
-  return pace && { ...pace, reasons: [{ reason: 'RevisionComesNext', revision }, ...pace.reasons] };
+  if (!hasCandidate(snapshot) || currentRestart(snapshot.rollout) !== null) return null;
+  const revision = newerRevision(snapshot);
+  if (revision === null || revision === snapshot.stable || finishesFirst(snapshot)) return null;
+  const hold = holdByEditRate(snapshot);
+  return hold && { ...hold, reasons: [{ reason: 'RevisionComesNext', revision }, ...hold.reasons] };
 }
 
 /** Slows down a burst of edits, or a writer in a loop. */
 function holdByEditRate(snapshot: Snapshot): Hold | null {
-  const { policy, edited, now, progress } = snapshot;
+  const { policy, edited, now, rollout } = snapshot;
   // Each rollout keeps its revision as an object. A writer in a loop must not fill the cluster with them.
-  const supersedableAt = (progress.startedAt ?? 0) + SUPERSEDE_MS;
-  if (progress.candidate !== null && progress.failed === null && now < supersedableAt)
+  const supersedableAt = (rollout.startedAt ?? 0) + SUPERSEDE_MS;
+  if (isActive(rollout) && rollout.failed === null && now < supersedableAt)
     return timed({ reason: 'JustBegun' }, supersedableAt);
   const pair = holdForPair(snapshot);
   if (pair !== null) return pair;
@@ -159,34 +163,30 @@ function holdByEditRate(snapshot: Snapshot): Hold | null {
 
 /** An edit waits a moment for a template, and a template for an edit. */
 function holdForPair(snapshot: Snapshot): Hold | null {
-  const { source, progress, releases, now } = snapshot;
+  const { source, releases, now, stable } = snapshot;
   const templateUntil = awaitsTemplateUntil(snapshot);
   if (templateUntil !== null) return timed({ reason: 'AwaitingTemplate' }, templateUntil);
   const editUntil = Math.max(
     0,
-    ...releases.filter(({ state }) => state === 'waiting').map(awaitsEditUntil),
+    ...releases.filter(({ stage }) => stage === 'waiting').map(awaitsEditUntil),
   );
-  return source.kind === 'present' && source.revision === progress.stable && now < editUntil
+  return source.kind === 'present' && source.revision === stable && now < editUntil
     ? timed({ reason: 'AwaitingEdit' }, editUntil)
     : null;
 }
 
-function holdByInterval({ policy, now, progress }: Snapshot): Hold | null {
-  const next = (progress.startedAt ?? 0) + policy.trigger.minIntervalMs;
-  if (progress.startedAt !== null && now < next)
+function holdByInterval({ policy, now, rollout }: Snapshot): Hold | null {
+  const next = (rollout.startedAt ?? 0) + policy.trigger.minIntervalMs;
+  if (rollout.startedAt !== null && now < next)
     return timed({ reason: 'AwaitingInterval', at: formatTime(next) }, next);
   return null;
 }
 
-/** An edit waits for a renewal, so that a failure has only one possible cause. A stuck renewal holds no edit, because the edit may be the fix. */
-function holdByRenewal(snapshot: Snapshot): Hold | null {
-  const { progress } = snapshot;
-  const renewal =
-    progress.candidate === null || currentCause(progress) === CAUSES.Renewal
-      ? sayRenewal(snapshot)
-      : null;
-  const isStuck = progress.candidate !== null && phaseOf(progress.reasons) !== 'Progressing';
-  return renewal?.reason === 'Renewing' && !isStuck ? untimed(renewal) : null;
+/** Limits how often pods are replaced for what machines write. */
+function holdOfRenewal(snapshot: Snapshot): Hold | null {
+  if (waitsForEdit(snapshot)) return untimed({ reason: 'RenewalComesAfter' });
+  const at = nextRenewalAt(snapshot);
+  return snapshot.now < at ? timed({ reason: 'RenewalWaits', at: formatTime(at) }, at) : null;
 }
 
 /** Waits for another policy that has the same edit first. No event reports its progress, so this hold polls. */
@@ -198,8 +198,8 @@ function holdByOtherPolicy({ turn, now }: Snapshot): Hold | null {
 }
 
 /** Holds the rollout if the webhook did not pin a new pod to immutable copies of its config. Each further replacement would create another pod that reads the live objects. */
-function holdByUnpinnedPods({ pods, progress, now }: Snapshot): Hold | null {
-  const { startedAt, candidate } = progress;
+function holdByUnpinnedPods({ pods, now, candidate, rollout }: Snapshot): Hold | null {
+  const { startedAt } = rollout;
   if (candidate === null || startedAt === null) return null;
   // An unpinnable pod matters only if its owner has managed pods. Otherwise it is not the successor of a replaced pod.
   const unpinnable = pods.filter(

@@ -1,85 +1,35 @@
 /**
- * A gate is a check that a wave has to pass during its bake time: a metrics query, HTTP requests to the pods, or a Job. This file plans the measurements
- * and judges their results. `lib/gates/` does the measuring.
+ * Judges the measurements of a wave's gates. A gate is a check that has to pass during the bake: a
+ * comparison of errors, a metrics query, HTTP requests to the pods, or a Job.
  */
 
-import { hasWayBack, currentCause } from '../causes.ts';
-import { allowedFailures } from '../pods/limits.ts';
-import { openBakeMs, freshPods } from '../pods/order.ts';
-import { isOn, runsCandidate, runsStable, startedPods } from '../pods/state.ts';
 import type {
-  Assignment,
   Gate,
   GateVerdict,
-  Measure,
   Measurement,
   Millis,
-  TargetPod,
   Situation,
-  Snapshot,
+  TargetPod,
 } from '../../../lib/model/situation.ts';
-import type { View } from '../view.ts';
 import { sentence } from '../../../lib/model/words.ts';
+import { causeOf, currentCause } from '../causes.ts';
+import { allowedFailures } from '../pods/shares.ts';
+import { isOn, runsCandidate, runsStable, startedPods } from '../pods/state.ts';
+import { openBakeMs } from '../pods/waves.ts';
+import { bakingSince } from '../rollout.ts';
+import type { Snapshot, View } from '../snapshot.ts';
+import { hasWayBack } from '../way-back.ts';
 
 /** In a larger wave, a sample of this many pods is enough. */
 const SAMPLE_SIZE = 256;
 /** Without a second try, a suspect canary gets this much more time to show that it only warms up. */
-const SUSPECT_MS = 90_000;
+export const SUSPECT_MS = 90_000;
 /** A comparison through Prometheus lags behind the pods by up to three scrapes, of a minute each. */
 const SCRAPE_LAG_MS = 180_000;
 
-/** Plans the measurement of the open wave, from the start of its bake until the wave closes. Null if there is nothing to measure. */
-export function planMeasurement(view: View, assignments: readonly Assignment[]): Measure | null {
-  const { rollout, wave, candidate, bakeStartedAt: since } = view.progress;
-  if (candidate === null || since === null || view.policy.gates.length === 0) return null;
-  const canary = canaryPods(view).map(({ uid }) => uid);
-  // Pods that this reconcile asks for the candidate run stable only for a moment longer.
-  const asked = new Set(
-    assignments.flatMap(({ uid, revision }) =>
-      revision === candidate && revision !== view.progress.stable ? [uid] : [],
-    ),
-  );
-  const control = controlPods(view).flatMap(({ uid }) => (asked.has(uid) ? [] : [uid]));
-  return {
-    rollout,
-    wave,
-    since,
-    candidate,
-    canary,
-    control,
-    ...planSecondTry(view),
-    ...planRest(view),
-  };
-}
-
-/** A wave may wait for days. The gate `errors` rests when it has had its time and found nothing: each further round risks a false alarm. */
-function planRest(view: View): Pick<Measure, 'resting'> {
-  const { policy, progress, now } = view;
-  if (now < watchedSince(view) + 2 * openBakeMs(policy, progress) + SUSPECT_MS) return {};
-  const mayRest = (name: string) => {
-    const measurements = measurementsOf(view, name);
-    const state = lastComparison(measurements)?.state ?? '';
-    return measurements.length > 0 && !['rising', 'suspect', 'certain'].includes(state);
-  };
-  const resting = policy.gates.filter(({ kind, name }) => kind === 'errors' && mayRest(name));
-  return { resting: resting.map(({ name }) => name) };
-}
-
 /** Since when this leader has watched the bake. The measurements of an earlier leader are lost. */
-export function watchedSince({ progress, leaderSince }: Snapshot): Millis {
-  return Math.max(progress.bakeStartedAt ?? 0, leaderSince);
-}
-
-/** A second try tells an edit's errors from those of a warm-up. Its first wave has a new pod on stable. Later waves have canaries that are warm. */
-function planSecondTry(view: View): Pick<Measure, 'fresh' | 'warm'> {
-  const { startedBy, wave, waves } = view.progress;
-  if (startedBy?.kind !== 'SecondTry') return {};
-  if (wave === 0) return { fresh: freshPods(view).map(({ uid }) => uid) };
-  return {
-    warm: canaryPods(view).flatMap(({ uid, running }) =>
-      (running?.at ?? 0) < (waves[0]?.passedAt ?? 0) ? [uid] : [],
-    ),
-  };
+export function watchedSince({ leaderSince, rollout }: Snapshot): Millis {
+  return Math.max(bakingSince(rollout) ?? 0, leaderSince);
 }
 
 export function reasonOfFailedGates(
@@ -97,13 +47,13 @@ export function reasonOfFailedGates(
  * newest pod first, and a StatefulSet cannot make one.
  */
 function hasSecondTry(view: View): boolean {
-  const { policy, progress, releases } = view;
+  const { policy, releases, rollout } = view;
 
   return (
-    currentCause(progress).getsSecondTry &&
+    currentCause(rollout).getsSecondTry &&
     policy.onFailure === 'Rollback' &&
     hasWayBack(view) &&
-    releases.every(({ state }) => state !== 'open')
+    releases.every(({ stage }) => stage !== 'open')
   );
 }
 
@@ -131,15 +81,15 @@ export function gatesThatJudged(view: View): readonly string[] {
   });
 }
 
-function measurementsOf({ measured, progress }: View, gate: string): readonly Measurement[] {
+export function measurementsOf({ measured, rollout }: View, gate: string): readonly Measurement[] {
   const isOfThisBake =
-    measured?.rollout === progress.rollout &&
-    measured.wave === progress.wave &&
-    measured.since === progress.bakeStartedAt;
+    measured?.rollout === rollout.number &&
+    measured.wave === rollout.wave &&
+    measured.since === bakingSince(rollout);
   return isOfThisBake ? (measured.measurements.get(gate) ?? []) : [];
 }
 
-function lastComparison(measurements: readonly Measurement[]) {
+export function lastComparison(measurements: readonly Measurement[]) {
   return measurements.findLast((it) => it.kind === 'compared');
 }
 
@@ -184,13 +134,13 @@ function judgeComparison(
   gate: Gate,
   measurements: readonly Measurement[],
 ): GateVerdict {
-  const { policy, progress, leaderSince, now } = view;
+  const { leaderSince, now, rollout } = view;
   const verdict = weighComparison(view, gate, measurements);
-  const isInherited = leaderSince > (progress.bakeStartedAt ?? now);
+  const isInherited = leaderSince > (bakingSince(rollout) ?? now);
   if (verdict.kind !== 'pass' || !isInherited || isOnAllPods(view)) return verdict;
 
   const waiting = { ...verdict, kind: 'wait', message: 'a new leader is measuring again' } as const;
-  const until = leaderSince + openBakeMs(policy, progress);
+  const until = leaderSince + openBakeMs(view);
   if (now < until) return { ...waiting, until };
   return measurements.length === 0 ? waiting : verdict;
 }
@@ -204,18 +154,18 @@ function weighComparison(
   { name: gate, kind: gateKind }: Gate,
   measurements: readonly Measurement[],
 ): GateVerdict {
-  const { policy, progress, now } = view;
+  const { now, rollout } = view;
   const last = lastComparison(measurements);
   const why =
     measurements.findLast((it) => it.kind === 'unknown')?.message ?? 'no pods were compared yet';
   if (last === undefined) return { gate, kind: 'pass', message: `not judged: ${why}` };
   const isScraped = gateKind !== 'errors';
-  const isOnlyTry = isScraped || (!hasSecondTry(view) && progress.startedBy?.kind !== 'SecondTry');
+  const isOnlyTry = isScraped || (!hasSecondTry(view) && !causeOf(rollout).comparesFreshPods);
   const isSuspect = last.state === 'suspect';
   const from = watchedSince(view) + (isScraped ? SCRAPE_LAG_MS : 0);
   if (isScraped && last.state === 'not judged' && now < from)
     return { gate, kind: 'wait', message: last.message, until: from };
-  const until = from + 2 * openBakeMs(policy, progress) + (isSuspect ? SUSPECT_MS : 0);
+  const until = from + 2 * openBakeMs(view) + (isSuspect ? SUSPECT_MS : 0);
   const waits = now < until && (last.state === 'rising' || (isSuspect && isOnlyTry));
   const result = isSuspect || last.state === 'certain' ? 'fail' : 'pass';
   const kind = waits ? 'wait' : result;
@@ -279,19 +229,21 @@ function whyIncomplete(last: Measurement, canary: readonly TargetPod[]): string 
 }
 
 /** Pods of the open wave that run the candidate, in the order of the rollout. A pod that was made in the bake is asked when it has been Ready. */
-function canaryPods({ progress, reached }: View): readonly TargetPod[] {
-  return reached.filter((pod) => runsCandidate(pod, progress) && pod.pin?.firstReadyAt !== null);
+export function canaryPods(view: View): readonly TargetPod[] {
+  const { reached } = view;
+  return reached.filter((pod) => runsCandidate(pod, view) && pod.pin?.firstReadyAt !== null);
 }
 
 /** Pods that run stable. */
-function controlPods({ pods, progress }: Snapshot): readonly TargetPod[] {
-  return progress.stable === null
+export function controlPods(snapshot: Snapshot): readonly TargetPod[] {
+  const { pods, stable } = snapshot;
+  return stable === null
     ? []
-    : startedPods(pods).filter((pod) => runsStable(pod, progress) && pod.asked === null);
+    : startedPods(pods).filter((pod) => runsStable(pod, snapshot) && pod.asked === null);
 }
 
 /** Every started pod has the candidate, or is being asked for it. */
-function isOnAllPods({ pods, progress: { candidate } }: Snapshot): boolean {
+function isOnAllPods({ pods, candidate }: Snapshot): boolean {
   return candidate !== null && startedPods(pods).every((pod) => isOn(pod, candidate));
 }
 

@@ -1,16 +1,17 @@
-/** Records the failure of a revision. The revision goes into quarantine, a list in the status that keeps it from rolling out again. */
+/** Gives a candidate up. If it failed, it goes into quarantine, which keeps it from rolling out again. */
 
-import { cut } from '../../../lib/text/cut.ts';
-import { isQuarantined } from '../../../lib/model/progress.ts';
-import { triedSpecs } from '../releases.ts';
 import type {
   Failure,
-  Progress,
+  Quarantined,
   Reason,
   Revision,
-  Snapshot,
+  Target,
 } from '../../../lib/model/situation.ts';
 import { sayStart } from '../../../lib/model/words.ts';
+import { cut } from '../../../lib/text/cut.ts';
+import { causeOf } from '../causes.ts';
+import { endAs, type State } from '../rollout.ts';
+import type { ActiveView, Snapshot } from '../snapshot.ts';
 
 /** The maximum length of a failure's message in the status, alone and in a list. It is cut only here, because later reconciles compare it with the record. */
 export const MESSAGE_MAX = 512;
@@ -19,91 +20,73 @@ export const LISTED_MESSAGE_MAX = 180;
 const MAX_QUARANTINED = 20;
 const MAX_TAKEN_BACK = 3;
 
-/** Ends the rollout of a candidate that failed. No pod is assigned it any more, and pods that were asked return to stable. */
-export function failCandidate(
-  snapshot: Snapshot,
-  progress: Progress,
-  candidate: Revision,
-  fullFailure: Failure,
-): Progress {
+/** Quarantines the candidate, and calls its pods back. `state` is the view's, or what the caller made of it. */
+export function failCandidate(view: ActiveView, state: State, fullFailure: Failure): State {
+  const { rollout, candidate, stable } = view;
   const failure = cutFailure(fullFailure);
-  const { undone, stable } = progress;
-  // `undone` is the sources' revision, if a person chose this candidate instead. It goes into quarantine too, or it would roll out next.
-  const needsNoQuarantine = undone === null || undone === stable || isQuarantined(progress, undone);
-  const withUndone = needsNoQuarantine
-    ? progress
-    : addToQuarantine(snapshot, progress, undone, undoneBy(progress));
-  const ended = endRollout(
-    addToQuarantine(snapshot, withUndone, candidate, failure),
-    reasonOfFailure(candidate, failure),
-  );
-  const isEditUndone =
-    ['Aborted', 'Undone'].includes(failure.reason) &&
-    progress.waves.length > 0 &&
-    progress.startedBy?.kind !== 'Undo';
-  return isEditUndone ? rememberUndone(ended, candidate, stable) : ended;
+  const withUndone = rollout.undone === stable ? state : quarantineUndone(view, state);
+  const refused = addToQuarantine(view, withUndone, rollout.candidate, failure);
+  const returning = callBack(refused, reasonOfFailure(candidate, failure));
+
+  const isTakenBack = failure.reason === 'Aborted' || failure.reason === 'Undone';
+  const hadPodsOnEdit = rollout.kind !== 'Pending' && !causeOf(rollout).bypassesSources;
+  return isTakenBack && hadPodsOnEdit ? rememberUndone(returning, candidate, stable) : returning;
+}
+
+/** The sources still have the revision that an undo has left. Without this, it would roll out next. */
+export function quarantineUndone(view: ActiveView, state: State): State {
+  const { rollout } = view;
+  const { undone, candidate, startedBy } = rollout;
+  if (undone === null || state.quarantined.some(({ revision }) => revision === undone))
+    return state;
+  const failure = { reason: causeOf(rollout).undoesAs, message: sayStart(startedBy) };
+  return addToQuarantine(view, state, { ...candidate, revision: undone }, failure);
 }
 
 /** Records that a person has left `revision` for `base`. A later rollout that brings this change back needs an approval. */
 export function rememberUndone(
-  progress: Progress,
+  state: State,
   revision: Revision | null,
   base: Revision | null,
-): Progress {
-  if (revision === null || base === null || revision === base) return progress;
+): State {
+  if (revision === null || base === null || revision === base) return state;
   return {
-    ...progress,
-    takenBack: [...progress.takenBack, { revision, base }].slice(-MAX_TAKEN_BACK),
+    ...state,
+    takenBack: [...state.takenBack, { revision, base }].slice(-MAX_TAKEN_BACK),
   };
 }
 
-/** Pods that were asked return to stable, and no other is asked. Without a stable there is nothing to return to: they stay. */
-export function endRollout(progress: Progress, reason: Reason): Progress {
-  const cleared = {
-    candidate: null,
-    bakeStartedAt: null,
-    trialStartedAt: null,
-    failed: null,
-    undone: null,
-    unhealthy: [],
-    uncured: [],
-    canaries: [],
-  };
-  return {
-    ...progress,
-    ...cleared,
-    outcome: progress.stable === null ? 'Aborted' : null,
-    reasons: [reason],
-  };
+/** Active → Returning: the pods go back to stable. Without a stable target they stay as they are. */
+export function callBack(state: State, reason: Reason): State {
+  const record = { ...state.rollout, uncured: [] };
+  const rollout =
+    state.stable === null
+      ? endAs(record, { kind: 'Idle', outcome: 'Aborted' })
+      : endAs(record, { kind: 'Returning' });
+  // The correction of a failed renewal does not wait for `trigger.renewalInterval`.
+  const renewedAt = causeOf(rollout).renews ? null : state.renewedAt;
+  return { ...state, rollout, renewedAt, reasons: [reason] };
 }
 
-/** Puts the revision last in the list, so that it is the last one to be forgotten. */
+/** Puts the target last in the list, so that it is the last one to be forgotten. */
 export function addToQuarantine(
-  snapshot: Snapshot,
-  progress: Progress,
-  revision: Revision,
+  { now }: Pick<Snapshot, 'now'>,
+  state: State,
+  { revision, specs }: Target,
   { reason, message }: Failure,
-): Progress {
-  const others = progress.quarantined.filter((entry) => entry.revision !== revision);
-  const isFinal = progress.startedBy?.kind === 'SecondTry';
-  const entry = {
+): State {
+  const { rollout, quarantined } = state;
+  const entry: Quarantined = {
     revision,
-    at: snapshot.now,
+    ...(specs !== undefined && { specs }),
+    at: now,
     reason,
     message: cut(message, LISTED_MESSAGE_MAX),
-    rollout: progress.rollout,
-    ...(isFinal && { isFinal }),
-    specs: triedSpecs(snapshot),
+    rollout: rollout.number,
+    ...(causeOf(rollout).isLastTry && { isFinal: true }),
   };
-  return { ...progress, quarantined: [...others, entry].slice(-MAX_QUARANTINED) };
-}
-
-/** Why the sources' revision is in quarantine after a person, or a workload, went to another one. */
-export function undoneBy({ startedBy }: Progress): Failure {
-  return {
-    reason: startedBy?.kind === 'Rollback' ? 'ReleaseUndone' : 'Undone',
-    message: sayStart(startedBy),
-  };
+  const others = quarantined.filter((it) => it.revision !== revision);
+  return { ...state, quarantined: [...others, entry].slice(-MAX_QUARANTINED) };
 }
 
 export function reasonOfFailure(revision: Revision, { reason, message }: Failure): Reason {
@@ -112,7 +95,7 @@ export function reasonOfFailure(revision: Revision, { reason, message }: Failure
 
 /** Returns the failure with its full message if `reasons` still has it. The quarantine list keeps only the beginning. */
 export function recallFailure(
-  { reasons }: Progress,
+  { reasons }: State,
   failed: Failure & { readonly revision: Revision },
 ): Reason {
   const recorded = reasons.find(

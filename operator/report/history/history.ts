@@ -22,10 +22,10 @@ import { collectReloads } from './collect.ts';
 import { buildReloadStatus, findPodsOnCandidate, type Transition } from './reload-status.ts';
 import { knownStatus, reloadsOf, rolloutOf } from '../../../lib/policy/policy-reloads.ts';
 import { cut } from '../../../lib/text/cut.ts';
-import { currentRestart } from '../../plan/causes.ts';
 import { sayStart } from '../../../lib/model/words.ts';
 import { editorOfRevision } from '../../../lib/sources/read.ts';
 import { nullIf } from '../../../lib/kube/errors.ts';
+import { causeOf } from '../../plan/causes.ts';
 
 /**
  * Keeps one Reload for each rollout, derived from the policy's status, and answers people's requests on Reloads.
@@ -156,7 +156,7 @@ function reloadSpecOf(
   const isLive =
     reading.kind === 'present' &&
     reading.revision.name === revision &&
-    currentRestart(after) === undefined;
+    causeOf(after).restart === null;
   const change = isLive
     ? (reading.changes?.find((it) => it !== policy.spec.change) ?? policy.spec.change)
     : undefined;

@@ -12,12 +12,13 @@ import type {
   Acknowledged,
 } from '../../../lib/model/situation.ts';
 import { startedPods } from '../../plan/pods/state.ts';
-import { createView } from '../../plan/view.ts';
-import { progressDeadline } from '../../plan/steps/wave.ts';
 import type { Counter } from 'prom-client';
 import { Outcome as OutcomeField } from '../../../crds/rollout.ts';
 import type { Proof } from '../../../lib/protocol/protocol.ts';
 import type { Metered } from '../../../lib/http/endpoints.ts';
+import { progressDeadline } from '../../plan/steps/wave-limits.ts';
+import { hasCandidate } from '../../plan/snapshot.ts';
+import { viewOf } from '../../plan/plan.ts';
 
 /** The values of one policy's metrics after a reconcile. */
 export type PolicySnapshot = ReturnType<typeof takeSnapshot>;
@@ -80,7 +81,8 @@ export function lastStepOf(situation: Situation, progress: Progress): Millis | n
   const { policy, pods } = situation;
   const { candidate, stableSince, quarantined } = progress;
   if (candidate !== null) {
-    const deadline = progressDeadline(createView(situation, progress));
+    const view = viewOf(situation, progress);
+    const deadline = hasCandidate(view) ? progressDeadline(view) : null;
     return deadline === null ? null : deadline - policy.deadlineMs;
   }
   const started = startedPods(pods);

@@ -13,11 +13,11 @@ import type {
   Plan,
   Replacement,
 } from '../../../lib/model/situation.ts';
-import { createView } from '../../plan/view.ts';
 import { hash } from 'node:crypto';
 import { type Ack, type Attempt, STEPS, type StepsMs } from '../../../lib/protocol/protocol.ts';
 import { shareOf } from '../../../lib/policy/policy-status.ts';
-import { countReached } from '../../plan/pods/limits.ts';
+import { countReached } from '../../plan/pods/shares.ts';
+import { viewOf } from '../../plan/plan.ts';
 
 /** A finished span of a rollout's trace. No span stays open between two reconciles. */
 export type Span = {
@@ -187,7 +187,7 @@ function waveSpans(
   const { now } = situation;
   const part: Part = `wave ${before.waves.length}`;
   const { candidate, bakeStartedAt } = before;
-  const gates = bakeStartedAt === null ? [] : judgeGates(createView(situation, before));
+  const gates = bakeStartedAt === null ? [] : judgeGates(viewOf(situation, before));
   return [
     {
       ...idsOf(rolloutRef, part, 'rollout'),

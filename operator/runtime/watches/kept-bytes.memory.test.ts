@@ -77,7 +77,7 @@ function labelsOf(text: Text, count = 2_000): object {
 
 function metadataOf(text: Text): object {
   const long = (n: number, length: number) => text(n).padEnd(length, text(n).at(-1));
-  const marks = ['renewed', 'left-out', 'unpinnable'].map((mark, n) => [
+  const marks = ['left-out', 'unpinnable'].map((mark, n) => [
     `fleetreload.dev/${mark}`,
     long(n, 8_192),
   ]);

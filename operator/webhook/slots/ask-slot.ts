@@ -49,7 +49,6 @@ export const SlotAnswer = z
         digest: z.string().nullish(),
       }),
     ),
-    renewed: z.array(z.object({ source: z.string(), digest: z.string() })).optional(),
     names: z.record(z.string(), z.array(z.string())).optional(),
   })
   .nullable();

@@ -5,17 +5,14 @@
 
 import { randomUUID } from 'node:crypto';
 import type { Names } from '../../../lib/sources/names.ts';
-import { revisionOfNewPod } from '../../plan/drivers/replace.ts';
-import type { Renewed } from '../../../lib/sources/read.ts';
 import type { SourceRef } from '../../../lib/sources/revisions.ts';
 import type { SlotAnswer, SlotQuestion } from './ask-slot.ts';
+import { revisionOfNewPod } from '../../plan/drivers/new-pods.ts';
 
 /** The revisions that new pods of a policy may start with. Each reconcile replaces the offer. */
 export type Offer = {
   readonly stable: OfferedRevision | null;
   readonly candidate: OfferedRevision | null;
-  /** Sources that a controller renews, such as certificates. Pods read them live. */
-  readonly renewed?: readonly Renewed[];
   readonly names?: Names;
   /** The number of further pods that may start on the candidate. */
   readonly freeSlots: number;
@@ -198,11 +195,10 @@ export function createSlots({
 
   function grant({ offer, taken }: PolicySlots, request: SlotRequest): SlotAnswer {
     if (offer?.stable == null) return null;
-    const { stable, candidate, freeSlots, templates, renewed, names } = offer;
+    const { stable, candidate, freeSlots, templates, names } = offer;
     const answer = (content: OfferedRevision, slot: string) => ({
       ...content,
       slot,
-      renewed,
       ...(names && { names }),
     });
     // The API server may ask twice about one pod, and gets the same answer.

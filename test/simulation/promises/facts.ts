@@ -6,12 +6,12 @@ import type { Share } from '../../../crds/schedule.ts';
 import type { Pod as KubePod } from '../../../lib/kube/pods.ts';
 import { type Report, afterAssign } from '../../../operator/link/report.ts';
 import { ACK_GRACE_MS } from '../../../operator/plan/pods/state.ts';
-import { countReached } from '../../../operator/plan/pods/limits.ts';
 import type { Assign } from '../../../lib/protocol/protocol.ts';
 import type { Operator } from '../operator.ts';
 import type { Pod } from '../pod.ts';
 import type { Judge } from './judge.ts';
 import { rememberedIn, shareOf } from '../../../lib/policy/policy-status.ts';
+import { countReached } from '../../../operator/plan/pods/shares.ts';
 
 /** What a frame to a pod means, by what its operator knows to be recorded and by what its reconcile looked at. */
 export type Frame = {

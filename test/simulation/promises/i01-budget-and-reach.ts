@@ -1,4 +1,3 @@
-import { allowedUnavailable } from '../../../operator/plan/pods/limits.ts';
 import { REPORT_MS } from '../../../operator/plan/pods/state.ts';
 import type { Pod as KubePod } from '../../../lib/kube/pods.ts';
 import type { Assign } from '../../../lib/protocol/protocol.ts';
@@ -8,6 +7,7 @@ import type { Pod } from '../pod.ts';
 import { type Frame, frameOf, holds, isAllReady, isLive, openReach, timeoutOf } from './facts.ts';
 import type { Hooks } from './hooks.ts';
 import type { Judge } from './judge.ts';
+import { allowedUnavailable } from '../../../operator/plan/pods/shares.ts';
 
 /**
  * I1: a candidate is never newly assigned beyond the open wave's reach, nor while pods mid-reload plus pods that stopped being Ready since the rollout

@@ -1,6 +1,5 @@
 import { millis } from '../../../crds/duration.ts';
 import type { ReloadPolicyStatus } from '../../../crds/reload-policy-status.ts';
-import { allowedFailures } from '../../../operator/plan/pods/limits.ts';
 import { temperOf } from '../content.ts';
 import type { Operator } from '../operator.ts';
 import { accepted, frameOf, holds, isAllReady, isLate, isLive } from './facts.ts';
@@ -8,6 +7,7 @@ import type { Hooks } from './hooks.ts';
 import type { Judge } from './judge.ts';
 import { wrongGates } from './measured.ts';
 import { rememberedIn } from '../../../lib/policy/policy-status.ts';
+import { allowedFailures } from '../../../operator/plan/pods/shares.ts';
 
 /** Apps neither take them nor start with them. */
 const NEVER_PASS = ['bad', 'crash'];

@@ -1,13 +1,18 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aFleet, aPolicy } from '../../../test/fleet/index.ts';
-import { openBakeMs } from './order.ts';
+import { openBakeMs } from './waves.ts';
+import { viewOf } from '../plan.ts';
 
 test('a wave that was edited away bakes as long as the last one', () => {
-  const { progress } = aFleet(3).reconcile();
+  const fleet = aFleet(3);
+  const { progress } = fleet.reconcile();
   const open = { upTo: '30%', openedAt: 0, passedAt: null, pods: 1, approvedBy: null } as const;
   const policy = aPolicy({
     waves: aPolicy().waves.map((wave, i) => ({ ...wave, bakeMs: (i + 1) * 1_000 })),
   });
-  assert.equal(openBakeMs(policy, { ...progress, waves: [open] }), 3_000);
+  assert.equal(
+    openBakeMs(viewOf({ ...fleet.situation(), policy }, { ...progress, waves: [open] })),
+    3_000,
+  );
 });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { allowedFailures, allowedUnavailable, countReached } from './limits.ts';
 import type { Share } from '../../../lib/model/situation.ts';
+import { allowedFailures, allowedUnavailable, countReached } from './shares.ts';
 
 const cases: [
   rule: typeof countReached,

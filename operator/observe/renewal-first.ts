@@ -1,0 +1,72 @@
+/** Builds the revision that rolls out next, if a machine renews a source. plan/renewals.ts chooses it. */
+
+import {
+  findSource,
+  type RevisionContent,
+  revisionName,
+  revisionOf,
+  type SourceContent,
+} from '../../lib/sources/content.ts';
+import { chooseContent, type ContentParts } from '../plan/renewals.ts';
+import type { PresentSource, Situation } from '../../lib/model/situation.ts';
+import type { Revision } from '../../lib/model/policy.ts';
+import type { SourceRef } from '../../lib/sources/revisions.ts';
+import { isByPerson } from '../../lib/model/reasons.ts';
+
+export type RenewalInput = Pick<Situation, 'progress' | 'workloads' | 'now'> & {
+  readonly live: RevisionContent;
+  /** The live sources that machines renew. */
+  readonly renewed: readonly SourceContent[];
+  readonly contents: readonly RevisionContent[];
+  /** By `ConfigMap/web`: when the source was last edited. */
+  readonly editedAt: ReadonlyMap<string, Millis>;
+  /** The sources of a revision in quarantine, if they are known. */
+  readonly sourcesOf: (revision: Revision) => readonly SourceRef[] | undefined;
+};
+
+export type RenewalTraits = Pick<PresentSource, 'isRenewal' | 'hidesEdit' | 'isSpent'>;
+
+export function renewalFirst(
+  input: RenewalInput,
+): { readonly revision: RevisionContent } & RenewalTraits {
+  const { live, renewed, contents, progress, sourcesOf, workloads, now } = input;
+  const stable = contents.find(({ name }) => name === progress?.stable);
+  if (progress === null || stable === undefined) return { revision: live };
+  if (renewed.length === 0 || live.name === stable.name) return { revision: live };
+
+  const isWrittenByPeople = (source: SourceRef) => findSource(renewed, source) === undefined;
+  const split = (sources: readonly SourceRef[]): ContentParts => ({
+    written: revisionName(sources.filter(isWrittenByPeople)),
+    renewed: revisionName(sources.filter((source) => !isWrittenByPeople(source))),
+  });
+  const parts = { live: split(live.sources), stable: split(stable.sources) };
+  const failed = progress.quarantined.flatMap(({ revision, reason }) => {
+    const sources = revision === live.name ? live.sources : sourcesOf(revision);
+    return sources === undefined
+      ? []
+      : { revision, isFinal: isByPerson(reason), ...split(sources) };
+  });
+  const lastTry = failed.findLast(({ written }) => written === parts.live.written);
+  const isLiveRollingOut = progress.candidate === live.name && progress.pace === 'Moving';
+  const isStuck = progress.pace !== 'Moving' && causeOf(progress).renews;
+  const isNewEdit = (source: SourceRef) =>
+    (input.editedAt.get(keyOfSource(source)) ?? 0) > (progress.startedAt ?? 0);
+  const isEditedWhileStuck = isStuck && live.sources.filter(isWrittenByPeople).some(isNewEdit);
+  // An undo has its own candidate, and must not be superseded by a part of what it undoes.
+  if (progress.undone === live.name) return { revision: live };
+
+  switch (
+    chooseContent({ ...parts, failed, isLiveRollingOut, isEditedWhileStuck, workloads, now })
+  ) {
+    case 'live':
+      return { revision: live };
+    case 'spent':
+      // The edit takes the name of its last failed revision, so that it stays in quarantine.
+      return { revision: { ...live, name: lastTry?.revision ?? live.name }, isSpent: true };
+    case 'renewal': {
+      if (parts.live.written === parts.stable.written) return { revision: live, isRenewal: true };
+      const revision = revisionOf([...stable.sources.filter(isWrittenByPeople), ...renewed]);
+      return { revision, isRenewal: true, hidesEdit: lastTry ? 'failed' : 'untried' };
+    }
+  }
+}

@@ -1,0 +1,91 @@
+/** Adds the reasons that follow from the state alone, whichever step the plan has taken. */
+
+import { isQuarantined } from '../../lib/model/progress.ts';
+import { isUnproved, joinReasons, type ReasonCode } from '../../lib/model/reasons.ts';
+import type { NoWaves, Progress, Reason } from '../../lib/model/situation.ts';
+import { firstNames } from '../../lib/model/words.ts';
+import { currentRestart } from './causes.ts';
+import { isUnbounded, waitingReleases } from './releases/find-releases.ts';
+import { liveRevision, type View } from './snapshot.ts';
+import { hasOtherTemplate } from './steps/another-try.ts';
+import { rest } from './steps/between-rollouts.ts';
+import { NO_WAVES } from './way-back.ts';
+
+/** Each plan derives these again. */
+const DERIVED: readonly ReasonCode[] = [
+  'Pinning',
+  'Leaving',
+  'NoWaves',
+  'TemplateRefused',
+  'RefusedEditLive',
+];
+
+export function withoutDerived(progress: Progress): Progress {
+  const reasons = progress.reasons.filter(({ reason }) => !DERIVED.includes(reason));
+  return reasons.length === progress.reasons.length || reasons.length === 0
+    ? progress
+    : { ...progress, reasons };
+}
+
+export function deriveReasons(view: View): readonly Reason[] {
+  const restart = currentRestart(view.rollout);
+  return joinReasons(
+    view.state.reasons,
+    // The sources may have moved on, and old pods may still be serving.
+    hasJustSucceeded(view) ? rest(view).state.reasons : [],
+    restart === null ? [] : [restart.reason],
+    sayNoWaves(view),
+    sayRefusedTemplates(view),
+    sayLiveRefusal(view),
+  );
+}
+
+function hasJustSucceeded({ rollout, situation }: View): boolean {
+  const wasActive = situation.progress?.candidate != null;
+  return wasActive && rollout.kind === 'Idle' && rollout.outcome === 'Succeeded';
+}
+
+function sayNoWaves({ rollout, candidate, releases }: View): readonly Reason[] {
+  if (candidate === null) return [];
+  const say = (why: NoWaves, names: readonly string[]): readonly Reason[] => [
+    { reason: 'NoWaves', names: firstNames(names), text: NO_WAVES[why].words },
+  ];
+  if (rollout.noWaves !== null) return say(rollout.noWaves, [candidate]);
+  const open = releases.filter(({ stage }) => stage === 'open');
+  const [why] = open.flatMap(({ noWaves }) => noWaves ?? []);
+  if (why === undefined) return [];
+  const names = open.filter(({ noWaves }) => noWaves === why).map(({ owner }) => owner.name);
+  return say(why, names);
+}
+
+/** A workload stays unfinished on a template that failed. */
+function sayRefusedTemplates(view: View): readonly Reason[] {
+  const { rollout, quarantined, source, pods } = view;
+  const failure = quarantined.find(({ revision }) => revision === liveRevision(source));
+  const refused = waitingReleases(view).find((it) => !isUnbounded(it, rollout));
+  if (refused === undefined || failure === undefined) return [];
+  const isTriedAgain = isUnproved(failure.reason) || hasOtherTemplate(view, failure);
+  if (isTriedAgain) return [];
+
+  const { owner, driver, template, isSameSpec } = refused;
+  // Kubernetes makes the pods of a StatefulSet or DaemonSet on the new spec all the same.
+  const hasOldSpec = driver.keepsOldTemplate || isSameSpec;
+  const stranded = hasOldSpec ? [] : pods.filter((pod) => pod.template === template.name);
+  return [
+    {
+      reason: 'TemplateRefused',
+      text: owner.name,
+      names: firstNames(stranded.map(({ name }) => name)),
+    },
+  ];
+}
+
+/** The live objects have a refused edit, and no webhook answers. New pods would start on that edit. */
+function sayLiveRefusal(view: View): readonly Reason[] {
+  const { source, isWebhookAway } = view;
+  const hasFailedPreflight = source.kind === 'held' && source.reason === 'PreflightFailed';
+  const hasFailedWave = source.kind === 'present' && isQuarantined(view, source.revision);
+  return isWebhookAway && (hasFailedPreflight || hasFailedWave)
+    ? [{ reason: 'RefusedEditLive' }]
+    : [];
+}

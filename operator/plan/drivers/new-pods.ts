@@ -1,0 +1,85 @@
+/**
+ * Decides which revision a new pod starts on. A pod of a release gets the content of its template.
+ * Any other pod gets the candidate only if the open wave has a free slot, and otherwise stable.
+ */
+
+import { isLastWave } from '../../../lib/model/progress.ts';
+import type { DepartedPod, Restarts } from '../../../lib/model/situation.ts';
+import { currentRestart } from '../causes.ts';
+import { hasSlot } from '../pods/order.ts';
+import { departsWithCandidate, runsStable, wasEverReady } from '../pods/state.ts';
+import { waveSize } from '../pods/waves.ts';
+import { isUnbounded } from '../releases/find-releases.ts';
+import { allowedInRelease, releasedPods } from '../releases/reach.ts';
+import { isActive } from '../rollout.ts';
+import type { Release, View } from '../snapshot.ts';
+import { currentHold } from '../steps/holds.ts';
+
+/** The revision of a new pod. `rule` is its template's entry in `startsOn`, or `waves` without one. `slot`: the candidate, using a slot. */
+export function revisionOfNewPod(
+  rule: 'candidate' | 'stable' | 'waves',
+  freeSlots: number,
+): 'candidate' | 'stable' | 'slot' {
+  if (rule !== 'waves') return rule;
+  return freeSlots > 0 ? 'slot' : 'stable';
+}
+
+/** Pods of a release start with the content of their template. */
+export function startsOnByTemplate(view: View): Restarts['startsOn'] {
+  const open = view.releases.filter(({ stage }) => stage === 'open');
+  const onCandidate = open.filter((release) => isPinnedToCandidate(view, release));
+  return new Map([
+    ...open.flatMap(({ owner }) => owner.templates.map(({ name }) => [name, 'stable'] as const)),
+    ...onCandidate.map(({ template }) => [template.name, 'candidate'] as const),
+  ]);
+}
+
+/** For the next pod of the new template, which the webhook is about to pin. */
+function isPinnedToCandidate(view: View, release: Release): boolean {
+  if (view.rollout.kind === 'Pending') return false;
+  // The bound of a ReplicaSet has limited its pods before they are made.
+  if (release.driver.keepsOldTemplate || mustHaveCandidate(view, release)) return true;
+  return releasedPods(view, release).length < allowedInRelease(view, release);
+}
+
+/** For a pod of the new template that exists already, and whose sidecar is waiting for its first files. */
+export function bootsOnCandidate(view: View, release: Release): boolean {
+  if (release.stage !== 'open' || view.rollout.kind === 'Pending') return false;
+  if (mustHaveCandidate(view, release)) return true;
+  return releasedPods(view, release).length <= allowedInRelease(view, release);
+}
+
+function mustHaveCandidate({ rollout }: View, release: Release): boolean {
+  // Kubernetes gives each new pod the new spec, and a new spec never gets older content.
+  const isForcedOnNewSpec = !release.driver.keepsOldTemplate && !release.isSameSpec;
+  return isForcedOnNewSpec || isUnbounded(release, rollout);
+}
+
+/** How many more pods may start on the candidate. */
+export function slotsLeft(view: View): number {
+  const { pods, rollout, trial } = view;
+  if (!isActive(rollout) || currentHold(view) !== null || isUncuredPodGoingBack(view)) return 0;
+  const holders = pods.filter((pod) => pod.role === undefined && hasSlot(view, pod));
+  const size = waveSize(view) - (trial?.stableWanted ?? 0) - countDetachedCanaries(view);
+  // Until the first pod is Ready there is only that one, however large the wave is.
+  const mayFillWave = rollout.noWaves !== null || holders.some(wasEverReady);
+  const allowed = mayFillWave ? size : Math.min(1, size);
+  return Math.max(0, allowed - holders.length);
+}
+
+/** Such a pod failed before the rollout, and on the candidate, too. Its successor must get no slot. */
+function isUncuredPodGoingBack(view: View): boolean {
+  const { pods, rollout } = view;
+  if (currentRestart(rollout) !== null) return false;
+  const isBack = (name: string) => pods.some((pod) => pod.name === name && runsStable(pod, view));
+  return !rollout.uncured.every(isBack) && pods.some(({ ready }) => !ready);
+}
+
+/** A detached pod may have the candidate from an earlier rollout. It serves, so it counts in the wave. */
+function countDetachedCanaries(view: View): number {
+  const { departed, owners, rollout } = view;
+  if (isLastWave(rollout)) return 0;
+  const isDetached = ({ uid }: DepartedPod) =>
+    owners.some(({ detached }) => detached.includes(uid));
+  return departed.filter((pod) => departsWithCandidate(pod, view) && isDetached(pod)).length;
+}

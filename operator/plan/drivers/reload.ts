@@ -1,0 +1,84 @@
+/** The driver for apps that reload: each sidecar gets an assignment, and no pod is replaced. */
+
+import type {
+  Assignment,
+  Millis,
+  Progress,
+  Revision,
+  TargetPod,
+} from '../../../lib/model/situation.ts';
+import { createAssignment } from '../pods/assign.ts';
+import { needsSending, nextTryAt } from '../pods/attempts.ts';
+import { isPinnedTo, timeoutMs } from '../pods/state.ts';
+import type { Driver, View } from '../snapshot.ts';
+import { bootsOnCandidate } from './new-pods.ts';
+
+export const reloadDriver: Driver = {
+  replacesPods: false,
+  keepsOldTemplate: true,
+  move: (view, assignments) => ({ forSidecars: sidecarAssignments(view, assignments) }),
+  wakeTimes: (view, assignments) => [...retryTimes(view), ...answerDeadlines(view, assignments)],
+};
+
+/** The sidecar of a pod that is replaced gets only the files that its app starts with. */
+function sidecarAssignments(view: View, assignments: readonly Assignment[]): readonly Assignment[] {
+  const replaced = view.situation.pods.filter(({ pin }) => pin !== undefined);
+  if (replaced.length === 0) return assignments;
+  const replacedUids = new Set(replaced.map(({ uid }) => uid));
+  const starts = replaced
+    .filter(({ pin }) => pin?.isStarting)
+    .flatMap((pod) => {
+      const revision = startingRevision(view, pod);
+      return revision === null ? [] : createAssignment(view, pod, revision);
+    });
+  return [...assignments.filter(({ uid }) => !replacedUids.has(uid)), ...starts];
+}
+
+/** Null if the pod is pinned to a revision that was given up. Such a pod is replaced again. */
+function startingRevision(view: View, pod: TargetPod): Revision | null {
+  const { candidate, stable, releases } = view;
+  // The files must agree with the pinned variables.
+  if (pod.pin?.on != null) return [candidate, stable].find((it) => isPinnedTo(pod, it)) ?? null;
+  const release = releases.find(({ template }) => template.name === pod.template);
+  return release && bootsOnCandidate(view, release) ? candidate : stable;
+}
+
+function retryTimes(view: View): readonly Millis[] {
+  const refusing = view.pods.filter(({ refused }) => refused?.revision === view.stable);
+  return refusing.map((pod) => nextTryAt(view, pod));
+}
+
+/** No event reports the silence of a sidecar, so each open assignment needs a timer. */
+function answerDeadlines(
+  { pods, policy, now }: View,
+  assignments: readonly Assignment[],
+): readonly Millis[] {
+  const assigned = new Map(assignments.map((assignment) => [assignment.uid, assignment]));
+  return pods.flatMap((pod) => {
+    const assignment = assigned.get(pod.uid);
+    const isAskedNow = assignment && pod.link.kind === 'connected' && needsSending(pod, assignment);
+    const askedAt = isAskedNow ? now : pod.asked?.at;
+    return askedAt === undefined ? [] : askedAt + timeoutMs(policy);
+  });
+}
+
+type RevisionsInUse = {
+  /** Returns one value for the keys of a revision that apps read only at startup. Undefined for an unknown revision. */
+  readonly startOf: (revision: Revision) => string | undefined;
+  readonly progress: Pick<Progress, 'stable' | 'candidate'> | null;
+  /** The revisions that pods run. */
+  readonly running: readonly Revision[];
+  /** A detached pod waits for its successor. */
+  readonly hasDetached: boolean;
+};
+
+/** For `handle.restartOn`: true if pods are replaced now, false if they reload. Pods are replaced while the revisions in use differ in a key that apps read only at startup. */
+export function replacesNow({ startOf, progress, running, hasDetached }: RevisionsInUse): boolean {
+  const inUse = [progress?.stable ?? null, progress?.candidate ?? null, ...running].filter(
+    (revision) => revision !== null,
+  );
+  return (
+    hasDetached ||
+    new Set([...new Set(inUse)].map((revision) => startOf(revision) ?? revision)).size > 1
+  );
+}

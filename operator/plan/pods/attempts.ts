@@ -1,0 +1,91 @@
+/** Numbers the tries to give a sidecar a revision. A sidecar runs each attempt only once. */
+
+import type {
+  Assignment,
+  Attempt,
+  Millis,
+  Policy,
+  Revision,
+  TargetPod,
+} from '../../../lib/model/situation.ts';
+import { isGoingBack } from '../rollout.ts';
+import type { Snapshot } from '../snapshot.ts';
+
+/** Rollback retries at least twice, even if the policy allows fewer retries: the app may be restarting. */
+const ROLLBACK_RETRIES = 2;
+
+/** The time between the retries of a rollback. A container needs that long to start and to be reported. */
+const ROLLBACK_RETRY_MS: Millis = 3_000;
+
+/**
+ * The attempt that the pod should be at: `7.1` is the first one of rollout 7, `7.r1` the first one on its way back to stable. After a refusal with retries
+ * left it is the next one. Otherwise it is the known one again, so that a restart of the operator asks nothing twice.
+ */
+export function nextAttempt(snapshot: Snapshot, pod: TargetPod, revision: Revision): Attempt {
+  const { policy, now } = snapshot;
+  const series = attemptSeries(snapshot, pod);
+  const { refused, asked } = pod;
+  // The pod is still at an attempt of an earlier rollout.
+  if (asked?.revision === revision) return asked.attempt;
+  const tries = refused?.revision === revision ? countTries(series, refused.attempt) : 0;
+  if (
+    refused !== null &&
+    tries > 0 &&
+    (tries > allowedRetries(snapshot, policy) || now < nextTryAt(snapshot, pod))
+  )
+    return refused.attempt;
+  return series + (tries + 1);
+}
+
+/** The pod refused the revision in this rollout. Refusals of earlier rollouts do not count. */
+export function hasRefused(pod: TargetPod, revision: Revision, snapshot: Snapshot): boolean {
+  const { refused } = pod;
+  return (
+    refused?.revision === revision && countTries(attemptSeries(snapshot, pod), refused.attempt) > 0
+  );
+}
+
+/** The pod refused the revision in this rollout, and has no retries left. */
+export function isExhausted(snapshot: Snapshot, pod: TargetPod, revision: Revision): boolean {
+  const { policy } = snapshot;
+  const { refused } = pod;
+  return (
+    refused?.revision === revision &&
+    countTries(attemptSeries(snapshot, pod), refused.attempt) > allowedRetries(snapshot, policy)
+  );
+}
+
+/** When a pod that refused may be asked again. */
+export function nextTryAt({ rollout }: Snapshot, { refused }: TargetPod): Millis {
+  return refused === null || !isGoingBack(rollout) ? 0 : refused.at + ROLLBACK_RETRY_MS;
+}
+
+/** Whether the assignment has to be sent: the pod is not being asked for it, does not run it, and has not refused this attempt. */
+export function needsSending(
+  { running, asked, refused }: TargetPod,
+  { revision, attempt }: Pick<Assignment, 'revision' | 'attempt'>,
+): boolean {
+  if (asked !== null) return asked.revision !== revision || asked.attempt !== attempt;
+  // A sidecar reports a revision that it refused as running only once it does run it.
+  if (running?.revision === revision) return false;
+  return refused?.revision !== revision || refused.attempt !== attempt;
+}
+
+function allowedRetries({ rollout }: Snapshot, { retries }: Policy): number {
+  return isGoingBack(rollout) ? Math.max(retries, ROLLBACK_RETRIES) : retries;
+}
+
+/**
+ * A sidecar runs each attempt only once. So a pod that may get a revision twice in one rollout needs another series: `r` for stable in a rollback,
+ * and `u` for the candidate, after that has not cured the pod.
+ */
+function attemptSeries({ rollout }: Snapshot, { name }: TargetPod): string {
+  if (isGoingBack(rollout)) return `${rollout.number}.r`;
+  return `${rollout.number}.${rollout.uncured.includes(name) ? 'u' : ''}`;
+}
+
+/** The number of the try in an attempt: 2 for `7.2` in the series `7.`. 0 if the attempt belongs to another series. */
+function countTries(series: string, attempt: Attempt): number {
+  const tries = attempt.startsWith(series) ? Number(attempt.slice(series.length)) : Number.NaN;
+  return Number.isInteger(tries) ? tries : 0;
+}

@@ -1,0 +1,78 @@
+/**
+ * Decides when detached pods go. Such a pod was taken out of its ReplicaSet, and serves until its
+ * successor is Ready.
+ */
+
+import type { Owner, Restarts, TargetPod } from '../../../lib/model/situation.ts';
+import type { Snapshot } from '../snapshot.ts';
+import { countBroken, maxUnavailablePods } from './limits.ts';
+import { byOwner } from './state.ts';
+
+/** The detached pods that go now, oldest first. */
+export function endDetachedPods(
+  snapshot: Snapshot,
+): Pick<Restarts, 'deleteDetached' | 'evictDetached'> {
+  const podsByOwner = byOwner(snapshot.pods);
+  const ended = snapshot.owners.map((owner) => {
+    const pods = podsByOwner(owner);
+    const spare = countSpare(snapshot, owner, pods);
+    const replaced = Math.max(0, spare);
+    const inTheWay = Math.max(0, countInTheWay(snapshot, owner, pods, spare));
+    return {
+      deleted: owner.detached.slice(0, replaced),
+      evicted: owner.detached.slice(replaced, inTheWay),
+    };
+  });
+  return {
+    deleteDetached: ended.flatMap(({ deleted }) => deleted),
+    evictDetached: ended.flatMap(({ evicted }) => evicted),
+  };
+}
+
+/** How many more pods serve than the workload wants. Negative if it lacks some. */
+function countSpare(snapshot: Snapshot, owner: Owner, pods: readonly TargetPod[]): number {
+  const { candidate, stable } = snapshot;
+  const { wanted, detached } = owner;
+  const unready = pods.filter(({ ready }) => !ready);
+  // A detached pod with withdrawn content does not stand in for a pod that is broken anyway.
+  const isWithdrawn =
+    candidate === null &&
+    snapshot.departed.some(({ uid, on }) => uid === detached[0] && !on.includes(stable ?? ''));
+  const broken = isWithdrawn ? countBroken(snapshot, owner, unready) : 0;
+  return pods.length - unready.length + broken + detached.length - wanted;
+}
+
+/** How many detached pods go to keep the surge, or to make room under a quota or on full nodes. */
+function countInTheWay(
+  snapshot: Snapshot,
+  owner: Owner,
+  pods: readonly TargetPod[],
+  spare: number,
+): number {
+  const { detached, surge, stuck } = owner;
+  if (keepsOnlyPod(snapshot, owner)) return 0;
+  const hasNoRoom = stuck !== null || pods.some(({ pin }) => pin?.trouble?.isUnschedulable);
+  const room = hasNoRoom ? 0 : surge;
+  return Math.min(detached.length - room, spare + maxUnavailablePods(snapshot, owner));
+}
+
+/** The label stops no only pod for a bare edit. A new template is its owner's request to do so. */
+function keepsOnlyPod({ isGenerated }: Snapshot, { wanted, templates }: Owner): boolean {
+  const hasNewTemplate = templates.slice(1).some(({ hasPods }) => hasPods);
+  return isGenerated === true && wanted === 1 && !hasNewTemplate;
+}
+
+/**
+ * Decides about a detached pod that no policy handles. It is deleted when its Deployment has the `wanted` pods Ready without it. Otherwise it goes back
+ * to its ReplicaSet if that is safe. `attached`: the Deployment's other pods.
+ */
+export function fateOfDetached(
+  wanted: number,
+  attached: readonly { readonly isReady: boolean; readonly hasSameTemplate: boolean }[],
+) {
+  if (attached.filter(({ isReady }) => isReady).length >= wanted) return 'delete';
+  // The ReplicaSet of an older template may want no pods any more: it would delete this one at once.
+  return attached.length === 0 || attached.some(({ hasSameTemplate }) => hasSameTemplate)
+    ? 'give back'
+    : 'wait';
+}

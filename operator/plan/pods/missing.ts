@@ -1,0 +1,38 @@
+/** Stands in for the pods that a workload has yet to create, so that a wave's share stays the same. */
+
+import type { Owner, TargetPod } from '../../../lib/model/situation.ts';
+import type { Snapshot } from '../snapshot.ts';
+
+/** How many pods of the waves are yet to be made. Only their placeholders have no `pin`. */
+export function countMissing({ driver, pods }: Snapshot): number {
+  return driver.replacesPods ? pods.filter(({ pin }) => pin === undefined).length : 0;
+}
+
+/** The limit for placeholder pods. A workload may want two billion pods while its quota allows none. */
+export const MAX_MISSING = 10_000;
+
+/** Placeholders for pods that are yet to be made. They count in shares, and get no assignment. */
+export function missingPods(owners: readonly Owner[], now: number): readonly TargetPod[] {
+  const missing: TargetPod[] = [];
+  for (const owner of owners)
+    for (let i = 1; i <= owner.missing && missing.length < MAX_MISSING; i++) {
+      const name = `${owner.name} ${i}`;
+      missing.push({
+        uid: name,
+        name,
+        bornAt: now,
+        managed: true,
+        phase: 'running',
+        ready: false,
+        unreadySince: null,
+        startedAt: [],
+        endedAt: [],
+        topology: {},
+        link: { kind: 'away', since: now },
+        running: null,
+        asked: null,
+        refused: null,
+      });
+    }
+  return missing;
+}

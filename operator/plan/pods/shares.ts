@@ -1,0 +1,25 @@
+/** Turns a share into a number of pods. A share is a number or a percentage, as in `maxUnavailable`. */
+
+import type { Share } from '../../../lib/model/situation.ts';
+
+/** 10% of 25 pods is 3: a wave rounds up, so a canary is never empty. */
+export function countReached(share: Share, podCount: number): number {
+  return Math.min(
+    typeof share === 'number' ? share : Math.ceil(portion(share, podCount)),
+    podCount,
+  );
+}
+
+/** 25% of 10 pods is 2: the limit rounds down. It is at least 1, or the rollout could never move. */
+export function allowedUnavailable(share: Share, podCount: number): number {
+  return Math.max(1, typeof share === 'number' ? share : Math.floor(portion(share, podCount)));
+}
+
+/** 5% of 10 pods is 0: the limit rounds down. */
+export function allowedFailures(share: Share, podCount: number): number {
+  return typeof share === 'number' ? share : Math.floor(portion(share, podCount));
+}
+
+function portion(share: `${number}%`, podCount: number): number {
+  return (podCount * Number.parseFloat(share)) / 100;
+}

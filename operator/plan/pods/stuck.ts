@@ -1,0 +1,68 @@
+/** Says why pods cannot be replaced, if no revision is the cause. That pauses a rollout and its deadline. */
+
+import type { Reason, TargetPod } from '../../../lib/model/situation.ts';
+import { firstNames, sentence } from '../../../lib/model/words.ts';
+import type { Snapshot } from '../snapshot.ts';
+import { exhaustedBudgetName } from './limits.ts';
+import { hasFailed } from './state.ts';
+
+/**
+ * `outside` has the messages of pods that wait for something else, such as a node.
+ * `next` has the pods that are yet to be replaced.
+ */
+export function whyStuck(
+  snapshot: Snapshot,
+  outside: readonly string[],
+  next: readonly TargetPod[],
+): Reason | null {
+  const { owners } = snapshot;
+  // Without a surge, an old pod goes before its successor comes.
+  const withoutSurge = new Set(owners.filter(({ surge }) => surge === 0).map(({ name }) => name));
+  const toEvict = next.filter(({ owner = '' }) => withoutSurge.has(owner));
+  const messages = [
+    ...outside,
+    ...owners
+      .filter(({ stuck }) => stuck !== null)
+      .map(({ name, stuck }) => `${name} can make no pod: ${stuck}`),
+    ...next.flatMap(sayUnreplaceable),
+    ...sayUnhealthyNeighbours(snapshot, toEvict),
+  ];
+  if (messages.length > 0) return { reason: 'PodsWait', text: sentence(messages) };
+  return toEvict.length === next.length ? sayExhaustedBudgets(snapshot, toEvict) : null;
+}
+
+function sayUnreplaceable({ name, pin }: TargetPod): readonly string[] {
+  const messages = [];
+  if (pin?.unreplaced != null) messages.push(`${name} cannot be replaced: ${pin.unreplaced}`);
+  if (pin?.blocked != null) messages.push(`${name} is not replaced, since ${pin.blocked}`);
+  return messages;
+}
+
+/** A Ready pod is not evicted while another pod of its workload has failed. */
+function sayUnhealthyNeighbours(
+  snapshot: Snapshot,
+  toEvict: readonly TargetPod[],
+): readonly string[] {
+  const waiting = new Set(toEvict.filter(({ ready }) => ready).map(({ owner }) => owner));
+  const unhealthy = snapshot.pods.filter(
+    (pod) => waiting.has(pod.owner) && hasFailed(pod, snapshot),
+  );
+  return unhealthy.map(({ name, owner, pin }) => {
+    const trouble = pin?.trouble ? `: ${pin.trouble.message}` : '';
+    return `the next pod of ${owner} waits until ${name} is Ready${trouble}`;
+  });
+}
+
+function sayExhaustedBudgets(
+  { budgets, owners, pods }: Snapshot,
+  toEvict: readonly TargetPod[],
+): Reason | null {
+  const names = toEvict.flatMap((pod) => exhaustedBudgetName(pod, budgets) ?? []);
+  const areAllBlocked = names.length > 0 && names.length === toEvict.length;
+  if (!areAllBlocked) return null;
+  const mayBeFreedSoon =
+    owners.some(({ missing }) => missing > 0) || pods.some(({ ready }) => !ready);
+  return mayBeFreedSoon
+    ? null
+    : { reason: 'BudgetExhausted', names: firstNames([...new Set(names)]) };
+}

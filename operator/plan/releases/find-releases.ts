@@ -1,0 +1,124 @@
+/**
+ * A release is a new pod template of a workload. The new template takes the present content, and pods
+ * of the old template keep theirs. This file finds the releases, and the stage of each.
+ */
+
+import type {
+  Owner,
+  ReleaseRecord,
+  Source,
+  TargetPod,
+  Template,
+} from '../../../lib/model/situation.ts';
+import { whyNothingToProtect } from '../pods/serving.ts';
+import { byOwner } from '../pods/state.ts';
+import { isActive, type Rollout } from '../rollout.ts';
+import type { Facts, Release, Snapshot } from '../snapshot.ts';
+import { findUndoTarget } from '../targets.ts';
+import { needsRollout, type NewRelease, type WorkloadPast } from './needs-rollout.ts';
+
+export function findReleases(facts: Facts): readonly Release[] {
+  const { workloads, state } = facts;
+  const changed = workloads.filter(({ templates }) => templates.length > 1);
+  if (state.stable === null || changed.length === 0) return [];
+  const podsOf = byOwner(facts.pods);
+  const undoTarget = findUndoTarget(facts);
+  const records = new Map(state.releases.map((it) => [it.owner, it]));
+  return changed.flatMap((owner) => {
+    const record = records.get(owner.name);
+    const unfinished = record?.isPassed === false ? record : undefined;
+    return findRelease(facts, owner, record, { pods: podsOf(owner), unfinished, undoTarget }) ?? [];
+  });
+}
+
+function findRelease(
+  facts: Facts,
+  owner: Owner,
+  record: ReleaseRecord | undefined,
+  past: WorkloadPast,
+): Release | null {
+  const { pods, unfinished } = past;
+  const [template, ...older] = owner.templates;
+  if (template === undefined) return null;
+  const hasOlderPods = older.some(({ hasPods }) => hasPods);
+  // An edit belongs to a template until one of its pods is Ready.
+  const isNew = isHeld(template) || (hasOlderPods && countReady(pods, template) === 0);
+  if (record === undefined && !isNew) return null;
+
+  const release = describeRelease(facts, owner, template, past);
+  if (unfinished && isInRollout(unfinished, template, facts.rollout)) {
+    return { ...release, stage: 'open', noWaves: unfinished.noWaves };
+  }
+  // False if the workload went back to the template that serves, or if that template is gone.
+  const hasTwoTemplates = release.from !== template;
+  const isUndecided = isNew
+    ? !hasPassedWith(facts.source, template, record)
+    : unfinished !== undefined;
+  if (hasTwoTemplates && isUndecided && needsRollout(facts, release, past)) {
+    return { ...release, stage: 'waiting' };
+  }
+  return isNew || hasOlderPods ? { ...release, stage: 'passed' } : null;
+}
+
+function describeRelease(
+  facts: Facts,
+  owner: Owner,
+  template: Template,
+  { pods, unfinished }: WorkloadPast,
+): NewRelease {
+  const from = unfinished
+    ? owner.templates.find(({ name }) => name === unfinished.from)
+    : busiestOlderTemplate(owner, pods);
+  return {
+    owner,
+    driver: facts.driverOfRelease(owner),
+    template,
+    from: from ?? template,
+    isSameSpec: from?.spec === template.spec,
+    noWaves: owner.ownPace ?? whyNothingToProtect(facts, owner, pods),
+    triedWith: unfinished?.template === template.name ? unfinished.revision : null,
+  };
+}
+
+function busiestOlderTemplate(
+  { templates }: Owner,
+  pods: readonly TargetPod[],
+): Template | undefined {
+  const busiestFirst = (a: Template, b: Template) =>
+    countReady(pods, b) - countReady(pods, a) || Number(isHeld(a)) - Number(isHeld(b));
+  return templates.slice(1).toSorted(busiestFirst)[0];
+}
+
+function countReady(pods: readonly TargetPod[], { name }: Template): number {
+  return pods.filter((pod) => pod.ready && pod.template === name).length;
+}
+
+function isHeld({ bound }: Template): boolean {
+  return bound?.role === 'candidate' || bound?.role === 'refused';
+}
+
+/** The template has passed, and the sources were not edited since. */
+function hasPassedWith(
+  source: Source,
+  { name }: Template,
+  record: ReleaseRecord | undefined,
+): boolean {
+  if (record?.template !== name || !record.isPassed) return false;
+  return source.kind !== 'present' || source.revision === record.revision;
+}
+
+function isInRollout(record: ReleaseRecord, { name }: Template, rollout: Rollout): boolean {
+  return isActive(rollout) && record.rollout === rollout.number && record.template === name;
+}
+
+/** The release's controller moves the pods at its own pace. */
+export function isUnbounded({ stage, noWaves, owner }: Release, rollout: Rollout): boolean {
+  const isNeverHeld = owner.ownPace === 'Driven' || owner.ownPace === 'Unbounded';
+  if (stage === 'passed' || isNeverHeld) return true;
+  const hasBegun = stage === 'open' && rollout.kind !== 'Pending';
+  return hasBegun && (noWaves ?? rollout.noWaves) !== null;
+}
+
+export function waitingReleases({ releases }: Snapshot): readonly Release[] {
+  return releases.filter(({ stage }) => stage === 'waiting');
+}

@@ -1,0 +1,68 @@
+/**
+ * Helm, Flux and Argo CD apply a template and its config a moment apart, in any order. Each waits
+ * briefly for the other, so that they roll out as one target.
+ */
+
+import type { EarlierTarget, Millis, Situation, Template } from '../../../lib/model/situation.ts';
+import type { Facts, Release, Snapshot } from '../snapshot.ts';
+
+const PAIR_MS: Millis = 2_000;
+
+/** The API server reports times in whole seconds. This is also the poll interval while a controller has not observed a change. */
+const SECOND_MS: Millis = 1_000;
+
+/** The longest wait for a controller to observe a change of its workload. */
+const CONTROLLER_TIMEOUT_MS: Millis = 30_000;
+
+/** Until when a new template waits for an edit. 0 if it does not wait. */
+export function awaitsEditUntil({ owner, template }: Pick<Release, 'owner' | 'template'>): Millis {
+  if (template.isBack || owner.ownPace !== undefined) return 0;
+  // The creation time is rounded down by half a second, on average.
+  return template.since + PAIR_MS + SECOND_MS / 2;
+}
+
+/** Until when an edit waits for a template, or null. Otherwise pods of the old template would get it. */
+export function awaitsTemplateUntil(snapshot: Snapshot): Millis | null {
+  const { edited, releases, now, isChanging } = snapshot;
+  if (edited === null) return null;
+  const cameWithEdit = ({ since }: Template) => edited.first < since + PAIR_MS + SECOND_MS;
+  const hasCome = releases.some(
+    ({ stage, template }) => stage !== 'passed' && cameWithEdit(template),
+  );
+  if (hasCome) return null;
+  if (isChanging) return now < edited.last + CONTROLLER_TIMEOUT_MS ? now + SECOND_MS : null;
+  const until = pairingEndsAt(snapshot, edited);
+  return now < until ? until : null;
+}
+
+function pairingEndsAt(snapshot: Snapshot, edited: NonNullable<Situation['edited']>): Millis {
+  const { driver, isReplacingNext, workloads } = snapshot;
+  const costsPod = driver.replacesPods || isReplacingNext;
+  if (costsPod || hasHadPair(snapshot)) return edited.last + PAIR_MS;
+  // This may be the first release of an app that reloads. A busy writer must not prolong that wait.
+  const mayRelease = workloads.some(
+    ({ templates, ownPace }) => templates.length > 0 && ownPace === undefined,
+  );
+  return mayRelease ? edited.first + PAIR_MS : 0;
+}
+
+/** Content and templates have changed together before, or a template is changing now. */
+function hasHadPair({ releases, stable, state: { earlier } }: Snapshot): boolean {
+  const successorOf = (index: number) => earlier[index - 1]?.revision ?? stable;
+  const wasEndedByPair = ({ templates, revision }: EarlierTarget, index: number) =>
+    templates !== null && revision !== successorOf(index);
+  return releases.length > 0 || earlier.some(wasEndedByPair);
+}
+
+export function isJustEdited({ edited, now }: Facts): boolean {
+  return edited !== null && now < edited.last + PAIR_MS;
+}
+
+export function cameWithLastEdit({ edited }: Facts, { since }: Template): boolean {
+  return edited !== null && Math.abs(since - edited.last) < PAIR_MS + SECOND_MS;
+}
+
+/** The times at which a release stops waiting for its other half. */
+export function pairingTimes({ releases, edited }: Snapshot): readonly (Millis | null)[] {
+  return releases.flatMap((it) => [awaitsEditUntil(it), edited && edited.last + PAIR_MS]);
+}

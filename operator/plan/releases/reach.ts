@@ -1,0 +1,57 @@
+/** Counts how many pods of a workload may have its new template in the open wave. */
+
+import type { TargetPod } from '../../../lib/model/situation.ts';
+import { countReached } from '../pods/shares.ts';
+import { departsWithCandidate, unreportedPods, wasEverReady } from '../pods/state.ts';
+import type { Release, Snapshot } from '../snapshot.ts';
+import { currentHold } from '../steps/holds.ts';
+import { isUnbounded } from './find-releases.ts';
+
+/** How many pods of the workload the open wave reaches. Workloads whose templates change together each have their own share. */
+export function reachOfRelease({ rollout }: Snapshot, release: Release): number {
+  const upTo = rollout.waves.at(-1)?.upTo ?? 0;
+  return countReached(isUnbounded(release, rollout) ? '100%' : upTo, release.owner.wanted);
+}
+
+export function releasedPods({ pods }: Snapshot, { owner }: Release): readonly TargetPod[] {
+  return pods.filter((pod) => pod.role === 'released' && pod.owner === owner.name);
+}
+
+/** How many pods the open releases still lack in this wave. */
+export function countUnreleased(snapshot: Snapshot): number {
+  const open = snapshot.releases.filter(({ stage }) => stage === 'open');
+  return open.reduce(
+    (sum, it) =>
+      sum + Math.max(0, reachOfRelease(snapshot, it) - releasedPods(snapshot, it).length),
+    0,
+  );
+}
+
+/** How many pods may have the new template now. Until the first one is Ready there is only that one, however large the wave is. */
+export function allowedInRelease(snapshot: Snapshot, release: Release): number {
+  const { rollout } = snapshot;
+  const reach = reachOfRelease(snapshot, release);
+  if (isUnbounded(release, rollout)) return reach;
+  const released = releasedPods(snapshot, release);
+  // Pods that have not reported to a new leader may have the candidate.
+  if (currentHold(snapshot) !== null || unreportedPods(snapshot).length > 0)
+    return Math.min(reach, released.length);
+  const isProved = rollout.waves.length > 1 || released.some(wasEverReady);
+  return isProved ? reach : Math.min(1, reach);
+}
+
+/** Pods of older templates that got the candidate before the new template came. They go back first. */
+export function countOldCanaries(snapshot: Snapshot, { owner, driver, template }: Release): number {
+  const { pods, departed, candidate, stable } = snapshot;
+  if (candidate === null || candidate === stable) return 0;
+  const isOfOldSet = (pod: TargetPod) => driver.keepsOldTemplate && pod.template !== template.name;
+  const attached = pods
+    .filter((pod) => pod.owner === owner.name && (pod.role === 'stable' || isOfOldSet(pod)))
+    .filter(
+      ({ running, asked }) => running?.revision === candidate || asked?.revision === candidate,
+    );
+  const detached = departed.filter(
+    (pod) => owner.detached.includes(pod.uid) && departsWithCandidate(pod, snapshot),
+  );
+  return attached.length + detached.length;
+}

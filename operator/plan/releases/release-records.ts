@@ -1,0 +1,105 @@
+/** Keeps a record of each release, from its first decision until the pods of older templates are gone. */
+
+import { isDeepStrictEqual } from 'node:util';
+import type { Progress, ReleaseRecord, Revision } from '../../../lib/model/situation.ts';
+import { type ActiveRollout, isActive, type State } from '../rollout.ts';
+import type { Facts, Release, Snapshot } from '../snapshot.ts';
+import {
+  findUndoTarget,
+  historyAfterAdvance,
+  historyAfterReturn,
+  inServingSpecs,
+} from '../targets.ts';
+
+/** Further workloads wait until the rollout has ended. A Reload has room for as many templates. */
+export const MAX_RELEASES = 50;
+
+/**
+ * Records templates that need no rollout, and forgets releases that are over. Returns the same state
+ * if nothing changes.
+ */
+export function recordPassed(snapshot: Snapshot): State {
+  const { state, releases, source } = snapshot;
+  if (state.stable === null) return state;
+  const recordOf = ({ owner }: Release) => state.releases.find((it) => it.owner === owner.name);
+  const followed = releases.slice(0, MAX_RELEASES);
+  const passing = followed.filter((it) => hasJustPassed(it, recordOf(it)));
+  const revision = source.kind === 'present' ? source.revision : state.stable.revision;
+  const records = followed.flatMap((it) => {
+    if (!passing.includes(it)) return recordOf(it) ?? [];
+    return { ...toRecord(it, revision, 0), isPassed: true };
+  });
+
+  const stable = followServingSpecs(snapshot);
+  const hasSameRecords = isDeepStrictEqual(new Set(records), new Set(state.releases));
+  if (hasSameRecords && stable?.specs === state.stable.specs) return state;
+  const earlier = historyAfterPassing(snapshot, state.stable.revision, passing);
+  return { ...state, stable, earlier, releases: records };
+}
+
+/** Between rollouts, a pod spec that came without an edit becomes a part of the stable target. */
+export function followServingSpecs(snapshot: Snapshot): State['stable'] {
+  const { stable, rollout } = snapshot.state;
+  if (stable === null || isActive(rollout)) return stable;
+  return { ...stable, ...inServingSpecs(snapshot, stable.revision) };
+}
+
+function hasJustPassed({ stage, template }: Release, record: ReleaseRecord | undefined): boolean {
+  const isRecorded = record?.template === template.name && record.isPassed;
+  return stage === 'passed' && !isRecorded;
+}
+
+function historyAfterPassing(
+  snapshot: Snapshot,
+  stable: Revision,
+  passing: readonly Release[],
+): State['earlier'] {
+  const moved = passing.filter(({ from, template }) => from !== template);
+  if (moved.length === 0) return snapshot.state.earlier;
+  const isUndo = findUndoTarget(snapshot) !== null;
+  return isUndo
+    ? historyAfterReturn(snapshot, stable)
+    : historyAfterAdvance(snapshot, stable, moved);
+}
+
+/** Returns the records after the releases have joined the rollout. */
+export function openReleases(
+  records: readonly ReleaseRecord[],
+  { candidate, number }: ActiveRollout,
+  releases: readonly Release[],
+): readonly ReleaseRecord[] {
+  const opened = releases.map((it) => toRecord(it, candidate.revision, number));
+  const others = records.filter(
+    ({ owner, isPassed }) => !isPassed && !opened.some((it) => it.owner === owner),
+  );
+  return [...others, ...opened].slice(0, MAX_RELEASES);
+}
+
+/** The records of the templates that the present rollout brings. */
+export function recordsOfRollout({ state, rollout }: Facts): readonly ReleaseRecord[] {
+  return state.releases.filter((it) => it.rollout === rollout.number);
+}
+
+function toRecord(
+  { owner, template, from, noWaves }: Release,
+  revision: Revision,
+  rollout: number,
+): ReleaseRecord {
+  return {
+    owner: owner.name,
+    template: template.name,
+    from: from.name,
+    revision,
+    rollout,
+    noWaves,
+    isPassed: false,
+  };
+}
+
+/** Whether the rollout that runs brings that template. */
+export function isReleased(progress: Progress | null, template: string | undefined): boolean {
+  return (
+    progress?.candidate != null &&
+    progress.releases.some((it) => it.template === template && it.rollout === progress.rollout)
+  );
+}

@@ -1,0 +1,144 @@
+/** What the steps and the drivers look at. view.ts builds it from the situation and a state. */
+
+import { isQuarantined } from '../../lib/model/progress.ts';
+import type {
+  Assignment,
+  Failure,
+  Millis,
+  NoWaves,
+  Owner,
+  Plan,
+  Revision,
+  Situation,
+  Source,
+  TargetPod,
+  Template,
+  Uid,
+} from '../../lib/model/situation.ts';
+import { type ActiveRollout, isActive, type State } from './rollout.ts';
+
+/** The situation, with the drivers that plan.ts has chosen for it. */
+export type PlanInput = Omit<Situation, 'driver'> & {
+  /** The driver that delivers content. */
+  readonly driver: Driver;
+  /** The driver that delivers the workload's new template. */
+  readonly driverOfRelease: (owner: Owner) => Driver;
+};
+
+/** The input with a state: the recorded one, or the result of earlier steps in this reconcile. */
+export type Facts = Omit<PlanInput, 'progress'> &
+  Pick<State, 'rollout' | 'quarantined'> & {
+    readonly state: State;
+    /** The content of the stable target. */
+    readonly stable: Revision | null;
+    /** The content of the candidate. It equals `stable` if only templates or pins change. */
+    readonly candidate: Revision | null;
+  };
+
+/** Here `pods` has only the pods that take part in the rollout, each with its role. */
+export type Snapshot = Facts & {
+  readonly releases: readonly Release[];
+  /** The workloads whose pods the rollout replaces. */
+  readonly owners: readonly Owner[];
+};
+
+/** The input of a step: the situation, one state, and the values that follow from both. Each value is computed once, here. */
+export type View = Snapshot & {
+  /** The planner's input, with all pods and workloads, and with the policy's own waves. */
+  readonly situation: PlanInput;
+  /** All started pods in the order of the rollout. Empty without a candidate, as are the next two. */
+  readonly order: readonly TargetPod[];
+  /** The pods that the open wave reaches, in that order. */
+  readonly reached: readonly TargetPod[];
+  /** The answer of each reached pod for the candidate. */
+  readonly answers: readonly AnsweredPod[];
+  /** The comparison of two pods, which runs when no pod is left on stable. */
+  readonly trial: Trial | null;
+};
+
+type WithCandidate = { readonly rollout: ActiveRollout; readonly candidate: Revision };
+export type ActiveSnapshot = Snapshot & WithCandidate;
+export type ActiveView = View & WithCandidate;
+
+export function hasCandidate<T extends Facts>(facts: T): facts is T & WithCandidate {
+  return isActive(facts.rollout);
+}
+
+/** The result of a step: the next state, and the time when it could change without an event. */
+export type StepResult = { readonly state: State; readonly wakeAt: Millis | null };
+
+/** A way to move pods to a target. drivers/ has three: reload, replace and scale. */
+export type Driver = {
+  /** A pod gets the target by being replaced, so each move is a disruption. */
+  readonly replacesPods: boolean;
+  /** During a release, pods of the old template can still be had. */
+  readonly keepsOldTemplate: boolean;
+  /** The driver's part of the plan, for the pods and workloads that it drives. */
+  readonly move: (view: View, assignments: readonly Assignment[]) => Partial<Moves>;
+  /** The times at which that part may change without an event. Past times are ignored. */
+  readonly wakeTimes: (
+    view: View,
+    assignments: readonly Assignment[],
+  ) => readonly (Millis | null)[];
+};
+
+export type Moves = Pick<Plan, 'forSidecars' | 'restarts' | 'sets' | 'held'>;
+export const NO_MOVES: Moves = { forSidecars: [], restarts: null, sets: [], held: [] };
+
+/** A workload's new pod template. */
+export type Release = {
+  /**
+   * - `waiting`: the template needs a rollout, which has not begun or has failed.
+   * - `open`: that rollout is running.
+   * - `passed`: the rest is left to the workload's controller.
+   */
+  readonly stage: 'waiting' | 'open' | 'passed';
+  readonly owner: Owner;
+  readonly driver: Driver;
+  readonly template: Template;
+  /** The template that serves on stable. It is `template` itself if there is no other. */
+  readonly from: Template;
+  /** The two differ only in annotations, labels and hashes of config. */
+  readonly isSameSpec: boolean;
+  readonly noWaves: NoWaves | null;
+  /** The revision with which a rollout has tried this template, or null. */
+  readonly triedWith: Revision | null;
+};
+
+/** `until`: the time when the wait becomes a failure. */
+export type PodAnswer =
+  | { readonly kind: 'applied' }
+  /** `isOutside`: the pod has a problem that the revision cannot have caused, such as a missing node. */
+  | {
+      readonly kind: 'awaited';
+      readonly until: Millis | null;
+      readonly message: string;
+      readonly isOutside?: true;
+    }
+  | { readonly kind: 'failed'; readonly failure: Failure };
+
+/** A pod that was given the revision, and its answer. */
+export type AnsweredPod = { readonly pod: TargetPod; readonly answer: PodAnswer };
+
+/** The state of a trial, and its next step: see pods/trial.ts. */
+export type Trial = {
+  /** `keep`: the new pod on the candidate is healthy. `refuse`: that pod is unhealthy, and the pod on stable is healthy. `wait`: there is no result yet. */
+  readonly verdict: 'keep' | 'refuse' | 'wait';
+  /** Pods that the trial puts on stable, or has put there. */
+  readonly onStable: ReadonlySet<Uid>;
+  /** How many new pods have to start on stable before others may start on the candidate. */
+  readonly stableWanted: number;
+  /** Unhealthy pods that start again on the candidate. */
+  readonly restart: readonly TargetPod[];
+};
+
+/** The sources' revision, or null while they cannot be used. */
+export function liveRevision(source: Source): Revision | null {
+  return source.kind === 'present' ? source.revision : null;
+}
+
+/** The sources' revision, if it is neither stable nor in quarantine. */
+export function pendingEdit(facts: Facts): Revision | null {
+  const live = liveRevision(facts.source);
+  return live === null || live === facts.stable || isQuarantined(facts, live) ? null : live;
+}

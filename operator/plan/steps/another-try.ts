@@ -1,0 +1,62 @@
+/** Decides when content in quarantine is tried again without a person's request. */
+
+import { isUnproved } from '../../../lib/model/reasons.ts';
+import type { Millis, Quarantined, StartCause } from '../../../lib/model/situation.ts';
+import { wasUnhealthyBefore } from '../pods/evidence.ts';
+import { isServing, startedPods, UNREADY_MS } from '../pods/state.ts';
+import { waitingReleases } from '../releases/find-releases.ts';
+import { isRenewal } from '../renewals.ts';
+import type { Snapshot, View } from '../snapshot.ts';
+import { isSameTarget, targetOf } from '../targets.ts';
+
+/** The cause of the try that is due now, or null. */
+export function findAnotherTry(view: View, failure: Quarantined): StartCause | null {
+  const { rollout, now } = view;
+  if (rollout.kind === 'Returning') return null;
+  const dueAt = isUnproved(failure.reason) ? secondTryAt(view) : null;
+  return dueAt !== null && dueAt <= now ? { kind: 'SecondTry' } : null;
+}
+
+/** When the pods will have been healthy for long enough. Null while half of them are not Ready. */
+export function secondTryAt(snapshot: Snapshot): Millis | null {
+  // The second canary is compared with the pod that went back, so the two must be of about the same age.
+  if (snapshot.quarantined.at(-1)?.reason === 'Suspected') return healthyAt(snapshot, 0);
+  return healthyAt(snapshot, Math.max(UNREADY_MS, snapshot.policy.waves[0]?.bakeMs ?? 0));
+}
+
+/** The quarantine holds targets, so content that failed in one pod spec is tried in another. */
+export function hasOtherTemplate(snapshot: Snapshot, failure: Quarantined): boolean {
+  const { revision, reason } = failure;
+  const untried = waitingReleases(snapshot).filter(({ triedWith }) => triedWith !== revision);
+  if (untried.length === 0) return false;
+  // A refused password may be valid by now, so any new template asks for it again.
+  if (isRenewal(snapshot)) return untried.some(({ triedWith }) => triedWith === null);
+  // The content of a release that was undone has not failed.
+  return reason === 'ReleaseUndone' || !isSameTarget(failure, targetOf(snapshot, revision));
+}
+
+/** A pod that is not Ready for this long, while most others are Ready, has a problem of its own. It no longer delays the second try. */
+const MAX_WAIT_FOR_POD_MS: Millis = 600_000;
+
+/**
+ * Returns when the pods will have been Ready for `bakeMs`. An undecided edit is tried again at that time. Null if at least half of the pods are not Ready. Pods
+ * that were unhealthy before the rollout, such as standbys, do not count.
+ */
+function healthyAt(
+  { pods: allPods, rollout, quarantined }: Snapshot,
+  bakeMs: Millis,
+): Millis | null {
+  const pods = startedPods(allPods).filter(
+    (pod) => !wasUnhealthyBefore(pod, rollout.startedAt ?? 0),
+  );
+  const unhealthy = pods.filter((pod) => !isServing(pod));
+  if (unhealthy.length > 0 && unhealthy.length >= pods.length / 2) return null;
+  const settledTimes = pods.map((pod) => {
+    const { pin, readySince = 0, unreadySince, bornAt } = pod;
+    return unhealthy.includes(pod)
+      ? (unreadySince ?? bornAt) + MAX_WAIT_FOR_POD_MS
+      : (pin?.readyAt ?? readySince);
+  });
+  const failedAt = quarantined.at(-1)?.at ?? 0;
+  return settledTimes.reduce((last, at) => Math.max(last, at), failedAt) + bakeMs;
+}

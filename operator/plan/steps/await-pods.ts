@@ -1,0 +1,129 @@
+/** Explains a wave whose pods are not all healthy on the candidate yet, and says whether its bake goes on. */
+
+import { isLastWave } from '../../../lib/model/progress.ts';
+import type { Millis, Reason, TargetPod } from '../../../lib/model/situation.ts';
+import {
+  awaitingPods,
+  baking,
+  countWave,
+  earliest,
+  firstNames,
+  sentence,
+} from '../../../lib/model/words.ts';
+import { nextInReleases } from '../drivers/release.ts';
+import { rollingOwners } from '../drivers/replace.ts';
+import { isLate } from '../pods/order.ts';
+import { settleDeadlines, whyBlocked } from '../pods/reload-budget.ts';
+import { runsCandidate } from '../pods/state.ts';
+import { whyStuck } from '../pods/stuck.ts';
+import { bakingSince } from '../rollout.ts';
+import type { ActiveView, PodAnswer, Snapshot, View } from '../snapshot.ts';
+
+export type Wait = {
+  readonly kind: 'wait';
+  /** `pods`: some pods do not run the candidate yet. `bake`: all do, and the gates have to pass. */
+  readonly stage: 'pods' | 'bake';
+  readonly until: Millis | null;
+  /** The value to record: the start of the bake, or null if the bake has to begin again. */
+  readonly bakeStartedAt: Millis | null;
+  readonly reasons: readonly Reason[];
+};
+
+type AwaitedPod = { readonly pod: TargetPod } & Extract<PodAnswer, { kind: 'awaited' }>;
+
+export function waitForAnswers(view: ActiveView): Wait {
+  const { rollout, answers } = view;
+  const awaited = answers.flatMap(({ pod, answer }) =>
+    answer.kind === 'awaited' ? [{ pod, ...answer }] : [],
+  );
+  const stuck = findBlocker(view, awaited);
+  if (stuck !== null) return waitForPods(null, null, stuck);
+
+  const deadlines = awaited.map(({ until }) => until);
+  if (rollout.kind === 'Baking' && keepsBaking(view, awaited))
+    return waitForPods(earliest(deadlines), rollout.since, sayBaking(view, awaited));
+  return waitForPods(
+    earliest([...deadlines, ...settleDeadlines(view)]),
+    null,
+    sayRolling(view, awaited),
+  );
+}
+
+/** A cause that has nothing to do with the candidate, such as a quota. It pauses the deadline. */
+function findBlocker(view: ActiveView, awaited: readonly AwaitedPod[]): Reason | null {
+  const outside = awaited.filter(({ isOutside }) => isOutside).map(({ message }) => message);
+  const paused = view.releases
+    .filter(({ stage, owner }) => stage === 'open' && owner.isPaused)
+    .map(({ owner }) => `${owner.name} is paused`);
+  return (
+    whyStuck(view, [...outside, ...paused], withoutCandidate(view, awaited)) ??
+    // A release ignores PodDisruptionBudgets.
+    whyStuck({ ...view, budgets: [] }, [], nextInReleases(view))
+  );
+}
+
+/** The bake goes on while a pod restarts, or while new pods join. */
+function keepsBaking(view: ActiveView, awaited: readonly AwaitedPod[]): boolean {
+  const hasPodOnCandidate = view.answers.some(
+    ({ pod, answer }) => answer.kind === 'applied' || isRestarting(pod, view),
+  );
+  return hasPodOnCandidate && !awaited.some(({ pod }) => beginsBakeAgain(pod, view));
+}
+
+function sayBaking(view: ActiveView, awaited: readonly AwaitedPod[]): Reason {
+  const { rollout, candidate, policy } = view;
+  const restarting = awaited.filter(({ pod }) => isRestarting(pod, view));
+  if (restarting.length === 0) return baking(candidate, rollout.wave, policy);
+  return {
+    reason: 'MemberRestarting',
+    ...countWave(rollout.wave, policy),
+    text: sayAll(restarting),
+  };
+}
+
+function sayRolling(view: ActiveView, awaited: readonly AwaitedPod[]): Reason {
+  const { rollout, candidate, policy } = view;
+  const failing = awaited.filter(({ pod }) => runsCandidate(pod, view) && pod.pin?.trouble != null);
+  if (failing.length > 0)
+    return { reason: 'CanaryFailing', revision: candidate, text: sayAll(failing) };
+
+  const next = withoutCandidate(view, awaited);
+  const rolling = next.length === 0 ? [] : rollingOwners(view).map(({ name }) => name);
+  if (rolling.length > 0) return { reason: 'ReleaseInProgress', names: firstNames(rolling) };
+  const yetToBeAsked = next.filter(({ asked }) => asked === null);
+  return whyBlocked(view, yetToBeAsked) ?? awaitingPods(candidate, rollout.wave, policy);
+}
+
+function withoutCandidate(view: View, awaited: readonly AwaitedPod[]): readonly TargetPod[] {
+  return awaited.map(({ pod }) => pod).filter((pod) => !runsCandidate(pod, view));
+}
+
+function sayAll(awaited: readonly AwaitedPod[]): string {
+  return sentence(awaited.map(({ message }) => message));
+}
+
+export function waitForPods(
+  until: Millis | null,
+  bakeStartedAt: Millis | null,
+  reason: Reason,
+): Wait {
+  return { kind: 'wait', stage: 'pods', until, bakeStartedAt, reasons: [reason] };
+}
+
+/** The pod applied the candidate before the bake began. The wave waits only for a restart that the policy allows. */
+function isRestarting(pod: TargetPod, snapshot: Snapshot): boolean {
+  const { rollout } = snapshot;
+  const { link, running, asked } = pod;
+  return (
+    link.kind === 'connected' &&
+    asked === null &&
+    runsCandidate(pod, snapshot) &&
+    (running?.at ?? 0) <= (bakingSince(rollout) ?? 0)
+  );
+}
+
+/** A pod that the bake did not include has taken a slot in the wave. New pods and pods of the last wave join without restarting the bake. */
+function beginsBakeAgain(pod: TargetPod, snapshot: Snapshot): boolean {
+  const { rollout } = snapshot;
+  return !isLastWave(rollout) && !runsCandidate(pod, snapshot) && !isLate(pod, rollout);
+}

@@ -1,0 +1,124 @@
+/** Waits until the pods of a failed rollout are back on stable. pods/assign.ts sends them back. */
+
+import { joinReasons, phaseOf } from '../../../lib/model/reasons.ts';
+import type { Reason, Revision, TargetPod } from '../../../lib/model/situation.ts';
+import { earliest, sentence } from '../../../lib/model/words.ts';
+import { readAnswer } from '../pods/answer.ts';
+import { hasRefused } from '../pods/attempts.ts';
+import { findOtherCause } from '../pods/evidence.ts';
+import { isCalledBack, reportsDue, startedPods, unreportedPods } from '../pods/state.ts';
+import { whyStuck } from '../pods/stuck.ts';
+import { endAs, lastFailure, type State } from '../rollout.ts';
+import {
+  pendingEdit,
+  type PodAnswer,
+  type Snapshot,
+  type StepResult,
+  type View,
+} from '../snapshot.ts';
+import { isAborted } from './actions.ts';
+import { departedOffStable, withReasons } from './between-rollouts.ts';
+import { addToQuarantine, cutFailure, reasonOfFailure, recallFailure } from './roll-back.ts';
+
+/** Each reconcile adds these reasons again while they apply. */
+const TRANSIENT_REASONS: ReadonlySet<Reason['reason']> = new Set([
+  'RevisionComesNext',
+  'PodsWait',
+  'BudgetExhausted',
+]);
+
+/** Returning → Idle, when no pod is awaited any more. */
+export function awaitReturn(view: View, stable: Revision): StepResult {
+  const { state, source, pods } = view;
+  if (unreportedPods(view).length > 0) return { state, wakeAt: reportsDue(view) };
+  const returning = startedPods(pods).filter((pod) => hasToReturn(view, pod, stable));
+  // A pod is back when it has applied stable. Whether it is healthy there does not matter here.
+  const answers = returning.map((pod) =>
+    readAnswer(view, { ...pod, ready: true, startedAt: [] }, stable),
+  );
+  const awaited = returning.filter((_, i) => answers[i]?.kind === 'awaited');
+  const deadline = earliest(answers.map((it) => (it.kind === 'awaited' ? it.until : null)));
+  const isWaiting = awaited.length > 0 || departedOffStable(view, stable).length > 0;
+
+  // Without any pods, another policy may have taken them over. Whether they came back is unknown.
+  const isOpenEnded = isWaiting ? deadline === null : pods.length === 0;
+  if (source.kind === 'held' && isOpenEnded)
+    return withReasons(state, [{ reason: source.reason, text: source.message }]);
+  if (isWaiting) return withReasons(state, sayWaiting(view, stable, awaited), deadline);
+  return { state: recordOutcome(view, stable, answers), wakeAt: view.now };
+}
+
+function recordOutcome(view: View, stable: Revision, answers: readonly PodAnswer[]): State {
+  const { state, rollout } = view;
+  const reasons = sayLastFailure(state) ?? whyGoingBack(state, stable);
+  const failures = answers.flatMap((it) => (it.kind === 'failed' ? it.failure.message : []));
+  if (failures.length === 0) {
+    const outcome = isAborted(rollout) ? 'Aborted' : 'RolledBack';
+    return { ...state, rollout: endAs(rollout, { kind: 'Idle', outcome }), reasons };
+  }
+  return {
+    ...state,
+    rollout: endAs(rollout, { kind: 'Idle', outcome: 'RollbackFailed' }),
+    reasons: [...reasons, { reason: 'MembersNotBack', revision: stable, text: sentence(failures) }],
+  };
+}
+
+/** The pod does not run stable, or is being asked. A pod that is away counts only if this rollout reached it. */
+function hasToReturn(view: View, pod: TargetPod, stable: Revision): boolean {
+  const { link, running, asked } = pod;
+  const isRefusing = hasRefused(pod, stable, view);
+  const isBack = running?.revision === stable && asked === null && !isRefusing;
+  if (isBack) return false;
+  switch (link.kind) {
+    case 'connected':
+      return isCalledBack(pod, view) || isRefusing;
+    case 'away':
+      return asked !== null || (running?.at ?? 0) >= (view.rollout.startedAt ?? 0);
+    case 'unreported':
+      return false;
+  }
+}
+
+/**
+ * Changes the last failure to `Undecided` if pods on stable turn out to be unhealthy, too. The target is
+ * then tried once more when they are healthy. Null for no change.
+ */
+export function reconsider(snapshot: Snapshot): State | null {
+  const otherCause = findOtherCause(snapshot);
+  const last = lastFailure(snapshot);
+  if (otherCause === null || last === undefined) return null;
+  const failure = cutFailure({ ...otherCause, reason: 'Undecided' });
+  return {
+    ...addToQuarantine({ now: last.at }, snapshot.state, last, failure),
+    reasons: [reasonOfFailure(last.revision, failure)],
+  };
+}
+
+/** Why the pods are going back, what stops them, and which revision begins afterwards. */
+function sayWaiting(
+  view: View,
+  stable: Revision,
+  awaited: readonly TargetPod[],
+): readonly Reason[] {
+  const { state, source } = view;
+  const stuck = whyStuck(view, [], awaited);
+  const next = pendingEdit(view);
+  return joinReasons(
+    source.kind === 'present' ? whyGoingBack(state, stable) : state.reasons,
+    stuck === null ? [] : [stuck],
+    next === null ? [] : [{ reason: 'RevisionComesNext', revision: next }],
+  );
+}
+
+/** Keeps the words with which the rollout ended. */
+function whyGoingBack(state: State, stable: Revision): readonly Reason[] {
+  const reasons = state.reasons.filter(({ reason }) => !TRANSIENT_REASONS.has(reason));
+  const wereReplacedByFault = phaseOf(reasons) === 'Paused';
+  if (!wereReplacedByFault) return reasons;
+  return sayLastFailure(state) ?? [{ reason: 'GoingBack', revision: stable }];
+}
+
+function sayLastFailure(state: State): readonly Reason[] | null {
+  const last = lastFailure(state);
+  return last === undefined ? null : [recallFailure(state, last)];
+}

@@ -1,0 +1,65 @@
+/** Says which pods the gates measure during a bake. `lib/gates/` does the measuring. */
+
+import type { Assignment, Measure } from '../../../lib/model/situation.ts';
+import { causeOf } from '../causes.ts';
+import { freshPods } from '../pods/order.ts';
+import { openBakeMs } from '../pods/waves.ts';
+import type { View } from '../snapshot.ts';
+import {
+  canaryPods,
+  controlPods,
+  lastComparison,
+  measurementsOf,
+  SUSPECT_MS,
+  watchedSince,
+} from './measured-gates.ts';
+
+/** Plans the measurement of the open wave, from the start of its bake until the wave closes. Null if there is nothing to measure. */
+export function planMeasurement(view: View, assignments: readonly Assignment[]): Measure | null {
+  const { rollout, stable, policy } = view;
+  if (rollout.kind !== 'Baking' || policy.gates.length === 0) return null;
+  const candidate = rollout.candidate.revision;
+  // Pods that this reconcile asks for the candidate run stable only for a moment longer.
+  const leaving = assignments.filter(
+    ({ revision }) => revision === candidate && revision !== stable,
+  );
+  const leavingUids = new Set(leaving.map(({ uid }) => uid));
+  return {
+    rollout: rollout.number,
+    wave: rollout.wave,
+    since: rollout.since,
+    candidate,
+    canary: canaryPods(view).map(({ uid }) => uid),
+    control: controlPods(view)
+      .map(({ uid }) => uid)
+      .filter((uid) => !leavingUids.has(uid)),
+    ...planSecondTry(view),
+    ...planRest(view),
+  };
+}
+
+/** A wave may wait for days. The gate `errors` rests when it has had its time and found nothing: each further round risks a false alarm. */
+function planRest(view: View): Pick<Measure, 'resting'> {
+  const { policy, now } = view;
+  if (now < watchedSince(view) + 2 * openBakeMs(view) + SUSPECT_MS) return {};
+  const mayRest = (name: string) => {
+    const measurements = measurementsOf(view, name);
+    const state = lastComparison(measurements)?.state ?? '';
+    return measurements.length > 0 && !['rising', 'suspect', 'certain'].includes(state);
+  };
+  const resting = policy.gates.filter(({ kind, name }) => kind === 'errors' && mayRest(name));
+  return { resting: resting.map(({ name }) => name) };
+}
+
+/** A second try tells an edit's errors from those of a warm-up. Its first wave has a new pod on stable. Later waves have canaries that are warm. */
+function planSecondTry(view: View): Pick<Measure, 'fresh' | 'warm'> {
+  const { rollout } = view;
+  const { wave, waves } = rollout;
+  if (!causeOf(rollout).comparesFreshPods) return {};
+  if (wave === 0) return { fresh: freshPods(view).map(({ uid }) => uid) };
+  return {
+    warm: canaryPods(view).flatMap(({ uid, running }) =>
+      (running?.at ?? 0) < (waves[0]?.passedAt ?? 0) ? [uid] : [],
+    ),
+  };
+}

@@ -1,0 +1,65 @@
+/** Active → Idle: the candidate becomes stable. */
+
+import { formatDuration } from '../../../lib/model/words.ts';
+import { causeOf } from '../causes.ts';
+import { openBakeMs } from '../pods/waves.ts';
+import { bakingSince, endAs, type State } from '../rollout.ts';
+import type { ActiveView } from '../snapshot.ts';
+import { historyAfterAdvance, historyAfterReturn } from '../targets.ts';
+import { NO_WAVES } from '../way-back.ts';
+import { findPromoter } from './actions.ts';
+import { gatesThatJudged } from './measured-gates.ts';
+import { quarantineUndone } from './roll-back.ts';
+
+export function succeed(view: ActiveView): State {
+  const { state, rollout, candidate, stable, now } = view;
+  const isSameContent = candidate === stable;
+  const since = isSameContent ? (state.stable?.since ?? null) : now;
+  // The record has the sources' revision, because any other would count as a new edit for its template.
+  const passed = { revision: rollout.undone ?? candidate, isPassed: true };
+  return quarantineUndone(view, {
+    ...state,
+    stable: { ...rollout.candidate, since },
+    earlier: historyAfterSuccess(view),
+    // The old stable content was in quarantine only together with a template that failed.
+    quarantined: state.quarantined.filter(({ revision }) => revision !== stable || isSameContent),
+    rollout: endAs(rollout, { kind: 'Idle', outcome: 'Succeeded' }),
+    releases: state.releases.map((it) =>
+      it.rollout === rollout.number ? { ...it, ...passed } : it,
+    ),
+    reasons: [{ reason: 'Succeeded', revision: candidate, text: sayChecked(view) }],
+  });
+}
+
+function historyAfterSuccess(view: ActiveView): State['earlier'] {
+  const { rollout, candidate, releases } = view;
+  // The old password may be dead, so no earlier target is safe without waves.
+  if (causeOf(rollout).renews) return [];
+  if (rollout.noWaves === 'GoingBack') return historyAfterReturn(view, candidate);
+  return historyAfterAdvance(
+    view,
+    candidate,
+    releases.filter(({ stage }) => stage === 'open'),
+  );
+}
+
+/** Names what the last wave has checked, and no more. */
+function sayChecked(view: ActiveView): string {
+  const { rollout, answers, now } = view;
+  const count = answers.filter(({ answer }) => answer.kind === 'applied').length;
+  const pods = count === 1 ? '1 pod' : `${count} pods`;
+  const promoter = findPromoter(rollout);
+  if (rollout.isAtZero) return 'nothing was checked, since there are no replicas';
+  if (rollout.noWaves !== null)
+    return `${pods} got Ready; no bake and no gate ran, since ${NO_WAVES[rollout.noWaves].words}`;
+  if (promoter !== null)
+    return `${pods} got Ready; ${promoter} skipped the last bake and its gates`;
+  if (rollout.isCure)
+    return `${pods} got Ready; bakes were skipped, since pods on stable were failing`;
+
+  const elapsedSeconds = Math.floor((now - (bakingSince(rollout) ?? now)) / 1000);
+  const baked = formatDuration(Math.min(openBakeMs(view), elapsedSeconds * 1000));
+  const names = gatesThatJudged(view);
+  const gates = names.length === 0 ? '' : `; these gates held: ${names.join(', ')}`;
+  return `${pods} stayed Ready for ${baked}${gates}`;
+}

@@ -1,0 +1,59 @@
+/** A wave without a verdict cannot wait for ever. It has a deadline, and a limited number of canaries. */
+
+import { isLastWave } from '../../../lib/model/progress.ts';
+import type { Failure, Millis, Uid } from '../../../lib/model/situation.ts';
+import { currentRestart } from '../causes.ts';
+import { runsCandidate, startedPods } from '../pods/state.ts';
+import { openBakeMs } from '../pods/waves.ts';
+import type { ActiveSnapshot, ActiveView } from '../snapshot.ts';
+import { watchedSince } from './measured-gates.ts';
+
+/** A wave uses at most so many pods for each of its slots. Drains and scale-downs take canaries away, and each successor is another risk. */
+const PODS_PER_SLOT = 3;
+
+/** The pods of a larger wave are not recorded: that would be a write for each. */
+const MAX_RECORDED_REACH = 3;
+
+/** The uids of the pods that have had the candidate in the open wave, including those that are gone. */
+export function recordCanaries(view: ActiveView): readonly Uid[] {
+  const { rollout, reached } = view;
+  const { canaries, failed, kind } = rollout;
+  const isInDoubt = failed !== null || kind === 'Comparing';
+  if (reached.length > MAX_RECORDED_REACH || isInDoubt || currentRestart(rollout)) return canaries;
+  const present = reached.filter((pod) => runsCandidate(pod, view)).map(({ uid }) => uid);
+  return [...new Set([...canaries, ...present])].slice(-(PODS_PER_SLOT + 1) * MAX_RECORDED_REACH);
+}
+
+/** The failure of a wave that has lost too many canaries, or null. */
+export function findUsedUpWave({ rollout, candidate, pods, reached }: ActiveView): Failure | null {
+  const lost = rollout.canaries.filter((uid) => !pods.some((pod) => pod.uid === uid)).length;
+  if (isLastWave(rollout) || lost < PODS_PER_SLOT * Math.max(1, reached.length)) return null;
+  return {
+    reason: 'MemberLost',
+    message: `${lost} pods on ${candidate} were deleted or evicted before wave ${rollout.wave + 1} had passed`,
+  };
+}
+
+/**
+ * The time when the rollout fails for lack of progress: `deadline` after the last step of a pod, or
+ * after the end of the last hold. A running bake counts as progress. Null if there are no pods.
+ */
+export function progressDeadline(snapshot: ActiveSnapshot): Millis | null {
+  const { policy, pods, now, rollout } = snapshot;
+  const started = startedPods(pods);
+  if (started.length === 0) return null;
+  const bakeEndsAt = rollout.kind === 'Baking' ? watchedSince(snapshot) + openBakeMs(snapshot) : 0;
+  const onCandidate = started.filter((pod) => runsCandidate(pod, snapshot));
+  const stepTimes = [
+    // The deadline does not count while there are no pods.
+    started.reduce((oldest, { bornAt }) => Math.min(oldest, bornAt), Infinity),
+    rollout.startedAt ?? 0,
+    rollout.waves.at(-1)?.openedAt ?? 0,
+    rollout.progressedAt ?? 0,
+    bakeEndsAt,
+    ...onCandidate.map(({ running }) => running?.at ?? 0),
+  ];
+  const latest = stepTimes.reduce((last, at) => Math.max(last, at), 0);
+  // If the clock was ahead when a step was recorded, that does not put the deadline off.
+  return Math.min(latest, Math.max(now, bakeEndsAt)) + policy.deadlineMs;
+}

@@ -1,0 +1,83 @@
+/** Converts between the planner's `State` and the flat `Progress` that the status stores. */
+
+import { INITIAL_PROGRESS } from '../../lib/model/progress.ts';
+import { phaseOf } from '../../lib/model/reasons.ts';
+import type { Progress } from '../../lib/model/situation.ts';
+import {
+  type ActiveStage,
+  bakingSince,
+  type Candidacy,
+  isActive,
+  type Rollout,
+  type State,
+} from './rollout.ts';
+
+export function loadState(progress: Progress): State {
+  const { stable, stableSpecs, stableSince: since, earlier, quarantined } = progress;
+  const { releases, takenBack, renewedAt, request, edits, reasons } = progress;
+  return {
+    stable: stable === null ? null : { revision: stable, specs: stableSpecs ?? undefined, since },
+    earlier,
+    quarantined,
+    rollout: loadRollout(progress),
+    releases,
+    takenBack,
+    renewedAt,
+    request,
+    edits,
+    reasons,
+  };
+}
+
+/** `Left` is loaded as `Idle`, because each plan looks at the pods again. */
+function loadRollout(progress: Progress): Rollout {
+  const { rollout: number, startedBy, startedAt, noWaves, wave, waves, heard, uncured } = progress;
+  const { stable, candidate, outcome } = progress;
+  const record = { number, startedBy, startedAt, noWaves, wave, waves, heard, uncured };
+  if (candidate !== null) {
+    const target = { revision: candidate, specs: progress.candidateSpecs ?? undefined };
+    return { ...record, candidate: target, ...candidacyIn(progress), ...loadStage(progress) };
+  }
+  const isReturning = stable !== null && number > 0 && outcome === null;
+  return isReturning ? { ...record, kind: 'Returning' } : { ...record, kind: 'Idle', outcome };
+}
+
+function loadStage({ bakeStartedAt, trialStartedAt, waves }: Progress): ActiveStage {
+  if (bakeStartedAt !== null) return { kind: 'Baking', since: bakeStartedAt };
+  if (trialStartedAt !== null) return { kind: 'Comparing', since: trialStartedAt };
+  return { kind: waves.length === 0 ? 'Pending' : 'Rolling' };
+}
+
+export function storeState({ stable, rollout, ...unchanged }: State): Progress {
+  const { number, startedBy, startedAt, noWaves, wave, waves, heard, uncured } = rollout;
+  const record = { rollout: number, startedBy, startedAt, noWaves, wave, waves, heard, uncured };
+  return {
+    ...INITIAL_PROGRESS,
+    ...unchanged,
+    ...record,
+    ...storeStage(rollout),
+    stable: stable?.revision ?? null,
+    stableSpecs: stable?.specs ?? null,
+    stableSince: stable?.since ?? null,
+    phase: phaseOf(unchanged.reasons),
+  };
+}
+
+function storeStage(rollout: Rollout): Partial<Progress> {
+  if (rollout.kind === 'Returning') return {};
+  if (!isActive(rollout)) return { outcome: rollout.outcome, hasLeft: rollout.kind === 'Left' };
+  return {
+    ...candidacyIn(rollout),
+    candidate: rollout.candidate.revision,
+    candidateSpecs: rollout.candidate.specs ?? null,
+    bakeStartedAt: bakingSince(rollout),
+    trialStartedAt: rollout.kind === 'Comparing' ? rollout.since : null,
+  };
+}
+
+/** Picks the fields of an active rollout that are the same in both forms. */
+export function candidacyIn(from: Omit<Candidacy, 'candidate'>): Omit<Candidacy, 'candidate'> {
+  const { undone, pace, progressedAt, failed, forgiven } = from;
+  const { canaries, unhealthy, isCure, isAtZero } = from;
+  return { undone, pace, progressedAt, failed, forgiven, canaries, unhealthy, isCure, isAtZero };
+}
