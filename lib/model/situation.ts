@@ -2,6 +2,7 @@ import type { DepartedPod, TargetPod } from './pod.ts';
 import type { Attempt, Millis, Policy, Revision, Uid } from './policy.ts';
 import type { Progress, Attribution } from './progress.ts';
 import type { SourceFault } from './reasons.ts';
+import type { ExemptionPlan, Starts } from './starts.ts';
 export type * from './policy.ts';
 export type * from './pod.ts';
 
@@ -58,6 +59,9 @@ export type Situation = {
   readonly workloads: readonly Owner[];
   /** Pods reload now, but the sources' revision has changes that need a replacement. */
   readonly isReplacingNext?: boolean;
+  readonly starts?: Starts;
+  /** The pods that their StatefulSet or DaemonSet may want to delete. */
+  readonly unwanted?: readonly UnwantedPod[];
   /** No webhook answers: new pods read the live objects. */
   readonly isWebhookAway?: boolean;
   /** The label generated the policy, so nobody has asked for restarts. */
@@ -174,9 +178,24 @@ export type Plan = {
   readonly restarts: Restarts | null;
   /** The ReplicaSets that differ from what was observed. They are written in this order. */
   readonly sets: readonly SetChange[];
-  /** StatefulSets and DaemonSets whose controller may not delete healthy pods of older templates. `isDeciding`: a template waits for an edit. */
-  readonly held: readonly { readonly owner: string; readonly isDeciding: boolean }[];
+  /** By pod name: whether the pod's StatefulSet or DaemonSet may delete it. */
+  readonly deletions: ReadonlyMap<string, Deletion>;
+  /** The templates whose pods get no sidecar and no pin, because they do not start with them. */
+  readonly exempted: Omit<ExemptionPlan, 'wakeAt'>;
 };
+
+export type UnwantedPod = {
+  readonly name: string;
+  readonly owner: string;
+  /** The pod has an older template, has an ordinal beyond the replicas, or is on the wrong node. */
+  readonly why: 'outdated' | 'scaledDown' | 'misplaced';
+};
+
+/**
+ * Whether a pod's StatefulSet or DaemonSet may delete it. `deciding`: its new template waits for an edit. `surplus`: the DaemonSet has a pod too
+ * many, so it may delete one, but only after another reconcile has counted again.
+ */
+export type Deletion = 'allowed' | 'surplus' | 'deciding' | 'refused';
 
 /**
  * The label `fleetreload.dev/reach: <role>.<pods>` on a ReplicaSet. The webhook keeps the set's size within it.

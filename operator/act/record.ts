@@ -12,7 +12,6 @@ import { warnOfDeadline } from '../../lib/kube/replica-sets.ts';
 import type { Observed } from '../observe/observe.ts';
 import { FEW_FILES, maxFilesIn } from '../../lib/sources/content.ts';
 import { countJobPods, isTargetPod, whyLeftOut } from '../observe/selected-pods.ts';
-import type { Exemption } from '../plan/exemptions.ts';
 import type { Millis, Plan, Progress } from '../../lib/model/situation.ts';
 import { type StatusFacts, buildStatus } from '../../lib/policy/policy-status.ts';
 import type { ActContext } from './act-context.ts';
@@ -46,8 +45,7 @@ const EXEMPTIONS_MAX = 10;
  */
 export async function record(
   observed: Observed,
-  { progress, assignments, gates }: Plan,
-  exemptions: readonly Exemption[],
+  { progress, assignments, gates, exempted }: Plan,
   context: ActContext,
 ): Promise<Recorded> {
   const { policy, situation, contents, reading } = observed;
@@ -77,7 +75,7 @@ export async function record(
       renewed: renewedSources(observed),
       otherWorkloads: observed.otherWorkloads.toSorted().slice(0, LISTED_MAX),
       users: usersOf(policy, observed.selected).slice(0, LISTED_MAX),
-      exemptions: exemptions.slice(0, EXEMPTIONS_MAX),
+      exemptions: exempted.exemptions.slice(0, EXEMPTIONS_MAX),
       containerBounds: isReplacing(policy)
         ? {}
         : joinBounds(context.limitRanges.list(policy.metadata.namespace)),

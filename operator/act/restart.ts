@@ -296,3 +296,16 @@ async function returnToReplicaSet(
   };
   await kube.patch(pathOf(PODS, { namespace, name }), { metadata }, 'merge');
 }
+
+/** Deletes pods that do not start, so that their workload creates new ones. The status must have the exemptions by then, because the webhook reads them. */
+export async function removeFailed(
+  { selected }: Observed,
+  { remove }: Plan['exempted'],
+  context: ActContext,
+): Promise<void> {
+  for (const { uid } of remove) {
+    const pod = selected.find((it) => it.uid === uid);
+    if (pod !== undefined && context.lead.isLeading())
+      await tryTo('delete', pod, () => deletePod(pod, context.kube), context);
+  }
+}

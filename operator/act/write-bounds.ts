@@ -1,7 +1,6 @@
 /**
- * Keeps a new pod template from reaching more pods than the open wave allows.
- * - For a Deployment, the operator sizes the ReplicaSets, and labels each with a bound on its size. The webhook enforces the bound.
- * - For a StatefulSet or DaemonSet, the operator says which pods the controller must not delete. The webhook refuses those deletes.
+ * Writes the sizes of a Deployment's ReplicaSets, and labels each with a bound on its size. The webhook
+ * enforces the bound, so that a new template reaches no more pods than the open wave allows.
  */
 
 import jsonPatch from 'fast-json-patch';
@@ -19,17 +18,12 @@ import {
   staysHeld,
   UNATTENDED_MS,
 } from '../../lib/kube/replica-sets.ts';
-import { matches } from '../../lib/kube/selector.ts';
-import { type Template, templateName, type Workload } from '../../lib/kube/workloads.ts';
+import { type Template, type Workload } from '../../lib/kube/workloads.ts';
 import { indexPolicies } from '../../lib/policy/protection.ts';
-import { newestTemplates } from '../observe/observe-workloads.ts';
 import type { Observed } from '../observe/observe.ts';
 import type { Millis, Plan, SetChange } from '../../lib/model/situation.ts';
 import type { ActContext } from './act-context.ts';
-import type { Deletion } from '../webhook/slots/slots.ts';
 import { policiesIn } from '../../lib/policy/read-policy.ts';
-import { isAlive } from '../observe/selected-pods.ts';
-import { ownsPodsDirectly } from '../../lib/kube/workload-id.ts';
 
 const RETRY_MS: Millis = 2_000;
 
@@ -98,44 +92,6 @@ function setPatch(set: Template, { bound, size }: SetChange, { wanted, surge }: 
     // This write can make the controller's own update of the annotations fail, which it never repeats.
     ...(size !== set.size || size === wanted ? sizing : []),
   ];
-}
-
-/** By pod name: whether the pod's StatefulSet or DaemonSet may delete it. A pod of the newest template has no entry. */
-export function judgeDeletions(
-  { selected, templates, workloadOf }: Pick<Observed, 'selected' | 'templates' | 'workloadOf'>,
-  held: Plan['held'],
-  labelsOf: ActContext['nodes']['get'],
-): ReadonlyMap<string, Deletion> {
-  const newest = newestTemplates(templates);
-  const deletions = new Map<string, Deletion>();
-  const living = selected.filter(isAlive);
-  for (const pods of Map.groupBy(living, (pod) => pod.owner?.key).values()) {
-    const owner = pods[0]?.owner;
-    if (!owner || !ownsPodsDirectly(owner)) continue;
-    const { wanted = 0, firstOrdinal = 0, nodes: selectors } = workloadOf(owner.key) ?? {};
-    const hold = held.find((it) => it.owner === owner.key);
-    // With a surge, a DaemonSet has two pods on a node for a while.
-    const nodes = new Set(pods.flatMap(({ node }) => node ?? [])).size;
-    for (const { name, templateHash, node } of pods) {
-      const index = Number(name.slice(name.lastIndexOf('-') + 1)) - firstOrdinal;
-      // A DaemonSet may leave a node whose labels no longer fit. It does not count a node with a NoSchedule taint either, but keeps its pod there.
-      const labels = labelsOf(node ?? '');
-      const isMisplaced = selectors?.every(
-        (selector) => labels === undefined || !matches(selector, labels),
-      );
-      if (isMisplaced === true && nodes > wanted) deletions.set(name, 'surplus');
-      else if (owner.kind === 'StatefulSet' && (index < 0 || index >= wanted))
-        deletions.set(name, 'allowed');
-      else if (templateName(owner, templateHash ?? '') !== newest.get(owner.key)?.name)
-        deletions.set(name, deletionUnder(hold));
-    }
-  }
-  return deletions;
-}
-
-function deletionUnder(hold: Plan['held'][number] | undefined): Deletion {
-  if (hold === undefined) return 'allowed';
-  return hold.isDeciding ? 'deciding' : 'refused';
 }
 
 type SweepContext = Pick<

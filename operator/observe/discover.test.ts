@@ -5,6 +5,8 @@ import type { Kube } from '../../lib/kube/client.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import type { Template } from '../../lib/kube/workloads.ts';
 import { createDiscovery } from './discover.ts';
+import { GENERATED_LABEL } from '../../lib/kube/pod-marks.ts';
+import { placesIn, type Referring } from '../../lib/kube/pod-spec.ts';
 
 const ownedBy = (uid: string) => ({ metadata: { ownerReferences: [{ uid, controller: true }] } });
 const CERTIFICATE = {

@@ -39,6 +39,8 @@ import { isTargetPod, selectedPods } from './selected-pods.ts';
 import { withSourceNames, withSources } from './list-sources.ts';
 import { hasReason } from '../../lib/inject/claim.ts';
 import { renewalFirst, type RenewalTraits } from './renewal-first.ts';
+import { findUnwantedPods } from './unwanted-pods.ts';
+import { observeStarts } from './observe-starts.ts';
 
 /** The whole input of a reconcile, collected before any decision. */
 export type Observed = Pick<
@@ -142,6 +144,8 @@ export async function observe(key: string, context: ObserveContext): Promise<Obs
       ...(workloads.isChanging && { isChanging: true }),
       ...(newWorkload && { newWorkload }),
       measured: context.gates.measured(policy),
+      starts: observeStarts(policy, workloads, context),
+      unwanted: findUnwantedPods(workloads, context.nodes.get),
       bootable: stored.loaded.bootable,
     },
   };

@@ -9,9 +9,11 @@ import {
 } from '../../lib/sources/content.ts';
 import { chooseContent, type ContentParts } from '../plan/renewals.ts';
 import type { PresentSource, Situation } from '../../lib/model/situation.ts';
-import type { Revision } from '../../lib/model/policy.ts';
+import type { Millis, Revision } from '../../lib/model/policy.ts';
 import type { SourceRef } from '../../lib/sources/revisions.ts';
 import { isByPerson } from '../../lib/model/reasons.ts';
+import { causeOf } from '../plan/causes.ts';
+import { keyOfSource } from '../../lib/sources/source-cache.ts';
 
 export type RenewalInput = Pick<Situation, 'progress' | 'workloads' | 'now'> & {
   readonly live: RevisionContent;

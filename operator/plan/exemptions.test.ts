@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { decideExemptions, type Exemption, type StartingPod } from './exemptions.ts';
+import { decideExemptions } from './exemptions.ts';
 import { INITIAL_PROGRESS, type Progress } from '../../lib/model/progress.ts';
+import type { Exemption, StartingPod } from '../../lib/model/starts.ts';
 
 const AT = 1_000_000;
 const aPod = (changes: Partial<StartingPod> = {}): StartingPod => ({

@@ -4,61 +4,16 @@
  */
 
 import { isQuarantined } from '../../lib/model/progress.ts';
-import type { Millis, Progress, Source } from '../../lib/model/situation.ts';
+import type { Millis, Progress, Situation } from '../../lib/model/situation.ts';
+import type {
+  Exemption,
+  ExemptionPlan,
+  StartingPod,
+  StartingWorkload,
+  Starts,
+} from '../../lib/model/starts.ts';
 import { earliest } from '../../lib/model/words.ts';
 import { loadState } from './stored-state.ts';
-
-/**
- * New pods of the template are unmanaged: they get no sidecar and no pin. `Trying`: the cause of the failure is not known yet. `Proved`: the sidecar or the pin
- * was the cause. `Cleared`: they were not the cause, so new pods are managed again, and the template is not tried a second time.
- */
-export type Exemption = {
-  /** The ReplicaSet or ControllerRevision, such as `web-5d9c7b`. */
-  readonly template: string;
-  /** A digest of the policy's handle. Another handle ends the exemption, because pods may start with it. */
-  readonly handle: string;
-  readonly at: Millis;
-  readonly verdict: 'Trying' | 'Proved' | 'Cleared';
-  /** `Refused`: the API server refused managed pods. `NotStarted`: no managed pod started. `NoImage`: the sidecar's image cannot be pulled. */
-  readonly cause: 'Refused' | 'NotStarted' | 'NoImage';
-  readonly message: string;
-};
-
-/** The facts about a pod that show whether the sidecar or the pin keeps it from starting. */
-export type StartingPod = {
-  readonly uid: string;
-  readonly name: string;
-  readonly bornAt: Millis;
-  /** The pod has the policy's sidecar or pin. */
-  readonly isManaged: boolean;
-  /** Null while the pod is not Ready. */
-  readonly readySince: Millis | null;
-  /** Null while the pod is Ready. */
-  readonly unreadySince: Millis | null;
-  /** The start of the pod's first container, which may be the sidecar. Null if none has started. */
-  readonly begunAt: Millis | null;
-  /** The known start times of the container with the most starts, oldest first. */
-  readonly starts: readonly Millis[];
-  /** Why the pod does not run. Null if it runs, or if its config and its sidecar cannot be the cause. */
-  readonly trouble: string | null;
-  /** Why the sidecar's image cannot be pulled, or null. */
-  readonly noImage: string | null;
-};
-
-/** A workload's newest template, and the pods that show how new pods will start. */
-export type StartingWorkload = {
-  readonly template: string;
-  readonly pods: readonly StartingPod[];
-  /** Why the API server refuses the workload's pods. Null if it accepts them, or if the sidecar and the pin cannot be the cause. */
-  readonly refused: { readonly since: Millis; readonly message: string } | null;
-};
-
-export type ExemptionPlan = {
-  readonly exemptions: readonly Exemption[];
-  /** Pods to delete. They do not serve. The exemptions decide whether their successors are managed. */
-  readonly remove: readonly { readonly uid: string; readonly name: string }[];
-  readonly wakeAt: Millis | null;
-};
 
 /** An app may fail twice while it waits for its proxy or its database. */
 const FAILED_STARTS = 3;
@@ -77,77 +32,65 @@ const IMAGE_RETRY_MS: Millis = 3_600_000;
 /** A refusal by the API server counts only after this time. */
 const REFUSAL_GRACE_MS: Millis = 10_000;
 
-type ExemptionInput = {
-  readonly before: readonly Exemption[];
-  readonly handle: string;
-  readonly workloads: readonly StartingWorkload[];
-  /** The policy replaces pods for each edit. Its pods have a pin, and no sidecar. */
-  readonly isPinning: boolean;
-  readonly progress: Progress;
-  readonly source: Source;
-  readonly now: Millis;
-};
+type ExemptionInput = Starts & Pick<Situation, 'source' | 'now'> & { readonly progress: Progress };
 
-/**
- * For each workload: exempts it at once if the sidecar's image cannot be pulled, or else judges its exemption, or else begins one if its pods do not
- * start.
- */
-export function decideExemptions({
-  before,
-  handle,
-  workloads,
-  now,
-  ...input
-}: ExemptionInput): ExemptionPlan {
-  const plans = workloads.map((workload) => {
-    const exemption = before.find(
-      (it) => it.template === workload.template && it.handle === handle && !hasExpired(it, now),
-    );
-    const podWithoutImage = workload.pods.find(
-      ({ noImage, bornAt }) => noImage !== null && now >= bornAt + IMAGE_TIMEOUT_MS,
-    );
-    if (exemption?.verdict !== 'Proved' && podWithoutImage !== undefined) {
-      const message = `the pod did not start: ${podWithoutImage.noImage}`;
-      return planWith(
-        {
-          template: workload.template,
-          handle,
-          at: now,
-          verdict: 'Proved',
-          cause: 'NoImage',
-          message,
-        },
-        now + WEBHOOK_LAG_MS,
-      );
-    }
-    // Earlier versions also exempted pods from their pin because they crashed.
-    const isObsolete = input.isPinning && exemption?.cause === 'NotStarted';
-    if (exemption !== undefined && !isObsolete) return judgeExemption(exemption, workload, now);
-    const symptom = findSymptom(workload, input, now);
-    const graceEndsAt = earliest([
-      workload.refused === null ? null : workload.refused.since + REFUSAL_GRACE_MS,
-      ...workload.pods.map(({ noImage, bornAt }) =>
-        noImage === null ? null : bornAt + IMAGE_TIMEOUT_MS,
-      ),
-    ]);
-    const wakeAt = graceEndsAt !== null && graceEndsAt > now ? graceEndsAt : null;
-    if (symptom === null) return { ...EMPTY_PLAN, wakeAt };
-    return planWith(
-      { template: workload.template, handle, at: now, verdict: 'Trying', ...symptom },
-      now + WEBHOOK_LAG_MS,
-    );
-  });
+/** `progress` is the result of this plan. */
+export function planExemptions(
+  { starts, source, now, isLeaving }: Situation,
+  progress: Progress,
+): ExemptionPlan {
+  if (starts === undefined || isLeaving) return NO_EXEMPTIONS;
+  return decideExemptions({ ...starts, source, now, progress });
+}
+
+export function decideExemptions(input: ExemptionInput): ExemptionPlan {
+  const plans = input.workloads.map((workload) => decideForWorkload(workload, input));
   return {
     // The status has room for a limited number, so those that change new pods come first.
     exemptions: plans
       .flatMap(({ exemptions }) => exemptions)
       .toSorted((a, b) => Number(a.verdict === 'Cleared') - Number(b.verdict === 'Cleared')),
     remove: plans.flatMap(({ remove }) => remove),
-    wakeAt: earliest(plans.map(({ wakeAt }) => wakeAt)),
+    wakeAt: earliest([input.pollAt ?? null, ...plans.map(({ wakeAt }) => wakeAt)]),
   };
 }
 
-export const EMPTY_PLAN: ExemptionPlan = { exemptions: [], remove: [], wakeAt: null };
+function decideForWorkload(workload: StartingWorkload, input: ExemptionInput): ExemptionPlan {
+  const { before, handle, isPinning, now } = input;
+  const { template, pods } = workload;
+  const begin = (finding: Pick<Exemption, 'verdict' | 'cause' | 'message'>) =>
+    planWith({ template, handle, at: now, ...finding }, now + WEBHOOK_LAG_MS);
+  const exemption = before.find(
+    (it) => it.template === template && it.handle === handle && !hasExpired(it, now),
+  );
+
+  // If the sidecar's image cannot be pulled, the cause is known without a trial.
+  const withoutImage = pods.find(
+    ({ noImage, bornAt }) => noImage !== null && now >= bornAt + IMAGE_TIMEOUT_MS,
+  );
+  if (withoutImage !== undefined && exemption?.verdict !== 'Proved') {
+    const message = `the pod did not start: ${withoutImage.noImage}`;
+    return begin({ verdict: 'Proved', cause: 'NoImage', message });
+  }
+  // Earlier versions also exempted pods from their pin because they crashed.
+  const isObsolete = isPinning && exemption?.cause === 'NotStarted';
+  if (exemption !== undefined && !isObsolete) return judgeExemption(exemption, workload, now);
+
+  const symptom = findSymptom(workload, input, now);
+  if (symptom !== null) return begin({ verdict: 'Trying', ...symptom });
+  return { ...NO_EXEMPTIONS, wakeAt: nextSymptomAt(workload, now) };
+}
+
+/** When a refusal or a missing image will have lasted long enough to count. */
+function nextSymptomAt({ refused, pods }: StartingWorkload, now: Millis): Millis | null {
+  const times = pods
+    .filter(({ noImage }) => noImage !== null)
+    .map(({ bornAt }) => bornAt + IMAGE_TIMEOUT_MS);
+  if (refused !== null) times.push(refused.since + REFUSAL_GRACE_MS);
+  return earliest(times.filter((time) => time > now));
+}
+
+export const NO_EXEMPTIONS: ExemptionPlan = { exemptions: [], remove: [], wakeAt: null };
 
 /** A `NoImage` exemption expires, because the registry may be back. */
 function hasExpired({ cause, at }: Exemption, now: Millis): boolean {
@@ -200,45 +143,77 @@ function judgeExemption(
   { pods }: StartingWorkload,
   now: Millis,
 ): ExemptionPlan {
-  const { at, verdict, cause } = exemption;
-  const failed = pods.filter((pod) => pod.isManaged && (hasFailed(pod) || pod.noImage !== null));
-  if (verdict === 'Cleared') return planWith(exemption);
-  const isWebhookInformed = now >= at + WEBHOOK_LAG_MS;
-  if (verdict === 'Proved')
-    return isWebhookInformed
-      ? planWith(exemption, null, failed)
-      : planWith(exemption, at + WEBHOOK_LAG_MS);
-  const cleared = { ...exemption, verdict: 'Cleared' } as const;
-  const proved = { ...exemption, verdict: 'Proved' } as const;
-  // Kubernetes rounds creation times down to the second.
-  const unmanaged = pods.filter(({ isManaged, bornAt }) => !isManaged && bornAt >= at - 1000);
-  if (cause === 'Refused') {
-    if (unmanaged.length > 0) return planWith(proved);
-    const hasTrialEnded =
-      now >= at + TRIAL_TIMEOUT_MS ||
-      pods.some(({ isManaged, bornAt }) => isManaged && bornAt >= at);
-    return hasTrialEnded ? planWith(cleared) : planWith(exemption, at + TRIAL_TIMEOUT_MS);
+  const informedAt = exemption.at + WEBHOOK_LAG_MS;
+  switch (exemption.verdict) {
+    case 'Cleared':
+      return planWith(exemption);
+    case 'Proved':
+      if (now < informedAt) return planWith(exemption, informedAt);
+      return planWith(exemption, null, failedWithSidecar(pods));
+    case 'Trying':
+      return (exemption.cause === 'Refused' ? judgeAdmission : judgeStart)(exemption, pods, now);
   }
-  // A managed pod started after all, or an unmanaged one needed several starts, too: the cause was something else.
-  const started = pods.filter((pod) => hasStarted(pod, now));
-  if (started.some(({ isManaged }) => isManaged)) return planWith(cleared);
-  const startedUnmanaged = started.filter((pod) => unmanaged.includes(pod));
-  if (startedUnmanaged.some(({ starts }) => starts.length > 1)) return planWith(cleared);
-  if (startedUnmanaged.length > 0) return planWith(proved, null, failed);
-  // The successor of an unmanaged pod that failed is managed again.
-  const failedUnmanaged = unmanaged.filter(hasFailed);
-  if (failedUnmanaged.length > 0) return planWith(cleared, null, failedUnmanaged);
-  if (pods.length === 0 && now >= at + TRIAL_TIMEOUT_MS) return planWith(cleared);
-  if (!isWebhookInformed) return planWith(exemption, at + WEBHOOK_LAG_MS);
-  // No result yet. One failed pod is deleted, so that one unmanaged pod is created.
-  const settleTimes = pods
-    .flatMap(({ readySince }) => (readySince === null ? [] : [readySince + SETTLED_MS]))
-    .filter((time) => time > now);
-  return planWith(
-    exemption,
-    earliest([pods.length === 0 ? at + TRIAL_TIMEOUT_MS : null, ...settleTimes]),
-    unmanaged.length === 0 ? failed.slice(0, 1) : [],
+}
+
+/** Does the API server accept an unmanaged pod? */
+function judgeAdmission(
+  exemption: Exemption,
+  pods: readonly StartingPod[],
+  now: Millis,
+): ExemptionPlan {
+  const { at } = exemption;
+  if (unmanagedSince(at, pods).length > 0) return planWith({ ...exemption, verdict: 'Proved' });
+  const isManagedPodAccepted = pods.some(({ isManaged, bornAt }) => isManaged && bornAt >= at);
+  const endsAt = at + TRIAL_TIMEOUT_MS;
+  if (isManagedPodAccepted || now >= endsAt) return planWith({ ...exemption, verdict: 'Cleared' });
+  return planWith(exemption, endsAt);
+}
+
+/** Does a pod without the sidecar start? */
+function judgeStart(
+  exemption: Exemption,
+  pods: readonly StartingPod[],
+  now: Millis,
+): ExemptionPlan {
+  const cleared = { ...exemption, verdict: 'Cleared' } as const;
+  const unmanaged = unmanagedSince(exemption.at, pods);
+  const started = unmanaged.filter((pod) => hasStarted(pod, now));
+  const startsWithSidecar = pods.some((pod) => pod.isManaged && hasStarted(pod, now));
+  const strugglesWithoutIt = started.some(({ starts }) => starts.length > 1);
+  if (startsWithSidecar || strugglesWithoutIt) return planWith(cleared);
+  if (started.length > 0)
+    return planWith({ ...exemption, verdict: 'Proved' }, null, failedWithSidecar(pods));
+
+  // These are deleted, so that their successors get the sidecar again.
+  const failedWithoutIt = unmanaged.filter(hasFailed);
+  if (failedWithoutIt.length > 0) return planWith(cleared, null, failedWithoutIt);
+  const isAbandoned = pods.length === 0 && now >= exemption.at + TRIAL_TIMEOUT_MS;
+  return isAbandoned ? planWith(cleared) : awaitUnmanagedPod(exemption, pods, now);
+}
+
+/** There is no result yet. One failed pod is deleted, so that one unmanaged pod is created. */
+function awaitUnmanagedPod(
+  exemption: Exemption,
+  pods: readonly StartingPod[],
+  now: Millis,
+): ExemptionPlan {
+  const { at } = exemption;
+  if (now < at + WEBHOOK_LAG_MS) return planWith(exemption, at + WEBHOOK_LAG_MS);
+  if (pods.length === 0) return planWith(exemption, at + TRIAL_TIMEOUT_MS);
+  const settleTimes = pods.flatMap(({ readySince }) =>
+    readySince === null ? [] : readySince + SETTLED_MS,
   );
+  const remove = unmanagedSince(at, pods).length === 0 ? failedWithSidecar(pods).slice(0, 1) : [];
+  return planWith(exemption, earliest(settleTimes.filter((time) => time > now)), remove);
+}
+
+function failedWithSidecar(pods: readonly StartingPod[]): readonly StartingPod[] {
+  return pods.filter((pod) => pod.isManaged && (hasFailed(pod) || pod.noImage !== null));
+}
+
+function unmanagedSince(at: Millis, pods: readonly StartingPod[]): readonly StartingPod[] {
+  // Kubernetes rounds creation times down to the second.
+  return pods.filter(({ isManaged, bornAt }) => !isManaged && bornAt >= at - 1000);
 }
 
 /** The pod is not Ready, and its container started three times soon after the pod began. */

@@ -10,6 +10,7 @@ import type {
   TargetPod,
 } from '../../lib/model/situation.ts';
 import { earliest, formatDuration } from '../../lib/model/words.ts';
+import { NO_EXEMPTIONS } from './exemptions.ts';
 import { readAnswer } from './pods/answer.ts';
 import { weighFailures } from './pods/evidence.ts';
 import { countReached } from './pods/shares.ts';
@@ -57,6 +58,7 @@ export function observeEdits(situation: PlanInput, before: Progress): Plan {
     },
     assignments: [],
     ...NO_MOVES,
+    exempted: NO_EXEMPTIONS,
     answer:
       request === undefined
         ? null

@@ -11,6 +11,7 @@ import { reloadDriver } from './drivers/reload.ts';
 import { replaceDriver } from './drivers/replace.ts';
 import { scaleDriver } from './drivers/scale.ts';
 import { adoptForNewWorkload } from './new-workload.ts';
+import { planExemptions } from './exemptions.ts';
 import { observeEdits } from './observe-edits.ts';
 import { assignRevisions } from './pods/assign.ts';
 import { recoveredAt } from './pods/evidence.ts';
@@ -55,12 +56,16 @@ export function plan(situation: Situation): Plan {
     NO_MOVES,
   );
   const gates = view.rollout.kind === 'Baking' ? judgeGates(view) : [];
+  const progress = storeState({ ...state, reasons: deriveReasons(view) });
+  const { wakeAt: exemptionsAt, ...exempted } = planExemptions(situation, progress);
   const timers = [
+    exemptionsAt,
     ...timersOfSteps(view, gates),
     ...drivers.flatMap(({ wakeTimes }) => wakeTimes(view, assignments)),
   ];
   return {
-    progress: storeState({ ...state, reasons: deriveReasons(view) }),
+    progress,
+    exempted,
     answer,
     assignments,
     ...moves,

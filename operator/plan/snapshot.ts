@@ -82,8 +82,8 @@ export type Driver = {
   ) => readonly (Millis | null)[];
 };
 
-export type Moves = Pick<Plan, 'forSidecars' | 'restarts' | 'sets' | 'held'>;
-export const NO_MOVES: Moves = { forSidecars: [], restarts: null, sets: [], held: [] };
+export type Moves = Pick<Plan, 'forSidecars' | 'restarts' | 'sets' | 'deletions'>;
+export const NO_MOVES: Moves = { forSidecars: [], restarts: null, sets: [], deletions: new Map() };
 
 /** A workload's new pod template. */
 export type Release = {

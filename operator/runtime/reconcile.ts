@@ -16,11 +16,10 @@ import {
   emitOnEditedSources,
   transitionsOf,
 } from '../report/events.ts';
-import { planExemptions, removeFailed } from '../act/exempt.ts';
 import { publish } from '../act/publish.ts';
 import { record } from '../act/record.ts';
-import { judgeDeletions, writeSets } from '../act/write-bounds.ts';
-import { restart } from '../act/restart.ts';
+import { writeSets } from '../act/write-bounds.ts';
+import { removeFailed, restart } from '../act/restart.ts';
 import type { SourceContent } from '../../lib/sources/content.ts';
 import { editorOfRevision, type Reading } from '../../lib/sources/read.ts';
 import { noteReplaced, rolloutSpans, stageOf } from '../report/traces/spans.ts';
@@ -54,8 +53,6 @@ export async function reconcile(key: string, context: Context): Promise<Millis |
   const { planned, unstored } = await planAndStoreRevisions(observed, context);
   const pinnable = withPinnableSources(observed, planned.progress, unstored);
   const hasLeft = hasPolicyLeft(planned);
-  // An exemption lets a workload create pods without the sidecar or the pinned revision, if its pods fail to start with them.
-  const exemptionPlan = planExemptions(observed, planned, context);
 
   await keepFailedLog(observed, planned.progress, context);
 
@@ -72,7 +69,7 @@ export async function reconcile(key: string, context: Context): Promise<Millis |
   const { policy, status, requeueAt } = await record(
     pinnable,
     planned,
-    exemptionPlan.exemptions,
+
     context,
   );
   if (!context.lead.isLeading()) return null;
@@ -90,11 +87,11 @@ export async function reconcile(key: string, context: Context): Promise<Millis |
   // After a policy has left, nothing is kept for it.
   if (hasLeft) return null;
 
-  await removeFailed(observed, exemptionPlan, context);
+  await removeFailed(observed, planned.exempted, context);
   await keepHistory(observed, policy, planned, context);
   if (!isObserving) await writeStableCopies(observed, planned.progress, context);
   await emitLeftOut(observed.policy, observed.selected, context);
-  return earliest([planned.wakeAt, requeueAt, tryAgainAt, exemptionPlan.wakeAt]);
+  return earliest([planned.wakeAt, requeueAt, tryAgainAt]);
 }
 
 function trace(
@@ -134,10 +131,7 @@ async function assign(observed: Observed, planned: Plan, context: Context): Prom
   const hasNewRevision =
     restartOn !== undefined && (progress.stable !== stable || progress.candidate !== candidate);
   if (hasNewRevision) return null;
-  context.slots.hold(
-    policy.metadata.uid,
-    judgeDeletions(observed, planned.held, context.nodes.get),
-  );
+  context.slots.hold(policy.metadata.uid, planned.deletions);
   if (restarts === null) return null;
   const tryAgainAt = await restart(observed, planned, restarts, context);
   // A ReplicaSet grows only after the webhook has the offer, which says what its pods start with.

@@ -41,7 +41,7 @@ async function runStatefulSet(fleet: Fleet): Promise<void> {
   const [old] = own
     .filter((pod) => pod.templateHash !== newest)
     .toSorted((a, b) => ordinalOf(b) - ordinalOf(a));
-  const isHeld = fleet.isBounding && (last?.held.length ?? 0) > 0;
+  const isHeld = fleet.isBounding && last?.deletions.get(old?.name ?? '') !== 'allowed';
   if (old !== undefined && !isHeld && fleet.serving.length >= workload.wanted)
     fleet.change(old.uid, { terminating: true });
 }

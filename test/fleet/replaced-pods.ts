@@ -29,6 +29,7 @@ import { type Driver, Fleet } from './fleet.ts';
 import { hasRoom, runControllers, runKubelet, writeSet } from './kubernetes.ts';
 import { aPolicy, aWorkload, type WorkloadKind } from './settings.ts';
 import { isReleased } from '../../operator/plan/releases/release-records.ts';
+import { findUnwantedPods } from '../../operator/observe/unwanted-pods.ts';
 
 const RESTART_ON = { keys: ['listen.*'], variables: false, timeout: '1m' };
 /** How long sidecars take to report to a new leader. */
@@ -122,6 +123,7 @@ function observe(fleet: Fleet): ReturnType<Driver['observe']> {
       ...looking,
       isBounded: () => fleet.policy.releases !== 'None' && !fleet.isLeaving,
     }),
+    unwanted: findUnwantedPods({ ...looking, selected: pods, templates }, () => undefined),
     kept: contents.map(({ name }) => name),
     budgets: budgetsOver(targetPods, isReplacing && cluster.minAvailable !== null ? [budget] : []),
     isChanging: fleet.workload.isChanging === true,

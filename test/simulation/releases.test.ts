@@ -152,7 +152,7 @@ async function tell(seed: number, reached: Reached | null): Promise<void> {
   await fleet.runs(3);
   promise(
     fleet.templates.every(({ bound }) => (bound?.role ?? 'rest') === 'rest') &&
-      fleet.last?.held.length === 0,
+      fleet.last?.deletions.size === 0,
     'nothing is held any more (I16)',
   );
 }

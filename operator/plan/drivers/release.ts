@@ -3,7 +3,14 @@
  * is held, and we delete its old pods wave by wave.
  */
 
-import type { Owner, Plan, Replacement, TargetPod } from '../../../lib/model/situation.ts';
+import type {
+  Deletion,
+  Owner,
+  Plan,
+  Replacement,
+  TargetPod,
+  UnwantedPod,
+} from '../../../lib/model/situation.ts';
 import { limitReplacements } from '../pods/limits.ts';
 import { pickNext } from '../pods/order.ts';
 import { byOwner, hasFailed, hasStopped, isServing, isYoung } from '../pods/state.ts';
@@ -81,11 +88,15 @@ function findAwaitedPod(view: View, owner: Owner): TargetPod | undefined {
   return pods[index]?.ordinal === owner.firstOrdinal + index ? pods[index] : undefined;
 }
 
-/** The StatefulSets and DaemonSets whose controller may delete no healthy pod. */
-export function heldWorkloads({ releases, now, rollout }: View): Plan['held'] {
-  const held = releases.filter((it) => !it.driver.keepsOldTemplate && !isUnbounded(it, rollout));
-  return held.map((it) => ({
-    owner: it.owner.name,
-    isDeciding: it.stage === 'waiting' && now < awaitsEditUntil(it),
-  }));
+/** Says which pods a StatefulSet or DaemonSet may delete. The webhook refuses the other deletes. */
+export function judgeDeletions({ unwanted = [], releases, rollout, now }: View): Plan['deletions'] {
+  const releaseByOwner = new Map(releases.map((it) => [it.owner.name, it]));
+  const judge = ({ owner, why }: UnwantedPod): Deletion => {
+    if (why === 'misplaced') return 'surplus';
+    const release = releaseByOwner.get(owner);
+    const isHeld = release !== undefined && !isUnbounded(release, rollout);
+    if (why === 'scaledDown' || !isHeld) return 'allowed';
+    return release.stage === 'waiting' && now < awaitsEditUntil(release) ? 'deciding' : 'refused';
+  };
+  return new Map(unwanted.map((pod) => [pod.name, judge(pod)]));
 }

@@ -28,7 +28,7 @@ import { failedUnpinned, podToTry, unpinnedSince } from '../pods/unpinned.ts';
 import { isUnbounded } from '../releases/find-releases.ts';
 import type { Driver, Snapshot, View } from '../snapshot.ts';
 import { slotsLeft, startsOnByTemplate } from './new-pods.ts';
-import { heldWorkloads, replaceForReleases } from './release.ts';
+import { judgeDeletions, replaceForReleases } from './release.ts';
 
 /** After a leader change, pods that got a slot from the previous leader may still appear for this long. */
 const SETTLE_MS: Millis = 10_000;
@@ -45,7 +45,7 @@ export const replaceDriver: Driver = {
   keepsOldTemplate: false,
   move: (view, assignments) => ({
     restarts: replacePods(view, assignments),
-    held: heldWorkloads(view),
+    deletions: judgeDeletions(view),
   }),
   wakeTimes: replacementTimes,
 };

@@ -7,8 +7,9 @@ import { createLeaderClient, type SlotQuestion } from './ask-slot.ts';
 import { issue, makeAuthority } from '../../../lib/pki/certificates.ts';
 import { turnedClock } from '../../../lib/process/testing/turned-clock.ts';
 import { type Clock, machineClock } from '../../../lib/process/process.ts';
-import { createSlots, type Deletion, type Slots } from './slots.ts';
+import { createSlots, type Slots } from './slots.ts';
 import { serveSlots } from './serve-slots.ts';
+import type { Deletion } from '../../../lib/model/situation.ts';
 
 const NAME = 'fleet-reload.system.svc';
 const authority = await makeAuthority(Date.now());

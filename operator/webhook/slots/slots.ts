@@ -8,6 +8,7 @@ import type { Names } from '../../../lib/sources/names.ts';
 import type { SourceRef } from '../../../lib/sources/revisions.ts';
 import type { SlotAnswer, SlotQuestion } from './ask-slot.ts';
 import { revisionOfNewPod } from '../../plan/drivers/new-pods.ts';
+import type { Deletion } from '../../../lib/model/situation.ts';
 
 /** The revisions that new pods of a policy may start with. Each reconcile replaces the offer. */
 export type Offer = {
@@ -31,12 +32,6 @@ export type Offer = {
 };
 
 export type OfferedRevision = { readonly revision: string; readonly sources: readonly SourceRef[] };
-
-/**
- * Whether a pod's StatefulSet or DaemonSet may delete it. `deciding`: its new template waits for an edit. `surplus`: the DaemonSet has a pod too
- * many, so it may delete one, but only after another reconcile has counted again.
- */
-export type Deletion = 'allowed' | 'surplus' | 'deciding' | 'refused';
 
 /** The leader gives each new pod a slot. So a hundred pods that are created at once cannot get the candidate beyond the wave's size. */
 export type Slots = ReturnType<typeof createSlots>;

@@ -1,0 +1,68 @@
+/** The planner's input and output for exemptions: see operator/plan/exemptions.ts. */
+
+import type { Millis } from './policy.ts';
+
+/** How the pods of a policy start with its sidecar or pin. */
+export type Starts = {
+  /** The exemptions in the status. */
+  readonly before: readonly Exemption[];
+  /** A digest of the policy's handle. */
+  readonly handle: string;
+  readonly workloads: readonly StartingWorkload[];
+  /** The policy replaces pods for each edit. Its pods have a pin, and no sidecar. */
+  readonly isPinning: boolean;
+  /** When to look again, because the reason for missing pods may be only in an Event. */
+  readonly pollAt?: Millis | undefined;
+};
+
+/**
+ * New pods of the template are unmanaged: they get no sidecar and no pin. `Trying`: the cause of the failure is not known yet. `Proved`: the sidecar or the pin
+ * was the cause. `Cleared`: they were not the cause, so new pods are managed again, and the template is not tried a second time.
+ */
+export type Exemption = {
+  /** The ReplicaSet or ControllerRevision, such as `web-5d9c7b`. */
+  readonly template: string;
+  /** A digest of the policy's handle. Another handle ends the exemption, because pods may start with it. */
+  readonly handle: string;
+  readonly at: Millis;
+  readonly verdict: 'Trying' | 'Proved' | 'Cleared';
+  /** `Refused`: the API server refused managed pods. `NotStarted`: no managed pod started. `NoImage`: the sidecar's image cannot be pulled. */
+  readonly cause: 'Refused' | 'NotStarted' | 'NoImage';
+  readonly message: string;
+};
+
+/** The facts about a pod that show whether the sidecar or the pin keeps it from starting. */
+export type StartingPod = {
+  readonly uid: string;
+  readonly name: string;
+  readonly bornAt: Millis;
+  /** The pod has the policy's sidecar or pin. */
+  readonly isManaged: boolean;
+  /** Null while the pod is not Ready. */
+  readonly readySince: Millis | null;
+  /** Null while the pod is Ready. */
+  readonly unreadySince: Millis | null;
+  /** The start of the pod's first container, which may be the sidecar. Null if none has started. */
+  readonly begunAt: Millis | null;
+  /** The known start times of the container with the most starts, oldest first. */
+  readonly starts: readonly Millis[];
+  /** Why the pod does not run. Null if it runs, or if its config and its sidecar cannot be the cause. */
+  readonly trouble: string | null;
+  /** Why the sidecar's image cannot be pulled, or null. */
+  readonly noImage: string | null;
+};
+
+/** A workload's newest template, and the pods that show how new pods will start. */
+export type StartingWorkload = {
+  readonly template: string;
+  readonly pods: readonly StartingPod[];
+  /** Why the API server refuses the workload's pods. Null if it accepts them, or if the sidecar and the pin cannot be the cause. */
+  readonly refused: { readonly since: Millis; readonly message: string } | null;
+};
+
+export type ExemptionPlan = {
+  readonly exemptions: readonly Exemption[];
+  /** Pods to delete. They do not serve. The exemptions decide whether their successors are managed. */
+  readonly remove: readonly { readonly uid: string; readonly name: string }[];
+  readonly wakeAt: Millis | null;
+};

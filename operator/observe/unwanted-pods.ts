@@ -1,0 +1,41 @@
+/** Finds the pods that a StatefulSet or DaemonSet wants to delete. The planner says whether it may. */
+
+import { matches } from '../../lib/kube/selector.ts';
+import type { ObserveContext } from './observe-context.ts';
+import type { UnwantedPod } from '../../lib/model/situation.ts';
+import { newestTemplates, type Workloads } from './observe-workloads.ts';
+import { isAlive } from './selected-pods.ts';
+import { ownsPodsDirectly } from '../../lib/kube/workload-id.ts';
+import { templateName } from '../../lib/kube/workloads.ts';
+
+export function findUnwantedPods(
+  { selected, templates, workloadOf }: Pick<Workloads, 'selected' | 'templates' | 'workloadOf'>,
+  labelsOf: ObserveContext['nodes']['get'],
+): readonly UnwantedPod[] {
+  const newest = newestTemplates(templates);
+  const unwanted: UnwantedPod[] = [];
+  const living = selected.filter(isAlive);
+  for (const pods of Map.groupBy(living, (pod) => pod.owner?.key).values()) {
+    const owner = pods[0]?.owner;
+    if (!owner || !ownsPodsDirectly(owner)) continue;
+    const { wanted = 0, firstOrdinal = 0, nodes: selectors } = workloadOf(owner.key) ?? {};
+    const add = (name: string, why: UnwantedPod['why']) =>
+      unwanted.push({ name, owner: owner.key, why });
+    // With a surge, a DaemonSet has two pods on a node for a while.
+    const nodes = new Set(pods.flatMap(({ node }) => node ?? [])).size;
+    for (const { name, templateHash, node } of pods) {
+      const index = Number(name.slice(name.lastIndexOf('-') + 1)) - firstOrdinal;
+      // A DaemonSet may leave a node whose labels no longer fit. It does not count a node with a NoSchedule taint either, but keeps its pod there.
+      const labels = labelsOf(node ?? '');
+      const isMisplaced = selectors?.every(
+        (selector) => labels === undefined || !matches(selector, labels),
+      );
+      if (isMisplaced === true && nodes > wanted) add(name, 'misplaced');
+      else if (owner.kind === 'StatefulSet' && (index < 0 || index >= wanted))
+        add(name, 'scaledDown');
+      else if (templateName(owner, templateHash ?? '') !== newest.get(owner.key)?.name)
+        add(name, 'outdated');
+    }
+  }
+  return unwanted;
+}
