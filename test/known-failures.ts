@@ -56,11 +56,6 @@ export const TWIN: readonly KnownFailure[] = [
     fault: 'A new image is pinned to the old config, and is down until the operator is back.',
   },
   {
-    name: 'webhook-away',
-    breaks: ['mismatch'],
-    fault: 'When the webhook is back, the only healthy pod is replaced by one on the old config.',
-  },
-  {
     name: 'webhook-away-refused',
     breaks: ['wedge'],
     fault: 'Pods start on refused config without the webhook, and a revert does not replace them.',

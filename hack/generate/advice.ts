@@ -130,6 +130,8 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
   Succeeded: 'The message says what the last wave checked.',
   Adopted: 'A new policy took the present content as stable.',
   AdoptedUnproved: 'A new policy took the present content as stable.',
+  AdoptedRelease:
+    'Check the app yourself, because no gate has judged this release. `kubectl reload pin` protects its pods again.',
   AdoptedAgain: 'The policy was restored or created again, and found its stable revision.',
   Observing: 'Nothing is stopped or rolled back. See [observing](../guides/observing.md).',
   Left: 'Run `kubectl delete rp POLICY`.',

@@ -41,6 +41,11 @@ const HEALTHY = {
     ({ revision }) =>
       `the sources say ${revision}, and the last pod that ran anything else is gone`,
   ),
+  AdoptedRelease: reason(
+    ['revision'],
+    ({ revision }) =>
+      `${revision} is stable without waves: Kubernetes released it while a part of Fleet Reload was away`,
+  ),
   AdoptedAgain: reason(
     ['revision'],
     ({ revision }) => `${revision} is stable again, as it was before: pods start on it`,

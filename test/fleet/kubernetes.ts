@@ -212,8 +212,8 @@ function runPod(fleet: Fleet, pod: Pod, now: number): Pod {
       trouble: { cause: 'outside', message: 'its image is not there', words: null },
     };
   const pinned = fleet.textOf(pod);
-  if (!pinned.includes(/ needs ([^#]*)/.exec(pod.templateHash ?? '')?.[1] ?? '')) return pod;
   const text = pinned === 'live' ? fleet.text : pinned;
+  if (!text.includes(/ needs ([^#]*)/.exec(pod.templateHash ?? '')?.[1] ?? '')) return pod;
   const { trouble: _, readySince, ...rest } = pod;
   const started = { ...rest, phase: 'Running' as const, begunAt: pod.begunAt ?? now };
   const unready = readySince === undefined ? started : { ...started, unreadySince: now };

@@ -119,7 +119,9 @@ async function perform(
       fleet.app.fits = (_, secret) => secret !== 'rubbish';
       return;
     case 'webhook':
-      fleet.cluster.webhook = rest === 'away' ? 'unreachable' : 'answers';
+      // The operator knows if the webhook is `down`. `away` is a fault of the network.
+      fleet.cluster.webhook = ['away', 'down'].includes(rest) ? 'unreachable' : 'answers';
+      fleet.isWebhookAway = rest === 'down';
       return;
     case 'database':
       // Apps crash while it is away.

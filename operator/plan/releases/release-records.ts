@@ -2,8 +2,9 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import type { Progress, ReleaseRecord, Revision } from '../../../lib/model/situation.ts';
+import { isServing } from '../pods/state.ts';
 import { type ActiveRollout, isActive, type State } from '../rollout.ts';
-import type { Facts, Release, Snapshot } from '../snapshot.ts';
+import { type Facts, pendingEdit, type Release, type Snapshot } from '../snapshot.ts';
 import {
   findUndoTarget,
   historyAfterAdvance,
@@ -41,6 +42,8 @@ export function recordPassed(snapshot: Snapshot): State {
 export function followServingSpecs(snapshot: Snapshot): State['stable'] {
   const { stable, rollout } = snapshot.state;
   if (stable === null || isActive(rollout)) return stable;
+  // Before a pod is Ready, the spec may still belong to the edit that is waiting.
+  if (pendingEdit(snapshot) !== null && !snapshot.pods.some(isServing)) return stable;
   return { ...stable, ...inServingSpecs(snapshot, stable.revision) };
 }
 

@@ -2,13 +2,15 @@
 
 import { isQuarantined } from '../../../lib/model/progress.ts';
 import type { ReasonCode } from '../../../lib/model/reasons.ts';
-import type { Revision } from '../../../lib/model/situation.ts';
-import { hasStopped, isServing, startedPods, unreportedPods } from '../pods/state.ts';
+import type { Revision, TargetPod } from '../../../lib/model/situation.ts';
+import { byOwner, hasStopped, isServing, startedPods, unreportedPods } from '../pods/state.ts';
+import { isEditHidden } from '../renewals.ts';
 import { endAs, type State } from '../rollout.ts';
-import type { ActiveView, View } from '../snapshot.ts';
-import { targetOf } from '../targets.ts';
+import { type ActiveView, hasCandidate, pendingEdit, type View } from '../snapshot.ts';
+import { isSameTarget, targetOf } from '../targets.ts';
 import { createView } from '../view.ts';
 import { startIfAllowed } from './start.ts';
+import { succeed } from './succeed.ts';
 
 /**
  * A policy without a stable target takes the sources' revision if no pod runs another one. Otherwise it
@@ -32,6 +34,43 @@ export function findFirstStable(view: View, live: Revision): State | null {
 export function adoptCandidate(view: ActiveView): State {
   const rollout = endAs(view.rollout, { kind: 'Idle', outcome: 'Aborted' });
   return { ...adopt(view, view.candidate, 'AdoptedUnproved'), rollout };
+}
+
+/**
+ * Kubernetes rolled a new pod spec out on the live content, while the leader or the webhook was away.
+ * Waves would now give that spec older content, or start old code again. Null if that is not the case.
+ */
+export function adoptUnheldRelease(view: View): State | null {
+  const { state, now } = view;
+  const live = pendingEdit(view);
+  if (live === null || isEditHidden(view) || state.stable?.specs === undefined) return null;
+  const hasNewSpec = targetOf(view, live).specs !== state.stable.specs;
+  if (!hasNewSpec || !runsLiveContent(view)) return null;
+
+  const adopted = adopt(view, live, 'AdoptedRelease');
+  if (!hasCandidate(view)) {
+    const { revision, specs } = state.stable;
+    return { ...adopted, earlier: [{ revision, specs, templates: null, leftAt: now }] };
+  }
+  const isSameRelease = isSameTarget(view.rollout.candidate, targetOf(view, live));
+  return isSameRelease ? { ...succeed(view), reasons: adopted.reasons } : null;
+}
+
+/** Each workload has moved to its newest template, whose pods started on the sources as they are now. */
+function runsLiveContent({ situation, releases, driver }: View): boolean {
+  if (!driver.replacesPods) return false;
+  const podsOf = byOwner(situation.pods);
+  const readsLive = ({ managed, pin }: TargetPod) =>
+    managed && pin?.isPinned === false && !pin.mayBeOlder;
+  return (
+    situation.workloads.length > 0 &&
+    situation.workloads.every((owner) => {
+      const newPods = podsOf(owner).filter(({ template }) => template === owner.templates[0]?.name);
+      const hasOldPods = newPods.length < podsOf(owner).length;
+      const canStillBeHeld = hasOldPods && releases.some((it) => it.owner.name === owner.name);
+      return newPods.length > 0 && newPods.every(readsLive) && !canStillBeHeld;
+    })
+  );
 }
 
 function adopt(

@@ -14,7 +14,7 @@ import { isRenewal } from '../renewals.ts';
 import { endAs, isActive, type State } from '../rollout.ts';
 import { hasCandidate, liveRevision, type View } from '../snapshot.ts';
 import { findUndoTarget } from '../targets.ts';
-import { findFirstStable } from './adopt.ts';
+import { adoptUnheldRelease, findFirstStable } from './adopt.ts';
 import { failCandidate } from './roll-back.ts';
 import { startIfAllowed, startRollout } from './start.ts';
 import { followDuringRollout } from './supersede.ts';
@@ -23,7 +23,11 @@ export function followTarget(view: View): State | null {
   // Pods that leave read the live objects, so an edit needs no rollout of its own.
   if (view.isLeaving === true) return followRestarts(view);
   return (
-    cancelUndoneRelease(view) ?? followUndo(view) ?? followSources(view) ?? followRestarts(view)
+    cancelUndoneRelease(view) ??
+    followUndo(view) ??
+    adoptUnheldRelease(view) ??
+    followSources(view) ??
+    followRestarts(view)
   );
 }
 
