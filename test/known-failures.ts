@@ -36,16 +36,6 @@ export const APPS: readonly KnownFailure[] = [
 /** Stories of `make twin`. */
 export const TWIN: readonly KnownFailure[] = [
   {
-    name: 'half-rollback',
-    breaks: ['mismatch'],
-    fault: 'Without the old ReplicaSet, a rollback gives the new image the old config.',
-  },
-  {
-    name: 'scale-in-bad-release',
-    breaks: ['blast'],
-    fault: 'Pods that a StatefulSet adds during a bad release get its config, too.',
-  },
-  {
     name: 'revert-in-full-quota',
     breaks: ['wedge'],
     fault: 'A detached pod stays and fills the quota, so the Deployment never finishes.',

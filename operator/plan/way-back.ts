@@ -1,7 +1,9 @@
 /** Decides whether a failed rollout is rolled back. If not, its pods stay, as they would without us. */
 
-import type { NoWaves } from '../../lib/model/situation.ts';
+import type { NoWaves, TargetPod } from '../../lib/model/situation.ts';
 import { currentRestart } from './causes.ts';
+import { isServing } from './pods/state.ts';
+import { isActive } from './rollout.ts';
 import type { Release, Snapshot } from './snapshot.ts';
 
 /**
@@ -22,8 +24,35 @@ export const NO_WAVES = {
 export function hasWayBack(snapshot: Snapshot): boolean {
   const { rollout, releases } = snapshot;
   if (currentRestart(rollout) !== null) return false;
+  if (isOldSpecLost(snapshot) && servesOnlyOnNewSpec(snapshot)) return false;
   const open = releases.filter(({ stage }) => stage === 'open');
   return goesBack(rollout.noWaves) && open.every(canReleaseGoBack);
+}
+
+/**
+ * Kubernetes cannot make pods of the stable spec any more. A rollback could only try the old content in
+ * the new spec, a pair that nobody has delivered. Known only for a policy with one workload.
+ */
+export function isOldSpecLost({
+  state: { stable },
+  rollout,
+  workloads,
+  releases,
+}: Snapshot): boolean {
+  if (!isActive(rollout) || stable?.specs === undefined || workloads.length !== 1) return false;
+  const { revision, specs = stable.specs } = rollout.candidate;
+  const changesBoth = revision !== stable.revision && specs !== stable.specs;
+  const hasOldTemplate = releases.some(
+    ({ driver, from, template }) => driver.keepsOldTemplate && from !== template,
+  );
+  return changesBoth && !hasOldTemplate;
+}
+
+/** Trying the old content would risk all the pods that still serve. */
+function servesOnlyOnNewSpec({ pods, workloads: [owner] }: Snapshot): boolean {
+  const servesOnOldSpec = (pod: TargetPod) =>
+    isServing(pod) && pod.template !== owner?.templates[0]?.name;
+  return pods.some(isServing) && !pods.some(servesOnOldSpec);
 }
 
 /** Recreate goes back only to the same pod spec, because a new version may have changed the data. */

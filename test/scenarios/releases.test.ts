@@ -88,6 +88,19 @@ async function perform(
     case 'template':
       fleet.release(rest);
       return;
+    case 'history':
+      // `history 0`: Kubernetes deletes the ReplicaSets without pods.
+      fleet.templates = fleet.templates.filter(({ size }) => size !== 0);
+      return;
+    case 'gate': {
+      // `gate fails`, in the present bake.
+      assert.ok(fleet.progress?.bakeStartedAt);
+      const { rollout, wave, bakeStartedAt: since } = fleet.progress;
+      const failed = { kind: 'job', at: fleet.now, state: 'failed', words: 'no orders' } as const;
+      fleet.policy = { ...fleet.policy, gates: [{ kind: 'job', name: 'smoke' }] };
+      fleet.measured = { rollout, wave, since, measurements: new Map([['smoke', [failed]]]) };
+      return;
+    }
     case 'scale':
       fleet.workload = { ...fleet.workload, wanted: Number(rest) };
       return;

@@ -56,7 +56,7 @@ export const REGRESSIONS: Readonly<Record<string, Regression>> = {
     story:
       'replicas=1 strategy=surge0 policy=restart history=0 bake=10 : bad-release+picky-image 60 revert',
   },
-  // Pods that are added during a bad release do not get its config.
+  // Pods that are added during a bad release get its config, as in the twin. The status is true.
   'scale-in-bad-release': {
     story:
       'kind=StatefulSet replicas=2 strategy=Parallel bad=crash : bad-release+image 5 scale=4 15 revert',

@@ -12,6 +12,7 @@ import { cut } from '../../../lib/text/cut.ts';
 import { causeOf } from '../causes.ts';
 import { endAs, type State } from '../rollout.ts';
 import type { ActiveView, Snapshot } from '../snapshot.ts';
+import { isOldSpecLost } from '../way-back.ts';
 
 /** The maximum length of a failure's message in the status, alone and in a list. It is cut only here, because later reconciles compare it with the record. */
 export const MESSAGE_MAX = 512;
@@ -23,7 +24,7 @@ const MAX_TAKEN_BACK = 3;
 /** Quarantines the candidate, and calls its pods back. `state` is the view's, or what the caller made of it. */
 export function failCandidate(view: ActiveView, state: State, fullFailure: Failure): State {
   const { rollout, candidate, stable } = view;
-  const failure = cutFailure(fullFailure);
+  const failure = cutFailure(warnOfHalfRollback(view, fullFailure));
   const withUndone = rollout.undone === stable ? state : quarantineUndone(view, state);
   const refused = addToQuarantine(view, withUndone, rollout.candidate, failure);
   const returning = callBack(refused, reasonOfFailure(candidate, failure));
@@ -31,6 +32,13 @@ export function failCandidate(view: ActiveView, state: State, fullFailure: Failu
   const isTakenBack = failure.reason === 'Aborted' || failure.reason === 'Undone';
   const hadPodsOnEdit = rollout.kind !== 'Pending' && !causeOf(rollout).bypassesSources;
   return isTakenBack && hadPodsOnEdit ? rememberUndone(returning, candidate, stable) : returning;
+}
+
+/** While the release is still known, the reason `TemplateRefused` says this instead. */
+function warnOfHalfRollback(view: ActiveView, failure: Failure): Failure {
+  if (!isOldSpecLost(view) || view.releases.length > 0) return failure;
+  const warning = 'the old pod template is gone, so the old config is tried in the new one';
+  return { ...failure, message: `${failure.message}; ${warning}` };
 }
 
 /** The sources still have the revision that an undo has left. Without this, it would roll out next. */

@@ -134,13 +134,25 @@ function noteImage({ imagesSinceZero, followsGit }: Facts, { git, ours }: Moment
 }
 
 /** The limits of docs/guides/releases.md: a first template, and a mostly unhealthy workload. */
-function meetsLimit({ verb, changes }: Action, { git, ours }: Moment): boolean {
+function meetsLimit({ verb, changes }: Action, moment: Moment): boolean {
+  const { git, ours } = moment;
   if (!canHaveWaves(git)) return true;
   if (isBad(git.image) || isMismatch(git)) return true;
   if (isGood(git)) return false;
   if (RECREATING.includes(verb) || git.replicas === 0) return true;
+  if (isBoundToBadConfig(verb, moment)) return true;
   const isMostlyUnhealthy = readyPods(ours).length < git.replicas / 2;
   return changes.length > 0 && isMostlyUnhealthy;
+}
+
+/** A new image never gets older config, and Kubernetes may be unable to start the old image again. */
+function isBoundToBadConfig(verb: ActionVerb, { git, ours }: Moment): boolean {
+  if (verb === 'delete-old-sets') return true;
+  const hasNewImage = ours.pods.some(({ image }) => image !== git.image);
+  if (!hasNewImage) return false;
+  if (git.kind === 'Deployment') return git.replicas === 1 && git.history === 0;
+  const makesNewPods = DISTURBING.includes(verb) || git.replicas > ours.pods.length;
+  return git.replicas === 1 || makesNewPods;
 }
 
 function canHaveWaves({ kind, strategy }: Commit): boolean {
