@@ -36,11 +36,6 @@ export const APPS: readonly KnownFailure[] = [
 /** Stories of `make twin`. */
 export const TWIN: readonly KnownFailure[] = [
   {
-    name: 'revert-in-full-quota',
-    breaks: ['wedge'],
-    fault: 'A detached pod stays and fills the quota, so the Deployment never finishes.',
-  },
-  {
     name: 'operator-away',
     breaks: ['mismatch'],
     fault: 'A new image is pinned to the old config, and is down until the operator is back.',

@@ -227,6 +227,8 @@ export type Restarts = {
   readonly deleteDetached: readonly Uid[];
   /** Detached pods that go before their successors serve, so PodDisruptionBudgets apply. */
   readonly evictDetached: readonly Uid[];
+  /** Detached pods that return to their ReplicaSets. */
+  readonly reattach: readonly Uid[];
 };
 
 /** `detach`: the pod goes after its successor has come. `delete`: the pod does not serve, so no PodDisruptionBudget applies. */

@@ -89,7 +89,14 @@ function aCluster(errors: Readonly<Record<string, KubeError>>) {
     return restart(
       observed as unknown as Observed,
       { progress },
-      { slots: 0, startsOn: new Map(), replace, deleteDetached: [], evictDetached: [] },
+      {
+        slots: 0,
+        startsOn: new Map(),
+        replace,
+        deleteDetached: [],
+        evictDetached: [],
+        reattach: [],
+      },
       context,
     );
   };

@@ -66,7 +66,7 @@ export async function restart(
   context: RestartContext,
 ): Promise<Millis | null> {
   offer(observed, planned, restarts, context);
-  const { replace, deleteDetached, evictDetached } = restarts;
+  const { replace, deleteDetached, evictDetached, reattach } = restarts;
   const { policy, selected } = observed;
   const steps = [
     ...replace.map((it) => ({
@@ -78,6 +78,11 @@ export async function restart(
       uid,
       what: 'delete detached',
       run: (pod: Pod) => deletePod(pod, context.kube),
+    })),
+    ...reattach.map((uid) => ({
+      uid,
+      what: 'give back',
+      run: (pod: Pod) => returnToReplicaSet(pod, context),
     })),
     ...evictDetached.map((uid) => ({
       uid,
@@ -285,7 +290,7 @@ async function nextAction(
 /** Gives the pod its old label back, so that its ReplicaSet owns it again. The ReplicaSet then deletes one pod, and prefers one that is not Ready. */
 async function returnToReplicaSet(
   { namespace, name, uid, templateHash, hadSafeToEvict }: Pod,
-  { kube }: DetachedContext,
+  { kube }: Pick<ActContext, 'kube'>,
 ): Promise<void> {
   const annotations = !hadSafeToEvict && { annotations: { [SAFE_TO_EVICT]: null } };
   const metadata = {

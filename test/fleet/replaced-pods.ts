@@ -180,6 +180,7 @@ function act(
     if (!fleet.cluster.unreplaced.has(uid)) takePod(fleet, way, uid);
   for (const uid of restarts?.deleteDetached ?? []) takePod(fleet, 'end', uid);
   for (const uid of restarts?.evictDetached ?? []) takePod(fleet, 'end', uid);
+  for (const uid of restarts?.reattach ?? []) reattach(fleet, uid);
   if (!fleet.hasRestartOn) return [];
   const news = forSidecars.filter(
     ({ uid, revision }) => fleet.files.get(uid)?.revision !== revision,
@@ -190,6 +191,12 @@ function act(
     fleet.files.set(uid, { revision, at: fleet.now, proof: hasBegun ? 'Confirmed' : 'Booted' });
   }
   return news;
+}
+
+function reattach(fleet: Fleet, uid: string): void {
+  fleet.tell(`reattach ${uid}`);
+  const attached = ({ isDetached: _, ...pod }: Pod): Pod => pod;
+  fleet.pods = fleet.pods.map((pod) => (pod.uid === uid ? attached(pod) : pod));
 }
 
 function takePod(fleet: Fleet, way: string, uid: string): void {

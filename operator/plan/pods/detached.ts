@@ -3,30 +3,58 @@
  * successor is Ready.
  */
 
-import type { Owner, Restarts, TargetPod } from '../../../lib/model/situation.ts';
+import type { Owner, Restarts, TargetPod, Uid } from '../../../lib/model/situation.ts';
+import { isGoingBack } from '../rollout.ts';
 import type { Snapshot } from '../snapshot.ts';
 import { countBroken, maxUnavailablePods } from './limits.ts';
 import { byOwner } from './state.ts';
 
-/** The detached pods that go now, oldest first. */
+/** The detached pods that go or return now, oldest first. */
 export function endDetachedPods(
   snapshot: Snapshot,
-): Pick<Restarts, 'deleteDetached' | 'evictDetached'> {
+): Pick<Restarts, 'deleteDetached' | 'evictDetached' | 'reattach'> {
   const podsByOwner = byOwner(snapshot.pods);
-  const ended = snapshot.owners.map((owner) => {
-    const pods = podsByOwner(owner);
-    const spare = countSpare(snapshot, owner, pods);
-    const replaced = Math.max(0, spare);
-    const inTheWay = Math.max(0, countInTheWay(snapshot, owner, pods, spare));
-    return {
-      deleted: owner.detached.slice(0, replaced),
-      evicted: owner.detached.slice(replaced, inTheWay),
-    };
-  });
+  const ended = snapshot.owners
+    .filter(({ detached }) => detached.length > 0)
+    .map((owner) => {
+      const pods = podsByOwner(owner);
+      const spare = countSpare(snapshot, owner, pods);
+      const replaced = Math.max(0, spare);
+      const inTheWay = Math.max(0, countInTheWay(snapshot, owner, pods, spare));
+      const stranded = hasNoRoom(owner, pods) ? owner.detached.slice(replaced) : [];
+      const reattached = stranded.filter((uid) => needsNoSuccessor(snapshot, owner, uid));
+      return {
+        deleted: owner.detached.slice(0, replaced),
+        evicted: owner.detached
+          .slice(replaced, inTheWay)
+          .filter((uid) => !reattached.includes(uid)),
+        reattached,
+      };
+    });
   return {
     deleteDetached: ended.flatMap(({ deleted }) => deleted),
     evictDetached: ended.flatMap(({ evicted }) => evicted),
+    reattach: ended.flatMap(({ reattached }) => reattached),
   };
+}
+
+/** A quota refuses new pods, or no node takes them. */
+function hasNoRoom({ stuck }: Owner, pods: readonly TargetPod[]): boolean {
+  return stuck !== null || pods.some(({ pin }) => pin?.trouble?.isUnschedulable);
+}
+
+/** The pod was detached for a rollout that has been given up, and it serves the stable target. */
+function needsNoSuccessor(
+  { departed, rollout, stable }: Snapshot,
+  { templates }: Owner,
+  uid: Uid,
+): boolean {
+  const pod = departed.find((it) => it.uid === uid);
+  if (pod === undefined || !isGoingBack(rollout)) return false;
+  const isOlderThanRollout = pod.bornAt < (rollout.startedAt ?? 0);
+  // A ReplicaSet that wants no pods would delete this one at once.
+  const isWantedBySet = templates.some(({ name, size = 0 }) => name === pod.template && size > 0);
+  return isOlderThanRollout && isWantedBySet && pod.on.includes(stable ?? '');
 }
 
 /** How many more pods serve than the workload wants. Negative if it lacks some. */
@@ -49,10 +77,9 @@ function countInTheWay(
   pods: readonly TargetPod[],
   spare: number,
 ): number {
-  const { detached, surge, stuck } = owner;
+  const { detached, surge } = owner;
   if (keepsOnlyPod(snapshot, owner)) return 0;
-  const hasNoRoom = stuck !== null || pods.some(({ pin }) => pin?.trouble?.isUnschedulable);
-  const room = hasNoRoom ? 0 : surge;
+  const room = hasNoRoom(owner, pods) ? 0 : surge;
   return Math.min(detached.length - room, spare + maxUnavailablePods(snapshot, owner));
 }
 

@@ -131,7 +131,14 @@ function evict(
     before,
     {
       progress: after,
-      restarts: { slots: 1, startsOn: new Map(), replace, deleteDetached: [], evictDetached: [] },
+      restarts: {
+        slots: 1,
+        startsOn: new Map(),
+        replace,
+        deleteDetached: [],
+        evictDetached: [],
+        reattach: [],
+      },
     },
     {
       pods: fleet,
