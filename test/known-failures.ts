@@ -40,11 +40,6 @@ export const TWIN: readonly KnownFailure[] = [
     breaks: ['mismatch'],
     fault: 'A new image is pinned to the old config, and is down until the operator is back.',
   },
-  {
-    name: 'webhook-away-refused',
-    breaks: ['wedge'],
-    fault: 'Pods start on refused config without the webhook, and a revert does not replace them.',
-  },
 ];
 
 /** Seeds and stories of `test/simulation`. */

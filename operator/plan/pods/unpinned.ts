@@ -2,7 +2,8 @@
 
 import type { Millis, Reason, TargetPod } from '../../../lib/model/situation.ts';
 import { firstNames, formatTime } from '../../../lib/model/words.ts';
-import type { Snapshot } from '../snapshot.ts';
+import { lastFailure } from '../rollout.ts';
+import { liveRevision, type Snapshot } from '../snapshot.ts';
 import { hasFailed, isSince } from './state.ts';
 
 /** One unpinned pod is replaced after this time, in case the webhook is back. The wait doubles with each try, up to `MAX_PIN_RETRY_MS`. */
@@ -47,18 +48,26 @@ export function unpinnedSince(allPods: readonly TargetPod[], since: Millis): Unp
   };
 }
 
-/** Returns at most one unpinned pod that fails on the live objects. Its successor is pinned to stable if the webhook is back. Without a stable revision, no pod is returned. */
+/**
+ * At most one unpinned pod that fails, or that started on refused content. Its successor is pinned to
+ * stable if the webhook is back.
+ */
 export function failedUnpinned(snapshot: Snapshot): readonly TargetPod[] {
   const { pods, now, stable } = snapshot;
-  const failed = pods.filter(
-    (pod) =>
-      pod.managed &&
-      pod.pin?.isPinned === false &&
-      pod.pin.unpinnable == null &&
-      hasFailed(pod, snapshot),
-  );
-  const isYoung = failed.some(({ bornAt }) => now < bornAt + PIN_RETRY_MS);
-  return stable === null || isYoung ? [] : failed.slice(0, 1);
+  const failed = pods
+    .filter(({ managed, pin }) => managed && pin?.isPinned === false && pin.unpinnable == null)
+    .filter((pod) => hasFailed(pod, snapshot) || startedOnRefusedContent(snapshot, pod));
+  const wasJustTried = failed.some(({ bornAt }) => now < bornAt + PIN_RETRY_MS);
+  return stable === null || wasJustTried ? [] : failed.slice(0, 1);
+}
+
+/** Such a pod may be Ready, so it stays while its successor would be no better. */
+function startedOnRefusedContent(snapshot: Snapshot, { bornAt, pin }: TargetPod): boolean {
+  const { source, stable, isWebhookAway } = snapshot;
+  const failure = lastFailure(snapshot);
+  if (failure === undefined || failure.revision === stable || isWebhookAway) return false;
+  const isStillLive = liveRevision(source) === failure.revision;
+  return isSince(bornAt, failure.at) && (isStillLive || pin?.mayBeOlder === true);
 }
 
 /** The one pod that is replaced now, to see whether its successor has a pin. */
