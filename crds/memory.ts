@@ -38,7 +38,9 @@ const PROGRESS_FIELDS = {
   pace: z.enum(['Moving', 'Held', 'Overdue']),
   startedBy: z
     .discriminatedUnion('kind', [
-      z.object({ kind: z.enum(['Edit', 'Release', 'Renewal', 'Pin', 'Leave', 'SecondTry']) }),
+      z.object({
+        kind: z.enum(['Edit', 'Release', 'Renewal', 'Pin', 'Leave', 'SecondTry', 'Rescue']),
+      }),
       z.object({ kind: z.enum(['Retry', 'Undo', 'Rollback']), ...attribution }),
     ])
     .nullable(),

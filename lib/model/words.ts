@@ -66,6 +66,8 @@ export function sayStart(startedBy: StartCause | null): string {
       return 'a machine renewed a source';
     case 'SecondTry':
       return 'the edit is tried once more';
+    case 'Rescue':
+      return 'stable has stopped working, so the refused content is tried once more';
     case 'Retry':
       return sayAction('retried', startedBy);
     case 'Undo':

@@ -19,6 +19,8 @@ export type Cause = {
   readonly getsSecondTry: boolean;
   /** The candidate has failed before. It must prove itself on a pod, and a failure is final. */
   readonly isLastTry: boolean;
+  /** The candidate was proved bad once, so it bakes in its first wave even if it is the cure. */
+  readonly wasRefused: boolean;
   /** The gate `errors` compares the canary with a stable pod that has just started, too. */
   readonly comparesFreshPods: boolean;
   /** A person named the revision, so it may bring back a change that was undone. */
@@ -56,6 +58,7 @@ const USUAL: Cause = {
   skipsWaves: 'never',
   getsSecondTry: false,
   isLastTry: false,
+  wasRefused: false,
   comparesFreshPods: false,
   isNamedByPerson: false,
   bypassesSources: false,
@@ -74,6 +77,8 @@ export const CAUSES: Readonly<Record<StartCause['kind'], Cause>> = {
   Renewal: { ...URGENT, renews: true },
   /** The first try proved nothing: pods on stable were unhealthy too, or the canary was cold. */
   SecondTry: { ...USUAL, waitsForWindow: false, isLastTry: true, comparesFreshPods: true },
+  /** Stable has stopped working, and the refused content may be the password that is valid now. */
+  Rescue: { ...URGENT, waitsForApproval: true, isLastTry: true, wasRefused: true },
   /** A person asked for a failed revision again. */
   Retry: { ...USUAL, waitsForWindow: false, getsSecondTry: true, isNamedByPerson: true },
   /** A person asked for another revision than the sources have. */

@@ -7,6 +7,7 @@ import type {
   Owner,
   TargetPod,
 } from '../../../lib/model/situation.ts';
+import { causeOf } from '../causes.ts';
 import { bakingSince, isActive } from '../rollout.ts';
 import type { Facts, View } from '../snapshot.ts';
 import {
@@ -47,6 +48,7 @@ export function cureProvedAt(view: View, gates: readonly GateVerdict[]): Millis 
   const bakeStartedAt = bakingSince(rollout);
   // One workload's cure says nothing about another workload.
   if (bakeStartedAt === null || workloads.length > 1) return null;
+  if (causeOf(rollout).wasRefused && rollout.wave === 0) return null;
   const isCanaryHealthy =
     answers.length > 0 && answers.every(({ answer }) => answer.kind === 'applied');
   if (!isCanaryHealthy || gates.some(({ kind }) => kind !== 'pass')) return null;
@@ -58,7 +60,7 @@ export function cureProvedAt(view: View, gates: readonly GateVerdict[]): Millis 
   return readySince + CURE_MS;
 }
 
-function isStableDown(view: View): boolean {
+export function isStableDown(view: View): boolean {
   const onStable = startedPods(view.pods).filter((pod) => runsStable(pod, view));
   const down = onStable.filter((pod) => isLastingFailure(pod, view.now));
   // One pod that only stopped being Ready may be the leader from which the canary took over.

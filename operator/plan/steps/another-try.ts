@@ -1,8 +1,10 @@
 /** Decides when content in quarantine is tried again without a person's request. */
 
-import { isUnproved } from '../../../lib/model/reasons.ts';
+import { isHealthFailure, isUnproved } from '../../../lib/model/reasons.ts';
 import type { Millis, Quarantined, StartCause } from '../../../lib/model/situation.ts';
+import { causeOf } from '../causes.ts';
 import { wasUnhealthyBefore } from '../pods/evidence.ts';
+import { isStableDown } from '../pods/serving.ts';
 import { isServing, startedPods, UNREADY_MS } from '../pods/state.ts';
 import { waitingReleases } from '../releases/find-releases.ts';
 import { isRenewal } from '../renewals.ts';
@@ -13,8 +15,20 @@ import { isSameTarget, targetOf } from '../targets.ts';
 export function findAnotherTry(view: View, failure: Quarantined): StartCause | null {
   const { rollout, now } = view;
   if (rollout.kind === 'Returning') return null;
+  if (mayRescue(view, failure)) return { kind: 'Rescue' };
   const dueAt = isUnproved(failure.reason) ? secondTryAt(view) : null;
   return dueAt !== null && dueAt <= now ? { kind: 'SecondTry' } : null;
+}
+
+/**
+ * Most pods on stable are failing, in the way that the refused content did. One of them tries it.
+ * Content that failed another gate is not tried: without healthy pods, that gate could not judge it.
+ */
+function mayRescue(view: View, { revision, reason, isFinal }: Quarantined): boolean {
+  const { rollout, stable } = view;
+  const hasHadItsTry = causeOf(rollout).wasRefused;
+  if (hasHadItsTry || revision === stable || waitingReleases(view).length > 0) return false;
+  return isHealthFailure(reason) && !isFinal && isStableDown(view);
 }
 
 /** When the pods will have been healthy for long enough. Null while half of them are not Ready. */

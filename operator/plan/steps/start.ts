@@ -109,8 +109,8 @@ function createRollout(view: View, start: Start, heldBack: readonly Release[]): 
 function whyNoWaves(view: View, start: Start, heldBack: readonly Release[]): NoWaves | null {
   const { source } = view;
   const { revision } = start;
-  const { restart, skipsWaves } = causeOf(start);
-  if (restart !== null) return null;
+  const { restart, skipsWaves, wasRefused } = causeOf(start);
+  if (restart !== null || wasRefused) return null;
   if (skipsWaves === 'always') return 'GoingBack';
   if (skipsWaves === 'ifStableBefore' && wasStable(view, revision, heldBack)) return 'GoingBack';
   const isOfSources = source.kind === 'present' && source.revision === revision;
