@@ -43,6 +43,8 @@ export type Situation = {
   readonly broughtBack?: string | undefined;
   /** The revisions whose content is at hand. */
   readonly kept: readonly Revision[];
+  /** When the first certificate of a revision expires. Certificates that are still live do not count. */
+  readonly expiries?: ReadonlyMap<Revision, Millis>;
   /** A workload has a change that its controller has not observed yet, so another template may follow. */
   readonly isChanging?: boolean;
   /** The PodDisruptionBudgets that cover the pods. Empty if pods reload, because a reload is no disruption. */

@@ -41,6 +41,7 @@ import { hasReason } from '../../lib/inject/claim.ts';
 import { renewalFirst, type RenewalTraits } from './renewal-first.ts';
 import { findUnwantedPods } from './unwanted-pods.ts';
 import { observeStarts } from './observe-starts.ts';
+import { findExpiries } from './expiries.ts';
 
 /** The whole input of a reconcile, collected before any decision. */
 export type Observed = Pick<
@@ -141,6 +142,7 @@ export async function observe(key: string, context: ObserveContext): Promise<Obs
       progress,
       now,
       kept: contents.map((it) => it.name),
+      ...(reading.kind === 'present' && { expiries: findExpiries(contents, reading.revision) }),
       ...(workloads.isChanging && { isChanging: true }),
       ...(newWorkload && { newWorkload }),
       measured: context.gates.measured(policy),

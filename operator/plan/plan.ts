@@ -128,6 +128,7 @@ function timersOfSteps(view: View, gates: Plan['gates']): readonly (Millis | nul
     // The status of a rollout changes when its window closes.
     view.candidate === null ? null : view.window.changesAt,
     ...pairingTimes(view),
+    view.expiries?.get(view.stable ?? '') ?? null,
     recoveredAt(view),
     cureProvedAt(view, gates),
   ];

@@ -232,3 +232,15 @@ test('a pod that comes between two renewals starts on the Secret that has passed
   assert.equal(countWith(fleet, 'p2'), 4);
   assert.ok(await fleet.runs(600, isReplaced(fleet)));
 });
+
+test('when the stable certificate expires, the refused one is tried again, and there is no way back', async () => {
+  const fleet = await aRenewedFleet(3);
+  fleet.app.fits = (_, secret) => secret === 'p1';
+  fleet.secret = 'p2';
+  fleet.expiries.set(fleet.progress?.stable ?? '', fleet.now + 200_000);
+  await fleet.runs(190);
+  assert.equal(fleet.progress?.outcome, 'RolledBack');
+  await fleet.runs(100);
+  assert.equal(countWith(fleet, 'p2'), 1);
+  assert.match(fleet.message, /does not go back by itself/);
+});

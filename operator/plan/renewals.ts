@@ -9,7 +9,7 @@ import { currentCause } from './causes.ts';
 import { isFailing } from './pods/state.ts';
 import { waitingReleases } from './releases/find-releases.ts';
 import { isActive } from './rollout.ts';
-import type { Facts, Snapshot } from './snapshot.ts';
+import { type Facts, hasExpiredCertificate, type Snapshot } from './snapshot.ts';
 
 /** A template that is younger than this came together with the live content. */
 const NEW_TEMPLATE_MS: Millis = 300_000;
@@ -107,6 +107,7 @@ function holdsUntriedEdit({ source, rollout }: Snapshot): boolean {
 
 /** The renewal may be the fix for pods that fail, or a restart may be waiting for it. */
 function isUrgent(snapshot: Snapshot): boolean {
+  if (hasExpiredCertificate(snapshot, snapshot.stable)) return true;
   const hasNewTemplate = waitingReleases(snapshot).some(({ triedWith }) => triedWith === null);
   return hasNewTemplate || snapshot.pods.some((pod) => isFailing(pod, snapshot));
 }

@@ -142,3 +142,11 @@ export function pendingEdit(facts: Facts): Revision | null {
   const live = liveRevision(facts.source);
   return live === null || live === facts.stable || isQuarantined(facts, live) ? null : live;
 }
+
+/** The revision has an expired certificate, which the sources have replaced. It is never a way back. */
+export function hasExpiredCertificate(
+  { expiries, now }: Facts,
+  revision: Revision | null,
+): boolean {
+  return now >= (expiries?.get(revision ?? '') ?? Infinity);
+}

@@ -14,7 +14,7 @@ import type {
 } from '../../lib/model/situation.ts';
 import { cameWithLastEdit } from './releases/pairing.ts';
 import type { State } from './rollout.ts';
-import type { Facts, Release, Snapshot } from './snapshot.ts';
+import { type Facts, hasExpiredCertificate, type Release, type Snapshot } from './snapshot.ts';
 
 const DAY_MS: Millis = 24 * 3_600_000;
 const MAX_EARLIER = 10;
@@ -69,6 +69,7 @@ export function findUndoTarget(facts: Facts): EarlierTarget | null {
   const { state, workloads, kept, source } = facts;
   const found = earlierOfTemplates(state, workloads);
   if (found === null || !isRecent(facts, found) || !kept.includes(found.revision)) return null;
+  if (hasExpiredCertificate(facts, found.revision)) return null;
   // An old template may also come with new content, as a release like any other.
   const hasOtherContent = source.kind === 'present' && source.revision !== found.revision;
   const isPaired = currentTemplates(workloads).some(

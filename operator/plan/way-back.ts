@@ -4,7 +4,7 @@ import type { NoWaves, TargetPod } from '../../lib/model/situation.ts';
 import { currentRestart } from './causes.ts';
 import { isServing } from './pods/state.ts';
 import { isActive } from './rollout.ts';
-import type { Release, Snapshot } from './snapshot.ts';
+import { hasExpiredCertificate, type Release, type Snapshot } from './snapshot.ts';
 
 /**
  * Why a rollout, or the release of one workload, has no waves: they could only hurt. All pods then move at the workload's own pace.
@@ -24,6 +24,7 @@ export const NO_WAVES = {
 export function hasWayBack(snapshot: Snapshot): boolean {
   const { rollout, releases } = snapshot;
   if (currentRestart(rollout) !== null) return false;
+  if (hasExpiredCertificate(snapshot, snapshot.stable)) return false;
   if (isOldSpecLost(snapshot) && servesOnlyOnNewSpec(snapshot)) return false;
   const open = releases.filter(({ stage }) => stage === 'open');
   return goesBack(rollout.noWaves) && open.every(canReleaseGoBack);

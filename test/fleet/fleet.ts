@@ -66,6 +66,7 @@ export class Fleet {
   source: Source = { kind: 'present', revision: 'r1' };
   edited: Burst | null = null;
   bootable: Revision | null = null;
+  readonly expiries = new Map<Revision, number>();
   /** Revisions that were made from a `text`. Scripted pods need only a name, such as `r2`. */
   readonly contents = new Map<Revision, Content>();
   private live: Content | null = null;
@@ -128,6 +129,7 @@ export class Fleet {
       isWebhookAway,
       turn: null,
       isGenerated: this.isGenerated,
+      expiries: this.expiries,
     };
     return {
       ...operator,

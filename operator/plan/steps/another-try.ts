@@ -1,6 +1,6 @@
 /** Decides when content in quarantine is tried again without a person's request. */
 
-import { isHealthFailure, isUnproved } from '../../../lib/model/reasons.ts';
+import { isByPerson, isHealthFailure, isUnproved } from '../../../lib/model/reasons.ts';
 import type { Millis, Quarantined, StartCause } from '../../../lib/model/situation.ts';
 import { causeOf } from '../causes.ts';
 import { wasUnhealthyBefore } from '../pods/evidence.ts';
@@ -8,7 +8,7 @@ import { isStableDown } from '../pods/serving.ts';
 import { isServing, startedPods, UNREADY_MS } from '../pods/state.ts';
 import { waitingReleases } from '../releases/find-releases.ts';
 import { isRenewal } from '../renewals.ts';
-import type { Snapshot, View } from '../snapshot.ts';
+import { hasExpiredCertificate, type Snapshot, type View } from '../snapshot.ts';
 import { isSameTarget, targetOf } from '../targets.ts';
 
 /** The cause of the try that is due now, or null. */
@@ -28,6 +28,7 @@ function mayRescue(view: View, { revision, reason, isFinal }: Quarantined): bool
   const { rollout, stable } = view;
   const hasHadItsTry = causeOf(rollout).wasRefused;
   if (hasHadItsTry || revision === stable || waitingReleases(view).length > 0) return false;
+  if (isRenewal(view) && hasExpiredCertificate(view, stable)) return !isByPerson(reason);
   return isHealthFailure(reason) && !isFinal && isStableDown(view);
 }
 

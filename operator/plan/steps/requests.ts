@@ -12,6 +12,7 @@ import { isActive, type State } from '../rollout.ts';
 import {
   type ActiveView,
   hasCandidate,
+  hasExpiredCertificate,
   liveRevision,
   pendingEdit,
   type View,
@@ -53,6 +54,8 @@ function whyNoRetry(view: View, request: RevisionRequest): string | null {
 function whyNotGoTo(view: View, { revision, missing }: RevisionRequest): string | null {
   const { stable, candidate, quarantined } = view;
   if (missing !== null) return missing;
+  if (hasExpiredCertificate(view, revision))
+    return `${revision} has a certificate that has expired`;
   if (stable === null)
     return 'the policy needs a stable revision before it can go to another revision';
   if (revision === stable) {
