@@ -115,6 +115,8 @@ const FIELDS = {
   workloads: z.object({ uids: texts, specs: text }),
   /** Sources that machines renew, such as `Secret/db`. Without a leader, new pods read them live. */
   renewed: texts,
+  /** Digests of the known pod specs. Without a leader, pods of another spec read their sources live. */
+  podSpecs: texts,
   /** Workloads such as `Rollout web` that are not built into Kubernetes, but recreate pods. */
   otherWorkloads: texts,
   /** Users such as `101:101` that only the image sets. Sidecars need them to signal the app. */

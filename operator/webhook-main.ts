@@ -6,7 +6,7 @@ import { createPolicyFinder } from './webhook/find-policies.ts';
 import { createHolding } from './webhook/hold-workloads.ts';
 import { CA, followSecret, servingIn, TOKEN } from './webhook/keys.ts';
 import type { SecretTexts } from '../lib/kube/secret-keys.ts';
-import { createPinning, createWebhook } from './webhook/webhook.ts';
+import { createWebhook } from './webhook/webhook.ts';
 import { PATHS, type WebhookServer, serveWebhook } from './webhook/serve.ts';
 import { connect, pathIn, POLICIES, type KubeObject } from '../lib/kube/client.ts';
 import type { Serving } from '../lib/pki/certificates.ts';
@@ -24,6 +24,8 @@ import {
 import { createReflectors, type WatchCache } from '../lib/kube/reflector-group.ts';
 import { serveMonitoring } from '../lib/http/endpoints.ts';
 import { parseWebhookOptions, type WebhookOptions } from './options.ts';
+import { createPinning } from './webhook/pinning.ts';
+import { createSpecReader } from './webhook/read-spec.ts';
 
 runProgram('fleet-reload webhook', parseWebhookOptions(process.argv.slice(2), process.env), run);
 
@@ -108,7 +110,7 @@ async function run(options: WebhookOptions, signal: AbortSignal): Promise<void> 
       list: (policyNamespace) => listPolicies(kube, policyNamespace, LIST_TIMEOUT_MS, classes.get),
       clock,
     }),
-    pin: createPinning({ askSlot, newSlot: randomUUID }),
+    pin: createPinning({ askSlot, readSpec: createSpecReader(kube), newSlot: randomUUID }),
     onAnswer: metrics.reviewed,
     log,
     now: () => performance.now(),

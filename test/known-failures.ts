@@ -34,13 +34,7 @@ export const APPS: readonly KnownFailure[] = [
 ];
 
 /** Stories of `make twin`. */
-export const TWIN: readonly KnownFailure[] = [
-  {
-    name: 'operator-away',
-    breaks: ['mismatch'],
-    fault: 'A new image is pinned to the old config, and is down until the operator is back.',
-  },
-];
+export const TWIN: readonly KnownFailure[] = [];
 
 /** Seeds and stories of `test/simulation`. */
 export const SIMULATIONS: readonly KnownFailure[] = [];

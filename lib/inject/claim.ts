@@ -248,3 +248,11 @@ function isUsedBy({ refersTo = [] }: Pod): (source: Source) => boolean {
   const { isLive, hasStable } = indexReferences(refersTo);
   return (source) => isLive(source) || hasStable(source);
 }
+
+/** The sources have content that was refused, so no pod should read them live. */
+export function hasRefusedEdit(policy: ReloadPolicy): boolean {
+  const { sourceRevision, stableRevision, quarantined = [] } = policy.status ?? {};
+  const isQuarantined = quarantined.some(({ revision }) => revision === sourceRevision);
+  const isRefused = isQuarantined || hasReason(policy, 'PreflightFailed', 'AwaitingDecision');
+  return isRefused && sourceRevision !== stableRevision;
+}

@@ -6,8 +6,8 @@ import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import { hasSidecarOf, inject } from './inject.ts';
 import { type PodManifest, referencesIn, type Referring } from '../kube/pod-spec.ts';
 import { aPolicy, OPTIONS, type Shape, shapes } from './testing/shapes.ts';
-import { createPinning } from '../../operator/webhook/webhook.ts';
 import { createSlots } from '../../operator/webhook/slots/slots.ts';
+import { createPinning } from '../../operator/webhook/pinning.ts';
 
 for (const { name, why, policy, pod, answer } of shapes()) {
   test(`${name}: ${why}`, () => {

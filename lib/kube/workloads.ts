@@ -401,9 +401,9 @@ export function templateOf({ labels = {}, ownerReferences = [] }: Metadata): str
 const DIGEST = /^(sha256:)?([0-9a-f]{32}|[0-9a-f]{40}|[0-9a-f]{64})$/;
 
 /** Digests a pod's spec without the hashes of its config: kustomize's name suffixes, and variables whose value is a digest. */
-function digestSpec(spec: object): string {
+export function digestSpec(spec: object): string {
   const text = JSON.stringify(spec, (key, value: unknown) => {
-    if (typeof value !== 'string') return value;
+    if (typeof value !== 'string') return withSortedKeys(value);
     if (key === 'name' || key === 'secretName') return withoutHash(value);
     return key === 'value' && DIGEST.test(value) ? '' : value;
   });
@@ -417,4 +417,10 @@ function digestTemplate({ metadata, spec }: PodTemplate = {}): string {
     spec,
   ]);
   return shortHash(text, 16);
+}
+
+/** A ControllerRevision has the fields of its workload's template in another order. */
+function withSortedKeys(value: unknown): unknown {
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) return value;
+  return Object.fromEntries(Object.entries(value).toSorted(([a], [b]) => (a < b ? -1 : 1)));
 }

@@ -38,6 +38,7 @@ const COUNTS_INTERVAL_MS: Millis = 10_000;
 /** The most workloads, users and exemptions that the memory keeps. */
 const LISTED_MAX = 20;
 const EXEMPTIONS_MAX = 10;
+const POD_SPECS_MAX = 50;
 
 /**
  * Writes the plan's progress to the status, if it changed. Throws a KubeError if the spec or the status changed since it was read. The reconcile then ends, and
@@ -73,6 +74,7 @@ export async function record(
       ...(observed.succession.remembered && { workloads: observed.succession.remembered }),
       restless: observed.restless.toSorted(),
       renewed: renewedSources(observed),
+      podSpecs: knownPodSpecs(observed),
       otherWorkloads: observed.otherWorkloads.toSorted().slice(0, LISTED_MAX),
       users: usersOf(policy, observed.selected).slice(0, LISTED_MAX),
       exemptions: exempted.exemptions.slice(0, EXEMPTIONS_MAX),
@@ -246,4 +248,10 @@ function urgentFields(status: ReloadPolicyStatus | undefined) {
 function renewedSources({ reading, policy }: Observed): readonly string[] {
   if (reading.kind !== 'present') return policy.status?.memory?.renewed ?? [];
   return reading.renewed ?? [];
+}
+
+/** Empty if there are too many: the webhook would take each spec that is missing for a new one. */
+function knownPodSpecs({ policy, templates }: Observed): readonly string[] {
+  const specs = isReplacing(policy) ? [...new Set(templates.map(({ spec }) => spec))] : [];
+  return specs.length <= POD_SPECS_MAX ? specs.toSorted() : [];
 }

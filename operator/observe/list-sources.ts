@@ -16,8 +16,8 @@ import { newestTemplates, type Workloads } from './observe-workloads.ts';
 import { selectedPods, withOtherWorkloads } from './selected-pods.ts';
 import { keyOfSource } from '../../lib/sources/source-cache.ts';
 import { reloadedIn, sourcesOfYounger } from './other-policies.ts';
-import { hasRefusedEdit } from './live-delivery.ts';
 import { distinctOwners } from '../../lib/kube/workload-id.ts';
+import { hasRefusedEdit } from '../../lib/inject/claim.ts';
 
 type Listed = {
   /** The policy, with all sources that it rolls out in `spec.sources`. */

@@ -3,7 +3,8 @@ import { test } from 'node:test';
 import type { ReloadPolicy, WorkloadRef } from '../../crds/reload-policy.ts';
 import { GENERATED_LABEL } from '../../lib/kube/pod-marks.ts';
 import { type RawWorkload, stripWorkload } from '../../lib/kube/workloads.ts';
-import { findHarm, hasRefusedEdit } from './live-delivery.ts';
+import { findHarm } from './live-delivery.ts';
+import { hasRefusedEdit } from '../../lib/inject/claim.ts';
 
 const ON_DELETE = { updateStrategy: { type: 'OnDelete' } };
 const RECREATE = { strategy: { type: 'Recreate' } };

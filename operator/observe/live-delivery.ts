@@ -1,7 +1,7 @@
 /** Finds the generated policies whose workload reads its sources live: see plan/harm.ts. */
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { isGenerated, hasReason, readsLive } from '../../lib/inject/claim.ts';
+import { isGenerated, readsLive } from '../../lib/inject/claim.ts';
 import type { Labels } from '../../lib/kube/client.ts';
 import { matches } from '../../lib/kube/selector.ts';
 import type { Workload } from '../../lib/kube/workloads.ts';
@@ -31,12 +31,4 @@ export function findHarm(policy: ReloadPolicy, cluster: Cluster): Harm | null {
 function expectedPods({ wanted, nodes: selectors }: Workload, { nodes }: Cluster): number {
   if (wanted > 0 || selectors === undefined) return wanted;
   return nodes.list().filter((labels) => selectors.some((it) => matches(it, labels))).length;
-}
-
-/** Such sources stay pinned. Otherwise a scale-down to one pod would let the refused edit out. */
-export function hasRefusedEdit(policy: ReloadPolicy): boolean {
-  const { sourceRevision, stableRevision, quarantined = [] } = policy.status ?? {};
-  const isQuarantined = quarantined.some(({ revision }) => revision === sourceRevision);
-  const isRefused = isQuarantined || hasReason(policy, 'PreflightFailed', 'AwaitingDecision');
-  return isRefused && sourceRevision !== stableRevision;
 }

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { PodManifest } from '../../lib/kube/pod-spec.ts';
 import { aPolicy } from '../../lib/inject/testing/shapes.ts';
 import type { SlotQuestion } from './slots/ask-slot.ts';
-import { createPinning } from './webhook.ts';
+import { createPinning } from './pinning.ts';
 
 const policy = aPolicy({
   sources: [{ configMap: { name: 'web', keys: ['a', 'b'] } }],

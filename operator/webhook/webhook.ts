@@ -9,15 +9,8 @@ import { cut } from '../../lib/text/cut.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { escaped, firstLine } from '../../lib/text/one-line.ts';
 import type { Log } from '../../lib/process/process.ts';
+import { REVISION_ANNOTATION } from '../../lib/inject/pin.ts';
 import {
-  checkPinnable,
-  type PinOptions,
-  pinPod,
-  REVISION_ANNOTATION,
-  withoutRenewed,
-} from '../../lib/inject/pin.ts';
-import {
-  hasReason,
   identify,
   isGenerated,
   isRecreatedByController,
@@ -33,22 +26,16 @@ import {
   patchOf,
   type ReviewReply,
 } from './admission-review.ts';
-import { type PodManifest, referencesIn } from '../../lib/kube/pod-spec.ts';
+import { type PodManifest } from '../../lib/kube/pod-spec.ts';
 import { SHARED_PROCESSES } from '../../lib/inject/identity.ts';
 import {
-  controllerUid,
   INJECT_LABEL,
   LEFT_OUT_ANNOTATION,
   MAX_NAME_LENGTH,
-  SLOT_ANNOTATION,
   UNPINNABLE_ANNOTATION,
 } from '../../lib/kube/pod-marks.ts';
-import { type Source, sourcesOf } from '../../crds/source.ts';
-import { templateOf } from '../../lib/kube/workloads.ts';
-import { exemptedBy } from '../../lib/inject/eligibility.ts';
-import { type AskSlot, MAX_REFERENCES, SlotQuestion } from './slots/ask-slot.ts';
-import { stableIn } from '../../crds/reload-policy-status.ts';
 import { Problem } from '../../lib/text/problem.ts';
+import type { Pinning, PinRequest } from './pinning.ts';
 
 export type ReviewOptions = {
   readonly inject: (pod: PodManifest, policies: readonly ReloadPolicy[]) => readonly Injection[];
@@ -286,95 +273,4 @@ function nameOf({ pod }: PodReview): string {
   return typeof generateName === 'string'
     ? `${firstLine(generateName, MAX_NAME_LENGTH)}…`
     : 'without a name';
-}
-
-export type PinningOptions = {
-  readonly askSlot: AskSlot;
-  /** Makes a slot id, by which the leader recognizes a pod. It is used only if the leader does not answer with its own id. */
-  readonly newSlot: () => string;
-};
-
-export type Pinning =
-  | { readonly kind: 'pinned'; readonly pod: PodManifest }
-  /** The pinned pod would not start, or would lack files. */
-  | { readonly kind: 'refused'; readonly message: string }
-  | { readonly kind: 'none'; readonly message: string };
-
-export type PinRequest = {
-  readonly policy: ReloadPolicy;
-  readonly pod: PodManifest;
-  readonly dryRun: boolean;
-  /** The leader must answer at once, and not wait for a reconcile. */
-  readonly isHurried?: boolean;
-};
-
-/** Pins a new pod to the revision that the leader gives it. If the leader does not answer, the pod gets stable. */
-export function createPinning({
-  askSlot,
-  newSlot,
-}: PinningOptions): (request: PinRequest) => Promise<Pinning> {
-  return async ({ policy, pod, dryRun, isHurried = false }) => {
-    const { restartOn } = policy.spec.handle;
-    const isPinnedSource = ({ live }: Source) => live !== true;
-    // A copy may have only some keys of its source. A pod that reads another key cannot be pinned.
-    const missingKeyMessage =
-      restartOn?.variables === false
-        ? null
-        : checkPinnable(pod, sourcesOf(policy.spec.sources).filter(isPinnedSource));
-    // The status exempts a workload whose pods failed to start with the pin. With `restartOn` that is not checked here: an exempted pod
-    // gets no sidecar, and only pods with a sidecar are pinned.
-    const refusalMessage =
-      missingKeyMessage ?? (restartOn === undefined ? exemptedBy(policy, pod, 'pin') : null);
-    if (refusalMessage !== null) return { kind: 'refused', message: refusalMessage };
-    const isInRollout = policy.status?.candidateRevision !== undefined && !dryRun;
-    const answer = await askSlot(
-      { ...questionFor(policy, pod, dryRun), ...(isHurried && { isHurried }) },
-      isInRollout,
-    );
-    const grant = answer === 'away' ? stableOf(policy, newSlot) : answer;
-    if (grant === null)
-      return { kind: 'none', message: `policy ${policy.metadata.name} has no stable revision yet` };
-    const sidecar = restartOn && { policy: policy.metadata.name, variables: restartOn.variables };
-    const pinnedPod = pinPod(pod, { ...grant, ...(sidecar && { sidecar }) });
-    return pinnedPod === null
-      ? { kind: 'none', message: 'the pod reads no source of its policy' }
-      : { kind: 'pinned', pod: pinnedPod };
-  };
-}
-
-/** Builds the question for the leader. Names that are too long for Kubernetes are left out: the API server refuses such a pod later. */
-function questionFor(
-  { metadata, spec }: ReloadPolicy,
-  pod: PodManifest,
-  isDryRun: boolean,
-): SlotQuestion {
-  const { slot, template, refersTo } = SlotQuestion.shape;
-  const parsedSlot = slot.safeParse(pod.metadata?.annotations?.[SLOT_ANNOTATION] ?? null);
-  const parsedTemplate = template.safeParse(templateOf(pod.metadata ?? {}));
-  // The leader needs the pod's references only if the policy names no sources.
-  const references = spec.sources.length > 0 ? [] : referencesIn(pod.spec);
-  const controller = controllerUid(pod.metadata?.ownerReferences);
-  return {
-    policy: metadata.uid,
-    ...(controller !== undefined && { controller }),
-    slot: parsedSlot.data ?? null,
-    template: parsedTemplate.data ?? null,
-    refersTo: references
-      .filter((ref) => refersTo.element.safeParse(ref).success)
-      .slice(0, MAX_REFERENCES),
-    isTrial: isDryRun,
-  };
-}
-
-/** The stable revision in the policy's status. Null if there is none yet, or if its copies may be gone. */
-function stableOf(policy: ReloadPolicy, newSlot: () => string): PinOptions | null {
-  const stable = stableIn(policy.status);
-  if (stable === undefined || hasReason(policy, 'RevisionGone')) return null;
-  const { names } = policy.status?.memory ?? {};
-  return {
-    revision: stable.name,
-    sources: withoutRenewed(policy, stable.sources),
-    slot: newSlot(),
-    names,
-  };
 }

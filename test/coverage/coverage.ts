@@ -3,7 +3,7 @@ import { API_VERSION } from '../../crds/kind.ts';
 import { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { type PodManifest, type Referring, referencesIn } from '../../lib/kube/pod-spec.ts';
 import { isPinOf } from '../../lib/sources/revisions.ts';
-import { createPinning } from '../../operator/webhook/webhook.ts';
+import { createPinning } from '../../operator/webhook/pinning.ts';
 
 /** The pod template of a real chart, reduced to what injection looks at, with neutral names. */
 export type Shape = { readonly id: string; readonly kind: string; readonly pod: PodManifest };

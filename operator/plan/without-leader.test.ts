@@ -1,0 +1,34 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { INITIAL_PROGRESS } from '../../lib/model/progress.ts';
+import { aRestartingFleet } from '../../test/fleet/index.ts';
+import { startWithoutLeader } from './without-leader.ts';
+
+const atRest = { progress: INITIAL_PROGRESS, isLiveRefused: false, podSpecs: ['a'] };
+
+for (const [known, spec, start, why] of [
+  [atRest, 'a', 'stable', 'the leader knew its spec'],
+  [atRest, 'b', 'live', 'its spec is new'],
+  [atRest, null, 'stable', 'its spec cannot be read'],
+  [{ ...atRest, podSpecs: undefined }, 'b', 'stable', 'the status lists no specs'],
+  [{ ...atRest, isLiveRefused: true }, 'b', 'stable', 'the live content was refused'],
+] as const)
+  test(`without a leader, a pod starts on ${start} content if ${why}`, () => {
+    assert.equal(startWithoutLeader(known, { template: 'web-1', spec }), start);
+  });
+
+for (const [next, start, what] of [
+  ['v2', 'candidate', 'image'],
+  ['v1#2', 'stable', 'checksum'],
+] as const)
+  test(`without a leader, a pod of a release with a new ${what} starts on ${start} content`, async () => {
+    const fleet = await aRestartingFleet(4);
+    fleet.text = 'good 2';
+    fleet.release(next);
+    await fleet.runs(2);
+    const known = { ...atRest, progress: fleet.progress ?? INITIAL_PROGRESS };
+    const starts = fleet.templates.map(({ name }) =>
+      startWithoutLeader(known, { template: name, spec: 'a' }),
+    );
+    assert.deepEqual(starts, ['stable', start]);
+  });

@@ -1,0 +1,27 @@
+/** What the webhook decides from the policy's status alone, while no leader answers. */
+
+import type { Progress } from '../../lib/model/situation.ts';
+import { isReleased } from './releases/release-records.ts';
+
+export type LastKnown = {
+  readonly progress: Progress;
+  /** The sources had refused content when the leader last looked. */
+  readonly isLiveRefused: boolean;
+  /** The digests of the pod specs that the leader has seen. Undefined if they were too many. */
+  readonly podSpecs: readonly string[] | undefined;
+};
+
+/** `spec` is the digest of the template's pod spec, or null if that could not be read. */
+export type NewPod = { readonly template: string | null; readonly spec: string | null };
+
+/** A new pod starts on stable, except that a new pod spec never gets older content. */
+export function startWithoutLeader(
+  { progress, isLiveRefused, podSpecs }: LastKnown,
+  { template, spec }: NewPod,
+): 'stable' | 'candidate' | 'live' {
+  const isOfOpenRelease = isReleased(progress, template ?? undefined) && progress.waves.length > 0;
+  if (isOfOpenRelease && progress.candidateSpecs !== progress.stableSpecs) return 'candidate';
+  const isNewSpec = spec !== null && podSpecs?.includes(spec) === false;
+  // Nobody has copied the content that came with that spec.
+  return isNewSpec && !isLiveRefused ? 'live' : 'stable';
+}

@@ -1,0 +1,124 @@
+/** Finds the revision for a new pod, and pins the pod to it. */
+
+import { type Source, sourcesOf } from '../../crds/source.ts';
+import { type AskSlot, MAX_REFERENCES, SlotQuestion } from './slots/ask-slot.ts';
+import { INITIAL_PROGRESS } from '../../lib/model/progress.ts';
+import { checkPinnable, type PinOptions, pinPod, withoutRenewed } from '../../lib/inject/pin.ts';
+import { type PodManifest, referencesIn } from '../../lib/kube/pod-spec.ts';
+import { Problem } from '../../lib/text/problem.ts';
+import type { ReadSpec } from './read-spec.ts';
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { controllerUid, SLOT_ANNOTATION } from '../../lib/kube/pod-marks.ts';
+import { exemptedBy } from '../../lib/inject/eligibility.ts';
+import { hasReason, hasRefusedEdit } from '../../lib/inject/claim.ts';
+import { progressOf } from '../../lib/policy/policy-status.ts';
+import { startWithoutLeader } from '../plan/without-leader.ts';
+import { templateOf } from '../../lib/kube/workloads.ts';
+
+export type PinningOptions = {
+  readonly askSlot: AskSlot;
+  /** Needed only while no leader answers. */
+  readonly readSpec?: ReadSpec;
+  /** Makes a slot id, by which the leader recognizes a pod. It is used only if the leader does not answer with its own id. */
+  readonly newSlot: () => string;
+};
+
+export type Pinning =
+  | { readonly kind: 'pinned'; readonly pod: PodManifest }
+  /** The pinned pod would not start, or would lack files. */
+  | { readonly kind: 'refused'; readonly message: string }
+  | { readonly kind: 'none'; readonly message: string };
+
+export type PinRequest = {
+  readonly policy: ReloadPolicy;
+  readonly pod: PodManifest;
+  readonly dryRun: boolean;
+  /** The leader must answer at once, and not wait for a reconcile. */
+  readonly isHurried?: boolean;
+};
+
+/** Pins a new pod to the revision that the leader gives it. If the leader does not answer, the status decides. */
+export function createPinning(options: PinningOptions): (request: PinRequest) => Promise<Pinning> {
+  return async ({ policy, pod, dryRun, isHurried = false }) => {
+    const { restartOn } = policy.spec.handle;
+    const isPinnedSource = ({ live }: Source) => live !== true;
+    // A copy may have only some keys of its source. A pod that reads another key cannot be pinned.
+    const missingKeyMessage =
+      restartOn?.variables === false
+        ? null
+        : checkPinnable(pod, sourcesOf(policy.spec.sources).filter(isPinnedSource));
+    // The status exempts a workload whose pods failed to start with the pin. With `restartOn` that is not checked here: an exempted pod
+    // gets no sidecar, and only pods with a sidecar are pinned.
+    const refusalMessage =
+      missingKeyMessage ?? (restartOn === undefined ? exemptedBy(policy, pod, 'pin') : null);
+    if (refusalMessage !== null) return { kind: 'refused', message: refusalMessage };
+    const isInRollout = policy.status?.candidateRevision !== undefined && !dryRun;
+    const answer = await options.askSlot(
+      { ...questionFor(policy, pod, dryRun), ...(isHurried && { isHurried }) },
+      isInRollout,
+    );
+    const grant = answer === 'away' ? await grantWithoutLeader(policy, pod, options) : answer;
+    if (grant instanceof Problem) return { kind: 'none', message: grant.message };
+    if (grant === null)
+      return { kind: 'none', message: `policy ${policy.metadata.name} has no stable revision yet` };
+    const sidecar = restartOn && { policy: policy.metadata.name, variables: restartOn.variables };
+    const pinnedPod = pinPod(pod, { ...grant, ...(sidecar && { sidecar }) });
+    return pinnedPod === null
+      ? { kind: 'none', message: 'the pod reads no source of its policy' }
+      : { kind: 'pinned', pod: pinnedPod };
+  };
+}
+
+/** Builds the question for the leader. Names that are too long for Kubernetes are left out: the API server refuses such a pod later. */
+function questionFor(
+  { metadata, spec }: ReloadPolicy,
+  pod: PodManifest,
+  isDryRun: boolean,
+): SlotQuestion {
+  const { slot, template, refersTo } = SlotQuestion.shape;
+  const parsedSlot = slot.safeParse(pod.metadata?.annotations?.[SLOT_ANNOTATION] ?? null);
+  const parsedTemplate = template.safeParse(templateOf(pod.metadata ?? {}));
+  // The leader needs the pod's references only if the policy names no sources.
+  const references = spec.sources.length > 0 ? [] : referencesIn(pod.spec);
+  const controller = controllerUid(pod.metadata?.ownerReferences);
+  return {
+    policy: metadata.uid,
+    ...(controller !== undefined && { controller }),
+    slot: parsedSlot.data ?? null,
+    template: parsedTemplate.data ?? null,
+    refersTo: references
+      .filter((ref) => refersTo.element.safeParse(ref).success)
+      .slice(0, MAX_REFERENCES),
+    isTrial: isDryRun,
+  };
+}
+
+async function grantWithoutLeader(
+  policy: ReloadPolicy,
+  pod: PodManifest,
+  { readSpec, newSlot }: PinningOptions,
+): Promise<PinOptions | Problem | null> {
+  const { status, metadata } = policy;
+  if (hasReason(policy, 'RevisionGone')) return null;
+  const { names, podSpecs } = status?.memory ?? {};
+  const spec = podSpecs && readSpec ? await readSpec(metadata.namespace, pod) : null;
+  const start = startWithoutLeader(
+    {
+      progress: progressOf(status) ?? INITIAL_PROGRESS,
+      isLiveRefused: hasRefusedEdit(policy),
+      podSpecs,
+    },
+    { template: templateOf(pod.metadata ?? {}), spec },
+  );
+  if (start === 'live')
+    return new Problem('no leader answers, so a new pod spec reads the live objects');
+  const name = start === 'stable' ? status?.stableRevision : status?.candidateRevision;
+  const revision = status?.revisions?.find((it) => it.name === name);
+  if (revision === undefined) return null;
+  return {
+    revision: revision.name,
+    sources: withoutRenewed(policy, revision.sources),
+    slot: newSlot(),
+    names,
+  };
+}

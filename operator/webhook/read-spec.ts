@@ -1,0 +1,46 @@
+/** Reads the pod spec of a new pod's template. The pod itself has been changed by admission already. */
+
+import { findByName, type Kube, pathIn, pathOf } from '../../lib/kube/client.ts';
+import { controllerIn } from '../../lib/kube/pod-marks.ts';
+import type { PodManifest } from '../../lib/kube/pod-spec.ts';
+import { REPLICA_SETS } from '../../lib/kube/replica-sets.ts';
+import { digestSpec, type RawWorkload } from '../../lib/kube/workloads.ts';
+
+/** Resolves to the digest of the spec, or to null if it cannot be read in time. It never rejects. */
+export type ReadSpec = (namespace: string, pod: PodManifest) => Promise<string | null>;
+
+/** The API server waits 5 s for a review, and asking the leader may have taken 3.5 s. */
+const OPTIONS = { timeoutMs: 750 };
+/** Anybody can send a review, so the requests that reviews cause are limited. */
+const MAX_IN_FLIGHT = 8;
+
+export function createSpecReader(kube: Pick<Kube, 'get' | 'list'>): ReadSpec {
+  const inFlight = new Map<string, Promise<string | null>>();
+  return async (namespace, pod) => {
+    const controller = controllerIn(pod.metadata?.ownerReferences ?? []);
+    if (controller === undefined) return null;
+    const key = `${namespace}/${controller.kind}/${controller.name}`;
+    if (!inFlight.has(key) && inFlight.size < MAX_IN_FLIGHT) {
+      const read = readDigest(namespace, controller.kind, controller.name).catch(() => null);
+      inFlight.set(
+        key,
+        read.finally(() => inFlight.delete(key)),
+      );
+    }
+    return (await inFlight.get(key)) ?? null;
+  };
+
+  async function readDigest(namespace: string, kind: string, name: string): Promise<string | null> {
+    const spec = (await readController(namespace, kind, name))?.spec?.template?.spec;
+    return spec === undefined ? null : digestSpec(spec);
+  }
+
+  async function readController(namespace: string, kind: string, name: string) {
+    // The webhook may list ReplicaSets, but not get them.
+    if (kind === 'ReplicaSet')
+      return await findByName<RawWorkload>(kube, pathIn(REPLICA_SETS, namespace), name, OPTIONS);
+    if (kind !== 'StatefulSet' && kind !== 'DaemonSet') return null;
+    const resource = { apiVersion: 'apps/v1', plural: `${kind.toLowerCase()}s` };
+    return await kube.get<RawWorkload>(pathOf(resource, { namespace, name }), OPTIONS);
+  }
+}
