@@ -16,7 +16,7 @@ for (const [invalid, path] of [
   [{ names: 7, version: MEMORY_VERSION + 1 }, 'version'],
   [{ exemptions: {} }, 'exemptions'],
   [{ progress: [] }, 'progress'],
-  [{ progress: { renewed: [{ source: 1 }] } }, 'progress.renewed.0.source'],
+  [{ progress: { takenBack: [{ source: 1 }] } }, 'progress.takenBack.0.revision'],
   [{ progress: { startedBy: { kind: 'Unheard' } } }, 'progress.startedBy.kind'],
 ] as const)
   test(`a fault at ${path} is named, and the valid fields remain`, () => {

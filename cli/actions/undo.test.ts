@@ -160,24 +160,24 @@ test('the way back to the previous revision has no waves, so nothing is promoted
   }
 });
 
-test('it skips a renewal, also one that still runs, and looks at the edit before', async () => {
-  const renewing = {
+test('it skips a pin, also one that still runs, and looks at the edit before', async () => {
+  const pinning = {
     ...rolling,
     candidateRevision: STABLE,
-    ...remembering({ startedBy: { kind: 'Renewal' } }),
+    ...remembering({ startedBy: { kind: 'Pin' } }),
   };
-  const renewed = { ...healthy, rollout: 7, outcome: 'Succeeded' } as const;
-  const renewal = aReload(7, { revision: STABLE }, { outcome: 'Succeeded' });
+  const pinned = { ...healthy, rollout: 7, outcome: 'Succeeded' } as const;
+  const pin = aReload(7, { revision: STABLE }, { outcome: 'Succeeded' });
   const afterFailure = [
     aReload(5, { revision: STABLE, from: CANDIDATE }, { outcome: 'Succeeded' }),
     aReload(6, {}, { outcome: 'RolledBack' }),
   ];
-  for (const status of [renewing, renewed]) {
-    assert.deepEqual((await undo('', status, goingBack, [succeeded, renewal])).writes, [
+  for (const status of [pinning, pinned]) {
+    assert.deepEqual((await undo('', status, goingBack, [succeeded, pin])).writes, [
       `a request for ${CANDIDATE}`,
     ]);
     assert.match(
-      (await undo('', status, goingBack, [...afterFailure, renewal])).says,
+      (await undo('', status, goingBack, [...afterFailure, pin])).says,
       /^web-6 did not succeed/,
     );
   }

@@ -87,8 +87,8 @@ export function createDiscovery(
         sourceFor(names, (isPin(ref) ? pinned.get(withoutDigest(ref)) : undefined) ?? ref);
       const { refs, required, readAtStartup } = await collectReferences(pods, expected, sourceIn);
       // The first pod must be pinned, too, and only its template is known yet.
-      for (const { places = {} } of templates)
-        for (const ref of usedInVariables(places)) readAtStartup.add(sourceIn(ref));
+      for (const ref of templates.flatMap(({ places = {} }) => usedInVariables(places)))
+        readAtStartup.add(sourceIn(ref));
       // A workload that is scaled to zero keeps its sources.
       if (pods.length === 0)
         for (const { kind, name } of previousSources) refs.add(`${kind}/${name}`);

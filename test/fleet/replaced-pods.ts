@@ -195,7 +195,10 @@ function act(
 
 function reattach(fleet: Fleet, uid: string): void {
   fleet.tell(`reattach ${uid}`);
-  const attached = ({ isDetached: _, ...pod }: Pod): Pod => pod;
+  const attached = (pod: Pod): Pod => {
+    const { isDetached: _, ...rest } = pod;
+    return rest;
+  };
   fleet.pods = fleet.pods.map((pod) => (pod.uid === uid ? attached(pod) : pod));
 }
 
