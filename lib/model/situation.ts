@@ -176,6 +176,8 @@ export type Plan = {
   readonly answer: { readonly reload: string; readonly refused: string | null } | null;
   /** The assignments that sidecars get. A pod that is replaced gets only the files that it starts with. */
   readonly forSidecars: readonly Assignment[];
+  /** A freeze or a pause holds a renewal, so new pods read renewed Secrets live. */
+  readonly isRenewalStopped?: boolean;
   /** Null for a policy that only observes. */
   readonly restarts: Restarts | null;
   /** The ReplicaSets that differ from what was observed. They are written in this order. */
@@ -260,6 +262,8 @@ export type PresentSource = {
   readonly revision: Revision;
   /** The revision combines renewed content with the last good edit. */
   readonly isRenewal?: boolean;
+  /** The revision has both an edit and renewed content. */
+  readonly includesRenewal?: boolean;
   /** The sources also have an edit, which comes after that renewal. */
   readonly hidesEdit?: 'untried' | 'failed';
   /** The edit has no try left. `revision` names its last failure, which had an older renewal. */

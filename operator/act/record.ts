@@ -20,6 +20,7 @@ import { earliest } from '../../lib/model/words.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { FINDINGS } from '../../lib/model/verdict.ts';
 import type { Sight } from '../plan/protection-gaps.ts';
+import { isQuarantined } from '../../lib/model/progress.ts';
 
 /** `policy`: the policy after the write. `status` is newer if its write is postponed. `requeueAt`: when the status changes or is due, or null. */
 export type Recorded = {
@@ -73,7 +74,7 @@ export async function record(
       names: observed.names,
       ...(observed.succession.remembered && { workloads: observed.succession.remembered }),
       restless: observed.restless.toSorted(),
-      renewed: renewedSources(observed),
+      renewed: renewedSources(observed, progress),
       podSpecs: knownPodSpecs(observed),
       otherWorkloads: observed.otherWorkloads.toSorted().slice(0, LISTED_MAX),
       users: usersOf(policy, observed.selected).slice(0, LISTED_MAX),
@@ -244,10 +245,15 @@ function urgentFields(status: ReloadPolicyStatus | undefined) {
   ];
 }
 
-/** The sources that machines renew. While they cannot be read, the last list stays. */
-function renewedSources({ reading, policy }: Observed): readonly string[] {
+/** The renewed sources that pods may read live. While the sources cannot be read, the last list stays. */
+function renewedSources(
+  { reading, policy, situation: { source } }: Observed,
+  progress: Progress,
+): readonly string[] {
   if (reading.kind !== 'present') return policy.status?.memory?.renewed ?? [];
-  return reading.renewed ?? [];
+  const isRenewal = source.kind === 'present' && source.isRenewal === true;
+  const isRefused = isRenewal && isQuarantined(progress, reading.revision.name);
+  return isRefused ? [] : (reading.renewed ?? []);
 }
 
 /** Empty if there are too many: the webhook would take each spec that is missing for a new one. */

@@ -17,6 +17,7 @@ import { createQueue, type Time } from '../../lib/kube/queue.ts';
 import { isTargetPod, isAlive } from '../observe/selected-pods.ts';
 import { policiesIn } from '../../lib/policy/read-policy.ts';
 import { fateOfDetached } from '../plan/pods/detached.ts';
+import { withoutRenewed } from '../../lib/inject/pin.ts';
 
 /** After a failure, a pod is tried again this often: no watch tells when a webhook allows it. */
 const RETRY_MS: Millis = 5_000;
@@ -33,13 +34,15 @@ function isCatchingUp({ isCaughtUp = false, leaderSince, now }: Observed['situat
 /** Tells the webhook which revisions new pods start with, and how many of them may start on the candidate (the slots). */
 function offer(
   { policy, contents, selected, references, names, situation, templates, succession }: Observed,
-  { progress }: Pick<Plan, 'progress'>,
+  { progress, isRenewalStopped }: Pick<Plan, 'progress' | 'isRenewalStopped'>,
   { slots, startsOn }: Restarts,
   context: Pick<RestartContext, 'slots'>,
 ): void {
   const contentOf = (name: string | null) => {
     const content = contents.find((it) => it.name === name);
-    return content === undefined ? null : { revision: content.name, sources: content.sources };
+    if (content === undefined) return null;
+    const sources = isRenewalStopped ? withoutRenewed(policy, content.sources) : content.sources;
+    return { revision: content.name, sources };
   };
   const { uid } = policy.metadata;
   context.slots.offer(uid, {
@@ -61,7 +64,7 @@ function offer(
 /** Offers the slots, and then replaces pods. Running it twice has no further effect. Returns when to retry if a pod could not be replaced, or null. */
 export async function restart(
   observed: Observed,
-  planned: Pick<Plan, 'progress'>,
+  planned: Pick<Plan, 'progress' | 'isRenewalStopped'>,
   restarts: Restarts,
   context: RestartContext,
 ): Promise<Millis | null> {

@@ -1,4 +1,4 @@
-/** Builds the revision that rolls out next, if a machine renews a source. plan/renewals.ts chooses it. */
+/** Builds the revision that rolls out next, if a machine renews a source. plan/choose-content.ts chooses it. */
 
 import {
   findSource,
@@ -7,13 +7,12 @@ import {
   revisionOf,
   type SourceContent,
 } from '../../lib/sources/content.ts';
-import { chooseContent, type ContentParts } from '../plan/renewals.ts';
 import type { PresentSource, Situation } from '../../lib/model/situation.ts';
 import type { Millis, Revision } from '../../lib/model/policy.ts';
 import type { SourceRef } from '../../lib/sources/revisions.ts';
-import { isByPerson } from '../../lib/model/reasons.ts';
 import { causeOf } from '../plan/causes.ts';
 import { keyOfSource } from '../../lib/sources/source-cache.ts';
+import { chooseContent, type ContentParts } from '../plan/choose-content.ts';
 
 export type RenewalInput = Pick<Situation, 'progress' | 'workloads' | 'now'> & {
   readonly live: RevisionContent;
@@ -26,7 +25,10 @@ export type RenewalInput = Pick<Situation, 'progress' | 'workloads' | 'now'> & {
   readonly sourcesOf: (revision: Revision) => readonly SourceRef[] | undefined;
 };
 
-export type RenewalTraits = Pick<PresentSource, 'isRenewal' | 'hidesEdit' | 'isSpent'>;
+export type RenewalTraits = Pick<
+  PresentSource,
+  'isRenewal' | 'includesRenewal' | 'hidesEdit' | 'isSpent'
+>;
 
 export function renewalFirst(
   input: RenewalInput,
@@ -41,12 +43,17 @@ export function renewalFirst(
     written: revisionName(sources.filter(isWrittenByPeople)),
     renewed: revisionName(sources.filter((source) => !isWrittenByPeople(source))),
   });
-  const parts = { live: split(live.sources), stable: split(stable.sources) };
+  const parts = {
+    live: split(live.sources),
+    stable: { ...split(stable.sources), specs: progress.stableSpecs ?? undefined },
+  };
+  // An undo must not be superseded by a part of what it undoes.
+  if (progress.undone === live.name) return { revision: live };
+  if (parts.live.written === parts.stable.written) return { revision: live, isRenewal: true };
+
   const failed = progress.quarantined.flatMap(({ revision, reason }) => {
     const sources = revision === live.name ? live.sources : sourcesOf(revision);
-    return sources === undefined
-      ? []
-      : { revision, isFinal: isByPerson(reason), ...split(sources) };
+    return sources === undefined ? [] : { revision, reason, ...split(sources) };
   });
   const lastTry = failed.findLast(({ written }) => written === parts.live.written);
   const isLiveRollingOut = progress.candidate === live.name && progress.pace === 'Moving';
@@ -54,19 +61,16 @@ export function renewalFirst(
   const isNewEdit = (source: SourceRef) =>
     (input.editedAt.get(keyOfSource(source)) ?? 0) > (progress.startedAt ?? 0);
   const isEditedWhileStuck = isStuck && live.sources.filter(isWrittenByPeople).some(isNewEdit);
-  // An undo has its own candidate, and must not be superseded by a part of what it undoes.
-  if (progress.undone === live.name) return { revision: live };
 
   switch (
     chooseContent({ ...parts, failed, isLiveRollingOut, isEditedWhileStuck, workloads, now })
   ) {
     case 'live':
-      return { revision: live };
+      return { revision: live, includesRenewal: parts.live.renewed !== parts.stable.renewed };
     case 'spent':
       // The edit takes the name of its last failed revision, so that it stays in quarantine.
       return { revision: { ...live, name: lastTry?.revision ?? live.name }, isSpent: true };
     case 'renewal': {
-      if (parts.live.written === parts.stable.written) return { revision: live, isRenewal: true };
       const revision = revisionOf([...stable.sources.filter(isWrittenByPeople), ...renewed]);
       return { revision, isRenewal: true, hidesEdit: lastTry ? 'failed' : 'untried' };
     }

@@ -6,6 +6,7 @@
 import { INITIAL_PROGRESS } from '../../lib/model/progress.ts';
 import type { Millis, Plan, Progress, Situation } from '../../lib/model/situation.ts';
 import { earliest } from '../../lib/model/words.ts';
+import { CAUSES } from './causes.ts';
 import { deriveReasons, withoutDerived } from './derived-reasons.ts';
 import { reloadDriver } from './drivers/reload.ts';
 import { replaceDriver } from './drivers/replace.ts';
@@ -16,13 +17,17 @@ import { observeEdits } from './observe-edits.ts';
 import { assignRevisions } from './pods/assign.ts';
 import { recoveredAt } from './pods/evidence.ts';
 import { cureProvedAt } from './pods/serving.ts';
+import { findOnRefusedContent } from './pods/unpinned.ts';
 import { pairingTimes } from './releases/pairing.ts';
 import { recordPassed } from './releases/release-records.ts';
+import { isRenewal } from './renewals.ts';
 import { hasCandidate, NO_MOVES, type PlanInput, type StepResult, type View } from './snapshot.ts';
 import { acknowledgeAction } from './steps/actions.ts';
+import { renewalRetryAt } from './steps/another-try.ts';
 import { awaitReturn, reconsider } from './steps/await-return.ts';
 import { completeLeave, rest } from './steps/between-rollouts.ts';
 import { followTarget } from './steps/follow-target.ts';
+import { currentStop } from './steps/holds.ts';
 import { judgeGates } from './steps/measured-gates.ts';
 import { planMeasurement } from './steps/plan-measurement.ts';
 import { takeRequest } from './steps/requests.ts';
@@ -71,6 +76,7 @@ export function plan(situation: Situation): Plan {
     ...moves,
     measure: planMeasurement(view, assignments),
     gates,
+    isRenewalStopped: isRenewal(view) && currentStop(view, CAUSES.Renewal) !== null,
     wakeAt: earliest([wakeAt, ...timers.filter((time) => time !== null && time > view.now)]),
   };
 }
@@ -130,6 +136,8 @@ function timersOfSteps(view: View, gates: Plan['gates']): readonly (Millis | nul
     ...pairingTimes(view),
     view.expiries?.get(view.stable ?? '') ?? null,
     recoveredAt(view),
+    findOnRefusedContent(view)?.triedAt ?? null,
+    renewalRetryAt(view),
     cureProvedAt(view, gates),
   ];
 }

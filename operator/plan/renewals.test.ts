@@ -143,6 +143,7 @@ test('a renewal waits for no window and no approval; a freeze holds it', async (
   await fleet.runs(60);
   assert.equal(countWith(fleet, 'p2'), 0);
   assert.match(fleet.message, /waits: the namespace shop is frozen: sale$/);
+  assert.equal(fleet.last?.isRenewalStopped, true);
   fleet.freeze = null;
   assert.ok(await fleet.runs(60, isReplaced(fleet)), fleet.message);
 });
@@ -243,4 +244,39 @@ test('when the stable certificate expires, the refused one is tried again, and t
   await fleet.runs(100);
   assert.equal(countWith(fleet, 'p2'), 1);
   assert.match(fleet.message, /does not go back by itself/);
+});
+
+for (const edit of ['good 1', 'bad 2'])
+  test(`a refused password is tried until the database accepts it, with the config ${edit} in the sources`, async () => {
+    const fleet = await aRenewedFleet(3);
+    fleet.app.fits = (_, secret) => secret === 'p1';
+    fleet.text = edit;
+    fleet.secret = 'p2';
+    await fleet.runs(150);
+    fleet.app.fits = () => false;
+    await fleet.runs(100);
+    fleet.app.fits = (_, secret) => secret === 'p2';
+    assert.ok(await fleet.runs(200, isReplaced(fleet)), fleet.message);
+  });
+
+test('a renewal does not give the new image of a StatefulSet the old config', async () => {
+  const fleet = await aRenewedFleet(3, 'StatefulSet');
+  fleet.policy = { ...fleet.policy, waves: waves.map((wave, i) => ({ ...wave, approval: i > 0 })) };
+  fleet.text = 'good 2';
+  fleet.release('v2 needs 2');
+  await fleet.runs(400);
+  fleet.secret = 'p2';
+  await fleet.runs(100);
+  assert.deepEqual([fleet.serving.length, fleet.with('good 2')], [3, 1], fleet.message);
+});
+
+test('the undo of a release does not bring back the password from before it', async () => {
+  const fleet = await aRenewedFleet(3);
+  fleet.text = 'good 2';
+  fleet.secret = 'p2';
+  fleet.release('v2');
+  await fleet.runs(100);
+  fleet.check = () => assert.equal(countWith(fleet, 'p1'), 0);
+  fleet.release('v1');
+  await fleet.runs(60);
 });

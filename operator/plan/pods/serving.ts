@@ -15,6 +15,7 @@ import {
   isCrashing,
   isFailing,
   isPinnedTo,
+  isServing,
   runsStable,
   startedPods,
   UNREADY_MS,
@@ -64,7 +65,7 @@ export function isStableDown(view: View): boolean {
   const onStable = startedPods(view.pods).filter((pod) => runsStable(pod, view));
   const down = onStable.filter((pod) => isLastingFailure(pod, view.now));
   // One pod that only stopped being Ready may be the leader from which the canary took over.
-  const mayBeStandby = down.length === 1 && !down.some(isCrashing);
+  const mayBeStandby = down.length === 1 && !down.some(isCrashing) && view.pods.some(isServing);
   return down.length > onStable.length / 2 && !mayBeStandby;
 }
 

@@ -53,24 +53,47 @@ export function unpinnedSince(allPods: readonly TargetPod[], since: Millis): Unp
  * stable if the webhook is back.
  */
 export function failedUnpinned(snapshot: Snapshot): readonly TargetPod[] {
-  const { pods, now, stable } = snapshot;
-  const failed = pods
-    .filter(({ managed, pin }) => managed && pin?.isPinned === false && pin.unpinnable == null)
-    .filter((pod) => hasFailed(pod, snapshot) || startedOnRefusedContent(snapshot, pod));
+  const { pods, now, stable, isWebhookAway } = snapshot;
+  if (stable === null || isWebhookAway) return [];
+  const failed = pods.filter((pod) => missedItsPin(pod) && hasFailed(pod, snapshot));
+  if (failed.length === 0) {
+    const refused = findOnRefusedContent(snapshot);
+    return refused === null ? [] : podToTry(refused, now);
+  }
   const wasJustTried = failed.some(({ bornAt }) => now < bornAt + PIN_RETRY_MS);
-  return stable === null || wasJustTried ? [] : failed.slice(0, 1);
+  return wasJustTried ? [] : failed.slice(0, 1);
 }
 
-/** Such a pod may be Ready, so it stays while its successor would be no better. */
-function startedOnRefusedContent(snapshot: Snapshot, { bornAt, pin }: TargetPod): boolean {
-  const { source, stable, isWebhookAway } = snapshot;
+/** The pods that started on the content that was refused last, and when to replace the next one. */
+export function findOnRefusedContent(
+  snapshot: Snapshot,
+): Pick<Unpinned, 'pods' | 'triedAt'> | null {
+  const { source, stable, owners } = snapshot;
   const failure = lastFailure(snapshot);
-  if (failure === undefined || failure.revision === stable || isWebhookAway) return false;
+  if (failure === undefined || failure.revision === stable) return null;
   const isStillLive = liveRevision(source) === failure.revision;
-  return isSince(bornAt, failure.at) && (isStillLive || pin?.mayBeOlder === true);
+  const pods = snapshot.pods
+    .filter((pod) => missedItsPin(pod) && isSince(pod.bornAt, failure.at))
+    .filter(({ pin }) => isStillLive || pin?.mayBeOlder === true);
+  if (pods.length === 0) return null;
+
+  const doubt = unpinnedSince(snapshot.pods, failure.at);
+  // After a revert, even a successor without a pin gets the right content.
+  if (doubt === null || liveRevision(source) === stable) return { pods, triedAt: 0 };
+  // The webhook may still be unreachable, so the test must cost no pod that serves.
+  const canSurge = ({ owner }: TargetPod) =>
+    owners.some(({ name, surge }) => name === owner && surge > 0);
+  return { pods: pods.filter(canSurge), triedAt: doubt.triedAt };
+}
+
+function missedItsPin({ managed, pin }: TargetPod): boolean {
+  return managed && pin?.isPinned === false && pin.unpinnable == null;
 }
 
 /** The one pod that is replaced now, to see whether its successor has a pin. */
-export function podToTry({ pods, triedAt }: Unpinned, now: Millis): readonly TargetPod[] {
+export function podToTry(
+  { pods, triedAt }: Pick<Unpinned, 'pods' | 'triedAt'>,
+  now: Millis,
+): readonly TargetPod[] {
   return now < triedAt ? [] : pods.slice(0, 1);
 }

@@ -3,7 +3,14 @@
 import { isQuarantined } from '../../../lib/model/progress.ts';
 import type { ReasonCode } from '../../../lib/model/reasons.ts';
 import type { Revision, TargetPod } from '../../../lib/model/situation.ts';
-import { byOwner, hasStopped, isServing, startedPods, unreportedPods } from '../pods/state.ts';
+import {
+  byOwner,
+  hasStopped,
+  isFailing,
+  isServing,
+  startedPods,
+  unreportedPods,
+} from '../pods/state.ts';
 import { isEditHidden } from '../renewals.ts';
 import { endAs, type State } from '../rollout.ts';
 import { type ActiveView, hasCandidate, pendingEdit, type View } from '../snapshot.ts';
@@ -57,7 +64,8 @@ export function adoptUnheldRelease(view: View): State | null {
 }
 
 /** Each workload has moved to its newest template, whose pods started on the sources as they are now. */
-function runsLiveContent({ situation, releases, driver }: View): boolean {
+function runsLiveContent(view: View): boolean {
+  const { situation, releases, driver } = view;
   if (!driver.replacesPods) return false;
   const podsOf = byOwner(situation.pods);
   const readsLive = ({ managed, pin }: TargetPod) =>
@@ -68,7 +76,8 @@ function runsLiveContent({ situation, releases, driver }: View): boolean {
       const newPods = podsOf(owner).filter(({ template }) => template === owner.templates[0]?.name);
       const hasOldPods = newPods.length < podsOf(owner).length;
       const canStillBeHeld = hasOldPods && releases.some((it) => it.owner.name === owner.name);
-      return newPods.length > 0 && newPods.every(readsLive) && !canStillBeHeld;
+      const isHealthy = newPods.some(isServing) && !newPods.some((pod) => isFailing(pod, view));
+      return isHealthy && newPods.every(readsLive) && !canStillBeHeld;
     })
   );
 }

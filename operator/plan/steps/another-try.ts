@@ -7,17 +7,33 @@ import { wasUnhealthyBefore } from '../pods/evidence.ts';
 import { isStableDown } from '../pods/serving.ts';
 import { isServing, startedPods, UNREADY_MS } from '../pods/state.ts';
 import { waitingReleases } from '../releases/find-releases.ts';
-import { isRenewal } from '../renewals.ts';
-import { hasExpiredCertificate, type Snapshot, type View } from '../snapshot.ts';
+import { goesWith, isRenewal } from '../renewals.ts';
+import { hasExpiredCertificate, liveRevision, type Snapshot, type View } from '../snapshot.ts';
 import { isSameTarget, targetOf } from '../targets.ts';
+
+/** A refused renewal is tried this often while stable does not work. */
+const RENEWAL_RETRY_MS: Millis = 120_000;
 
 /** The cause of the try that is due now, or null. */
 export function findAnotherTry(view: View, failure: Quarantined): StartCause | null {
   const { rollout, now } = view;
   if (rollout.kind === 'Returning') return null;
+  if (now >= (renewalRetryAt(view) ?? Infinity)) return { kind: 'Renewal' };
   if (mayRescue(view, failure)) return { kind: 'Rescue' };
   const dueAt = isUnproved(failure.reason) ? secondTryAt(view) : null;
   return dueAt !== null && dueAt <= now ? { kind: 'SecondTry' } : null;
+}
+
+/**
+ * When a refused renewal is tried again, or null. Without us, each restart of a failing container would
+ * read the new Secret. One try is not enough, because the database may have been restarting.
+ */
+export function renewalRetryAt(view: View): Millis | null {
+  const { quarantined, source, stable } = view;
+  const failure = quarantined.find(({ revision }) => revision === liveRevision(source));
+  if (!isRenewal(view) || failure === undefined || isByPerson(failure.reason)) return null;
+  const isStableBroken = isStableDown(view) || hasExpiredCertificate(view, stable);
+  return isStableBroken ? failure.at + RENEWAL_RETRY_MS : null;
 }
 
 /**
@@ -28,7 +44,6 @@ function mayRescue(view: View, { revision, reason, isFinal }: Quarantined): bool
   const { rollout, stable } = view;
   const hasHadItsTry = causeOf(rollout).wasRefused;
   if (hasHadItsTry || revision === stable || waitingReleases(view).length > 0) return false;
-  if (isRenewal(view) && hasExpiredCertificate(view, stable)) return !isByPerson(reason);
   return isHealthFailure(reason) && !isFinal && isStableDown(view);
 }
 
@@ -45,7 +60,8 @@ export function hasOtherTemplate(snapshot: Snapshot, failure: Quarantined): bool
   const untried = waitingReleases(snapshot).filter(({ triedWith }) => triedWith !== revision);
   if (untried.length === 0) return false;
   // A refused password may be valid by now, so any new template asks for it again.
-  if (isRenewal(snapshot)) return untried.some(({ triedWith }) => triedWith === null);
+  if (isRenewal(snapshot))
+    return untried.some((it) => it.triedWith === null && goesWith(snapshot, revision, it));
   // The content of a release that was undone has not failed.
   return reason === 'ReleaseUndone' || !isSameTarget(failure, targetOf(snapshot, revision));
 }

@@ -5,9 +5,9 @@ import type { NoWaves, Quarantined, Revision, StartCause } from '../../../lib/mo
 import { causeOf } from '../causes.ts';
 import { findUnhealthy, hasNeverServed, isScaledToZero } from '../pods/serving.ts';
 import { followServingSpecs, openReleases } from '../releases/release-records.ts';
-import { isEditHidden, isJoining, isRenewal } from '../renewals.ts';
+import { goesWith, isJoining, isRenewal } from '../renewals.ts';
 import type { ActiveRollout, State } from '../rollout.ts';
-import { liveRevision, type Release, type View } from '../snapshot.ts';
+import type { Release, View } from '../snapshot.ts';
 import { candidacyIn } from '../stored-state.ts';
 import { isRevert, targetOf, wasStable } from '../targets.ts';
 import { createView } from '../view.ts';
@@ -69,19 +69,6 @@ export function startRollout(view: View, state: State, start: Start): State {
   const approval = approvalNeeded(pending);
   if (approval === null) return openWave({ ...pending, rollout, candidate: revision });
   return { ...pending.state, rollout: { ...rollout, pace: 'Held' }, reasons: approval };
-}
-
-/** Whether the template rolls out with the revision. Only a renewal leaves templates out. */
-export function goesWith(
-  view: View,
-  revision: Revision,
-  { stage, triedWith, isSameSpec }: Release,
-): boolean {
-  if (!isRenewal(view) || revision !== liveRevision(view.source)) return true;
-  // The template belongs to the edit that comes next.
-  if (isEditHidden(view)) return false;
-  // A pod spec that has failed would take the new certificate down with it.
-  return stage === 'open' || triedWith === null || isSameSpec;
 }
 
 function createRollout(view: View, start: Start, heldBack: readonly Release[]): ActiveRollout {

@@ -1,5 +1,6 @@
 /** Active → Idle: the candidate becomes stable. */
 
+import type { Source } from '../../../lib/model/situation.ts';
 import { formatDuration } from '../../../lib/model/words.ts';
 import { causeOf } from '../causes.ts';
 import { openBakeMs } from '../pods/waves.ts';
@@ -34,12 +35,18 @@ export function succeed(view: ActiveView): State {
 function historyAfterSuccess(view: ActiveView): State['earlier'] {
   const { rollout, candidate, releases } = view;
   // The old password may be dead, so no earlier target is safe without waves.
-  if (causeOf(rollout).renews) return [];
+  if (causeOf(rollout).renews || hasNewSecret(view.source)) return [];
   if (rollout.noWaves === 'GoingBack') return historyAfterReturn(view, candidate);
   return historyAfterAdvance(
     view,
     candidate,
     releases.filter(({ stage }) => stage === 'open'),
+  );
+}
+
+function hasNewSecret(source: Source): boolean {
+  return (
+    source.kind === 'present' && (source.isRenewal === true || source.includesRenewal === true)
   );
 }
 

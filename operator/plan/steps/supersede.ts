@@ -12,6 +12,7 @@ import { isPinnedTo, startedPods, unreportedPods } from '../pods/state.ts';
 import { waitingReleases } from '../releases/find-releases.ts';
 import { countUnreleased } from '../releases/reach.ts';
 import { MAX_RELEASES, openReleases, recordsOfRollout } from '../releases/release-records.ts';
+import { goesWith } from '../renewals.ts';
 import { type State, withoutBake } from '../rollout.ts';
 import type { ActiveView, Release } from '../snapshot.ts';
 import { targetOf, wasStable } from '../targets.ts';
@@ -20,7 +21,7 @@ import { adoptCandidate } from './adopt.ts';
 import { finishesFirst, holdBeforeStart } from './holds.ts';
 import { judgeGates } from './measured-gates.ts';
 import { addToQuarantine, callBack } from './roll-back.ts';
-import { describeStart, goesWith, startRollout } from './start.ts';
+import { describeStart, startRollout } from './start.ts';
 import { succeed } from './succeed.ts';
 
 /** `live` is the sources' revision. */
