@@ -10,6 +10,7 @@ import {
   type Fleet,
   join,
   refuse,
+  aRestartingFleet,
 } from '../../test/fleet/index.ts';
 import { plan } from './plan.ts';
 import type { Policy, Share, Situation } from '../../lib/model/situation.ts';
@@ -224,3 +225,14 @@ function happen(fleet: Fleet, { verb, n }: Happening): void {
       return;
   }
 }
+
+test('the stable ReplicaSet gets its floor before another set loses a Ready pod', async () => {
+  const fleet = await aRestartingFleet(3);
+  fleet.workload = { ...fleet.workload, surge: 1, unavailable: 0 };
+  fleet.release('v2');
+  assert.ok(await fleet.runs(20, () => fleet.serving.length === 4));
+  fleet.text = 'good 2';
+  fleet.release('v3');
+  const [first, second] = fleet.reconcile().sets;
+  assert.deepEqual([first?.bound?.role, first?.size, second?.size], ['stable', 3, 0]);
+});

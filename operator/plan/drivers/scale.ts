@@ -50,10 +50,13 @@ function sizeSets(view: View): readonly SetChange[] {
   );
 }
 
-/** First the sets that shrink, so that the surge holds, and then the stable one. */
+/** Sets shrink before others grow, so that the surge holds. */
 function writeOrder({ set, bound, size }: Sized): number {
-  if (size < sizeOf(set)) return 0;
-  return bound?.role === 'stable' ? 1 : 2;
+  const isStable = bound?.role === 'stable';
+  // Its floor comes first. Otherwise the controller may lower it while we lower another set.
+  if (isStable && size === sizeOf(set)) return 0;
+  if (size < sizeOf(set)) return 1;
+  return isStable ? 2 : 3;
 }
 
 function wantedSets(view: View, owner: Owner): readonly Sized[] {
