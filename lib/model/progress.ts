@@ -51,7 +51,7 @@ export type Progress = {
   readonly noWaves: NoWaves | null;
   /** Pods on stable fail, and the canary does not. The remaining waves have no bakes. */
   readonly isCure: boolean;
-  /** The workloads have been at zero replicas since the rollout began. Its waves pass at once. */
+  /** The workloads are at zero replicas, and the waves pass at once. */
   readonly isAtZero: boolean;
   /** The names of pods that were failing when the rollout began. They get the candidate first, and their failure is no evidence. */
   readonly unhealthy: readonly string[];

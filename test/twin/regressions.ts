@@ -38,6 +38,7 @@ export const REGRESSIONS: Readonly<Record<string, Regression>> = {
   'orphaned-under-policy': { story: 'kind=StatefulSet policy=restart : bad-edit+orphan 20 revert' },
   // Only the new template starts.
   'release-at-zero': { story: 'replicas=2 : scale=0 4 release+image 4 scale=2' },
+  'zero-in-release': { story: 'bake=30 : release+image 8 scale=0 4 scale=3' },
   // The workload stays protected: its pin is not blamed for a bad image.
   'pin-blamed': { story: 'kind=StatefulSet replicas=1 policy=restart : bad-image 85 revert' },
   // The pod that crashes gets the revert first.

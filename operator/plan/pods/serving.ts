@@ -9,7 +9,7 @@ import type {
 } from '../../../lib/model/situation.ts';
 import { causeOf } from '../causes.ts';
 import { bakingSince, isActive } from '../rollout.ts';
-import type { Facts, View } from '../snapshot.ts';
+import type { ActiveView, Facts, View } from '../snapshot.ts';
 import {
   hasStopped,
   isCrashing,
@@ -135,4 +135,13 @@ export function findUnhealthy(view: View): readonly string[] {
 function mayRunStable(pod: TargetPod, { stable }: Facts): boolean {
   if (pod.pin?.on != null) return isPinnedTo(pod, stable);
   return pod.running === null || pod.running.revision === stable;
+}
+
+/**
+ * Whether the rollout passes without pods. An edit that began with pods does not: its canary may have
+ * been failing. A new pod spec does, because old code must not start again after a migration.
+ */
+export function passesAtZero(view: ActiveView): boolean {
+  const hasNewSpec = view.releases.some(({ stage, isSameSpec }) => stage === 'open' && !isSameSpec);
+  return (view.rollout.isAtZero || hasNewSpec) && isScaledToZero(view);
 }

@@ -8,7 +8,7 @@ import { joinReasons, phaseOf, sayReasons } from '../../../lib/model/reasons.ts'
 import type { Failure, Millis, Reason, WaveRecord } from '../../../lib/model/situation.ts';
 import { earliest, formatDuration } from '../../../lib/model/words.ts';
 import { stableRecoveredAt } from '../pods/evidence.ts';
-import { isCure, isScaledToZero } from '../pods/serving.ts';
+import { isCure, passesAtZero } from '../pods/serving.ts';
 import { type ActiveRollout, enter, isActive, withoutBake } from '../rollout.ts';
 import type { ActiveView, StepResult } from '../snapshot.ts';
 import { withRollout } from '../view.ts';
@@ -46,7 +46,7 @@ function recordPods(view: ActiveView): ActiveView {
     ...updateOpenWave(rollout, { pods: reached.length }),
     canaries: recordCanaries(view),
     uncured: [...new Set([...rollout.uncured, ...uncured])],
-    isAtZero: rollout.isAtZero && isScaledToZero(view),
+    isAtZero: passesAtZero(view),
     isCure: rollout.isCure || (rollout.kind === 'Baking' && isCure(view, judgeGates(view))),
   });
 }
