@@ -9,6 +9,7 @@ const PODS = { group: 'api/v1', plural: 'pods' };
 const BOUND_LABEL = 'fleetreload.dev/reach';
 const TEMPLATE_HASH = 'pod-template-hash';
 const DETACHED_PREFIX = 'released-';
+const SAFE_TO_EVICT = 'cluster-autoscaler.kubernetes.io/safe-to-evict';
 const METADATA_ONLY = 'application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1';
 const SUCCESSOR_TIMEOUT_MS = 60_000;
 
@@ -97,7 +98,8 @@ function returnPod(pod) {
   const metadata = {
     uid: pod.uid,
     labels: { [TEMPLATE_HASH]: pod.labels[TEMPLATE_HASH].slice(DETACHED_PREFIX.length) },
-    annotations: { 'cluster-autoscaler.kubernetes.io/safe-to-evict': null },
+    // We only ever write "true". Another value is the user's own.
+    ...(pod.annotations?.[SAFE_TO_EVICT] === 'true' && { annotations: { [SAFE_TO_EVICT]: null } }),
     ownerReferences: null,
   };
   return patch(PODS, pod, { metadata });
